@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// aptSource is one entry of apt's sources: every URI has every suite, and every
-// suite every component.
+// aptSource is one entry of apt's sources. Every URI serves every suite, and every
+// suite has every component.
 type aptSource struct {
 	uris, suites, components, architectures []string
-	signedBy                                string // a keyring's file, or ""
+	signedBy                                string // path of a keyring, or ""
 	trusted                                 bool
 }
 
-// machineSources reads the sources of the machine whose root is root, in
-// either of apt's formats.
+// machineSources reads the apt sources of the system at root, in both of apt's
+// formats.
 func machineSources(root string) ([]aptSource, error) {
 	dir := filepath.Join(root, "etc/apt")
 	names := []string{filepath.Join(dir, "sources.list")}
@@ -48,8 +48,8 @@ func machineSources(root string) ([]aptSource, error) {
 	return all, nil
 }
 
-// parseOneLine parses "deb [option=value …] URI suite component…" lines. Lines
-// that it cannot read are apt's to complain about, and are left out.
+// parseOneLine parses lines of the form "deb [option=value …] URI suite component…".
+// It skips malformed lines, which apt itself reports.
 func parseOneLine(text string) []aptSource {
 	var all []aptSource
 	for line := range strings.Lines(text) {
@@ -130,8 +130,8 @@ func (s *aptSource) set(option, value string) {
 	case "arch", "architectures":
 		s.architectures = strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' })
 	case "signed-by":
-		// A key can also be given in place, or by fingerprint; only a file is of
-		// use to another apt, and without it Debian's own keyring applies.
+		// The value can also be a key or a fingerprint. Skip those: the apt of the new
+		// system then uses Debian's own keyring.
 		if value = strings.TrimSpace(value); strings.HasPrefix(value, "/") && !strings.ContainsAny(value, " ,\n") {
 			s.signedBy = value
 		}
@@ -150,13 +150,12 @@ func truth(value string, missing bool) bool {
 	return false
 }
 
-// chooseSources picks from a machine's sources those that serve Debian's suite
-// (with its updates and security fixes) for an architecture, as lines for a
-// sources.list.
+// chooseSources selects the sources that serve a suite of Debian, its updates and
+// its security fixes for an architecture. It returns lines for a sources.list.
 func chooseSources(all []aptSource, suite, arch string) ([]string, error) {
-	// Others than Debian publish under suites of its names. They sign with keys
-	// of their own; so does a company's mirror, sometimes, which is therefore
-	// taken only where nothing else serves the suite.
+	// Third parties publish packages in suites with Debian's names and sign them with
+	// their own keys. Some companies also sign their Debian mirror, so use such a
+	// source only if no other one serves the suite.
 	debian := func(s aptSource) bool {
 		return s.signedBy == "" || strings.HasPrefix(path.Base(s.signedBy), "debian-archive")
 	}
@@ -180,7 +179,7 @@ func chooseSources(all []aptSource, suite, arch string) ([]string, error) {
 			return chosen, nil
 		}
 	}
-	return nil, fmt.Errorf("apt's sources on this machine do not serve Debian %s, component main: give a mirror's URL", suite)
+	return nil, fmt.Errorf("the apt sources of this machine do not have Debian %s (component main): pass the URL of a mirror", suite)
 }
 
 func (s aptSource) line(uri, suite string) string {
@@ -197,12 +196,12 @@ func (s aptSource) line(uri, suite string) string {
 	return fmt.Sprintf("deb %s %s main", uri, suite)
 }
 
-// mirrorSources returns the sources for mirrors that a person named: the
-// archive's URL and, after white space, that of the security archive.
+// mirrorSources returns the sources for Options.Mirror: the URL of a Debian mirror
+// and optionally, after a space, the URL of its security archive.
 func mirrorSources(mirror, suite string) ([]string, error) {
 	urls := strings.Fields(mirror)
 	if len(urls) == 0 || len(urls) > 2 {
-		return nil, fmt.Errorf("mirror %q: give the URL of a Debian archive and, if there is one, that of its security archive", mirror)
+		return nil, fmt.Errorf("invalid mirror %q: pass the URL of a Debian mirror, optionally followed by the URL of its security archive", mirror)
 	}
 	sources := []string{"deb " + urls[0] + " " + suite + " main", "deb " + urls[0] + " " + suite + "-updates main"}
 	if len(urls) == 2 {

@@ -112,7 +112,7 @@ func TestMachineSources(t *testing.T) {
 		t.Errorf("got %q, want %q", uris, want)
 	}
 	if all, err := machineSources(t.TempDir()); err != nil || len(all) != 0 {
-		t.Errorf("a machine without apt: %v, %v", all, err)
+		t.Errorf("machine without apt: got %v, %v, want no sources", all, err)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestMirrorSources(t *testing.T) {
 	}
 	for _, bad := range []string{" ", "a b c"} {
 		if got, err := mirrorSources(bad, "bookworm"); err == nil {
-			t.Errorf("mirror %q gave %q", bad, got)
+			t.Errorf("mirror %q: got %q, want an error", bad, got)
 		}
 	}
 }
@@ -140,7 +140,7 @@ func FuzzAptSources(f *testing.F) {
 		for _, s := range append(parseDeb822(text), parseOneLine(text)...) {
 			lines, err := chooseSources([]aptSource{s}, "bookworm", "amd64")
 			if err == nil && len(lines) == 0 {
-				t.Error("neither sources nor an error")
+				t.Error("got neither sources nor an error")
 			}
 		}
 	})

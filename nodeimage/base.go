@@ -2,21 +2,24 @@ package nodeimage
 
 import (
 	"context"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// baseStage is part of the base's key: raise it when this file changes what
-// comes out.
+// baseStage is part of the base's cache key. Raise it when a change to this file
+// changes the base system.
 const baseStage = 1
 
-// excluded is what no node reads.
+// excluded lists directories of /usr/share that a node does not need.
 var excluded = []string{"doc", "man", "info", "locale", "lintian"}
 
-// base makes the Debian system under a node.
+// base builds the Debian system of a node.
 func (b *builder) base(ctx context.Context) (_ entry, err error) {
 	r := b.release.recipe
 	script, err := fs.ReadFile(r.common, "customize.sh")
@@ -50,7 +53,7 @@ func (b *builder) base(ctx context.Context) (_ entry, err error) {
 	return e, err
 }
 
-// sources returns the lines of the sources.list to build from.
+// sources returns the lines of the sources.list for the build.
 func (b *builder) sources(ctx context.Context) ([]string, error) {
 	suite := b.release.recipe.Base.Suite
 	if b.options.Mirror != "" {
@@ -66,7 +69,7 @@ func (b *builder) sources(ctx context.Context) ([]string, error) {
 func (b *builder) bootstrap(ctx context.Context, root, hook string, sources []string, step *step) (string, error) {
 	base := b.release.recipe.Base
 	args := []string{
-		"--mode=root", "--variant=minbase", "--format=directory", "--architectures=" + b.arch,
+		"--verbose", "--mode=root", "--variant=minbase", "--format=directory", "--architectures=" + b.arch,
 		"--include=" + strings.Join(base.Packages, ","),
 		"--aptopt=Acquire::Languages \"none\"",
 	}
@@ -80,17 +83,17 @@ func (b *builder) bootstrap(ctx context.Context, root, hook string, sources []st
 	for _, dir := range excluded {
 		args = append(args, "--dpkgopt=path-exclude=/usr/share/"+dir+"/*")
 	}
-	// The hook's argument is quoted by mmdebstrap's shell, its name by us.
+	// mmdebstrap passes the hook to a shell, so quote its path.
 	args = append(args, "--customize-hook='"+strings.ReplaceAll(hook, "'", `'\''`)+`' "$1"`, base.Suite, root, "-")
 	err = command{
 		name: "mmdebstrap", args: args,
 		stdin: strings.NewReader(strings.Join(sources, "\n") + "\n"),
-		line:  step.progress,
+		line:  (&bootstrapProgress{step: step}).line,
 	}.run(ctx)
 	if err != nil {
 		return "", err
 	}
-	// Debian's packages and their versions are what this base is.
+	// The packages and their versions identify the base.
 	packages, err := command{
 		name: "chroot", args: []string{root, "dpkg-query", "-W", "-f", "${Package} ${Version} ${Architecture}\n"},
 	}.output(ctx)
@@ -102,8 +105,32 @@ func (b *builder) bootstrap(ctx context.Context, root, hook string, sources []st
 	return key(baseStage, list)
 }
 
-// aptNetwork returns the machine's own settings of how apt reaches a mirror:
-// proxies and certificates.
+// bootstrapProgress reports the progress of mmdebstrap from its output. Debian is
+// installed in two parts, essential packages first. The number of the others is only
+// known when their part begins, so each part is counted separately.
+type bootstrapProgress struct {
+	step             *step
+	phase            string
+	installed, total int
+}
+
+var newlyInstalled = regexp.MustCompile(`^[0-9]+ upgraded, ([0-9]+) newly installed`)
+
+func (p *bootstrapProgress) line(line string) {
+	if phase, ok := strings.CutPrefix(line, "I: "); ok {
+		p.phase = strings.TrimSuffix(phase, "...")
+		p.step.phase(p.phase)
+	} else if m := newlyInstalled.FindStringSubmatch(line); m != nil {
+		p.installed = 0
+		p.total, _ = strconv.Atoi(m[1]) // the expression only matches digits
+	} else if strings.HasPrefix(line, "Setting up ") {
+		p.installed++
+		p.step.progress(fmt.Sprintf("%s, %d of %d", p.phase, p.installed, max(p.installed, p.total)))
+	}
+}
+
+// aptNetwork returns the options of this machine's apt for reaching a mirror, such
+// as proxies and certificates.
 func aptNetwork(ctx context.Context) ([]string, error) {
 	out, err := command{name: "apt-config", args: []string{"dump", "--no-empty", "Acquire"}}.output(ctx)
 	if err != nil {

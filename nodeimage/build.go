@@ -23,65 +23,56 @@ import (
 //go:embed common kubernetes swarm
 var embedded embed.FS
 
-// Kinds of images that there are recipes for.
+// Kinds of clusters that have a recipe for node images.
 const (
 	Kubernetes = "KUBERNETES"
 	Swarm      = "SWARM"
 )
 
-// Kinds are all of them.
+// Kinds lists all kinds.
 var Kinds = []string{Kubernetes, Swarm}
 
-// compilers is how many components are compiled at once. Go uses all cores for
-// one; a second keeps them busy while it downloads and links.
+// compilers is the number of components that are compiled in parallel. Go uses
+// all cores for one component; a second one keeps them busy while the first
+// downloads or links.
 const compilers = 2
 
-// Options says what to build. The zero value of each field has a meaning.
+// Options says what to build. The zero value of each field is its default.
 type Options struct {
-	// Kind is the cluster type, in any case; "" is Kubernetes.
+	// Kind is the kind of cluster, in upper or lower case. The default is Kubernetes.
 	Kind string
-	// Version is one of Versions; "" is the recipe's default.
+	// Version is one of the recipe's releases. The default is the first.
 	Version string
-	// Output is the archive's path; "" is DefaultOutput in the working
-	// directory. A file there is replaced, when the new one is complete.
+	// Output is the path of the archive. The default is DefaultOutput in the working
+	// directory. An existing file is replaced once the new one is complete.
 	Output string
-	// Mirror is the URL of a Debian archive, optionally followed by white space
-	// and that of its security archive; "" is what the machine's apt uses.
+	// Mirror is the URL of a Debian mirror, optionally followed by a space and the
+	// URL of its security archive. The default is the apt sources of this machine.
 	Mirror string
-	// CacheDir is where results are kept; "" is pleiad/nodeimage in the user's
-	// cache directory. It must be on a file system that has owners and modes.
+	// CacheDir is the directory for intermediate results. The default is
+	// pleiad/nodeimage in the user's cache directory. Its file system must support
+	// file owners and modes.
 	CacheDir string
-	// AgentPath is the statically linked pleiad binary to put into the image;
-	// "" is the running program.
+	// AgentPath is the statically linked pleiad binary for the image. The default is
+	// the running program.
 	AgentPath string
-	// Refresh makes the Debian base anew, with today's packages.
+	// Refresh rebuilds the Debian base with the current packages.
 	Refresh bool
-	// Progress is told what happens, one event at a time; it should return soon.
+	// Progress receives the events of the build, one at a time. It must not block.
 	Progress func(Event)
 }
 
-// Result is what was built.
+// Result describes the archive that a build wrote.
 type Result struct {
-	// Path is the archive's.
-	Path string
-	// Size is the archive's, in bytes.
-	Size     int64
+	Path     string
+	Size     int64 // in bytes
 	Manifest archive.Manifest
-	// Unchanged: the archive was there already, made of the same inputs.
+	// Unchanged is true if the archive existed and was up to date.
 	Unchanged bool
 	Elapsed   time.Duration
 }
 
-// Versions returns the versions that can be built of a kind, the default first.
-func Versions(kind string) ([]string, error) {
-	r, _, err := findRecipe(kind)
-	if err != nil {
-		return nil, err
-	}
-	return r.versions(), nil
-}
-
-// DefaultOutput returns the name of the archive of a kind and version.
+// DefaultOutput returns the default file name of the archive for a kind and version.
 func DefaultOutput(kind, version string) string {
 	return fmt.Sprintf("pleiad-%s-%s-%s.tar", strings.ToLower(kind), version, runtime.GOARCH)
 }
@@ -92,7 +83,7 @@ func findRecipe(kind string) (*recipe, string, error) {
 	}
 	kind = strings.ToUpper(kind)
 	if !slices.Contains(Kinds, kind) {
-		return nil, "", fmt.Errorf("no recipe for node images of kind %q, only for %s", kind, strings.Join(Kinds, ", "))
+		return nil, "", fmt.Errorf("unknown node image kind %q, available: %s", kind, strings.Join(Kinds, ", "))
 	}
 	files, err1 := fs.Sub(embedded, strings.ToLower(kind))
 	common, err2 := fs.Sub(embedded, "common")
@@ -103,7 +94,7 @@ func findRecipe(kind string) (*recipe, string, error) {
 	return r, kind, err
 }
 
-// builder is one build under way.
+// builder is a running build.
 type builder struct {
 	options   Options
 	release   *release
@@ -113,9 +104,9 @@ type builder struct {
 	report    *reporter
 }
 
-// Build builds a node image. It needs root. When nothing has changed since the
-// last time, it says so and ends within a second or two. On an error, and when
-// ctx is cancelled, nothing is left but finished stages in the cache.
+// Build builds a node image. It must run as root. If nothing has changed since
+// the last build, it returns within seconds. If it fails or ctx is cancelled, it
+// leaves only finished stages in the cache.
 func Build(ctx context.Context, o Options) (_ Result, err error) {
 	start := time.Now()
 	b, err := newBuilder(ctx, o)
@@ -145,7 +136,7 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		return nil, fmt.Errorf("architecture %s is not supported", b.arch)
 	}
 	if os.Geteuid() != 0 {
-		return nil, errors.New("root is needed, for file ownership and mounts: run as root or with sudo")
+		return nil, errors.New("must be root to set file owners and mount file systems: run as root or with sudo")
 	}
 	if err := checkTools(); err != nil {
 		return nil, err
@@ -168,7 +159,7 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	if o.Output, err = filepath.Abs(o.Output); err != nil {
 		return nil, err
 	}
-	// Found out now rather than after half an hour.
+	// Check now what would otherwise fail at the end of a long build.
 	if err := checkAgent(o.AgentPath, b.arch); err != nil {
 		return nil, err
 	}
@@ -178,14 +169,22 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		return nil, fmt.Errorf("output: %s is not a directory", filepath.Dir(o.Output))
 	}
 	b.options = o
-	// In a directory without a go.mod that could ask for another toolchain.
+	// A go.mod in the working directory could select another toolchain.
 	if b.goVersion, err = (command{name: "go", args: []string{"env", "GOVERSION"}, dir: os.TempDir()}).output(ctx); err != nil {
 		return nil, err
 	}
-	b.cache, err = openCache(ctx, o.CacheDir, func() {
-		b.report.send(Event{Step: "cache", State: Progress, Detail: "waiting for another build in " + o.CacheDir})
-	})
+	b.cache, err = waitForCache(ctx, o.CacheDir, b.report)
 	return b, err
+}
+
+// waitForCache opens the cache. If another build holds it, the wait is reported as a build step.
+func waitForCache(ctx context.Context, dir string, report *reporter) (*cache, error) {
+	var wait *step
+	c, err := openCache(ctx, dir, func() { wait = report.start("cache", "waiting for another build that uses "+dir) })
+	if wait != nil {
+		wait.end(entry{}, false, err)
+	}
+	return c, err
 }
 
 func (b *builder) build(ctx context.Context) (Result, error) {
@@ -202,7 +201,7 @@ func (b *builder) build(ctx context.Context) (Result, error) {
 		for i, c := range b.release.components {
 			compile.Go(func() (err error) {
 				if err := context.Cause(cctx); err != nil {
-					return err // those that had not started need not say they failed
+					return err // do not report components that never started
 				}
 				components[i], err = b.component(cctx, c)
 				return err
@@ -224,7 +223,7 @@ func (b *builder) build(ctx context.Context) (Result, error) {
 	return b.write(payloads)
 }
 
-// write puts the archive at its path, unless it is there.
+// write writes the archive, unless the output file is up to date.
 func (b *builder) write(payloads entry) (_ Result, err error) {
 	res := Result{Path: b.options.Output}
 	data, err := os.ReadFile(payloads.path(manifestFile))
@@ -261,8 +260,8 @@ func (b *builder) write(payloads entry) (_ Result, err error) {
 	return res, os.Rename(f.Name(), res.Path)
 }
 
-// sameArchive reports whether the file is an archive with exactly that manifest
-// and as long as it must be.
+// sameArchive reports whether the file is a complete archive with this manifest,
+// and returns its size.
 func sameArchive(name string, want *archive.Manifest) (int64, bool) {
 	f, err := os.Open(name)
 	if err != nil {

@@ -14,19 +14,19 @@ import (
 	"time"
 )
 
-// cache keeps the results of stages: directories named by stage and key, each
-// with an entry file beside its content. A result is made in a temporary
-// directory and renamed into place, so what has a name is complete.
+// cache stores the results of stages in directories named after stage and key,
+// each with an entry file next to the content. A result is built in a temporary
+// directory and renamed into place, so it is always complete.
 type cache struct {
 	dir  string
 	lock *os.File
 }
 
-// entry describes a kept result.
+// entry describes a result in the cache.
 type entry struct {
-	// ID identifies the content: later stages' keys are made of it.
+	// ID identifies the content. It is part of the keys of later stages.
 	ID string `json:"id"`
-	// Size is in bytes; Seconds is how long making it took.
+	// Size is in bytes; Seconds is the duration of the build.
 	Size    int64   `json:"size"`
 	Seconds float64 `json:"seconds"`
 
@@ -40,7 +40,7 @@ func (e entry) path(elem ...string) string {
 	return filepath.Join(append([]string{e.dir}, elem...)...)
 }
 
-// key hashes a stage's inputs, which must be plain data.
+// key returns a hash of a stage's inputs, which must be encodable as JSON.
 func key(inputs ...any) (string, error) {
 	data, err := json.Marshal(inputs)
 	if err != nil {
@@ -50,8 +50,8 @@ func key(inputs ...any) (string, error) {
 	return hex.EncodeToString(sum[:16]), nil
 }
 
-// openCache takes the cache at dir for this process alone. It waits for another
-// that has it, telling waiting once, until ctx is done.
+// openCache opens the cache in dir and locks it. If another process holds the
+// lock, it calls waiting once and waits until ctx is done.
 func openCache(ctx context.Context, dir string, waiting func()) (*cache, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -84,7 +84,7 @@ func openCache(ctx context.Context, dir string, waiting func()) (*cache, error) 
 		}
 	}
 	c := &cache{dir: dir, lock: f}
-	// What a build left that was killed without warning.
+	// A build that was killed leaves temporary files.
 	if err := c.clean(); err != nil {
 		return nil, errors.Join(err, c.close())
 	}
@@ -104,13 +104,13 @@ func (c *cache) clean() error {
 	return err
 }
 
-// temp makes a temporary directory on the cache's file system. The caller
-// removes it with removeTree.
+// temp creates a temporary directory on the cache's file system. The caller must
+// remove it with removeTree.
 func (c *cache) temp(pattern string) (string, error) {
 	return os.MkdirTemp(filepath.Join(c.dir, "tmp"), pattern)
 }
 
-// find returns the kept result of a stage for a key.
+// find returns the cached result of a stage for a key.
 func (c *cache) find(stage, key string) (entry, bool) {
 	e := entry{dir: filepath.Join(c.dir, stage, key)}
 	data, err := os.ReadFile(e.path(entryFile))
@@ -120,8 +120,8 @@ func (c *cache) find(stage, key string) (entry, bool) {
 	return e, true
 }
 
-// make makes the result of a stage for a key, in a directory that build fills,
-// and drops the stage's other results. build returns the content's ID.
+// make stores the result of a stage for a key and drops the stage's other
+// results. build fills the given directory and returns an ID of the content.
 func (c *cache) make(stage, key string, build func(dir string) (string, error)) (_ entry, err error) {
 	start := time.Now()
 	tmp, err := c.temp(stage + "-")
@@ -147,7 +147,7 @@ func (c *cache) make(stage, key string, build func(dir string) (string, error)) 
 	if err := os.WriteFile(filepath.Join(tmp, entryFile), data, 0o644); err != nil {
 		return entry{}, err
 	}
-	// Dropping first keeps the disk's peak low: roots are gigabytes.
+	// Drop the old result first: a root file system has more than a gigabyte.
 	if err := removeTree(filepath.Dir(e.dir)); err != nil {
 		return entry{}, err
 	}
@@ -157,9 +157,10 @@ func (c *cache) make(stage, key string, build func(dir string) (string, error)) 
 	return e, os.Rename(tmp, e.dir)
 }
 
-// treeSize returns the bytes that the files under dir take up on disk.
+// treeSize returns the disk space that the files under dir use, in bytes.
 func treeSize(dir string) (int64, error) {
 	var total int64
+	counted := map[uint64]bool{} // by inode, because of hard links
 	err := filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -168,7 +169,8 @@ func treeSize(dir string) (int64, error) {
 		if err != nil {
 			return err
 		}
-		if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		if st, ok := info.Sys().(*syscall.Stat_t); ok && !counted[st.Ino] {
+			counted[st.Ino] = true
 			total += st.Blocks * 512
 		}
 		return nil

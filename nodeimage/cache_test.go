@@ -11,7 +11,7 @@ import (
 
 func testCache(t *testing.T) *cache {
 	t.Helper()
-	c, err := openCache(t.Context(), t.TempDir(), func() { t.Error("waited") })
+	c, err := openCache(t.Context(), t.TempDir(), func() { t.Error("openCache waited for a lock") })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,6 +23,7 @@ func testCache(t *testing.T) *cache {
 	return c
 }
 
+// fill returns a build function that writes a file with the given content.
 func fill(content string) func(string) (string, error) {
 	return func(dir string) (string, error) {
 		return content, os.WriteFile(filepath.Join(dir, "f"), []byte(content), 0o644)
@@ -31,8 +32,8 @@ func fill(content string) func(string) (string, error) {
 
 func TestCacheKeepsOnePerStage(t *testing.T) {
 	c := testCache(t)
-	for _, made := range [][2]string{{"a", "k1"}, {"b", "k1"}, {"a", "k2"}} {
-		if _, err := c.make(made[0], made[1], fill(made[0]+made[1])); err != nil {
+	for _, result := range [][2]string{{"a", "k1"}, {"b", "k1"}, {"a", "k2"}} {
+		if _, err := c.make(result[0], result[1], fill(result[0]+result[1])); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -41,19 +42,20 @@ func TestCacheKeepsOnePerStage(t *testing.T) {
 	}{{"a", "k1", ""}, {"a", "k2", "ak2"}, {"b", "k1", "bk1"}, {"b", "k2", ""}} {
 		e, ok := c.find(tt.stage, tt.key)
 		if ok != (tt.content != "") {
-			t.Errorf("find(%s, %s) = %t", tt.stage, tt.key, ok)
+			t.Errorf("find(%s, %s): got %t, want %t", tt.stage, tt.key, ok, !ok)
 			continue
 		}
 		if !ok {
 			continue
 		}
 		if data, err := os.ReadFile(e.path("f")); err != nil || string(data) != tt.content || e.ID != tt.content || e.Size == 0 {
-			t.Errorf("find(%s, %s): %q, %+v, %v", tt.stage, tt.key, data, e, err)
+			t.Errorf("find(%s, %s): got %q, %+v, %v, want %q", tt.stage, tt.key, data, e, err, tt.content)
 		}
 	}
 }
 
-// A stage that fails leaves what was there, and nothing of its own.
+// TestCacheFailure checks that a failed stage keeps the old result and removes its own
+// files.
 func TestCacheFailure(t *testing.T) {
 	c := testCache(t)
 	if _, err := c.make("a", "k1", fill("old")); err != nil {
@@ -67,21 +69,21 @@ func TestCacheFailure(t *testing.T) {
 		return "", boom
 	})
 	if !errors.Is(err, boom) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want %v", err, boom)
 	}
 	if _, ok := c.find("a", "k1"); !ok {
 		t.Error("the old result is gone")
 	}
 	if _, ok := c.find("a", "k2"); ok {
-		t.Error("the failed result is there")
+		t.Error("found a result of the failed stage")
 	}
 	left, err := os.ReadDir(filepath.Join(c.dir, "tmp"))
 	if err != nil || len(left) != 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+		t.Errorf("temporary files not removed: %v, %v", left, err)
 	}
 }
 
-func TestCacheCleansAfterAKill(t *testing.T) {
+func TestCacheRemovesOldTemporaryFiles(t *testing.T) {
 	dir := t.TempDir()
 	left := filepath.Join(dir, "tmp", "node-123", "rootfs")
 	if err := os.MkdirAll(left, 0o755); err != nil {
@@ -92,7 +94,7 @@ func TestCacheCleansAfterAKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Dir(left)); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("still there: %v", err)
+		t.Errorf("temporary files of a killed build: got error %v, want fs.ErrNotExist", err)
 	}
 	if err := c.close(); err != nil {
 		t.Error(err)
@@ -104,7 +106,7 @@ func TestCacheIsLocked(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	other, err := openCache(ctx, c.dir, cancel)
 	if !errors.Is(err, context.Canceled) {
-		t.Errorf("a second build has the cache: %v, %v", other, err)
+		t.Errorf("second build: got cache %v, %v, want it to wait", other, err)
 	}
 }
 
@@ -126,10 +128,10 @@ func TestKey(t *testing.T) {
 		get("component", 1, base, map[string]string{"go.mod": "a", "go.sum": "c"}), get("component", 1, base), get("ab", "c"), get("a", "bc"),
 	}
 	if get("component", 1, base, files) != all[0] {
-		t.Error("the same inputs gave two keys")
+		t.Error("got different keys for the same inputs")
 	}
 	slices.Sort(all)
 	if len(slices.Compact(all)) != 7 {
-		t.Error("different inputs gave the same key")
+		t.Error("got the same key for different inputs")
 	}
 }

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// killDelay is how long a cancelled program may take to clean up (mmdebstrap
-	// has mounts to undo) before it is killed.
+	// killDelay is the time that a cancelled program has to clean up before it is
+	// killed. mmdebstrap, for example, must unmount file systems.
 	killDelay = 15 * time.Second
-	// tailLines of a failed program's output become part of the error.
+	// tailLines is the number of lines of a failed program's output in the error.
 	tailLines = 20
 )
 
@@ -28,16 +28,16 @@ type command struct {
 	name  string
 	args  []string
 	dir   string
-	env   []string // added to the process's own
+	env   []string // added to the environment of this process
 	stdin io.Reader
-	// stdout, if set, receives standard output; standard error, and otherwise
-	// standard output too, go to line and to the tail of an error.
+	// stdout receives the standard output. If it is nil, standard output is treated
+	// like standard error: line receives each line, and an error has the last ones.
 	stdout io.Writer
 	line   func(string)
 }
 
-// run runs the program and all that it starts in a process group of their own,
-// which does not outlive a cancelled ctx.
+// run runs the program in a process group of its own. When ctx is cancelled, it
+// terminates the whole group.
 func (c command) run(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, c.name, c.args...)
 	cmd.Dir, cmd.Stdin = c.dir, c.stdin
@@ -55,14 +55,13 @@ func (c command) run(ctx context.Context) error {
 	}
 	err := cmd.Wait()
 	if ctx.Err() != nil {
-		// What ignored SIGTERM, or was started after it, goes now. There being
-		// nobody left is the good case.
+		// Kill what ignored SIGTERM or started after it. Usually no process is left.
 		if kerr := syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); kerr != nil && !errors.Is(kerr, syscall.ESRCH) {
 			return fmt.Errorf("%s: %w", filepath.Base(c.name), errors.Join(context.Cause(ctx), kerr))
 		}
 		cause := context.Cause(ctx)
 		var exit *exec.ExitError
-		if errors.As(err, &exit) { // it did not end well, as opposed to: as it was told
+		if errors.As(err, &exit) { // a clean exit after SIGTERM is not an error of its own
 			cause = errors.Join(cause, exit)
 		}
 		return fmt.Errorf("%s: %w", filepath.Base(c.name), cause)
@@ -81,7 +80,7 @@ func (c command) output(ctx context.Context) (string, error) {
 	return strings.TrimSpace(buf.String()), err
 }
 
-// lines cuts a program's output into lines, hands on each, and keeps the last.
+// lines splits a program's output into lines, passes them on and keeps the last ones.
 type lines struct {
 	each func(string)
 

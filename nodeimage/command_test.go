@@ -22,29 +22,29 @@ func TestCommand(t *testing.T) {
 		line: func(s string) { got = append(got, s) },
 	}.run(t.Context())
 	if err != nil || !slices.Equal(got, []string{"in", "y", "a"}) {
-		t.Errorf("lines %q, %v", got, err)
+		t.Errorf("got lines %q, %v", got, err)
 	}
 	out, err := command{name: "sh", args: []string{"-c", "echo out; echo err >&2"}}.output(t.Context())
 	if err != nil || out != "out" {
-		t.Errorf("output %q, %v", out, err)
+		t.Errorf("got output %q, %v, want only standard output", out, err)
 	}
 	err = command{name: "sh", args: []string{"-c", "seq 100; echo why >&2; exit 3"}}.run(t.Context())
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) || exit.ExitCode() != 3 {
-		t.Fatalf("error %v", err)
+		t.Fatalf("got error %v, want exit status 3", err)
 	}
 	if s := err.Error(); !strings.Contains(s, "why") || !strings.Contains(s, "100") || strings.Contains(s, "\n50\n") {
-		t.Errorf("the error's tail is %q", s)
+		t.Errorf("got error %q, want only the last lines of the output", s)
 	}
 	if err := (command{name: "no-such-program"}).run(t.Context()); !errors.Is(err, exec.ErrNotFound) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want exec.ErrNotFound", err)
 	}
 }
 
-// Cancelling ends the program and the children that it started.
+// TestCommandCancelled checks that cancelling also terminates the program's children.
 func TestCommandCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	child := -1 // a pidfd, which becomes readable when its process ends
+	child := -1 // a pidfd, which becomes readable when the process exits
 	err := command{
 		name: "sh", args: []string{"-c", "sleep 1000 & echo $!; wait"},
 		line: func(s string) {
@@ -59,14 +59,14 @@ func TestCommandCancelled(t *testing.T) {
 		},
 	}.run(ctx)
 	if !errors.Is(err, context.Canceled) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want context.Canceled", err)
 	}
 	if child < 0 {
-		t.Fatal("the child was not seen")
+		t.Fatal("the program did not start a child")
 	}
 	defer unix.Close(child)
 	if n, err := unix.Poll([]unix.PollFd{{Fd: int32(child), Events: unix.POLLIN}}, 5000); n != 1 || err != nil {
-		t.Errorf("the child lives (%v)", err)
+		t.Errorf("the child is still running (%v)", err)
 	}
 }
 
@@ -78,14 +78,14 @@ func TestFeed(t *testing.T) {
 	var n int
 	c := command{name: "wc", args: []string{"-c"}, line: func(s string) { n, _ = strconv.Atoi(s) }}
 	if err := feed(t.Context(), c, dir); err != nil || n <= 1<<20 {
-		t.Errorf("%d bytes, %v", n, err)
+		t.Errorf("got %d bytes, %v, want more than %d", n, err, 1<<20)
 	}
-	// A reader that leaves early must not leave the writer hanging.
+	// feed must return even if the program exits without reading its input.
 	if err := feed(t.Context(), command{name: "false"}, dir); err == nil {
-		t.Error("no error")
+		t.Error("failed program: got no error")
 	}
 	if err := tarDirectory(io.Discard, dir+"/none"); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("error %v", err)
+		t.Errorf("missing directory: got error %v, want fs.ErrNotExist", err)
 	}
 }
 
@@ -106,6 +106,6 @@ broken
 func TestPackages(t *testing.T) {
 	got := Packages()
 	if !slices.IsSorted(got) || !slices.Contains(got, "mmdebstrap") || len(slices.Compact(slices.Clone(got))) != len(got) {
-		t.Errorf("packages %v", got)
+		t.Errorf("got packages %v, want a sorted list without duplicates", got)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,11 +12,11 @@ import (
 	"strings"
 )
 
-// componentStage is part of a component's key: raise it when this file changes
-// what comes out.
+// componentStage is part of a component's cache key. Raise it when a change to
+// this file or to gobuild.go changes the binaries.
 const componentStage = 1
 
-// component compiles one component. Its result holds the binaries by name.
+// component compiles one component. The result holds its binaries by name.
 func (b *builder) component(ctx context.Context, c component) (_ entry, err error) {
 	files, err := moduleFiles(b.release.recipe.files, c.Module)
 	if err != nil {
@@ -38,24 +37,32 @@ func (b *builder) component(ctx context.Context, c component) (_ entry, err erro
 	return e, err
 }
 
-// moduleFiles returns the files of a component's module by the names they have
-// when it is built. In the recipe go.mod and Go files that need other modules
-// have other names: with those they would be a module inside ours, which cannot
-// be embedded.
+// moduleFiles returns the files of a component's module, by the names that they
+// need for the build. In the recipe, go.mod and Go files that import other
+// modules have different names, because Go does not embed nested modules.
+//
+// The modules of several versions ("kubernetes-v1.36") share the Go files in the
+// folder without a version ("kubernetes").
 func moduleFiles(recipe fs.FS, module string) (map[string]string, error) {
 	dir := path.Join("modules", module)
-	list, err := fs.ReadDir(recipe, dir)
+	names, err := fs.Glob(recipe, dir+"/*")
 	if err != nil {
 		return nil, err
 	}
-	files := map[string]string{}
-	for _, d := range list {
-		name := d.Name()
-		data, err := fs.ReadFile(recipe, path.Join(dir, name))
+	if program, _, ok := strings.Cut(module, "-v"); ok {
+		shared, err := fs.Glob(recipe, path.Join("modules", program, "*.go.in"))
 		if err != nil {
 			return nil, err
 		}
-		switch {
+		names = append(names, shared...)
+	}
+	files := map[string]string{}
+	for _, name := range names {
+		data, err := fs.ReadFile(recipe, name)
+		if err != nil {
+			return nil, err
+		}
+		switch name = path.Base(name); {
 		case strings.HasSuffix(name, "_test.go"):
 		case name == "module.mod":
 			files["go.mod"] = string(data)
@@ -68,6 +75,7 @@ func moduleFiles(recipe fs.FS, module string) (map[string]string, error) {
 	return files, nil
 }
 
+// compile writes the component's binaries to dir and returns a hash of them.
 func (b *builder) compile(ctx context.Context, c component, files map[string]string, dir string, step *step) (string, error) {
 	src, err := b.cache.temp("module-")
 	if err != nil {
@@ -79,51 +87,20 @@ func (b *builder) compile(ctx context.Context, c component, files map[string]str
 			return "", err
 		}
 	}
-	flags := []string{"-s", "-w"}
-	for _, f := range c.LDFlags {
-		f, err := c.expand(f)
-		if err != nil {
-			return "", err
-		}
-		flags = append(flags, f)
+	g, err := newGoBuild(c, src, b.arch, step)
+	if err != nil {
+		return "", err
 	}
-	cgo := "0"
-	if c.CGO {
-		cgo = "1"
-	}
-	compiled := 0
-	build := func(output string, packages ...string) error {
-		args := []string{"build", "-v", "-trimpath", "-buildvcs=false", "-mod=readonly", "-tags=" + strings.Join(c.Tags, ","), "-ldflags=" + join(flags), "-o", output}
-		return command{
-			name: "go", args: append(args, packages...), dir: src,
-			env: []string{"CGO_ENABLED=" + cgo, "GOFLAGS=", "GOWORK=off", "GOOS=linux", "GOARCH=" + b.arch, "GOAMD64=v1", "GOEXPERIMENT="},
-			line: func(line string) {
-				if strings.HasPrefix(line, "go: ") {
-					step.progress(line)
-					return
-				}
-				compiled++
-				step.progress(fmt.Sprintf("%d packages compiled, %s", compiled, line))
-			},
-		}.run(ctx)
-	}
-	// What Go itself would name as we do is built by one command, whose links
-	// run side by side.
-	var together []string
-	for _, bin := range c.Binaries {
-		if path.Base(bin.Package) == bin.Name {
-			together = append(together, bin.Package)
-		} else if err := build(filepath.Join(dir, bin.Name), bin.Package); err != nil {
-			return "", err
-		}
-	}
-	if len(together) > 0 {
-		if err := build(dir+string(filepath.Separator), together...); err != nil {
-			return "", err
-		}
+	if err := g.run(ctx, c.Binaries, dir); err != nil {
+		return "", err
 	}
 	sums := map[string]string{}
 	for _, bin := range c.Binaries {
+		if bin.Link != "" {
+			if err := os.Link(filepath.Join(dir, bin.Link), filepath.Join(dir, bin.Name)); err != nil {
+				return "", err
+			}
+		}
 		if sums[bin.Name], err = fileSum(filepath.Join(dir, bin.Name)); err != nil {
 			return "", err
 		}

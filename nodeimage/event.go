@@ -5,35 +5,37 @@ import (
 	"time"
 )
 
-// State says what an Event reports about its step.
+// State is what an Event says about its step.
 type State string
 
-// States of a step. Each step reports STARTED once, then PROGRESS any number of
-// times, then one of the others.
+// States of a step. A step reports Started once, Progress any number of times,
+// and then exactly one of Cached, Done and Failed.
 const (
 	Started  State = "STARTED"
 	Progress State = "PROGRESS"
-	// Cached: the step's result was there already.
+	// Cached means that the result of an earlier build was reused.
 	Cached State = "CACHED"
 	Done   State = "DONE"
 	Failed State = "FAILED"
 )
 
-// Event is one report of a build's progress.
+// Event reports the progress of one step of a build.
 type Event struct {
-	// Step names the step, as "base", "component etcd", "node", "image".
+	// Step is the name of the step: "base", "component etcd", "node", "image".
 	Step  string
 	State State
-	// Elapsed is the time since the step started. On Cached it is the time that
-	// the result took when it was made.
+	// Elapsed is the time since the step started. In a Cached event it is the
+	// time that the earlier build took.
 	Elapsed time.Duration
-	// Detail is a line for people: what is being done, or what came out.
+	// Detail is one line of text for people: the current activity with its
+	// counts ("compiled 312 of 1250 packages"), or the error.
 	Detail string
-	// Size is the size of the step's result in bytes, once it is there.
+	// Size is the size of the step's result in bytes. It is 0 until the step ends.
 	Size int64
 }
 
-// progressInterval keeps a chatty tool from flooding the listener.
+// progressInterval limits how often a step reports progress, because some
+// tools print thousands of lines.
 const progressInterval = 200 * time.Millisecond
 
 // reporter passes events to the listener, one at a time.
@@ -57,7 +59,7 @@ func (r *reporter) start(name, detail string) *step {
 	return &step{reporter: r, name: name, start: now}
 }
 
-// step is one step under way. Its methods may be called concurrently.
+// step is a running step. Its methods may be called concurrently.
 type step struct {
 	reporter *reporter
 	name     string
@@ -67,21 +69,28 @@ type step struct {
 	last time.Time
 }
 
-// progress reports a detail, unless one was reported a moment ago.
-func (s *step) progress(detail string) {
+// phase reports that a new activity begins. Unlike progress it is never dropped,
+// since the next report may be minutes away.
+func (s *step) phase(detail string) { s.report(detail, true) }
+
+// progress reports the progress of the current activity. It drops reports that follow the last
+// one too closely.
+func (s *step) progress(detail string) { s.report(detail, false) }
+
+func (s *step) report(detail string, always bool) {
 	s.mu.Lock()
 	now := time.Now()
-	quiet := now.Sub(s.last) < progressInterval
-	if !quiet {
+	send := always || now.Sub(s.last) >= progressInterval
+	if send {
 		s.last = now
 	}
 	s.mu.Unlock()
-	if !quiet {
+	if send {
 		s.reporter.send(Event{Step: s.name, State: Progress, Elapsed: now.Sub(s.start), Detail: detail})
 	}
 }
 
-// end reports how the step ended.
+// end reports the outcome of the step.
 func (s *step) end(e entry, cached bool, err error) {
 	ev := Event{Step: s.name, State: Done, Elapsed: time.Since(s.start), Size: e.Size}
 	switch {

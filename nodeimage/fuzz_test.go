@@ -7,8 +7,8 @@ import (
 	"testing/fstest"
 )
 
-// A recipe that FuzzRecipe accepts can be built from: every version it has is
-// found, with names that are safe in paths and arguments.
+// FuzzRecipe checks that every release of a valid recipe can be resolved and that its
+// names are safe in paths and arguments.
 func FuzzRecipe(f *testing.F) {
 	sub, err := fs.Sub(embedded, "kubernetes")
 	if err != nil {
@@ -36,24 +36,24 @@ func FuzzRecipe(f *testing.F) {
 		r, err := loadRecipe(files, nil)
 		if err != nil {
 			if !strings.HasPrefix(err.Error(), "versions.yaml: ") {
-				t.Errorf("%v does not name the file", err)
+				t.Errorf("error %q does not start with the file name", err)
 			}
 			return
 		}
 		for _, version := range append(r.versions(), "") {
 			rel, err := r.release(version)
 			if err != nil || (version != "" && rel.version != version) {
-				t.Fatalf("version %q: %+v, %v", version, rel, err)
+				t.Fatalf("version %q: got %+v, %v", version, rel, err)
 			}
 			for name, reference := range rel.references() {
 				if strings.ContainsAny(reference, " \n") || strings.HasPrefix(reference, "-") {
-					t.Errorf("image %s is %q", name, reference)
+					t.Errorf("image %s: unsafe reference %q", name, reference)
 				}
 			}
 			for _, c := range rel.components {
 				for _, b := range c.Binaries {
 					if b.Node != "" && !fs.ValidPath(b.Node) {
-						t.Errorf("binary %s goes to %q", b.Name, b.Node)
+						t.Errorf("binary %s: unsafe path %q", b.Name, b.Node)
 					}
 				}
 			}

@@ -21,22 +21,23 @@ import (
 )
 
 // composeImages writes the release's container images as an OCI layout in dir.
-// Their digests depend on their content alone.
+// Their digests depend only on their content.
 //
-// An image is one layer: the store of containerd then unpacks it by a bind
-// mount, which works where an overlay mount does not (in a container), and what
-// images have in common is stored once anyway by the squashfs that follows.
+// Each image has a single layer. To unpack a second one, containerd would need an
+// overlay mount, which is not possible if the build itself runs in a container.
+// linkDuplicates stores what several images have in common only once.
 func (b *builder) composeImages(ctx context.Context, root, dir string, binaries map[string]string, step *step) error {
 	out, err := layout.Write(dir, empty.Index)
 	if err != nil {
 		return err
 	}
-	for _, img := range b.release.recipe.Images {
+	all := b.release.recipe.Images
+	for i, img := range all {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
 		ref := b.release.reference(img.Name)
-		step.progress("compose " + ref)
+		step.phase(fmt.Sprintf("composing container image %d of %d, %s", i+1, len(all), img.Name))
 		if err := b.composeImage(ctx, root, out, img, ref, binaries); err != nil {
 			return fmt.Errorf("image %s: %w", img.Name, err)
 		}
@@ -95,8 +96,8 @@ func (b *builder) composeImage(ctx context.Context, root string, out layout.Path
 		layout.WithAnnotations(map[string]string{"io.containerd.image.name": ref}))
 }
 
-// fileLayer is a layer whose uncompressed tar is in a file. It stays
-// uncompressed: only its unpacked content reaches the node.
+// fileLayer is a layer whose tar is a file. The tar is not compressed, because a
+// node only gets its unpacked content.
 type fileLayer struct {
 	file string
 	size int64
@@ -130,7 +131,7 @@ func (l *fileLayer) MediaType() (types.MediaType, error) {
 	return types.OCIUncompressedLayer, nil
 }
 
-// tarDirectory writes the files under dir as a tar, as an OCI archive is.
+// tarDirectory writes the files under dir as a tar.
 func tarDirectory(w io.Writer, dir string) error {
 	tw := tar.NewWriter(w)
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {

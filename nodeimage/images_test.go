@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// fakeRoot is a base system with a few files and links.
+// fakeRoot returns a directory with a few files and links of a base system.
 func fakeRoot(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
@@ -55,7 +55,7 @@ func TestTree(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := content.write(&second); err != nil || !bytes.Equal(first.Bytes(), second.Bytes()) {
-		t.Errorf("the same tree gave two tars (%v)", err)
+		t.Errorf("two tars of the same tree differ (%v)", err)
 	}
 	have := map[string]*tar.Header{}
 	for r := tar.NewReader(&first); ; {
@@ -74,28 +74,28 @@ func TestTree(t *testing.T) {
 		"etc/services": "", "usr/lib/x-linux-gnu/plug/": "", "tmp/": "",
 	} {
 		if h := have[name]; h == nil || h.Linkname != link {
-			t.Errorf("%s: %+v, want a link to %q", name, h, link)
+			t.Errorf("%s: got %+v, want link target %q", name, h, link)
 		}
 	}
 	if h := have["tmp/"]; h != nil && h.Mode != 0o1777 {
-		t.Errorf("/tmp has mode %o", h.Mode)
+		t.Errorf("mode of /tmp: got %o, want 1777", h.Mode)
 	}
 }
 
 func TestTreeErrors(t *testing.T) {
 	root := fakeRoot(t)
 	if err := (tree{}).addFile(root, "usr/sbin/dangling"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("dangling link: %v", err)
+		t.Errorf("dangling link: got error %v, want fs.ErrNotExist", err)
 	}
 	if err := (tree{}).addLayer(root, layerRecipe{Name: "x", Libraries: []string{"usr/lib/*/none/*.so"}}, nil); err == nil {
-		t.Error("a pattern that finds nothing is no error")
+		t.Error("pattern without a match: got no error")
 	}
 	if err := (tree{}).addFile(root, "usr"); err == nil {
-		t.Error("a directory was added as a file")
+		t.Error("directory added as a file: got no error")
 	}
 }
 
-// A real program brings its loader and libraries along.
+// TestTreeFollowsLibraries adds a program and expects its loader and libraries.
 func TestTreeFollowsLibraries(t *testing.T) {
 	content := tree{}
 	if err := content.addFile("/", "/bin/sh"); err != nil {
@@ -108,7 +108,7 @@ func TestTreeFollowsLibraries(t *testing.T) {
 	all := strings.Join(names, " ")
 	for _, want := range []string{"usr/bin/", "libc.so.6", "ld-linux"} {
 		if !strings.Contains(all, want) {
-			t.Errorf("no %s in %s", want, all)
+			t.Errorf("got files %s, want also %s", all, want)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func TestComposeImages(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(m.Manifests) != 1 || m.Manifests[0].Annotations["io.containerd.image.name"] != "pleiad.local/coredns:v1.14.6" {
-			t.Fatalf("index %+v", m)
+			t.Fatalf("got index %+v", m)
 		}
 		image, err := index.Image(m.Manifests[0].Digest)
 		if err != nil {
@@ -149,22 +149,22 @@ func TestComposeImages(t *testing.T) {
 			t.Fatal(err)
 		}
 		if config.Architecture != "amd64" || config.Config.User != "65534" || config.Config.Entrypoint[0] != "/coredns" || len(config.RootFS.DiffIDs) != 1 {
-			t.Errorf("config %+v", config)
+			t.Errorf("got config %+v", config)
 		}
 		layers, err := image.Layers()
 		if err != nil || len(layers) != 1 {
-			t.Fatalf("layers %v, %v", layers, err)
+			t.Fatalf("got layers %v, %v, want one", layers, err)
 		}
 		if mt, err := layers[0].MediaType(); err != nil || mt != types.OCIUncompressedLayer {
-			t.Errorf("media type %s, %v", mt, err)
+			t.Errorf("got media type %s, %v", mt, err)
 		}
 		if left, err := filepath.Glob(filepath.Join(dir, ".layer-*")); err != nil || len(left) > 0 {
-			t.Errorf("left behind: %v, %v", left, err)
+			t.Errorf("temporary files not removed: %v, %v", left, err)
 		}
 		digests = append(digests, m.Manifests[0].Digest.String())
 	}
 	if digests[0] != digests[1] {
-		t.Errorf("the same image has two digests: %v", digests)
+		t.Errorf("got different digests for the same image: %v", digests)
 	}
 	if d, err := empty.Image.Digest(); err != nil || d.String() == digests[0] {
 		t.Errorf("the image is empty (%v)", err)
@@ -177,16 +177,16 @@ func TestCheckAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := checkAgent(self, "arm64"); err == nil {
-		t.Error("an agent for another architecture was accepted")
+		t.Error("agent for another architecture: got no error")
 	}
 	script := filepath.Join(t.TempDir(), "pleiad")
 	if err := os.WriteFile(script, []byte("#!/bin/sh\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if err := checkAgent(script, "amd64"); err == nil {
-		t.Error("a script was accepted as the agent")
+		t.Error("script instead of the agent: got no error")
 	}
 	if err := checkAgent("/bin/ls", "amd64"); err == nil || !strings.Contains(err.Error(), "CGO_ENABLED=0") {
-		t.Errorf("a dynamically linked agent: %v", err)
+		t.Errorf("dynamically linked agent: got error %v, want advice", err)
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"syscall"
 )
 
-// removeTree removes dir and all in it, after undoing every mount beneath: a
-// build that failed may have left the machine's own /dev or /proc there, which
-// must not be walked into.
+// removeTree unmounts everything under dir and then removes it. A failed build
+// may have left the machine's own /dev or /proc mounted there, whose files must
+// survive.
 func removeTree(dir string) error {
 	dir, err := filepath.EvalSymlinks(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -34,8 +34,8 @@ func removeTree(dir string) error {
 	return os.RemoveAll(dir)
 }
 
-// mountsUnder returns the mount points at or beneath dir that mountinfo lists,
-// the last mounted first.
+// mountsUnder returns the mount points in mountinfo that are dir or below it, the
+// most recent first.
 func mountsUnder(mountinfo, dir string) []string {
 	var points []string
 	for line := range strings.Lines(mountinfo) {
@@ -51,7 +51,7 @@ func mountsUnder(mountinfo, dir string) []string {
 	return points
 }
 
-// unescape undoes mountinfo's octal escapes of white space and backslashes.
+// unescape decodes the octal escapes of white space and backslashes in mountinfo.
 func unescape(s string) string {
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {

@@ -1,6 +1,7 @@
 package nodeimage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +11,11 @@ import (
 	"strings"
 )
 
-// nodeStage is part of a node's key: raise it when this file, images.go,
-// tree.go or preload.go change what comes out.
-const nodeStage = 2
+// nodeStage is part of a node's cache key. Raise it when a change to this file,
+// images.go, tree.go, preload.go or duplicates.go changes the root file system.
+const nodeStage = 3
 
-// node makes the node's root file system, complete but for the agent.
+// node builds the node's root file system, with everything except the agent.
 func (b *builder) node(ctx context.Context, base entry, components []entry) (_ entry, err error) {
 	r := b.release.recipe
 	files, err := recipeFiles(r.common, r.files)
@@ -29,7 +30,7 @@ func (b *builder) node(ctx context.Context, base entry, components []entry) (_ e
 	if err != nil {
 		return entry{}, err
 	}
-	step := b.report.start("node", "container images and root file system")
+	step := b.report.start("node", "root file system with container images")
 	e, cached := b.cache.find("node-"+b.release.version, k)
 	defer func() { step.end(e, cached, err) }()
 	if cached {
@@ -38,28 +39,33 @@ func (b *builder) node(ctx context.Context, base entry, components []entry) (_ e
 	binaries := map[string]string{}
 	for i, c := range b.release.components {
 		for _, bin := range c.Binaries {
-			binaries[bin.Name] = components[i].path(bin.Name)
+			// A link uses its target's path, so that a layer stores the program only once.
+			binaries[bin.Name] = components[i].path(cmp.Or(bin.Link, bin.Name))
 		}
 	}
 	e, err = b.cache.make("node-"+b.release.version, k, func(dir string) (string, error) {
 		root := filepath.Join(dir, "rootfs")
-		step.progress("copy the base")
+		step.phase("copying the base system")
 		if err := (command{name: "cp", args: []string{"-a", "--reflink=auto", base.path("rootfs"), root}}).run(ctx); err != nil {
 			return "", err
 		}
+		step.phase("installing files and programs")
 		if err := b.install(ctx, root, files, binaries); err != nil {
 			return "", err
 		}
-		if len(r.Images) == 0 {
-			return k, nil
+		if len(r.Images) > 0 {
+			if err := b.preload(ctx, base.path("rootfs"), root, binaries, step); err != nil {
+				return "", err
+			}
 		}
-		return k, b.preload(ctx, base.path("rootfs"), root, binaries, step)
+		step.phase("linking duplicate files")
+		return k, linkDuplicates(root)
 	})
 	return e, err
 }
 
-// recipeFiles returns the files for the node by their paths there, of folders that
-// have none in common.
+// recipeFiles returns the contents of the files that the folders add to a node,
+// by path. No two folders may have the same file.
 func recipeFiles(folders ...fs.FS) (map[string]string, error) {
 	files := map[string]string{}
 	for _, folder := range folders {
@@ -69,7 +75,7 @@ func recipeFiles(folders ...fs.FS) (map[string]string, error) {
 			}
 			at := strings.TrimPrefix(name, "files/")
 			if _, twice := files[at]; twice {
-				return fmt.Errorf("%s is there twice", name)
+				return fmt.Errorf("%s exists in two folders", name)
 			}
 			data, err := fs.ReadFile(folder, name)
 			files[at] = string(data)
@@ -82,7 +88,8 @@ func recipeFiles(folders ...fs.FS) (map[string]string, error) {
 	return files, nil
 }
 
-// install puts files and binaries in place and enables the node's units.
+// install copies files and binaries to the root file system and enables and
+// disables its systemd units.
 func (b *builder) install(ctx context.Context, root string, files, binaries map[string]string) error {
 	for name, version := range b.release.packages {
 		have, err := command{name: "chroot", args: []string{root, "dpkg-query", "-W", "-f", "${Version}", name}}.output(ctx)
@@ -90,7 +97,7 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 			return err
 		}
 		if upstream(have) != version {
-			return fmt.Errorf("package %s is %s in this Debian, and %s in the recipe: bring that up to date", name, have, version)
+			return fmt.Errorf("package %s has version %s in Debian, but the recipe wants %s: update the recipe", name, have, version)
 		}
 	}
 	for _, dir := range b.release.recipe.Directories {
@@ -98,7 +105,7 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 			return err
 		}
 	}
-	// An image's reference appears in files by its name.
+	// Files refer to images by name, as in @IMAGE_PAUSE@.
 	var pairs []string
 	for name, ref := range b.release.references() {
 		pairs = append(pairs, "@IMAGE_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))+"@", ref)
@@ -111,7 +118,7 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 		}
 		content = references.Replace(content)
 		if strings.Contains(content, "@IMAGE_") {
-			return fmt.Errorf("%s names an image that the release does not have", name)
+			return fmt.Errorf("%s refers to an image that is not in the release", name)
 		}
 		if err := writeAt(root, name, []byte(content), mode); err != nil {
 			return err
@@ -137,8 +144,8 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 	return errors.Join(systemctl("disable", b.release.recipe.Disabled), systemctl("enable", b.release.recipe.Units))
 }
 
-// upstream is the version of a Debian package without what Debian added to it: its
-// own revision, and marks such as +dfsg1 and ~ds1 (deb-version(7)).
+// upstream returns the upstream version of a Debian package: without the Debian
+// revision and suffixes such as +dfsg1 and ~ds1 (see deb-version(7)).
 func upstream(version string) string {
 	if i := strings.IndexAny(version, "+~-"); i >= 0 {
 		return version[:i]
@@ -146,7 +153,7 @@ func upstream(version string) string {
 	return version
 }
 
-// writeAt writes a file under root with exactly that mode.
+// writeAt writes a file under root with exactly the given mode.
 func writeAt(root, name string, data []byte, mode fs.FileMode) error {
 	full := filepath.Join(root, filepath.FromSlash(name))
 	if err := os.MkdirAll(filepath.Dir(full), 0o755); err != nil {
@@ -155,5 +162,5 @@ func writeAt(root, name string, data []byte, mode fs.FileMode) error {
 	if err := os.WriteFile(full, data, mode); err != nil {
 		return err
 	}
-	return os.Chmod(full, mode) // whatever the umask was
+	return os.Chmod(full, mode) // WriteFile applies the umask
 }

@@ -13,17 +13,18 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// payloadStage is part of the payloads' key: raise it when this file changes
-// what comes out.
+// payloadStage is part of the payloads' cache key. Raise it when a change to this
+// file changes the payloads.
 const payloadStage = 1
 
-// agentPath is where a node has the agent's binary.
+// agentPath is the path of the agent's binary in a node.
 const agentPath = "usr/local/bin/pleiad"
 
 // squashLevel is zstd's compression level.
@@ -31,12 +32,12 @@ const squashLevel = 3
 
 const manifestFile = "manifest.json"
 
-// payloads makes what goes into the archive: the payload files at their paths
-// and the manifest. This is the stage that adds the agent.
+// payloads builds the payload files of the archive and its manifest. This stage
+// adds the agent to the root file system.
 func (b *builder) payloads(ctx context.Context, node entry) (_ entry, err error) {
 	agent, err := fileSum(b.options.AgentPath)
 	if err != nil {
-		return entry{}, fmt.Errorf("the agent's binary: %w", err)
+		return entry{}, fmt.Errorf("agent binary: %w", err)
 	}
 	k, err := key("payloads", payloadStage, node.ID, agent, b.options.Kind)
 	if err != nil {
@@ -52,12 +53,15 @@ func (b *builder) payloads(ctx context.Context, node entry) (_ entry, err error)
 		return entry{}, err
 	}
 	e, err = b.cache.make("payloads-"+b.release.version, k, func(dir string) (string, error) {
-		return k, b.squash(ctx, node, dir, agent)
+		return k, b.squash(ctx, node, dir, agent, step)
 	})
 	return e, err
 }
 
-func (b *builder) squash(ctx context.Context, node entry, dir, agent string) error {
+// packed matches the progress bar of mksquashfs: "[====/   ] 200/1240  16%".
+var packed = regexp.MustCompile(`\] +([0-9]+)/([0-9]+) +([0-9]+%)$`)
+
+func (b *builder) squash(ctx context.Context, node entry, dir, agent string, step *step) error {
 	m := archive.Manifest{
 		FormatVersion: archive.FormatVersion,
 		Kind:          b.options.Kind, Version: b.release.version, Architecture: b.arch,
@@ -82,26 +86,31 @@ func (b *builder) squash(ctx context.Context, node entry, dir, agent string) err
 		return err
 	}
 	rootfs := filepath.Join(dir, "lxd/rootfs.squashfs")
-	// The agent is read through a command so that the node's root, which is
-	// kept, need not change; its path reaches the shell as a variable's value.
+	// mksquashfs adds the agent from the output of a command, so that the cached
+	// root file system does not change. The variable protects its path from the shell.
 	err = command{
 		name: "mksquashfs",
 		args: []string{
-			node.path("rootfs"), rootfs, "-noappend", "-no-progress", "-comp", "zstd",
+			node.path("rootfs"), rootfs, "-noappend", "-comp", "zstd",
 			"-Xcompression-level", strconv.Itoa(squashLevel), "-p", agentPath + ` f 0755 0 0 cat "$PLEIAD_AGENT"`,
 		},
 		env: []string{"PLEIAD_AGENT=" + b.options.AgentPath},
+		line: func(line string) {
+			if m := packed.FindStringSubmatch(line); m != nil {
+				step.progress(fmt.Sprintf("packed %s of %s blocks, %s", m[1], m[2], m[3]))
+			}
+		},
 	}.run(ctx)
 	if err != nil {
 		return err
 	}
-	// mksquashfs does not mind a command that fails.
+	// mksquashfs succeeds even if the command fails, so check the result.
 	sum := sha256.New()
 	if err := (command{name: "unsquashfs", args: []string{"-cat", rootfs, agentPath}, stdout: sum}).run(ctx); err != nil {
 		return err
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != agent {
-		return fmt.Errorf("the agent in the image has sha256 %s, %s has %s: did it change meanwhile?", got, b.options.AgentPath, agent)
+		return fmt.Errorf("the agent in the image has SHA-256 %s, want %s: %s changed during the build", got, agent, b.options.AgentPath)
 	}
 	for _, p := range []struct {
 		path   string
@@ -120,12 +129,12 @@ func (b *builder) squash(ctx context.Context, node entry, dir, agent string) err
 	return os.WriteFile(filepath.Join(dir, manifestFile), data, 0o644)
 }
 
-// lxdArchitectures are LXD's names of architectures by Go's.
+// lxdArchitectures maps Go's names of architectures to LXD's.
 var lxdArchitectures = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
-// lxdMetadata returns the metadata tarball of a split LXD image.
+// lxdMetadata returns the metadata tarball of an LXD image in two files.
 func lxdMetadata(m *archive.Manifest) ([]byte, error) {
-	// JSON is YAML.
+	// LXD expects YAML; JSON is a subset of it.
 	data, err := json.Marshal(map[string]any{
 		"architecture":  lxdArchitectures[m.Architecture],
 		"creation_date": m.Created.Unix(),
@@ -156,19 +165,19 @@ func lxdMetadata(m *archive.Manifest) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// checkAgent refuses a binary that would not start in a node.
+// checkAgent returns an error if the binary cannot run in a node.
 func checkAgent(name, arch string) error {
 	f, err := elf.Open(name)
 	if err != nil {
-		return fmt.Errorf("the agent's binary %s: %w", name, err)
+		return fmt.Errorf("agent binary %s: %w", name, err)
 	}
 	defer f.Close()
 	if want := map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}[arch]; f.Machine != want {
-		return fmt.Errorf("the agent's binary %s is for %s, the image is for %s", name, f.Machine, arch)
+		return fmt.Errorf("agent binary %s is for %s, the image is for %s", name, f.Machine, arch)
 	}
 	for _, p := range f.Progs {
 		if p.Type == elf.PT_INTERP {
-			return fmt.Errorf("the agent's binary %s is dynamically linked: build it with CGO_ENABLED=0", name)
+			return fmt.Errorf("agent binary %s is dynamically linked: build it with CGO_ENABLED=0", name)
 		}
 	}
 	return nil

@@ -14,11 +14,11 @@ import (
 	"time"
 )
 
-// importTimeout bounds what containerd may take to start and stop.
-const importTimeout = time.Minute
+// startTimeout limits how long containerd may take to start.
+const startTimeout = time.Minute
 
-// importConfig is containerd's configuration while it serves the build: its
-// store and nothing around it.
+// importConfig configures containerd for the build. It disables everything that
+// importing images does not need.
 const importConfig = `version = 3
 root = %q
 state = %q
@@ -42,8 +42,8 @@ disabled_plugins = [
   address = %q
 `
 
-// preload composes the container images and imports them into the store of the
-// containerd of the node at root, unpacked, by running that containerd here.
+// preload composes the container images and unpacks them into containerd's store
+// in the node at root. It runs the node's containerd on this machine to do so.
 func (b *builder) preload(ctx context.Context, base, root string, binaries map[string]string, step *step) (err error) {
 	images, err := b.cache.temp("images-")
 	if err != nil {
@@ -54,7 +54,7 @@ func (b *builder) preload(ctx context.Context, base, root string, binaries map[s
 		return err
 	}
 
-	// Sockets have short paths only, which a cache directory need not have.
+	// The cache directory's path may be too long for a socket.
 	run, err := os.MkdirTemp("", "pleiad-image-")
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (b *builder) preload(ctx context.Context, base, root string, binaries map[s
 	ctr := func(args ...string) command {
 		return command{name: binaries["ctr"], args: append([]string{"--address", socket, "--namespace", "k8s.io"}, args...)}
 	}
-	step.progress("import the images")
+	step.phase(fmt.Sprintf("importing %d container images", len(b.release.recipe.Images)))
 	load := ctr("images", "import", "--local", "--discard-unpacked-layers", "--snapshotter", "overlayfs", "-")
 	if err := feed(ctx, load, images); err != nil {
 		return err
@@ -79,14 +79,14 @@ func (b *builder) preload(ctx context.Context, base, root string, binaries map[s
 	var want []string
 	for _, ref := range b.release.references() {
 		want = append(want, ref)
-		// kubelet sees managed images only, and removes pinned ones never: a
-		// node cannot get them again.
+		// kubelet sees only managed images, and never removes pinned ones. A node
+		// could not download them again.
 		if err := ctr("images", "label", ref, "io.cri-containerd.image=managed", "io.cri-containerd.pinned=pinned").run(ctx); err != nil {
 			return err
 		}
 	}
-	// Packed layers go when the store is next swept, and removing something
-	// synchronously waits for that.
+	// Removing an image with --sync runs containerd's garbage collector, which
+	// deletes the packed layers.
 	scratch := want[0] + "-sweep"
 	if err := ctr("images", "tag", want[0], scratch).run(ctx); err != nil {
 		return err
@@ -107,7 +107,8 @@ func (b *builder) preload(ctx context.Context, base, root string, binaries map[s
 	if err := stop(); err != nil {
 		return err
 	}
-	// What would make all nodes the same instance, and what is empty now.
+	// Remove containerd's instance ID, which must differ between nodes, and a
+	// temporary directory.
 	for _, left := range []string{"io.containerd.grpc.v1.introspection", "tmpmounts"} {
 		if err := removeTree(filepath.Join(store, left)); err != nil {
 			return err
@@ -116,7 +117,7 @@ func (b *builder) preload(ctx context.Context, base, root string, binaries map[s
 	return nil
 }
 
-// feed runs a program whose standard input is a tar of the files under dir.
+// feed runs a program and writes a tar of the files under dir to its standard input.
 func feed(ctx context.Context, c command, dir string) error {
 	r, w := io.Pipe()
 	written := make(chan struct{})
@@ -126,20 +127,20 @@ func feed(ctx context.Context, c command, dir string) error {
 	}()
 	c.stdin = r
 	err := c.run(ctx)
-	r.Close() // ends the writer, should the program have left early
+	r.Close() // unblocks the writer if the program exited early
 	<-written
 	return err
 }
 
-// startContainerd starts containerd and returns when it is ready. stop ends it
-// and waits; it must be called.
+// startContainerd starts containerd and waits until it is ready. The caller must call stop,
+// which terminates it and waits for it to exit.
 func startContainerd(ctx context.Context, binaries map[string]string, run, store, socket string) (stop func() error, err error) {
 	config := filepath.Join(run, "config.toml")
 	text := fmt.Sprintf(importConfig, store, filepath.Join(run, "state"), socket, socket+".ttrpc")
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		return nil, err
 	}
-	// It tells when it is ready as it tells systemd.
+	// containerd reports that it is ready by systemd's protocol.
 	notify := filepath.Join(run, "notify.sock")
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: notify, Net: "unixgram"})
 	if err != nil {
@@ -162,7 +163,7 @@ func startContainerd(ctx context.Context, binaries map[string]string, run, store
 		<-ended
 		var exit *exec.ExitError
 		if errors.Is(failure, context.Canceled) && !errors.As(failure, &exit) {
-			return nil // as it was told, its store closed
+			return nil // it closed its store and exited with status 0
 		}
 		return failure
 	}
@@ -171,7 +172,7 @@ func startContainerd(ctx context.Context, binaries map[string]string, run, store
 	select {
 	case err = <-ready:
 	case <-ended:
-		err = fmt.Errorf("containerd ended: %w", failure)
+		err = fmt.Errorf("containerd exited: %w", failure)
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	}
@@ -181,9 +182,9 @@ func startContainerd(ctx context.Context, binaries map[string]string, run, store
 	return stop, nil
 }
 
-// awaitReady reads sd_notify messages until one says ready.
+// awaitReady reads sd_notify messages until it receives READY=1.
 func awaitReady(conn *net.UnixConn) error {
-	if err := conn.SetReadDeadline(time.Now().Add(importTimeout)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(startTimeout)); err != nil {
 		return err
 	}
 	buf := make([]byte, 4096)

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// recipe is the content of a versions.yaml; the comments there explain it.
+// recipe is the content of a versions.yaml. The comments there explain the fields.
 type recipe struct {
 	Format      int            `json:"format"`
 	Base        baseRecipe     `json:"base"`
@@ -27,7 +27,7 @@ type recipe struct {
 	Releases    []releaseEntry `json:"releases"`
 
 	files  fs.FS // the recipe's folder
-	common fs.FS // what all recipes have
+	common fs.FS // the folder that all recipes share
 }
 
 type baseRecipe struct {
@@ -49,9 +49,12 @@ type component struct {
 
 func (c component) id() string { return c.Name + "@" + c.Version }
 
+// binary is a program: a Go package to compile, or another name for a binary
+// that was listed before it.
 type binary struct {
 	Name    string `json:"name"`
-	Package string `json:"package"`
+	Package string `json:"package,omitempty"`
+	Link    string `json:"link,omitempty"`
 	Node    string `json:"node,omitempty"`
 }
 
@@ -81,7 +84,7 @@ type releaseEntry struct {
 	Tags       map[string]string `json:"tags,omitempty"`
 }
 
-// release is one release of a recipe with its names looked up.
+// release is one release of a recipe with its components resolved.
 type release struct {
 	recipe     *recipe
 	version    string
@@ -96,7 +99,8 @@ var (
 	tagRule     = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 )
 
-// loadRecipe reads and checks the recipe in a folder; common is what all have.
+// loadRecipe reads and validates the recipe in the folder files. common is the
+// folder that all recipes share.
 func loadRecipe(files, common fs.FS) (*recipe, error) {
 	data, err := fs.ReadFile(files, "versions.yaml")
 	if err != nil {
@@ -112,14 +116,14 @@ func loadRecipe(files, common fs.FS) (*recipe, error) {
 	return r, nil
 }
 
-// release looks up a release by its version; "" is the recipe's first.
+// release returns the release of a version; "" means the recipe's default.
 func (r *recipe) release(version string) (*release, error) {
 	for i := range r.Releases {
 		if version == "" || r.Releases[i].Version == version {
 			return r.resolve(&r.Releases[i])
 		}
 	}
-	return nil, fmt.Errorf("version %q is not in the recipe, which has %s", version, strings.Join(r.versions(), ", "))
+	return nil, fmt.Errorf("unknown version %q, available: %s", version, strings.Join(r.versions(), ", "))
 }
 
 func (r *recipe) versions() []string {
@@ -147,7 +151,7 @@ func (rel *release) reference(image string) string {
 	return rel.recipe.Registry + "/" + image + ":" + rel.tags[image]
 }
 
-// references returns the references of all of the release's images by name.
+// references returns the references of the release's images, by image name.
 func (rel *release) references() map[string]string {
 	all := map[string]string{}
 	for _, img := range rel.recipe.Images {
@@ -156,7 +160,7 @@ func (rel *release) references() map[string]string {
 	return all
 }
 
-// expand puts the component's own values into one of its linker flags.
+// expand replaces variables such as ${version} in one of the component's linker flags.
 func (c component) expand(flag string) (string, error) {
 	parts := strings.SplitN(strings.TrimPrefix(c.Version, "v"), ".", 3)
 	values := map[string]string{"version": c.Version, "major": parts[0], "minor": parts[1], "date": c.Date}
@@ -172,29 +176,29 @@ func (c component) expand(flag string) (string, error) {
 
 func (r *recipe) check() error {
 	if r.Format != 1 {
-		return fmt.Errorf("format is %d, only 1 is known", r.Format)
+		return fmt.Errorf("format %d is not supported, want 1", r.Format)
 	}
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if !nameRule.MatchString(r.Base.Suite) || len(r.Base.Packages) == 0 {
-		bad("base: suite %q with %d packages", r.Base.Suite, len(r.Base.Packages))
+		bad("base: invalid suite %q or no packages", r.Base.Suite)
 	}
 	for _, p := range r.Base.Packages {
 		if !nameRule.MatchString(p) {
-			bad("base: package %q", p)
+			bad("base: invalid package %q", p)
 		}
 	}
 	if len(r.Images) > 0 && !nameRule.MatchString(r.Registry) {
-		bad("registry %q", r.Registry)
+		bad("invalid registry %q", r.Registry)
 	}
 	for _, u := range slices.Concat(r.Units, r.Disabled) {
 		if !nameRule.MatchString(u) {
-			bad("unit %q", u)
+			bad("invalid unit %q", u)
 		}
 	}
 	for _, d := range r.Directories {
 		if !fs.ValidPath(d) {
-			bad("directory %q", d)
+			bad("invalid directory %q", d)
 		}
 	}
 	seen := map[string]bool{}
@@ -220,15 +224,20 @@ func (r *recipe) check() error {
 
 func (r *recipe) checkComponent(c component) error {
 	if !nameRule.MatchString(c.Name) || !versionRule.MatchString(c.Version) || !nameRule.MatchString(c.Module) {
-		return fmt.Errorf("name %q, version %q, module %q", c.Name, c.Version, c.Module)
+		return fmt.Errorf("invalid name %q, version %q or module %q", c.Name, c.Version, c.Module)
 	}
 	if len(c.Binaries) == 0 {
 		return errors.New("no binaries")
 	}
+	compiled := map[string]bool{}
 	for _, b := range c.Binaries {
-		if !nameRule.MatchString(b.Name) || b.Package == "" || b.Node != "" && !fs.ValidPath(b.Node) {
-			return fmt.Errorf("binary %q of package %q at %q", b.Name, b.Package, b.Node)
+		if !nameRule.MatchString(b.Name) || b.Node != "" && !fs.ValidPath(b.Node) {
+			return fmt.Errorf("invalid binary name %q or path %q", b.Name, b.Node)
 		}
+		if (b.Package == "") == (b.Link == "") || b.Link != "" && !compiled[b.Link] {
+			return fmt.Errorf("binary %s needs either a package or a link to a compiled binary, has package %q and link %q", b.Name, b.Package, b.Link)
+		}
+		compiled[b.Name] = b.Link == ""
 	}
 	for _, f := range c.LDFlags {
 		if _, err := c.expand(f); err != nil {
@@ -245,7 +254,7 @@ func (r *recipe) checkComponent(c component) error {
 	return nil
 }
 
-// requiresExactly reports whether a go.mod requires a module at a version.
+// requiresExactly reports whether a go.mod requires this version of a module.
 func requiresExactly(mod, module, version string) bool {
 	for line := range strings.Lines(mod) {
 		line, _, _ = strings.Cut(line, "//")
@@ -259,7 +268,7 @@ func requiresExactly(mod, module, version string) bool {
 
 func (r *recipe) checkRelease(e *releaseEntry) error {
 	if !versionRule.MatchString(e.Version) {
-		return errors.New("not a version")
+		return errors.New("invalid version")
 	}
 	rel, err := r.resolve(e)
 	if err != nil {
@@ -267,34 +276,34 @@ func (r *recipe) checkRelease(e *releaseEntry) error {
 	}
 	for p := range e.Packages {
 		if !nameRule.MatchString(p) {
-			return fmt.Errorf("package %q", p)
+			return fmt.Errorf("invalid package %q", p)
 		}
 	}
 	binaries, names := map[string]bool{}, map[string]bool{}
 	for _, c := range rel.components {
 		if names[c.Name] {
-			return fmt.Errorf("two versions of component %s", c.Name)
+			return fmt.Errorf("component %s is listed in two versions", c.Name)
 		}
 		names[c.Name] = true
 		for _, b := range c.Binaries {
 			if binaries[b.Name] {
-				return fmt.Errorf("two binaries %s", b.Name)
+				return fmt.Errorf("binary %s is built by two components", b.Name)
 			}
 			binaries[b.Name] = true
 		}
 	}
 	for _, img := range r.Images {
 		if !nameRule.MatchString(img.Name) || !tagRule.MatchString(e.Tags[img.Name]) {
-			return fmt.Errorf("image %q has tag %q", img.Name, e.Tags[img.Name])
+			return fmt.Errorf("image %q has the invalid tag %q", img.Name, e.Tags[img.Name])
 		}
 		for p, b := range img.Files {
 			if !fs.ValidPath(p) || !binaries[b] {
-				return fmt.Errorf("image %s: binary %q at %q", img.Name, b, p)
+				return fmt.Errorf("image %s: unknown binary %q or invalid path %q", img.Name, b, p)
 			}
 		}
 		for _, name := range img.Layers {
 			if !slices.ContainsFunc(r.Layers, func(l layerRecipe) bool { return l.Name == name }) {
-				return fmt.Errorf("image %s: no layer %q", img.Name, name)
+				return fmt.Errorf("image %s: unknown layer %q", img.Name, name)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 )
 
-// kubernetesFiles returns the embedded recipe, as files that a test may change.
+// kubernetesFiles returns a copy of the embedded recipe that a test may change.
 func kubernetesFiles(t *testing.T) fstest.MapFS {
 	t.Helper()
 	files := fstest.MapFS{}
@@ -30,8 +30,8 @@ func kubernetesFiles(t *testing.T) fstest.MapFS {
 	return files
 }
 
-// The recipe that is shipped is sound: loading it compares versions.yaml with
-// the modules' own requirements.
+// TestEmbeddedRecipe loads the embedded recipe, which compares versions.yaml with the
+// requirements of the modules.
 func TestEmbeddedRecipe(t *testing.T) {
 	files := kubernetesFiles(t)
 	r, err := loadRecipe(files, nil)
@@ -44,11 +44,11 @@ func TestEmbeddedRecipe(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c.Requires != "" && !strings.Contains(module["go.sum"], c.Requires+" "+c.Version+" h1:") {
-			t.Errorf("modules/%s/module.sum has no checksum of %s %s", c.Module, c.Requires, c.Version)
+			t.Errorf("modules/%s/module.sum has no checksum for %s %s", c.Module, c.Requires, c.Version)
 		}
 		for name := range module {
 			if strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, ".in") {
-				t.Errorf("component %s is built from %s", c.Name, name)
+				t.Errorf("component %s: %s is part of the build", c.Name, name)
 			}
 		}
 	}
@@ -59,7 +59,7 @@ func TestEmbeddedRecipe(t *testing.T) {
 		}
 		for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
 			if got, want := rel.reference(name), "pleiad.local/"+name+":"+rel.version; got != want {
-				t.Errorf("reference of %s is %s, kubeadm asks for %s", name, got, want)
+				t.Errorf("reference of %s: got %s, want %s as in kubeadm", name, got, want)
 			}
 		}
 		node := map[string]bool{}
@@ -70,12 +70,12 @@ func TestEmbeddedRecipe(t *testing.T) {
 		}
 		for _, p := range []string{"usr/bin/kubelet", "usr/bin/kubeadm", "usr/local/bin/containerd", "usr/local/sbin/runc", "opt/cni/bin/flannel"} {
 			if !node[p] {
-				t.Errorf("release %s puts nothing at %s", rel.version, p)
+				t.Errorf("release %s does not install %s", rel.version, p)
 			}
 		}
 	}
 	if _, err := r.release("v0.0.1"); err == nil {
-		t.Error("an unknown version was found")
+		t.Error("unknown version: got no error")
 	}
 }
 
@@ -101,25 +101,26 @@ func TestRecipeErrors(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if !strings.Contains(text, tt.old) {
-				t.Fatalf("versions.yaml has no %q to change", tt.old)
+				t.Fatalf("versions.yaml does not contain %q", tt.old)
 			}
 			changed := maps.Clone(files)
 			changed["versions.yaml"] = &fstest.MapFile{Data: []byte(strings.Replace(text, tt.old, tt.new, 1))}
 			if _, err := loadRecipe(changed, nil); err == nil {
-				t.Error("it was accepted")
+				t.Error("got no error")
 			}
 		})
 	}
 }
 
-// Nodes of two releases can be side by side in a cluster.
-func TestReleasesSideBySide(t *testing.T) {
+// TestMixedReleases checks that a cluster can have nodes of two releases: images that
+// run on all nodes must have the same reference in every release.
+func TestMixedReleases(t *testing.T) {
 	r, err := loadRecipe(kubernetesFiles(t), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if def, err := r.release(""); err != nil || def.version != r.versions()[0] {
-		t.Errorf("default release: %+v, %v", def, err)
+		t.Errorf("default release: got %+v, %v, want %s", def, err, r.versions()[0])
 	}
 	for _, version := range r.versions() {
 		rel, err := r.release(version)
@@ -127,11 +128,11 @@ func TestReleasesSideBySide(t *testing.T) {
 			t.Fatal(err)
 		}
 		if want := "kubernetes-" + version[:strings.LastIndex(version, ".")]; rel.components[0].Module != want {
-			t.Errorf("%s is built from %s, want %s", version, rel.components[0].Module, want)
+			t.Errorf("module of %s: got %s, want %s", version, rel.components[0].Module, want)
 		}
 		for _, name := range []string{"kube-proxy", "coredns", "flannel"} {
 			if got, want := rel.reference(name), "pleiad.local/"+name+":node"; got != want {
-				t.Errorf("%s calls %s %s, want %s", version, name, got, want)
+				t.Errorf("reference of %s in %s: got %s, want %s", name, version, got, want)
 			}
 		}
 	}
@@ -145,18 +146,18 @@ func TestExpand(t *testing.T) {
 	}
 }
 
-func TestVersions(t *testing.T) {
+func TestFindRecipe(t *testing.T) {
 	for _, kind := range []string{"", "kubernetes", Kubernetes} {
-		if v, err := Versions(kind); err != nil || len(v) == 0 {
-			t.Errorf("Versions(%q) = %v, %v", kind, v, err)
+		if r, _, err := findRecipe(kind); err != nil || len(r.versions()) == 0 {
+			t.Errorf("findRecipe(%q): got error %v, want a recipe with versions", kind, err)
 		}
 	}
-	if _, err := Versions("MESOS"); err == nil {
-		t.Error("a kind without a recipe has versions")
+	if _, _, err := findRecipe("MAINFRAME"); err == nil {
+		t.Error("kind without a recipe: got no error")
 	}
 }
 
-// Every kind's recipe is sound, and has files for the node that are its own.
+// TestKinds loads the recipe of every kind and checks the files for its nodes.
 func TestKinds(t *testing.T) {
 	for _, kind := range Kinds {
 		r, _, err := findRecipe(strings.ToLower(kind))
@@ -169,11 +170,11 @@ func TestKinds(t *testing.T) {
 		}
 		for _, name := range []string{"etc/systemd/system/pleiad-agent.service", "etc/systemd/system/containerd.service"} {
 			if files[name] == "" {
-				t.Errorf("%s: nothing at %s", kind, name)
+				t.Errorf("%s: %s is missing", kind, name)
 			}
 		}
 		if _, err := recipeFiles(r.files, r.files); err == nil {
-			t.Errorf("%s: files that are there twice", kind)
+			t.Errorf("%s: files in two folders: got no error", kind)
 		}
 	}
 	r, _, err := findRecipe(Swarm)
@@ -182,11 +183,11 @@ func TestKinds(t *testing.T) {
 	}
 	for _, rel := range r.Releases {
 		if rel.Version != "v"+rel.Packages["docker.io"] {
-			t.Errorf("release %s has Docker %s", rel.Version, rel.Packages["docker.io"])
+			t.Errorf("release %s: got Docker %s, want the same version", rel.Version, rel.Packages["docker.io"])
 		}
 	}
 	if _, _, err := findRecipe("nomad"); err == nil {
-		t.Error("a recipe of no kind")
+		t.Error("unknown kind: got no error")
 	}
 }
 
@@ -195,7 +196,7 @@ func TestUpstream(t *testing.T) {
 		"20.10.24+dfsg1-1+deb12u1": "20.10.24", "1.6.20~ds1-1": "1.6.20", "4.1.0": "4.1.0", "2.36-9+deb12u10": "2.36", "20.10.240-1": "20.10.240",
 	} {
 		if got := upstream(version); got != want {
-			t.Errorf("of %s: %s, want %s", version, got, want)
+			t.Errorf("upstream(%q): got %s, want %s", version, got, want)
 		}
 	}
 }

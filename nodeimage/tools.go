@@ -8,8 +8,7 @@ import (
 	"slices"
 )
 
-// tool is a program or a file that the builder needs, and the Debian package
-// that has it.
+// tool is a program or a file that the builder needs, with its Debian package.
 type tool struct {
 	program, file, debian string
 }
@@ -28,8 +27,8 @@ var tools = []tool{
 	{file: "/usr/share/keyrings/debian-archive-keyring.gpg", debian: "debian-archive-keyring"},
 }
 
-// Packages returns the Debian packages that the builder needs, sorted. Go is
-// not among them: Debian 12's is too old for the components.
+// Packages returns the Debian packages that the builder needs, sorted. Go is not
+// one of them, because the version in Debian 12 is too old.
 func Packages() []string {
 	var names []string
 	for _, t := range tools {
@@ -39,7 +38,7 @@ func Packages() []string {
 	return slices.Compact(names)
 }
 
-// checkTools says all that is missing at once, and how to get it.
+// checkTools returns an error that lists all missing tools and how to install them.
 func checkTools() error {
 	var missing []string
 	var errs []error
@@ -56,7 +55,7 @@ func checkTools() error {
 		}
 	}
 	if _, err := exec.LookPath("go"); err != nil {
-		errs = append(errs, fmt.Errorf("the Go toolchain, 1.26 or newer (https://go.dev/dl/): %w", err))
+		errs = append(errs, fmt.Errorf("install Go 1.26 or newer (https://go.dev/dl/): %w", err))
 	}
 	if len(errs) == 0 {
 		return nil
@@ -64,5 +63,5 @@ func checkTools() error {
 	if slices.Sort(missing); len(missing) > 0 {
 		errs = append(errs, fmt.Errorf("install with: apt-get install --no-install-recommends %s", join(slices.Compact(missing))))
 	}
-	return fmt.Errorf("build a node image: tools are missing: %w", errors.Join(errs...))
+	return fmt.Errorf("missing tools: %w", errors.Join(errs...))
 }

@@ -19,17 +19,17 @@ import (
 // without a leading slash. The same tree always gives the same tar.
 type tree map[string]node
 
-// node is a directory, a symbolic link, or a file with its content here or in
-// a file of the build machine.
+// node is a directory, a symbolic link or a file.
 type node struct {
 	mode fs.FileMode
-	link string
-	data string
-	file string
+	link string // target, for a symbolic link
+	data string // content, for a small file
+	file string // path of the content on the build machine, for other files
+	same string // name of the same file earlier in the tar, for a hard link
 }
 
-// skeleton returns what programs expect of any root: Debian's merged /usr,
-// names for the users that we run as, and a /tmp.
+// skeleton returns the directories and files that every program expects: Debian's
+// merged /usr, the names of the users in our images, and /tmp.
 func skeleton() tree {
 	t := tree{
 		"tmp":               {mode: fs.ModeDir | 0o1777},
@@ -46,8 +46,8 @@ func skeleton() tree {
 	return t
 }
 
-// addLayer adds what a layer recipe takes from the base system at root.
-// applets are the commands that the layer's multi-call program has.
+// addLayer adds the files that a layer recipe takes from the base system at root.
+// applets are the commands that the layer's multi-call program implements.
 func (t tree) addLayer(root string, l layerRecipe, applets []string) error {
 	files := slices.Concat(l.Programs, l.Files)
 	for _, pattern := range l.Libraries {
@@ -56,7 +56,7 @@ func (t tree) addLayer(root string, l layerRecipe, applets []string) error {
 			return err
 		}
 		if len(found) == 0 {
-			return fmt.Errorf("layer %s: nothing is at %s", l.Name, pattern)
+			return fmt.Errorf("layer %s: no file matches %s", l.Name, pattern)
 		}
 		for _, f := range found {
 			files = append(files, strings.TrimPrefix(f, root+"/"))
@@ -73,8 +73,8 @@ func (t tree) addLayer(root string, l layerRecipe, applets []string) error {
 		}
 	}
 	for _, name := range applets {
-		// The commands' directories are busybox's own idea; all are in /usr/bin,
-		// and none hides a real program.
+		// Put all commands in /usr/bin, whatever directory busybox lists, but do not
+		// replace a real program.
 		if p := "usr/bin/" + path.Base(name); t[p].mode == 0 {
 			t[p] = node{mode: fs.ModeSymlink | 0o777, link: "/" + l.Applets}
 		}
@@ -82,8 +82,8 @@ func (t tree) addLayer(root string, l layerRecipe, applets []string) error {
 	return nil
 }
 
-// addFile adds a file of the system at root, what it links to, and the shared
-// libraries and the loader that it needs.
+// addFile adds a file of the system at root, the target if it is a symbolic link,
+// and the shared libraries and the loader that it needs.
 func (t tree) addFile(root, name string) error {
 	name = merged(name)
 	if _, ok := t[name]; ok {
@@ -106,7 +106,7 @@ func (t tree) addFile(root, name string) error {
 		return t.addFile(root, link)
 	}
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is not a file", name)
+		return fmt.Errorf("%s is not a regular file", name)
 	}
 	t[name] = node{mode: info.Mode().Perm(), file: full}
 	needed, err := neededBy(full)
@@ -125,7 +125,7 @@ func (t tree) addFile(root, name string) error {
 	return nil
 }
 
-// merged returns a path of Debian's merged /usr by its only real name.
+// merged returns the path of a file after Debian's /usr merge: /bin/sh is usr/bin/sh.
 func merged(name string) string {
 	name = strings.TrimPrefix(path.Clean("/"+name), "/")
 	switch first, _, _ := strings.Cut(name, "/"); first {
@@ -135,8 +135,8 @@ func merged(name string) string {
 	return name
 }
 
-// neededBy returns the libraries that an ELF file names, and its loader by its
-// path; of any other file, nothing.
+// neededBy returns the names of the shared libraries that an ELF file needs and
+// the path of its loader. For other files it returns nothing.
 func neededBy(name string) ([]string, error) {
 	f, err := elf.Open(name)
 	var format *elf.FormatError
@@ -176,10 +176,10 @@ func findLibrary(root, lib string) (string, error) {
 			return strings.TrimPrefix(found[0], root+"/"), nil
 		}
 	}
-	return "", fmt.Errorf("library %s is not in the base system", lib)
+	return "", fmt.Errorf("library %s not found in the base system", lib)
 }
 
-// write writes the tree as a tar: sorted, owned by root, without times.
+// write writes the tree as a tar, sorted by name, owned by root, without times.
 func (t tree) write(w io.Writer) error {
 	all := maps.Clone(t)
 	for name := range t {
@@ -190,8 +190,15 @@ func (t tree) write(w io.Writer) error {
 		}
 	}
 	tw := tar.NewWriter(w)
+	written := map[string]string{} // maps a file's source path to its name in the tar
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if err := all[name].write(tw, name); err != nil {
+		n := all[name]
+		if n.file != "" {
+			if n.same = written[n.file]; n.same == "" {
+				written[n.file] = name
+			}
+		}
+		if err := n.write(tw, name); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -206,6 +213,8 @@ func (n node) write(tw *tar.Writer, name string) error {
 		h.Mode = int64(n.mode & 0o7777)
 	case n.link != "":
 		h.Typeflag, h.Linkname = tar.TypeSymlink, n.link
+	case n.same != "":
+		h.Typeflag, h.Linkname = tar.TypeLink, n.same
 	case n.file != "":
 		f, err := os.Open(n.file)
 		if err != nil {

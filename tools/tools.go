@@ -1,7 +1,6 @@
 //go:build tools
 
-// Package tools pins the programs that checking the repository needs, apart
-// from what the product needs.
+// Package tools pins the versions of the linters, separately from the product's dependencies.
 package tools
 
 import _ "honnef.co/go/tools/cmd/staticcheck"

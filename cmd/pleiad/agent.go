@@ -15,7 +15,7 @@ func agentCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "agent",
 		Short:  "Run the agent inside a node",
-		Hidden: true, // node images start it; nobody types it
+		Hidden: true, // only node images start it
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)

@@ -17,13 +17,16 @@ func devboxCommand() *cobra.Command {
 	var address string
 	up := &cobra.Command{
 		Use:   "up [-- SERVER-FLAG ...]",
-		Short: "Make this machine a whole Pleiad, down to a running cluster",
-		Long: `Make this machine a whole Pleiad: LXD daemons of its own as hosts, a server,
-and what an operator and a tenant set up, down to a running cluster. What is
-there already is left as it is. As root; "make devbox" installs what it needs.`,
+		Short: "Start a complete installation with a cluster",
+		Long: `Start a complete installation on this machine: LXD daemons as hosts, a server, a tenant, a
+project and a running cluster. Existing parts are kept.
+
+This needs root privileges. "make devbox" installs the required packages first.`,
+		Example: `  pleiad devbox up --image dist/kubernetes-v1.37.1.tar
+  pleiad devbox up --hosts 2 --cluster '' -- --log-level debug`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if n := cmd.ArgsLenAtDash(); n > 0 || n < 0 && len(args) > 0 {
-				return fmt.Errorf("%q is no flag; those of the server come after --", args[0])
+				return fmt.Errorf("unexpected argument %q; flags of the server must follow --", args[0])
 			}
 			return nil
 		},
@@ -49,25 +52,27 @@ there already is left as it is. As root; "make devbox" installs what it needs.`,
 		},
 	}
 	f := up.Flags()
-	f.StringVar(&address, "address", devbox.DefaultAddress.String(), "the bridge's own `ADDRESS` and prefix")
-	f.StringVar(&o.Bridge, "bridge", "pleiad0", "`NAME` of the bridge")
-	f.IntVar(&o.Port, "port", server.DefaultPort, "port of the server; the LXD daemons take those after it")
-	f.IntVar(&o.Hosts, "hosts", 1, "how many LXD daemons to run as hosts")
 	f.StringVar(&o.Image, "image", "", "`FILE` of the node image")
-	f.StringVar(&o.Cluster, "cluster", "demo", "name of the cluster to make; empty makes none")
-	f.IntVar(&o.Workers, "workers", 2, "workers of the cluster")
+	f.StringVar(&o.Cluster, "cluster", "demo", "`NAME` of the cluster to create; empty for none")
+	f.IntVar(&o.Workers, "workers", 2, "`NUMBER` of workers")
+	f.IntVar(&o.Hosts, "hosts", 1, "`NUMBER` of LXD daemons to run as hosts")
+	f.IntVar(&o.Port, "port", server.DefaultPort, "`PORT` of the server; the LXD daemons use the next ones")
+	f.StringVar(&o.Bridge, "bridge", "pleiad0", "`NAME` of the network bridge")
+	f.StringVar(&address, "address", devbox.DefaultAddress.String(), "`ADDRESS` of the bridge, with its prefix length")
 	down := &cobra.Command{
 		Use:   "down",
-		Short: "Remove all of it: containers, daemons, bridge, firewall rules and files",
+		Short: "Remove the installation",
+		Long:  "Remove the installation: containers, daemons, the bridge, firewall rules and files.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return devbox.Down(cmd.Context(), o.Dir, cmd.OutOrStdout())
 		},
 	}
 	env := &cobra.Command{
-		Use:   "env",
-		Short: "Print what a shell needs to use it: eval \"$(pleiad devbox env)\"",
-		Args:  cobra.NoArgs,
+		Use:     "env",
+		Short:   "Print shell commands that configure pleiad for the devbox",
+		Args:    cobra.NoArgs,
+		Example: `  eval "$(pleiad devbox env)"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			exe, err := os.Executable()
 			if err != nil {
@@ -81,8 +86,11 @@ there already is left as it is. As root; "make devbox" installs what it needs.`,
 			return nil
 		},
 	}
-	c := &cobra.Command{Use: "devbox", Short: "Pleiad on one machine, to try it", Args: cobra.NoArgs}
-	c.PersistentFlags().StringVar(&o.Dir, "dir", defaultDevbox, "`DIR` that holds all of it")
+	c := &cobra.Command{
+		Use: "devbox", Short: "Run a complete installation on this machine", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	c.PersistentFlags().StringVar(&o.Dir, "dir", defaultDevbox, "`DIRECTORY` of the installation")
 	c.AddCommand(up, down, env)
 	return c
 }

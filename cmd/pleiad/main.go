@@ -1,11 +1,13 @@
-// Command pleiad is all of Pleiad in one program: the server, the agent inside
-// nodes, the devbox, and the command line its users have. It is wiring: which
-// kinds of cluster and which drivers there are is said here.
+// Command pleiad contains all of Pleiad: the server, the agent inside nodes, the devbox, and
+// the command line for users. This package only connects the parts: it names the available
+// kinds of cluster and drivers.
 package main
 
 import (
 	"context"
 	"os"
+
+	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/cli"
 )
@@ -15,5 +17,10 @@ var version, commit string
 
 func main() {
 	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Version: version}
-	os.Exit(cli.Run(context.Background(), env, os.Args[1:], serverCommand(), restoreCommand(), agentCommand(), devboxCommand()))
+	os.Exit(cli.Run(context.Background(), env, os.Args[1:], commands()...))
+}
+
+// commands returns the commands that do not talk to a server.
+func commands() []*cobra.Command {
+	return []*cobra.Command{serverCommand(), restoreCommand(), agentCommand(), devboxCommand()}
 }

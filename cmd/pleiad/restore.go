@@ -20,22 +20,22 @@ func restoreCommand() *cobra.Command {
 	var check bool
 	c := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Restore a backup, where no server runs",
-		Long: `Restore a backup to the data directory of a server that is to be started, or to
-an external etcd. There must be no store yet. The whole file is checked before
-anything is written, and nothing is left half-restored.
+		Short: "Restore a backup",
+		Long: `Restore a backup to the data directory of a new server, or to an external etcd. An existing
+store is never overwritten. The file is checked completely before anything is written.
 
-Make sure that no server of the installation that was backed up runs any more:
-two would work on the same hosts. VMs that were made after the backup are not
-removed from their hosts until that is asked for: see "pleiad orphans list"
-once the server runs. Image files are not in a backup; upload them again.`,
+Stop all servers of the old installation first: otherwise two installations would manage the
+same hosts. VMs that were created after the backup stay on their hosts until you remove them:
+see "pleiad orphan list". A backup contains no image files; upload them again.`,
+		Example: `  pleiad restore backup --data-dir /var/lib/pleiad/server --seal-key seal.key
+  pleiad restore backup --seal-key seal.key --check`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.DataDir == "" && len(o.EtcdEndpoints) == 0 && !check {
-				return errors.New("say where to restore to: --data-dir, or --etcd-endpoints")
+				return errors.New("--data-dir or --etcd-endpoints is required")
 			}
 			if o.DataDir == "" && o.SealKey == "" {
-				return errors.New("say where the key file is: --seal-key")
+				return errors.New("--seal-key is required without --data-dir")
 			}
 			o.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 			run := func() (backup.Summary, error) { return server.Restore(cmd.Context(), o, args[0]) }
@@ -60,16 +60,16 @@ once the server runs. Image files are not in a backup; upload them again.`,
 			}
 			fmt.Fprintf(out, "%s %d objects of %s, revision %d, sealed with %s\n", done, objects, s.Time.Format(time.RFC3339), s.Revision, strings.Join(s.Keys, ", "))
 			if n := s.Objects["images"]; n > 0 && !check {
-				fmt.Fprintf(out, "Image files are not in a backup: upload the files of %d images again, under their names, "+
-					"or copy the directory images from the old data directory to the new one\n", n)
+				fmt.Fprintf(out, "The backup contains no image files. Upload the files of %d images again under their names, "+
+					"or copy the directory images from the old data directory to the new one.\n", n)
 			}
 			return nil
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.DataDir, "data-dir", "", "`DIR` of the server that is to be started")
-	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` of the key that seals the store (default: seal.key in the data directory)")
+	f.StringVar(&o.DataDir, "data-dir", "", "`DIRECTORY` of the new server's data")
+	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store (default: seal.key in the data directory)")
+	f.BoolVar(&check, "check", false, "only check that the backup can be restored with this key")
 	etcdFlags(f, &o)
-	f.BoolVar(&check, "check", false, "only check that FILE could be restored with that key")
 	return c
 }

@@ -15,8 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 
-// TestRestoreCommand restores by the command, and is told what is wrong with
-// other uses of it.
+// TestRestoreCommand checks a restore, and the errors of wrong command lines.
 func TestRestoreCommand(t *testing.T) {
 	o := storetest.Options(t)
 	s, err := store.Open(t.Context(), o)
@@ -49,14 +48,14 @@ func TestRestoreCommand(t *testing.T) {
 		"accepts 1 arg": {"--data-dir", dir},
 	} {
 		if _, stderr, code := run(args...); code == cli.ExitOK || !strings.Contains(stderr, want) {
-			t.Errorf("%q: exit %d: %s", args, code, stderr)
+			t.Errorf("%q: got exit %d and %q, want an error with %q", args, code, stderr, want)
 		}
 	}
 	if out, stderr, code := run(file, "--seal-key", key, "--check"); code != cli.ExitOK || !strings.HasPrefix(out, "Checked 0 objects of 2027-01-15T08:00:00Z") {
 		t.Errorf("--check: exit %d: %s%s", code, out, stderr)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "store")); !os.IsNotExist(err) {
-		t.Errorf("--check wrote something: %v", err)
+		t.Errorf("--check created a store: %v", err)
 	}
 	out, stderr, code := run(file, "--data-dir", dir, "--seal-key", key, "-o", "json")
 	var summary backup.Summary
@@ -67,6 +66,6 @@ func TestRestoreCommand(t *testing.T) {
 		t.Error(err)
 	}
 	if _, stderr, code := run(file, "--data-dir", dir, "--seal-key", key); code != cli.ExitError || !strings.Contains(stderr, "there is a store already") {
-		t.Errorf("over a store: exit %d: %s", code, stderr)
+		t.Errorf("restore over a store: got exit %d and %q, want an error", code, stderr)
 	}
 }

@@ -28,9 +28,11 @@ func serverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "Run a server",
-		Long: `Run a server. Its data directory holds everything it keeps: the store, image
-files, the key that seals the store (back it up apart from the rest), and, once
-it has started, the administrator's token in admin.token.`,
+		Long: `Run a server. Its data directory contains the store, the image files, the key that encrypts
+the store (seal.key), and the administrator's token (admin.token). Keep a copy of the key in
+another place than your backups.`,
+		Example: `  pleiad server --data-dir /var/lib/pleiad/server
+  pleiad server --etcd-endpoints https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var l slog.Level
@@ -43,7 +45,7 @@ it has started, the administrator's token in admin.token.`,
 				fmt.Fprintf(cmd.OutOrStdout(), "serving on https://%s\nSHA-256 of its CA: %s\n", address, fingerprint)
 				if readyFile != "" {
 					if err := os.WriteFile(readyFile, []byte(fingerprint+"\n"), 0o600); err != nil {
-						o.Logger.Error("the ready file could not be written", "error", err)
+						o.Logger.Error("cannot write the ready file", "error", err)
 					}
 				}
 			}
@@ -53,21 +55,21 @@ it has started, the administrator's token in admin.token.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.DataDir, "data-dir", "/var/lib/pleiad/server", "`DIR` that holds everything the server keeps")
-	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` of the key that seals the store, the same for all servers of one etcd (default: seal.key in the data directory)")
+	f.StringVar(&o.DataDir, "data-dir", "/var/lib/pleiad/server", "`DIRECTORY` of the server's data")
 	f.StringVar(&o.Listen, "listen", fmt.Sprintf(":%d", server.DefaultPort), "`ADDRESS` to serve HTTPS on")
-	f.StringSliceVar(&o.Advertise, "advertise", nil, "names and addresses by which users and nodes reach this server (default: all of the machine's)")
+	f.StringSliceVar(&o.Advertise, "advertise", nil, "`NAMES` and IP addresses that users and nodes use for this server, comma separated (default: those of the machine)")
+	f.StringVar(&level, "log-level", "info", "`LEVEL` of the log: debug, info, warn or error")
+	f.StringVar(&readyFile, "ready-file", "", "`FILE` to write the SHA-256 of the CA to once the server is ready")
+	f.DurationVar(&o.CertificateValidity, "certificate-validity", pki.LeafValidity, "`LIFETIME` of cluster certificates; they are renewed after two thirds of it")
+	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store, the same for all servers of an etcd (default: seal.key in the data directory)")
 	etcdFlags(f, &o)
-	f.DurationVar(&o.CertificateValidity, "certificate-validity", pki.LeafValidity, "how long the certificates of clusters are good, which are renewed after two thirds of it")
-	f.StringVar(&readyFile, "ready-file", "", "`FILE` to write the SHA-256 of the CA to once the server answers")
-	f.StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	return c
 }
 
-// etcdFlags say where an external etcd is.
+// etcdFlags adds the flags for an external etcd.
 func etcdFlags(f *pflag.FlagSet, o *server.Options) {
-	f.StringSliceVar(&o.EtcdEndpoints, "etcd-endpoints", nil, "URLs of an external etcd; without, one is embedded")
-	f.StringVar(&o.EtcdCA, "etcd-cacert", "", "`FILE` with the CA of the external etcd")
-	f.StringVar(&o.EtcdCert, "etcd-cert", "", "`FILE` with our certificate for the external etcd")
-	f.StringVar(&o.EtcdKey, "etcd-key", "", "`FILE` with its key")
+	f.StringSliceVar(&o.EtcdEndpoints, "etcd-endpoints", nil, "`URLS` of an external etcd, comma separated (default: an embedded etcd)")
+	f.StringVar(&o.EtcdCA, "etcd-cacert", "", "`FILE` with the CA certificate of the external etcd")
+	f.StringVar(&o.EtcdCert, "etcd-cert", "", "`FILE` with the client certificate for the external etcd")
+	f.StringVar(&o.EtcdKey, "etcd-key", "", "`FILE` with the key of the client certificate")
 }

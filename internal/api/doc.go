@@ -1,38 +1,35 @@
-// Package api serves Pleiad over HTTP: the resource model of Photon
-// Controller's v1.1 API under /v1, with OpenAPI 3.1 generated from the Go types
-// at /v1/openapi.json and /v1/openapi.yaml, and what nodes ask of their
-// controller under /node/v1.
+// Package api serves Pleiad over HTTP. Users get the resource model of Photon
+// Controller's v1.1 API under /v1, described by an OpenAPI 3.1 document at
+// /v1/openapi.json and /v1/openapi.yaml. The agents inside nodes use /node/v1,
+// and other replicas of the server use /replica/v1.
 //
-// # What a request meets
+// # Nouns
 //
-// In this order: a request id (the client's own REQUEST-ID if it is decent),
-// deadlines, recovery from panics, routing, authentication, the body's size and
-// syntax, the body's shape, and then the operation. Whatever goes wrong on the
-// way, the answer is a model.Error, {code, message, data, action}, with the
-// status of its code. Only what net/http refuses before it has read a request's
-// head (e.g. a head that is too large) is answered in plain text.
+// Each type of object, such as hosts or clusters, is a noun with a file of its own. The file
+// declares the service that carries out operations, a descriptor that says how the objects are
+// read and shown, and the routes with their permissions. The list of nouns is in noun.go, the
+// table of permissions in permission.go.
 //
-// Shapes are checked here, by the tags of model's specs: fields that are
-// missing, unknown, of another type or out of bounds. What a field means is
-// checked by the operation.
+// # Steps of a request
 //
-// # Routes
+// The handler gives the request an id and deadlines, finds the route, checks the
+// caller's permission, reads and validates the body, and calls the service. A
+// failed request is answered with a model.Error and the HTTP status of its code.
+// The only exceptions are requests that net/http itself rejects, for example
+// because a header is too large.
 //
-// A route is one line in a routes_*.go file and says who may use it: anyone
-// (Public), whoever has a valid token (Authenticated), or administrators
-// (Admin). /healthz is public; /metrics needs a token like any other read, which
-// a scraper sends as a bearer token. Nodes authenticate with the one-time token
-// in the body of their registration and with their client certificate from then
-// on; they are not in the OpenAPI document.
+// The API validates the shape of a spec with the struct tags in package model:
+// missing and unknown fields, types and limits. Services validate the rest.
 //
-// Photon's own paths, without prefix or of its later versions, are package
-// compat's: it rewrites a request and sends it on to the route that is ours.
+// # Photon's clients
 //
-// # Concurrency and ends
+// Package compat serves the paths of other versions of Photon. It rewrites a
+// request and passes it on to one of the routes here.
 //
-// The handler may be called from many goroutines at once and owns none that
-// outlive a request. Event streams and long polls end when Config.Stopping is
-// closed, so that a graceful stop of the http.Server need not wait for them;
-// everything else has a deadline, except uploads and backups, which may last as
-// long as they move.
+// # Concurrency
+//
+// The handler is safe for concurrent use and keeps no goroutine longer than the
+// request. Event streams and long polls end when Config.Stopping is closed, so
+// that they do not delay the shutdown of the http.Server. All other requests have
+// a deadline, except uploads and backups, which only have to make progress.
 package api

@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// httpError is a model.Error on its way out through huma.
+// httpError is a model.Error that huma can send.
 type httpError struct{ cause *model.Error }
 
 func (e httpError) Error() string                { return e.cause.Error() }
@@ -23,22 +23,21 @@ func (e httpError) Unwrap() error                { return e.cause }
 func (e httpError) GetStatus() int               { return e.cause.Code.Status() }
 func (e httpError) MarshalJSON() ([]byte, error) { return json.Marshal(e.cause) }
 
-// huma keeps how it validates, and what its errors look like, in package
-// variables, so they can only be set for the whole program. Pleiad serves one
-// huma API.
+// Huma configures validation and errors with package variables, so this applies to the
+// whole program. Pleiad serves only one huma API.
 func init() {
 	huma.NewErrorWithContext = func(_ huma.Context, status int, message string, causes ...error) huma.StatusError {
 		return httpError{refusal(status, message, causes)}
 	}
-	// Documents the type of errors; never called for a request.
+	// Huma calls this only to document the type of errors.
 	huma.NewError = func(status int, message string, causes ...error) huma.StatusError {
 		return httpError{refusal(status, message, causes)}
 	}
 	huma.ValidateStrictCasing = true
 	huma.DefaultArrayNullable = false
 
-	// Photon's form is "<path> <rule> (was <value>)"; these are the rules. Those
-	// that begin with a dot continue the path.
+	// Photon formats these errors as "<path> <rule> (was <value>)". A rule that begins with
+	// a dot continues the path.
 	validation.MsgUnexpectedProperty = "is not a known field"
 	validation.MsgExpectedRequiredProperty = ".%s must be given"
 	validation.MsgExpectedBoolean = "must be true or false"
@@ -56,39 +55,39 @@ func init() {
 	validation.MsgExpectedMaxItems = "must have at most %d items"
 }
 
-// maxComplaints bounds how many faults of one body are listed.
-const maxComplaints = 20
+// maxViolations is the maximum number of violations that an error lists.
+const maxViolations = 20
 
-// refusal turns what huma found wrong with a request into an error of ours.
+// refusal converts the violations that huma found in a request to a model.Error.
 func refusal(status int, message string, causes []error) *model.Error {
 	if status == http.StatusInternalServerError {
 		return model.AsError(errors.Join(causes...))
 	}
-	var complaints []string
+	var violations []string
 	for i, cause := range causes {
-		if i == maxComplaints {
-			complaints = append(complaints, fmt.Sprintf("and %d more", len(causes)-i))
+		if i == maxViolations {
+			violations = append(violations, fmt.Sprintf("and %d more", len(causes)-i))
 			break
 		}
 		var detail huma.ErrorDetailer
 		if errors.As(cause, &detail) {
-			complaints = append(complaints, complaint(detail.ErrorDetail()))
+			violations = append(violations, violation(detail.ErrorDetail()))
 		} else {
-			complaints = append(complaints, cause.Error())
+			violations = append(violations, cause.Error())
 		}
 	}
-	if len(complaints) > 0 {
-		message = strings.Join(complaints, ", ")
+	if len(violations) > 0 {
+		message = strings.Join(violations, ", ")
 	}
 	return model.Errorf(model.CodeInvalidEntity, "%s", message)
 }
 
-// secretFields are never echoed.
+// secretFields lists the fields whose values never appear in errors.
 var secretFields = map[string]bool{"password": true, "token": true}
 
-// complaint is "<path> <rule> (was <value>)". The value is left out where it is
-// more than a scalar: it may contain a secret, and it is long.
-func complaint(d *huma.ErrorDetail) string {
+// violation formats an error as "<path> <rule> (was <value>)". It omits lists and
+// objects, since they can be long or contain a secret.
+func violation(d *huma.ErrorDetail) string {
 	path := strings.TrimPrefix(strings.TrimPrefix(d.Location, "body"), ".")
 	text := path + " " + d.Message
 	if strings.HasPrefix(d.Message, ".") {
@@ -97,7 +96,7 @@ func complaint(d *huma.ErrorDetail) string {
 		text = "the body " + d.Message
 	}
 	if secretFields[path[strings.LastIndexByte(path, '.')+1:]] || slices.Contains(strings.Split(path, "."), "egress") {
-		return text // of egress: a key, or a proxy's password, that was put in the wrong place
+		return text // a value in the wrong field of egress can be a private key or the password of a proxy
 	}
 	switch v := d.Value.(type) {
 	case string:
@@ -116,7 +115,7 @@ func complaint(d *huma.ErrorDetail) string {
 	}
 }
 
-// clip shortens what a client sent, to show it back.
+// clip shortens a value sent by a client, so that errors can show it.
 func clip(s string) string {
 	const limit = 64
 	runes := []rune(s)
@@ -126,8 +125,7 @@ func clip(s string) string {
 	return string(runes[:limit]) + "…"
 }
 
-// writeError answers with err, which must be at the end of its way: nothing has
-// been written yet.
+// writeError sends an error response. Call it only if nothing has been written yet.
 func writeError(w http.ResponseWriter, err *model.Error) {
 	status := err.Code.Status()
 	if status == http.StatusUnauthorized {
@@ -136,8 +134,7 @@ func writeError(w http.ResponseWriter, err *model.Error) {
 	writeJSON(w, status, err)
 }
 
-// writeJSON answers with v. An error means that the client is gone, which the
-// request's log line shows by its status and size alone.
+// writeJSON answers with v. It ignores errors: they mean that the client has disconnected.
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)

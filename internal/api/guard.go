@@ -9,7 +9,6 @@ import (
 	"io"
 	"mime"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -18,47 +17,34 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Access says who may use a route.
-type Access int
-
-// Levels of access. The zero value is the strictest.
-const (
-	Admin         Access = iota // administrators
-	Authenticated               // whoever has a valid token
-	Public                      // anyone
-	byNode                      // a node, by its client certificate
-	byReplica                   // another replica, by its client certificate
-)
-
-// MaxBody is the size of the largest JSON body, in bytes; uploads have no limit here.
+// MaxBody is the maximum size of a JSON body in bytes. It does not apply to uploads.
 const MaxBody = 1 << 20
 
 const (
 	bodyTimeout    = 30 * time.Second // to read a JSON body
 	requestTimeout = 60 * time.Second // for an operation
-	answerTimeout  = 90 * time.Second // until the answer is written, from the request's start
-	stallTimeout   = 60 * time.Second // for a stream or an upload that doesn't move
+	answerTimeout  = 90 * time.Second // from the start of the request to the end of the answer
+	stallTimeout   = 60 * time.Second // for a stream or an upload without progress
 )
 
-// route is what guards a route.
+// route says how the API guards a route.
 type route struct {
-	pattern string // set by handle
-	access  Access
-	// maxBody is the limit of a JSON body, in bytes; 0 for a route without one.
+	pattern    string // set by handle
+	permission permission
+	// maxBody is the maximum size of a JSON body in bytes; 0 for a route without one.
 	maxBody int64
-	// stream exempts from deadlines: the handler sets its own as data moves.
+	// stream exempts the route from deadlines. Its handler extends them as data moves.
 	stream bool
-	// quiet is for what is called all the time: it is logged at debug level.
+	// quiet routes are called all the time, so their requests are logged at debug level.
 	quiet bool
-	// stale is for what may be answered by a server that does not know what others
-	// have committed; so may all that nobody has to log in for, and what is a node's,
-	// which says itself where that matters.
+	// stale allows the route to be served from a stale cache. Routes that are not for users always
+	// allow this.
 	stale bool
-	// whilePaused is for changes that a paused system allows.
+	// whilePaused allows a change while the system is paused.
 	whilePaused bool
 }
 
-// handle registers a route with what guards it.
+// handle registers a guarded route.
 func (s *server) handle(pattern string, rt route, h http.HandlerFunc) {
 	rt.pattern = pattern
 	s.routes = append(s.routes, rt)
@@ -78,35 +64,25 @@ func (s *server) handle(pattern string, rt route, h http.HandlerFunc) {
 	})
 }
 
-// admit authenticates a request and reads its body, if it is JSON.
+// admit checks the caller's permission and reads the body if it is JSON.
 func (s *server) admit(rt route, w http.ResponseWriter, r *http.Request) (*http.Request, error) {
 	if rt.stream {
 		setDeadlines(w, time.Time{}, time.Time{})
 	}
-	switch rt.access {
-	case Public:
-	case byNode:
-		id, err := s.nodeOf(r)
-		if err != nil {
-			return r, err
-		}
-		noteOf(r).principal = "node:" + id
-		r = r.WithContext(context.WithValue(r.Context(), nodeKey{}, id))
-	case byReplica:
-		if !s.fromReplica(r) {
-			return r, model.Errorf(model.CodeAccessForbidden, "the connection has no client certificate of a server of this installation")
-		}
-		noteOf(r).principal = "replica"
-	default:
-		p, err := s.authenticate(rt.access, r)
-		if err != nil {
-			return r, err
-		}
-		noteOf(r).principal = p.Subject
-		r = r.WithContext(WithPrincipal(r.Context(), p))
+	required, ok := permissions[rt.permission]
+	if !ok {
+		return r, fmt.Errorf("route %s has no permission", rt.pattern)
+	}
+	ctx, caller, err := required.check(s, r)
+	if err != nil {
+		return r, err
+	}
+	noteOf(r).caller = caller
+	r = r.WithContext(ctx)
+	if required.forUsers {
+		// Check before the operation starts, so that the client can safely retry on another server.
 		if s.Current != nil && !rt.stale {
-			// Before anything is done, so that whoever is refused may ask another server.
-			if err := s.Current(r.Context()); err != nil {
+			if err := s.Current(ctx); err != nil {
 				return r, err
 			}
 		}
@@ -120,50 +96,38 @@ func (s *server) admit(rt route, w http.ResponseWriter, r *http.Request) (*http.
 			return r, err
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		r.Header.Set("Content-Type", "application/json") // as huma spells it
+		r.Header.Set("Content-Type", "application/json") // the spelling that huma expects
 	}
 	if !rt.stream {
-		// The connection is read from while the operation runs, to notice that
-		// the client has gone; a deadline would be taken for that.
+		// While the operation runs, net/http reads from the connection to notice when the client
+		// disconnects. It would mistake an expired deadline for a disconnect.
 		_ = http.NewResponseController(w).SetReadDeadline(time.Time{})
 	}
 	return r, nil
 }
 
-// setDeadlines bounds the reading and the writing of what is left of a request;
-// the zero time is no bound. An error means that the connection has no
-// deadlines, as in some tests.
+// refusePaused refuses changes while the system is paused.
+func (s *server) refusePaused(rt route, r *http.Request) error {
+	if rt.whilePaused || r.Method == http.MethodGet || r.Method == http.MethodHead {
+		return nil
+	}
+	d, err := theDeployment(r.Context(), s.objects)
+	if err != nil || d == nil || d.State != model.StatePaused {
+		return err
+	}
+	return model.Errorf(model.CodeSystemPaused, "the system is paused: it accepts no changes").
+		WithAction("an administrator can resume it with POST /v1/deployments/%s/resume_system", d.ID)
+}
+
+// setDeadlines sets the deadlines to read the rest of a request and to write the answer.
+// The zero time means none. Some tests use connections without deadlines, so errors are ignored.
 func setDeadlines(w http.ResponseWriter, read, write time.Time) {
 	conn := http.NewResponseController(w)
 	_ = conn.SetReadDeadline(read)
 	_ = conn.SetWriteDeadline(write)
 }
 
-// authenticate returns who sent the request if they may have that access.
-func (s *server) authenticate(access Access, r *http.Request) (Principal, error) {
-	header := r.Header.Get("Authorization")
-	if header == "" {
-		return Principal{}, model.Errorf(model.CodeMissingAuthToken, "the request has no access token").
-			WithAction("send one in the header Authorization: Bearer TOKEN")
-	}
-	scheme, token, _ := strings.Cut(header, " ")
-	token = strings.TrimSpace(token)
-	if !strings.EqualFold(scheme, "Bearer") || token == "" {
-		return Principal{}, model.Errorf(model.CodeMalformedAuthToken, "the header Authorization has no bearer token").
-			WithAction("send Authorization: Bearer TOKEN")
-	}
-	p, err := s.Authenticator.Authenticate(r.Context(), token)
-	if err != nil {
-		return Principal{}, err
-	}
-	if access == Admin && !p.Admin {
-		return Principal{}, model.Errorf(model.CodeAccessForbidden, "%s is not an administrator", p.Subject).
-			WithAction("ask an administrator to do it")
-	}
-	return p, nil
-}
-
-// readJSON reads a body and checks that it is a JSON document within limit.
+// readJSON reads a body of at most limit bytes and checks that it is one JSON document.
 func readJSON(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
 	if ct := r.Header.Get("Content-Type"); ct != "" {
 		if media, _, err := mime.ParseMediaType(ct); err != nil || media != "application/json" {
@@ -174,12 +138,12 @@ func readJSON(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, erro
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return nil, model.Errorf(model.CodeRequestTooLarge, "the body is larger than %d bytes, the limit here", limit).
+		return nil, model.Errorf(model.CodeRequestTooLarge, "the body is larger than the limit of %d bytes", limit).
 			With("limit", fmt.Sprint(limit))
 	case err != nil:
-		return nil, model.Errorf(model.CodeInvalidJSON, "the body was cut off after %d bytes", len(body))
+		return nil, model.Errorf(model.CodeInvalidJSON, "the body was truncated after %d bytes", len(body))
 	case len(bytes.TrimSpace(body)) == 0:
-		return nil, model.Errorf(model.CodeInvalidJSON, "the body is empty; a JSON object is expected")
+		return nil, model.Errorf(model.CodeInvalidJSON, "the body is empty, but must be a JSON object")
 	}
 	var document json.RawMessage
 	if err := json.Unmarshal(body, &document); err != nil {
@@ -193,8 +157,8 @@ func readJSON(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, erro
 	return body, nil
 }
 
-// unmarshal is json.Unmarshal with errors for people. huma calls it with bodies
-// that are known to be JSON, so what is left are values that don't fit.
+// unmarshal is like json.Unmarshal, but returns readable errors. The body is valid JSON,
+// so the only possible errors are values that do not fit their field.
 func unmarshal(data []byte, v any) error {
 	err := json.Unmarshal(data, v)
 	var misfit *json.UnmarshalTypeError
@@ -202,19 +166,21 @@ func unmarshal(data []byte, v any) error {
 		return err
 	}
 	if misfit.Field == "" {
-		return fmt.Errorf("holds a %s that is out of range", misfit.Value)
+		return fmt.Errorf("contains a %s that is out of range", misfit.Value)
 	}
 	return fmt.Errorf(".%s must not be a %s that is out of range", misfit.Field, misfit.Value)
 }
 
-// refuse answers with err; one that isn't for users is logged and answered as InternalError.
+// refuse answers with an error. Errors that are not meant for users are logged and
+// answered as InternalError.
 func (s *server) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	writeError(w, s.userError(r.Context(), err))
 }
 
-// decline refuses what only Photon does, to whoever has a valid token.
+// decline answers a request that only Photon supports. Callers without a valid token do
+// not learn the reason.
 func (s *server) decline(w http.ResponseWriter, r *http.Request, e *model.Error) {
-	rt := route{pattern: r.Pattern, access: Authenticated}
+	rt := route{pattern: r.Pattern, permission: reader}
 	noteOf(r).route = rt
 	if _, err := s.admit(rt, w, r); err != nil {
 		s.refuse(w, r, err)
@@ -223,7 +189,7 @@ func (s *server) decline(w http.ResponseWriter, r *http.Request, e *model.Error)
 	s.refuse(w, r, e)
 }
 
-// userError returns what a user is told of err.
+// userError returns the error to show to a user.
 func (s *server) userError(ctx context.Context, err error) *model.Error {
 	var e *model.Error
 	if errors.As(err, &e) {
@@ -244,13 +210,13 @@ func (s *server) userError(ctx context.Context, err error) *model.Error {
 }
 
 // adapter registers huma's operations as routes.
-type adapter struct{ *server }
+type adapter struct{ s *server }
 
 func (a adapter) Handle(op *huma.Operation, handler func(huma.Context)) {
 	rt := op.Metadata[routeKey].(route)
-	a.handle(op.Method+" "+op.Path, rt, func(w http.ResponseWriter, r *http.Request) {
+	a.s.handle(op.Method+" "+op.Path, rt, func(w http.ResponseWriter, r *http.Request) {
 		handler(humago.NewContext(op, r, w))
 	})
 }
 
-func (a adapter) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.mux.ServeHTTP(w, r) }
+func (a adapter) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.s.mux.ServeHTTP(w, r) }

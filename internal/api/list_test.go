@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// walk follows a list's links and returns the ids, and how many pages there were.
+// walk follows the links of a list. It returns the ids and the number of pages.
 func walk(f *fixture, path string) (ids []string, pages int) {
 	f.t.Helper()
 	for path != "" {
@@ -21,7 +21,7 @@ func walk(f *fixture, path string) (ids []string, pages int) {
 		}
 		pages++
 		if pages > 100 {
-			f.t.Fatal("the links go round in circles")
+			f.t.Fatal("got more than 100 pages: the links form a loop")
 		}
 		path = list.NextPageLink
 	}
@@ -31,7 +31,7 @@ func walk(f *fixture, path string) (ids []string, pages int) {
 func TestPages(t *testing.T) {
 	f := newFixture(t)
 	var everything, vmKind []string
-	for _, v := range f.api.Sources.Flavors.(memory[model.Flavor]).items {
+	for _, v := range itemsOf(f.api.Config, flavors) {
 		everything = append(everything, v.ID)
 		if v.Kind == model.FlavorVM {
 			vmKind = append(vmKind, v.ID)
@@ -44,18 +44,18 @@ func TestPages(t *testing.T) {
 	}{
 		{"/v1/flavors", everything, 3},
 		{"/v1/flavors?pageSize=100", everything, 3},
-		{"/v1/flavors?pageSize=50", everything, 5}, // a full last page has no link
+		{"/v1/flavors?pageSize=50", everything, 5}, // the last page is full, and has no link
 		{"/v1/flavors?pageSize=7", everything, 36},
-		{"/v1/flavors?kind=vm&pageSize=40", vmKind, 5}, // by an index
-		{"/v1/flavors?name=rare", []string{"1240"}, 1}, // without one
-		{"/v1/flavors?name=rare&kind=vm", nil, 1},      // both; there is none
+		{"/v1/flavors?kind=vm&pageSize=40", vmKind, 5}, // uses the index
+		{"/v1/flavors?name=rare", []string{"1240"}, 1}, // has no index
+		{"/v1/flavors?name=rare&kind=vm", nil, 1},      // no match
 		{"/v1/flavors?name=small&kind=vm&pageSize=99", vmKind, 3},
-		{"/v1/flavors?name=&kind=", everything, 3}, // an empty filter is none
+		{"/v1/flavors?name=&kind=", everything, 3}, // empty filters are ignored
 		{"/v1/flavors/?kind=ephemeral-disk&name=rare", []string{"1240"}, 1},
 	} {
 		ids, pages := walk(f, c.path)
 		if !slices.Equal(ids, c.want) || pages != c.pages {
-			t.Errorf("%s: %d ids on %d pages, want %d on %d", c.path, len(ids), pages, len(c.want), c.pages)
+			t.Errorf("%s: got %d ids on %d pages, want %d on %d", c.path, len(ids), pages, len(c.want), c.pages)
 		}
 	}
 }
@@ -65,12 +65,12 @@ func TestPageSizeAndLinks(t *testing.T) {
 	for _, size := range []string{"0", "-1", "101", "ten", "1e2", "99999999999999999999"} {
 		e := f.refused(f.do("GET", "/v1/flavors?pageSize="+size, "user", nil), http.StatusBadRequest, model.CodeInvalidPageSize)
 		if e.Data["pageSize"] != size || e.Data["minPageSize"] != "1" || e.Data["maxPageSize"] != "100" {
-			t.Errorf("pageSize=%s: data %v", size, e.Data)
+			t.Errorf("pageSize=%s: got data %v, want pageSize, minPageSize and maxPageSize", size, e.Data)
 		}
 	}
 	first := parse[model.ResourceList[model.Flavor]](f, f.do("GET", "/v1/flavors?kind=vm", "user", nil), http.StatusOK)
 	if !strings.HasPrefix(first.NextPageLink, "/v1/flavors?pageLink=") {
-		t.Fatalf("link %q", first.NextPageLink)
+		t.Fatalf("got page link %q, want /v1/flavors?pageLink=...", first.NextPageLink)
 	}
 	link, err := url.Parse(first.NextPageLink)
 	if err != nil {
@@ -80,7 +80,7 @@ func TestPageSizeAndLinks(t *testing.T) {
 	forge := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
 	for _, c := range []struct{ path, token string }{
 		{"/v1/flavors", "nonsense!"}, {"/v1/flavors", "AAAA"}, {"/v1/flavors", token[:len(token)-3]},
-		{"/v1/tenants", token}, // of another list
+		{"/v1/tenants", token}, // belongs to another list
 		{"/v1/flavors", forge(`{"p":"/v1/flavors","s":0,"a":"1"}`)},
 		{"/v1/flavors", forge(`{"p":"/v1/flavors","s":1000000,"a":"1"}`)},
 		{"/v1/flavors", forge(`{"p":"/v1/flavors","s":10,"a":"../1"}`)},
@@ -94,8 +94,8 @@ func TestPageSizeAndLinks(t *testing.T) {
 	}
 }
 
-// Lists below an object hold what belongs to it, by index and without one.
-func TestListsBelow(t *testing.T) {
+// Lists under a parent contain only its own objects, with or without an index.
+func TestListsOfParents(t *testing.T) {
 	f := newFixture(t)
 	for path, want := range map[string]int{
 		"/v1/projects/project/vms": 1, "/v1/clusters/cluster/vms": 1, "/v1/hosts/host/vms": 1, "/v1/deployments/deployment/vms": 1,
@@ -106,13 +106,13 @@ func TestListsBelow(t *testing.T) {
 	} {
 		list := parse[model.ResourceList[map[string]any]](f, f.do("GET", path, "admin", nil), http.StatusOK)
 		if len(list.Items) != want || list.Items == nil {
-			t.Errorf("%s: %d items, want %d", path, len(list.Items), want)
+			t.Errorf("%s: got %d items, want %d", path, len(list.Items), want)
 		}
 	}
 }
 
-// Every object says what it is and where it is served; lists in it are never
-// null; what the source holds is left as it is.
+// Every object has its kind and its link, and no null in place of a list. The stored
+// object stays unchanged.
 func TestObjects(t *testing.T) {
 	f := newFixture(t)
 	for path, kind := range map[string]string{
@@ -124,34 +124,34 @@ func TestObjects(t *testing.T) {
 		r := f.do("GET", path, "admin", nil)
 		v := parse[map[string]any](f, r, http.StatusOK)
 		if v["kind"] != kind || v["selfLink"] != path || !strings.HasSuffix(path, "/"+v["id"].(string)) {
-			t.Errorf("%s: kind %v, selfLink %v", path, v["kind"], v["selfLink"])
+			t.Errorf("%s: got kind %v and selfLink %v, want %s and %s", path, v["kind"], v["selfLink"], kind, path)
 		}
 		if strings.Contains(r.text, "null") {
-			t.Errorf("%s has null: %s", path, r.text)
+			t.Errorf("%s contains null: %s", path, r.text)
 		}
 	}
-	if d := f.api.Sources.Deployments.(memory[model.Deployment]).items[0]; d.SelfLink != "" || d.ClusterConfigurations[0].Kind != "" {
-		t.Errorf("the source's object was changed: %+v", d)
+	if d := itemsOf(f.api.Config, deployments)[0]; d.SelfLink != "" || d.ClusterConfigurations[0].Kind != "" {
+		t.Errorf("the stored object was changed: %+v", d)
 	}
 	if status := f.do("GET", "/v1/status", "user", nil); strings.Contains(status.text, "null") {
-		t.Errorf("status has null: %s", status.text)
+		t.Errorf("the status contains null: %s", status.text)
 	}
 	size := parse[model.DeploymentSize](f, f.do("GET", "/v1/deployments/deployment/size", "admin", nil), http.StatusOK)
 	if size != (model.DeploymentSize{NumberHosts: 1, NumberVMs: 1, NumberTenants: 1, NumberProjects: 1, NumberDatastores: 1, NumberClusters: 1}) {
-		t.Errorf("size %+v", size)
+		t.Errorf("got size %+v, want 1 of each", size)
 	}
 	kubeconfig := f.do("GET", "/v1/clusters/cluster/kubeconfig", "admin", nil)
 	if kubeconfig.text != "apiVersion: v1\n" || kubeconfig.Header.Get("Content-Type") != "application/yaml" {
-		t.Errorf("kubeconfig %q of type %s", kubeconfig.text, kubeconfig.Header.Get("Content-Type"))
+		t.Errorf("got kubeconfig %q of type %s", kubeconfig.text, kubeconfig.Header.Get("Content-Type"))
 	}
 }
 
-// What a VM was made with may be secret, and is not answered.
-func TestMadeWithIsNotServed(t *testing.T) {
+// The environment and the user data of a VM can contain secrets, so no answer has them.
+func TestVMSecretsAreHidden(t *testing.T) {
 	f := newFixture(t)
 	for _, path := range []string{"/v1/vms/vm", "/v1/projects/project/vms", "/v1/hosts/host/vms", "/v1/orphans", "/v1/orphans/orphan"} {
 		if r := f.do("GET", path, "admin", nil); r.StatusCode != 200 || strings.Contains(r.text, "hunter2") {
-			t.Errorf("%s answers %d %s", path, r.StatusCode, r.text)
+			t.Errorf("%s: got %d %s, want 200 without user data and environment", path, r.StatusCode, r.text)
 		}
 	}
 }

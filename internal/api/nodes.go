@@ -12,37 +12,40 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// maxWait is how long a node's long poll is held at most.
+// maxWait is the maximum duration of a long poll.
 const maxWait = time.Minute
 
-type nodeKey struct{}
-
-// nodeRoutes serve the agents. Unlike users' fields, those that are not known
-// are ignored: a node's image may be newer than its controller.
-func (s *server) nodeRoutes() {
-	s.handle("POST "+wire.PathRegister, route{access: Public, maxBody: wire.MaxRequest}, s.nodeRegister)
-	s.handle("POST "+wire.PathRenew, route{access: byNode, maxBody: wire.MaxRequest}, s.nodeRenew)
-	s.handle("GET "+wire.PathPlan, route{access: byNode, stream: true, quiet: true}, s.nodePlan)
-	s.handle("POST "+wire.PathReport, route{access: byNode, maxBody: wire.MaxReport, quiet: true}, s.nodeReport)
-	s.handle("POST "+wire.PathHeartbeat, route{access: byNode, maxBody: wire.MaxRequest, quiet: true}, s.nodeHeartbeat)
+// Nodes serves the agents inside nodes. The node ids come from client certificates.
+type Nodes interface {
+	// Register checks a one-time token. It returns the certificate of the node and the
+	// CAs that the node trusts, as PEM.
+	Register(ctx context.Context, token string, csrPEM []byte) (certificatePEM, caPEM []byte, err error)
+	// Renew returns the next certificate of a node.
+	Renew(ctx context.Context, nodeID string, csrPEM []byte) (certificatePEM, caPEM []byte, err error)
+	// Plan waits until the plan of a node has another hash, and returns it. If that takes
+	// longer than wait, it returns nil.
+	Plan(ctx context.Context, nodeID, hash string, wait time.Duration) (*plan.Plan, error)
+	Report(ctx context.Context, nodeID string, report plan.Report) error
+	Heartbeat(ctx context.Context, nodeID string) error
+	// ControllerURLs lists the servers that the node can use, the preferred one first.
+	ControllerURLs(nodeID string) []string
 }
 
-// nodeOf returns the node whose client certificate the connection has shown.
-func (s *server) nodeOf(r *http.Request) (string, error) {
-	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
-		return "", model.Errorf(model.CodeMissingAuthToken, "the connection has no client certificate of a node").
-			WithAction("register first")
-	}
-	id, err := s.NodeFromCertificate(r.TLS.VerifiedChains[0][0])
-	if err != nil {
-		return "", model.Errorf(model.CodeInvalidAuthToken, "the client certificate is not a node's")
-	}
-	return id, nil
+// agents holds the handlers of requests from nodes.
+type agents struct{ s *server }
+
+// agentRoutes serve the agents. They ignore unknown fields, because the agent in a node
+// image can be newer than its controller.
+func agentRoutes(s *server) {
+	a := agents{s}
+	s.handle("POST "+wire.PathRegister, route{permission: public, maxBody: wire.MaxRequest}, a.register)
+	s.handle("POST "+wire.PathRenew, route{permission: node, maxBody: wire.MaxRequest}, a.renew)
+	s.handle("GET "+wire.PathPlan, route{permission: node, stream: true, quiet: true}, a.plan)
+	s.handle("POST "+wire.PathReport, route{permission: node, maxBody: wire.MaxReport, quiet: true}, a.report)
+	s.handle("POST "+wire.PathHeartbeat, route{permission: node, maxBody: wire.MaxRequest, quiet: true}, a.heartbeat)
 }
 
-func nodeID(r *http.Request) string { return r.Context().Value(nodeKey{}).(string) }
-
-// decodeNode decodes a body, which is known to be JSON.
+// decodeNode decodes a body that is known to be valid JSON.
 func decodeNode(r *http.Request, v any) error {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -54,15 +57,15 @@ func decodeNode(r *http.Request, v any) error {
 	return nil
 }
 
-// sameNode refuses a body that speaks for another node than the certificate.
+// sameNode refuses a body that names a different node than the client certificate does.
 func sameNode(r *http.Request, claimed string) error {
-	if id := nodeID(r); claimed != id {
-		return model.Errorf(model.CodeAccessForbidden, "node %s may not speak for node %q", id, clip(claimed))
+	if id := nodeOf(r); claimed != id {
+		return model.Errorf(model.CodeAccessForbidden, "node %s may not send requests for node %q", id, clip(claimed))
 	}
 	return nil
 }
 
-func (s *server) nodeRegister(w http.ResponseWriter, r *http.Request) {
+func (a agents) register(w http.ResponseWriter, r *http.Request) {
 	var in wire.RegisterRequest
 	err := decodeNode(r, &in)
 	if err == nil && (in.Token == "" || in.CSR == "") {
@@ -70,12 +73,12 @@ func (s *server) nodeRegister(w http.ResponseWriter, r *http.Request) {
 	}
 	var certificate, ca []byte
 	if err == nil {
-		certificate, ca, err = s.Nodes.Register(r.Context(), in.Token, []byte(in.CSR))
+		certificate, ca, err = a.s.Nodes.Register(r.Context(), in.Token, []byte(in.CSR))
 	}
-	s.nodeAnswer(w, r, wire.Credentials{Certificate: string(certificate), CA: string(ca)}, err)
+	a.answer(w, r, wire.Credentials{Certificate: string(certificate), CA: string(ca)}, err)
 }
 
-func (s *server) nodeRenew(w http.ResponseWriter, r *http.Request) {
+func (a agents) renew(w http.ResponseWriter, r *http.Request) {
 	var in wire.RenewRequest
 	err := decodeNode(r, &in)
 	if err == nil && in.CSR == "" {
@@ -83,35 +86,35 @@ func (s *server) nodeRenew(w http.ResponseWriter, r *http.Request) {
 	}
 	var certificate, ca []byte
 	if err == nil {
-		certificate, ca, err = s.Nodes.Renew(r.Context(), nodeID(r), []byte(in.CSR))
+		certificate, ca, err = a.s.Nodes.Renew(r.Context(), nodeOf(r), []byte(in.CSR))
 	}
-	s.nodeAnswer(w, r, wire.Credentials{Certificate: string(certificate), CA: string(ca)}, err)
+	a.answer(w, r, wire.Credentials{Certificate: string(certificate), CA: string(ca)}, err)
 }
 
-// nodePlan holds the request until there is a plan the node doesn't have.
-func (s *server) nodePlan(w http.ResponseWriter, r *http.Request) {
+// plan holds the request until the node has a new plan.
+func (a agents) plan(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	var wait time.Duration
 	if raw := query.Get(wire.QueryWait); raw != "" {
 		var err error
 		if wait, err = time.ParseDuration(raw); err != nil || wait < 0 {
-			s.refuse(w, r, model.Errorf(model.CodeInvalidQueryParams, "wait must be a duration like 30s (was %q)", clip(raw)))
+			a.s.refuse(w, r, model.Errorf(model.CodeInvalidQueryParams, "wait must be a duration like 30s (was %q)", clip(raw)))
 			return
 		}
 		wait = min(wait, maxWait)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), wait+requestTimeout)
 	defer cancel()
-	ctx, release := s.untilStopping(ctx)
+	ctx, release := a.s.untilStopping(ctx)
 	defer release()
-	p, err := s.Nodes.Plan(ctx, nodeID(r), query.Get(wire.QueryHash), wait)
+	p, err := a.s.Nodes.Plan(ctx, nodeOf(r), query.Get(wire.QueryHash), wait)
 	if err != nil && errors.Is(context.Cause(ctx), errStopping) {
-		err = nil // the node will ask again, here or elsewhere
+		err = nil // the node retries with this or another server
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(answerTimeout))
 	switch {
 	case err != nil:
-		s.refuse(w, r, err)
+		a.s.refuse(w, r, err)
 	case p == nil:
 		w.WriteHeader(http.StatusNoContent)
 	default:
@@ -119,37 +122,37 @@ func (s *server) nodePlan(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *server) nodeReport(w http.ResponseWriter, r *http.Request) {
+func (a agents) report(w http.ResponseWriter, r *http.Request) {
 	var in plan.Report
 	err := decodeNode(r, &in)
 	if err == nil {
 		err = sameNode(r, in.NodeID)
 	}
 	if err == nil {
-		err = s.Nodes.Report(r.Context(), in.NodeID, in)
+		err = a.s.Nodes.Report(r.Context(), in.NodeID, in)
 	}
-	s.nodeAnswer(w, r, s.guidance(r), err)
+	a.answer(w, r, a.guidance(r), err)
 }
 
-func (s *server) nodeHeartbeat(w http.ResponseWriter, r *http.Request) {
+func (a agents) heartbeat(w http.ResponseWriter, r *http.Request) {
 	var in wire.Heartbeat
 	err := decodeNode(r, &in)
 	if err == nil {
 		err = sameNode(r, in.NodeID)
 	}
 	if err == nil {
-		err = s.Nodes.Heartbeat(r.Context(), in.NodeID)
+		err = a.s.Nodes.Heartbeat(r.Context(), in.NodeID)
 	}
-	s.nodeAnswer(w, r, s.guidance(r), err)
+	a.answer(w, r, a.guidance(r), err)
 }
 
-func (s *server) guidance(r *http.Request) wire.Answer {
-	return wire.Answer{HeartbeatSeconds: int(s.HeartbeatInterval.Seconds()), Controllers: s.Nodes.ControllerURLs(nodeID(r))}
+func (a agents) guidance(r *http.Request) wire.Answer {
+	return wire.Answer{HeartbeatSeconds: int(a.s.HeartbeatInterval.Seconds()), Controllers: a.s.Nodes.ControllerURLs(nodeOf(r))}
 }
 
-func (s *server) nodeAnswer(w http.ResponseWriter, r *http.Request, v any, err error) {
+func (a agents) answer(w http.ResponseWriter, r *http.Request, v any, err error) {
 	if err != nil {
-		s.refuse(w, r, err)
+		a.s.refuse(w, r, err)
 		return
 	}
 	writeJSON(w, http.StatusOK, v)

@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// as returns the fixture as seen with a client certificate.
+// as returns the fixture with a client that uses a client certificate.
 func (f *fixture) as(certificate tls.Certificate) *fixture {
 	other := *f
 	transport := f.client.Transport.(*http.Transport).Clone()
@@ -21,11 +21,11 @@ func (f *fixture) as(certificate tls.Certificate) *fixture {
 	return &other
 }
 
-func TestNodeRegisters(t *testing.T) {
+func TestNodeRegistration(t *testing.T) {
 	f := newFixture(t)
 	got := parse[wire.Credentials](f, f.do("POST", wire.PathRegister, "", `{"token":"once","csr":"CSR","later":true}`), http.StatusOK)
-	if got != (wire.Credentials{Certificate: "signed CSR", CA: "ca"}) {
-		t.Errorf("answer %+v", got)
+	if want := (wire.Credentials{Certificate: "signed CSR", CA: "ca"}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	f.refused(f.do("POST", wire.PathRegister, "", `{"token":"guess","csr":"CSR"}`), http.StatusUnauthorized, model.CodeInvalidAuthToken)
 	f.refused(f.do("POST", wire.PathRegister, "", `{"token":"once"}`), http.StatusBadRequest, model.CodeInvalidEntity)
@@ -35,36 +35,36 @@ func TestNodeRegisters(t *testing.T) {
 	f.refused(f.do("POST", wire.PathRegister, "", large), http.StatusRequestEntityTooLarge, model.CodeRequestTooLarge)
 }
 
-func TestNodeSpeaks(t *testing.T) {
+func TestNodeRequests(t *testing.T) {
 	f := newFixture(t)
 	n := f.as(f.ca.issue("node-1"))
 	got := parse[wire.Credentials](n, n.do("POST", wire.PathRenew, "", `{"csr":"CSR"}`), http.StatusOK)
 	if got.Certificate != "renewed 1 CSR" {
-		t.Errorf("answer %+v", got)
+		t.Errorf("got certificate %q, want %q", got.Certificate, "renewed 1 CSR")
 	}
 	f.node.plan = &plan.Plan{NodeID: "1", Steps: []plan.Step{{ID: "a"}}}
 	p := parse[plan.Plan](n, n.do("GET", wire.PathPlan+"?wait=30s", "", nil), http.StatusOK)
 	if p.Hash() != f.node.plan.Hash() {
-		t.Errorf("plan %+v", p)
+		t.Errorf("got plan %+v, want %+v", p, f.node.plan)
 	}
 	if r := n.do("GET", wire.PathPlan+"?wait=1ms&hash="+p.Hash(), "", nil); r.StatusCode != http.StatusNoContent || r.text != "" {
-		t.Errorf("unchanged plan: %d %q", r.StatusCode, r.text)
+		t.Errorf("unchanged plan: got %d %q, want 204 without a body", r.StatusCode, r.text)
 	}
 	for _, wait := range []string{"soon", "-1s", "30"} {
 		n.refused(n.do("GET", wire.PathPlan+"?wait="+wait, "", nil), http.StatusBadRequest, model.CodeInvalidQueryParams)
 	}
 	answer := parse[wire.Answer](n, n.do("POST", wire.PathReport, "", `{"nodeId":"1","planHash":"x","newer":1}`), http.StatusOK)
 	if answer.HeartbeatSeconds != 10 || len(f.node.reports) != 1 || f.node.reports[0].PlanHash != "x" {
-		t.Errorf("answer %+v, reports %+v", answer, f.node.reports)
+		t.Errorf("got answer %+v and reports %+v, want heartbeats every 10 seconds and one report", answer, f.node.reports)
 	}
 	parse[wire.Answer](n, n.do("POST", wire.PathHeartbeat, "", `{"nodeId":"1"}`), http.StatusOK)
 
-	// A node speaks for itself only.
+	// A node can only send requests for itself.
 	n.refused(n.do("POST", wire.PathReport, "", `{"nodeId":"2"}`), http.StatusForbidden, model.CodeAccessForbidden)
 	n.refused(n.do("POST", wire.PathHeartbeat, "", `{}`), http.StatusForbidden, model.CodeAccessForbidden)
-	// And its certificate is nothing to the users' API.
+	// The certificate of a node gives no access to the API for users.
 	n.refused(n.do("GET", "/v1/tenants", "", nil), http.StatusUnauthorized, model.CodeMissingAuthToken)
-	// Another client's certificate of the same CA is not a node's.
+	// Other client certificates of the same CA give no access to the API for nodes.
 	other := f.as(f.ca.issue("server"))
 	other.refused(other.do("GET", wire.PathPlan, "", nil), http.StatusUnauthorized, model.CodeInvalidAuthToken)
 }
@@ -80,6 +80,6 @@ func TestNodePlanStopping(t *testing.T) {
 	}()
 	close(f.stop)
 	if status := <-answered; status != http.StatusNoContent {
-		t.Errorf("status %d", status)
+		t.Errorf("got status %d, want 204", status)
 	}
 }

@@ -17,19 +17,19 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// note is what is learnt of a request on its way, for its log line. It belongs
-// to the request's goroutine.
+// note collects what the log line of a request needs. Only the goroutine of the request
+// uses it.
 type note struct {
-	id        string
-	route     route
-	principal string
+	id     string
+	route  route
+	caller string
 }
 
 type noteKey struct{}
 
 func noteOf(r *http.Request) *note { return r.Context().Value(noteKey{}).(*note) }
 
-// requestID returns the id of the request whose context this is.
+// requestID returns the id of the request that a context belongs to.
 func requestID(ctx context.Context) string {
 	if n, ok := ctx.Value(noteKey{}).(*note); ok {
 		return n.id
@@ -37,18 +37,18 @@ func requestID(ctx context.Context) string {
 	return ""
 }
 
-// handler gives each request an id and a log line, counts it, and recovers from
-// its panics; then it is routed.
+// handler gives each request an id, routes it, recovers from panics, and then logs and
+// counts the request.
 func (s *server) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
 		n := &note{id: r.Header.Get("REQUEST-ID")}
-		if !decentID(n.id) {
+		if !validID(n.id) {
 			n.id = rand.Text()
 		}
 		r = r.WithContext(context.WithValue(r.Context(), noteKey{}, n))
 		out := &recorder{ResponseWriter: w}
-		// Not only by route: what an earlier request on the connection has set stays.
+		// The connection may still have the deadlines of an earlier request.
 		setDeadlines(out, start.Add(bodyTimeout), start.Add(answerTimeout))
 		out.Header().Set("REQUEST-ID", n.id)
 		out.Header().Set("X-API-VERSION", s.Info.BaseVersion)
@@ -66,7 +66,7 @@ func (s *server) handler() http.Handler {
 			}
 			s.record(r, n, out, time.Since(start))
 			if cause != nil {
-				panic(http.ErrAbortHandler) // the answer is broken off: let the client see it
+				panic(http.ErrAbortHandler) // the answer is incomplete: abort the connection
 			}
 		}()
 		s.dispatch(out, r)
@@ -78,27 +78,28 @@ func isAbort(cause any) bool {
 	return ok && errors.Is(err, http.ErrAbortHandler)
 }
 
-// decentID reports whether a client's request id may be shown in logs and answers.
-func decentID(id string) bool {
+// validID reports whether an id sent by a client is safe to use in logs, answers and
+// keys of the store.
+func validID(id string) bool {
 	return id != "" && len(id) <= 64 && strings.IndexFunc(id, func(c rune) bool {
 		return (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && !strings.ContainsRune("-_.:", c)
 	}) < 0
 }
 
-// methods that routes have, in the order in which Allow lists them.
+// methods lists the HTTP methods of routes in the order of the Allow header.
 var methods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
 
-// dispatch finds the route; a trailing slash is tolerated.
+// dispatch finds the route of a request. It ignores trailing slashes.
 func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
 	if trimmed := strings.TrimRight(r.URL.Path, "/"); trimmed != "" && trimmed != r.URL.Path {
 		u := *r.URL
 		u.Path, u.RawPath = trimmed, strings.TrimRight(u.RawPath, "/")
-		r.URL = &u // r is our own copy
+		r.URL = &u // r is a copy
 	}
 	shown := clip(r.URL.Path)
-	// The mux would answer an unclean path with a redirect, which turns a POST into a GET.
+	// The mux would redirect to the clean path, and clients follow with a GET even if this is a POST.
 	if escaped := r.URL.EscapedPath(); path.Clean(escaped) != escaped {
-		s.refuse(w, r, model.Errorf(model.CodeNotFound, "there is nothing at %q", shown))
+		s.refuse(w, r, model.Errorf(model.CodeNotFound, "unknown path %q", shown))
 		return
 	}
 	if _, pattern := s.photon.Handler(r); pattern != "" {
@@ -108,7 +109,7 @@ func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
 	s.serve(w, r)
 }
 
-// serve answers by our own route for a request, or says that there is none.
+// serve calls the route of a request, or answers that the path or method is unknown.
 func (s *server) serve(w http.ResponseWriter, r *http.Request) {
 	if _, pattern := s.mux.Handler(r); pattern != "" {
 		s.mux.ServeHTTP(w, r)
@@ -126,39 +127,39 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(allowed) == 0 {
-		s.refuse(w, r, model.Errorf(model.CodeNotFound, "there is nothing at %q", shown).
-			WithAction("see /v1/openapi.json for what there is"))
+		s.refuse(w, r, model.Errorf(model.CodeNotFound, "unknown path %q", shown).
+			WithAction("see /v1/openapi.json for all paths"))
 		return
 	}
 	list := strings.Join(allowed, ", ")
 	w.Header().Set("Allow", list)
 	writeJSON(w, http.StatusMethodNotAllowed, model.Errorf(model.CodeInvalidOperation,
-		"%s cannot be used on %q, only %s", clip(r.Method), shown, list))
+		"%s is not allowed on %q, only %s", clip(r.Method), shown, list))
 }
 
 // record writes the log line and counts the request.
 func (s *server) record(r *http.Request, n *note, out *recorder, took time.Duration) {
 	level := slog.LevelInfo
 	switch {
-	case out.status >= http.StatusInternalServerError && r.Context().Err() == nil: // else nobody waits for it any more
+	case out.status >= http.StatusInternalServerError && r.Context().Err() == nil: // otherwise the client has disconnected
 		level = slog.LevelError
 	case n.route.quiet:
 		level = slog.LevelDebug
 	}
 	name := n.route.pattern
 	if name == "" {
-		name = "none" // an attacker's paths must not become labels
+		name = "none" // unknown paths must not become labels, or clients could create any number of them
 	}
 	s.log.Log(r.Context(), level, "request", "request", n.id, "method", r.Method, "path", clip(r.URL.Path),
 		"route", name, "status", out.status, "bytes", out.bytes, "duration", took.Round(time.Microsecond),
-		"principal", n.principal, "remote", r.RemoteAddr)
+		"principal", n.caller, "remote", r.RemoteAddr)
 	s.metrics.requests.WithLabelValues(name, strconv.Itoa(out.status)).Inc()
 	if !n.route.stream {
 		s.metrics.seconds.WithLabelValues(name).Observe(took.Seconds())
 	}
 }
 
-// recorder remembers what was answered.
+// recorder records the status and the size of an answer.
 type recorder struct {
 	http.ResponseWriter
 	status int
@@ -181,10 +182,10 @@ func (w *recorder) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Unwrap lets http.ResponseController reach the connection.
+// Unwrap gives http.ResponseController access to the connection.
 func (w *recorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// metrics of the API.
+// metrics holds the metrics of the API.
 type metrics struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
@@ -193,11 +194,11 @@ type metrics struct {
 func newMetrics(registry *prometheus.Registry) *metrics {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "pleiad_http_requests_total", Help: "Requests answered, by route and HTTP status.",
+			Name: "pleiad_http_requests_total", Help: "Number of answered requests by route and HTTP status.",
 		}, []string{"route", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "pleiad_http_request_duration_seconds",
-			Help: "Time to answer a request, by route; streams, uploads and long polls are not counted.",
+			Help: "Time to answer a request by route, without streams, uploads and long polls.",
 			Buckets: []float64{
 				.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10, 60,
 			},

@@ -16,14 +16,14 @@ func TestRequestID(t *testing.T) {
 	f := newFixture(t)
 	for _, id := range []string{"abc-123", "A.b:c_9", strings.Repeat("x", 64)} {
 		if got := f.do("GET", "/v1/available", "", nil, "REQUEST-ID", id).Header.Get("REQUEST-ID"); got != id {
-			t.Errorf("request id %q became %q", id, got)
+			t.Errorf("got request id %q, want %q", got, id)
 		}
 	}
 	seen := map[string]bool{}
 	for _, id := range []string{"", "a b", "a\"b", "<script>", "ü", strings.Repeat("x", 65)} {
 		got := f.do("GET", "/v1/available", "", nil, "REQUEST-ID", id).Header.Get("REQUEST-ID")
-		if got == id || !decentID(got) || seen[got] {
-			t.Errorf("request id %q became %q", id, got)
+		if got == id || !validID(got) || seen[got] {
+			t.Errorf("request id %q: got %q, want a new valid id", id, got)
 		}
 		seen[got] = true
 	}
@@ -42,7 +42,7 @@ func TestLogAndMetrics(t *testing.T) {
 		`pleiad_http_request_duration_seconds_count{route="GET /v1/tenants/{id}"} 2`,
 	} {
 		if !strings.Contains(metrics, line) {
-			t.Errorf("metrics lack %s", line)
+			t.Errorf("/metrics does not contain %s", line)
 		}
 	}
 	f.Close()
@@ -54,7 +54,7 @@ func TestLogAndMetrics(t *testing.T) {
 		}
 		id, _ := entry["request"].(string)
 		if lines[id] != nil {
-			t.Errorf("two lines for request %s", id)
+			t.Errorf("got two log lines for request %s, want one", id)
 		}
 		lines[id] = entry
 	}
@@ -65,38 +65,38 @@ func TestLogAndMetrics(t *testing.T) {
 	} {
 		for key, value := range want {
 			if lines[id][key] != value {
-				t.Errorf("request %s: %s is %v, want %v", id, key, lines[id][key], value)
+				t.Errorf("request %s: got %s %v, want %v", id, key, lines[id][key], value)
 			}
 		}
 	}
 	if strings.Contains(f.log.String(), "secret-query") {
-		t.Error("a query is in the log")
+		t.Error("the log contains the query of a request")
 	}
 }
 
 func TestHealth(t *testing.T) {
 	f := newFixture(t)
 	if r := f.do("GET", "/healthz", "", nil); r.StatusCode != http.StatusOK || r.text != "{\"status\":\"ok\"}\n" {
-		t.Errorf("%d %q", r.StatusCode, r.text)
+		t.Errorf("got %d %q, want status ok", r.StatusCode, r.text)
 	}
 	f.api.Healthy = func(context.Context) error { return errors.New("etcd at 100.64.0.1 is gone") }
 	r := f.do("GET", "/healthz", "", nil)
 	if r.StatusCode != http.StatusServiceUnavailable || strings.Contains(r.text, "100.64") {
-		t.Errorf("%d %q", r.StatusCode, r.text)
+		t.Errorf("got %d %q, want 503 without the address", r.StatusCode, r.text)
 	}
 	f.api.Healthy = func(context.Context) error { return model.Errorf("StoreUnavailable", "etcd at 100.64.0.1 is gone") }
 	r = f.do("GET", "/healthz", "", nil)
 	if want := "{\"status\":\"error\",\"code\":\"StoreUnavailable\"}\n"; r.StatusCode != http.StatusServiceUnavailable || r.text != want {
-		t.Errorf("%d %q, want %q", r.StatusCode, r.text, want)
+		t.Errorf("got %d %q, want 503 %q", r.StatusCode, r.text, want)
 	}
 }
 
-// No body of a request makes the server fail, or is accepted if it isn't JSON.
+// No body can make the server fail, and only JSON is accepted.
 func FuzzBodies(f *testing.F) {
 	var targets []string
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if row.body == "" || method != http.MethodPost || row.access == byNode {
+		if row.body == "" || method != http.MethodPost || row.permission == node {
 			continue
 		}
 		if row.path != "" {
@@ -108,7 +108,7 @@ func FuzzBodies(f *testing.F) {
 	f.Add(0, []byte(`{"name":1e999}`))
 	f.Add(0, []byte("{\"name\":\"\xff\"}"))
 	f.Add(1, []byte(`{"name":"a","limits":[[[[{}]]]]}`))
-	handler := New(newConfig(&operations{}, &agents{}, &strings.Builder{}, nil))
+	handler := New(newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil))
 	f.Fuzz(func(t *testing.T, target int, body []byte) {
 		if target < 0 || target >= len(targets) {
 			return
@@ -119,29 +119,29 @@ func FuzzBodies(f *testing.F) {
 		handler.ServeHTTP(w, r)
 		switch {
 		case !json.Valid(w.Body.Bytes()):
-			t.Errorf("the answer is not JSON: %q", w.Body)
+			t.Errorf("got answer %q, want JSON", w.Body)
 		case w.Code == http.StatusInternalServerError && strings.Contains(string(body), `"panic"`):
-			// what the fake operation does on request
+			// the fake service panics for this name
 		case w.Code >= http.StatusInternalServerError:
-			t.Errorf("status %d: %s", w.Code, w.Body)
+			t.Errorf("got status %d, want less than 500: %s", w.Code, w.Body)
 		case w.Code < 300 && !json.Valid(body):
-			t.Errorf("accepted %q", body)
+			t.Errorf("the server accepted %q, which is not JSON", body)
 		case w.Code >= 300:
 			var e model.Error
 			if err := json.Unmarshal(w.Body.Bytes(), &e); err != nil || e.Code == "" || e.Message == "" || e.Data == nil {
-				t.Errorf("error %s", w.Body)
+				t.Errorf("got error %s, want code, message and data", w.Body)
 			}
 		}
 	})
 }
 
-// No page link makes the server fail.
+// No page link can make the server fail.
 func FuzzPageLink(f *testing.F) {
 	c := cursor{Path: "/v1/flavors", Filter: map[string]string{"kind": "vm"}, Size: 3, After: "1003"}
 	_, token, _ := strings.Cut(c.link(), "=")
 	f.Add(token, "3")
 	f.Add("", "0")
-	handler := New(newConfig(&operations{}, &agents{}, &strings.Builder{}, nil))
+	handler := New(newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil))
 	f.Fuzz(func(t *testing.T, link, size string) {
 		r := httptest.NewRequest("GET", "/v1/flavors", nil)
 		q := r.URL.Query()
@@ -152,7 +152,7 @@ func FuzzPageLink(f *testing.F) {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, r)
 		if w.Code >= http.StatusInternalServerError {
-			t.Errorf("status %d: %s", w.Code, w.Body)
+			t.Errorf("got status %d, want less than 500: %s", w.Code, w.Body)
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/openapi.json")
 
-// openAPI is what the tests look at of the document.
+// openAPI holds the parts of the document that the tests check.
 type openAPI struct {
 	OpenAPI string `json:"openapi"`
 	Paths   map[string]map[string]struct {
@@ -31,7 +31,7 @@ type openAPI struct {
 	} `json:"components"`
 }
 
-// The document is reviewed like code: a change of the contract shows in the diff.
+// The document is under version control, so that reviews show each change of the API.
 func TestOpenAPIGolden(t *testing.T) {
 	f := newFixture(t)
 	golden := filepath.Join("testdata", "openapi.json")
@@ -46,19 +46,19 @@ func TestOpenAPIGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got.text != string(want) {
-		t.Errorf("the OpenAPI document has changed; see the difference with \"go test ./internal/api -update\" and git diff")
+		t.Errorf("the OpenAPI document has changed: run \"go test ./internal/api -update\" and check git diff")
 	}
 	if ct := got.Header.Get("Content-Type"); ct != "application/openapi+json" {
-		t.Errorf("type %s", ct)
+		t.Errorf("got content type %s, want application/openapi+json", ct)
 	}
 	if text := f.do("GET", "/v1/openapi.yaml", "", nil).text; !strings.Contains(text, "operationId: createCluster\n") {
-		t.Errorf("the YAML document lacks an operation: %.300s", text)
+		t.Errorf("the YAML document does not contain createCluster: %.300s", text)
 	}
 }
 
-// The document has every route under /v1, with its access, its parameters and
-// bodies, and a schema for all it refers to.
-func TestOpenAPIIsWhole(t *testing.T) {
+// The document describes every route under /v1 with its security, parameters and bodies,
+// and contains all schemas that it refers to.
+func TestOpenAPIIsComplete(t *testing.T) {
 	f := newFixture(t)
 	text := f.do("GET", "/v1/openapi.json", "", nil).text
 	var doc openAPI
@@ -66,7 +66,7 @@ func TestOpenAPIIsWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.HasPrefix(doc.OpenAPI, "3.1.") {
-		t.Errorf("version %s", doc.OpenAPI)
+		t.Errorf("got OpenAPI version %s, want 3.1", doc.OpenAPI)
 	}
 	ids, count := map[string]bool{}, 0
 	for _, row := range table {
@@ -77,29 +77,29 @@ func TestOpenAPIIsWhole(t *testing.T) {
 		count++
 		o, ok := doc.Paths[path][strings.ToLower(method)]
 		if !ok || o.OperationID == "" || o.Summary == "" || ids[o.OperationID] {
-			t.Errorf("%s: operation %q is missing, nameless or not unique", row.pattern, o.OperationID)
+			t.Errorf("%s: operation %q is missing, has no summary or is not unique", row.pattern, o.OperationID)
 			continue
 		}
 		ids[o.OperationID] = true
-		if secured := len(o.Security) > 0; secured != (row.access != Public) {
-			t.Errorf("%s: security is %v", row.pattern, o.Security)
+		if secured := len(o.Security) > 0; secured != (row.permission != public) {
+			t.Errorf("%s: got security %v", row.pattern, o.Security)
 		}
 		if hasBody := len(o.RequestBody) > 0; hasBody != (row.body != "" || uploads(row.pattern)) {
-			t.Errorf("%s: request body is %s", row.pattern, o.RequestBody)
+			t.Errorf("%s: got request body %s", row.pattern, o.RequestBody)
 		}
 		if hasID := strings.Contains(string(mustJSON(t, o.Parameters)), `"Name":"id"`); hasID != strings.Contains(path, "{id}") {
-			t.Errorf("%s: parameters are %v", row.pattern, o.Parameters)
+			t.Errorf("%s: got parameters %v", row.pattern, o.Parameters)
 		}
-		good := "200"
+		success := "200"
 		if method != http.MethodGet {
-			good = "201"
+			success = "201"
 		}
-		if len(o.Responses[good].Content) != 1 {
-			t.Errorf("%s: answers %v", row.pattern, o.Responses)
+		if len(o.Responses[success].Content) != 1 {
+			t.Errorf("%s: got responses %v", row.pattern, o.Responses)
 		}
 		failure := o.Responses["default"].Content["application/json"].Schema["$ref"]
 		if failure != "#/components/schemas/Error" {
-			t.Errorf("%s: errors are %v", row.pattern, failure)
+			t.Errorf("%s: got error schema %v, want Error", row.pattern, failure)
 		}
 	}
 	documented := 0
@@ -107,11 +107,11 @@ func TestOpenAPIIsWhole(t *testing.T) {
 		documented += len(methods)
 	}
 	if documented != count {
-		t.Errorf("%d operations are documented, %d are in the table", documented, count)
+		t.Errorf("got %d operations in the document, want %d as in the table", documented, count)
 	}
 	for _, ref := range regexp.MustCompile(`#/components/schemas/([^"]+)`).FindAllStringSubmatch(text, -1) {
 		if doc.Components.Schemas[ref[1]] == nil {
-			t.Errorf("there is no schema %s", ref[1])
+			t.Errorf("the document has no schema %s", ref[1])
 		}
 	}
 	for _, name := range []string{
@@ -120,11 +120,11 @@ func TestOpenAPIIsWhole(t *testing.T) {
 		"ClusterConfigurationSpec", "ClusterCreateSpec", "TokenCreateSpec", "Token", "Info", "SystemStatus", "DeploymentSize", "AuthInfo",
 	} {
 		if doc.Components.Schemas[name] == nil {
-			t.Errorf("there is no schema %s", name)
+			t.Errorf("the document has no schema %s", name)
 		}
 	}
 	if doc.Components.Schemas["Secret"] != nil {
-		t.Error("secrets have a schema, so a route serves them")
+		t.Error("the document has a schema of secrets, so a route returns them")
 	}
 }
 

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,68 +19,29 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Config is what the API is made of. All but ReplicaCertificate, Peers,
-// Current, Logger, Metrics, Healthy, Stopping and HeartbeatInterval must be set.
-type Config struct {
-	Operations    Operations
-	Sources       Sources
-	Nodes         Nodes
-	Storage       Storage
-	Authenticator Authenticator
-	// NodeFromCertificate returns the id of the node whose client certificate
-	// it is. The certificate's chain has been verified by the listener.
-	NodeFromCertificate func(*x509.Certificate) (string, error)
-
-	// ReplicaCertificate reports whether a client certificate, whose chain has been
-	// verified by the listener, is another replica's; with nil none is.
-	ReplicaCertificate func(*x509.Certificate) bool
-	// Peers serves the other replicas; needed with ReplicaCertificate.
-	Peers Peers
-	// Current returns once reads show all that was committed before, by whatever
-	// replica, or a *model.Error with CodeStoreUnavailable; nil means they always do.
-	Current func(context.Context) error
-
-	// Info is what /v1/info answers.
-	Info model.Info
-	// Auth is what /v1/auth answers.
-	Auth model.AuthInfo
-
-	// Logger gets one line per request, and the causes of internal errors; nil discards.
-	Logger *slog.Logger
-	// Metrics is what /metrics shows and where the API adds its own; nil makes
-	// one that has them alone.
-	Metrics *prometheus.Registry
-	// Healthy says why the server can't do its work, if it cannot; nil means it always can.
-	Healthy func(context.Context) error
-	// Stopping ends event streams and long polls when it is closed; nil never does.
-	Stopping <-chan struct{}
-	// HeartbeatInterval is how often nodes are asked to send heartbeats; 0 means 10 seconds.
-	HeartbeatInterval time.Duration
-}
-
-// server is the handler's state; it does not change after New.
+// server is the state of the handler. It does not change after New.
 type server struct {
 	Config
 	log     *slog.Logger
 	mux     *http.ServeMux
-	photon  *http.ServeMux // Photon's endpoints, looked at before our own
+	photon  *http.ServeMux // Photon's endpoints, which take precedence over routes
 	huma    huma.API
 	metrics *metrics
+	objects objects
 	routes  []route
-	views
 }
 
-// New returns the handler of everything the server serves.
+// New returns the handler for all of the server's routes.
 func New(cfg Config) http.Handler { return newServer(cfg).handler() }
 
-// NewHTTPServer returns a server for a handler made by New, without an address:
-// its listener is given to Serve or ServeTLS. tlsConfig must verify client
-// certificates if they are given, against the CA of nodes.
+// NewHTTPServer returns a server for the handler that New returns. Callers pass the
+// listener to Serve or ServeTLS. tlsConfig must verify client certificates, if a client
+// sends one, with the CA of the nodes.
 func NewHTTPServer(handler http.Handler, tlsConfig *tls.Config, logger *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:   handler,
 		TLSConfig: tlsConfig,
-		// Bodies have their own deadlines, by route: an upload may take hours.
+		// Each route sets a deadline for its body, since an upload can take hours.
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,
@@ -101,28 +61,25 @@ func newServer(cfg Config) *server {
 		s.log = slog.New(slog.DiscardHandler)
 	}
 	s.metrics = newMetrics(cfg.Metrics)
-	s.views = newViews(cfg.Sources)
+	s.objects = objects{cfg.Store, cfg.Overrides}
 	s.huma = huma.NewAPI(s.humaConfig(), adapter{s})
-	s.systemRoutes()
-	s.storageRoutes()
-	s.tenantRoutes()
-	s.infrastructureRoutes()
-	s.deploymentRoutes()
-	s.clusterRoutes()
-	s.vmRoutes()
-	s.taskRoutes()
-	s.nodeRoutes()
-	s.replicaRoutes()
-	s.documentRoutes()
+	for _, n := range nouns {
+		n.routes(s)
+	}
+	systemRoutes(s)
+	backupRoutes(s)
+	agentRoutes(s)
+	peerRoutes(s)
+	documentRoutes(s)
 	s.photon = compat.New(http.HandlerFunc(s.serve), s.decline)
 	return s
 }
 
-// errStopping is the cause of a context that ended because the server stops.
+// errStopping is the cause of a context that was cancelled because the server stops.
 var errStopping = errors.New("the server is stopping")
 
-// untilStopping returns a context that also ends when the server stops. release
-// must be called.
+// untilStopping returns a context that is also cancelled when the server stops. Callers
+// must call release.
 func (s *server) untilStopping(ctx context.Context) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -142,9 +99,9 @@ func (s *server) untilStopping(ctx context.Context) (_ context.Context, release 
 func (s *server) humaConfig() huma.Config {
 	config := huma.DefaultConfig("Pleiad", s.Info.BaseVersion)
 	config.Info.Description = "Self-service clusters on bare hypervisor hosts. " +
-		"Shapes, states and error codes are those of Photon Controller's v1.1 API; what is added is typed."
-	// huma's own routes for documents make them on first use, unguarded, and
-	// its schema links would add a field to every object.
+		"The API extends the v1.1 API of Photon Controller, and uses its fields, states and error codes."
+	// Disable huma's unguarded document routes (see documentRoutes) and its schema links, which
+	// would add a field to every object.
 	config.OpenAPIPath, config.DocsPath, config.SchemasPath, config.CreateHooks = "", "", "", nil
 	config.Formats = map[string]huma.Format{"application/json": {Marshal: huma.DefaultJSONFormat.Marshal, Unmarshal: unmarshal}}
 	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[httpError](), reflect.TypeFor[model.Error]())
@@ -154,20 +111,19 @@ func (s *server) humaConfig() huma.Config {
 	return config
 }
 
-// documentRoutes serves the OpenAPI document of the routes registered so far, which is
-// made when it is first asked for.
-func (s *server) documentRoutes() {
+// documentRoutes serve the OpenAPI document, which is generated on the first request.
+func documentRoutes(s *server) {
 	document := s.huma.OpenAPI()
-	s.handle("GET /v1/openapi.json", route{access: Public}, serveDocument("application/openapi+json",
+	s.handle("GET /v1/openapi.json", route{permission: public}, serveDocument("application/openapi+json",
 		func() ([]byte, error) { return json.MarshalIndent(document, "", "  ") }))
-	s.handle("GET /v1/openapi.yaml", route{access: Public}, serveDocument("application/openapi+yaml", document.YAML))
+	s.handle("GET /v1/openapi.yaml", route{permission: public}, serveDocument("application/openapi+yaml", document.YAML))
 }
 
 func serveDocument(contentType string, encode func() ([]byte, error)) http.HandlerFunc {
 	content := sync.OnceValue(func() []byte {
 		out, err := encode()
 		if err != nil {
-			panic(fmt.Errorf("api: the OpenAPI document cannot be made: %w", err)) // the types are wrong, not the input
+			panic(fmt.Errorf("api: cannot encode the OpenAPI document: %w", err)) // a bug, not a bad request
 		}
 		return out
 	})

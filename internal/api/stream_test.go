@@ -11,11 +11,12 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-func endedTask(_ context.Context, changed func(model.Task) error) error {
+// completedTask is a WatchTask of a task that has already ended.
+func completedTask(_ context.Context, changed func(model.Task) error) error {
 	return changed(model.Task{ID: "task", State: model.TaskCompleted})
 }
 
-// events follows the fixture's task and returns its lines.
+// events follows the task of the fixture. It returns the lines of the stream.
 func events(t *testing.T, f *fixture) (*bufio.Scanner, *http.Response) {
 	t.Helper()
 	q, err := http.NewRequestWithContext(t.Context(), "GET", f.URL+"/v1/tasks/task/events", nil)
@@ -29,12 +30,12 @@ func events(t *testing.T, f *fixture) (*bufio.Scanner, *http.Response) {
 	}
 	t.Cleanup(func() { response.Body.Close() })
 	if ct := response.Header.Get("Content-Type"); response.StatusCode != http.StatusOK || ct != "text/event-stream" {
-		t.Fatalf("status %d, type %s", response.StatusCode, ct)
+		t.Fatalf("got status %d, type %s; want 200 text/event-stream", response.StatusCode, ct)
 	}
 	return bufio.NewScanner(response.Body), response
 }
 
-// next returns the task of the next event.
+// next returns the task in the next event.
 func next(t *testing.T, lines *bufio.Scanner) model.Task {
 	t.Helper()
 	var task model.Task
@@ -46,11 +47,11 @@ func next(t *testing.T, lines *bufio.Scanner) model.Task {
 			return task
 		}
 	}
-	t.Fatalf("the stream ended: %v", lines.Err())
+	t.Fatalf("the stream ended before the next event: %v", lines.Err())
 	return task
 }
 
-// Each change arrives when it happens, not when the stream ends.
+// The client gets each change immediately.
 func TestEvents(t *testing.T) {
 	f := newFixture(t)
 	change := make(chan model.TaskState)
@@ -66,21 +67,21 @@ func TestEvents(t *testing.T) {
 	for _, state := range []model.TaskState{model.TaskQueued, model.TaskStarted, model.TaskCompleted} {
 		change <- state
 		if task := next(t, lines); task.State != state || task.SelfLink != "/v1/tasks/task" || task.Steps == nil {
-			t.Errorf("event %+v, want %s", task, state)
+			t.Errorf("got event %+v, want state %s", task, state)
 		}
 	}
 	close(change)
 	for lines.Scan() {
 		if strings.HasPrefix(lines.Text(), "data:") {
-			t.Errorf("another event: %s", lines.Text())
+			t.Errorf("unexpected event: %s", lines.Text())
 		}
 	}
 	if lines.Err() != nil {
-		t.Errorf("the stream was not ended well: %v", lines.Err())
+		t.Errorf("the stream ended with %v, want no error", lines.Err())
 	}
 }
 
-// A stream ends, and with it the watch, when the server stops and when the client goes.
+// The stream and the watch end when the server stops or the client disconnects.
 func TestEventsEnd(t *testing.T) {
 	for name, end := range map[string]func(*fixture, *http.Response){
 		"server": func(f *fixture, _ *http.Response) { close(f.stop) },
@@ -99,14 +100,14 @@ func TestEventsEnd(t *testing.T) {
 			next(t, lines)
 			end(f, response)
 			if err := <-watched; err == nil {
-				t.Error("the watch was not ended")
+				t.Error("the watch did not end")
 			}
 			if name == "server" {
 				for lines.Scan() {
 					continue
 				}
 				if lines.Err() != nil {
-					t.Errorf("the stream was not ended well: %v", lines.Err())
+					t.Errorf("the stream ended with %v, want no error", lines.Err())
 				}
 			}
 		})

@@ -17,7 +17,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Replication types of an image.
+// Values of ImageReplication.
 const (
 	replicateEager    = "EAGER"
 	replicateOnDemand = "ON_DEMAND"
@@ -29,47 +29,33 @@ type upload struct {
 	writer  http.ResponseWriter
 }
 
-// Resolve is huma's way to hand over the request.
+// Resolve implements huma.Resolver.
 func (u *upload) Resolve(c huma.Context) []error {
 	u.request, u.writer = humago.Unwrap(c)
 	return nil
 }
 
-func (s *server) uploadRoute(o huma.Operation) {
+// registerUpload registers an operation that streams a form with a file. parts are the
+// parts before the file.
+func registerUpload[I any](s *server, o huma.Operation, parts map[string]*huma.Schema, do func(context.Context, *I) (*answer[model.Task], error)) {
 	o.DefaultStatus = http.StatusCreated
-	o.Description += " The body is multipart/form-data: the part ImageReplication (EAGER or ON_DEMAND; EAGER when " +
-		"left out), and after it the part file, whose file name is the image's name. It is streamed: the order matters."
-	o = withRoute(o, func(rt *route) { rt.stream = true })
-	huma.Register(s.huma, o, func(ctx context.Context, in *upload) (*answer[model.Task], error) {
-		return taskAnswer(ctx, s)(s.createImage(ctx, in))
-	})
-	s.uploads(o.Path, map[string]*huma.Schema{
-		"ImageReplication": {Type: huma.TypeString, Enum: []any{replicateEager, replicateOnDemand}},
-		"file":             {Type: huma.TypeString, Format: "binary"},
-	})
-}
-
-// createImage hands the file to the operation as it arrives; nothing of it is
-// held here.
-func (s *server) createImage(ctx context.Context, in *upload) (*model.Task, error) {
-	replication := replicateEager
-	file, err := fileOf(in, map[string]func(*multipart.Part) error{"ImageReplication": func(part *multipart.Part) (err error) {
-		replication, err = readReplication(part)
-		return err
-	}})
-	if err != nil {
-		return nil, err
+	huma.Register(s.huma, withRoute(o, func(rt *route) { rt.stream = true }), do)
+	properties := map[string]*huma.Schema{"file": {Type: huma.TypeString, Format: "binary"}}
+	maps.Copy(properties, parts)
+	// If huma knew the body during registration, it would read it into memory.
+	s.huma.OpenAPI().Paths[o.Path].Post.RequestBody = &huma.RequestBody{
+		Required: true,
+		Content: map[string]*huma.MediaType{"multipart/form-data": {Schema: &huma.Schema{
+			Type: huma.TypeObject, Required: []string{"file"}, Properties: properties,
+		}}},
 	}
-	return receive(file, func(name string, body io.Reader) (*model.Task, error) {
-		return s.Operations.CreateImage(ctx, name, replication, body)
-	})
 }
 
-// fileOf returns the part of an upload that is the file. Those before it, which are
-// words, are read by the functions of their names.
-func fileOf(in *upload, words map[string]func(*multipart.Part) error) (*multipart.Part, error) {
+// filePart returns the file of an upload. It reads the parts before the file with the
+// functions in readers, by the name of the part.
+func filePart(in *upload, readers map[string]func(*multipart.Part) error) (*multipart.Part, error) {
 	r := in.request
-	r.Body = &movingBody{r.Body, http.NewResponseController(in.writer)}
+	r.Body = &progressBody{r.Body, http.NewResponseController(in.writer)}
 	parts, err := r.MultipartReader()
 	if err != nil {
 		return nil, model.Errorf(model.CodeImageUploadError, "the body must be multipart/form-data with a part named file: %v", err)
@@ -80,18 +66,18 @@ func fileOf(in *upload, words map[string]func(*multipart.Part) error) (*multipar
 			return nil, model.Errorf(model.CodeImageUploadError, "the upload has no part named file")
 		}
 		if err != nil {
-			return nil, uploadCut(err)
+			return nil, interrupted(err)
 		}
-		read := words[part.FormName()]
+		read := readers[part.FormName()]
 		switch {
 		case part.FormName() == "file":
 			if part.FileName() == "" {
-				return nil, model.Errorf(model.CodeImageUploadError, "the part named file has no file name, which is the name of what is uploaded")
+				return nil, model.Errorf(model.CodeImageUploadError, "the part named file has no file name; the uploaded object would have no name")
 			}
 			return part, nil
 		case read == nil:
 			return nil, model.Errorf(model.CodeImageUploadError, "the upload has a part named %q; its parts are, in this order: %s",
-				clip(part.FormName()), strings.Join(append(slices.Sorted(maps.Keys(words)), "file"), ", "))
+				clip(part.FormName()), strings.Join(append(slices.Sorted(maps.Keys(readers)), "file"), ", "))
 		}
 		if err := read(part); err != nil {
 			return nil, err
@@ -99,58 +85,22 @@ func fileOf(in *upload, words map[string]func(*multipart.Part) error) (*multipar
 	}
 }
 
-// receive runs an operation over a part that is a file.
+// receive passes a file to an operation.
 func receive(part *multipart.Part, do func(name string, body io.Reader) (*model.Task, error)) (*model.Task, error) {
 	body := &uploadBody{part: part}
 	task, err := do(part.FileName(), body)
 	if body.err != nil {
-		// Whatever the operation made of it, this is the cause.
-		return nil, uploadCut(body.err)
+		// Report the read error, which is the root cause of any error from the operation.
+		return nil, interrupted(body.err)
 	}
 	return task, err
 }
 
-// discUpload is the upload of a disc image for one VM.
-type discUpload struct {
-	ID string `path:"id"`
-	upload
-}
-
-func (s *server) attachISORoute(o huma.Operation) {
-	o.DefaultStatus = http.StatusCreated
-	o.Description += " The body is multipart/form-data with the part file, whose file name is the disc's."
-	o = withRoute(o, func(rt *route) { rt.stream = true })
-	huma.Register(s.huma, o, func(ctx context.Context, in *discUpload) (*answer[model.Task], error) {
-		if _, err := s.vms.find(ctx, in.ID); err != nil {
-			return answered(ctx, s, model.Task{}, err)
-		}
-		file, err := fileOf(&in.upload, nil)
-		if err != nil {
-			return answered(ctx, s, model.Task{}, err)
-		}
-		return taskAnswer(ctx, s)(receive(file, func(name string, body io.Reader) (*model.Task, error) {
-			return s.Operations.AttachISO(ctx, in.ID, name, body)
-		}))
-	})
-	s.uploads(o.Path, map[string]*huma.Schema{"file": {Type: huma.TypeString, Format: "binary"}})
-}
-
-// uploads documents the parts of a route's body. huma would read a body that it knows
-// of into memory, so it is told afterwards.
-func (s *server) uploads(path string, parts map[string]*huma.Schema) {
-	s.huma.OpenAPI().Paths[path].Post.RequestBody = &huma.RequestBody{
-		Required: true,
-		Content: map[string]*huma.MediaType{"multipart/form-data": {Schema: &huma.Schema{
-			Type: huma.TypeObject, Required: []string{"file"}, Properties: parts,
-		}}},
-	}
-}
-
-// readReplication reads a part that is a word.
+// readReplication reads the part ImageReplication.
 func readReplication(part *multipart.Part) (string, error) {
 	b, err := io.ReadAll(io.LimitReader(part, 64))
 	if err != nil {
-		return "", uploadCut(err)
+		return "", interrupted(err)
 	}
 	switch value := strings.TrimSpace(string(b)); value {
 	case replicateEager, replicateOnDemand:
@@ -161,14 +111,14 @@ func readReplication(part *multipart.Part) (string, error) {
 	}
 }
 
-func uploadCut(err error) *model.Error {
-	return model.Errorf(model.CodeImageUploadError, "the upload was cut off: %v", err).WithAction("upload the image again")
+func interrupted(err error) *model.Error {
+	return model.Errorf(model.CodeImageUploadError, "the upload was interrupted: %v", err).WithAction("upload the image again")
 }
 
-// uploadBody is what the operation reads. It remembers how reading ended.
+// uploadBody is the file that an operation reads. It keeps the read error.
 type uploadBody struct {
 	part io.Reader
-	err  error // other than io.EOF
+	err  error // nil or an error other than io.EOF
 }
 
 func (b *uploadBody) Read(p []byte) (int, error) {
@@ -179,17 +129,16 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// movingBody is a request's body that may take as long as it moves: each read
-// has a deadline of its own.
-type movingBody struct {
+// progressBody is a request body without an overall deadline. Each read has its own.
+type progressBody struct {
 	io.ReadCloser
 	conn *http.ResponseController
 }
 
-func (b *movingBody) Read(p []byte) (int, error) {
-	// An error here means that the connection has no deadlines, as in some tests.
+func (b *progressBody) Read(p []byte) (int, error) {
+	// Some tests use connections without deadlines, so errors are ignored.
 	_ = b.conn.SetReadDeadline(time.Now().Add(stallTimeout))
 	n, err := b.ReadCloser.Read(p)
-	_ = b.conn.SetReadDeadline(time.Time{}) // not while the operation works on what it got
+	_ = b.conn.SetReadDeadline(time.Time{}) // the operation may need time to process the data
 	return n, err
 }

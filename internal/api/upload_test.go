@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// imageForm is an upload as Photon's clients send it.
+// imageForm returns the body of an upload as Photon's clients send it.
 func imageForm(replication, name, content string) (body, contentType string) {
 	var form bytes.Buffer
 	w := multipart.NewWriter(&form)
@@ -30,28 +30,27 @@ func imageForm(replication, name, content string) (body, contentType string) {
 
 func TestUpload(t *testing.T) {
 	f := newFixture(t)
-	content := strings.Repeat("image ", 300_000) // more than any buffer on the way
+	content := strings.Repeat("image ", 300_000) // larger than all buffers
 	for _, c := range []struct{ replication, call string }{
 		{"ON_DEMAND", "CreateImage node.tar ON_DEMAND"}, {"EAGER", "CreateImage node.tar EAGER"}, {"", "CreateImage node.tar EAGER"},
 	} {
 		body, contentType := imageForm(c.replication, "node.tar", content)
 		parse[model.Task](f, f.do("POST", "/v1/images", "admin", body, "Content-Type", contentType), http.StatusCreated)
-		calls := f.ops.called()
-		if calls[len(calls)-1] != c.call || f.ops.image.String() != content || f.ops.imageErr != nil {
-			t.Errorf("called %q with %d bytes, %v", calls[len(calls)-1], f.ops.image.Len(), f.ops.imageErr)
+		if f.ops.last() != c.call || f.ops.image.String() != content || f.ops.imageErr != nil {
+			t.Errorf("got call %q with %d bytes, %v; want %q", f.ops.last(), f.ops.image.Len(), f.ops.imageErr, c.call)
 		}
 		f.ops.image.Reset()
 	}
 	body, contentType := imageForm("", "tools.iso", "a disc")
 	parse[model.Task](f, f.do("POST", "/v1/vms/vm/attach_iso", "admin", body, "Content-Type", contentType), http.StatusCreated)
-	if calls := f.ops.called(); calls[len(calls)-1] != "AttachISO vm tools.iso a disc" {
-		t.Errorf("called %q", calls[len(calls)-1])
+	if got, want := f.ops.last(), "AttachISO vm tools.iso a disc"; got != want {
+		t.Errorf("got call %q, want %q", got, want)
 	}
 	body, contentType = imageForm("EAGER", "tools.iso", "a disc")
 	f.refused(f.do("POST", "/v1/vms/vm/attach_iso", "admin", body, "Content-Type", contentType), http.StatusBadRequest, model.CodeImageUploadError)
 }
 
-func TestBadUploads(t *testing.T) {
+func TestInvalidUploads(t *testing.T) {
 	f := newFixture(t)
 	good, contentType := imageForm("EAGER", "a", "content")
 	wrong, wrongType := imageForm("SOMETIMES", "a", "content")
@@ -79,23 +78,23 @@ func TestBadUploads(t *testing.T) {
 			f.t, f.ops.imageErr = t, nil
 			f.refused(f.do("POST", "/v1/images", "admin", c.body, "Content-Type", c.contentType), http.StatusBadRequest, c.code)
 			if strings.HasPrefix(c.name, "truncated") && c.name != "truncated in a head" && !errors.Is(f.ops.imageErr, io.ErrUnexpectedEOF) {
-				t.Errorf("the operation saw %v", f.ops.imageErr)
+				t.Errorf("the service got %v, want io.ErrUnexpectedEOF", f.ops.imageErr)
 			}
-			if f.ops.image.Len() != 0 || len(f.ops.called()) != 0 {
-				t.Errorf("something is left: %d bytes, %v", f.ops.image.Len(), f.ops.called())
+			if f.ops.image.Len() != 0 || len(f.ops.all()) != 0 {
+				t.Errorf("got %d bytes and calls %v, want none", f.ops.image.Len(), f.ops.all())
 			}
 		})
 	}
 }
 
-// A client that goes away in the middle is an error to the operation, over
-// HTTP/1 and HTTP/2.
-func TestUploadCutOff(t *testing.T) {
+// If a client disconnects during an upload, the service gets an error, over HTTP/1 and
+// HTTP/2.
+func TestInterruptedUpload(t *testing.T) {
 	for _, protocol := range []string{"http/1.1", "h2"} {
 		t.Run(protocol, func(t *testing.T) {
 			f := newFixture(t)
 			seen := make(chan error, 1)
-			f.api.Operations = &cutOff{operations: f.ops, seen: seen}
+			f.api.Images = interruptedImages{fakeImages{f.ops}, seen}
 			transport := &http.Transport{TLSClientConfig: f.Client().Transport.(*http.Transport).TLSClientConfig.Clone()}
 			transport.TLSClientConfig.NextProtos = nil
 			if protocol == "h2" {
@@ -105,7 +104,7 @@ func TestUploadCutOff(t *testing.T) {
 			}
 			defer transport.CloseIdleConnections()
 			form, contentType := imageForm("EAGER", "a", strings.Repeat("x", 1<<20))
-			broken := errors.New("the disk is on fire")
+			broken := errors.New("read error")
 			q, err := http.NewRequest("POST", f.URL+"/v1/images", io.MultiReader(strings.NewReader(form[:1<<19]), failing{broken}))
 			if err != nil {
 				t.Fatal(err)
@@ -115,10 +114,10 @@ func TestUploadCutOff(t *testing.T) {
 			response, err := transport.RoundTrip(q)
 			if err == nil {
 				response.Body.Close()
-				t.Fatalf("the upload was answered with %s", response.Status)
+				t.Fatalf("got answer %s, want an error", response.Status)
 			}
 			if err := <-seen; err == nil || errors.Is(err, io.EOF) {
-				t.Errorf("the operation saw %v", err)
+				t.Errorf("the service got %v, want an error other than io.EOF", err)
 			}
 		})
 	}
@@ -128,19 +127,19 @@ type failing struct{ error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.error }
 
-// cutOff tells how reading the image ended.
-type cutOff struct {
-	*operations
+// interruptedImages reports the error of reading an image.
+type interruptedImages struct {
+	fakeImages
 	seen chan error
 }
 
-func (c *cutOff) CreateImage(_ context.Context, _, _ string, body io.Reader) (*model.Task, error) {
+func (c interruptedImages) CreateImage(_ context.Context, _, _ string, body io.Reader) (*model.Task, error) {
 	_, err := io.Copy(io.Discard, body)
 	c.seen <- err
 	return nil, fmt.Errorf("store: %w", err)
 }
 
-// An operation that refuses an image early is heard, though the client still sends.
+// The client gets the error of the service while it is still sending.
 func TestUploadRefusedEarly(t *testing.T) {
 	f := newFixture(t)
 	f.ops.stopAfter = 10

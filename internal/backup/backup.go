@@ -1,16 +1,14 @@
-// Package backup writes what a store holds to one file, and restores a store
-// from it.
+// Package backup writes the content of a store to a file, and restores a store from it.
 //
-// # The file
+// # The file format
 //
-// A backup is lines of JSON. The first is the [Header]. Then comes one line for
-// each key of the store at one revision, {"k":key,"v":value in base64}, as etcd
-// has it: objects are sealed, and the sealing key is not in the file. The last
-// line is the [Trailer], with the SHA-256 of all before it. A file that is cut
-// off or damaged anywhere is refused as a whole. Leases and who leads are no
-// part of it, nor are image files.
+// A backup consists of lines of JSON. The first line is the [Header]. Then there is one line
+// per key of the store, all at the same revision: {"k":key,"v":value in base64}. Values are
+// copied from etcd, so objects are encrypted, and the sealing key is not in the file. The last
+// line is the [Trailer] with the SHA-256 of everything before it; a truncated or damaged file
+// is therefore always detected. Leased keys and image files are not part of a backup.
 //
-// Functions here own no goroutine and share no state.
+// The functions of this package start no goroutines and share no state.
 package backup
 
 import (
@@ -33,42 +31,42 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Format is the newest format this program reads, and the one it writes.
+// Format is the format that this program writes, and the newest that it can read.
 const Format = 1
 
-// maxLine bounds a line in bytes: the largest value etcd is set to take is 9 MiB.
+// maxLine is the maximum length of a line in bytes. etcd accepts values of up to 9 MiB.
 const maxLine = 64 << 20
 
 // Errors to compare with errors.Is.
 var (
-	// ErrDamaged: the file is cut off, changed, or none of ours.
+	// ErrDamaged means that the file is truncated, was modified, or is not a backup.
 	ErrDamaged = errors.New("the backup is damaged")
-	// ErrNewer: a newer version wrote the file.
-	ErrNewer = errors.New("the backup is of a newer version of pleiad: restore it with that version")
+	// ErrNewer means that a newer version wrote the file.
+	ErrNewer = errors.New("the backup was written by a newer version of pleiad: restore it with that version")
 )
 
-// Header is what a backup says of itself first.
+// Header is the first line of a backup.
 type Header struct {
 	Format int `json:"pleiadBackup"`
-	// Installation is the id of what was backed up, Version that of the program
-	// that did it.
+	// Installation is the id of the installation. Version is the version of pleiad that wrote
+	// the backup.
 	Installation string         `json:"installation"`
 	Version      string         `json:"version"`
 	Revision     store.Revision `json:"revision"`
 	Time         time.Time      `json:"time"`
-	// Keys are the ids of the sealing keys without which it cannot be restored.
+	// Keys are the ids of the sealing keys that a restore needs.
 	Keys []string `json:"keys"`
 }
 
-// Trailer is what a backup says of itself last.
+// Trailer is the last line of a backup.
 type Trailer struct {
 	Pairs int `json:"pairs"`
-	// Objects by collection.
+	// Objects is the number of objects per collection.
 	Objects map[string]int `json:"objects"`
 	SHA256  string         `json:"sha256"`
 }
 
-// Summary is what a whole backup says of itself.
+// Summary describes a complete backup.
 type Summary struct {
 	Header
 	Trailer
@@ -81,8 +79,8 @@ type line struct {
 	End   *Trailer `json:"end,omitempty"`
 }
 
-// Write writes a backup of a store as it is now. Installation, Version and Time
-// are taken from head. What was written when an error is returned is no backup.
+// Write writes a backup of the store's current state. It uses Installation, Version and Time of
+// head. If it returns an error, the output is incomplete and must not be used.
 func Write(ctx context.Context, w io.Writer, s *store.Store, head Header) error {
 	contents, err := s.Contents(ctx)
 	if err != nil {
@@ -118,9 +116,8 @@ func Write(ctx context.Context, w io.Writer, s *store.Store, head Header) error 
 	return nil
 }
 
-// Read reads a backup and calls pair, which may be nil, with what is in it. Only
-// when it returns no error is the backup whole. The error wraps ErrDamaged or
-// ErrNewer where that is the cause.
+// Read reads a backup and calls pair, unless that is nil, for each key and value in it. The
+// backup is complete only if Read returns no error. The error may wrap ErrDamaged or ErrNewer.
 func Read(r io.Reader, pair func(store.Pair) error) (Summary, error) {
 	in := &lines{r: bufio.NewReaderSize(r, 256<<10), sum: sha256.New()}
 	var s Summary
@@ -129,10 +126,10 @@ func Read(r io.Reader, pair func(store.Pair) error) (Summary, error) {
 		return s, err
 	}
 	if err := json.Unmarshal(first, &s.Header); err != nil || s.Format < 1 {
-		return s, fmt.Errorf("%w: its first line is not the header of a backup", ErrDamaged)
+		return s, fmt.Errorf("%w: the first line is not a backup header", ErrDamaged)
 	}
 	if s.Format > Format {
-		return s, fmt.Errorf("%w (format %d, this version reads up to %d)", ErrNewer, s.Format, Format)
+		return s, fmt.Errorf("%w (format %d, this version supports up to %d)", ErrNewer, s.Format, Format)
 	}
 	for pairs := 0; ; pairs++ {
 		before := hex.EncodeToString(in.sum.Sum(nil))
@@ -142,12 +139,12 @@ func Read(r io.Reader, pair func(store.Pair) error) (Summary, error) {
 		}
 		var l line
 		if err := json.Unmarshal(text, &l); err != nil || (l.End == nil) == (l.Key == "") {
-			return s, fmt.Errorf("%w: line %d cannot be read", ErrDamaged, pairs+2)
+			return s, fmt.Errorf("%w: line %d is invalid", ErrDamaged, pairs+2)
 		}
 		if l.End != nil {
 			s.Trailer, s.Bytes = *l.End, in.bytes
 			if s.SHA256 != before || s.Pairs != pairs {
-				return s, fmt.Errorf("%w: its checksum or its count is wrong", ErrDamaged)
+				return s, fmt.Errorf("%w: wrong checksum or number of keys", ErrDamaged)
 			}
 			return s, in.end()
 		}
@@ -160,7 +157,7 @@ func Read(r io.Reader, pair func(store.Pair) error) (Summary, error) {
 	}
 }
 
-// lines reads, counts and sums lines.
+// lines reads lines, and computes their total size and checksum.
 type lines struct {
 	r     *bufio.Reader
 	sum   hash.Hash
@@ -168,7 +165,7 @@ type lines struct {
 	buf   []byte
 }
 
-// next returns the next line, good until next is called again.
+// next returns the next line, which is valid until the next call.
 func (l *lines) next() ([]byte, error) {
 	l.buf = l.buf[:0]
 	for {
@@ -176,11 +173,11 @@ func (l *lines) next() ([]byte, error) {
 		l.buf = append(l.buf, part...)
 		switch {
 		case errors.Is(err, io.EOF):
-			return nil, fmt.Errorf("%w: it ends after %d bytes, before its last line", ErrDamaged, l.bytes+int64(len(l.buf)))
+			return nil, fmt.Errorf("%w: it is truncated after %d bytes", ErrDamaged, l.bytes+int64(len(l.buf)))
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
 			return nil, fmt.Errorf("read the backup: %w", err)
 		case len(l.buf) > maxLine:
-			return nil, fmt.Errorf("%w: a line has more than %d bytes", ErrDamaged, maxLine)
+			return nil, fmt.Errorf("%w: a line is longer than %d bytes", ErrDamaged, maxLine)
 		case err == nil:
 			l.sum.Write(l.buf)
 			l.bytes += int64(len(l.buf))
@@ -191,13 +188,13 @@ func (l *lines) next() ([]byte, error) {
 
 func (l *lines) end() error {
 	if _, err := l.r.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%w: there is something after its last line", ErrDamaged)
+		return fmt.Errorf("%w: there is data after the last line", ErrDamaged)
 	}
 	return nil
 }
 
-// Check reads a backup and reports why it could not be restored with these keys:
-// it is damaged, a newer version wrote it, a sealing key is missing or another.
+// Check reads a backup and returns an error if it cannot be restored with these keys: because it
+// is damaged, a newer version wrote it, or a sealing key is missing.
 func Check(r io.Reader, keys store.Sealer) (Summary, error) {
 	known := false
 	s, err := Read(r, func(p store.Pair) error {
@@ -205,15 +202,14 @@ func Check(r io.Reader, keys store.Sealer) (Summary, error) {
 		return p.Check(keys)
 	})
 	if err == nil && !known {
-		err = fmt.Errorf("%w: it has no check value of its sealing key", ErrDamaged)
+		err = fmt.Errorf("%w: the check value of the sealing key is missing", ErrDamaged)
 	}
 	return s, err
 }
 
-// Restore makes a store of a backup where Options say; nothing must be there.
-// The whole backup is checked before anything is written, and nothing is ever
-// half-restored (see store.Restore). The restore is recorded in the store
-// (store.Restores), as having happened at now.
+// Restore creates a store from a backup. The destination must be empty. Restore checks the
+// whole backup before it writes anything, and either restores everything or nothing (see
+// store.Restore). It records the restore and its time in store.Restores.
 func Restore(ctx context.Context, o store.Options, file io.ReadSeeker, now time.Time) (Summary, error) {
 	checked, err := Check(file, o.Sealer)
 	if err != nil {
@@ -228,7 +224,7 @@ func Restore(ctx context.Context, o store.Options, file io.ReadSeeker, now time.
 			return err
 		}
 		if again.SHA256 != checked.SHA256 {
-			return fmt.Errorf("%w: it was changed while it was read", ErrDamaged)
+			return fmt.Errorf("%w: the file changed during the restore", ErrDamaged)
 		}
 		record, err := store.Restores.Sealed(o.Sealer, &model.Restore{
 			ID: uuid.Must(uuid.NewV7()).String(), Time: now.UnixMilli(), BackupTime: checked.Time.UnixMilli(),
@@ -241,7 +237,7 @@ func Restore(ctx context.Context, o store.Options, file io.ReadSeeker, now time.
 	})
 }
 
-// RestoreFile is Restore of the file at path.
+// RestoreFile restores the backup at path, like Restore.
 func RestoreFile(ctx context.Context, o store.Options, path string, now time.Time) (Summary, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -53,7 +53,7 @@ func written(t *testing.T, s *store.Store) []byte {
 	return out.Bytes()
 }
 
-// target is where nothing is, with the keys of o.
+// target returns options for an empty restore destination, with the keys of o.
 func target(t *testing.T, o store.Options) store.Options {
 	o.DataDir = filepath.Join(t.TempDir(), "store")
 	return o
@@ -63,7 +63,7 @@ func TestRestore(t *testing.T) {
 	s, o := filled(t)
 	content := written(t, s)
 	if bytes.Contains(content, []byte("swordfish")) || bytes.Contains(content, []byte("c3dvcmRmaXNo")) {
-		t.Error("a secret is in the backup in clear")
+		t.Error("the backup contains a secret without encryption")
 	}
 	to := target(t, o)
 	summary, err := backup.Restore(t.Context(), to, bytes.NewReader(content), now.Add(time.Hour))
@@ -72,7 +72,7 @@ func TestRestore(t *testing.T) {
 	}
 	if summary.Installation != "inst" || summary.Version != "v0" || !summary.Time.Equal(now) || summary.Revision != s.Revision() ||
 		len(summary.Keys) != 1 || summary.Objects["tenants"] != 20 || summary.Bytes != int64(len(content)) {
-		t.Errorf("summary %+v", summary)
+		t.Errorf("got summary %+v", summary)
 	}
 	r, err := store.Open(t.Context(), to)
 	if err != nil {
@@ -80,23 +80,23 @@ func TestRestore(t *testing.T) {
 	}
 	t.Cleanup(func() { r.Close() })
 	if n, err := store.Tenants.Count(r, store.Query{}); n != 20 || err != nil {
-		t.Errorf("%d tenants, %v", n, err)
+		t.Errorf("got %d tenants, error %v; want 20", n, err)
 	}
 	if v, err := store.Secrets.Get(r, "s"); err != nil || string(v.Values["password"]) != "swordfish" {
-		t.Errorf("the secret is %v, %v", v, err)
+		t.Errorf("got secret %v, error %v; want password swordfish", v, err)
 	}
 	restores, _, err := store.Restores.List(r, store.Query{})
 	if err != nil || len(restores) != 1 || restores[0].Time != now.Add(time.Hour).UnixMilli() || restores[0].BackupTime != now.UnixMilli() ||
 		restores[0].BackupRevision != int64(s.Revision()) || restores[0].BackupVersion != "v0" {
-		t.Errorf("records of restores: %+v, %v", restores, err)
+		t.Errorf("got records of restores %+v, error %v", restores, err)
 	}
 	if _, err := backup.Restore(t.Context(), to, bytes.NewReader(content), now); err == nil {
-		t.Error("restored where a store is in use")
+		t.Error("restored over a store in use, want an error")
 	}
 }
 
-// TestDamaged: whatever is changed in a backup or missing from it, it is refused
-// as a whole, and nothing is written.
+// TestDamaged checks that a modified or truncated backup is refused as a whole, and that nothing is
+// written.
 func TestDamaged(t *testing.T) {
 	s, o := filled(t)
 	content := written(t, s)
@@ -104,10 +104,10 @@ func TestDamaged(t *testing.T) {
 	refused := func(what string, content []byte, want error) {
 		t.Helper()
 		if _, err := backup.Restore(t.Context(), to, bytes.NewReader(content), now); !errors.Is(err, want) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: got error %v, want %v", what, err, want)
 		}
 		if entries, err := os.ReadDir(filepath.Dir(to.DataDir)); err != nil || len(entries) > 0 {
-			t.Fatalf("%s: %v was written, %v", what, entries, err)
+			t.Fatalf("%s: got files %v, error %v; want none", what, entries, err)
 		}
 	}
 	for cut := 0; cut < len(content); cut += 37 {
@@ -118,18 +118,18 @@ func TestDamaged(t *testing.T) {
 		bad := bytes.Clone(content)
 		bad[at] ^= 1
 		if _, err := backup.Check(bytes.NewReader(bad), o.Sealer); err == nil {
-			t.Errorf("byte %d changed, and nobody noticed", at)
+			t.Errorf("byte %d changed: got no error", at)
 		}
 	}
 	lines := bytes.SplitAfter(content, []byte("\n"))
-	refused("a line less", bytes.Join(append(append([][]byte{}, lines[:3]...), lines[4:]...), nil), backup.ErrDamaged)
-	refused("something more", append(bytes.Clone(content), '\n'), backup.ErrDamaged)
-	refused("no backup", []byte("<html>\n"), backup.ErrDamaged)
-	refused("nothing", nil, backup.ErrDamaged)
-	refused("an endless line", bytes.Repeat([]byte("x"), 65<<20), backup.ErrDamaged)
-	refused("a newer format", bytes.Replace(content, []byte(`{"pleiadBackup":1,`), []byte(`{"pleiadBackup":2,`), 1), backup.ErrNewer)
+	refused("one line removed", bytes.Join(append(append([][]byte{}, lines[:3]...), lines[4:]...), nil), backup.ErrDamaged)
+	refused("trailing data", append(bytes.Clone(content), '\n'), backup.ErrDamaged)
+	refused("another file", []byte("<html>\n"), backup.ErrDamaged)
+	refused("empty file", nil, backup.ErrDamaged)
+	refused("endless line", bytes.Repeat([]byte("x"), 65<<20), backup.ErrDamaged)
+	refused("newer format", bytes.Replace(content, []byte(`{"pleiadBackup":1,`), []byte(`{"pleiadBackup":2,`), 1), backup.ErrNewer)
 
-	// Another key, and none.
+	// Restore without a key, and with another one.
 	other, err := store.NewFileSealer(filepath.Join(t.TempDir(), "key"))
 	if err != nil {
 		t.Fatal(err)
@@ -141,12 +141,12 @@ func TestDamaged(t *testing.T) {
 	}
 	refused("another key", content, store.ErrKeyMissing)
 	if _, err := os.Stat(filepath.Join(filepath.Dir(to.DataDir), "key")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a key was made: %v", err)
+		t.Errorf("key file: got error %v, want that none was created", err)
 	}
 }
 
-// TestChangedMeanwhile: what was checked is what is restored.
-func TestChangedMeanwhile(t *testing.T) {
+// TestFileChanges checks that a backup is not restored if the file changes after the check.
+func TestFileChanges(t *testing.T) {
 	s, o := filled(t)
 	first := written(t, s)
 	if _, err := s.Update(t.Context(), "", func(tx *store.Tx) error { return store.Tenants.Delete(tx, "t00") }); err != nil {
@@ -155,14 +155,14 @@ func TestChangedMeanwhile(t *testing.T) {
 	to := target(t, o)
 	_, err := backup.Restore(t.Context(), to, &changing{Reader: bytes.NewReader(first), next: bytes.NewReader(written(t, s))}, now)
 	if !errors.Is(err, backup.ErrDamaged) {
-		t.Errorf("the file changed while it was read: %v", err)
+		t.Errorf("changed file: got error %v, want ErrDamaged", err)
 	}
 	if _, err := os.Stat(to.DataDir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a store was made of it: %v", err)
+		t.Errorf("data directory: got error %v, want that none was created", err)
 	}
 }
 
-// changing is a file that is another one when it is read again.
+// changing is a file whose content changes on the second read.
 type changing struct {
 	io.Reader
 	next io.Reader
@@ -173,17 +173,18 @@ func (c *changing) Seek(int64, int) (int64, error) {
 	return 0, nil
 }
 
-// TestWriteFails: a disk that is full is told.
+// TestWriteFails checks that Write returns the error of a full disk.
 func TestWriteFails(t *testing.T) {
 	s, _ := filled(t)
 	r, w := io.Pipe()
 	r.CloseWithError(errors.New("disk full"))
 	if err := backup.Write(t.Context(), w, s, backup.Header{}); err == nil || !strings.Contains(err.Error(), "disk full") {
-		t.Error(err)
+		t.Errorf("got error %v, want disk full", err)
 	}
 }
 
-// FuzzRead: no input makes it panic, or pass as whole without the right checksum.
+// FuzzRead checks that arbitrary input never causes a panic, and is not accepted without the right
+// checksum.
 func FuzzRead(f *testing.F) {
 	head, _ := json.Marshal(backup.Header{Format: 1, Keys: []string{}})
 	f.Add(string(head) + "\n" + `{"k":"g/x","v":"eA=="}` + "\n" + `{"end":{"pairs":1,"sha256":"00"}}` + "\n")
@@ -193,7 +194,7 @@ func FuzzRead(f *testing.F) {
 		pairs := 0
 		s, err := backup.Read(strings.NewReader(text), func(store.Pair) error { pairs++; return nil })
 		if err == nil && (s.Pairs != pairs || s.Bytes != int64(len(text)) || len(s.SHA256) != 64) {
-			t.Errorf("%q passes as %+v", text, s)
+			t.Errorf("accepted %q as %+v", text, s)
 		}
 	})
 }

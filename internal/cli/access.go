@@ -12,53 +12,68 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// quota is the group of commands for limits and usage by key; path is where the
-// noun's objects are served.
-func (r resource[T]) quota(s *session, path string) *cobra.Command {
-	show := r.action(s, "show", "Show limits and usage of one "+r.noun, "", nil)
-	show.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+// limitsUsage describes flags such as --limits.
+const limitsUsage = "`LIMITS` as KEY VALUE UNIT, comma separated"
+
+// exampleLimits is the value of --limits in examples.
+const exampleLimits = "'vm.memory 64 GB, vm.cpu 32 COUNT'"
+
+// limited is the client of a noun whose objects have a quota.
+type limited interface {
+	Quota(ctx context.Context, id string) (*model.Quota, error)
+	SetQuota(ctx context.Context, id string, limits map[string]model.QuotaStatus) (*model.Task, error)
+	UpdateQuota(ctx context.Context, id string, limits map[string]model.QuotaStatus) (*model.Task, error)
+	ExcludeQuota(ctx context.Context, id string, limits map[string]model.QuotaStatus) (*model.Task, error)
+}
+
+// quotaCommand returns the commands for the quota of a noun's objects.
+func quotaCommand[T any, C limited](s *session, r resource[T, C]) *cobra.Command {
+	show := r.objectCommand(s, "show", "Show the quota of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := r.resolve(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
-		quota, err := api.Quota(ctx, path, found.ID)
+		quota, err := r.client(api).Quota(ctx, found.ID)
 		if err != nil {
 			return err
 		}
-		if s.format.structured() {
-			return s.printDocument(quota)
+		if s.out.format.structured() {
+			return s.out.printDocument(quota)
 		}
-		return printList(s, []column[model.QuotaLineItem]{
+		return printList(s.out, []column[model.QuotaLineItem]{
 			{"Limit", func(l model.QuotaLineItem) string { return l.Key }},
 			{"Value", func(l model.QuotaLineItem) string { return amountText(l.Value, l.Unit) }},
 			{"Used", func(l model.QuotaLineItem) string { return amountText(quota.Items[l.Key].Usage, l.Unit) }},
 		}, model.LimitLines(quota.Items), nil)
 	})
-	change := func(name, short string, do func(*client.Client, context.Context, string, string, map[string]model.QuotaStatus) (*model.Task, error)) *cobra.Command {
+	show.Example = "  pleiad " + r.noun + " quota show " + r.example
+	change := func(name, short string, send func(limited, context.Context, string, map[string]model.QuotaStatus) (*model.Task, error)) *cobra.Command {
 		var limits string
-		c := r.action(s, name, short+" of one "+r.noun, "Changing the quota of", nil)
-		c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			if err := s.ask(question{flag: "limits", prompt: "Limits (key value unit, …)", value: &limits}); err != nil {
+		c := r.objectCommand(s, name, short+" "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
+			if err := s.prompt.ask(limitsQuestion(&limits)); err != nil {
 				return err
 			}
 			items, err := parseLimits(limits)
 			if err != nil {
 				return err
 			}
-			return r.changed(ctx, s, args[0], "Changing the quota of", func(id string) (*model.Task, error) {
-				return do(api, ctx, path, id, items)
-			})
+			return r.change(ctx, s, args[0], func(id string) (*model.Task, error) { return send(r.client(api), ctx, id, items) })
 		})
-		c.Flags().StringVarP(&limits, "limits", "l", "", "`LIMITS`, as \"vm.memory 64 GB, vm.cpu 32 COUNT\"")
+		c.Example = "  pleiad " + r.noun + " quota " + name + " " + r.example + " --limits " + exampleLimits
+		c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage)
 		return c
 	}
-	return groupCommand("quota", "Limits and usage by key", show,
-		change("set", "Set all limits", (*client.Client).SetQuota),
-		change("update", "Set some limits", (*client.Client).UpdateQuota),
-		change("exclude", "Take limits away", (*client.Client).ExcludeQuota))
+	return groupCommand("quota", "Manage the quota of "+r.one(), show,
+		change("set", "Replace all limits of", limited.SetQuota),
+		change("update", "Change some limits of", limited.UpdateQuota),
+		change("exclude", "Remove limits from", limited.ExcludeQuota))
 }
 
-// parseLimits reads what --limits is given as limits by key.
+func limitsQuestion(limits *string) question {
+	return question{flag: "limits", prompt: "Limits (key value unit, …)", value: limits}
+}
+
+// parseLimits parses --limits and returns the limits by key.
 func parseLimits(text string) (map[string]model.QuotaStatus, error) {
 	lines, err := parseLines("limits", text)
 	if err != nil {
@@ -75,19 +90,24 @@ func amountText(value float64, unit model.Unit) string {
 	return strconv.FormatFloat(value, 'f', -1, 64) + " " + string(unit)
 }
 
-// iam is the group of commands for role bindings.
-func (r resource[T]) iam(s *session, path string) *cobra.Command {
-	show := r.action(s, "show", "List the role bindings of one "+r.noun, "", nil)
-	show.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+// bound is the client of a noun whose objects have role bindings.
+type bound interface {
+	RoleBindings(ctx context.Context, id string) ([]model.RoleBinding, error)
+	ChangeRoleBinding(ctx context.Context, id string, d model.RoleBindingDelta) (*model.Task, error)
+}
+
+// iamCommand returns the commands for the role bindings of a noun's objects.
+func iamCommand[T any, C bound](s *session, r resource[T, C]) *cobra.Command {
+	show := r.objectCommand(s, "show", "List the role bindings of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := r.resolve(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
-		bindings, err := api.RoleBindings(ctx, path, found.ID)
+		bindings, err := r.client(api).RoleBindings(ctx, found.ID)
 		if err != nil {
 			return err
 		}
-		return printList(s, []column[model.RoleBinding]{
+		return printList(s.out, []column[model.RoleBinding]{
 			{"Principal", func(b model.RoleBinding) string { return b.Principal }},
 			{"Roles", func(b model.RoleBinding) string {
 				names := make([]string, len(b.Roles))
@@ -98,46 +118,53 @@ func (r resource[T]) iam(s *session, path string) *cobra.Command {
 			}},
 		}, bindings, nil)
 	})
+	show.Example = "  pleiad " + r.noun + " iam show " + r.example
 	change := func(name, short, action string) *cobra.Command {
 		var principal, role string
-		c := r.action(s, name, short+" on one "+r.noun, "Changing the roles of", nil)
-		c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			if err := s.ask(question{flag: "principal", prompt: "User or group", value: &principal},
+		c := r.objectCommand(s, name, short+" "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
+			if err := s.prompt.ask(question{flag: "principal", prompt: "User or group", value: &principal},
 				question{flag: "role", prompt: "Role (owner, contributor, viewer)", value: &role}); err != nil {
 				return err
 			}
 			if !slices.Contains(roleNames, role) {
 				return usagef("--role must be one of %s (was %q)", strings.Join(roleNames, ", "), role)
 			}
-			return r.changed(ctx, s, args[0], "Changing the roles of", func(id string) (*model.Task, error) {
-				return api.ChangeRoleBinding(ctx, path, id, model.RoleBindingDelta{Principal: principal, Action: action, Role: model.Role(role)})
+			return r.change(ctx, s, args[0], func(id string) (*model.Task, error) {
+				return r.client(api).ChangeRoleBinding(ctx, id, model.RoleBindingDelta{Principal: principal, Action: action, Role: model.Role(role)})
 			})
 		})
-		c.Flags().StringVarP(&principal, "principal", "p", "", "`NAME` of a user or a group")
+		c.Example = "  pleiad " + r.noun + " iam " + name + " " + r.example + " --principal ada --role viewer"
+		c.Flags().StringVarP(&principal, "principal", "p", "", "`NAME` of a user or group")
 		c.Flags().StringVarP(&role, "role", "r", "", "`ROLE`: owner, contributor or viewer")
 		must(c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(roleNames, cobra.ShellCompDirectiveNoFileComp)))
 		return c
 	}
-	return groupCommand("iam", "Role bindings: stored and shown, they do not restrict anybody yet", show,
-		change("add", "Give a user or a group a role", "ADD"),
-		change("remove", "Take a role from a user or a group", "REMOVE"))
+	iam := groupCommand("iam", "Manage the role bindings of "+r.one(), show,
+		change("add", "Add a role on", "ADD"),
+		change("remove", "Remove a role on", "REMOVE"))
+	iam.Long = "Manage the role bindings of " + r.one() + ". They do not restrict access yet."
+	return iam
 }
 
 var roleNames = []string{string(model.RoleOwner), string(model.RoleContributor), string(model.RoleViewer)}
 
-// changed does something to the object that an id or a name means, and waits until
-// it is done.
-func (r resource[T]) changed(ctx context.Context, s *session, wanted, doing string, do func(id string) (*model.Task, error)) error {
-	found, err := r.resolve(ctx, s, wanted)
-	if err != nil {
-		return err
-	}
-	if err := s.confirm("%s %s %s", doing, r.noun, describe(found)); err != nil {
-		return err
-	}
-	task, err := do(found.ID)
-	if err != nil {
-		return err
-	}
-	return s.finish(ctx, task, found.Name)
+// grouped is the client of a noun whose objects have security groups.
+type grouped interface {
+	SetSecurityGroups(ctx context.Context, id string, groups []string) (*model.Task, error)
+}
+
+// securityGroupsUsage describes flags that set security groups.
+const securityGroupsUsage = "security `GROUPS`, comma separated; they do not restrict access yet"
+
+// securityGroupsCommand returns the command that sets the security groups of an object.
+func securityGroupsCommand[T any, C grouped](s *session, r resource[T, C]) *cobra.Command {
+	c := r.objectCommand(s, "set-security-groups", "Set the security groups of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
+		return r.change(ctx, s, args[0], func(id string) (*model.Task, error) {
+			return r.client(api).SetSecurityGroups(ctx, id, splitList(args[1]))
+		})
+	})
+	c.Use, c.Args, c.Aliases = "set-security-groups ID|NAME GROUPS", args(2, 2), []string{"set_security_groups"}
+	c.Long = "Set the security groups of " + r.one() + ", comma separated. They do not restrict access yet."
+	c.Example += " admins,developers"
+	return c
 }

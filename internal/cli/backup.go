@@ -17,16 +17,19 @@ import (
 	"github.com/pleiad/pleiad/internal/client"
 )
 
+func init() { register(forOperators, backupCommand) }
+
 func backupCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "backup FILE", Short: "Back up everything the server keeps but image files", Args: args(1, 1),
-		Long: `Back up everything the server keeps but image files, as it is at one moment, to a
-file of mode 0600. What is in FILE is replaced once the new backup is whole.
+		Use: "backup FILE", Short: "Back up the server's store", Args: args(1, 1),
+		Long: `Back up the server's store to a file that only you can read. An existing FILE is replaced
+once the new backup is complete. Image files are not included.
 
-Passwords and keys in it are sealed. The sealing key is not in it: keep a copy
-of the server's key file elsewhere. "pleiad restore" makes a store of it.`,
+Passwords and keys in the backup are encrypted. The key for that is not included: keep a
+copy of the server's key file elsewhere. "pleiad restore" restores a backup.`,
+		Example: "  pleiad backup /backup/pleiad-2026-11-21",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			body, err := api.Backup(ctx)
+			body, err := api.System.Backup(ctx)
 			if err != nil {
 				return err
 			}
@@ -35,7 +38,7 @@ of the server's key file elsewhere. "pleiad restore" makes a store of it.`,
 			if err != nil {
 				return err
 			}
-			return printObject(s, []column[backup.Summary]{
+			return printObject(s.out, []column[backup.Summary]{
 				{"File", func(backup.Summary) string { return args[0] }},
 				{"Time", func(b backup.Summary) string { return b.Time.Format(time.RFC3339) }},
 				{"Installation", func(b backup.Summary) string { return b.Installation }},
@@ -56,20 +59,20 @@ of the server's key file elsewhere. "pleiad restore" makes a store of it.`,
 	}
 }
 
-// saveBackup writes a backup to the file at path, which changes only if it is whole.
+// saveBackup writes a backup to the file at path. If the backup is incomplete, the file stays as it is.
 func saveBackup(body io.Reader, path string) (summary backup.Summary, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // has mode 0600
+	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // creates it with mode 0600
 	if err != nil {
 		return summary, err
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(f.Name()) // what went wrong first is what counts
+			_ = os.Remove(f.Name()) // the first error is the one to report
 		}
 	}()
 	summary, err = backup.Read(io.TeeReader(body, f), nil)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return summary, fmt.Errorf("no backup was made: %w", err)
+		return summary, fmt.Errorf("back up the store: %w", err)
 	}
 	if err := os.Rename(f.Name(), path); err != nil {
 		return summary, err

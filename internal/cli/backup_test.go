@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,56 +12,38 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// demoBackup is a backup of one pair.
+// demoBackup is a backup that contains one key.
 const demoBackup = `{"pleiadBackup":1,"installation":"inst","version":"v1","revision":7,"time":"2026-11-21T12:00:00Z","keys":["00000001"]}
 {"k":"g/x","v":"eA=="}
 {"end":{"pairs":1,"objects":{"images":2},"sha256":"1c584bcbb2912718cd511c213895ac3346a644aaaad7599b13da9f108f921c28"}}
 `
 
-// Backup and SealKeys are what the test server says of its storage.
-func (s *testServer) Backup(_ context.Context, w io.Writer) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_, err := io.WriteString(w, s.backup)
-	return err
-}
-
-func (s *testServer) SealKeys(context.Context) (model.SealKeys, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.sealKeys, nil
-}
-
-func (s *testServer) RemoveOrphan(_ context.Context, id string) (*model.Task, error) {
-	return doneTask("RELEASE_ORPHAN", "orphan", id), nil
-}
-
-// A backup that is cut off leaves the file as it was.
-func TestBackupCutOff(t *testing.T) {
+// TestTruncatedBackup checks that a truncated download does not replace the previous backup.
+func TestTruncatedBackup(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
 	file := writeFile(t, filepath.Join(c.home, "backup"), "yesterday's")
-	server.backup = demoBackup[:len(demoBackup)-30]
+	server.backups.backup = demoBackup[:len(demoBackup)-30]
 	_, stderr, code := c.run("", "backup", file)
-	if code != ExitError || !strings.Contains(stderr, "no backup was made") || !strings.Contains(stderr, "damaged") {
-		t.Errorf("exit %d: %s", code, stderr)
+	if code != ExitError || !strings.Contains(stderr, "back up the store") || !strings.Contains(stderr, "damaged") {
+		t.Errorf("got exit %d and %q, want an error", code, stderr)
 	}
 	if content, err := os.ReadFile(file); err != nil || string(content) != "yesterday's" {
-		t.Errorf("the file holds %q, %v", content, err)
+		t.Errorf("got %q, %v; want the previous backup", content, err)
 	}
 	if left, err := filepath.Glob(filepath.Join(c.home, ".backup-*")); err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+		t.Errorf("got temporary files %v, %v; want none", left, err)
 	}
-	server.backup = demoBackup
-	if stdout, stderr, code := c.run("", "backup", file, "-o", "json"); code != ExitOK || !strings.Contains(stdout, `"installation": "inst"`) {
-		t.Errorf("exit %d: %s %s", code, stdout, stderr)
+	server.backups.backup = demoBackup
+	if stdout := c.mustRun("", "backup", file, "-o", "json"); !strings.Contains(stdout, `"installation": "inst"`) {
+		t.Errorf("got %s, want a summary of the backup", stdout)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 || info.Size() != int64(len(demoBackup)) {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("got %v, %v; want the whole backup with mode 0600", info, err)
 	}
 }
 
-// A key is retired when nothing is sealed with it, and not before.
+// TestSealKeyRetire checks that a key can be retired only if no value is sealed with it.
 func TestSealKeyRetire(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
@@ -76,29 +56,23 @@ func TestSealKeyRetire(t *testing.T) {
 		t.Fatal(err)
 	}
 	old := sealer.Keys()[0]
-	fresh, stderr, code := c.run("", "seal-key", "add", file)
-	if code != ExitOK {
-		t.Fatal(stderr)
-	}
-	fresh = strings.TrimSpace(fresh)
-	server.sealKeys = model.SealKeys{InUse: fresh, Wanted: fresh, Keys: []model.SealKey{{ID: fresh, Values: 2}, {ID: old.String(), Values: 3}}}
+	fresh := strings.TrimSpace(c.mustRun("", "seal-key", "add", file))
+	server.backups.sealKeys = model.SealKeys{InUse: fresh, Wanted: fresh, Keys: []model.SealKey{{ID: fresh, Values: 2}, {ID: old.String(), Values: 3}}}
 	for _, row := range []struct {
 		id, want string
 		code     int
 	}{{"x", "not the id", ExitUsage}, {fresh, "in use", ExitError}, {old.String(), "3 values are still sealed", ExitError}} {
 		if _, stderr, code := c.run("", "seal-key", "retire", row.id, file); code != row.code || !strings.Contains(stderr, row.want) {
-			t.Errorf("%s: exit %d: %s", row.id, code, stderr)
+			t.Errorf("%s: got exit %d and %q, want exit %d and %q", row.id, code, stderr, row.code, row.want)
 		}
 	}
-	server.sealKeys.Keys[1].Values = 0
-	if _, stderr, code := c.run("", "seal-key", "retire", old.String(), file); code != ExitOK {
-		t.Fatal(stderr)
-	}
+	server.backups.sealKeys.Keys[1].Values = 0
+	c.mustRun("", "seal-key", "retire", old.String(), file)
 	if err := sealer.Refresh(); err != nil || fmt.Sprint(sealer.Keys()) != "["+fresh+"]" {
-		t.Errorf("the file has %v, %v", sealer.Keys(), err)
+		t.Errorf("got keys %v, %v; want [%s]", sealer.Keys(), err, fresh)
 	}
 	if _, _, code := c.run("", "seal-key", "add", file+".absent"); code != ExitError {
-		t.Errorf("a key was added to no file: exit %d", code)
+		t.Errorf("missing key file: got exit %d, want %d", code, ExitError)
 	}
 	if _, err := os.Stat(file + ".absent"); !errors.Is(err, os.ErrNotExist) {
 		t.Error(err)

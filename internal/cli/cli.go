@@ -14,54 +14,51 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Exit codes of Run and Main.
+// Exit codes of Run. The help topic exit-codes explains them.
 const (
 	ExitOK             = 0
-	ExitError          = 1 // the command failed
-	ExitUsage          = 2 // wrong arguments or flags
+	ExitError          = 1
+	ExitUsage          = 2
 	ExitUnknownCommand = 3
 )
 
-// Env is what the command line gets from the world.
+// Env is the environment of a command line.
 type Env struct {
+	// Stdin is where answers come from. The CLI asks questions only if it is a terminal or, as in
+	// tests, not a file.
 	Stdin  io.Reader
 	Stdout io.Writer
 	Stderr io.Writer
-	// Getenv reads the environment; os.Getenv when nil.
+	// Getenv reads the environment; nil means os.Getenv.
 	Getenv func(string) string
-	// Version is the program's; that of the build when empty.
+	// Version is the version of the program; empty means that of the build.
 	Version string
 }
 
-// Main runs a command line (without the program's name) in the process's
-// environment and returns the exit code. extra are commands besides those of
-// this package. Signals are left alone, so that an interrupt ends a question or
-// a short command at once; commands that have to clean up catch them themselves.
-func Main(args []string, stdin io.Reader, stdout, stderr io.Writer, extra ...*cobra.Command) int {
-	return Run(context.Background(), Env{Stdin: stdin, Stdout: stdout, Stderr: stderr}, args, extra...)
-}
-
-// Run runs one command line and returns its exit code; errors are written to env.Stderr.
+// Run runs a command line (without the program's name) and returns its exit code. It prints
+// errors to env.Stderr. extra are additional commands for operators.
+//
+// Run does not catch signals, so an interrupt ends a question or a short command at once.
+// Commands that have to clean up catch signals themselves.
 func Run(ctx context.Context, env Env, args []string, extra ...*cobra.Command) int {
-	root, s := newRoot(env)
+	root, s := newRoot(env, extra)
 	defer s.close()
-	root.AddCommand(extra...)
 	root.SetArgs(args)
-	begin := time.Now()
+	start := time.Now()
 	cmd, err := root.ExecuteContextC(ctx)
-	code := report(env.Stderr, cmd, err)
-	s.logEnd(cmd, time.Since(begin), code, err)
+	code := s.report(cmd, err)
+	s.log.recordExit(cmd, time.Since(start), code, err)
 	return code
 }
 
-// New returns the root command, e.g. to make documentation of. Whoever executes
-// it gets errors back unprinted.
-func New(env Env) *cobra.Command {
-	root, _ := newRoot(env)
+// New returns the root command, e.g. to generate documentation. Executing it
+// returns errors without printing them.
+func New(env Env, extra ...*cobra.Command) *cobra.Command {
+	root, _ := newRoot(env, extra)
 	return root
 }
 
-func newRoot(env Env) (*cobra.Command, *session) {
+func newRoot(env Env, extra []*cobra.Command) (*cobra.Command, *session) {
 	if env.Getenv == nil {
 		env.Getenv = os.Getenv
 	}
@@ -71,24 +68,21 @@ func newRoot(env Env) (*cobra.Command, *session) {
 	s := newSession(env)
 	root := &cobra.Command{
 		Use:     "pleiad",
-		Short:   "Self-service clusters on bare hypervisor hosts",
+		Short:   "Create and manage self-service clusters",
 		Version: env.Version,
-		Long: `Pleiad turns hypervisor hosts into Kubernetes and other clusters.
+		Long: `Pleiad turns hypervisor hosts into self-service Kubernetes and Docker Swarm clusters.
 
-Start with "pleiad target set URL" and "pleiad target login".
-
-Environment: PLEIAD_TARGET and PLEIAD_TOKEN override the context file, which
-is where PLEIAD_CONFIG says; PLEIAD_FINGERPRINT is the SHA-256 of the CA of a
-server that PLEIAD_TARGET names.
-
-Exit codes: 0 done, 1 failed, 2 wrong use, 3 unknown command.`,
+To get started, choose a server with "pleiad target set URL" and log in with
+"pleiad target login".`,
+		Example: `  pleiad cluster create --name demo --type KUBERNETES --worker-count 2
+  pleiad cluster kubeconfig demo --merge`,
 		SilenceErrors:    true,
 		SilenceUsage:     true,
-		TraverseChildren: true, // flags such as -n mean one thing before the command and another after it
+		TraverseChildren: true, // -n, -l and -d mean different things before and after the subcommand
 		Args:             cobra.ArbitraryArgs,
-		RunE:             group,
+		RunE:             runGroup,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
-			if err := refusals(c); err != nil {
+			if err := errors.Join(checkRefused(c), resolveAliases(c)); err != nil {
 				return err
 			}
 			return s.begin()
@@ -97,40 +91,74 @@ Exit codes: 0 done, 1 failed, 2 wrong use, 3 unknown command.`,
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)
 	root.SetErr(env.Stderr)
+	root.SetUsageFunc(printUsage)
 	// Photon's flags have underscores in some versions and hyphens in others.
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "_", "-"))
 	})
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 
-	// Local to the root, as Photon had them: subcommands use -n, -l and -d for flags of their own.
-	root.Flags().BoolVarP(&s.flags.nonInteractive, "non-interactive", "n", false, "ask nothing; print bare ids and tab-separated lines")
+	// These shorthands exist only on the root, as in Photon: subcommands use -n, -l and -d for flags of their own.
+	const nonInteractive = "ask no questions; print only ids and tab-separated lines, for scripts"
+	root.Flags().BoolVarP(&s.flags.nonInteractive, "non-interactive", "n", false, nonInteractive)
 	root.Flags().StringVarP(&s.flags.logFile, "log-file", "l", "", "append a log of commands and tasks to `FILE`")
-	root.Flags().BoolVarP(&s.flags.detail, "detail", "d", false, "print target, tenant and project first")
-	root.PersistentFlags().BoolVar(&s.flags.nonInteractive, "non-interactive", false, "ask nothing; print bare ids and tab-separated lines")
+	root.Flags().BoolVarP(&s.flags.detail, "detail", "d", false, "print the target, tenant and project first")
 	root.PersistentFlags().StringVarP(&s.flags.output, "output", "o", "", "print as `FORMAT`: json, yaml or table")
+	root.PersistentFlags().BoolVarP(&s.flags.yes, "yes", "y", false, "confirm the loss of data without being asked")
+	root.PersistentFlags().BoolVar(&s.flags.nonInteractive, "non-interactive", false, nonInteractive)
 	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"json", "yaml", "table"}, cobra.ShellCompDirectiveNoFileComp)))
 
-	root.AddCommand(
-		targetCommand(s), authCommand(s), systemCommand(s), infrastructureCommand(s), backupCommand(s), sealKeyCommand(s), deploymentCommand(s),
-		zoneCommand(s), hostCommand(s), datastoreCommand(s), orphanCommand(s), replicaCommand(s), subnetCommand(s),
-		imageCommand(s), flavorCommand(s),
-		tenantCommand(s), ticketCommand(s), projectCommand(s),
-		vmCommand(s), diskCommand(s), clusterCommand(s), taskCommand(s), versionCommand(s),
-	)
+	// Each group lists its nouns in the API's order, then its other commands. The help sorts them by name.
+	addCommands(root, s, extra)
+	addDefaultExamples(root)
+	root.AddCommand(helpTopics()...)
 	return root, s
 }
 
-// groupCommand returns a command that only holds others.
+// The groups of commands in the help, by who uses them.
+const (
+	forTenants   = "tenants"
+	forOperators = "operators"
+	forEveryone  = "everyone"
+)
+
+// commands has the constructors of the top-level commands, by group.
+var commands = map[string][]func(*session) *cobra.Command{}
+
+// register adds a top-level command. Each noun's file calls it from init.
+func register(group string, command func(*session) *cobra.Command) {
+	commands[group] = append(commands[group], command)
+}
+
+// addCommands adds the registered commands to root, and the extra ones for operators.
+func addCommands(root *cobra.Command, s *session, extra []*cobra.Command) {
+	add := func(group string, c *cobra.Command) {
+		c.GroupID = group
+		root.AddCommand(c)
+	}
+	for _, group := range []string{forTenants, forOperators, forEveryone} {
+		root.AddGroup(&cobra.Group{ID: group, Title: "Commands for " + group + ":"})
+		for _, command := range commands[group] {
+			add(group, command(s))
+		}
+	}
+	for _, c := range extra {
+		add(forOperators, c)
+	}
+	root.SetCompletionCommandGroupID(forEveryone)
+	root.SetHelpCommandGroupID(forEveryone)
+}
+
+// groupCommand returns a command that only contains others.
 func groupCommand(use, short string, children ...*cobra.Command) *cobra.Command {
-	c := &cobra.Command{Use: use, Short: short, Args: cobra.ArbitraryArgs, RunE: group}
+	c := &cobra.Command{Use: use, Short: short, Args: cobra.ArbitraryArgs, RunE: runGroup}
 	c.AddCommand(children...)
 	return c
 }
 
-// group runs a command that only holds others: with nothing after it, it shows
-// its help; anything after it is a command there isn't.
-func group(c *cobra.Command, args []string) error {
+// runGroup runs a command that only contains others: it prints the help, or
+// reports an argument as an unknown command.
+func runGroup(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return c.Help()
 	}
@@ -138,12 +166,11 @@ func group(c *cobra.Command, args []string) error {
 	return unknownCommandError{parent: c.CommandPath(), name: args[0], suggestions: c.SuggestionsFor(args[0])}
 }
 
-// usageError is a command line that cannot be run as it is.
+// usageError means that the command line is wrong or incomplete.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// usagef returns a usage error.
 func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
 type unknownCommandError struct {
@@ -159,17 +186,17 @@ func (e unknownCommandError) Error() string {
 	return s
 }
 
-// errCancelled is the user's "no" to a question: nothing was done, and that is no failure.
+// errCancelled means that the user answered "no". The command did nothing, and that is not a failure.
 var errCancelled = errors.New("cancelled")
 
-// must is for calls whose error is a defect of the program.
+// must panics on errors that only a bug in this package can cause.
 func must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// args returns a check that there are min to max arguments.
+// args returns a check that a command has min to max arguments.
 func args(min, max int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		switch {

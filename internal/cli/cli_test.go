@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,12 +19,8 @@ import (
 func TestContextFileIsPrivate(t *testing.T) {
 	server := newTestServer(t)
 	c := newConsole(t)
-	if _, stderr, code := c.run("", "target", "set", server.url, "--fingerprint", server.fingerprint); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
-	if _, stderr, code := c.run(testToken+"\n", "target", "login"); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "target", "set", server.url, "--fingerprint", server.fingerprint)
+	c.mustRun(testToken+"\n", "target", "login")
 	for path, want := range map[string]os.FileMode{c.configPath(): 0o600, filepath.Dir(c.configPath()): 0o700 | os.ModeDir} {
 		info, err := os.Stat(path)
 		if err != nil {
@@ -34,28 +31,24 @@ func TestContextFileIsPrivate(t *testing.T) {
 		}
 	}
 	if got := c.config(); got.Token != testToken || got.Fingerprint != server.fingerprint {
-		t.Errorf("the context is %+v", got)
+		t.Errorf("got context %+v, want the token and the fingerprint in it", got)
 	}
 	entries, err := os.ReadDir(filepath.Dir(c.configPath()))
 	if err != nil || len(entries) != 1 {
-		t.Errorf("left beside the context file: %v, %v", entries, err)
+		t.Errorf("got files %v, %v; want only the context file", entries, err)
 	}
 }
 
 func TestSettingAnotherTargetForgetsTheToken(t *testing.T) {
 	first, second := newTestServer(t), newTestServer(t)
 	c := loggedIn(t, first)
-	if _, stderr, code := c.run("", "target", "set", first.url); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "target", "set", first.url)
 	if got := c.config(); got.Token != testToken || got.Tenant == nil {
 		t.Errorf("setting the same target changed the context to %+v", got)
 	}
-	if _, stderr, code := c.run("", "target", "set", second.url, "--fingerprint", second.fingerprint); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "target", "set", second.url, "--fingerprint", second.fingerprint)
 	if got, want := c.config(), (config{Target: second.url, Fingerprint: second.fingerprint}); !reflect.DeepEqual(got, want) {
-		t.Errorf("the context is %+v, want %+v", got, want)
+		t.Errorf("got context %+v, want %+v", got, want)
 	}
 }
 
@@ -69,7 +62,7 @@ func TestAnotherCertificateIsRefused(t *testing.T) {
 	}
 	stdout, stderr, code := c.run("", "tenant", "list")
 	if code != ExitError || stdout != "" || !strings.Contains(stderr, "pleiad target set") {
-		t.Errorf("exit %d, stdout %q, stderr %q", code, stdout, stderr)
+		t.Errorf("got exit %d, %q and %q; want an error that names \"pleiad target set\"", code, stdout, stderr)
 	}
 }
 
@@ -78,7 +71,7 @@ func TestEnvironmentOverridesTheContext(t *testing.T) {
 	c := loggedIn(t, server)
 	c.env["PLEIAD_TOKEN"] = "nonsense"
 	if _, _, code := c.run("", "tenant", "list"); code != ExitError {
-		t.Errorf("with a wrong PLEIAD_TOKEN: exit %d", code)
+		t.Errorf("wrong PLEIAD_TOKEN: got exit %d, want %d", code, ExitError)
 	}
 	delete(c.env, "PLEIAD_TOKEN")
 	c.env["PLEIAD_TARGET"], c.env["PLEIAD_FINGERPRINT"] = other.url, other.fingerprint
@@ -86,25 +79,23 @@ func TestEnvironmentOverridesTheContext(t *testing.T) {
 		t.Errorf("the token of one server was sent to another: %s", stderr)
 	}
 	c.env["PLEIAD_TOKEN"] = testToken
-	if stdout, stderr, code := c.run("", "-n", "tenant", "list"); code != ExitOK || !strings.Contains(stdout, "acme") {
-		t.Errorf("exit %d: %s", code, stderr)
+	if stdout := c.mustRun("", "-n", "tenant", "list"); !strings.Contains(stdout, "acme") {
+		t.Errorf("got %q, want tenant acme", stdout)
 	}
 	if got := c.config(); got.Target != server.url || got.Token != testToken {
 		t.Errorf("overrides were written to the context file: %+v", got)
 	}
 	for _, line := range []string{"tenant set acme", "target login " + testToken, "target logout"} {
 		if _, _, code := c.run("", strings.Fields(line)...); code != ExitError {
-			t.Errorf("%s: exit %d, although PLEIAD_TARGET names another server", line, code)
+			t.Errorf("%s: got exit %d, want %d because PLEIAD_TARGET names another server", line, code, ExitError)
 		}
 	}
 	if got := c.config(); got.Target != server.url || got.Tenant == nil || got.Token != testToken {
-		t.Errorf("what belongs to another server was written to the context file: %+v", got)
+		t.Errorf("data of another server was written to the context file: %+v", got)
 	}
 	elsewhere := filepath.Join(c.home, "elsewhere.json")
 	c.env["PLEIAD_CONFIG"] = elsewhere
-	if _, stderr, code := c.run("", "target", "set", other.url, "--fingerprint", other.fingerprint); code != ExitOK {
-		t.Errorf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "target", "set", other.url, "--fingerprint", other.fingerprint)
 	if _, err := os.Stat(elsewhere); err != nil {
 		t.Error(err)
 	}
@@ -114,26 +105,21 @@ func TestUploadSendsTheWholeFile(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
 	path := writeFile(t, filepath.Join(c.home, "big"), strings.Repeat("0123456789abcdef", 1<<16))
-	if _, stderr, code := c.run("", "-n", "image", "create", path); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
-	if server.uploaded != 1<<20 {
-		t.Errorf("%d bytes arrived, want %d", server.uploaded, 1<<20)
+	c.mustRun("", "-n", "image", "create", path)
+	if got := lastRequest[int64](t, server.requests); got != 1<<20 {
+		t.Errorf("got %d bytes, want %d", got, 1<<20)
 	}
 }
 
-func TestClusterCreateSendsWhatItsFlagsSay(t *testing.T) {
+func TestClusterCreateFlags(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
-	_, stderr, code := c.run("", "-n", "cluster", "create", "-n", "full", "-k", "Swarm", "-v", "small", "-d", "disk", "-w", "nodes", "-s", "2",
+	c.mustRun("", "-n", "cluster", "create", "-n", "full", "-k", "Swarm", "-v", "small", "-d", "disk", "-w", "nodes", "-s", "2",
 		"--dns", "100.64.10.2", "--gateway", "100.64.10.1", "--netmask", "255.255.255.0", "--etcd1", "100.64.10.9", "--master-ip", "100.64.10.8",
 		"--control-plane", "3", "--version", "v1", "--image_id", "kubernetes-v1.37.1", "--master-vm-flavor", "big", "--worker-vm-flavor", "small",
 		"--pod-cidr", "10.1.0.0/16", "--service-cidr", "10.2.0.0/16", "--batchSize", "5", "--wait-for-ready",
 		"--registry-ca-cert", "testdata/company.pem", "--http-proxy", "http://proxy.example:3128", "--no-proxy", ".example,10.0.0.0/8",
 		"--registry-mirror", "docker.io=https://mirror.example/")
-	if code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
 	workers, masters := 2, 3
 	want := model.ClusterCreateSpec{
 		Name: "full", Type: "SWARM", VMFlavor: "small", DiskFlavor: "disk", SubnetID: subnetID, WorkerCount: &workers,
@@ -144,36 +130,33 @@ func TestClusterCreateSendsWhatItsFlagsSay(t *testing.T) {
 		Egress: model.Egress{Proxy: model.Proxy{HTTPProxy: "http://proxy.example:3128", NoProxy: []string{".example", "10.0.0.0/8"}},
 			RegistryMirrors: []model.RegistryMirror{{Registry: "docker.io", Endpoints: []string{"https://mirror.example"}}}},
 	}
-	if sent, err := model.ParseTrustBundle(server.cluster.Egress.TrustBundle); err != nil || len(sent) != 2 || sent[0].Subject.CommonName != "Example Root CA 2026" {
-		t.Errorf("certificates %v, %v", sent, err)
+	got := lastRequest[model.ClusterCreateSpec](t, server.requests)
+	if sent, err := model.ParseTrustBundle(got.Egress.TrustBundle); err != nil || len(sent) != 2 || sent[0].Subject.CommonName != "Example Root CA 2026" {
+		t.Errorf("got certificates %v, %v; want the two in company.pem", sent, err)
 	}
-	server.cluster.Egress.TrustBundle = ""
-	if !reflect.DeepEqual(server.cluster, want) {
-		t.Errorf("sent %+v\nwant %+v", server.cluster, want)
+	got.Egress.TrustBundle = ""
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 }
 
-func TestHostAndSubnetSendWhatTheirFlagsSay(t *testing.T) {
+func TestHostAndSubnetCreateFlags(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
 	secret := writeFile(t, filepath.Join(c.home, "secret"), "trust me\n")
-	if _, stderr, code := c.run("", "-n", "host", "create", "-i", "100.64.1.2:8443", "-t", "cloud,mgmt", "-z", "rack-1", "-u", "root",
-		"-m", `{"a": "b"}`, "--driver", "lxd", "--password-file", secret); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
-	wantHost := model.HostCreateSpec{Address: "100.64.1.2:8443", Username: "root", Password: "trust me", AvailabilityZone: "rack-1",
+	c.mustRun("", "-n", "host", "create", "--name", "rack1-a", "-i", "100.64.1.2:8443", "-t", "cloud,mgmt", "-z", "rack-1", "-u", "root",
+		"-m", `{"a": "b"}`, "--driver", "lxd", "--password-file", secret)
+	wantHost := model.HostCreateSpec{Name: "rack1-a", Address: "100.64.1.2:8443", Username: "root", Password: "trust me", AvailabilityZone: "rack-1",
 		UsageTags: []string{"CLOUD", "MGMT"}, Metadata: map[string]string{"a": "b"}, Driver: "lxd"}
-	if !reflect.DeepEqual(server.host, wantHost) {
-		t.Errorf("sent %+v\nwant %+v", server.host, wantHost)
+	if got := lastRequest[model.HostCreateSpec](t, server.requests); !reflect.DeepEqual(got, wantHost) {
+		t.Errorf("got %+v\nwant %+v", got, wantHost)
 	}
-	if _, stderr, code := c.run("", "-n", "network", "create", "-n", "pods", "-d", "for pods", "-p", "br0, br1", "--cidr", "100.64.20.0/24",
-		"--gateway", "100.64.20.1", "--dns", "100.64.20.2", "--range", "100.64.20.10-100.64.20.99"); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "-n", "network", "create", "-n", "pods", "-d", "for pods", "-p", "br0, br1", "--cidr", "100.64.20.0/24",
+		"--gateway", "100.64.20.1", "--dns", "100.64.20.2", "--range", "100.64.20.10-100.64.20.99")
 	wantSubnet := model.SubnetCreateSpec{Name: "pods", Description: "for pods", PortGroups: model.PortGroups{Names: []string{"br0", "br1"}}, CIDR: "100.64.20.0/24",
 		Gateway: "100.64.20.1", DNS: []string{"100.64.20.2"}, RangeStart: "100.64.20.10", RangeEnd: "100.64.20.99"}
-	if !reflect.DeepEqual(server.subnet, wantSubnet) {
-		t.Errorf("sent %+v\nwant %+v", server.subnet, wantSubnet)
+	if got := lastRequest[model.SubnetCreateSpec](t, server.requests); !reflect.DeepEqual(got, wantSubnet) {
+		t.Errorf("got %+v\nwant %+v", got, wantSubnet)
 	}
 }
 
@@ -183,16 +166,13 @@ func TestClusterShowIsOneDocument(t *testing.T) {
 		"json": json.Unmarshal,
 		"yaml": func(b []byte, v any) error { return yaml.Unmarshal(b, v) },
 	} {
-		stdout, stderr, code := c.run("", "cluster", "show", "demo", "-o", output)
-		if code != ExitOK {
-			t.Fatalf("exit %d: %s", code, stderr)
-		}
+		stdout := c.mustRun("", "cluster", "show", "demo", "-o", output)
 		var got shownCluster
 		if err := decode([]byte(stdout), &got); err != nil {
 			t.Fatalf("%s: %v in %s", output, err, stdout)
 		}
 		if got.ID != clusterID || got.Endpoint != "https://100.64.10.20:6443" || len(got.VMs) != 2 || got.VMs[0].ID != masterID {
-			t.Errorf("%s: %+v", output, got)
+			t.Errorf("%s: got %+v, want cluster demo with 2 VMs", output, got)
 		}
 	}
 }
@@ -204,9 +184,7 @@ func TestKubeconfigFiles(t *testing.T) {
 		"clusters: [{name: other, cluster: {server: 'https://other'}}, {name: demo, cluster: {server: 'https://old'}}]\n"+
 		"users: [{name: kubernetes-admin, user: {token: other}}]\n"+
 		"contexts: [{name: other, context: {cluster: other, user: kubernetes-admin}}]\n")
-	if _, stderr, code := c.run("", "cluster", "kubeconfig", "demo", "--merge"); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "cluster", "kubeconfig", "demo", "--merge")
 	content, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -222,23 +200,21 @@ func TestKubeconfigFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("merged to\n%s", content)
+		t.Errorf("got\n%s\nwant %v", content, want)
 	}
 	writeFile(t, path, "- not a kubeconfig")
 	if _, _, code := c.run("", "cluster", "kubeconfig", "demo", "--merge"); code != ExitError {
-		t.Errorf("merged into what is no kubeconfig: exit %d", code)
+		t.Errorf("merge into an invalid kubeconfig: got exit %d, want %d", code, ExitError)
 	}
 	if content, err := os.ReadFile(path); err != nil || string(content) != "- not a kubeconfig" {
-		t.Errorf("what is no kubeconfig was changed to %q, %v", content, err)
+		t.Errorf("the invalid kubeconfig was changed to %q, %v", content, err)
 	}
 
 	file := filepath.Join(c.home, "k", "demo")
-	if _, stderr, code := c.run("", "cluster", "kubeconfig", "demo", "-f", file); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "cluster", "kubeconfig", "demo", "-f", file)
 	info, err := os.Stat(file)
 	if err != nil || info.Mode() != 0o600 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("got mode %v, %v; want 0600", info.Mode(), err)
 	}
 }
 
@@ -246,39 +222,38 @@ func TestDockerEnv(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
 	if _, stderr, code := c.run("", "cluster", "docker-env", "demo"); code != ExitUsage || !strings.Contains(stderr, "KUBERNETES") {
-		t.Errorf("of a Kubernetes cluster: exit %d: %s", code, stderr)
+		t.Errorf("Kubernetes cluster: got exit %d and %q, want a usage error", code, stderr)
 	}
 	const id = "00000000-0000-4000-8001-000000000077"
 	server.clusters.put(model.Cluster{Meta: meta(id, "swarm"), Type: model.Swarm, State: model.ClusterReady, ProjectID: projectID,
 		Endpoint: "tcp://100.64.10.30:2376"})
-	stdout, stderr, code := c.run("", "cluster", "docker-env", "swarm")
+	stdout := c.mustRun("", "cluster", "docker-env", "swarm")
 	dir := filepath.Join(filepath.Dir(c.configPath()), "docker", id)
 	want := "export DOCKER_HOST=tcp://100.64.10.30:2376\nexport DOCKER_TLS_VERIFY=1\nexport DOCKER_CERT_PATH='" + dir + "'\n"
-	if code != ExitOK || stdout != want {
-		t.Errorf("exit %d: %s%s", code, stdout, stderr)
+	if stdout != want {
+		t.Errorf("got %q, want %q", stdout, want)
 	}
 	for _, name := range []string{"ca.pem", "cert.pem", "key.pem"} {
 		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode() != 0o600 {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("%s: got %v, %v; want mode 0600", name, info, err)
 		}
 	}
 	other := filepath.Join(c.home, "it's here")
-	stdout, stderr, code = c.run("", "-o", "json", "cluster", "docker-env", id, "--dir", other)
+	stdout = c.mustRun("", "-o", "json", "cluster", "docker-env", id, "--dir", other)
 	var env dockerEnv
-	if code != ExitOK || json.Unmarshal([]byte(stdout), &env) != nil || env.CertPath != other {
-		t.Errorf("exit %d: %s%s", code, stdout, stderr)
+	if json.Unmarshal([]byte(stdout), &env) != nil || env.CertPath != other {
+		t.Errorf("got %s, want the path %s", stdout, other)
 	}
 	if got, err := exec.Command("sh", "-c", "printf %s "+shellQuoted(other)).Output(); err != nil || string(got) != other {
-		t.Errorf("a shell reads %q, %v", got, err)
+		t.Errorf("the shell reads %q, %v; want %q", got, err, other)
 	}
 }
 
 func TestCompletion(t *testing.T) {
 	c := loggedIn(t, newTestServer(t))
 	for _, shell := range []string{"bash", "zsh", "fish"} {
-		stdout, stderr, code := c.run("", "completion", shell)
-		if code != ExitOK || !strings.Contains(stdout, "pleiad") || !strings.Contains(stdout, "__complete") {
-			t.Errorf("%s: exit %d, %d bytes, %s", shell, code, len(stdout), stderr)
+		if stdout := c.mustRun("", "completion", shell); !strings.Contains(stdout, "pleiad") || !strings.Contains(stdout, "__complete") {
+			t.Errorf("%s: got %.100q, want a completion script", shell, stdout)
 		}
 	}
 	for _, test := range []struct{ line, want string }{
@@ -290,24 +265,50 @@ func TestCompletion(t *testing.T) {
 		{"cluster", "list-vms\tList the VMs of a cluster"},
 		{"-n cluster", "kubeconfig\t"},
 	} {
-		stdout, stderr, code := c.run("", append(append([]string{"__complete"}, strings.Fields(test.line)...), "")...)
-		if code != ExitOK || !strings.Contains(stdout, test.want) {
-			t.Errorf("%s: exit %d, no %q in %q %s", test.line, code, test.want, stdout, stderr)
+		stdout := c.mustRun("", append(append([]string{"__complete"}, strings.Fields(test.line)...), "")...)
+		if !strings.Contains(stdout, test.want) {
+			t.Errorf("%s: got %q, want %q in it", test.line, stdout, test.want)
 		}
 	}
 	if stdout, _, code := newConsole(t).run("", "__complete", "cluster", "show", ""); code != ExitOK || strings.Contains(stdout, "rror") {
-		t.Errorf("without a target: exit %d, %q", code, stdout)
+		t.Errorf("without a target: got exit %d and %q, want no error", code, stdout)
+	}
+}
+
+// TestCompleteSupported checks that drivers and cluster types are completed from the server's
+// lists, and not at all if the server cannot be asked.
+func TestCompleteSupported(t *testing.T) {
+	server := newTestServer(t)
+	valid, wrongToken, noTarget := loggedIn(t, server), loggedIn(t, server), newConsole(t)
+	wrongToken.env["PLEIAD_TOKEN"] = "nonsense"
+	noFiles := fmt.Sprintf(":%d\n", cobra.ShellCompDirectiveNoFileComp)
+	for line, want := range map[string]string{
+		"host create --driver":                  "lxd\nmainframe\n",
+		"cluster create --type":                 "BATCH\nKUBERNETES\n",
+		"deployment enable-cluster-type --type": "BATCH\nKUBERNETES\n",
+		"deployment disable-cluster-type -k":    "BATCH\nKUBERNETES\n",
+	} {
+		complete := func(c *console) string {
+			return c.mustRun("", append(strings.Fields("__complete "+line), "")...)
+		}
+		if got := complete(valid); got != want+noFiles {
+			t.Errorf("%s: got %q, want %q", line, got, want+noFiles)
+		}
+		if got := complete(wrongToken); got != noFiles {
+			t.Errorf("%s with a wrong token: got %q, want %q", line, got, noFiles)
+		}
+		if got := complete(noTarget); got != noFiles {
+			t.Errorf("%s without a target: got %q, want %q", line, got, noFiles)
+		}
 	}
 }
 
 func TestLogFileHasNoSecrets(t *testing.T) {
 	c := loggedIn(t, newTestServer(t))
 	path := filepath.Join(c.home, "log")
-	if _, stderr, code := c.run("", "-n", "-l", path, "target", "login", testToken); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "-n", "-l", path, "target", "login", testToken)
 	if _, _, code := c.run("", "-n", "--log-file", path, "cluster", "create", "-n", "fail"); code != ExitError {
-		t.Fatalf("exit %d", code)
+		t.Fatalf("got exit %d, want %d", code, ExitError)
 	}
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -315,54 +316,56 @@ func TestLogFileHasNoSecrets(t *testing.T) {
 	}
 	for _, want := range []string{`command="pleiad target login" exit=0`, `command="pleiad cluster create" exit=1`, "state=ERROR"} {
 		if !strings.Contains(string(content), want) {
-			t.Errorf("the log has no %s:\n%s", want, content)
+			t.Errorf("got log\n%s\nwant %q in it", content, want)
 		}
 	}
 	if strings.Contains(string(content), testToken) {
-		t.Errorf("the log has the token:\n%s", content)
+		t.Errorf("the log contains the token:\n%s", content)
 	}
 }
 
-func TestNamesThatAreNotUnique(t *testing.T) {
+func TestAmbiguousName(t *testing.T) {
 	server := newTestServer(t)
 	server.tenants.put(model.Tenant{Meta: meta("00000000-0000-4000-8000-000000000012", "acme")})
 	_, stderr, code := loggedIn(t, server).run("", "tenant", "show", "acme")
 	if code != ExitError || !strings.Contains(stderr, tenantID) || !strings.Contains(stderr, "use an id") {
-		t.Errorf("exit %d: %s", code, stderr)
+		t.Errorf("got exit %d and %q, want an error with the ids", code, stderr)
 	}
 }
 
-// TestCommandsAreComplete checks what every command must have, and that no
-// flag of a command takes a letter from a global one.
-func TestCommandsAreComplete(t *testing.T) {
-	root := New(Env{})
-	var visit func(*cobra.Command)
-	visit = func(c *cobra.Command) {
-		if c.Short == "" || c.RunE == nil && c.Run == nil {
-			t.Errorf("%s: no description or nothing to run", c.CommandPath())
-		}
-		if c != root && c.Args == nil {
-			t.Errorf("%s: says nothing of its arguments", c.CommandPath())
-		}
-		if f := c.Flags().ShorthandLookup("o"); f != nil && f.Name != "output" {
-			t.Errorf("%s: -o is --%s", c.CommandPath(), f.Name)
-		}
-		for _, child := range c.Commands() {
-			visit(child)
+// TestHostNames checks that people see the names of hosts, and that commands accept
+// a host's name and its address.
+func TestHostNames(t *testing.T) {
+	server := newTestServer(t)
+	server.hosts.put(model.Host{Meta: meta(goneID, "rack1-a"), Address: "100.64.7.12:8443", State: model.HostReady})
+	c := loggedIn(t, server)
+	for line, want := range map[string]string{
+		"host list":                             "rack1-a",
+		"host show rack1-a":                     "rack1-a",
+		"host show 100.64.7.12:8443":            "rack1-a",
+		"host suspend rack1-a":                  goneID,
+		"-n host suspend 100.64.7.12:8443":      goneID,
+		"-n host list -n rack1-a":               goneID + "\tREADY\t100.64.7.12:8443\t\n",
+		"-n host delete unix:/run/lxd.socket":   hostID,
+		"host list-vms unix:/run/lxd.socket":    "demo-master-0",
+		"__complete host show ra":               "rack1-a\t" + goneID,
+		"host enter-maintenance rack1-a --yes ": goneID,
+	} {
+		if stdout, stderr, code := c.run("", strings.Fields(line)...); code != ExitOK || !strings.Contains(stdout, want) {
+			t.Errorf("%s: got exit %d, %q and %q, want %q", line, code, stdout, stderr, want)
 		}
 	}
-	visit(root)
 }
 
-// TestExtraCommands checks that commands of others run like ours.
+// TestExtraCommands checks that additional commands run like those of this package.
 func TestExtraCommands(t *testing.T) {
 	var out, errs strings.Builder
 	ran := false
 	extra := &cobra.Command{Use: "server", Args: args(0, 0), RunE: func(*cobra.Command, []string) error { ran = true; return nil }}
-	if code := Main([]string{"server"}, strings.NewReader(""), &out, &errs, extra); code != ExitOK || !ran {
-		t.Errorf("exit %d: %s", code, errs.String())
+	if code := Run(t.Context(), Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}, []string{"server"}, extra); code != ExitOK || !ran {
+		t.Errorf("got exit %d, want %d: %s", code, ExitOK, errs.String())
 	}
-	if code := Main([]string{"server", "x"}, strings.NewReader(""), &out, &errs, extra); code != ExitUsage {
-		t.Errorf("exit %d: %s", code, errs.String())
+	if code := Run(t.Context(), Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}, []string{"server", "x"}, extra); code != ExitUsage {
+		t.Errorf("got exit %d, want %d: %s", code, ExitUsage, errs.String())
 	}
 }

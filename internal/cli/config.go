@@ -9,41 +9,51 @@ import (
 	"path/filepath"
 )
 
-// ref is an object the user has chosen to work in.
+// ref identifies an object. Name is empty if it is not known.
 type ref struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 }
 
-// config is the context file: which server, how it is trusted, who the user is there, and where they work.
-type config struct {
-	Target string `json:"target,omitempty"`
-	// Others are the URLs of the same installation's other servers, for when Target does not answer.
-	Others []string `json:"others,omitempty"`
-	// Fingerprint is the SHA-256 of the CA the server is pinned to; when empty, the machine's roots decide.
-	Fingerprint string `json:"caFingerprint,omitempty"`
-	Token       string `json:"token,omitempty"`
-	Tenant      *ref   `json:"tenant,omitempty"`
-	Project     *ref   `json:"project,omitempty"`
+// String returns the name and the id.
+func (r ref) String() string {
+	if r.Name == "" || r.Name == r.ID {
+		return r.ID
+	}
+	return fmt.Sprintf("%s (%s)", r.Name, r.ID)
 }
 
-// configPath returns where the context file is.
+// config is the content of the context file.
+type config struct {
+	// Target is the URL of the server.
+	Target string `json:"target,omitempty"`
+	// Others are the URLs of other servers of the same installation. They are used if Target does not answer.
+	Others []string `json:"others,omitempty"`
+	// Fingerprint is the SHA-256 of the server's CA. If it is empty, the root certificates of the machine apply.
+	Fingerprint string `json:"caFingerprint,omitempty"`
+	Token       string `json:"token,omitempty"`
+	// Tenant and Project are the current ones; nil if none is set.
+	Tenant  *ref `json:"tenant,omitempty"`
+	Project *ref `json:"project,omitempty"`
+}
+
+// configPath returns the path of the context file.
 func configPath(getenv func(string) string) (string, error) {
 	if path := getenv("PLEIAD_CONFIG"); path != "" {
 		return path, nil
 	}
 	dir := getenv("XDG_CONFIG_HOME")
-	if !filepath.IsAbs(dir) { // the specification says to ignore a relative one
+	if !filepath.IsAbs(dir) { // the XDG specification says to ignore relative paths
 		home := getenv("HOME")
 		if home == "" {
-			return "", errors.New("neither PLEIAD_CONFIG, XDG_CONFIG_HOME nor HOME is set, so there is no place for the context file")
+			return "", errors.New("there is no place for the context file: set PLEIAD_CONFIG, XDG_CONFIG_HOME or HOME")
 		}
 		dir = filepath.Join(home, ".config")
 	}
 	return filepath.Join(dir, "pleiad", "config.json"), nil
 }
 
-// loadConfig reads the context file; one that isn't there is empty.
+// loadConfig reads the context file. It returns an empty config if the file does not exist.
 func loadConfig(path string) (config, error) {
 	var c config
 	b, err := os.ReadFile(path)
@@ -51,7 +61,7 @@ func loadConfig(path string) (config, error) {
 		return c, nil
 	}
 	if err != nil {
-		return c, fmt.Errorf("reading the context file: %w", err)
+		return c, fmt.Errorf("read the context file: %w", err)
 	}
 	if err := json.Unmarshal(b, &c); err != nil {
 		return c, fmt.Errorf("context file %s: %w", path, err)
@@ -66,20 +76,19 @@ func (c config) save(path string) error {
 		return err
 	}
 	if err := writeSecret(path, append(b, '\n')); err != nil {
-		return fmt.Errorf("writing the context file: %w", err)
+		return fmt.Errorf("write the context file: %w", err)
 	}
 	return nil
 }
 
-// writeSecret replaces the file at path, readable by the user alone; whoever
-// reads it meanwhile sees the old content or the new, never a part. Folders
-// that are missing are made with mode 0700.
+// writeSecret atomically replaces the file at path. Only the user can read it.
+// Missing directories are created with mode 0700.
 func writeSecret(path string, content []byte) (err error) {
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+"-*") // has mode 0600
+	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+"-*") // creates it with mode 0600
 	if err != nil {
 		return err
 	}
@@ -99,4 +108,103 @@ func writeSecret(path string, content []byte) (err error) {
 		return err
 	}
 	return os.Rename(f.Name(), path)
+}
+
+// contextFile reads and changes the context file. It reads the file on first use,
+// because commands such as completion do not need it.
+type contextFile struct {
+	getenv func(string) string
+	path   string
+	loaded *config
+}
+
+// load returns the context file, with the overrides from the environment.
+func (cf *contextFile) load() (*config, error) {
+	if cf.loaded != nil {
+		return cf.loaded, nil
+	}
+	path, err := configPath(cf.getenv)
+	if err != nil {
+		return nil, err
+	}
+	c, err := loadConfig(path)
+	if err != nil {
+		return nil, err
+	}
+	if target := cf.getenv("PLEIAD_TARGET"); target != "" {
+		if target, err = normalizeTarget(target); err != nil {
+			return nil, fmt.Errorf("PLEIAD_TARGET: %w", err)
+		}
+		if target != c.Target {
+			c = config{Target: target} // never send the stored token to a different server
+		}
+	}
+	if fingerprint := cf.getenv("PLEIAD_FINGERPRINT"); fingerprint != "" {
+		c.Fingerprint = fingerprint
+	}
+	if token := cf.getenv("PLEIAD_TOKEN"); token != "" {
+		c.Token = token
+	}
+	cf.path, cf.loaded = path, &c
+	return cf.loaded, nil
+}
+
+// change changes the context file. It does not write the overrides from the environment.
+func (cf *contextFile) change(f func(*config)) error {
+	path, err := configPath(cf.getenv)
+	if err != nil {
+		return err
+	}
+	c, err := loadConfig(path)
+	if err != nil {
+		return err
+	}
+	f(&c)
+	return c.save(path)
+}
+
+// remember changes what the context file stores for its target. It refuses if
+// PLEIAD_TARGET names another server.
+func (cf *contextFile) remember(f func(*config)) error {
+	used, err := cf.load()
+	if err != nil {
+		return err
+	}
+	stored, err := loadConfig(cf.path)
+	if err != nil {
+		return err
+	}
+	if used.Target != stored.Target {
+		return fmt.Errorf("PLEIAD_TARGET (%s) and the context file (%q) name different servers, so the context file was not changed; unset PLEIAD_TARGET, or use \"pleiad target set\"",
+			used.Target, stored.Target)
+	}
+	return cf.change(f)
+}
+
+// forget removes a deleted tenant or project from the context file.
+func (cf *contextFile) forget(id string) error {
+	c, err := cf.load()
+	if err != nil {
+		return err
+	}
+	isTenant := c.Tenant != nil && c.Tenant.ID == id
+	isProject := c.Project != nil && c.Project.ID == id
+	if !isTenant && !isProject {
+		return nil
+	}
+	return cf.remember(func(c *config) {
+		if isTenant {
+			c.Tenant = nil
+		}
+		c.Project = nil
+	})
+}
+
+// pinned returns the fingerprint in the context file if it belongs to the target.
+func (cf *contextFile) pinned(target string) string {
+	c, err := cf.load()
+	if err != nil || c.Target != target {
+		return ""
+	}
+	return c.Fingerprint
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,9 +13,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var deployments = resource[model.Deployment]{
-	noun: "deployment", short: "The deployment: the system itself and its settings",
-	head: func(d model.Deployment) ref { return ref{d.ID, d.Name} },
+var deployments = resource[model.Deployment, client.Deployments]{
+	noun: "deployment", short: "Manage the settings of the installation", example: "ID",
+	client: func(c *client.Client) client.Deployments { return c.Deployments },
+	ref:    func(d model.Deployment) ref { return ref{d.ID, d.Name} },
 	columns: []column[model.Deployment]{
 		{"ID", func(d model.Deployment) string { return d.ID }},
 		{"State", func(d model.Deployment) string { return string(d.State) }},
@@ -29,7 +31,7 @@ var deployments = resource[model.Deployment]{
 	details: append([]column[model.Deployment]{
 		{"ID", func(d model.Deployment) string { return d.ID }},
 		{"State", func(d model.Deployment) string { return string(d.State) }},
-		{"Auth enabled", func(d model.Deployment) string { return yesText(d.Auth.Enabled) }},
+		{"Auth enabled", func(d model.Deployment) string { return strconv.FormatBool(d.Auth.Enabled) }},
 		{"Image datastores", func(d model.Deployment) string { return strings.Join(d.ImageDatastores, ",") }},
 		{"Cluster types", func(d model.Deployment) string {
 			types := make([]string, len(d.ClusterConfigurations))
@@ -39,13 +41,13 @@ var deployments = resource[model.Deployment]{
 			return strings.Join(types, "\n")
 		}},
 	}, egressColumns(func(d model.Deployment) model.Egress { return d.Egress })...),
-	list: all((*client.Client).Deployments),
-	get:  byID((*client.Client).Deployment),
+	list: all(client.Deployments.List),
+	get:  client.Deployments.Get,
 }
 
-// theDeployment returns the one deployment there is.
+// theDeployment returns the only deployment.
 func theDeployment(ctx context.Context, api *client.Client) (*model.Deployment, error) {
-	all, err := api.Deployments(ctx)
+	all, err := api.Deployments.List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -55,8 +57,8 @@ func theDeployment(ctx context.Context, api *client.Client) (*model.Deployment, 
 	return &all[0], nil
 }
 
-// givenDeployment returns the id that was given, or that of the one deployment.
-func givenDeployment(ctx context.Context, api *client.Client, args []string) (string, error) {
+// resolveDeployment returns the id in the arguments, or that of the only deployment.
+func resolveDeployment(ctx context.Context, api *client.Client, args []string) (string, error) {
 	if len(args) == 1 {
 		return args[0], nil
 	}
@@ -67,58 +69,58 @@ func givenDeployment(ctx context.Context, api *client.Client, args []string) (st
 	return d.ID, nil
 }
 
+func init() { register(forOperators, deploymentCommand) }
+
 func deploymentCommand(s *session) *cobra.Command {
 	show := &cobra.Command{
-		Use: "show [ID]", Short: "Show the deployment", Args: args(0, 1),
+		Use: "show [ID]", Short: "Show the settings of the installation", Args: args(0, 1),
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			id, err := givenDeployment(ctx, api, args)
+			id, err := resolveDeployment(ctx, api, args)
 			if err != nil {
 				return err
 			}
-			d, err := api.Deployment(ctx, id)
+			d, err := api.Deployments.Get(ctx, id)
 			if err != nil {
 				return err
 			}
-			return deployments.print(s, *d)
+			return deployments.print(s.out, *d)
 		}),
 	}
-	c := deployments.command(s, show, deploymentUpdate(s), deploymentHosts(s), deploymentVMs(s),
-		clusterTypeCommand(s, "enable-cluster-type", "Enable a cluster type with a node image", (*client.Client).EnableClusterType),
-		clusterTypeCommand(s, "disable-cluster-type", "Disable a cluster type", (*client.Client).DisableClusterType))
-	c.AddCommand(deploymentSettings(s)...)
-	return c
+	return deployments.command(s, append(deploymentSettings(s), show, deploymentUpdate(s), deploymentHosts(s), deploymentVMs(s),
+		clusterTypeCommand(s, "deployment", "enable-cluster-type", "Enable a cluster type", client.Deployments.EnableClusterType),
+		clusterTypeCommand(s, "deployment", "disable-cluster-type", "Disable a cluster type", client.Deployments.DisableClusterType))...)
 }
 
 func deploymentHosts(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "list-hosts [ID]", Short: "List the deployment's hosts", Args: args(0, 1),
+		Use: "list-hosts [ID]", Short: "List all hosts", Args: args(0, 1),
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			id, err := givenDeployment(ctx, api, args)
+			id, err := resolveDeployment(ctx, api, args)
 			if err != nil {
 				return err
 			}
-			all, err := api.Hosts(ctx, id)
+			all, err := api.Hosts.List(ctx, id)
 			if err != nil {
 				return err
 			}
-			return printList(s, hosts.columns, all, nil)
+			return hosts.printAll(s.out, all)
 		}),
 	}
 }
 
 func deploymentVMs(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "list-vms [ID]", Short: "List all VMs", Args: args(0, 1),
+		Use: "list-vms [ID]", Short: "List the VMs of all projects", Args: args(0, 1),
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			id, err := givenDeployment(ctx, api, args)
+			id, err := resolveDeployment(ctx, api, args)
 			if err != nil {
 				return err
 			}
-			all, err := api.DeploymentVMs(ctx, id)
+			all, err := api.Deployments.VMs(ctx, id)
 			if err != nil {
 				return err
 			}
-			return printList(s, vms.columns, all, vms.state)
+			return vms.printAll(s.out, all)
 		}),
 	}
 }
@@ -126,58 +128,55 @@ func deploymentVMs(s *session) *cobra.Command {
 func deploymentUpdate(s *session) *cobra.Command {
 	var flags egressFlags
 	c := &cobra.Command{
-		Use: "update [ID]", Short: "Change what the nodes of all clusters trust, and how they reach what is outside", Args: args(0, 1),
-		Long:    "Change what the nodes of all clusters trust, and how they reach what is outside.\nWhat is not given stays; what is given empty is taken away.",
-		Example: "  pleiad deployment update --trust-bundle company.pem --https-proxy http://proxy.example:3128 --no-proxy .example,10.0.0.0/8\n  pleiad deployment update --trust-bundle ''",
+		Use: "update [ID]", Short: "Change the outbound access of all clusters", Args: args(0, 1),
+		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
+registry mirrors. Settings without a flag stay as they are. An empty value removes a setting.`,
+		Example: `  pleiad deployment update --trust-bundle company.pem --https-proxy http://proxy.example:3128 --no-proxy .example,10.0.0.0/8
+  pleiad deployment update --trust-bundle ''`,
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
-		id, err := givenDeployment(ctx, api, args)
+		id, err := resolveDeployment(ctx, api, args)
 		if err != nil {
 			return err
 		}
-		d, err := api.Deployment(ctx, id)
+		d, err := api.Deployments.Get(ctx, id)
 		if err != nil {
 			return err
 		}
-		var spec model.DeploymentUpdateSpec
-		if spec.Egress, err = flags.update(c, d.Egress); err != nil {
-			return err
-		}
-		if spec.Egress == (model.EgressUpdate{}) {
-			return usagef("give what is to change, such as --trust-bundle")
-		}
-		if err := s.confirm("Changing what the nodes of all clusters trust, and how they reach what is outside"); err != nil {
-			return err
-		}
-		task, err := api.UpdateDeployment(ctx, id, spec)
+		update, err := flags.requiredUpdate(c, d.Egress)
 		if err != nil {
 			return err
 		}
-		return s.finish(ctx, task, id)
+		task, err := api.Deployments.Update(ctx, id, model.DeploymentUpdateSpec{Egress: update})
+		if err != nil {
+			return err
+		}
+		return s.tasks.finish(ctx, task, id)
 	})
-	flags.add(c)
+	flags.add(c, ownFlags)
 	return c
 }
 
-// clusterTypeCommand enables or disables a cluster type.
-func clusterTypeCommand(s *session, verb, short string,
-	do func(*client.Client, context.Context, string, model.ClusterConfigurationSpec) (*model.Task, error),
+// clusterTypeCommand returns a command of parent that enables or disables a cluster type.
+func clusterTypeCommand(s *session, parent, name, short string,
+	send func(client.Deployments, context.Context, string, model.ClusterConfigurationSpec) (*model.Task, error),
 ) *cobra.Command {
-	var kind, image string
-	needsImage := strings.HasPrefix(verb, "enable")
+	var clusterType, image string
+	enable := strings.HasPrefix(name, "enable")
 	c := &cobra.Command{
-		Use: verb + " [ID]", Short: short, Args: args(0, 1),
+		Use: name + " [ID]", Short: short, Args: args(0, 1),
+		Example: "  pleiad " + parent + " " + name + " --type KUBERNETES",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			id, err := givenDeployment(ctx, api, args)
+			id, err := resolveDeployment(ctx, api, args)
 			if err != nil {
 				return err
 			}
-			if err := s.ask(question{flag: "type", prompt: "Cluster type", value: &kind, fallback: string(model.Kubernetes)}); err != nil {
+			if err := s.prompt.ask(question{flag: "type", prompt: "Cluster type", value: &clusterType, fallback: string(model.Kubernetes)}); err != nil {
 				return err
 			}
-			spec := model.ClusterConfigurationSpec{Type: strings.ToUpper(kind)}
-			if needsImage {
-				if err := s.ask(question{flag: "image-id", prompt: "Image ID or name", value: &image}); err != nil {
+			spec := model.ClusterConfigurationSpec{Type: strings.ToUpper(clusterType)}
+			if enable {
+				if err := s.prompt.ask(question{flag: "image-id", prompt: "Node image (id or name)", value: &image}); err != nil {
 					return err
 				}
 				found, err := images.resolve(ctx, s, image)
@@ -186,21 +185,83 @@ func clusterTypeCommand(s *session, verb, short string,
 				}
 				spec.ImageID = found.ID
 			}
-			if err := s.confirm("%s %s", verb, spec.Type); err != nil {
-				return err
-			}
-			task, err := do(api, ctx, id, spec)
+			task, err := send(api.Deployments, ctx, id, spec)
 			if err != nil {
 				return err
 			}
-			return s.finish(ctx, task, spec.Type)
+			return s.tasks.finish(ctx, task, spec.Type)
 		}),
 	}
-	c.Flags().StringVarP(&kind, "type", "k", "", "cluster `TYPE`, as KUBERNETES")
-	must(c.RegisterFlagCompletionFunc("type", clusterTypes))
-	if needsImage {
-		c.Flags().StringVarP(&image, "image-id", "i", "", "node image's `ID|NAME`")
-		must(c.RegisterFlagCompletionFunc("image-id", flagValues(images, s)))
+	c.Flags().StringVarP(&clusterType, "type", "k", "", "cluster `TYPE`, such as KUBERNETES")
+	must(c.RegisterFlagCompletionFunc("type", clusterTypes(s)))
+	if enable {
+		c.Example += " --image-id kubernetes-v1.37.1"
+		c.Flags().StringVarP(&image, "image-id", "i", "", "`ID|NAME` of the image for the nodes of new clusters")
+		images.completeFlag(s, c, "image-id")
 	}
 	return c
+}
+
+// deploymentSettings returns the commands that pause the system and change its settings.
+func deploymentSettings(s *session) []*cobra.Command {
+	groups := &cobra.Command{
+		Use: "set-security-groups GROUPS", Short: "Set the security groups that tenants and projects inherit", Args: args(1, 1),
+		Long:    "Set the security groups, comma separated, that tenants and projects inherit. They do not restrict access yet.",
+		Example: "  pleiad deployment set-security-groups admins,developers",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			return s.changeDeployment(ctx, api, nil, func(d client.Deployments, ctx context.Context, id string) (*model.Task, error) {
+				return d.SetSecurityGroups(ctx, id, splitList(args[0]))
+			})
+		}),
+	}
+	return []*cobra.Command{
+		deploymentAction(s, "pause", "Refuse all changes until the system is resumed", client.Deployments.Pause),
+		deploymentAction(s, "pause-background-tasks", "Pause the removal of old tasks and orphans", client.Deployments.PauseBackgroundTasks),
+		deploymentAction(s, "resume", "Resume a paused system", client.Deployments.Resume),
+		syncHosts(s), deploymentDatastores(s), groups,
+	}
+}
+
+func syncHosts(s *session) *cobra.Command {
+	return deploymentAction(s, "sync-hosts-config", "Refresh the state of all hosts", client.Deployments.SyncHosts)
+}
+
+func deploymentAction(s *session, name, short string, start func(client.Deployments, context.Context, string) (*model.Task, error)) *cobra.Command {
+	return &cobra.Command{
+		Use: name + " [ID]", Short: short, Args: args(0, 1),
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			return s.changeDeployment(ctx, api, args, start)
+		}),
+	}
+}
+
+func deploymentDatastores(s *session) *cobra.Command {
+	var names string
+	c := &cobra.Command{
+		Use: "update-image-datastores [ID]", Short: "Set the datastores for images", Args: args(0, 1),
+		Example: "  pleiad deployment update-image-datastores --datastores fast,slow",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if err := s.prompt.ask(question{flag: "datastores", prompt: "Datastores (comma separated)", value: &names}); err != nil {
+				return err
+			}
+			return s.changeDeployment(ctx, api, args, func(d client.Deployments, ctx context.Context, id string) (*model.Task, error) {
+				return d.SetImageDatastores(ctx, id, splitList(names))
+			})
+		}),
+	}
+	c.Flags().StringVarP(&names, "datastores", "d", "", "`NAMES` or ids of datastores, comma separated")
+	return c
+}
+
+// changeDeployment starts a task for the deployment and waits for it.
+func (s *session) changeDeployment(ctx context.Context, api *client.Client, args []string, start func(client.Deployments, context.Context, string) (*model.Task, error)) error {
+	id, err := resolveDeployment(ctx, api, args)
+	if err != nil {
+		return err
+	}
+	task, err := start(api.Deployments, ctx, id)
+	if err != nil {
+		return err
+	}
+	return s.tasks.finish(ctx, task, id)
 }

@@ -1,17 +1,15 @@
-// Package cli is the command line: nouns and verbs, with the words and flags of
-// Photon Controller's CLI where it had them.
+// Package cli is the command line: commands of a noun and a verb, compatible with
+// the commands and flags of Photon Controller's CLI.
 //
-// New builds the tree of commands; Main and Run execute one command line and
-// return an exit code. A command runs in a session, which knows the context
-// file, the API's client, and how the user wants to be asked and answered.
-// Nouns that are listed, shown and deleted alike are declared as a resource
-// (columns, and which of the client's methods to call); only what a noun does
-// differently is code.
+// New builds the tree of commands. Run executes one command line and
+// returns its exit code. All commands share a session: the context file, the
+// connection to the server, a prompter and a printer. Each noun is declared as a
+// resource, which provides the list, show and delete commands. A noun's file
+// contains only what is special about it.
 //
-// What a command answers goes to standard output; questions, progress and
-// errors go to standard error, so that output can be piped. Secrets are read
-// from a prompt without echo or from a file, and are never written anywhere
-// but the context file, which has mode 0600.
+// Results go to standard output. Questions, progress and errors go to standard
+// error, so that results can be piped. Secrets are read from a prompt without echo
+// or from a file. They are written only to the context file, which has mode 0600.
 //
 // A command tree serves one command line and is not safe for concurrent use.
 package cli

@@ -9,40 +9,47 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// egressFlags say how nodes reach what is outside, of the deployment or of a cluster.
+// egressFlags describe the outbound access of nodes, for the deployment or a cluster.
 type egressFlags struct {
-	trustBundle, registryCA string
-	httpProxy, httpsProxy   string
-	noProxy, mirrors        []string
+	trustBundle           string
+	httpProxy, httpsProxy string
+	noProxy, mirrors      []string
 }
 
-func (f *egressFlags) add(c *cobra.Command) {
-	fs := c.Flags()
-	fs.StringVar(&f.trustBundle, "trust-bundle", "", "`FILE` of PEM certificates that nodes and their container runtime are to trust, too")
-	fs.StringVar(&f.registryCA, "registry-ca-cert", "", "`FILE`: what Photon calls --trust-bundle")
-	fs.StringVar(&f.httpProxy, "http-proxy", "", "`URL` of the proxy for http")
-	fs.StringVar(&f.httpsProxy, "https-proxy", "", "`URL` of the proxy for https")
-	fs.StringSliceVar(&f.noProxy, "no-proxy", nil, "`HOST`s, domains and networks to reach without the proxy, with commas between them")
-	fs.StringArrayVar(&f.mirrors, "registry-mirror", nil, "`REGISTRY=URL` of a mirror, such as docker.io=https://mirror.example; may be repeated")
+// add adds the flags to a command, under a heading in its help.
+func (f *egressFlags) add(c *cobra.Command, heading string) {
+	flagGroup(c, heading, func(fs *pflag.FlagSet) {
+		fs.StringVar(&f.trustBundle, "trust-bundle", "", "`FILE` with additional CA certificates (PEM) that nodes and their container runtime trust")
+		fs.StringVar(&f.httpProxy, "http-proxy", "", "`URL` of the proxy for HTTP")
+		fs.StringVar(&f.httpsProxy, "https-proxy", "", "`URL` of the proxy for HTTPS")
+		fs.StringSliceVar(&f.noProxy, "no-proxy", nil, "`HOSTS`, domains and networks that bypass the proxy, comma separated")
+		fs.StringArrayVar(&f.mirrors, "registry-mirror", nil, "`REGISTRY=URL` of a mirror, such as docker.io=https://mirror.example; may be repeated")
+	})
 	must(c.MarkFlagFilename("trust-bundle"))
-	must(c.MarkFlagFilename("registry-ca-cert"))
+	alias(c, "trust-bundle", "registry-ca-cert")
 }
 
-// update is what the flags that were given change of what there is. One that is given
-// empty takes away what was set.
-func (f *egressFlags) update(c *cobra.Command, has model.Egress) (u model.EgressUpdate, err error) {
-	given := c.Flags().Changed
-	if given("trust-bundle") && given("registry-ca-cert") {
-		return u, usagef("--trust-bundle and --registry-ca-cert exclude each other")
+// requiredUpdate returns the changes that the flags make to current. It fails if there are none.
+func (f *egressFlags) requiredUpdate(c *cobra.Command, current model.Egress) (model.EgressUpdate, error) {
+	u, err := f.update(c, current)
+	if err == nil && u == (model.EgressUpdate{}) {
+		err = usagef("nothing to change: use at least one flag, such as --trust-bundle")
 	}
-	if given("trust-bundle") || given("registry-ca-cert") {
+	return u, err
+}
+
+// update returns the changes that the flags make to current. An empty value removes a setting.
+func (f *egressFlags) update(c *cobra.Command, current model.Egress) (u model.EgressUpdate, err error) {
+	given := c.Flags().Changed
+	if given("trust-bundle") {
 		bundle := ""
-		if file := f.trustBundle + f.registryCA; file != "" {
-			content, err := os.ReadFile(file)
+		if f.trustBundle != "" {
+			content, err := os.ReadFile(f.trustBundle)
 			if err != nil {
 				return u, err
 			}
@@ -51,7 +58,7 @@ func (f *egressFlags) update(c *cobra.Command, has model.Egress) (u model.Egress
 		u.TrustBundle = &bundle
 	}
 	if given("http-proxy") || given("https-proxy") || given("no-proxy") {
-		proxy := has.Proxy
+		proxy := current.Proxy
 		if given("http-proxy") {
 			proxy.HTTPProxy = f.httpProxy
 		}
@@ -70,12 +77,12 @@ func (f *egressFlags) update(c *cobra.Command, has model.Egress) (u model.Egress
 		}
 		u.RegistryMirrors = &mirrors
 	}
-	// A private key in a file must not even be sent.
-	_, err = u.Of(has)
+	// Validate on the client too, so that a private key in the file is never sent.
+	_, err = u.Of(current)
 	return u, err
 }
 
-// parseMirrors reads REGISTRY=URL, of which several may be about one registry.
+// parseMirrors parses REGISTRY=URL flags. A registry may have several mirrors.
 func parseMirrors(flags []string) ([]model.RegistryMirror, error) {
 	mirrors := []model.RegistryMirror{}
 	at := map[string]int{}
@@ -97,16 +104,16 @@ func parseMirrors(flags []string) ([]model.RegistryMirror, error) {
 	return mirrors, nil
 }
 
-// egressColumns show how nodes reach what is outside.
-func egressColumns[T any](of func(T) model.Egress) []column[T] {
+// egressColumns returns the columns that show outbound access.
+func egressColumns[T any](egress func(T) model.Egress) []column[T] {
 	return []column[T]{
-		{"Trusted", func(v T) string { return trustText(of(v).TrustBundle) }},
-		{"Proxy", func(v T) string { return proxyText(of(v).Proxy) }},
-		{"Mirrors", func(v T) string { return mirrorsText(of(v).RegistryMirrors) }},
+		{"Trusted", func(v T) string { return trustText(egress(v).TrustBundle) }},
+		{"Proxy", func(v T) string { return proxyText(egress(v).Proxy) }},
+		{"Mirrors", func(v T) string { return mirrorsText(egress(v).RegistryMirrors) }},
 	}
 }
 
-// trustText tells certificates apart as people do who have to replace them in time.
+// trustText describes certificates, with the date by which each must be replaced.
 func trustText(bundle string) string {
 	certificates, err := model.ParseTrustBundle(bundle)
 	if err != nil {
@@ -115,7 +122,7 @@ func trustText(bundle string) string {
 	lines := make([]string, len(certificates))
 	for i, c := range certificates {
 		sum := sha256.Sum256(c.Raw)
-		lines[i] = fmt.Sprintf("%s, until %s, SHA-256 %s", c.Subject, c.NotAfter.UTC().Format(time.DateOnly), hex.EncodeToString(sum[:]))
+		lines[i] = fmt.Sprintf("%s, expires %s, SHA-256 %s", c.Subject, c.NotAfter.UTC().Format(time.DateOnly), hex.EncodeToString(sum[:]))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -123,7 +130,7 @@ func trustText(bundle string) string {
 func proxyText(p model.Proxy) string {
 	var lines []string
 	for _, set := range []struct{ what, value string }{
-		{"http by ", p.HTTPProxy}, {"https by ", p.HTTPSProxy}, {"none for ", strings.Join(p.NoProxy, ",")},
+		{"HTTP: ", p.HTTPProxy}, {"HTTPS: ", p.HTTPSProxy}, {"not used for: ", strings.Join(p.NoProxy, ",")},
 	} {
 		if set.value != "" {
 			lines = append(lines, set.what+set.value)
@@ -135,7 +142,7 @@ func proxyText(p model.Proxy) string {
 func mirrorsText(mirrors []model.RegistryMirror) string {
 	lines := make([]string, len(mirrors))
 	for i, m := range mirrors {
-		lines[i] = m.Registry + " at " + strings.Join(m.Endpoints, ", ")
+		lines[i] = m.Registry + ": " + strings.Join(m.Endpoints, ", ")
 	}
 	return strings.Join(lines, "\n")
 }

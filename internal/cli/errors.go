@@ -15,103 +15,157 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// report writes what went wrong and returns the exit code. An error of the
-// server is shown as its message, its data, and the next action.
-func report(w io.Writer, cmd *cobra.Command, err error) int {
-	var unknown unknownCommandError
-	var failed *taskError
-	var server *model.Error
+// report prints an error and returns the exit code. People get the message and the
+// next action, programs a document with all fields.
+func (s *session) report(cmd *cobra.Command, err error) int {
 	switch {
 	case err == nil:
 		return ExitOK
 	case errors.Is(err, errCancelled):
-		fmt.Fprintln(w, "Cancelled")
+		fmt.Fprintln(s.env.Stderr, "Cancelled")
 		return ExitOK
+	}
+	code := exitCode(err)
+	d := describeError(err)
+	if format, _ := s.outputFormat(); format.structured() {
+		if err := writeDocument(s.env.Stderr, format, d); err == nil {
+			return code
+		}
+	}
+	d.write(s.env.Stderr)
+	if code == ExitUsage {
+		fmt.Fprintf(s.env.Stderr, "See \"%s --help\".\n", cmd.CommandPath())
+	}
+	return code
+}
+
+func exitCode(err error) int {
+	var unknown unknownCommandError
+	switch {
 	case errors.As(err, &unknown):
-		fmt.Fprintf(w, "Error: %v\n", err)
 		return ExitUnknownCommand
 	case isUsage(err):
-		fmt.Fprintf(w, "Error: %v\nSee \"%s --help\".\n", err, cmd.CommandPath())
 		return ExitUsage
-	case errors.As(err, &failed):
-		if len(failed.causes) == 0 {
-			fmt.Fprintf(w, "Error: %v\n", failed)
-		}
-		for i := range failed.causes {
-			writeServerError(w, &failed.causes[i], "")
-		}
-		fmt.Fprintf(w, "Task: %s (%s)\n", failed.task.ID, failed.where())
-	case errors.As(err, &server):
-		writeServerError(w, forUsers(server), contextOf(err, server))
-	case errors.Is(err, client.ErrFingerprint):
-		fmt.Fprintf(w, "Error: %v\nNext: if the server's CA was replaced on purpose, confirm the new one with \"pleiad target set\"\n", err)
 	default:
-		fmt.Fprintf(w, "Error: %v\n", err)
+		return ExitError
 	}
-	return ExitError
 }
 
-// isUsage reports whether a command line was wrong. Flags before the command
-// are parsed by cobra while it looks for the command, where its hook for flag
-// errors isn't called, so pflag's own errors count too.
+// isUsage reports whether the command line was wrong. Cobra parses the flags before
+// the command without calling the hook for flag errors, so pflag's errors count too.
 func isUsage(err error) bool {
 	var (
-		usage    usageError
-		missing  *pflag.NotExistError
-		value    *pflag.ValueRequiredError
-		invalid  *pflag.InvalidValueError
-		syntax   *pflag.InvalidSyntaxError
-		required = errors.As(err, &missing) || errors.As(err, &value) || errors.As(err, &invalid) || errors.As(err, &syntax)
+		usage   usageError
+		missing *pflag.NotExistError
+		value   *pflag.ValueRequiredError
+		invalid *pflag.InvalidValueError
+		syntax  *pflag.InvalidSyntaxError
 	)
-	return required || errors.As(err, &usage)
+	return errors.As(err, &usage) || errors.As(err, &missing) || errors.As(err, &value) || errors.As(err, &invalid) || errors.As(err, &syntax)
 }
 
-// contextOf returns what a chain of errors says before the server's error.
-func contextOf(err error, server *model.Error) string {
-	return strings.TrimSuffix(err.Error(), server.Error())
+// errorDocument is the machine-readable form of an error. Only server errors have a code.
+type errorDocument struct {
+	Code      model.Code        `json:"code,omitempty"`
+	Message   string            `json:"message"`
+	Data      map[string]string `json:"data,omitempty"`
+	Action    string            `json:"action,omitempty"`
+	RequestID string            `json:"requestId,omitempty"`
+	TaskID    string            `json:"taskId,omitempty"`
+	// Causes are all errors of a task, if there are several. The first one is repeated above.
+	Causes []model.Error `json:"causes,omitempty"`
+
+	task *taskError
 }
 
-// forUsers gives errors about tokens the action of a user of this command line:
-// the server's is for those who write requests.
-func forUsers(e *model.Error) *model.Error {
+func describeError(err error) errorDocument {
+	d := errorDocument{Message: err.Error()}
+	var refusal *client.ResponseError
+	if errors.As(err, &refusal) {
+		d.RequestID = refusal.RequestID
+	}
+	var cause *model.Error
+	switch {
+	case errors.As(err, &d.task):
+		d.TaskID = d.task.task.ID
+		if len(d.task.causes) > 0 {
+			d.set(&d.task.causes[0])
+		}
+		if len(d.task.causes) > 1 {
+			d.Causes = d.task.causes
+		}
+	case errors.As(err, &cause):
+		context := strings.TrimSuffix(err.Error(), cause.Error()) // added by errors that wrap the server's
+		d.set(cause)
+		d.Message = context + d.Message
+	case errors.Is(err, client.ErrFingerprint):
+		d.Action = "if the server's CA was replaced on purpose, confirm the new one with \"pleiad target set\""
+	}
+	return d
+}
+
+func (d *errorDocument) set(e *model.Error) {
+	d.Code, d.Message, d.Data, d.Action = e.Code, e.Message, e.Data, e.Action
 	switch e.Code {
 	case model.CodeMissingAuthToken, model.CodeInvalidAuthToken, model.CodeExpiredAuthToken, model.CodeMalformedAuthToken:
-		changed := *e
-		return changed.WithAction("log in with \"pleiad target login\"")
+		d.Action = "log in with \"pleiad target login\"" // the server's action is for programs that call the API
 	}
-	return e
 }
 
-// writeServerError writes message, data and next action. Data of several lines,
-// such as the tail of a node's log, is indented below its name.
-func writeServerError(w io.Writer, e *model.Error, context string) {
-	fmt.Fprintf(w, "Error: %s%s (%s)\n", context, oneLine(e.Message), e.Code)
+// write prints the error in human-readable form.
+func (d *errorDocument) write(w io.Writer) {
+	if len(d.Causes) == 0 {
+		writeError(w, d.Code, d.Message, d.Action)
+	}
+	for _, cause := range d.Causes {
+		writeError(w, cause.Code, cause.Message, cause.Action)
+	}
+	if d.Code == model.CodeInternalError && d.RequestID != "" {
+		fmt.Fprintf(w, "Request: %s\n", d.RequestID)
+	}
+	if d.task != nil {
+		fmt.Fprintf(w, "Task: %s (%s)\n", d.task.task.ID, d.task.where())
+		if d.task.hasLog() {
+			fmt.Fprintf(w, "Log: \"pleiad task show %s\"\n", d.task.task.ID)
+		}
+	}
+}
+
+func writeError(w io.Writer, code model.Code, message, action string) {
+	if code == "" {
+		fmt.Fprintf(w, "Error: %s\n", message)
+	} else {
+		fmt.Fprintf(w, "Error: %s (%s)\n", oneLine(message), code)
+	}
+	if action != "" {
+		fmt.Fprintf(w, "Next: %s\n", oneLine(action))
+	}
+}
+
+// writeLogs prints the logs in an error's data, such as the end of a node's journal.
+func writeLogs(w io.Writer, e *model.Error) {
 	for _, key := range slices.Sorted(maps.Keys(e.Data)) {
-		value := strings.TrimRight(printable(e.Data[key]), "\n")
-		if !strings.Contains(value, "\n") {
-			if value != "" {
-				fmt.Fprintf(w, "  %s: %s\n", key, value)
-			}
+		if !isLog(key, e.Data[key]) {
 			continue
 		}
-		fmt.Fprintf(w, "  %s:\n", key)
-		for line := range strings.SplitSeq(value, "\n") {
-			fmt.Fprintf(w, "    | %s\n", line)
+		fmt.Fprintf(w, "%s:\n", strings.ToUpper(key[:1])+key[1:])
+		for line := range strings.SplitSeq(strings.TrimRight(printable(e.Data[key]), "\n"), "\n") {
+			fmt.Fprintf(w, "  | %s\n", line)
 		}
 	}
-	if e.Action != "" {
-		fmt.Fprintf(w, "Next: %s\n", oneLine(e.Action))
-	}
+}
+
+func isLog(key, value string) bool {
+	return key == "log" && value != "" || strings.Contains(strings.TrimSpace(value), "\n")
 }
 
 // taskError is a task that ended in state ERROR.
 type taskError struct {
 	task   model.Task
-	step   string // that failed; empty if none did
+	step   string // the step that failed; may be empty
 	causes []model.Error
 }
 
-// newTaskError returns the error of a task that failed.
 func newTaskError(task model.Task) *taskError {
 	e := &taskError{task: task}
 	for _, step := range task.Steps {
@@ -127,7 +181,7 @@ func newTaskError(task model.Task) *taskError {
 
 func (e *taskError) Error() string { return fmt.Sprintf("task %s failed: %s", e.task.ID, e.where()) }
 
-// where says which operation failed, and in which step.
+// where names the operation and the step that failed.
 func (e *taskError) where() string {
 	if e.step == "" {
 		return e.task.Operation
@@ -135,7 +189,18 @@ func (e *taskError) where() string {
 	return e.task.Operation + ", step " + e.step
 }
 
-// Unwrap gives the causes, so that callers can compare by code.
+func (e *taskError) hasLog() bool {
+	for _, cause := range e.causes {
+		for key, value := range cause.Data {
+			if isLog(key, value) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Unwrap returns the causes, so that callers can compare their codes.
 func (e *taskError) Unwrap() []error {
 	errs := make([]error, len(e.causes))
 	for i := range e.causes {

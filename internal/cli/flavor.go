@@ -9,34 +9,44 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var flavors = resource[model.Flavor]{
-	noun: "flavor", tasksOf: "flavors", short: "Flavors: sizes of VMs and disks",
-	head: func(f model.Flavor) ref { return ref{f.ID, f.Name} },
+var flavors = resource[model.Flavor, client.Flavors]{
+	noun: "flavor", short: "Manage the sizes of VMs and disks", example: "small",
+	client: func(c *client.Client) client.Flavors { return c.Flavors },
+	ref:    func(f model.Flavor) ref { return ref{f.ID, f.Name} },
 	columns: []column[model.Flavor]{
 		{"ID", func(f model.Flavor) string { return f.ID }},
 		{"Name", func(f model.Flavor) string { return f.Name }},
 		{"Kind", func(f model.Flavor) string { return f.Kind }},
 		{"Cost", func(f model.Flavor) string { return quotaText(f.Cost) }},
 	},
-	list:   all((*client.Client).Flavors),
-	get:    byID((*client.Client).Flavor),
-	remove: byID((*client.Client).DeleteFlavor),
+	list:   all(client.Flavors.List),
+	get:    client.Flavors.Get,
+	remove: client.Flavors.Delete,
+	tasks:  client.Flavors.Tasks,
 }
+
+func init() { register(forOperators, flavorCommand) }
 
 func flavorCommand(s *session) *cobra.Command {
 	return flavors.command(s, flavorCreate(s), flavorList(s))
 }
 
-// flavorList lists flavors, by kind too: two of different kinds may have one name.
+// flavorList returns a list command with --kind, because flavors of different kinds may have the same name.
 func flavorList(s *session) *cobra.Command {
 	var kind string
 	ofKind := flavors
-	ofKind.list = func(ctx context.Context, api *client.Client, _ string) ([]model.Flavor, error) {
-		all, err := api.Flavors(ctx)
-		return filter(all, kind, func(f model.Flavor) string { return f.Kind }), err
+	ofKind.list = func(c client.Flavors, ctx context.Context, _ string) ([]model.Flavor, error) {
+		all, err := c.List(ctx)
+		kept := []model.Flavor{}
+		for _, f := range all {
+			if kind == "" || f.Kind == kind {
+				kept = append(kept, f)
+			}
+		}
+		return kept, err
 	}
 	c := ofKind.listCommand(s)
-	c.Flags().StringVarP(&kind, "kind", "k", "", "only those of this `KIND`")
+	c.Flags().StringVarP(&kind, "kind", "k", "", "list only flavors of this `KIND`: vm, ephemeral-disk or persistent-disk")
 	must(c.RegisterFlagCompletionFunc("kind", flavorKinds))
 	return c
 }
@@ -48,8 +58,9 @@ func flavorCreate(s *session) *cobra.Command {
 	var name, kind, cost string
 	c := &cobra.Command{
 		Use: "create", Short: "Create a flavor", Args: args(0, 0),
+		Example: "  pleiad flavor create --name small --kind vm --cost 'vm.cpu 1 COUNT, vm.memory 2 GB'",
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			err := s.ask(
+			err := s.prompt.ask(
 				question{flag: "name", prompt: "Flavor name", value: &name},
 				question{flag: "kind", prompt: "Flavor kind (vm, ephemeral-disk or persistent-disk)", value: &kind},
 				question{flag: "cost", prompt: "Cost (key value unit, …)", value: &cost})
@@ -60,19 +71,16 @@ func flavorCreate(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := s.confirm("Creating %s flavor %s: %s", kind, name, quotaText(lines)); err != nil {
-				return err
-			}
-			task, err := api.CreateFlavor(ctx, model.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines})
+			task, err := api.Flavors.Create(ctx, model.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines})
 			if err != nil {
 				return err
 			}
-			return flavors.created(ctx, s, task, name)
+			return flavors.finish(ctx, s, task, name)
 		}),
 	}
-	c.Flags().StringVarP(&name, "name", "n", "", "flavor's `NAME`")
-	c.Flags().StringVarP(&kind, "kind", "k", "", "`KIND`: vm, ephemeral-disk or persistent-disk")
-	c.Flags().StringVarP(&cost, "cost", "c", "", "`COST`, as \"vm.cpu 2 COUNT, vm.memory 4 GB\"")
+	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the flavor")
+	c.Flags().StringVarP(&kind, "kind", "k", "", "`KIND` of the flavor: vm, ephemeral-disk or persistent-disk")
+	c.Flags().StringVarP(&cost, "cost", "c", "", "`COST` as KEY VALUE UNIT, comma separated")
 	must(c.RegisterFlagCompletionFunc("kind", flavorKinds))
 	return c
 }

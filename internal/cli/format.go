@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// bytesText writes a size in binary units with one decimal, e.g. "412.0 MiB".
+// bytesText formats a size in binary units, e.g. "412.0 MiB".
 func bytesText(n int64) string {
 	const unit = 1024
 	if n < unit {
@@ -24,7 +24,7 @@ func bytesText(n int64) string {
 	return fmt.Sprintf("%.1f %ciB", value, "KMGTPE"[prefix])
 }
 
-// durationText writes a duration for people: "0.4s", "3m12s", "1h02m".
+// durationText formats a duration, e.g. "0.4s", "3m12s" or "1h02m".
 func durationText(d time.Duration) string {
 	tenths, seconds := max(0, d.Round(100*time.Millisecond)), d.Round(time.Second)
 	switch {
@@ -37,7 +37,7 @@ func durationText(d time.Duration) string {
 	}
 }
 
-// timeText writes milliseconds since the Unix epoch in UTC; nothing for 0.
+// timeText formats milliseconds since the Unix epoch in UTC. It returns "" for 0.
 func timeText(ms int64) string {
 	if ms == 0 {
 		return ""
@@ -50,7 +50,7 @@ func betweenMillis(start, end int64) time.Duration {
 	return time.Duration(end-start) * time.Millisecond
 }
 
-// quotaText writes lines in the notation of --limits and --cost.
+// quotaText formats limits the way --limits and --cost accept them.
 func quotaText(lines []model.QuotaLineItem) string {
 	texts := make([]string, len(lines))
 	for i, l := range lines {
@@ -59,7 +59,7 @@ func quotaText(lines []model.QuotaLineItem) string {
 	return strings.Join(texts, ", ")
 }
 
-// usageText writes, for each limit, what is used of it.
+// usageText formats the usage of each limit, one per line.
 func usageText(limits, usage []model.QuotaLineItem) string {
 	used := map[string]model.QuotaLineItem{}
 	for _, u := range usage {
@@ -78,7 +78,7 @@ func usageText(limits, usage []model.QuotaLineItem) string {
 	return strings.Join(texts, "\n")
 }
 
-// conditionsText writes a line per condition.
+// conditionsText formats conditions, one per line.
 func conditionsText(conditions []model.Condition) string {
 	texts := make([]string, len(conditions))
 	for i, c := range conditions {
@@ -93,7 +93,7 @@ func conditionsText(conditions []model.Condition) string {
 	return strings.Join(texts, "\n")
 }
 
-// pairsText writes a map in order of its keys.
+// pairsText formats a map as KEY=VALUE lines, sorted by key.
 func pairsText(m map[string]string) string {
 	texts := make([]string, 0, len(m))
 	for _, k := range slices.Sorted(maps.Keys(m)) {
@@ -110,7 +110,15 @@ func groupsText(groups []model.SecurityGroup) string {
 	return strings.Join(names, ",")
 }
 
-// splitList splits a comma-separated flag; empty items are left out.
+// errorText returns the text of an object's error, or "" if it has none.
+func errorText(e *model.Error) string {
+	if e == nil {
+		return ""
+	}
+	return e.Error()
+}
+
+// splitList splits a comma-separated flag and drops empty items.
 func splitList(text string) []string {
 	var items []string
 	for item := range strings.SplitSeq(text, ",") {
@@ -120,9 +128,3 @@ func splitList(text string) []string {
 	}
 	return items
 }
-
-// numberText writes a count.
-func numberText(n int) string { return strconv.Itoa(n) }
-
-// yesText writes a boolean as Photon's CLI did.
-func yesText(b bool) string { return strconv.FormatBool(b) }

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Limits that FuzzLimits accepts are what is shown of them, and a refusal is a
-// mistake of usage that names the flag.
+// FuzzLimits checks that the CLI prints accepted limits in a form that it accepts
+// again, and that errors name the flag.
 func FuzzLimits(f *testing.F) {
 	for _, s := range []string{"vm.memory 64 GB, vm.cpu 32 COUNT", "", ",", "a 1", "vm 1 count", "a -1 GB", "a 0x1 B", "a 1e3 MB", "ü 1 COUNT"} {
 		f.Add(s)
@@ -21,18 +21,18 @@ func FuzzLimits(f *testing.F) {
 		lines, err := parseLines("limits", text)
 		if err != nil {
 			if _, ok := err.(usageError); !ok || !strings.HasPrefix(err.Error(), "--limits") {
-				t.Errorf("refused with %v", err)
+				t.Errorf("got error %v, want one that names its cause", err)
 			}
 			return
 		}
 		again, err := parseLines("limits", quotaText(lines))
 		if err != nil || !reflect.DeepEqual(lines, again) {
-			t.Errorf("%q is shown as %q: %v", text, quotaText(lines), err)
+			t.Errorf("%q is printed as %q, which is not the same: %v", text, quotaText(lines), err)
 		}
 	})
 }
 
-// A range that FuzzRange accepts is two addresses.
+// FuzzRange checks that an accepted range consists of two IP addresses.
 func FuzzRange(f *testing.F) {
 	for _, s := range []string{"", "100.64.0.1-100.64.0.9", "a-b", "1.1.1.1", "fd00::1-fd00::2", "1.1.1.1 - 2.2.2.2", "-", "1.1.1.1-2.2.2.2-3.3.3.3"} {
 		f.Add(s)
@@ -41,7 +41,7 @@ func FuzzRange(f *testing.F) {
 		start, end, err := parseRange(text)
 		if err != nil {
 			if !strings.Contains(err.Error(), "--range") {
-				t.Errorf("refused with %v", err)
+				t.Errorf("got error %v, want one that names its cause", err)
 			}
 			return
 		}
@@ -50,26 +50,25 @@ func FuzzRange(f *testing.F) {
 		}
 		for _, a := range []string{start, end} {
 			if _, err := netip.ParseAddr(a); err != nil {
-				t.Errorf("%q became %q and %q", text, start, end)
+				t.Errorf("%q was parsed as %q and %q", text, start, end)
 			}
 		}
 	})
 }
 
-// FuzzMetadata reads what a user may give for --metadata.
+// FuzzMetadata checks that errors about --metadata name the flag.
 func FuzzMetadata(f *testing.F) {
 	for _, s := range []string{"", `{"a":"b"}`, `{'a':'b'}`, `{"a":1}`, "null", "[]", `{"a":"b"}{}`} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if _, err := parseMetadata(text); err != nil && !strings.Contains(err.Error(), "--metadata") {
-			t.Errorf("refused with %v", err)
+			t.Errorf("got error %v, want one that names its cause", err)
 		}
 	})
 }
 
-// What FuzzPairs accepts of the flags of words is as many as were given, and a refusal
-// is a mistake of usage that names the flag.
+// FuzzPairs checks that the flags for lists of pairs lose no item, and that errors name the flag.
 func FuzzPairs(f *testing.F) {
 	for _, s := range []string{"", "root ssd boot=true, scratch ssd 5", "a:b,c:d:e", "disk:1,vm:2", "docker.io=https://a,b=c", "a b", ":", "=", "a b 99999999999999999999"} {
 		f.Add(s)
@@ -79,10 +78,10 @@ func FuzzPairs(f *testing.F) {
 		check := func(flag string, got int, err error) {
 			if err == nil {
 				if got != given {
-					t.Errorf("--%s: %d of %d in %q", flag, got, given, text)
+					t.Errorf("--%s: got %d items of %q, want %d", flag, got, text, given)
 				}
 			} else if _, ok := err.(usageError); !ok || !strings.HasPrefix(err.Error(), "--"+flag) {
-				t.Errorf("refused with %v", err)
+				t.Errorf("got error %v, want one that names its cause", err)
 			}
 		}
 		disks, err := parseDisks(text)
@@ -98,7 +97,7 @@ func FuzzPairs(f *testing.F) {
 	})
 }
 
-// Hosts that FuzzHostFile reads have each an address of their own, and no error repeats a password.
+// FuzzHostFile checks that the hosts in a file have different addresses, and that errors contain no password.
 func FuzzHostFile(f *testing.F) {
 	f.Add("10.0.0.11-10.0.0.13, esx.example.com", "root")
 	f.Add("255.255.255.250-255.255.255.255", "")
@@ -112,22 +111,22 @@ func FuzzHostFile(f *testing.F) {
 		specs, err := parseHostFile("hosts.yml", entry)
 		if err != nil {
 			if !strings.Contains(err.Error(), "hosts.yml") {
-				t.Errorf("refused with %v", err)
+				t.Errorf("got error %v, want one that names its cause", err)
 			}
 			return
 		}
 		seen := map[string]bool{}
 		for _, s := range specs {
 			if s.Address == "" || s.Address == "invalid IP" || seen[s.Address] {
-				t.Fatalf("%q has %q, of %d hosts", ranges, s.Address, len(specs))
+				t.Fatalf("%q: invalid or duplicate address %q among %d hosts", ranges, s.Address, len(specs))
 			}
 			seen[s.Address] = true
 		}
 	})
 }
 
-// A context file that FuzzConfig reads is the same when it is written, and the
-// error for one that cannot be read names it.
+// FuzzConfig checks that a context file stays the same when it is read and written,
+// and that errors name the file.
 func FuzzConfig(f *testing.F) {
 	f.Add([]byte(`{"target":"https://100.64.0.1:8443","caFingerprint":"ab","token":"t","tenant":{"id":"1","name":"a"},"project":null}`))
 	f.Add([]byte(``))
@@ -149,12 +148,12 @@ func FuzzConfig(f *testing.F) {
 			t.Fatal(err)
 		}
 		if again, err := loadConfig(path); err != nil || !reflect.DeepEqual(c, again) {
-			t.Errorf("%+v became %+v, %v", c, again, err)
+			t.Errorf("got %+v, %v after writing it; want %+v", again, err, c)
 		}
 	})
 }
 
-// Merging into any kubeconfig keeps what it has, and adds what is new.
+// FuzzMergeKubeconfig checks that a merge keeps all old keys and adds the new ones.
 func FuzzMergeKubeconfig(f *testing.F) {
 	const ours = `{"apiVersion":"v1","kind":"Config","current-context":"demo",
 "clusters":[{"name":"demo","cluster":{"server":"https://100.64.0.9:6443"}}],
@@ -171,19 +170,19 @@ func FuzzMergeKubeconfig(f *testing.F) {
 		}
 		var before, after, came map[string]any
 		if yaml.Unmarshal(old, &before) != nil || yaml.Unmarshal(added, &came) != nil {
-			t.Fatal("merged what is no YAML")
+			t.Fatal("got no error for invalid YAML")
 		}
 		if err := yaml.Unmarshal(merged, &after); err != nil {
-			t.Fatalf("the result is no YAML: %v", err)
+			t.Fatalf("the result is invalid YAML: %v", err)
 		}
 		for key := range came {
 			if _, ok := after[key]; !ok {
-				t.Errorf("lost %q, which was added", key)
+				t.Errorf("the new key %q is missing", key)
 			}
 		}
 		for key, value := range before {
 			if _, ok := came[key]; !ok && !reflect.DeepEqual(value, after[key]) {
-				t.Errorf("%q was %v and is %v", key, value, after[key])
+				t.Errorf("%q: got %v, want %v", key, after[key], value)
 			}
 		}
 	})

@@ -16,16 +16,18 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// hostFile is a file of hosts, in the form of Photon's installer. It is decoded as it
-// is written: by way of JSON, a password of digits would be another.
+// hostFile is a file of hosts in the format of Photon's installer. It is decoded
+// directly from YAML: converting it to JSON first would change a password like 0123.
 type hostFile struct {
 	Hosts []hostEntry `yaml:"hosts"`
-	// Deployment is there in files of Photon's; what it says are settings here.
+	// Deployment occurs in Photon's files and is ignored.
 	Deployment any `yaml:"deployment,omitempty"`
 }
 
-// hostEntry is one or more hosts that are alike. Driver and Fingerprint are ours.
+// hostEntry describes one or more hosts with the same properties. Photon's files
+// have no Name, Driver or Fingerprint.
 type hostEntry struct {
+	Name             string            `yaml:"name"`
 	AddressRanges    string            `yaml:"address_ranges"`
 	Username         string            `yaml:"username"`
 	Password         string            `yaml:"password"`
@@ -36,11 +38,11 @@ type hostEntry struct {
 	Fingerprint      string            `yaml:"fingerprint"`
 }
 
-// maxHostsAtOnce bounds what a typing error in a range can do.
+// maxHostsAtOnce limits the damage from a typo in an address range.
 const maxHostsAtOnce = 1024
 
-// addresses expands "ADDRESS, FIRST-LAST, …"; what is not a range of IP addresses
-// is an address as it is.
+// addresses expands a list such as "ADDRESS, FIRST-LAST". Items that are not a range
+// of IP addresses are used as they are.
 func (e hostEntry) addresses() ([]string, error) {
 	var all []string
 	for _, part := range splitList(e.AddressRanges) {
@@ -52,7 +54,7 @@ func (e hostEntry) addresses() ([]string, error) {
 			continue
 		}
 		if err := errors.Join(err1, err2); err != nil {
-			return nil, fmt.Errorf("address_ranges: %q is not FIRST-LAST: %w", part, err)
+			return nil, fmt.Errorf("address_ranges: %q must be FIRST-LAST: %w", part, err)
 		}
 		if last.Less(first) || first.BitLen() != last.BitLen() {
 			return nil, fmt.Errorf("address_ranges: %q ends before it begins", part)
@@ -67,7 +69,7 @@ func (e hostEntry) addresses() ([]string, error) {
 	return all, nil
 }
 
-// readHostFile returns the hosts of a file, each by itself.
+// readHostFile returns the hosts in a file.
 func readHostFile(path string) ([]model.HostCreateSpec, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -76,17 +78,20 @@ func readHostFile(path string) ([]model.HostCreateSpec, error) {
 	return parseHostFile(path, text)
 }
 
-// parseHostFile does the same with what is in the file; errors name its path.
+// parseHostFile returns the hosts in the content of a file. Its errors name the path.
 func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
 	var file hostFile
 	if err := yaml.UnmarshalStrict(text, &file); err != nil {
-		return nil, fmt.Errorf("%s is not a file of hosts: %s", path, oneLine(err.Error()))
+		return nil, fmt.Errorf("%s is not a valid host file: %s", path, oneLine(err.Error()))
 	}
 	var specs []model.HostCreateSpec
 	for i, e := range file.Hosts {
 		addresses, err := e.addresses()
 		if err != nil {
 			return nil, fmt.Errorf("%s: hosts[%d]: %w", path, i, err)
+		}
+		if e.Name != "" && len(addresses) > 1 {
+			return nil, fmt.Errorf("%s: hosts[%d]: an entry with a name must have one address, but has %d", path, i, len(addresses))
 		}
 		tags := []string{model.UsageCloud}
 		if len(e.UsageTags) > 0 {
@@ -97,9 +102,9 @@ func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
 		}
 		for _, a := range addresses {
 			if slices.ContainsFunc(specs, func(s model.HostCreateSpec) bool { return s.Address == a }) {
-				return nil, fmt.Errorf("%s: hosts[%d]: %s is there twice", path, i, a)
+				return nil, fmt.Errorf("%s: hosts[%d]: duplicate address %s", path, i, a)
 			}
-			specs = append(specs, model.HostCreateSpec{Address: a, Username: e.Username, Password: e.Password,
+			specs = append(specs, model.HostCreateSpec{Name: e.Name, Address: a, Username: e.Username, Password: e.Password,
 				AvailabilityZone: e.AvailabilityZone, UsageTags: tags, Metadata: e.Metadata, Driver: e.Driver, Fingerprint: e.Fingerprint})
 		}
 		if len(specs) > maxHostsAtOnce {
@@ -112,7 +117,7 @@ func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
 	return specs, nil
 }
 
-// addedHost is what became of one host of a file.
+// addedHost is the result of registering one host.
 type addedHost struct {
 	Address string       `json:"address"`
 	ID      string       `json:"id,omitempty"`
@@ -120,45 +125,47 @@ type addedHost struct {
 	Error   *model.Error `json:"error,omitempty"`
 }
 
-func (a *addedHost) failed(err error) {
+func (a *addedHost) setError(err error) {
 	a.Outcome, a.Error = "failed", model.AsError(err)
 	var task *taskError
 	if errors.As(err, &task) && len(task.causes) > 0 {
-		a.ID, a.Error = "", &task.causes[0] // it is forgotten again
+		a.ID, a.Error = "", &task.causes[0] // the server has rolled back the registration
 	}
 }
 
 func systemAddHosts(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "add-hosts FILE", Aliases: []string{"addHosts"}, Short: "Register the hosts of a file, and wait until they are there", Args: args(1, 1),
-		Long: `Register the hosts of a file, in the form of Photon Controller's installer:
+		Use: "add-hosts FILE", Aliases: []string{"addHosts"}, Short: "Register all hosts in a file", Args: args(1, 1),
+		Long: `Register all hosts in a file and wait until they are ready. The file has the format of
+Photon Controller's installer:
 
   hosts:
-  - address_ranges: 10.0.0.11-10.0.0.30, esx31.example.com
+  - address_ranges: 10.0.0.11-10.0.0.30, host31.example.com
     username: root
     password: …
     availability_zone: rack-1
     usage_tags: [CLOUD]
     metadata: {key: value}
-    driver: vsphere
+    driver: lxd
     fingerprint: SHA-256 of the hosts' certificate
+  - address_ranges: 10.0.0.40
+    name: rack2-a
 
-Zones that there are not are created. Hosts that are there already are passed
-over, so that the file can be given again when some failed.`,
+Missing availability zones are created. Hosts that are already registered are skipped, so
+you can run the command again if some hosts failed.`,
+		Example:           "  pleiad system add-hosts hosts.yml",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			specs, err := readHostFile(args[0])
 			if err != nil {
 				return usageError{err}
 			}
-			if err := s.confirm("Registering %d hosts", len(specs)); err != nil {
-				return err
-			}
-			added, err := s.addHosts(ctx, api, specs)
+			importer := hostImporter{api: api, tasks: s.tasks}
+			added, err := importer.addHosts(ctx, specs)
 			if err != nil {
 				return err
 			}
-			err = printList(s, []column[addedHost]{
+			err = printList(s.out, []column[addedHost]{
 				{"IP", func(a addedHost) string { return a.Address }},
 				{"ID", func(a addedHost) string { return a.ID }},
 				{"Outcome", func(a addedHost) string {
@@ -173,39 +180,45 @@ over, so that the file can be given again when some failed.`,
 			}
 			failed := slices.DeleteFunc(added, func(a addedHost) bool { return a.Error == nil })
 			if len(failed) > 0 {
-				return fmt.Errorf("%d of %d hosts could not be registered; mend that, and give the file again", len(failed), len(specs))
+				return fmt.Errorf("%d of %d hosts could not be registered; fix the cause and run the command again", len(failed), len(specs))
 			}
 			return nil
 		}),
 	}
 }
 
-// addHosts begins with all hosts before it waits for any.
-func (s *session) addHosts(ctx context.Context, api *client.Client, specs []model.HostCreateSpec) ([]addedHost, error) {
-	deployment, err := theDeployment(ctx, api)
+// hostImporter registers the hosts in a file and creates their availability zones.
+type hostImporter struct {
+	api   *client.Client
+	tasks *taskWaiter
+}
+
+// addHosts registers hosts. It starts all tasks before it waits for the first one.
+func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSpec) ([]addedHost, error) {
+	deployment, err := theDeployment(ctx, im.api)
 	if err != nil {
 		return nil, err
 	}
-	there, err := api.Hosts(ctx, deployment.ID)
+	existing, err := im.api.Hosts.List(ctx, deployment.ID)
 	if err != nil {
 		return nil, err
 	}
-	zone, err := s.zonesByName(ctx, api)
+	zone, err := im.zoneResolver(ctx)
 	if err != nil {
 		return nil, err
 	}
 	added, tasks := make([]addedHost, len(specs)), make([]*model.Task, len(specs))
 	for i, spec := range specs {
 		added[i] = addedHost{Address: spec.Address, Outcome: "registered"}
-		if n := slices.IndexFunc(there, func(h model.Host) bool { return h.Address == spec.Address }); n >= 0 {
-			added[i].ID, added[i].Outcome = there[n].ID, "already there"
+		if n := slices.IndexFunc(existing, func(h model.Host) bool { return h.Address == spec.Address }); n >= 0 {
+			added[i].ID, added[i].Outcome = existing[n].ID, "already there"
 			continue
 		}
 		if spec.AvailabilityZone, err = zone(spec.AvailabilityZone); err == nil {
-			tasks[i], err = api.CreateHost(ctx, deployment.ID, spec)
+			tasks[i], err = im.api.Hosts.Create(ctx, deployment.ID, spec)
 		}
 		if err != nil {
-			added[i].failed(err)
+			added[i].setError(err)
 			continue
 		}
 		added[i].ID = tasks[i].Entity.ID
@@ -214,8 +227,8 @@ func (s *session) addHosts(ctx context.Context, api *client.Client, specs []mode
 		if task == nil {
 			continue
 		}
-		if _, err := s.follow(ctx, *task, added[i].Address); err != nil {
-			added[i].failed(err)
+		if _, err := im.tasks.follow(ctx, *task, added[i].Address); err != nil {
+			added[i].setError(err)
 		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -224,26 +237,26 @@ func (s *session) addHosts(ctx context.Context, api *client.Client, specs []mode
 	return added, nil
 }
 
-// zonesByName returns a function that gives the id of a zone, by name or id, and
-// makes the zone if need be.
-func (s *session) zonesByName(ctx context.Context, api *client.Client) (func(string) (string, error), error) {
-	there, err := api.Zones(ctx)
+// zoneResolver returns a function that returns the id of the availability zone with
+// the given name or id. The function creates the zone if it does not exist.
+func (im *hostImporter) zoneResolver(ctx context.Context) (func(string) (string, error), error) {
+	existing, err := im.api.Zones.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	ids := map[string]string{"": ""}
-	for _, z := range there {
+	for _, z := range existing {
 		ids[z.ID], ids[z.Name] = z.ID, z.ID
 	}
 	return func(name string) (string, error) {
 		if id, ok := ids[name]; ok {
 			return id, nil
 		}
-		task, err := api.CreateZone(ctx, model.ZoneCreateSpec{Name: name})
+		task, err := im.api.Zones.Create(ctx, model.ZoneCreateSpec{Name: name})
 		if err != nil {
 			return "", err
 		}
-		if _, err := s.follow(ctx, *task, name); err != nil {
+		if _, err := im.tasks.follow(ctx, *task, name); err != nil {
 			return "", err
 		}
 		ids[name] = task.Entity.ID

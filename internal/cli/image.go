@@ -15,9 +15,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var images = resource[model.Image]{
-	noun: "image", tasksOf: "images", short: "Images: what VMs and nodes start from",
-	head: func(i model.Image) ref { return ref{i.ID, i.Name} },
+var images = resource[model.Image, client.Images]{
+	noun: "image", short: "Manage the images that VMs start from", example: "kubernetes-v1.37.1",
+	client: func(c *client.Client) client.Images { return c.Images },
+	ref:    func(i model.Image) ref { return ref{i.ID, i.Name} },
 	columns: []column[model.Image]{
 		{"ID", func(i model.Image) string { return i.ID }},
 		{"Name", func(i model.Image) string { return i.Name }},
@@ -45,43 +46,52 @@ var images = resource[model.Image]{
 		{"File on servers", func(i model.Image) string { return strings.Join(i.Replicas, " ") }},
 		{"Conditions", func(i model.Image) string { return conditionsText(i.Conditions) }},
 	},
-	list:   all((*client.Client).Images),
-	get:    byID((*client.Client).Image),
-	remove: byID((*client.Client).DeleteImage),
+	list:   all(client.Images.List),
+	get:    client.Images.Get,
+	remove: client.Images.Delete,
+	tasks:  client.Images.Tasks,
 }
 
+func init() { register(forOperators, imageCommand) }
+
 func imageCommand(s *session) *cobra.Command {
-	return images.command(s, imageCreate(s), imageBuild(s), images.iam(s, "images"))
+	return images.command(s, imageCreate(s), imageBuild(s), iamCommand(s, images))
 }
 
 func imageCreate(s *session) *cobra.Command {
 	var name, replication string
 	c := &cobra.Command{
 		Use: "create FILE", Short: "Upload an image", Args: args(1, 1),
+		Example: "  pleiad image create kubernetes-v1.37.1.tar --name kubernetes-v1.37.1 --image-replication EAGER",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			err := s.ask(
+			err := s.prompt.ask(
 				question{flag: "name", prompt: "Image name", value: &name, fallback: filepath.Base(args[0])},
 				question{flag: "image-replication", prompt: "Image replication type (EAGER or ON_DEMAND)", value: &replication, fallback: "EAGER"})
 			if err != nil {
 				return err
 			}
 			task, err := s.upload(args[0], func(body io.Reader) (*model.Task, error) {
-				return api.CreateImage(ctx, name, replication, body)
+				return api.Images.Create(ctx, name, replication, body)
 			})
 			if err != nil {
 				return err
 			}
-			return images.created(ctx, s, task, name)
+			return images.finish(ctx, s, task, name)
 		}),
 	}
-	c.Flags().StringVarP(&name, "name", "n", "", "image's `NAME`; that of the file when left out")
-	c.Flags().StringVarP(&replication, "image-replication", "i", "", "`TYPE` of replication: EAGER (to all hosts at once) or ON_DEMAND")
-	refuse(c, "Images belong to no project: all projects use the same", "scope/s", "project/p")
-	must(c.RegisterFlagCompletionFunc("image-replication", cobra.FixedCompletions([]string{"EAGER", "ON_DEMAND"}, cobra.ShellCompDirectiveNoFileComp)))
+	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the image (default: name of the file)")
+	addReplicationFlag(c, &replication)
+	refuse(c, "All projects share the same images", "scope/s", "project/p")
 	return c
 }
 
-// upload streams a file to the server and shows how far it is.
+// addReplicationFlag adds the flag that says when hosts get an image.
+func addReplicationFlag(c *cobra.Command, replication *string) {
+	c.Flags().StringVarP(replication, "image-replication", "i", "", "when hosts get a copy: `EAGER` (all hosts at once) or ON_DEMAND (default EAGER)")
+	must(c.RegisterFlagCompletionFunc("image-replication", cobra.FixedCompletions([]string{"EAGER", "ON_DEMAND"}, cobra.ShellCompDirectiveNoFileComp)))
+}
+
+// upload streams a file to the server and shows the progress.
 func (s *session) upload(path string, send func(io.Reader) (*model.Task, error)) (*model.Task, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -93,9 +103,9 @@ func (s *session) upload(path string, send func(io.Reader) (*model.Task, error))
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a file", path)
+		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	m, done := s.newMeter(f, "Uploading "+filepath.Base(path), info.Size())
+	m, done := s.progress.newMeter(f, "Uploading "+filepath.Base(path), info.Size())
 	defer done()
 	return send(m)
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"strings"
@@ -14,15 +15,18 @@ import (
 	"github.com/pleiad/pleiad/nodeimage"
 )
 
-// imageBuild builds a node image on this machine; no server is needed.
+// imageBuild returns the command that builds a node image on this machine. It needs no server.
 func imageBuild(s *session) *cobra.Command {
 	var options nodeimage.Options
 	c := &cobra.Command{
-		Use: "build [KIND]", Short: "Build a node image on this machine", Args: args(0, 1),
-		Long: `Build a node image on this machine: the root file system that a cluster's nodes
-start from, with everything inside. It needs root, a Debian mirror and a Go
-module proxy: those of the machine's own settings (apt's sources, "go env").
-What has been built before is taken from a cache.`,
+		Example: "  pleiad image build kubernetes --file kubernetes.tar",
+		Use:     "build [KIND]", Short: "Build a node image on this machine", Args: args(0, 1),
+		Long: `Build a node image on this machine. A node image is the root file system from which
+the nodes of a cluster start, with all programs and container images included.
+
+The command must run as root. It uses the machine's apt sources and the Go module
+proxy from "go env". The first build takes about a quarter of an hour; later ones
+reuse its results.`,
 		ValidArgs: nodeimage.Kinds,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -30,31 +34,31 @@ What has been built before is taken from a cache.`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
-			show, done := s.buildDisplay()
+			show, stopDisplay := s.progress.showBuild()
 			options.Progress = show
 			result, err := nodeimage.Build(ctx, options)
-			done()
+			stopDisplay()
 			if err != nil {
 				return err
 			}
-			return printObject(s, []column[builtImage]{
+			return printObject(s.out, []column[builtImage]{
 				{"File", func(b builtImage) string { return b.Path }},
 				{"Size", func(b builtImage) string { return bytesText(b.Size) }},
-				{"Time", func(b builtImage) string { return b.took() }},
+				{"Time", func(b builtImage) string { return b.timeText() }},
 			}, builtImage{result.Path, result.Size, result.Elapsed.Seconds(), result.Unchanged})
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&options.Version, "version", "", "`VERSION` to build; the recipe's default when left out")
-	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write; named after kind and version when left out")
-	f.StringVar(&options.Mirror, "mirror", "", "`URL` of the Debian mirror; apt's own when left out")
-	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` to keep results in")
-	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` to put into the image; this one when left out")
-	f.BoolVar(&options.Refresh, "refresh", false, "make the Debian base anew, with today's packages")
+	f.StringVar(&options.Version, "version", "", "`VERSION` to build (default: the newest)")
+	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write (default: named after kind and version)")
+	f.StringVar(&options.Mirror, "mirror", "", "`URL` of a Debian mirror (default: the apt sources of this machine)")
+	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
+	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` for the image (default: this program)")
+	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian base with the current packages")
 	return c
 }
 
-// builtImage is what "image build" answers.
+// builtImage is the output of "image build".
 type builtImage struct {
 	Path      string  `json:"path"`
 	Size      int64   `json:"size"` // bytes
@@ -62,40 +66,96 @@ type builtImage struct {
 	Unchanged bool    `json:"unchanged"`
 }
 
-func (b builtImage) took() string {
+func (b builtImage) timeText() string {
 	text := durationText(time.Duration(b.Seconds * float64(time.Second)))
 	if b.Unchanged {
-		text += ", it was there already"
+		text += " (already up to date)"
 	}
 	return text
 }
 
-// buildDisplay returns what shows a build's events, and what ends the showing.
-func (s *session) buildDisplay() (show func(nodeimage.Event), done func()) {
-	if s.format != formatTable {
+// showBuild returns a function that shows the events of a build, and one that
+// ends the display.
+func (d *progressDisplay) showBuild() (show func(nodeimage.Event), stop func()) {
+	if d.quiet {
 		return nil, func() {}
 	}
-	size, ok := terminal(s.env.Stderr)
+	size, ok := terminal(d.w)
 	if !ok {
-		return func(e nodeimage.Event) {
-			if e.State != nodeimage.Progress {
-				fmt.Fprintln(s.env.Stderr, strings.TrimRight("  "+e.Step+" "+strings.ToLower(string(e.State))+buildText(e), " "))
-			}
-		}, func() {}
+		l := newBuildLog(d.w)
+		return l.show, l.stop
 	}
 	v := &buildView{started: map[string]time.Time{}}
-	p := newPainter(s.env.Stderr, size, v.render)
+	p := newPainter(d.w, size, v.render)
 	return v.show, p.close
 }
 
-// buildText says what an event tells of its step.
+// buildLogInterval is the longest time without a line in a build's log.
+const buildLogInterval = 30 * time.Second
+
+// buildLog writes the progress of a build as a log: a line when a step starts or
+// ends, and one line about all running steps if nothing else was written for
+// buildLogInterval.
+type buildLog struct {
+	mu      sync.Mutex
+	out     io.Writer
+	view    buildView // the running steps
+	quiet   *time.Timer
+	stopped bool
+}
+
+func newBuildLog(out io.Writer) *buildLog {
+	l := &buildLog{out: out, view: buildView{started: map[string]time.Time{}}}
+	l.mu.Lock() // writeProgress must not run before quiet is set
+	defer l.mu.Unlock()
+	l.quiet = time.AfterFunc(buildLogInterval, l.writeProgress)
+	return l
+}
+
+func (l *buildLog) show(e nodeimage.Event) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.view.show(e)
+	if e.State == nodeimage.Progress {
+		return
+	}
+	l.write(e.Step + " " + strings.ToLower(string(e.State)) + buildText(e))
+}
+
+func (l *buildLog) write(line string) {
+	fmt.Fprintln(l.out, "  "+line)
+	l.quiet.Reset(buildLogInterval)
+}
+
+func (l *buildLog) writeProgress() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var steps []string
+	for _, e := range l.view.last {
+		if e.State == nodeimage.Started || e.State == nodeimage.Progress {
+			steps = append(steps, fmt.Sprintf("%s: %s (%s)", e.Step, oneLine(e.Detail), durationText(time.Since(l.view.started[e.Step]))))
+		}
+	}
+	if len(steps) > 0 && !l.stopped {
+		l.write(strings.Join(steps, "; "))
+	}
+}
+
+func (l *buildLog) stop() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.stopped = true
+	l.quiet.Stop()
+}
+
+// buildText returns the result of an event's step, for a log.
 func buildText(e nodeimage.Event) string {
 	var text string
 	switch e.State {
 	case nodeimage.Done:
 		text = " in " + durationText(e.Elapsed)
 	case nodeimage.Cached:
-		text = ", made in " + durationText(e.Elapsed) + " before"
+		text = " (built in " + durationText(e.Elapsed) + ")"
 	case nodeimage.Failed:
 		text = " after " + durationText(e.Elapsed)
 	}
@@ -108,10 +168,10 @@ func buildText(e nodeimage.Event) string {
 	return text
 }
 
-// buildView is a build as it is drawn in place.
+// buildView draws the steps of a build on a terminal.
 type buildView struct {
 	mu      sync.Mutex
-	last    []nodeimage.Event // of each step, in order of their starts
+	last    []nodeimage.Event // the last event of each step, in order of their starts
 	started map[string]time.Time
 }
 

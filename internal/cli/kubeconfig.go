@@ -17,56 +17,51 @@ import (
 func clusterKubeconfig(s *session) *cobra.Command {
 	var file string
 	var merge bool
-	c := &cobra.Command{
-		Use: "kubeconfig ID|NAME", Short: "Get the file kubectl reaches a cluster with", Args: args(1, 1),
-		Long: `Get the file kubectl reaches a cluster with. It is a secret: it makes whoever has
-it an administrator of the cluster.
+	c := clusters.objectCommand(s, "kubeconfig", "Get the kubeconfig of a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		content, err := api.Clusters.Kubeconfig(ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		if !merge && file == "" {
+			_, err := s.out.w.Write(content)
+			return err
+		}
+		if file == "" {
+			if file, err = kubectlFile(s.env.Getenv); err != nil {
+				return err
+			}
+		}
+		if merge {
+			old, err := os.ReadFile(file)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+			if content, err = mergeKubeconfig(old, content); err != nil {
+				return fmt.Errorf("%s: %w", file, err)
+			}
+		}
+		if err := writeSecret(file, content); err != nil {
+			return err
+		}
+		s.out.say("Wrote %s", file)
+		return nil
+	})
+	c.Long = `Get the kubeconfig of a cluster. It is a secret: it gives full control of the cluster.
 
-It is written to standard output, to a file of mode 0600 (--file), or into the
-file kubectl uses already (--merge): that of --file, else the first of
-KUBECONFIG, else ~/.kube/config. What is there under other names is kept.`,
-		ValidArgsFunction: clusters.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			found, err := clusters.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			content, err := api.Kubeconfig(ctx, found.ID)
-			if err != nil {
-				return err
-			}
-			if !merge && file == "" {
-				_, err := s.env.Stdout.Write(content)
-				return err
-			}
-			if file == "" {
-				if file, err = kubectlFile(s.env.Getenv); err != nil {
-					return err
-				}
-			}
-			if merge {
-				old, err := os.ReadFile(file)
-				if err != nil && !errors.Is(err, fs.ErrNotExist) {
-					return err
-				}
-				if content, err = mergeKubeconfig(old, content); err != nil {
-					return fmt.Errorf("%s: %w", file, err)
-				}
-			}
-			if err := writeSecret(file, content); err != nil {
-				return err
-			}
-			s.say("Wrote %s", file)
-			return nil
-		}),
-	}
-	s.scopeFlags(c, inProject)
-	c.Flags().StringVarP(&file, "file", "f", "", "write to `FILE`, of mode 0600")
-	c.Flags().BoolVar(&merge, "merge", false, "add it to the file that kubectl uses and make it the current context")
+By default it is printed. --merge adds it to the file that kubectl uses: the first one in
+KUBECONFIG, or ~/.kube/config. Other clusters in that file are kept.`
+	c.Example = `  pleiad cluster kubeconfig demo --merge
+  pleiad cluster kubeconfig demo --file demo.kubeconfig`
+	c.Flags().BoolVar(&merge, "merge", false, "add the kubeconfig to the file that kubectl uses, and make it the current context")
+	c.Flags().StringVarP(&file, "file", "f", "", "`FILE` to write, readable only by you")
 	return c
 }
 
-// kubectlFile returns the file kubectl writes to.
+// kubectlFile returns the file that kubectl writes to.
 func kubectlFile(getenv func(string) string) (string, error) {
 	for _, path := range filepath.SplitList(getenv("KUBECONFIG")) {
 		if path != "" {
@@ -75,22 +70,22 @@ func kubectlFile(getenv func(string) string) (string, error) {
 	}
 	home := getenv("HOME")
 	if home == "" {
-		return "", errors.New("neither KUBECONFIG nor HOME is set; say where to write with --file")
+		return "", errors.New("neither KUBECONFIG nor HOME is set; use --file")
 	}
 	return filepath.Join(home, ".kube", "config"), nil
 }
 
-// mergeKubeconfig puts the clusters, users and contexts of added into old, in
-// place of those of the same names, and makes added's context the current one.
-// All else in old stays, also what is not known here. Users are renamed after
-// their contexts: each cluster's administrator has the same name.
+// mergeKubeconfig adds the clusters, users and contexts of added to old and makes
+// added's context the current one. Entries of the same name are replaced, and
+// everything else in old is kept. Users are renamed after their contexts, because
+// the administrators of all clusters have the same name.
 func mergeKubeconfig(old, added []byte) ([]byte, error) {
 	into, from := map[string]any{}, map[string]any{}
 	if err := yaml.Unmarshal(old, &into); err != nil {
-		return nil, fmt.Errorf("it is not a kubeconfig: %w", err)
+		return nil, fmt.Errorf("not a kubeconfig: %w", err)
 	}
 	if err := yaml.Unmarshal(added, &from); err != nil {
-		return nil, fmt.Errorf("the server's kubeconfig cannot be read: %w", err)
+		return nil, fmt.Errorf("decode the server's kubeconfig: %w", err)
 	}
 	if into == nil { // an empty file
 		into = map[string]any{}
@@ -114,7 +109,7 @@ func mergeKubeconfig(old, added []byte) ([]byte, error) {
 	return yaml.Marshal(into)
 }
 
-// renameUsers gives each context's user the context's name.
+// renameUsers renames the user of each context after the context.
 func renameUsers(kubeconfig map[string]any) {
 	names := map[string]string{}
 	contexts, _ := kubeconfig["contexts"].([]any)
@@ -149,22 +144,19 @@ func hasName(list []any, name string) bool {
 	return false
 }
 
-// clusterCertToFile writes the certificates that a cluster was given to trust.
+// clusterCertToFile returns the command that writes a cluster's trust bundle to a file.
 func clusterCertToFile(s *session) *cobra.Command {
-	c := &cobra.Command{
-		Use: "cert-to-file ID|NAME FILE", Short: "Write the CA certificates that a cluster was given to trust into a file", Args: args(2, 2),
-		ValidArgsFunction: clusters.complete(s),
-		RunE: s.run(func(ctx context.Context, _ *client.Client, args []string) error {
-			found, err := clusters.find(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			if found.Egress.TrustBundle == "" {
-				return fmt.Errorf("cluster %s was given no certificates", found.Name)
-			}
-			return os.WriteFile(args[1], []byte(found.Egress.TrustBundle), 0o644)
-		}),
-	}
-	s.scopeFlags(c, inProject)
+	c := clusters.objectCommand(s, "cert-to-file", "Write the CA certificates that a cluster trusts to a file", func(ctx context.Context, _ *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if found.Egress.TrustBundle == "" {
+			return fmt.Errorf("cluster %s has no certificates of its own; add some with \"pleiad cluster update\"", found.Name)
+		}
+		return os.WriteFile(args[1], []byte(found.Egress.TrustBundle), 0o644)
+	})
+	c.Use, c.Args = "cert-to-file ID|NAME FILE", args(2, 2)
+	c.Example += " ca.pem"
 	return c
 }

@@ -7,27 +7,27 @@ import (
 	"time"
 )
 
-// meter counts the bytes of an upload as they are read, and shows them.
+// meter shows the progress of an upload by counting the bytes that are read from the file.
 type meter struct {
 	io.Reader
 	label string
 	total int64 // bytes
-	begin time.Time
+	start time.Time
 	read  atomic.Int64
 }
 
-// newMeter shows how far the reading of r is until done is called. Where
-// nothing can be drawn in place, it writes one line at the end.
-func (s *session) newMeter(r io.Reader, label string, total int64) (m *meter, done func()) {
-	m = &meter{Reader: r, label: label, total: total, begin: time.Now()}
-	if s.format != formatTable {
+// newMeter shows the progress of reading r until done is called. Without a terminal
+// it prints one line at the end.
+func (d *progressDisplay) newMeter(r io.Reader, label string, total int64) (m *meter, done func()) {
+	m = &meter{Reader: r, label: label, total: total, start: time.Now()}
+	if d.quiet {
 		return m, func() {}
 	}
-	size, ok := terminal(s.env.Stderr)
+	size, ok := terminal(d.w)
 	if !ok {
-		return m, func() { fmt.Fprintln(s.env.Stderr, m.text(time.Now())) }
+		return m, func() { fmt.Fprintln(d.w, m.text(time.Now())) }
 	}
-	p := newPainter(s.env.Stderr, size, func(now time.Time, _ int) []string { return []string{m.text(now)} })
+	p := newPainter(d.w, size, func(now time.Time, _ int) []string { return []string{m.text(now)} })
 	return m, p.close
 }
 
@@ -38,9 +38,9 @@ func (m *meter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// text says how much was read, how fast and for how long.
+// text describes the amount, the speed and the duration.
 func (m *meter) text(now time.Time) string {
-	read, elapsed := m.read.Load(), now.Sub(m.begin)
+	read, elapsed := m.read.Load(), now.Sub(m.start)
 	percent := int64(100)
 	if m.total > 0 {
 		percent = read * 100 / m.total

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -9,9 +10,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var orphans = resource[model.Orphan]{
-	noun: "orphan", aliases: []string{"orphans"}, short: "Orphans: VMs of ours that are left on hosts",
-	head: func(o model.Orphan) ref { return ref{o.ID, o.Name} },
+var orphans = resource[model.Orphan, client.Orphans]{
+	noun: "orphan", aliases: []string{"orphans"}, short: "Manage VMs that are left over on hosts", example: "demo-worker-0",
+	client: func(c *client.Client) client.Orphans { return c.Orphans },
+	ref:    func(o model.Orphan) ref { return ref{o.ID, o.Name} },
 	columns: []column[model.Orphan]{
 		{"ID", func(o model.Orphan) string { return o.ID }},
 		{"Name", func(o model.Orphan) string { return o.Name }},
@@ -31,37 +33,41 @@ var orphans = resource[model.Orphan]{
 			return o.Error.Message
 		}},
 	},
-	list: all((*client.Client).Orphans),
-	get:  byID((*client.Client).Orphan),
+	list: all(client.Orphans.List),
+	get:  client.Orphans.Get,
 }
+
+func init() { register(forOperators, orphanCommand) }
 
 func orphanCommand(s *session) *cobra.Command { return orphans.command(s, orphanRemove(s)) }
 
 func orphanRemove(s *session) *cobra.Command {
 	var everything bool
 	c := &cobra.Command{
-		Use: "remove ID|NAME | --all", Short: "Have an orphan removed from its host", Args: args(0, 1),
-		Long: `Have an orphan removed from its host. Orphans are removed by themselves, but for
-those that are held: VMs that the store does not know since it was restored from
-a backup. They may run what was made after the backup. The VM and its disks are
-lost.`,
+		Use: "remove ID|NAME | --all", Short: "Remove an orphan from its host", Args: args(0, 1),
+		Long: `Remove an orphan, with its disks, from its host.
+
+The server removes most orphans by itself. It holds those that it does not know because
+its store was restored from a backup: they may contain work that was done after the backup.`,
+		Example: `  pleiad orphan remove demo-worker-0
+  pleiad orphan remove --all`,
 		ValidArgsFunction: orphans.complete(s),
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			var chosen []ref
-			switch {
-			case everything == (len(args) == 1):
+			if everything == (len(args) == 1) {
 				return usagef("give either an orphan or --all")
-			case everything:
-				all, err := api.Orphans(ctx)
+			}
+			var chosen []ref
+			if everything {
+				all, err := api.Orphans.List(ctx)
 				if err != nil {
 					return err
 				}
 				for _, o := range all {
 					if o.Held {
-						chosen = append(chosen, orphans.head(o))
+						chosen = append(chosen, orphans.ref(o))
 					}
 				}
-			default:
+			} else {
 				one, err := orphans.resolve(ctx, s, args[0])
 				if err != nil {
 					return err
@@ -69,24 +75,28 @@ lost.`,
 				chosen = append(chosen, one)
 			}
 			if len(chosen) == 0 {
-				s.say("No orphan is held")
+				s.out.say("No orphan is held")
 				return nil
 			}
-			if err := s.confirm("Removing %d VMs and their disks from their hosts", len(chosen)); err != nil {
+			what := "orphan " + chosen[0].String()
+			if len(chosen) > 1 {
+				what = fmt.Sprintf("%d orphans", len(chosen))
+			}
+			if err := s.prompt.confirm("delete " + what + " and the data on the disks"); err != nil {
 				return err
 			}
 			for _, o := range chosen {
-				task, err := api.RemoveOrphan(ctx, o.ID)
+				task, err := api.Orphans.Remove(ctx, o.ID)
 				if err != nil {
 					return err
 				}
-				if err := s.finish(ctx, task, o.Name); err != nil {
+				if err := s.tasks.finish(ctx, task, o.Name); err != nil {
 					return err
 				}
 			}
 			return nil
 		}),
 	}
-	c.Flags().BoolVar(&everything, "all", false, "all that are held")
+	c.Flags().BoolVar(&everything, "all", false, "remove all orphans that are held")
 	return c
 }

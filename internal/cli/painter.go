@@ -11,29 +11,27 @@ import (
 	"golang.org/x/term"
 )
 
-// repaint is how often a painter draws.
-const repaint = 100 * time.Millisecond
+const repaintInterval = 100 * time.Millisecond
 
 var spinner = []rune("⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏")
 
-// painter keeps lines in place on a terminal, drawn anew until it is closed.
-// Its goroutine is its own; close waits for it.
+// painter redraws lines in place on a terminal until it is closed.
 type painter struct {
 	out    io.Writer
 	size   func() (width, height int)
 	render func(now time.Time, frame int) []string // called by one goroutine at a time
 
-	drawn int // lines on the terminal
+	drawn int // number of lines on the terminal
 	frame int
 	stop  chan struct{}
 	done  sync.WaitGroup
 }
 
-// newPainter draws render's lines on out, cut to what size says, until close is called.
+// newPainter starts to draw the lines of render on out, cut to size.
 func newPainter(out io.Writer, size func() (int, int), render func(now time.Time, frame int) []string) *painter {
 	p := &painter{out: out, size: size, render: render, stop: make(chan struct{})}
 	p.done.Go(func() {
-		tick := time.NewTicker(repaint)
+		tick := time.NewTicker(repaintInterval)
 		defer tick.Stop()
 		for {
 			p.draw()
@@ -47,21 +45,20 @@ func newPainter(out io.Writer, size func() (int, int), render func(now time.Time
 	return p
 }
 
-// close stops the painter and draws a last time, so that the end is seen.
+// close stops the painter and draws the final state.
 func (p *painter) close() {
 	close(p.stop)
 	p.done.Wait()
 	p.draw()
 }
 
-// draw replaces what was drawn before. It is one write, so that the terminal
-// doesn't flicker.
+// draw replaces the previous drawing with a single write, so that the terminal does not flicker.
 func (p *painter) draw() {
 	lines := p.render(time.Now(), p.frame)
 	p.frame++
 	width, height := p.size()
 	if height > 1 && len(lines) > height-1 {
-		lines = lines[len(lines)-(height-1):] // the cursor cannot go up past the screen's edge
+		lines = lines[len(lines)-(height-1):] // the cursor cannot move above the top of the screen
 	}
 	var b strings.Builder
 	if p.drawn > 0 {
@@ -70,12 +67,12 @@ func (p *painter) draw() {
 	for _, line := range lines {
 		b.WriteString("\r\x1b[K" + cut(line, width) + "\n")
 	}
-	b.WriteString("\x1b[J") // what is left of a longer drawing
+	b.WriteString("\x1b[J") // erase the rest of a longer drawing
 	p.drawn = len(lines)
 	_, _ = io.WriteString(p.out, b.String())
 }
 
-// cut shortens a line to width characters, so that it doesn't wrap; 0 is any width.
+// cut shortens a line to width characters, so that it does not wrap. A width of 0 means no limit.
 func cut(line string, width int) string {
 	runes := []rune(line)
 	if width <= 0 || len(runes) <= width {
@@ -84,7 +81,7 @@ func cut(line string, width int) string {
 	return string(runes[:width-1]) + "…"
 }
 
-// terminal returns the size of the terminal w is; ok is false if it isn't one.
+// terminal returns a function for the size of the terminal w. ok is false if w is not a terminal.
 func terminal(w io.Writer) (size func() (width, height int), ok bool) {
 	f, isFile := w.(*os.File)
 	if !isFile || !term.IsTerminal(int(f.Fd())) {

@@ -10,45 +10,83 @@ import (
 	"unicode"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
-// format is how an answer is printed.
+// format is how results are printed.
 type format int
 
 const (
 	formatTable format = iota
-	formatBare         // -n: tab-separated, no header
+	formatBare         // -n: tab-separated lines without a header
 	formatJSON
 	formatYAML
 )
 
-// structured reports whether answers are documents for programs.
+// structured reports whether results are documents for programs.
 func (f format) structured() bool { return f == formatJSON || f == formatYAML }
 
-// column is one thing to print of an object.
+// printer prints results in the format that the user chose.
+type printer struct {
+	w      io.Writer
+	format format
+}
+
+// say prints a message, but only in human-readable output.
+func (p *printer) say(format string, args ...any) {
+	if p.format == formatTable {
+		fmt.Fprintf(p.w, format+"\n", args...)
+	}
+}
+
+// printDocument prints v as JSON or YAML.
+func (p *printer) printDocument(v any) error {
+	return writeDocument(p.w, p.format, v)
+}
+
+// printTask prints a completed task: a sentence for people, the id of its entity
+// for scripts, or a document.
+func (p *printer) printTask(task model.Task) error {
+	switch {
+	case p.format.structured():
+		return p.printDocument(task)
+	case p.format == formatBare:
+		_, err := fmt.Fprintln(p.w, task.Entity.ID)
+		return err
+	}
+	duration := ""
+	if task.EndTime > 0 && task.QueuedTime > 0 {
+		duration = " in " + durationText(betweenMillis(task.QueuedTime, task.EndTime))
+	}
+	_, err := fmt.Fprintf(p.w, "%s completed for '%s' entity %s%s\n", task.Operation, task.Entity.Kind, task.Entity.ID, duration)
+	return err
+}
+
+// column is one property of an object.
 type column[T any] struct {
 	title string
 	value func(T) string
 }
 
-// printList prints objects: as a table with their number and, if state isn't
-// nil, how many are in which state; as tab-separated lines; or as a document.
-func printList[T any](s *session, columns []column[T], items []T, state func(T) string) error {
+// printList prints a list of objects. Below a table it prints their number and,
+// unless state is nil, the number in each state.
+func printList[T any](p *printer, columns []column[T], items []T, state func(T) string) error {
 	switch {
-	case s.format.structured():
+	case p.format.structured():
 		if items == nil {
-			items = []T{} // [] and not null
+			items = []T{} // prints [] instead of null
 		}
-		return s.printDocument(items)
-	case s.format == formatBare:
+		return p.printDocument(items)
+	case p.format == formatBare:
 		for _, item := range items {
-			if err := printRow(s.env.Stdout, columns, item); err != nil {
+			if err := printRow(p.w, columns, item); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	if err := printTable(s.env.Stdout, columns, items); err != nil {
+	if err := printTable(p.w, columns, items); err != nil {
 		return err
 	}
 	var order []string
@@ -56,29 +94,29 @@ func printList[T any](s *session, columns []column[T], items []T, state func(T) 
 	if state != nil {
 		order, count = countStates(items, state)
 	}
-	if _, err := fmt.Fprintln(s.env.Stdout); err != nil {
+	if _, err := fmt.Fprintln(p.w); err != nil {
 		return err
 	}
-	return printCounts(s.env.Stdout, len(items), order, count)
+	return printCounts(p.w, len(items), order, count)
 }
 
-// printSummary prints how many objects there are, and how many are in which state.
-func printSummary[T any](s *session, items []T, state func(T) string) error {
+// printSummary prints the number of objects in total and in each state.
+func printSummary[T any](p *printer, items []T, state func(T) string) error {
 	order, count := countStates(items, state)
 	switch {
-	case s.format.structured():
-		return s.printDocument(struct {
+	case p.format.structured():
+		return p.printDocument(struct {
 			Total  int            `json:"total"`
 			States map[string]int `json:"states"`
 		}{len(items), count})
-	case s.format == formatBare:
-		_, err := fmt.Fprintln(s.env.Stdout, len(items))
+	case p.format == formatBare:
+		_, err := fmt.Fprintln(p.w, len(items))
 		return err
 	}
-	return printCounts(s.env.Stdout, len(items), order, count)
+	return printCounts(p.w, len(items), order, count)
 }
 
-// countStates returns the states there are, in order of appearance, and how many objects are in each.
+// countStates returns the number of objects in each state, and the states in order of appearance.
 func countStates[T any](items []T, state func(T) string) (order []string, count map[string]int) {
 	count = map[string]int{}
 	for _, item := range items {
@@ -101,16 +139,15 @@ func printCounts(out io.Writer, total int, order []string, count map[string]int)
 	return nil
 }
 
-// printObject prints one object: a line per column, one tab-separated line, or
-// as a document.
-func printObject[T any](s *session, columns []column[T], item T) error {
+// printObject prints the details of an object. Human-readable output omits empty fields.
+func printObject[T any](p *printer, columns []column[T], item T) error {
 	switch {
-	case s.format.structured():
-		return s.printDocument(item)
-	case s.format == formatBare:
-		return printRow(s.env.Stdout, columns, item)
+	case p.format.structured():
+		return p.printDocument(item)
+	case p.format == formatBare:
+		return printRow(p.w, columns, item)
 	}
-	w := newTabWriter(s.env.Stdout)
+	w := newTabWriter(p.w)
 	for _, c := range columns {
 		if v := c.value(item); v != "" {
 			fmt.Fprintf(w, "%s:\t%s\n", c.title, strings.ReplaceAll(printable(v), "\n", "\n\t"))
@@ -119,7 +156,7 @@ func printObject[T any](s *session, columns []column[T], item T) error {
 	return w.Flush()
 }
 
-// printTable prints a header and a line per object.
+// printTable prints a header and a line for each object.
 func printTable[T any](out io.Writer, columns []column[T], items []T) error {
 	var table bytes.Buffer
 	w := newTabWriter(&table)
@@ -137,14 +174,14 @@ func printTable[T any](out io.Writer, columns []column[T], items []T) error {
 		return err
 	}
 	for line := range strings.Lines(table.String()) {
-		if _, err := fmt.Fprintln(out, strings.TrimRight(line, " \n")); err != nil { // no padding after the last
+		if _, err := fmt.Fprintln(out, strings.TrimRight(line, " \n")); err != nil { // without padding after the last column
 			return err
 		}
 	}
 	return nil
 }
 
-// printRow prints an object's columns in one line, separated by single tabs.
+// printRow prints an object as one tab-separated line.
 func printRow[T any](out io.Writer, columns []column[T], item T) error {
 	values := make([]string, len(columns))
 	for i, c := range columns {
@@ -154,14 +191,13 @@ func printRow[T any](out io.Writer, columns []column[T], item T) error {
 	return err
 }
 
-// oneLine makes one line of a text, for tables: names are checked by the server,
-// but messages and descriptions may hold anything.
+// oneLine replaces tabs and line breaks, which messages and descriptions may contain.
 func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(printable(text), func(r rune) bool { return r == '\n' || r == '\t' }), " ")
 }
 
-// printable drops control characters, with which a log or a message could drive
-// the terminal; lines and tabs stay.
+// printable removes control characters other than tabs and line breaks, so that a
+// log or a message cannot control the terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
@@ -175,18 +211,17 @@ func newTabWriter(out io.Writer) *tabwriter.Writer {
 	return tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 }
 
-// printDocument prints v as JSON or YAML.
-func (s *session) printDocument(v any) error {
+func writeDocument(w io.Writer, f format, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
 	b = append(b, '\n')
-	if s.format == formatYAML {
+	if f == formatYAML {
 		if b, err = yaml.JSONToYAML(b); err != nil {
 			return err
 		}
 	}
-	_, err = s.env.Stdout.Write(b)
+	_, err = w.Write(b)
 	return err
 }

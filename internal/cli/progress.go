@@ -1,83 +1,47 @@
 package cli
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// follow waits until a task has ended and shows its steps meanwhile. A task
-// that failed is a *taskError. An interrupt ends the waiting and not the task.
-func (s *session) follow(ctx context.Context, task model.Task, label string) (model.Task, error) {
-	var err error
-	if !task.State.Finished() {
-		task, err = s.watch(ctx, task, label)
-	}
-	if err == nil && task.State == model.TaskError {
-		err = newTaskError(task)
-	}
-	return task, err
+// progressDisplay shows the progress of tasks, builds and uploads: in place on a
+// terminal, and as log lines elsewhere.
+type progressDisplay struct {
+	w     io.Writer
+	quiet bool // scripts and programs get no progress
 }
 
-// watch shows a task until it has ended, and returns it as it was last seen.
-func (s *session) watch(ctx context.Context, task model.Task, label string) (model.Task, error) {
-	api, err := s.api()
-	if err != nil {
-		return task, err
-	}
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	show, done := s.taskDisplay(task, label)
-	defer done()
-	err = api.FollowTask(ctx, task.ID, func(t model.Task) error {
-		task = t
-		show(t)
-		s.logger().Info("task", "id", t.ID, "operation", t.Operation, "state", t.State, "entity", t.Entity.ID)
-		return nil
-	})
-	if err == nil || task.State.Finished() {
-		return task, nil
-	}
-	if ctx.Err() != nil {
-		err = errors.New("interrupted")
-	}
-	return task, fmt.Errorf("%w; the task goes on, and can be followed with \"pleiad task monitor %s\"", err, task.ID)
-}
-
-// taskDisplay returns what shows a task as it changes, and what ends the showing.
-func (s *session) taskDisplay(task model.Task, label string) (show func(model.Task), done func()) {
-	if s.format != formatTable {
+// showTask returns a function that shows a changed task, and one that ends the display.
+func (d *progressDisplay) showTask(task model.Task, label string) (show func(model.Task), done func()) {
+	if d.quiet {
 		return func(model.Task) {}, func() {}
 	}
-	size, ok := terminal(s.env.Stderr)
+	size, ok := terminal(d.w)
 	if !ok {
-		l := &taskLog{out: s.env.Stderr, label: label, states: map[int]model.TaskState{}, messages: map[int]string{}}
+		l := &taskLog{out: d.w, label: label, states: map[int]model.TaskState{}, messages: map[int]string{}}
 		l.show(task)
 		return l.show, func() {}
 	}
-	v := &taskView{label: label, task: task, since: map[int]time.Time{}}
-	p := newPainter(s.env.Stderr, size, v.render)
+	v := &taskView{label: label, task: task, started: map[int]time.Time{}}
+	p := newPainter(d.w, size, v.render)
 	return v.show, p.close
 }
 
-// taskView is a task as it is drawn in place.
+// taskView draws the progress of a task in place.
 type taskView struct {
 	label string
 
 	mu   sync.Mutex
 	task model.Task
-	// since is when each step was first seen to run, by this machine's clock:
-	// the server's may differ.
-	since map[int]time.Time
+	// started is when each step was first seen running. It uses the local clock,
+	// because the server's may differ.
+	started map[int]time.Time
 }
 
 func (v *taskView) show(t model.Task) {
@@ -86,7 +50,7 @@ func (v *taskView) show(t model.Task) {
 	v.task = t
 }
 
-// render draws a heading, and for each step its state, name, time and what it says of itself.
+// render returns a heading and a line for each step.
 func (v *taskView) render(now time.Time, frame int) []string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -99,11 +63,11 @@ func (v *taskView) render(now time.Time, frame int) []string {
 		mark, elapsed := "·", ""
 		switch step.State {
 		case model.TaskStarted:
-			if _, seen := v.since[step.Sequence]; !seen {
-				v.since[step.Sequence] = now
+			if _, seen := v.started[step.Sequence]; !seen {
+				v.started[step.Sequence] = now
 			}
 			mark = string(spinner[frame%len(spinner)])
-			elapsed = durationText(now.Sub(v.since[step.Sequence]))
+			elapsed = durationText(now.Sub(v.started[step.Sequence]))
 		case model.TaskCompleted:
 			mark, elapsed = "✔", durationText(betweenMillis(step.StartedTime, step.EndTime))
 		case model.TaskError:
@@ -119,7 +83,7 @@ func heading(t model.Task, label string) string {
 	return strings.TrimRight(t.Operation+" "+label, " ")
 }
 
-// stepMessage is what a step says of itself while it runs; an error is told at the end, in full.
+// stepMessage returns the progress message of a running step. Errors are printed at the end.
 func stepMessage(step model.Step) string {
 	if step.State == model.TaskStarted {
 		return oneLine(step.Progress)
@@ -127,19 +91,19 @@ func stepMessage(step model.Step) string {
 	return ""
 }
 
-// taskLog writes a line per change, where lines cannot be drawn in place.
+// taskLog prints a line for each change of a task, for output that is not a terminal.
 type taskLog struct {
 	out      io.Writer
 	label    string
-	begun    bool
+	started  bool
 	states   map[int]model.TaskState // by step
 	messages map[int]string
 }
 
 func (l *taskLog) show(t model.Task) {
-	if !l.begun {
+	if !l.started {
 		fmt.Fprintln(l.out, heading(t, l.label))
-		l.begun = true
+		l.started = true
 	}
 	for _, step := range t.Steps {
 		if step.State == model.TaskQueued {

@@ -12,10 +12,10 @@ import (
 	"github.com/pleiad/pleiad/nodeimage"
 )
 
-// TestTaskView draws a task at each of its states.
+// TestTaskView checks the drawing of a task in each state.
 func TestTaskView(t *testing.T) {
 	events := createTask("fail")
-	v := &taskView{label: "fail", task: events[0], since: map[int]time.Time{}}
+	v := &taskView{label: "fail", task: events[0], started: map[int]time.Time{}}
 	now := time.Unix(1000, 0)
 	check := func(frame int, want ...string) {
 		t.Helper()
@@ -52,7 +52,7 @@ func TestBuildView(t *testing.T) {
 	}
 }
 
-// screen is a terminal that understands what a painter writes.
+// screen is a terminal that interprets the escape sequences of a painter.
 type screen struct {
 	mu    sync.Mutex
 	lines []string
@@ -106,7 +106,7 @@ func (s *screen) text() string {
 	return strings.Join(s.lines, "\n")
 }
 
-// TestPainter checks that what is drawn replaces what was, cut to the screen.
+// TestPainter checks that a drawing replaces the previous one and fits on the screen.
 func TestPainter(t *testing.T) {
 	var mu sync.Mutex
 	lines := []string{"one", "two", "three"}
@@ -133,11 +133,11 @@ func TestPainter(t *testing.T) {
 	mu.Unlock()
 	p.close()
 	if got, want := out.text(), "1\na lon…"; got != want {
-		t.Errorf("the screen shows %q, want %q", got, want)
+		t.Errorf("got screen %q, want %q", got, want)
 	}
 }
 
-// TestInterruptedFollowing checks that the user is told that the task goes on.
+// TestInterruptedFollowing checks that an interrupt tells the user how to keep following the task.
 func TestInterruptedFollowing(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
@@ -146,9 +146,9 @@ func TestInterruptedFollowing(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	task := createTask("ready")[0]
-	_, err := s.follow(ctx, task, "ready")
+	_, err := s.tasks.follow(ctx, task, "ready")
 	if err == nil || !strings.Contains(err.Error(), "pleiad task monitor "+task.ID) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that names \"pleiad task monitor\"", err)
 	}
 }
 

@@ -9,46 +9,53 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/term"
 )
+
+// prompter asks the user for missing values, secrets and confirmations.
+type prompter struct {
+	in          io.Reader
+	out         io.Writer
+	interactive bool // questions are allowed
+	assumeYes   bool // --yes
+
+	answerTimeout time.Duration // pipedAnswerTimeout, shorter in tests
+	stdinClosed   bool          // standard input has no more answers
+}
 
 // question asks for the value of a flag that was not given.
 type question struct {
 	flag   string // without the dashes
 	prompt string
 	value  *string
-	// fallback is taken for an empty answer, and unasked when not interactive.
+	// fallback is used if there is no answer.
 	fallback string
-	// optional questions may be answered with nothing.
+	// optional questions may be answered with an empty line.
 	optional bool
 }
 
-// ask asks for those values that are still empty. When nothing may be asked, a
-// value that is needed is an error that names its flag.
-func (s *session) ask(questions ...question) error {
+// ask asks for the values that are still empty. If nobody can answer, a required
+// value is an error that names its flag.
+func (p *prompter) ask(questions ...question) error {
 	for _, q := range questions {
-		if *q.value != "" {
-			continue
-		}
-		if !s.interactive() {
-			if q.fallback == "" && !q.optional {
-				return usagef("--%s is needed", q.flag)
+		for *q.value == "" {
+			required := q.fallback == "" && !q.optional
+			answer, err := "", errNoAnswer
+			if p.interactive {
+				answer, err = p.readLine(q.text())
 			}
-			*q.value = q.fallback
-			continue
-		}
-		for {
-			answer, err := s.readLine(q.text())
-			needed := q.fallback == "" && !q.optional
-			if err != nil && (needed || !errors.Is(err, errNoAnswer)) {
-				return fmt.Errorf("%w; give it with --%s", err, q.flag)
-			}
-			if answer == "" {
+			switch {
+			case err != nil && !errors.Is(err, errNoAnswer):
+				return err
+			case err != nil && required:
+				return usagef("--%s is required", q.flag)
+			case answer == "":
 				answer = q.fallback
 			}
 			*q.value = answer
-			if answer != "" || !needed {
+			if !required {
 				break
 			}
 		}
@@ -61,34 +68,32 @@ func (q question) text() string {
 	case q.fallback != "":
 		return fmt.Sprintf("%s (default %s): ", q.prompt, q.fallback)
 	case q.optional:
-		return q.prompt + " (leave blank for none): "
+		return q.prompt + " (optional): "
 	default:
 		return q.prompt + ": "
 	}
 }
 
-// confirm returns errCancelled unless the user agrees, or nothing may be asked.
-func (s *session) confirm(format string, args ...any) error {
-	if !s.interactive() {
+// confirm asks before data is lost. action says what will happen, e.g. "delete
+// cluster demo". As in Photon, --non-interactive and JSON output imply a "yes".
+func (p *prompter) confirm(action string) error {
+	if p.assumeYes || !p.interactive {
 		return nil
 	}
-	if format != "" {
-		fmt.Fprintf(s.env.Stderr, format+"\n", args...)
+	yes, err := p.yesNo("This will "+action+".\nAre you sure [y/n]? ", "Are you sure [y/n]? ")
+	if errors.Is(err, errNoAnswer) {
+		return usagef("not confirmed: use --yes to %s", action)
 	}
-	yes, err := s.yesNo("Are you sure [y/n]? ")
-	if err != nil {
-		return fmt.Errorf("%w; to go on without being asked, use \"pleiad -n\"", err)
-	}
-	if !yes {
+	if err == nil && !yes {
 		return errCancelled
 	}
-	return nil
+	return err
 }
 
-// yesNo asks until it gets y, yes, n or no.
-func (s *session) yesNo(prompt string) (bool, error) {
+// yesNo asks until the answer is y, yes, n or no.
+func (p *prompter) yesNo(prompt, again string) (bool, error) {
 	for {
-		answer, err := s.readLine(prompt)
+		answer, err := p.readLine(prompt)
 		if err != nil {
 			return false, err
 		}
@@ -98,19 +103,61 @@ func (s *session) yesNo(prompt string) (bool, error) {
 		case "n", "no":
 			return false, nil
 		}
+		prompt = again
 	}
 }
 
-var errNoAnswer = errors.New("the input ended before the question was answered")
+var errNoAnswer = errors.New("there is no answer on standard input")
 
-// readLine writes a prompt and reads one line, byte by byte, so that what
-// follows stays there for whoever reads next.
-func (s *session) readLine(prompt string) (string, error) {
-	fmt.Fprint(s.env.Stderr, prompt)
+// pipedAnswerTimeout is how long a script may take to write an answer. Without it,
+// a command would hang if its standard input is a pipe that nobody writes to.
+const pipedAnswerTimeout = 5 * time.Second
+
+// readLine asks a question and returns the answer. Without a terminal it does not
+// ask, but it accepts an answer that a script has piped in.
+func (p *prompter) readLine(prompt string) (string, error) {
+	return p.readLineUntil(prompt, time.After(p.answerTimeout))
+}
+
+// readLineUntil is like readLine. The timeout applies only to piped input, and may be nil.
+func (p *prompter) readLineUntil(prompt string, timeout <-chan time.Time) (string, error) {
+	if p.stdinClosed {
+		return "", errNoAnswer
+	}
+	if f, isFile := p.in.(*os.File); !isFile || term.IsTerminal(int(f.Fd())) {
+		fmt.Fprint(p.out, prompt)
+		answer, err := p.scanLine()
+		if errors.Is(err, errNoAnswer) {
+			fmt.Fprintln(p.out) // the user ended the input instead of the line
+		}
+		return answer, err
+	}
+	type result struct {
+		answer string
+		err    error
+	}
+	piped := make(chan result, 1)
+	go func() {
+		answer, err := p.scanLine()
+		piped <- result{answer, err}
+	}()
+	select {
+	case r := <-piped:
+		return r.answer, r.err
+	case <-timeout:
+		fmt.Fprintf(p.out, "No input after %s; using the defaults.\n", p.answerTimeout)
+		p.stdinClosed = true // the goroutine is still reading
+		return "", errNoAnswer
+	}
+}
+
+// scanLine reads a line from standard input. It reads byte by byte and leaves the
+// rest for the next reader.
+func (p *prompter) scanLine() (string, error) {
 	var line strings.Builder
 	var b [1]byte
 	for {
-		n, err := s.env.Stdin.Read(b[:])
+		n, err := p.in.Read(b[:])
 		if n == 1 && b[0] == '\n' {
 			return strings.TrimSpace(line.String()), nil
 		}
@@ -122,20 +169,19 @@ func (s *session) readLine(prompt string) (string, error) {
 			continue
 		}
 		if errors.Is(err, io.EOF) {
-			fmt.Fprintln(s.env.Stderr)
 			if answer := strings.TrimSpace(line.String()); answer != "" {
 				return answer, nil
 			}
 			return "", errNoAnswer
 		}
 		if err != nil {
-			return "", fmt.Errorf("reading the answer: %w", err)
+			return "", fmt.Errorf("read the answer: %w", err)
 		}
 	}
 }
 
-// readSecret reads a secret: from the named file, or by a question without echo.
-func (s *session) readSecret(file, fileFlag, prompt string) (string, error) {
+// readSecret reads a secret from a file, or asks for it without echo.
+func (p *prompter) readSecret(file, fileFlag, prompt string) (string, error) {
 	if file != "" {
 		b, err := os.ReadFile(file)
 		if err != nil {
@@ -147,26 +193,27 @@ func (s *session) readSecret(file, fileFlag, prompt string) (string, error) {
 		}
 		return secret, nil
 	}
-	if !s.interactive() {
-		return "", usagef("--%s is needed", fileFlag)
+	if f, isFile := p.in.(*os.File); p.interactive && isFile && term.IsTerminal(int(f.Fd())) {
+		return p.readHidden(f, prompt)
 	}
-	if f, ok := s.env.Stdin.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		return s.readHidden(f, prompt)
+	secret, err := "", errNoAnswer
+	if p.interactive {
+		// No timeout: a password manager at the other end of a pipe may wait to be unlocked.
+		secret, err = p.readLineUntil(prompt+": ", nil)
 	}
-	secret, err := s.readLine(prompt + ": ")
-	if err != nil {
-		return "", fmt.Errorf("%w; give it with --%s", err, fileFlag)
+	if errors.Is(err, errNoAnswer) {
+		return "", usagef("--%s is required", fileFlag)
 	}
-	return secret, nil
+	return secret, err
 }
 
-// readHidden reads a line from a terminal without echo, which is switched on
-// again also when the user interrupts the question.
-func (s *session) readHidden(terminal *os.File, prompt string) (string, error) {
+// readHidden reads a line from a terminal without echo. It restores the terminal
+// even if the user interrupts the question.
+func (p *prompter) readHidden(terminal *os.File, prompt string) (string, error) {
 	fd := int(terminal.Fd())
 	before, err := term.GetState(fd)
 	if err != nil {
-		return "", fmt.Errorf("reading the terminal's state: %w", err)
+		return "", fmt.Errorf("read the state of the terminal: %w", err)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -175,11 +222,11 @@ func (s *session) readHidden(terminal *os.File, prompt string) (string, error) {
 		os.Exit(ExitError) // the read below cannot be interrupted
 	})
 	defer disarm()
-	fmt.Fprint(s.env.Stderr, prompt+": ")
+	fmt.Fprint(p.out, prompt+": ")
 	b, err := term.ReadPassword(fd)
-	fmt.Fprintln(s.env.Stderr)
+	fmt.Fprintln(p.out)
 	if err != nil {
-		return "", fmt.Errorf("reading the answer: %w", err)
+		return "", fmt.Errorf("read the answer: %w", err)
 	}
 	return strings.TrimSpace(string(b)), nil
 }

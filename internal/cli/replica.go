@@ -10,20 +10,21 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var replicas = resource[model.Replica]{
-	noun: "replica", aliases: []string{"replicas"}, short: "Replicas: the servers of this installation",
-	head: func(r model.Replica) ref { return ref{r.ID, r.Name} },
+var replicas = resource[model.Replica, client.Replicas]{
+	noun: "replica", aliases: []string{"replicas"}, short: "Show the servers of the installation", example: "pleiad-1:9443",
+	client: func(c *client.Client) client.Replicas { return c.Replicas },
+	ref:    func(r model.Replica) ref { return ref{r.ID, r.Name} },
 	columns: []column[model.Replica]{
 		{"ID", func(r model.Replica) string { return r.ID }},
 		{"Name", func(r model.Replica) string { return r.Name }},
 		{"State", func(r model.Replica) string { return string(r.State) }},
 		{"Endpoints", func(r model.Replica) string { return strings.Join(r.Endpoints, " ") }},
-		{"Leads shards", func(r model.Replica) string {
-			led := make([]string, len(r.Shards))
+		{"Owns shards", func(r model.Replica) string {
+			shards := make([]string, len(r.Shards))
 			for i, s := range r.Shards {
-				led[i] = strconv.Itoa(s)
+				shards[i] = strconv.Itoa(s)
 			}
-			return strings.Join(led, " ")
+			return strings.Join(shards, " ")
 		}},
 		{"Started", func(r model.Replica) string { return timeText(r.StartedTime) }},
 		{"Last seen", func(r model.Replica) string {
@@ -34,8 +35,10 @@ var replicas = resource[model.Replica]{
 		}},
 		{"Version", func(r model.Replica) string { return r.Version }},
 	},
-	list: all((*client.Client).Replicas),
-	get:  byID((*client.Client).Replica),
+	list: all(client.Replicas.List),
+	get:  client.Replicas.Get,
 }
+
+func init() { register(forOperators, replicaCommand) }
 
 func replicaCommand(s *session) *cobra.Command { return replicas.command(s) }

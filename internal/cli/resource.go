@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -12,370 +14,361 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// scope is what objects of a noun belong to.
-type scope int
-
-const (
-	inSystem scope = iota
-	inTenant
-	inProject
-)
-
-// resource says what is to be known of a noun to list, show, delete, find and
-// complete its objects.
-type resource[T any] struct {
+// resource describes a noun: how to list, show, find, complete and delete its
+// objects. T is the type of an object, C the noun's client.
+type resource[T, C any] struct {
 	noun    string
 	aliases []string
-	short   string
+	short   string // summary in the help
+	example string // name of an object in examples
 	scope   scope
-	head    func(T) ref
-	// columns are of a list, details of one object; columns when nil.
+	client  func(*client.Client) C
+
+	// ref returns an object's id and the name that people know it by.
+	ref func(T) ref
+	// otherNames returns further names that an object can be found by; may be nil.
+	otherNames func(T) []string
+	// columns are shown in lists, details for a single object. details defaults to columns.
 	columns, details []column[T]
-	// state is counted under a list, unless nil.
+	// name is inserted as the second column, but only in human-readable output, because scripts
+	// rely on column positions.
+	name *column[T]
+	// state returns an object's state, for the totals below the table; may be nil.
 	state func(T) string
-	// tasksOf is the noun in the API's paths, if the tasks of its objects are listed there.
-	tasksOf string
 
-	// list returns the objects that belong to a tenant or project, or all.
-	list   func(ctx context.Context, api *client.Client, parent string) ([]T, error)
-	get    func(ctx context.Context, api *client.Client, id string) (*T, error)
-	remove func(ctx context.Context, api *client.Client, id string) (*model.Task, error)
+	// list returns all objects, or those of a tenant or project.
+	list func(c C, ctx context.Context, parent string) ([]T, error)
+	get  func(c C, ctx context.Context, id string) (*T, error)
+	// remove and tasks are nil if the noun has no such command.
+	remove func(c C, ctx context.Context, id string) (*model.Task, error)
+	tasks  func(c C, ctx context.Context, id string, filters ...client.Filter) ([]model.Task, error)
 }
 
-// byID adapts a method of the client that takes an id: the object's, or that of
-// what the objects of a list belong to.
-func byID[T any](method func(*client.Client, context.Context, string) (T, error)) func(context.Context, *client.Client, string) (T, error) {
-	return func(ctx context.Context, api *client.Client, id string) (T, error) { return method(api, ctx, id) }
+// all adapts the list method of a noun that belongs to no tenant or project.
+func all[T, C any](list func(C, context.Context) ([]T, error)) func(C, context.Context, string) ([]T, error) {
+	return func(c C, ctx context.Context, _ string) ([]T, error) { return list(c, ctx) }
 }
 
-// all adapts a method of the client that lists what belongs to the system.
-func all[T any](method func(*client.Client, context.Context) ([]T, error)) func(context.Context, *client.Client, string) ([]T, error) {
-	return func(ctx context.Context, api *client.Client, _ string) ([]T, error) { return method(api, ctx) }
+// text returns the noun as people write it.
+func (r resource[T, C]) text() string {
+	if r.noun == "vm" {
+		return "VM"
+	}
+	return strings.ReplaceAll(r.noun, "-", " ")
 }
 
-// command returns the noun's command, with list and show, delete if the noun
-// has one, and more.
-func (r resource[T]) command(s *session, more ...*cobra.Command) *cobra.Command {
-	c := groupCommand(r.noun, r.short, r.listCommand(s), r.showCommand(s))
-	c.Aliases = r.aliases
+// one returns the noun with its article.
+func (r resource[T, C]) one() string {
+	if strings.ContainsAny(r.noun[:1], "aeiou") {
+		return "an " + r.text()
+	}
+	return "a " + r.text()
+}
+
+// command returns the noun's command. It contains the common subcommands plus those passed in,
+// which replace common ones of the same name.
+func (r resource[T, C]) command(s *session, more ...*cobra.Command) *cobra.Command {
+	common := []*cobra.Command{r.listCommand(s), r.showCommand(s)}
 	if r.remove != nil {
-		c.AddCommand(r.deleteCommand(s))
+		common = append(common, r.deleteCommand(s))
 	}
-	if r.tasksOf != "" {
-		c.AddCommand(r.tasksCommand(s))
+	if r.tasks != nil {
+		common = append(common, r.tasksCommand(s))
 	}
-	// A noun's own command takes the place of the common one.
-	for _, own := range more {
-		for _, common := range c.Commands() {
-			if common.Name() == own.Name() {
-				c.RemoveCommand(common)
-			}
-		}
-		c.AddCommand(own)
-	}
+	common = slices.DeleteFunc(common, func(c *cobra.Command) bool {
+		return slices.ContainsFunc(more, func(m *cobra.Command) bool { return m.Name() == c.Name() })
+	})
+	c := groupCommand(r.noun, r.short, append(common, more...)...)
+	c.Aliases = r.aliases
 	return c
 }
 
-// scopeFlags adds --tenant and --project to a command that works in one.
-func (s *session) scopeFlags(c *cobra.Command, in scope) {
-	if in >= inTenant {
-		c.Flags().StringVarP(&s.flags.tenant, "tenant", "t", "", "tenant's `NAME`; the one that is set when left out")
-	}
-	if in >= inProject {
-		c.Flags().StringVarP(&s.flags.project, "project", "p", "", "project's `NAME`; the one that is set when left out")
-	}
-}
-
-// parent returns the id of what a noun's objects belong to; empty for those of the system.
-func (r resource[T]) parent(ctx context.Context, s *session) (string, error) {
+// parent returns the id of the tenant or project whose objects are listed, or "".
+func (r resource[T, C]) parent(ctx context.Context, s *session) (string, error) {
 	var parent ref
 	var err error
 	switch r.scope {
 	case inTenant:
-		parent, err = s.tenant(ctx)
+		parent, err = s.scope.tenant(ctx)
 	case inProject:
-		parent, err = s.project(ctx)
+		parent, err = s.scope.project(ctx)
 	}
 	return parent.ID, err
 }
 
-func (r resource[T]) listCommand(s *session) *cobra.Command {
-	var name string
-	var summary bool
-	c := &cobra.Command{
-		Use: "list", Short: "List " + r.noun + "s", Args: args(0, 0),
-		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			parent, err := r.parent(ctx, s)
-			if err != nil {
-				return err
-			}
-			items, err := r.list(ctx, api, parent)
-			if err != nil {
-				return err
-			}
-			items = filter(items, name, func(v T) string { return r.head(v).Name })
-			if summary {
-				return printSummary(s, items, r.state)
-			}
-			return printList(s, r.columns, items, r.state)
-		}),
-	}
-	s.scopeFlags(c, r.scope)
-	c.Flags().StringVarP(&name, "name", "n", "", "only those of this `NAME`")
-	if r.state != nil {
-		c.Flags().BoolVarP(&summary, "summary", "s", false, "only how many there are, and in which state")
-	}
-	return c
-}
-
-// filter keeps the items whose field is wanted; all if wanted is empty.
-func filter[T any](items []T, wanted string, field func(T) string) []T {
-	if wanted == "" {
-		return items
-	}
-	var kept []T
-	for _, item := range items {
-		if field(item) == wanted {
-			kept = append(kept, item)
-		}
-	}
-	return kept
-}
-
-func (r resource[T]) showCommand(s *session) *cobra.Command {
-	c := &cobra.Command{
-		Use: "show ID|NAME", Short: "Show one " + r.noun, Args: args(1, 1),
-		ValidArgsFunction: r.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			v, err := r.find(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			return r.print(s, *v)
-		}),
-	}
-	s.scopeFlags(c, r.scope)
-	return c
-}
-
-func (r resource[T]) print(s *session, v T) error {
-	if r.details == nil {
-		return printObject(s, r.columns, v)
-	}
-	return printObject(s, r.details, v)
-}
-
-// tasksCommand lists what was done to one object.
-func (r resource[T]) tasksCommand(s *session) *cobra.Command {
-	var state, kind string
-	c := &cobra.Command{
-		Use: "tasks ID|NAME", Short: "List the tasks of one " + r.noun, Args: args(1, 1),
-		ValidArgsFunction: r.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			found, err := r.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			all, err := api.TasksOf(ctx, r.tasksOf, found.ID, client.Filter{Field: "state", Value: state}, client.Filter{Field: "kind", Value: kind})
-			if err != nil {
-				return err
-			}
-			return printTasks(s, all)
-		}),
-	}
-	s.scopeFlags(c, r.scope)
-	taskStateFlag(c, &state)
-	if r.tasksOf == "projects" { // which lists those of all that is in the project
-		c.Flags().StringVarP(&kind, "kind", "k", "", "only those of objects of this `KIND`")
-	}
-	return c
-}
-
-func (r resource[T]) deleteCommand(s *session) *cobra.Command {
-	return r.action(s, "delete", "Delete one "+r.noun, "Deleting", func(ctx context.Context, api *client.Client, id string) (*model.Task, error) {
-		task, err := r.remove(ctx, api, id)
-		if err != nil {
-			return nil, err
-		}
-		return task, s.forget(id)
-	})
-}
-
-// action is a command that does something to one object, and waits until it is done.
-func (r resource[T]) action(s *session, name, short, doing string, do func(context.Context, *client.Client, string) (*model.Task, error)) *cobra.Command {
-	c := &cobra.Command{
-		Use: name + " ID|NAME", Short: short, Args: args(1, 1),
-		ValidArgsFunction: r.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			found, err := r.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			if err := s.confirm("%s %s %s", doing, r.noun, describe(found)); err != nil {
-				return err
-			}
-			task, err := do(ctx, api, found.ID)
-			if err != nil {
-				return err
-			}
-			return s.finish(ctx, task, found.Name)
-		}),
-	}
-	s.scopeFlags(c, r.scope)
-	return c
-}
-
-func describe(r ref) string {
-	if r.Name == "" || r.Name == r.ID {
-		return r.ID
-	}
-	return fmt.Sprintf("%s (%s)", r.Name, r.ID)
-}
-
-// resolve returns the object that an id or a name means. An id is not looked
-// up: the operation it is for will say if there is no such object.
-func (r resource[T]) resolve(ctx context.Context, s *session, wanted string) (ref, error) {
-	if uuid.Validate(wanted) == nil {
-		return ref{ID: wanted}, nil
-	}
-	api, err := s.api()
+// listAll returns the objects of the current tenant or project, or all objects.
+func (r resource[T, C]) listAll(ctx context.Context, s *session) ([]T, error) {
+	api, err := s.conn.api()
 	if err != nil {
-		return ref{}, err
+		return nil, err
 	}
 	parent, err := r.parent(ctx, s)
 	if err != nil {
-		return ref{}, err
+		return nil, err
 	}
-	all, err := r.list(ctx, api, parent)
+	return r.list(r.client(api), ctx, parent)
+}
+
+func (r resource[T, C]) listCommand(s *session) *cobra.Command {
+	var name string
+	var summary bool
+	c := &cobra.Command{
+		Use: "list", Short: "List " + r.text() + "s", Args: args(0, 0), Example: "  pleiad " + r.noun + " list",
+		RunE: s.run(func(ctx context.Context, _ *client.Client, _ []string) error {
+			items, err := r.listAll(ctx, s)
+			if err != nil {
+				return err
+			}
+			if name != "" {
+				items = slices.DeleteFunc(items, func(v T) bool { return !r.hasName(v, name) })
+			}
+			if summary {
+				return printSummary(s.out, items, r.state)
+			}
+			return r.printAll(s.out, items)
+		}),
+	}
+	c.Flags().StringVarP(&name, "name", "n", "", "list only objects with this `NAME`")
+	if r.state != nil {
+		c.Flags().BoolVarP(&summary, "summary", "s", false, "print only the number of objects in each state")
+	}
+	s.scope.addFlags(c, r.scope)
+	return c
+}
+
+// printAll prints a list of objects.
+func (r resource[T, C]) printAll(p *printer, items []T) error {
+	return printList(p, r.withName(p, r.columns, items...), items, r.state)
+}
+
+// print prints the details of an object.
+func (r resource[T, C]) print(p *printer, v T) error {
+	if r.details == nil {
+		return printObject(p, r.withName(p, r.columns, v), v)
+	}
+	return printObject(p, r.withName(p, r.details, v), v)
+}
+
+// withName inserts the name column, unless it is empty for all items.
+func (r resource[T, C]) withName(p *printer, columns []column[T], items ...T) []column[T] {
+	if r.name == nil || p.format != formatTable || !slices.ContainsFunc(items, func(v T) bool { return r.name.value(v) != "" }) {
+		return columns
+	}
+	return slices.Insert(slices.Clone(columns), 1, *r.name)
+}
+
+func (r resource[T, C]) showCommand(s *session) *cobra.Command {
+	return r.objectCommand(s, "show", "Show "+r.one(), func(ctx context.Context, _ *client.Client, args []string) error {
+		v, err := r.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		return r.print(s.out, *v)
+	})
+}
+
+func (r resource[T, C]) tasksCommand(s *session) *cobra.Command {
+	var state, kind string
+	c := r.objectCommand(s, "tasks", "List the tasks of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := r.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		all, err := r.tasks(r.client(api), ctx, found.ID, client.Filter{Field: "state", Value: state}, client.Filter{Field: "kind", Value: kind})
+		if err != nil {
+			return err
+		}
+		return tasks.printAll(s.out, all)
+	})
+	taskStateFlag(c, &state)
+	if r.noun == "project" { // its tasks include those of the objects in it
+		c.Flags().StringVarP(&kind, "kind", "k", "", "list only tasks of objects of this `KIND`")
+	}
+	return c
+}
+
+func (r resource[T, C]) deleteCommand(s *session) *cobra.Command {
+	return r.objectCommand(s, "delete", "Delete "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := r.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.confirm("delete " + r.text() + " " + found.String()); err != nil {
+			return err
+		}
+		task, err := r.remove(r.client(api), ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		if err := s.config.forget(found.ID); err != nil {
+			return err
+		}
+		return s.tasks.finish(ctx, task, found.Name)
+	})
+}
+
+// objectCommand returns a command that has one argument, the object.
+func (r resource[T, C]) objectCommand(s *session, name, short string, run func(context.Context, *client.Client, []string) error) *cobra.Command {
+	c := r.unscopedCommand(s, name, short, run)
+	s.scope.addFlags(c, r.scope)
+	return c
+}
+
+// unscopedCommand is objectCommand without --tenant and --project. In a few Photon commands,
+// -t and -p mean something else.
+func (r resource[T, C]) unscopedCommand(s *session, name, short string, run func(context.Context, *client.Client, []string) error) *cobra.Command {
+	return &cobra.Command{
+		Use: name + " ID|NAME", Short: short, Args: args(1, 1), ValidArgsFunction: r.complete(s),
+		Example: fmt.Sprintf("  pleiad %s %s %s", r.noun, name, r.example),
+		RunE:    s.run(run),
+	}
+}
+
+// action returns a command that starts a task for an object and waits for it.
+func (r resource[T, C]) action(s *session, name, short string, start func(C, context.Context, string) (*model.Task, error)) *cobra.Command {
+	return r.objectCommand(s, name, short, func(ctx context.Context, api *client.Client, args []string) error {
+		return r.change(ctx, s, args[0], func(id string) (*model.Task, error) { return start(r.client(api), ctx, id) })
+	})
+}
+
+// change starts a task for the object with the given id or name, and waits for it.
+func (r resource[T, C]) change(ctx context.Context, s *session, wanted string, start func(id string) (*model.Task, error)) error {
+	found, err := r.resolve(ctx, s, wanted)
+	if err != nil {
+		return err
+	}
+	task, err := start(found.ID)
+	if err != nil {
+		return err
+	}
+	return s.tasks.finish(ctx, task, found.Name)
+}
+
+// hasName reports whether an object can be found by a name.
+func (r resource[T, C]) hasName(v T, name string) bool {
+	return r.ref(v).Name == name || r.otherNames != nil && slices.Contains(r.otherNames(v), name)
+}
+
+// pick returns the one object that has the given id or name.
+func (r resource[T, C]) pick(wanted string, all []T) (ref, error) {
+	var found []ref
+	for _, item := range all {
+		if r.ref(item).ID == wanted {
+			return r.ref(item), nil
+		}
+		if r.hasName(item, wanted) {
+			found = append(found, r.ref(item))
+		}
+	}
+	switch len(found) {
+	case 1:
+		return found[0], nil
+	case 0:
+		return ref{}, fmt.Errorf("there is no %s %q; list them with \"pleiad %s list\"", r.text(), wanted, r.noun)
+	default:
+		ids := make([]string, len(found))
+		for i, f := range found {
+			ids[i] = f.ID
+		}
+		return ref{}, fmt.Errorf("%d %ss are named %q; use an id instead: %s", len(found), r.text(), wanted, strings.Join(ids, ", "))
+	}
+}
+
+// resolve returns the object with the given id or name. It does not look up an id,
+// because the server reports an unknown one anyway.
+func (r resource[T, C]) resolve(ctx context.Context, s *session, wanted string) (ref, error) {
+	if uuid.Validate(wanted) == nil {
+		return ref{ID: wanted}, nil
+	}
+	all, err := r.listAll(ctx, s)
 	if err != nil {
 		return ref{}, err
 	}
-	return pick(r.noun, wanted, all, r.head)
+	return r.pick(wanted, all)
 }
 
-// find returns the object that an id or a name means.
-func (r resource[T]) find(ctx context.Context, s *session, wanted string) (*T, error) {
+// find returns the details of the object with the given id or name.
+func (r resource[T, C]) find(ctx context.Context, s *session, wanted string) (*T, error) {
 	found, err := r.resolve(ctx, s, wanted)
 	if err != nil {
 		return nil, err
 	}
-	api, err := s.api()
+	api, err := s.conn.api()
 	if err != nil {
 		return nil, err
 	}
-	return r.get(ctx, api, found.ID)
+	return r.get(r.client(api), ctx, found.ID)
 }
 
-// completionWait is how long the shell waits for names.
-const completionWait = 2 * time.Second
+// completionTimeout is how long the shell waits for names.
+const completionTimeout = 2 * time.Second
 
-// complete completes the first argument with names, and ids where there is no name.
-func (r resource[T]) complete(s *session) cobra.CompletionFunc {
+// complete completes the first argument with the names and ids of objects.
+func (r resource[T, C]) complete(s *session) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		ctx, cancel := context.WithTimeout(c.Context(), completionWait)
+		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 		defer cancel()
-		api, err := s.api()
-		if err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		parent, err := r.parent(ctx, s)
-		if err != nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		all, err := r.list(ctx, api, parent)
+		all, err := r.listAll(ctx, s)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		var words []cobra.Completion
 		for _, item := range all {
-			head := r.head(item)
-			if head.Name != "" {
-				words = append(words, cobra.CompletionWithDesc(head.Name, head.ID))
+			found := r.ref(item)
+			if found.Name != "" {
+				words = append(words, cobra.CompletionWithDesc(found.Name, found.ID))
 			}
-			words = append(words, cobra.CompletionWithDesc(head.ID, head.Name))
+			words = append(words, cobra.CompletionWithDesc(found.ID, found.Name))
 		}
 		return words, cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
-// flagValues completes the value of a flag that takes a name or an id of a noun.
-func flagValues[T any](r resource[T], s *session) cobra.CompletionFunc {
-	complete := r.complete(s)
-	return func(c *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		return complete(c, nil, word) // the command's own arguments are another matter
-	}
-}
-
-// finish waits for a task and prints that it is done: a sentence for people,
-// the bare id of its entity, or the task.
-func (s *session) finish(ctx context.Context, task *model.Task, label string) error {
-	done, err := s.follow(ctx, *task, label)
-	if err != nil {
-		return err
-	}
-	return s.printTask(done)
-}
-
-// printTask prints a task for programs, or that it is done.
-func (s *session) printTask(task model.Task) error {
-	if s.format.structured() {
-		return s.printDocument(task)
-	}
-	return s.printDone(task)
-}
-
-// created waits for the task that makes an object and prints that it is done; a
-// document is the object.
-func (r resource[T]) created(ctx context.Context, s *session, task *model.Task, label string) error {
-	done, err := s.follow(ctx, *task, label)
-	if err != nil {
-		return err
-	}
-	if !s.format.structured() {
-		return s.printDone(done)
-	}
-	api, err := s.api()
-	if err != nil {
-		return err
-	}
-	v, err := r.get(ctx, api, done.Entity.ID)
-	if err != nil {
-		return err
-	}
-	return s.printDocument(v)
-}
-
-func (s *session) printDone(task model.Task) error {
-	if s.format == formatBare {
-		_, err := fmt.Fprintln(s.env.Stdout, task.Entity.ID)
-		return err
-	}
-	took := ""
-	if task.EndTime > 0 && task.QueuedTime > 0 {
-		took = " in " + durationText(betweenMillis(task.QueuedTime, task.EndTime))
-	}
-	_, err := fmt.Fprintf(s.env.Stdout, "%s completed for '%s' entity %s%s\n", task.Operation, task.Entity.Kind, task.Entity.ID, took)
-	return err
-}
-
-// forget takes a deleted tenant or project out of the context file.
-func (s *session) forget(id string) error {
-	c, err := s.config()
-	if err != nil {
-		return err
-	}
-	isTenant := c.Tenant != nil && c.Tenant.ID == id
-	isProject := c.Project != nil && c.Project.ID == id
-	if !isTenant && !isProject {
-		return nil
-	}
-	return s.remember(func(c *config) {
-		if isTenant {
-			c.Tenant = nil
+// completeSupported completes a value from one of the lists of what the server supports.
+func completeSupported(s *session, list func(*model.Info) []string) cobra.CompletionFunc {
+	return func(c *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
+		defer cancel()
+		api, err := s.conn.api()
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		c.Project = nil
-	})
+		info, err := api.System.Version(ctx)
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return list(info), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// completeFlag completes the value of a flag with the names and ids of objects.
+func (r resource[T, C]) completeFlag(s *session, c *cobra.Command, flag string) {
+	complete := r.complete(s)
+	must(c.RegisterFlagCompletionFunc(flag, func(c *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		return complete(c, nil, word) // the command's arguments do not matter
+	}))
+}
+
+// finish waits for a task that creates or changes an object. Programs get the
+// object instead of the task.
+func (r resource[T, C]) finish(ctx context.Context, s *session, task *model.Task, label string) error {
+	if !s.out.format.structured() {
+		return s.tasks.finish(ctx, task, label)
+	}
+	done, err := s.tasks.follow(ctx, *task, label)
+	if err != nil {
+		return err
+	}
+	api, err := s.conn.api()
+	if err != nil {
+		return err
+	}
+	v, err := r.get(r.client(api), ctx, done.Entity.ID)
+	if err != nil {
+		return err
+	}
+	return s.out.printDocument(v)
 }

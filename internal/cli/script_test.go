@@ -12,13 +12,12 @@ import (
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-var update = flag.Bool("update", false, "write testdata anew from what the commands answer")
+var update = flag.Bool("update", false, "rewrite testdata from the output of the commands")
 
-// TestScripts runs the sessions in testdata. A line "$ " is a command line, the
-// lines "< " after it are what the user answers, and then come standard output,
-// standard error with "! " before each line, and the exit code if it is not 0.
-// Lines with "#" before the first command say what the session is about; one of
-// "# context: none" runs it on a console that has no target.
+// TestScripts runs the sessions in testdata. "$ " starts a command line and "< " an
+// answer of the user. Then follow standard output, standard error with "! " before
+// each line, and the exit code if it is not 0. Comments start with "#". After the
+// comment "# context: none", the session starts without a context file.
 func TestScripts(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/*.session")
 	if err != nil || len(scripts) == 0 {
@@ -54,13 +53,13 @@ func TestScripts(t *testing.T) {
 				return
 			}
 			if got != string(content) {
-				t.Errorf("run with -update and see what differs:\n%s", firstDifference(got, string(content)))
+				t.Errorf("run the test with -update and check the difference:\n%s", firstDifference(got, string(content)))
 			}
 		})
 	}
 }
 
-// hostsFile has hosts that are new, one that is there, and one that is refused.
+// hostsFile contains new hosts, one that exists, and one that the server refuses.
 const hostsFile = `
 deployment:
   resume_system: true
@@ -76,10 +75,10 @@ hosts:
 - address_ranges: taken.example.com
 `
 
-// rates are what an upload says that no two runs agree on.
+// rates matches the speed and duration of an upload, which differ in each run.
 var rates = regexp.MustCompile(`\(100%\), [0-9.]+ [KMGT]?i?B/s, [0-9.]+s`)
 
-// play runs a session's commands and returns the session as it went.
+// play runs the commands of a session and returns the session with their output.
 func play(c *console, script string, places *strings.Replacer) string {
 	var got strings.Builder
 	lines := strings.Split(strings.TrimSuffix(script, "\n"), "\n")
@@ -90,7 +89,7 @@ func play(c *console, script string, places *strings.Replacer) string {
 		}
 		command, isCommand := strings.CutPrefix(lines[i], "$ pleiad ")
 		if !isCommand {
-			continue // what was answered when the session was written
+			continue // the expected output
 		}
 		fmt.Fprintln(&got, lines[i])
 		var stdin strings.Builder
@@ -139,5 +138,5 @@ func firstDifference(got, want string) string {
 			return fmt.Sprintf("line %d\n got: %q\nwant: %q", i+1, a, b)
 		}
 	}
-	return "only the end differs"
+	return "the line break at the end"
 }

@@ -13,61 +13,65 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
+func init() { register(forOperators, sealKeyCommand) }
+
 func sealKeyCommand(s *session) *cobra.Command {
-	return groupCommand("seal-key", "The keys that seal what the server keeps", sealKeyList(s), sealKeyAdd(s), sealKeyRetire(s))
+	return groupCommand("seal-key", "Manage the keys that encrypt the store", sealKeyList(s), sealKeyAdd(s), sealKeyRetire(s))
 }
 
 func sealKeyList(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the keys, and how many values are sealed with each", Args: args(0, 0),
+		Use: "list", Short: "List the keys and the number of values that each one seals", Args: args(0, 0),
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			keys, err := api.SealKeys(ctx)
+			keys, err := api.System.SealKeys(ctx)
 			if err != nil {
 				return err
 			}
-			if s.format.structured() {
-				return s.printDocument(keys)
+			if s.out.format.structured() {
+				return s.out.printDocument(keys)
 			}
-			err = printList(s, []column[model.SealKey]{
+			err = printList(s.out, []column[model.SealKey]{
 				{"ID", func(k model.SealKey) string { return k.ID }},
 				{"Use", func(k model.SealKey) string { return keyUse(keys, k) }},
 				{"Values", func(k model.SealKey) string { return strconv.Itoa(k.Values) }},
-				{"In key file", func(k model.SealKey) string { return yesText(k.InFile) }},
+				{"In key file", func(k model.SealKey) string { return strconv.FormatBool(k.InFile) }},
 			}, keys.Keys, nil)
-			for _, server := range keys.Lacking {
-				s.say("Server %s does not have key %s", server, keys.Wanted)
+			for _, server := range keys.Pending {
+				s.out.say("Server %s does not have key %s", server, keys.Wanted)
 			}
 			return err
 		}),
 	}
 }
 
-// keyUse says in a word or two what a key is for now.
+// keyUse describes what a key is currently used for.
 func keyUse(keys *model.SealKeys, k model.SealKey) string {
 	switch {
 	case k.ID == keys.InUse:
 		return "seals"
 	case k.ID == keys.Wanted:
-		return "is to seal"
+		return "will seal"
 	case k.Values > 0:
 		return "opens"
 	}
-	return "none: can be retired"
+	return "unused: can be retired"
 }
 
 func sealKeyAdd(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "add KEYFILE", Short: "Add a new key to a server's key file", Args: args(1, 1),
-		Long: `Add a new key to a server's key file. Servers notice by themselves. Copy the file
-to all servers that share the etcd: once each of them has it, they seal with the
-new key, and what was sealed before is sealed anew. "pleiad seal-key list" shows how far that is.
-Keep a copy of the new file where the old one is kept.`,
+		Long: `Add a new key to a server's key file. The server notices the change by itself.
+
+If several servers share an etcd, copy the file to all of them. As soon as each server has
+the new key, they seal with it and re-encrypt the existing values. "pleiad seal-key list"
+shows the progress. Store a copy of the new file with your copy of the old one.`,
+		Example: "  pleiad seal-key add /var/lib/pleiad/server/seal.key",
 		RunE: func(_ *cobra.Command, args []string) error {
 			id, err := store.AddKey(args[0])
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(s.env.Stdout, id)
+			_, err = fmt.Fprintln(s.out.w, id)
 			return err
 		},
 	}
@@ -75,15 +79,17 @@ Keep a copy of the new file where the old one is kept.`,
 
 func sealKeyRetire(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "retire ID KEYFILE", Short: "Remove a key that nothing is sealed with from a server's key file", Args: args(2, 2),
-		Long: `Remove a key that nothing is sealed with from a server's key file. The server is
-asked first. Backups made while the key was in use need it: keep it with them.`,
+		Use: "retire ID KEYFILE", Short: "Remove an unused key from a server's key file", Args: args(2, 2),
+		Long: `Remove an unused key from a server's key file, after asking the server whether any value
+is still sealed with it. Backups from the time when the key was in use still need it: keep
+a copy with them.`,
+		Example: "  pleiad seal-key retire 1a2b3c4d /var/lib/pleiad/server/seal.key",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			id, err := store.ParseKeyID(args[0])
 			if err != nil {
 				return usageError{err}
 			}
-			keys, err := api.SealKeys(ctx)
+			keys, err := api.System.SealKeys(ctx)
 			if err != nil {
 				return err
 			}
@@ -97,7 +103,7 @@ asked first. Backups made while the key was in use need it: keep it with them.`,
 			if err := store.RetireKey(args[1], id); err != nil {
 				return err
 			}
-			s.say("Key %s was removed from %s; keep it as long as backups that were made with it", id, args[1])
+			s.out.say("Removed key %s from %s. Keep a copy as long as you keep backups that were made with it.", id, args[1])
 			return nil
 		}),
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// door is another way to a server, which can be closed.
-type door struct {
+// proxy forwards connections to a server until it is closed.
+type proxy struct {
 	url   string
 	close func()
 }
 
-func newDoor(t *testing.T, server *testServer) *door {
+func newProxy(t *testing.T, server *testServer) *proxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -44,7 +44,7 @@ func newDoor(t *testing.T, server *testServer) *door {
 			all.Go(func() { _, _ = io.Copy(c, up); c.Close() })
 		}
 	})
-	d := &door{url: "https://" + l.Addr().String(), close: sync.OnceFunc(func() {
+	p := &proxy{url: "https://" + l.Addr().String(), close: sync.OnceFunc(func() {
 		l.Close()
 		mu.Lock()
 		for _, c := range open {
@@ -53,15 +53,15 @@ func newDoor(t *testing.T, server *testServer) *door {
 		mu.Unlock()
 		all.Wait()
 	})}
-	t.Cleanup(d.close)
-	return d
+	t.Cleanup(p.close)
+	return p
 }
 
-// A target may have several servers, if they are of one installation; others are
-// learned; when one does not answer, the next one is asked.
+// TestSeveralServers checks that a target can have several servers of one installation,
+// that the CLI finds others at login, and that it uses the next one if a server fails.
 func TestSeveralServers(t *testing.T) {
 	server, stranger := newTestServer(t), newTestServer(t)
-	first, second, learned := newDoor(t, server), newDoor(t, server), newDoor(t, server)
+	first, second, learned := newProxy(t, server), newProxy(t, server), newProxy(t, server)
 	server.replicas.put(model.Replica{Meta: meta(taskID, "three:9443"), State: model.ReplicaReady,
 		Endpoints: []string{"https://nothing.invalid:1", stranger.url, learned.url}})
 	server.replicas.put(model.Replica{Meta: meta(masterID, "four:9443"), State: model.ReplicaReady, Endpoints: []string{first.url}})
@@ -69,30 +69,27 @@ func TestSeveralServers(t *testing.T) {
 	c := newConsole(t)
 
 	_, stderr, code := c.run("", "target", "set", first.url, stranger.url, "--fingerprint", server.fingerprint)
-	if code == ExitOK || !strings.Contains(stderr, "another CA") || c.config().Target != "" {
-		t.Errorf("servers of two installations: exit %d: %s", code, stderr)
+	if code == ExitOK || !strings.Contains(stderr, "different CAs") || c.config().Target != "" {
+		t.Errorf("servers of two installations: got exit %d and %q, want an error", code, stderr)
 	}
-	if _, stderr, code := c.run("", "target", "set", first.url, second.url, "--fingerprint", server.fingerprint); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
-	if _, stderr, code := c.run(testToken+"\n", "target", "login"); code != ExitOK {
-		t.Fatalf("exit %d: %s", code, stderr)
-	}
+	c.mustRun("", "target", "set", first.url, second.url, "--fingerprint", server.fingerprint)
+	c.mustRun(testToken+"\n", "target", "login")
 	if got, want := c.config().Others, []string{second.url, learned.url}; !slices.Equal(got, want) {
-		t.Errorf("the other servers are %v, want %v", got, want)
+		t.Errorf("got servers %v, want %v", got, want)
 	}
-	for _, d := range []*door{first, second} {
-		d.close()
-		if stdout, stderr, code := c.run("", "-n", "tenant", "list"); code != ExitOK || !strings.Contains(stdout, "acme") {
-			t.Errorf("exit %d: %s", code, stderr)
+	for _, p := range []*proxy{first, second} {
+		p.close()
+		if stdout := c.mustRun("", "-n", "tenant", "list"); !strings.Contains(stdout, "acme") {
+			t.Errorf("got %q, want tenant acme", stdout)
 		}
 	}
-	// To set one of them is to stay where one is.
-	if _, stderr, code := c.run("", "target", "set", learned.url, "--fingerprint", server.fingerprint); code != ExitOK || c.config().Token != testToken {
-		t.Errorf("exit %d: %s; logged in: %t", code, stderr, c.config().Token != "")
+	// Choosing another server of the same installation keeps the login.
+	c.mustRun("", "target", "set", learned.url, "--fingerprint", server.fingerprint)
+	if c.config().Token != testToken {
+		t.Error("the token is gone after choosing another server of the installation")
 	}
 	learned.close()
 	if _, stderr, code := c.run("", "tenant", "list"); code != ExitError || !strings.Contains(stderr, learned.url) {
-		t.Errorf("without any server: exit %d: %s", code, stderr)
+		t.Errorf("no server: got exit %d and %q, want an error that names %s", code, stderr, learned.url)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,12 +17,14 @@ import (
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
+func init() { register(forEveryone, targetCommand) }
+
 func targetCommand(s *session) *cobra.Command {
-	return groupCommand("target", "The server to work with, and who we are there",
+	return groupCommand("target", "Choose a server and log in to it",
 		targetSet(s), targetShow(s), targetLogin(s), targetLogout(s), targetInfo(s))
 }
 
-// normalizeTarget returns a server's URL without path; https when it has no scheme.
+// normalizeTarget returns a server's URL without a path. The default scheme is https.
 func normalizeTarget(text string) (string, error) {
 	if !strings.Contains(text, "://") {
 		text = "https://" + text
@@ -32,10 +34,10 @@ func normalizeTarget(text string) (string, error) {
 		return "", err
 	}
 	if u.Scheme != "https" {
-		return "", fmt.Errorf("the target must be an https URL, since tokens must not travel in the clear (was %q)", text)
+		return "", fmt.Errorf("the target must be an https URL, so that tokens are encrypted (was %q)", text)
 	}
 	if u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-		return "", fmt.Errorf("the target must be like https://host:port (was %q)", u.Redacted())
+		return "", fmt.Errorf("the target must have the form https://host:port (was %q)", u.Redacted())
 	}
 	return "https://" + u.Host, nil
 }
@@ -44,19 +46,19 @@ func targetSet(s *session) *cobra.Command {
 	var fingerprint string
 	var noCheck bool
 	c := &cobra.Command{
-		Use: "set URL [URL ...]", Short: "Set the server to work with", Args: args(1, maxTargets),
-		Long: `Set the server to work with, or several servers of one installation: when one
-does not answer, the next is asked. All of them must show the same CA. Those that
-are not given are learned at "pleiad target login".
+		Use: "set URL [URL ...]", Short: "Choose the server to use", Args: args(1, maxTargets),
+		Long: `Choose the server to use. You can give several servers of the same installation: if one
+does not answer, the next one is used. "pleiad target login" finds the other servers by itself.
 
-A server whose certificate this machine does not trust already is trusted by the
-SHA-256 of its CA, which "pleiad server" shows when it starts: it is shown here
-to be compared, or it is given with --fingerprint. From then on only that CA is
-accepted.
+If this machine does not trust the server's certificate, you have to confirm the SHA-256 of
+its CA. "pleiad server" prints it when it starts. Compare it with the one shown here, or give
+it with --fingerprint. From then on only this CA is accepted.
 
---nocertcheck trusts whatever CA the server shows now, unseen. It is for first
-tries: whoever stands between here and the server at this moment is trusted.
-Unlike with Photon, later calls are checked nevertheless, against that CA.`,
+--nocertcheck accepts the CA that the server shows now without asking. An attacker in the
+network could impersonate the server at this moment. Unlike Photon, later calls check that
+the CA is still the same.`,
+		Example: `  pleiad target set https://pleiad.example:9443
+  pleiad target set https://10.0.0.1:9443 --fingerprint a90f490c…`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			targets := make([]string, len(args))
 			for i, text := range args {
@@ -77,33 +79,33 @@ Unlike with Photon, later calls are checked nevertheless, against that CA.`,
 				return err
 			}
 			for _, other := range targets[1:] {
-				if err := s.checkSame(cmd.Context(), target, other, pin); err != nil {
+				if err := s.conn.checkSameInstallation(cmd.Context(), target, other, pin); err != nil {
 					return err
 				}
 			}
-			err = s.change(func(c *config) {
+			err = s.config.change(func(c *config) {
 				same := pin != "" && slices.Contains(c.servers(), target)
 				if (c.Target != target && !same) || c.Fingerprint != pin {
-					*c = config{} // a token and ids mean nothing to another installation
+					*c = config{} // the token and ids belong to the other installation
 				}
 				c.Target, c.Others, c.Fingerprint = target, targets[1:], pin
 			})
 			if err != nil {
 				return err
 			}
-			s.say("API target set to '%s'", strings.Join(targets, "', '"))
+			s.out.say("API target set to '%s'", strings.Join(targets, "', '"))
 			return nil
 		},
 	}
-	c.Flags().StringVar(&fingerprint, "fingerprint", "", "`SHA256` of the server's CA, to confirm it without being asked")
-	c.Flags().BoolVarP(&noCheck, "nocertcheck", "c", false, "trust the CA the server shows now without a look; it is pinned all the same")
+	c.Flags().StringVar(&fingerprint, "fingerprint", "", "`SHA256` of the server's CA")
+	c.Flags().BoolVarP(&noCheck, "nocertcheck", "c", false, "accept the CA that the server shows now without asking")
 	return c
 }
 
-// maxTargets is how many servers a target may have.
+// maxTargets is the largest number of servers in a context.
 const maxTargets = 16
 
-// servers are the URLs of the installation's servers that are known.
+// servers returns the URLs of all known servers of the installation.
 func (c config) servers() []string {
 	if c.Target == "" {
 		return nil
@@ -111,77 +113,16 @@ func (c config) servers() []string {
 	return append([]string{c.Target}, c.Others...)
 }
 
-// checkSame makes sure that a server belongs to the same installation as the
-// target. Where the machine's roots vouch for servers, they are believed.
-func (s *session) checkSame(ctx context.Context, target, other, pin string) error {
-	if pin == "" {
-		api, err := s.newClient(config{Target: other})
-		if err != nil {
-			return err
-		}
-		defer api.Close()
-		return api.Available(ctx)
-	}
-	shown, err := client.FetchCertificate(ctx, other)
-	if err != nil {
-		return err
-	}
-	if shown.Fingerprint != pin {
-		return fmt.Errorf("the server at %s shows another CA than the one at %s, so they are not of one installation; the target is not changed\n  %s: %s\n  %s: %s",
-			other, target, other, pki.FormatFingerprint(shown.Fingerprint), target, pki.FormatFingerprint(pin))
-	}
-	return nil
-}
-
-// learnServers returns the URLs of the installation's other servers that can be
-// reached from here. Without them the target works as well, so that what goes
-// wrong is only logged.
-func (s *session) learnServers(ctx context.Context, c config) []string {
-	if c.Fingerprint == "" {
-		return c.Others // whether a URL that is told is the same installation's cannot be seen
-	}
-	api, err := s.newClient(c)
-	if err != nil {
-		return c.Others
-	}
-	defer api.Close()
-	all, err := api.Replicas(ctx)
-	if err != nil {
-		s.logger().Warn("other servers could not be learned", "error", err)
-		return c.Others
-	}
-	all = slices.DeleteFunc(all, func(r model.Replica) bool { return r.State != model.ReplicaReady })
-	others := slices.Clone(c.Others)
-	for _, r := range all {
-		if len(all) == 1 || slices.ContainsFunc(r.Endpoints, func(u string) bool { return slices.Contains(c.servers(), u) }) {
-			continue
-		}
-		for _, u := range r.Endpoints {
-			ctx, cancel := context.WithTimeout(ctx, learnTimeout)
-			shown, err := client.FetchCertificate(ctx, u)
-			cancel()
-			if err == nil && shown.Fingerprint == c.Fingerprint && len(others) < maxTargets-1 {
-				others = append(others, u)
-				break // one way to each is enough
-			}
-		}
-	}
-	return others
-}
-
-// learnTimeout is how long a server that was heard of may take to show its certificate.
-const learnTimeout = 3 * time.Second
-
-// trust decides how a server is trusted and returns the fingerprint to pin;
-// empty if the machine's roots vouch for it.
+// trust returns the fingerprint of the CA to pin, after the user has confirmed it. It
+// returns "" if this machine trusts the server already.
 func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck bool) (string, error) {
 	if fingerprint == "" {
-		api, err := s.newClient(config{Target: target})
+		api, err := s.conn.newClient(config{Target: target})
 		if err != nil {
 			return "", err
 		}
 		defer api.Close()
-		err = api.Available(ctx)
+		err = api.System.Available(ctx)
 		var unknown x509.UnknownAuthorityError
 		if !errors.As(err, &unknown) {
 			return "", err
@@ -195,60 +136,56 @@ func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck
 	switch {
 	case fingerprint != "":
 		if shown.Fingerprint != fingerprint {
-			return "", fmt.Errorf("the fingerprint of the server's CA is not the one given; the target is not changed\n  shown: %s\n  given: %s",
+			return "", fmt.Errorf("the server's CA does not match --fingerprint; the target was not changed\n  server: %s\n  given:  %s",
 				readable, pki.FormatFingerprint(fingerprint))
 		}
 	case noCheck:
-		s.say("Trusting the CA that the server shows, without a check: SHA-256 %s\nFrom now on only this CA is accepted.", readable)
-	case s.pinned(target) == shown.Fingerprint:
-		// agreed on before
-	case !s.interactive():
-		return "", fmt.Errorf("the server's CA is not trusted by this machine; confirm it with --fingerprint %s", readable)
+		s.out.say("Accepted the server's CA without a check: SHA-256 %s\nFrom now on only this CA is accepted.", readable)
+	case s.config.pinned(target) == shown.Fingerprint:
+		// The user has already confirmed this CA.
 	default:
-		fmt.Fprintf(s.env.Stderr, "The CA of the server at %s isn't known to this machine.\n  Subject: %s\n  SHA-256: %s\nCompare this with what \"pleiad server\" showed when it started.\n",
-			target, oneLine(shown.CA.Subject.String()), readable)
-		yes, err := s.yesNo("Do you trust this certificate for future communication? (yes/no): ")
+		yes, err := false, errNoAnswer
+		if s.prompt.interactive {
+			const question = "Do you trust this certificate for future communication? (yes/no): "
+			yes, err = s.prompt.yesNo(fmt.Sprintf("This machine does not know the CA of the server at %s.\n  Subject: %s\n  SHA-256: %s\n"+
+				"Compare the SHA-256 with the one that \"pleiad server\" printed when it started.\n%s",
+				target, oneLine(shown.CA.Subject.String()), readable, question), question)
+		}
+		if errors.Is(err, errNoAnswer) {
+			return "", fmt.Errorf("this machine does not trust the server's CA; confirm it with --fingerprint %s", readable)
+		}
 		if err != nil {
-			return "", fmt.Errorf("%w; to confirm it without being asked, give --fingerprint", err)
+			return "", err
 		}
 		if !yes {
-			return "", errors.New("the server is not trusted; the target is not changed")
+			return "", errors.New("the server is not trusted; the target was not changed")
 		}
 	}
 	return shown.Fingerprint, nil
 }
 
-// pinned returns the fingerprint the target is pinned to in the context file.
-func (s *session) pinned(target string) string {
-	c, err := s.config()
-	if err != nil || c.Target != target {
-		return ""
-	}
-	return c.Fingerprint
-}
-
 func targetShow(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "show", Short: "Show the server that is set", Args: args(0, 0),
+		Use: "show", Short: "Show the current server", Args: args(0, 0),
 		RunE: func(*cobra.Command, []string) error {
-			c, err := s.config()
+			c, err := s.config.load()
 			if err != nil {
 				return err
 			}
 			if c.Target == "" {
-				return errors.New("no target is set; set one with \"pleiad target set URL\"")
+				return errNoTarget
 			}
-			return printObject(s, []column[contextView]{
+			return printObject(s.out, []column[contextView]{
 				{"Target", func(v contextView) string { return v.Target }},
 				{"Other servers", func(v contextView) string { return strings.Join(v.Others, " ") }},
 				{"CA SHA-256", func(v contextView) string { return pki.FormatFingerprint(v.Fingerprint) }},
-				{"Logged in", func(v contextView) string { return yesText(v.LoggedIn) }},
+				{"Logged in", func(v contextView) string { return strconv.FormatBool(v.LoggedIn) }},
 			}, contextView{c.Target, c.Others, c.Fingerprint, c.Token != ""})
 		},
 	}
 }
 
-// contextView is what is shown of the context: not the token.
+// contextView is the context without the token.
 type contextView struct {
 	Target      string   `json:"target"`
 	Others      []string `json:"others,omitempty"`
@@ -260,14 +197,14 @@ func targetLogin(s *session) *cobra.Command {
 	var token, file string
 	c := &cobra.Command{
 		Use: "login [TOKEN]", Short: "Log in with an access token", Args: args(0, 1),
-		Long: `Log in with an access token: that of the administrator, which the server wrote
-to a file when it first started, or one made with "pleiad auth token create".
+		Long: `Log in with an access token. The server writes the administrator's token to the file
+admin.token when it starts for the first time. "pleiad auth token create" creates others.
 
-The token is asked for without echo, or read from --token-file. An argument or
---access_token is accepted as in Photon, but other users of this machine can see
-it while the command runs.`,
+The token is read from --token-file or asked for. It also works as an argument, as in
+Photon, but other users of this machine can see it while the command runs.`,
+		Example: "  pleiad target login --token-file admin.token",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := s.config()
+			c, err := s.config.load()
 			if err != nil {
 				return err
 			}
@@ -275,52 +212,39 @@ it while the command runs.`,
 				token = args[0]
 			}
 			if token == "" {
-				if token, err = s.readSecret(file, "token-file", "Access token"); err != nil {
+				if token, err = s.prompt.readSecret(file, "token-file", "Access token"); err != nil {
 					return err
 				}
 			}
 			tried := *c
 			tried.Token = token
-			if err := s.checkToken(cmd.Context(), tried); err != nil {
+			if err := s.conn.checkToken(cmd.Context(), tried); err != nil {
 				return err
 			}
-			others := s.learnServers(cmd.Context(), tried)
-			if err := s.remember(func(c *config) { c.Token, c.Others = token, others }); err != nil {
+			others := s.conn.discoverServers(cmd.Context(), tried)
+			if err := s.config.remember(func(c *config) { c.Token, c.Others = token, others }); err != nil {
 				return err
 			}
-			s.say("Login successful")
+			s.out.say("Login successful")
 			return nil
 		},
 	}
-	c.Flags().StringVarP(&token, "access-token", "t", "", "access `TOKEN`; rather use --token-file or the question")
 	c.Flags().StringVar(&file, "token-file", "", "`FILE` with the access token")
+	c.Flags().StringVarP(&token, "access-token", "t", "", "access `TOKEN`; --token-file is safer")
 	must(c.MarkFlagFilename("token-file"))
 	refuse(c, noLightwave, "username/u", "password/p", "windows/w")
-	c.Flags().Lookup("windows").NoOptDefVal = "true" // a switch
+	c.Flags().Lookup("windows").NoOptDefVal = "true" // takes no value
 	return c
 }
 
-// checkToken asks the server for something that needs a token.
-func (s *session) checkToken(ctx context.Context, c config) error {
-	if c.Target == "" {
-		return errors.New("no target is set; set one with \"pleiad target set URL\"")
-	}
-	api, err := s.newClient(c)
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	if _, err := api.Info(ctx); err != nil {
-		return fmt.Errorf("logging in: %w", err)
-	}
-	return nil
-}
+// noLightwave explains why there are no passwords.
+const noLightwave = "Pleiad uses access tokens instead of passwords: see \"pleiad auth token create\""
 
 func targetLogout(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "logout", Short: "Forget the access token", Args: args(0, 0),
+		Use: "logout", Short: "Delete the access token from the context file", Args: args(0, 0),
 		RunE: func(*cobra.Command, []string) error {
-			return s.remember(func(c *config) { c.Token = "" })
+			return s.config.remember(func(c *config) { c.Token = "" })
 		},
 	}
 }
@@ -329,11 +253,11 @@ func targetInfo(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "info", Short: "Show the server's version", Args: args(0, 0),
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			info, err := api.Info(ctx)
+			info, err := api.System.Version(ctx)
 			if err != nil {
 				return err
 			}
-			return printObject(s, []column[model.Info]{
+			return printObject(s.out, []column[model.Info]{
 				{"Base version", func(i model.Info) string { return i.BaseVersion }},
 				{"Full version", func(i model.Info) string { return i.FullVersion }},
 				{"Git commit hash", func(i model.Info) string { return i.GitCommitHash }},

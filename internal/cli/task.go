@@ -9,9 +9,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var tasks = resource[model.Task]{
-	noun: "task", short: "Tasks: what users asked for, and how far it is",
-	head: func(t model.Task) ref { return ref{ID: t.ID} },
+var tasks = resource[model.Task, client.Tasks]{
+	noun: "task", short: "Show tasks and their progress", example: "ID",
+	client: func(c *client.Client) client.Tasks { return c.Tasks },
+	ref:    func(t model.Task) ref { return ref{ID: t.ID} },
 	columns: []column[model.Task]{
 		{"ID", func(t model.Task) string { return t.ID }},
 		{"State", func(t model.Task) string { return string(t.State) }},
@@ -19,8 +20,9 @@ var tasks = resource[model.Task]{
 		{"Start Time", func(t model.Task) string { return timeText(t.StartedTime) }},
 		{"Duration", func(t model.Task) string { return spanText(t.StartedTime, t.EndTime) }},
 	},
-	list: func(ctx context.Context, api *client.Client, _ string) ([]model.Task, error) { return api.Tasks(ctx) },
-	get:  byID((*client.Client).Task),
+	state: func(t model.Task) string { return string(t.State) },
+	list:  func(c client.Tasks, ctx context.Context, _ string) ([]model.Task, error) { return c.List(ctx) },
+	get:   client.Tasks.Get,
 }
 
 var stepColumns = []column[model.Step]{
@@ -30,13 +32,15 @@ var stepColumns = []column[model.Step]{
 	{"Progress", func(t model.Step) string { return t.Progress }},
 }
 
-// spanText writes the time from start to end; nothing until both are known.
+// spanText formats the time from start to end. It returns "" if one is missing.
 func spanText(start, end int64) string {
 	if start == 0 || end == 0 {
 		return ""
 	}
 	return durationText(betweenMillis(start, end))
 }
+
+func init() { register(forEveryone, taskCommand) }
 
 func taskCommand(s *session) *cobra.Command {
 	return tasks.command(s, taskList(s), taskShow(s), taskMonitor(s))
@@ -45,56 +49,55 @@ func taskCommand(s *session) *cobra.Command {
 func taskList(s *session) *cobra.Command {
 	var id, kind, state string
 	c := &cobra.Command{
-		Use: "list", Short: "List tasks", Args: args(0, 0),
+		Use: "list", Short: "List tasks", Args: args(0, 0), Example: "  pleiad task list --state ERROR",
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			all, err := api.Tasks(ctx, client.Filter{Field: "entityId", Value: id},
+			all, err := api.Tasks.List(ctx, client.Filter{Field: "entityId", Value: id},
 				client.Filter{Field: "entityKind", Value: kind}, client.Filter{Field: "state", Value: state})
 			if err != nil {
 				return err
 			}
-			return printTasks(s, all)
+			return tasks.printAll(s.out, all)
 		}),
 	}
-	c.Flags().StringVarP(&id, "entityId", "e", "", "only those of the object with this `ID`")
-	c.Flags().StringVarP(&kind, "entityKind", "k", "", "only those of objects of this `KIND`")
 	taskStateFlag(c, &state)
+	c.Flags().StringVarP(&id, "entityId", "e", "", "list only tasks of the object with this `ID`")
+	c.Flags().StringVarP(&kind, "entityKind", "k", "", "list only tasks of objects of this `KIND`")
 	return c
 }
 
 func taskStateFlag(c *cobra.Command, state *string) {
-	c.Flags().StringVarP(state, "state", "s", "", "only those in this `STATE`: QUEUED, STARTED, COMPLETED or ERROR")
+	c.Flags().StringVarP(state, "state", "s", "", "list only tasks in this `STATE`: QUEUED, STARTED, COMPLETED or ERROR")
 	must(c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions([]string{
 		string(model.TaskQueued), string(model.TaskStarted), string(model.TaskCompleted), string(model.TaskError),
 	}, cobra.ShellCompDirectiveNoFileComp)))
 }
 
-func printTasks(s *session, all []model.Task) error {
-	return printList(s, tasks.columns, all, func(t model.Task) string { return string(t.State) })
-}
-
-// taskShow shows a task with its steps, and why it failed.
+// taskShow shows a task with its steps and, if it failed, the errors with their logs.
 func taskShow(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show one task with its steps", Args: args(1, 1),
+		Use: "show ID", Short: "Show a task and its steps", Args: args(1, 1),
+		Example: "  pleiad task show 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			t, err := api.Task(ctx, args[0])
+			t, err := api.Tasks.Get(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			if s.format != formatTable {
-				return printObject(s, tasks.columns, *t)
+			if s.out.format != formatTable {
+				return printObject(s.out, tasks.columns, *t)
 			}
 			entity := column[model.Task]{"Entity", func(t model.Task) string { return t.Entity.Kind + " " + t.Entity.ID }}
-			if err := printObject(s, append([]column[model.Task]{entity}, tasks.columns...), *t); err != nil {
+			if err := printObject(s.out, append([]column[model.Task]{entity}, tasks.columns...), *t); err != nil {
 				return err
 			}
-			s.say("")
-			if err := printTable(s.env.Stdout, stepColumns, t.Steps); err != nil {
+			s.out.say("")
+			if err := printTable(s.out.w, stepColumns, t.Steps); err != nil {
 				return err
 			}
 			if t.State == model.TaskError {
 				for _, cause := range newTaskError(*t).causes {
-					writeServerError(s.env.Stdout, &cause, "")
+					s.out.say("")
+					writeError(s.out.w, cause.Code, cause.Message, cause.Action)
+					writeLogs(s.out.w, &cause)
 				}
 			}
 			return nil
@@ -104,13 +107,14 @@ func taskShow(s *session) *cobra.Command {
 
 func taskMonitor(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "monitor ID", Short: "Follow a task to its end", Args: args(1, 1),
+		Use: "monitor ID", Short: "Follow a task until it ends", Args: args(1, 1),
+		Example: "  pleiad task monitor 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			t, err := api.Task(ctx, args[0])
+			t, err := api.Tasks.Get(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			return s.finish(ctx, t, t.Entity.Kind+" "+t.Entity.ID)
+			return s.tasks.finish(ctx, t, t.Entity.Kind+" "+t.Entity.ID)
 		}),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,9 +15,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var vms = resource[model.VM]{
-	noun: "vm", short: "VMs, among them the nodes of clusters", scope: inProject, tasksOf: "vms",
-	head: func(v model.VM) ref { return ref{v.ID, v.Name} },
+var vms = resource[model.VM, client.VMs]{
+	noun: "vm", short: "Manage VMs", example: "web-1", scope: inProject,
+	client: func(c *client.Client) client.VMs { return c.VMs },
+	ref:    func(v model.VM) ref { return ref{v.ID, v.Name} },
 	columns: []column[model.VM]{
 		{"ID", func(v model.VM) string { return v.ID }},
 		{"Name", func(v model.VM) string { return v.Name }},
@@ -33,7 +35,7 @@ var vms = resource[model.VM]{
 		{"Disks", func(v model.VM) string {
 			disks := make([]string, len(v.AttachedDisks))
 			for i, d := range v.AttachedDisks {
-				disks[i] = strings.Join(strings.Fields(strings.Join([]string{d.Name, d.Kind, d.Flavor, numberText(d.CapacityGB) + " GB", d.Path, d.ID}, " ")), " ")
+				disks[i] = strings.Join(strings.Fields(strings.Join([]string{d.Name, d.Kind, d.Flavor, strconv.Itoa(d.CapacityGB) + " GB", d.Path, d.ID}, " ")), " ")
 			}
 			return strings.Join(disks, "\n")
 		}},
@@ -49,186 +51,168 @@ var vms = resource[model.VM]{
 		{"Cluster ID", func(v model.VM) string { return v.ClusterID }},
 		{"Role", func(v model.VM) string { return v.Role }},
 		{"Pool", func(v model.VM) string { return v.Pool }},
-		{"Error", func(v model.VM) string {
-			if v.Error == nil {
-				return ""
-			}
-			return v.Error.Error()
-		}},
+		{"Error", func(v model.VM) string { return errorText(v.Error) }},
 		{"Conditions", func(v model.VM) string { return conditionsText(v.Conditions) }},
 	},
 	state:  func(v model.VM) string { return string(v.State) },
-	list:   byID((*client.Client).VMs),
-	get:    byID((*client.Client).VM),
-	remove: byID((*client.Client).DeleteVM),
+	list:   client.VMs.List,
+	get:    client.VMs.Get,
+	remove: client.VMs.Delete,
+	tasks:  client.VMs.Tasks,
 }
 
+func init() { register(forTenants, vmCommand) }
+
 func vmCommand(s *session) *cobra.Command {
+	stop := vms.action(s, "stop", "Shut down a VM", client.VMs.Stop)
+	stop.Long = "Shut down a VM. If it is still running after 30 seconds, it is switched off."
+	suspend := vms.action(s, "suspend", "Suspend a VM", client.VMs.Suspend)
+	suspend.Long = "Suspend a VM. It keeps its memory until it is resumed."
 	return vms.command(s, vmCreate(s), vmNetworks(s), vmSetMetadata(s), vmSetTag(s), vmCreateImage(s), vmAttachISO(s), vmTicket(s),
-		vms.action(s, "detach-iso", "Take the disc out of a VM's drive", "Taking the disc out of", byID((*client.Client).DetachISO)),
-		vms.action(s, "start", "Start a VM", "Starting", byID((*client.Client).StartVM)),
-		vms.action(s, "stop", "Shut a VM down, by force if it does not within 30 seconds", "Stopping", byID((*client.Client).StopVM)),
-		vms.action(s, "restart", "Shut a VM down and start it", "Restarting", byID((*client.Client).RestartVM)),
-		vms.action(s, "suspend", "Have a VM stand still, its memory kept", "Suspending", byID((*client.Client).SuspendVM)),
-		vms.action(s, "resume", "Have a suspended VM go on", "Resuming", byID((*client.Client).ResumeVM)),
-		vmResize(s), vmDisk(s, "attach-disk", "Attach a persistent disk to a VM", (*client.Client).AttachDisk),
-		vmDisk(s, "detach-disk", "Detach a persistent disk from a VM", (*client.Client).DetachDisk))
+		vms.action(s, "detach-iso", "Eject the ISO image from a VM's drive", client.VMs.DetachISO),
+		vms.action(s, "start", "Start a VM", client.VMs.Start), stop,
+		vms.action(s, "restart", "Restart a VM", client.VMs.Restart), suspend,
+		vms.action(s, "resume", "Resume a suspended VM", client.VMs.Resume),
+		vmResize(s),
+		vmDisk(s, "attach-disk", "Attach a persistent disk to a VM", client.VMs.AttachDisk),
+		vmDisk(s, "detach-disk", "Detach a persistent disk from a VM", client.VMs.DetachDisk))
 }
 
 func vmResize(s *session) *cobra.Command {
-	c := &cobra.Command{
-		Use: "resize ID|NAME FLAVOR", Short: "Give a stopped VM another flavor", Args: args(2, 2),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			found, err := vms.find(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			task, err := api.ResizeVM(ctx, found.ID, model.VMResizeOperation{Flavor: args[1]})
-			if err != nil {
-				return err
-			}
-			return vms.created(ctx, s, task, found.Name)
-		}),
-	}
-	s.scopeFlags(c, inProject)
+	c := vms.objectCommand(s, "resize", "Change the flavor of a stopped VM", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := vms.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		task, err := api.VMs.Resize(ctx, found.ID, model.VMResizeOperation{Flavor: args[1]})
+		if err != nil {
+			return err
+		}
+		return vms.finish(ctx, s, task, found.Name)
+	})
+	c.Use, c.Args = "resize ID|NAME FLAVOR", args(2, 2)
+	c.Example += " large"
 	return c
 }
 
-// vmDisk is a command about one VM and one persistent disk.
-func vmDisk(s *session, name, short string, do func(*client.Client, context.Context, string, model.VMDiskOperation) (*model.Task, error)) *cobra.Command {
+// vmDisk returns a command that attaches or detaches a disk.
+func vmDisk(s *session, name, short string, send func(client.VMs, context.Context, string, model.VMDiskOperation) (*model.Task, error)) *cobra.Command {
 	var disk, path string
-	c := &cobra.Command{
-		Use: name + " ID|NAME", Short: short, Args: args(1, 1),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			vm, err := vms.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			if err := s.ask(question{flag: "disk", prompt: "Disk (id or name)", value: &disk}); err != nil {
-				return err
-			}
-			found, err := disks.resolve(ctx, s, disk)
-			if err != nil {
-				return err
-			}
-			op := model.VMDiskOperation{DiskID: found.ID}
-			if path != "" {
-				op.Arguments = map[string]string{"path": path}
-			}
-			task, err := do(api, ctx, vm.ID, op)
-			if err != nil {
-				return err
-			}
-			return s.finish(ctx, task, vm.Name)
-		}),
-	}
-	s.scopeFlags(c, inProject)
+	c := vms.objectCommand(s, name, short, func(ctx context.Context, api *client.Client, args []string) error {
+		vm, err := vms.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.ask(question{flag: "disk", prompt: "Disk (id or name)", value: &disk}); err != nil {
+			return err
+		}
+		found, err := disks.resolve(ctx, s, disk)
+		if err != nil {
+			return err
+		}
+		op := model.VMDiskOperation{DiskID: found.ID}
+		if path != "" {
+			op.Arguments = map[string]string{"path": path}
+		}
+		task, err := send(api.VMs, ctx, vm.ID, op)
+		if err != nil {
+			return err
+		}
+		return s.tasks.finish(ctx, task, vm.Name)
+	})
+	c.Example += " --disk data"
 	c.Flags().StringVarP(&disk, "disk", "d", "", "`ID|NAME` of the disk")
 	if name == "attach-disk" {
-		c.Flags().StringVar(&path, "path", "", "`PATH` at which a system container is to find it; /mnt/NAME when left out")
+		c.Flags().StringVar(&path, "path", "", "`PATH` where a system container mounts the disk (default /mnt/NAME)")
 	}
-	must(c.RegisterFlagCompletionFunc("disk", flagValues(disks, s)))
+	disks.completeFlag(s, c, "disk")
 	return c
 }
 
 func vmCreateImage(s *session) *cobra.Command {
 	var spec model.ImageCreateSpec
-	c := &cobra.Command{
-		Use: "create-image ID|NAME", Short: "Make an image of a stopped VM", Args: args(1, 1),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			vm, err := vms.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			err = s.ask(question{flag: "name", prompt: "Image name", value: &spec.Name},
-				question{flag: "image-replication", prompt: "Image replication (EAGER or ON_DEMAND)", value: &spec.ReplicationType, fallback: "EAGER"})
-			if err != nil {
-				return err
-			}
-			task, err := api.ImageOfVM(ctx, vm.ID, spec)
-			if err != nil {
-				return err
-			}
-			return images.created(ctx, s, task, spec.Name)
-		}),
-	}
-	s.scopeFlags(c, inProject)
-	c.Flags().StringVarP(&spec.Name, "name", "n", "", "image's `NAME`")
-	c.Flags().StringVarP(&spec.ReplicationType, "image-replication", "i", "", "EAGER, to all hosts at once, or ON_DEMAND")
-	must(c.RegisterFlagCompletionFunc("image-replication", cobra.FixedCompletions([]string{"EAGER", "ON_DEMAND"}, cobra.ShellCompDirectiveNoFileComp)))
+	c := vms.objectCommand(s, "create-image", "Create an image from a stopped VM", func(ctx context.Context, api *client.Client, args []string) error {
+		vm, err := vms.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		err = s.prompt.ask(question{flag: "name", prompt: "Image name", value: &spec.Name},
+			question{flag: "image-replication", prompt: "Image replication (EAGER or ON_DEMAND)", value: &spec.ReplicationType, fallback: "EAGER"})
+		if err != nil {
+			return err
+		}
+		task, err := api.VMs.CreateImage(ctx, vm.ID, spec)
+		if err != nil {
+			return err
+		}
+		return images.finish(ctx, s, task, spec.Name)
+	})
+	c.Example += " --name golden"
+	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the image")
+	addReplicationFlag(c, &spec.ReplicationType)
 	return c
 }
 
 func vmAttachISO(s *session) *cobra.Command {
 	var path, name string
-	c := &cobra.Command{
-		Use: "attach-iso ID|NAME", Short: "Put a disc into a VM's drive, where its host's VMs have one", Args: args(1, 1),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			vm, err := vms.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			if err := s.ask(question{flag: "path", prompt: "Path of the ISO file", value: &path}); err != nil {
-				return err
-			}
-			if name == "" {
-				name = filepath.Base(path)
-			}
-			task, err := s.upload(path, func(body io.Reader) (*model.Task, error) { return api.AttachISO(ctx, vm.ID, name, body) })
-			if err != nil {
-				return err
-			}
-			return s.finish(ctx, task, vm.Name)
-		}),
-	}
-	c.Flags().StringVarP(&path, "path", "p", "", "ISO `FILE`") // Photon's letter, which is the project's elsewhere
-	c.Flags().StringVarP(&name, "name", "n", "", "disc's `NAME`; that of the file when left out")
+	c := vms.unscopedCommand(s, "attach-iso", "Insert an ISO image into a VM's drive", func(ctx context.Context, api *client.Client, args []string) error {
+		vm, err := vms.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.ask(question{flag: "path", prompt: "Path of the ISO file", value: &path}); err != nil {
+			return err
+		}
+		if name == "" {
+			name = filepath.Base(path)
+		}
+		task, err := s.upload(path, func(body io.Reader) (*model.Task, error) { return api.VMs.AttachISO(ctx, vm.ID, name, body) })
+		if err != nil {
+			return err
+		}
+		return s.tasks.finish(ctx, task, vm.Name)
+	})
+	c.Long = "Insert an ISO image into a VM's drive. Not all hypervisors have drives."
+	c.Example += " --path debian.iso"
+	c.Flags().StringVarP(&path, "path", "p", "", "ISO `FILE`")
+	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the ISO image (default: name of the file)")
 	return c
 }
 
-var ticketColumns = []column[model.ConsoleTicket]{
+var consoleColumns = []column[model.ConsoleTicket]{
 	{"Host", func(t model.ConsoleTicket) string { return t.Host }},
-	{"Port", func(t model.ConsoleTicket) string { return numberText(t.Port) }},
+	{"Port", func(t model.ConsoleTicket) string { return strconv.Itoa(t.Port) }},
 	{"Ticket", func(t model.ConsoleTicket) string { return t.Ticket }},
 }
 
-// vmTicket shows a ticket for a VM's screen, which a task answers with.
 func vmTicket(s *session) *cobra.Command {
-	c := &cobra.Command{
-		Use: "mks-ticket ID|NAME", Short: "Get a ticket for a VM's screen, where its host's VMs have one", Args: args(1, 1),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			vm, err := vms.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			task, err := api.ConsoleTicket(ctx, vm.ID)
-			if err != nil {
-				return err
-			}
-			var ticket model.ConsoleTicket
-			if err := answerOf(task, &ticket); err != nil {
-				return err
-			}
-			return printObject(s, ticketColumns, ticket)
-		}),
-	}
-	s.scopeFlags(c, inProject)
+	c := vms.objectCommand(s, "mks-ticket", "Get a ticket for a VM's console", func(ctx context.Context, api *client.Client, args []string) error {
+		vm, err := vms.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		task, err := api.VMs.ConsoleTicket(ctx, vm.ID)
+		if err != nil {
+			return err
+		}
+		var ticket model.ConsoleTicket
+		if err := decodeResult(task, &ticket); err != nil {
+			return err
+		}
+		return printObject(s.out, consoleColumns, ticket)
+	})
+	c.Long = "Get a ticket for a VM's console. Not all hypervisors have consoles."
 	return c
 }
 
-// answerOf reads what a task answers with.
-func answerOf(task *model.Task, v any) error {
+// decodeResult decodes the result of a task into v.
+func decodeResult(task *model.Task, v any) error {
 	raw, err := json.Marshal(task.ResourceProperties)
 	if err != nil {
 		return err
 	}
 	if err := json.Unmarshal(raw, v); err != nil {
-		return fmt.Errorf("the answer of task %s: %w", task.ID, err)
+		return fmt.Errorf("decode the result of task %s: %w", task.ID, err)
 	}
 	return nil
 }
@@ -241,47 +225,48 @@ var connectionColumns = []column[model.NetworkConnection]{
 	{"IsConnected", func(n model.NetworkConnection) string { return n.IsConnected }},
 }
 
-// vmNetworks shows the connections of a VM, which a task answers with.
 func vmNetworks(s *session) *cobra.Command {
-	c := &cobra.Command{
-		Use: "networks ID|NAME", Short: "Show a VM's connections and addresses", Args: args(1, 1),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			vm, err := vms.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			task, err := api.VMNetworks(ctx, vm.ID)
-			if err != nil {
-				return err
-			}
-			done, err := s.follow(ctx, *task, vm.Name)
-			if err != nil {
-				return err
-			}
-			var networks model.VMNetworks
-			if err := answerOf(&done, &networks); err != nil {
-				return err
-			}
-			return printList(s, connectionColumns, networks.NetworkConnections, nil)
-		}),
-	}
-	s.scopeFlags(c, inProject)
-	return c
+	return vms.objectCommand(s, "networks", "Show the network connections of a VM", func(ctx context.Context, api *client.Client, args []string) error {
+		vm, err := vms.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		task, err := api.VMs.Networks(ctx, vm.ID)
+		if err != nil {
+			return err
+		}
+		done, err := s.tasks.follow(ctx, *task, vm.Name)
+		if err != nil {
+			return err
+		}
+		var networks model.VMNetworks
+		if err := decodeResult(&done, &networks); err != nil {
+			return err
+		}
+		return printList(s.out, connectionColumns, networks.NetworkConnections, nil)
+	})
 }
 
 func vmSetMetadata(s *session) *cobra.Command {
-	return vmNote(s, "set-metadata", "Replace a VM's metadata", "metadata", "m", "`NAME:VALUE` pairs, comma separated, or a JSON object of strings",
-		func(ctx context.Context, api *client.Client, id, text string) (*model.Task, error) {
-			metadata, err := parseVMMetadata(text)
-			if err != nil {
-				return nil, err
-			}
-			return api.SetVMMetadata(ctx, id, metadata)
-		})
+	var text string
+	c := vms.unscopedCommand(s, "set-metadata", "Replace the metadata of a VM", func(ctx context.Context, api *client.Client, args []string) error {
+		if err := s.prompt.ask(question{flag: "metadata", prompt: "Metadata (name:value, …)", value: &text}); err != nil {
+			return err
+		}
+		metadata, err := parseVMMetadata(text)
+		if err != nil {
+			return err
+		}
+		return vms.change(ctx, s, args[0], func(id string) (*model.Task, error) { return api.VMs.SetMetadata(ctx, id, metadata) })
+	})
+	c.Example += " --metadata owner:ada,stage:test"
+	c.Flags().StringVarP(&text, "metadata", "m", "", metadataUsage)
+	return c
 }
 
-// parseVMMetadata reads NAME:VALUE pairs, or a JSON object as Photon's clients write it.
+const metadataUsage = "`NAME:VALUE` pairs, comma separated, or a JSON object of strings"
+
+// parseVMMetadata parses NAME:VALUE pairs, or a JSON object as Photon's clients send it.
 func parseVMMetadata(text string) (map[string]string, error) {
 	if strings.HasPrefix(strings.TrimSpace(text), "{") {
 		return parseMetadata(text)
@@ -290,37 +275,19 @@ func parseVMMetadata(text string) (map[string]string, error) {
 }
 
 func vmSetTag(s *session) *cobra.Command {
-	return vmNote(s, "set-tag", "Add a tag to a VM", "tag", "t", "the `TAG`", func(ctx context.Context, api *client.Client, id, text string) (*model.Task, error) {
-		return api.AddVMTag(ctx, id, text)
+	var tag string
+	c := vms.unscopedCommand(s, "set-tag", "Add a tag to a VM", func(ctx context.Context, api *client.Client, args []string) error {
+		if err := s.prompt.ask(question{flag: "tag", prompt: "Tag", value: &tag}); err != nil {
+			return err
+		}
+		return vms.change(ctx, s, args[0], func(id string) (*model.Task, error) { return api.VMs.AddTag(ctx, id, tag) })
 	})
-}
-
-// vmNote is a command that has something noted of a VM, which a flag says.
-func vmNote(s *session, name, short, flag, letter, usage string, do func(context.Context, *client.Client, string, string) (*model.Task, error)) *cobra.Command {
-	var text string
-	c := &cobra.Command{
-		Use: name + " ID|NAME", Short: short, Args: args(1, 1),
-		ValidArgsFunction: vms.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			vm, err := vms.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			if err := s.ask(question{flag: flag, prompt: short, value: &text}); err != nil {
-				return err
-			}
-			task, err := do(ctx, api, vm.ID, text)
-			if err != nil {
-				return err
-			}
-			return s.finish(ctx, task, vm.Name)
-		}),
-	}
-	c.Flags().StringVarP(&text, flag, letter, "", usage)
+	c.Example += " --tag blue"
+	c.Flags().StringVarP(&tag, "tag", "t", "", "`TAG` to add")
 	return c
 }
 
-// addressOf returns a VM's first address.
+// addressOf returns the first IP address of a VM.
 func addressOf(v model.VM) string {
 	for _, n := range v.Networks {
 		if n.IPAddress != "" {
@@ -330,23 +297,17 @@ func addressOf(v model.VM) string {
 	return ""
 }
 
-// vmsOf returns a command that lists the VMs of an object.
-func vmsOf[T any](s *session, of resource[T], verb string, list func(*client.Client, context.Context, string) ([]model.VM, error)) *cobra.Command {
-	c := &cobra.Command{
-		Use: verb + " ID|NAME", Short: "List the VMs of a " + of.noun, Args: args(1, 1),
-		ValidArgsFunction: of.complete(s),
-		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			found, err := of.resolve(ctx, s, args[0])
-			if err != nil {
-				return err
-			}
-			all, err := list(api, ctx, found.ID)
-			if err != nil {
-				return err
-			}
-			return printList(s, vms.columns, all, vms.state)
-		}),
-	}
-	s.scopeFlags(c, of.scope)
-	return c
+// vmsOf returns the command that lists the VMs of a host or a cluster.
+func vmsOf[T, C any](s *session, r resource[T, C], list func(C, context.Context, string) ([]model.VM, error)) *cobra.Command {
+	return r.objectCommand(s, "list-vms", "List the VMs of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := r.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		all, err := list(r.client(api), ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		return vms.printAll(s.out, all)
+	})
 }

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// vmFlags are the flags of "vm create" that aren't fields of the spec as they are.
+// vmFlags are the flags of "vm create" that need parsing.
 type vmFlags struct {
 	image, disks, bootFlavor, environment, affinities, antiAffinities, networks, tags, metadata, userData string
 }
@@ -21,14 +22,16 @@ func vmCreate(s *session) *cobra.Command {
 	var spec model.VMCreateSpec
 	var flags vmFlags
 	c := &cobra.Command{
-		Use: "create", Short: "Create a VM, stopped", Args: args(0, 0),
-		Long: `Create a VM. It is stopped when it is there: start it with "pleiad vm start".
+		Use: "create", Short: "Create a VM", Args: args(0, 0),
+		Long: `Create a VM. Start it with "pleiad vm start".
 
---disks says its disks, comma separated: "NAME FLAVOR boot=true" is the one that it
-starts from, "NAME FLAVOR GB" an empty one. All of them go with the VM; what is to
-stay is put on persistent disks ("pleiad disk create", "pleiad vm attach-disk").`,
+--disks lists the disks of the VM. "NAME FLAVOR boot=true" is the disk that it boots from,
+"NAME FLAVOR GB" an empty one. They are deleted with the VM. Use a persistent disk for data
+that must outlive it: see "pleiad disk create" and "pleiad vm attach-disk".`,
+		Example: `  pleiad vm create --name web-1 --flavor small --image debian-12 --boot-disk-flavor ssd
+  pleiad vm create --name db-1 --flavor large --image debian-12 --disks 'root ssd boot=true, scratch ssd 20'`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			project, err := s.project(ctx)
+			project, err := s.scope.project(ctx)
 			if err != nil {
 				return err
 			}
@@ -40,41 +43,45 @@ stay is put on persistent disks ("pleiad disk create", "pleiad vm attach-disk").
 			if flags.bootFlavor == "" {
 				questions = append(questions, question{flag: "disks", prompt: "Disks (name flavor boot=true, name flavor GB, …)", value: &flags.disks})
 			}
-			if err := s.ask(questions...); err != nil {
+			if err := s.prompt.ask(questions...); err != nil {
 				return err
 			}
 			if err := flags.fill(ctx, s, &spec); err != nil {
 				return err
 			}
-			if err := s.confirm("Creating VM %s: flavor %s, %d disks", spec.Name, spec.Flavor, len(spec.AttachedDisks)); err != nil {
-				return err
-			}
-			task, err := api.CreateVM(ctx, project.ID, spec)
+			task, err := api.VMs.Create(ctx, project.ID, spec)
 			if err != nil {
 				return err
 			}
-			return vms.created(ctx, s, task, spec.Name)
+			return vms.finish(ctx, s, task, spec.Name)
 		}),
 	}
-	s.scopeFlags(c, inProject)
-	f := c.Flags()
-	f.StringVarP(&spec.Name, "name", "n", "", "VM's `NAME`")
-	f.StringVarP(&spec.Flavor, "flavor", "f", "", "`FLAVOR` of the VM")
-	f.StringVarP(&flags.image, "image", "i", "", "`ID|NAME` of the image that it starts from")
-	f.StringVarP(&flags.disks, "disks", "d", "", "`DISKS`: \"NAME FLAVOR boot=true\" or \"NAME FLAVOR GB\", comma separated")
-	f.StringVarP(&flags.bootFlavor, "boot-disk-flavor", "b", "", "`FLAVOR` of the disk that it starts from, where --disks has none")
-	f.StringVarP(&flags.environment, "environment", "e", "", "`NAME:VALUE` pairs of the environment inside, comma separated")
-	f.StringVarP(&flags.affinities, "affinities", "a", "", "`KIND:ID` pairs, comma separated: what the VM must be near; KIND is disk, datastore, host, portGroup or availabilityZone")
-	f.StringVar(&flags.antiAffinities, "anti-affinities", "", "`KIND:ID` pairs, comma separated: what it must be away from; KIND is vm, host or availabilityZone")
-	f.StringVarP(&flags.networks, "networks", "w", "", "`SUBNETS`, comma separated, one for each interface; the default one when left out")
-	f.StringVar(&flags.tags, "tags", "", "`TAGS`, comma separated")
-	f.StringVar(&flags.metadata, "metadata", "", "`NAME:VALUE` pairs, comma separated, or a JSON object of strings")
-	f.StringVar(&flags.userData, "user-data", "", "`FILE` with a document for the cloud-init of the image")
-	must(c.RegisterFlagCompletionFunc("image", flagValues(images, s)))
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
+		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the VM")
+		f.StringVarP(&spec.Flavor, "flavor", "f", "", "`FLAVOR` of the VM")
+		f.StringVarP(&flags.image, "image", "i", "", "`ID|NAME` of the image that the VM boots from")
+		f.StringVarP(&flags.bootFlavor, "boot-disk-flavor", "b", "", "`FLAVOR` of the boot disk, unless --disks has one")
+		f.StringVarP(&flags.disks, "disks", "d", "", "`DISKS`, comma separated: \"NAME FLAVOR boot=true\" or \"NAME FLAVOR GB\"")
+		f.StringVarP(&flags.networks, "networks", "w", "", "`SUBNETS`, comma separated, one for each network interface (default: the default subnet)")
+	})
+	flagGroup(c, "Configuration of the guest", func(f *pflag.FlagSet) {
+		f.StringVar(&flags.userData, "user-data", "", "`FILE` with user data for cloud-init")
+		f.StringVarP(&flags.environment, "environment", "e", "", "environment variables as `NAME:VALUE` pairs, comma separated")
+	})
+	flagGroup(c, "Labels", func(f *pflag.FlagSet) {
+		f.StringVar(&flags.tags, "tags", "", "`TAGS`, comma separated")
+		f.StringVar(&flags.metadata, "metadata", "", metadataUsage)
+	})
+	flagGroup(c, "Placement", func(f *pflag.FlagSet) {
+		f.StringVarP(&flags.affinities, "affinities", "a", "", "what the VM must be close to, as `KIND:ID` pairs, comma separated; KIND is disk, datastore, host, portGroup or availabilityZone")
+		f.StringVar(&flags.antiAffinities, "anti-affinities", "", "what the VM must be apart from, as `KIND:ID` pairs, comma separated; KIND is vm, host or availabilityZone")
+	})
+	s.scope.addFlags(c, inProject)
+	images.completeFlag(s, c, "image")
 	return c
 }
 
-// fill reads what the flags say into a spec.
+// fill parses the flags into a spec.
 func (f vmFlags) fill(ctx context.Context, s *session, spec *model.VMCreateSpec) error {
 	image, err := images.resolve(ctx, s, f.image)
 	if err != nil {
@@ -118,7 +125,7 @@ func (f vmFlags) fill(ctx context.Context, s *session, spec *model.VMCreateSpec)
 	return nil
 }
 
-// parseDisks reads --disks.
+// parseDisks parses --disks.
 func parseDisks(text string) ([]model.AttachedDiskCreateSpec, error) {
 	var disks []model.AttachedDiskCreateSpec
 	for _, item := range splitList(text) {
@@ -139,7 +146,7 @@ func parseDisks(text string) ([]model.AttachedDiskCreateSpec, error) {
 	return disks, nil
 }
 
-// parsePairs reads NAME:VALUE pairs; a value may have colons.
+// parsePairs parses NAME:VALUE pairs. A value may contain colons.
 func parsePairs(flag, text string) (map[string]string, error) {
 	var pairs map[string]string
 	for _, item := range splitList(text) {
@@ -155,7 +162,7 @@ func parsePairs(flag, text string) (map[string]string, error) {
 	return pairs, nil
 }
 
-// parseLocalities reads KIND:ID pairs.
+// parseLocalities parses KIND:ID pairs.
 func parseLocalities(flag, text string) ([]model.LocalitySpec, error) {
 	var all []model.LocalitySpec
 	for _, item := range splitList(text) {

@@ -12,51 +12,41 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Options say which server, and who we are.
+// Options configure a Client.
 type Options struct {
-	// Endpoints are the URLs of the server's replicas, e.g. https://pleiad:9443;
-	// at least one. A URL without a scheme is https.
+	// Endpoints are the URLs of the server's replicas, e.g. https://pleiad:9443.
+	// At least one is required. The default scheme is https.
 	Endpoints []string
-	// Token is the access token; requests go without one if it is empty.
+	// Token is the access token. If it is empty, requests carry none.
 	Token string
-	// RootCAs verify the server; nil means the machine's.
+	// RootCAs verify the server; nil means the root certificates of the machine.
 	RootCAs *x509.CertPool
 	// CAFingerprint is the SHA-256 of the server's CA certificate in hexadecimal,
-	// colons allowed. If it is set, RootCAs are not used.
+	// with or without colons. If it is set, RootCAs are ignored.
 	CAFingerprint string
 	// UserAgent is sent with each request; empty means "pleiad".
 	UserAgent string
-	// Timeout of a call; 0 means 90 seconds, more than the server takes to give up.
+	// Timeout of a call; 0 means 90 seconds, which is longer than the server's own timeout.
 	Timeout time.Duration
 }
 
 const (
 	defaultTimeout = 90 * time.Second
 	connectTimeout = 10 * time.Second
-	maxAnswer      = 16 << 20 // bytes of an answer: a full page of large objects
-	// answerPatience is how long a replica may take to begin its answer to what
-	// another could answer as well: longer than one that has lost its store takes to say so.
-	answerPatience = 15 * time.Second
-	// A connection that says nothing for pingAfter is asked whether it still is
-	// one: a replica that was cut off closes none.
-	pingAfter, pingPatience = 10 * time.Second, 5 * time.Second
+	maxAnswer      = 16 << 20 // bytes; a full page of large objects fits
+	// firstByteTimeout is how long a replica may take to start answering a read
+	// before the client asks another one. A replica that has lost its store reports
+	// that sooner.
+	firstByteTimeout = 15 * time.Second
+	// An idle connection is pinged, because a replica that is cut off from the
+	// network does not close its connections.
+	pingInterval, pingTimeout = 10 * time.Second, 5 * time.Second
 )
-
-// Client is a client of one installation.
-type Client struct {
-	endpoints []*endpoint
-	current   atomic.Int32 // the endpoint that answered last
-	token     string
-	userAgent string
-	timeout   time.Duration
-	patience  time.Duration // answerPatience
-}
 
 // endpoint is one replica.
 type endpoint struct {
@@ -65,12 +55,13 @@ type endpoint struct {
 	transport *http.Transport
 }
 
-// New makes a client. It connects to nothing.
+// New returns a client. It does not connect yet.
 func New(o Options) (*Client, error) {
 	if len(o.Endpoints) == 0 {
-		return nil, errors.New("no endpoint is given")
+		return nil, errors.New("at least one endpoint is required")
 	}
-	c := &Client{token: o.Token, userAgent: o.UserAgent, timeout: o.Timeout, patience: answerPatience}
+	c := &Client{token: o.Token, userAgent: o.UserAgent, timeout: o.Timeout, firstByte: firstByteTimeout}
+	c.newNouns()
 	if c.userAgent == "" {
 		c.userAgent = "pleiad"
 	}
@@ -95,11 +86,11 @@ func New(o Options) (*Client, error) {
 			IdleConnTimeout:       90 * time.Second,
 			MaxIdleConnsPerHost:   4,
 			ForceAttemptHTTP2:     true,
-			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingPatience},
+			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingInterval, PingTimeout: pingTimeout},
 		}
 		c.endpoints = append(c.endpoints, &endpoint{u, &http.Client{
 			Transport: transport,
-			// Our API has no redirects: one is another server's, which must not see the token.
+			// Our API never redirects. Another server must not see the token.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		}, transport})
 	}
@@ -120,20 +111,20 @@ func parseEndpoint(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" ||
 		strings.ContainsFunc(u.Hostname(), func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, fmt.Errorf("endpoint %q is not like https://host:port", text)
+		return nil, fmt.Errorf("endpoint %q must have the form https://host:port", text)
 	}
 	u.Path = strings.TrimRight(u.Path, "/")
 	return u, nil
 }
 
-// ResponseError is an answer that is not a success.
+// ResponseError is the server's refusal of a request.
 type ResponseError struct {
-	Status    int    // of HTTP
-	RequestID string // under which the server logged the request
+	Status    int    // HTTP status
+	RequestID string // identifies the request in the server's log
 	Cause     *model.Error
 }
 
-// Error is what the server said.
+// Error returns the server's message.
 func (e *ResponseError) Error() string { return e.Cause.Error() }
 
 // Unwrap returns the *model.Error.
@@ -143,15 +134,14 @@ func (e *ResponseError) Unwrap() error { return e.Cause }
 type request struct {
 	method, path string // path with query
 	header       http.Header
-	// body may be nil. A body that cannot be repeated has no rewind.
-	body   io.Reader
-	length int64 // of body; -1 if it is not known
+	body         io.Reader // may be nil
+	length       int64     // of body; -1 if unknown
+	// rewind returns the body from its start; nil if it can be read only once.
 	rewind func() io.Reader
 }
 
-// open sends a request to the endpoint that answered last, or to the next ones
-// while those cannot be reached or say that they cannot serve.
-// The answer is a success; its body must be closed.
+// open sends a request to the endpoint that answered last. If that one cannot be
+// reached or cannot serve, it tries the next. The caller closes the response's body.
 func (c *Client) open(ctx context.Context, r request) (*http.Response, error) {
 	first := int(c.current.Load())
 	var failures []error
@@ -178,9 +168,9 @@ func (c *Client) open(ctx context.Context, r request) (*http.Response, error) {
 func (c *Client) send(ctx context.Context, e *endpoint, r request) (*http.Response, error) {
 	target := e.url.String() + r.path
 	if r.method == http.MethodGet && len(c.endpoints) > 1 {
-		var begun func()
-		ctx, begun = withPatience(ctx, c.patience)
-		defer begun()
+		var answered func()
+		ctx, answered = withFirstByteTimeout(ctx, c.firstByte)
+		defer answered()
 	}
 	q, err := http.NewRequestWithContext(ctx, r.method, target, r.body)
 	if err != nil {
@@ -199,18 +189,18 @@ func (c *Client) send(ctx context.Context, e *endpoint, r request) (*http.Respon
 	return e.http.Do(q)
 }
 
-// withPatience returns a context that ends when the answer has not begun within
-// limit; begun says that it has, or that nobody waits any more.
-func withPatience(ctx context.Context, limit time.Duration) (_ context.Context, begun func()) {
+// withFirstByteTimeout returns a context that is cancelled after limit, unless answered is
+// called first. The response's body is read with the same context.
+func withFirstByteTimeout(ctx context.Context, limit time.Duration) (_ context.Context, answered func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(limit, func() {
 		cancel(fmt.Errorf("no answer within %s: %w", limit, context.DeadlineExceeded))
 	})
-	return ctx, func() { timer.Stop() } // the body is read with ctx
+	return ctx, func() { timer.Stop() }
 }
 
-// plain drops what http.Client puts around an error: method and URL, which say
-// nothing new after the endpoint.
+// plain removes the method and URL that http.Client adds to an error: the error
+// names the endpoint already.
 func plain(err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
@@ -219,9 +209,8 @@ func plain(err error) error {
 	return err
 }
 
-// repeatable reports whether a request that failed may be sent to another
-// endpoint: it changes nothing; it never left, since there was no connection; or
-// the server says that nothing was done.
+// repeatable reports whether a failed request may be sent to another endpoint:
+// if it is a read, if the connection failed, or if the server did nothing.
 func repeatable(r request, err error) bool {
 	if r.body != nil && r.rewind == nil {
 		return false
@@ -231,7 +220,7 @@ func repeatable(r request, err error) bool {
 		errors.Is(err, model.ErrorOf(model.CodeStoreUnavailable))
 }
 
-// responseError returns the error an answer carries and closes it; nil for a success.
+// responseError returns the error in a response and closes its body. It returns nil for a success.
 func responseError(response *http.Response) error {
 	if response.StatusCode < 300 {
 		return nil
@@ -240,14 +229,14 @@ func responseError(response *http.Response) error {
 	e := &ResponseError{Status: response.StatusCode, RequestID: response.Header.Get("REQUEST-ID"), Cause: &model.Error{}}
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
 	if err != nil || json.Unmarshal(body, e.Cause) != nil || e.Cause.Code == "" {
-		// Not our API: a proxy on the way, or another server altogether.
-		e.Cause = model.Errorf(model.CodeInternalError, "the server answered with HTTP status %s and no error of ours", response.Status).
+		// A proxy or another server answered.
+		e.Cause = model.Errorf(model.CodeInternalError, "unexpected response with HTTP status %s", response.Status).
 			WithAction("check that the endpoint is a Pleiad server and not a proxy")
 	}
 	return e
 }
 
-// call sends v as JSON, if it is not nil, and reads the answer into answer.
+// call sends v as JSON, unless it is nil, and decodes the response into answer.
 func (c *Client) call(ctx context.Context, method, path string, v, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -269,14 +258,14 @@ func (c *Client) call(ctx context.Context, method, path string, v, answer any) e
 	return decode(response, answer)
 }
 
-// decode reads an answer and closes it.
+// decode decodes a response and closes its body.
 func decode(response *http.Response, answer any) error {
 	body, err := readAnswer(response)
 	if err != nil {
 		return err
 	}
 	if err := json.Unmarshal(body, answer); err != nil {
-		return fmt.Errorf("the server's answer cannot be read: %w", err)
+		return fmt.Errorf("decode the server's response: %w", err)
 	}
 	return nil
 }
@@ -285,10 +274,10 @@ func readAnswer(response *http.Response) ([]byte, error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer+1))
 	if err != nil {
-		return nil, fmt.Errorf("the server's answer was cut off: %w", err)
+		return nil, fmt.Errorf("read the server's response: %w", err)
 	}
 	if len(body) > maxAnswer {
-		return nil, fmt.Errorf("the server's answer is larger than %d bytes", maxAnswer)
+		return nil, fmt.Errorf("the server's response is larger than %d bytes", maxAnswer)
 	}
 	return body, nil
 }
@@ -301,7 +290,7 @@ func get[T any](ctx context.Context, c *Client, path string) (*T, error) {
 	return v, nil
 }
 
-// change sends what answers a task.
+// change sends a request that the server answers with a task.
 func (c *Client) change(ctx context.Context, method, path string, spec any) (*model.Task, error) {
 	t := new(model.Task)
 	if err := c.call(ctx, method, path, spec, t); err != nil {
@@ -322,7 +311,7 @@ func (c *Client) remove(ctx context.Context, path string) (*model.Task, error) {
 	return c.change(ctx, http.MethodDelete, path, nil)
 }
 
-// at joins a path of segments, the odd ones being ids.
+// at returns the API's path with the given segments, escaped.
 func at(segments ...string) string {
 	var path strings.Builder
 	path.WriteString("/v1")

@@ -16,8 +16,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Every operation of the API's document has a method, which sends what the
-// document says.
+// TestMethodsCoverTheAPI checks that every operation in the OpenAPI document has a method, and
+// that the method sends a body if and only if the document has one.
 func TestMethodsCoverTheAPI(t *testing.T) {
 	raw, err := os.ReadFile("../api/testdata/openapi.json")
 	if err != nil {
@@ -33,7 +33,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	var mu sync.Mutex
-	called := map[string]bool{} // by operation
+	called := map[string]bool{} // by operation id
 	ca := newAuthority(t)
 	server := ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -47,10 +47,10 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 				continue
 			}
 			if (len(body) > 0) != (len(o.RequestBody) > 0) {
-				t.Errorf("%s: body %q, the document says %.60s", o.OperationID, body, o.RequestBody)
+				t.Errorf("%s: got body %q, want %.60s", o.OperationID, body, o.RequestBody)
 			}
 			if r.Header.Get("Authorization") != "Bearer admin" || r.Header.Get("User-Agent") != "pleiad" {
-				t.Errorf("%s: headers %v", o.OperationID, r.Header)
+				t.Errorf("%s: unexpected headers %v", o.OperationID, r.Header)
 			}
 			mu.Lock()
 			called[o.OperationID] = true
@@ -64,154 +64,166 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 	}))
 	c, ctx, id := ca.client(server.URL), t.Context(), "the id"
 	for _, call := range []func() error{
-		func() error { _, err := c.Auth(ctx); return err },
-		func() error { return c.Available(ctx) },
-		func() error { _, err := c.Info(ctx); return err },
-		func() error { _, err := c.Status(ctx); return err },
-		func() error { _, err := c.CreateToken(ctx, model.TokenCreateSpec{}); return err },
-		func() error { _, err := c.Tenants(ctx); return err },
-		func() error { _, err := c.Tenant(ctx, id); return err },
-		func() error { _, err := c.CreateTenant(ctx, model.TenantCreateSpec{}); return err },
-		func() error { _, err := c.DeleteTenant(ctx, id); return err },
-		func() error { _, err := c.ResourceTickets(ctx, id); return err },
-		func() error { _, err := c.ResourceTicket(ctx, id); return err },
-		func() error { _, err := c.CreateResourceTicket(ctx, id, model.ResourceTicketCreateSpec{}); return err },
-		func() error { _, err := c.UpdateResourceTicket(ctx, id, model.LimitsSpec{}); return err },
-		func() error { _, err := c.UpdateProject(ctx, id, model.LimitsSpec{}); return err },
-		func() error { _, err := c.DeleteResourceTicket(ctx, id); return err },
-		func() error { _, err := c.Projects(ctx, id); return err },
-		func() error { _, err := c.Project(ctx, id); return err },
-		func() error { _, err := c.CreateProject(ctx, id, model.ProjectCreateSpec{}); return err },
-		func() error { _, err := c.DeleteProject(ctx, id); return err },
-		func() error { _, err := c.Flavors(ctx); return err },
-		func() error { _, err := c.Flavor(ctx, id); return err },
-		func() error { _, err := c.CreateFlavor(ctx, model.FlavorCreateSpec{}); return err },
-		func() error { _, err := c.DeleteFlavor(ctx, id); return err },
-		func() error { _, err := c.Images(ctx); return err },
-		func() error { _, err := c.Image(ctx, id); return err },
-		func() error { _, err := c.CreateImage(ctx, "i", "EAGER", strings.NewReader("x")); return err },
-		func() error { _, err := c.DeleteImage(ctx, id); return err },
-		func() error { _, err := c.Zones(ctx); return err },
-		func() error { _, err := c.Zone(ctx, id); return err },
-		func() error { _, err := c.CreateZone(ctx, model.ZoneCreateSpec{}); return err },
-		func() error { _, err := c.DeleteZone(ctx, id); return err },
-		func() error { _, err := c.Hosts(ctx, id); return err },
-		func() error { _, err := c.Host(ctx, id); return err },
-		func() error { _, err := c.CreateHost(ctx, id, model.HostCreateSpec{}); return err },
-		func() error { _, err := c.DeleteHost(ctx, id); return err },
-		func() error { _, err := c.HostVMs(ctx, id); return err },
-		func() error { _, err := c.Datastores(ctx); return err },
-		func() error { _, err := c.Datastore(ctx, id); return err },
-		func() error { _, err := c.Replicas(ctx); return err },
-		func() error { _, err := c.Replica(ctx, id); return err },
-		func() error { _, err := c.Orphans(ctx); return err },
-		func() error { _, err := c.Orphan(ctx, id); return err },
-		func() error { _, err := c.RemoveOrphan(ctx, id); return err },
-		func() error { _, err := c.SealKeys(ctx); return err },
+		func() error { _, err := c.Auth.Info(ctx); return err },
+		func() error { return c.System.Available(ctx) },
+		func() error { _, err := c.System.Version(ctx); return err },
+		func() error { _, err := c.System.Status(ctx); return err },
+		func() error { _, err := c.Auth.CreateToken(ctx, model.TokenCreateSpec{}); return err },
+		func() error { _, err := c.Tenants.List(ctx); return err },
+		func() error { _, err := c.Tenants.Get(ctx, id); return err },
+		func() error { _, err := c.Tenants.Create(ctx, model.TenantCreateSpec{}); return err },
+		func() error { _, err := c.Tenants.Delete(ctx, id); return err },
+		func() error { _, err := c.ResourceTickets.List(ctx, id); return err },
+		func() error { _, err := c.ResourceTickets.Get(ctx, id); return err },
 		func() error {
-			body, err := c.Backup(ctx)
+			_, err := c.ResourceTickets.Create(ctx, id, model.ResourceTicketCreateSpec{})
+			return err
+		},
+		func() error { _, err := c.ResourceTickets.Update(ctx, id, model.LimitsSpec{}); return err },
+		func() error { _, err := c.Projects.Update(ctx, id, model.LimitsSpec{}); return err },
+		func() error { _, err := c.ResourceTickets.Delete(ctx, id); return err },
+		func() error { _, err := c.Projects.List(ctx, id); return err },
+		func() error { _, err := c.Projects.Get(ctx, id); return err },
+		func() error { _, err := c.Projects.Create(ctx, id, model.ProjectCreateSpec{}); return err },
+		func() error { _, err := c.Projects.Delete(ctx, id); return err },
+		func() error { _, err := c.Flavors.List(ctx); return err },
+		func() error { _, err := c.Flavors.Get(ctx, id); return err },
+		func() error { _, err := c.Flavors.Create(ctx, model.FlavorCreateSpec{}); return err },
+		func() error { _, err := c.Flavors.Delete(ctx, id); return err },
+		func() error { _, err := c.Images.List(ctx); return err },
+		func() error { _, err := c.Images.Get(ctx, id); return err },
+		func() error { _, err := c.Images.Create(ctx, "i", "EAGER", strings.NewReader("x")); return err },
+		func() error { _, err := c.Images.Delete(ctx, id); return err },
+		func() error { _, err := c.Zones.List(ctx); return err },
+		func() error { _, err := c.Zones.Get(ctx, id); return err },
+		func() error { _, err := c.Zones.Create(ctx, model.ZoneCreateSpec{}); return err },
+		func() error { _, err := c.Zones.Delete(ctx, id); return err },
+		func() error { _, err := c.Hosts.List(ctx, id); return err },
+		func() error { _, err := c.Hosts.Get(ctx, id); return err },
+		func() error { _, err := c.Hosts.Create(ctx, id, model.HostCreateSpec{}); return err },
+		func() error { _, err := c.Hosts.Delete(ctx, id); return err },
+		func() error { _, err := c.Hosts.VMs(ctx, id); return err },
+		func() error { _, err := c.Datastores.List(ctx); return err },
+		func() error { _, err := c.Datastores.Get(ctx, id); return err },
+		func() error { _, err := c.Replicas.List(ctx); return err },
+		func() error { _, err := c.Replicas.Get(ctx, id); return err },
+		func() error { _, err := c.Orphans.List(ctx); return err },
+		func() error { _, err := c.Orphans.Get(ctx, id); return err },
+		func() error { _, err := c.Orphans.Remove(ctx, id); return err },
+		func() error { _, err := c.System.SealKeys(ctx); return err },
+		func() error {
+			body, err := c.System.Backup(ctx)
 			if err != nil {
 				return err
 			}
 			return body.Close()
 		},
-		func() error { _, err := c.Subnets(ctx); return err },
-		func() error { _, err := c.Subnet(ctx, id); return err },
-		func() error { _, err := c.CreateSubnet(ctx, model.SubnetCreateSpec{}); return err },
-		func() error { _, err := c.DeleteSubnet(ctx, id); return err },
-		func() error { _, err := c.SetDefaultSubnet(ctx, id); return err },
-		func() error { _, err := c.Deployments(ctx); return err },
-		func() error { _, err := c.Deployment(ctx, id); return err },
-		func() error { _, err := c.DeploymentSize(ctx, id); return err },
-		func() error { _, err := c.DeploymentVMs(ctx, id); return err },
-		func() error { _, err := c.EnableClusterType(ctx, id, model.ClusterConfigurationSpec{}); return err },
-		func() error { _, err := c.DisableClusterType(ctx, id, model.ClusterConfigurationSpec{}); return err },
-		func() error { _, err := c.Clusters(ctx, id); return err },
-		func() error { _, err := c.Cluster(ctx, id); return err },
-		func() error { _, err := c.CreateCluster(ctx, id, model.ClusterCreateSpec{}); return err },
-		func() error { _, err := c.ResizeCluster(ctx, id, model.ClusterResizeOperation{}); return err },
+		func() error { _, err := c.Subnets.List(ctx); return err },
+		func() error { _, err := c.Subnets.Get(ctx, id); return err },
+		func() error { _, err := c.Subnets.Create(ctx, model.SubnetCreateSpec{}); return err },
+		func() error { _, err := c.Subnets.Delete(ctx, id); return err },
+		func() error { _, err := c.Subnets.SetDefault(ctx, id); return err },
+		func() error { _, err := c.Deployments.List(ctx); return err },
+		func() error { _, err := c.Deployments.Get(ctx, id); return err },
+		func() error { _, err := c.Deployments.Size(ctx, id); return err },
+		func() error { _, err := c.Deployments.VMs(ctx, id); return err },
 		func() error {
-			_, err := c.ChangeClusterVersion(ctx, id, model.ClusterChangeVersionOperation{})
+			_, err := c.Deployments.EnableClusterType(ctx, id, model.ClusterConfigurationSpec{})
 			return err
 		},
-		func() error { _, err := c.ResumeCluster(ctx, id); return err },
-		func() error { _, err := c.UpdateCluster(ctx, id, model.ClusterUpdateSpec{}); return err },
-		func() error { _, err := c.UpdateDeployment(ctx, id, model.DeploymentUpdateSpec{}); return err },
-		func() error { _, err := c.SuspendHost(ctx, id); return err },
-		func() error { _, err := c.ResumeHost(ctx, id); return err },
-		func() error { _, err := c.EnterMaintenance(ctx, id); return err },
-		func() error { _, err := c.ExitMaintenance(ctx, id); return err },
-		func() error { _, err := c.DeleteCluster(ctx, id); return err },
-		func() error { _, err := c.ClusterVMs(ctx, id); return err },
-		func() error { _, err := c.Kubeconfig(ctx, id); return err },
-		func() error { _, err := c.AccessFile(ctx, id, "ca.pem"); return err },
-		func() error { _, err := c.VMs(ctx, id); return err },
-		func() error { _, err := c.VM(ctx, id); return err },
-		func() error { _, err := c.PauseSystem(ctx, id); return err },
-		func() error { _, err := c.PauseBackgroundTasks(ctx, id); return err },
-		func() error { _, err := c.ResumeSystem(ctx, id); return err },
-		func() error { _, err := c.SetImageDatastores(ctx, id, nil); return err },
-		func() error { _, err := c.SyncHosts(ctx, id); return err },
-		func() error { _, err := c.SystemInfo(ctx); return err },
-		func() error { _, err := c.ProvisionHost(ctx, id); return err },
-		func() error { _, err := c.ResizeVM(ctx, id, model.VMResizeOperation{}); return err },
-		func() error { _, err := c.UpdateHost(ctx, id, model.HostUpdateSpec{}); return err },
-		func() error { _, err := c.SetHostZone(ctx, id, model.HostSetAvailabilityZoneOperation{}); return err },
-		func() error { _, err := c.PortGroups(ctx); return err },
-		func() error { _, err := c.PortGroup(ctx, id); return err },
-		func() error { _, err := c.UpdateSubnet(ctx, id, model.SubnetUpdateSpec{}); return err },
-		func() error { _, err := c.SetPortGroups(ctx, id, nil); return err },
-		func() error { _, err := c.TriggerMaintenance(ctx, id); return err },
-		func() error { _, err := c.SetSecurityGroups(ctx, "deployments", id, nil); return err },
-		func() error { _, err := c.CreateVM(ctx, id, model.VMCreateSpec{}); return err },
-		func() error { _, err := c.DeleteVM(ctx, id); return err },
-		func() error { _, err := c.StartVM(ctx, id); return err },
-		func() error { _, err := c.StopVM(ctx, id); return err },
-		func() error { _, err := c.RestartVM(ctx, id); return err },
-		func() error { _, err := c.SuspendVM(ctx, id); return err },
-		func() error { _, err := c.ResumeVM(ctx, id); return err },
-		func() error { _, err := c.AttachDisk(ctx, id, model.VMDiskOperation{}); return err },
-		func() error { _, err := c.DetachDisk(ctx, id, model.VMDiskOperation{}); return err },
-		func() error { _, err := c.SetVMMetadata(ctx, id, nil); return err },
-		func() error { _, err := c.AddVMTag(ctx, id, "t"); return err },
-		func() error { _, err := c.AttachISO(ctx, id, "d.iso", strings.NewReader("x")); return err },
-		func() error { _, err := c.DetachISO(ctx, id); return err },
-		func() error { _, err := c.ConsoleTicket(ctx, id); return err },
-		func() error { _, err := c.ImageOfVM(ctx, id, model.ImageCreateSpec{}); return err },
-		func() error { _, err := c.VMNetworks(ctx, id); return err },
-		func() error { _, err := c.Disks(ctx, id); return err },
-		func() error { _, err := c.Disk(ctx, id); return err },
-		func() error { _, err := c.CreateDisk(ctx, id, model.DiskCreateSpec{}); return err },
-		func() error { _, err := c.DeleteDisk(ctx, id); return err },
-		func() error { _, err := c.Tasks(ctx); return err },
-		func() error { _, err := c.Task(ctx, id); return err },
-		func() error { _, err := c.WaitTask(ctx, id, nil); return err },
+		func() error {
+			_, err := c.Deployments.DisableClusterType(ctx, id, model.ClusterConfigurationSpec{})
+			return err
+		},
+		func() error { _, err := c.Clusters.List(ctx, id); return err },
+		func() error { _, err := c.Clusters.Get(ctx, id); return err },
+		func() error { _, err := c.Clusters.Create(ctx, id, model.ClusterCreateSpec{}); return err },
+		func() error { _, err := c.Clusters.Resize(ctx, id, model.ClusterResizeOperation{}); return err },
+		func() error {
+			_, err := c.Clusters.ChangeVersion(ctx, id, model.ClusterChangeVersionOperation{})
+			return err
+		},
+		func() error { _, err := c.Clusters.Resume(ctx, id); return err },
+		func() error { _, err := c.Clusters.Update(ctx, id, model.ClusterUpdateSpec{}); return err },
+		func() error { _, err := c.Deployments.Update(ctx, id, model.DeploymentUpdateSpec{}); return err },
+		func() error { _, err := c.Hosts.Suspend(ctx, id); return err },
+		func() error { _, err := c.Hosts.Resume(ctx, id); return err },
+		func() error { _, err := c.Hosts.EnterMaintenance(ctx, id); return err },
+		func() error { _, err := c.Hosts.ExitMaintenance(ctx, id); return err },
+		func() error { _, err := c.Clusters.Delete(ctx, id); return err },
+		func() error { _, err := c.Clusters.VMs(ctx, id); return err },
+		func() error { _, err := c.Clusters.Kubeconfig(ctx, id); return err },
+		func() error { _, err := c.Clusters.AccessFile(ctx, id, "ca.pem"); return err },
+		func() error { _, err := c.VMs.List(ctx, id); return err },
+		func() error { _, err := c.VMs.Get(ctx, id); return err },
+		func() error { _, err := c.Deployments.Pause(ctx, id); return err },
+		func() error { _, err := c.Deployments.PauseBackgroundTasks(ctx, id); return err },
+		func() error { _, err := c.Deployments.Resume(ctx, id); return err },
+		func() error { _, err := c.Deployments.SetImageDatastores(ctx, id, nil); return err },
+		func() error { _, err := c.Deployments.SyncHosts(ctx, id); return err },
+		func() error { _, err := c.System.Info(ctx); return err },
+		func() error { _, err := c.Hosts.Provision(ctx, id); return err },
+		func() error { _, err := c.VMs.Resize(ctx, id, model.VMResizeOperation{}); return err },
+		func() error { _, err := c.Hosts.Update(ctx, id, model.HostUpdateSpec{}); return err },
+		func() error { _, err := c.Hosts.SetZone(ctx, id, model.HostSetAvailabilityZoneOperation{}); return err },
+		func() error { _, err := c.PortGroups.List(ctx); return err },
+		func() error { _, err := c.PortGroups.Get(ctx, id); return err },
+		func() error { _, err := c.Subnets.Update(ctx, id, model.SubnetUpdateSpec{}); return err },
+		func() error { _, err := c.Subnets.SetPortGroups(ctx, id, nil); return err },
+		func() error { _, err := c.Clusters.TriggerMaintenance(ctx, id); return err },
+		func() error { _, err := c.Deployments.SetSecurityGroups(ctx, id, nil); return err },
+		func() error { _, err := c.VMs.Create(ctx, id, model.VMCreateSpec{}); return err },
+		func() error { _, err := c.VMs.Delete(ctx, id); return err },
+		func() error { _, err := c.VMs.Start(ctx, id); return err },
+		func() error { _, err := c.VMs.Stop(ctx, id); return err },
+		func() error { _, err := c.VMs.Restart(ctx, id); return err },
+		func() error { _, err := c.VMs.Suspend(ctx, id); return err },
+		func() error { _, err := c.VMs.Resume(ctx, id); return err },
+		func() error { _, err := c.VMs.AttachDisk(ctx, id, model.VMDiskOperation{}); return err },
+		func() error { _, err := c.VMs.DetachDisk(ctx, id, model.VMDiskOperation{}); return err },
+		func() error { _, err := c.VMs.SetMetadata(ctx, id, nil); return err },
+		func() error { _, err := c.VMs.AddTag(ctx, id, "t"); return err },
+		func() error { _, err := c.VMs.AttachISO(ctx, id, "d.iso", strings.NewReader("x")); return err },
+		func() error { _, err := c.VMs.DetachISO(ctx, id); return err },
+		func() error { _, err := c.VMs.ConsoleTicket(ctx, id); return err },
+		func() error { _, err := c.VMs.CreateImage(ctx, id, model.ImageCreateSpec{}); return err },
+		func() error { _, err := c.VMs.Networks(ctx, id); return err },
+		func() error { _, err := c.Disks.List(ctx, id); return err },
+		func() error { _, err := c.Disks.Get(ctx, id); return err },
+		func() error { _, err := c.Disks.Create(ctx, id, model.DiskCreateSpec{}); return err },
+		func() error { _, err := c.Disks.Delete(ctx, id); return err },
+		func() error { _, err := c.Tasks.List(ctx); return err },
+		func() error { _, err := c.Tasks.Get(ctx, id); return err },
+		func() error { _, err := c.Tasks.Wait(ctx, id, nil); return err },
 	} {
 		if err := call(); err != nil {
 			t.Error(err)
 		}
 	}
-	for _, noun := range []string{"tenants", "resource-tickets", "projects", "flavors", "images", "availabilityzones", "hosts", "clusters", "vms", "disks"} {
-		if _, err := c.TasksOf(ctx, noun, id); err != nil {
+	for _, tasks := range []func(context.Context, string, ...Filter) ([]model.Task, error){
+		c.Tenants.Tasks, c.ResourceTickets.Tasks, c.Projects.Tasks, c.Flavors.Tasks, c.Images.Tasks,
+		c.Zones.Tasks, c.Hosts.Tasks, c.Clusters.Tasks, c.VMs.Tasks, c.Disks.Tasks,
+	} {
+		if _, err := tasks(ctx, id); err != nil {
 			t.Error(err)
 		}
 	}
-	for _, noun := range []string{"tenants", "projects", "images"} {
-		if _, err := c.RoleBindings(ctx, noun, id); err == nil {
-			t.Error("an object was taken for a list") // it is all that this server answers
+	for _, r := range []roles{c.Tenants.roles, c.Projects.roles, c.Images.roles} {
+		if _, err := r.RoleBindings(ctx, id); err == nil {
+			t.Errorf("%s: an object was accepted as a list", r.path) // this server answers only objects
 		}
-		_, set := c.SetRoleBindings(ctx, noun, id, nil)
-		_, change := c.ChangeRoleBinding(ctx, noun, id, model.RoleBindingDelta{})
+		_, set := r.SetRoleBindings(ctx, id, nil)
+		_, change := r.ChangeRoleBinding(ctx, id, model.RoleBindingDelta{})
 		if err := errors.Join(set, change); err != nil {
 			t.Error(err)
 		}
 	}
-	for _, noun := range []string{"tenants", "projects"} {
-		_, groups := c.SetSecurityGroups(ctx, noun, id, nil)
-		_, read := c.Quota(ctx, noun, id)
-		_, set := c.SetQuota(ctx, noun, id, nil)
-		_, update := c.UpdateQuota(ctx, noun, id, nil)
-		_, exclude := c.ExcludeQuota(ctx, noun, id, nil)
+	for _, q := range []quotas{c.Tenants.quotas, c.Projects.quotas} {
+		_, groups := securityGroups(q).SetSecurityGroups(ctx, id, nil)
+		_, read := q.Quota(ctx, id)
+		_, set := q.SetQuota(ctx, id, nil)
+		_, update := q.UpdateQuota(ctx, id, nil)
+		_, exclude := q.ExcludeQuota(ctx, id, nil)
 		if err := errors.Join(groups, read, set, update, exclude); err != nil {
 			t.Error(err)
 		}
@@ -222,6 +234,18 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 				t.Errorf("no method calls %s: %s %s", o.OperationID, method, path)
 			}
 		}
+	}
+}
+
+// TestAllHosts checks that the hosts of every deployment are listed.
+func TestAllHosts(t *testing.T) {
+	ca := newAuthority(t)
+	c := ca.client(ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		items := map[string]string{"/v1/deployments": `{"id":"a"},{"id":"b"}`, "/v1/deployments/a/hosts": `{"id":"1"}`, "/v1/deployments/b/hosts": `{"id":"2"}`}
+		_, _ = io.WriteString(w, `{"items":[`+items[r.URL.Path]+`]}`)
+	})).URL)
+	if hosts, err := c.Hosts.All(t.Context()); err != nil || len(hosts) != 2 || hosts[1].ID != "2" {
+		t.Errorf("got %v, %v; want hosts 1 and 2", hosts, err)
 	}
 }
 
@@ -246,22 +270,22 @@ func TestErrors(t *testing.T) {
 		}
 	}))
 	c := ca.client(server.URL)
-	_, err := c.Tenant(t.Context(), "refused")
+	_, err := c.Tenants.Get(t.Context(), "refused")
 	var answer *ResponseError
 	if !errors.As(err, &answer) || answer.Status != http.StatusNotFound || answer.RequestID != "r1" {
-		t.Errorf("error %#v", err)
+		t.Errorf("got %#v, want status 404 of request r1", err)
 	}
 	var cause *model.Error
 	if !errors.Is(err, model.ErrorOf(model.CodeTenantNotFound)) || !errors.As(err, &cause) || cause.Data["id"] != "refused" || cause.Action != "look again" {
-		t.Errorf("cause %#v", cause)
+		t.Errorf("got cause %#v, want what the server sent", cause)
 	}
 	for id, status := range map[string]int{"proxy": http.StatusBadGateway, "redirect": http.StatusFound} {
-		if _, err = c.Tenant(t.Context(), id); !errors.As(err, &answer) || answer.Status != status || strings.Contains(err.Error(), "html") {
+		if _, err = c.Tenants.Get(t.Context(), id); !errors.As(err, &answer) || answer.Status != status || strings.Contains(err.Error(), "html") {
 			t.Errorf("%s: %v", id, err)
 		}
 	}
 	for _, id := range []string{"nonsense", "cut"} {
-		if v, err := c.Tenant(t.Context(), id); err == nil || v != nil {
+		if v, err := c.Tenants.Get(t.Context(), id); err == nil || v != nil {
 			t.Errorf("%s: %v, %v", id, v, err)
 		}
 	}
@@ -273,7 +297,7 @@ func TestBadOptions(t *testing.T) {
 		{Endpoints: []string{"https://a?b=c"}}, {Endpoints: []string{"a"}, CAFingerprint: "abc"},
 	} {
 		if _, err := New(o); err == nil {
-			t.Errorf("%+v is accepted", o)
+			t.Errorf("%+v: got no error", o)
 		}
 	}
 	c, err := New(Options{Endpoints: []string{"host:9443/prefix/"}})
@@ -282,7 +306,7 @@ func TestBadOptions(t *testing.T) {
 	}
 }
 
-// A server that has pages without end, or whose links lead away, is not followed for ever.
+// TestListLinks checks that a list ends if a link leads to the same page or to another server.
 func TestListLinks(t *testing.T) {
 	ca := newAuthority(t)
 	page := ""
@@ -295,37 +319,37 @@ func TestListLinks(t *testing.T) {
 	}))
 	c := ca.client(server.URL)
 	page = "/v1/tenants?pageLink=2"
-	if items, err := c.Tenants(t.Context()); err != nil || len(items) != 2 || items[1].ID != "b" {
+	if items, err := c.Tenants.List(t.Context()); err != nil || len(items) != 2 || items[1].ID != "b" {
 		t.Errorf("%v, %v", items, err)
 	}
 	for range Each[model.Tenant](t.Context(), c, "/v1/tenants", Filter{"name", "x"}) {
-		break // an iteration may be left
+		break // leaving an iteration early is allowed
 	}
 	for _, page = range []string{"/v1/tenants", "https://elsewhere.invalid/v1/tenants", "@elsewhere.invalid/"} {
-		if _, err := c.Tenants(t.Context()); err == nil {
+		if _, err := c.Tenants.List(t.Context()); err == nil {
 			t.Errorf("link %q was followed", page)
 		}
 	}
 }
 
-// An endpoint that is gone is left for the next, and what may have changed
-// something is not sent twice.
+// TestSeveralEndpoints checks that the client tries the next endpoint if one does
+// not answer, and that it never sends a change twice.
 func TestSeveralEndpoints(t *testing.T) {
 	ca := newAuthority(t)
 	var mu sync.Mutex
 	var got []string
-	note := func(name string, r *http.Request) {
+	record := func(name string, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		mu.Lock()
 		defer mu.Unlock()
 		got = append(got, name+" "+r.Method+" "+string(body))
 	}
 	breaking := ca.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		note("breaking", r)
+		record("breaking", r)
 		panic(http.ErrAbortHandler)
 	}))
 	good := ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		note("good", r)
+		record("good", r)
 		_, _ = io.WriteString(w, "{}")
 	}))
 	gone := ca.serve(http.NotFoundHandler())
@@ -341,65 +365,64 @@ func TestSeveralEndpoints(t *testing.T) {
 	}
 
 	c := ca.client(gone.URL, good.URL)
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "a"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "a"}); err != nil {
 		t.Error(err)
 	}
-	expect("a change that could not be sent", `good POST {"name":"a"}`)
+	expect("change after a failed connection", `good POST {"name":"a"}`)
 	if c.current.Load() != 1 {
-		t.Error("the endpoint that answered is not preferred")
+		t.Error("the client does not prefer the endpoint that answered")
 	}
 
 	c = ca.client(breaking.URL, good.URL)
-	if _, err := c.Info(t.Context()); err != nil {
+	if _, err := c.System.Version(t.Context()); err != nil {
 		t.Error(err)
 	}
-	expect("a read", "breaking GET ", "good GET ")
+	expect("read", "breaking GET ", "good GET ")
 
 	c = ca.client(breaking.URL, good.URL)
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "a"}); err == nil || !strings.Contains(err.Error(), breaking.URL) {
-		t.Errorf("a change that may have arrived: %v", err)
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "a"}); err == nil || !strings.Contains(err.Error(), breaking.URL) {
+		t.Errorf("change on a broken connection: %v", err)
 	}
-	expect("a change", `breaking POST {"name":"a"}`)
+	expect("change on a broken connection", `breaking POST {"name":"a"}`)
 
-	// A server that has lost its store has done nothing.
+	// A server without its store has changed nothing, so the request may be sent again.
 	lost := ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		note("lost", r)
+		record("lost", r)
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = io.WriteString(w, `{"code":"StoreUnavailable","message":"lost touch"}`)
 	}))
 	c = ca.client(lost.URL, good.URL)
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "a"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "a"}); err != nil {
 		t.Error(err)
 	}
-	expect("a change that was declined", `lost POST {"name":"a"}`, `good POST {"name":"a"}`)
+	expect("change without a store", `lost POST {"name":"a"}`, `good POST {"name":"a"}`)
 	c = ca.client(lost.URL, gone.URL)
-	if _, err := c.Info(t.Context()); !errors.Is(err, model.ErrorOf(model.CodeStoreUnavailable)) {
-		t.Errorf("no server that can: %v", err)
+	if _, err := c.System.Version(t.Context()); !errors.Is(err, model.ErrorOf(model.CodeStoreUnavailable)) {
+		t.Errorf("got %v, want StoreUnavailable", err)
 	}
-	expect("a read that is declined", "lost GET ")
+	expect("read without a store", "lost GET ")
 
-	// One that takes the request and says nothing is not waited for, if another can
-	// answer as well.
+	// The client does not wait for a silent server if there is another one.
 	silent := ca.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		note("silent", r)
+		record("silent", r)
 		<-r.Context().Done()
 	}))
 	c = ca.client(silent.URL, good.URL)
-	c.patience = time.Second // the good one needs some, too
-	if _, err := c.Info(t.Context()); err != nil {
+	c.firstByte = time.Second // the good server needs some time, too
+	if _, err := c.System.Version(t.Context()); err != nil {
 		t.Error(err)
 	}
-	expect("a read that is not answered", "silent GET ", "good GET ")
+	expect("read from a silent server", "silent GET ", "good GET ")
 
 	c = ca.client(gone.URL)
-	if _, err := c.Info(t.Context()); err == nil || !strings.Contains(err.Error(), gone.URL) {
-		t.Errorf("no server: %v", err)
+	if _, err := c.System.Version(t.Context()); err == nil || !strings.Contains(err.Error(), gone.URL) {
+		t.Errorf("got %v, want an error that names %s", err, gone.URL)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	c = ca.client(good.URL, good.URL)
-	if _, err := c.Info(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("cancelled: %v", err)
+	if _, err := c.System.Version(ctx); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want context.Canceled", err)
 	}
-	expect("cancelled")
+	expect("cancelled read")
 }

@@ -1,32 +1,32 @@
-// Package client is the Go client of Pleiad's API, which our own CLI uses.
+// Package client is the Go client of Pleiad's API. The CLI is built on it.
 //
-// A Client has one method per operation of the API. Those that change something
-// answer the task that was recorded; FollowTask and WaitTask follow it to its
-// end. Lists return everything, page after page; Each goes through a list
-// without holding it.
+// A Client has one small client for each noun: c.Clusters.Create, c.VMs.Start. Methods that
+// change something return the task that the server recorded; c.Tasks.Wait and c.Tasks.Follow
+// follow it to its end. Lists are complete: the client reads page after page. The function
+// Each iterates over a list without loading all of it.
 //
 // # Trust
 //
-// A server is trusted by roots (Options.RootCAs, or the machine's), or by the
-// SHA-256 of its CA's certificate (Options.CAFingerprint): then the chain it
-// shows must include that certificate and verify against it. FetchCertificate
-// gets what there is to confirm before either is known.
+// A server is trusted either by root certificates (Options.RootCAs, or those of
+// the machine) or by the SHA-256 of its CA certificate (Options.CAFingerprint).
+// In the second case the chain that the server sends must contain that
+// certificate and verify against it. FetchCertificate returns what a user has
+// to confirm before either is known.
 //
 // # Errors
 //
-// What the server refuses is a *ResponseError, in whose chain is the server's
-// *model.Error: compare with errors.Is(err, model.ErrorOf(code)). Where no
-// answer came, the error is the network's, with the endpoint.
+// A refusal by the server is a *ResponseError that wraps the server's
+// *model.Error: compare it with errors.Is(err, model.ErrorOf(code)). If no
+// response arrived, the error is the network's and names the endpoint.
 //
 // # Several endpoints
 //
-// Replicas are tried in turn: an endpoint that cannot be reached, or says that
-// it has lost its store, is left for the next one. A request that may have arrived is repeated elsewhere only if it
-// changes nothing.
+// The client tries the replicas in turn. It moves to the next one if an endpoint
+// cannot be reached or reports that it has lost its store. A request that may
+// already have arrived is sent again only if it changes nothing.
 //
 // # Concurrency
 //
-// All methods may be called from many goroutines at once. The context bounds a
-// call; without a deadline of its own a call other than an upload or the
-// following of a task ends after Options.Timeout.
+// All methods are safe for concurrent use. Calls end after Options.Timeout,
+// except uploads, backups and following a task, which only the context limits.
 package client

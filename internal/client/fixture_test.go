@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// authority is a CA of the test's own.
+// authority is a CA for tests.
 type authority struct {
 	t    testing.TB
 	cert *x509.Certificate
@@ -47,8 +47,8 @@ func newKey(t testing.TB) *ecdsa.PrivateKey {
 	return key
 }
 
-// serving returns a certificate for 127.0.0.1, with the CA's behind it as our server shows it.
-func (a *authority) serving() tls.Certificate {
+// serverCertificate returns a certificate for 127.0.0.1, followed by that of the CA.
+func (a *authority) serverCertificate() tls.Certificate {
 	key := newKey(a.t)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "server"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
@@ -64,14 +64,14 @@ func (a *authority) serving() tls.Certificate {
 // serve starts a TLS server.
 func (a *authority) serve(h http.Handler) *httptest.Server {
 	s := httptest.NewUnstartedServer(h)
-	s.TLS = &tls.Config{Certificates: []tls.Certificate{a.serving()}}
+	s.TLS = &tls.Config{Certificates: []tls.Certificate{a.serverCertificate()}}
 	s.EnableHTTP2 = true
 	s.StartTLS()
 	a.t.Cleanup(s.Close)
 	return s
 }
 
-// client makes a client of servers that pins the CA.
+// client returns a client that pins the CA.
 func (a *authority) client(endpoints ...string) *Client {
 	c, err := New(Options{Endpoints: endpoints, Token: "admin", CAFingerprint: Fingerprint(a.cert)})
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// An endpoint that FuzzEndpoint accepts is an https URL of one host, and means
-// the same when it is written out.
+// FuzzEndpoint checks that an accepted endpoint is an https URL with a host, and
+// that parsing its text again gives the same URL.
 func FuzzEndpoint(f *testing.F) {
 	for _, s := range []string{
 		"https://100.64.0.1:8443", "100.64.0.1", "host", "host:8443/prefix/", "http://a", "https://a@b", "https://a?b", "https://a#b",
@@ -26,16 +26,15 @@ func FuzzEndpoint(f *testing.F) {
 			return
 		}
 		if u.Scheme != "https" || u.Hostname() == "" || strings.HasSuffix(u.Path, "/") {
-			t.Errorf("%q became %v", text, u)
+			t.Errorf("%q was parsed as %v", text, u)
 		}
 		if again, err := parseEndpoint(u.String()); err != nil || again.String() != u.String() {
-			t.Errorf("%q became %v and then %v, %v", text, u, again, err)
+			t.Errorf("%q was parsed as %v, and that as %v, %v", text, u, again, err)
 		}
 	})
 }
 
-// FuzzAnswer reads whatever a server, or what is in its place, may answer. An
-// answer that is no success is always an error with a code and words.
+// FuzzAnswer checks that any response other than a success becomes an error with a code and a message.
 func FuzzAnswer(f *testing.F) {
 	f.Add(200, []byte(`{"id":"1","state":"COMPLETED","steps":[{"errors":[{"code":"X"}]}]}`))
 	f.Add(404, []byte(`{"code":"TaskNotFound","message":"there is none","data":{"id":"1"}}`))
@@ -54,11 +53,11 @@ func FuzzAnswer(f *testing.F) {
 		if err != nil {
 			var e *model.Error
 			if !errors.As(err, &e) || e.Code == "" || e.Error() == "" {
-				t.Errorf("status %d is the error %+v", status, e)
+				t.Errorf("status %d: got %+v, want a code and a message", status, e)
 			}
 			return
 		}
 		var task model.Task
-		_ = decode(answer(), &task) // it may well be none; it must not panic
+		_ = decode(answer(), &task) // may fail, but must not panic
 	})
 }

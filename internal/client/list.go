@@ -10,15 +10,12 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Filter narrows a list: an object's field must have the value. The API's
-// document says which lists have which filters.
+// Filter selects the objects of a list whose field has the value. The OpenAPI
+// document names the filters of each list.
 type Filter struct{ Field, Value string }
 
-// ByName keeps the objects of that name.
-func ByName(name string) Filter { return Filter{"name", name} }
-
-// Each goes through a list of the API, page after page, e.g. that at
-// "/v1/tasks". An error ends it.
+// Each iterates over a list of the API, such as "/v1/tasks", page after page. It
+// stops after the first error.
 func Each[T any](ctx context.Context, c *Client, path string, filters ...Filter) iter.Seq2[T, error] {
 	query := url.Values{}
 	for _, f := range filters {
@@ -26,12 +23,12 @@ func Each[T any](ctx context.Context, c *Client, path string, filters ...Filter)
 			query.Set(f.Field, f.Value)
 		}
 	}
-	next := path
+	first := path
 	if len(query) > 0 {
-		next += "?" + query.Encode()
+		first += "?" + query.Encode()
 	}
 	return func(yield func(T, error) bool) {
-		for next := next; next != ""; {
+		for next := first; next != ""; {
 			page, err := get[model.ResourceList[T]](ctx, c, next)
 			if err != nil {
 				yield(*new(T), err)
@@ -42,9 +39,9 @@ func Each[T any](ctx context.Context, c *Client, path string, filters ...Filter)
 					return
 				}
 			}
-			// A link leads to where we are, or it is not our server's.
+			// The link must stay on the same server and must not lead back to this page.
 			if page.NextPageLink != "" && (!strings.HasPrefix(page.NextPageLink, "/") || page.NextPageLink == next) {
-				yield(*new(T), fmt.Errorf("the server's link to the next page, %q, leads elsewhere", page.NextPageLink))
+				yield(*new(T), fmt.Errorf("invalid link to the next page: %q", page.NextPageLink))
 				return
 			}
 			next = page.NextPageLink
@@ -52,7 +49,7 @@ func Each[T any](ctx context.Context, c *Client, path string, filters ...Filter)
 	}
 }
 
-// all is Each as a slice, which is empty and not nil when there is nothing.
+// all returns a complete list. An empty list is not nil.
 func all[T any](ctx context.Context, c *Client, path string, filters ...Filter) ([]T, error) {
 	items := []T{}
 	for item, err := range Each[T](ctx, c, path, filters...) {

@@ -17,13 +17,28 @@ import (
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 
-// operations is what these tests need of the server's operations; the rest panics.
+// operations implements the server operations that these tests use; the others panic.
 type operations struct {
-	api.Operations
+	api.Tenants
+	api.ResourceTickets
+	api.Projects
+	api.Roles
+	api.Flavors
+	api.Images
+	api.Zones
+	api.Hosts
+	api.Orphans
+	api.Subnets
+	api.Deployments
+	api.Clusters
+	api.VMs
+	api.Disks
+	api.Tasks
+
 	image    bytes.Buffer
 	imageErr chan error
-	// now is the task as it is, which a watch tells first; changes come after it.
-	now     model.Task
+	// current is the task that a watch reports first; changes follow.
+	current model.Task
 	changes chan model.Task
 }
 
@@ -37,7 +52,7 @@ func (o *operations) CreateImage(_ context.Context, name, replication string, bo
 }
 
 func (o *operations) WatchTask(ctx context.Context, _ string, changed func(model.Task) error) error {
-	if err := changed(o.now); err != nil {
+	if err := changed(o.current); err != nil {
 		return err
 	}
 	for {
@@ -59,31 +74,32 @@ type anyToken struct{ api.Authenticator }
 
 func (anyToken) Authenticate(_ context.Context, token string) (api.Principal, error) {
 	if token != "admin" {
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "not ours")
+		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "unknown token")
 	}
 	return api.Principal{Subject: "admin", Admin: true}, nil
 }
 
-// realServer is the API as it is, on a real store, and a client of it.
+// realServer serves the real API from a real store and returns a client for it.
 func realServer(t *testing.T) (*Client, *operations, *store.Store, *authority, string) {
 	st := storetest.Open(t)
 	ops := &operations{
-		imageErr: make(chan error, 1), now: model.Task{ID: "t", State: model.TaskQueued}, changes: make(chan model.Task),
+		imageErr: make(chan error, 1), current: model.Task{ID: "t", State: model.TaskQueued}, changes: make(chan model.Task),
 	}
 	ca := newAuthority(t)
 	server := ca.serve(api.New(api.Config{
-		Operations: ops, Authenticator: anyToken{},
-		Sources: api.Sources{
-			Flavors: api.Stored(st, store.Flavors, "kind"), Tasks: api.Stored(st, store.Tasks), Deployments: api.Stored(st, store.Deployments),
+		Services: api.Services{
+			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
+			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops,
 		},
+		Store: st, Authenticator: anyToken{},
 	}))
 	return ca.client(server.URL), ops, st, ca, server.URL
 }
 
 func TestListsAgainstTheServer(t *testing.T) {
 	c, _, st, _, _ := realServer(t)
-	if items, err := c.Flavors(t.Context()); err != nil || items == nil || len(items) != 0 {
-		t.Errorf("nothing: %v, %v", items, err)
+	if items, err := c.Flavors.List(t.Context()); err != nil || items == nil || len(items) != 0 {
+		t.Errorf("got %v, %v; want an empty list", items, err)
 	}
 	_, err := st.Update(t.Context(), "", func(tx *store.Tx) error {
 		for i := range 250 {
@@ -97,9 +113,9 @@ func TestListsAgainstTheServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	items, err := c.Flavors(t.Context())
+	items, err := c.Flavors.List(t.Context())
 	if err != nil || len(items) != 250 || items[249].Name != "f249" {
-		t.Errorf("%d items, %v", len(items), err)
+		t.Errorf("got %d items, %v; want 250", len(items), err)
 	}
 	n := 0
 	for f, err := range Each[model.Flavor](t.Context(), c, "/v1/flavors", Filter{"kind", model.FlavorVM}, Filter{"pageSize", "10"}) {
@@ -109,32 +125,32 @@ func TestListsAgainstTheServer(t *testing.T) {
 		n++
 	}
 	if n != 125 {
-		t.Errorf("%d flavors of VMs", n)
+		t.Errorf("got %d VM flavors, want 125", n)
 	}
-	if _, err := c.Flavor(t.Context(), "../tenants"); !errors.Is(err, model.ErrorOf(model.CodeFlavorNotFound)) {
-		t.Errorf("an id that is none: %v", err)
+	if _, err := c.Flavors.Get(t.Context(), "../tenants"); !errors.Is(err, model.ErrorOf(model.CodeFlavorNotFound)) {
+		t.Errorf("got %v, want FlavorNotFound", err)
 	}
 }
 
 func TestCreateImage(t *testing.T) {
 	c, ops, _, ca, url := realServer(t)
 	content := strings.Repeat("image", 200_000)
-	task, err := c.CreateImage(t.Context(), `no"de.tar`, "ON_DEMAND", strings.NewReader(content))
+	task, err := c.Images.Create(t.Context(), `no"de.tar`, "ON_DEMAND", strings.NewReader(content))
 	if err != nil || task.ID != `no"de.tar ON_DEMAND` || ops.image.String() != content || <-ops.imageErr != nil {
 		t.Fatalf("%+v, %v", task, err)
 	}
-	burnt := errors.New("the disk is on fire")
-	_, err = c.CreateImage(t.Context(), "a", "EAGER", io.MultiReader(strings.NewReader(content), failing{burnt}))
-	if !errors.Is(err, burnt) {
-		t.Errorf("error %v", err)
+	readError := errors.New("the disk is on fire")
+	_, err = c.Images.Create(t.Context(), "a", "EAGER", io.MultiReader(strings.NewReader(content), failing{readError}))
+	if !errors.Is(err, readError) {
+		t.Errorf("got %v, want the error of the reader", err)
 	}
 	if err := <-ops.imageErr; err == nil {
-		t.Error("the server took half an image for a whole one")
+		t.Error("the server accepted a truncated image")
 	}
-	if _, err := c.CreateImage(t.Context(), "a", "SOMETIMES", strings.NewReader(content)); !errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) {
-		t.Errorf("error %v", err)
+	if _, err := c.Images.Create(t.Context(), "a", "SOMETIMES", strings.NewReader(content)); !errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) {
+		t.Errorf("got %v, want InvalidEntity", err)
 	}
-	// What the token alone refuses is not sent.
+	// If the token is invalid, the client must not send the image.
 	stranger, err := New(Options{Endpoints: []string{url}, CAFingerprint: Fingerprint(ca.cert), Token: "guess"})
 	if err != nil {
 		t.Fatal(err)
@@ -142,11 +158,11 @@ func TestCreateImage(t *testing.T) {
 	defer stranger.Close()
 	var sent atomic.Int64
 	endless := readerFunc(func(p []byte) (int, error) { sent.Add(int64(len(p))); return len(p), nil })
-	if _, err := stranger.CreateImage(t.Context(), "a", "EAGER", endless); !errors.Is(err, model.ErrorOf(model.CodeInvalidAuthToken)) {
-		t.Errorf("error %v", err)
+	if _, err := stranger.Images.Create(t.Context(), "a", "EAGER", endless); !errors.Is(err, model.ErrorOf(model.CodeInvalidAuthToken)) {
+		t.Errorf("got %v, want InvalidAuthToken", err)
 	}
 	if sent.Load() > 0 {
-		t.Errorf("%d bytes were sent in vain", sent.Load())
+		t.Errorf("the client sent %d bytes with an invalid token", sent.Load())
 	}
 }
 
@@ -176,12 +192,12 @@ func TestFollowTask(t *testing.T) {
 		close(ops.changes)
 	}()
 	var seen []model.TaskState
-	task, err := c.WaitTask(t.Context(), "t", func(t model.Task) { seen = append(seen, t.State) })
+	task, err := c.Tasks.Wait(t.Context(), "t", func(t model.Task) { seen = append(seen, t.State) })
 	if err != nil || task.State != model.TaskCompleted || len(seen) != 3 {
 		t.Errorf("%+v, %v, seen %v", task, err, seen)
 	}
-	if _, err := c.WaitTask(t.Context(), "none", nil); !errors.Is(err, model.ErrorOf(model.CodeTaskNotFound)) {
-		t.Errorf("no such task: %v", err)
+	if _, err := c.Tasks.Wait(t.Context(), "none", nil); !errors.Is(err, model.ErrorOf(model.CodeTaskNotFound)) {
+		t.Errorf("got %v, want TaskNotFound", err)
 	}
 }
 
@@ -195,37 +211,37 @@ func TestFollowTaskThatFails(t *testing.T) {
 		}}
 		close(ops.changes)
 	}()
-	task, err := c.WaitTask(t.Context(), "t", nil)
+	task, err := c.Tasks.Wait(t.Context(), "t", nil)
 	if task == nil || !errors.Is(err, model.ErrorOf(model.CodeNodeNotReporting)) {
 		t.Errorf("%+v, %v", task, err)
 	}
 }
 
-// Following ends when the caller has enough.
-func TestFollowTaskIsLeft(t *testing.T) {
+// TestStopFollowing checks that Follow ends when the callback fails or the context is cancelled.
+func TestStopFollowing(t *testing.T) {
 	c, _, st, _, _ := realServer(t)
 	putTask(t, st, model.Task{ID: "t", State: model.TaskStarted})
 	stop := errors.New("enough")
-	if err := c.FollowTask(t.Context(), "t", func(model.Task) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("the caller's error became %v", err)
+	if err := c.Tasks.Follow(t.Context(), "t", func(model.Task) error { return stop }); !errors.Is(err, stop) {
+		t.Errorf("got %v, want the callback's error", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	if err := c.FollowTask(ctx, "t", func(model.Task) error { cancel(); return nil }); !errors.Is(err, context.Canceled) {
-		t.Errorf("cancelled: %v", err)
+	if err := c.Tasks.Follow(ctx, "t", func(model.Task) error { cancel(); return nil }); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
 
-// Where events don't come through, or the server is away for a moment, the task
-// is looked at from time to time.
+// TestFollowTaskByPolling checks that the client polls if a proxy swallows the
+// events, and continues after a short outage.
 func TestFollowTaskByPolling(t *testing.T) {
 	ca := newAuthority(t)
-	var looks, streams atomic.Int32
+	var polls, streams atomic.Int32
 	server := ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/events") {
 			streams.Add(1)
-			return // a proxy that swallows them
+			return // like a proxy that swallows the events
 		}
-		switch looks.Add(1) {
+		switch polls.Add(1) {
 		case 1:
 			_, _ = io.WriteString(w, `{"id":"t","state":"STARTED"}`)
 		case 2:
@@ -235,7 +251,7 @@ func TestFollowTaskByPolling(t *testing.T) {
 		}
 	}))
 	var seen []model.TaskState
-	task, err := ca.client(server.URL).WaitTask(t.Context(), "t", func(t model.Task) { seen = append(seen, t.State) })
+	task, err := ca.client(server.URL).Tasks.Wait(t.Context(), "t", func(t model.Task) { seen = append(seen, t.State) })
 	if err != nil || task.State != model.TaskCompleted || len(seen) != 2 || streams.Load() != 1 {
 		t.Errorf("%+v, %v, seen %v, %d streams", task, err, seen, streams.Load())
 	}

@@ -13,17 +13,16 @@ import (
 	"strings"
 )
 
-// ErrFingerprint is wrapped when a server shows no certificate with the
-// fingerprint that is insisted on.
-var ErrFingerprint = errors.New("the server does not show the certificate that was agreed on")
+// ErrFingerprint means that the server's certificate chain does not contain the pinned CA.
+var ErrFingerprint = errors.New("the server's CA is not the one that this client trusts")
 
-// Fingerprint is the SHA-256 of a certificate, in lower-case hexadecimal.
+// Fingerprint returns the SHA-256 of a certificate in lower-case hexadecimal.
 func Fingerprint(certificate *x509.Certificate) string {
 	sum := sha256.Sum256(certificate.Raw)
 	return hex.EncodeToString(sum[:])
 }
 
-// tlsConfig says how the server at host is verified.
+// tlsConfig returns the configuration that verifies the server at host.
 func tlsConfig(o Options, host string) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: o.RootCAs}
 	if o.CAFingerprint == "" {
@@ -31,10 +30,11 @@ func tlsConfig(o Options, host string) (*tls.Config, error) {
 	}
 	pin := strings.ToLower(strings.ReplaceAll(o.CAFingerprint, ":", ""))
 	if sum, err := hex.DecodeString(pin); err != nil || len(sum) != sha256.Size {
-		return nil, fmt.Errorf("CA fingerprint %q is not a SHA-256 of 64 hexadecimal digits", o.CAFingerprint)
+		return nil, fmt.Errorf("CA fingerprint %q must have 64 hexadecimal digits", o.CAFingerprint)
 	}
-	// The usual verification needs roots beforehand. VerifyConnection does the
-	// same with the certificate that was agreed on, for resumed sessions too.
+	// The standard verification needs the CA certificate, and we know only its
+	// fingerprint. VerifyConnection takes the CA from the chain and then verifies as
+	// usual. Unlike VerifyPeerCertificate, it also runs for resumed sessions.
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		for _, certificate := range state.PeerCertificates {
@@ -42,12 +42,12 @@ func tlsConfig(o Options, host string) (*tls.Config, error) {
 				return verify(state.PeerCertificates, certificate, host)
 			}
 		}
-		return fmt.Errorf("%w: none of SHA-256 %s", ErrFingerprint, pin)
+		return fmt.Errorf("%w: no certificate with SHA-256 %s", ErrFingerprint, pin)
 	}
 	return config, nil
 }
 
-// verify checks that the first of a chain is a certificate for host that root vouches for.
+// verify checks that the first certificate of a chain is valid for host and that root is its CA.
 func verify(chain []*x509.Certificate, root *x509.Certificate, host string) error {
 	roots, others := x509.NewCertPool(), x509.NewCertPool()
 	roots.AddCert(root)
@@ -58,24 +58,23 @@ func verify(chain []*x509.Certificate, root *x509.Certificate, host string) erro
 	return err
 }
 
-// Certificate is what a server shows before it is trusted.
+// Certificate holds the certificates of a server that is not trusted yet.
 type Certificate struct {
-	// CA is the certificate to trust: the last of the chain.
+	// CA is the last certificate of the chain, the one to trust.
 	CA *x509.Certificate
-	// Fingerprint is its SHA-256, in lower-case hexadecimal: what to show and confirm.
+	// Fingerprint is the SHA-256 of CA in lower-case hexadecimal, for the user to confirm.
 	Fingerprint string
-	// Leaf is the server's own.
+	// Leaf is the server's own certificate.
 	Leaf *x509.Certificate
 }
 
-// PEM returns the CA's certificate.
+// PEM returns the CA certificate in PEM.
 func (c Certificate) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.CA.Raw})
 }
 
-// FetchCertificate asks a server for its certificate, trusting nothing: no
-// request is sent. It fails if what the server shows would not do for this
-// endpoint even if it were trusted.
+// FetchCertificate returns the certificates of a server without trusting it: it
+// sends no request. It fails if the certificate is not valid for the endpoint.
 func FetchCertificate(ctx context.Context, endpoint string) (Certificate, error) {
 	u, err := parseEndpoint(endpoint)
 	if err != nil {
@@ -96,7 +95,7 @@ func FetchCertificate(ctx context.Context, endpoint string) (Certificate, error)
 	chain := conn.(*tls.Conn).ConnectionState().PeerCertificates
 	ca := chain[len(chain)-1]
 	if err := verify(chain, ca, u.Hostname()); err != nil {
-		return Certificate{}, fmt.Errorf("%s: the server's certificate is not good: %w", u, err)
+		return Certificate{}, fmt.Errorf("%s: invalid server certificate: %w", u, err)
 	}
 	return Certificate{CA: ca, Fingerprint: Fingerprint(ca), Leaf: chain[0]}, nil
 }

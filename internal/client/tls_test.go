@@ -23,25 +23,25 @@ func TestTrust(t *testing.T) {
 	roots, strangers := x509.NewCertPool(), x509.NewCertPool()
 	roots.AddCert(ca.cert)
 	strangers.AddCert(stranger.cert)
-	byName := strings.Replace(server.URL, "127.0.0.1", "localhost", 1) // which is not in the certificate
+	byName := strings.Replace(server.URL, "127.0.0.1", "localhost", 1) // the certificate has only the IP address
 	var unknown x509.UnknownAuthorityError
 	var hostname x509.HostnameError
 	isUnknown := func(err error) bool { return errors.As(err, &unknown) }
 	isHostname := func(err error) bool { return errors.As(err, &hostname) }
 	isFingerprint := func(err error) bool { return errors.Is(err, ErrFingerprint) }
 	for _, c := range []struct {
-		name string
-		o    Options
-		fits func(error) bool // nil: trusted
+		name  string
+		o     Options
+		wants func(error) bool // nil if the server must be trusted
 	}{
-		{"the right roots", Options{Endpoints: []string{server.URL}, RootCAs: roots}, nil},
-		{"the right pin", Options{Endpoints: []string{server.URL}, CAFingerprint: Fingerprint(ca.cert)}, nil},
-		{"the right pin as people write it", Options{Endpoints: []string{server.URL}, CAFingerprint: pki.FormatFingerprint(Fingerprint(ca.cert))}, nil},
-		{"other roots", Options{Endpoints: []string{server.URL}, RootCAs: strangers}, isUnknown},
-		{"the machine's roots", Options{Endpoints: []string{server.URL}}, isUnknown},
-		{"another pin", Options{Endpoints: []string{server.URL}, CAFingerprint: Fingerprint(stranger.cert)}, isFingerprint},
-		{"another host", Options{Endpoints: []string{byName}, CAFingerprint: Fingerprint(ca.cert)}, isHostname},
-		{"another host by roots", Options{Endpoints: []string{byName}, RootCAs: roots}, isHostname},
+		{"root CA", Options{Endpoints: []string{server.URL}, RootCAs: roots}, nil},
+		{"pinned CA", Options{Endpoints: []string{server.URL}, CAFingerprint: Fingerprint(ca.cert)}, nil},
+		{"pinned CA with colons", Options{Endpoints: []string{server.URL}, CAFingerprint: pki.FormatFingerprint(Fingerprint(ca.cert))}, nil},
+		{"other root CA", Options{Endpoints: []string{server.URL}, RootCAs: strangers}, isUnknown},
+		{"root CAs of the machine", Options{Endpoints: []string{server.URL}}, isUnknown},
+		{"other pinned CA", Options{Endpoints: []string{server.URL}, CAFingerprint: Fingerprint(stranger.cert)}, isFingerprint},
+		{"wrong host name with pinned CA", Options{Endpoints: []string{byName}, CAFingerprint: Fingerprint(ca.cert)}, isHostname},
+		{"wrong host name with root CA", Options{Endpoints: []string{byName}, RootCAs: roots}, isHostname},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			requests = 0
@@ -50,33 +50,33 @@ func TestTrust(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer client.Close()
-			err = client.Available(t.Context())
-			if c.fits == nil {
+			err = client.System.Available(t.Context())
+			if c.wants == nil {
 				if err != nil {
 					t.Error(err)
 				}
-			} else if !c.fits(err) || requests > 0 {
-				t.Errorf("%d requests, error %v", requests, err)
+			} else if !c.wants(err) || requests > 0 {
+				t.Errorf("got error %v after %d requests", err, requests)
 			}
 		})
 	}
 }
 
-// A server that shows the pinned certificate beside a chain of its own is not trusted.
-func TestBorrowedCA(t *testing.T) {
+// TestUnrelatedCA checks that a server is not trusted if it appends the pinned CA to an unrelated chain.
+func TestUnrelatedCA(t *testing.T) {
 	ca, stranger := newAuthority(t), newAuthority(t)
-	pair := stranger.serving()
+	pair := stranger.serverCertificate()
 	pair.Certificate = append(pair.Certificate, ca.cert.Raw)
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 	server.StartTLS()
 	defer server.Close()
 	var unknown x509.UnknownAuthorityError
-	if err := ca.client(server.URL).Available(t.Context()); !errors.As(err, &unknown) {
-		t.Errorf("error %v", err)
+	if err := ca.client(server.URL).System.Available(t.Context()); !errors.As(err, &unknown) {
+		t.Errorf("got %v, want an unknown authority", err)
 	}
 	if _, err := FetchCertificate(t.Context(), server.URL); !errors.As(err, &unknown) {
-		t.Errorf("error %v", err)
+		t.Errorf("FetchCertificate: got %v, want an unknown authority", err)
 	}
 }
 
@@ -93,15 +93,15 @@ func TestFetchCertificate(t *testing.T) {
 	}
 	var hostname x509.HostnameError
 	if _, err := FetchCertificate(t.Context(), strings.Replace(server.URL, "127.0.0.1", "localhost", 1)); !errors.As(err, &hostname) {
-		t.Errorf("another host: %v", err)
+		t.Errorf("got %v, want a host name error", err)
 	}
 	server.Close()
 	if _, err := FetchCertificate(t.Context(), server.URL); err == nil || !strings.Contains(err.Error(), server.URL) {
-		t.Errorf("no server: %v", err)
+		t.Errorf("got %v, want an error that names %s", err, server.URL)
 	}
 	plain := httptest.NewServer(http.NotFoundHandler())
 	defer plain.Close()
 	if _, err := FetchCertificate(t.Context(), strings.Replace(plain.URL, "http:", "https:", 1)); err == nil {
-		t.Error("a server without TLS has a certificate")
+		t.Error("got no error for a server without TLS")
 	}
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -6,6 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/orphans"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
@@ -13,238 +17,242 @@ import (
 )
 
 func TestPersistentDisk(t *testing.T) {
-	w, s := withVMs(t, "h1", "h2")
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
-	before := w.dump()
-	disk := w.done(s.CreateDisk(ctx, w.project, diskSpec("data", 20)))
-	if d := w.disk(disk); d.State != model.DiskDetached || d.Datastore == "" || d.Host == "" || len(d.VMs) != 0 {
-		t.Errorf("made: %+v", d)
+	before := w.Dump()
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpec("data", 20)))
+	if d := getDisk(w, disk); d.State != model.DiskDetached || d.Datastore == "" || d.Host == "" || len(d.VMs) != 0 {
+		t.Errorf("got new disk %+v, want it placed and detached", d)
 	}
-	w.settled()
-	near := w.vmSpec("first")
+	w.AuditHosts()
+	near := vmSpec(w, "first")
 	near.Affinities = []model.LocalitySpec{{Kind: "disk", ID: disk}}
-	first := w.done(s.CreateVM(ctx, w.project, near))
+	first := w.Done(s.VMs.CreateVM(ctx, w.Project, near))
 	near.Name = "second"
-	second := w.done(s.CreateVM(ctx, w.project, near))
+	second := w.Done(s.VMs.CreateVM(ctx, w.Project, near))
 	at := model.VMDiskOperation{DiskID: disk, Arguments: map[string]string{"path": "/var/lib/data"}}
-	w.done(s.AttachDisk(ctx, first, at))
-	if d, v := w.disk(disk), w.vm(first); d.State != model.DiskAttached || !slices.Equal(d.VMs, []string{first}) ||
+	w.Done(s.VMs.AttachDisk(ctx, first, at))
+	if d, v := getDisk(w, disk), getVM(w, first); d.State != model.DiskAttached || !slices.Equal(d.VMs, []string{first}) ||
 		v.Persistent(disk).State != model.DiskAttached || v.Persistent(disk).Path != "/var/lib/data" {
-		t.Errorf("attached: %+v to %+v", d, v)
+		t.Errorf("got disk %+v and VM %+v, want them attached at /var/lib/data", d, v)
 	}
-	_, err := s.AttachDisk(ctx, second, at)
-	refused(t, err, model.CodeStateError)
-	_, err = s.DeleteDisk(ctx, disk)
-	refused(t, err, model.CodeStateError)
-	_, err = s.DeleteVM(ctx, first)
-	refused(t, err, model.CodePersistentDiskAttached)
-	_, err = s.DetachDisk(ctx, second, at)
-	refused(t, err, model.CodeInvalidEntity)
-	w.settled()
-	w.done(s.DetachDisk(ctx, first, at))
-	if d, v := w.disk(disk), w.vm(first); d.State != model.DiskDetached || len(d.VMs) != 0 || v.Persistent(disk) != nil {
-		t.Errorf("detached: %+v from %+v", d, v)
+	_, err := s.VMs.AttachDisk(ctx, second, at)
+	controltest.Refused(t, err, model.CodeStateError)
+	_, err = s.Disks.DeleteDisk(ctx, disk)
+	controltest.Refused(t, err, model.CodeStateError)
+	_, err = s.VMs.DeleteVM(ctx, first)
+	controltest.Refused(t, err, model.CodePersistentDiskAttached)
+	_, err = s.VMs.DetachDisk(ctx, second, at)
+	controltest.Refused(t, err, model.CodeInvalidEntity)
+	w.AuditHosts()
+	w.Done(s.VMs.DetachDisk(ctx, first, at))
+	if d, v := getDisk(w, disk), getVM(w, first); d.State != model.DiskDetached || len(d.VMs) != 0 || v.Persistent(disk) != nil {
+		t.Errorf("got disk %+v and VM %+v, want them detached", d, v)
 	}
-	w.done(s.StartVM(ctx, second))
-	w.done(s.AttachDisk(ctx, second, at))
-	w.done(s.DetachDisk(ctx, second, at))
-	w.done(s.StopVM(ctx, second))
+	w.Done(s.VMs.StartVM(ctx, second))
+	w.Done(s.VMs.AttachDisk(ctx, second, at))
+	w.Done(s.VMs.DetachDisk(ctx, second, at))
+	w.Done(s.VMs.StopVM(ctx, second))
 	for _, id := range []string{first, second} {
-		w.done(s.DeleteVM(ctx, id))
+		w.Done(s.VMs.DeleteVM(ctx, id))
 	}
-	if d := w.disk(disk); d.State != model.DiskDetached {
-		t.Errorf("left: %+v", d)
+	if d := getDisk(w, disk); d.State != model.DiskDetached {
+		t.Errorf("after deleting the VMs: got disk %+v, want DETACHED", d)
 	}
-	w.done(s.DeleteDisk(ctx, disk))
-	w.settled()
-	same(t, before, w.dump())
+	w.Done(s.Disks.DeleteDisk(ctx, disk))
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }
 
-// A disk on another host moves to that of the VM which it is attached to, whatever
-// goes wrong on the way, and how often.
+// Attaching a disk to a VM on another host moves the disk. A failed move leaves it where it was.
 func TestDiskMoves(t *testing.T) {
-	w, s := withVMs(t, "h1", "h2")
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
-	before := w.dump()
+	before := w.Dump()
 	on := func(host string) []model.LocalitySpec { return []model.LocalitySpec{{Kind: "host", ID: host}} }
 	near := diskSpec("data", 20)
 	near.Affinities = on("h1")
-	disk := w.done(s.CreateDisk(ctx, w.project, near))
-	far := w.vmSpec("far")
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
+	far := vmSpec(w, "far")
 	far.Affinities = on("h2")
-	vm := w.done(s.CreateVM(ctx, w.project, far))
+	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, far))
 	op := model.VMDiskOperation{DiskID: disk}
 
 	for _, fault := range []sim.Call{{Host: "h1", Op: "ExportDisk"}, {Host: "h2", Op: "ImportDisk"}, {Host: "h2", Op: "AttachDisk"}} {
 		for _, moment := range []sim.Moment{sim.Before, sim.After} {
-			w.hooked(func(_ context.Context, c sim.Call, m sim.Moment) error {
+			w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
 				if c.Host == fault.Host && c.Op == fault.Op && m == moment {
-					return model.Errorf(model.CodeHypervisorError, "the host has a headache")
+					return model.Errorf(model.CodeHypervisorError, "injected failure")
 				}
 				return nil
 			})
-			if e := failedStep(t, w.finished(s.AttachDisk(ctx, vm, op))); e.Code != model.CodeHypervisorError {
-				t.Errorf("%s fails, and it says %v", fault.Op, &e)
+			if e := failedStep(t, w.Finished(s.VMs.AttachDisk(ctx, vm, op))); e.Code != model.CodeHypervisorError {
+				t.Errorf("%s failed: got %v, want HypervisorError", fault.Op, &e)
 			}
-			if d := w.disk(disk); d.Host != "h1" || d.State != model.DiskDetached || d.Moving != nil || len(d.VMs) > 0 || w.vm(vm).Persistent(disk) != nil {
-				t.Errorf("%s failed: %+v", fault.Op, d)
+			if d := getDisk(w, disk); d.Host != "h1" || d.State != model.DiskDetached || d.Moving != nil || len(d.VMs) > 0 || getVM(w, vm).Persistent(disk) != nil {
+				t.Errorf("%s failed: got disk %+v, want it detached on h1", fault.Op, d)
 			}
-			w.settled()
+			w.AuditHosts()
 		}
 	}
-	// What is on it shows in how often VMs have started with it.
-	local := w.vmSpec("local")
+	// A simulated disk's content is a boot count. Boot once to check that the move preserves it.
+	local := vmSpec(w, "local")
 	local.Affinities = on("h1")
-	first := w.done(s.CreateVM(ctx, w.project, local))
-	w.done(s.AttachDisk(ctx, first, op))
-	w.done(s.StartVM(ctx, first))
-	w.done(s.StopVM(ctx, first))
-	w.done(s.DetachDisk(ctx, first, op))
-	w.done(s.DeleteVM(ctx, first))
-	w.hooked(func(_ context.Context, c sim.Call, m sim.Moment) error {
+	first := w.Done(s.VMs.CreateVM(ctx, w.Project, local))
+	w.Done(s.VMs.AttachDisk(ctx, first, op))
+	w.Done(s.VMs.StartVM(ctx, first))
+	w.Done(s.VMs.StopVM(ctx, first))
+	w.Done(s.VMs.DetachDisk(ctx, first, op))
+	w.Done(s.VMs.DeleteVM(ctx, first))
+	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
 		if c.Host == "h1" && c.Op == "DeleteDisk" {
-			return model.Errorf(model.CodeHostUnreachable, "the host is slow of hearing")
+			return model.Errorf(model.CodeHostUnreachable, "injected timeout")
 		}
 		return nil
 	})
-	w.done(s.AttachDisk(ctx, vm, op))
-	if d := w.disk(disk); d.Host != "h2" || d.State != model.DiskAttached || d.Moving != nil {
-		t.Errorf("moved: %+v", d)
-	} else if seen := w.fleet.Host("h2").DiskSeen(d.Volume); seen != 1 {
-		t.Errorf("moved, it was seen %d times", seen)
+	w.Done(s.VMs.AttachDisk(ctx, vm, op))
+	if d := getDisk(w, disk); d.Host != "h2" || d.State != model.DiskAttached || d.Moving != nil {
+		t.Errorf("got disk %+v, want it attached on h2", d)
+	} else if seen := w.Fleet.Host("h2").DiskSeen(d.Volume); seen != 1 {
+		t.Errorf("got boot count %d on the moved disk, want 1", seen)
 	}
-	w.audit()
-	w.hooked(func(context.Context, sim.Call, sim.Moment) error { return nil })
-	l := w.hand()
-	l.look(t, w.hosts[0]) // sweeps what stayed there
-	w.settled()
-	w.done(s.DetachDisk(ctx, vm, op))
-	w.done(s.DeleteDisk(ctx, disk))
-	w.done(s.DeleteVM(ctx, vm))
-	w.settled()
-	same(t, before, w.dump())
+	w.Audit()
+	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
+	stepper := w.Step()
+	stepper.Check(w.Hosts[0]) // sweeps the old copy
+	w.AuditHosts()
+	w.Done(s.VMs.DetachDisk(ctx, vm, op))
+	w.Done(s.Disks.DeleteDisk(ctx, disk))
+	w.Done(s.VMs.DeleteVM(ctx, vm))
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }
 
-// What a server does that does not lead any more, and does not know it, is done to a
-// copy that nobody counts on: the one whose import was stopped half-way, and goes on
-// when another has moved the disk.
-func TestDeposedMove(t *testing.T) {
-	w, s := withVMs(t, "h1", "h2")
+// A former shard owner stalls during a disk import and continues after the new owner has finished the
+// move. It must affect only its own copy.
+func TestDiskMoveByStaleShardOwner(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
 	near := diskSpec("data", 20)
 	near.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
-	disk := w.done(s.CreateDisk(ctx, w.project, near))
-	far := w.vmSpec("far")
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
+	far := vmSpec(w, "far")
 	far.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h2"}}
-	vm := w.done(s.CreateVM(ctx, w.project, far))
-	inside, goOn := make(chan struct{}), make(chan struct{})
-	arm, is := once("ImportDisk", sim.After)
+	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, far))
+	inside, proceed := make(chan struct{}), make(chan struct{})
+	arm, matches := matchOnce("ImportDisk", sim.After)
 	arm()
-	w.hooked(func(ctx context.Context, c sim.Call, m sim.Moment) error {
-		if is(c, m) {
+	w.SetHook(func(ctx context.Context, c sim.Call, m sim.Moment) error {
+		if matches(c, m) {
 			close(inside)
-			<-goOn
+			<-proceed
 			return model.Errorf(model.CodeHypervisorError, "the disk is full")
 		}
 		return nil
 	})
-	task, err := s.AttachDisk(ctx, vm, model.VMDiskOperation{DiskID: disk})
+	task, err := s.VMs.AttachDisk(ctx, vm, model.VMDiskOperation{DiskID: disk})
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-inside // the first server stands still, and another takes over
-	l := w.hand()
-	if err := l.work(ctx, w.vm(vm)); err != nil {
+	<-inside // the first replica is stalled; another takes over
+	stepper := w.Step()
+	if _, err := stepper.Reconcile(ctx, "work", vm); err != nil {
 		t.Fatal(err)
 	}
-	close(goOn)
-	w.done(task, nil)
-	w.stop() // when the first has done all that it does
-	d := w.disk(disk)
-	if d.State != model.DiskAttached || d.Host != "h2" || w.fleet.Host("h2").DiskSeen(d.Volume) != 0 {
-		t.Errorf("the disk is %+v; host h2 has %v", d, w.fleet.Host("h2").DiskIDs())
+	close(proceed)
+	w.Done(task, nil)
+	w.Stop() // wait for the first replica to finish
+	d := getDisk(w, disk)
+	if d.State != model.DiskAttached || d.Host != "h2" || w.Fleet.Host("h2").DiskSeen(d.Volume) != 0 {
+		t.Errorf("got disk %+v and volumes %v on h2, want it attached and present there", d, w.Fleet.Host("h2").DiskIDs())
 	}
-	if left := w.fleet.Host("h1").DiskIDs(); len(left) > 0 {
-		t.Errorf("host h1 has %v", left)
+	if left := w.Fleet.Host("h1").DiskIDs(); len(left) > 0 {
+		t.Errorf("got volumes %v on h1, want none", left)
 	}
 }
 
-// After a restore the record may say that a disk is where it was before it moved: what
-// is on the host that has it now is held, and never removed unasked.
-func TestRestoreForgetsMove(t *testing.T) {
-	w, s := withVMs(t, "h1", "h2")
+// A restored backup may predate a disk's move. The volume on the new host then becomes a held orphan,
+// which is never removed automatically.
+func TestRestoreKeepsMovedDisk(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
 	near := diskSpec("data", 20)
 	near.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
-	disk := w.done(s.CreateDisk(ctx, w.project, near))
-	was := w.disk(disk)
-	d, _, err := w.fleet.Connect(ctx, hypervisor.Target{Address: "h2"})
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
+	original := getDisk(w, disk)
+	d, _, err := w.Fleet.Connect(ctx, hypervisor.Target{Address: "h2"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	moved := hypervisor.DiskSpec{ID: newID(), Name: "data", Size: gib, Datastore: "default", Owner: w.id.ID}
+	moved := hypervisor.DiskSpec{ID: tasks.NewID(), Name: "data", Size: controltest.GiB, Datastore: "default", Owner: w.ID.ID}
 	if err := d.CreateDisk(ctx, moved); err != nil {
 		t.Fatal(err)
 	}
-	w.fleet.Host("h1").RemoveDisk(was.Volume)
-	w.clock.advance(time.Minute)
-	w.update(func(tx *store.Tx) error {
-		return store.Restores.Put(tx, &model.Restore{ID: newID(), BackupTime: was.CreatedTime, Time: w.clock.now().UnixMilli()})
+	w.Fleet.Host("h1").RemoveDisk(original.Volume)
+	w.Clock.Advance(time.Minute)
+	w.Update(func(tx *store.Tx) error {
+		return store.Restores.Put(tx, &model.Restore{ID: tasks.NewID(), BackupTime: original.CreatedTime, Time: w.Clock.Now().UnixMilli()})
 	})
-	l := w.hand()
+	stepper := w.Step()
 	for range 3 {
-		l.look(t, w.hosts[0])
-		l.look(t, w.hosts[1])
-		w.clock.advance(2 * orphanGrace)
+		stepper.Check(w.Hosts[0])
+		stepper.Check(w.Hosts[1])
+		w.Clock.Advance(2 * orphans.Grace)
 	}
-	if ids := w.fleet.Host("h2").DiskIDs(); len(ids) != 1 {
-		t.Errorf("host h2 has %v", ids)
+	if ids := w.Fleet.Host("h2").DiskIDs(); len(ids) != 1 {
+		t.Errorf("got volumes %v on h2, want 1", ids)
 	}
-	if o := w.orphans(); len(o) != 1 || !o[0].Held {
-		t.Errorf("orphans: %+v", o)
+	if o := listOrphans(w); len(o) != 1 || !o[0].Held {
+		t.Errorf("got orphans %+v, want one held orphan", o)
 	}
 }
 
-// An orphan is one host's, and what it holds stays taken until that host says that it
-// is gone.
-func TestDiskLeftAndOrphan(t *testing.T) {
+// A deleted disk has copies on two hosts. Its orphan belongs to one of them, and keeps its reservation
+// until that host confirms the removal.
+func TestOrphanedDiskWithOldCopy(t *testing.T) {
 	t.Parallel()
-	w, s := withVMs(t, "h1", "h2")
+	w, s := setUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
-	before := w.dump()
+	before := w.Dump()
 	near := diskSpec("data", 20)
 	near.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
-	disk := w.done(s.CreateDisk(ctx, w.project, near))
-	far := w.vmSpec("far")
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
+	far := vmSpec(w, "far")
 	far.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h2"}}
-	vm := w.done(s.CreateVM(ctx, w.project, far))
-	w.hooked(func(_ context.Context, c sim.Call, m sim.Moment) error {
+	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, far))
+	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
 		if c.Host == "h1" && c.Op == "DeleteDisk" {
-			return model.Errorf(model.CodeHypervisorError, "not now")
+			return model.Errorf(model.CodeHypervisorError, "injected failure")
 		}
 		return nil
 	})
 	op := model.VMDiskOperation{DiskID: disk}
-	w.done(s.AttachDisk(ctx, vm, op))
-	w.done(s.DetachDisk(ctx, vm, op))
-	w.fleet.Host("h2").SetDown(true)
-	task, err := s.DeleteDisk(ctx, disk)
+	w.Done(s.VMs.AttachDisk(ctx, vm, op))
+	w.Done(s.VMs.DetachDisk(ctx, vm, op))
+	w.Fleet.Host("h2").SetDown(true)
+	task, err := s.Disks.DeleteDisk(ctx, disk)
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(w, store.Disks, func() bool { return model.ConditionOf(w.disk(disk).Conditions, conditionDeleted).Status == "False" })
-	w.clock.advance(2 * orphanAfter)
-	w.done(task, nil)
-	w.audit()
-	w.hooked(func(context.Context, sim.Call, sim.Moment) error { return nil })
-	l := w.hand()
-	l.look(t, w.hosts[0])
-	w.clock.advance(2 * orphanGrace)
-	l.look(t, w.hosts[0])
-	w.audit()
-	w.fleet.Host("h2").SetDown(false)
-	await(w, store.Orphans, func() bool { return len(w.orphans()) == 0 })
-	w.done(s.DeleteVM(ctx, vm))
-	w.settled()
-	same(t, before, w.dump())
+	controltest.Await(w, store.Disks, "the disk deletion to fail", func() bool {
+		return model.ConditionOf(getDisk(w, disk).Conditions, hosts.ConditionDeleted).Status == "False"
+	})
+	w.Clock.Advance(2 * hosts.OrphanAfter)
+	w.Done(task, nil)
+	w.Audit()
+	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
+	stepper := w.Step()
+	stepper.Check(w.Hosts[0])
+	w.Clock.Advance(2 * orphans.Grace)
+	stepper.Check(w.Hosts[0])
+	w.Audit()
+	w.Fleet.Host("h2").SetDown(false)
+	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+	w.Done(s.VMs.DeleteVM(ctx, vm))
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -8,27 +8,28 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Eight threads create clusters on 10,000 hosts: each node's host is chosen, and
-// quota, capacity and addresses are taken and recorded, durably, before the
-// answer. Photon Controller's figure, for the choice alone, was 1,904/s.
+// Eight goroutines create clusters on 10,000 hosts. Each request places its nodes and durably reserves
+// quota, capacity and addresses. Photon Controller reported 1,904/s for placement alone.
 func BenchmarkPlaceCommitted(b *testing.B) {
 	for _, workers := range []int{2, 9} {
 		b.Run(fmt.Sprintf("cluster-of-%d", 1+workers), func(b *testing.B) {
-			w := newWorld(b, func(w *world) { w.opts.UnsafeNoFsync = false })
-			s := w.start()
-			w.setUp(s, memory(8e6), "h1")
-			w.stop() // nothing but the creates is to be measured
-			w.manyHosts(10_000)
-			c := w.controller("bench")
-			if err := c.readFleet(); err != nil {
+			w := controltest.New(b, func(w *controltest.World) { w.Opts.UnsafeNoFsync = false })
+			s := w.Start()
+			w.SetUp(s, controltest.Memory(8e6), "h1")
+			w.Stop() // measure only the requests, not reconciliation
+			cloneHosts(w, 10_000)
+			c := w.Controller("bench")
+			if err := c.Ledger.Refresh(); err != nil {
 				b.Fatal(err)
 			}
-			w.update(func(tx *store.Tx) error {
-				n, err := store.Subnets.Get(tx, w.subnet)
+			w.Update(func(tx *store.Tx) error {
+				n, err := store.Subnets.Get(tx, w.Subnet)
 				if err != nil {
 					return err
 				}
@@ -40,7 +41,7 @@ func BenchmarkPlaceCommitted(b *testing.B) {
 			b.ResetTimer()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					if _, err := c.CreateCluster(context.Background(), w.project, clusterSpec(fmt.Sprintf("c%d", n.Add(1)), workers)); err != nil {
+					if _, err := c.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec(fmt.Sprintf("c%d", n.Add(1)), workers)); err != nil {
 						b.Error(err)
 						return
 					}
@@ -51,20 +52,20 @@ func BenchmarkPlaceCommitted(b *testing.B) {
 	}
 }
 
-// manyHosts records copies of the first host as if they had been registered.
-func (w *world) manyHosts(n int) {
-	w.t.Helper()
-	first, err := store.Hosts.Get(w.store, w.hosts[0])
+// cloneHosts stores copies of the first host until there are n hosts.
+func cloneHosts(w *controltest.World, n int) {
+	w.T.Helper()
+	first, err := store.Hosts.Get(w.Store, w.Hosts[0])
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	const batch = 500 // what a transaction can hold
+	const batch = 500 // fits in one transaction
 	for from := 1; from < n; from += batch {
-		w.update(func(tx *store.Tx) error {
+		w.Update(func(tx *store.Tx) error {
 			for i := from; i < min(n, from+batch); i++ {
 				h := *first
 				h.ID, h.Address = fmt.Sprintf("host-%d", i), fmt.Sprintf("address-%d", i)
-				if err := errors.Join(store.Hosts.Put(tx, &h), hostUsages.Put(tx, &model.HostUsage{HostID: h.ID})); err != nil {
+				if err := errors.Join(store.Hosts.Put(tx, &h), ledger.HostUsages.Put(tx, &model.HostUsage{HostID: h.ID})); err != nil {
 					return err
 				}
 			}

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -15,108 +16,109 @@ func toImage(id string) model.ClusterChangeVersionOperation {
 	return model.ClusterChangeVersionOperation{NewImageID: id}
 }
 
-// Nodes are changed to another image while the cluster has all of its quota; then the
-// image that they were of is of no use any more.
+// An upgrade needs no spare quota, and the old image can be deleted afterwards.
 func TestChangeVersion(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(8), "h1", "h2") // not a byte more than the cluster takes
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(8), "h1", "h2") // exactly what the cluster needs
 	ctx := context.Background()
-	newer := w.newImage(s, "newer", newerVersion)
-	before := w.dump()
-	id := w.done(s.CreateCluster(ctx, w.project, withMasters("demo", 3, 2)))
-	reserved := parse(w, w.cluster(id).Reserved)
-	task := w.finished(s.ChangeClusterVersion(ctx, id, toImage(newer)))
+	newer := w.NewImage(s, "newer", controltest.NewerVersion)
+	before := w.Dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withMasters("demo", 3, 2)))
+	reserved := controltest.Parse(w, getCluster(w, id).Reserved)
+	task := w.Finished(s.Clusters.ChangeClusterVersion(ctx, id, toImage(newer)))
 	if task.State != model.TaskCompleted || task.Operation != "CHANGE_CLUSTER_VERSION" ||
-		!strings.HasPrefix(task.Steps[0].Progress, "5 of 5 nodes are of image newer") {
-		t.Errorf("the task was\n%s", describe(task))
+		!strings.HasPrefix(task.Steps[0].Progress, "5 of 5 nodes have image newer") {
+		t.Errorf("got task\n%s\nwant CHANGE_CLUSTER_VERSION completed for 5 of 5 nodes", controltest.Describe(task))
 	}
-	cl := w.cluster(id)
-	if cl.State != model.ClusterReady || cl.Version != newerVersion || cl.ImageID != newer || cl.ExtendedProperties["cluster_version"] != newerVersion ||
-		!equal(parse(w, cl.Reserved), reserved) {
-		t.Errorf("the cluster is %+v", cl)
+	cl := getCluster(w, id)
+	if cl.State != model.ClusterReady || cl.Version != controltest.NewerVersion || cl.ImageID != newer || cl.ExtendedProperties["cluster_version"] != controltest.NewerVersion ||
+		!controltest.Equal(controltest.Parse(w, cl.Reserved), reserved) {
+		t.Errorf("got cluster %+v, want READY at the new version with the same reservation", cl)
 	}
-	for _, v := range w.vms(id) {
+	for _, v := range listNodes(w, id) {
 		if v.SourceImageID != newer {
-			t.Errorf("%s is of image %s", v.Name, v.SourceImageID)
+			t.Errorf("%s: got image %s, want %s", v.Name, v.SourceImageID, newer)
 		}
 	}
-	w.done(s.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "KUBERNETES"}))
-	w.done(s.EnableClusterType(ctx, model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: newer}))
-	w.done(s.DeleteImage(ctx, w.image))
-	w.done(s.DeleteCluster(ctx, id))
-	w.settled()
-	same(t, withoutImages(before), withoutImages(w.dump()))
+	w.Done(s.Clusters.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "KUBERNETES"}))
+	w.Done(s.Clusters.EnableClusterType(ctx, model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: newer}))
+	w.Done(s.Images.DeleteImage(ctx, w.Image))
+	w.Done(s.Clusters.DeleteCluster(ctx, id))
+	w.AuditHosts()
+	controltest.Same(t, withoutImages(before), withoutImages(w.Dump()))
 }
 
-// What is there for one node more comes later: until then the task says what lacks.
-func TestChangeVersionWaitsForRoom(t *testing.T) {
-	w := newWorld(t, nil)
-	w.host("h1", 3*gib, nil)
-	s := w.start()
-	w.setUp(s, memory(8), "h1")
+// An upgrade waits for capacity for one extra node, and its task reports the shortage.
+func TestChangeVersionWaitsForCapacity(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	w.Host("h1", 3*controltest.GiB, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(8), "h1")
 	ctx := context.Background()
-	newer := w.newImage(s, "newer", newerVersion)
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 1)))
-	task, err := s.ChangeClusterVersion(ctx, id, toImage(newer))
+	newer := w.NewImage(s, "newer", controltest.NewerVersion)
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
+	task, err := s.Clusters.ChangeClusterVersion(ctx, id, toImage(newer))
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(w, store.Tasks, func() bool {
-		now, err := store.Tasks.Get(w.store, task.ID)
-		return err == nil && strings.Contains(now.Steps[0].Progress, "0 of 2 nodes are of image newer; demo-master-0 cannot be replaced: ")
+	controltest.Await(w, store.Tasks, "the task to report the shortage", func() bool {
+		now, err := store.Tasks.Get(w.Store, task.ID)
+		return err == nil && strings.Contains(now.Steps[0].Progress, "0 of 2 nodes have image newer; demo-master-0 cannot be replaced: ")
 	})
-	// Nothing else may be begun meanwhile, and what began goes on.
-	_, err = s.ResizeCluster(ctx, id, workers(2))
-	e := refused(t, err, model.CodeStateError)
+	// Other operations are rejected during the upgrade.
+	_, err = s.Clusters.ResizeCluster(ctx, id, workers(2))
+	e := controltest.Refused(t, err, model.CodeStateError)
 	if e.Data["state"] != string(model.ClusterResizing) {
-		t.Errorf("it is refused with %v", e.Data)
+		t.Errorf("got error data %v, want state RESIZING", e.Data)
 	}
-	// It can be called off, and begun again.
-	w.done(s.ChangeClusterVersion(ctx, id, toImage(w.image)))
-	if off := w.finished(task, nil); off.State != model.TaskError || off.Steps[0].Errors[0].Code != model.CodeConcurrentTask {
-		t.Errorf("the task that was called off is\n%s", describe(off))
+	// The upgrade can be canceled and started again.
+	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, toImage(w.Image)))
+	if off := w.Finished(task, nil); off.State != model.TaskError || off.Steps[0].Errors[0].Code != model.CodeConcurrentTask {
+		t.Errorf("got canceled task\n%s\nwant a ConcurrentTask error", controltest.Describe(off))
 	}
-	if names := w.names(id); w.cluster(id).State != model.ClusterReady || !slices.Equal(names, []string{"demo-master-0", "demo-worker-0"}) {
-		t.Errorf("called off the cluster is %s, of %v", w.cluster(id).State, names)
+	if names := listNodeNames(w, id); getCluster(w, id).State != model.ClusterReady || !slices.Equal(names, []string{"demo-master-0", "demo-worker-0"}) {
+		t.Errorf("after canceling: got %s with nodes %v, want READY with the original nodes", getCluster(w, id).State, names)
 	}
-	if task, err = s.ChangeClusterVersion(ctx, id, toImage(newer)); err != nil {
+	if task, err = s.Clusters.ChangeClusterVersion(ctx, id, toImage(newer)); err != nil {
 		t.Fatal(err)
 	}
-	w.host("h2", 64*gib, nil)
-	w.done(s.CreateHost(ctx, hostSpec("h2")))
-	w.touch(id)
-	w.done(task, nil)
-	if names := w.names(id); !slices.Equal(names, []string{"demo-master-1", "demo-worker-1"}) {
-		t.Errorf("the nodes are %v", names)
+	w.Host("h2", 64*controltest.GiB, nil)
+	w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h2")))
+	touchCluster(w, id)
+	w.Done(task, nil)
+	if names := listNodeNames(w, id); !slices.Equal(names, []string{"demo-master-1", "demo-worker-1"}) {
+		t.Errorf("got nodes %v, want demo-master-1 and demo-worker-1", names)
 	}
 }
 
-// What the nodes cannot be changed to is refused before anything is.
+// An invalid upgrade target is rejected and changes nothing.
 func TestChangeVersionRefused(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(8), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(8), "h1")
 	ctx := context.Background()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 1)))
-	w.settled()
-	before := w.dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
+	w.AuditHosts()
+	before := w.Dump()
 	for image, code := range map[string]model.Code{
-		w.image:                          model.CodeInvalidEntity,
+		w.Image:                          model.CodeInvalidEntity,
 		"nothing":                        model.CodeImageNotFound,
-		w.newImage(s, "far", "v9.10.0"):  model.CodeInvalidEntity,
-		w.newImage(s, "older", "v9.7.9"): model.CodeInvalidEntity,
+		w.NewImage(s, "far", "v9.10.0"):  model.CodeInvalidEntity,
+		w.NewImage(s, "older", "v9.7.9"): model.CodeInvalidEntity,
 	} {
-		_, err := s.ChangeClusterVersion(ctx, id, toImage(image))
-		refused(t, err, code)
+		_, err := s.Clusters.ChangeClusterVersion(ctx, id, toImage(image))
+		controltest.Refused(t, err, code)
 	}
-	_, err := s.ChangeClusterVersion(ctx, "nothing", toImage(w.image))
-	refused(t, err, model.CodeClusterNotFound)
-	same(t, withoutImages(before), withoutImages(w.dump()))
+	_, err := s.Clusters.ChangeClusterVersion(ctx, "nothing", toImage(w.Image))
+	controltest.Refused(t, err, model.CodeClusterNotFound)
+	controltest.Same(t, withoutImages(before), withoutImages(w.Dump()))
 }
 
-// withoutImages is a dump without images, and the types that are enabled with some.
+// withoutImages removes the images from a dump, and the deployment, which refers to them.
 func withoutImages(dump map[string]string) map[string]string {
 	maps.DeleteFunc(dump, func(k, _ string) bool {
 		return strings.HasPrefix(k, "images/") || strings.HasPrefix(k, "deployments/")

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -9,68 +9,74 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-func TestClusterFromNothingAndBack(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1", "h2")
-	before := w.dump()
+func TestClusterCreateAndDelete(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1", "h2")
+	before := w.Dump()
 	ctx := context.Background()
 
-	created := w.finished(s.CreateCluster(ctx, w.project, clusterSpec("demo", 2)))
-	checkTask(t, created, append([]string{stepReserve, stepCreateVMs}, kubernetes.Kind{}.Steps(&model.Cluster{})...))
-	cl := w.cluster(created.Entity.ID)
+	created := w.Finished(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
+	checkTask(t, created, append([]string{"RESERVE_RESOURCE", "CREATE_VM"}, kubernetes.Kind{}.Steps(&model.Cluster{})...))
+	cl := getCluster(w, created.Entity.ID)
 	if cl.State != model.ClusterReady || cl.TaskID != "" || cl.ErrorReason != "" || cl.Endpoint == "" ||
-		cl.ExtendedProperties["cluster_version"] != version {
-		t.Errorf("the cluster is %+v", cl)
+		cl.ExtendedProperties["cluster_version"] != controltest.Version {
+		t.Errorf("got cluster %+v, want READY with an endpoint and version, and no task or error", cl)
 	}
 	for _, c := range cl.Conditions {
 		if c.Status != "True" {
-			t.Errorf("condition %+v", c)
+			t.Errorf("got condition %+v, want True", c)
 		}
 	}
-	w.settled()
+	w.AuditHosts()
 	for _, h := range []string{"h1", "h2"} {
-		if n := len(w.fleet.Host(h).Specs()); n < 1 || n > 2 {
-			t.Errorf("%d of 3 nodes are on host %s", n, h)
+		if n := len(w.Fleet.Host(h).Specs()); n < 1 || n > 2 {
+			t.Errorf("got %d of 3 nodes on host %s, want 1 or 2", n, h)
 		}
 	}
 	workers := map[string]int{}
-	for _, v := range w.vms(cl.ID) {
+	for _, v := range listNodes(w, cl.ID) {
 		if v.State != model.VMStarted {
-			t.Errorf("VM %s is %s", v.Name, v.State)
+			t.Errorf("VM %s: got %s, want STARTED", v.Name, v.State)
 		}
 		if v.Role == kubernetes.RoleWorker {
 			workers[v.Host]++
 		}
 	}
 	if workers["h1"] != 1 || workers["h2"] != 1 {
-		t.Errorf("workers by host: %v", workers)
+		t.Errorf("got workers by host %v, want one on each", workers)
 	}
-	if file, err := s.Access(ctx, cl.ID, "kubeconfig"); err != nil || !strings.Contains(string(file), cl.Endpoint) {
-		t.Errorf("kubeconfig %q, %v", file, err)
+	if file, err := s.Clusters.Access(ctx, cl.ID, "kubeconfig"); err != nil || !strings.Contains(string(file), cl.Endpoint) {
+		t.Errorf("got kubeconfig %q, %v; want endpoint %s", file, err, cl.Endpoint)
 	}
-	p, err := store.Projects.Get(w.store, w.project)
-	if err != nil || !equal(parse(w, p.ResourceTicket.Usage), parse(w, cl.Reserved)) || parse(w, cl.Reserved)["vm.memory"].String() != "4 GB" {
-		t.Errorf("usage %v, reserved %v, %v", p.ResourceTicket.Usage, cl.Reserved, err)
+	p, err := store.Projects.Get(w.Store, w.Project)
+	if err != nil || !controltest.Equal(controltest.Parse(w, p.ResourceTicket.Usage), controltest.Parse(w, cl.Reserved)) || controltest.Parse(w, cl.Reserved)["vm.memory"].String() != "4 GB" {
+		t.Errorf("got usage %v, reserved %v, %v; want them equal, with 4 GB of memory", p.ResourceTicket.Usage, cl.Reserved, err)
 	}
 
-	deleted := w.finished(s.DeleteCluster(ctx, cl.ID))
-	checkTask(t, deleted, []string{stepDeleteVMs, stepForget})
-	w.settled()
-	same(t, before, w.dump())
+	deleted := w.Finished(s.Clusters.DeleteCluster(ctx, cl.ID))
+	checkTask(t, deleted, []string{"DELETE_CLUSTER_DELETE_VMS", "DELETE_CLUSTER_DOCUMENT"})
+	if got := deleted.Steps[0].Progress; got != "" {
+		t.Errorf("got progress %q after the deletion, want none", got)
+	}
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 	for _, h := range []string{"h1", "h2"} {
-		if used := w.fleet.Host(h).Used(); used != (model.Capacity{}) {
-			t.Errorf("host %s still has %+v in use", h, used)
+		if used := w.Fleet.Host(h).Used(); used != (model.Capacity{}) {
+			t.Errorf("host %s: got usage %+v, want none", h, used)
 		}
 	}
-	again := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 0)))
+	again := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0)))
 	if again == cl.ID {
-		t.Error("a new cluster has an old one's id")
+		t.Error("the new cluster reuses the deleted cluster's ID")
 	}
 }
 
@@ -79,44 +85,44 @@ func checkTask(t *testing.T, task *model.Task, steps []string) {
 	t.Helper()
 	var got []string
 	if task.State != model.TaskCompleted || task.QueuedTime == 0 || task.StartedTime < task.QueuedTime || task.EndTime < task.StartedTime {
-		t.Errorf("the task is\n%s", describe(task))
+		t.Errorf("got task\n%s\nwant COMPLETED with times in order", controltest.Describe(task))
 	}
 	for i, s := range task.Steps {
 		got = append(got, s.Operation)
 		if s.State != model.TaskCompleted || s.Sequence != i || s.QueuedTime == 0 || s.StartedTime < s.QueuedTime || s.EndTime < s.StartedTime || len(s.Errors) > 0 {
-			t.Errorf("step %+v", s)
+			t.Errorf("got step %+v, want step %d COMPLETED with times in order", s, i)
 		}
 	}
 	if !slices.Equal(got, steps) {
-		t.Errorf("steps %v, want %v", got, steps)
+		t.Errorf("got steps %v, want %v", got, steps)
 	}
 }
 
-func (w *world) cluster(id string) *model.Cluster {
-	w.t.Helper()
-	c, err := store.Clusters.Get(w.store, id)
+func getCluster(w *controltest.World, id string) *model.Cluster {
+	w.T.Helper()
+	c, err := store.Clusters.Get(w.Store, id)
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	return c
 }
 
-func (w *world) vms(clusterID string) []*model.VM {
-	w.t.Helper()
-	vms, _, err := store.VMs.List(w.store, store.Query{Index: "clusterId", Value: clusterID})
+func listNodes(w *controltest.World, clusterID string) []*model.VM {
+	w.T.Helper()
+	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: clusterID})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	return vms
 }
 
-// outcome is what a run comes to, without ids and times.
-func (w *world) outcome() map[string]string {
-	w.t.Helper()
-	out := map[string]string{"unfinished tasks": w.unfinished()}
-	tasks, _, err := store.Tasks.List(w.store, store.Query{Index: "projectId", Value: w.project})
+// describeOutcome summarizes the store without IDs and times, so that runs can be compared.
+func describeOutcome(w *controltest.World) map[string]string {
+	w.T.Helper()
+	out := map[string]string{"unfinished tasks": w.Unfinished()}
+	tasks, _, err := store.Tasks.List(w.Store, store.Query{Index: "projectId", Value: w.Project})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	for _, t := range tasks {
 		steps := ""
@@ -125,95 +131,96 @@ func (w *world) outcome() map[string]string {
 		}
 		out["task "+t.Operation] += string(t.State) + steps
 	}
-	clusters, _, err := store.Clusters.List(w.store, store.Query{})
+	clusters, _, err := store.Clusters.List(w.Store, store.Query{})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	for _, c := range clusters {
 		out["cluster "+c.Name] += fmt.Sprint(c.State, " task ", c.TaskID)
 		for _, cond := range c.Conditions {
 			out["cluster "+c.Name] += " " + cond.Type + "=" + cond.Status
 		}
-		for _, v := range w.vms(c.ID) {
+		for _, v := range listNodes(w, c.ID) {
 			out["vm "+v.Name] += string(v.State)
 		}
 	}
-	vms, _, err := store.VMs.List(w.store, store.Query{Index: "clusterId", Value: ""})
+	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: ""})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	for _, v := range vms {
 		out["vm "+v.Name] += fmt.Sprint(v.State, " task ", v.TaskID)
 	}
-	disks, _, err := store.Disks.List(w.store, store.Query{})
+	disks, _, err := store.Disks.List(w.Store, store.Query{})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	for _, d := range disks {
 		out["disk "+d.Name] += fmt.Sprint(d.State, " on ", d.Host, " ", len(d.VMs), d.Moving, d.Left)
 	}
 	used := model.Capacity{}
-	for _, h := range w.hosts {
-		u, err := hostUsages.Get(w.store, h)
+	for _, h := range w.Hosts {
+		u, err := ledger.HostUsages.Get(w.Store, h)
 		if err != nil {
-			w.t.Fatal(err)
+			w.T.Fatal(err)
 		}
 		used = used.Add(u.Used)
 	}
 	out["hosts"] = fmt.Sprintf("%+v", used)
-	for name, ids := range records(w, w.store) {
+	for name, ids := range controltest.Records(w, w.Store) {
 		out[name] = fmt.Sprint(len(ids))
 	}
 	return out
 }
 
-func sameOutcome(t *testing.T, want, got map[string]string) {
+func checkOutcome(t *testing.T, want, got map[string]string) {
 	t.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("the outcome is not that of a run without faults (-want +got):\n%s", diff)
+		t.Errorf("the outcome differs from the reference run (-want +got):\n%s", diff)
 	}
 }
 
-// The API's floating address can be asked for, in our words or Photon's, and is
-// free again when the cluster is gone.
+// A request can choose the API's floating address with EndpointIP or Photon's master_ip. Deleting the
+// cluster frees the address.
 func TestEndpointAddress(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
 	with := func(name, address string) model.ClusterCreateSpec {
-		spec := clusterSpec(name, 0)
+		spec := controltest.ClusterSpec(name, 0)
 		spec.EndpointIP = address
 		return spec
 	}
-	for address, says := range map[string]string{
+	for address, wantText := range map[string]string{
 		"api.example":   "must be an IP address",
-		"100.65.0.9":    "not an address for a node in subnet net",
-		"100.64.0.0":    "not an address for a node",
-		"100.64.63.255": "not an address for a node",
+		"100.65.0.9":    "cannot be the address of a node in subnet net",
+		"100.64.0.0":    "cannot be the address of a node",
+		"100.64.63.255": "cannot be the address of a node",
 		"100.64.0.1":    "gateway 100.64.0.1",
-		"100.64.0.2":    "not an address for a node", // the DNS server's
+		"100.64.0.2":    "cannot be the address of a node", // the DNS server
 	} {
-		if _, err := s.CreateCluster(ctx, w.project, with("demo", address)); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", address, err)
+		if _, err := s.Clusters.CreateCluster(ctx, w.Project, with("demo", address)); err == nil || !strings.Contains(err.Error(), wantText) {
+			t.Errorf("%s: got %v, want an error containing %q", address, err, wantText)
 		}
 	}
-	first := w.done(s.CreateCluster(ctx, w.project, with("first", "100.64.9.9")))
-	if cl := w.cluster(first); cl.Endpoint != "https://100.64.9.9:6443" {
-		t.Errorf("the API is at %s", cl.Endpoint)
+	first := w.Done(s.Clusters.CreateCluster(ctx, w.Project, with("first", "100.64.9.9")))
+	if cl := getCluster(w, first); cl.Endpoint != "https://100.64.9.9:6443" {
+		t.Errorf("got endpoint %s, want https://100.64.9.9:6443", cl.Endpoint)
 	}
-	photon := clusterSpec("second", 0)
+	photon := controltest.ClusterSpec("second", 0)
 	photon.ExtendedProperties = map[string]string{"master_ip": "100.64.9.9"}
-	_, err := s.CreateCluster(ctx, w.project, photon)
-	if e := refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Message, "100.64.9.9 of subnet net is taken") {
-		t.Error(e)
+	_, err := s.Clusters.CreateCluster(ctx, w.Project, photon)
+	if e := controltest.Refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Message, "100.64.9.9 of subnet net is taken") {
+		t.Errorf("got %v, want it to say that the address is taken", e)
 	}
-	_, err = s.CreateCluster(ctx, w.project, with("second", w.vms(first)[0].Networks[0].IPAddress))
-	refused(t, err, model.CodeInsufficientCapacity)
-	w.done(s.DeleteCluster(ctx, first))
-	second := w.done(s.CreateCluster(ctx, w.project, photon))
-	if cl := w.cluster(second); cl.Endpoint != "https://100.64.9.9:6443" {
-		t.Errorf("the API is at %s", cl.Endpoint)
+	_, err = s.Clusters.CreateCluster(ctx, w.Project, with("second", listNodes(w, first)[0].Networks[0].IPAddress))
+	controltest.Refused(t, err, model.CodeInsufficientCapacity)
+	w.Done(s.Clusters.DeleteCluster(ctx, first))
+	second := w.Done(s.Clusters.CreateCluster(ctx, w.Project, photon))
+	if cl := getCluster(w, second); cl.Endpoint != "https://100.64.9.9:6443" {
+		t.Errorf("got endpoint %s, want https://100.64.9.9:6443", cl.Endpoint)
 	}
-	w.settled()
+	w.AuditHosts()
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -12,64 +12,62 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// A thousand clusters are asked for at once where there is room for twenty, by two
-// projects: one runs into its quota, the other into full hosts. Whoever is
-// refused is told which limit and tries again when something was given back;
-// whoever gets a cluster deletes it, READY or not. That goes on until a number of
-// them was served, or all of them in a soak. Nothing is over a limit at any
-// revision, and in the end everything is as it was.
+// Two projects request 1,000 clusters concurrently, with capacity for 20. One project hits its quota
+// and the other fills the hosts. Rejected clients retry when capacity is freed; successful ones delete
+// their cluster, READY or not. The test ends after 60 successes (all 1,000 in a soak). No limit may be
+// exceeded at any revision, and nothing may leak.
 func TestContention(t *testing.T) {
-	slow(t)
-	t.Parallel()
+	controltest.Slow(t) // and not parallel, because its goroutines would starve other tests
 	const asked, wanted = 1000, 60
-	seed := seedOf(t)
-	w := newWorld(t, nil)
-	s := w.start()
+	seed := chooseSeed(t)
+	w := controltest.New(t, nil)
+	s := w.Start()
 	for _, h := range []string{"h1", "h2"} {
-		w.host(h, 30*gib, nil) // a cluster of 1+1 takes 3
+		w.Host(h, 30*controltest.GiB, nil) // a master and a worker need 3 GiB
 	}
-	w.setUp(s, memory(1030), "h1", "h2")
+	w.SetUp(s, controltest.Memory(1030), "h1", "h2")
 	ctx := context.Background()
 	rest := []model.QuotaLineItem{{Key: "vm.memory", Value: 30, Unit: model.UnitGB}}
-	w.update(func(tx *store.Tx) error { // the ticket has room for one project more
-		ticket, err := store.ResourceTickets.Get(tx, w.ticket)
+	w.Update(func(tx *store.Tx) error { // raise the ticket's limit for a second project
+		ticket, err := store.ResourceTickets.Get(tx, w.Ticket)
 		if err == nil {
-			ticket.Limits = memory(1060)
+			ticket.Limits = controltest.Memory(1060)
 			err = store.ResourceTickets.Put(tx, ticket)
 		}
 		return err
 	})
-	small := w.done(s.CreateProject(ctx, w.tenant, model.ProjectCreateSpec{Name: "small",
+	small := w.Done(s.Tenancy.CreateProject(ctx, w.Tenant, model.ProjectCreateSpec{Name: "small",
 		ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: rest}}))
-	before := w.dump()
-	stop := w.watchdog()
+	before := w.Dump()
+	stop := watchLimits(w)
 
-	// Each cluster that is gone lets three try again: more than can get its place.
+	// Each deletion wakes three clients, so that they compete for the freed capacity.
 	again, gone := make(chan struct{}, 3*asked), make(chan struct{}, asked)
-	patient, cancel := context.WithTimeout(ctx, 4*patience)
+	waitCtx, cancel := context.WithTimeout(ctx, 4*controltest.Timeout)
 	defer cancel()
 	var refusals [2]atomic.Int64
 	var served atomic.Int64
 	enough := make(chan struct{})
 	serve := func(i int, r *rand.Rand) error {
-		project, spec := []string{w.project, small}[i%2], clusterSpec(fmt.Sprintf("c%d", i), r.IntN(2))
+		project, spec := []string{w.Project, small}[i%2], controltest.ClusterSpec(fmt.Sprintf("c%d", i), r.IntN(2))
 		var task *model.Task
 		for {
 			var err error
-			if task, err = s.CreateCluster(ctx, project, spec); err == nil {
+			if task, err = s.Clusters.CreateCluster(ctx, project, spec); err == nil {
 				break
 			}
 			e := model.AsError(err)
 			switch {
-			case e.Code == model.CodeConcurrentTask: // others were faster, each time
+			case e.Code == model.CodeConcurrentTask: // lost the race on every attempt
 				continue
-			case e.Code == model.CodeQuotaError && project == small && e.Data["key"] == "vm.memory" && strings.Contains(e.Message, "limit 30 GB"):
+			case e.Code == model.CodeQuotaError && project == small && e.Data["key"] == "vm.memory" && strings.Contains(e.Message, "limit is 30 GB"):
 				refusals[0].Add(1)
 			case e.Code == model.CodeNotEnoughMemory && strings.Contains(e.Message, "memory"):
 				refusals[1].Add(1)
@@ -85,24 +83,24 @@ func TestContention(t *testing.T) {
 			case <-enough:
 				return nil
 			case <-again:
-			case <-patient.Done():
-				return fmt.Errorf("never got what was given back; refused last with %w", err)
+			case <-waitCtx.Done():
+				return fmt.Errorf("timed out waiting for free capacity; last error: %w", err)
 			}
 		}
 		if r.IntN(10) == 0 {
-			if err := s.WatchTask(patient, task.ID, func(model.Task) error { return nil }); err != nil {
+			if err := s.WatchTask(waitCtx, task.ID, func(model.Task) error { return nil }); err != nil {
 				return err
 			}
 		}
-		task, err := s.DeleteCluster(ctx, task.Entity.ID)
+		task, err := s.Clusters.DeleteCluster(ctx, task.Entity.ID)
 		if err != nil {
 			return err
 		}
-		if err := s.WatchTask(patient, task.ID, func(now model.Task) error { task = &now; return nil }); err != nil {
+		if err := s.WatchTask(waitCtx, task.ID, func(now model.Task) error { task = &now; return nil }); err != nil {
 			return err
 		}
 		if task.State != model.TaskCompleted {
-			return errors.New(describe(task))
+			return errors.New(controltest.Describe(task))
 		}
 		for range 3 {
 			again <- struct{}{}
@@ -124,9 +122,8 @@ func TestContention(t *testing.T) {
 	audited, done := 0, make(chan struct{})
 	go func() { wg.Wait(); close(done) }()
 	for busy := true; busy; {
-		// That the ledgers are what exists, at one revision.
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		if err := w.auditWithin(ctx); err == nil {
+		if err := w.AuditWithin(ctx); err == nil {
 			audited++
 		} else if !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatal(err)
@@ -138,30 +135,31 @@ func TestContention(t *testing.T) {
 		case <-gone:
 		}
 	}
-	w.settled()
+	w.AuditHosts()
 	versions := stop()
-	same(t, before, w.dump())
+	controltest.Same(t, before, w.Dump())
 	t.Logf("%d of %d served, refused for quota %d times, for memory %d times; %d versions of ledgers seen, %d audits",
 		served.Load(), asked, refusals[0].Load(), refusals[1].Load(), versions, audited)
 	if refusals[0].Load() == 0 || refusals[1].Load() == 0 || served.Load() < wanted || versions < wanted {
-		t.Error("there was no contention")
+		t.Errorf("too little contention: want both types of refusal, and at least %d clusters and ledger versions", wanted)
 	}
 }
 
-// When the replica that leads stops or loses its lead, another goes on where it was.
-func TestLeadIsHandedOver(t *testing.T) {
-	w := newWorld(t, nil)
-	a := w.start()
-	w.setUp(a, memory(10), "h1", "h2")
-	b := w.run("b") // waits for its turn
+// When a shard owner stops, another replica finishes its work.
+func TestShardHandover(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	a := w.Start()
+	w.SetUp(a, controltest.Memory(10), "h1", "h2")
+	b := w.Run("b")
 	defer func() {
-		if err := b.halt(); err != nil {
+		if err := b.Halt(); err != nil {
 			t.Error(err)
 		}
 	}()
 	reached, released := make(chan struct{}), make(chan struct{})
 	var once sync.Once
-	w.hooked(func(ctx context.Context, call sim.Call, m sim.Moment) error {
+	w.SetHook(func(ctx context.Context, call sim.Call, m sim.Moment) error {
 		if call.Op != "CreateVM" || m != sim.After {
 			return nil
 		}
@@ -172,75 +170,76 @@ func TestLeadIsHandedOver(t *testing.T) {
 		}
 		return nil
 	})
-	task, err := b.CreateCluster(context.Background(), w.project, clusterSpec("demo", 2)) // any replica serves
+	task, err := b.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2)) // any replica accepts requests
 	if err != nil {
 		t.Fatal(err)
 	}
 	<-reached
-	w.stop()
+	w.Stop()
 	close(released)
-	w.serve(b)
-	w.done(task, nil)
-	w.serve(nil) // b is stopped by hand
-	w.audit()
+	w.Serve(b)
+	w.Done(task, nil)
+	w.Serve(nil) // the deferred call stops b
+	w.Audit()
 }
 
-// A cluster may have as many workers as the API allows; one that is too large
-// for the store's etcd is refused with what to do, and leaves nothing.
+// The embedded store can hold the largest cluster that the API allows. If etcd's transaction limit is
+// too low, the request fails with a next action and changes nothing.
 func TestLargestCluster(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		maxOps int
 		fits   bool
-	}{"embedded": {0, true}, "etcd as it is by default": {128, false}} {
+	}{"embedded": {0, true}, "default etcd limit": {128, false}} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, func(w *world) { w.opts.MaxTxnOps = c.maxOps })
-			s := w.start()
+			w := controltest.New(t, func(w *controltest.World) { w.Opts.MaxTxnOps = c.maxOps })
+			s := w.Start()
 			var hosts []string
 			for i := range 17 {
 				hosts = append(hosts, fmt.Sprintf("h%d", i))
 			}
-			w.setUp(s, memory(2000), hosts...)
-			w.stop() // a thousand nodes need not boot
-			before := w.dump()
-			spec := clusterSpec("demo", model.MaxWorkers)
+			w.SetUp(s, controltest.Memory(2000), hosts...)
+			w.Stop() // avoid booting a thousand nodes
+			before := w.Dump()
+			spec := controltest.ClusterSpec("demo", model.MaxWorkers)
 			spec.PodCIDR = "10.16.0.0/14" // a /24 for each node
-			task, err := w.controller("b").CreateCluster(context.Background(), w.project, spec)
+			task, err := w.Controller("b").Clusters.CreateCluster(context.Background(), w.Project, spec)
 			if c.fits {
 				if err != nil {
 					t.Fatal(err)
 				}
-				w.audit()
-				if n, err := store.VMs.Count(w.store, store.Query{Index: "clusterId", Value: task.Entity.ID}); err != nil || n != 1+model.MaxWorkers {
-					t.Errorf("%d nodes, %v", n, err)
+				w.Audit()
+				if n, err := store.VMs.Count(w.Store, store.Query{Index: "clusterId", Value: task.Entity.ID}); err != nil || n != 1+model.MaxWorkers {
+					t.Errorf("got %d nodes, %v; want %d", n, err, 1+model.MaxWorkers)
 				}
 				return
 			}
-			if e := refused(t, err, model.CodeInsufficientCapacity); e.Data["nodes"] != "1001" || e.Action == "" {
-				t.Errorf("%+v", e)
+			if e := controltest.Refused(t, err, model.CodeInsufficientCapacity); e.Data["nodes"] != "1001" || e.Action == "" {
+				t.Errorf("got %+v, want nodes=1001 and an action", e)
 			}
-			same(t, before, w.dump())
+			controltest.Same(t, before, w.Dump())
 		})
 	}
 }
 
-// watchdog audits what must hold at every revision, until stop is called: no
-// host and no project is ever over its limit. It returns how many versions it saw.
-func (w *world) watchdog() (stop func() int64) {
+// watchLimits checks that no host or project exceeds its limit at any revision. The stop function
+// returns the number of versions checked.
+func watchLimits(w *controltest.World) (stop func() int64) {
 	var seen atomic.Int64
 	hosts := map[string]*model.Host{}
-	all, _, err := store.Hosts.List(w.store, store.Query{})
+	all, _, err := store.Hosts.List(w.Store, store.Query{})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	for _, h := range all {
 		hosts[h.ID] = h
 	}
-	saw := func(key string, plain []byte) {
+	onValue := func(key string, plain []byte) {
 		switch {
 		case strings.HasPrefix(key, "o/host-usages/"):
 			var u model.HostUsage
 			if err := json.Unmarshal(plain, &u); err != nil {
-				w.t.Errorf("%s: %v", key, err)
+				w.T.Errorf("%s: %v", key, err)
 				return
 			}
 			h := hosts[u.HostID]
@@ -248,27 +247,27 @@ func (w *world) watchdog() (stop func() int64) {
 				return
 			}
 			if has := h.Facts.Capacity; u.Used.Memory > has.Memory || u.Used.Disk > has.Disk || u.Used.Memory < 0 || u.Nodes < 0 {
-				w.t.Errorf("host %s has given %+v of %+v", h.Address, u, has)
+				w.T.Errorf("host %s: got usage %+v, want between zero and %+v", h.Address, u, has)
 			}
 		case strings.HasPrefix(key, "o/projects/"):
 			var p model.Project
 			if err := json.Unmarshal(plain, &p); err != nil {
-				w.t.Errorf("%s: %v", key, err)
+				w.T.Errorf("%s: %v", key, err)
 				return
 			}
 			limits, err1 := quota.Parse("limits", p.ResourceTicket.Limits)
 			usage, err2 := quota.Parse("usage", p.ResourceTicket.Usage)
 			if err := errors.Join(err1, err2, quota.Check(limits, quota.Set{}, usage)); err != nil {
-				w.t.Errorf("project %s: %v", p.Name, err)
+				w.T.Errorf("project %s: %v", p.Name, err)
 			}
 		default:
 			return
 		}
 		seen.Add(1)
 	}
-	w.witness.saw.Store(&saw)
+	w.Witness.OnValue.Store(&onValue)
 	return func() int64 {
-		w.witness.saw.Store(nil)
+		w.Witness.OnValue.Store(nil)
 		return seen.Load()
 	}
 }

@@ -1,20 +1,32 @@
 package control
 
 import (
+	"context"
 	"log/slog"
-	"net/netip"
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/disks"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/images"
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/orphans"
+	"github.com/pleiad/pleiad/internal/control/reconcile"
+	"github.com/pleiad/pleiad/internal/control/subnets"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/tenancy"
+	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Config is what a Controller needs of the world.
+// Config holds the dependencies and settings of a Controller.
 type Config struct {
 	Store      *store.Store
 	Kinds      kind.Registry
@@ -23,54 +35,58 @@ type Config struct {
 	Identity   *Identity
 	// NodeEndpoints are the URLs at which nodes reach this server.
 	NodeEndpoints []string
-	// Replica is the id of this process among those that share the store: the same
-	// after a restart, and no other's. ReplicaName is for people.
-	Replica, ReplicaName string
-	// Version of this program, for people.
-	Version string
-	// Peers reaches the other replicas; nil if there are none.
-	Peers  Peers
+	// Replica identifies this process among those that share the store, and survives restarts.
+	// ReplicaName and Version are only displayed.
+	Replica, ReplicaName, Version string
+	// Peers downloads image files from other replicas; nil if there are none.
+	Peers  images.Peers
 	Logger *slog.Logger
-	// Clock is the time; nil means time.Now.
+	// Clock returns the current time; nil means time.Now.
 	Clock func() time.Time
-	// CertificateValidity is how long clusters' certificates are good, which are made
-	// anew before; 0 means pki.LeafValidity.
+	// CertificateValidity is the lifetime of the certificates of clusters, which are renewed
+	// after two thirds of it; 0 means pki.LeafValidity.
 	CertificateValidity time.Duration
 	// Workers is how many objects of each noun are reconciled at once; 0 means 32.
-	// They wait for hosts most of the time, so it is not a matter of cores.
 	Workers int
 }
 
-// Identity is the installation's own keys, the same in every replica.
+// Identity holds the keys of the installation, which all replicas share.
 type Identity struct {
-	// ID of the installation; everything it makes on hosts is tagged with it.
+	// ID of the installation. Everything it creates on hosts is tagged with it.
 	ID string
-	// CA signs the server's certificate and those of nodes.
+	// CA signs the certificates of servers and nodes.
 	CA *pki.Authority
-	// HostCertificate and HostKey are what we show to hypervisors, PEM.
+	// HostCertificate and HostKey are the client certificate for hypervisors, PEM.
 	HostCertificate, HostKey []byte
-	// Tokens signs and verifies tokens of users and nodes.
+	// Tokens signs and verifies the tokens of users and nodes.
 	Tokens *pki.Tokens
 }
 
-// Controller carries out what users ask for. See the package comment.
+// Controller has a service for each noun, and reconciles this replica's share of all of them.
 type Controller struct {
-	Config
-	log     *slog.Logger
-	started int64 // milliseconds
-	contact contact
-	sight   *sight
-	hosts   *hostPool
-	files   *queue
-	nodes   *nodeTracker
-	cursors cursors
-	claims  claims
+	Tenancy    *tenancy.Service
+	Subnets    *subnets.Service
+	Hosts      *hosts.Service
+	Images     *images.Service
+	VMs        *vms.Service
+	Disks      *disks.Service
+	Orphans    *orphans.Service
+	Clusters   *clusters.Service
+	Deployment *deployment.Service
+	// Nodes serves the agents of cluster nodes.
+	Nodes *nodes.Service
+	// Replicas tracks the servers that share the store, and runs the reconcilers.
+	Replicas *reconcile.Runner
+	// Ledger finds and reserves room on hosts.
+	Ledger *ledger.Ledger
+	// Sessions holds the connections to hosts.
+	Sessions *hosts.Sessions
 
-	fleetMu sync.Mutex // held while the fleet is told of a host
-	fleet   *placement.Fleet
+	base tasks.Base
 }
 
-// New makes a controller; Run starts its reconcilers.
+// New returns a Controller. It accepts operations immediately, but reconciles only while Run is
+// running.
 func New(cfg Config) *Controller {
 	if cfg.Clock == nil {
 		cfg.Clock = time.Now
@@ -81,18 +97,63 @@ func New(cfg Config) *Controller {
 	if cfg.Workers == 0 {
 		cfg.Workers = 32
 	}
-	c := &Controller{
-		Config: cfg, log: cfg.Logger,
-		started: cfg.Clock().UnixMilli(),
-		sight:   newSight(),
-		hosts:   newHostPool(cfg.Connectors),
-		cursors: cursors{at: map[string]netip.Addr{}},
-		claims:  claims{ended: make(chan struct{})},
-		nodes:   newNodeTracker(cfg.Clock().UnixMilli()),
-		fleet:   placement.NewFleet(placement.DefaultPolicy),
+	base := tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger}
+	users := tasks.NewUserWriter(cfg.Store)
+	runner := reconcile.New(reconcile.Config{
+		Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Endpoints: cfg.NodeEndpoints, Workers: cfg.Workers,
+		Replica: cfg.Replica, ReplicaName: cfg.ReplicaName, Version: cfg.Version,
+	})
+	ledger := ledger.New(base, cfg.Connectors)
+	sessions := hosts.NewSessions(cfg.Store, cfg.Connectors, cfg.Identity.HostCertificate, cfg.Identity.HostKey)
+	files := images.NewFiles(base, cfg.Images, cfg.Peers, cfg.Replica, runner)
+	copies := images.Copies{Store: cfg.Store}
+	nodes := &nodes.Service{
+		Base: base, Writer: users, CA: cfg.Identity.CA, Tokens: cfg.Identity.Tokens,
+		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica,
 	}
-	c.files = newQueue(c.reconcileFile, nounFile)
-	return c
+
+	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Files: files}
+	diskReconciler := &disks.Reconciler{Base: base, Sessions: sessions, Ledger: ledger, Owner: cfg.Identity.ID}
+	vmReconciler := &vms.Reconciler{
+		Base: base, Ledger: ledger, Sessions: sessions, Images: imageReconciler, Disks: diskReconciler,
+		Nodes: nodes, Tracker: nodes.Tracker, Owner: cfg.Identity.ID,
+	}
+	sweeper := &orphans.Sweeper{Base: base, Ledger: ledger, Sessions: sessions, VMs: vmReconciler, Disks: diskReconciler, Owner: cfg.Identity.ID}
+	hostReconciler := &hosts.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep}
+	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
+
+	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
+		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
+	runner.Register(deployment.Housekeeping(base)...)
+	runner.OnSession(nodes.ShareHeartbeats)
+	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
+
+	return &Controller{
+		Tenancy:    &tenancy.Service{Base: base, Writer: users, Ledger: ledger},
+		Subnets:    &subnets.Service{Base: base, Writer: users},
+		Hosts:      &hosts.Service{Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies},
+		Images:     &images.Service{Base: base, Writer: users, Files: files},
+		VMs:        &vms.Service{Base: base, Writer: users, Ledger: ledger, Sessions: sessions},
+		Disks:      &disks.Service{Base: base, Writer: users, Ledger: ledger},
+		Orphans:    &orphans.Service{Base: base, Writer: users},
+		Clusters:   &clusters.Service{Core: core, Writer: users},
+		Deployment: &deployment.Service{Base: base, Writer: users},
+		Nodes:      nodes,
+		Replicas:   runner,
+		Ledger:     ledger,
+		Sessions:   sessions,
+		base:       base,
+	}
 }
 
-func (c *Controller) now() int64 { return c.Clock().UnixMilli() }
+// Run reconciles this replica's share of the work until ctx ends. It returns when everything
+// that it started has stopped.
+func (c *Controller) Run(ctx context.Context) error {
+	var wg sync.WaitGroup
+	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Replicas.Run} {
+		wg.Go(func() { run(ctx) })
+	}
+	wg.Wait()
+	c.Sessions.Close()
+	return nil
+}

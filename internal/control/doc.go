@@ -1,22 +1,11 @@
-// Package control carries out what users ask for.
+// Package control wires the controller together. Each noun has its own subpackage.
 //
-// It has two halves. Operations validate a request against the store, reserve
-// what it will cost, and record the object and its task, all in one
-// transaction; they answer at once. Reconcilers then make it true: each looks
-// at what is (the store, a host, what nodes report), asks a pure room what to
-// do next, does one thing, and records its result before the next. They are
-// level-triggered: started again at any point, by a change, a timer or a
-// restart of the process, they go on from what is.
+// A user operation validates the request, reserves its cost, records the change and its task in
+// one transaction, and returns. Reconcilers then carry out the change. Each reads the current
+// state (the store, a host, node reports), asks a pure package what to do next, takes one step,
+// and records the result. Reconcilers are level-triggered: they continue from the current state
+// whether a change, a timer or a restart woke them.
 //
-// Every external action is named by our id and safe to repeat. Errors are
-// retried with backoff and jitter, shown in the object's conditions, and end
-// the task when they cannot heal by themselves.
-//
-// Replicas share the work by shards (shards.go, member.go): an object's reconciler
-// runs where its shard is led, fenced by that. What one replica does wakes the
-// others by the store alone (follow.go).
-//
-// A Controller owns its goroutines: Run starts them, stops them when its
-// context ends, and waits for them. Operations may be called from many
-// goroutines at once.
+// Every external action carries our id and is idempotent. Failures are retried with backoff and
+// jitter and appear in the object's conditions. A permanent failure ends the task.
 package control

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/kind/egress"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -15,7 +17,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// companyCA is the certificate of a company.
+// companyCA returns a new CA certificate in PEM format.
 func companyCA(t *testing.T, name string) string {
 	t.Helper()
 	ca, err := pki.NewAuthority(name, time.Hour, time.Now(), rand.Reader)
@@ -27,11 +29,11 @@ func companyCA(t *testing.T, name string) string {
 
 func trust(bundle string) model.EgressUpdate { return model.EgressUpdate{TrustBundle: &bundle} }
 
-// trusted waits until all nodes of a cluster have been told of these certificates,
-// and of no others, and the cluster says that they trust them.
-func (w *world) trusted(cluster string, certificates ...string) {
-	w.t.Helper()
-	told := func(p *plan.Plan) []string {
+// awaitTrust waits until every node's plan has exactly these certificates and the cluster's egress
+// condition is True.
+func awaitTrust(w *controltest.World, cluster string, certificates ...string) {
+	w.T.Helper()
+	planned := func(p *plan.Plan) []string {
 		var out []string
 		for _, s := range p.Steps {
 			for _, f := range s.Files {
@@ -42,81 +44,83 @@ func (w *world) trusted(cluster string, certificates ...string) {
 		}
 		return out
 	}
-	await(w, store.Clusters, func() bool {
-		return model.ConditionOf(w.cluster(cluster).Conditions, egress.Condition).Status == "True" &&
-			!slices.ContainsFunc(w.vms(cluster), func(v *model.VM) bool {
-				p, err := plans.Get(w.store, v.ID)
-				return err != nil || !slices.Equal(told(p), certificates)
+	controltest.Await(w, store.Clusters, "the nodes to trust the certificates", func() bool {
+		return model.ConditionOf(getCluster(w, cluster).Conditions, egress.Condition).Status == "True" &&
+			!slices.ContainsFunc(listNodes(w, cluster), func(v *model.VM) bool {
+				p, err := nodes.Plans.Get(w.Store, v.ID)
+				return err != nil || !slices.Equal(planned(p), certificates)
 			})
 	})
 }
 
-// A change of the deployment reaches the nodes of all clusters that run, that of a
-// cluster its own, and both come before the first of a new node's other steps.
+// The deployment's egress settings reach all running clusters, and a cluster's settings reach only its
+// own nodes. Nodes apply them before any other step.
 func TestEgressReachesNodes(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
 	company, other, own := companyCA(t, "company"), companyCA(t, "next"), companyCA(t, "registry")
-	plain := w.done(s.CreateCluster(ctx, w.project, clusterSpec("plain", 1)))
-	spec := clusterSpec("photon", 1)
+	plain := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("plain", 1)))
+	spec := controltest.ClusterSpec("photon", 1)
 	spec.ExtendedProperties = map[string]string{"registry_ca_cert": own}
-	photon := w.done(s.CreateCluster(ctx, w.project, spec))
-	w.trusted(photon, own)
-	if cl := w.cluster(photon); cl.Egress.TrustBundle != own || cl.ExtendedProperties["registry_ca_cert"] != "" {
-		t.Errorf("the cluster has %+v and %v", cl.Egress, cl.ExtendedProperties)
+	photon := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
+	awaitTrust(w, photon, own)
+	if cl := getCluster(w, photon); cl.Egress.TrustBundle != own || cl.ExtendedProperties["registry_ca_cert"] != "" {
+		t.Errorf("got egress %+v and properties %v, want registry_ca_cert moved to the trust bundle", cl.Egress, cl.ExtendedProperties)
 	}
-	for _, v := range w.vms(plain) {
-		if p, err := plans.Get(w.store, v.ID); err != nil || p.Steps[0].ID != "files" {
-			t.Errorf("where nothing is set the first step is %s, %v", p.Steps[0].ID, err)
+	for _, v := range listNodes(w, plain) {
+		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[0].ID != "files" {
+			t.Errorf("without egress settings: got first step %s, %v; want files", p.Steps[0].ID, err)
 		}
 	}
 
-	w.done(s.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust(company)}))
-	w.trusted(plain, company)
-	w.trusted(photon, company, own)
-	w.done(s.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust(company + other)}))
-	w.trusted(plain, company, other)
-	w.done(s.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust(own)}))
-	w.trusted(plain, company, other, own)
-	w.done(s.ResizeCluster(ctx, plain, workers(2)))
-	w.trusted(plain, company, other, own)
-	for _, v := range w.vms(plain) {
-		if p, err := plans.Get(w.store, v.ID); err != nil || p.Steps[0].ID != egress.StepFiles {
-			t.Errorf("%s is first told to do %s, %v", v.Name, p.Steps[0].ID, err)
+	w.Done(s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust(company)}))
+	awaitTrust(w, plain, company)
+	awaitTrust(w, photon, company, own)
+	w.Done(s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust(company + other)}))
+	awaitTrust(w, plain, company, other)
+	w.Done(s.Clusters.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust(own)}))
+	awaitTrust(w, plain, company, other, own)
+	w.Done(s.Clusters.ResizeCluster(ctx, plain, workers(2)))
+	awaitTrust(w, plain, company, other, own)
+	for _, v := range listNodes(w, plain) {
+		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[0].ID != egress.StepFiles {
+			t.Errorf("%s: got first step %s, %v; want %s", v.Name, p.Steps[0].ID, err, egress.StepFiles)
 		}
 	}
-	w.done(s.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust("")}))
-	w.done(s.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust("")}))
-	w.trusted(plain)
-	w.trusted(photon, own)
-	if cl := w.cluster(plain); cl.State != model.ClusterReady {
-		t.Errorf("the cluster is %s", cl.State)
+	w.Done(s.Clusters.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust("")}))
+	w.Done(s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust("")}))
+	awaitTrust(w, plain)
+	awaitTrust(w, photon, own)
+	if cl := getCluster(w, plain); cl.State != model.ClusterReady {
+		t.Errorf("got cluster state %s, want READY", cl.State)
 	}
 }
 
-// What is refused changes nothing.
+// Invalid egress settings are rejected and change nothing.
 func TestEgressRefused(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 0)))
-	w.settled()
-	before := w.dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0)))
+	w.AuditHosts()
+	before := w.Dump()
 	bad := model.EgressUpdate{Proxy: &model.Proxy{HTTPProxy: "http://me:secret@proxy"}}
-	spec := clusterSpec("other", 0)
+	spec := controltest.ClusterSpec("other", 0)
 	spec.ExtendedProperties = map[string]string{"registry_ca_cert": "nonsense"}
-	_, create := s.CreateCluster(ctx, w.project, spec)
-	_, deployment := s.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: bad})
-	_, cluster := s.UpdateCluster(ctx, id, model.ClusterUpdateSpec{Egress: bad})
+	_, create := s.Clusters.CreateCluster(ctx, w.Project, spec)
+	_, deployment := s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: bad})
+	_, cluster := s.Clusters.UpdateCluster(ctx, id, model.ClusterUpdateSpec{Egress: bad})
 	for _, err := range []error{create, deployment, cluster} {
-		if e := refused(t, err, model.CodeInvalidEntity); !strings.HasPrefix(e.Message, "egress.") || strings.Contains(err.Error(), "secret") {
-			t.Errorf("refused with %v", err)
+		if e := controltest.Refused(t, err, model.CodeInvalidEntity); !strings.HasPrefix(e.Message, "egress.") || strings.Contains(err.Error(), "secret") {
+			t.Errorf("got %v, want an error that names the egress field and omits the password", err)
 		}
 	}
-	_, err := s.UpdateCluster(ctx, "nothing", model.ClusterUpdateSpec{})
-	refused(t, err, model.CodeClusterNotFound)
-	same(t, before, w.dump())
+	_, err := s.Clusters.UpdateCluster(ctx, "nothing", model.ClusterUpdateSpec{})
+	controltest.Refused(t, err, model.CodeClusterNotFound)
+	controltest.Same(t, before, w.Dump())
 }

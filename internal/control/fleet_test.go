@@ -1,88 +1,92 @@
-package control
+package control_test
 
 import (
 	"context"
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// A host that does not answer gets no nodes, however much room it has.
+// An unreachable host gets no nodes, even if it has the most free capacity.
 func TestSilentHostGetsNoNodes(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h2", 512*gib, nil)
-	w.setUp(s, memory(100), "h1", "h2")
-	w.stop()
-	l := w.hand()
-	w.silence(l, "h2", w.hosts[1])
-	if _, err := l.CreateCluster(context.Background(), w.project, clusterSpec("demo", 2)); err != nil {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h2", 512*controltest.GiB, nil)
+	w.SetUp(s, controltest.Memory(100), "h1", "h2")
+	w.Stop()
+	stepper := w.Step()
+	stepper.Silence("h2", w.Hosts[1])
+	if _, err := stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2)); err != nil {
 		t.Fatal(err)
 	}
-	vms, _, err := store.VMs.List(w.store, store.Query{})
+	vms, _, err := store.VMs.List(w.Store, store.Query{})
 	if err != nil || len(vms) != 3 {
-		t.Fatalf("%d VMs, %v", len(vms), err)
+		t.Fatalf("got %d VMs, %v; want 3", len(vms), err)
 	}
 	for _, v := range vms {
-		if v.HostID != w.hosts[0] {
-			t.Errorf("VM %s is on %s", v.Name, v.Host)
+		if v.HostID != w.Hosts[0] {
+			t.Errorf("VM %s: got host %s, want h1", v.Name, v.Host)
 		}
 	}
 
-	w.silence(l, "h1", w.hosts[0])
-	_, err = l.CreateCluster(context.Background(), w.project, clusterSpec("more", 0))
-	if e := refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Message, "2 do not answer") || e.Action == "" {
-		t.Errorf("%v", e)
+	stepper.Silence("h1", w.Hosts[0])
+	_, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 0))
+	if e := controltest.Refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Message, "2 do not answer") || e.Action == "" {
+		t.Errorf("got %v, want it to report 2 unreachable hosts, with an action", e)
 	}
-	w.fleet.Host("h2").SetDown(false)
-	w.look(l, w.hosts[1])
-	if _, err := l.CreateCluster(context.Background(), w.project, clusterSpec("more", 0)); err != nil {
+	w.Fleet.Host("h2").SetDown(false)
+	stepper.Check(w.Hosts[1])
+	if _, err := stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 0)); err != nil {
 		t.Error(err)
 	}
-	w.audit()
+	w.Audit()
 }
 
-// What others have filled of a datastore is not given to nodes.
+// Placement accounts for datastore space that is used outside Pleiad.
 func TestFullDatastore(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
 	free := func(bytes int64) {
-		facts := sim.DefaultFacts(64, 64*gib, gib) // too small a datastore for a node, and another
-		facts.Datastores = append(facts.Datastores, model.HostDatastore{Name: "pool", Type: "sim", Capacity: 100 * gib, Free: bytes})
-		w.fleet.AddHost("h1", facts)
+		facts := sim.DefaultFacts(64, 64*controltest.GiB, controltest.GiB) // the default datastore is too small for a node
+		facts.Datastores = append(facts.Datastores, model.HostDatastore{Name: "pool", Type: "sim", Capacity: 100 * controltest.GiB, Free: bytes})
+		w.Fleet.AddHost("h1", facts)
 	}
-	free(gib + gib/2)
-	w.setUp(s, memory(100), "h1")
-	w.stop()
-	l := w.hand()
-	w.look(l, w.hosts[0])
-	_, err := l.CreateCluster(context.Background(), w.project, clusterSpec("demo", 0))
-	if e := refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "largest free 1 GB in one datastore") {
-		t.Errorf("%v", e)
+	free(controltest.GiB + controltest.GiB/2)
+	w.SetUp(s, controltest.Memory(100), "h1")
+	w.Stop()
+	stepper := w.Step()
+	stepper.Check(w.Hosts[0])
+	_, err := stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 0))
+	if e := controltest.Refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "at most 1 GB free") {
+		t.Errorf("got %v, want it to report at most 1 GB free", e)
 	}
-	free(rootDiskGB * gib)
-	l.hosts.drop(w.hosts[0]) // it is another host behind the address
-	w.look(l, w.hosts[0])
-	_, err = l.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1))
-	if e := refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "besides the 1 placed before it") {
-		t.Errorf("%v", e)
+	free(vms.RootDiskGB * controltest.GiB)
+	stepper.Sessions.Drop(w.Hosts[0]) // free replaced the simulated host, so reconnect
+	stepper.Check(w.Hosts[0])
+	_, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1))
+	if e := controltest.Refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "after placing 1 other node") {
+		t.Errorf("got %v, want it to report that only 1 node fits", e)
 	}
-	if _, err = l.CreateCluster(context.Background(), w.project, clusterSpec("demo", 0)); err != nil {
+	if _, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 0)); err != nil {
 		t.Fatal(err)
 	}
-	w.audit()
+	w.Audit()
 
-	// Reservations bind where more is free: nothing of them is written yet.
-	free(100 * gib)
-	l.hosts.drop(w.hosts[0])
-	w.look(l, w.hosts[0])
-	_, err = l.CreateCluster(context.Background(), w.project, clusterSpec("more", 11)) // 12 nodes of 8 GB beside one
-	refused(t, err, model.CodeNotEnoughDatastore)
-	if _, err = l.CreateCluster(context.Background(), w.project, clusterSpec("more", 10)); err != nil {
+	// Reservations count even while the datastore still reports the space as free.
+	free(100 * controltest.GiB)
+	stepper.Sessions.Drop(w.Hosts[0])
+	stepper.Check(w.Hosts[0])
+	_, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 11)) // 13 nodes of 8 GB in total
+	controltest.Refused(t, err, model.CodeNotEnoughDatastore)
+	if _, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 10)); err != nil {
 		t.Error(err)
 	}
-	w.audit()
+	w.Audit()
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"bytes"
@@ -7,54 +7,58 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// A host that cannot be registered leaves nothing, and its address is free again.
+// A failed registration leaves no records, so the address can be registered again.
 func TestHostRegistrationFails(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
 	ctx := context.Background()
-	before := w.dump()
+	before := w.Dump()
 	for name, c := range map[string]struct {
 		change func(*model.HostCreateSpec)
 		hook   error
 		code   model.Code
 	}{
-		"nobody there":      {func(h *model.HostCreateSpec) { h.Address = "nowhere" }, nil, model.CodeHostUnreachable},
-		"down":              {func(*model.HostCreateSpec) { w.fleet.Host("h1").SetDown(true) }, nil, model.CodeHostUnreachable},
-		"other certificate": {func(h *model.HostCreateSpec) { h.Fingerprint = strings.Repeat("ab", 32) }, nil, model.CodeHostCertificate},
-		"wrong password":    {func(*model.HostCreateSpec) { w.fleet.Host("h1").SetPassword("secret") }, nil, model.CodeHostUnauthorized},
-		"another driver's":  {func(*model.HostCreateSpec) {}, model.Errorf(model.CodeHostDriver, "this is a web server"), model.CodeHostDriver},
-		"unknown trouble":   {func(*model.HostCreateSpec) {}, errors.New("secret words of the driver"), model.CodeInternalError},
+		"unknown address":   {func(h *model.HostCreateSpec) { h.Address = "nowhere" }, nil, model.CodeHostUnreachable},
+		"down":              {func(*model.HostCreateSpec) { w.Fleet.Host("h1").SetDown(true) }, nil, model.CodeHostUnreachable},
+		"wrong certificate": {func(h *model.HostCreateSpec) { h.Fingerprint = strings.Repeat("ab", 32) }, nil, model.CodeHostCertificate},
+		"wrong password":    {func(*model.HostCreateSpec) { w.Fleet.Host("h1").SetPassword("secret") }, nil, model.CodeHostUnauthorized},
+		"wrong driver":      {func(*model.HostCreateSpec) {}, model.Errorf(model.CodeHostDriver, "this is a web server"), model.CodeHostDriver},
+		"untyped error":     {func(*model.HostCreateSpec) {}, errors.New("secret driver detail"), model.CodeInternalError},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w.host("h1", 64*gib, nil)
-			spec := hostSpec("h1")
+			w.Host("h1", 64*controltest.GiB, nil)
+			spec := controltest.HostSpec("h1")
 			c.change(&spec)
-			w.hooked(func(_ context.Context, call sim.Call, _ sim.Moment) error { return c.hook })
-			task := w.finished(s.CreateHost(ctx, spec))
+			w.SetHook(func(_ context.Context, call sim.Call, _ sim.Moment) error { return c.hook })
+			task := w.Finished(s.Hosts.CreateHost(ctx, spec))
 			if e := failedStep(t, task); e.Code != c.code || strings.Contains(e.Message, "secret") {
-				t.Errorf("%+v", e)
+				t.Errorf("got %+v, want %s without secrets", e, c.code)
 			}
-			same(t, before, w.dump())
-			w.hooked(func(context.Context, sim.Call, sim.Moment) error { return nil })
-			w.host("h1", 64*gib, nil)
-			w.done(s.DeleteHost(ctx, w.done(s.CreateHost(ctx, hostSpec("h1")))))
-			same(t, before, w.dump())
+			controltest.Same(t, before, w.Dump())
+			w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
+			w.Host("h1", 64*controltest.GiB, nil)
+			w.Done(s.Hosts.DeleteHost(ctx, w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h1")))))
+			controltest.Same(t, before, w.Dump())
 		})
 	}
 }
 
 func TestHostRefusals(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
 	ctx := context.Background()
-	w.host("h1", 64*gib, nil)
-	w.done(s.CreateHost(ctx, hostSpec("h1")))
-	before, tasks := w.dump(), w.tasks()
+	w.Host("h1", 64*controltest.GiB, nil)
+	w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h1")))
+	before, tasks := w.Dump(), countTasks(w)
 	for name, c := range map[string]struct {
 		change func(*model.HostCreateSpec)
 		code   model.Code
@@ -67,27 +71,27 @@ func TestHostRefusals(t *testing.T) {
 		"a URL":             {func(h *model.HostCreateSpec) { h.Address = "https://h1" }, model.CodeInvalidEntity},
 		"a relative socket": {func(h *model.HostCreateSpec) { h.Address = "unix:lxd.socket" }, model.CodeInvalidEntity},
 	} {
-		spec := hostSpec("h1")
+		spec := controltest.HostSpec("h1")
 		c.change(&spec)
-		_, err := s.CreateHost(ctx, spec)
+		_, err := s.Hosts.CreateHost(ctx, spec)
 		if e := model.AsError(err); err == nil || e.Code != c.code {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %s", name, err, c.code)
 		}
-		same(t, before, w.dump())
+		controltest.Same(t, before, w.Dump())
 	}
-	if n := w.tasks(); n != tasks {
-		t.Errorf("%d tasks more than before", n-tasks)
+	if n := countTasks(w); n != tasks {
+		t.Errorf("got %d new tasks, want 0", n-tasks)
 	}
 }
 
-// A host deleted while it is being registered ends that task, too, and does
-// not wait for the host to answer.
-func TestHostDeletedWhileRegistered(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h1", 64*gib, nil)
+// Deleting a host during its registration fails the create task without waiting for the host.
+func TestHostDeletedDuringRegistration(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h1", 64*controltest.GiB, nil)
 	inside := make(chan struct{})
-	w.hooked(func(ctx context.Context, call sim.Call, m sim.Moment) error {
+	w.SetHook(func(ctx context.Context, call sim.Call, m sim.Moment) error {
 		if call.Op == "Facts" && m == sim.After {
 			close(inside)
 			<-ctx.Done()
@@ -95,96 +99,74 @@ func TestHostDeletedWhileRegistered(t *testing.T) {
 		}
 		return nil
 	})
-	before := w.dump()
-	task, err := s.CreateHost(context.Background(), hostSpec("h1"))
+	before := w.Dump()
+	task, err := s.Hosts.CreateHost(context.Background(), controltest.HostSpec("h1"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	<-inside
-	w.done(s.DeleteHost(context.Background(), task.Entity.ID))
-	if e := failedStep(t, w.finished(task, nil)); e.Code != model.CodeConcurrentTask {
-		t.Errorf("%+v", e)
+	w.Done(s.Hosts.DeleteHost(context.Background(), task.Entity.ID))
+	if e := failedStep(t, w.Finished(task, nil)); e.Code != model.CodeConcurrentTask {
+		t.Errorf("got %+v, want ConcurrentTask", e)
 	}
-	w.stop() // what was under way is over
-	same(t, before, w.dump())
+	w.Stop() // wait for work in flight
+	controltest.Same(t, before, w.Dump())
 }
 
-// hand is a leader whose reconcilers the test runs by hand.
-func (w *world) hand() *leader {
-	w.t.Helper()
-	session, err := w.store.OpenSession(context.Background(), "by hand", leaseTTL)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.t.Cleanup(func() {
-		if err := session.Close(context.Background()); err != nil {
-			w.t.Error(err)
-		}
-	})
-	lead, err := session.Campaign(context.Background(), "by hand", "by hand")
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	l := &leader{Controller: w.controller("by hand"), fenced: w.store.Fenced(lead)}
-	l.queue = newQueue(l.reconcile, nouns...)
-	w.t.Cleanup(l.hosts.close)
-	return l
-}
-
-// A host that does not answer says so, keeps its facts, and recovers.
+// An unreachable host keeps its facts, and its Reachable condition follows the outage.
 func TestHostThatStopsAnswering(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h1", 64*gib, nil)
-	id := w.done(s.CreateHost(context.Background(), hostSpec("h1")))
-	w.stop()
-	l := w.hand()
-	look := func() *model.Host {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h1", 64*controltest.GiB, nil)
+	id := w.Done(s.Hosts.CreateHost(context.Background(), controltest.HostSpec("h1")))
+	w.Stop()
+	stepper := w.Step()
+	checkHost := func() *model.Host {
 		t.Helper()
-		if _, err := l.reconcileHost(context.Background(), id); err != nil {
-			t.Fatal(err)
-		}
-		h, err := store.Hosts.Get(w.store, id)
-		if err != nil || len(h.Conditions) != 1 || h.State != model.HostReady || h.Facts.Capacity.Memory != 64*gib {
-			t.Fatalf("the host is %+v, %v", h, err)
+		stepper.Check(id)
+		h, err := store.Hosts.Get(w.Store, id)
+		if err != nil || len(h.Conditions) != 1 || h.State != model.HostReady || h.Facts.Capacity.Memory != 64*controltest.GiB {
+			t.Fatalf("got host %+v, %v; want READY with one condition and 64 GiB", h, err)
 		}
 		return h
 	}
-	up := look()
+	up := checkHost()
 	if c := up.Conditions[0]; c.Type != "Reachable" || c.Status != "True" {
-		t.Errorf("%+v", c)
+		t.Errorf("got condition %+v, want Reachable=True", c)
 	}
-	w.fleet.Host("h1").SetDown(true)
-	w.clock.advance(factsInterval)
-	down := look()
+	w.Fleet.Host("h1").SetDown(true)
+	w.Clock.Advance(hosts.FactsInterval)
+	down := checkHost()
 	if c := down.Conditions[0]; c.Status != "False" || c.Reason != string(model.CodeHostUnreachable) || c.Message == "" || c.Time <= up.Conditions[0].Time {
-		t.Errorf("%+v", c)
+		t.Errorf("got condition %+v, want False with reason HostUnreachable, a message and a later time", c)
 	}
-	if st, err := l.Status(context.Background()); err != nil || st.Status != "PARTIAL_ERROR" {
-		t.Errorf("status %+v, %v", st, err)
+	if st, err := stepper.Status(context.Background()); err != nil || st.Status != "PARTIAL_ERROR" {
+		t.Errorf("got status %+v, %v; want PARTIAL_ERROR", st, err)
 	}
-	w.clock.advance(factsInterval)
-	if c := look().Conditions[0]; c.Time != down.Conditions[0].Time {
-		t.Error("the condition forgets since when it holds")
+	w.Clock.Advance(hosts.FactsInterval)
+	if c := checkHost().Conditions[0]; c.Time != down.Conditions[0].Time {
+		t.Errorf("got condition time %d, want it to stay %d", c.Time, down.Conditions[0].Time)
 	}
-	w.fleet.Host("h1").SetDown(false)
-	if c := look().Conditions[0]; c.Status != "True" || c.Message != "" {
-		t.Errorf("%+v", c)
+	w.Fleet.Host("h1").SetDown(false)
+	if c := checkHost().Conditions[0]; c.Status != "True" || c.Message != "" {
+		t.Errorf("got condition %+v, want True without a message", c)
 	}
-	if st, err := l.Status(context.Background()); err != nil || st.Status != "READY" {
-		t.Errorf("status %+v, %v", st, err)
+	if st, err := stepper.Status(context.Background()); err != nil || st.Status != "READY" {
+		t.Errorf("got status %+v, %v; want READY", st, err)
 	}
 }
 
-// An eager image is copied to every host, also to one that fails at first, and
-// to those that come later; a deleted host leaves no trace in it.
+// An eager image is copied to every host, including one that fails at first and one added later. A
+// deleted host is removed from the image's record.
 func TestEagerImageFollowsHosts(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
 	ctx := context.Background()
-	w.setUp(s, memory(10), "h1", "h2")
+	w.SetUp(s, controltest.Memory(10), "h1", "h2")
 	failures := make(chan struct{}, 1)
-	w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
+	w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if call.Op == "EnsureImage" && call.Host == "h2" && m == sim.Before {
 			select {
 			case failures <- struct{}{}:
@@ -194,25 +176,25 @@ func TestEagerImageFollowsHosts(t *testing.T) {
 		}
 		return nil
 	})
-	id := w.done(s.CreateImage(ctx, "second", "EAGER", bytes.NewReader(nodeImage(t))))
+	id := w.Done(s.Images.CreateImage(ctx, "second", "EAGER", bytes.NewReader(controltest.NodeImage(t))))
 	if len(failures) != 1 {
-		t.Error("nothing failed")
+		t.Error("the injected failure was never triggered")
 	}
-	has := func(hosts int) bool { return w.imageOn(id, hosts, "100%") }
-	await(w, store.Images, func() bool { return has(2) })
-	w.host("h3", 64*gib, nil)
-	h3 := w.done(s.CreateHost(ctx, hostSpec("h3")))
-	await(w, store.Images, func() bool { return has(3) })
-	w.done(s.DeleteHost(ctx, h3))
+	has := func(hosts int) bool { return imageOn(w, id, hosts, "100%") }
+	controltest.Await(w, store.Images, "the image to reach 2 hosts", func() bool { return has(2) })
+	w.Host("h3", 64*controltest.GiB, nil)
+	h3 := w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h3")))
+	controltest.Await(w, store.Images, "the image to reach 3 hosts", func() bool { return has(3) })
+	w.Done(s.Hosts.DeleteHost(ctx, h3))
 	if !has(2) {
-		t.Error("the image still has a copy on a host that is gone")
+		t.Error("the image still lists the deleted host")
 	}
-	if err := w.files.Delete(id); err != nil { // behind the controller's back
+	if err := w.Files.Delete(id); err != nil { // a missing file must not block the deletion
 		t.Fatal(err)
 	}
-	w.done(s.DeleteImage(ctx, id))
+	w.Done(s.Images.DeleteImage(ctx, id))
 	for _, h := range []string{"h1", "h2"} {
-		for _, left := range w.fleet.Host(h).Images() {
+		for _, left := range w.Fleet.Host(h).Images() {
 			if left == id {
 				t.Errorf("host %s still has the image", h)
 			}

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -9,45 +9,50 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// orphaned lets the time pass after which VMs on a host that cannot be deleted are orphans.
-func (w *world) orphaned(host string) {
-	w.t.Helper()
-	await(w, store.VMs, func() bool {
-		vms, _, err := store.VMs.List(w.store, store.Query{})
+// advanceUntilOrphaned waits for the VM deletions on a host to fail, then advances the clock past
+// OrphanAfter.
+func advanceUntilOrphaned(w *controltest.World, host string) {
+	w.T.Helper()
+	controltest.Await(w, store.VMs, "the VM deletions to fail", func() bool {
+		vms, _, err := store.VMs.List(w.Store, store.Query{})
 		return err == nil && !slices.ContainsFunc(vms, func(v *model.VM) bool {
-			return v.Host == host && v.Deleting && model.ConditionOf(v.Conditions, conditionDeleted).Time == 0
+			return v.Host == host && v.Deleting && model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Time == 0
 		})
 	})
-	w.clock.advance(orphanAfter + time.Second)
+	w.Clock.Advance(hosts.OrphanAfter + time.Second)
 }
 
-// A host that dies with all that is on it: each of its nodes, masters included, is
-// replaced on another, and nothing of it is left once the host is back.
+// When a host dies, all its nodes, including masters, are replaced on other hosts. The old VMs are
+// removed when the host returns.
 func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 	t.Parallel()
 	for _, masters := range []int{1, 3, 5} {
 		t.Run(fmt.Sprint(masters), func(t *testing.T) {
 			t.Parallel()
-			var unready atomic.Pointer[string] // of which the others say that they are not Ready
+			var unready atomic.Pointer[string] // names of the nodes that Kubernetes reports as NotReady
 			observe := func() []plan.Observed {
 				if names := unready.Load(); names != nil {
 					return []plan.Observed{{ID: "not-ready", Output: *names}}
 				}
 				return nil
 			}
-			w := newWorld(t, func(w *world) { w.nodes.Observe = observe })
-			s := w.start()
-			w.setUp(s, memory(30), "h1", "h2", "h3", "h4")
+			w := controltest.New(t, func(w *controltest.World) { w.Nodes.Observe = observe })
+			s := w.Start()
+			w.SetUp(s, controltest.Memory(30), "h1", "h2", "h3", "h4")
 			ctx := context.Background()
-			before := w.dump()
-			id := w.done(s.CreateCluster(ctx, w.project, withMasters("demo", masters, 4)))
-			vms := w.vms(id)
+			before := w.Dump()
+			id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withMasters("demo", masters, 4)))
+			vms := listNodes(w, id)
 			dead := vms[slices.IndexFunc(vms, func(v *model.VM) bool {
 				return (masters == 1) == (v.Role == "worker") && v.Host != vms[0].Host
 			})]
@@ -57,15 +62,15 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 					lost, names = append(lost, v.ID), append(names, v.Name)
 				}
 			}
-			w.fleet.Host(dead.Host).Crash()
+			w.Fleet.Host(dead.Host).Crash()
 			for _, id := range lost {
-				<-w.nodes.Ended(id)
+				<-w.Nodes.Ended(id)
 			}
-			w.looked(s, dead.HostID)
+			triggerHostCheck(w, s, dead.HostID)
 			all := strings.Join(names, "\n")
 			unready.Store(&all)
 			for _, v := range vms {
-				r, err := reports.Get(w.store, v.ID)
+				r, err := nodes.Reports.Get(w.Store, v.ID)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -76,175 +81,176 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 					}
 				}
 			}
-			w.passes(s, id, 10*time.Minute, lost...)
-			for left := lost; len(left) > 0; { // one by one, as the cluster can bear it
-				w.passes(s, id, orphanAfter+time.Second, lost...)
-				await(w, store.VMs, func() bool {
+			advanceWithHeartbeats(w, s, id, 10*time.Minute, lost...)
+			for left := lost; len(left) > 0; { // the cluster replaces nodes one at a time
+				advanceWithHeartbeats(w, s, id, hosts.OrphanAfter+time.Second, lost...)
+				controltest.Await(w, store.VMs, "the deletion of the next lost node", func() bool {
 					return slices.ContainsFunc(left, func(id string) bool {
-						v, err := store.VMs.Get(w.store, id)
-						return err != nil || v.Deleting && w.clock.now().UnixMilli()-model.ConditionOf(v.Conditions, conditionDeleted).Time < orphanAfter.Milliseconds()
+						v, err := store.VMs.Get(w.Store, id)
+						return err != nil || v.Deleting && w.Clock.Now().UnixMilli()-model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Time < hosts.OrphanAfter.Milliseconds()
 					})
 				})
-				left = slices.DeleteFunc(slices.Clone(left), func(id string) bool { _, err := store.VMs.Get(w.store, id); return err != nil })
+				left = slices.DeleteFunc(slices.Clone(left), func(id string) bool { _, err := store.VMs.Get(w.Store, id); return err != nil })
 			}
-			w.whole(id, masters+4, lost...)
-			for _, v := range w.vms(id) {
+			awaitHealthy(w, id, masters+4, lost...)
+			for _, v := range listNodes(w, id) {
 				if slices.Contains(names, v.Name) {
-					t.Errorf("%s has the name of a node that may still run", v.Name)
+					t.Errorf("%s reuses the name of a node that may still be running", v.Name)
 				}
 			}
-			w.audit()
-			w.fleet.Host(dead.Host).SetDown(false)
-			w.looked(s, dead.HostID)
-			await(w, store.Orphans, func() bool { return len(w.orphans()) == 0 })
-			w.done(s.DeleteCluster(ctx, id))
-			w.settled()
-			same(t, before, w.dump())
+			w.Audit()
+			w.Fleet.Host(dead.Host).SetDown(false)
+			triggerHostCheck(w, s, dead.HostID)
+			controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+			w.Done(s.Clusters.DeleteCluster(ctx, id))
+			w.AuditHosts()
+			controltest.Same(t, before, w.Dump())
 		})
 	}
 }
 
-// A node that could not be removed may still run: none gets its name, and none the
-// floating address that it may answer at, until it is gone.
+// An orphaned node may still be running, so its name and its cluster's floating address stay reserved
+// until it is removed.
 func TestOrphanKeepsNameAndAddress(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1", "h2", "h3")
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1", "h2", "h3")
 	ctx := context.Background()
-	before := w.dump()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 2)))
-	vms := w.vms(id)
-	leaves := vms[slices.IndexFunc(vms, func(v *model.VM) bool { return v.Role == "worker" && v.Host != vms[0].Host })]
-	w.fleet.Host(leaves.Host).SetDown(true)
-	task, err := s.ResizeCluster(ctx, id, resizeWithout(1, leaves.Name))
-	await(w, store.VMs, func() bool { return w.vm(leaves.ID).Deleting })
-	w.orphaned(leaves.Host)
-	w.done(task, err)
-	w.done(s.ResizeCluster(ctx, id, workers(2)))
-	if names := w.names(id); slices.Contains(names, leaves.Name) {
-		t.Errorf("%s is still on host %s, and there is another among %v", leaves.Name, leaves.Host, names)
+	before := w.Dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
+	vms := listNodes(w, id)
+	removed := vms[slices.IndexFunc(vms, func(v *model.VM) bool { return v.Role == "worker" && v.Host != vms[0].Host })]
+	w.Fleet.Host(removed.Host).SetDown(true)
+	task, err := s.Clusters.ResizeCluster(ctx, id, resizeWithout(1, removed.Name))
+	controltest.Await(w, store.VMs, "the worker's deletion to start", func() bool { return getVM(w, removed.ID).Deleting })
+	advanceUntilOrphaned(w, removed.Host)
+	w.Done(task, err)
+	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(2)))
+	if names := listNodeNames(w, id); slices.Contains(names, removed.Name) {
+		t.Errorf("the name of orphan %s on host %s was reused: got nodes %v", removed.Name, removed.Host, names)
 	}
 
-	master := w.vms(id)[0]
-	endpoint := w.cluster(id).ExtendedProperties["endpoint_ip"]
-	w.fleet.Host(master.Host).SetDown(true)
-	task, err = s.DeleteCluster(ctx, id)
-	await(w, store.VMs, func() bool { return !slices.ContainsFunc(w.vms(id), func(v *model.VM) bool { return !v.Deleting }) })
-	w.orphaned(master.Host)
-	w.done(task, err)
-	w.audit()
-	if _, err := leases.Get(w.store, (&model.Lease{SubnetID: w.subnet, Address: endpoint}).Key()); err != nil {
-		t.Errorf("the address %s of %s, which may still run, is free: %v", endpoint, master.Name, err)
+	master := listNodes(w, id)[0]
+	endpoint := getCluster(w, id).ExtendedProperties["endpoint_ip"]
+	w.Fleet.Host(master.Host).SetDown(true)
+	task, err = s.Clusters.DeleteCluster(ctx, id)
+	controltest.Await(w, store.VMs, "all VM deletions to start", func() bool {
+		return !slices.ContainsFunc(listNodes(w, id), func(v *model.VM) bool { return !v.Deleting })
+	})
+	advanceUntilOrphaned(w, master.Host)
+	w.Done(task, err)
+	w.Audit()
+	if _, err := ledger.Leases.Get(w.Store, (&model.Lease{SubnetID: w.Subnet, Address: endpoint}).Key()); err != nil {
+		t.Errorf("address %s of orphan %s: got %v, want a lease", endpoint, master.Name, err)
 	}
-	_, err = s.DeleteSubnet(ctx, w.subnet)
-	refused(t, err, model.CodeContainerNotEmpty)
-	for _, h := range []string{leaves.Host, master.Host} {
-		w.fleet.Host(h).SetDown(false)
+	_, err = s.Subnets.DeleteSubnet(ctx, w.Subnet)
+	controltest.Refused(t, err, model.CodeContainerNotEmpty)
+	for _, h := range []string{removed.Host, master.Host} {
+		w.Fleet.Host(h).SetDown(false)
 	}
-	await(w, store.Orphans, func() bool { return len(w.orphans()) == 0 })
-	w.settled()
-	same(t, before, w.dump())
+	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }
 
-// An etcd that allows few operations at once holds up neither the evacuation of a host
-// with many nodes, nor, when it has died, its deletion.
+// A host with many nodes can be evacuated and deleted within etcd's default transaction limit.
 func TestHostWithManyNodes(t *testing.T) {
-	slow(t)
+	controltest.Slow(t)
 	t.Parallel()
-	w := newWorld(t, func(w *world) { w.opts.MaxTxnOps = 128 })
-	s := w.start()
-	w.host("h1", 512*gib, nil)
-	w.setUp(s, memory(500), "h1")
+	w := controltest.New(t, func(w *controltest.World) { w.Opts.MaxTxnOps = 128 })
+	s := w.Start()
+	w.Host("h1", 512*controltest.GiB, nil)
+	w.SetUp(s, controltest.Memory(500), "h1")
 	ctx := context.Background()
 	ids := make([]string, 7)
 	for i := range ids {
-		ids[i] = w.done(s.CreateCluster(ctx, w.project, clusterSpec(fmt.Sprint("c", i), 19)))
+		ids[i] = w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec(fmt.Sprint("c", i), 19)))
 	}
-	if _, err := s.EnterMaintenance(ctx, w.hosts[0]); err != nil {
+	if _, err := s.Hosts.EnterMaintenance(ctx, w.Hosts[0]); err != nil {
 		t.Fatal(err)
 	}
 	leaving := func(want bool) func() bool {
 		return func() bool {
-			vms, _, err := store.VMs.List(w.store, store.Query{})
+			vms, _, err := store.VMs.List(w.Store, store.Query{})
 			return err == nil && len(vms) == 140 && !slices.ContainsFunc(vms, func(v *model.VM) bool { return v.Leaving != want })
 		}
 	}
-	await(w, store.VMs, leaving(true))
-	w.done(s.ExitMaintenance(ctx, w.hosts[0]))
-	await(w, store.VMs, leaving(false))
-	w.fleet.Host("h1").SetDown(true)
+	controltest.Await(w, store.VMs, "all VMs to be marked as leaving", leaving(true))
+	w.Done(s.Hosts.ExitMaintenance(ctx, w.Hosts[0]))
+	controltest.Await(w, store.VMs, "no VM to be marked as leaving", leaving(false))
+	w.Fleet.Host("h1").SetDown(true)
 	tasks := make([]*model.Task, len(ids))
 	for i, id := range ids {
 		var err error
-		if tasks[i], err = s.DeleteCluster(ctx, id); err != nil {
+		if tasks[i], err = s.Clusters.DeleteCluster(ctx, id); err != nil {
 			t.Fatal(err)
 		}
 	}
-	await(w, store.VMs, func() bool {
-		vms, _, err := store.VMs.List(w.store, store.Query{})
+	controltest.Await(w, store.VMs, "all VM deletions to start", func() bool {
+		vms, _, err := store.VMs.List(w.Store, store.Query{})
 		return err == nil && !slices.ContainsFunc(vms, func(v *model.VM) bool { return !v.Deleting })
 	})
-	w.orphaned("h1")
+	advanceUntilOrphaned(w, "h1")
 	for _, task := range tasks {
-		w.done(task, nil)
+		w.Done(task, nil)
 	}
-	w.done(s.DeleteHost(ctx, w.hosts[0]))
-	if left := w.orphans(); len(left) > 0 {
-		t.Errorf("%d orphans are left", len(left))
+	w.Done(s.Hosts.DeleteHost(ctx, w.Hosts[0]))
+	if left := listOrphans(w); len(left) > 0 {
+		t.Errorf("got %d orphans, want 0", len(left))
 	}
-	w.audit()
+	w.Audit()
 }
 
-// The deletion of an image ends though a host does not let it go, which goes on there.
-func TestImageThatIsNotLetGo(t *testing.T) {
+// An image's delete task completes even if a host fails to remove its copy. The controller retries in
+// the background.
+func TestImageDeletionRetriesBusyHost(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1", "h2")
-	image := w.newImage(s, "newer", newerVersion)
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1", "h2")
+	image := w.NewImage(s, "newer", controltest.NewerVersion)
 	var busy atomic.Bool
 	busy.Store(true)
-	w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
+	w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if call.Host == "h1" && call.Op == "DeleteImage" && m == sim.Before && busy.Load() {
 			return model.Errorf(model.CodeHypervisorError, "the dataset is busy")
 		}
 		return nil
 	})
-	w.done(s.DeleteImage(context.Background(), image))
-	if img, err := store.Images.Get(w.store, image); err != nil || len(img.Hosts) != 1 {
-		t.Errorf("the image is %+v, %v", img, err)
+	w.Done(s.Images.DeleteImage(context.Background(), image))
+	if img, err := store.Images.Get(w.Store, image); err != nil || len(img.Hosts) != 1 {
+		t.Errorf("got image %+v, %v; want it on one host", img, err)
 	}
 	busy.Store(false)
-	await(w, store.Images, func() bool { _, err := store.Images.Get(w.store, image); return err != nil })
+	controltest.Await(w, store.Images, "the image record to be removed", func() bool { _, err := store.Images.Get(w.Store, image); return err != nil })
 }
 
-// A report that took long to arrive does not undo a later one; one of an agent that was
-// started anew counts.
-func TestReportsComeInOrder(t *testing.T) {
+// A delayed report does not overwrite a newer one, but a restarted agent can reset the serial.
+func TestStaleReportIsIgnored(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1")
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
-	node := w.vms(w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 0))))[0].ID
-	last, err := reports.Get(w.store, node)
+	node := listNodes(w, w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0))))[0].ID
+	last, err := nodes.Reports.Get(w.Store, node)
 	if err != nil {
 		t.Fatal(err)
 	}
-	late, anew := *last, *last
+	late, restarted := *last, *last
 	late.Serial, late.Results = last.Serial-1, nil
-	anew.Agent, anew.Serial, anew.Refused = "started anew", 1, "none"
+	restarted.Agent, restarted.Serial, restarted.Refused = "restarted", 1, "none"
 	for _, c := range []struct {
 		report plan.Report
 		kept   bool
-	}{{late, false}, {anew, true}} {
+	}{{late, false}, {restarted, true}} {
 		if err := s.Report(ctx, node, c.report); err != nil {
 			t.Fatal(err)
 		}
-		now, err := reports.Get(w.store, node)
+		now, err := nodes.Reports.Get(w.Store, node)
 		if err != nil || (now.Serial == c.report.Serial) != c.kept {
-			t.Errorf("report %d of %s: it is %d of %s now, %v", c.report.Serial, c.report.Agent, now.Serial, now.Agent, err)
+			t.Errorf("sent report %d of agent %s: got stored report %d of %s, %v; want kept=%v", c.report.Serial, c.report.Agent, now.Serial, now.Agent, err, c.kept)
 		}
 	}
 }

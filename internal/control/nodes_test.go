@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"bytes"
@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -13,25 +15,26 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// quietNode makes a cluster of one node that does not speak, and returns what it was told.
-func quietNode(t *testing.T) (*world, *server, bootstrap.Bootstrap) {
+// startSilentNode creates a cluster whose only node never calls the controller, and returns the node's
+// bootstrap data.
+func startSilentNode(t *testing.T) (*controltest.World, *controltest.Server, bootstrap.Bootstrap) {
 	t.Helper()
-	told := make(chan bootstrap.Bootstrap, 1)
-	w := newWorld(t, func(w *world) {
-		w.nodes.Boot = func(ctx context.Context, b bootstrap.Bootstrap) {
-			told <- b
+	booted := make(chan bootstrap.Bootstrap, 1)
+	w := controltest.New(t, func(w *controltest.World) {
+		w.Nodes.Boot = func(ctx context.Context, b bootstrap.Bootstrap) {
+			booted <- b
 			<-ctx.Done()
 		}
 	})
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
-	if _, err := s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 0)); err != nil {
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
+	if _, err := s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 0)); err != nil {
 		t.Fatal(err)
 	}
-	return w, s, <-told
+	return w, s, <-booted
 }
 
-func request(t *testing.T) []byte {
+func newCSR(t *testing.T) []byte {
 	t.Helper()
 	csr, _, err := pki.NewRequest()
 	if err != nil {
@@ -41,15 +44,16 @@ func request(t *testing.T) []byte {
 }
 
 func TestRegister(t *testing.T) {
-	w, s, boot := quietNode(t)
+	t.Parallel()
+	w, s, boot := startSilentNode(t)
 	ctx := context.Background()
-	csr := request(t)
+	csr := newCSR(t)
 
-	user, err := w.id.Tokens.Sign(pki.Claims{Subject: boot.NodeID, Audience: pki.AudienceUser, ID: "1", Expires: w.clock.now().Add(time.Hour)})
+	user, err := w.ID.Tokens.Sign(pki.Claims{Subject: boot.NodeID, Audience: pki.AudienceUser, ID: "1", Expires: w.Clock.Now().Add(time.Hour)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger, err := w.id.Tokens.Sign(pki.Claims{Subject: "nobody", Audience: pki.AudienceNode, ID: "1", Expires: w.clock.now().Add(time.Hour)})
+	stranger, err := w.ID.Tokens.Sign(pki.Claims{Subject: "nobody", Audience: pki.AudienceNode, ID: "1", Expires: w.Clock.Now().Add(time.Hour)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,10 +70,10 @@ func TestRegister(t *testing.T) {
 	} {
 		_, _, err := s.Register(ctx, c.token, c.csr)
 		if e := model.AsError(err); err == nil || e.Code != c.code {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %s", name, err, c.code)
 		}
 	}
-	if _, err := enrollments.Get(w.store, boot.NodeID); err == nil {
+	if _, err := nodes.Enrollments.Get(w.Store, boot.NodeID); err == nil {
 		t.Fatal("a refused registration was recorded")
 	}
 
@@ -81,85 +85,87 @@ func TestRegister(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if leaf.Subject.CommonName != boot.NodeID || leaf.Subject.Organization[0] != NodeOrganization || !bytes.Equal(ca, w.id.CA.Certificate()) {
-		t.Errorf("certificate for %v", leaf.Subject)
+	if leaf.Subject.CommonName != boot.NodeID || leaf.Subject.Organization[0] != nodes.Organization || !bytes.Equal(ca, w.ID.CA.Certificate()) {
+		t.Errorf("got subject %v, want node %s in %s, with the installation's CA", leaf.Subject, boot.NodeID, nodes.Organization)
 	}
 	again, _, err := s.Register(ctx, boot.Token, csr)
 	if err != nil || !bytes.Equal(again, cert) {
-		t.Errorf("a repeat got another certificate, %v", err)
+		t.Errorf("repeated registration: want the same certificate (error: %v)", err)
 	}
-	_, _, err = s.Register(ctx, boot.Token, request(t))
-	refused(t, err, model.CodeInvalidRegistered)
+	_, _, err = s.Register(ctx, boot.Token, newCSR(t))
+	controltest.Refused(t, err, model.CodeInvalidRegistered)
 
-	renewed, _, err := s.Renew(ctx, boot.NodeID, request(t))
+	renewed, _, err := s.Nodes.Renew(ctx, boot.NodeID, newCSR(t))
 	if err != nil || bytes.Equal(renewed, cert) {
-		t.Errorf("renewal: %v", err)
+		t.Errorf("renewal: want a new certificate (error: %v)", err)
 	}
-	_, _, err = s.Renew(ctx, "nobody", csr)
-	refused(t, err, model.CodeVMNotFound)
+	_, _, err = s.Nodes.Renew(ctx, "nobody", csr)
+	controltest.Refused(t, err, model.CodeVMNotFound)
 
-	// A backup from before the registration is restored.
-	w.update(func(tx *store.Tx) error { return enrollments.Delete(tx, boot.NodeID) })
-	if _, _, err := s.Renew(ctx, boot.NodeID, csr); err != nil {
+	// Simulate restoring a backup that predates the registration.
+	w.Update(func(tx *store.Tx) error { return nodes.Enrollments.Delete(tx, boot.NodeID) })
+	if _, _, err := s.Nodes.Renew(ctx, boot.NodeID, csr); err != nil {
 		t.Errorf("renewal of a node whose registration was lost: %v", err)
 	}
-	_, _, err = s.Register(ctx, boot.Token, request(t))
-	refused(t, err, model.CodeInvalidRegistered)
+	_, _, err = s.Register(ctx, boot.Token, newCSR(t))
+	controltest.Refused(t, err, model.CodeInvalidRegistered)
 
-	w.clock.advance(enrollTTL + time.Minute)
+	w.Clock.Advance(nodes.TokenTTL + time.Minute)
 	_, _, err = s.Register(ctx, boot.Token, csr)
-	refused(t, err, model.CodeExpiredAuthToken)
+	controltest.Refused(t, err, model.CodeExpiredAuthToken)
 }
 
-func TestNodeOfVMThatIsToGo(t *testing.T) {
-	w, s, boot := quietNode(t)
+func TestNodeCallsDuringVMDeletion(t *testing.T) {
+	t.Parallel()
+	w, s, boot := startSilentNode(t)
 	ctx := context.Background()
-	csr := request(t)
+	csr := newCSR(t)
 	if _, _, err := s.Register(ctx, boot.Token, csr); err != nil {
 		t.Fatal(err)
 	}
-	w.fleet.Host("h1").SetDown(true) // the VM cannot go yet
-	v, err := store.VMs.Get(w.store, boot.NodeID)
+	w.Fleet.Host("h1").SetDown(true) // blocks the deletion
+	v, err := store.VMs.Get(w.Store, boot.NodeID)
 	if err != nil {
 		t.Fatal(err)
 	}
-	task, err := s.DeleteCluster(ctx, v.ClusterID)
+	task, err := s.Clusters.DeleteCluster(ctx, v.ClusterID)
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(w, store.VMs, func() bool {
-		v, err := store.VMs.Get(w.store, boot.NodeID)
+	controltest.Await(w, store.VMs, "the VM's deletion to start", func() bool {
+		v, err := store.VMs.Get(w.Store, boot.NodeID)
 		return err == nil && v.Deleting
 	})
 	_, _, err = s.Register(ctx, boot.Token, csr)
-	refused(t, err, model.CodeInvalidVMState)
+	controltest.Refused(t, err, model.CodeInvalidVMState)
 	if err := s.Report(ctx, boot.NodeID, plan.Report{}); err != nil {
-		t.Errorf("a report of a VM that is to go: %v", err)
+		t.Errorf("report during deletion: got %v, want no error", err)
 	}
-	if _, err := reports.Get(w.store, boot.NodeID); err == nil {
-		t.Error("it was recorded")
+	if _, err := nodes.Reports.Get(w.Store, boot.NodeID); err == nil {
+		t.Error("the report was stored, want it ignored")
 	}
-	w.fleet.Host("h1").SetDown(false)
-	w.done(task, nil)
+	w.Fleet.Host("h1").SetDown(false)
+	w.Done(task, nil)
 	_, _, err = s.Register(ctx, boot.Token, csr)
-	refused(t, err, model.CodeVMNotFound)
+	controltest.Refused(t, err, model.CodeVMNotFound)
 	_, err = s.Plan(ctx, boot.NodeID, "", time.Minute)
-	refused(t, err, model.CodeVMNotFound)
-	refused(t, s.Report(ctx, boot.NodeID, plan.Report{}), model.CodeVMNotFound)
-	refused(t, s.Heartbeat(ctx, boot.NodeID), model.CodeVMNotFound)
-	w.settled()
+	controltest.Refused(t, err, model.CodeVMNotFound)
+	controltest.Refused(t, s.Report(ctx, boot.NodeID, plan.Report{}), model.CodeVMNotFound)
+	controltest.Refused(t, s.Nodes.Heartbeat(ctx, boot.NodeID), model.CodeVMNotFound)
+	w.AuditHosts()
 }
 
-// A node that waits for its plan gets it when there is one; one that has it waits.
+// Plan blocks until the node's plan differs from the one it already has.
 func TestPlanIsPolled(t *testing.T) {
-	w, s, boot := quietNode(t)
+	t.Parallel()
+	w, s, boot := startSilentNode(t)
 	ctx := context.Background()
-	p, err := s.Plan(ctx, boot.NodeID, "", patience)
+	p, err := s.Plan(ctx, boot.NodeID, "", controltest.Timeout)
 	if err != nil || p == nil || p.NodeID != boot.NodeID {
-		t.Fatalf("plan %v, %v", p, err)
+		t.Fatalf("got plan %v, %v; want one for node %s", p, err, boot.NodeID)
 	}
 	if same, err := s.Plan(ctx, boot.NodeID, p.Hash(), time.Millisecond); err != nil || same != nil {
-		t.Errorf("the same plan again: %v, %v", same, err)
+		t.Errorf("polling with the current hash: got %v, %v; want no plan", same, err)
 	}
 	type answer struct {
 		plan *plan.Plan
@@ -167,10 +173,10 @@ func TestPlanIsPolled(t *testing.T) {
 	}
 	answers := make(chan answer)
 	go func() {
-		next, err := s.Plan(ctx, boot.NodeID, p.Hash(), patience)
+		next, err := s.Plan(ctx, boot.NodeID, p.Hash(), controltest.Timeout)
 		answers <- answer{next, err}
 	}()
-	// What the node reports has the kind add to its plan.
+	// The report makes the kind extend the node's plan.
 	r := plan.Report{PlanHash: p.Hash()}
 	for _, step := range p.Steps {
 		r.Results = append(r.Results, plan.StepResult{ID: step.ID, Hash: step.Hash(), State: plan.StepDone, Attempts: 1})
@@ -178,31 +184,13 @@ func TestPlanIsPolled(t *testing.T) {
 	if err := s.Report(ctx, boot.NodeID, r); err != nil {
 		t.Fatal(err)
 	}
-	v, err := store.VMs.Get(w.store, boot.NodeID)
+	v, err := store.VMs.Get(w.Store, boot.NodeID)
 	if err != nil {
 		t.Fatal(err)
 	}
-	task, err := s.DeleteCluster(ctx, v.ClusterID)
+	task, err := s.Clusters.DeleteCluster(ctx, v.ClusterID)
 	if a := <-answers; a.plan == nil && a.err == nil || a.plan != nil && a.plan.Hash() == p.Hash() {
-		t.Errorf("the waiting node was answered %+v", a)
+		t.Errorf("got %+v from the pending poll, want a new plan or an error", a)
 	}
-	w.done(task, err)
-}
-
-func TestSilence(t *testing.T) {
-	n := newNodeTracker(1000)
-	if got := n.silent("a", 900); got != 0 {
-		t.Errorf("before the start, by a clock that was set back: %d", got)
-	}
-	if got := n.silent("a", 1500); got != 500 {
-		t.Errorf("never heard of: %d since the start", got)
-	}
-	n.hear("a", 1400)
-	if got := n.silent("a", 1500); got != 100 {
-		t.Errorf("heard of: %d", got)
-	}
-	n.forget("a")
-	if got := n.silent("a", 1500); got != 500 {
-		t.Errorf("forgotten: %d", got)
-	}
+	w.Done(task, err)
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -6,177 +6,175 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/orphans"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-func (w *world) orphans() []*model.Orphan {
-	w.t.Helper()
-	list, _, err := store.Orphans.List(w.store, store.Query{})
+func listOrphans(w *controltest.World) []*model.Orphan {
+	w.T.Helper()
+	list, _, err := store.Orphans.List(w.Store, store.Query{})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	return list
 }
 
-// look has a leader look at a host once.
-func (l *leader) look(t *testing.T, hostID string) {
-	t.Helper()
-	if _, err := l.reconcile(context.Background(), key{nounHost, hostID}); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// A cluster whose host is gone is deleted all the same: the name and the quota
-// are free, and what could not be removed is an orphan until its host is back.
-func TestDeleteEndsWithHostGone(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(4), "h1", "h2")
+// A cluster can be deleted while one of its hosts is down. The VMs on that host remain as orphans
+// until it returns.
+func TestDeleteOrphansVMsOnDeadHost(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(4), "h1", "h2")
 	ctx := context.Background()
-	before := w.dump()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 2)))
-	w.fleet.Host("h1").SetDown(true)
-	task, err := s.DeleteCluster(ctx, id)
+	before := w.Dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
+	w.Fleet.Host("h1").SetDown(true)
+	task, err := s.Clusters.DeleteCluster(ctx, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(w, store.Tasks, func() bool {
-		now, err := store.Tasks.Get(w.store, task.ID)
+	controltest.Await(w, store.Tasks, "the task to report the unreachable host", func() bool {
+		now, err := store.Tasks.Get(w.Store, task.ID)
 		return err == nil && strings.Contains(now.Steps[0].Progress, "host h1 does not answer")
 	})
-	await(w, store.VMs, func() bool { // each counts from when it was first tried in vain
-		return !slices.ContainsFunc(w.vms(id), func(v *model.VM) bool {
-			return model.ConditionOf(v.Conditions, conditionDeleted).Time == 0
+	// OrphanAfter counts from each VM's first failed deletion.
+	controltest.Await(w, store.VMs, "the VM deletions to fail", func() bool {
+		return !slices.ContainsFunc(listNodes(w, id), func(v *model.VM) bool {
+			return model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Time == 0
 		})
 	})
-	w.clock.advance(orphanAfter)
-	w.done(task, nil)
-	w.audit()
-	left := w.orphans()
+	w.Clock.Advance(hosts.OrphanAfter)
+	w.Done(task, nil)
+	w.Audit()
+	left := listOrphans(w)
 	if len(left) == 0 || len(left) == 3 {
-		t.Fatalf("%d of 3 nodes are orphans, want those on one of two hosts", len(left))
+		t.Fatalf("got %d orphans, want 1 or 2 (the nodes on h1)", len(left))
 	}
 	taken := map[string]bool{}
 	for _, o := range left {
 		if o.Host != "h1" || o.Cause != model.OrphanNotDeleted || o.Error == nil || o.Error.Code != model.CodeHostUnreachable {
-			t.Errorf("%+v", o)
+			t.Errorf("got orphan %+v, want a failed deletion on h1 with HostUnreachable", o)
 		}
 		taken[o.VM.Networks[0].IPAddress] = true
 	}
 	// The name and the quota are free; the orphans' addresses are not.
-	again := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 2)))
-	vms, _, err := store.VMs.List(w.store, store.Query{Index: "clusterId", Value: again})
+	again := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
+	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: again})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, v := range vms {
 		if v.Host != "h2" || taken[v.Networks[0].IPAddress] {
-			t.Errorf("node %s is on %s with address %s", v.Name, v.Host, v.Networks[0].IPAddress)
+			t.Errorf("node %s: got host %s and address %s, want h2 and an address that no orphan has", v.Name, v.Host, v.Networks[0].IPAddress)
 		}
 	}
-	w.done(s.DeleteCluster(ctx, again))
-	w.stop()
-	l := w.hand()
-	l.look(t, w.hosts[0]) // it is still away
-	if len(w.orphans()) != len(left) {
-		t.Error("orphans are forgotten while their host is away")
+	w.Done(s.Clusters.DeleteCluster(ctx, again))
+	w.Stop()
+	stepper := w.Step()
+	stepper.Check(w.Hosts[0]) // h1 is still down
+	if len(listOrphans(w)) != len(left) {
+		t.Errorf("got %d orphans while the host is down, want %d", len(listOrphans(w)), len(left))
 	}
-	w.fleet.Host("h1").SetDown(false)
-	l.look(t, w.hosts[0])
-	w.settled()
-	same(t, before, w.dump())
+	w.Fleet.Host("h1").SetDown(false)
+	stepper.Check(w.Hosts[0])
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }
 
-// A VM with our tag that nothing knows is told of, and removed when it has been
-// left alone for a while; VMs of others are never touched.
+// A VM that has this installation's tag but no record becomes an orphan, and is removed after the
+// grace period. Other owners' VMs are left alone.
 func TestSweepOfUnknownVMs(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
-	cluster := w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1)))
-	w.stop()
-	before := w.dump()
-	l := w.hand()
-	h, err := store.Hosts.Get(w.store, w.hosts[0])
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
+	cluster := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
+	w.Stop()
+	before := w.Dump()
+	stepper := w.Step()
+	h, err := store.Hosts.Get(w.Store, w.Hosts[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := l.driver(context.Background(), h)
+	d, err := stepper.Sessions.Driver(context.Background(), h)
 	if err != nil {
 		t.Fatal(err)
 	}
-	make := func(id, owner string) {
+	createVM := func(id, owner string) {
 		t.Helper()
-		if _, err := d.CreateVM(context.Background(), hypervisor.VMSpec{ID: id, Name: id, ImageID: w.image, Owner: owner,
+		if _, err := d.CreateVM(context.Background(), hypervisor.VMSpec{ID: id, Name: id, ImageID: w.Image, Owner: owner,
 			Resources: model.Capacity{MilliCPU: 1, Memory: 1, Disk: 1}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	make("lost", w.id.ID)
-	make("others", "another installation")
-	w.fleet.Host("h1").AddForeign("somebody's")
+	createVM("lost", w.ID.ID)
+	createVM("others", "another installation")
+	w.Fleet.Host("h1").AddForeign("foreign")
 	has := func(id string) bool {
-		return slices.ContainsFunc(w.fleet.Host("h1").Specs(), func(s hypervisor.VMSpec) bool { return s.ID == id })
+		return slices.ContainsFunc(w.Fleet.Host("h1").Specs(), func(s hypervisor.VMSpec) bool { return s.ID == id })
 	}
 
-	l.look(t, h.ID)
-	if o := w.orphans(); len(o) != 1 || o[0].ID != "lost" || o[0].Cause != model.OrphanUnknown || o[0].RemoveAfter <= o[0].Since {
-		t.Fatalf("orphans %+v", o)
+	stepper.Check(h.ID)
+	if o := listOrphans(w); len(o) != 1 || o[0].ID != "lost" || o[0].Cause != model.OrphanUnknown || o[0].RemoveAfter <= o[0].Since {
+		t.Fatalf("got orphans %+v, want only the unknown VM, with a grace period", o)
 	}
 	if !has("lost") {
-		t.Error("what nothing knows was removed on one look")
+		t.Error("the unknown VM was removed before the grace period ended")
 	}
-	w.clock.advance(orphanGrace)
-	l.look(t, h.ID)
+	w.Clock.Advance(orphans.Grace)
+	stepper.Check(h.ID)
 	if has("lost") {
-		t.Error("what nothing knows is still there")
+		t.Error("the unknown VM still exists after the grace period")
 	}
-	if !has("others") || !slices.Contains(w.fleet.Host("h1").Foreign(), "somebody's") {
-		t.Error("what is not ours was touched")
+	if !has("others") || !slices.Contains(w.Fleet.Host("h1").Foreign(), "foreign") {
+		t.Error("another owner's VM was removed")
 	}
-	same(t, before, w.dump())
+	controltest.Same(t, before, w.Dump())
 
-	// An orphan that somebody removed by hand is forgotten.
-	make("lost", w.id.ID)
-	l.look(t, h.ID)
-	w.fleet.Host("h1").Remove("lost")
-	l.look(t, h.ID)
-	same(t, before, w.dump())
-	if _, err := store.Clusters.Get(w.store, cluster); err != nil {
+	// Removing the VM manually also clears its orphan record.
+	createVM("lost", w.ID.ID)
+	stepper.Check(h.ID)
+	w.Fleet.Host("h1").Remove("lost")
+	stepper.Check(h.ID)
+	controltest.Same(t, before, w.Dump())
+	if _, err := store.Clusters.Get(w.Store, cluster); err != nil {
 		t.Error(err)
 	}
 }
 
-// Nodes that are stopped when they should run, as after a restart of their host,
-// are started.
+// The sweep restarts nodes that a host reboot has stopped.
 func TestSweepStartsStoppedVMs(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
-	w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1)))
-	w.stop()
-	l := w.hand()
-	w.fleet.Host("h1").Crash()
-	l.look(t, w.hosts[0])
-	w.fleet.Host("h1").SetDown(false)
-	l.look(t, w.hosts[0])
-	h, err := store.Hosts.Get(w.store, w.hosts[0])
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
+	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
+	w.Stop()
+	stepper := w.Step()
+	w.Fleet.Host("h1").Crash()
+	stepper.Check(w.Hosts[0])
+	w.Fleet.Host("h1").SetDown(false)
+	stepper.Check(w.Hosts[0])
+	h, err := store.Hosts.Get(w.Store, w.Hosts[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := l.driver(context.Background(), h)
+	d, err := stepper.Sessions.Driver(context.Background(), h)
 	if err != nil {
 		t.Fatal(err)
 	}
 	vms, err := d.VMs(context.Background())
 	if err != nil || len(vms) != 2 {
-		t.Fatal(vms, err)
+		t.Fatalf("got VMs %v, %v; want 2", vms, err)
 	}
 	for _, vm := range vms {
 		if vm.Power != hypervisor.Running {
-			t.Errorf("VM %s is %s", vm.Name, vm.Power)
+			t.Errorf("VM %s: got power %s, want running", vm.Name, vm.Power)
 		}
 	}
 }

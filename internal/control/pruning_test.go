@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -6,71 +6,75 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Tasks finished long ago are deleted, however many there are and however little
-// a transaction carries; recent and unfinished ones stay.
+// Pruning deletes all expired tasks, even if they do not fit in one transaction. It keeps recent and
+// unfinished tasks.
 func TestOldTasksArePruned(t *testing.T) {
-	w := newWorld(t, func(w *world) { w.opts.MaxTxnOps = 128 })
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, func(w *controltest.World) { w.Opts.MaxTxnOps = 128 })
+	s := w.Start()
 	ctx := context.Background()
-	const many = 3*batchSize + 1
+	const many = 3*tasks.BatchSize + 1
 	for i := range many {
-		tenant := w.done(s.CreateTenant(ctx, model.TenantCreateSpec{Name: fmt.Sprintf("t%d", i)}))
-		w.done(s.CreateResourceTicket(ctx, tenant, model.ResourceTicketCreateSpec{Name: "gold", Limits: memory(1)}))
-		w.done(s.CreateProject(ctx, tenant, model.ProjectCreateSpec{Name: "web",
-			ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: memory(1)}}))
+		tenant := w.Done(s.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: fmt.Sprintf("t%d", i)}))
+		w.Done(s.Tenancy.CreateResourceTicket(ctx, tenant, model.ResourceTicketCreateSpec{Name: "gold", Limits: controltest.Memory(1)}))
+		w.Done(s.Tenancy.CreateProject(ctx, tenant, model.ProjectCreateSpec{Name: "web",
+			ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: controltest.Memory(1)}}))
 	}
-	_, err := s.CreateTenant(ctx, model.TenantCreateSpec{Name: "t0"})
-	refused(t, err, model.CodeNameTaken)
-	open := s.newTask("CREATE_CLUSTER", model.Entity{ID: newID(), Kind: "cluster"}, "WAIT")
-	failed := s.newTask("CREATE_HOST", model.Entity{ID: newID(), Kind: "host"}, stepProvision)
-	fail(failed, stepProvision, model.Errorf(model.CodeHostUnreachable, "nobody there"), s.now())
-	w.update(func(tx *store.Tx) error {
+	_, err := s.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: "t0"})
+	controltest.Refused(t, err, model.CodeNameTaken)
+	open := s.Deployment.NewTask("CREATE_CLUSTER", model.Entity{ID: tasks.NewID(), Kind: "cluster"}, "WAIT")
+	failed := s.Deployment.NewTask("CREATE_HOST", model.Entity{ID: tasks.NewID(), Kind: "host"}, "PROVISION_HOST")
+	tasks.Fail(failed, "PROVISION_HOST", model.Errorf(model.CodeHostUnreachable, "no route to host"), s.Deployment.Now())
+	w.Update(func(tx *store.Tx) error {
 		if err := store.Tasks.Put(tx, failed); err != nil {
 			return err
 		}
 		return store.Tasks.Put(tx, open)
 	})
-	w.stop()
+	w.Stop()
 
-	l := w.hand()
+	stepper := w.Step()
 	prune := func() int {
 		t.Helper()
-		again, err := l.reconcile(ctx, key{noun: nounTasks})
+		again, err := stepper.Reconcile(ctx, deployment.PruneTasks, "")
 		if err != nil || again <= 0 {
-			t.Fatalf("again after %v, %v", again, err)
+			t.Fatalf("got requeue delay %v, %v; want a positive delay", again, err)
 		}
-		return w.tasks()
+		return countTasks(w)
 	}
-	w.clock.advance(taskRetention - time.Hour)
+	w.Clock.Advance(deployment.TaskRetention - time.Hour)
 	if n := prune(); n != 3*many+2 {
-		t.Fatalf("%d tasks before their time, want %d", n, 3*many+2)
+		t.Fatalf("got %d tasks before they expire, want %d", n, 3*many+2)
 	}
-	w.clock.advance(time.Hour)
-	fresh := w.done(l.CreateTenant(ctx, model.TenantCreateSpec{Name: "fresh"}))
-	before := w.dump()
+	w.Clock.Advance(time.Hour)
+	fresh := w.Done(stepper.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: "fresh"}))
+	before := w.Dump()
 	if n := prune(); n != 2 {
-		t.Errorf("%d tasks are left, want 2", n)
+		t.Errorf("got %d tasks after pruning, want 2", n)
 	}
-	same(t, before, w.dump())
-	if _, err := store.Tasks.Get(w.store, open.ID); err != nil {
-		t.Errorf("the unfinished task: %v", err)
+	controltest.Same(t, before, w.Dump())
+	if _, err := store.Tasks.Get(w.Store, open.ID); err != nil {
+		t.Errorf("got %v, want the unfinished task to be kept", err)
 	}
-	if tasks, _, err := store.Tasks.List(w.store, store.Query{Index: "entityId", Value: fresh}); err != nil || len(tasks) != 1 {
-		t.Errorf("the recent task: %d, %v", len(tasks), err)
+	if tasks, _, err := store.Tasks.List(w.Store, store.Query{Index: "entityId", Value: fresh}); err != nil || len(tasks) != 1 {
+		t.Errorf("got %d recent tasks, %v; want 1", len(tasks), err)
 	}
 }
 
-// A server that leads prunes without being asked.
-func TestLeaderPrunes(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.done(s.CreateTenant(context.Background(), model.TenantCreateSpec{Name: "acme"}))
-	w.stop()
-	w.clock.advance(taskRetention + time.Minute)
-	w.start()
-	await(w, store.Tasks, func() bool { return w.tasks() == 0 })
+func TestShardOwnerPrunesAutomatically(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Done(s.Tenancy.CreateTenant(context.Background(), model.TenantCreateSpec{Name: "acme"}))
+	w.Stop()
+	w.Clock.Advance(deployment.TaskRetention + time.Minute)
+	w.Start()
+	controltest.Await(w, store.Tasks, "the expired task to be pruned", func() bool { return countTasks(w) == 0 })
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"bytes"
@@ -9,54 +9,57 @@ import (
 	"sync/atomic"
 	"testing"
 
-	kindmember "github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// TestClusterRefusals refuses at the request what cannot be, and leaves nothing behind.
+// An invalid or unsatisfiable cluster request is rejected immediately and changes nothing.
 func TestClusterRefusals(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h2", 64*gib, map[string]int64{inotifyLimit: 2 * inotifyPerNode})
-	w.setUp(s, []model.QuotaLineItem{
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h2", 64*controltest.GiB, map[string]int64{ledger.InotifyLimit: 2 * ledger.InotifyPerNode})
+	w.SetUp(s, []model.QuotaLineItem{
 		{Key: "vm.memory", Value: 4095, Unit: model.UnitMB}, {Key: "vm", Value: 200, Unit: model.UnitCount}, {Key: "vm.cpu", Value: 700, Unit: model.UnitCount},
 	}, "h1", "h2")
 	ctx := context.Background()
-	w.done(s.CreateFlavor(ctx, vmFlavor("tiny", 1.0/1024)))
-	w.done(s.CreateFlavor(ctx, model.FlavorCreateSpec{Name: "monster", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
+	w.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor("tiny", 1.0/1024)))
+	w.Done(s.Tenancy.CreateFlavor(ctx, model.FlavorCreateSpec{Name: "monster", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
 		{Key: "vm.cpu", Value: 600, Unit: model.UnitCount}, {Key: "vm.memory", Value: 1, Unit: model.UnitMB}}}))
-	w.done(s.CreateFlavor(ctx, model.FlavorCreateSpec{Name: "many-cpus", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
+	w.Done(s.Tenancy.CreateFlavor(ctx, model.FlavorCreateSpec{Name: "many-cpus", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
 		{Key: "vm.cpu", Value: 701, Unit: model.UnitCount}, {Key: "vm.memory", Value: 5, Unit: model.UnitGB}}}))
-	small := w.done(s.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "small", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
+	small := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "small", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
 		CIDR: "100.65.0.0/29", Gateway: "100.65.0.1", RangeStart: "100.65.0.1", RangeEnd: "100.65.0.3"}))
-	dhcp := w.done(s.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "dhcp", PortGroups: model.PortGroups{Names: []string{"vmnet"}}}))
-	elsewhere := w.done(s.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "elsewhere", PortGroups: model.PortGroups{Names: []string{"other"}}, CIDR: "100.66.0.0/24"}))
-	w.done(s.CreateCluster(ctx, w.project, func() model.ClusterCreateSpec {
-		c := clusterSpec("taken", 0)
+	dhcp := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "dhcp", PortGroups: model.PortGroups{Names: []string{"vmnet"}}}))
+	elsewhere := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "elsewhere", PortGroups: model.PortGroups{Names: []string{"other"}}, CIDR: "100.66.0.0/24"}))
+	w.Done(s.Clusters.CreateCluster(ctx, w.Project, func() model.ClusterCreateSpec {
+		c := controltest.ClusterSpec("taken", 0)
 		c.VMFlavor = "tiny"
 		return c
 	}()))
-	before, tasks := w.dump(), w.tasks()
+	before, tasks := w.Dump(), countTasks(w)
 
 	count := func(n int) *int { return &n }
 	for name, c := range map[string]struct {
-		change func(*model.ClusterCreateSpec)
-		code   model.Code
-		says   []string // parts of the message
-		data   map[string]string
+		change   func(*model.ClusterCreateSpec)
+		code     model.Code
+		wantText []string // parts of the message
+		data     map[string]string
 	}{
 		"quota exceeded by one MB": {
 			func(c *model.ClusterCreateSpec) { c.WorkerCount = count(2) }, // 2 GB + 2 × 1 GB, and 1 MB is in use
 			model.CodeQuotaError,
-			[]string{"vm.memory is short of 2 MB", "limit 4095 MB", "usage 1 MB", "request 4 GB"},
+			[]string{"vm.memory needs 4097 MB", "limit is 4095 MB", "1 MB in use", "4 GB requested"},
 			map[string]string{"key": "vm.memory", "limit": "4095 MB", "usage": "1 MB", "newUsage": "4097 MB"},
 		},
-		"all that lacks, in one message": {
+		"several quota keys exceeded": {
 			func(c *model.ClusterCreateSpec) { c.VMFlavor, c.WorkerCount = "many-cpus", count(0) },
-			model.CodeQuotaError, []string{"vm.cpu is short of 2", "vm.memory is short of"}, map[string]string{"keys": "vm.cpu,vm.memory"},
+			model.CodeQuotaError, []string{"vm.cpu needs 702", "vm.memory needs"}, map[string]string{"keys": "vm.cpu,vm.memory"},
 		},
-		"a gateway that is no address": {
+		"invalid gateway": {
 			func(c *model.ClusterCreateSpec) {
 				c.ExtendedProperties = map[string]string{"gateway": "router.example"}
 			},
@@ -77,22 +80,22 @@ func TestClusterRefusals(t *testing.T) {
 		},
 		"subnet on no host": {
 			func(c *model.ClusterCreateSpec) { c.SubnetID, c.VMFlavor = elsewhere, "tiny" },
-			model.CodeNoSuchResource, []string{"without network other"}, nil,
+			model.CodeNoSuchResource, []string{"no network other"}, nil,
 		},
-		"pods among nodes": {
+		"pod range overlaps subnet": {
 			func(c *model.ClusterCreateSpec) { c.PodCIDR = "100.64.0.0/16" },
 			model.CodeInvalidNetworkConfig, []string{"100.64.0.0/18", "100.64.0.0/16", "overlap"}, nil,
 		},
-		"services among nodes": {
+		"service range overlaps subnet": {
 			func(c *model.ClusterCreateSpec) { c.ServiceCIDR = "100.64.0.0/20" },
 			model.CodeInvalidNetworkConfig, []string{"100.64.0.0/18", "serviceCidr", "100.64.0.0/20", "overlap"}, nil,
 		},
-		"services among pods": {
+		"service range overlaps pod range": {
 			func(c *model.ClusterCreateSpec) { c.PodCIDR, c.ServiceCIDR = "10.0.0.0/8", "10.96.0.0/12" },
 			model.CodeInvalidNetworkConfig, []string{"podCidr 10.0.0.0/8", "serviceCidr 10.96.0.0/12", "overlap"}, nil,
 		},
 		"control plane of 0": {
-			func(c *model.ClusterCreateSpec) { c.ControlPlaneCount = count(0) }, model.CodeInvalidEntity, []string{"at least 1", "was 0"}, nil,
+			func(c *model.ClusterCreateSpec) { c.ControlPlaneCount = count(0) }, model.CodeInvalidEntity, []string{"1 or more", "was 0"}, nil,
 		},
 		"control plane of 2": {
 			func(c *model.ClusterCreateSpec) { c.ControlPlaneCount = count(2) }, model.CodeInvalidEntity, []string{"1, 3 or 5 nodes (was 2)"}, nil,
@@ -110,7 +113,7 @@ func TestClusterRefusals(t *testing.T) {
 			func(c *model.ClusterCreateSpec) { c.Type = "BEOWULF" }, model.CodeInvalidEntity, []string{"KUBERNETES", `"BEOWULF"`}, nil,
 		},
 		"unknown version": {
-			func(c *model.ClusterCreateSpec) { c.Version = "v0.0.1" }, model.CodeInvalidEntity, []string{`"v0.0.1"`, version}, nil,
+			func(c *model.ClusterCreateSpec) { c.Version = "v0.0.1" }, model.CodeInvalidEntity, []string{`"v0.0.1"`, controltest.Version}, nil,
 		},
 		"unknown flavor": {
 			func(c *model.ClusterCreateSpec) { c.VMFlavor = "nothing" }, model.CodeFlavorNotFound, []string{`"nothing"`, "master"}, nil,
@@ -125,109 +128,112 @@ func TestClusterRefusals(t *testing.T) {
 		"taken name": {func(c *model.ClusterCreateSpec) { c.Name, c.VMFlavor = "taken", "tiny" }, model.CodeNameTaken, []string{"the name is taken"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			spec := clusterSpec("demo", 1)
+			spec := controltest.ClusterSpec("demo", 1)
 			c.change(&spec)
-			_, err := s.CreateCluster(ctx, w.project, spec)
-			e := refused(t, err, c.code)
-			for _, part := range c.says {
+			_, err := s.Clusters.CreateCluster(ctx, w.Project, spec)
+			e := controltest.Refused(t, err, c.code)
+			for _, part := range c.wantText {
 				if !strings.Contains(e.Message, part) {
-					t.Errorf("%q does not say %q", e.Message, part)
+					t.Errorf("got message %q, want it to contain %q", e.Message, part)
 				}
 			}
 			for k, v := range c.data {
 				if e.Data[k] != v {
-					t.Errorf("data %s is %q, want %q", k, e.Data[k], v)
+					t.Errorf("error data %s: got %q, want %q", k, e.Data[k], v)
 				}
 			}
-			same(t, before, w.dump())
-			if n := w.tasks(); n != tasks {
-				t.Errorf("%d tasks more than before", n-tasks)
+			controltest.Same(t, before, w.Dump())
+			if n := countTasks(w); n != tasks {
+				t.Errorf("got %d new tasks, want 0", n-tasks)
 			}
 		})
 	}
 
 	t.Run("unknown project", func(t *testing.T) {
-		_, err := s.CreateCluster(ctx, "nothing", clusterSpec("demo", 1))
-		refused(t, err, model.CodeProjectNotFound)
-		same(t, before, w.dump())
+		_, err := s.Clusters.CreateCluster(ctx, "nothing", controltest.ClusterSpec("demo", 1))
+		controltest.Refused(t, err, model.CodeProjectNotFound)
+		controltest.Same(t, before, w.Dump())
 	})
 	t.Run("type not enabled", func(t *testing.T) {
-		w.done(s.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "kubernetes"}))
-		_, err := s.CreateCluster(ctx, w.project, clusterSpec("demo", 1))
-		refused(t, err, model.CodeClusterTypeNotConfigured)
-		_, err = s.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "kubernetes"})
-		refused(t, err, model.CodeClusterTypeNotConfigured)
+		w.Done(s.Clusters.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "kubernetes"}))
+		_, err := s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1))
+		controltest.Refused(t, err, model.CodeClusterTypeNotConfigured)
+		_, err = s.Clusters.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "kubernetes"})
+		controltest.Refused(t, err, model.CodeClusterTypeNotConfigured)
 	})
 }
 
-func (w *world) tasks() int {
-	w.t.Helper()
-	n, err := store.Tasks.Count(w.store, store.Query{})
+func countTasks(w *controltest.World) int {
+	w.T.Helper()
+	n, err := store.Tasks.Count(w.Store, store.Query{})
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	return n
 }
 
-// A host whose kernel carries no more nodes is full, whatever memory it has.
+// A host's kernel limits cap its node count, even if it has free memory.
 func TestHostLimitsBoundNodes(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h1", 64*gib, map[string]int64{inotifyLimit: 2*inotifyPerNode + 5})
-	w.setUp(s, memory(100), "h1")
-	_, err := s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 2))
-	if e := refused(t, err, model.CodeHostLimits); !strings.Contains(e.Message, inotifyLimit) || e.Action == "" {
-		t.Errorf("%v", e)
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h1", 64*controltest.GiB, map[string]int64{ledger.InotifyLimit: 2*ledger.InotifyPerNode + 5})
+	w.SetUp(s, controltest.Memory(100), "h1")
+	_, err := s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2))
+	if e := controltest.Refused(t, err, model.CodeHostLimits); !strings.Contains(e.Message, ledger.InotifyLimit) || e.Action == "" {
+		t.Errorf("got %v, want it to name %s and an action", e, ledger.InotifyLimit)
 	}
-	w.settled()
-	w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1)))
-	_, err = s.CreateCluster(context.Background(), w.project, clusterSpec("more", 0))
-	refused(t, err, model.CodeHostLimits)
+	w.AuditHosts()
+	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
+	_, err = s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 0))
+	controltest.Refused(t, err, model.CodeHostLimits)
 }
 
-// One name, asked for by many at once, is given to exactly one, and paid for once.
-func TestOneNameAtOnce(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(100), "h1", "h2")
+// Exactly one of several concurrent requests for a cluster name succeeds and is charged.
+func TestConcurrentClustersWithSameName(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(100), "h1", "h2")
 	var wg sync.WaitGroup
 	var won atomic.Pointer[model.Task]
 	for range 32 {
 		wg.Go(func() {
-			task, err := s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1))
+			task, err := s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1))
 			switch {
 			case err == nil && !won.CompareAndSwap(nil, task):
-				t.Error("two clusters have one name")
+				t.Error("more than one request succeeded, want exactly one")
 			case err != nil && !errors.Is(err, model.ErrorOf(model.CodeNameTaken)):
-				t.Errorf("refused with %v", err)
+				t.Errorf("got %v, want NameTaken", err)
 			}
 		})
 	}
 	wg.Wait()
 	if won.Load() == nil {
-		t.Fatal("nobody got the name")
+		t.Fatal("no request succeeded, want exactly one")
 	}
-	w.done(won.Load(), nil)
-	w.settled()
+	w.Done(won.Load(), nil)
+	w.AuditHosts()
 }
 
-// What has children, or is used, stays.
+// An object cannot be deleted while it has children or is in use.
 func TestDeletionRefusals(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
 	ctx := context.Background()
-	zone := w.done(s.CreateZone(ctx, model.ZoneCreateSpec{Name: "zone"}))
-	w.host("h1", 64*gib, nil)
-	spec := hostSpec("h1")
+	zone := w.Done(s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "zone"}))
+	w.Host("h1", 64*controltest.GiB, nil)
+	spec := controltest.HostSpec("h1")
 	spec.AvailabilityZone = zone
-	host := w.done(s.CreateHost(ctx, spec))
-	w.setUp(s, memory(10))
-	cluster := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 1)))
-	disk, err := store.Flavors.Find(w.store, "name", store.Key(model.FlavorEphemeralDisk, kindmember.DefaultDiskFlavor))
+	host := w.Done(s.Hosts.CreateHost(ctx, spec))
+	w.SetUp(s, controltest.Memory(10))
+	cluster := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
+	disk, err := store.Flavors.Find(w.Store, "name", store.Key(model.FlavorEphemeralDisk, nodespec.DefaultDiskFlavor))
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, tasks := w.dump(), w.tasks()
+	before, tasks := w.Dump(), countTasks(w)
 
 	type deletion func(context.Context, string) (*model.Task, error)
 	for name, c := range map[string]struct {
@@ -235,72 +241,73 @@ func TestDeletionRefusals(t *testing.T) {
 		id   string
 		code model.Code
 	}{
-		"tenant with a project":       {s.DeleteTenant, w.tenant, model.CodeContainerNotEmpty},
-		"ticket with a project":       {s.DeleteResourceTicket, w.ticket, model.CodeContainerNotEmpty},
-		"project with a cluster":      {s.DeleteProject, w.project, model.CodeContainerNotEmpty},
-		"enabled image":               {s.DeleteImage, w.image, model.CodeInvalidImageState},
-		"flavor of a VM":              {s.DeleteFlavor, w.master, model.CodeFlavorInUse},
-		"flavor of a disk":            {s.DeleteFlavor, disk.ID, model.CodeFlavorInUse},
-		"subnet with nodes":           {s.DeleteSubnet, w.subnet, model.CodeContainerNotEmpty},
-		"zone with a host":            {s.DeleteZone, zone, model.CodeContainerNotEmpty},
-		"host with VMs":               {s.DeleteHost, host, model.CodeHostHasVMs},
-		"tenant that is not there":    {s.DeleteTenant, "x", model.CodeTenantNotFound},
-		"ticket that is not there":    {s.DeleteResourceTicket, "x", model.CodeResourceTicketNotFound},
-		"project that is not there":   {s.DeleteProject, "x", model.CodeProjectNotFound},
-		"image that is not there":     {s.DeleteImage, "x", model.CodeImageNotFound},
-		"flavor that is not there":    {s.DeleteFlavor, "x", model.CodeFlavorNotFound},
-		"subnet that is not there":    {s.DeleteSubnet, "x", model.CodeNetworkNotFound},
-		"zone that is not there":      {s.DeleteZone, "x", model.CodeAvailabilityZoneNotFound},
-		"host that is not there":      {s.DeleteHost, "x", model.CodeHostNotFound},
-		"cluster that is not there":   {s.DeleteCluster, "x", model.CodeClusterNotFound},
-		"an id longer than is quoted": {s.DeleteCluster, strings.Repeat("x", 10_000), model.CodeClusterNotFound},
+		"tenant with a project":  {s.Tenancy.DeleteTenant, w.Tenant, model.CodeContainerNotEmpty},
+		"ticket with a project":  {s.Tenancy.DeleteResourceTicket, w.Ticket, model.CodeContainerNotEmpty},
+		"project with a cluster": {s.Tenancy.DeleteProject, w.Project, model.CodeContainerNotEmpty},
+		"enabled image":          {s.Images.DeleteImage, w.Image, model.CodeInvalidImageState},
+		"flavor of a VM":         {s.Tenancy.DeleteFlavor, w.Master, model.CodeFlavorInUse},
+		"flavor of a disk":       {s.Tenancy.DeleteFlavor, disk.ID, model.CodeFlavorInUse},
+		"subnet with nodes":      {s.Subnets.DeleteSubnet, w.Subnet, model.CodeContainerNotEmpty},
+		"zone with a host":       {s.Hosts.DeleteZone, zone, model.CodeContainerNotEmpty},
+		"host with VMs":          {s.Hosts.DeleteHost, host, model.CodeHostHasVMs},
+		"unknown tenant":         {s.Tenancy.DeleteTenant, "x", model.CodeTenantNotFound},
+		"unknown ticket":         {s.Tenancy.DeleteResourceTicket, "x", model.CodeResourceTicketNotFound},
+		"unknown project":        {s.Tenancy.DeleteProject, "x", model.CodeProjectNotFound},
+		"unknown image":          {s.Images.DeleteImage, "x", model.CodeImageNotFound},
+		"unknown flavor":         {s.Tenancy.DeleteFlavor, "x", model.CodeFlavorNotFound},
+		"unknown subnet":         {s.Subnets.DeleteSubnet, "x", model.CodeNetworkNotFound},
+		"unknown zone":           {s.Hosts.DeleteZone, "x", model.CodeAvailabilityZoneNotFound},
+		"unknown host":           {s.Hosts.DeleteHost, "x", model.CodeHostNotFound},
+		"unknown cluster":        {s.Clusters.DeleteCluster, "x", model.CodeClusterNotFound},
+		"very long ID":           {s.Clusters.DeleteCluster, strings.Repeat("x", 10_000), model.CodeClusterNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := c.del(ctx, c.id)
-			if e := refused(t, err, c.code); len(e.Message) > 300 {
-				t.Errorf("the message has %d bytes", len(e.Message))
+			if e := controltest.Refused(t, err, c.code); len(e.Message) > 300 {
+				t.Errorf("got a message of %d bytes, want at most 300", len(e.Message))
 			}
-			same(t, before, w.dump())
-			if n := w.tasks(); n != tasks {
-				t.Errorf("%d tasks more than before", n-tasks)
+			controltest.Same(t, before, w.Dump())
+			if n := countTasks(w); n != tasks {
+				t.Errorf("got %d new tasks, want 0", n-tasks)
 			}
 		})
 	}
 
-	w.done(s.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "KUBERNETES"}))
-	_, err = s.DeleteImage(ctx, w.image)
-	refused(t, err, model.CodeContainerNotEmpty)
+	w.Done(s.Clusters.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "KUBERNETES"}))
+	_, err = s.Images.DeleteImage(ctx, w.Image)
+	controltest.Refused(t, err, model.CodeContainerNotEmpty)
 
-	// From the leaves up, all of it goes.
+	// Deleting in dependency order succeeds.
 	for _, c := range []struct {
 		del deletion
 		id  string
 	}{
-		{s.DeleteCluster, cluster}, {s.DeleteProject, w.project}, {s.DeleteResourceTicket, w.ticket}, {s.DeleteTenant, w.tenant},
-		{s.DeleteImage, w.image}, {s.DeleteFlavor, w.master}, {s.DeleteFlavor, w.worker}, {s.DeleteFlavor, disk.ID},
-		{s.DeleteSubnet, w.subnet}, {s.DeleteHost, host}, {s.DeleteZone, zone},
+		{s.Clusters.DeleteCluster, cluster}, {s.Tenancy.DeleteProject, w.Project}, {s.Tenancy.DeleteResourceTicket, w.Ticket}, {s.Tenancy.DeleteTenant, w.Tenant},
+		{s.Images.DeleteImage, w.Image}, {s.Tenancy.DeleteFlavor, w.Master}, {s.Tenancy.DeleteFlavor, w.Worker}, {s.Tenancy.DeleteFlavor, disk.ID},
+		{s.Subnets.DeleteSubnet, w.Subnet}, {s.Hosts.DeleteHost, host}, {s.Hosts.DeleteZone, zone},
 	} {
-		w.done(c.del(ctx, c.id))
+		w.Done(c.del(ctx, c.id))
 	}
-	for key := range w.dump() {
+	for key := range w.Dump() {
 		if !strings.HasPrefix(key, "deployments/") {
-			t.Errorf("%s is left", key)
+			t.Errorf("%s was not deleted", key)
 		}
 	}
-	if left := w.fleet.Host("h1").Images(); len(left) > 0 {
-		t.Errorf("the host still has images %v", left)
+	if left := w.Fleet.Host("h1").Images(); len(left) > 0 {
+		t.Errorf("got images %v on the host, want none", left)
 	}
-	if open := w.unfinished(); open != "" {
-		t.Errorf("tasks that never ended: %s", open)
+	if open := w.Unfinished(); open != "" {
+		t.Errorf("got unfinished tasks %s, want none", open)
 	}
 }
 
-// An upload that is no image leaves nothing.
+// An invalid upload is rejected and changes nothing.
 func TestImageRefusals(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
 	ctx := context.Background()
-	before, image := w.dump(), nodeImage(t)
+	before, image := w.Dump(), controltest.NodeImage(t)
 	for name, c := range map[string]struct {
 		name, replication string
 		body              []byte
@@ -311,75 +318,76 @@ func TestImageRefusals(t *testing.T) {
 		"bad name":     {"../image", "EAGER", image, model.CodeInvalidEntity},
 		"bad setting":  {"image", "SOON", image, model.CodeInvalidEntity},
 	} {
-		_, err := s.CreateImage(ctx, c.name, c.replication, bytes.NewReader(c.body))
+		_, err := s.Images.CreateImage(ctx, c.name, c.replication, bytes.NewReader(c.body))
 		if e := model.AsError(err); e.Code != c.code {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %s", name, err, c.code)
 		}
-		same(t, before, w.dump())
+		controltest.Same(t, before, w.Dump())
 	}
-	for range 2 { // names may be given again
-		id := w.done(s.CreateImage(ctx, "image", "ON_DEMAND", bytes.NewReader(image)))
-		if _, err := w.files.Describe(id); err != nil {
-			t.Errorf("the image's file: %v", err)
+	for range 2 { // image names need not be unique
+		id := w.Done(s.Images.CreateImage(ctx, "image", "ON_DEMAND", bytes.NewReader(image)))
+		if _, err := w.Files.Describe(id); err != nil {
+			t.Errorf("reading the image file: %v", err)
 		}
 	}
 }
 
-// A refusal names all that lacks at once: flavors and addresses; quota, capacity and addresses.
-func TestAllThatLacks(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(6), "h1")
+func TestRefusalListsAllUnmetRequirements(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(6), "h1")
 	ctx := context.Background()
-	small := w.done(s.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "small", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.64.200.0/29"}))
-	spec := clusterSpec("demo", 100)
+	small := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "small", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.64.200.0/29"}))
+	spec := controltest.ClusterSpec("demo", 100)
 	spec.SubnetID = small
-	_, err := s.CreateCluster(ctx, w.project, spec)
-	e := refused(t, err, model.CodeQuotaError)
-	for _, says := range []string{"3 things lack: (1)", "vm.memory", "(2) ", "short of memory", "(3) subnet small has 6 free addresses of 6"} {
-		if !strings.Contains(e.Message, says) {
-			t.Errorf("%q is not in %q", says, e.Message)
+	_, err := s.Clusters.CreateCluster(ctx, w.Project, spec)
+	e := controltest.Refused(t, err, model.CodeQuotaError)
+	for _, wantText := range []string{"3 requirements are not met: (1)", "vm.memory", "(2) ", "not have enough memory", "(3) subnet small has 6 free addresses of 6"} {
+		if !strings.Contains(e.Message, wantText) {
+			t.Errorf("got message %q, want it to contain %q", e.Message, wantText)
 		}
 	}
 	if e.Data["lacks"] != "QuotaError,NotEnoughMemoryResource,InsufficientCapacity" || e.Data["newUsage"] == "" || e.Data["needed"] != "102" {
-		t.Errorf("data %v", e.Data)
+		t.Errorf("got error data %v, want quota, memory and address shortages with their amounts", e.Data)
 	}
 	spec.WorkerFlavor, spec.ControlPlaneFlavor = "giant", "dwarf"
-	_, err = s.CreateCluster(ctx, w.project, spec)
-	if e := refused(t, err, model.CodeFlavorNotFound); e.Data["lacks"] != "FlavorNotFound,FlavorNotFound,InsufficientCapacity" {
-		t.Errorf("%s, data %v", e.Message, e.Data)
+	_, err = s.Clusters.CreateCluster(ctx, w.Project, spec)
+	if e := controltest.Refused(t, err, model.CodeFlavorNotFound); e.Data["lacks"] != "FlavorNotFound,FlavorNotFound,InsufficientCapacity" {
+		t.Errorf("got %q with data %v, want two missing flavors and an address shortage", e.Message, e.Data)
 	}
-	spec = clusterSpec("demo", 1)
+	spec = controltest.ClusterSpec("demo", 1)
 	spec.SubnetID = small
-	id := w.done(s.CreateCluster(ctx, w.project, spec))
-	_, err = s.ResizeCluster(ctx, id, workers(100))
-	if e := refused(t, err, model.CodeQuotaError); e.Data["lacks"] != "QuotaError,NotEnoughMemoryResource,InsufficientCapacity" {
-		t.Errorf("%s, data %v", e.Message, e.Data)
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
+	_, err = s.Clusters.ResizeCluster(ctx, id, workers(100))
+	if e := controltest.Refused(t, err, model.CodeQuotaError); e.Data["lacks"] != "QuotaError,NotEnoughMemoryResource,InsufficientCapacity" {
+		t.Errorf("got %q with data %v, want quota, memory and address shortages", e.Message, e.Data)
 	}
 }
 
-// Strict anti-affinity keeps nodes of a role on hosts of their own, and refuses what
-// there are too few hosts for.
+// Strict anti-affinity places the nodes of a role on separate hosts, and rejects the request if there
+// are too few hosts.
 func TestStrictAntiAffinity(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1", "h2")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1", "h2")
 	ctx := context.Background()
-	spec := clusterSpec("demo", 3)
+	spec := controltest.ClusterSpec("demo", 3)
 	spec.AntiAffinity = model.StrictAntiAffinity
-	_, err := s.CreateCluster(ctx, w.project, spec)
-	refused(t, err, model.CodeUnfulfillableAffinities)
+	_, err := s.Clusters.CreateCluster(ctx, w.Project, spec)
+	controltest.Refused(t, err, model.CodeUnfulfillableAffinities)
 	*spec.WorkerCount = 2
-	id := w.done(s.CreateCluster(ctx, w.project, spec))
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
 	hosts := map[string]int{}
-	for _, v := range w.vms(id) {
+	for _, v := range listNodes(w, id) {
 		if v.Role == "worker" {
 			hosts[v.Host]++
 		}
 	}
 	if len(hosts) != 2 {
-		t.Errorf("workers are on %v", hosts)
+		t.Errorf("got workers by host %v, want 2 hosts", hosts)
 	}
-	_, err = s.ResizeCluster(ctx, id, workers(3))
-	refused(t, err, model.CodeUnfulfillableAffinities)
+	_, err = s.Clusters.ResizeCluster(ctx, id, workers(3))
+	controltest.Refused(t, err, model.CodeUnfulfillableAffinities)
 }

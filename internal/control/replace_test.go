@@ -1,7 +1,8 @@
-package control
+package control_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/simnode"
+	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
@@ -21,320 +26,329 @@ func controlPlane(n int) model.ClusterResizeOperation {
 	return model.ClusterResizeOperation{NewControlPlaneCount: &n}
 }
 
-// withMasters is the spec of a cluster of that many control plane nodes and workers.
+// withMasters returns a cluster spec with the given node counts.
 func withMasters(name string, masters, workers int) model.ClusterCreateSpec {
-	spec := clusterSpec(name, workers)
+	spec := controltest.ClusterSpec(name, workers)
 	spec.ControlPlaneCount = &masters
 	return spec
 }
 
-// lose deletes a VM of a cluster behind our back, and lets the time pass after
-// which it counts as lost. It returns its id.
-func (w *world) lose(s *server, clusterID, name string) string {
-	w.t.Helper()
-	i := slices.IndexFunc(w.vms(clusterID), func(v *model.VM) bool { return v.Name == name })
-	lost := w.vms(clusterID)[i]
-	if !w.fleet.Host(lost.Host).Remove(lost.ID) {
-		w.t.Fatalf("%s is not on host %s", name, lost.Host)
+// loseNode deletes a node's VM directly on its host and advances the clock until the node counts as
+// lost. It returns the VM's ID.
+func loseNode(w *controltest.World, s *controltest.Server, clusterID, name string) string {
+	w.T.Helper()
+	i := slices.IndexFunc(listNodes(w, clusterID), func(v *model.VM) bool { return v.Name == name })
+	lost := listNodes(w, clusterID)[i]
+	if !w.Fleet.Host(lost.Host).Remove(lost.ID) {
+		w.T.Fatalf("%s is not on host %s", name, lost.Host)
 	}
-	<-w.nodes.Ended(lost.ID)
-	w.looked(s, lost.HostID)
-	await(w, store.VMs, func() bool {
-		v, err := store.VMs.Get(w.store, lost.ID)
-		return err == nil && model.ConditionOf(v.Conditions, conditionPresent).Status == "False"
+	<-w.Nodes.Ended(lost.ID)
+	triggerHostCheck(w, s, lost.HostID)
+	controltest.Await(w, store.VMs, "the VM to be marked missing", func() bool {
+		v, err := store.VMs.Get(w.Store, lost.ID)
+		return err == nil && model.ConditionOf(v.Conditions, vms.ConditionPresent).Status == "False"
 	})
-	w.passes(s, clusterID, 61*time.Second, lost.ID)
+	advanceWithHeartbeats(w, s, clusterID, 61*time.Second, lost.ID)
 	return lost.ID
 }
 
-// looked has a host looked at, by what an operator may do.
-func (w *world) looked(s *server, hostID string) {
-	w.t.Helper()
-	w.done(s.SuspendHost(context.Background(), hostID))
-	w.done(s.ResumeHost(context.Background(), hostID))
+// triggerHostCheck suspends and resumes a host, which makes the controller check it.
+func triggerHostCheck(w *controltest.World, s *controltest.Server, hostID string) {
+	w.T.Helper()
+	w.Done(s.Hosts.SuspendHost(context.Background(), hostID))
+	w.Done(s.Hosts.ResumeHost(context.Background(), hostID))
 }
 
-// passes lets time pass in which all of a cluster's nodes are heard of but some.
-func (w *world) passes(s *server, clusterID string, d time.Duration, silent ...string) {
-	w.t.Helper()
-	w.clock.advance(d)
-	for _, v := range w.vms(clusterID) {
+// advanceWithHeartbeats advances the clock, then sends a heartbeat for every node of the cluster
+// except the silent ones.
+func advanceWithHeartbeats(w *controltest.World, s *controltest.Server, clusterID string, d time.Duration, silent ...string) {
+	w.T.Helper()
+	w.Clock.Advance(d)
+	for _, v := range listNodes(w, clusterID) {
 		if !slices.Contains(silent, v.ID) {
-			if err := s.Heartbeat(context.Background(), v.ID); err != nil {
-				w.t.Fatal(err)
+			if err := s.Nodes.Heartbeat(context.Background(), v.ID); err != nil && !errors.Is(err, model.ErrorOf(model.CodeVMNotFound)) {
+				w.T.Fatal(err)
 			}
 		}
 	}
-	w.touch(clusterID)
+	touchCluster(w, clusterID)
 }
 
-// whole waits until a cluster has that many nodes, all of use, none of them one of some.
-func (w *world) whole(clusterID string, nodes int, without ...string) {
-	w.t.Helper()
-	await(w, store.Clusters, func() bool {
-		vms := w.vms(clusterID)
-		ready := model.ConditionOf(w.cluster(clusterID).Conditions, "DNSReady")
-		return len(vms) == nodes && ready.Status == "True" && strings.HasPrefix(ready.Message, fmt.Sprintf("%d of %d", nodes, nodes)) &&
-			!slices.ContainsFunc(vms, func(v *model.VM) bool { return slices.Contains(without, v.ID) || v.Deleting })
+// awaitHealthy waits until a cluster has the given number of ready nodes and none of the VMs listed in
+// without.
+func awaitHealthy(w *controltest.World, clusterID string, nodes int, without ...string) {
+	w.T.Helper()
+	exist := func() bool {
+		vms := listNodes(w, clusterID)
+		return len(vms) == nodes && !slices.ContainsFunc(vms, func(v *model.VM) bool { return slices.Contains(without, v.ID) || v.Deleting })
+	}
+	controltest.Await(w, store.VMs, "exactly the wanted VMs to exist", exist)
+	controltest.Await(w, store.Clusters, "all nodes to be ready", func() bool {
+		ready := model.ConditionOf(getCluster(w, clusterID).Conditions, "DNSReady")
+		return exist() && ready.Status == "True" && strings.HasPrefix(ready.Message, fmt.Sprintf("%d of %d", nodes, nodes))
 	})
-	await(w, store.VMs, func() bool { return len(w.vms(clusterID)) == nodes })
+	controltest.Await(w, store.VMs, "surplus VMs to be deleted", func() bool { return len(listNodes(w, clusterID)) == nodes })
 }
 
-// Nodes whose VMs are deleted behind our back, one sort after the other and each
-// master, are replaced, while the cluster stays READY; its quota stays what it was.
+// Workers and masters whose VMs are deleted directly on the host are replaced. The cluster stays READY
+// and needs no extra quota.
 func TestDeletedNodesAreReplaced(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(8), "h1", "h2", "h3") // not a byte more than the cluster takes
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(8), "h1", "h2", "h3") // exactly what the cluster needs
 	ctx := context.Background()
-	before := w.dump()
-	id := w.done(s.CreateCluster(ctx, w.project, withMasters("demo", 3, 2)))
-	reserved := parse(w, w.cluster(id).Reserved)
+	before := w.Dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withMasters("demo", 3, 2)))
+	reserved := controltest.Parse(w, getCluster(w, id).Reserved)
 	for _, name := range []string{"demo-worker-0", "demo-master-0", "demo-master-1", "demo-master-2"} {
-		w.whole(id, 5, w.lose(s, id, name))
-		if cl := w.cluster(id); cl.State != model.ClusterReady || !equal(parse(w, cl.Reserved), reserved) {
-			t.Errorf("after %s was lost the cluster is %s and has %v", name, cl.State, cl.Reserved)
+		awaitHealthy(w, id, 5, loseNode(w, s, id, name))
+		if cl := getCluster(w, id); cl.State != model.ClusterReady || !controltest.Equal(controltest.Parse(w, cl.Reserved), reserved) {
+			t.Errorf("after losing %s: got %s with reservation %v, want READY with %v", name, cl.State, cl.Reserved, reserved)
 		}
-		w.settled()
+		w.AuditHosts()
 	}
-	w.done(s.DeleteCluster(ctx, id))
-	w.settled()
-	same(t, before, w.dump())
+	w.Done(s.Clusters.DeleteCluster(ctx, id))
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }
 
-// A node that is only silent stays, whatever the time, unless Kubernetes agrees.
+// A silent node is replaced only if Kubernetes also reports it as NotReady.
 func TestSilentNodeStays(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1", "h2")
-	id := w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 2)))
-	silent := w.vms(id)[2]
-	w.fleet.Host(silent.Host).PowerOff(silent.ID) // nothing comes from there any more
-	<-w.nodes.Ended(silent.ID)
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1", "h2")
+	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2)))
+	silent := listNodes(w, id)[2]
+	w.Fleet.Host(silent.Host).PowerOff(silent.ID)
+	<-w.Nodes.Ended(silent.ID)
 	for range 3 {
-		w.passes(s, id, 10*time.Minute, silent.ID)
-		await(w, store.Clusters, func() bool {
-			return model.ConditionOf(w.cluster(id).Conditions, "NodesReady").Reason == "NodeSilent"
+		advanceWithHeartbeats(w, s, id, 10*time.Minute, silent.ID)
+		controltest.Await(w, store.Clusters, "the cluster to report a silent node", func() bool {
+			return model.ConditionOf(getCluster(w, id).Conditions, "NodesReady").Reason == "NodeSilent"
 		})
 	}
-	if v, err := store.VMs.Get(w.store, silent.ID); err != nil || v.Deleting || v.PowerOff || len(w.vms(id)) != 3 {
-		t.Errorf("the node is %+v, %v, one of %d", v, err, len(w.vms(id)))
+	if v, err := store.VMs.Get(w.Store, silent.ID); err != nil || v.Deleting || v.PowerOff || len(listNodes(w, id)) != 3 {
+		t.Errorf("got node %+v, %v and %d nodes; want it untouched and 3 nodes", v, err, len(listNodes(w, id)))
 	}
-	// The leader was asked for a second opinion; here it is, on what it has said
-	// when it got the question.
-	leader := w.vms(id)[0].ID
-	var said plan.Report
-	await(w, reports, func() bool {
-		p, err1 := plans.Get(w.store, leader)
-		r, err2 := reports.Get(w.store, leader)
+	// The controller asks the leader which nodes are NotReady. Add the answer to the leader's report.
+	leader := listNodes(w, id)[0].ID
+	var report plan.Report
+	controltest.Await(w, nodes.Reports, "the leader to receive the not-ready query", func() bool {
+		p, err1 := nodes.Plans.Get(w.Store, leader)
+		r, err2 := nodes.Reports.Get(w.Store, leader)
 		asked := func(o plan.Observation) bool { return o.ID == "not-ready" }
 		if err1 != nil || err2 != nil || !slices.ContainsFunc(p.Observe, asked) || r.PlanHash != p.Hash() {
 			return false
 		}
-		said = *r
+		report = *r
 		return true
 	})
-	said.Observed = []plan.Observed{{ID: "not-ready", Output: silent.Name + "\n"}}
-	if err := s.Report(context.Background(), leader, said); err != nil {
+	report.Observed = []plan.Observed{{ID: "not-ready", Output: silent.Name + "\n"}}
+	if err := s.Report(context.Background(), leader, report); err != nil {
 		t.Fatal(err)
 	}
-	w.whole(id, 3, silent.ID)
-	w.settled()
+	awaitHealthy(w, id, 3, silent.ID)
+	w.AuditHosts()
 }
 
-// A node that cannot be replaced for want of room says so, and is when there is room.
-func TestReplacementWaitsForRoom(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h1", 3*gib, nil)
-	w.setUp(s, memory(10), "h1")
-	id := w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1)))
-	worker := w.vms(id)[1]
-	w.fleet.Host("h1").Remove(worker.ID)
-	<-w.nodes.Ended(worker.ID)
-	w.looked(s, w.hosts[0])
-	await(w, store.VMs, func() bool {
-		v, err := store.VMs.Get(w.store, worker.ID)
-		return err == nil && model.ConditionOf(v.Conditions, conditionPresent).Status == "False"
+// A replacement waits for capacity, and a cluster condition reports the shortage.
+func TestReplacementWaitsForCapacity(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h1", 3*controltest.GiB, nil)
+	w.SetUp(s, controltest.Memory(10), "h1")
+	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
+	worker := listNodes(w, id)[1]
+	w.Fleet.Host("h1").Remove(worker.ID)
+	<-w.Nodes.Ended(worker.ID)
+	triggerHostCheck(w, s, w.Hosts[0])
+	controltest.Await(w, store.VMs, "the VM to be marked missing", func() bool {
+		v, err := store.VMs.Get(w.Store, worker.ID)
+		return err == nil && model.ConditionOf(v.Conditions, vms.ConditionPresent).Status == "False"
 	})
-	w.passes(s, id, 2*time.Minute, worker.ID)
-	await(w, store.Clusters, func() bool {
-		c := model.ConditionOf(w.cluster(id).Conditions, conditionReplaced)
+	advanceWithHeartbeats(w, s, id, 2*time.Minute, worker.ID)
+	controltest.Await(w, store.Clusters, "the cluster to report the memory shortage", func() bool {
+		c := model.ConditionOf(getCluster(w, id).Conditions, model.ConditionNodesReplaced)
 		return c.Status == "False" && strings.Contains(c.Message, "demo-worker-0 cannot be replaced") && strings.Contains(c.Message, "memory")
 	})
-	w.host("h2", 64*gib, nil)
-	w.hosts = append(w.hosts, w.done(s.CreateHost(context.Background(), hostSpec("h2"))))
-	w.touch(id)
-	w.whole(id, 2, worker.ID)
-	if c := model.ConditionOf(w.cluster(id).Conditions, conditionReplaced); c.Status != "True" || !strings.Contains(c.Message, "demo-worker-1 takes the place of demo-worker-0") {
-		t.Errorf("%+v", c)
+	w.Host("h2", 64*controltest.GiB, nil)
+	w.Hosts = append(w.Hosts, w.Done(s.Hosts.CreateHost(context.Background(), controltest.HostSpec("h2"))))
+	touchCluster(w, id)
+	awaitHealthy(w, id, 2, worker.ID)
+	if c := model.ConditionOf(getCluster(w, id).Conditions, model.ConditionNodesReplaced); c.Status != "True" || !strings.Contains(c.Message, "demo-worker-1 replaces demo-worker-0") {
+		t.Errorf("got condition %+v, want True with demo-worker-1 replacing demo-worker-0", c)
 	}
-	w.settled()
+	w.AuditHosts()
 }
 
-// A control plane grows and shrinks, and is as one that was made so.
+// A control plane can grow and shrink, and the cluster's reservation follows.
 func TestControlPlaneResize(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1", "h2", "h3")
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1", "h2", "h3")
 	ctx := context.Background()
-	before := w.dump()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 1)))
+	before := w.Dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
 	for _, n := range []int{3, 5, 3, 1} {
-		w.done(s.ResizeCluster(ctx, id, controlPlane(n)))
-		w.settled()
-		cl := w.cluster(id)
-		if cl.State != model.ClusterReady || cl.ControlPlane.Count != n || len(w.vms(id)) != n+1 {
-			t.Fatalf("the cluster is %s, with %d nodes and %+v", cl.State, len(w.vms(id)), cl.ControlPlane)
+		w.Done(s.Clusters.ResizeCluster(ctx, id, controlPlane(n)))
+		w.AuditHosts()
+		cl := getCluster(w, id)
+		if cl.State != model.ClusterReady || cl.ControlPlane.Count != n || len(listNodes(w, id)) != n+1 {
+			t.Fatalf("got %s with %d nodes and control plane %+v, want READY with %d masters and a worker", cl.State, len(listNodes(w, id)), cl.ControlPlane, n)
 		}
 		want := float64(2*n + 1)
-		if got := parse(w, cl.Reserved)["vm.memory"].String(); got != fmt.Sprintf("%g GB", want) {
-			t.Errorf("with %d masters it has reserved %s", n, got)
+		if got := controltest.Parse(w, cl.Reserved)["vm.memory"].String(); got != fmt.Sprintf("%g GB", want) {
+			t.Errorf("%d masters: got %s reserved, want %g GB", n, got, want)
 		}
 	}
 	for _, n := range []int{2, 0, 7} {
-		if _, err := s.ResizeCluster(ctx, id, controlPlane(n)); err == nil {
-			t.Errorf("a control plane of %d was not refused", n)
+		if _, err := s.Clusters.ResizeCluster(ctx, id, controlPlane(n)); err == nil {
+			t.Errorf("resizing to %d masters succeeded, want an error", n)
 		}
 	}
 	both := controlPlane(3)
 	both.NewWorkerCount = both.NewControlPlaneCount
-	_, err := s.ResizeCluster(ctx, id, both)
-	refused(t, err, model.CodeInvalidEntity)
-	w.done(s.DeleteCluster(ctx, id))
-	w.settled()
-	same(t, before, w.dump())
+	_, err := s.Clusters.ResizeCluster(ctx, id, both)
+	controltest.Refused(t, err, model.CodeInvalidEntity)
+	w.Done(s.Clusters.DeleteCluster(ctx, id))
+	w.AuditHosts()
+	controltest.Same(t, before, w.Dump())
 }
 
-// A host is evacuated, lone masters and all, and can be deleted, or set to work again.
+// Entering maintenance evacuates every node from a host, even a cluster's only master.
 func TestHostMaintenance(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1")
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
-	lone := w.done(s.CreateCluster(ctx, w.project, clusterSpec("lone", 1)))
-	several := w.done(s.CreateCluster(ctx, w.project, withMasters("several", 3, 2)))
-	task, err := s.EnterMaintenance(ctx, w.hosts[0])
+	lone := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("lone", 1)))
+	several := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withMasters("several", 3, 2)))
+	task, err := s.Hosts.EnterMaintenance(ctx, w.Hosts[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	// There is nowhere to go, which the task says.
-	await(w, store.Tasks, func() bool {
-		now, err := store.Tasks.Get(w.store, task.ID)
+	// There is no other host yet.
+	controltest.Await(w, store.Tasks, "the task to report the shortage", func() bool {
+		now, err := store.Tasks.Get(w.Store, task.ID)
 		return err == nil && strings.Contains(now.Steps[0].Progress, "cannot be replaced")
 	})
-	_, err = s.EnterMaintenance(ctx, w.hosts[0])
-	refused(t, err, model.CodeConcurrentTask)
+	_, err = s.Hosts.EnterMaintenance(ctx, w.Hosts[0])
+	controltest.Refused(t, err, model.CodeConcurrentTask)
 	for _, name := range []string{"h2", "h3"} {
-		w.host(name, 64*gib, nil)
-		w.hosts = append(w.hosts, w.done(s.CreateHost(ctx, hostSpec(name))))
+		w.Host(name, 64*controltest.GiB, nil)
+		w.Hosts = append(w.Hosts, w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec(name))))
 	}
-	w.touch(lone)
-	w.touch(several)
-	if done := w.finished(task, nil); done.State != model.TaskCompleted {
-		t.Fatalf("%s", describe(done))
+	touchCluster(w, lone)
+	touchCluster(w, several)
+	if done := w.Finished(task, nil); done.State != model.TaskCompleted {
+		t.Fatalf("got task\n%s\nwant COMPLETED", controltest.Describe(done))
 	}
-	if h, err := store.Hosts.Get(w.store, w.hosts[0]); err != nil || h.State != model.HostMaintenance || len(w.fleet.Host("h1").Specs()) > 0 {
-		t.Errorf("the host is %+v, %v", h, err)
+	if h, err := store.Hosts.Get(w.Store, w.Hosts[0]); err != nil || h.State != model.HostMaintenance || len(w.Fleet.Host("h1").Specs()) > 0 {
+		t.Errorf("got host %+v, %v; want it empty and in maintenance", h, err)
 	}
 	for id, nodes := range map[string]int{lone: 2, several: 5} {
-		w.whole(id, nodes)
-		if cl := w.cluster(id); cl.State != model.ClusterReady {
-			t.Errorf("cluster %s is %s", cl.Name, cl.State)
+		awaitHealthy(w, id, nodes)
+		if cl := getCluster(w, id); cl.State != model.ClusterReady {
+			t.Errorf("cluster %s: got %s, want READY", cl.Name, cl.State)
 		}
 	}
-	w.settled()
-	_, err = s.SuspendHost(ctx, w.hosts[0])
-	refused(t, err, model.CodeStateError)
-	w.done(s.ExitMaintenance(ctx, w.hosts[0]))
+	w.AuditHosts()
+	_, err = s.Hosts.SuspendHost(ctx, w.Hosts[0])
+	controltest.Refused(t, err, model.CodeStateError)
+	w.Done(s.Hosts.ExitMaintenance(ctx, w.Hosts[0]))
 
-	// An evacuation that is called off leaves the rest where it is.
-	w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
+	// Canceling an evacuation leaves the remaining nodes in place.
+	w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if call.Op == "CreateVM" && m == sim.Before {
-			return model.Errorf(model.CodeHypervisorError, "not now")
+			return model.Errorf(model.CodeHypervisorError, "injected failure")
 		}
 		return nil
 	})
-	task, err = s.EnterMaintenance(ctx, w.hosts[1])
+	task, err = s.Hosts.EnterMaintenance(ctx, w.Hosts[1])
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.done(s.ExitMaintenance(ctx, w.hosts[1]))
-	failedStep(t, w.finished(task, nil))
-	for _, v := range append(w.vms(lone), w.vms(several)...) {
-		if v.Leaving && !v.Deleting && v.Cost != nil && len(v.Cost) > 0 {
-			t.Errorf("%s is still to leave its host", v.Name)
+	w.Done(s.Hosts.ExitMaintenance(ctx, w.Hosts[1]))
+	failedStep(t, w.Finished(task, nil))
+	for _, v := range append(listNodes(w, lone), listNodes(w, several)...) {
+		if v.Leaving && !v.Deleting && len(v.Cost) > 0 {
+			t.Errorf("%s is still marked as leaving after the evacuation was canceled", v.Name)
 		}
 	}
 }
 
-// A host is not empty as long as a persistent disk is on it.
+// A persistent disk keeps its host from entering maintenance.
 func TestMaintenanceOfHostWithDisk(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1", "h2")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1", "h2")
 	ctx := context.Background()
-	w.done(s.CreateFlavor(ctx, persistentFlavor))
+	w.Done(s.Tenancy.CreateFlavor(ctx, persistentFlavor))
 	spec := diskSpec("data", 5)
 	spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
-	disk := w.done(s.CreateDisk(ctx, w.project, spec))
-	task, err := s.EnterMaintenance(ctx, w.hosts[0])
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, spec))
+	task, err := s.Hosts.EnterMaintenance(ctx, w.Hosts[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(w, store.Tasks, func() bool {
-		now, err := store.Tasks.Get(w.store, task.ID)
+	controltest.Await(w, store.Tasks, "the task to report the remaining disk", func() bool {
+		now, err := store.Tasks.Get(w.Store, task.ID)
 		return err == nil && strings.Contains(now.Steps[0].Progress, "disk data stays")
 	})
-	w.done(s.DeleteDisk(ctx, disk))
-	w.done(task, nil)
+	w.Done(s.Disks.DeleteDisk(ctx, disk))
+	w.Done(task, nil)
 }
 
-// The evacuation of a host that died, and is deleted, has ended.
+// Deleting a dead host fails its pending evacuation task.
 func TestDeletedHostEndsEvacuation(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(20), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 0)))
-	w.fleet.Host("h1").SetDown(true)
-	task, err := s.EnterMaintenance(ctx, w.hosts[0])
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0)))
+	w.Fleet.Host("h1").SetDown(true)
+	task, err := s.Hosts.EnterMaintenance(ctx, w.Hosts[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	deletion, err := s.DeleteCluster(ctx, id)
-	await(w, store.VMs, func() bool {
-		vms := w.vms(id)
-		return len(vms) == 0 || model.ConditionOf(vms[0].Conditions, conditionDeleted).Time != 0
+	deletion, err := s.Clusters.DeleteCluster(ctx, id)
+	controltest.Await(w, store.VMs, "the VM deletion to be attempted", func() bool {
+		vms := listNodes(w, id)
+		return len(vms) == 0 || model.ConditionOf(vms[0].Conditions, hosts.ConditionDeleted).Time != 0
 	})
-	w.clock.advance(orphanAfter)
-	w.done(deletion, err)
-	w.done(s.DeleteHost(ctx, w.hosts[0]))
-	failedStep(t, w.finished(task, nil))
+	w.Clock.Advance(hosts.OrphanAfter)
+	w.Done(deletion, err)
+	w.Done(s.Hosts.DeleteHost(ctx, w.Hosts[0]))
+	failedStep(t, w.Finished(task, nil))
 }
 
-// A create that failed goes on from the step it failed at, and a VM that could not
-// be made is made elsewhere.
+// Resuming a failed cluster continues from the failed step, and replaces VMs that could not be
+// created.
 func TestResume(t *testing.T) {
-	var broken atomic.Pointer[string] // the host on which nothing can be made
-	fails := map[string]func(w *world){
-		"step": func(w *world) {
-			w.nodes.Do = func(_ context.Context, b bootstrap.Bootstrap, s plan.Step) error {
-				if b.Hostname == "demo-master-0" && s.ID == "init" && !w.mended.Load() {
+	t.Parallel()
+	var broken atomic.Pointer[string] // the host on which CreateVM fails
+	fails := map[string]func(w *controltest.World){
+		"step": func(w *controltest.World) {
+			w.Nodes.Do = func(_ context.Context, b bootstrap.Bootstrap, s plan.Step) error {
+				if b.Hostname == "demo-master-0" && s.ID == "init" && !w.Repaired.Load() {
 					return &simnode.Failure{Cause: "exit status 1", Log: "no space left"}
 				}
 				return nil
 			}
 		},
-		"vm": func(w *world) {
-			w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
-				if call.Op == "CreateVM" && m == sim.Before && !w.mended.Load() {
+		"vm": func(w *controltest.World) {
+			w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
+				if call.Op == "CreateVM" && m == sim.Before && !w.Repaired.Load() {
 					broken.CompareAndSwap(nil, &call.Host)
 					if call.Host == *broken.Load() {
-						return model.Errorf(model.CodeUnsupported, "this host cannot").WithAction("use another")
+						return model.Errorf(model.CodeUnsupported, "feature not supported").WithAction("use another host")
 					}
 				}
 				return nil
@@ -343,33 +357,33 @@ func TestResume(t *testing.T) {
 	}
 	for name, fail := range fails {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, nil)
-			s := w.start()
-			w.setUp(s, memory(10), "h1", "h2")
+			w := controltest.New(t, nil)
+			s := w.Start()
+			w.SetUp(s, controltest.Memory(10), "h1", "h2")
 			ctx := context.Background()
-			before := w.dump()
+			before := w.Dump()
 			fail(w)
-			task := w.finished(s.CreateCluster(ctx, w.project, clusterSpec("demo", 2)))
+			task := w.Finished(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
 			e := failedStep(t, task)
 			if e.Action == "" {
-				t.Errorf("%+v has no next action", e)
+				t.Errorf("got %+v, want an error with an action", e)
 			}
 			id := task.Entity.ID
-			if cl := w.cluster(id); cl.State != model.ClusterRecoverableError || cl.TaskID != "" {
-				t.Errorf("the cluster is %+v", cl)
+			if cl := getCluster(w, id); cl.State != model.ClusterRecoverableError || cl.TaskID != "" {
+				t.Errorf("got cluster %+v, want RECOVERABLE_ERROR without a task", cl)
 			}
-			w.mended.Store(true)
-			w.done(s.ResumeCluster(ctx, id))
-			if cl := w.cluster(id); cl.State != model.ClusterReady || cl.ErrorReason != "" {
-				t.Errorf("the cluster is %+v", cl)
+			w.Repaired.Store(true)
+			w.Done(s.Clusters.ResumeCluster(ctx, id))
+			if cl := getCluster(w, id); cl.State != model.ClusterReady || cl.ErrorReason != "" {
+				t.Errorf("got cluster %+v, want READY without an error", cl)
 			}
-			w.whole(id, 3)
-			w.settled()
-			_, err := s.ResumeCluster(ctx, id)
-			refused(t, err, model.CodeStateError)
-			w.done(s.DeleteCluster(ctx, id))
-			w.settled()
-			same(t, before, w.dump())
+			awaitHealthy(w, id, 3)
+			w.AuditHosts()
+			_, err := s.Clusters.ResumeCluster(ctx, id)
+			controltest.Refused(t, err, model.CodeStateError)
+			w.Done(s.Clusters.DeleteCluster(ctx, id))
+			w.AuditHosts()
+			controltest.Same(t, before, w.Dump())
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,8 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/uuid"
-
+	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/reconcile"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/imagefile"
@@ -24,183 +26,135 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Whoever comes or goes moves no shard but those it gets or had, and nobody is
-// left without work for long.
-func TestOwners(t *testing.T) {
-	random := rand.NewChaCha8([32]byte{}) // always the same: what is counted is chance
-	idle := 0
-	for range 200 {
-		var live []string
-		for range 5 {
-			live = append(live, uuid.Must(uuid.NewRandomFromReader(random)).String())
-		}
-		before := owners(live[:1])
-		for n := 2; n <= len(live); n++ {
-			after := owners(live[:n])
-			count := map[string]int{}
-			for shard := range after {
-				count[after[shard]]++
-				if after[shard] != before[shard] && after[shard] != live[n-1] {
-					t.Fatalf("shard %d moved from %s to %s when %s came", shard, before[shard], after[shard], live[n-1])
-				}
-			}
-			if n == 3 && len(count) < n {
-				idle++
-			}
-			before = after
-		}
-		mixed := slices.Clone(live)
-		slices.Reverse(mixed)
-		if owners(mixed) != before {
-			t.Fatal("the order in which replicas are known matters")
-		}
-	}
-	if idle > 3 {
-		t.Errorf("of 200 times three replicas one has nothing to do in %d", idle)
-	}
-	if owners(nil) != [shardCount]string{} {
-		t.Error("somebody owns shards and nobody lives")
-	}
-}
-
-// soon looks until is holds, where no change in the store tells of it.
-func soon(t *testing.T, what string, is func() bool) {
+// pollUntil waits for a condition that cannot be watched in the store.
+func pollUntil(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	limit := time.After(patience)
-	for !is() {
+	limit := time.After(controltest.Timeout)
+	for !cond() {
 		select {
 		case <-tick.C:
 		case <-limit:
-			t.Fatalf("%s did not come", what)
+			t.Fatalf("timed out after %s waiting for %s", controltest.Timeout, what)
 		}
 	}
 }
 
-// halted stops a server when the test ends, or before.
-func halted(t *testing.T, s *server) (halt func()) {
+// haltOnCleanup stops a server when the test ends. The returned function stops it earlier.
+func haltOnCleanup(t *testing.T, s *controltest.Server) (halt func()) {
 	halt = sync.OnceFunc(func() {
-		if err := s.halt(); err != nil {
-			t.Errorf("the controller ended with %v", err)
+		if err := s.Halt(); err != nil {
+			t.Errorf("stopping the controller: %v", err)
 		}
 	})
 	t.Cleanup(halt)
 	return halt
 }
 
-// awaitShards waits until the replicas lead those shards between them, each some.
-func (w *world) awaitShards(replicas ...string) {
-	w.t.Helper()
-	await(w, store.Replicas, func() bool {
-		var led []int
+// awaitShards waits until the given replicas own all shards, and each owns at least one.
+func awaitShards(w *controltest.World, replicas ...string) {
+	w.T.Helper()
+	controltest.Await(w, store.Replicas, fmt.Sprintf("replicas %v to own all shards", replicas), func() bool {
+		var owned []int
 		for _, id := range replicas {
-			r, err := store.Replicas.Get(w.store, id)
+			r, err := store.Replicas.Get(w.Store, id)
 			if err != nil || r.State != model.ReplicaReady || len(r.Shards) == 0 {
 				return false
 			}
-			led = append(led, r.Shards...)
+			owned = append(owned, r.Shards...)
 		}
-		slices.Sort(led)
-		return len(led) == shardCount && len(slices.Compact(led)) == shardCount
+		slices.Sort(owned)
+		return len(owned) == reconcile.Shards && len(slices.Compact(owned)) == reconcile.Shards
 	})
 }
 
-func TestReplicasComeAndGo(t *testing.T) {
-	w := newWorld(t, nil)
-	a := w.start()
-	w.awaitShards("a")
-	if urls := a.ControllerURLs("node"); len(urls) != 1 {
-		t.Errorf("nodes of one replica are given %v", urls)
+func TestReplicasJoinAndLeave(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	a := w.Start()
+	awaitShards(w, "a")
+	if urls := a.Nodes.ControllerURLs("node"); len(urls) != 1 {
+		t.Errorf("got controller URLs %v, want 1", urls)
 	}
-	config := w.config("b")
+	config := w.Config("b")
 	config.NodeEndpoints = []string{"https://100.64.0.2:9443"}
-	haltB := halted(t, run(New(config)))
-	w.awaitShards("a", "b")
+	haltB := haltOnCleanup(t, controltest.Run(control.New(config)))
+	awaitShards(w, "a", "b")
 	first := map[string]bool{}
 	for n := range 100 {
-		urls := a.ControllerURLs(fmt.Sprint("node-", n))
+		urls := a.Nodes.ControllerURLs(fmt.Sprint("node-", n))
 		if len(urls) != 2 {
-			t.Fatalf("nodes of two replicas are given %v", urls)
+			t.Fatalf("got controller URLs %v, want 2", urls)
 		}
 		first[urls[0]] = true
 	}
 	if len(first) != 2 {
-		t.Error("all nodes are sent to the same replica")
+		t.Error("all nodes prefer the same replica, want them spread over both")
 	}
 	s, err := a.Status(context.Background())
 	if err != nil || s.Status != "READY" || len(s.Components) != 3 {
-		t.Errorf("status %+v, %v", s, err)
+		t.Errorf("got status %+v, %v; want READY with 3 components", s, err)
 	}
 	haltB()
-	w.awaitShards("a")
-	goneB := func() {
+	awaitShards(w, "a")
+	awaitBGone := func() {
 		t.Helper()
-		await(w, store.Replicas, func() bool {
-			r, err := store.Replicas.Get(w.store, "b")
+		controltest.Await(w, store.Replicas, "replica b to be marked gone", func() bool {
+			r, err := store.Replicas.Get(w.Store, "b")
 			return err == nil && r.State == model.ReplicaGone && r.LastSeenTime > 0 && len(r.Shards) == 0
 		})
 	}
-	goneB()
+	awaitBGone()
 	if s, err = a.Status(context.Background()); err != nil || s.Status != "PARTIAL_ERROR" || !strings.Contains(fmt.Sprint(s.Components), "gone since") {
-		t.Errorf("status %+v, %v", s, err)
+		t.Errorf("got status %+v, %v; want PARTIAL_ERROR reporting the missing replica", s, err)
 	}
-	haltB = halted(t, run(New(config))) // again, as after a restart
-	w.awaitShards("a", "b")
+	haltB = haltOnCleanup(t, controltest.Run(control.New(config))) // restart b
+	awaitShards(w, "a", "b")
 	haltB()
-	w.awaitShards("a")
-	goneB()
+	awaitShards(w, "a")
+	awaitBGone()
 
-	// In the end it is forgotten.
-	w.clock.advance(goneRetention + time.Minute)
-	w.stop()
-	w.start()
-	await(w, store.Replicas, func() bool {
-		_, err := store.Replicas.Get(w.store, "b")
+	// The record of a stopped replica expires after a week.
+	w.Clock.Advance(7*24*time.Hour + time.Minute)
+	w.Stop()
+	w.Start()
+	controltest.Await(w, store.Replicas, "replica b's record to expire", func() bool {
+		_, err := store.Replicas.Get(w.Store, "b")
 		return errors.Is(err, store.ErrNotFound)
 	})
 }
 
-// A node that speaks to one replica is not silent for another, whose clock may differ.
-func TestReplicasTellWhomTheyHeard(t *testing.T) {
-	w, _, boot := quietNode(t)
-	config := w.config("b")
-	config.Clock = func() time.Time { return w.clock.now().Add(-time.Hour) }
-	b := run(New(config))
-	halted(t, b)
-	w.awaitShards("a", "b")
-	a := w.server
+// A heartbeat sent to one replica reaches the others, even if their clocks differ.
+func TestReplicasShareHeartbeats(t *testing.T) {
+	t.Parallel()
+	w, _, boot := startSilentNode(t)
+	config := w.Config("b")
+	config.Clock = func() time.Time { return w.Clock.Now().Add(-time.Hour) }
+	b := controltest.Run(control.New(config))
+	haltOnCleanup(t, b)
+	awaitShards(w, "a", "b")
+	a := w.Server
 
-	w.clock.advance(10 * time.Minute)
-	if silent := a.nodes.silent(boot.NodeID, a.now()); silent < 10*60_000 {
-		t.Fatalf("a quiet node has been silent for %d ms", silent)
+	w.Clock.Advance(10 * time.Minute)
+	if silent := a.Nodes.Tracker.Silent(boot.NodeID, a.Deployment.Now()); silent < 10*60_000 {
+		t.Fatalf("got %d ms of silence, want at least 10 minutes", silent)
 	}
-	if err := b.Heartbeat(context.Background(), boot.NodeID); err != nil {
+	if err := b.Nodes.Heartbeat(context.Background(), boot.NodeID); err != nil {
 		t.Fatal(err)
 	}
-	w.clock.advance(time.Minute)
-	b.nodes.excuse("a node that was just started", b.now()) // others are told at once
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	told := heards.Watch(ctx, w.store, store.WatchOptions{Present: true})
-	for e := range told {
-		if e.New == nil {
-			continue
-		}
-		if age, ok := e.New.Ages[boot.NodeID]; ok && age >= 60 && age < 70 {
-			break
-		}
-	}
-	soon(t, "the news at the other replica", func() bool { return a.nodes.silent(boot.NodeID, a.now()) < 70_000 })
+	w.Clock.Advance(time.Minute)
+	b.Nodes.Tracker.ResetSilence("a node that was just started", b.Deployment.Now()) // makes b publish immediately
+	pollUntil(t, "the heartbeat to reach replica a", func() bool { return a.Nodes.Tracker.Silent(boot.NodeID, a.Deployment.Now()) < 70_000 })
 }
 
-// between are peers in one process: the image files of all replicas, by endpoint.
-type between struct {
+// fakePeers serves the image files of in-process replicas, by endpoint.
+type fakePeers struct {
 	mu    sync.Mutex
-	files map[string]*imagefile.Store // nil for one that does not answer
+	files map[string]*imagefile.Store // nil for an unreachable replica
 }
 
-func (b *between) ImageFile(_ context.Context, endpoints []string, id string) (io.ReadCloser, error) {
+func (b *fakePeers) ImageFile(_ context.Context, endpoints []string, id string) (io.ReadCloser, error) {
 	b.mu.Lock()
 	files := b.files[endpoints[0]]
 	b.mu.Unlock()
@@ -214,186 +168,188 @@ func (b *between) ImageFile(_ context.Context, endpoints []string, id string) (i
 	return io.NopCloser(&out), nil
 }
 
-// replica makes a controller with image files of its own.
-func (b *between) replica(w *world, id string) *Controller {
-	w.t.Helper()
-	files, err := imagefile.Open(filepath.Join(w.t.TempDir(), id))
+// replica returns a controller with its own image directory.
+func (b *fakePeers) replica(w *controltest.World, id string) *control.Controller {
+	w.T.Helper()
+	files, err := imagefile.Open(filepath.Join(w.T.TempDir(), id))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	config := w.config(id)
+	config := w.Config(id)
 	config.Images, config.Peers, config.NodeEndpoints = files, b, []string{"https://" + id}
 	b.mu.Lock()
 	b.files["https://"+id] = files
 	b.mu.Unlock()
-	return New(config)
+	return control.New(config)
 }
 
-// Every replica gets the file of an image, keeps it as long as the image is, and
-// says so when the only one that had it is gone.
+// Every replica fetches an image's file and keeps it until the image is deleted. A condition reports
+// when the only replica with the file is down.
 func TestImageFilesOfReplicas(t *testing.T) {
-	w := newWorld(t, nil)
-	b := &between{files: map[string]*imagefile.Store{}}
-	first, second := run(b.replica(w, "first")), run(b.replica(w, "second"))
-	haltFirst := halted(t, first)
-	halted(t, second)
-	w.awaitShards("first", "second")
-	has := func(s *server, id string) bool { _, err := s.Images.Describe(id); return err == nil }
-	on := func(id string, replicas ...string) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	b := &fakePeers{files: map[string]*imagefile.Store{}}
+	first, second := controltest.Run(b.replica(w, "first")), controltest.Run(b.replica(w, "second"))
+	haltFirst := haltOnCleanup(t, first)
+	haltOnCleanup(t, second)
+	awaitShards(w, "first", "second")
+	firstFiles, secondFiles := b.files["https://first"], b.files["https://second"]
+	awaitImageOn := func(id string, replicas ...string) {
 		t.Helper()
-		await(w, store.Images, func() bool {
-			img, err := store.Images.Get(w.store, id)
+		controltest.Await(w, store.Images, fmt.Sprintf("the image to be on replicas %v", replicas), func() bool {
+			img, err := store.Images.Get(w.Store, id)
 			return err == nil && slices.Equal(img.Replicas, replicas)
 		})
 	}
 	ctx := context.Background()
-	id := w.done(first.CreateImage(ctx, "one", "EAGER", bytes.NewReader(nodeImage(t))))
-	on(id, "first", "second")
-	here, err1 := first.Images.Describe(id)
-	there, err2 := second.Images.Describe(id)
-	if err := errors.Join(err1, err2); err != nil || here.SHA256 != there.SHA256 || here.Size != there.Size {
-		t.Errorf("%+v became %+v, %v", here, there, err)
+	id := w.Done(first.Images.CreateImage(ctx, "one", "EAGER", bytes.NewReader(controltest.NodeImage(t))))
+	awaitImageOn(id, "first", "second")
+	original, err1 := firstFiles.Describe(id)
+	fetched, err2 := secondFiles.Describe(id)
+	if err := errors.Join(err1, err2); err != nil || original.SHA256 != fetched.SHA256 || original.Size != fetched.Size {
+		t.Errorf("original is %+v: got copy %+v, %v; want the same checksum and size", original, fetched, err)
 	}
 
-	// A file that somebody has removed is fetched again.
-	if err := second.Images.Delete(id); err != nil {
+	// A missing file is fetched again.
+	if err := secondFiles.Delete(id); err != nil {
 		t.Fatal(err)
 	}
-	if err := second.awaitFile(ctx, id); err != nil || !has(second, id) {
-		t.Errorf("a lost file: %v", err)
+	if err := second.Images.Files.Await(ctx, id); err != nil {
+		t.Errorf("waiting for the missing file: %v", err)
 	}
-	on(id, "first", "second")
+	if _, err := secondFiles.Describe(id); err != nil {
+		t.Errorf("a lost file was not fetched again: %v", err)
+	}
+	awaitImageOn(id, "first", "second")
 
-	// One that is on the first alone goes with it, and comes back with it.
+	// A file that only one replica has is unavailable until that replica returns.
 	b.mu.Lock()
 	files := b.files["https://first"]
 	b.files["https://first"] = nil
 	b.mu.Unlock()
-	alone := w.done(first.CreateImage(ctx, "two", "EAGER", bytes.NewReader(nodeImage(t))))
-	on(alone, "first")
+	alone := w.Done(first.Images.CreateImage(ctx, "two", "EAGER", bytes.NewReader(controltest.NodeImage(t))))
+	awaitImageOn(alone, "first")
 	haltFirst()
-	await(w, store.Images, func() bool {
-		img, err := store.Images.Get(w.store, alone)
+	controltest.Await(w, store.Images, "the image to report its file unavailable", func() bool {
+		img, err := store.Images.Get(w.Store, alone)
 		return err == nil && len(img.Conditions) == 1 && img.Conditions[0].Status == "False" &&
 			strings.Contains(img.Conditions[0].Message, "only on server first")
 	})
-	if err := second.awaitFile(ctx, alone); !errors.Is(err, model.ErrorOf(model.CodeImageFileGone)) {
-		t.Errorf("a file that nobody has: %v", err)
+	if err := second.Images.Files.Await(ctx, alone); !errors.Is(err, model.ErrorOf(model.CodeImageFileGone)) {
+		t.Errorf("got %v, want ImageFileGone", err)
 	}
 	b.mu.Lock()
 	b.files["https://first"] = files
 	b.mu.Unlock()
-	config := w.config("first")
+	config := w.Config("first")
 	config.Images, config.Peers, config.NodeEndpoints = files, b, []string{"https://first"}
-	halted(t, run(New(config)))
-	on(alone, "first", "second")
-	await(w, store.Images, func() bool {
-		img, err := store.Images.Get(w.store, alone)
+	haltOnCleanup(t, controltest.Run(control.New(config)))
+	awaitImageOn(alone, "first", "second")
+	controltest.Await(w, store.Images, "the image's condition to clear", func() bool {
+		img, err := store.Images.Get(w.Store, alone)
 		return err == nil && len(img.Conditions) == 0
 	})
 
-	// Deleted is deleted everywhere.
-	w.done(second.DeleteImage(ctx, id))
-	for _, s := range []*Controller{first.Controller, second.Controller} {
-		soon(t, "the end of a deleted image's file", func() bool {
-			_, err := s.Images.Describe(id)
+	// Deleting the image removes its file from every replica.
+	w.Done(second.Images.DeleteImage(ctx, id))
+	for _, files := range []*imagefile.Store{firstFiles, secondFiles} {
+		pollUntil(t, "the image file to be removed", func() bool {
+			_, err := files.Describe(id)
 			return errors.Is(err, fs.ErrNotExist)
 		})
 	}
 }
 
-// cutOff is a network from which no host is reached while it is cut.
-type cutOff struct {
+// partition is a Connector that cannot reach any host while cut is set.
+type partition struct {
 	fleet *sim.Fleet
 	mu    sync.Mutex
 	cut   bool
 }
 
-func (c *cutOff) set(cut bool) {
+func (c *partition) set(cut bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.cut = cut
 }
 
-func (c *cutOff) err(address string) error {
+func (c *partition) err(address string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.cut {
-		return model.Errorf(model.CodeHostUnreachable, "no way to %s", address)
+		return model.Errorf(model.CodeHostUnreachable, "no route to %s", address)
 	}
 	return nil
 }
 
-func (c *cutOff) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
+func (c *partition) Describe() hypervisor.Description { return c.fleet.Describe() }
+
+func (c *partition) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
 	if err := c.err(t.Address); err != nil {
 		return nil, "", err
 	}
 	d, fingerprint, err := c.fleet.Connect(ctx, t)
-	return cutOffDriver{d, c, t.Address}, fingerprint, err
+	return partitionDriver{d, c, t.Address}, fingerprint, err
 }
 
-type cutOffDriver struct {
+type partitionDriver struct {
 	hypervisor.Driver
-	network *cutOff
+	network *partition
 	address string
 }
 
-func (d cutOffDriver) Facts(ctx context.Context) (model.HostFacts, error) {
+func (d partitionDriver) Facts(ctx context.Context) (model.HostFacts, error) {
 	if err := d.network.err(d.address); err != nil {
 		return model.HostFacts{}, err
 	}
 	return d.Driver.Facts(ctx)
 }
 
-// A replica that reaches no host any more hands its work to one that does; where
-// none does, nobody is better.
-func TestReplicaWithoutHosts(t *testing.T) {
+// A replica that cannot reach any host gives up its shards until it can again.
+func TestIsolatedReplicaGivesUpShards(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	networks := map[string]*cutOff{}
-	var servers []*server
+	w := controltest.New(t, nil)
+	networks := map[string]*partition{}
+	var servers []*controltest.Server
 	for _, id := range []string{"a", "b"} {
-		networks[id] = &cutOff{fleet: w.fleet}
-		config := w.config(id)
+		networks[id] = &partition{fleet: w.Fleet}
+		config := w.Config(id)
 		config.Connectors = hypervisor.Connectors{"sim": networks[id]}
-		s := run(New(config))
-		halted(t, s)
+		s := controltest.Run(control.New(config))
+		haltOnCleanup(t, s)
 		servers = append(servers, s)
 	}
-	w.awaitShards("a", "b")
-	var names []string
-	for n := range 8 { // enough that each has some
-		names = append(names, fmt.Sprint("h", n))
-	}
-	w.setUp(servers[0], memory(10), names...)
-	lookFrom := func(id string) { // what a failed request of a VM would do
-		t.Helper()
-		for _, h := range w.hosts {
-			if r, err := store.Replicas.Get(w.store, id); err != nil || !slices.Contains(r.Shards, shardOf(h)) {
-				continue
-			}
-			w.update(func(tx *store.Tx) error {
-				h, err := store.Hosts.Get(tx, h)
-				if err != nil {
-					return err
-				}
-				h.Conditions = model.SetCondition(h.Conditions, model.Condition{
-					Type: conditionReachable, Status: "Unknown", Reason: reasonAsked, Time: w.clock.now().UnixMilli()})
-				return store.Hosts.Put(tx, h)
-			})
-			return
+	awaitShards(w, "a", "b")
+	hostOf := func(replica string) string {
+		r, err := store.Replicas.Get(w.Store, replica)
+		if err != nil {
+			t.Fatal(err)
 		}
-		t.Fatalf("%s looks at no host", id)
+		for _, h := range w.Hosts {
+			if slices.Contains(r.Shards, reconcile.ShardOf(h)) {
+				return h
+			}
+		}
+		return ""
+	}
+	// Ids are random, so add hosts until each replica owns one.
+	for len(w.Hosts) < 8 || hostOf("a") == "" || hostOf("b") == "" {
+		name := fmt.Sprint("h", len(w.Hosts))
+		w.Host(name, controltest.GiB, nil)
+		w.Hosts = append(w.Hosts, w.Done(servers[0].Hosts.CreateHost(t.Context(), controltest.HostSpec(name))))
 	}
 	networks["b"].set(true)
-	lookFrom("b")
-	w.awaitShards("a")
-	await(w, store.Hosts, func() bool {
-		return !slices.ContainsFunc(w.hosts, func(id string) bool {
-			h, err := store.Hosts.Get(w.store, id)
-			return err != nil || !answers(h)
+	// A failed VM operation would request this check.
+	if err := hosts.RequestCheck(t.Context(), tasks.NewUserWriter(w.Store), hostOf("b"), w.Clock.Now().UnixMilli()); err != nil {
+		t.Fatal(err)
+	}
+	awaitShards(w, "a")
+	controltest.Await(w, store.Hosts, "all hosts to be reachable", func() bool {
+		return !slices.ContainsFunc(w.Hosts, func(id string) bool {
+			h, err := store.Hosts.Get(w.Store, id)
+			return err != nil || !h.Answers()
 		})
 	})
 	networks["b"].set(false)
-	w.awaitShards("a", "b")
+	awaitShards(w, "a", "b")
 }

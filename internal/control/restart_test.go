@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
@@ -15,338 +17,358 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// operation is one of those that a cluster must get through whatever happens on the way.
+// operation is one step of a lifecycle. It must succeed despite injected faults.
 type operation struct {
 	name string
-	// ask begins it, and returns the task to follow. The cluster's id is empty before the first.
-	ask func(w *world, s *server, cluster string) (*model.Task, error)
-	// calls are what hosts are told to do for it.
+	// start submits the request. id is the entity of the previous operation, if any.
+	start func(w *controltest.World, s *controltest.Server, id string) (*model.Task, error)
+	// calls lists the hypervisor calls that the operation makes.
 	calls []string
 }
 
-// life is a cluster's from nothing to nothing: each operation goes on from what
-// the one before came to. What a cluster learns to do is added here, and is then
-// proven like the rest: with the controller stopped and killed at each change,
-// killed inside each call of a host, and with each call failing.
-var life = []operation{
-	{"create", func(w *world, s *server, _ string) (*model.Task, error) {
-		return s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 2))
+// clusterLifecycle takes a cluster from creation to deletion. Add new cluster operations here to test
+// them against controller crashes and failing hypervisor calls.
+var clusterLifecycle = []operation{
+	{"create", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
+		return s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2))
 	}, []string{"CreateVM", "StartVM"}},
-	{"resize out", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeCluster(context.Background(), id, workers(4))
+	{"resize out", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ResizeCluster(context.Background(), id, workers(4))
 	}, []string{"CreateVM", "StartVM"}},
-	{"resize in", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeCluster(context.Background(), id, resizeWithout(2, "demo-worker-0"))
+	{"resize in", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ResizeCluster(context.Background(), id, resizeWithout(2, "demo-worker-0"))
 	}, []string{"StopVM", "DeleteVM"}},
-	{"control plane out", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeCluster(context.Background(), id, controlPlane(3))
+	{"control plane out", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ResizeCluster(context.Background(), id, controlPlane(3))
 	}, []string{"CreateVM", "StartVM"}},
-	{"control plane in", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeCluster(context.Background(), id, controlPlane(1))
+	{"control plane in", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ResizeCluster(context.Background(), id, controlPlane(1))
 	}, []string{"StopVM", "DeleteVM"}},
-	{"delete", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.DeleteCluster(context.Background(), id)
+	{"delete", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.DeleteCluster(context.Background(), id)
 	}, []string{"StopVM", "DeleteVM"}},
 }
 
-// etcdLife is that of a cluster with etcd nodes of its own.
-var etcdLife = []operation{
-	{"create", func(w *world, s *server, _ string) (*model.Task, error) {
-		return s.CreateCluster(context.Background(), w.project, withEtcd("demo", 1))
+// etcdLifecycle covers a cluster with dedicated etcd nodes.
+var etcdLifecycle = []operation{
+	{"create", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
+		return s.Clusters.CreateCluster(context.Background(), w.Project, withEtcd("demo", 1))
 	}, []string{"CreateVM", "StartVM"}},
-	{"etcd out", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeCluster(context.Background(), id, etcdNodes(3))
+	{"etcd out", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ResizeCluster(context.Background(), id, etcdNodes(3))
 	}, []string{"CreateVM", "StartVM"}},
-	{"etcd in", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeCluster(context.Background(), id, etcdNodes(1))
+	{"etcd in", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ResizeCluster(context.Background(), id, etcdNodes(1))
 	}, []string{"StopVM", "DeleteVM"}},
-	life[len(life)-1],
+	clusterLifecycle[len(clusterLifecycle)-1],
 }
 
-// changeLife is that of a cluster whose nodes are changed to another image.
-var changeLife = []operation{
-	life[0],
-	{"change version", func(w *world, s *server, id string) (*model.Task, error) {
-		return s.ChangeClusterVersion(context.Background(), id, model.ClusterChangeVersionOperation{NewImageID: w.newer})
+// upgradeLifecycle covers a cluster that changes its version.
+var upgradeLifecycle = []operation{
+	clusterLifecycle[0],
+	{"change version", func(w *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Clusters.ChangeClusterVersion(context.Background(), id, model.ClusterChangeVersionOperation{NewImageID: w.Newer})
 	}, []string{"CreateVM", "StartVM", "StopVM", "DeleteVM"}},
-	life[len(life)-1],
+	clusterLifecycle[len(clusterLifecycle)-1],
 }
 
-// vmLife is that of a VM of its own, and of a disk that moves to its host.
-var vmLife = []operation{
-	{"create disk", func(w *world, s *server, _ string) (*model.Task, error) {
+// vmLifecycle covers a standalone VM and a disk that moves to its host.
+var vmLifecycle = []operation{
+	{"create disk", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
 		spec := diskSpec("data", 5)
 		spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
-		return s.CreateDisk(context.Background(), w.project, spec)
+		return s.Disks.CreateDisk(context.Background(), w.Project, spec)
 	}, []string{"CreateDisk"}},
-	{"create VM", func(w *world, s *server, _ string) (*model.Task, error) {
-		spec := w.vmSpec("box")
+	{"create VM", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
+		spec := vmSpec(w, "box")
 		spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h2"}}
-		return s.CreateVM(context.Background(), w.project, spec)
+		return s.VMs.CreateVM(context.Background(), w.Project, spec)
 	}, []string{"CreateVM"}},
-	vmOp("start", (*Controller).StartVM, "StartVM"),
-	{"attach", func(w *world, s *server, id string) (*model.Task, error) {
-		return s.AttachDisk(context.Background(), id, model.VMDiskOperation{DiskID: w.onlyDisk()})
+	vmOp("start", (*vms.Service).StartVM, "StartVM"),
+	{"attach", func(w *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.VMs.AttachDisk(context.Background(), id, model.VMDiskOperation{DiskID: onlyDisk(w)})
 	}, []string{"ExportDisk", "ImportDisk", "AttachDisk", "DeleteDisk"}},
-	vmOp("suspend", (*Controller).SuspendVM, "SuspendVM"),
-	vmOp("resume", (*Controller).ResumeVM, "StartVM"),
-	vmOp("restart", (*Controller).RestartVM, "StopVM", "StartVM"),
-	{"detach", func(w *world, s *server, id string) (*model.Task, error) {
-		return s.DetachDisk(context.Background(), id, model.VMDiskOperation{DiskID: w.onlyDisk()})
+	vmOp("suspend", (*vms.Service).SuspendVM, "SuspendVM"),
+	vmOp("resume", (*vms.Service).ResumeVM, "StartVM"),
+	vmOp("restart", (*vms.Service).RestartVM, "StopVM", "StartVM"),
+	{"detach", func(w *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.VMs.DetachDisk(context.Background(), id, model.VMDiskOperation{DiskID: onlyDisk(w)})
 	}, []string{"DetachDisk"}},
-	vmOp("stop", (*Controller).StopVM, "StopVM"),
-	{"resize", func(_ *world, s *server, id string) (*model.Task, error) {
-		return s.ResizeVM(context.Background(), id, model.VMResizeOperation{Flavor: "large"})
+	vmOp("stop", (*vms.Service).StopVM, "StopVM"),
+	{"resize", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.VMs.ResizeVM(context.Background(), id, model.VMResizeOperation{Flavor: "large"})
 	}, []string{"ResizeVM"}},
-	vmOp("image", func(c *Controller, ctx context.Context, id string) (*model.Task, error) {
-		return c.ImageOfVM(ctx, id, model.ImageCreateSpec{Name: "golden", ReplicationType: "EAGER"})
+	vmOp("image", func(s *vms.Service, ctx context.Context, id string) (*model.Task, error) {
+		return s.ImageOfVM(ctx, id, model.ImageCreateSpec{Name: "golden", ReplicationType: "EAGER"})
 	}, "ExportVM"),
-	{"VM of the image", func(w *world, s *server, image string) (*model.Task, error) {
-		spec := w.vmSpec("copy")
+	{"create VM from image", func(w *controltest.World, s *controltest.Server, image string) (*model.Task, error) {
+		spec := vmSpec(w, "copy")
 		spec.SourceImageID = image
-		return s.CreateVM(context.Background(), w.project, spec)
+		return s.VMs.CreateVM(context.Background(), w.Project, spec)
 	}, []string{"CreateVM"}},
-	vmOp("delete VM", (*Controller).DeleteVM, "StopVM", "DeleteVM"),
-	{"delete disk", func(w *world, s *server, _ string) (*model.Task, error) {
-		return s.DeleteDisk(context.Background(), w.onlyDisk())
+	vmOp("delete VM", (*vms.Service).DeleteVM, "StopVM", "DeleteVM"),
+	{"delete disk", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
+		return s.Disks.DeleteDisk(context.Background(), onlyDisk(w))
 	}, []string{"DeleteDisk"}},
 }
 
-func vmOp(name string, do func(*Controller, context.Context, string) (*model.Task, error), calls ...string) operation {
-	return operation{name, func(_ *world, s *server, id string) (*model.Task, error) {
-		return do(s.Controller, context.Background(), id)
+func vmOp(name string, do func(*vms.Service, context.Context, string) (*model.Task, error), calls ...string) operation {
+	return operation{name, func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return do(s.VMs, context.Background(), id)
 	}, calls}
 }
 
-func (w *world) onlyDisk() string {
-	w.t.Helper()
-	disks, _, err := store.Disks.List(w.store, store.Query{})
+func onlyDisk(w *controltest.World) string {
+	w.T.Helper()
+	disks, _, err := store.Disks.List(w.Store, store.Query{})
 	if err != nil || len(disks) != 1 {
-		w.t.Fatalf("there are %d disks: %v", len(disks), err)
+		w.T.Fatalf("got %d disks, %v; want 1", len(disks), err)
 	}
 	return disks[0].ID
 }
 
-// lives are all of them.
-var lives = map[string][]operation{"cluster": life, "cluster with etcd nodes": etcdLife, "cluster of two versions": changeLife, "VM": vmLife}
+var lifecycles = map[string][]operation{"cluster": clusterLifecycle, "cluster with etcd nodes": etcdLifecycle, "cluster upgrade": upgradeLifecycle, "VM": vmLifecycle}
 
-// forLife sets up what a life needs.
-func (w *world) forLife() *server {
-	w.t.Helper()
-	s := w.start()
-	w.setUp(s, memory(10), "h1", "h2")
-	w.done(s.CreateFlavor(context.Background(), persistentFlavor))
-	w.done(s.CreateFlavor(context.Background(), vmFlavor("large", 2)))
-	w.newer = w.newImage(s, "newer", newerVersion)
+// setUpLifecycle starts a controller and creates the objects that the lifecycles need.
+func setUpLifecycle(w *controltest.World) *controltest.Server {
+	w.T.Helper()
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1", "h2")
+	w.Done(s.Tenancy.CreateFlavor(context.Background(), persistentFlavor))
+	w.Done(s.Tenancy.CreateFlavor(context.Background(), controltest.VMFlavor("large", 2)))
+	w.Newer = w.NewImage(s, "newer", controltest.NewerVersion)
 	return s
 }
 
-// live takes a new cluster through its life, and checks what each operation
-// comes to against a run without faults. disturb begins each operation, makes
-// trouble, and returns the task and the controller to go on with.
-func (w *world) live(t *testing.T, s *server, life []operation, want []map[string]string,
-	disturb func(op operation, s *server, begin func() *model.Task) (*model.Task, *server)) {
+// runLifecycle runs each operation and compares its outcome with want. disturb must begin the
+// operation, inject its faults, and return the task and the current controller.
+func runLifecycle(w *controltest.World, t *testing.T, s *controltest.Server, ops []operation, want []map[string]string,
+	disturb func(op operation, s *controltest.Server, begin func() *model.Task) (*model.Task, *controltest.Server)) {
 	t.Helper()
 	id := ""
-	for i, op := range life {
+	for i, op := range ops {
 		var task *model.Task
 		task, s = disturb(op, s, func() *model.Task {
-			task, err := op.ask(w, s, id)
+			task, err := op.start(w, s, id)
 			if err != nil {
 				t.Fatalf("%s: %v", op.name, err)
 			}
 			return task
 		})
-		id = w.done(task, nil)
-		w.settled()
-		sameOutcome(t, want[i], w.outcome())
+		id = w.Done(task, nil)
+		w.AuditHosts()
+		checkOutcome(t, want[i], describeOutcome(w))
 		if t.Failed() {
-			t.Fatalf("after %s", op.name)
+			t.Fatalf("checks failed after operation %q", op.name)
 		}
 	}
 }
 
-// stepwise has nodes report after each step, so that there are more revisions to die at.
-func stepwise(w *world) {
-	w.nodes.Do = func(context.Context, bootstrap.Bootstrap, plan.Step) error { return nil }
+// reportEachStep makes nodes report after each step, which creates more points to crash at.
+func reportEachStep(w *controltest.World) {
+	w.Nodes.Do = func(context.Context, bootstrap.Bootstrap, plan.Step) error { return nil }
 }
 
-// undisturbed is what each operation of a cluster's life comes to without a fault.
-func undisturbed(t *testing.T, life []operation) (outcomes []map[string]string) {
+// runWithoutFaults returns the reference outcome of each operation.
+func runWithoutFaults(t *testing.T, ops []operation) (outcomes []map[string]string) {
 	t.Helper()
-	w := newWorld(t, stepwise)
-	s, id := w.forLife(), ""
-	for _, op := range life {
-		id = w.done(op.ask(w, s, id))
-		w.settled()
-		outcomes = append(outcomes, w.outcome())
+	w := controltest.New(t, reportEachStep)
+	s, id := setUpLifecycle(w), ""
+	for _, op := range ops {
+		id = w.Done(op.start(w, s, id))
+		w.AuditHosts()
+		outcomes = append(outcomes, describeOutcome(w))
 	}
 	return outcomes
 }
 
-// maxRestarts is more than an operation has changes.
+// maxRestarts exceeds the number of writes of any operation.
 const maxRestarts = 500
 
-// TestEndedAtEveryChange kills the controller as soon as it has changed a task, or
-// anything that a task works on, before it does anything more, and starts another on
-// the same store and the same hosts; and so on, until the task has ended. Every third is
-// stopped instead.
-func TestEndedAtEveryChange(t *testing.T) {
-	slow(t)
-	for of, life := range lives {
-		want := undisturbed(t, life)
-		t.Run(of, func(t *testing.T) {
+// The controller is killed right after each write to a task or its objects, and a new one takes over,
+// until the task finishes. Every third restart is graceful.
+func TestRestartAfterEveryWrite(t *testing.T) {
+	t.Parallel()
+	controltest.Slow(t)
+	for name, ops := range lifecycles {
+		want := runWithoutFaults(t, ops)
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, stepwise)
-			w.live(t, w.forLife(), life, want, func(op operation, _ *server, begin func() *model.Task) (*model.Task, *server) {
-				w.stop() // what was asked for is there before anybody works on it
+			w := controltest.New(t, reportEachStep)
+			runLifecycle(w, t, setUpLifecycle(w), ops, want, func(op operation, _ *controltest.Server, begin func() *model.Task) (*model.Task, *controltest.Server) {
+				w.Stop() // store the request before any controller works on it
 				task := begin()
 				for restarts := 0; ; restarts++ {
-					g := w.witness.hold()
-					s := w.start()
-					if now, err := store.Tasks.Get(w.store, task.ID); err != nil || now.State.Finished() {
-						w.witness.release()
-						t.Logf("%s: ended %d times", op.name, restarts)
+					g := w.Witness.Hold()
+					s := w.Start()
+					if now, err := store.Tasks.Get(w.Store, task.ID); err != nil || now.State.Finished() {
+						w.Witness.Release()
+						t.Logf("%s: %d restarts", op.name, restarts)
 						return task, s
 					}
 					select {
-					case <-g.held:
-					case <-time.After(patience):
-						t.Fatalf("%s: after %d restarts nothing changes any more", op.name, restarts)
+					case <-g.Held:
+					case <-time.After(controltest.Timeout):
+						t.Fatalf("%s: timed out waiting for the next write after %d restarts", op.name, restarts)
 					}
 					switch {
 					case restarts == maxRestarts:
-						t.Fatalf("%s: each controller begins anew what the one before did", op.name)
+						t.Fatalf("%s: not finished after %d restarts; each controller may be redoing the same work", op.name, restarts)
 					case restarts%3 == 2:
-						w.stop()
+						w.Stop()
 					default:
-						w.kill()
+						w.Kill()
 					}
-					w.audit()
+					w.Audit()
 				}
 			})
 		})
 	}
 }
 
-// atEachCall runs a subtest for each call of a host in each operation of a life, at each of its moments.
-func atEachCall(t *testing.T, life []operation, run func(t *testing.T, during, call string, m sim.Moment)) {
-	for _, op := range life {
-		for _, call := range op.calls {
-			for m, moment := range []string{sim.Before: "before", sim.After: "after"} {
-				t.Run(fmt.Sprintf("%s/%s/%s", op.name, call, moment), func(t *testing.T) {
-					t.Parallel()
-					run(t, op.name, call, sim.Moment(m))
-				})
-			}
+// atEachCall runs subtests that together hit each hypervisor call of each operation, before and
+// after it takes effect. Subtest n goes through the lifecycle once and hits the nth call of every
+// operation.
+func atEachCall(t *testing.T, lifecycle string, run func(t *testing.T, f *fault)) {
+	calls := 0
+	for _, op := range lifecycles[lifecycle] {
+		calls = max(calls, len(op.calls))
+	}
+	for n := range calls {
+		for m, moment := range []string{sim.Before: "before", sim.After: "after"} {
+			t.Run(fmt.Sprintf("%s/%s call %d", lifecycle, moment, n+1), func(t *testing.T) {
+				t.Parallel()
+				run(t, &fault{n: n, moment: sim.Moment(m), hit: make(chan struct{}, 1)})
+			})
 		}
 	}
 }
 
-// once returns a function that is true once: for the first call of that sort after arm is called.
-func once(op string, moment sim.Moment) (arm func(), is func(sim.Call, sim.Moment) bool) {
+// fault selects the nth hypervisor call of each operation.
+type fault struct {
+	n      int
+	moment sim.Moment
+	armed  atomic.Pointer[string] // the call to hit next
+	hit    chan struct{}
+}
+
+// matches reports whether this is the selected call. It matches once per operation.
+func (f *fault) matches(call sim.Call, m sim.Moment) bool {
+	op := f.armed.Load()
+	if op == nil || call.Op != *op || m != f.moment || !f.armed.CompareAndSwap(op, nil) {
+		return false
+	}
+	f.hit <- struct{}{}
+	return true
+}
+
+// inject begins an operation and waits for its selected call. hit is false if it has none.
+func (f *fault) inject(t *testing.T, op operation, begin func() *model.Task) (task *model.Task, hit bool) {
+	t.Helper()
+	if f.n >= len(op.calls) {
+		return begin(), false
+	}
+	t.Logf("%s: fault in %s", op.name, op.calls[f.n])
+	f.armed.Store(&op.calls[f.n])
+	task = begin()
+	select {
+	case <-f.hit:
+	case <-time.After(controltest.Timeout):
+		t.Fatalf("%s: timed out waiting for a %s call", op.name, op.calls[f.n])
+	}
+	return task, true
+}
+
+// matchOnce returns a predicate that matches only the first such call after arm is called.
+func matchOnce(op string, moment sim.Moment) (arm func(), matches func(sim.Call, sim.Moment) bool) {
 	var armed atomic.Bool
 	return func() { armed.Store(true) }, func(call sim.Call, m sim.Moment) bool {
 		return call.Op == op && m == moment && armed.CompareAndSwap(true, false)
 	}
 }
 
-// TestKilledInsideEachCall kills the controller while a host does what it was
-// told: before the host has done it, and after, with the answer on its way.
+// The controller is killed during each hypervisor call, both before and after the call takes effect.
 func TestKilledInsideEachCall(t *testing.T) {
-	slow(t)
-	for _, life := range [][]operation{life, vmLife} {
-		want := undisturbed(t, life)
-		atEachCall(t, life, func(t *testing.T, during, op string, moment sim.Moment) {
-			w := newWorld(t, stepwise)
-			arm, is := once(op, moment)
-			inside := make(chan struct{})
-			w.hooked(func(ctx context.Context, call sim.Call, m sim.Moment) error {
-				if !is(call, m) {
+	controltest.Slow(t)
+	t.Parallel()
+	for _, name := range []string{"cluster", "VM"} {
+		want := runWithoutFaults(t, lifecycles[name])
+		atEachCall(t, name, func(t *testing.T, f *fault) {
+			w := controltest.New(t, reportEachStep)
+			w.SetHook(func(ctx context.Context, call sim.Call, m sim.Moment) error {
+				if !f.matches(call, m) {
 					return nil
 				}
-				close(inside)
 				<-ctx.Done() // the call does not outlive the controller
 				return ctx.Err()
 			})
-			w.live(t, w.forLife(), life, want, func(now operation, s *server, begin func() *model.Task) (*model.Task, *server) {
-				if now.name != during {
-					return begin(), s
+			runLifecycle(w, t, setUpLifecycle(w), lifecycles[name], want, func(op operation, s *controltest.Server, begin func() *model.Task) (*model.Task, *controltest.Server) {
+				task, hit := f.inject(t, op, begin)
+				if hit {
+					w.Kill()
+					s = w.Start()
 				}
-				arm()
-				task := begin()
-				select {
-				case <-inside:
-				case <-time.After(patience):
-					t.Fatalf("no host was ever told to %s", op)
-				}
-				w.kill()
-				return task, w.start()
+				return task, s
 			})
 		})
 	}
 }
 
-// TestFaultOfEachCall fails one call of each sort in each operation, once,
-// before it has its effect, and after, so that the answer is lost.
-func TestFaultOfEachCall(t *testing.T) {
-	slow(t)
-	for _, life := range lives {
-		want := undisturbed(t, life)
-		atEachCall(t, life, func(t *testing.T, during, op string, moment sim.Moment) {
-			w := newWorld(t, stepwise)
-			arm, is := once(op, moment)
-			var failed atomic.Bool
-			w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
-				if !is(call, m) {
+// Each hypervisor call fails once, either before it takes effect or after, as if the response were
+// lost.
+func TestEachCallFailsOnce(t *testing.T) {
+	controltest.Slow(t)
+	t.Parallel()
+	for name, ops := range lifecycles {
+		want := runWithoutFaults(t, ops)
+		atEachCall(t, name, func(t *testing.T, f *fault) {
+			w := controltest.New(t, reportEachStep)
+			w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
+				if !f.matches(call, m) {
 					return nil
 				}
-				failed.Store(true)
 				return errors.New("connection reset by peer")
 			})
-			w.live(t, w.forLife(), life, want, func(now operation, s *server, begin func() *model.Task) (*model.Task, *server) {
-				if now.name == during {
-					arm()
-				}
-				return begin(), s
+			runLifecycle(w, t, setUpLifecycle(w), ops, want, func(op operation, s *controltest.Server, begin func() *model.Task) (*model.Task, *controltest.Server) {
+				task, _ := f.inject(t, op, begin)
+				return task, s
 			})
-			if !failed.Load() {
-				t.Errorf("%s was never called", op)
-			}
 		})
 	}
 }
 
-// TestFaultOnTheWayToHosts is TestFaultOfEachCall for what a new session does
-// first: it connects, and brings the image.
-func TestFaultOnTheWayToHosts(t *testing.T) {
-	want := undisturbed(t, life)
+// Like TestEachCallFailsOnce, for the calls that prepare a host: connecting and copying the image.
+func TestHostPreparationFailsOnce(t *testing.T) {
+	t.Parallel()
+	want := runWithoutFaults(t, clusterLifecycle)
 	for _, op := range []string{"Connect", "EnsureImage"} {
 		for m, moment := range []string{sim.Before: "before", sim.After: "after"} {
 			t.Run(op+"/"+moment, func(t *testing.T) {
 				t.Parallel()
-				w := newWorld(t, stepwise)
-				w.forLife()
-				w.stop()                            // the next one has no session yet
-				w.update(func(tx *store.Tx) error { // nor the hosts the image, as far as is known
-					img, err := store.Images.Get(tx, w.image)
+				w := controltest.New(t, reportEachStep)
+				setUpLifecycle(w)
+				w.Stop()                            // the next controller must reconnect
+				w.Update(func(tx *store.Tx) error { // and must copy the image again
+					img, err := store.Images.Get(tx, w.Image)
 					if err != nil {
 						return err
 					}
 					img.Hosts, img.ReplicationType = nil, "ON_DEMAND"
 					return store.Images.Put(tx, img)
 				})
-				arm, is := once(op, sim.Moment(m))
+				arm, matches := matchOnce(op, sim.Moment(m))
 				arm()
 				var failed atomic.Bool
-				w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
-					if is(call, m) {
+				w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
+					if matches(call, m) {
 						failed.Store(true)
 						return errors.New("connection reset by peer")
 					}
 					return nil
 				})
-				w.live(t, w.start(), life, want, func(_ operation, s *server, begin func() *model.Task) (*model.Task, *server) { return begin(), s })
+				runLifecycle(w, t, w.Start(), clusterLifecycle, want, func(_ operation, s *controltest.Server, begin func() *model.Task) (*model.Task, *controltest.Server) {
+					return begin(), s
+				})
 				if !failed.Load() {
 					t.Errorf("%s was never called", op)
 				}

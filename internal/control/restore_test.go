@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"bytes"
@@ -12,6 +12,10 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/pleiad/pleiad/internal/backup"
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/images"
+	"github.com/pleiad/pleiad/internal/control/orphans"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
@@ -19,59 +23,58 @@ import (
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 
-// backUp takes a backup of the store as it is.
-func (w *world) backUp() []byte {
-	w.t.Helper()
+// backUp returns a backup of the store.
+func backUp(w *controltest.World) []byte {
+	w.T.Helper()
 	var out bytes.Buffer
-	if err := backup.Write(context.Background(), &out, w.store, backup.Header{Installation: w.id.ID, Version: "test", Time: w.clock.now()}); err != nil {
-		w.t.Fatal(err)
+	if err := backup.Write(context.Background(), &out, w.Store, backup.Header{Installation: w.ID.ID, Version: "test", Time: w.Clock.Now()}); err != nil {
+		w.T.Fatal(err)
 	}
 	return out.Bytes()
 }
 
-// restore puts a store that is restored from a backup, in an etcd of these
-// endpoints or embedded, in the place of the world's own, which is lost.
-func (w *world) restore(content []byte, endpoints []string) {
-	w.t.Helper()
-	to := w.opts
-	to.DataDir, to.Endpoints = filepath.Join(w.t.(*testing.T).TempDir(), "store"), endpoints
-	if _, err := backup.Restore(context.Background(), to, bytes.NewReader(content), w.clock.now()); err != nil {
-		w.t.Fatal(err)
+// restoreBackup replaces the store with one restored from a backup. It uses the etcd at endpoints, or an
+// embedded one if there are none.
+func restoreBackup(w *controltest.World, content []byte, endpoints []string) {
+	w.T.Helper()
+	to := w.Opts
+	to.DataDir, to.Endpoints = filepath.Join(w.T.(*testing.T).TempDir(), "store"), endpoints
+	if _, err := backup.Restore(context.Background(), to, bytes.NewReader(content), w.Clock.Now()); err != nil {
+		w.T.Fatal(err)
 	}
-	w.opts = to
-	w.mu.Lock()
-	running := w.server != nil
-	w.mu.Unlock()
+	w.Opts = to
+	w.Mu.Lock()
+	running := w.Server != nil
+	w.Mu.Unlock()
 	if running {
-		w.kill()
+		w.Kill()
 		return
 	}
-	if err := w.store.Close(); err != nil {
-		w.t.Fatal(err)
+	if err := w.Store.Close(); err != nil {
+		w.T.Fatal(err)
 	}
-	w.open()
+	w.Open()
 }
 
-// TestRestoreDrill backs an installation up while a cluster is being created,
-// loses its store, and restores it: every object is there as it was, the cluster
-// becomes ready, and all goes on.
+// A backup taken during a cluster's creation restores every object, and the creation then completes.
 func TestRestoreDrill(t *testing.T) {
-	slow(t)
-	outcomes := undisturbed(t, life)
+	t.Parallel()
+	controltest.Slow(t)
+	outcomes := runWithoutFaults(t, clusterLifecycle)
 	created, deleted := outcomes[0], outcomes[len(outcomes)-1]
-	delete(deleted, "task "+opResizeCluster) // which this cluster does not live to see
+	delete(deleted, "task "+"RESIZE_CLUSTER") // this test does not resize
 	for name, endpoints := range map[string]func() []string{
 		"embedded":      func() []string { return nil },
 		"three members": func() []string { return storetest.Etcd(t, 3) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, stepwise)
-			s := w.start()
-			w.setUp(s, memory(10), "h1", "h2")
-			// The second node is being made when the backup is.
+			w := controltest.New(t, reportEachStep)
+			s := w.Start()
+			w.SetUp(s, controltest.Memory(10), "h1", "h2")
+			// Take the backup while the second VM is being created.
 			inside := make(chan struct{})
 			var made atomic.Int32
-			w.hooked(func(ctx context.Context, call sim.Call, m sim.Moment) error {
+			w.SetHook(func(ctx context.Context, call sim.Call, m sim.Moment) error {
 				if call.Op != "CreateVM" || m != sim.After || made.Add(1) != 2 {
 					return nil
 				}
@@ -79,203 +82,202 @@ func TestRestoreDrill(t *testing.T) {
 				<-ctx.Done() // the call does not outlive the server
 				return ctx.Err()
 			})
-			task, err := s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 2))
+			task, err := s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2))
 			if err != nil {
 				t.Fatal(err)
 			}
 			select {
 			case <-inside:
-			case <-time.After(patience):
-				t.Fatal("no second VM is being made")
+			case <-time.After(controltest.Timeout):
+				t.Fatal("timed out waiting for the second CreateVM call")
 			}
-			w.stop() // what it had written is there, and the VM is on its host
-			content, before := w.backUp(), w.dump()
-			w.restore(content, endpoints())
-			same(t, before, w.dump())
-			w.audit()
-			if restores, _, err := store.Restores.List(w.store, store.Query{}); err != nil || len(restores) != 1 {
-				t.Errorf("records of restores: %v, %v", restores, err)
+			w.Stop() // the VM exists on its host, but the store does not know yet
+			content, before := backUp(w), w.Dump()
+			restoreBackup(w, content, endpoints())
+			controltest.Same(t, before, w.Dump())
+			w.Audit()
+			if restores, _, err := store.Restores.List(w.Store, store.Query{}); err != nil || len(restores) != 1 {
+				t.Errorf("got restore records %v, %v; want 1", restores, err)
 			}
 
-			s = w.start()
-			id := w.done(task, nil)
-			w.settled()
-			sameOutcome(t, created, w.outcome())
-			if left := w.orphans(); len(left) != 0 {
-				t.Errorf("orphans: %+v", left)
+			s = w.Start()
+			id := w.Done(task, nil)
+			w.AuditHosts()
+			checkOutcome(t, created, describeOutcome(w))
+			if left := listOrphans(w); len(left) != 0 {
+				t.Errorf("got orphans %+v, want none", left)
 			}
-			_, err = s.CreateTenant(context.Background(), model.TenantCreateSpec{Name: "acme"})
-			refused(t, err, model.CodeNameTaken)
-			w.done(s.DeleteCluster(context.Background(), id))
-			w.settled()
-			sameOutcome(t, deleted, w.outcome())
-			if again := w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1))); again == id {
-				t.Error("an id was given twice")
+			_, err = s.Tenancy.CreateTenant(context.Background(), model.TenantCreateSpec{Name: "acme"})
+			controltest.Refused(t, err, model.CodeNameTaken)
+			w.Done(s.Clusters.DeleteCluster(context.Background(), id))
+			w.AuditHosts()
+			checkOutcome(t, deleted, describeOutcome(w))
+			if again := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1))); again == id {
+				t.Error("the new cluster reuses the deleted cluster's ID")
 			}
-			w.settled()
+			w.AuditHosts()
 		})
 	}
 }
 
-// TestRestoreOfOldBackup: what was made after the backup is not removed from its
-// hosts until somebody says so; what is lost after the restore goes as ever.
+// VMs created between a backup and its restore become held orphans, which only an operator can remove.
+// Unknown VMs created after the restore are swept as usual.
 func TestRestoreOfOldBackup(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
-	w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("yesterday", 1)))
-	content := w.backUp()
-	w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("today", 1)))
-	running := len(w.fleet.Host("h1").Specs())
-	w.clock.advance(2 * time.Hour)
-	w.restore(content, nil)
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
+	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("yesterday", 1)))
+	content := backUp(w)
+	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("today", 1)))
+	running := len(w.Fleet.Host("h1").Specs())
+	w.Clock.Advance(2 * time.Hour)
+	restoreBackup(w, content, nil)
 
-	l := w.hand()
-	h := w.hosts[0]
-	l.look(t, h)
-	held := w.orphans()
+	stepper := w.Step()
+	h := w.Hosts[0]
+	stepper.Check(h)
+	held := listOrphans(w)
 	if len(held) != 2 {
-		t.Fatalf("%d orphans, want the 2 nodes of today's cluster", len(held))
+		t.Fatalf("got %d orphans, want the 2 nodes of today's cluster", len(held))
 	}
 	used := map[string]bool{}
 	for _, o := range held {
 		if !o.Held || o.Cause != model.OrphanUnknown || len(o.VM.Networks) != 1 {
-			t.Fatalf("%+v", o)
+			t.Fatalf("got orphan %+v, want a held, unknown VM with one address", o)
 		}
 		used[o.VM.Networks[0].IPAddress] = true
 	}
-	w.audit() // their addresses and places are taken
-	task, err := l.CreateCluster(context.Background(), w.project, clusterSpec("today", 2))
+	w.Audit() // the orphans' addresses and host slots are reserved
+	task, err := stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("today", 2))
 	if err != nil {
 		t.Fatal(err)
 	}
-	vms, _, err := store.VMs.List(w.store, store.Query{Index: "clusterId", Value: task.Entity.ID})
+	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: task.Entity.ID})
 	if err != nil || len(vms) != 3 {
-		t.Fatal(len(vms), err)
+		t.Fatalf("got %d VMs, %v; want 3", len(vms), err)
 	}
 	for _, v := range vms {
 		if used[v.Networks[0].IPAddress] {
-			t.Errorf("address %s was given twice", v.Networks[0].IPAddress)
+			t.Errorf("a new node got address %s, which an orphan still has", v.Networks[0].IPAddress)
 		}
 	}
-	if st, err := l.Status(context.Background()); err != nil || st.Components[0].Stats["orphansHeld"] != "2" || st.Status != "PARTIAL_ERROR" {
-		t.Errorf("status %+v, %v", st, err)
+	if st, err := stepper.Status(context.Background()); err != nil || st.Components[0].Stats["orphansHeld"] != "2" || st.Status != "PARTIAL_ERROR" {
+		t.Errorf("got status %+v, %v; want PARTIAL_ERROR with 2 held orphans", st, err)
 	}
-	w.clock.advance(30 * 24 * time.Hour)
-	l.look(t, h)
-	if n := len(w.fleet.Host("h1").Specs()); n != running {
-		t.Fatalf("%d of %d VMs are left", n, running)
+	w.Clock.Advance(30 * 24 * time.Hour)
+	stepper.Check(h)
+	if n := len(w.Fleet.Host("h1").Specs()); n != running {
+		t.Fatalf("got %d VMs, want %d", n, running)
 	}
 
-	// One made after the restore that is lost goes after its grace.
-	fresh := uuid.Must(uuid.NewV7()) // at the real time, which is that of the restore less two hours
-	stamp := uint64(w.clock.now().UnixMilli())
+	// An unknown VM created after the restore is removed after the grace period.
+	fresh := uuid.Must(uuid.NewV7()) // its timestamp must come from the test clock
+	stamp := uint64(w.Clock.Now().UnixMilli())
 	for i := range 6 {
 		fresh[i] = byte(stamp >> (40 - 8*i))
 	}
-	host, err := store.Hosts.Get(w.store, h)
+	host, err := store.Hosts.Get(w.Store, h)
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := l.driver(context.Background(), host)
+	d, err := stepper.Sessions.Driver(context.Background(), host)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.CreateVM(context.Background(), hypervisor.VMSpec{ID: fresh.String(), Name: "fresh", ImageID: w.image, Owner: w.id.ID,
+	if _, err := d.CreateVM(context.Background(), hypervisor.VMSpec{ID: fresh.String(), Name: "fresh", ImageID: w.Image, Owner: w.ID.ID,
 		Resources: model.Capacity{MilliCPU: 1, Memory: 1, Disk: 1}}); err != nil {
 		t.Fatal(err)
 	}
-	l.look(t, h)
-	if o, err := store.Orphans.Get(w.store, fresh.String()); err != nil || o.Held {
-		t.Errorf("a VM made after the restore: %+v, %v", o, err)
+	stepper.Check(h)
+	if o, err := store.Orphans.Get(w.Store, fresh.String()); err != nil || o.Held {
+		t.Errorf("VM created after the restore: got orphan %+v, %v; want it not held", o, err)
 	}
-	w.clock.advance(orphanGrace)
-	l.look(t, h)
-	if n := len(w.fleet.Host("h1").Specs()); n != running {
-		t.Errorf("%d VMs, want %d", n, running)
+	w.Clock.Advance(orphans.Grace)
+	stepper.Check(h)
+	if n := len(w.Fleet.Host("h1").Specs()); n != running {
+		t.Errorf("got %d VMs, want %d", n, running)
 	}
 
-	// The operator has one removed.
-	if _, err := l.RemoveOrphan(context.Background(), held[0].ID); err != nil {
+	// The operator removes one held orphan.
+	if _, err := stepper.Orphans.RemoveOrphan(context.Background(), held[0].ID); err != nil {
 		t.Fatal(err)
 	}
-	_, err = l.RemoveOrphan(context.Background(), "nobody")
-	refused(t, err, model.CodeOrphanNotFound)
-	l.look(t, h)
-	if left := w.orphans(); len(left) != 1 || left[0].ID != held[1].ID {
-		t.Errorf("orphans after one was released: %+v", left)
+	_, err = stepper.Orphans.RemoveOrphan(context.Background(), "nobody")
+	controltest.Refused(t, err, model.CodeOrphanNotFound)
+	stepper.Check(h)
+	if left := listOrphans(w); len(left) != 1 || left[0].ID != held[1].ID {
+		t.Errorf("got orphans %+v, want only %s", left, held[1].ID)
 	}
-	w.audit()
-	if slices.ContainsFunc(w.fleet.Host("h1").Specs(), func(s hypervisor.VMSpec) bool { return s.ID == held[0].ID }) {
-		t.Error("what was released is still there")
+	w.Audit()
+	if slices.ContainsFunc(w.Fleet.Host("h1").Specs(), func(s hypervisor.VMSpec) bool { return s.ID == held[0].ID }) {
+		t.Error("the removed orphan is still on its host")
 	}
 }
 
-// TestImageFileMissing: an image whose file a restore did not bring back is used
-// where hosts have it, says what is wrong where they do not, and gets its file
-// by an upload of the same.
+// An image whose file is missing, as after a restore, still works on hosts that have a copy. Copying
+// it to other hosts fails until the same file is uploaded again.
 func TestImageFileMissing(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
 	name := "k8s-node"
-	content := nodeImage(t)
-	if err := w.files.Delete(w.image); err != nil {
+	content := controltest.NodeImage(t)
+	if err := w.Files.Delete(w.Image); err != nil {
 		t.Fatal(err)
 	}
-	w.done(s.CreateCluster(context.Background(), w.project, clusterSpec("demo", 1)))
+	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
 
-	w.stop()
-	w.host("h2", 64*gib, nil)
-	l := w.hand()
-	task, err := l.CreateHost(context.Background(), hostSpec("h2"))
+	w.Stop()
+	w.Host("h2", 64*controltest.GiB, nil)
+	stepper := w.Step()
+	task, err := stepper.Hosts.CreateHost(context.Background(), controltest.HostSpec("h2"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.look(t, task.Entity.ID)
-	h2, err := store.Hosts.Get(w.store, task.Entity.ID)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if e := refused(t, l.copyImage(context.Background(), w.image, h2), model.CodeImageFileGone); e.Action == "" {
-		t.Errorf("%+v", e)
+	stepper.Check(task.Entity.ID)
+	_, err = stepper.Reconcile(context.Background(), images.Noun, w.Image)
+	if e := controltest.Refused(t, err, model.CodeImageFileGone); e.Action == "" {
+		t.Errorf("got %+v, want an error with an action", e)
 	}
 
-	// Another file of that name is another image; the same one is what was missing.
+	// A different file with the same name creates a new image; the identical file repairs the old one.
 	other := bytes.NewReader(append(bytes.Clone(content), make([]byte, 512)...))
-	if task, err := l.CreateImage(context.Background(), name, "EAGER", other); err != nil || task.Entity.ID == w.image {
-		t.Errorf("another file: %+v, %v", task, err)
+	if task, err := stepper.Images.CreateImage(context.Background(), name, "EAGER", other); err != nil || task.Entity.ID == w.Image {
+		t.Errorf("different file: got task %+v, %v; want a new image", task, err)
 	}
-	if id := w.done(l.CreateImage(context.Background(), name, "EAGER", bytes.NewReader(content))); id != w.image {
-		t.Errorf("the upload made image %s, want the file of %s", id, w.image)
+	if id := w.Done(stepper.Images.CreateImage(context.Background(), name, "EAGER", bytes.NewReader(content))); id != w.Image {
+		t.Errorf("identical file: got image %s, want %s", id, w.Image)
 	}
-	if err := l.copyImage(context.Background(), w.image, h2); err != nil {
+	if _, err := stepper.Reconcile(context.Background(), images.Noun, w.Image); err != nil {
 		t.Error(err)
 	}
-	if images, _, err := store.Images.List(w.store, store.Query{}); err != nil || len(images) != 2 {
-		t.Errorf("%d images, %v", len(images), err)
+	if images, _, err := store.Images.List(w.Store, store.Query{}); err != nil || len(images) != 2 {
+		t.Errorf("got %d images, %v; want 2", len(images), err)
 	}
 }
 
-// A change of the sealing key is carried out by the server that leads.
+// After a new sealing key is added, the shard owner reseals every value with it.
 func TestRotation(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
-	w.stop()
-	l := w.hand()
-	fresh, err := store.AddKey(filepath.Join(w.opts.DataDir, "key"))
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
+	w.Stop()
+	stepper := w.Step()
+	fresh, err := store.AddKey(filepath.Join(w.Opts.DataDir, "key"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for again := resealPause; again != rotateInterval; {
-		if again, err = l.reconcile(context.Background(), key{noun: nounSeal}); err != nil {
+	for again := deployment.ResealPause; again == deployment.ResealPause; {
+		if again, err = stepper.Reconcile(context.Background(), deployment.Reseal, ""); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r, err := w.store.Rotation(context.Background())
+	r, err := w.Store.Rotation(context.Background())
 	if err != nil || r.InUse != fresh || len(r.Sealed) != 1 || r.Sealed[fresh] < 10 {
-		t.Errorf("%+v, %v", r, err)
+		t.Errorf("got rotation %+v, %v; want all values (at least 10) sealed with the new key", r, err)
 	}
-	w.audit()
+	w.Audit()
 }

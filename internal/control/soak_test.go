@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
@@ -21,13 +24,12 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// soaking reports whether tests are to go on for long: for PLEIAD_SOAK, a duration.
+// soaking reports whether PLEIAD_SOAK, a duration, requests a long run.
 func soaking() bool { return os.Getenv("PLEIAD_SOAK") != "" }
 
-// seedOf is the seed of a test's randomness: a new one each time, or that of a
-// run to be repeated, from PLEIAD_SEED. The order in which goroutines run is not
-// in it, so a repeated run is alike, not the same.
-func seedOf(t *testing.T) uint64 {
+// chooseSeed returns PLEIAD_SEED if it is set, or a random seed. The seed does not control goroutine
+// scheduling, so a repeated run is similar but not identical.
+func chooseSeed(t *testing.T) uint64 {
 	t.Helper()
 	seed := rand.Uint64()
 	if s := os.Getenv("PLEIAD_SEED"); s != "" {
@@ -40,24 +42,23 @@ func seedOf(t *testing.T) uint64 {
 	return seed
 }
 
-// TestSoak has users create, resize and delete clusters at random while hosts
-// fail, controllers are stopped and killed, and events come twice; then the
-// trouble ends, and all that was asked for must come to be, with nothing lost,
-// doubled or left behind. It does so a few times, or for as long as PLEIAD_SOAK
-// says. A failed run is repeated by the seed in its name.
+// Users create, resize and delete clusters at random while hosts fail, controllers restart and events
+// are duplicated. Once the faults stop, the system must converge with nothing lost, duplicated or
+// leaked. The test runs twice, or for the duration in PLEIAD_SOAK. To repeat a run, use the seed in
+// its name.
 func TestSoak(t *testing.T) {
-	slow(t)
+	controltest.Slow(t)
 	t.Parallel()
 	const runs = 2
-	var lasts time.Duration
+	var duration time.Duration
 	if s := os.Getenv("PLEIAD_SOAK"); s != "" {
 		var err error
-		if lasts, err = time.ParseDuration(s); err != nil {
+		if duration, err = time.ParseDuration(s); err != nil {
 			t.Fatalf("PLEIAD_SOAK: %v", err)
 		}
 	}
-	seed, began := seedOf(t), time.Now()
-	for run := uint64(0); run < runs || time.Since(began) < lasts; run++ {
+	seed, began := chooseSeed(t), time.Now()
+	for run := uint64(0); run < runs || time.Since(began) < duration; run++ {
 		t.Run(fmt.Sprintf("PLEIAD_SEED=%d", seed+run), func(t *testing.T) {
 			if !soaking() {
 				t.Parallel()
@@ -69,25 +70,25 @@ func TestSoak(t *testing.T) {
 
 // storm is one run of TestSoak.
 type storm struct {
-	*world
+	*controltest.World
 	mu      sync.Mutex
 	random  *rand.Rand
-	crashed bool          // some host lost its VMs' power, or a VM
-	jumps   time.Duration // of the clock
+	crashed bool          // a host crashed or lost a VM
+	jumps   time.Duration // total of the clock jumps
 	count   map[string]int
 }
 
-// Each of the users of a storm has one cluster, which the others may meddle with.
+// Each user has one cluster, and occasionally operates on another user's.
 const (
-	stormUsers    = 4
-	stormRequests = 8  // of each user
-	stormTroubles = 12 // besides failing calls
+	stormUsers       = 4
+	stormRequests    = 8  // per user
+	stormDisruptions = 12 // in addition to failing calls
 )
 
 func newStorm(t *testing.T, seed uint64) *storm {
 	s := &storm{random: rand.New(rand.NewPCG(seed, 0)), count: map[string]int{}}
-	s.world = newWorld(t, func(w *world) {
-		w.nodes.Do = func(_ context.Context, _ bootstrap.Bootstrap, _ plan.Step) error {
+	s.World = controltest.New(t, func(w *controltest.World) {
+		w.Nodes.Do = func(_ context.Context, _ bootstrap.Bootstrap, _ plan.Step) error {
 			if s.rand(50) == 0 {
 				return &simnode.Failure{Cause: "exit status 1"}
 			}
@@ -103,24 +104,24 @@ func (s *storm) rand(n int) int {
 	return s.random.IntN(n)
 }
 
-func (s *storm) counted(what string) {
+func (s *storm) record(what string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count[what]++
 }
 
 func (s *storm) run() {
-	t := s.t
+	t := s.T
 	names := []string{"h1", "h2", "h3"}
 	for _, h := range names {
-		s.host(h, 12*gib, nil)
+		s.Host(h, 12*controltest.GiB, nil)
 	}
-	s.setUp(s.start(), memory(30), names...)
-	before := s.dump()
-	s.hooked(s.fault)
-	watched := s.watchdog()
+	s.SetUp(s.Start(), controltest.Memory(30), names...)
+	before := s.Dump()
+	s.SetHook(s.fault)
+	stopWatching := watchLimits(s.World)
 
-	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 4*controltest.Timeout)
 	defer cancel()
 	var users sync.WaitGroup
 	for i := range stormUsers {
@@ -132,15 +133,15 @@ func (s *storm) run() {
 			}
 		})
 	}
-	for range stormTroubles {
-		s.someChanges(s.store)
-		s.trouble(names)
-		s.audit()
+	for range stormDisruptions {
+		s.awaitVMChanges(s.Store)
+		s.disrupt(names)
+		s.Audit()
 	}
 	users.Wait()
 
 	started := make(chan struct{}, 1)
-	s.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
+	s.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if call.Op == "StartVM" && m == sim.After {
 			select {
 			case started <- struct{}{}:
@@ -150,34 +151,40 @@ func (s *storm) run() {
 		return nil
 	})
 	for _, h := range names {
-		s.fleet.Host(h).SetDown(false)
+		s.Fleet.Host(h).SetDown(false)
 	}
-	if s.crashed { // the next look at the hosts may be a minute away; a new controller begins with one
-		s.stop()
-		s.start()
+	if s.crashed { // restart to check the hosts now, rather than in up to a minute
+		s.Stop()
+		s.Start()
 		for !s.running(ctx) {
 			select {
 			case <-started:
 			case <-ctx.Done():
-				t.Fatal("VMs that should run are stopped")
+				t.Fatal("timed out waiting for the stopped VMs to restart")
 			}
 		}
 	}
-	s.clock.advance(missed)
-	s.calm(ctx)
+	// A controller counts silence from the start of its session, so it must be working by now.
+	s.checkHosts()
+	controltest.Await(s.World, store.Hosts, "the hosts to be checked", func() bool {
+		all, _, err := store.Hosts.List(s.Store, store.Query{})
+		return err == nil && !slices.ContainsFunc(all, hosts.CheckRequested)
+	})
+	s.Clock.Advance(lostAfter)
+	s.converge(ctx)
 	for _, c := range s.clusters() {
-		s.done(s.server.DeleteCluster(ctx, c.ID))
+		s.Done(s.Server.Clusters.DeleteCluster(ctx, c.ID))
 	}
-	s.settled()
-	watched()
-	same(t, before, s.dump())
+	s.AuditHosts()
+	stopWatching()
+	controltest.Same(t, before, s.Dump())
 	t.Log(s.count)
 }
 
-// fault is what hosts do now and then when they are asked for something.
+// fault is a host hook that delays or fails calls at random.
 func (s *storm) fault(ctx context.Context, call sim.Call, _ sim.Moment) error {
 	if (call.Op == "Facts" || call.Op == "Connect") && s.rand(10) > 0 {
-		return nil // a host that is thought to be away is asked again only after seconds
+		return nil // keep these faults rare: an unreachable host is only retried after seconds
 	}
 	wait := time.Duration(0)
 	var err error
@@ -186,14 +193,14 @@ func (s *storm) fault(ctx context.Context, call sim.Call, _ sim.Moment) error {
 		err = errors.New("connection reset by peer")
 	case n < 12:
 		err = model.Errorf(model.CodeHostUnreachable, "host %s does not answer", call.Host)
-	case n < 14: // what was done, or not, is never told
+	case n < 14: // the caller cannot tell whether the call took effect
 		wait, err = 300*time.Millisecond, errors.New("timeout")
 	case n < 30:
 		wait = time.Duration(s.rand(20)) * time.Millisecond
 	default:
 		return nil
 	}
-	s.counted("faults of hosts")
+	s.record("host faults")
 	slow := time.NewTimer(wait)
 	defer slow.Stop()
 	select {
@@ -203,8 +210,8 @@ func (s *storm) fault(ctx context.Context, call sim.Call, _ sim.Moment) error {
 	return err
 }
 
-// someChanges waits until a few VMs have changed, or none does for a while.
-func (s *storm) someChanges(of *store.Store) {
+// awaitVMChanges waits for a few VM changes, or for at most 300 ms.
+func (s *storm) awaitVMChanges(of store.Source) {
 	ctx, cancel := context.WithTimeout(context.Background(), 300*time.Millisecond)
 	defer cancel()
 	left := 1 + s.rand(8)
@@ -215,58 +222,60 @@ func (s *storm) someChanges(of *store.Store) {
 	}
 }
 
-// trouble makes some, of the sort that goes on for a while.
-func (s *storm) trouble(hosts []string) {
-	h := s.fleet.Host(hosts[s.rand(len(hosts))])
+const orphanAfter = hosts.OrphanAfter
+
+// disrupt injects one random disruption.
+func (s *storm) disrupt(hosts []string) {
+	h := s.Fleet.Host(hosts[s.rand(len(hosts))])
 	switch s.rand(9) {
 	case 8:
-		s.remove()
+		s.removeNode()
 	case 7:
-		s.counted("evacuations")
+		s.record("evacuations")
 		s.evacuate(h.Name)
 	case 0:
-		s.counted("kills")
-		s.kill()
-		s.start()
+		s.record("kills")
+		s.Kill()
+		s.Start()
 	case 1:
-		s.counted("stops")
-		s.stop()
-		s.start()
+		s.record("stops")
+		s.Stop()
+		s.Start()
 	case 2:
-		s.counted("handovers")
-		next := s.world.run(fmt.Sprintf("b%d", s.rand(1000)))
-		s.stop()
-		s.serve(next)
+		s.record("handovers")
+		next := s.World.Run(fmt.Sprintf("b%d", s.rand(1000)))
+		s.Stop()
+		s.Serve(next)
 	case 3:
-		s.counted("hosts away")
+		s.record("host outages")
 		h.SetDown(true)
-		s.someChanges(s.store)
+		s.awaitVMChanges(s.Store)
 		h.SetDown(false)
 	case 4:
-		s.counted("crashes of hosts")
+		s.record("host crashes")
 		s.crashed = true
 		h.Crash()
-		s.someChanges(s.store)
+		s.awaitVMChanges(s.Store)
 		h.SetDown(false)
+		s.checkHosts()
 	case 5:
-		s.counted("events twice")
-		s.repeat()
-	case 6: // patience ends early: what cannot be deleted becomes an orphan
+		s.record("duplicate events")
+		s.duplicateEvents()
+	case 6: // failed deletions become orphans early
 		if s.jumps < 2*orphanAfter {
-			s.counted("jumps of the clock")
+			s.record("clock jumps")
 			s.jumps += orphanAfter
-			s.clock.advance(orphanAfter)
+			s.Clock.Advance(orphanAfter)
 		}
 	}
 }
 
-// missed is for how long a node has to be silent that its host does not have.
-const missed = 61 * time.Second
+// lostAfter is how long a node with a missing VM must be silent to count as lost.
+const lostAfter = 61 * time.Second
 
-// remove deletes a node behind the controllers' backs, if there is one that its
-// cluster can bear to lose.
-func (s *storm) remove() {
-	if s.healing() != "" || s.unfinished() != "" {
+// removeNode deletes a random node directly on its host, if its cluster can survive the loss.
+func (s *storm) removeNode() {
+	if s.unsettledNode() != "" || s.Unfinished() != "" {
 		return
 	}
 	clusters := s.clusters()
@@ -274,88 +283,96 @@ func (s *storm) remove() {
 		return
 	}
 	c := clusters[s.rand(len(clusters))]
-	vms := s.vms(c.ID)
+	vms := listNodes(s.World, c.ID)
 	v := vms[s.rand(len(vms))]
-	lone := (v.Pool == "" && c.ControlPlane.Count == 1 && c.Etcd.Count == 0) || (v.Pool == model.EtcdGroup && c.Etcd.Count == 1)
-	if c.State == model.ClusterReady && !lone && v.State == model.VMStarted && s.fleet.Host(v.Host).Remove(v.ID) {
-		s.counted("deleted " + v.Role + "s")
+	lone := (v.Pool == "" && c.ControlPlane.Count == 1 && c.Service.Count == 0) || (v.Pool == model.ServiceGroup && c.Service.Count == 1)
+	if c.State == model.ClusterReady && !lone && v.State == model.VMStarted && s.Fleet.Host(v.Host).Remove(v.ID) {
+		s.record("deleted " + v.Role + "s")
 		s.crashed = true
 	}
 }
 
-// beat has all nodes heard of whose VMs are there, and what is missing noticed.
-func (s *storm) beat(ctx context.Context) {
-	if s.healing() == "" {
+// checkHosts requests the health checks that would otherwise come within a minute.
+func (s *storm) checkHosts() {
+	if _, err := s.Server.Hosts.SyncHosts(s.T.Context()); err != nil {
+		s.T.Fatal(err)
+	}
+}
+
+// sendHeartbeats sends a heartbeat for every running node and triggers host checks, so that the
+// controller detects the lost nodes.
+func (s *storm) sendHeartbeats(ctx context.Context) {
+	if s.unsettledNode() == "" {
 		return
 	}
-	for _, id := range s.hosts {
-		if h, err := store.Hosts.Get(s.store, id); err == nil && h.State == model.HostReady {
-			s.looked(s.server, id)
+	for _, id := range s.Hosts {
+		if h, err := store.Hosts.Get(s.Store, id); err == nil && h.State == model.HostReady {
+			triggerHostCheck(s.World, s.Server, id)
 		}
 	}
 	for _, c := range s.clusters() {
-		for _, v := range s.vms(c.ID) {
+		for _, v := range listNodes(s.World, c.ID) {
 			if s.power(ctx, v) == hypervisor.Running {
-				_ = s.server.Heartbeat(ctx, v.ID) // it may go at this moment
+				_ = s.Server.Nodes.Heartbeat(ctx, v.ID) // the VM may just have been deleted
 			}
 		}
-		s.touch(c.ID)
+		touchCluster(s.World, c.ID)
 	}
 }
 
-// evacuate has a host evacuated for a while, or until it is.
+// evacuate puts a host into maintenance briefly.
 func (s *storm) evacuate(name string) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), controltest.Timeout)
 	defer cancel()
 	id := ""
-	for _, h := range s.hosts {
-		if known, err := store.Hosts.Get(s.store, h); err == nil && known.Address == name {
+	for _, h := range s.Hosts {
+		if known, err := store.Hosts.Get(s.Store, h); err == nil && known.Address == name {
 			id = h
 		}
 	}
-	for _, do := range []func(c *server) (*model.Task, error){
-		func(c *server) (*model.Task, error) { return c.EnterMaintenance(ctx, id) },
-		func(c *server) (*model.Task, error) { return c.ExitMaintenance(ctx, id) },
+	for _, do := range []func(c *controltest.Server) (*model.Task, error){
+		func(c *controltest.Server) (*model.Task, error) { return c.Hosts.EnterMaintenance(ctx, id) },
+		func(c *controltest.Server) (*model.Task, error) { return c.Hosts.ExitMaintenance(ctx, id) },
 	} {
-		if _, err := s.insist(ctx, do); err != nil && !errors.Is(err, model.ErrorOf(model.CodeStateError)) {
-			s.t.Errorf("evacuation of %s: %v", name, err)
+		if _, err := s.retry(ctx, do); err != nil && !errors.Is(err, model.ErrorOf(model.CodeStateError)) {
+			s.T.Errorf("evacuation of %s: %v", name, err)
 		}
-		s.someChanges(s.store)
+		s.awaitVMChanges(s.Store)
 	}
 }
 
-// repeat writes everything as it is, so that all who watch are told again.
-func (s *storm) repeat() {
-	s.update(func(tx *store.Tx) error {
-		return errors.Join(rewrite(s.world, tx, store.VMs), rewrite(s.world, tx, store.Clusters), rewrite(s.world, tx, store.Hosts),
-			rewrite(s.world, tx, store.Images), rewrite(s.world, tx, plans), rewrite(s.world, tx, reports))
+// duplicateEvents rewrites objects unchanged, so that watchers see them again.
+func (s *storm) duplicateEvents() {
+	s.Update(func(tx *store.Tx) error {
+		return errors.Join(rewrite(s.World, tx, store.VMs), rewrite(s.World, tx, store.Clusters), rewrite(s.World, tx, store.Hosts),
+			rewrite(s.World, tx, store.Images), rewrite(s.World, tx, nodes.Plans), rewrite(s.World, tx, nodes.Reports))
 	})
 }
 
-func rewrite[T any](w *world, tx *store.Tx, c *store.Collection[T]) (err error) {
-	for _, v := range listed(w, tx, c) {
+func rewrite[T any](w *controltest.World, tx *store.Tx, c *store.Collection[T]) (err error) {
+	for _, v := range controltest.MustList(w, tx, c) {
 		err = errors.Join(err, c.Put(tx, v))
 	}
 	return err
 }
 
-// request asks for something, follows it or not, and wants every refusal to be
-// one that there is a reason for.
+// request submits a random cluster operation and usually waits for its task. It returns only
+// unexpected errors.
 func (s *storm) request(ctx context.Context, own string) error {
 	name := own
 	if s.rand(5) == 0 {
 		name = fmt.Sprintf("c%d", s.rand(stormUsers))
 	}
 	what, size, force, masters, etcd := s.rand(8), s.rand(4), s.rand(2) == 0, 1+2*s.rand(2), 1+2*s.rand(2)
-	task, err := s.insist(ctx, func(c *server) (*model.Task, error) {
+	task, err := s.retry(ctx, func(c *controltest.Server) (*model.Task, error) {
 		id, has := "", 0
-		all, _, err := store.Clusters.List(c.Store, store.Query{})
+		all, _, err := store.Clusters.List(c.Nodes.Store, store.Query{})
 		if err != nil {
 			return nil, err
 		}
 		for _, cl := range all {
 			if cl.Name == name {
-				id, has = cl.ID, cl.Etcd.Count
+				id, has = cl.ID, cl.Service.Count
 			}
 		}
 		switch {
@@ -364,9 +381,9 @@ func (s *storm) request(ctx context.Context, own string) error {
 			if what < 3 {
 				spec.EtcdCount = etcd
 			}
-			return c.CreateCluster(ctx, s.project, spec)
+			return c.Clusters.CreateCluster(ctx, s.Project, spec)
 		case what < 2:
-			return c.DeleteCluster(ctx, id)
+			return c.Clusters.DeleteCluster(ctx, id)
 		default:
 			op := workers(size)
 			if what < 4 {
@@ -375,15 +392,15 @@ func (s *storm) request(ctx context.Context, own string) error {
 				op = etcdNodes(etcd)
 			}
 			op.Force = force
-			task, err := c.ResizeCluster(ctx, id, op)
+			task, err := c.Clusters.ResizeCluster(ctx, id, op)
 			if errors.Is(err, model.ErrorOf(model.CodeStateError)) {
-				s.someChanges(c.Store) // something is done to it; the next request comes later
+				s.awaitVMChanges(c.Nodes.Store) // the cluster is busy, so back off
 			}
 			return task, err
 		}
 	})
 	if err != nil {
-		s.counted("refusals " + string(model.AsError(err).Code))
+		s.record("refusals " + string(model.AsError(err).Code))
 		if !slices.Contains([]model.Code{
 			model.CodeQuotaError, model.CodeNotEnoughMemory, model.CodeInsufficientCapacity,
 			model.CodeStateError, model.CodeConcurrentTask, model.CodeClusterNotFound, model.CodeNameTaken,
@@ -391,12 +408,12 @@ func (s *storm) request(ctx context.Context, own string) error {
 			return err
 		}
 	} else {
-		s.counted(task.Operation)
+		s.record(task.Operation)
 	}
 	if err != nil || s.rand(3) == 0 {
 		return nil
 	}
-	_, err = s.insist(ctx, func(c *server) (*model.Task, error) {
+	_, err = s.retry(ctx, func(c *controltest.Server) (*model.Task, error) {
 		ended := false
 		err := c.WatchTask(ctx, task.ID, func(now model.Task) error { ended = now.State.Finished(); return nil })
 		if err == nil && !ended {
@@ -410,19 +427,19 @@ func (s *storm) request(ctx context.Context, own string) error {
 	return nil
 }
 
-// insist asks whichever controller there is until one lives to answer. What is
-// asked again may have been done already.
-func (s *storm) insist(ctx context.Context, ask func(*server) (*model.Task, error)) (*model.Task, error) {
+// retry repeats a request that was interrupted by a controller restart. The interrupted attempt may
+// already have taken effect.
+func (s *storm) retry(ctx context.Context, send func(*controltest.Server) (*model.Task, error)) (*model.Task, error) {
 	for {
-		c, err := s.dial(ctx)
+		c, err := s.Dial(ctx)
 		if err != nil {
 			return nil, err
 		}
-		task, err := ask(c.(*server))
+		task, err := send(c.(*controltest.Server))
 		gone := errors.Is(err, store.ErrClosed) || errors.Is(err, store.ErrUnknownOutcome) || errors.Is(err, context.Canceled)
 		if !gone || ctx.Err() != nil {
 			return task, err
 		}
-		s.counted("controllers gone")
+		s.record("interrupted requests")
 	}
 }

@@ -7,34 +7,35 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// WatchTask calls changed with the task as it is and whenever it has changed,
-// until it has ended.
+// WatchTask calls changed with a task's current state and after every change, until the task
+// ends.
 func (c *Controller) WatchTask(ctx context.Context, id string, changed func(model.Task) error) error {
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if c.Store.Shared() {
-		lost := c.contact.ends()
+	if c.Replicas.Shared() {
+		lost := c.Replicas.Lost()
 		watch.Go(func() {
 			select {
-			case <-lost: // nothing more would be heard here, while another server tells
-				cancel(outOfTouch())
+			case <-lost: // this replica gets no more updates, so the client should use another
+				cancel(reconcile.OutOfContact())
 			case <-ctx.Done():
 			}
 		})
 	}
-	events := store.Tasks.Watch(ctx, c.Store, store.WatchOptions{ID: id, Present: true})
-	if _, err := get(c.Store, store.Tasks, id, model.CodeTaskNotFound); err != nil {
+	events := store.Tasks.Watch(ctx, c.base.Store, store.WatchOptions{ID: id, Present: true})
+	if _, err := store.Lookup(c.base.Store, store.Tasks, id, model.CodeTaskNotFound); err != nil {
 		return err
 	}
 	for e := range events {
 		if e.New == nil {
-			return model.Errorf(model.CodeTaskNotFound, "task %s is gone", id).With("id", id)
+			return model.Errorf(model.CodeTaskNotFound, "task %s was deleted", id).With("id", id)
 		}
 		if err := changed(*e.New); err != nil {
 			return err
@@ -46,28 +47,28 @@ func (c *Controller) WatchTask(ctx context.Context, id string, changed func(mode
 	return context.Cause(ctx)
 }
 
-// Status tells how the system's parts are: the controller, and the hosts it can reach.
+// Status reports the health of the controller, of the hosts, and of the other replicas.
 func (c *Controller) Status(context.Context) (model.SystemStatus, error) {
-	hosts, _, err := store.Hosts.List(c.Store, store.Query{})
+	hosts, _, err := store.Hosts.List(c.base.Store, store.Query{})
 	if err != nil {
 		return model.SystemStatus{}, err
 	}
-	out := 0
+	silent := 0
 	for _, h := range hosts {
-		if r := model.ConditionOf(h.Conditions, conditionReachable).Status; r != "" && r != "True" {
-			out++
+		if r := model.ConditionOf(h.Conditions, model.ConditionReachable).Status; r != "" && r != "True" {
+			silent++
 		}
 	}
 	s := model.SystemStatus{Status: "READY", Components: []model.ComponentStatus{{
 		Component: "photon-controller", Status: "READY",
-		Stats: map[string]string{"hosts": fmt.Sprint(len(hosts)), "hostsUnreachable": fmt.Sprint(out)},
+		Stats: map[string]string{"hosts": fmt.Sprint(len(hosts)), "hostsUnreachable": fmt.Sprint(silent)},
 	}}}
-	if out > 0 {
+	if silent > 0 {
 		s.Status = "PARTIAL_ERROR"
-		s.Components[0].Message = fmt.Sprintf("%d of %d hosts cannot be reached", out, len(hosts))
+		s.Components[0].Message = fmt.Sprintf("%d of %d hosts cannot be reached", silent, len(hosts))
 	}
 	held := 0
-	orphans, _, err := store.Orphans.List(c.Store, store.Query{})
+	orphans, _, err := store.Orphans.List(c.base.Store, store.Query{})
 	if err != nil {
 		return s, err
 	}
@@ -80,9 +81,9 @@ func (c *Controller) Status(context.Context) (model.SystemStatus, error) {
 	if held > 0 {
 		s.Status = "PARTIAL_ERROR"
 		s.Components[0].Message = strings.TrimPrefix(s.Components[0].Message+"; ", "; ") +
-			fmt.Sprintf("%d VMs on hosts are not in the store since it was restored, and wait for a decision (pleiad orphans list)", held)
+			fmt.Sprintf("%d VMs on hosts are missing from the restored store; review them with 'pleiad orphans list'", held)
 	}
-	replicas, _, err := store.Replicas.List(c.Store, store.Query{})
+	replicas, _, err := store.Replicas.List(c.base.Store, store.Query{})
 	if err != nil {
 		return model.SystemStatus{}, err
 	}
@@ -90,7 +91,7 @@ func (c *Controller) Status(context.Context) (model.SystemStatus, error) {
 		part := model.ComponentStatus{Component: "replica " + r.Name, Status: "READY", Stats: map[string]string{
 			"id": r.ID, "shards": fmt.Sprint(len(r.Shards)), "version": r.Version}}
 		if r.State == model.ReplicaReady {
-			part.Message = fmt.Sprintf("leads %d of %d shards", len(r.Shards), shardCount)
+			part.Message = fmt.Sprintf("owns %d of %d shards", len(r.Shards), reconcile.Shards)
 		} else {
 			s.Status, part.Status = "PARTIAL_ERROR", "UNREACHABLE"
 			part.Message = "gone since " + time.UnixMilli(r.LastSeenTime).UTC().Format(time.RFC3339)

@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"bytes"
@@ -7,92 +7,95 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Deletion ends on hosts that do not let us in any more, and where somebody has
-// removed a VM by hand before: what is left is an orphan, and goes when the
-// credentials are good again. An image's copy does, too.
+// Deletions finish even if a host rejects the credentials or a VM was removed manually. The remaining
+// VMs and image copies are removed once the credentials work again.
 func TestDeleteWithWrongCredentials(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1", "h2")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1", "h2")
 	ctx := context.Background()
-	img := w.done(s.CreateImage(ctx, "second", "EAGER", bytes.NewReader(nodeImage(t))))
-	before := w.dump()
-	id := w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 3)))
-	vms := w.vms(id)
-	w.fleet.Host(vms[0].Host).Remove(vms[0].ID)
-	w.hooked(func(_ context.Context, call sim.Call, m sim.Moment) error {
+	img := w.Done(s.Images.CreateImage(ctx, "second", "EAGER", bytes.NewReader(controltest.NodeImage(t))))
+	before := w.Dump()
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 3)))
+	vms := listNodes(w, id)
+	w.Fleet.Host(vms[0].Host).Remove(vms[0].ID)
+	w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if call.Host == "h1" && m == sim.Before {
 			return model.Errorf(model.CodeHostUnauthorized, "host h1 refuses us").WithAction("trust the certificate again")
 		}
 		return nil
 	})
-	w.stop()
-	l := w.hand()
-	l.leads(t)
-	task, err := l.DeleteCluster(ctx, id)
+	w.Stop()
+	stepper := w.Step()
+	stepper.Serve()
+	task, err := stepper.Clusters.DeleteCluster(ctx, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(w, store.Hosts, func() bool {
-		h, err := store.Hosts.Get(w.store, w.hosts[0])
-		return err == nil && !answers(h)
+	controltest.Await(w, store.Hosts, "h1 to be marked unreachable", func() bool {
+		h, err := store.Hosts.Get(w.Store, w.Hosts[0])
+		return err == nil && !h.Answers()
 	})
-	await(w, store.VMs, func() bool {
-		left := w.vms(id)
+	controltest.Await(w, store.VMs, "the VM deletions on h1 to fail as unauthorized", func() bool {
+		left := listNodes(w, id)
 		return len(left) > 0 && !slices.ContainsFunc(left, func(v *model.VM) bool {
-			return v.Host != "h1" || model.ConditionOf(v.Conditions, conditionDeleted).Reason != string(model.CodeHostUnauthorized)
+			return v.Host != "h1" || model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Reason != string(model.CodeHostUnauthorized)
 		})
 	})
-	w.clock.advance(orphanAfter)
-	w.done(task, nil)
-	if len(w.orphans()) == 0 {
-		t.Error("nothing is told of what could not be removed")
+	w.Clock.Advance(hosts.OrphanAfter)
+	w.Done(task, nil)
+	if len(listOrphans(w)) == 0 {
+		t.Error("got no orphans, want the VMs on h1")
 	}
-	w.done(l.DeleteImage(ctx, img))
+	w.Done(stepper.Images.DeleteImage(ctx, img))
 
-	w.hooked(func(context.Context, sim.Call, sim.Moment) error { return nil })
-	l.queue.add(key{nounHost, w.hosts[0]})
-	await(w, store.Orphans, func() bool { return len(w.orphans()) == 0 })
-	await(w, store.Images, func() bool {
-		_, err := store.Images.Get(w.store, img)
+	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
+	stepper.Wake(hosts.Noun, w.Hosts[0])
+	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+	controltest.Await(w, store.Images, "the image record to be removed", func() bool {
+		_, err := store.Images.Get(w.Store, img)
 		return errors.Is(err, store.ErrNotFound)
 	})
-	if slices.Contains(w.fleet.Host("h1").Images(), img) {
+	if slices.Contains(w.Fleet.Host("h1").Images(), img) {
 		t.Error("the image is still on the host")
 	}
-	w.settled()
+	w.AuditHosts()
 	delete(before, "images/"+img)
-	same(t, before, w.dump())
+	controltest.Same(t, before, w.Dump())
 }
 
-// A host that lets us in by another password from now on is told of, and heard again;
-// what it does not let in is not stored.
+// After a host's password changes, updating the credentials makes it reachable again. Wrong
+// credentials are rejected.
 func TestHostWithNewPassword(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.setUp(s, memory(10), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(10), "h1")
 	ctx := context.Background()
-	id := w.hosts[0]
-	w.fleet.Host("h1").SetPassword("new")
-	w.stop() // a session that there is goes on
-	s = w.start()
-	await(w, store.Hosts, func() bool {
-		h, err := store.Hosts.Get(w.store, id)
-		return err == nil && !answers(h)
+	id := w.Hosts[0]
+	w.Fleet.Host("h1").SetPassword("new")
+	w.Stop() // an open session would keep working
+	s = w.Start()
+	controltest.Await(w, store.Hosts, "the host to be marked unreachable", func() bool {
+		h, err := store.Hosts.Get(w.Store, id)
+		return err == nil && !h.Answers()
 	})
-	_, err := s.UpdateHost(ctx, id, model.HostUpdateSpec{Password: "old"})
-	refused(t, err, model.CodeHostUnauthorized)
-	_, err = s.UpdateHost(ctx, id, model.HostUpdateSpec{Password: "new", Fingerprint: "00"})
-	refused(t, err, model.CodeHostCertificate)
-	w.done(s.UpdateHost(ctx, id, model.HostUpdateSpec{Password: "new"}))
-	await(w, store.Hosts, func() bool {
-		h, err := store.Hosts.Get(w.store, id)
-		return err == nil && answers(h)
+	_, err := s.Hosts.UpdateHost(ctx, id, model.HostUpdateSpec{Password: "old"})
+	controltest.Refused(t, err, model.CodeHostUnauthorized)
+	_, err = s.Hosts.UpdateHost(ctx, id, model.HostUpdateSpec{Password: "new", Fingerprint: "00"})
+	controltest.Refused(t, err, model.CodeHostCertificate)
+	w.Done(s.Hosts.UpdateHost(ctx, id, model.HostUpdateSpec{Password: "new"}))
+	controltest.Await(w, store.Hosts, "the host to be reachable", func() bool {
+		h, err := store.Hosts.Get(w.Store, id)
+		return err == nil && h.Answers()
 	})
-	w.done(s.CreateCluster(ctx, w.project, clusterSpec("demo", 1)))
+	w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
 }

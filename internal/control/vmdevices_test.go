@@ -1,4 +1,4 @@
-package control
+package control_test
 
 import (
 	"context"
@@ -6,51 +6,54 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Discs and screens are there where the hypervisor has them, and refused at once elsewhere.
+// ISOs and console tickets work if the hypervisor supports them, and are rejected immediately if not.
 func TestVMDevices(t *testing.T) {
-	w, s := withVMs(t, "h1")
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1")
 	ctx := context.Background()
-	id := w.done(s.CreateVM(ctx, w.project, w.vmSpec("box")))
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
 	disc := func() io.Reader { return strings.NewReader("a disc") }
-	_, err := s.DetachISO(ctx, id)
-	refused(t, err, model.CodeNoISOAttached)
-	w.done(s.AttachISO(ctx, id, "tools.iso", disc()))
-	if v := w.vm(id); len(v.AttachedISOs) != 1 || v.AttachedISOs[0].Name != "tools.iso" || v.AttachedISOs[0].Size != 6 || w.fleet.Host("h1").Disc(id) != "tools.iso (6 bytes)" {
-		t.Errorf("in the drive: %+v, %q", v.AttachedISOs, w.fleet.Host("h1").Disc(id))
+	_, err := s.VMs.DetachISO(ctx, id)
+	controltest.Refused(t, err, model.CodeNoISOAttached)
+	w.Done(s.VMs.AttachISO(ctx, id, "tools.iso", disc()))
+	if v := getVM(w, id); len(v.AttachedISOs) != 1 || v.AttachedISOs[0].Name != "tools.iso" || v.AttachedISOs[0].Size != 6 || w.Fleet.Host("h1").Disc(id) != "tools.iso (6 bytes)" {
+		t.Errorf("got ISOs %+v and %q on the host, want tools.iso (6 bytes)", v.AttachedISOs, w.Fleet.Host("h1").Disc(id))
 	}
-	_, err = s.AttachISO(ctx, id, "more.iso", disc())
-	refused(t, err, model.CodeISOAlreadyAttached)
-	w.done(s.DetachISO(ctx, id))
-	if v := w.vm(id); len(v.AttachedISOs) != 0 || w.fleet.Host("h1").Disc(id) != "" {
-		t.Errorf("in the drive: %+v", v.AttachedISOs)
+	_, err = s.VMs.AttachISO(ctx, id, "more.iso", disc())
+	controltest.Refused(t, err, model.CodeISOAlreadyAttached)
+	w.Done(s.VMs.DetachISO(ctx, id))
+	if v := getVM(w, id); len(v.AttachedISOs) != 0 || w.Fleet.Host("h1").Disc(id) != "" {
+		t.Errorf("got ISOs %+v, want none in the store or on the host", v.AttachedISOs)
 	}
-	_, err = s.ConsoleTicket(ctx, id)
-	refused(t, err, model.CodeInvalidVMState)
-	w.done(s.StartVM(ctx, id))
-	task, err := s.ConsoleTicket(ctx, id)
+	_, err = s.VMs.ConsoleTicket(ctx, id)
+	controltest.Refused(t, err, model.CodeInvalidVMState)
+	w.Done(s.VMs.StartVM(ctx, id))
+	task, err := s.VMs.ConsoleTicket(ctx, id)
 	if err != nil || task.ResourceProperties.(model.ConsoleTicket).Ticket == "" {
-		t.Errorf("%+v, %v", task, err)
+		t.Errorf("got task %+v, %v; want a console ticket", task, err)
 	}
 
-	w.stop()
-	plain := w.config("a")
-	plain.Connectors = hypervisor.Connectors{"sim": containersOnly{w.fleet}}
-	s = run(New(plain))
-	w.serve(s)
+	w.Stop()
+	plain := w.Config("a")
+	plain.Connectors = hypervisor.Connectors{"sim": containersOnly{w.Fleet}}
+	s = controltest.Run(control.New(plain))
+	w.Serve(s)
 	for _, do := range []func() (*model.Task, error){
-		func() (*model.Task, error) { return s.AttachISO(ctx, id, "tools.iso", disc()) },
-		func() (*model.Task, error) { return s.ConsoleTicket(ctx, id) },
+		func() (*model.Task, error) { return s.VMs.AttachISO(ctx, id, "tools.iso", disc()) },
+		func() (*model.Task, error) { return s.VMs.ConsoleTicket(ctx, id) },
 	} {
 		_, err := do()
-		refused(t, err, model.CodeUnsupported)
+		controltest.Refused(t, err, model.CodeUnsupported)
 	}
 }
 
-// containersOnly connects to hosts whose VMs have neither drives nor screens.
+// containersOnly hides a driver's support for ISOs and consoles.
 type containersOnly struct{ hypervisor.Connector }
 
 func (c containersOnly) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {

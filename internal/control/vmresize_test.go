@@ -1,64 +1,66 @@
-package control
+package control_test
 
 import (
 	"context"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// A VM gets another flavor within quota and its host's capacity, to the byte; what its
-// host has not done by then it does before the VM starts.
+// A VM can change its flavor within its quota and its host's capacity. If the host fails to apply the
+// change, the next start applies it.
 func TestResizeVM(t *testing.T) {
-	w := newWorld(t, nil)
-	s := w.start()
-	w.host("h1", 4*gib, nil)
-	w.setUp(s, memory(5), "h1")
+	t.Parallel()
+	w := controltest.New(t, nil)
+	s := w.Start()
+	w.Host("h1", 4*controltest.GiB, nil)
+	w.SetUp(s, controltest.Memory(5), "h1")
 	ctx := context.Background()
-	for name, gb := range map[string]float64{"small": 1, "fits": 4, "no-host-has": 5, "no-quota-for": 6} {
-		w.done(s.CreateFlavor(ctx, vmFlavor(name, gb)))
+	for name, gb := range map[string]float64{"small": 1, "fits": 4, "over-capacity": 5, "over-quota": 6} {
+		w.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor(name, gb)))
 	}
-	spec := w.vmSpec("box")
+	spec := vmSpec(w, "box")
 	spec.Flavor = "small"
-	id := w.done(s.CreateVM(ctx, w.project, spec))
-	before := w.dump()
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, spec))
+	before := w.Dump()
 	resize := func(flavor string) (*model.Task, error) {
-		return s.ResizeVM(ctx, id, model.VMResizeOperation{Flavor: flavor})
+		return s.VMs.ResizeVM(ctx, id, model.VMResizeOperation{Flavor: flavor})
 	}
-	for flavor, code := range map[string]model.Code{"nonsuch": model.CodeFlavorNotFound,
-		"no-host-has": model.CodeInsufficientCapacity, "no-quota-for": model.CodeQuotaError} {
+	for flavor, code := range map[string]model.Code{"unknown": model.CodeFlavorNotFound,
+		"over-capacity": model.CodeInsufficientCapacity, "over-quota": model.CodeQuotaError} {
 		_, err := resize(flavor)
-		refused(t, err, code)
+		controltest.Refused(t, err, code)
 	}
-	same(t, before, w.dump())
+	controltest.Same(t, before, w.Dump())
 
-	given := func() int64 { return w.fleet.Host("h1").Specs()[0].Resources.Memory }
-	w.done(resize("fits"))
-	w.audit()
-	if v := w.vm(id); v.Flavor != "fits" || given() != 4*gib {
-		t.Errorf("the VM has flavor %s, and its host gives it %d bytes", v.Flavor, given())
+	hostMemory := func() int64 { return w.Fleet.Host("h1").Specs()[0].Resources.Memory }
+	w.Done(resize("fits"))
+	w.Audit()
+	if v := getVM(w, id); v.Flavor != "fits" || hostMemory() != 4*controltest.GiB {
+		t.Errorf("got flavor %s and %d bytes on the host, want fits and 4 GiB", v.Flavor, hostMemory())
 	}
-	w.done(resize("small"))
-	w.audit()
-	same(t, before, w.dump())
+	w.Done(resize("small"))
+	w.Audit()
+	controltest.Same(t, before, w.Dump())
 
-	w.hooked(func(_ context.Context, call sim.Call, _ sim.Moment) error {
+	w.SetHook(func(_ context.Context, call sim.Call, _ sim.Moment) error {
 		if call.Op == "ResizeVM" {
-			return model.Errorf(model.CodeHypervisorError, "no")
+			return model.Errorf(model.CodeHypervisorError, "injected failure")
 		}
 		return nil
 	})
-	failedStep(t, w.finished(resize("fits")))
-	w.audit()
-	w.hooked(func(context.Context, sim.Call, sim.Moment) error { return nil })
-	if given() != gib {
-		t.Errorf("the host gives the VM %d bytes", given())
+	failedStep(t, w.Finished(resize("fits")))
+	w.Audit()
+	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
+	if hostMemory() != controltest.GiB {
+		t.Errorf("after the failed resize: got %d bytes, want 1 GiB", hostMemory())
 	}
-	w.done(s.StartVM(ctx, id))
-	if given() != 4*gib {
-		t.Errorf("a started VM has %d bytes", given())
+	w.Done(s.VMs.StartVM(ctx, id))
+	if hostMemory() != 4*controltest.GiB {
+		t.Errorf("after starting: got %d bytes, want 4 GiB", hostMemory())
 	}
 	_, err := resize("small")
-	refused(t, err, model.CodeStateError)
+	controltest.Refused(t, err, model.CodeStateError)
 }

@@ -12,27 +12,27 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// nodesTimeout is how long the nodes of a cluster that is there may take to be
-// Ready: after a reboot of the machine they start first.
+// nodesTimeout is how long the nodes of an existing cluster may take to become Ready. After a
+// machine reboot, they have to boot first.
 const nodesTimeout = 5 * time.Minute
 
-// cluster makes the cluster, waits for its nodes and shows them. What an earlier
-// Up began is followed to its end; what failed then is made again.
+// cluster creates the cluster, waits for its nodes and shows them. It waits for a task that
+// an earlier Up started, and replaces a cluster that failed before it was usable.
 func (o *Options) cluster(ctx context.Context) error {
 	c, err := o.findCluster(ctx)
 	if err != nil {
 		return err
 	}
 	if c.busy() {
-		followed := o.run(ctx, "task", "monitor", c.task)
+		monitorErr := o.run(ctx, "task", "monitor", c.task)
 		if c, err = o.findCluster(ctx); err != nil {
 			return err
 		}
-		if c.busy() { // not the task's end, but that of following it
-			return errors.Join(fmt.Errorf("cluster %s is still %s", o.Cluster, c.state), followed)
+		if c.busy() { // the command failed, not the task
+			return errors.Join(fmt.Errorf("cluster %s is still %s", o.Cluster, c.state), monitorErr)
 		}
 	}
-	if c.stillborn() {
+	if c.neverReady() {
 		if err := o.run(ctx, "cluster", "delete", c.id); err != nil {
 			return err
 		}
@@ -56,13 +56,13 @@ func (o *Options) cluster(ctx context.Context) error {
 	return cmd.Run()
 }
 
-// cluster is what must be known of the cluster; without an id there is none.
+// cluster is the state of the cluster. It has no ID if the cluster does not exist.
 type cluster struct {
 	id, task, endpoint string
 	state              model.ClusterState
 }
 
-// findCluster looks for the cluster by its name.
+// findCluster finds the cluster by its name.
 func (o *Options) findCluster(ctx context.Context) (cluster, error) {
 	clusters, err := o.list(ctx, "cluster", "list")
 	if err != nil {
@@ -76,31 +76,31 @@ func (o *Options) findCluster(ctx context.Context) (cluster, error) {
 	return cluster{id, task, endpoint, model.ClusterState(state)}, nil
 }
 
-// busy reports whether a task is at work on the cluster.
+// busy reports whether a task is changing the cluster.
 func (c cluster) busy() bool {
 	return c.state == model.ClusterCreating || c.state == model.ClusterResizing || c.state == model.ClusterPendingDelete
 }
 
-// stillborn reports whether the cluster failed before it ever answered. One that
-// did may be in use, whatever failed since.
-func (c cluster) stillborn() bool {
+// neverReady reports whether the cluster failed before its API was available. Any other
+// cluster may be in use, even if something failed later.
+func (c cluster) neverReady() bool {
 	return c.endpoint == "" && (c.state == model.ClusterRecoverableError || c.state == model.ClusterFatalError)
 }
 
-// nodesReady waits until all nodes are Ready. It asks kubectl again when that
-// fails: the cluster's API may not answer yet.
+// nodesReady waits until all nodes are Ready. It retries if kubectl fails, as the cluster's
+// API may not be available yet.
 func (o *Options) nodesReady(ctx context.Context, kubeconfig string) error {
 	ctx, cancel := context.WithTimeout(ctx, nodesTimeout)
 	defer cancel()
-	again := time.NewTicker(time.Second)
-	defer again.Stop()
+	retry := time.NewTicker(time.Second)
+	defer retry.Stop()
 	for {
 		out, err := o.kubectlCommand(ctx, kubeconfig, "wait", "--for=condition=Ready", "nodes", "--all", "--timeout=30s").CombinedOutput()
 		if err == nil {
 			return nil
 		}
 		select {
-		case <-again.C:
+		case <-retry.C:
 		case <-ctx.Done():
 			return fmt.Errorf("not all nodes of cluster %s are Ready: %w: %s", o.Cluster, err, bytes.TrimSpace(out))
 		}

@@ -1,11 +1,10 @@
-// Package devbox makes one machine a whole Pleiad: LXD daemons of its own as
-// hosts, a server, and, through the command line as anybody would, what an
-// operator and a tenant set up, down to a running cluster.
+// Package devbox runs a complete Pleiad on one machine: LXD daemons as hosts, a server, and
+// everything that an operator and a tenant would set up with the command line, including a
+// running cluster.
 //
-// Everything lives below one directory and is found there again: Up changes
-// only what is not right yet, also after an Up that failed or was interrupted
-// anywhere, and Down removes all of it. Both are for one caller at a time; the
-// processes they start outlive them.
+// All its files are below one directory. Up only changes what is missing or outdated, even
+// after an earlier Up failed or was interrupted, and Down removes everything. Up and Down
+// must not run at the same time. The processes that Up starts keep running after it ends.
 package devbox
 
 import (
@@ -25,42 +24,45 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/devbox/process"
 )
 
-// Options say what devbox there should be.
+// Options describe a devbox.
 type Options struct {
-	// Dir holds all of it. It is absolute and short: LXD's sockets are below it.
+	// Dir holds all of the devbox's files. The path must be absolute and short, because LXD creates
+	// sockets below it.
 	Dir string
-	// Exe is the pleiad program.
+	// Exe is the path of the pleiad program.
 	Exe string
-	// Hosts is how many LXD daemons there are; 1 if 0.
+	// Hosts is the number of LXD daemons, 1 if 0.
 	Hosts int
-	// Bridge is the network of the hosts, and Address its own address.
+	// Bridge is the network interface that connects the hosts, and Address its own address.
 	Bridge  string
 	Address netip.Prefix
-	// Port is where the server listens, on the bridge's address.
+	// Port is the port of the server on the bridge's address.
 	Port int
-	// ServerFlags are given to the server besides.
+	// ServerFlags are additional flags for the server.
 	ServerFlags []string
-	// Image is the node image's file.
+	// Image is the path of the node image.
 	Image string
-	// Cluster is the name of the cluster to make; empty makes none.
+	// Cluster is the name of the cluster to create, or empty for none.
 	Cluster string
 	Workers int
-	// Out shows what is done.
+	// Out receives the progress.
 	Out io.Writer
 }
 
-// poolSize is what each host may give to nodes, in bytes. The file behind it is
-// sparse, and nodes share most of their blocks with their image.
+// poolSize is the size limit of each host's storage pool in bytes. The file that backs the
+// pool is sparse, and nodes share most of their blocks with their image.
 const poolSize = 100 << 30
 
-// state is what Up leaves for the next Up, for Env and for Down.
+// state is stored by Up for the next Up, for Env and for Down.
 type state struct {
 	Server process.Process `json:"server"`
-	// Exe is the SHA-256 of the program the server runs, and Flags are its own: others restart it.
+	// Exe is the SHA-256 of the server's program, and Flags are its flags. Up restarts the
+	// server if they change.
 	Exe     string   `json:"exe"`
 	Flags   []string `json:"flags,omitempty"`
 	URL     string   `json:"url"`
@@ -77,13 +79,13 @@ func (o *Options) hostDir(i int) string { return o.path("h" + strconv.Itoa(i)) }
 // say prints one line of progress.
 func (o *Options) say(format string, args ...any) { fmt.Fprintf(o.Out, format+"\n", args...) }
 
-// Up makes everything there that is not, and tells what it does.
+// Up creates or starts everything that is missing, and reports its progress.
 func Up(ctx context.Context, o Options) error {
 	if o.Hosts == 0 {
 		o.Hosts = 1
 	}
-	// Unprivileged containers must get through to their roots; what is secret
-	// below has modes of its own.
+	// Unprivileged containers must be able to reach their root directories below Dir.
+	// Secret files have stricter modes.
 	if err := os.MkdirAll(o.Dir, 0o711); err != nil {
 		return err
 	}
@@ -96,10 +98,10 @@ func Up(ctx context.Context, o Options) error {
 		return err
 	}
 	if st.Hosts > 0 && st.Hosts != o.Hosts {
-		return fmt.Errorf("%s has %d hosts, not %d: take it down first", o.Dir, st.Hosts, o.Hosts)
+		return fmt.Errorf("the devbox in %s has %d hosts, not %d: take it down first", o.Dir, st.Hosts, o.Hosts)
 	}
 	st.Hosts, st.Cluster = o.Hosts, o.Cluster
-	// Before there is anything to remove: Down must know of what a failure leaves.
+	// The state must exist before anything else, so that Down can clean up after a failure.
 	if err := writeState(o.Dir, st); err != nil {
 		return err
 	}
@@ -122,7 +124,7 @@ func Up(ctx context.Context, o Options) error {
 	return nil
 }
 
-// host makes one LXD daemon run. The first has the bridge, the others join it.
+// host makes sure that an LXD daemon runs. The first one creates the bridge, and the others use it.
 func (o *Options) host(ctx context.Context, i int) (*lxdhost.Daemon, error) {
 	c := lxdhost.Config{
 		Dir: o.hostDir(i), Bridge: o.Bridge,
@@ -133,15 +135,15 @@ func (o *Options) host(ctx context.Context, i int) (*lxdhost.Daemon, error) {
 	if i == 0 {
 		c.CreateBridge, c.Address = true, o.Address
 	}
-	began := time.Now()
+	start := time.Now()
 	d, err := lxdhost.Up(ctx, c, func(s string) { o.say("  %s", s) })
 	if err == nil && d.Started {
-		o.say("LXD daemon %d of %d started (%.1f s)", i+1, o.Hosts, time.Since(began).Seconds())
+		o.say("LXD daemon %d of %d started (%.1f s)", i+1, o.Hosts, time.Since(start).Seconds())
 	}
 	return d, err
 }
 
-// server makes the server run, with the present program.
+// server makes sure that the server runs with the current program and flags.
 func (o *Options) server(ctx context.Context, st *state) error {
 	sum, err := fileSum(o.Exe)
 	if err != nil {
@@ -153,12 +155,12 @@ func (o *Options) server(ctx context.Context, st *state) error {
 		return o.serverReady(ctx, st)
 	}
 	if st.Server.Alive() {
-		o.say("the program or its flags have changed: restarting the server")
+		o.say("restarting the server because its program or flags have changed")
 		if err := st.Server.Stop(ctx, syscall.SIGTERM, 30*time.Second); err != nil {
 			return err
 		}
 	}
-	began := time.Now()
+	start := time.Now()
 	ready := o.readyFile()
 	if err := os.Remove(ready); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -176,7 +178,7 @@ func (o *Options) server(ctx context.Context, st *state) error {
 	if err := o.serverReady(ctx, st); err != nil {
 		return err
 	}
-	o.say("server started at %s (%.1f s)", st.URL, time.Since(began).Seconds())
+	o.say("server started at %s (%.1f s)", st.URL, time.Since(start).Seconds())
 	return nil
 }
 
@@ -184,17 +186,17 @@ func (o *Options) server(ctx context.Context, st *state) error {
 func (o *Options) serverReady(ctx context.Context, st *state) error {
 	return process.WaitFor(ctx, "the server", time.Minute, func() (bool, error) {
 		if !st.Server.Alive() {
-			return false, fmt.Errorf("the server ended; its log is %s", o.path("server.log"))
+			return false, fmt.Errorf("the server exited; its log is %s", o.path("server.log"))
 		}
 		_, err := os.Stat(o.readyFile())
 		return err == nil, nil
 	})
 }
 
-// readyFile is where the server writes the SHA-256 of its CA once it answers.
+// readyFile is the file that the server writes once it answers, with the SHA-256 of its CA.
 func (o *Options) readyFile() string { return o.path("server.ready") }
 
-// Down removes everything Up made. It goes on past what fails, and says so.
+// Down removes everything that Up created. It continues after errors and returns them all.
 func Down(ctx context.Context, dir string, out io.Writer) error {
 	st, err := readState(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -206,7 +208,7 @@ func Down(ctx context.Context, dir string, out io.Writer) error {
 		fmt.Fprintln(out, "stopping the server")
 		errs = append(errs, st.Server.Stop(ctx, syscall.SIGTERM, 30*time.Second))
 	}
-	// The first host has the bridge the others are on: it goes last.
+	// The first host must be removed last, because the others use its bridge.
 	o := Options{Dir: dir}
 	for i := max(st.Hosts, 1) - 1; i >= 0; i-- {
 		if _, err := os.Stat(o.hostDir(i)); err != nil {
@@ -221,10 +223,10 @@ func Down(ctx context.Context, dir string, out io.Writer) error {
 	return os.RemoveAll(dir)
 }
 
-// Env returns shell commands that point kubectl's and pleiad's users at the devbox.
+// Env returns shell commands that make pleiad and kubectl use the devbox.
 func Env(dir, exe string) (string, error) {
 	if _, err := readState(dir); err != nil {
-		return "", fmt.Errorf("there is no devbox in %s: %w", dir, err)
+		return "", fmt.Errorf("no devbox found in %s: %w", dir, err)
 	}
 	return fmt.Sprintf("export PLEIAD_CONFIG=%q\nexport PATH=%q:%q:\"$PATH\"\n",
 		configFile(dir), filepath.Dir(exe), filepath.Join(dir, "bin")), nil
@@ -238,7 +240,7 @@ func readState(dir string) (st state, err error) {
 		return st, err
 	}
 	if err := json.Unmarshal(b, &st); err != nil {
-		return st, fmt.Errorf("state of the devbox in %s: %w", dir, err)
+		return st, fmt.Errorf("read the state of the devbox in %s: %w", dir, err)
 	}
 	return st, nil
 }
@@ -248,11 +250,7 @@ func writeState(dir string, st state) error {
 	if err != nil {
 		return err
 	}
-	tmp := filepath.Join(dir, "state.json.new")
-	if err := os.WriteFile(tmp, b, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(tmp, filepath.Join(dir, "state.json"))
+	return atomicfile.Write(filepath.Join(dir, "state.json"), b, 0o600)
 }
 
 func fileSum(name string) (string, error) {

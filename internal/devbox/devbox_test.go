@@ -11,16 +11,15 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox/process"
 )
 
-// TestDownKnowsOfAFailedUp: an Up that failed at its first daemon has told Down
-// of all that it might have made.
-func TestDownKnowsOfAFailedUp(t *testing.T) {
+// TestDownAfterFailedUp checks that Down removes all hosts of an Up that failed at its first daemon.
+func TestDownAfterFailedUp(t *testing.T) {
 	var out bytes.Buffer
-	// Without a bridge's name, the first daemon is refused before it is made.
+	// The first daemon fails because the bridge has no name.
 	o := Options{Dir: t.TempDir(), Hosts: 2, Address: DefaultAddress, Port: 1, Out: &out}
 	if err := Up(t.Context(), o); err == nil || !strings.Contains(err.Error(), "LXD daemon 1") {
-		t.Fatalf("up: %v", err)
+		t.Fatalf("got error %v from Up, want one for LXD daemon 1", err)
 	}
-	for i := range o.Hosts { // as if it had got further
+	for i := range o.Hosts { // as if Up had failed later
 		if err := os.MkdirAll(o.hostDir(i), 0o711); err != nil {
 			t.Fatal(err)
 		}
@@ -30,16 +29,16 @@ func TestDownKnowsOfAFailedUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "removing LXD daemon 2\nremoving LXD daemon 1\n"; out.String() != want {
-		t.Errorf("down says %q, want %q", &out, want)
+		t.Errorf("got output %q from Down, want %q", &out, want)
 	}
 	if _, err := os.Stat(o.Dir); err == nil {
-		t.Error("down left the directory")
+		t.Error("Down did not remove the directory")
 	}
 }
 
-// TestServerThatStillStarts: an Up that was interrupted while its server started
-// has left one that runs, and does not answer yet.
-func TestServerThatStillStarts(t *testing.T) {
+// TestStartingServer runs Up again after it was interrupted while the server was starting. The
+// server is running but does not answer yet.
+func TestStartingServer(t *testing.T) {
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -54,15 +53,15 @@ func TestServerThatStillStarts(t *testing.T) {
 	}
 	o := Options{Dir: t.TempDir(), Exe: exe, Address: netip.MustParsePrefix("127.0.0.1/8"), Out: t.Output()}
 	st := state{Server: running, Exe: sum}
-	at, giveUp := context.WithCancel(t.Context())
-	giveUp()
-	if err := o.server(at, &st); err == nil {
-		t.Error("a server that does not answer counts as up")
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := o.server(canceled, &st); err == nil {
+		t.Error("got no error although the server does not answer")
 	}
 	if err := os.WriteFile(o.readyFile(), []byte("sum"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := o.server(at, &st); err != nil {
-		t.Errorf("a server that answers: %v", err)
+	if err := o.server(canceled, &st); err != nil {
+		t.Errorf("got error %v although the server answers", err)
 	}
 }

@@ -11,12 +11,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 )
 
-// setUp does with the command line what an operator and then a tenant do. What
-// is there already is left as it is.
+// setUp runs the commands that an operator and a tenant would run. It skips what exists.
 func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon) error {
 	if err := o.login(ctx, st); err != nil {
 		return err
@@ -33,8 +35,8 @@ func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon
 	return o.cluster(ctx)
 }
 
-// login sets the server and logs in there. Setting the same server again keeps
-// the token; whether that is good, the server says.
+// login selects the server and logs in, unless the stored token is still valid. Selecting
+// the same server again keeps the token.
 func (o *Options) login(ctx context.Context, st state) error {
 	sum, err := os.ReadFile(o.readyFile())
 	if err != nil {
@@ -56,7 +58,7 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 		return err
 	}
 	for i, d := range daemons {
-		// The first host is reached by its socket, the others as remote ones are.
+		// The server connects to the first host over its socket, and to the others as if they were remote.
 		address, args := "unix:"+d.Socket, []string{}
 		if i > 0 {
 			address = d.HTTPSAddress
@@ -75,7 +77,7 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 			}
 			args = append(args, "--password-file", file)
 		}
-		if err := o.run(ctx, append([]string{"host", "create", "--address", address, "--tag", "CLOUD"}, args...)...); err != nil {
+		if err := o.run(ctx, append([]string{"host", "create", "--name", fmt.Sprintf("host-%d", i), "--address", address}, args...)...); err != nil {
 			return err
 		}
 	}
@@ -102,8 +104,7 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 	return o.enable(ctx, image)
 }
 
-// image uploads the node image and returns its id. A newer build of the same
-// name replaces it once nothing is made of it; until then both are there.
+// image uploads the node image, unless the server has it, and returns its ID.
 func (o *Options) image(ctx context.Context) (id string, err error) {
 	sum, err := fileSum(o.Image)
 	if err != nil {
@@ -128,12 +129,41 @@ func (o *Options) image(ctx context.Context) (id string, err error) {
 	if err := o.run(ctx, "image", "create", o.Image, "-n", name, "-i", "EAGER"); err != nil {
 		return "", err
 	}
+	if err := o.flushDisk(ctx); err != nil {
+		return "", err
+	}
 	if id, err = find(); id == "" && err == nil {
-		err = fmt.Errorf("the image %s was uploaded and is not in the list", name)
+		err = fmt.Errorf("image %s was uploaded but is not in the server's list", name)
 	}
 	return id, err
 }
 
+// flushTimeout limits the wait for a disk that other programs keep busy.
+const flushTimeout = 2 * time.Minute
+
+// flushDisk waits until the machine has written its cached data, several gigabytes after the
+// build and the upload of an image. Otherwise the commits of LXD's database have to wait for
+// that data, and LXD gives up starting the first nodes.
+func (o *Options) flushDisk(ctx context.Context) error {
+	o.say("waiting until the image is written to disk, so that nodes can start")
+	start := time.Now()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		unix.Sync() // cannot be interrupted
+	}()
+	select {
+	case <-done:
+		o.say("image written (%.1f s)", time.Since(start).Seconds())
+	case <-time.After(flushTimeout):
+		o.say("the disk is still busy after %s; continuing, but nodes may need several attempts to start", flushTimeout)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	return nil
+}
+
+// enable enables Kubernetes clusters with the image.
 func (o *Options) enable(ctx context.Context, imageID string) error {
 	deployments, err := o.list(ctx, "deployment", "list")
 	if err != nil {
@@ -153,8 +183,8 @@ func (o *Options) enable(ctx context.Context, imageID string) error {
 	return o.deleteOldImages(ctx, imageID)
 }
 
-// deleteOldImages deletes images of earlier builds, but for those a cluster is
-// made of: the server refuses to delete these, and they are tried again at the next Up.
+// deleteOldImages deletes the images of earlier builds. The server refuses to delete an image
+// that a cluster uses; the next Up tries again.
 func (o *Options) deleteOldImages(ctx context.Context, imageID string) error {
 	images, err := o.list(ctx, "image", "list")
 	if err != nil {
@@ -163,22 +193,21 @@ func (o *Options) deleteOldImages(ctx context.Context, imageID string) error {
 	for _, img := range images {
 		if id := fmt.Sprint(img["id"]); id != imageID {
 			if err := o.quiet(ctx, io.Discard, "-n", "image", "delete", id); err != nil {
-				o.say("an older image stays: %v", err)
+				o.say("kept an older image: %v", err)
 			}
 		}
 	}
 	return nil
 }
 
-// tenant makes a tenant, its ticket and its project where they are missing, and
-// sets them as the context in any case.
+// tenant creates a tenant with a ticket and a project unless they exist, and selects them.
 func (o *Options) tenant(ctx context.Context) error {
 	const limits = "vm.memory 64 GB, vm.cpu 64 COUNT, vm 100 COUNT, ephemeral-disk.capacity 1000 GB"
 	steps := []struct {
-		list []string
-		name string
-		make []string
-		set  []string // none if nil
+		list   []string
+		name   string
+		create []string
+		choose []string // nil if it cannot be selected
 	}{
 		{[]string{"tenant", "list"}, "demo", []string{"tenant", "create", "demo"}, []string{"tenant", "set", "demo"}},
 		{[]string{"resource-ticket", "list"}, "gold", []string{"resource-ticket", "create", "-n", "gold", "-l", limits}, nil},
@@ -190,12 +219,12 @@ func (o *Options) tenant(ctx context.Context) error {
 			return err
 		}
 		if !known.has("name", s.name) {
-			if err := o.run(ctx, s.make...); err != nil {
+			if err := o.run(ctx, s.create...); err != nil {
 				return err
 			}
 		}
-		if s.set != nil {
-			if err := o.run(ctx, s.set...); err != nil {
+		if s.choose != nil {
+			if err := o.run(ctx, s.choose...); err != nil {
 				return err
 			}
 		}
@@ -203,11 +232,11 @@ func (o *Options) tenant(ctx context.Context) error {
 	return nil
 }
 
-// kubectl takes kubectl out of the node image, so that the user's has the
-// version of the cluster and nothing is downloaded.
+// kubectl extracts kubectl from the node image, so that it has the cluster's version and
+// needs no download.
 func (o *Options) kubectl(ctx context.Context, imageID string) error {
-	have := o.path("bin", imageID)
-	if _, err := os.Stat(have); err == nil {
+	marker := o.path("bin", imageID)
+	if _, err := os.Stat(marker); err == nil {
 		return nil
 	}
 	if err := os.RemoveAll(o.path("bin")); err != nil {
@@ -216,15 +245,15 @@ func (o *Options) kubectl(ctx context.Context, imageID string) error {
 	squashfs := o.path("server", "images", imageID, "lxd", "rootfs.squashfs")
 	out, err := exec.CommandContext(ctx, "unsquashfs", "-n", "-d", o.path("bin"), squashfs, "usr/bin/kubectl").CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("take kubectl out of the image: %w: %s", err, bytes.TrimSpace(out))
+		return fmt.Errorf("extract kubectl from the image: %w: %s", err, bytes.TrimSpace(out))
 	}
 	if err := os.Rename(o.path("bin", "usr", "bin", "kubectl"), o.path("bin", "kubectl")); err != nil {
 		return err
 	}
-	return os.WriteFile(have, nil, 0o600)
+	return os.WriteFile(marker, nil, 0o600)
 }
 
-// run runs a command of ours and shows it, as somebody at the keyboard would see it.
+// run runs a pleiad command, and shows the command and its output like a terminal.
 func (o *Options) run(ctx context.Context, args ...string) error {
 	shown := make([]string, len(args))
 	for i, a := range args {
@@ -234,7 +263,7 @@ func (o *Options) run(ctx context.Context, args ...string) error {
 		}
 	}
 	o.say("\n$ pleiad %s", strings.Join(shown, " "))
-	cmd := o.command(ctx, append([]string{"-n", "-o", "table"}, args...)) // asks nothing, and shows its progress
+	cmd := o.command(ctx, append([]string{"-n", "-o", "table"}, args...)) // show progress, but never prompt
 	cmd.Stdout, cmd.Stderr = o.Out, o.Out
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("pleiad %s: %w", strings.Join(args[:2], " "), err)
@@ -242,6 +271,7 @@ func (o *Options) run(ctx context.Context, args ...string) error {
 	return nil
 }
 
+// quiet runs a pleiad command and writes only its output to out.
 func (o *Options) quiet(ctx context.Context, out io.Writer, args ...string) error {
 	var stderr bytes.Buffer
 	cmd := o.command(ctx, args)
@@ -254,17 +284,17 @@ func (o *Options) quiet(ctx context.Context, out io.Writer, args ...string) erro
 
 func (o *Options) command(ctx context.Context, args []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, o.Exe, args...)
-	// The user's own servers are not ours.
+	// Ignore the servers that the user has configured.
 	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+configFile(o.Dir), "PLEIAD_TARGET=", "PLEIAD_FINGERPRINT=", "PLEIAD_TOKEN=")
 	return cmd
 }
 
-// objects are what a list command printed.
+// objects is the output of a list command.
 type objects []map[string]any
 
 func (o objects) has(field, value string) bool { return o.find(field, value) != nil }
 
-// find returns the first object whose field has the value, nil if none does.
+// find returns the first object whose field has the value, or nil.
 func (o objects) find(field, value string) map[string]any {
 	for _, m := range o {
 		if m[field] == value {
@@ -286,5 +316,5 @@ func (o *Options) list(ctx context.Context, args ...string) (objects, error) {
 	return found, nil
 }
 
-// DefaultAddress is the devbox's bridge and network unless told otherwise.
+// DefaultAddress is the default address of the devbox's bridge, with the length of its prefix.
 var DefaultAddress = netip.MustParsePrefix("100.64.10.1/24")

@@ -25,17 +25,18 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
-// asCLI in the environment makes this program the command line that setUp runs.
+// asCLI is an environment variable that turns the test program into the command line that
+// setUp runs.
 const asCLI = "PLEIAD_DEVBOX_TEST_AS_CLI"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asCLI) != "" {
-		os.Exit(cli.Main(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+		os.Exit(cli.Run(context.Background(), cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}, os.Args[1:]))
 	}
 	os.Exit(m.Run())
 }
 
-// transcript is what setUp shows. A test may wait for a part of it.
+// transcript is the output of setUp. A test can wait for a text in it.
 type transcript struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -54,7 +55,7 @@ func (w *transcript) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// await forgets what was shown so far; the channel is closed once want is shown.
+// await clears the transcript and returns a channel that is closed once it contains want.
 func (w *transcript) await(want string) <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -69,16 +70,16 @@ func (w *transcript) shows(text string) bool {
 	return strings.Contains(w.text.String(), text)
 }
 
-// agentless is Kubernetes for VMs nothing runs in: a cluster is ready when they are started.
+// agentless is Kubernetes on VMs without an agent. A cluster is ready once they have started.
 type agentless struct {
 	kubernetes.Kind
-	fail *atomic.Value // the id of the cluster that cannot be made
+	fail *atomic.Value // the ID of the cluster whose creation fails
 }
 
 func (k agentless) Decide(v kind.View) kind.Decision {
 	d := k.Kind.Decide(v)
 	if k.fail.Load() == v.Cluster.ID {
-		d.Failed = model.Errorf(model.CodeNodeStepFailed, "as the test wants it")
+		d.Failed = model.Errorf(model.CodeNodeStepFailed, "failed by the test")
 		return d
 	}
 	d.Ready = len(d.Issue) == 0 && d.Failed == nil
@@ -88,12 +89,12 @@ func (k agentless) Decide(v kind.View) kind.Decision {
 	return d
 }
 
-// Access gives a file for the test's kubectl.
+// Access returns a file for the test's kubectl.
 func (agentless) Access(kind.View) (map[string][]byte, error) {
 	return map[string][]byte{"kubeconfig": []byte("demo")}, nil
 }
 
-// site is a real server with a simulated host, and a devbox's directory around it.
+// site is a real server with a simulated host, in the directory of a devbox.
 type site struct {
 	*Options
 	t      *testing.T
@@ -104,7 +105,7 @@ type site struct {
 	held   atomic.Pointer[hold]
 }
 
-// hold keeps the host from one operation until it is released.
+// hold blocks one operation of the host until it is released.
 type hold struct {
 	op       string
 	released chan struct{}
@@ -117,9 +118,9 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	t.Setenv(asCLI, "1")
-	t.Setenv("GORACE", "atexit_sleep_ms=0")              // it would be a second for each of the many commands
-	t.Setenv("PLEIAD_TARGET", "https://another.example") // the user's own business
-	t.Setenv("PLEIAD_TOKEN", "for another")
+	t.Setenv("GORACE", "atexit_sleep_ms=0")           // the race detector would delay each command by a second
+	t.Setenv("PLEIAD_TARGET", "https://user.example") // the user's settings, which the devbox must ignore
+	t.Setenv("PLEIAD_TOKEN", "of the user")
 	s := &site{t: t, out: &transcript{}}
 	s.Options = &Options{Dir: t.TempDir(), Exe: exe, Bridge: "vmnet", Address: DefaultAddress, Cluster: "demo", Workers: 1, Out: s.out}
 	s.Image = nodeImage(t)
@@ -153,11 +154,11 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(func() {
 		cancel()
 		if err := <-done; err != nil {
-			t.Errorf("the server ended with %v", err)
+			t.Errorf("the server exited with error %v", err)
 		}
 		fleet.Close()
 		if t.Failed() {
-			t.Logf("the devbox showed last:\n%s", s.out.text.String())
+			t.Logf("output of the devbox:\n%s", s.out.text.String())
 		}
 	})
 	select {
@@ -181,12 +182,12 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.client.Close)
-	s.ended(s.client.CreateHost(t.Context(), "default", model.HostCreateSpec{Address: "host", Driver: "sim", UsageTags: []string{"CLOUD"}}))
+	s.waitTask(s.client.Hosts.Create(t.Context(), "default", model.HostCreateSpec{Address: "host", Driver: "sim", UsageTags: []string{"CLOUD"}}))
 	return s
 }
 
-// nodeImage makes a node image whose kubectl says what it is asked, and that
-// the nodes are not ready when it is asked first.
+// nodeImage builds a node image with a kubectl that logs its arguments. Its first "wait" fails,
+// as if the cluster's API was not available yet.
 func nodeImage(t *testing.T) string {
 	t.Helper()
 	const kubectl = `#!/bin/sh
@@ -219,30 +220,30 @@ echo "NAME STATUS"
 	return file
 }
 
-// ended follows a task to its good end.
-func (s *site) ended(task *model.Task, err error) {
+// waitTask waits for a task, which must succeed.
+func (s *site) waitTask(task *model.Task, err error) {
 	s.t.Helper()
 	if err == nil {
-		_, err = s.client.WaitTask(s.t.Context(), task.ID, nil)
+		_, err = s.client.Tasks.Wait(s.t.Context(), task.ID, nil)
 	}
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// up does what Up does after the server is there, and checks that all is well then.
+// up runs the part of Up that follows the start of the server, and checks the cluster.
 func (s *site) up() {
 	s.t.Helper()
 	if err := s.setUp(s.t.Context(), s.st, nil); err != nil {
-		s.t.Fatalf("setting up: %v", err)
+		s.t.Fatalf("set up: %v", err)
 	}
-	if c := s.found(); c.State != model.ClusterReady {
-		s.t.Errorf("the cluster is %s", c.State)
+	if c := s.demoCluster(); c.State != model.ClusterReady {
+		s.t.Errorf("got cluster state %s, want %s", c.State, model.ClusterReady)
 	}
 }
 
-// found is the cluster, as the command line finds it.
-func (s *site) found() (c model.Cluster) {
+// demoCluster returns the cluster that the command line lists.
+func (s *site) demoCluster() (c model.Cluster) {
 	s.t.Helper()
 	var out bytes.Buffer
 	if err := s.quiet(s.t.Context(), &out, "cluster", "list", "-o", "json"); err != nil {
@@ -250,21 +251,21 @@ func (s *site) found() (c model.Cluster) {
 	}
 	var all []model.Cluster
 	if err := json.Unmarshal(out.Bytes(), &all); err != nil || len(all) != 1 || all[0].Name != "demo" {
-		s.t.Fatalf("clusters: %v, %s", err, &out)
+		s.t.Fatalf("got clusters %s, %v, want only demo", &out, err)
 	}
 	return all[0]
 }
 
 func (s *site) tasks() int {
 	s.t.Helper()
-	all, err := s.client.Tasks(s.t.Context())
+	all, err := s.client.Tasks.List(s.t.Context())
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	return len(all)
 }
 
-// forget takes keys out of the context file, as if what writes them had not run.
+// forget removes keys from the context file, as if the commands that write them had not run.
 func (s *site) forget(keys ...string) {
 	s.t.Helper()
 	b, err := os.ReadFile(configFile(s.Dir))
@@ -277,7 +278,7 @@ func (s *site) forget(keys ...string) {
 	}
 	for _, k := range keys {
 		if c[k] == nil {
-			s.t.Fatalf("the context file has no %s: %s", k, b)
+			s.t.Fatalf("got context file %s, want the key %s in it", b, k)
 		}
 		delete(c, k)
 	}
@@ -289,7 +290,7 @@ func (s *site) forget(keys ...string) {
 	}
 }
 
-// create begins a cluster as an Up does that ends before the cluster is there.
+// create starts to create the cluster, like an Up that is interrupted.
 func (s *site) create() {
 	s.t.Helper()
 	if err := s.quiet(s.t.Context(), io.Discard, "-n", "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "1", "--no-wait"); err != nil {
@@ -299,44 +300,45 @@ func (s *site) create() {
 
 func (s *site) delete() {
 	s.t.Helper()
-	s.ended(s.client.DeleteCluster(s.t.Context(), s.found().ID))
+	s.waitTask(s.client.Clusters.Delete(s.t.Context(), s.demoCluster().ID))
 }
 
-// hold keeps the host from op until release.
+// hold blocks an operation of the host until release.
 func (s *site) hold(op string) {
 	s.held.Store(&hold{op, make(chan struct{})})
 }
 
 func (s *site) release() { close(s.held.Swap(nil).released) }
 
-// releaseFollowed releases the host once setUp follows the task, after first.
-func (s *site) releaseFollowed(first func()) {
+// releaseMonitored waits for setUp to monitor the task, then runs the before callback and
+// releases the host.
+func (s *site) releaseMonitored(before func()) {
 	seen, ctx := s.out.await("$ pleiad task monitor"), s.t.Context()
 	var released sync.WaitGroup
 	released.Go(func() {
 		select {
 		case <-seen:
-			first()
-		case <-ctx.Done(): // it was not followed
+			before()
+		case <-ctx.Done(): // setUp did not monitor the task
 		}
 		s.release()
 	})
 	s.t.Cleanup(released.Wait)
 }
 
-// TestSetUp: whatever an earlier setUp has left undone is done by the next, and nothing else.
+// TestSetUp checks that setUp completes whatever an earlier one has not done, and does nothing else.
 func TestSetUp(t *testing.T) {
 	s := newSite(t)
 	s.up()
-	asked, err := os.ReadFile(s.path("bin", "kubectl.log"))
+	calls, err := os.ReadFile(s.path("bin", "kubectl.log"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w, g := strings.Count(string(asked), " wait "), strings.Index(string(asked), "get nodes"); w != 2 || g < strings.LastIndex(string(asked), " wait ") {
-		t.Errorf("kubectl must be asked until all nodes are Ready, and then shows them; it was asked:\n%s", asked)
+	if w, g := strings.Count(string(calls), " wait "), strings.Index(string(calls), "get nodes"); w != 2 || g < strings.LastIndex(string(calls), " wait ") {
+		t.Errorf("got kubectl calls\n%s\nwant two waits, and then get nodes", calls)
 	}
 
-	undone := func(name string, undo func()) {
+	missing := func(name string, undo func()) {
 		t.Run(name, func(t *testing.T) {
 			s.t = t
 			undo()
@@ -344,62 +346,62 @@ func TestSetUp(t *testing.T) {
 			s.out.await("")
 			s.up()
 			if after := s.tasks(); after != before {
-				t.Errorf("%d tasks were made", after-before)
+				t.Errorf("got %d new tasks, want none", after-before)
 			}
 		})
 	}
-	undone("nothing", func() {})
+	missing("nothing", func() {})
 	if s.out.shows("target login") {
-		t.Error("logged in again with a good token")
+		t.Error("setUp logged in again although the token is valid")
 	}
-	undone("logging in", func() { s.forget("token", "tenant", "project") })
-	undone("setting tenant and project", func() { s.forget("tenant", "project") })
-	undone("setting the project", func() { s.forget("project") })
+	missing("login", func() { s.forget("token", "tenant", "project") })
+	missing("current tenant and project", func() { s.forget("tenant", "project") })
+	missing("current project", func() { s.forget("project") })
 
 	for _, c := range []struct {
 		name    string
 		prepare func()
-		same    bool // or another one must take its place
+		same    bool // setUp must keep the cluster instead of replacing it
 	}{
-		{"a cluster that is being made", func() {
+		{"a cluster that is being created", func() {
 			s.delete()
 			s.hold("CreateVM")
 			s.create()
-			s.releaseFollowed(func() {})
+			s.releaseMonitored(func() {})
 		}, true},
 		{"a cluster that failed", func() {
 			s.delete()
 			s.hold("CreateVM")
 			s.create()
-			c := s.found()
+			c := s.demoCluster()
 			s.fail.Store(c.ID)
 			s.release()
-			if _, err := s.client.WaitTask(s.t.Context(), c.TaskID, nil); err == nil {
-				s.t.Fatal("it did not fail")
+			if _, err := s.client.Tasks.Wait(s.t.Context(), c.TaskID, nil); err == nil {
+				s.t.Fatal("the task succeeded, want an error")
 			}
 		}, false},
-		{"a cluster that fails while it is followed", func() {
+		{"a cluster that fails while setUp waits for it", func() {
 			s.delete()
 			s.hold("CreateVM")
 			s.create()
-			id := s.found().ID
-			s.releaseFollowed(func() { s.fail.Store(id) })
+			id := s.demoCluster().ID
+			s.releaseMonitored(func() { s.fail.Store(id) })
 		}, false},
 		{"a cluster that is being deleted", func() {
 			s.hold("DeleteVM")
-			if _, err := s.client.DeleteCluster(s.t.Context(), s.found().ID); err != nil {
+			if _, err := s.client.Clusters.Delete(s.t.Context(), s.demoCluster().ID); err != nil {
 				s.t.Fatal(err)
 			}
-			s.releaseFollowed(func() {})
+			s.releaseMonitored(func() {})
 		}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s.t = t
 			c.prepare()
-			before := s.found().ID
+			before := s.demoCluster().ID
 			s.up()
-			if same := s.found().ID == before; same != c.same {
-				t.Errorf("is it the same cluster: %v, want %v", same, c.same)
+			if same := s.demoCluster().ID == before; same != c.same {
+				t.Errorf("got the same cluster: %v, want %v", same, c.same)
 			}
 		})
 	}

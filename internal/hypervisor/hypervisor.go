@@ -1,15 +1,15 @@
-// Package hypervisor is the contract between Pleiad and one sort of host.
+// Package hypervisor is the contract between Pleiad and a hypervisor.
 //
-// A Driver speaks to one host. Every operation is idempotent by our id: making
-// what exists and removing what is gone succeed, so that an operation cut off
-// at any point can simply be done again. Everything a driver makes is tagged as
-// ours on the host; a driver never changes or lists what is not. Every call
-// takes a context and must return soon after it ends; a driver has a deadline
-// of its own for each request, so that a host that hangs is noticed soon even by
-// a caller with much time.
+// A Driver talks to one host. Every operation is idempotent by our ID: it succeeds if the
+// object to create exists, or the object to remove does not. An interrupted operation can
+// therefore be repeated. A driver tags everything that it creates on the host, and never
+// lists or changes anything without our tag.
 //
-// A Driver is safe for concurrent use. The suite in hypervisor/conformance is
-// what a driver must pass.
+// Every call must return soon after its context ends. A driver also has its own deadline
+// for each request, so that a caller without a deadline notices a host that hangs.
+//
+// A Driver is safe for concurrent use. Every driver must pass the tests in
+// hypervisor/conformance.
 package hypervisor
 
 import (
@@ -22,99 +22,101 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// ErrNotFound is returned by lookups of what is not on the host.
-var ErrNotFound = errors.New("not on this host")
+// ErrNotFound means that the host does not have the VM or disk.
+var ErrNotFound = errors.New("not found on this host")
 
 // Driver runs VMs on one host. Errors a user can act on are *model.Error with
 // codes HostUnreachable, HostCertificate, HostUnauthorized, HostDriver,
 // HypervisorError, InsufficientCapacity or Unsupported.
 type Driver interface {
-	// Facts asks the host for its capacity, networks, datastores and limits.
+	// Facts returns the host's capacity, networks, datastores and limits.
 	Facts(ctx context.Context) (model.HostFacts, error)
 
-	// EnsureImage makes the image available on the host. open is called when
-	// the host does not have it, and is read once, as a stream.
+	// EnsureImage makes the image available on the host. If the host does not have it,
+	// EnsureImage calls open and reads the payload once, as a stream.
 	EnsureImage(ctx context.Context, image Image, open func() (Payload, error)) error
-	// DeleteImage removes an image; one that is gone is no error.
+	// DeleteImage deletes an image. It succeeds if the image does not exist.
 	DeleteImage(ctx context.Context, imageID string) error
 
-	// CreateVM makes a stopped VM; it returns the present one when the id exists.
+	// CreateVM creates a stopped VM. If a VM with that ID exists, CreateVM returns it.
 	CreateVM(ctx context.Context, spec VMSpec) (VM, error)
-	// VM looks a VM up by our id; ErrNotFound if the host has none.
+	// VM returns the VM with our ID, or ErrNotFound.
 	VM(ctx context.Context, id string) (VM, error)
-	// VMs lists all VMs that are ours on this host, whatever store made them.
+	// VMs lists all VMs of Pleiad on this host, including those of other installations.
 	VMs(ctx context.Context) ([]VM, error)
-	// StartVM starts a VM, or has a suspended one go on; a running one is no error.
+	// StartVM starts a stopped VM or resumes a suspended one. It succeeds if the VM is running.
 	StartVM(ctx context.Context, id string) error
-	// ResizeVM gives a stopped VM as many CPUs and as much memory as CreateVM would of
-	// these resources; its disks stay as they are. ErrNotFound if there is no such VM.
+	// ResizeVM changes the CPUs and the memory of a stopped VM, but not its disks. It returns
+	// ErrNotFound if the VM does not exist.
 	ResizeVM(ctx context.Context, id string, resources model.Capacity) error
-	// SuspendVM has a running VM stand still, its memory kept; a suspended one is no
-	// error, and one that is stopped stays so.
+	// SuspendVM suspends a running VM and keeps its memory. It does nothing if the VM is
+	// suspended or stopped.
 	SuspendVM(ctx context.Context, id string) error
-	// StopVM stops a VM, by force once the grace period (seconds) is over; a stopped one is no error.
+	// StopVM shuts a VM down, and stops it by force after the grace period. It succeeds if
+	// the VM is stopped.
 	StopVM(ctx context.Context, id string, graceSeconds int) error
-	// DeleteVM removes a VM, running or not, and the disks it was made with; one that is
-	// gone is no error. Disks that were attached to it stay.
+	// DeleteVM deletes a VM, even a running one, with the disks that it was created with. It
+	// keeps disks that were attached later. It succeeds if the VM does not exist.
 	DeleteVM(ctx context.Context, id string) error
-	// ExportVM writes a stopped VM's root disk as a file that an image can be made of:
-	// EnsureImage takes it as the one part of its format.
+	// ExportVM writes the root disk of a stopped VM as an image file, which EnsureImage
+	// accepts as the only part of a payload.
 	ExportVM(ctx context.Context, id string, w io.Writer) error
-	// ConsoleTail returns the last bytes of the VM's console, at most max.
+	// ConsoleTail returns the end of the VM's console output, at most max bytes.
 	ConsoleTail(ctx context.Context, id string, max int) (string, error)
 
-	// CreateDisk makes an empty disk that outlives VMs; one of that id is no error.
+	// CreateDisk creates an empty persistent disk. It succeeds if a disk with that ID exists.
 	CreateDisk(ctx context.Context, spec DiskSpec) error
-	// Disks lists all such disks that are ours on this host, whatever store made them.
+	// Disks lists all persistent disks of Pleiad on this host, including those of other
+	// installations.
 	Disks(ctx context.Context) ([]Disk, error)
-	// AttachDisk gives a VM, running or not, a disk on the same host, which appears inside at
-	// once; one that it has there is no error. A disk that another VM has is refused.
-	// ErrNotFound if there is no such VM or disk.
+	// AttachDisk attaches a disk to a VM on the same host. A running VM sees it immediately.
+	// It succeeds if the disk is already attached to this VM, fails if it is attached to
+	// another one, and returns ErrNotFound if the VM or the disk does not exist.
 	AttachDisk(ctx context.Context, vmID string, at DiskAt) error
-	// DetachDisk takes a disk away from a VM; one that it does not have is no error, nor
-	// is a VM that is gone.
+	// DetachDisk detaches a disk from a VM. It succeeds if the disk is not attached, or if
+	// the VM does not exist.
 	DetachDisk(ctx context.Context, vmID, diskID string) error
-	// ExportDisk writes what is on a disk, for ImportDisk on another host of the same
-	// sort. A disk that a VM has is refused.
+	// ExportDisk writes the content of a disk for ImportDisk on another host with the same
+	// driver. It fails if the disk is attached.
 	ExportDisk(ctx context.Context, id string, w io.Writer) error
-	// ImportDisk makes a disk with what was on another. Reading must fail if
-	// that is cut off, as a host may take a part for the whole; then nothing is left.
+	// ImportDisk creates a disk with exported content. r must return an error if the content
+	// is incomplete, because the host may not notice it. ImportDisk then leaves no disk.
 	ImportDisk(ctx context.Context, spec DiskSpec, r io.Reader) error
-	// DeleteDisk removes a disk that no VM has; one that is gone is no error.
+	// DeleteDisk deletes a disk that is not attached. It succeeds if the disk does not exist.
 	DeleteDisk(ctx context.Context, id string) error
 
 	// Close ends the session with the host.
 	Close() error
 }
 
-// Discs is what Drivers have, too, whose VMs have a drive for discs.
+// Discs is implemented by Drivers whose VMs have a drive for discs.
 type Discs interface {
-	// AttachISO puts a disc into a VM's drive, in place of one that is in it.
+	// AttachISO inserts a disc into a VM's drive and ejects the previous one.
 	AttachISO(ctx context.Context, vmID string, iso model.ISO, r io.Reader) error
-	// DetachISO takes the disc out; an empty drive is no error.
+	// DetachISO ejects the disc. It succeeds if the drive is empty.
 	DetachISO(ctx context.Context, vmID string) error
 }
 
-// Screens is what Drivers have, too, whose VMs have a screen.
+// Screens is implemented by Drivers whose VMs have a screen.
 type Screens interface {
-	// ConsoleTicket lets somebody see the screen of a running VM.
+	// ConsoleTicket returns a ticket that gives access to the screen of a running VM.
 	ConsoleTicket(ctx context.Context, vmID string) (model.ConsoleTicket, error)
 }
 
-// Image names what EnsureImage provides.
+// Image identifies an image for EnsureImage.
 type Image struct {
 	ID string
-	// Name for people who look at the host.
+	// Name is shown to the host's operator.
 	Name string
-	// SHA256 of the uploaded file, hexadecimal.
+	// SHA256 is the checksum of the uploaded file, hexadecimal.
 	SHA256 string
 }
 
-// Payload is an image's parts in a format the driver knows: for LXD, the
-// metadata tarball and the squashfs. Closing it closes the parts.
+// Payload has the parts of an image, such as the metadata tarball and the squashfs for LXD.
 type Payload struct {
-	// Parts by format name, e.g. "lxd-metadata", "lxd-squashfs".
+	// Parts are found by the name of their format, such as "lxd-squashfs".
 	Parts map[string]Part
+	// Close closes all parts. It may be nil.
 	Close func() error
 }
 
@@ -124,56 +126,56 @@ type Part struct {
 	Size   int64
 }
 
-// VMSpec is a VM to make.
+// VMSpec describes a VM to create.
 type VMSpec struct {
-	// ID is ours, a UUID; drivers derive names from it.
+	// ID is our ID, a UUID. Drivers derive the name on the host from it.
 	ID string
-	// Name is the host name inside, and shown on the host where it allows.
+	// Name is the host name in the VM. Hosts that support it also show it to the operator.
 	Name    string
 	ImageID string
-	// Resources to give: at most so many CPUs and so much memory; Disk is the root disk's size, 0 for the image's own.
+	// Resources limits CPU and memory, and has the size of the root disk, 0 for the image's own.
 	Resources model.Capacity
 	Datastore string
 	Networks  []model.VMNetwork
-	// UserData is a cloud-config document for the datasource of the image.
+	// UserData is a cloud-config document.
 	UserData []byte
-	// Node says that the VM is a cluster node: it runs containers itself and gets what that needs.
+	// Node marks a cluster node, which needs the permissions to run containers.
 	Node bool
-	// Owner identifies the installation whose VM this is, for sweeps of orphans.
+	// Owner is the ID of our installation, which identifies its orphaned VMs.
 	Owner string
-	// Tags are shown on the host for people, e.g. cluster and role.
+	// Tags are shown to the host's operator, such as the cluster and the role.
 	Tags map[string]string
-	// Environment is what the first process inside finds in its own.
+	// Environment has the environment variables of the first process in the VM.
 	Environment map[string]string
-	// Disks are made with the VM, and are gone with it.
+	// Disks are created and deleted with the VM.
 	Disks []DiskAt
 }
 
-// DiskSpec is a disk to make.
+// DiskSpec describes a disk to create.
 type DiskSpec struct {
-	// ID is ours, a UUID; drivers derive names from it.
+	// ID is our ID, a UUID. Drivers derive the name on the host from it.
 	ID string
-	// Name for people who look at the host.
+	// Name is shown to the host's operator.
 	Name string
 	// Size in bytes.
 	Size      int64
 	Datastore string
-	// Owner identifies the installation whose disk this is, for sweeps of orphans.
+	// Owner is the ID of our installation, which identifies its orphaned disks.
 	Owner string
 }
 
-// DiskAt is a disk where a VM has it.
+// DiskAt is a disk and its place in a VM.
 type DiskAt struct {
 	DiskSpec
-	// Path is where a system container finds it; a VM of its own kernel gets a device.
+	// Path is the mount point in a system container. VMs with their own kernel get a device instead.
 	Path string
 }
 
-// Disk is a disk as the host has it.
+// Disk is the state of a persistent disk on the host.
 type Disk struct {
 	ID    string
 	Owner string
-	// VMs are the ids of those that have it.
+	// VMs has the IDs of the VMs that the disk is attached to.
 	VMs []string
 }
 
@@ -188,40 +190,67 @@ const (
 	Other     PowerState = "other" // starting, failed
 )
 
-// VM is a VM as the host has it.
+// VM is the state of a VM on the host.
 type VM struct {
 	ID    string
 	Name  string
 	Owner string
 	Power PowerState
-	// Addresses are those the host knows of the VM, without loopback and link-local.
+	// Addresses are the VM's addresses that the host knows, except loopback and link-local ones.
 	Addresses []string
 }
 
-// Target says how to reach a host.
+// Target has the address and the credentials of a host.
 type Target struct {
+	// Name is what errors call the host. It is optional.
+	Name string
 	// Address is a name or IP address with optional port, or unix:PATH.
 	Address string
-	// Fingerprint is the SHA-256 of the host's certificate to insist on; empty accepts
-	// the first and Connection tells which it was.
+	// Fingerprint is the expected SHA-256 of the host's certificate. If it is empty, Connect
+	// accepts any certificate and returns its fingerprint.
 	Fingerprint string
-	// Certificate and Key are ours, PEM, for hosts that authenticate clients so.
+	// Certificate and Key are our client certificate, PEM.
 	Certificate, Key []byte
 	Username         string
-	// Password is a password, or a trust token the host gave out.
+	// Password is a password, or a trust token that the host issued.
 	Password string
 	Metadata map[string]string
 }
 
-// Connector connects to hosts of one sort.
+// Description tells callers what they need to know about a hypervisor before they
+// connect to one of its hosts, so that none of them compares the names of drivers.
+type Description struct {
+	// ImageFormats are the payload formats that hosts accept, such as "lxd-squashfs".
+	// Nil means any format.
+	ImageFormats []string
+	// OneTimePassword means that Target.Password is only needed until the host trusts
+	// our certificate, so that it must not be stored afterwards.
+	OneTimePassword bool
+	// Default selects this driver for hosts that are registered without naming one.
+	Default bool
+}
+
+// Connector connects to the hosts of one hypervisor.
 type Connector interface {
-	// Connect authenticates, joining the host's trust with Target.Password where
-	// that is needed. It returns the fingerprint of the certificate seen.
+	// Describe returns the properties common to all hosts of this hypervisor. It does no I/O.
+	Describe() Description
+	// Connect opens an authenticated session. It uses Target.Password if the host does not
+	// trust our certificate yet. It returns the fingerprint of the host's certificate.
 	Connect(ctx context.Context, t Target) (d Driver, fingerprint string, err error)
 }
 
-// Connectors by driver name: lxd, sim, ….
+// Connectors has the available drivers by name, such as "lxd".
 type Connectors map[string]Connector
 
 // Names returns the drivers' names, sorted.
 func (c Connectors) Names() []string { return slices.Sorted(maps.Keys(c)) }
+
+// Default returns the name of the default driver, or "" if there is none.
+func (c Connectors) Default() string {
+	for _, name := range c.Names() {
+		if c[name].Describe().Default {
+			return name
+		}
+	}
+	return ""
+}

@@ -18,7 +18,8 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// magics are how files begin that are images as they are, by format.
+// magics are the first bytes of files that are a hypervisor's image rather than an
+// archive of ours.
 var magics = []struct {
 	bytes  string
 	format archive.Format
@@ -31,8 +32,8 @@ var magics = []struct {
 
 const longestMagic = 6
 
-// bareFormat is the format of a file that begins so; empty if it is none that is an
-// image by itself.
+// bareFormat returns the format of a hypervisor's image by its first bytes, or ""
+// for other files.
 func bareFormat(head []byte) archive.Format {
 	for _, m := range magics {
 		if bytes.HasPrefix(head, []byte(m.bytes)) {
@@ -42,7 +43,7 @@ func bareFormat(head []byte) archive.Format {
 	return ""
 }
 
-// saveBare stores a file that is an image as it is, as one payload.
+// saveBare stores a hypervisor's image as an archive with a single payload.
 func (s *Store) saveBare(ctx context.Context, id string, format archive.Format, r io.Reader) (_ *File, err error) {
 	const name = "image"
 	tmp := filepath.Join(s.dir, partial+id)
@@ -74,8 +75,8 @@ func (s *Store) saveBare(ctx context.Context, id string, format archive.Format, 
 	return f, s.keep(tmp, id, f)
 }
 
-// check reads as far into a file as it takes to see that it may be what its first
-// bytes say. What is packed by other means than gzip, only a host can tell.
+// check looks for the metadata of an LXD image, to reject other compressed files. It can only
+// read gzip; other formats are left for the host to validate.
 func check(file io.ReadSeeker, format archive.Format) error {
 	if _, err := file.Seek(0, io.SeekStart); err != nil || format != archive.LXDUnified {
 		return err
@@ -87,7 +88,7 @@ func check(file io.ReadSeeker, format archive.Format) error {
 	if err != nil {
 		return notLXD(err)
 	}
-	const first = 16 // metadata.yaml is among the first entries, but need not be the very first
+	const first = 16 // metadata.yaml is one of the first entries
 	entries := tar.NewReader(unpacked)
 	for range first {
 		h, err := entries.Next()
@@ -98,15 +99,15 @@ func check(file io.ReadSeeker, format archive.Format) error {
 			return nil
 		}
 	}
-	return notLXD(errors.New("it has no metadata.yaml"))
+	return notLXD(errors.New("metadata.yaml not found"))
 }
 
 func notLXD(err error) error {
-	return model.Errorf(model.CodeUnsupportedImageFileType, "the file is packed by gzip, but is no LXD image: %v", err).
-		WithAction("upload what \"lxc image export\" writes, or a file made by 'pleiad image build'")
+	return model.Errorf(model.CodeUnsupportedImageFileType, "the file is compressed with gzip, but is not an LXD image: %v", err).
+		WithAction("upload a file written by 'lxc image export' or 'pleiad image build'")
 }
 
-// contextReader ends with a context.
+// contextReader returns an error when its context is done.
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader
@@ -114,7 +115,7 @@ type contextReader struct {
 
 func (c contextReader) Read(p []byte) (int, error) {
 	if err := c.ctx.Err(); err != nil {
-		return 0, fmt.Errorf("the upload ended: %w", err)
+		return 0, fmt.Errorf("upload cancelled: %w", err)
 	}
 	return c.r.Read(p)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// packed is a tar file, packed by gzip, of empty files of these names.
-func packed(t testing.TB, names ...string) []byte {
+// compressedTar returns a tar with empty files of the given names, compressed with gzip.
+func compressedTar(t testing.TB, names ...string) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
@@ -30,14 +30,14 @@ func packed(t testing.TB, names ...string) []byte {
 	return out.Bytes()
 }
 
-// Files that hypervisors know as images are taken as they are.
+// TestSaveBare uploads images of hypervisors and copies them to another store.
 func TestSaveBare(t *testing.T) {
 	from, to := open(t, t.TempDir()), open(t, t.TempDir())
 	for name, tt := range map[string]struct {
 		file   []byte
 		format archive.Format
 	}{
-		"lxd":    {packed(t, "rootfs", "metadata.yaml"), archive.LXDUnified},
+		"lxd":    {compressedTar(t, "rootfs", "metadata.yaml"), archive.LXDUnified},
 		"lxd xz": {append([]byte("\xfd7zXZ\x00"), make([]byte, 100)...), archive.LXDUnified},
 		"qcow2":  {append([]byte("QFI\xfb"), make([]byte, 100)...), archive.QCOW2},
 	} {
@@ -47,7 +47,7 @@ func TestSaveBare(t *testing.T) {
 				t.Fatal(err)
 			}
 			if f.Size != int64(len(tt.file)) || f.Manifest.Kind != archive.Plain {
-				t.Errorf("%+v", f)
+				t.Errorf("got %+v, want %d bytes of kind %s", f, len(tt.file), archive.Plain)
 			}
 			var out bytes.Buffer
 			if err := from.Export(name, &out); err != nil {
@@ -62,20 +62,20 @@ func TestSaveBare(t *testing.T) {
 			}
 			defer file.Close()
 			if got, err := io.ReadAll(file); err != nil || !bytes.Equal(got, tt.file) {
-				t.Errorf("%d bytes, %v; want %d", len(got), err, len(tt.file))
+				t.Errorf("got %d bytes, %v, want the %d uploaded ones", len(got), err, len(tt.file))
 			}
 		})
 	}
-	whole := packed(t, "rootfs", "metadata.yaml")
+	whole := compressedTar(t, "rootfs", "metadata.yaml")
 	for name, file := range map[string][]byte{
-		"no image": packed(t, "holiday.jpg"), "cut off": whole[:len(whole)/2], "empty": nil, "text": []byte("hello, this is no image"),
+		"other tar": compressedTar(t, "holiday.jpg"), "truncated": whole[:len(whole)/2], "empty": nil, "text": []byte("hello, this is not an image"),
 	} {
 		_, err := from.Save(t.Context(), "bad", bytes.NewReader(file))
 		if !errors.Is(err, model.ErrorOf(model.CodeUnsupportedImageFileType)) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got error %v, want %s", name, err, model.CodeUnsupportedImageFileType)
 		}
 		if _, err := from.Describe("bad"); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("%s: it is stored: %v", name, err)
+			t.Errorf("%s: the rejected file was stored (%v)", name, err)
 		}
 	}
 }

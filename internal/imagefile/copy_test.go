@@ -13,12 +13,12 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// A copy from one store to another is the same image, whatever its upload was
-// packed by; one that is damaged or cut off is none.
+// TestExportAndImport copies an image between stores. Damaged and truncated copies
+// are rejected.
 func TestExportAndImport(t *testing.T) {
 	dir := t.TempDir()
 	from, to := open(t, dir), open(t, t.TempDir())
-	padded := append(upload(t), make([]byte, 1<<16)...) // as other programs pack
+	padded := append(upload(t), make([]byte, 1<<16)...) // other tar programs add padding
 	f, err := from.Save(t.Context(), "a", bytes.NewReader(padded))
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func TestExportAndImport(t *testing.T) {
 	}
 	got, err := to.Describe("a")
 	if err != nil || got.Size != f.Size || got.SHA256 != f.SHA256 {
-		t.Errorf("%+v, %v; want %+v", got, err, f)
+		t.Errorf("got %+v, %v, want %+v", got, err, f)
 	}
 	for _, format := range []archive.Format{archive.LXDMetadata, archive.LXDSquashfs} {
 		one, err1 := from.OpenPayload("a", format)
@@ -52,7 +52,7 @@ func TestExportAndImport(t *testing.T) {
 	whole := export()
 	err = to.Import(t.Context(), "cut", f.Size, f.SHA256, iotest.TimeoutReader(bytes.NewReader(whole[:len(whole)/2])))
 	if _, derr := to.Describe("cut"); err == nil || !errors.Is(derr, fs.ErrNotExist) {
-		t.Errorf("half an image: %v, %v", err, derr)
+		t.Errorf("truncated image: got errors %v from Import and %v from Describe", err, derr)
 	}
 	p, _ := f.Manifest.Payload(archive.LXDSquashfs)
 	if err := os.WriteFile(filepath.Join(dir, "a", filepath.FromSlash(p.Path)), make([]byte, p.Size), 0o600); err != nil {
@@ -60,14 +60,14 @@ func TestExportAndImport(t *testing.T) {
 	}
 	err = to.Import(t.Context(), "damaged", f.Size, f.SHA256, bytes.NewReader(export()))
 	if _, derr := to.Describe("damaged"); !errors.Is(err, model.ErrorOf(model.CodeImageUploadError)) || !errors.Is(derr, fs.ErrNotExist) {
-		t.Errorf("a damaged image: %v, %v", err, derr)
+		t.Errorf("damaged image: got errors %v from Import and %v from Describe", err, derr)
 	}
 	if err := from.Export("none", &bytes.Buffer{}); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("an image that is not there: %v", err)
+		t.Errorf("missing image: got error %v, want fs.ErrNotExist", err)
 	}
 }
 
-// compare returns an error unless both files have the same content.
+// compare returns an error if the contents of the files differ.
 func compare(a, b *os.File) error {
 	var x, y bytes.Buffer
 	_, err1 := x.ReadFrom(a)

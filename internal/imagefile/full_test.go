@@ -10,17 +10,18 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestDiskFull uploads to a disk that is too small, and to one that fills up on the way.
+// TestDiskFull uploads to a disk that is too small, and to one that fills up during
+// the upload.
 func TestDiskFull(t *testing.T) {
 	b := upload(t)
 	for name, options := range map[string]string{
 		"too small for the image": "size=16k",
-		"full before its end":     "size=1m,nr_inodes=4", // the second payload finds no inode
+		"full during the upload":  "size=1m,nr_inodes=4", // no inode left for the second payload
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, options); errors.Is(err, syscall.EPERM) {
-				t.Skip("needs the right to mount a small disk")
+				t.Skip("not allowed to mount a small disk")
 			} else if err != nil {
 				t.Fatal(err)
 			}
@@ -31,7 +32,7 @@ func TestDiskFull(t *testing.T) {
 				t.Errorf("got %v, want StorageFull", err)
 			}
 			if left, _ := os.ReadDir(dir); len(left) != 0 {
-				t.Errorf("left behind: %v", left)
+				t.Errorf("files not removed: %v", left)
 			}
 		})
 	}

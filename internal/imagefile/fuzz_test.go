@@ -9,8 +9,8 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// FuzzDescribe reads any description of a stored image. Whatever it says, no
-// file is opened that is not the image's.
+// FuzzDescribe reads arbitrary descriptions of a stored image. They must never make
+// the store open a file outside the image's directory.
 func FuzzDescribe(f *testing.F) {
 	for _, path := range []string{"lxd/rootfs.squashfs", "../secret"} {
 		f.Add([]byte(`{"size":1,"sha256":"ab","manifest":{"formatVersion":1,"kind":"KUBERNETES","version":"v1.2.3","architecture":"amd64",` +
@@ -35,7 +35,7 @@ func FuzzDescribe(f *testing.F) {
 		}
 		if _, err := s.Describe("1"); err != nil {
 			if !strings.Contains(err.Error(), "image 1") {
-				t.Errorf("%v does not name the image", err)
+				t.Errorf("error %q does not contain the image's id", err)
 			}
 			return
 		}
@@ -45,7 +45,7 @@ func FuzzDescribe(f *testing.F) {
 		}
 		defer file.Close()
 		if !strings.HasPrefix(file.Name(), filepath.Join(dir, "images", "1")+"/") {
-			t.Errorf("opened %s", file.Name())
+			t.Errorf("opened %s, which is outside the image's directory", file.Name())
 		}
 	})
 }

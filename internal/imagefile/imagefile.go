@@ -1,14 +1,14 @@
-// Package imagefile keeps the files of uploaded images in a directory of the
-// server: each image's payloads, ready to be streamed to hosts.
+// Package imagefile stores the files of uploaded images in a directory of the
+// server. The payloads of each image are extracted, ready for streaming to hosts.
 //
-// An upload is streamed to disk and checked as it comes; it appears under its
-// id only when it is whole and synced, by a rename. What a crash left of an
-// upload or of a deletion is removed when the directory is opened again; an
-// image that was stored and then not recorded, by Prune.
+// An upload is written to a temporary directory and verified on the way. When it is
+// complete and synced to disk, it is renamed to its id. Open removes incomplete
+// uploads and deletions after a crash. Prune removes images that were stored but not
+// recorded.
 //
-// Export and Import take an image from one server's Store to another's.
+// Export and Import copy an image from the Store of one server to that of another.
 //
-// A Store is safe for concurrent use; the caller gives each upload an id of its own.
+// A Store is safe for concurrent use if each upload has a unique id.
 package imagefile
 
 import (
@@ -27,18 +27,19 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// Store keeps images below a directory.
+// Store stores images below a directory.
 type Store struct {
 	dir string
 }
 
 // File describes a stored image.
 type File struct {
-	// Size and SHA256 (hexadecimal) are those of the uploaded file.
+	// Size and SHA256 (hexadecimal) describe the uploaded file.
 	Size     int64             `json:"size"`
 	SHA256   string            `json:"sha256"`
 	Manifest *archive.Manifest `json:"manifest"`
@@ -49,8 +50,8 @@ const (
 	partial    = ".partial-"
 )
 
-// Open opens the directory, creating it (mode 0700) if need be, and removes
-// what unfinished uploads and deletions left there.
+// Open opens the directory, or creates it with mode 0700, and removes incomplete
+// uploads and deletions.
 func Open(dir string) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open image directory: %w", err)
@@ -69,9 +70,9 @@ func Open(dir string) (*Store, error) {
 	return &Store{dir}, nil
 }
 
-// Prune deletes the images whose ids known refuses, and returns their ids, also
-// with an error. It must not run beside Save: an image that was just saved may
-// not be known yet. What is not an image of ours stays.
+// Prune deletes the images that are not known and returns their ids, even if it also
+// returns an error. It must not run concurrently with Save, because a new image may
+// not be known yet. Files that are not images stay.
 func (s *Store) Prune(known func(id string) bool) (pruned []string, err error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -93,11 +94,11 @@ func (s *Store) Prune(known func(id string) bool) (pruned []string, err error) {
 	return pruned, nil
 }
 
-// Save stores the image read from r under id: an archive of ours, or a file that
-// hypervisors know as an image, see bareFormat. Errors are *model.Error with codes
-// UnsupportedImageFileType, ImageUploadError or StorageFull where the cause is
-// the upload or the disk; nothing is left then. When Save returns nil, the image
-// outlives a crash of the machine.
+// Save stores the image read from r under id. The image can be a node image archive
+// or a file that a hypervisor accepts as it is (see bareFormat). If the file or the
+// disk is the cause of a failure, the error is a *model.Error with code
+// UnsupportedImageFileType, ImageUploadError or StorageFull. After success, the image
+// is synced to disk.
 func (s *Store) Save(ctx context.Context, id string, r io.Reader) (*File, error) {
 	head := bufio.NewReader(r)
 	magic, err := head.Peek(longestMagic)
@@ -110,15 +111,15 @@ func (s *Store) Save(ctx context.Context, id string, r io.Reader) (*File, error)
 	return s.save(ctx, id, head, nil)
 }
 
-// Import stores what another Store exports of an image, whose upload had that
-// size and digest. Each payload must have the digest that it had when it was
-// uploaded. Else it is as Save.
+// Import stores an image that another Store exports and verifies its payloads. size
+// and sha256 describe the file that the user uploaded there. Errors are as for Save.
 func (s *Store) Import(ctx context.Context, id string, size int64, sha256 string, r io.Reader) error {
 	_, err := s.save(ctx, id, r, &File{Size: size, SHA256: sha256})
 	return err
 }
 
-// Export writes an image for Import; fs.ErrNotExist if there is none.
+// Export writes an image for Import. If the image does not exist, it returns
+// fs.ErrNotExist.
 func (s *Store) Export(id string, w io.Writer) error {
 	f, err := s.Describe(id)
 	if err != nil {
@@ -148,27 +149,27 @@ func (s *Store) save(ctx context.Context, id string, r io.Reader, uploaded *File
 	if err := a.Extract(ctx, tmp); err != nil {
 		return nil, uploadError(err)
 	}
-	// The digest is of the whole upload, so what follows the archive's end (padding) is read too.
+	// Read the padding after the archive too, because the digest covers the whole upload.
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return nil, uploadError(err)
 	}
 	f := &File{Size: in.n, SHA256: hex.EncodeToString(in.sum.Sum(nil)), Manifest: a.Manifest()}
 	if uploaded != nil {
-		// An upload may have been packed by another hand: what counts are its
-		// payloads, and those were checked as they were extracted.
+		// The exported archive can differ from the user's upload, for example in its
+		// padding. Extract has verified the payloads.
 		f.Size, f.SHA256 = uploaded.Size, uploaded.SHA256
 	}
 	return f, s.keep(tmp, id, f)
 }
 
-// keep gives the files of an image their place.
+// keep writes the description of an image and moves its files from tmp to id.
 func (s *Store) keep(tmp, id string, f *File) error {
 	b, err := json.Marshal(f)
 	if err != nil {
 		return fmt.Errorf("describe image: %w", err)
 	}
 	if err := os.WriteFile(filepath.Join(tmp, descriptor), b, 0o600); err != nil {
-		return storageError("write the image's description", err)
+		return storageError("write the description of the image", err)
 	}
 	if err := syncTree(tmp); err != nil {
 		return storageError("store the image", err)
@@ -176,49 +177,41 @@ func (s *Store) keep(tmp, id string, f *File) error {
 	if err := os.Rename(tmp, filepath.Join(s.dir, id)); err != nil {
 		return storageError("store the image", err)
 	}
-	if err := syncFile(s.dir); err != nil {
+	if err := atomicfile.Sync(s.dir); err != nil {
 		return errors.Join(storageError("store the image", err), s.Delete(id))
 	}
 	return nil
 }
 
-// syncTree brings a directory and all below it to the disk. The payloads are
-// there already; what is left are small files and the names of all.
+// syncTree syncs a directory and everything below it to disk. The payloads have been
+// synced before, so this is fast.
 func syncTree(dir string) error {
 	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		return syncFile(path)
+		return atomicfile.Sync(path)
 	})
 }
 
-// syncFile brings a file, or a directory's entries, to the disk.
-func syncFile(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
-}
-
-// checkSpace refuses an upload that the disk cannot take, with a tenth of the
-// size to spare, before it is received rather than at its end.
+// checkSpace returns an error if the disk has no space for an upload of this size
+// plus 10%, so that a large upload fails at its start.
 func (s *Store) checkSpace(size int64) error {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(s.dir, &st); err != nil {
-		return fmt.Errorf("look at the image directory: %w", err)
+		return fmt.Errorf("get the free space of the image directory: %w", err)
 	}
 	free := int64(st.Bavail) * st.Bsize
 	if need := size + size/10; need > free {
 		return model.Errorf(model.CodeStorageFull,
-			"the image has %d MB, and the server's disk has %d MB free", need>>20, free>>20).
-			WithAction("free space in the server's data directory, or delete images that are not used")
+			"not enough disk space on the server: the image needs %d MiB, %d MiB are free", need>>20, free>>20).
+			WithAction("delete unused images, or free space in the server's data directory")
 	}
 	return nil
 }
 
-// Describe returns the description of a stored image; fs.ErrNotExist if there is none.
+// Describe returns the description of a stored image. If the image does not exist, it
+// returns fs.ErrNotExist.
 func (s *Store) Describe(id string) (*File, error) {
 	b, err := os.ReadFile(filepath.Join(s.dir, id, descriptor))
 	if err != nil {
@@ -229,7 +222,7 @@ func (s *Store) Describe(id string) (*File, error) {
 		return nil, fmt.Errorf("read image %s: %w", id, err)
 	}
 	if f.Manifest == nil {
-		return nil, fmt.Errorf("read image %s: its description has no manifest", id)
+		return nil, fmt.Errorf("read image %s: the description has no manifest", id)
 	}
 	if err := f.Manifest.Validate(); err != nil {
 		return nil, fmt.Errorf("read image %s: %w", id, err)
@@ -237,8 +230,8 @@ func (s *Store) Describe(id string) (*File, error) {
 	return &f, nil
 }
 
-// OpenPayload opens the payload of one format; fs.ErrNotExist if the image has
-// none. The caller closes it.
+// OpenPayload opens the payload with the given format. If the image has none, it
+// returns fs.ErrNotExist. The caller must close the file.
 func (s *Store) OpenPayload(id string, format archive.Format) (*os.File, error) {
 	f, err := s.Describe(id)
 	if err != nil {
@@ -251,8 +244,7 @@ func (s *Store) OpenPayload(id string, format archive.Format) (*os.File, error) 
 	return os.Open(filepath.Join(s.dir, id, filepath.FromSlash(p.Path)))
 }
 
-// Rename gives an image another id, under which there must be none; fs.ErrExist
-// if there is.
+// Rename changes the id of an image. If the new id is in use, it returns fs.ErrExist.
 func (s *Store) Rename(from, to string) error {
 	if _, err := os.Lstat(filepath.Join(s.dir, to)); err == nil {
 		return fmt.Errorf("rename image %s to %s: %w", from, to, fs.ErrExist)
@@ -260,16 +252,16 @@ func (s *Store) Rename(from, to string) error {
 	if err := os.Rename(filepath.Join(s.dir, from), filepath.Join(s.dir, to)); err != nil {
 		return fmt.Errorf("rename image %s: %w", from, err)
 	}
-	return syncFile(s.dir)
+	return atomicfile.Sync(s.dir)
 }
 
-// Delete removes an image; one that is gone is no error. It is gone at once:
-// what a crash leaves of it is no image, and goes when the directory is opened.
+// Delete removes an image. It is not an error if the image does not exist. The image
+// is renamed first, so that after a crash Open removes the rest.
 func (s *Store) Delete(id string) error {
-	remains := filepath.Join(s.dir, partial+id)
-	err := os.Rename(filepath.Join(s.dir, id), remains)
+	tmp := filepath.Join(s.dir, partial+id)
+	err := os.Rename(filepath.Join(s.dir, id), tmp)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		err = os.RemoveAll(remains)
+		err = os.RemoveAll(tmp)
 	}
 	if err != nil {
 		return fmt.Errorf("delete image %s: %w", id, err)
@@ -277,7 +269,7 @@ func (s *Store) Delete(id string) error {
 	return nil
 }
 
-// meter counts and sums what is read through it.
+// meter counts and hashes the bytes that are read through it.
 type meter struct {
 	r   io.Reader
 	n   int64
@@ -291,15 +283,16 @@ func (m *meter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func storageError(doing string, err error) error {
+func storageError(action string, err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return model.Errorf(model.CodeStorageFull, "the server's disk is full: it could not %s", doing).
+		return model.Errorf(model.CodeStorageFull, "cannot %s: the server's disk is full", action).
 			WithAction("free space in the server's data directory")
 	}
-	return fmt.Errorf("%s: %w", doing, err)
+	return fmt.Errorf("%s: %w", action, err)
 }
 
-// uploadError tells what is wrong with the file from what is wrong with its transfer.
+// uploadError converts errors of the uploaded file, the connection and the disk to
+// *model.Error.
 func uploadError(err error) error {
 	var known *model.Error
 	switch {
@@ -309,12 +302,12 @@ func uploadError(err error) error {
 		return storageError("receive the image", err)
 	case errors.Is(err, archive.ErrNotImage), errors.Is(err, archive.ErrUnsupported):
 		return model.Errorf(model.CodeUnsupportedImageFileType, "%v", err).
-			WithAction("upload a file made by 'pleiad image build', an LXD image of one file (a tar file with gzip, xz or zstd), or a QCOW2 disk")
+			WithAction("upload a file made by 'pleiad image build', an LXD image in one file (a tar compressed with gzip, xz or zstd), or a QCOW2 disk")
 	case errors.Is(err, archive.ErrTruncated), errors.Is(err, archive.ErrChecksum), errors.Is(err, archive.ErrInvalid):
 		return model.Errorf(model.CodeImageUploadError, "%v", err).
-			WithAction("upload the file again; build it again if that does not help")
+			WithAction("upload the file again; if that fails too, build it again")
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return model.Errorf(model.CodeImageUploadError, "the upload was cut off").WithAction("upload the file again")
+		return model.Errorf(model.CodeImageUploadError, "the upload was interrupted").WithAction("upload the file again")
 	default:
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// upload makes a small archive with an LXD image in it.
+// upload returns a small archive with an LXD image.
 func upload(t *testing.T) []byte {
 	t.Helper()
 	dir := t.TempDir()
@@ -65,7 +65,7 @@ func TestSaveAndRead(t *testing.T) {
 	if f.Size != int64(len(b)) || len(f.SHA256) != 64 {
 		t.Errorf("stored %d bytes with digest %q, want %d", f.Size, f.SHA256, len(b))
 	}
-	s = open(t, dir) // a restart keeps it
+	s = open(t, dir) // as after a restart
 	p, err := s.OpenPayload("one", archive.LXDSquashfs)
 	if err != nil {
 		t.Fatal(err)
@@ -73,10 +73,10 @@ func TestSaveAndRead(t *testing.T) {
 	defer p.Close()
 	got, err := io.ReadAll(p)
 	if err != nil || !bytes.Equal(got, bytes.Repeat([]byte("lxd/rootfs.squashfs"), 1000)) {
-		t.Errorf("payload has %d bytes, %v", len(got), err)
+		t.Errorf("payload: got %d bytes, %v, want the uploaded ones", len(got), err)
 	}
-	if _, err := s.OpenPayload("one", archive.OVA); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("missing format: %v", err)
+	if _, err := s.OpenPayload("one", archive.QCOW2); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("missing format: got error %v, want fs.ErrNotExist", err)
 	}
 	for range 2 {
 		if err := s.Delete("one"); err != nil {
@@ -84,11 +84,11 @@ func TestSaveAndRead(t *testing.T) {
 		}
 	}
 	if _, err := s.Describe("one"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("deleted image: %v", err)
+		t.Errorf("deleted image: got error %v, want fs.ErrNotExist", err)
 	}
 }
 
-func TestBadUploadLeavesNothing(t *testing.T) {
+func TestBadUpload(t *testing.T) {
 	whole := upload(t)
 	flipped := bytes.Clone(whole)
 	flipped[bytes.LastIndex(flipped, []byte("lxd/rootfs.squashfs"))] ^= 1 // in a payload, not in padding
@@ -100,7 +100,7 @@ func TestBadUploadLeavesNothing(t *testing.T) {
 		"not an image": {bytes.NewReader(bytes.Repeat([]byte("text "), 1000)), model.CodeUnsupportedImageFileType},
 		"truncated":    {bytes.NewReader(whole[:len(whole)/2]), model.CodeImageUploadError},
 		"changed":      {bytes.NewReader(flipped), model.CodeImageUploadError},
-		"cut off": {io.MultiReader(bytes.NewReader(whole[:len(whole)/2]), iotest.ErrReader(io.ErrUnexpectedEOF)),
+		"interrupted": {io.MultiReader(bytes.NewReader(whole[:len(whole)/2]), iotest.ErrReader(io.ErrUnexpectedEOF)),
 			model.CodeImageUploadError},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestBadUploadLeavesNothing(t *testing.T) {
 				t.Errorf("got %v, want %s", err, tc.code)
 			}
 			if left, _ := os.ReadDir(dir); len(left) != 0 {
-				t.Errorf("left behind: %v", left)
+				t.Errorf("files not removed: %v", left)
 			}
 		})
 	}
@@ -124,11 +124,11 @@ func TestOpenRemovesUnfinishedUploads(t *testing.T) {
 	}
 	open(t, dir)
 	if left, _ := os.ReadDir(dir); len(left) != 0 {
-		t.Errorf("left behind: %v", left)
+		t.Errorf("files not removed: %v", left)
 	}
 }
 
-// TestPrune: what a crash left between an image and its record goes, and nothing else.
+// TestPrune deletes an image that was stored but not recorded, and nothing else.
 func TestPrune(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
@@ -142,19 +142,19 @@ func TestPrune(t *testing.T) {
 	}
 	pruned, err := s.Prune(func(id string) bool { return id == "recorded" })
 	if err != nil || len(pruned) != 1 || pruned[0] != "lost" {
-		t.Errorf("pruned %v, %v", pruned, err)
+		t.Errorf("got pruned images %v, %v, want [lost]", pruned, err)
 	}
 	if _, err := s.OpenPayload("recorded", archive.LXDSquashfs); err != nil {
 		t.Error(err)
 	}
 	left, err := os.ReadDir(dir)
 	if err != nil || len(left) != 2 {
-		t.Errorf("left are %v, %v", left, err)
+		t.Errorf("got directory %v, %v, want 2 entries", left, err)
 	}
 }
 
-// TestDeletionCutOff: an image whose deletion a crash cut off is no image any more.
-func TestDeletionCutOff(t *testing.T) {
+// TestInterruptedDelete repeats a deletion that a crash interrupted.
+func TestInterruptedDelete(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	if _, err := s.Save(t.Context(), "one", bytes.NewReader(upload(t))); err != nil {
@@ -167,11 +167,11 @@ func TestDeletionCutOff(t *testing.T) {
 		t.Error(err)
 	}
 	if left, _ := os.ReadDir(dir); len(left) != 0 {
-		t.Errorf("left behind: %v", left)
+		t.Errorf("files not removed: %v", left)
 	}
 }
 
-// TestRename: an image goes by another id, unless that is another image's.
+// TestRename renames an image, but not to the id of another image.
 func TestRename(t *testing.T) {
 	s := open(t, t.TempDir())
 	for _, id := range []string{"a", "b"} {
@@ -180,13 +180,13 @@ func TestRename(t *testing.T) {
 		}
 	}
 	if err := s.Rename("a", "b"); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("over another image: %v", err)
+		t.Errorf("rename to an existing id: got error %v, want fs.ErrExist", err)
 	}
 	if err := s.Rename("a", "c"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Describe("a"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("it still has its old id: %v", err)
+		t.Errorf("old id after the rename: got error %v, want fs.ErrNotExist", err)
 	}
 	f, err := s.OpenPayload("c", archive.LXDSquashfs)
 	if err != nil {
@@ -194,6 +194,6 @@ func TestRename(t *testing.T) {
 	}
 	f.Close()
 	if err := s.Rename("a", "d"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("one that is not there: %v", err)
+		t.Errorf("rename of a missing image: got error %v, want fs.ErrNotExist", err)
 	}
 }

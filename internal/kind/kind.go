@@ -1,21 +1,19 @@
-// Package kind is the contract of a cluster kind: what a cluster type
-// (Kubernetes, Docker Swarm, …) means in code.
+// Package kind defines what a cluster type (Kubernetes, Docker Swarm, …) has to implement.
 //
-// A kind is a set of pure functions. It validates what was asked for, says
-// which nodes there must be, and, given a View of the cluster (the spec, its
-// secrets, its nodes and what they report), decides what to do next. The
-// controller carries the decision out and asks again when anything changed.
-// Decide is called often, with views that may be behind or have any subset of
-// earlier decisions carried out; it must not remember anything.
+// A kind is a set of pure functions. It validates the spec of a cluster, lists the nodes that the
+// cluster needs, and decides what to do next from a View of the cluster: the spec, its secrets, its
+// nodes and their reports. The controller carries out the decision and calls Decide again whenever
+// something changes. Decide must not keep any state: it is called often, and the view may be
+// outdated or show only a part of the previous decision carried out.
 //
-// Kinds do no I/O, read no clock (the view carries the time) and start no
-// goroutine; they may be called from many goroutines at once.
+// Kinds do no I/O, read no clock (the view has the time) and start no goroutine. They may
+// be called from several goroutines at once.
 package kind
 
 import (
 	"fmt"
 	"net/netip"
-	"sort"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -23,115 +21,122 @@ import (
 
 // Kind is a cluster type.
 type Kind interface {
-	// Type names the kind, e.g. KUBERNETES.
+	// Type returns the cluster type, e.g. KUBERNETES.
 	Type() model.ClusterType
 
-	// Flavors are those that Default names. They are made when the type is enabled,
-	// unless there are others of these names.
+	// Flavors returns the flavors that Default uses. They are created when the cluster type
+	// is enabled, unless flavors with these names exist.
 	Flavors() []model.FlavorCreateSpec
 
-	// Default fills what the spec leaves open, so that it is stored as it will be
-	// built. The caller fills the version in, from the image.
+	// Default fills in omitted fields of the spec, so that the stored spec is complete. The
+	// caller has already set the version to that of the image.
 	Default(c *model.Cluster)
 
-	// Validate refuses a spec that cannot be built, naming field and limit.
-	// Flavors, quota, capacity and addresses are checked by the caller.
+	// Validate returns an error if the cluster cannot be built as specified. The caller
+	// checks flavors, quota, capacity and addresses.
 	Validate(c *model.Cluster, image *model.NodeImage) error
 
-	// ValidateChange refuses an image, of those that Validate does not refuse, to which
-	// the nodes of a cluster cannot be changed one by one while it serves; from is the
-	// one that they have.
+	// ValidateChange returns an error if the nodes of a running cluster cannot be replaced
+	// one by one by nodes of another image. Validate has already accepted the new image.
 	ValidateChange(c *model.Cluster, from, to *model.NodeImage) error
 
-	// Nodes are the nodes the spec wants, in the order in which they are to be
-	// made; the names are unique within the cluster and stay the same.
+	// Nodes returns the nodes that the spec asks for, in the order to create them. Names
+	// are unique within the cluster and never change.
 	Nodes(c *model.Cluster) []NodeSpec
 
-	// Addresses are names of addresses the cluster needs besides its nodes',
-	// e.g. EndpointAddress.
+	// Addresses returns the names of the addresses that the cluster needs in addition to
+	// those of its nodes, e.g. EndpointAddress.
 	Addresses(c *model.Cluster) []string
 
-	// Steps are the operations, in order, of the task that makes the cluster or,
-	// when its State is RESIZING, changes it; Decision.Progress tells of each.
+	// Steps returns the operations, in order, of the task that creates the cluster or, if
+	// its State is RESIZING, changes it. Decision.Progress reports on each.
 	Steps(c *model.Cluster) []string
 
-	// Removal are the operations of the task that takes nodes away from the
-	// cluster: it then has nodes that Nodes does not name.
+	// Removal returns the operations of the task that removes nodes which are not in Nodes
+	// any more.
 	Removal(c *model.Cluster) []string
 
-	// Decide says what to do next.
+	// Decide returns what to do next.
 	Decide(v View) Decision
 
-	// Access returns the files with which a user reaches the cluster, by name,
-	// e.g. "kubeconfig"; an error while it cannot be reached yet.
+	// Access returns the files that users need to connect to the cluster, by name, e.g.
+	// "kubeconfig". It returns an error until the cluster can be reached.
 	Access(v View) (map[string][]byte, error)
 }
 
-// EndpointAddress is the address of a cluster's API that is not a node's, but
-// floats. Users may ask for a certain one.
+// ServiceProvider is a Kind whose clusters can have dedicated nodes for a service
+// (Cluster.Service), and let other clusters use them (Cluster.ProviderID). Clusters of other
+// kinds have neither.
+type ServiceProvider interface {
+	// Service returns the name of the service, e.g. "etcd".
+	Service() string
+}
+
+// EndpointAddress names the floating address of a cluster's API. It moves between nodes.
+// Users may choose it.
 const EndpointAddress = "endpoint"
 
-// NodeSpec is a node there must be.
+// NodeSpec describes a node that the cluster needs.
 type NodeSpec struct {
 	Name string
 	Role string
-	// Pool names the group of Cluster.Group.
+	// Pool is the argument for Cluster.Group that returns the node's group.
 	Pool string
-	// Number is the node's in its group.
+	// Number is the node's number in its group.
 	Number int
 	Flavor string
-	// DiskFlavor is the flavor of the root disk, may be empty.
+	// DiskFlavor is the flavor of the root disk. It may be empty.
 	DiskFlavor string
-	// SpreadBy is a label: nodes with the same one are spread over hosts, then zones.
+	// SpreadBy is a label. Nodes with the same label are spread over hosts, then over zones.
 	SpreadBy string
 }
 
-// View is what a kind decides on.
+// View is the state of a cluster that a kind bases its decision on.
 type View struct {
-	// Now is milliseconds since the Unix epoch.
+	// Now is the time in milliseconds since the Unix epoch.
 	Now     int64
 	Cluster *model.Cluster
-	// Image is what the cluster's nodes are to be made of. One that was made of another
-	// (Node.Image) is to be replaced, when that costs the cluster nothing.
+	// Image is the image that the cluster's nodes should have. Nodes with another image
+	// (Node.Image) are replaced when the cluster can spare them.
 	Image *model.NodeImage
-	// Addresses are those asked for by Kind.Addresses, by name.
+	// Addresses are the addresses requested by Kind.Addresses, by name.
 	Addresses map[string]netip.Addr
-	// Gateway, DNS and Prefix are those of the cluster's subnet.
+	// Subnet is the subnet of the cluster's nodes, with its gateway, DNS servers and address range.
 	Subnet *model.Subnet
-	// Egress is how nodes reach what is outside: what deployment and cluster say together.
+	// Egress is the outbound access of the nodes, merged from the deployment and the cluster.
 	Egress model.Egress
-	// Secrets are what was issued before, by Request.Name.
+	// Secrets are the issued secrets, by Request.Name.
 	Secrets map[string]Secret
-	// Nodes are all that are there, those being deleted included.
+	// Nodes are all existing nodes, including those being deleted.
 	Nodes []Node
-	// Etcd is the view of the cluster whose etcd nodes this one uses, too
-	// (Cluster.EtcdClusterID), with its etcd nodes alone; nil if there is none. Its
-	// own Etcd is nil.
-	Etcd *View
-	// EtcdUsers are the ids of the clusters that use the etcd nodes of this one, sorted.
-	EtcdUsers []string
+	// Provider is a view of the cluster whose service nodes this cluster uses
+	// (Cluster.ProviderID), with only these nodes. It is nil if the cluster uses none, and
+	// always nil in the view that it points to.
+	Provider *View
+	// Users are the sorted ids of the other clusters that use this cluster's service nodes.
+	Users []string
 }
 
-// Node is a node as it is.
+// Node is an existing node.
 type Node struct {
 	VM *model.VM
-	// Image is what the node was made of.
+	// Image is the image that the node was created from.
 	Image *model.NodeImage
-	// Plan is what the node was last told; nil before the first.
+	// Plan is the latest plan sent to the node, or nil.
 	Plan *plan.Plan
-	// Report is what the node last said; nil before it registered.
+	// Report is the node's latest report, or nil before the node has registered.
 	Report *plan.Report
-	// Silent is how long nothing was heard of the node, in milliseconds; before
-	// its first report, how long the VM has been started.
+	// Silent is the time since the node was last heard from or, before its first report,
+	// since its VM was started, in milliseconds.
 	Silent int64
-	// Missing is true when the VM's host says that it is not there.
+	// Missing is true if the host reports that the VM does not exist.
 	Missing bool
-	// HostSilent is true when the VM's host does not answer, or for a while did not
-	// power the VM off when it was asked to.
+	// HostSilent is true if the VM's host does not answer, or has failed for some time to
+	// power off the VM.
 	HostSilent bool
 }
 
-// Address is the node's first address; the zero Addr while it has none.
+// Address returns the node's first address, or the zero Addr if it has none.
 func (n Node) Address() netip.Addr {
 	if n.VM == nil {
 		return netip.Addr{}
@@ -144,7 +149,7 @@ func (n Node) Address() netip.Addr {
 	return netip.Addr{}
 }
 
-// NodeNamed returns the node of that name, or nil.
+// NodeNamed returns the node with this name, or nil.
 func (v View) NodeNamed(name string) *Node {
 	for i := range v.Nodes {
 		if v.Nodes[i].VM.Name == name {
@@ -154,85 +159,75 @@ func (v View) NodeNamed(name string) *Node {
 	return nil
 }
 
-// ByRole returns the nodes of a role, sorted by name.
-func (v View) ByRole(role string) []Node {
-	var out []Node
-	for _, n := range v.Nodes {
-		if n.VM.Role == role {
-			out = append(out, n)
-		}
-	}
-	sort.Slice(out, func(i, j int) bool { return out[i].VM.Name < out[j].VM.Name })
-	return out
-}
-
-// Decision is what to do next. The controller carries out what is set, in this
-// order, and asks again: Issue; Apply; Stop, Remove and Replace; all others. When Ready
-// is true and nothing else is set, what the spec asks for is there.
+// Decision is what the controller must do next. The controller applies the non-empty fields in
+// this order, and then calls Decide again: first Issue; then Apply; then Stop, Remove and
+// Replace; then all others. If only Ready is set, the cluster matches its spec.
 type Decision struct {
-	// Issue asks for keys, certificates and tokens; nothing else is carried out before they are there.
+	// Issue requests keys, certificates and tokens. Nothing else is carried out until they
+	// have been issued.
 	Issue []Request
-	// Apply gives nodes plans, by node id. Only plans that changed need be here.
+	// Apply sends plans to nodes, by node id. It needs to contain only the plans that changed.
 	Apply map[string]plan.Plan
-	// Stop names ids of nodes to power off, as far as their hosts let us: they are
-	// lost, and must not go on where another takes their place.
+	// Stop has the ids of lost nodes to power off if their hosts allow it. They must not
+	// keep running when others replace them.
 	Stop []string
-	// Remove names ids of nodes to delete.
+	// Remove has the ids of nodes to delete.
 	Remove []string
-	// Replace names nodes of Nodes for each of which another is to be made, in its
-	// group and under another number; from then on Nodes does not name them.
+	// Replace has nodes to replace. The controller adds a node with a new number to the same group
+	// and removes the old one from the spec, so that Nodes does not return it any more.
 	Replace []Replacement
-	// Forget names secrets that are of no use any more.
+	// Forget has the names of secrets that are not needed any more.
 	Forget []string
-	// EtcdDropped are those of Cluster.EtcdDropped of which nothing is left in etcd.
-	EtcdDropped []string
-	// Publish sets ExtendedProperties; an empty value removes one.
+	// ForgottenUsers are the clusters in Cluster.FormerUsers whose data has been removed from
+	// the service nodes.
+	ForgottenUsers []string
+	// Publish sets ExtendedProperties. An empty value removes a property.
 	Publish map[string]string
-	// Endpoint is where the cluster answers, once known.
+	// Endpoint is the URL of the cluster's API, once it is known.
 	Endpoint string
-	// Progress tells of each operation of Steps, by name.
+	// Progress reports on each operation in Steps, by name.
 	Progress map[string]Progress
 	// Conditions are set on the cluster.
 	Conditions []model.Condition
 	Ready      bool
-	// Failed says that the task, if there is one, cannot go on without help: the first cause.
+	// Failed is the first reason why the cluster's task cannot continue without help.
 	Failed *model.Error
 }
 
-// Replacement is a node that another is to take the place of.
+// Replacement is a node to replace.
 type Replacement struct {
 	NodeID string
-	// Why is in words, for people.
+	// Why is the reason, for users.
 	Why string
 }
 
-// Progress of one operation.
+// Progress is the progress of one operation.
 type Progress struct {
 	State model.TaskState
-	// Message says what is going on inside, e.g. "2 of 3 nodes joined".
+	// Message describes the progress in words, e.g. "2 of 3 nodes joined".
 	Message string
 	Error   *model.Error
 }
 
-// Request asks the controller to make a secret, once; the result stays the same
-// under its name until the kind asks for it under another, but for a certificate:
-// that is made anew before it ends, by View.Missing.
+// Request asks the controller to issue a secret. Each name is issued once and then stays
+// the same, except that certificates are renewed before they expire (see View.Missing).
 type Request struct {
 	Name string
 	// Exactly one of CA, Certificate, KeyPair and Token is set.
 	CA          *CARequest
 	Certificate *CertificateRequest
 	KeyPair     bool
-	// Token is a pattern of letters to fill: each 'x' becomes one of a-z0-9, every other rune stays.
+	// Token is a pattern for a random token: each 'x' is replaced by one of a-z0-9, all
+	// other characters stay.
 	Token string
 }
 
-// CARequest asks for a certificate authority of its own.
+// CARequest asks for a certificate authority.
 type CARequest struct {
 	CommonName string
 }
 
-// CertificateRequest asks for a certificate by a CA issued before.
+// CertificateRequest asks for a certificate signed by a CA that was requested before.
 type CertificateRequest struct {
 	Issuer       string
 	CommonName   string
@@ -241,27 +236,27 @@ type CertificateRequest struct {
 	IPs          []netip.Addr
 	// Server and Client are the extended key usages.
 	Server, Client bool
-	// Lasting asks for a certificate that is good for as long as its issuer's: for what
-	// reads it when it starts, and not again.
+	// Lasting requests the same lifetime as the issuer's. It is for programs that read
+	// their certificate only when they start.
 	Lasting bool
 }
 
-// Secret is what was issued: PEM certificate and PKCS #8 or SEC 1 PEM key, PEM public
-// key for a key pair, or a token.
+// Secret is an issued secret. It has a PEM certificate with a PKCS #8 or SEC 1 PEM key, or
+// a PEM key pair, or a token.
 type Secret struct {
 	Certificate []byte `json:"certificate,omitempty"`
 	Key         []byte `json:"key,omitempty"`
 	PublicKey   []byte `json:"publicKey,omitempty"`
 	Token       string `json:"token,omitempty"`
-	// Renew is when a certificate is to be made anew, in milliseconds since the Unix
-	// epoch; 0 in those of a time when none was.
+	// Renew is the time to renew a certificate, in milliseconds since the Unix epoch. It is
+	// 0 in secrets issued by versions that did not renew certificates.
 	Renew int64 `json:"renew,omitempty"`
 }
 
-// Registry is the kinds a server knows, by type.
+// Registry holds the kinds that a server supports, by type.
 type Registry map[model.ClusterType]Kind
 
-// NewRegistry makes a registry; two kinds of one type are a programming error.
+// NewRegistry returns a Registry. It panics if two kinds have the same type.
 func NewRegistry(kinds ...Kind) Registry {
 	r := Registry{}
 	for _, k := range kinds {
@@ -271,4 +266,14 @@ func NewRegistry(kinds ...Kind) Registry {
 		r[k.Type()] = k
 	}
 	return r
+}
+
+// Types returns the names of the cluster types, sorted.
+func (r Registry) Types() []string {
+	types := make([]string, 0, len(r))
+	for t := range r {
+		types = append(types, string(t))
+	}
+	slices.Sort(types)
+	return types
 }

@@ -2,8 +2,9 @@ package kind
 
 import "slices"
 
-// Missing are the requests that were not answered yet, or not for much longer. What
-// uses a certificate has to read it again by itself, or it has to be Lasting.
+// Missing returns the requests whose secret has not been issued yet, or is a certificate
+// that must be renewed. Programs that use a renewable certificate must reload it by
+// themselves; others need a Lasting one.
 func (v View) Missing(requests []Request) []Request {
 	var out []Request
 	for _, r := range requests {
@@ -14,16 +15,15 @@ func (v View) Missing(requests []Request) []Request {
 	return out
 }
 
-// Answered reports whether a request has an answer among what was issued, which is
-// good for a while yet at a time in milliseconds since the Unix epoch.
+// Answered reports whether issued contains the requested secret and it is not yet due for
+// renewal. now is in milliseconds since the Unix epoch.
 func (r Request) Answered(issued map[string]Secret, now int64) bool {
 	s, ok := issued[r.Name]
 	return ok && (r.Certificate == nil || now < s.Renew)
 }
 
-// Outdated are the names of secrets that none of these requests asks for, sorted;
-// the requests are all that the kind has, each under a name of its own, and none is
-// missing.
+// Outdated returns the sorted names of the issued secrets that are not among requests.
+// requests must be complete, without duplicate names, and none may be Missing.
 func (v View) Outdated(requests []Request) []string {
 	if len(v.Secrets) == len(requests) {
 		return nil

@@ -24,19 +24,19 @@ func TestMissingAndOutdated(t *testing.T) {
 			missing = append(missing, r.Name)
 		}
 		if !slices.Equal(missing, tt.missing) || !slices.Equal(v.Outdated(requests), tt.outdated) {
-			t.Errorf("of %v are missing %v, outdated %v", tt.have, missing, v.Outdated(requests))
+			t.Errorf("with secrets %v: got missing %v, outdated %v; want %v and %v", tt.have, missing, v.Outdated(requests), tt.missing, tt.outdated)
 		}
 	}
 }
 
-// A certificate is asked for again when it is due; nothing else is.
+// Only certificates are requested again, when they are due for renewal.
 func TestDueCertificates(t *testing.T) {
 	requests := []Request{{Name: "ca", CA: &CARequest{}}, {Name: "server", Certificate: &CertificateRequest{}}, {Name: "sa", KeyPair: true}}
 	v := View{Secrets: map[string]Secret{"ca": {}, "server": {Renew: 1000}, "sa": {}}}
 	for now, missing := range map[int64]int{999: 0, 1000: 1} {
 		v.Now = now
 		if got := v.Missing(requests); len(got) != missing || missing > 0 && got[0].Name != "server" {
-			t.Errorf("at %d are missing %v", now, got)
+			t.Errorf("at %d: got missing %v, want %d requests", now, got, missing)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package model
 
 import "slices"
 
-// Role is what a user may do with an object, by 1.2's words.
+// Role is what a user may do with an object, as in Photon 1.2.
 type Role string
 
 // Roles.
@@ -18,15 +18,14 @@ type RoleBinding struct {
 	Roles     []Role `json:"roles" minItems:"1" maxItems:"3" enum:"owner,contributor,viewer"`
 }
 
-// RoleBindingDelta gives a user or a group a role, or takes it.
+// RoleBindingDelta adds a role to a user or group, or removes it.
 type RoleBindingDelta struct {
 	Principal string `json:"principal" minLength:"1" maxLength:"255"`
 	Action    string `json:"action" enum:"ADD,REMOVE"`
 	Role      Role   `json:"role" enum:"owner,contributor,viewer"`
 }
 
-// ChangeRoles returns bindings as they are after a change. They are not shared with
-// those before.
+// ChangeRoles returns a copy of the bindings with the change applied.
 func ChangeRoles(before []RoleBinding, d RoleBindingDelta) []RoleBinding {
 	var after []RoleBinding
 	found := false

@@ -5,15 +5,13 @@ import (
 	"slices"
 )
 
-// ClusterType names a kind of cluster.
+// ClusterType names a type of cluster.
 type ClusterType string
 
 // Cluster types.
 const (
 	Kubernetes ClusterType = "KUBERNETES"
 	Swarm      ClusterType = "SWARM"
-	Mesos      ClusterType = "MESOS"
-	Nomad      ClusterType = "NOMAD"
 )
 
 // ClusterState is the state of a cluster.
@@ -29,14 +27,14 @@ const (
 	ClusterFatalError       ClusterState = "FATAL_ERROR"
 )
 
-// StrictAntiAffinity keeps nodes of one role on hosts of their own.
+// StrictAntiAffinity prevents nodes with the same role from sharing a host.
 const StrictAntiAffinity = "strict"
 
-// Limits of a cluster, in nodes.
+// MaxWorkers is the maximum number of workers in a cluster.
 const MaxWorkers = 1000
 
-// Cluster is a cluster of VMs. Spec fields are what was asked for; State, Endpoint,
-// Conditions and ExtendedProperties are what is.
+// Cluster is a cluster of VMs. State, Endpoint, Conditions and ExtendedProperties are
+// observed; the other fields are what the user asked for.
 type Cluster struct {
 	Meta
 	Type      ClusterType  `json:"type"`
@@ -46,20 +44,21 @@ type Cluster struct {
 	Version   string       `json:"version" example:"v1.37.1"`
 
 	ControlPlane NodeGroup `json:"controlPlane"`
-	// Etcd are etcd nodes of the cluster's own, if it has any. Without them, and
-	// without EtcdClusterID, etcd is on the nodes of the control plane.
-	Etcd NodeGroup `json:"etcd,omitzero"`
-	// EtcdClusterID is the cluster whose etcd nodes this one uses, too.
-	EtcdClusterID string `json:"etcdClusterId,omitempty" doc:"Cluster whose etcd nodes this one uses, too."`
-	// EtcdDropped are the ids of clusters that used this one's etcd nodes, are gone, and
-	// may have left something there.
-	EtcdDropped []string `json:"etcdDropped,omitempty"`
-	// Converged has the nodes of the control plane do the workers' work, too.
+	// Service is the group of dedicated nodes for a service that the cluster's software needs.
+	// Which service that is depends on the cluster type: for Kubernetes, it is etcd. If the
+	// group is empty and ProviderID is not set, the control plane nodes run the service.
+	Service NodeGroup `json:"etcd,omitzero"`
+	// ProviderID is the cluster whose service nodes this one uses.
+	ProviderID string `json:"etcdClusterId,omitempty" doc:"Cluster whose etcd nodes this cluster uses."`
+	// FormerUsers are the ids of deleted clusters that used this cluster's service nodes and
+	// may have left data there.
+	FormerUsers []string `json:"etcdDropped,omitempty"`
+	// Converged lets the control plane nodes run workloads.
 	Converged bool `json:"converged,omitempty"`
-	// AntiAffinity is "strict" where nodes of one role must not share a host; else they
-	// are spread as far as there are hosts.
+	// AntiAffinity is "strict" if nodes of one role must not share a host. Otherwise they
+	// are spread over as many hosts as are available.
 	AntiAffinity string `json:"antiAffinity,omitempty" enum:"strict,preferred"`
-	// Pools are the workers; WorkerCount is their sum, Photon's field.
+	// Pools are the workers. WorkerCount is their total, a field of Photon's API.
 	Pools       []Pool `json:"pools"`
 	WorkerCount int    `json:"workerCount"`
 
@@ -67,35 +66,35 @@ type Cluster struct {
 	PodCIDR            string            `json:"podCidr,omitempty"`
 	ServiceCIDR        string            `json:"serviceCidr,omitempty"`
 	ExtendedProperties map[string]string `json:"extendedProperties"`
-	// Egress is what the cluster has of its own, besides the deployment's.
-	Egress Egress `json:"egress,omitzero" doc:"How the nodes reach what is outside, besides what the deployment says."`
-	// Endpoint is where the cluster's API answers, e.g. https://100.64.10.20:6443.
+	// Egress holds the cluster's own settings, in addition to the deployment's.
+	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+	// Endpoint is the URL of the cluster's API, e.g. https://100.64.10.20:6443.
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`
 	Conditions  []Condition `json:"conditions,omitempty"`
-	// Reserved is what the cluster has taken out of its project's quota, returned when it is gone.
+	// Reserved is the part of the project's quota that the cluster uses. It is returned
+	// when the cluster is deleted.
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`
-	// ForceDrain has nodes removed without regard for disruption budgets, and for
-	// pods that nothing will make again.
+	// ForceDrain removes nodes without regard to disruption budgets and to pods that no
+	// controller would recreate.
 	ForceDrain bool `json:"forceDrain,omitempty"`
-	// TaskID is the task that is being worked on; empty when none is.
+	// TaskID is the running task, if any.
 	TaskID string `json:"taskId,omitempty"`
-	// MaintenanceTime is when somebody last asked for a look at the cluster.
-	MaintenanceTime int64 `json:"maintenanceTime,omitempty" doc:"When a look at the cluster was last asked for, milliseconds since the Unix epoch."`
+	// MaintenanceTime is when a user last requested a refresh of the cluster.
+	MaintenanceTime int64 `json:"maintenanceTime,omitempty" doc:"When a refresh of the cluster was last requested, in milliseconds since the Unix epoch."`
 }
 
-// EtcdGroup is what the group of a cluster's etcd nodes is called. No pool is.
-const EtcdGroup = "etcd"
+// ServiceGroup is the name of the group of service nodes. No pool may have this name.
+const ServiceGroup = "etcd"
 
-// Group returns a group of the cluster's nodes: a pool by its name, the control
-// plane by the empty one, etcd nodes by EtcdGroup; nil if there is none. A change of
-// it changes the cluster.
+// Group returns a pointer to a group of the cluster: the control plane for "", the
+// service nodes for ServiceGroup, otherwise the pool of that name, or nil if there is none.
 func (c *Cluster) Group(pool string) *NodeGroup {
 	switch pool {
 	case "":
 		return &c.ControlPlane
-	case EtcdGroup:
-		return &c.Etcd
+	case ServiceGroup:
+		return &c.Service
 	}
 	for i := range c.Pools {
 		if c.Pools[i].Name == pool {
@@ -105,30 +104,30 @@ func (c *Cluster) Group(pool string) *NodeGroup {
 	return nil
 }
 
-// Clone returns a copy whose groups can be changed.
+// Clone returns a copy whose node groups can be changed independently.
 func (c *Cluster) Clone() *Cluster {
 	out := *c
 	out.Pools = slices.Clone(c.Pools)
 	return &out
 }
 
-// SameNodes reports whether two versions of a cluster are to have the same nodes.
+// SameNodes reports whether both specs ask for the same nodes.
 func (c *Cluster) SameNodes(o *Cluster) bool {
-	return reflect.DeepEqual(c.ControlPlane, o.ControlPlane) && reflect.DeepEqual(c.Etcd, o.Etcd) && reflect.DeepEqual(c.Pools, o.Pools)
+	return reflect.DeepEqual(c.ControlPlane, o.ControlPlane) && reflect.DeepEqual(c.Service, o.Service) && reflect.DeepEqual(c.Pools, o.Pools)
 }
 
-// SetNodes has the cluster have the nodes of another version of it.
+// SetNodes copies the node groups of o.
 func (c *Cluster) SetNodes(o *Cluster) {
-	c.ControlPlane, c.Etcd, c.Pools, c.WorkerCount = o.ControlPlane, o.Etcd, o.Pools, o.WorkerCount
+	c.ControlPlane, c.Service, c.Pools, c.WorkerCount = o.ControlPlane, o.Service, o.Pools, o.WorkerCount
 }
 
-// NodeGroup is a number of nodes of one flavor.
+// NodeGroup is a group of nodes of the same flavor.
 type NodeGroup struct {
 	Count      int    `json:"count"`
 	Flavor     string `json:"flavor"`
 	DiskFlavor string `json:"diskFlavor,omitempty"`
-	// Numbers are those of its nodes, ascending, where they are not 0 to Count-1:
-	// a node keeps its name when others go.
+	// Numbers are the numbers of the nodes, ascending. They are omitted if they are 0 to
+	// Count-1. Nodes keep their number, and so their name, when others are removed.
 	Numbers []int `json:"numbers,omitempty"`
 }
 
@@ -150,13 +149,13 @@ func (g NodeGroup) NodeNumbers() []int {
 	return numbers
 }
 
-// Has reports whether the group has a node of that number.
+// Has reports whether the group has a node with this number.
 func (g NodeGroup) Has(number int) bool {
 	_, has := slices.BinarySearch(g.NodeNumbers(), number)
 	return has
 }
 
-// With returns the group with a node of that number.
+// With returns the group with the given node added.
 func (g NodeGroup) With(number int) NodeGroup {
 	numbers := slices.Clone(g.NodeNumbers())
 	if at, taken := slices.BinarySearch(numbers, number); !taken {
@@ -165,7 +164,7 @@ func (g NodeGroup) With(number int) NodeGroup {
 	return g.numbered(numbers)
 }
 
-// Without returns the group without the node of that number.
+// Without returns the group with the given node removed.
 func (g NodeGroup) Without(number int) NodeGroup {
 	numbers := slices.Clone(g.NodeNumbers())
 	if at, ok := slices.BinarySearch(numbers, number); ok {

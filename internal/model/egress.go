@@ -10,41 +10,41 @@ import (
 	"strings"
 )
 
-// Egress is how nodes reach what is outside of their cluster: whom they trust, by
-// which proxy they go, and where they look for container images first. A deployment
-// has one for all clusters, and a cluster one of its own besides.
+// Egress is the outbound access of nodes: additional certificate authorities, a proxy, and
+// registry mirrors. The deployment has settings for all clusters, and each cluster can add
+// its own.
 type Egress struct {
-	// TrustBundle is in one form only: PEM blocks, without anything between them.
-	TrustBundle string `json:"trustBundle,omitempty" doc:"Certificates, as PEM, that nodes and their container runtime trust besides those of the node image; at most 50, in 65536 bytes."`
-	// Proxy of a cluster takes the place of the deployment's as a whole.
-	Proxy           Proxy            `json:"proxy,omitzero" doc:"The proxy by which nodes and their container runtime go."`
-	RegistryMirrors []RegistryMirror `json:"registryMirrors,omitempty" maxItems:"20" doc:"Where container images of a registry are looked for first."`
+	// TrustBundle is normalised to PEM blocks without text between them.
+	TrustBundle string `json:"trustBundle,omitempty" doc:"PEM certificates that nodes and their container runtime trust, in addition to those of the node image. At most 50 certificates and 65536 bytes."`
+	// Proxy, if set on a cluster, completely replaces the deployment's proxy.
+	Proxy           Proxy            `json:"proxy,omitzero" doc:"Proxy of the nodes and their container runtime."`
+	RegistryMirrors []RegistryMirror `json:"registryMirrors,omitempty" maxItems:"20" doc:"Mirrors that are tried before the registry itself."`
 }
 
-// Proxy is an HTTP proxy. One without URLs is none: a cluster that has but NoProxy
-// goes without the deployment's.
+// Proxy is an HTTP proxy. A cluster that sets only NoProxy uses no proxy, not even the
+// deployment's.
 type Proxy struct {
-	HTTPProxy  string   `json:"httpProxy,omitempty" example:"http://proxy.example:3128" doc:"URL of the proxy for http, without user and password."`
-	HTTPSProxy string   `json:"httpsProxy,omitempty" doc:"URL of the proxy for https, without user and password."`
-	NoProxy    []string `json:"noProxy,omitempty" maxItems:"100" doc:"Hosts, domains (.example) and networks that are reached without the proxy; those of the cluster itself always are."`
+	HTTPProxy  string   `json:"httpProxy,omitempty" example:"http://proxy.example:3128" doc:"URL of the proxy for HTTP, without user and password."`
+	HTTPSProxy string   `json:"httpsProxy,omitempty" doc:"URL of the proxy for HTTPS, without user and password."`
+	NoProxy    []string `json:"noProxy,omitempty" maxItems:"100" doc:"Hosts, domains (.example) and networks to connect to without the proxy. The cluster's own networks are always included."`
 }
 
-// RegistryMirror says where images of one registry are looked for before they are
-// looked for there.
+// RegistryMirror lists the mirrors of a container registry. They are tried before the
+// registry.
 type RegistryMirror struct {
-	Registry  string   `json:"registry" example:"docker.io" doc:"Host, and port if it has one, as in the names of images."`
-	Endpoints []string `json:"endpoints" minItems:"1" maxItems:"10" doc:"URLs of mirrors, in order. A path is where the mirror serves the registry's API."`
+	Registry  string   `json:"registry" example:"docker.io" doc:"Host and optional port, as in image names."`
+	Endpoints []string `json:"endpoints" minItems:"1" maxItems:"10" doc:"URLs of the mirrors, in the order to try them. Include the path if the mirror does not serve the registry API at the root."`
 }
 
-// EgressUpdate changes an Egress. What is left out stays; what is empty goes.
+// EgressUpdate changes an Egress. Omitted fields stay unchanged, empty ones are cleared.
 type EgressUpdate struct {
-	TrustBundle     *string           `json:"trustBundle,omitempty" doc:"Certificates, as PEM, all that there are to be."`
-	Proxy           *Proxy            `json:"proxy,omitempty" doc:"The proxy; one without anything is none."`
-	RegistryMirrors *[]RegistryMirror `json:"registryMirrors,omitempty" maxItems:"20" doc:"All mirrors that there are to be."`
+	TrustBundle     *string           `json:"trustBundle,omitempty" doc:"PEM certificates. They replace all present ones."`
+	Proxy           *Proxy            `json:"proxy,omitempty" doc:"The proxy. An empty object removes it."`
+	RegistryMirrors *[]RegistryMirror `json:"registryMirrors,omitempty" maxItems:"20" doc:"Registry mirrors. They replace all present ones."`
 }
 
-// Limits of an Egress. Those of its texts are not in the tags as well: what breaks a
-// tag's is repeated in the error, and here that may be a private key or a password.
+// Limits of an Egress. Text limits are not in the field tags, because an error about a tag
+// repeats the value, which may be a private key or a password.
 const (
 	maxTrustBundle  = 64 << 10 // bytes
 	maxCertificates = 50
@@ -64,7 +64,7 @@ func (p Proxy) IsZero() bool {
 	return p.HTTPProxy == "" && p.HTTPSProxy == "" && len(p.NoProxy) == 0
 }
 
-// Of returns what the update makes of an Egress, checked.
+// Of applies the update to an Egress and validates the result.
 func (u EgressUpdate) Of(e Egress) (Egress, error) {
 	if u.TrustBundle != nil {
 		e.TrustBundle = *u.TrustBundle
@@ -78,8 +78,8 @@ func (u EgressUpdate) Of(e Egress) (Egress, error) {
 	return e.Checked()
 }
 
-// Checked returns an Egress as it is kept, or refuses it. What it refuses is not
-// repeated in the error: a private key or a password may be among it.
+// Checked validates an Egress and returns it in normalised form. Errors do not repeat the
+// refused value, which may contain a private key or a password.
 func (e Egress) Checked() (Egress, error) {
 	certificates, err := ParseTrustBundle(e.TrustBundle)
 	if err != nil {
@@ -110,9 +110,9 @@ func (e Egress) Checked() (Egress, error) {
 	return e, err
 }
 
-// Over is what a cluster has that has e beside the deployment's base: the
-// certificates of both, its own proxy if it has one, and of each registry first its
-// own mirrors.
+// Over merges the cluster's settings e with the deployment's: the certificates of both, the
+// cluster's proxy if it has one, and the cluster's mirrors of a registry before the
+// deployment's.
 func (e Egress) Over(base Egress) Egress {
 	if base.IsZero() {
 		return e
@@ -142,12 +142,12 @@ func (e Egress) Over(base Egress) Egress {
 	return out
 }
 
-// ParseTrustBundle returns the certificates of a bundle, each once, in their order.
-// What stands between the PEM blocks is for people, and passed over.
+// ParseTrustBundle returns the certificates of a bundle in order and without duplicates.
+// Text between the PEM blocks is ignored.
 func ParseTrustBundle(bundle string) ([]*x509.Certificate, error) {
 	if len(bundle) > maxTrustBundle {
 		return nil, Errorf(CodeInvalidEntity, "egress.trustBundle has %d bytes, at most %d are allowed", len(bundle), maxTrustBundle).
-			WithAction("leave out what the node image trusts anyway")
+			WithAction("leave out certificates that the node image already trusts")
 	}
 	certificates, err := parseCertificates(bundle)
 	if err != nil {
@@ -155,10 +155,10 @@ func ParseTrustBundle(bundle string) ([]*x509.Certificate, error) {
 	}
 	if n := len(certificates); n > maxCertificates {
 		return nil, Errorf(CodeInvalidEntity, "egress.trustBundle has %d certificates, at most %d are allowed", n, maxCertificates).
-			WithAction("leave out what the node image trusts anyway")
+			WithAction("leave out certificates that the node image already trusts")
 	}
 	if len(certificates) == 0 && strings.TrimSpace(bundle) != "" {
-		return nil, Errorf(CodeInvalidEntity, "egress.trustBundle has no certificate: it must be PEM, beginning with -----BEGIN CERTIFICATE-----")
+		return nil, Errorf(CodeInvalidEntity, "egress.trustBundle has no certificate: it must be PEM and start with -----BEGIN CERTIFICATE-----")
 	}
 	return certificates, nil
 }
@@ -174,23 +174,23 @@ func parseCertificates(bundle string) ([]*x509.Certificate, error) {
 		rest, blocks = after, blocks+1
 		switch {
 		case strings.Contains(block.Type, "PRIVATE KEY"):
-			return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: block %d is a private key, which nobody needs in order to trust", blocks).
-				WithAction("send the certificates alone, and replace a key that was sent around")
+			return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: block %d is a private key, which a trust bundle must not contain", blocks).
+				WithAction("send only the certificates, and replace the key, as it has been disclosed")
 		case block.Type != "CERTIFICATE":
-			return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: block %d is no certificate", blocks)
+			return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: block %d is not a certificate", blocks)
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: block %d is a certificate that cannot be read", blocks)
+			return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: block %d is not a valid certificate", blocks)
 		}
 		if !slices.ContainsFunc(out, c.Equal) {
 			out = append(out, c)
 		}
 	}
-	// A block that is broken is passed over by the decoder.
+	// The decoder skips malformed blocks, so count them.
 	if begun := strings.Count(bundle, "-----BEGIN"); begun != blocks {
 		return nil, Errorf(CodeInvalidEntity, "egress.trustBundle: %d of %d PEM blocks cannot be read", begun-blocks, begun).
-			WithAction("check that the file was copied as a whole")
+			WithAction("check that the file is complete")
 	}
 	return out, nil
 }
@@ -203,8 +203,8 @@ func encode(certificates []*x509.Certificate) string {
 	return b.String()
 }
 
-// What these let through needs no quotes: not in a unit of systemd, not in a
-// shell's script, not in TOML.
+// Values that match these patterns need no quoting in systemd units, shell scripts and
+// TOML.
 var (
 	hostPattern    = regexp.MustCompile(`^([a-zA-Z0-9]([a-zA-Z0-9.-]*[a-zA-Z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$`)
 	pathPattern    = regexp.MustCompile(`^[a-zA-Z0-9._~/-]*$`)
@@ -215,14 +215,14 @@ func checkURL(field, s string) error {
 	u, err := url.Parse(s)
 	switch {
 	case strings.Contains(s, "@"):
-		return Errorf(CodeInvalidEntity, "%s must not have a user and a password: nodes keep it where others can read it", field).
-			WithAction("have the proxy or mirror know the nodes by their addresses")
+		return Errorf(CodeInvalidEntity, "%s must not contain a user and a password: every process on a node could read them", field).
+			WithAction("let the proxy or mirror authorise the nodes by their addresses")
 	case len(s) > maxURL:
 		return Errorf(CodeInvalidEntity, "%s has %d characters, at most %d are allowed", field, len(s), maxURL)
 	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || !hostPattern.MatchString(u.Host):
 		return Errorf(CodeInvalidEntity, "%s must be a URL such as https://mirror.example:5000", field)
 	case strings.ContainsAny(s, "?#") || !pathPattern.MatchString(u.EscapedPath()):
-		return Errorf(CodeInvalidEntity, "%s must have nothing behind host and path", field)
+		return Errorf(CodeInvalidEntity, "%s must not have anything after the path", field)
 	}
 	return nil
 }
@@ -237,11 +237,11 @@ func checkMirrors(mirrors []RegistryMirror) ([]RegistryMirror, error) {
 		m.Registry = strings.ToLower(m.Registry)
 		switch n := len(m.Endpoints); {
 		case !hostPattern.MatchString(m.Registry) || len(m.Registry) > 255:
-			return nil, Errorf(CodeInvalidEntity, "%s[%d].registry must be a host, and a port if it has one, such as docker.io", field, i)
+			return nil, Errorf(CodeInvalidEntity, "%s[%d].registry must be a host with an optional port, such as docker.io", field, i)
 		case slices.ContainsFunc(out, func(o RegistryMirror) bool { return o.Registry == m.Registry }):
-			return nil, Errorf(CodeInvalidEntity, "%s names registry %s twice", field, m.Registry).WithAction("give all its endpoints in one place")
+			return nil, Errorf(CodeInvalidEntity, "%s has registry %s twice", field, m.Registry).WithAction("list all endpoints of a registry in one entry")
 		case n < 1 || n > maxEndpoints:
-			return nil, Errorf(CodeInvalidEntity, "%s[%d] has %d endpoints, it must have 1 to %d", field, i, n, maxEndpoints)
+			return nil, Errorf(CodeInvalidEntity, "%s[%d] has %d endpoints, must have 1 to %d", field, i, n, maxEndpoints)
 		}
 		endpoints := make([]string, 0, len(m.Endpoints))
 		for _, e := range m.Endpoints {

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Code names a class of error. The names are Photon Controller's, so that its
-// clients recognise them; those in the second group of statuses are ours.
+// Code identifies a class of errors. Most codes are Photon Controller's, so that its
+// clients recognise them.
 type Code string
 
-// Codes used by Pleiad. Status gives the HTTP status of each.
+// Codes of Photon Controller's API.
 const (
 	CodeQuotaError                Code = "QuotaError"
 	CodeStateError                Code = "StateError"
@@ -25,7 +25,6 @@ const (
 	CodeNoISOAttached             Code = "NoIsoAttached"
 	CodeISOAlreadyAttached        Code = "IsoAlreadyAttached"
 	CodeNoSuchResource            Code = "NoSuchResource"
-	CodeInvalidFlavor             Code = "InvalidFlavor"
 	CodeInvalidFlavorSpec         Code = "InvalidFlavorSpecification"
 	CodeFlavorInUse               Code = "FlavorInUse"
 	CodeContainerNotEmpty         Code = "ContainerNotEmpty"
@@ -34,7 +33,6 @@ const (
 	CodeInvalidEntity             Code = "InvalidEntity"
 	CodeInvalidJSON               Code = "InvalidJson"
 	CodeInvalidVMState            Code = "InvalidVmState"
-	CodeInvalidHostState          Code = "InvalidHostState"
 	CodeInvalidImageState         Code = "InvalidImageState"
 	CodeInvalidOperation          Code = "InvalidOperation"
 	CodeDeploymentAlreadyExist    Code = "DeploymentAlreadyExist"
@@ -49,7 +47,6 @@ const (
 	CodeInvalidPageSize           Code = "InvalidPageSize"
 	CodeInvalidNetworkConfig      Code = "InvalidNetworkConfig"
 	CodeInvalidNetworkState       Code = "InvalidNetworkState"
-	CodeIPAddressInUse            Code = "IpAddressInUse"
 	CodeMissingAuthToken          Code = "MissingAuthToken"
 	CodeInvalidAuthToken          Code = "InvalidAuthToken"
 	CodeExpiredAuthToken          Code = "ExpiredAuthToken"
@@ -79,41 +76,41 @@ const (
 	CodeInternalError             Code = "InternalError"
 	CodeHostProvisionFailed       Code = "HostProvisionFailed"
 
-	// Ours, where Photon had one code for many causes or none at all.
-	CodeRequestTooLarge   Code = "RequestTooLarge" // the body is over the limit of its route
-	CodeStorageFull       Code = "StorageFull"     // the server's own disk cannot take it
+	// Codes of our own, for causes that have no code in Photon's API.
+	CodeRequestTooLarge   Code = "RequestTooLarge" // the request body exceeds the limit of its route
+	CodeStorageFull       Code = "StorageFull"     // the server's disk is full
 	CodeReplicaNotFound   Code = "ReplicaNotFound"
-	CodeStoreUnavailable  Code = "StoreUnavailable"  // the store does not answer; nothing was done
-	CodeImageFileGone     Code = "ImageFileGone"     // no server that can be reached has the image's file
+	CodeStoreUnavailable  Code = "StoreUnavailable"  // the store does not answer; nothing was changed
+	CodeImageFileGone     Code = "ImageFileGone"     // no reachable server has the image's file
 	CodeHostUnreachable   Code = "HostUnreachable"   // the host's address does not answer
-	CodeHostCertificate   Code = "HostCertificate"   // the host showed another certificate than agreed
+	CodeHostCertificate   Code = "HostCertificate"   // the host's certificate is not the expected one
 	CodeHostUnauthorized  Code = "HostUnauthorized"  // the host refused our credentials
-	CodeHostDriver        Code = "HostDriver"        // what answers is not the hypervisor the driver speaks to
-	CodeHostLimits        Code = "HostLimits"        // a kernel limit of the host cannot carry what is asked
-	CodeNodeNotReporting  Code = "NodeNotReporting"  // a node's agent was not heard of within its deadline
+	CodeHostDriver        Code = "HostDriver"        // the service that answered is not the expected hypervisor
+	CodeHostLimits        Code = "HostLimits"        // a kernel limit of the host is too low for the request
+	CodeNodeNotReporting  Code = "NodeNotReporting"  // a node's agent did not report in time
 	CodeNodeStepFailed    Code = "NodeStepFailed"    // a step of a node's plan failed
 	CodeHypervisorError   Code = "HypervisorError"   // the hypervisor refused or failed an operation
-	CodeUnsupported       Code = "Unsupported"       // this hypervisor or kind cannot do it
-	CodeInvalidRegistered Code = "AlreadyRegistered" // a node's one-time token was used before, with another key
+	CodeUnsupported       Code = "Unsupported"       // the hypervisor or the cluster type cannot do this
+	CodeInvalidRegistered Code = "AlreadyRegistered" // a node's one-time token was already used with another key
 )
 
-// Error is an error a user can act on. It travels unchanged from where it is
-// found to the API's answer or to the failing step of a task.
+// Error is an error that a user can act on. It is passed on unchanged, from where the cause
+// is known to the API's answer or the failed step of a task.
 type Error struct {
 	Code    Code              `json:"code"`
-	Message string            `json:"message" doc:"The cause, in words, naming field and limit."`
+	Message string            `json:"message" doc:"The cause, with the field and limit if there is one."`
 	Data    map[string]string `json:"data"`
-	// Action is the next thing to do, in words; empty where the message says it.
+	// Action is what the user can do next. It is empty if the message already says it.
 	Action string `json:"action,omitempty" doc:"What to do next."`
 }
 
-// Errorf returns an Error with a formatted message. %w is not supported: an
-// Error is the end of a chain, made where the cause is understood.
+// Errorf returns an Error with a formatted message. It does not support %w: an Error
+// replaces its cause.
 func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Data: map[string]string{}}
 }
 
-// With adds a key to the error's data and returns the error.
+// With adds an entry to the error's data and returns the error.
 func (e *Error) With(key, value string) *Error {
 	if e.Data == nil {
 		e.Data = map[string]string{}
@@ -137,29 +134,28 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Is makes errors.Is compare by code, so that callers need not build the message.
+// Is lets errors.Is match an Error by its code; see ErrorOf.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code && t.Message == ""
 }
 
-// ErrorOf returns a value to compare with errors.Is: any Error of that code.
+// ErrorOf returns a target for errors.Is that matches any Error with this code.
 func ErrorOf(code Code) error { return &Error{Code: code} }
 
-// AsError returns the Error in err's chain. An error that has none becomes an
-// InternalError: its text is for logs, so it is not shown to the user.
+// AsError returns the Error in err's chain. Any other error becomes an InternalError
+// without the original text, which is only for logs.
 func AsError(err error) *Error {
 	var e *Error
 	if errors.As(err, &e) {
 		return e
 	}
 	return Errorf(CodeInternalError, "an internal error occurred").
-		WithAction("look up the request id in the server's log")
+		WithAction("search the server's log for the request id")
 }
 
-// Status returns the HTTP status of the code, as in Photon's table. Codes that
-// end in NotFound are 404; a code without a row is 400. They are plain numbers,
-// for a pure room does not import net/http.
+// Status returns the HTTP status of the code, as in Photon's API. The numbers are literals
+// because a pure package must not import net/http.
 func (c Code) Status() int {
 	if strings.HasSuffix(string(c), "NotFound") {
 		return 404

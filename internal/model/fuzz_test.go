@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// What FuzzNames accepts is what it says it is, and what it refuses it says why.
+// FuzzNames checks that names are accepted by the documented rule, and that errors name the
+// field.
 func FuzzNames(f *testing.F) {
 	for _, s := range []string{"web", "", "-", "a.b_c", "9", "a\n", strings.Repeat("x", NameLimit+1), "ü", "a\x00"} {
 		f.Add(s)
@@ -24,17 +25,17 @@ func FuzzNames(f *testing.F) {
 			{"name", letters + "0123456789", letters + "0123456789-._", ValidateImageName(name)},
 		} {
 			if want := only(name, c.rest) && strings.Contains(c.first, name[:1]); want != (c.err == nil) {
-				t.Errorf("%q: %v", name, c.err)
+				t.Errorf("%q: got error %v, want valid %t", name, c.err, want)
 			}
 			if e := AsError(c.err); c.err != nil && (e.Code != CodeInvalidEntity || !strings.HasPrefix(e.Message, c.field+" ") || len(e.Message) > 1000) {
-				t.Errorf("%q is refused with %v", name, c.err)
+				t.Errorf("%q: got %v, want a short InvalidEntity that starts with the field", name, c.err)
 			}
 		}
 	})
 }
 
-// FuzzNodeGroup has nodes come and go. Numbers are always as many as nodes, ascending,
-// and those that stay keep theirs.
+// FuzzNodeGroup adds and removes nodes. There must be one number for each node, in
+// ascending order, and the remaining nodes must keep theirs.
 func FuzzNodeGroup(f *testing.F) {
 	f.Add(3, []byte{1, 129, 2, 0, 130, 255})
 	f.Fuzz(func(t *testing.T, count int, moves []byte) {
@@ -56,7 +57,7 @@ func FuzzNodeGroup(f *testing.F) {
 			}
 			for _, n := range before {
 				if !slices.Contains(now, n) {
-					t.Fatalf("node %d is lost: %v became %v", n, before, now)
+					t.Fatalf("node %d disappeared: %v became %v", n, before, now)
 				}
 			}
 		}

@@ -1,6 +1,6 @@
 package model
 
-// Kinds of flavor.
+// Values of Flavor.Kind.
 const (
 	FlavorVM             = "vm"
 	FlavorEphemeralDisk  = "ephemeral-disk"
@@ -10,21 +10,21 @@ const (
 // State of a flavor, image, availability zone, subnet or deployment.
 type State string
 
-// States shared by the operator's objects.
+// States shared by several types.
 const (
 	StateCreating      State = "CREATING"
 	StateReady         State = "READY"
 	StatePendingDelete State = "PENDING_DELETE"
 	StateError         State = "ERROR"
-	StateDeleted       State = "DELETED"
 
-	// A deployment's only.
-	StatePaused           State = "PAUSED"            // nothing can be changed
-	StateBackgroundPaused State = "BACKGROUND_PAUSED" // nothing is tidied up
+	// States of a deployment only.
+	StatePaused           State = "PAUSED"            // changes are refused
+	StateBackgroundPaused State = "BACKGROUND_PAUSED" // background cleanup is suspended
 )
 
-// Flavor is a size: what a VM or disk of it costs. FlavorKind is Photon's "kind" of a flavor
-// (vm, ephemeral-disk or persistent-disk), which is why Flavor does not embed Meta's.
+// Flavor is a size of VM or disk, and what it costs. Its Kind is one of FlavorVM,
+// FlavorEphemeralDisk and FlavorPersistentDisk, not the object type as in Meta, which is
+// why Flavor does not embed Meta.
 type Flavor struct {
 	ID          string          `json:"id"`
 	Name        string          `json:"name"`
@@ -42,48 +42,48 @@ type Image struct {
 	State           State  `json:"state"`
 	Size            int64  `json:"size" doc:"Bytes of the uploaded file."`
 	ReplicationType string `json:"replicationType" enum:"EAGER,ON_DEMAND"`
-	// ReplicationProgress is how many of the hosts have the image, in percent, e.g. "50%".
+	// ReplicationProgress is the percentage of hosts that have the image, e.g. "50%".
 	ReplicationProgress string         `json:"replicationProgress"`
 	SeedingProgress     string         `json:"seedingProgress"`
 	Settings            []ImageSetting `json:"settings"`
-	// SHA256 of the uploaded file, hexadecimal.
+	// SHA256 is the checksum of the uploaded file, in hexadecimal.
 	SHA256 string `json:"sha256,omitempty"`
-	// Node describes a node image; nil for any other.
+	// Node describes a node image. It is nil for other images.
 	Node *NodeImage `json:"nodeImage,omitempty"`
 	// Formats are the payload formats in the file, e.g. "lxd".
 	Formats []string `json:"formats,omitempty"`
 	// Hosts is the state of the image's copy on each host, by host id.
 	Hosts map[string]ImageCopy `json:"hosts,omitempty"`
-	// Replicas are the ids of the servers that have the uploaded file, sorted.
+	// Replicas are the sorted ids of the servers that have the uploaded file.
 	Replicas     []string      `json:"replicas,omitempty"`
 	Conditions   []Condition   `json:"conditions,omitempty"`
 	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
 }
 
-// ImageCopy is an image's state on one host.
+// ImageCopy is the state of an image on one host.
 type ImageCopy struct {
 	State State  `json:"state"`
 	Error *Error `json:"error,omitempty"`
 }
 
-// NodeImage is what the manifest of a node image says of it.
+// NodeImage is the manifest of a node image.
 type NodeImage struct {
 	ClusterType  string `json:"clusterType" example:"KUBERNETES"`
 	Version      string `json:"version" example:"v1.37.1"`
 	Architecture string `json:"architecture" example:"x86_64"`
-	// Components are versions of the parts inside, by short name.
+	// Components are the versions of the included software, by short name.
 	Components map[string]string `json:"components,omitempty"`
-	// ContainerImages are references preloaded in the container runtime, by short name.
+	// ContainerImages are the container images in the node image, by short name.
 	ContainerImages map[string]string `json:"containerImages,omitempty"`
 }
 
-// ImageSetting is a default the image carries.
+// ImageSetting is a setting of an image with its default value.
 type ImageSetting struct {
 	Name         string `json:"name"`
 	DefaultValue string `json:"defaultValue"`
 }
 
-// Zone is an availability zone: hosts that fail together.
+// Zone is an availability zone: a set of hosts that may fail together.
 type Zone struct {
 	Meta
 	State State `json:"state"`
@@ -94,13 +94,10 @@ type HostState string
 
 // States of a host, as in Photon's API.
 const (
-	HostCreating       HostState = "CREATING"
-	HostNotProvisioned HostState = "NOT_PROVISIONED"
-	HostReady          HostState = "READY"
-	HostMaintenance    HostState = "MAINTENANCE"
-	HostSuspended      HostState = "SUSPENDED"
-	HostError          HostState = "ERROR"
-	HostDeleted        HostState = "DELETED"
+	HostCreating    HostState = "CREATING"
+	HostReady       HostState = "READY"
+	HostMaintenance HostState = "MAINTENANCE"
+	HostSuspended   HostState = "SUSPENDED"
 )
 
 // Usage tags of a host.
@@ -110,52 +107,53 @@ const (
 	UsageImage = "IMAGE"
 )
 
-// Host is a hypervisor that VMs run on. Its password or token is in a Secret.
+// Host is a hypervisor that runs VMs. Its credentials are in a Secret.
 type Host struct {
 	Meta
-	Address string `json:"address" doc:"Name or IP address with optional port, or unix:PATH."`
-	// Driver names the hypervisor's driver: lxd, vsphere, libvirt or sim.
-	Driver           string            `json:"driver" enum:"lxd,vsphere,libvirt,sim"`
+	Address string `json:"address" doc:"Host name or IP address with optional port, or unix:PATH."`
+	// Driver is the name of the hypervisor driver, e.g. lxd.
+	Driver           string            `json:"driver" doc:"Type of hypervisor, e.g. lxd."`
 	Username         string            `json:"username,omitempty"`
 	AvailabilityZone string            `json:"availabilityZone,omitempty"`
 	UsageTags        []string          `json:"usageTags"`
 	Metadata         map[string]string `json:"metadata,omitempty"`
-	// Fingerprint is the SHA-256 of the host's certificate, hexadecimal; pinned at creation.
+	// Fingerprint is the SHA-256 of the host's certificate, in hexadecimal. It is pinned
+	// when the host is created.
 	Fingerprint string      `json:"fingerprint,omitempty"`
-	EsxVersion  string      `json:"esxVersion,omitempty" doc:"Version of the hypervisor; the name is Photon's."`
+	EsxVersion  string      `json:"esxVersion,omitempty" doc:"Version of the hypervisor."`
 	State       HostState   `json:"state"`
 	Facts       HostFacts   `json:"facts,omitzero"`
 	Conditions  []Condition `json:"conditions,omitempty"`
 }
 
-// Capacity counts what hosts have and VMs take.
+// Capacity is an amount of CPU, memory and storage.
 type Capacity struct {
 	MilliCPU int64 `json:"milliCpu" doc:"Thousandths of a virtual CPU."`
 	Memory   int64 `json:"memory" doc:"Bytes."`
 	Disk     int64 `json:"disk" doc:"Bytes, over all datastores."`
 }
 
-// Add returns the sum of both.
+// Add returns c plus o.
 func (c Capacity) Add(o Capacity) Capacity {
 	return Capacity{c.MilliCPU + o.MilliCPU, c.Memory + o.Memory, c.Disk + o.Disk}
 }
 
-// Sub returns c less o.
+// Sub returns c minus o.
 func (c Capacity) Sub(o Capacity) Capacity {
 	return Capacity{c.MilliCPU - o.MilliCPU, c.Memory - o.Memory, c.Disk - o.Disk}
 }
 
-// HostFacts is what a hypervisor says of itself.
+// HostFacts is what a hypervisor reports about itself.
 type HostFacts struct {
 	Hypervisor   string   `json:"hypervisor" example:"lxd 5.0.2"`
 	Architecture string   `json:"architecture,omitempty"`
 	Kernel       string   `json:"kernel,omitempty"`
-	Capacity     Capacity `json:"capacity" doc:"What VMs may reserve in all."`
-	// Networks are names of networks or bridges VMs can be put on.
+	Capacity     Capacity `json:"capacity" doc:"Total capacity for VMs."`
+	// Networks are the names of the networks and bridges that VMs can be attached to.
 	Networks   []string        `json:"networks,omitempty"`
 	Datastores []HostDatastore `json:"datastores,omitempty"`
-	// Limits are kernel limits that bound how many nodes fit, by sysctl name,
-	// e.g. fs.inotify.max_user_instances.
+	// Limits are kernel limits that restrict the number of nodes, by sysctl name, e.g.
+	// fs.inotify.max_user_instances.
 	Limits map[string]int64 `json:"limits,omitempty"`
 }
 
@@ -175,47 +173,50 @@ type Datastore struct {
 	Capacity int64  `json:"capacity,omitempty" doc:"Bytes."`
 }
 
-// PortGroups are networks on the hosts, in the form of Photon's 1.2.
+// PortGroups are networks on the hosts, in the form of Photon 1.2.
 type PortGroups struct {
 	Names []string `json:"names" minItems:"1" maxItems:"100" doc:"Names of networks on the hosts."`
 }
 
-// Subnet is a network VMs are put on: port groups (names of networks on the
-// hosts), and the addresses Pleiad gives out in it.
+// Subnet is a network for VMs: the port groups (networks on the hosts) to attach them to,
+// and the addresses that Pleiad assigns.
 type Subnet struct {
 	Meta
 	Description string     `json:"description,omitempty"`
 	State       State      `json:"state"`
 	PortGroups  PortGroups `json:"portGroups"`
 	IsDefault   bool       `json:"isDefault"`
-	// CIDR is the subnet's range. Without it, nodes use DHCP and Pleiad gives out no address.
+	// CIDR is the subnet's address range. Without it, nodes use DHCP and Pleiad assigns no
+	// addresses.
 	CIDR    string   `json:"privateIpCidr,omitempty" example:"100.64.10.0/24"`
 	Gateway string   `json:"gateway,omitempty"`
 	DNS     []string `json:"dnsServerAddresses,omitempty"`
-	// RangeStart and RangeEnd bound the addresses given out, both included.
+	// RangeStart and RangeEnd are the first and last address that Pleiad assigns.
 	RangeStart string `json:"lowIpStatic,omitempty"`
 	RangeEnd   string `json:"highIpStatic,omitempty"`
 }
 
-// Lease is an address of a subnet in use. Its key in the store is subnet and
-// address, so that an address can be given out once only.
+// Lease reserves an address of a subnet. Its key in the store consists of the subnet and
+// the address, so an address cannot be assigned twice.
 type Lease struct {
 	SubnetID string `json:"subnetId"`
 	Address  string `json:"address"`
-	// OwnerID is the VM or cluster that has the address.
+	// OwnerID is the VM or cluster that uses the address.
 	OwnerID string `json:"ownerId"`
 }
 
-// HostUsage is the ledger of one host: what VMs placed on it have reserved. It
-// is apart from the Host, so that placing a VM does not contend with the host's facts.
+// HostUsage is the ledger of a host: the capacity that its VMs have reserved. It is
+// separate from Host, so that placing VMs does not conflict with updates of the host's
+// facts.
 type HostUsage struct {
 	HostID string   `json:"hostId"`
 	Used   Capacity `json:"used"`
-	// Datastores are bytes reserved on each, by name.
+	// Datastores are the reserved bytes of each datastore, by name.
 	Datastores map[string]int64 `json:"datastores,omitempty"`
-	// Nodes is how many of the VMs are cluster nodes.
+	// Nodes is the number of VMs that are cluster nodes.
 	Nodes int `json:"nodes"`
-	// Closed is set while the host gets no VMs, in the transaction that says so.
+	// Closed is set while no VMs may be placed on the host. The transaction that closes the
+	// host sets it.
 	Closed bool `json:"closed,omitempty"`
 }
 
@@ -225,57 +226,56 @@ type ReplicaState string
 // States of a replica.
 const (
 	ReplicaReady ReplicaState = "READY"
-	ReplicaGone  ReplicaState = "GONE" // it stopped, died or lost touch with the store
+	ReplicaGone  ReplicaState = "GONE" // it stopped, crashed or lost its connection to the store
 )
 
-// Replica is one server process among those that share a store.
+// Replica is one of the server processes that share a store.
 type Replica struct {
 	Meta
 	State   ReplicaState `json:"state" enum:"READY,GONE"`
 	Version string       `json:"version,omitempty"`
-	// Endpoints are the URLs at which users, nodes and other replicas reach it.
+	// Endpoints are the URLs that users, nodes and other replicas connect to.
 	Endpoints []string `json:"endpoints"`
-	// Shards are the parts of the work that it leads.
+	// Shards are the shards that the replica owns.
 	Shards      []int `json:"shards"`
 	StartedTime int64 `json:"startedTime,omitempty"`
-	// LastSeenTime is when it was found to be gone; 0 while it is READY.
+	// LastSeenTime is when the replica was found to be gone, and 0 while it is READY.
 	LastSeenTime int64 `json:"lastSeenTime,omitempty"`
 }
 
-// Deployment is the system itself: one object, its settings.
+// Deployment holds the settings of the whole system. There is one.
 type Deployment struct {
 	Meta
 	State                 State                  `json:"state"`
 	ImageDatastores       []string               `json:"imageDatastores"`
 	Auth                  AuthInfo               `json:"auth"`
 	ClusterConfigurations []ClusterConfiguration `json:"clusterConfigurations"`
-	// Egress is for the nodes of all clusters.
-	Egress Egress `json:"egress,omitzero" doc:"How the nodes of all clusters reach what is outside."`
+	// Egress applies to the nodes of all clusters.
+	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
 }
 
-// AuthInfo says how to authenticate.
+// AuthInfo tells clients how to authenticate.
 type AuthInfo struct {
 	Enabled  bool   `json:"enabled"`
 	Endpoint string `json:"endpoint,omitempty"`
 	Port     int    `json:"port,omitempty"`
-	// SecurityGroups are the groups of the whole deployment.
+	// SecurityGroups apply to the whole deployment.
 	SecurityGroups []string `json:"securityGroups,omitempty"`
 }
 
-// ClusterConfiguration enables a cluster type with an image.
+// ClusterConfiguration enables a cluster type, and sets its default node image.
 type ClusterConfiguration struct {
 	Meta
 	Type    ClusterType `json:"type"`
 	ImageID string      `json:"imageId"`
 }
 
-// Secret holds what no other object may: passwords, tokens, private keys. It is
-// kept under the id of the object it belongs to, sealed by the store, and
-// served by no route.
+// Secret holds passwords, tokens and private keys. It has the id of the object it belongs
+// to, is encrypted in the store, and is not served by the API.
 type Secret struct {
 	ID     string            `json:"id"`
 	Values map[string][]byte `json:"values"`
 }
 
-// Key is the lease's id in the store.
+// Key returns the lease's key in the store.
 func (l *Lease) Key() string { return l.SubnetID + "," + l.Address }

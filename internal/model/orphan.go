@@ -1,24 +1,24 @@
 package model
 
-// Orphan is a VM or disk of ours that is still on a host, or may be, and that nothing
-// else knows: one that could not be deleted when it was to go, or one that a
-// sweep found. Its id is theirs. It is removed as soon as its host allows.
+// Orphan is a VM or disk of ours that may still be on a host although no other record
+// refers to it: it could not be deleted, or a sweep of the host found it. It has the id of
+// the VM or disk, and is deleted as soon as its host allows.
 type Orphan struct {
 	Meta
 	HostID string `json:"hostId"`
-	Host   string `json:"host" doc:"Address of the host."`
-	Cause  string `json:"cause" doc:"NOT_DELETED: its host did not let it be deleted. UNKNOWN: it has our tag, and nothing in the store says what it is."`
-	// Since is when it became an orphan, RemoveAfter when it may be removed:
+	Host   string `json:"host" doc:"Name of the host, or its address if it has no name."`
+	Cause  string `json:"cause" doc:"NOT_DELETED: its host could not delete it. UNKNOWN: it has our tag, but the store has no record of it."`
+	// Since is when it became an orphan. It is not deleted before RemoveAfter. Both are
 	// milliseconds since the Unix epoch.
 	Since       int64  `json:"since"`
 	RemoveAfter int64  `json:"removeAfter"`
-	Held        bool   `json:"held,omitempty" doc:"It may have been made between a backup and the restore of it: it is not removed unless that is asked for."`
-	Error       *Error `json:"error,omitempty" doc:"Why it could not be removed when that was last tried."`
-	// VM is what was known of it; what it had reserved of the host and its
-	// addresses are not given to others while it may still be there.
+	Held        bool   `json:"held,omitempty" doc:"It may have been created after the backup that was restored, so it is only deleted on request."`
+	Error       *Error `json:"error,omitempty" doc:"Why the last attempt to delete it failed."`
+	// VM is the last known record. Its host capacity and addresses stay reserved while it
+	// may still exist.
 	VM   *VM   `json:"vm,omitempty"`
 	Disk *Disk `json:"disk,omitempty"`
-	// Leases are addresses of its cluster, which is gone, that it may still answer at.
+	// Leases are addresses of its deleted cluster that it may still use.
 	Leases []Lease `json:"leases,omitempty"`
 }
 

@@ -5,19 +5,20 @@ import (
 	"slices"
 )
 
-// Quota is limits and usage by key, as Photon 1.2 has them.
+// Quota holds limits and usage by key, in the form of Photon 1.2.
 type Quota struct {
 	Items map[string]QuotaStatus `json:"quotaItems"`
 }
 
-// QuotaStatus is a limit and how much of it is used. In a request usage is not looked at.
+// QuotaStatus is a limit and its usage. Usage is ignored in requests.
 type QuotaStatus struct {
 	Unit  string  `json:"unit,omitempty" example:"GB"`
 	Limit float64 `json:"limit" required:"false" minimum:"0"`
 	Usage float64 `json:"usage" required:"false"`
 }
 
-// QuotaOf returns limits, and what is used of them in the limits' units, by key.
+// QuotaOf combines limits and their usage, which must be in the limits' units. Usage
+// without a limit is left out.
 func QuotaOf(limits, usage []QuotaLineItem) *Quota {
 	q := &Quota{Items: map[string]QuotaStatus{}}
 	for _, l := range limits {
@@ -32,7 +33,7 @@ func QuotaOf(limits, usage []QuotaLineItem) *Quota {
 	return q
 }
 
-// LimitLines are the limits of a quota's items, in order of their keys.
+// LimitLines returns the limits, sorted by key.
 func LimitLines(items map[string]QuotaStatus) []QuotaLineItem {
 	lines := []QuotaLineItem{}
 	for key, s := range items {

@@ -6,27 +6,27 @@ import (
 	"github.com/google/uuid"
 )
 
-// clockSkew is by how much the clocks of servers may differ.
+// clockSkew is the largest expected difference between the clocks of servers.
 const clockSkew = time.Hour
 
-// Restore is the record that the store was restored from a backup. VMs that were
-// made before it, and that the store does not know, are not removed unless an
-// operator says so: they may be what was made after the backup.
+// Restore records that the store was restored from a backup. VMs that the store does not
+// know and that are older than the restore may have been created after the backup, so they
+// are only deleted when an operator asks for it.
 type Restore struct {
 	ID string `json:"id"`
-	// Time is when it was restored, BackupTime when the backup was made:
+	// Time is when the store was restored, BackupTime when the backup was made, in
 	// milliseconds since the Unix epoch.
 	Time       int64 `json:"time"`
 	BackupTime int64 `json:"backupTime"`
-	// BackupRevision is the store's revision that was backed up, BackupVersion
-	// the version of the program that did it.
+	// BackupRevision is the store revision in the backup, BackupVersion the version of the
+	// program that made it.
 	BackupRevision int64  `json:"backupRevision"`
 	BackupVersion  string `json:"backupVersion"`
 }
 
-// MayHaveForgotten reports whether what goes by that id may have been made
-// before the restore, and so after the backup if the store does not know it. Ids
-// of ours tell when they were made; the age of others is not known.
+// MayHaveForgotten reports whether an object that the store does not know may have been
+// created between the backup and the restore. Our ids contain their creation time; for
+// other ids the answer is true.
 func (r *Restore) MayHaveForgotten(id string) bool {
 	parsed, err := uuid.Parse(id)
 	if err != nil || parsed.Version() != 7 {

@@ -18,7 +18,7 @@ func TestMayHaveForgotten(t *testing.T) {
 	}
 	for _, other := range []string{"", "lost", uuid.NewString()} {
 		if !(&Restore{}).MayHaveForgotten(other) {
-			t.Errorf("%q has no age", other)
+			t.Errorf("MayHaveForgotten(%q) = false, want true because the id has no time", other)
 		}
 	}
 }

@@ -1,14 +1,13 @@
 package model
 
-// The specs are the bodies of requests that create things: Photon's fields, and
-// typed additions. The API checks shapes by the tags; what a field means is
-// checked where the operation is carried out.
+// Specs are the bodies of requests: Photon's fields and typed additions. The API checks the
+// shape of a spec by its tags; the operation checks what the fields mean.
 
 // TenantCreateSpec creates a tenant.
 type TenantCreateSpec struct {
 	Name           string   `json:"name"`
 	SecurityGroups []string `json:"securityGroups,omitempty"`
-	Quota          *Quota   `json:"quota,omitempty" doc:"Limits of a resource ticket named quota, which is made with the tenant."`
+	Quota          *Quota   `json:"quota,omitempty" doc:"Limits of a resource ticket named quota, which is created with the tenant."`
 }
 
 // ResourceTicketCreateSpec creates a resource ticket.
@@ -17,20 +16,21 @@ type ResourceTicketCreateSpec struct {
 	Limits []QuotaLineItem `json:"limits" minItems:"1" maxItems:"100"`
 }
 
-// LimitsSpec gives a resource ticket, or a project, other limits: all it is to have.
+// LimitsSpec replaces all limits of a resource ticket or a project.
 type LimitsSpec struct {
 	Limits []QuotaLineItem `json:"limits" minItems:"1" maxItems:"100"`
 }
 
-// ProjectCreateSpec creates a project out of a resource ticket.
+// ProjectCreateSpec creates a project that uses a part of a resource ticket.
 type ProjectCreateSpec struct {
 	Name           string                    `json:"name"`
 	ResourceTicket ResourceTicketReservation `json:"resourceTicket" required:"false"`
 	SecurityGroups []string                  `json:"securityGroups,omitempty"`
-	Quota          *Quota                    `json:"quota,omitempty" doc:"Limits taken out of the tenant's resource ticket named quota, in place of resourceTicket."`
+	Quota          *Quota                    `json:"quota,omitempty" doc:"Limits taken from the tenant's resource ticket named quota. Use either this or resourceTicket."`
 }
 
-// ResourceTicketReservation takes limits, or one line subdivide.percent, out of the ticket of that name.
+// ResourceTicketReservation reserves a part of the named ticket: limits, or a single line
+// subdivide.percent.
 type ResourceTicketReservation struct {
 	Name   string          `json:"name"`
 	Limits []QuotaLineItem `json:"limits" minItems:"1" maxItems:"100"`
@@ -50,21 +50,23 @@ type ZoneCreateSpec struct {
 
 // HostCreateSpec registers a host.
 type HostCreateSpec struct {
-	Address          string            `json:"address" minLength:"1" maxLength:"255" doc:"Name or IP address with optional port, or unix:PATH."`
+	Name             string            `json:"name,omitempty" maxLength:"63" doc:"Unique name of the host. A host without a name is shown by its address."`
+	Address          string            `json:"address" minLength:"1" maxLength:"255" doc:"Host name or IP address with optional port, or unix:PATH."`
 	Username         string            `json:"username,omitempty" maxLength:"255"`
-	Password         string            `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token the host gave out. Never returned."`
+	Password         string            `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token issued by the host. Never returned."`
 	AvailabilityZone string            `json:"availabilityZone,omitempty"`
 	UsageTags        []string          `json:"usageTags" minItems:"1" enum:"MGMT,CLOUD,IMAGE"`
 	Metadata         map[string]string `json:"metadata,omitempty"`
-	Driver           string            `json:"driver,omitempty" enum:"lxd,vsphere,libvirt,sim" doc:"Sort of hypervisor; lxd when left out."`
-	Fingerprint      string            `json:"fingerprint,omitempty" doc:"SHA-256 of the host's certificate to insist on."`
+	Driver           string            `json:"driver,omitempty" maxLength:"64" doc:"One of the drivers that /v1/info lists. Default: the server's default driver."`
+	Fingerprint      string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate."`
 }
 
-// HostUpdateSpec changes by what a host lets us in, and what it is known by.
+// HostUpdateSpec changes the credentials for a host, and the certificate expected from it.
+// Omitted fields stay unchanged.
 type HostUpdateSpec struct {
-	Username    string `json:"username,omitempty" maxLength:"255" doc:"The same as before when left out."`
-	Password    string `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token the host gave out; the same as before when left out. Never returned."`
-	Fingerprint string `json:"fingerprint,omitempty" doc:"SHA-256 of the host's certificate to insist on; the same as before when left out."`
+	Username    string `json:"username,omitempty" maxLength:"255" doc:"Unchanged if omitted."`
+	Password    string `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token issued by the host. Unchanged if omitted. Never returned."`
+	Fingerprint string `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate. Unchanged if omitted."`
 }
 
 // SubnetCreateSpec creates a subnet.
@@ -79,7 +81,7 @@ type SubnetCreateSpec struct {
 	RangeEnd    string     `json:"highIpStatic,omitempty"`
 }
 
-// ImageCreateSpec makes an image of a VM.
+// ImageCreateSpec creates an image from a VM.
 type ImageCreateSpec struct {
 	Name            string `json:"name"`
 	ReplicationType string `json:"replicationType" enum:"EAGER,ON_DEMAND"`
@@ -105,64 +107,64 @@ type ClusterUpdateSpec struct {
 type ClusterCreateSpec struct {
 	Name        string `json:"name"`
 	Type        string `json:"type" example:"KUBERNETES"`
-	VMFlavor    string `json:"vmFlavor,omitempty" doc:"Flavor of all nodes, unless given for a role."`
+	VMFlavor    string `json:"vmFlavor,omitempty" doc:"Flavor of all nodes without a flavor of their role."`
 	DiskFlavor  string `json:"diskFlavor,omitempty"`
-	SubnetID    string `json:"vmNetworkId,omitempty" doc:"Subnet of the nodes; the default one when left out."`
-	WorkerCount *int   `json:"workerCount,omitempty" doc:"Workers, 0 to 1000; 1 when left out."`
-	// SlaveCount is what Photon 0.9 calls WorkerCount.
+	SubnetID    string `json:"vmNetworkId,omitempty" doc:"Subnet of the nodes. Default: the default subnet."`
+	WorkerCount *int   `json:"workerCount,omitempty" doc:"Number of workers, 0 to 1000. Default: 1."`
+	// SlaveCount is the name of WorkerCount in Photon 0.9.
 	SlaveCount               *int              `json:"slaveCount,omitempty" deprecated:"true"`
 	WorkerBatchExpansionSize int               `json:"workerBatchExpansionSize,omitempty"`
 	SlaveBatchExpansionSize  int               `json:"slaveBatchExpansionSize,omitempty" deprecated:"true"`
 	ExtendedProperties       map[string]string `json:"extendedProperties,omitempty"`
 
-	Version            string `json:"version,omitempty" doc:"Version of the cluster's software; that of the image when left out."`
-	ImageID            string `json:"imageId,omitempty" doc:"Node image; the one the type is enabled with when left out."`
-	ControlPlaneCount  *int   `json:"controlPlaneCount,omitempty" doc:"Nodes of the control plane: 1, 3 or 5, or any up to 5 where etcd is on other nodes; 1 when left out."`
+	Version            string `json:"version,omitempty" doc:"Version of the cluster's software. Default: the image's version."`
+	ImageID            string `json:"imageId,omitempty" doc:"Node image. Default: the image that the cluster type is enabled with."`
+	ControlPlaneCount  *int   `json:"controlPlaneCount,omitempty" doc:"Number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes. Default: 1."`
 	ControlPlaneFlavor string `json:"masterVmFlavor,omitempty"`
-	EtcdCount          int    `json:"etcdCount,omitempty" minimum:"0" maximum:"9" doc:"Nodes of etcd alone: 1, 3 or 5; etcd is on the control plane's nodes when left out."`
+	EtcdCount          int    `json:"etcdCount,omitempty" minimum:"0" maximum:"9" doc:"Number of dedicated etcd nodes: 1, 3 or 5. Default: none, etcd runs on the control plane nodes."`
 	EtcdFlavor         string `json:"etcdVmFlavor,omitempty"`
-	EtcdClusterID      string `json:"etcdClusterId,omitempty" doc:"Cluster of the same project whose etcd nodes this one is to use, too."`
-	Converged          *bool  `json:"converged,omitempty" doc:"Whether the control plane's nodes do the workers' work, too; true without workers when left out."`
-	AntiAffinity       string `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role are never on one host, and what there are too few hosts for is refused; preferred when left out."`
-	EndpointIP         string `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API, free and within the subnet; one of the subnet's range when left out."`
+	EtcdClusterID      string `json:"etcdClusterId,omitempty" doc:"Cluster of the same project whose etcd nodes this cluster uses."`
+	Converged          *bool  `json:"converged,omitempty" doc:"Whether control plane nodes run workloads. Default: true if there are no workers, otherwise false."`
+	AntiAffinity       string `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role never share a host, and the request fails if there are too few hosts. Default: preferred."`
+	EndpointIP         string `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API. It must be an unused address of the subnet. Default: an address from the subnet's range."`
 	WorkerFlavor       string `json:"workerVmFlavor,omitempty"`
 	PodCIDR            string `json:"podCidr,omitempty" example:"10.244.0.0/16"`
 	ServiceCIDR        string `json:"serviceCidr,omitempty" example:"10.96.0.0/12"`
-	Egress             Egress `json:"egress,omitzero" doc:"How the nodes reach what is outside, besides what the deployment says."`
+	Egress             Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
 }
 
-// ClusterChangeVersionOperation asks for nodes of another image.
+// ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.
 type ClusterChangeVersionOperation struct {
-	NewImageID string `json:"newImageId" minLength:"1" doc:"Node image that the nodes are to be of."`
+	NewImageID string `json:"newImageId" minLength:"1" doc:"New node image."`
 }
 
-// ClusterResizeOperation asks for another number of workers, of control plane nodes,
-// or of etcd nodes: of one of them.
+// ClusterResizeOperation changes the number of workers, of control plane nodes, or of etcd
+// nodes. Only one of them can change at a time.
 type ClusterResizeOperation struct {
-	NewWorkerCount       *int `json:"newWorkerCount,omitempty" doc:"Workers there are to be, at most 1000."`
-	NewControlPlaneCount *int `json:"newControlPlaneCount,omitempty" doc:"Nodes of the control plane there are to be: 1, 3 or 5, or any up to 5 where etcd is on other nodes."`
-	NewEtcdCount         *int `json:"newEtcdCount,omitempty" doc:"Nodes of etcd alone there are to be: 1, 3 or 5."`
-	// NewSlaveCount is what Photon 0.9 calls NewWorkerCount.
+	NewWorkerCount       *int `json:"newWorkerCount,omitempty" doc:"New number of workers, at most 1000."`
+	NewControlPlaneCount *int `json:"newControlPlaneCount,omitempty" doc:"New number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes."`
+	NewEtcdCount         *int `json:"newEtcdCount,omitempty" doc:"New number of dedicated etcd nodes: 1, 3 or 5."`
+	// NewSlaveCount is the name of NewWorkerCount in Photon 0.9.
 	NewSlaveCount *int `json:"newSlaveCount,omitempty" deprecated:"true"`
-	// Nodes are those to take away first.
-	Nodes []string `json:"nodes,omitempty" maxItems:"1000" doc:"Names or ids of nodes to take away, when there are to be fewer; others are chosen."`
-	Force bool     `json:"force,omitempty" doc:"Take nodes away without regard for disruption budgets, and with pods that nothing will make again."`
+	// Nodes lists the nodes to remove first when the cluster shrinks.
+	Nodes []string `json:"nodes,omitempty" maxItems:"1000" doc:"Names or ids of the nodes to remove first when the cluster shrinks."`
+	Force bool     `json:"force,omitempty" doc:"Ignore disruption budgets, and delete pods that no controller would recreate."`
 }
 
-// TokenCreateSpec asks for an access token.
+// TokenCreateSpec requests an access token.
 type TokenCreateSpec struct {
-	Subject    string `json:"subject,omitempty" doc:"Who the token is for; the caller when left out."`
-	TTLSeconds int64  `json:"ttlSeconds,omitempty" minimum:"1" maximum:"31622400" doc:"How long it is valid; a day when left out."`
+	Subject    string `json:"subject,omitempty" doc:"User that the token is for. Default: the caller."`
+	TTLSeconds int64  `json:"ttlSeconds,omitempty" minimum:"1" maximum:"31622400" doc:"Lifetime. Default: one day."`
 }
 
-// Token is an access token, shown once.
+// Token is an access token. It is returned once and not stored.
 type Token struct {
 	AccessToken string `json:"accessToken"`
 	Subject     string `json:"subject"`
 	ExpiresTime int64  `json:"expiresTime" doc:"Milliseconds since the Unix epoch."`
 }
 
-// ResourceList is a page of a list.
+// ResourceList is one page of a list.
 type ResourceList[T any] struct {
 	Items            []T    `json:"items"`
 	NextPageLink     string `json:"nextPageLink,omitempty"`
@@ -171,19 +173,21 @@ type ResourceList[T any] struct {
 
 // Info describes the running server.
 type Info struct {
-	BaseVersion   string `json:"baseVersion"`
-	FullVersion   string `json:"fullVersion"`
-	GitCommitHash string `json:"gitCommitHash"`
-	NetworkType   string `json:"networkType" enum:"PHYSICAL,SOFTWARE_DEFINED,NOT_AVAILABLE"`
+	BaseVersion   string   `json:"baseVersion"`
+	FullVersion   string   `json:"fullVersion"`
+	GitCommitHash string   `json:"gitCommitHash"`
+	NetworkType   string   `json:"networkType" enum:"PHYSICAL,SOFTWARE_DEFINED,NOT_AVAILABLE"`
+	Drivers       []string `json:"drivers,omitempty" doc:"Hypervisor drivers that the server supports."`
+	ClusterTypes  []string `json:"clusterTypes,omitempty" doc:"Cluster types that the server supports."`
 }
 
-// SystemStatus tells how the system's parts are.
+// SystemStatus is the status of the system and its components.
 type SystemStatus struct {
 	Status     string            `json:"status" enum:"READY,INITIALIZING,PARTIAL_ERROR,ERROR,UNREACHABLE"`
 	Components []ComponentStatus `json:"components"`
 }
 
-// ComponentStatus tells how one part is.
+// ComponentStatus is the status of one component.
 type ComponentStatus struct {
 	Component string            `json:"component" example:"photon-controller"`
 	Status    string            `json:"status"`
@@ -192,7 +196,7 @@ type ComponentStatus struct {
 	BuildInfo string            `json:"buildInfo,omitempty"`
 }
 
-// DeploymentSize counts what there is.
+// DeploymentSize counts the deployment's objects.
 type DeploymentSize struct {
 	NumberHosts      int `json:"numberHosts"`
 	NumberVMs        int `json:"numberVMs"`

@@ -11,16 +11,17 @@ const (
 	TaskError     TaskState = "ERROR"
 )
 
-// Finished reports whether nothing more will happen.
+// Finished reports whether the state is final.
 func (s TaskState) Finished() bool { return s == TaskCompleted || s == TaskError }
 
-// Entity names the object a task works on.
+// Entity identifies the object of a task.
 type Entity struct {
 	ID   string `json:"id"`
 	Kind string `json:"kind"`
 }
 
-// Task is one operation a user asked for. It ends when what was asked for is true.
+// Task is an operation that a user requested. It completes when the requested state is
+// reached.
 type Task struct {
 	ID         string    `json:"id"`
 	Kind       string    `json:"kind"`
@@ -29,14 +30,14 @@ type Task struct {
 	State      TaskState `json:"state"`
 	Entity     Entity    `json:"entity"`
 	QueuedTime int64     `json:"queuedTime"`
-	// StartedTime and EndTime are 0 until they come.
+	// StartedTime and EndTime are 0 until the task has started or ended.
 	StartedTime int64 `json:"startedTime,omitempty"`
 	EndTime     int64 `json:"endTime,omitempty"`
-	// Steps are in order of Sequence.
+	// Steps are sorted by Sequence.
 	Steps []Step `json:"steps"`
-	// ResourceProperties is what some tasks answer with, e.g. a VM's networks.
+	// ResourceProperties is the result of some tasks, e.g. a VM's networks.
 	ResourceProperties any `json:"resourceProperties,omitempty"`
-	// ProjectID and TenantID are where the task belongs, for lists.
+	// ProjectID and TenantID are the owners, used to filter lists.
 	ProjectID string `json:"projectId,omitempty"`
 	TenantID  string `json:"tenantId,omitempty"`
 }
@@ -52,6 +53,6 @@ type Step struct {
 	Errors      []Error           `json:"errors,omitempty"`
 	Warnings    []Error           `json:"warnings,omitempty"`
 	Options     map[string]string `json:"options,omitempty"`
-	// Progress says in words what is going on inside the step; empty when there is nothing to say.
+	// Progress describes what the step is doing now, in words.
 	Progress string `json:"progress,omitempty" example:"2 of 3 nodes registered"`
 }

@@ -12,35 +12,36 @@ const (
 	UnitCount Unit = "COUNT"
 )
 
-// QuotaLineItem is one limit, one usage or one cost.
+// QuotaLineItem is a limit, a usage or a cost of one resource.
 type QuotaLineItem struct {
 	Key   string  `json:"key" example:"vm.memory" minLength:"1" maxLength:"127"`
 	Value float64 `json:"value" minimum:"0" example:"4"`
 	Unit  Unit    `json:"unit" enum:"GB,MB,KB,B,COUNT"`
 }
 
-// Tenant is a company or a department: resource tickets and projects belong to it.
+// Tenant is an organization or a department. Resource tickets and projects belong to a
+// tenant.
 type Tenant struct {
 	Meta
-	SecurityGroups []SecurityGroup `json:"securityGroups,omitempty" doc:"Those of the deployment are inherited."`
+	SecurityGroups []SecurityGroup `json:"securityGroups,omitempty" doc:"The deployment's groups are inherited."`
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
-	// The rest is what belongs to it: objects of their own, put here in answers.
+	// ResourceTickets and Quota are stored as separate objects, and added to answers.
 	ResourceTickets []ResourceTicket `json:"resourceTickets,omitzero" doc:"The tenant's resource tickets."`
 	Quota           *Quota           `json:"quota,omitempty" doc:"Limits and usage of the resource ticket named quota."`
 }
 
-// QuotaTicket is the name of the resource ticket that is a tenant's quota to
-// clients of Photon 1.2, which has no tickets.
+// QuotaTicket is the name of the resource ticket that clients of Photon 1.2, which has no
+// tickets, see as the tenant's quota.
 const QuotaTicket = "quota"
 
-// SecurityGroup names a group of users whom an object is for. It restricts nobody yet.
+// SecurityGroup names a group of users that may use an object. It is not enforced yet.
 type SecurityGroup struct {
 	Name      string `json:"name"`
 	Inherited bool   `json:"inherited"`
 }
 
-// ResourceTicket grants a tenant resources: its limits, and what of them its
-// projects have reserved (usage).
+// ResourceTicket grants resources to a tenant. Usage is what the tenant's projects have
+// reserved.
 type ResourceTicket struct {
 	Meta
 	TenantID string          `json:"tenantId"`
@@ -48,18 +49,19 @@ type ResourceTicket struct {
 	Usage    []QuotaLineItem `json:"usage"`
 }
 
-// Project reserves a part of a resource ticket; VMs, disks and clusters belong to it.
+// Project reserves a part of a resource ticket. VMs, disks and clusters belong to a
+// project.
 type Project struct {
 	Meta
 	TenantID       string          `json:"tenantId"`
 	ResourceTicket ProjectTicket   `json:"resourceTicket"`
-	SecurityGroups []SecurityGroup `json:"securityGroups,omitempty" doc:"Those of the tenant are inherited."`
+	SecurityGroups []SecurityGroup `json:"securityGroups,omitempty" doc:"The tenant's groups are inherited."`
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
-	// Quota is the project's ticket as 1.2 has it, put here in answers.
+	// Quota is ResourceTicket in the form of Photon 1.2, added to answers.
 	Quota *Quota `json:"quota,omitempty" doc:"Limits and usage of the project's resource ticket, by key."`
 }
 
-// ProjectTicket is the project's reservation and its use.
+// ProjectTicket is the project's share of a resource ticket, and how much of it is used.
 type ProjectTicket struct {
 	TenantTicketID   string          `json:"tenantTicketId"`
 	TenantTicketName string          `json:"tenantTicketName"`

@@ -12,7 +12,6 @@ const (
 	VMSuspended VMState = "SUSPENDED"
 	VMStopped   VMState = "STOPPED"
 	VMError     VMState = "ERROR"
-	VMDeleted   VMState = "DELETED"
 )
 
 // VM is a virtual machine or a system container. A VM with a ClusterID is a node of that cluster.
@@ -23,30 +22,30 @@ type VM struct {
 	Cost          []QuotaLineItem   `json:"cost"`
 	ProjectID     string            `json:"projectId"`
 	SourceImageID string            `json:"sourceImageId"`
-	Host          string            `json:"host,omitempty" doc:"Address of the host."`
+	Host          string            `json:"host,omitempty" doc:"Name of the host, or its address if it has no name."`
 	HostID        string            `json:"hostId,omitempty"`
 	Datastore     string            `json:"datastore,omitempty"`
 	AttachedDisks []AttachedDisk    `json:"attachedDisks"`
 	AttachedISOs  []ISO             `json:"attachedIsos,omitempty"`
 	Metadata      map[string]string `json:"metadata,omitempty"`
 	Networks      []VMNetwork       `json:"networks,omitempty"`
-	// Environment and UserData are what the VM was made with. They may hold secrets, so
-	// they are not served.
+	// Environment and UserData are what the VM was created with. They may contain secrets,
+	// so the API does not return them.
 	Environment map[string]string `json:"environment,omitempty"`
 	UserData    string            `json:"userData,omitempty"`
-	// Reserved is what the VM takes of its host.
+	// Reserved is the host capacity that the VM uses.
 	Reserved  Capacity `json:"reserved"`
 	ClusterID string   `json:"clusterId,omitempty"`
 	Role      string   `json:"role,omitempty" doc:"Role of a node in its cluster."`
-	Pool      string   `json:"pool,omitempty" doc:"Pool of a worker node; 'etcd' for a node of etcd alone."`
+	Pool      string   `json:"pool,omitempty" doc:"Pool of a worker node; 'etcd' for a dedicated etcd node."`
 	Number    int      `json:"number,omitempty" doc:"Number of a node in its group."`
-	// Deleting is set once the VM is to go; it goes whatever its state.
+	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
-	// Leaving is set once a node is to be replaced by another, on another host.
+	// Leaving is set when a node must be replaced by another one on another host.
 	Leaving bool `json:"leaving,omitempty"`
-	// PowerOff is set once a node must not run any more: another takes its place.
+	// PowerOff is set when a node must not run any more because another one replaces it.
 	PowerOff bool `json:"powerOff,omitempty"`
-	// TaskID is the task that is being worked on; empty when none is.
+	// TaskID is the running task, if any.
 	TaskID     string      `json:"taskId,omitempty"`
 	Error      *Error      `json:"error,omitempty"`
 	Conditions []Condition `json:"conditions,omitempty"`
@@ -63,20 +62,20 @@ type VMNetwork struct {
 	DNS        []string `json:"dns,omitempty"`
 }
 
-// AttachedDisk is a disk of a VM: one that it was made with, or a persistent one.
+// AttachedDisk is a disk of a VM: created with the VM, or persistent.
 type AttachedDisk struct {
 	ID     string `json:"id,omitempty"`
 	Name   string `json:"name"`
 	Kind   string `json:"kind"`
 	Flavor string `json:"flavor"`
-	// State of a persistent disk is ATTACHED once the VM has it.
+	// State is set for persistent disks only, and is ATTACHED once the VM can use the disk.
 	State      DiskState `json:"state,omitempty"`
 	CapacityGB int       `json:"capacityGb"`
 	BootDisk   bool      `json:"bootDisk"`
-	Path       string    `json:"path,omitempty" doc:"Where a system container finds the disk."`
+	Path       string    `json:"path,omitempty" doc:"Mount point in a system container."`
 }
 
-// ISO is a disc image in a VM's drive.
+// ISO is a disc image attached to a VM.
 type ISO struct {
 	ID   string `json:"id"`
 	Kind string `json:"kind"`
@@ -84,10 +83,10 @@ type ISO struct {
 	Size int64  `json:"size" doc:"Bytes."`
 }
 
-// IsNode reports whether the VM is a node of a cluster, which alone works on it.
+// IsNode reports whether the VM is a node of a cluster. Only the cluster changes such a VM.
 func (v *VM) IsNode() bool { return v.ClusterID != "" }
 
-// Boot is the disk that the VM starts from; nil only of a VM that is not known.
+// Boot returns the boot disk, or nil if the VM has none (for example, an unknown VM found on a host).
 func (v *VM) Boot() *AttachedDisk {
 	for i := range v.AttachedDisks {
 		if v.AttachedDisks[i].BootDisk {
@@ -97,8 +96,8 @@ func (v *VM) Boot() *AttachedDisk {
 	return nil
 }
 
-// Persistent returns the persistent disk of that id that the VM has, or is to have or
-// to lose; nil if there is none.
+// Persistent returns the persistent disk with this id, even while it is being attached or
+// detached, or nil if there is none.
 func (v *VM) Persistent(id string) *AttachedDisk {
 	for i := range v.AttachedDisks {
 		if d := &v.AttachedDisks[i]; d.ID == id && d.Kind == FlavorPersistentDisk {
@@ -114,44 +113,45 @@ type VMCreateSpec struct {
 	Kind          string                   `json:"kind,omitempty" enum:"vm"`
 	Flavor        string                   `json:"flavor"`
 	SourceImageID string                   `json:"sourceImageId"`
-	AttachedDisks []AttachedDiskCreateSpec `json:"attachedDisks" minItems:"1" maxItems:"16" doc:"One of them with bootDisk true."`
+	AttachedDisks []AttachedDiskCreateSpec `json:"attachedDisks" minItems:"1" maxItems:"16" doc:"One of them must have bootDisk true."`
 	Tags          []string                 `json:"tags,omitempty" maxItems:"100"`
 	Metadata      map[string]string        `json:"metadata,omitempty"`
-	Environment   map[string]string        `json:"environment,omitempty" doc:"Environment of the first process inside. Not returned."`
-	Affinities    []LocalitySpec           `json:"affinities,omitempty" maxItems:"100" doc:"Where the VM must be, by a disk, datastore, host, availabilityZone or portGroup."`
-	Subnets       []string                 `json:"subnets,omitempty" maxItems:"8" doc:"Ids of subnets, one for each interface; the default one when left out."`
+	Environment   map[string]string        `json:"environment,omitempty" doc:"Environment variables of the init process. Not returned."`
+	Affinities    []LocalitySpec           `json:"affinities,omitempty" maxItems:"100" doc:"Place the VM with this disk, datastore, host, availabilityZone or portGroup."`
+	Subnets       []string                 `json:"subnets,omitempty" maxItems:"8" doc:"Ids of subnets, one for each interface. Default: the default subnet."`
 	// Networks is what Photon 0.9 calls Subnets.
 	Networks []string `json:"networks,omitempty" maxItems:"8" deprecated:"true"`
 
-	AntiAffinities []LocalitySpec `json:"antiAffinities,omitempty" maxItems:"100" doc:"Where the VM must not be: on the host of a vm, on a host, or in an availabilityZone."`
-	UserData       string         `json:"userData,omitempty" maxLength:"65536" doc:"A document for the cloud-init of the image. Not returned."`
+	AntiAffinities []LocalitySpec `json:"antiAffinities,omitempty" maxItems:"100" doc:"Do not place the VM on the host of this vm, on this host, or in this availabilityZone."`
+	UserData       string         `json:"userData,omitempty" maxLength:"65536" doc:"User data for cloud-init in the image. Not returned."`
 }
 
-// AttachedDiskCreateSpec is a disk that is made with a VM, and goes with it.
+// AttachedDiskCreateSpec is a disk that is created and deleted with its VM.
 type AttachedDiskCreateSpec struct {
 	Name       string `json:"name"`
 	Kind       string `json:"kind" enum:"ephemeral-disk,ephemeral"`
 	Flavor     string `json:"flavor"`
-	CapacityGB int    `json:"capacityGb,omitempty" minimum:"1" maximum:"65536" doc:"Needed but for the disk that the VM starts from."`
+	CapacityGB int    `json:"capacityGb,omitempty" minimum:"1" maximum:"65536" doc:"Size. Required except for the boot disk."`
 	BootDisk   bool   `json:"bootDisk"`
-	// What the server says of a disk, and clients send back.
+	// ID and State are accepted because clients send back what the server returned. They
+	// are ignored.
 	ID    string `json:"id,omitempty" deprecated:"true"`
 	State string `json:"state,omitempty" deprecated:"true"`
 }
 
-// LocalitySpec names something that a VM or disk is to be near.
+// LocalitySpec names an object that a VM or disk must be placed with, or apart from.
 type LocalitySpec struct {
 	Kind string `json:"kind" enum:"vm,disk,host,datastore,portGroup,availabilityZone"`
 	ID   string `json:"id" minLength:"1" maxLength:"255"`
 }
 
-// VMDiskOperation attaches a persistent disk, or detaches it.
+// VMDiskOperation attaches or detaches a persistent disk.
 type VMDiskOperation struct {
 	DiskID    string            `json:"diskId" minLength:"1"`
-	Arguments map[string]string `json:"arguments,omitempty" doc:"path: where a system container is to find the disk; /mnt/NAME when left out."`
+	Arguments map[string]string `json:"arguments,omitempty" doc:"path: mount point in a system container. Default: /mnt/NAME."`
 }
 
-// VMResizeOperation gives a VM another flavor.
+// VMResizeOperation changes the flavor of a VM.
 type VMResizeOperation struct {
 	Flavor string `json:"flavor" minLength:"1" maxLength:"63"`
 }
@@ -161,27 +161,27 @@ type VMMetadata struct {
 	Metadata map[string]string `json:"metadata"`
 }
 
-// Tag is one more tag of a VM.
+// Tag is a tag to add to a VM.
 type Tag struct {
 	Value string `json:"value" minLength:"1" maxLength:"64"`
 }
 
-// GetMKSTicket is the operation whose task has a ConsoleTicket, which it tells for
-// TicketLife: clients ask for the task once more.
+// GetMKSTicket is the operation whose task returns a ConsoleTicket. The task returns it for
+// TicketLife, because clients fetch the task again after it has completed.
 const (
 	GetMKSTicket = "GET_MKS_TICKET"
 	TicketLife   = time.Minute
 )
 
-// ConsoleTicket is what the task GET_MKS_TICKET answers with: where a VM's screen is
-// seen, and what opens it, once.
+// ConsoleTicket is the result of a GET_MKS_TICKET task: the address of a VM's console, and
+// a ticket that opens it once.
 type ConsoleTicket struct {
 	Host   string `json:"host"`
 	Port   int    `json:"port"`
 	Ticket string `json:"ticket"`
 }
 
-// VMNetworks is what the task GET_NETWORKS answers with.
+// VMNetworks is the result of a GET_NETWORKS task.
 type VMNetworks struct {
 	NetworkConnections []NetworkConnection `json:"networkConnections"`
 }

@@ -27,7 +27,7 @@ const (
 	testToken = "one.time.token-s3cret"
 )
 
-// programs is a Runner whose programs are functions, by their first word.
+// programs is a Runner that calls a function for each program.
 type programs struct {
 	mu    sync.Mutex
 	calls []string
@@ -54,14 +54,14 @@ func (p *programs) set(name string, f func(ctx context.Context, c Cmd) (Output, 
 	p.funcs[name] = f
 }
 
-// all are the command lines so far.
+// all returns all command lines so far.
 func (p *programs) all() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.calls)
 }
 
-// count is how often a command line began so.
+// count returns the number of command lines with a prefix.
 func (p *programs) count(prefix string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -76,13 +76,13 @@ func (p *programs) count(prefix string) int {
 
 var errExit = errors.New("exit status 1")
 
-// block runs until it is stopped.
+// block runs until its context ends.
 func block(ctx context.Context, _ Cmd) (Output, error) {
 	<-ctx.Done()
 	return Output{}, ctx.Err()
 }
 
-// logBuffer is a log that may be read while it is written.
+// logBuffer is a buffer for logs. It is safe for concurrent use.
 type logBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -100,7 +100,7 @@ func (l *logBuffer) String() string {
 	return l.buf.String()
 }
 
-// world is an agent below a directory, and a controller, in memory.
+// world consists of an agent, with its own root directory, and a controller. Both run in memory.
 type world struct {
 	t        *testing.T
 	net      memory
@@ -111,13 +111,13 @@ type world struct {
 	boot     bootstrap.Bootstrap
 }
 
-// inWorld runs f in a synctest bubble, with a controller that is up.
+// inWorld runs f in a synctest bubble with a running controller.
 func inWorld(t *testing.T, f func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, ctl: newController(t), root: t.TempDir()}
 		w.ctl.allow(testToken, testNode, time.Hour)
 		s := w.ctl.serve(w.net.listen("controller-1"), w.ctl.ca.serverCertificate(t, w.ctl.ca))
-		t.Cleanup(s.Close) // after the agent, which stops first
+		t.Cleanup(s.Close) // runs after the agent has stopped
 		w.boot = bootstrap.Bootstrap{
 			NodeID: testNode, Hostname: "n1", ControllerURLs: []string{"https://controller-1:9443"},
 			CAFingerprint: bootstrap.Fingerprint(w.ctl.ca.cert), Token: testToken,
@@ -127,7 +127,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 	})
 }
 
-// start runs an agent; the function it returns stops it and waits.
+// start starts the agent. The returned function stops it and waits.
 func (w *world) start() (stop func()) {
 	w.t.Helper()
 	w.put(bootstrap.Path, must(json.Marshal(w.boot))(w.t))
@@ -179,7 +179,7 @@ func inState(id string, s plan.StepState) func(plan.Report) bool {
 	return func(r plan.Report) bool { res := r.Result(id); return res != nil && res.State == s }
 }
 
-// awaitResult waits until a step is in a state.
+// awaitResult waits until a step is in the given state.
 func (w *world) awaitResult(id string, s plan.StepState) plan.StepResult {
 	w.t.Helper()
 	rep := w.ctl.await(inState(id, s))
@@ -190,12 +190,12 @@ func (w *world) mustLog(words ...string) {
 	w.t.Helper()
 	for _, s := range words {
 		if !strings.Contains(w.log.String(), s) {
-			w.t.Errorf("the log does not say %q:\n%s", s, w.log.String())
+			w.t.Errorf("got no %q in the log:\n%s", s, w.log.String())
 		}
 	}
 }
 
-func TestAgentAppliesItsPlan(t *testing.T) {
+func TestApplyPlan(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var stdin, env string
 		w.programs.set("init", func(_ context.Context, c Cmd) (Output, error) {
@@ -225,16 +225,16 @@ func TestAgentAppliesItsPlan(t *testing.T) {
 		rep := w.ctl.await(allDone(p))
 
 		if got := rep.Result("init").Output; got != "cluster token" {
-			t.Errorf("output %q", got)
+			t.Errorf("got output %q, want cluster token", got)
 		}
 		if stdin != "stdin-s3cret" || env != "TOKEN=env-s3cret" {
-			t.Errorf("the command got %q and %q", stdin, env)
+			t.Errorf("the command got standard input %q and environment %q", stdin, env)
 		}
 		if got := string(must(os.ReadFile(filepath.Join(w.root, "/etc/app/key")))(t)); got != "file-s3cret" {
-			t.Errorf("file %q", got)
+			t.Errorf("got file content %q, want file-s3cret", got)
 		}
 		if r := rep.Result("up"); r.Ended-r.Started != 9*200 {
-			t.Errorf("the probe took %d ms for ten looks", r.Ended-r.Started)
+			t.Errorf("got %d ms for ten checks, want %d", r.Ended-r.Started, 9*200)
 		}
 		var systemctl []string
 		for _, c := range w.programs.all() {
@@ -243,20 +243,20 @@ func TestAgentAppliesItsPlan(t *testing.T) {
 			}
 		}
 		if want := []string{"systemctl daemon-reload", "systemctl enable app", "systemctl restart app"}; !slices.Equal(systemctl, want) {
-			t.Errorf("systemctl: %q", systemctl)
+			t.Errorf("got commands %q, want %q", systemctl, want)
 		}
 		if f := rep.Facts; f.AgentVersion != "test" || f.Hostname != "n1" || !slices.Equal(f.Addresses, []string{"100.64.10.5"}) || f.CPUs < 1 {
-			t.Errorf("facts %+v", f)
+			t.Errorf("got facts %+v", f)
 		}
 
-		// The state is nobody else's to read, and the log tells no secret.
+		// Only root can read the state, and the log contains no secrets.
 		err := filepath.WalkDir(filepath.Join(w.root, stateDir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}
 			info, err := d.Info()
 			if err == nil && info.Mode().Perm()&0o077 != 0 {
-				t.Errorf("%s has mode %s", path, info.Mode())
+				t.Errorf("%s: got mode %s, want no access for others", path, info.Mode())
 			}
 			return err
 		})
@@ -264,22 +264,22 @@ func TestAgentAppliesItsPlan(t *testing.T) {
 			t.Error(err)
 		}
 		if s := w.log.String(); strings.Contains(s, "s3cret") || strings.Contains(s, "cluster token") || strings.Contains(s, "PRIVATE KEY") {
-			t.Errorf("the log tells a secret:\n%s", s)
+			t.Errorf("the log contains a secret:\n%s", s)
 		}
-		w.mustLog("step begins", "step done", "start the cluster", "took=1.8s", "registered")
+		w.mustLog("step started", "step completed", "start the cluster", "took=1.8s", "registered the node")
 
-		// Nothing runs again for the same plan, and the heart beats.
+		// With an unchanged plan nothing runs again, and the agent sends heartbeats.
 		calls := len(w.programs.all())
-		<-time.After(10 * time.Minute) // of the bubble
+		<-time.After(10 * time.Minute) // in the bubble's time
 		if more := w.programs.all()[calls:]; len(more) > 0 {
-			t.Errorf("more was run: %q", more)
+			t.Errorf("got commands %q after the plan was done, want none", more)
 		}
 		w.ctl.do(func() {
 			if n := len(w.ctl.beats); n < 60 || n > 67 {
-				t.Errorf("%d heartbeats in ten minutes", n)
+				t.Errorf("got %d heartbeats in ten minutes, want 60 to 67", n)
 			}
 			if b := w.ctl.beats[0]; b.NodeID != testNode || b.PlanHash != p.Hash() {
-				t.Errorf("heartbeat %+v", b)
+				t.Errorf("got heartbeat %+v", b)
 			}
 		})
 	})

@@ -8,54 +8,54 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Retries of a failed step.
+// Delays between attempts of a failed step.
 const (
 	retryBase = time.Second
 	retryMax  = 30 * time.Second
 )
 
-// verb is what to do now.
+// verb tells the engine what to do.
 type verb string
 
 const (
-	idle  verb = "idle"  // every step is done, or there is no plan
+	idle  verb = "idle"  // nothing: every step is done, or there is no plan
 	start verb = "start" // run decision.step
-	keep  verb = "keep"  // let the running step go on
-	stop  verb = "stop"  // the running step is not wanted any more: cut it off
-	wait  verb = "wait"  // a step failed; try again at decision.until
+	keep  verb = "keep"  // let the running step continue
+	stop  verb = "stop"  // interrupt the running step, as the plan no longer contains it
+	wait  verb = "wait"  // a step failed; retry it at decision.until
 )
 
-// decision is what an applier wants done next.
+// decision is the next action.
 type decision struct {
 	verb    verb
 	step    plan.Step
 	attempt int
-	// cleanup says that an earlier run of this step did not end well.
+	// cleanup is set if the previous run of this step did not succeed.
 	cleanup bool
 	until   time.Time
 }
 
-// applier is the agent's state machine: it knows the plan and how far it is,
-// and decides what is next. It is pure; time and outcomes are given to it. The
-// order of calls is setPlan and next at any time, and began, then ended, for
-// each step that next said to start.
+// applier decides which step runs next. It is a pure state machine: its caller passes the time and
+// the outcomes of steps. setPlan and next may be called at any time. For each step that next
+// starts, the caller must call began and later ended.
 //
-// The rules. The first step of the plan that is not done is the one to run; a
-// step is done when its last run succeeded with the content it has now. A step
-// that leaves the plan is forgotten, but for what it left half done: should it
-// come back, that is cleaned up. A running command is
-// left alone as long as its step is unchanged, even when an earlier step
-// changed; a probe, which changes nothing, makes way at once. A step whose last
-// run, of whatever content, failed or was cut off is cleaned up before it runs
-// again. A new plan ends the waiting for a retry; one with another Retry has the
-// attempts of failed steps counted anew.
+// The rules:
+//
+//   - The next step is the first one in the plan that is not done. A step is done if its last run
+//     succeeded with its current content.
+//   - A running command continues as long as its own step is unchanged, even if an earlier step has
+//     changed. A running probe, which has no effects, is interrupted in that case.
+//   - A step is cleaned up before it runs if its last run failed or was interrupted, even if the
+//     content was different or the step was missing from the plan in the meantime.
+//   - A new plan ends the delay before a retry. If its Retry has changed, the attempts of failed
+//     steps are counted from zero again.
 type applier struct {
 	plan   plan.Plan
-	hash   string   // of plan; empty while there is none
-	hashes []string // of plan.Steps
+	hash   string   // the plan's hash; empty if there is no plan
+	hashes []string // the hashes of plan.Steps
 
-	// results are the last run of each step, by id. One that is StepRunning
-	// while it is not running was cut off.
+	// results contains the last run of each step by id. An interrupted step remains in state
+	// StepRunning.
 	results map[string]plan.StepResult
 	running *runningStep
 	retryAt time.Time
@@ -66,14 +66,14 @@ type runningStep struct {
 	probe    bool
 }
 
-// newApplier continues with what was saved; p is nil when nothing was.
+// newApplier continues with the saved plan and results. p is nil if there is no saved plan.
 func newApplier(p *plan.Plan, results []plan.StepResult) *applier {
 	a := &applier{results: map[string]plan.StepResult{}}
 	for _, r := range results {
 		a.results[r.ID] = r
 	}
 	if p != nil {
-		a.plan.Retry = p.Retry // a restart is no reason to count anew
+		a.plan.Retry = p.Retry // a restart does not reset the number of attempts
 		a.setPlan(*p)
 	}
 	return a
@@ -109,7 +109,7 @@ func (a *applier) setPlan(p plan.Plan) {
 	}
 }
 
-// next decides what to do now.
+// next returns the next action.
 func (a *applier) next(now time.Time) decision {
 	first := a.firstUndone()
 	if r := a.running; r != nil {
@@ -134,7 +134,7 @@ func (a *applier) next(now time.Time) decision {
 	return d
 }
 
-// began records the start of the step that next gave.
+// began records that the step in d has started.
 func (a *applier) began(d decision, now time.Time) {
 	hash := d.step.Hash()
 	a.running = &runningStep{id: d.step.ID, hash: hash, probe: d.step.Probe != nil}
@@ -145,19 +145,18 @@ func (a *applier) began(d decision, now time.Time) {
 	a.results[d.step.ID] = r
 }
 
-// outcome is how a run of a step ended.
+// outcome is the result of running a step.
 type outcome struct {
-	// err is why it failed, fit for a log; nil when it succeeded.
+	// err is the reason for a failure, without secrets; nil means success.
 	err error
-	// detail are a program's own words on it, and logTail the last lines of the
-	// logs that the step named. Neither is for our log.
+	// detail is the program's own message and logTail the end of its output and logs. The agent
+	// must not log them, because they may contain secrets.
 	detail, logTail string
 	output          string
 }
 
-// ended records the end of the running step. cutOff says that it was told to
-// stop; a step that then failed is not to blame and stays as it is, to be run
-// again. retryIn is how long to wait after a failure.
+// ended records the end of the running step. cutOff is set if the step was interrupted; if it then
+// failed, it counts as not finished rather than as failed. retryIn is the delay after a failure.
 func (a *applier) ended(o outcome, cutOff bool, now time.Time, retryIn time.Duration) {
 	id := a.running.id
 	r := a.results[id]
@@ -183,7 +182,7 @@ func (a *applier) ended(o outcome, cutOff bool, now time.Time, retryIn time.Dura
 	a.results[id] = r
 }
 
-// journal is what must be saved: the last run of every step, by id.
+// journal returns what must be saved: the last run of every step, sorted by id.
 func (a *applier) journal() []plan.StepResult {
 	out := make([]plan.StepResult, 0, len(a.results))
 	for _, id := range slices.Sorted(maps.Keys(a.results)) {
@@ -192,7 +191,7 @@ func (a *applier) journal() []plan.StepResult {
 	return out
 }
 
-// report is what to tell of: results of the contents the plan has now.
+// report returns the results of the plan's steps, omitting those of steps that have changed since they ran.
 func (a *applier) report() []plan.StepResult {
 	var out []plan.StepResult
 	for i, s := range a.plan.Steps {
@@ -203,7 +202,7 @@ func (a *applier) report() []plan.StepResult {
 	return out
 }
 
-// firstUndone is the index of the first step that is not done, or -1.
+// firstUndone returns the index of the first step that is not done, or -1.
 func (a *applier) firstUndone() int {
 	for i, s := range a.plan.Steps {
 		if r := a.results[s.ID]; r.State != plan.StepDone || r.Hash != a.hashes[i] {
@@ -213,7 +212,7 @@ func (a *applier) firstUndone() int {
 	return -1
 }
 
-// index is that of the step with this id and content, or -1.
+// index returns the index of the step with this id and content, or -1.
 func (a *applier) index(id, hash string) int {
 	for i, s := range a.plan.Steps {
 		if s.ID == id && a.hashes[i] == hash {

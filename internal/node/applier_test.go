@@ -14,21 +14,21 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// The scripts in testdata/applier are lines of
+// The scripts in testdata/applier consist of these lines:
 //
 //	plan [retry=WORD] ID:CONTENT[?]…
-//	                     a new plan; steps marked ? are probes, others commands
-//	do WHAT              what next must say: idle, keep, stop, wait,
-//	                     start ID ATTEMPT [cleanup]; a start begins
-//	done | fail | cut    the running step ended so
-//	tick DURATION        time passes; a failed step waits for one second
-//	crash                the agent starts again from its journal
-//	report ID:STATE…     what a report must say
+//	                     set a plan; steps marked with ? are probes, others commands
+//	do WHAT              what next must return: idle, keep, stop, wait or
+//	                     start ID ATTEMPT [cleanup], which also starts the step
+//	done | fail | cut    the running step succeeds, fails or is interrupted
+//	tick DURATION        time passes; failed steps are retried after one second
+//	crash                restart the agent with its journal
+//	report ID:STATE…     what the report must contain
 //	# a comment
 func TestApplierScripts(t *testing.T) {
 	paths, err := filepath.Glob("testdata/applier/*.txt")
 	if err != nil || len(paths) < 5 {
-		t.Fatalf("scripts: %v, %v", paths, err)
+		t.Fatalf("got scripts %v, error %v; want at least 5", paths, err)
 	}
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) { runScript(t, path) })
@@ -88,14 +88,14 @@ func runScript(t *testing.T, path string) {
 					fail("state %s with error %q and log %q", r.State, r.Error, r.LogTail)
 				}
 				if (r.Ended != 0) != (r.State != plan.StepRunning) || r.Started == 0 || r.Attempts == 0 {
-					fail("%+v", r)
+					fail("got result %+v", r)
 				}
 			}
 			if strings.Join(got, " ") != strings.Join(args, " ") {
 				fail("got %v", got)
 			}
 		default:
-			fail("unknown word")
+			fail("unknown command")
 		}
 	}
 	if err := lines.Err(); err != nil {
@@ -134,8 +134,7 @@ func scriptWord(d decision) string {
 	return s
 }
 
-// FuzzApplier walks through random plans, outcomes and crashes, and
-// checks what must hold whatever happens.
+// FuzzApplier checks the rules of the applier with random plans, outcomes and crashes.
 func FuzzApplier(f *testing.F) {
 	f.Add([]byte("\x00\x01\x02\x03\x04\x05\x06\x07"))
 	f.Add([]byte{0, 3, 10, 1, 3, 0, 200, 3, 2, 3, 4, 0, 7, 3, 5, 1, 1, 1})
@@ -145,7 +144,7 @@ func FuzzApplier(f *testing.F) {
 		for i := 0; i+1 < len(script) && i < 400; i += 2 {
 			arg := script[i+1]
 			switch script[i] % 5 {
-			case 0: // a plan of three steps, each of one of two contents, some absent
+			case 0: // set a plan with up to three steps, each with one of three contents
 				var words []string
 				for j, id := range []string{"a", "b", "c"} {
 					if bits := arg >> (2 * j) & 3; bits != 0 {
@@ -165,10 +164,10 @@ func FuzzApplier(f *testing.F) {
 				case d.verb == start:
 					last, ran := a.results[d.step.ID]
 					if ran && last.State == plan.StepDone && last.Hash == d.step.Hash() {
-						t.Fatal("a step that is done is started")
+						t.Fatal("a step that is done was started again")
 					}
 					if d.cleanup != (ran && last.State != plan.StepDone) {
-						t.Fatal("cleanup is not what the last run asks for")
+						t.Fatalf("got cleanup %v, want it only after an unsuccessful run", d.cleanup)
 					}
 					a.began(d, now)
 				case d.verb == stop:
@@ -179,23 +178,23 @@ func FuzzApplier(f *testing.F) {
 					a.ended(outcome{err: errCutOff}, false, now, time.Second)
 				case d.verb == wait:
 					if !d.until.After(now) {
-						t.Fatal("waits for what has passed")
+						t.Fatal("the time of the retry has passed, want the step to start")
 					}
 				case d.verb == idle:
 					rep := plan.Report{Results: a.report()}
 					if !rep.AllDone(a.plan) {
-						t.Fatal("idle with steps undone")
+						t.Fatal("the applier is idle before all steps are done")
 					}
 				}
 				if after := len(a.journal()); after > before+1 {
-					t.Fatal("one decision left several entries")
+					t.Fatalf("got %d new journal entries for one decision, want at most 1", after-before)
 				}
 			}
 		}
 	})
 }
 
-// While a step runs again its report says why it has to.
+// While a step is retried, its report contains the last error.
 func TestLastErrorStays(t *testing.T) {
 	a, now := newApplier(nil, nil), time.Unix(1_000_000, 0)
 	a.setPlan(scriptPlan([]string{"x:1"}))
@@ -205,13 +204,13 @@ func TestLastErrorStays(t *testing.T) {
 	} {
 		a.began(a.next(now), now)
 		if got := a.report()[0]; got.State != want.State || got.Attempts != want.Attempts || got.Error != want.Error {
-			t.Errorf("%+v, want %+v", got, want)
+			t.Errorf("got result %+v, want %+v", got, want)
 		}
 		a.ended(outcome{err: errors.New("it broke")}, false, now, 0)
 	}
 	a.began(a.next(now), now)
 	a.ended(outcome{}, false, now, 0)
 	if got := a.report()[0]; got.State != plan.StepDone || got.Error != "" {
-		t.Errorf("in the end %+v", got)
+		t.Errorf("after a success: got result %+v, want no error", got)
 	}
 }

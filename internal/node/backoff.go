@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// backoff grows from base to max, doubling; each delay is drawn between half
-// and the whole of it, so that many nodes do not return at one moment.
+// backoff returns growing delays: from base, doubling up to max. A random part of up to a half is
+// subtracted, so that many nodes do not retry at the same time.
 type backoff struct {
 	base, max time.Duration
 	tries     int
 }
 
-// newBackoff is for requests to controllers.
+// newBackoff returns a backoff for requests to controllers.
 func newBackoff() *backoff { return &backoff{base: 100 * time.Millisecond, max: 5 * time.Second} }
 
 func (b *backoff) next() time.Duration {
@@ -24,7 +24,7 @@ func (b *backoff) next() time.Duration {
 
 func (b *backoff) reset() { b.tries = 0 }
 
-// doubled is base doubled for each try after the first, at most limit.
+// doubled returns base doubled for each attempt after the first, but at most limit.
 func doubled(base, limit time.Duration, try int) time.Duration {
 	for d := base; ; d *= 2 {
 		if d >= limit {
@@ -37,12 +37,12 @@ func doubled(base, limit time.Duration, try int) time.Duration {
 	}
 }
 
-// jitter draws between half and the whole of d.
+// jitter returns a random duration between d/2 and d.
 func jitter(d time.Duration) time.Duration {
 	return d/2 + rand.N(d/2+1)
 }
 
-// pause waits for d; it returns false when ctx ended first.
+// pause waits for d. It returns false if ctx ends first.
 func pause(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -54,11 +54,11 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// outage logs something that keeps failing: the first time, when the reason
-// changes, once a minute, and when it is over.
+// outage logs a repeated failure: when it starts, when its reason changes, once a minute,
+// and when it is over.
 type outage struct {
 	log  *slog.Logger
-	what string
+	what string // what fails, e.g. "sending a report"
 
 	since, said time.Time
 	last        string
@@ -71,13 +71,13 @@ func (o *outage) failed(err error) {
 	}
 	if s := err.Error(); s != o.last || now.Sub(o.said) >= time.Minute {
 		o.last, o.said = s, now
-		o.log.Warn(o.what+" failed, trying again", "error", err, "for", now.Sub(o.since).Round(time.Second))
+		o.log.Warn(o.what+" failed; retrying", "error", err, "for", now.Sub(o.since).Round(time.Second))
 	}
 }
 
 func (o *outage) over() {
 	if !o.since.IsZero() {
-		o.log.Info(o.what+" works again", "after", time.Since(o.since).Round(time.Millisecond))
+		o.log.Info(o.what+" succeeded again", "after", time.Since(o.since).Round(time.Millisecond))
 	}
 	o.since, o.said, o.last = time.Time{}, time.Time{}, ""
 }

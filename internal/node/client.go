@@ -23,48 +23,46 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// requestTimeout bounds one request to one controller, beyond the time that it
-// was asked to hold it.
+// requestTimeout limits a request to one controller, not counting the wait time of a long
+// poll.
 const requestTimeout = 10 * time.Second
 
-// A connection that says nothing for pingAfter is asked whether it still is one: a
-// controller that was cut off closes none, and a poll would wait on it for as long
-// as it may take.
+// A connection without traffic for pingAfter is tested with a ping. Without that, a poll could wait
+// forever on a connection to a controller that has become unreachable.
 const pingAfter, pingPatience = 10 * time.Second, 5 * time.Second
 
-// ErrBadPlan is returned for a plan that came whole but cannot be used:
-// too large, not JSON, unknown fields, invalid.
+// ErrBadPlan means that the agent received a plan it cannot use: it is too large, invalid,
+// or contains unknown fields.
 var ErrBadPlan = errors.New("plan refused")
 
-// DialFunc opens a connection, as net.Dialer.DialContext does.
+// DialFunc opens a connection, like net.Dialer.DialContext.
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Client speaks to the controllers as one node. A call tries each controller
-// once, the one that answered last first, each try with a deadline of its own;
-// it does not retry further, its caller does. Errors that a controller answered
-// are *model.Error. It is safe for concurrent use.
+// Client sends a node's requests to the controllers. Each call tries every controller once,
+// starting with the one that answered last. Callers must retry if all of them fail. An
+// error that a controller returned is a *model.Error. A Client is safe for concurrent use.
 type Client struct {
-	bootstrap   []string // URLs the node was made with
+	bootstrap   []string // URLs from the bootstrap document
 	fingerprint string
 	dial        DialFunc
 
 	mu sync.Mutex
-	// urls are those of the controllers, known ones first, then those of bootstrap.
+	// urls are the URLs of all controllers: first those learned from a controller, then bootstrap.
 	urls []string
 	// first is the index of the controller that answered last.
 	first int
-	// roots verify controllers; nil until the CA of the fingerprint was seen.
+	// roots verify the controllers; nil until the CA with the fingerprint is known.
 	roots *x509.CertPool
-	// cert authenticates the node; nil before it is registered.
+	// cert authenticates the node; nil before the registration.
 	cert *tls.Certificate
-	// http carries roots and cert; a change of either makes a new one, since
-	// connections keep the identity they were opened with.
+	// http uses roots and cert. It is replaced when these change, since open connections keep
+	// their identity.
 	http *http.Client
 }
 
-// NewClient makes a client of the controllers in b. It trusts b's CA alone, or,
-// where there is only a fingerprint, the CA certificate of that fingerprint,
-// which a controller must show. A nil dial means the network's.
+// NewClient returns a client for the controllers in b. It trusts only b's CA. If b contains
+// only a fingerprint, it gets the CA certificate from a controller and compares the
+// fingerprint. A nil dial means a normal network connection.
 func NewClient(b bootstrap.Bootstrap, dial DialFunc) (*Client, error) {
 	if dial == nil {
 		dial = (&net.Dialer{}).DialContext
@@ -77,14 +75,13 @@ func NewClient(b bootstrap.Bootstrap, dial DialFunc) (*Client, error) {
 	if b.CA != "" {
 		c.roots = x509.NewCertPool()
 		if !c.roots.AppendCertsFromPEM([]byte(b.CA)) {
-			return nil, errors.New("the bootstrap's CA is not a PEM certificate")
+			return nil, errors.New("the CA in the bootstrap document is not a PEM certificate")
 		}
 	}
 	return c, nil
 }
 
-// Use changes what the client authenticates with and verifies controllers by.
-// Requests under way end with what they began with.
+// Use sets the node's certificate and the CAs to trust. Running requests are not affected.
 func (c *Client) Use(cert tls.Certificate, roots *x509.CertPool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,9 +89,9 @@ func (c *Client) Use(cert tls.Certificate, roots *x509.CertPool) {
 	c.dropLocked()
 }
 
-// SetControllers tells which controllers there are; it reports whether that was
-// news. The one that answered last stays the first to be asked. Those that the
-// node was made with are asked last, should none of these answer.
+// SetControllers replaces the list of controllers, and reports whether it has changed. The
+// controller that answered last remains the first choice. Those from the bootstrap document
+// are the last resort.
 func (c *Client) SetControllers(urls []string) bool {
 	var next []string
 	for _, u := range slices.Concat(urls, c.bootstrap) {
@@ -126,42 +123,42 @@ func (c *Client) dropLocked() {
 	}
 }
 
-// Register asks for the node's first certificate.
+// Register requests the node's first certificate.
 func (c *Client) Register(ctx context.Context, r wire.RegisterRequest) (wire.Credentials, error) {
 	var out wire.Credentials
 	err := c.post(ctx, wire.PathRegister, r, &out)
 	return out, err
 }
 
-// Renew asks for the node's next certificate.
+// Renew requests a new certificate.
 func (c *Client) Renew(ctx context.Context, r wire.RenewRequest) (wire.Credentials, error) {
 	var out wire.Credentials
 	err := c.post(ctx, wire.PathRenew, r, &out)
 	return out, err
 }
 
-// Report tells the node's state.
+// Report sends the node's state.
 func (c *Client) Report(ctx context.Context, r plan.Report) (wire.Answer, error) {
 	var out wire.Answer
 	err := c.post(ctx, wire.PathReport, r, &out)
 	return out, err
 }
 
-// Heartbeat tells that the node lives.
+// Heartbeat tells the controllers that the node is alive.
 func (c *Client) Heartbeat(ctx context.Context, h wire.Heartbeat) (wire.Answer, error) {
 	var out wire.Answer
 	err := c.post(ctx, wire.PathHeartbeat, h, &out)
 	return out, err
 }
 
-// Plan waits until there is another plan than the one with this hash, at most
-// for wait; then it returns nil. A plan that cannot be used is ErrBadPlan.
+// Plan waits until there is a plan with a different hash. If there is none after the time wait, it
+// returns nil. The error wraps ErrBadPlan if the plan cannot be used.
 func (c *Client) Plan(ctx context.Context, hash string, wait time.Duration) (*plan.Plan, error) {
 	q := url.Values{wire.QueryHash: {hash}, wire.QueryWait: {wait.String()}}
 	status, body, err := c.do(ctx, http.MethodGet, wire.PathPlan+"?"+q.Encode(), nil, plan.MaxPlan, wait+requestTimeout)
 	switch {
 	case errors.Is(err, errTooLarge):
-		return nil, fmt.Errorf("%w: it is over %d bytes", ErrBadPlan, plan.MaxPlan)
+		return nil, fmt.Errorf("%w: it is larger than %d bytes", ErrBadPlan, plan.MaxPlan)
 	case err != nil:
 		return nil, err
 	case status == http.StatusNoContent:
@@ -192,9 +189,9 @@ func (c *Client) post(ctx context.Context, path string, in, out any) error {
 	return nil
 }
 
-// do sends a request to the controllers in turn until one answers it. A
-// controller that is down or says that it cannot (5xx, 429) passes it on to the
-// next; what it refuses, the others would refuse too.
+// do sends a request to one controller after the other until one answers. If a controller
+// is down or overloaded (5xx, 429), the next one is tried. Other errors are final, as all
+// controllers would return them.
 func (c *Client) do(ctx context.Context, method, path string, body []byte, limit int64, timeout time.Duration) (int, []byte, error) {
 	c.mu.Lock()
 	first, urls := c.first, c.urls
@@ -254,7 +251,7 @@ func (c *Client) try(ctx context.Context, method, base, path string, body []byte
 	return resp.StatusCode, answer, nil
 }
 
-// refusal is the error a controller answered with.
+// refusal converts a controller's error response to an error.
 func refusal(status int, body []byte) error {
 	var e model.Error
 	if json.Unmarshal(body, &e) == nil && e.Code != "" {
@@ -263,8 +260,8 @@ func refusal(status int, body []byte) error {
 	return fmt.Errorf("the controller answered %d %s", status, http.StatusText(status))
 }
 
-// session returns the HTTP client of the present trust and identity. Without a
-// CA certificate it first gets the one of the fingerprint from that controller.
+// session returns the HTTP client for the current certificates. If the CA is not known yet,
+// it first gets it from the given controller.
 func (c *Client) session(ctx context.Context, base string) (*http.Client, error) {
 	c.mu.Lock()
 	known := c.roots != nil
@@ -294,24 +291,23 @@ func (c *Client) newSession() *http.Client {
 		conf.Certificates = []tls.Certificate{*c.cert}
 	}
 	return &http.Client{
-		// No proxy: the token and the plans go to the controllers, or nowhere.
+		// Never use a proxy: tokens and plans are only for the controllers.
 		Transport: &http.Transport{
 			DialContext:         c.dial,
 			TLSClientConfig:     conf,
 			TLSHandshakeTimeout: requestTimeout,
 			IdleConnTimeout:     90 * time.Second,
-			ForceAttemptHTTP2:   true, // one connection, on which the poll waits while reports go out
+			ForceAttemptHTTP2:   true, // one connection for polls and reports at the same time
 			HTTP2:               &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingPatience},
 		},
-		// A redirect would carry the token to a place nobody vouched for.
+		// A redirect could send the token to an untrusted server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// learnCA looks at the certificates a controller shows, and returns the CA
-// certificate of the fingerprint. It sends nothing: whether the controller
-// holds a certificate of that CA is verified by the connections that follow,
-// which trust this CA alone.
+// learnCA gets the CA certificate with the expected fingerprint from a controller. It sends
+// no data. It does not verify that the controller has a certificate of that CA: later
+// connections do, as they trust only this CA.
 func (c *Client) learnCA(ctx context.Context, base string) (*x509.Certificate, error) {
 	u, err := url.Parse(base)
 	if err != nil {
@@ -325,12 +321,12 @@ func (c *Client) learnCA(ctx context.Context, base string) (*x509.Certificate, e
 	if err != nil {
 		return nil, err
 	}
-	// The raw connection is closed, not the TLS one: there is nobody to say goodbye to.
+	// Close the raw connection; a proper end of the TLS session is not needed.
 	defer func() { _ = raw.Close() }()
 	conn := tls.Client(raw, &tls.Config{
 		ServerName:         u.Hostname(),
 		MinVersion:         tls.VersionTLS13,
-		InsecureSkipVerify: true, // see above: only a certificate is taken, by its fingerprint
+		InsecureSkipVerify: true, // only the CA certificate is used, and its fingerprint is checked
 	})
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("%s: TLS handshake: %w", base, err)
@@ -343,6 +339,6 @@ func (c *Client) learnCA(ctx context.Context, base string) (*x509.Certificate, e
 		}
 		seen = append(seen, sum)
 	}
-	return nil, fmt.Errorf("%s does not show the CA certificate %s, but %s: this is not the controller the node was made by",
+	return nil, fmt.Errorf("%s does not present the CA certificate %s, but %s: it is not a controller of this node",
 		base, c.fingerprint, strings.Join(seen, ", "))
 }

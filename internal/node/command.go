@@ -15,40 +15,40 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Runner runs programs. It returns once the program has ended, or, when ctx
-// ended first, once the program and all its children are gone; the error is
-// then ctx's. A program that ran and failed is an *exec.ExitError.
+// Runner runs programs. It returns when the program has ended. If ctx ends first, it stops the
+// program with all its children and returns ctx's error. If the program fails, the error is an
+// *exec.ExitError.
 type Runner interface {
 	Run(ctx context.Context, c Cmd) (Output, error)
 }
 
-// Cmd is one run of a program, without a shell.
+// Cmd is a program to run, without a shell.
 type Cmd struct {
 	Argv []string
-	// Env is added to the agent's own environment.
+	// Env is added to the agent's environment.
 	Env   []string
 	Stdin []byte
 }
 
-// Output is what a program printed, each part cut to its limit.
+// Output is what a program printed.
 type Output struct {
-	// Stdout is the beginning of the standard output, at most plan.MaxOutput bytes.
+	// Stdout is the start of the standard output, at most plan.MaxOutput bytes.
 	Stdout string
-	// Tail is the end of standard output and standard error as they came, at
-	// most plan.MaxLogTail bytes.
+	// Tail is the end of the combined standard output and standard error, at most
+	// plan.MaxLogTail bytes.
 	Tail string
 }
 
 const (
-	// stopGrace is how long a program may take to end after SIGTERM before it is killed.
+	// stopGrace is the time between SIGTERM and SIGKILL.
 	stopGrace = 5 * time.Second
-	// outputGrace is how long to wait, once a program has ended, for a child of
-	// it that holds its output open, e.g. a daemon it started.
+	// outputGrace is how long to wait after a program has ended if a child still holds its
+	// output open, e.g. a daemon that it started.
 	outputGrace = time.Second
 )
 
-// processes is the Runner of the real world. Each program leads a process
-// group of its own, so that its children can be stopped with it.
+// processes runs real processes. Each program gets its own process group, so that its children can
+// be stopped with it.
 type processes struct{}
 
 func (processes) Run(ctx context.Context, c Cmd) (Output, error) {
@@ -79,19 +79,19 @@ func (processes) Run(ctx context.Context, c Cmd) (Output, error) {
 		err = ctx.Err()
 	}
 	if errors.Is(err, exec.ErrWaitDelay) {
-		err = nil // it exited with 0; a daemon of its own lives on
+		err = nil // the program succeeded and left a daemon running
 	}
 	return Output{Stdout: stdout.String(), Tail: all.String()}, err
 }
 
-// stopGroup ends a process group, kindly first, and waits for its leader.
+// stopGroup stops a process group and waits for its main process.
 func stopGroup(pgid int, ended <-chan error) {
-	_ = syscall.Kill(-pgid, syscall.SIGTERM) // an error means that it is gone
+	_ = syscall.Kill(-pgid, syscall.SIGTERM) // fails only if the group is gone
 	t := time.NewTimer(stopGrace)
 	defer t.Stop()
 	select {
 	case <-ended:
-		_ = syscall.Kill(-pgid, syscall.SIGKILL) // children that outlived their leader
+		_ = syscall.Kill(-pgid, syscall.SIGKILL) // children that are still running
 	case <-t.C:
 		_ = syscall.Kill(-pgid, syscall.SIGKILL)
 		<-ended
@@ -111,8 +111,8 @@ func (h *head) Write(p []byte) (int, error) {
 
 func (h *head) String() string { return clean(h.buf, h.limit) }
 
-// tail keeps the last bytes written to it; standard output and standard error
-// write to it at once.
+// tail keeps the last bytes written to it. It is safe for concurrent use, as standard output and
+// standard error write to it at the same time.
 type tail struct {
 	limit int
 	mu    sync.Mutex
@@ -123,8 +123,8 @@ func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.buf = append(t.buf, p...)
-	// Cutting only when it is twice too long keeps copying rare. One byte more than
-	// the limit stays, which tells that the first line is cut.
+	// Truncate only at twice the size, so that bytes are rarely copied. Keep one byte more than
+	// the limit, so that lastBytes can see that the first line is incomplete.
 	if keep := t.limit + 1; len(t.buf) > 2*keep {
 		t.buf = append(t.buf[:0], t.buf[len(t.buf)-keep:]...)
 	}
@@ -137,9 +137,9 @@ func (t *tail) String() string {
 	return lastBytes(clean(t.buf, len(t.buf)), t.limit)
 }
 
-// clean makes printable UTF-8 of at most limit bytes out of what a program
-// wrote. Control characters would grow sixfold in JSON, and could play tricks
-// on a reader's terminal.
+// clean returns what a program printed as printable UTF-8 of at most limit bytes. It
+// removes control characters, which take six bytes each in JSON and could manipulate a
+// reader's terminal.
 func clean(b []byte, limit int) string {
 	s := strings.Map(func(r rune) rune {
 		if r == '\n' || r == '\t' || (r >= ' ' && r != 0x7f) {
@@ -153,7 +153,7 @@ func clean(b []byte, limit int) string {
 	return s
 }
 
-// lastBytes cuts s from the front to at most limit bytes, at a line where it can.
+// lastBytes returns the last bytes of s, at most limit, starting with a whole line if possible.
 func lastBytes(s string, limit int) string {
 	if len(s) <= limit {
 		return s

@@ -24,54 +24,53 @@ func runNow(t *testing.T, c Cmd) (Output, error) {
 
 func shell(script string) Cmd { return Cmd{Argv: []string{"sh", "-c", script}} }
 
-func TestProcessesAndTheirOutput(t *testing.T) {
+func TestRunProcess(t *testing.T) {
 	c := shell(`read line; echo "out $line $EXTRA"; echo err >&2; printf 'a\033[31mb\000\377c\n'`)
 	c.Stdin, c.Env = []byte("input\n"), []string{"EXTRA=more"}
 	out, err := runNow(t, c)
 	if err != nil || out.Stdout != "out input more\na[31mb?c\n" || !strings.Contains(out.Tail, "err\n") {
-		t.Errorf("%q, %v", out, err)
+		t.Errorf("got %q, error %v", out, err)
 	}
 
 	out, err = runNow(t, shell("echo why >&2; exit 3"))
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) || exit.ExitCode() != 3 || out.Stdout != "" || out.Tail != "why\n" {
-		t.Errorf("%q, %v", out, err)
+		t.Errorf("failing program: got %q, error %v; want its output and status 3", out, err)
 	}
 
 	if _, err = runNow(t, Cmd{Argv: []string{"/no/such/program"}}); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("missing program: %v", err)
+		t.Errorf("missing program: got error %v, want ErrNotExist", err)
 	}
 
-	// The beginning of the output is reported, the end explains a failure.
+	// When the output is long, Stdout holds its start and Tail its end.
 	out, err = runNow(t, shell(`i=0; while [ $i -lt 9000 ]; do echo "line $i"; i=$((i+1)); done`))
 	if err != nil || len(out.Stdout) != plan.MaxOutput || len(out.Tail) > plan.MaxLogTail || len(out.Tail) < plan.MaxLogTail-20 {
-		t.Fatalf("%d and %d bytes, %v", len(out.Stdout), len(out.Tail), err)
+		t.Fatalf("long output: got %d and %d bytes, error %v", len(out.Stdout), len(out.Tail), err)
 	}
 	if !strings.HasPrefix(out.Stdout, "line 0\n") || !strings.HasSuffix(out.Tail, "line 8999\n") || !strings.HasPrefix(out.Tail, "line ") {
-		t.Error("the wrong ends were kept")
+		t.Error("long output: Stdout must have its start and Tail its end")
 	}
 }
 
-// A daemon that a command leaves behind holds its output open; the command has
-// ended all the same.
-func TestACommandThatStartsADaemonEnds(t *testing.T) {
+// A command ends even if it leaves a daemon running that holds its output open.
+func TestCommandLeavesDaemon(t *testing.T) {
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	out, err := runNow(t, shell("sleep 60 & echo $! >"+pidFile+"; echo started"))
 	if err != nil || out.Stdout != "started\n" {
-		t.Errorf("%q, %v", out, err)
+		t.Errorf("got %q, error %v; want started", out, err)
 	}
 	kill := "kill " + strings.TrimSpace(string(must(os.ReadFile(pidFile))(t)))
 	if _, err := runNow(t, shell(kill)); err != nil {
-		t.Errorf("the daemon did not live on: %v", err)
+		t.Errorf("the daemon is not running any more: %v", err)
 	}
 }
 
-// Stopping a command stops its children. All of them hold the writing end of a
-// FIFO: it reads as ended when the last one is gone.
-func TestStoppingACommandStopsItsChildren(t *testing.T) {
+// Stopping a command also stops its children. Each holds the write end of a FIFO open, so EOF
+// means that all have exited.
+func TestStopChildren(t *testing.T) {
 	for name, script := range map[string]string{
-		"willing":   `(echo child >&3; sleep 1000) & echo parent >&3; wait`,
-		"unwilling": `(trap "" TERM; echo child >&3; while :; do sleep 1000; done) & echo parent >&3; exec sleep 1000`,
+		"normal":       `(echo child >&3; sleep 1000) & echo parent >&3; wait`,
+		"ignores TERM": `(trap "" TERM; echo child >&3; while :; do sleep 1000; done) & echo parent >&3; exec sleep 1000`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			fifo := filepath.Join(t.TempDir(), "fifo")
@@ -93,24 +92,24 @@ func TestStoppingACommandStopsItsChildren(t *testing.T) {
 			}
 			cancel()
 			if err := <-ended; !errors.Is(err, context.Canceled) {
-				t.Errorf("error %v", err)
+				t.Errorf("got error %v, want Canceled", err)
 			}
 			if rest, err := io.ReadAll(f); err != nil || len(rest) != 0 {
-				t.Errorf("%q, %v", rest, err)
+				t.Errorf("got %q, error %v from the FIFO; want its end", rest, err)
 			}
 		})
 	}
 }
 
-func TestNothingStartsAfterTheEnd(t *testing.T) {
+func TestRunAfterCancel(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	mark := filepath.Join(t.TempDir(), "mark")
 	if _, err := (processes{}).Run(ctx, shell("touch "+mark)); !errors.Is(err, context.Canceled) {
-		t.Errorf("error %v", err)
+		t.Errorf("got error %v, want Canceled", err)
 	}
 	if _, err := os.Stat(mark); err == nil {
-		t.Error("it ran")
+		t.Error("the command ran, want it not to start")
 	}
 }
 
@@ -122,18 +121,12 @@ func TestLastBytes(t *testing.T) {
 	}{
 		{"short", 10, "short"},
 		{"one\ntwo\nthree", 9, "three"},
-		{"no line at all", 6, "at all"},
+		{"no line end", 7, "ine end"},
 		{"one\ntwo\n", 4, "two\n"},
 		{"ééé", 3, "é"},
 	} {
 		if got := lastBytes(c.in, c.limit); got != c.want {
-			t.Errorf("lastBytes(%q, %d) = %q", c.in, c.limit, got)
+			t.Errorf("lastBytes(%q, %d): got %q, want %q", c.in, c.limit, got, c.want)
 		}
-	}
-	if got := lastLine("a\n  why \n\n"); got != "why" {
-		t.Errorf("lastLine = %q", got)
-	}
-	if got := lastLine(strings.Repeat("é", 1000)); len(got) > 310 || !strings.HasSuffix(got, "…") {
-		t.Errorf("lastLine of a long one has %d bytes", len(got))
 	}
 }

@@ -28,7 +28,7 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// authority is a CA.
+// authority is a certificate authority.
 type authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -64,7 +64,7 @@ func (a *authority) issue(t *testing.T, name string, pub any, life time.Duration
 	return must(x509.ParseCertificate(der))(t)
 }
 
-// serverCertificate is a new leaf of a, shown with the certificates of chain behind it.
+// serverCertificate returns a new server certificate, followed by the certificates in chain.
 func (a *authority) serverCertificate(t *testing.T, chain ...*authority) tls.Certificate {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
@@ -75,7 +75,7 @@ func (a *authority) serverCertificate(t *testing.T, chain ...*authority) tls.Cer
 	return c
 }
 
-// serverTLS is for a server on the loopback address that asks for no certificate.
+// serverTLS returns the configuration of a server that does not ask for client certificates.
 func (a *authority) serverTLS(t *testing.T) *tls.Config {
 	t.Helper()
 	return &tls.Config{Certificates: []tls.Certificate{a.serverCertificate(t)}}
@@ -85,7 +85,7 @@ func certPEM(der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
-// must turns an error of a call that cannot fail here into the test's end.
+// must returns the value, or fails the test if there was an error.
 func must[T any](v T, err error) func(t *testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -96,8 +96,8 @@ func must[T any](v T, err error) func(t *testing.T) T {
 	}
 }
 
-// memory is a network of net.Pipe connections, so that a whole agent and its
-// controllers can live in a synctest bubble. Listeners are found by host name.
+// memory is a network of net.Pipe connections, so that an agent and its controllers can run in a
+// synctest bubble. Listeners are identified by host name.
 type memory struct {
 	mu        sync.Mutex
 	listeners map[string]*memoryListener
@@ -153,30 +153,30 @@ func (l *memoryListener) Accept() (net.Conn, error) {
 func (l *memoryListener) Close() error   { l.once.Do(func() { close(l.done) }); return nil }
 func (l *memoryListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 
-// controller is a controller with the real rules: tokens are good once, and
-// until they expire; everything else needs the certificate of the node.
+// controller is a test controller with the real rules: a token is valid for one
+// registration until it expires, and all other requests require the node's certificate.
 type controller struct {
 	t  *testing.T
 	ca *authority
-	// certLife is that of the certificates it gives out.
+	// certLife is the lifetime of the certificates it issues.
 	certLife time.Duration
 
 	mu          sync.Mutex
 	requests    int
-	tokens      map[string]time.Time // when each expires
-	node        map[string]string    // token to node id
+	tokens      map[string]time.Time // tokens and their expiry
+	node        map[string]string    // node ids by token
 	enrolled    map[string]plan.Enrollment
-	lose        int    // so many answers to registrations are lost
-	planBody    []byte // what is served as plan; nil for none
+	lose        int    // number of registration responses to drop
+	planBody    []byte // the current plan; nil for none
 	planHash    string
 	planChanged chan struct{}
-	down        bool // answers 503
+	down        bool // answer 503
 	reports     []plan.Report
 	reported    chan struct{}
 	beats       []wire.Heartbeat
-	serials     map[string]bool // of the client certificates seen
+	serials     map[string]bool // serial numbers of the client certificates seen
 	answer      wire.Answer
-	slow        time.Duration // before a report is read
+	slow        time.Duration // delay before a report is read
 }
 
 func newController(t *testing.T) *controller {
@@ -187,7 +187,7 @@ func newController(t *testing.T) *controller {
 	}
 }
 
-// serve starts it on a listener with the certificate.
+// serve starts the controller on a listener.
 func (c *controller) serve(l net.Listener, cert tls.Certificate) *httptest.Server {
 	s := &httptest.Server{Listener: l, Config: &http.Server{Handler: c, ErrorLog: log.New(io.Discard, "", 0)}}
 	pool := x509.NewCertPool()
@@ -203,7 +203,7 @@ func (c *controller) allow(token, node string, life time.Duration) {
 	c.tokens[token], c.node[token] = time.Now().Add(life), node
 }
 
-// give serves a plan from now on.
+// give serves a new plan.
 func (c *controller) give(p plan.Plan) { c.giveRaw(must(json.Marshal(p))(c.t), p.Hash()) }
 
 func (c *controller) giveRaw(body []byte, hash string) {
@@ -220,7 +220,7 @@ func (c *controller) do(f func()) {
 	f()
 }
 
-// await returns the first report, from now on or the last one, that ok accepts.
+// await waits for a report that ok accepts, starting with the last one received.
 func (c *controller) await(ok func(plan.Report) bool) plan.Report {
 	c.t.Helper()
 	limit := time.After(time.Hour)
@@ -237,7 +237,7 @@ func (c *controller) await(ok func(plan.Report) bool) plan.Report {
 		case <-limit:
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.t.Fatalf("no such report; the last of %d: %+v", len(c.reports), c.reports[max(0, len(c.reports)-1):])
+			c.t.Fatalf("timed out waiting for a report; the last of %d: %+v", len(c.reports), c.reports[max(0, len(c.reports)-1):])
 		}
 	}
 }
@@ -279,7 +279,7 @@ func (c *controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		var rep plan.Report
 		decode(c.t, r, &rep)
 		if rep.NodeID != node {
-			c.t.Errorf("node %s reports as %s", node, rep.NodeID)
+			c.t.Errorf("got a report of node %s from node %s", rep.NodeID, node)
 		}
 		c.reports = append(c.reports, rep)
 		close(c.reported)
@@ -291,7 +291,7 @@ func (c *controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.beats = append(c.beats, h)
 		answerJSON(w, c.answer)
 	default:
-		c.t.Errorf("request to %s", r.URL.Path)
+		c.t.Errorf("got a request to unknown path %s", r.URL.Path)
 	}
 }
 
@@ -307,11 +307,11 @@ func (c *controller) register(w http.ResponseWriter, r *http.Request) {
 	before, again := c.enrolled[node]
 	switch {
 	case !known:
-		answerError(w, model.Errorf(model.CodeInvalidAuthToken, "the token is not one of ours"))
+		answerError(w, model.Errorf(model.CodeInvalidAuthToken, "unknown token"))
 	case again && before.KeyHash != key:
-		answerError(w, model.Errorf(model.CodeInvalidRegistered, "the token was used with another key"))
+		answerError(w, model.Errorf(model.CodeInvalidRegistered, "the token was already used with another key"))
 	case !again && time.Now().After(c.tokens[req.Token]):
-		answerError(w, model.Errorf(model.CodeExpiredAuthToken, "the token has expired").WithAction("make the node anew"))
+		answerError(w, model.Errorf(model.CodeExpiredAuthToken, "the token has expired").WithAction("recreate the node"))
 	default:
 		if !again {
 			before = plan.Enrollment{NodeID: node, KeyHash: key, Certificate: c.ca.issue(c.t, node, csr.PublicKey, c.certLife).Raw}
@@ -325,7 +325,7 @@ func (c *controller) register(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// plan answers with the lock held, but not while it waits.
+// plan releases the lock while it waits for a new plan.
 func (c *controller) plan(w http.ResponseWriter, r *http.Request) {
 	hold, err := time.ParseDuration(r.URL.Query().Get(wire.QueryWait))
 	if err != nil {
@@ -351,7 +351,7 @@ func (c *controller) plan(w http.ResponseWriter, r *http.Request) {
 	}
 	body := c.planBody
 	c.mu.Unlock()
-	_, _ = w.Write(body) // the node may have gone
+	_, _ = w.Write(body) // fails if the node has disconnected
 	c.mu.Lock()
 }
 
@@ -364,7 +364,7 @@ func decode(t *testing.T, r *http.Request, v any) {
 func parseCSR(t *testing.T, text string) *x509.CertificateRequest {
 	block, _ := pem.Decode([]byte(text))
 	if block == nil {
-		t.Error("no PEM in the request")
+		t.Error("the certificate request is not PEM")
 		panic(http.ErrAbortHandler)
 	}
 	csr := must(x509.ParseCertificateRequest(block.Bytes))(t)
@@ -376,7 +376,7 @@ func parseCSR(t *testing.T, text string) *x509.CertificateRequest {
 
 func answerJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(v) // the node may have gone
+	_ = json.NewEncoder(w).Encode(v) // fails if the node has disconnected
 }
 
 func answerError(w http.ResponseWriter, e *model.Error) {

@@ -25,7 +25,7 @@ type faultyDisk struct {
 	onlyResults bool
 }
 
-// set makes writes fail from now on, those of plans or not.
+// set injects an error into all later writes, or only into writes of results. A nil error clears the fault.
 func (d *faultyDisk) set(err error, onlyResults bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -47,7 +47,7 @@ func (d *faultyDisk) saveResults([]plan.StepResult) error {
 	return d.err
 }
 
-// scripted is a performer that counts.
+// scripted is a performer that records the steps.
 type scripted struct {
 	mu   sync.Mutex
 	runs []string
@@ -60,7 +60,7 @@ func (s *scripted) perform(_ context.Context, st plan.Step, _ bool) outcome {
 	return outcome{}
 }
 
-// ran is how often a step did.
+// ran returns how often a step has run.
 func (s *scripted) ran(id string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,9 +73,8 @@ func (s *scripted) ran(id string) int {
 	return n
 }
 
-// reality is what survives a crash: the disk, and what steps have done to the
-// world. A fuse burns at every event; when it is burnt the machine is dead:
-// nothing is written and nothing is done any more, until it boots again.
+// reality is everything that survives a crash: the disk, and the effects of steps. The machine
+// crashes after the number of events in fuse, and nothing more happens until the next boot.
 type reality struct {
 	mu   sync.Mutex
 	fuse int
@@ -83,14 +82,14 @@ type reality struct {
 
 	plan    []byte
 	results []byte
-	// begun, ended and cleaned are the runs of each step, by id.
+	// begun, ended and cleaned count the runs of each step by id.
 	begun, ended, cleaned map[string]int
 	trace                 []string
 }
 
-var errDead = errors.New("the machine is dead")
+var errDead = errors.New("the machine has crashed")
 
-// event happens, unless the machine is dead by then.
+// event executes do and records it, unless the machine has crashed.
 func (r *reality) event(name string, do func()) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -137,8 +136,8 @@ func (r *reality) perform(_ context.Context, s plan.Step, cleanup bool) outcome 
 	return outcome{}
 }
 
-// boot runs an engine on what is there, until the fuse is burnt or an hour has
-// passed, and returns the last report.
+// boot starts an engine with the saved state. It returns the last report after the crash,
+// or after an hour.
 func (r *reality) boot(t *testing.T, fuse int, p plan.Plan) plan.Report {
 	r.fuse, r.dead = fuse, make(chan struct{})
 	var saved *plan.Plan
@@ -156,7 +155,7 @@ func (r *reality) boot(t *testing.T, fuse int, p plan.Plan) plan.Report {
 	ended := make(chan struct{})
 	go func() { defer close(ended); e.run(ctx) }()
 	if e.planHash() != p.Hash() {
-		_ = e.offer(ctx, p) // a dead machine refuses it
+		_ = e.offer(ctx, p) // fails after a crash
 	}
 	select {
 	case <-r.dead:
@@ -169,11 +168,10 @@ func (r *reality) boot(t *testing.T, fuse int, p plan.Plan) plan.Report {
 	return rep
 }
 
-// The agent is killed at every event of a plan's life, and, again, at every
-// event of what follows. Whatever happened, in the end every step is done; one
-// whose end was saved never ran again; and one that ran again was cleaned up
-// first.
-func TestACrashAtEveryPoint(t *testing.T) {
+// TestCrashes crashes the agent at every event, and then again at every later event. In the
+// end every step must be done. A step must not run again after its end was saved, and must
+// be cleaned up before it runs again.
+func TestCrashes(t *testing.T) {
 	p := plan.Plan{NodeID: testNode, Steps: []plan.Step{command("a", "a"), command("b", "b"), command("c", "c")}}
 	const forever = 1 << 30
 	fresh := func() *reality {
@@ -188,7 +186,7 @@ func TestACrashAtEveryPoint(t *testing.T) {
 		return n
 	}()
 	if events != 1+3*4 {
-		t.Fatalf("%d events without a crash", events)
+		t.Fatalf("got %d events without a crash, want %d", events, 1+3*4)
 	}
 	for first := 1; first <= events; first++ {
 		for second := 1; second <= events-first+3; second++ {
@@ -199,24 +197,24 @@ func TestACrashAtEveryPoint(t *testing.T) {
 					r.boot(t, second, p)
 					rep := r.boot(t, forever, p)
 					if !rep.AllDone(p) {
-						t.Fatalf("not all done: %+v\n%q", rep.Results, r.trace)
+						t.Fatalf("some steps are not done: %+v\n%q", rep.Results, r.trace)
 					}
 					total := 0
 					for _, s := range p.Steps {
 						total += r.begun[s.ID]
 						again := r.begun[s.ID] - 1
 						if r.ended[s.ID] < 1 || again > 2 || r.cleaned[s.ID] < again {
-							t.Errorf("%s began %d times, ended %d times, was cleaned up %d times: %q",
+							t.Errorf("%s started %d times, ended %d times and was cleaned up %d times: %q",
 								s.ID, r.begun[s.ID], r.ended[s.ID], r.cleaned[s.ID], r.trace)
 						}
 					}
 					if total > len(p.Steps)+2 {
-						t.Errorf("%d runs of %d steps with two crashes: %q", total, len(p.Steps), r.trace)
+						t.Errorf("got %d runs of %d steps with two crashes, want at most %d: %q", total, len(p.Steps), len(p.Steps)+2, r.trace)
 					}
-					// Once its end is saved, a step is not touched again.
+					// After its end is saved, a step does not run again.
 					r.trace = nil
 					if r.boot(t, forever, p); len(r.trace) != 0 {
-						t.Errorf("after all is done: %q", r.trace)
+						t.Errorf("got events %q after all steps were done, want none", r.trace)
 					}
 				})
 			})

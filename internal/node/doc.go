@@ -1,29 +1,27 @@
-// Package node is the agent inside a node: it finds out who it is, sets the
-// network, registers with a controller, and from then on makes the node what
-// its plan says and tells how far it is.
+// Package node is the agent that runs inside each node. It configures the node's network,
+// registers with a controller, applies the plan that it gets from there, and reports the
+// progress.
 //
-// Run is all of it. Its parts, in the order of a node's life:
+// [Run] is the whole agent. Its parts, in the order in which a node needs them:
 //
-//   - source.go reads the Bootstrap document from where the hypervisor left it,
-//     without waiting for cloud-init;
-//   - network.go gives the machine its name and addresses;
-//   - identity.go and client.go register it and speak mTLS to the controllers,
-//     outbound only;
-//   - applier.go decides, as a pure state machine, which step of the plan is
-//     next; engine.go carries that out through executor.go, with every beginning
-//     and end of a step on disk before anything follows from it (state.go);
-//   - loops.go waits for plans and sends reports and heartbeats.
+//   - source.go reads the bootstrap document from the hypervisor, without waiting for
+//     cloud-init.
+//   - network.go sets the host name and the addresses.
+//   - identity.go registers the node and renews its certificate.
+//   - client.go sends requests to the controllers over mutual TLS. The node accepts no
+//     connections.
+//   - applier.go decides which step of the plan is next. It is a pure state machine.
+//   - engine.go runs the steps through executor.go.
+//   - loops.go fetches plans, and sends reports and heartbeats.
 //
-// A step is run at most once for each content, except that one that was cut off
-// or failed is run again. What the agent knows lies in /var/lib/pleiad (0700);
-// it may be killed at any time. Child processes do not outlive it: it stops
-// their process groups when it ends, and the systemd unit must keep
-// KillMode=control-group for when it is killed.
+// A step with unchanged content runs only once, unless it fails or is interrupted. The agent
+// saves the start and end of each step in /var/lib/pleiad (state.go), so it can be killed at any
+// time. When it stops, it also stops its child processes. The systemd unit must keep
+// KillMode=control-group, which does the same if the agent is killed.
 //
-// Nothing here logs file contents, tokens, standard input, environments or
-// outputs of commands. Time is the time package's; tests run the whole agent in
-// a testing/synctest bubble.
+// The agent never logs the content of files, tokens, standard input, environment variables or
+// the output of commands.
 //
-// Concurrency: Run owns every goroutine it starts and returns when all have
-// ended. A Client may be used by several goroutines; all else is Run's own.
+// Run waits for all goroutines that it starts. A Client is safe for concurrent use; nothing else
+// here is used outside Run.
 package node

@@ -24,7 +24,7 @@ import (
 	"github.com/pleiad/pleiad/internal/node/wire"
 )
 
-// talk runs f with a client of one controller that answers as h does, over TLS.
+// talk starts a controller with the given handler, and calls f with a client for it.
 func talk(t *testing.T, h http.HandlerFunc, f func(c *Client)) {
 	ca := newAuthority(t)
 	s := httptest.NewUnstartedServer(h)
@@ -37,51 +37,51 @@ func talk(t *testing.T, h http.HandlerFunc, f func(c *Client)) {
 	f(c)
 }
 
-func TestWhatControllersAnswer(t *testing.T) {
+func TestClientErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer http.HandlerFunc
 		err    string
 		code   model.Code
 	}{
-		"our error": {func(w http.ResponseWriter, _ *http.Request) {
+		"model error": {func(w http.ResponseWriter, _ *http.Request) {
 			answerError(w, model.Errorf(model.CodeExpiredAuthToken, "it has expired"))
 		}, "it has expired", model.CodeExpiredAuthToken},
-		"somebody's error": {func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<h1>", http.StatusTeapot) }, "answered 418", ""},
-		"no answer":        {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, "EOF", ""},
-		"not JSON":         {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "hello") }, "invalid character", ""},
-		"too much":         {func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, wire.MaxAnswer+1)) }, "too large", ""},
-		"nothing":          {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }, "", ""},
+		"other error": {func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<h1>", http.StatusTeapot) }, "answered 418", ""},
+		"no answer":   {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, "EOF", ""},
+		"not JSON":    {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "hello") }, "invalid character", ""},
+		"too large":   {func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, wire.MaxAnswer+1)) }, "too large", ""},
+		"no content":  {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			talk(t, c.answer, func(client *Client) {
 				_, err := client.Heartbeat(t.Context(), wire.Heartbeat{NodeID: "n"})
 				if (err == nil) != (c.err == "") || !strings.Contains(errText(err), c.err) {
-					t.Errorf("error %v", err)
+					t.Errorf("got error %v, want %q", err, c.err)
 				}
 				var e *model.Error
 				if errors.As(err, &e) != (c.code != "") || (e != nil && e.Code != c.code) {
-					t.Errorf("code of %v", err)
+					t.Errorf("got error %v, want code %q", err, c.code)
 				}
 			})
 		})
 	}
 }
 
-// The token goes to the controller that the node was told of, nowhere else.
+// Following a redirect could send the token to an untrusted server.
 func TestRedirectsAreNotFollowed(t *testing.T) {
-	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was followed") }))
+	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the client followed the redirect") }))
 	defer elsewhere.Close()
 	talk(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, elsewhere.URL, http.StatusTemporaryRedirect)
 	}, func(c *Client) {
 		if _, err := c.Register(t.Context(), wire.RegisterRequest{Token: testToken}); !strings.Contains(errText(err), "307") {
-			t.Errorf("error %v", err)
+			t.Errorf("got error %v, want status 307", err)
 		}
 	})
 }
 
-// A controller that takes a request and never answers costs one deadline.
-func TestEveryRequestHasADeadline(t *testing.T) {
+// A controller that accepts a request but never answers delays the agent by one timeout only.
+func TestRequestTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.boot.ControllerURLs = []string{"https://controller-2:9443", "https://controller-1:9443"}
 		dead := w.net.listen("controller-2").(*memoryListener)
@@ -100,12 +100,12 @@ func TestEveryRequestHasADeadline(t *testing.T) {
 		w.start()
 		w.ctl.await(anyReport)
 		if took := time.Since(began); took != requestTimeout {
-			t.Errorf("registered after %s", took)
+			t.Errorf("registered after %s, want %s", took, requestTimeout)
 		}
 	})
 }
 
-// devLXD serves an instance's configuration as LXD does.
+// devLXD serves an instance's configuration like LXD.
 func devLXD(t *testing.T, root, socket string, keys map[string]string, status int) {
 	t.Helper()
 	path := filepath.Join(root, socket)
@@ -140,7 +140,7 @@ func TestSources(t *testing.T) {
 		status    int
 		want, err string
 	}{
-		"nothing":            {err: "no bootstrap document"},
+		"no source":          {err: "no bootstrap document"},
 		"file first":         {file: file, lxd: map[string]string{"user.user-data": data}, want: "from-the-file"},
 		"broken file":        {file: []byte("{"), lxd: map[string]string{"user.user-data": data}, want: "n1"},
 		"cloud-init key":     {lxd: map[string]string{"cloud-init.user-data": data}, want: "n1"},
@@ -150,10 +150,10 @@ func TestSources(t *testing.T) {
 		"no key":             {lxd: map[string]string{}, err: "no bootstrap document"},
 		"forbidden":          {lxd: map[string]string{}, status: http.StatusForbidden, err: "403"},
 		"broken user data":   {lxd: map[string]string{"user.user-data": strings.Replace(data, "b64", "b65", 1)}, err: "b65"},
-		"too long user data": {lxd: map[string]string{"user.user-data": data + strings.Repeat(" ", bootstrap.MaxSize)}, err: "over"},
+		"too long user data": {lxd: map[string]string{"user.user-data": data + strings.Repeat(" ", bootstrap.MaxSize)}, err: "larger than"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// A socket's path is at most 107 bytes long, which a test's own directory exceeds.
+			// The path of a socket can have at most 107 bytes, which t.TempDir exceeds.
 			root := must(os.MkdirTemp("", "src"))(t)
 			t.Cleanup(func() { _ = os.RemoveAll(root) })
 			if c.file != nil {
@@ -169,13 +169,13 @@ func TestSources(t *testing.T) {
 			}
 			b, _, err := ask(t.Context(), sources(root))
 			if b.NodeID != c.want || !strings.Contains(errText(err), c.err) || (err == nil) != (c.err == "") {
-				t.Errorf("node %q, error %v", b.NodeID, err)
+				t.Errorf("got node %q, error %v; want %q, %q", b.NodeID, err, c.want, c.err)
 			}
 		})
 	}
 }
 
-func TestNetworkIsSetAtOnceAndForGood(t *testing.T) {
+func TestConfigureNetwork(t *testing.T) {
 	root := t.TempDir()
 	if _, err := writeFile(filepath.Join(root, "/etc/hosts"), []byte("127.0.0.1 localhost\n127.0.1.1 lxd-made\n::1 ip6-localhost\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -192,7 +192,7 @@ func TestNetworkIsSetAtOnceAndForGood(t *testing.T) {
 	for round, want := range []bool{true, false} {
 		reload, err := n.configure(t.Context(), b)
 		if err != nil || reload != want {
-			t.Fatalf("round %d: reload %v, error %v", round, reload, err)
+			t.Fatalf("round %d: got reload %v, error %v; want %v", round, reload, err, want)
 		}
 	}
 	if want := []string{
@@ -200,7 +200,7 @@ func TestNetworkIsSetAtOnceAndForGood(t *testing.T) {
 		"ip address replace 100.64.10.5/24 broadcast + dev eth1",
 		"ip route replace default via 100.64.10.1 dev eth1 proto static",
 	}; !slices.Equal(p.all()[:3], want) || len(p.all()) != 6 {
-		t.Errorf("ran %q", p.all())
+		t.Errorf("got commands %q, want 6 that start with %q", p.all(), want)
 	}
 	for path, want := range map[string]string{
 		"/etc/hostname":                            "n1\n",
@@ -212,18 +212,18 @@ func TestNetworkIsSetAtOnceAndForGood(t *testing.T) {
 	} {
 		got := string(must(os.ReadFile(filepath.Join(root, path)))(t))
 		if !strings.HasSuffix(got, want) {
-			t.Errorf("%s:\n%s", path, got)
+			t.Errorf("%s: got\n%s\nwant the end\n%s", path, got, want)
 		}
 	}
 	if got := networkFile(model.VMNetwork{}); !strings.Contains(got, "Name=eth* en*\n") {
-		t.Errorf("without a MAC address:\n%s", got)
+		t.Errorf("without a MAC address: got\n%s\nwant a match by name", got)
 	}
 	if got := hostsFile("", bootstrap.Bootstrap{Hostname: "n2"}); got != "127.0.0.1 localhost\n127.0.1.1 n2 # pleiad\n" {
-		t.Errorf("hosts from nothing: %q", got)
+		t.Errorf("from an empty hosts file: got %q", got)
 	}
 }
 
-func TestNetworkdIsToldOnceItIsUp(t *testing.T) {
+func TestReloadRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &programs{}
 		tries := 0
@@ -237,12 +237,12 @@ func TestNetworkdIsToldOnceItIsUp(t *testing.T) {
 		began := time.Now()
 		n.reload(t.Context())
 		if took := time.Since(began); p.count("networkctl reload") != 5 || took != 2*time.Second {
-			t.Errorf("%d tries in %s", tries, took)
+			t.Errorf("got %d attempts in %s, want 5 in 2s", tries, took)
 		}
 		tries = -1 << 30
 		n.reload(t.Context())
 		if n := p.count("networkctl reload"); n != 5+reloadTries {
-			t.Errorf("%d tries", n)
+			t.Errorf("got %d attempts, want it to stop after %d", n-5, reloadTries)
 		}
 	})
 }
@@ -276,18 +276,18 @@ func TestFacts(t *testing.T) {
 	if f.BootID != "b00t" || f.Hostname != "n1" || f.Kernel != "6.1.0" || f.Memory != 2<<20 || f.AgentVersion != "v1" ||
 		!slices.Equal(f.Addresses, []string{"100.64.10.5"}) ||
 		!slices.Equal(f.Features, []string{"btrfs", "cgroup2", "fuse", "ip_vs", "overlay", "vxlan"}) {
-		t.Errorf("%+v", f)
+		t.Errorf("got facts %+v", f)
 	}
 	if up, load := s.uptime(); up != 123 || load != 0.75 {
-		t.Errorf("up %d, load %v", up, load)
+		t.Errorf("got uptime %d, load %v; want 123, 0.75", up, load)
 	}
 	s.network = []model.VMNetwork{{MACAddress: "0A:00:00:00:00:01"}}
 	if f := s.facts(); !slices.Equal(f.Addresses, []string{"10.244.0.1"}) {
-		t.Errorf("addresses of the named interface: %v", f.Addresses)
+		t.Errorf("got addresses %v, want only that of the interface with the given MAC address", f.Addresses)
 	}
 	bare := &surveyor{root: t.TempDir(), links: func() ([]link, error) { return nil, errors.New("none") }}
 	if f := bare.facts(); f.Memory != 0 || len(f.Features) != 0 || f.CPUs < 1 {
-		t.Errorf("nothing to be read: %+v", f)
+		t.Errorf("without readable files: got facts %+v", f)
 	}
 	if _, err := systemLinks(); err != nil {
 		t.Error(err)

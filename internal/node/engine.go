@@ -11,35 +11,32 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// journal keeps an engine's memory through a crash. What it was given is on
-// disk when it returns.
+// journal stores the engine's state. When a method returns, its argument is on disk.
 type journal interface {
 	savePlan(plan.Plan) error
 	saveResults([]plan.StepResult) error
 }
 
-// performer runs one step. It returns soon after ctx ended, and by then nothing
-// of the step runs any more.
+// performer runs a step. It must return soon after ctx ends, and leave nothing of the step running.
 type performer interface {
 	perform(ctx context.Context, s plan.Step, cleanup bool) outcome
 }
 
-// engine carries out what its applier decides. Before a step runs, and after it
-// ended, the journal is written: a crash at any point repeats at most the step
-// it happened in.
+// engine runs the steps that its applier chooses. It writes the journal before and after each step,
+// so a crash repeats at most the step that was running.
 type engine struct {
 	nodeID    string
 	journal   journal
 	performer performer
 	log       *slog.Logger
-	// changed is called after every change that a report would show; it must not block.
+	// changed is called when there is something new to report. It must not block.
 	changed func()
 
 	offers chan offer
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	applier *applier
-	refused string
+	refused string // why the last plan was refused, if it was
 }
 
 type offer struct {
@@ -51,8 +48,8 @@ func newEngine(nodeID string, j journal, p performer, a *applier, log *slog.Logg
 	return &engine{nodeID: nodeID, journal: j, performer: p, applier: a, log: log, changed: changed, offers: make(chan offer)}
 }
 
-// offer hands over a plan that came from a controller; an error says why it was
-// not taken. It returns once the plan is saved.
+// offer passes a plan from a controller to the engine. It returns when the plan is saved, or an
+// error that says why it was refused.
 func (e *engine) offer(ctx context.Context, p plan.Plan) error {
 	o := offer{plan: p, reply: make(chan error, 1)}
 	select {
@@ -63,7 +60,7 @@ func (e *engine) offer(ctx context.Context, p plan.Plan) error {
 	}
 }
 
-// refuse records why a plan could not be taken, for the reports.
+// refuse records why a plan was refused, for the next report.
 func (e *engine) refuse(err error) {
 	e.mu.Lock()
 	same := e.refused == err.Error()
@@ -74,24 +71,23 @@ func (e *engine) refuse(err error) {
 	}
 }
 
-// planHash is that of the plan the node has, empty while it has none.
+// planHash returns the hash of the current plan, or "" if there is none.
 func (e *engine) planHash() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.applier.hash
 }
 
-// fill adds to a report what the engine knows.
+// fill adds the engine's state to a report.
 func (e *engine) fill(r *plan.Report) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	r.NodeID, r.PlanHash, r.Refused, r.Results = e.nodeID, e.applier.hash, e.refused, e.applier.report()
 }
 
-// run applies plans until ctx ends; then it stops the running step, which
-// counts as cut off, waits for it and returns.
+// run applies plans until ctx ends. Then it interrupts the running step, waits for it and returns.
 func (e *engine) run(ctx context.Context) {
-	var cut context.CancelFunc // not nil while a step runs
+	var cut context.CancelFunc // interrupts the running step; nil if there is none
 	done := make(chan outcome, 1)
 	cutOff := false
 	for {
@@ -106,7 +102,7 @@ func (e *engine) run(ctx context.Context) {
 				return
 			}
 			if !e.begin(d) {
-				continue // the failure to save it is the outcome
+				continue // the step has failed because its start could not be saved
 			}
 			cut, cutOff = e.launch(ctx, d, done), false
 			continue
@@ -122,7 +118,7 @@ func (e *engine) run(ctx context.Context) {
 			if cut == nil {
 				return
 			}
-			cutOff, quit = true, nil // the step's context has ended with ctx; its outcome is to come
+			cutOff, quit = true, nil // the step's context has ended too; wait for its outcome
 		}
 		select {
 		case o := <-e.offers:
@@ -137,43 +133,43 @@ func (e *engine) run(ctx context.Context) {
 	}
 }
 
-// launch runs a step beside the engine, and returns what cuts it off.
+// launch runs a step in the background, and returns a function that interrupts it.
 func (e *engine) launch(ctx context.Context, d decision, done chan<- outcome) context.CancelFunc {
 	ctx, cut := context.WithCancel(ctx)
 	go func() { done <- e.performer.perform(ctx, d.step, d.cleanup) }()
 	return cut
 }
 
-// take replaces the plan.
+// take checks and saves a plan, and switches to it.
 func (e *engine) take(p plan.Plan) error {
 	if p.NodeID != e.nodeID {
-		return fmt.Errorf("%w: it is for node %s, this is %s", ErrBadPlan, p.NodeID, e.nodeID)
+		return fmt.Errorf("%w: it is for node %s, this is node %s", ErrBadPlan, p.NodeID, e.nodeID)
 	}
 	if err := e.journal.savePlan(p); err != nil {
-		return fmt.Errorf("%w: it cannot be saved: %w", ErrBadPlan, err)
+		return fmt.Errorf("%w: cannot save it: %w", ErrBadPlan, err)
 	}
 	e.mu.Lock()
 	e.applier.setPlan(p)
 	e.refused = ""
 	hash := e.applier.hash
 	e.mu.Unlock()
-	e.log.Info("plan taken", "plan", hash, "steps", len(p.Steps))
+	e.log.Info("received a new plan", "plan", hash, "steps", len(p.Steps))
 	e.changed()
 	return nil
 }
 
-// begin records the start of a step. When it cannot be saved the step has
-// failed: running it now could run it twice later.
+// begin records the start of a step. If the start cannot be saved, the step fails without running:
+// after a crash, the agent would not know that it has run.
 func (e *engine) begin(d decision) bool {
 	e.mu.Lock()
 	e.applier.began(d, time.Now())
 	entries := e.applier.journal()
 	e.mu.Unlock()
 	if err := e.journal.saveResults(entries); err != nil {
-		e.end(outcome{err: fmt.Errorf("its start cannot be saved: %w", err)}, false)
+		e.end(outcome{err: fmt.Errorf("cannot save the start of the step: %w", err)}, false)
 		return false
 	}
-	e.log.Info("step begins", "step", d.step.ID, "title", d.step.Title, "attempt", d.attempt, "cleanup", d.cleanup)
+	e.log.Info("step started", "step", d.step.ID, "title", d.step.Title, "attempt", d.attempt, "cleanup", d.cleanup)
 	e.changed()
 	return true
 }
@@ -192,19 +188,19 @@ func (e *engine) end(o outcome, cutOff bool) {
 	took := now.Sub(time.UnixMilli(r.Started)).Round(time.Millisecond)
 	switch {
 	case o.err == nil:
-		e.log.Info("step done", "step", id, "took", took)
+		e.log.Info("step completed", "step", id, "took", took)
 	case cutOff:
-		e.log.Info("step cut off", "step", id, "took", took)
+		e.log.Info("step interrupted", "step", id, "took", took)
 	default:
 		e.log.Warn("step failed", "step", id, "took", took, "error", o.err, "retryIn", retryIn.Round(time.Millisecond))
 	}
-	// An outcome that cannot be saved is still true, and is saved with the next
-	// one; only a crash before that would repeat the step.
+	// If the outcome cannot be saved now, it is saved with the next one. Only a crash before
+	// that would repeat the step.
 	if err := e.journal.saveResults(entries); err != nil {
-		e.log.Error("the step's outcome cannot be saved", "step", id, "error", err)
+		e.log.Error("cannot save the outcome of a step", "step", id, "error", err)
 	}
 	e.changed()
 }
 
-// errCutOff is the cause in an outcome of a step that was told to stop.
-var errCutOff = errors.New("cut off")
+// errCutOff is the outcome of a step that was interrupted.
+var errCutOff = errors.New("interrupted")

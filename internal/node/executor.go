@@ -13,19 +13,18 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Deadlines of what a step does.
+// Timeouts of the parts of a step.
 const (
-	defaultTimeout = 60 * time.Second  // a command or probe that sets none
-	serviceTimeout = 120 * time.Second // longer than systemd's own, so that its reason is heard
-	guardTimeout   = 30 * time.Second  // a command's Unless
-	systemctlQuick = 30 * time.Second  // daemon-reload, enable
+	defaultTimeout = 60 * time.Second  // commands and probes without a timeout of their own
+	serviceTimeout = 120 * time.Second // longer than systemd's timeout, so that systemd reports the reason
+	guardTimeout   = 30 * time.Second  // Command.Unless
+	systemctlQuick = 30 * time.Second  // daemon-reload and enable
 )
 
-// unitDirs are where unit files lie; a change there must be told to systemd.
+// unitDirs contain systemd's unit files. After a change there, systemd must reload them.
 var unitDirs = []string{"/etc/systemd/system/", "/run/systemd/system/", "/usr/local/lib/systemd/system/", "/usr/lib/systemd/system/", "/lib/systemd/system/"}
 
-// executor is the performer of the real world. Paths in plans are taken below
-// root; programs are not.
+// executor runs steps on the machine. Paths in plans are relative to root, except for programs.
 type executor struct {
 	root   string
 	runner Runner
@@ -75,13 +74,13 @@ func (x *executor) files(ctx context.Context, files []plan.File) error {
 	if !units {
 		return nil
 	}
-	// Even when nothing changed: a crash may have come between the change and this.
+	// Reload even if no file changed: a crash may have prevented the reload after the last change.
 	_, err := x.run(ctx, systemctlQuick, Cmd{Argv: []string{"systemctl", "daemon-reload"}})
 	return err
 }
 
-// command runs a command unless a guard says that it is done. Guards are asked
-// before the cleanup: a run that was cut off after it had done its work is done.
+// command runs a command, unless a guard says that it is already done. The guards run before the
+// cleanup, because an interrupted command may have done all its work.
 func (x *executor) command(ctx context.Context, c *plan.Command, cleanup bool) outcome {
 	if c.Creates != "" {
 		if _, err := os.Lstat(x.path(c.Creates)); err == nil {
@@ -89,7 +88,7 @@ func (x *executor) command(ctx context.Context, c *plan.Command, cleanup bool) o
 		}
 	}
 	if len(c.Unless) > 0 {
-		// Any failure of the guard means "not done"; the command says what is wrong.
+		// If the guard fails for any reason, run the command, which reports what is wrong.
 		if _, err := x.run(ctx, guardTimeout, Cmd{Argv: c.Unless, Env: c.Env}); err == nil {
 			return outcome{}
 		} else if ctx.Err() != nil {
@@ -100,12 +99,12 @@ func (x *executor) command(ctx context.Context, c *plan.Command, cleanup bool) o
 	if cleanup && len(c.Cleanup) > 0 {
 		out, err := x.run(ctx, timeout, Cmd{Argv: c.Cleanup, Env: c.Env})
 		if err != nil {
-			return outcome{err: fmt.Errorf("cleanup before another try: %w", err), detail: lastLine(out.Tail), logTail: out.Tail}
+			return failed(fmt.Errorf("cleanup before another attempt: %w", err), out)
 		}
 	}
 	out, err := x.run(ctx, timeout, Cmd{Argv: c.Argv, Env: c.Env, Stdin: c.Stdin})
 	if err != nil {
-		return outcome{err: err, detail: lastLine(out.Tail), logTail: out.Tail}
+		return failed(err, out)
 	}
 	var o outcome
 	if c.Report {
@@ -117,19 +116,24 @@ func (x *executor) command(ctx context.Context, c *plan.Command, cleanup bool) o
 func (x *executor) service(ctx context.Context, v *plan.Service) outcome {
 	if v.Enable {
 		if out, err := x.run(ctx, systemctlQuick, Cmd{Argv: []string{"systemctl", "enable", v.Unit}}); err != nil {
-			return outcome{err: err, detail: lastLine(out.Tail), logTail: out.Tail}
+			return failed(err, out)
 		}
 	}
 	action := map[string]string{"started": "start", "restarted": "restart", "stopped": "stop"}[v.State]
 	out, err := x.run(ctx, serviceTimeout, Cmd{Argv: []string{"systemctl", action, v.Unit}})
 	if err != nil {
-		return outcome{err: err, detail: lastLine(out.Tail), logTail: out.Tail}
+		return failed(err, out)
 	}
 	return outcome{}
 }
 
-// run runs a program with a deadline. Its error names the program, no more of
-// its command line.
+// failed returns the outcome of a program that failed with this output.
+func failed(err error, out Output) outcome {
+	return outcome{err: err, detail: plan.Cause(out.Tail), logTail: out.Tail}
+}
+
+// run runs a program with a timeout. The error contains the program's name but not its arguments,
+// which may be secret.
 func (x *executor) run(ctx context.Context, timeout time.Duration, c Cmd) (Output, error) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -139,7 +143,7 @@ func (x *executor) run(ctx context.Context, timeout time.Duration, c Cmd) (Outpu
 	}
 	name := filepath.Base(c.Argv[0])
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return out, fmt.Errorf("%s: not done after %s, stopped", name, timeout)
+		return out, fmt.Errorf("%s: timed out after %s", name, timeout)
 	}
 	return out, fmt.Errorf("%s: %w", name, err)
 }
@@ -149,17 +153,4 @@ func seconds(n int) time.Duration {
 		return defaultTimeout
 	}
 	return time.Duration(n) * time.Second
-}
-
-// lastLine is the last line that says something: most often the reason.
-func lastLine(s string) string {
-	s = strings.TrimSpace(s)
-	if i := strings.LastIndexByte(s, '\n'); i >= 0 {
-		s = strings.TrimSpace(s[i+1:])
-	}
-	const limit = 300
-	if len(s) > limit {
-		s = strings.ToValidUTF8(s[:limit], "") + "…"
-	}
-	return s
 }

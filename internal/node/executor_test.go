@@ -32,13 +32,13 @@ func TestGuardsAndCleanup(t *testing.T) {
 		err     string
 	}{
 		"plain":                    {plan.Command{Argv: []string{"run"}, Cleanup: []string{"clean"}}, false, nil, []string{"run"}, ""},
-		"second try":               {plan.Command{Argv: []string{"run"}, Cleanup: []string{"clean"}}, true, nil, []string{"clean", "run"}, ""},
-		"cleanup fails":            {plan.Command{Argv: []string{"run"}, Cleanup: []string{"clean"}}, true, []string{"clean"}, []string{"clean"}, "cleanup before another try: clean: exit status 1"},
-		"creates what is there":    {plan.Command{Argv: []string{"run"}, Creates: "/there"}, false, nil, nil, ""},
-		"creates what is not":      {plan.Command{Argv: []string{"run"}, Creates: "/missing"}, false, nil, []string{"run"}, ""},
-		"was cut off but is done":  {plan.Command{Argv: []string{"run"}, Creates: "/there", Cleanup: []string{"clean"}}, true, nil, nil, ""},
-		"guard says done":          {plan.Command{Argv: []string{"run"}, Unless: []string{"guard"}}, false, nil, []string{"guard"}, ""},
-		"guard says not done":      {plan.Command{Argv: []string{"run"}, Unless: []string{"guard"}}, false, []string{"guard"}, []string{"guard", "run"}, ""},
+		"second attempt":           {plan.Command{Argv: []string{"run"}, Cleanup: []string{"clean"}}, true, nil, []string{"clean", "run"}, ""},
+		"cleanup fails":            {plan.Command{Argv: []string{"run"}, Cleanup: []string{"clean"}}, true, []string{"clean"}, []string{"clean"}, "cleanup before another attempt: clean: exit status 1"},
+		"creates existing file":    {plan.Command{Argv: []string{"run"}, Creates: "/there"}, false, nil, nil, ""},
+		"creates missing file":     {plan.Command{Argv: []string{"run"}, Creates: "/missing"}, false, nil, []string{"run"}, ""},
+		"interrupted but done":     {plan.Command{Argv: []string{"run"}, Creates: "/there", Cleanup: []string{"clean"}}, true, nil, nil, ""},
+		"guard succeeds":           {plan.Command{Argv: []string{"run"}, Unless: []string{"guard"}}, false, nil, []string{"guard"}, ""},
+		"guard fails":              {plan.Command{Argv: []string{"run"}, Unless: []string{"guard"}}, false, []string{"guard"}, []string{"guard", "run"}, ""},
 		"guard, cleanup, then run": {plan.Command{Argv: []string{"run"}, Unless: []string{"guard"}, Cleanup: []string{"clean"}}, true, []string{"guard", "run"}, []string{"guard", "clean", "run"}, "run: exit status 1"},
 	} {
 		p := &programs{}
@@ -51,10 +51,10 @@ func TestGuardsAndCleanup(t *testing.T) {
 		}
 		o := x.perform(t.Context(), plan.Step{ID: "s", Command: &c.command}, c.cleanup)
 		if !slices.Equal(p.all(), c.calls) {
-			t.Errorf("%s: ran %q", name, p.all())
+			t.Errorf("%s: got commands %q, want %q", name, p.all(), c.calls)
 		}
 		if got := errText(o.err); got != c.err {
-			t.Errorf("%s: error %q", name, got)
+			t.Errorf("%s: got error %q, want %q", name, got, c.err)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func errText(err error) string {
 	return err.Error()
 }
 
-func TestServicesAreSetBySystemctl(t *testing.T) {
+func TestService(t *testing.T) {
 	for state, want := range map[string][]string{
 		"started":   {"systemctl enable u.service", "systemctl start u.service"},
 		"restarted": {"systemctl enable u.service", "systemctl restart u.service"},
@@ -80,13 +80,13 @@ func TestServicesAreSetBySystemctl(t *testing.T) {
 				want = want[1:]
 			}
 			if o.err != nil || !slices.Equal(p.all(), want) {
-				t.Errorf("%s: %q, %v", state, p.all(), o.err)
+				t.Errorf("%s: got commands %q, error %v; want %q", state, p.all(), o.err, want)
 			}
 		}
 	}
 }
 
-func TestAStepThatIsStoppedIsCutOff(t *testing.T) {
+func TestInterruptedStep(t *testing.T) {
 	p := &programs{}
 	p.set("run", block)
 	x := &executor{runner: p}
@@ -98,18 +98,18 @@ func TestAStepThatIsStoppedIsCutOff(t *testing.T) {
 		{ID: "c", Files: []plan.File{{Path: "/never", Mode: "0600"}}},
 	} {
 		if o := x.perform(ctx, s, false); o.err != errCutOff || o.logTail != "" {
-			t.Errorf("%s: %+v", s.ID, o)
+			t.Errorf("%s: got %+v, want %v and no logs", s.ID, o, errCutOff)
 		}
 	}
 	if p.count("journalctl") != 0 {
-		t.Error("logs were gathered of a step that nobody wants")
+		t.Error("the agent collected logs of an interrupted step, want none")
 	}
 }
 
-func TestLogTailsShareTheirLimit(t *testing.T) {
+func TestLogLimit(t *testing.T) {
 	root := t.TempDir()
 	for _, name := range []string{"1.log", "2.log", "3.log", "4.log", "5.log"} {
-		if err := os.WriteFile(filepath.Join(root, name), append(bytes.Repeat([]byte(name+" says much\n"), 5000), "the end"...), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(root, name), append(bytes.Repeat([]byte(name+" is long\n"), 5000), "the end"...), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -124,27 +124,27 @@ func TestLogTailsShareTheirLimit(t *testing.T) {
 	s := plan.Step{LogUnits: []string{"a.service", "gone.service"}, LogFiles: []string{"/*.log", "/missing/*"}}
 	text := x.logs(t.Context(), s, "printed")
 	if len(text) > plan.MaxLogTail || strings.Count(text, "the end") != 4 {
-		t.Errorf("%d bytes:\n%s", len(text), text)
+		t.Errorf("got %d bytes, want at most %d with the end of 4 files:\n%s", len(text), plan.MaxLogTail, text)
 	}
-	for _, words := range []string{"==> output <==\nprinted", "==> journal of a.service <==", "no journal: journalctl: exit status 1", "==> /5.log <=="} {
+	for _, words := range []string{"==> output <==\nprinted", "==> journal of a.service <==", "cannot read the journal: journalctl: exit status 1", "==> /5.log <=="} {
 		if !strings.Contains(text, words) {
-			t.Errorf("%q is missing", words)
+			t.Errorf("got no %q in the log", words)
 		}
 	}
 	if strings.Contains(text, "/1.log") {
-		t.Error("the oldest file was taken")
+		t.Error("the log contains the oldest file, want only the last 4")
 	}
 }
 
-// look looks once.
-func look(t *testing.T, root string, p plan.Probe) string {
+// check runs a probe's check once, and returns its error.
+func check(t *testing.T, root string, p plan.Probe) string {
 	t.Helper()
 	x := &executor{root: root, runner: processes{}}
-	return errText(x.look(t.Context(), &p))
+	return errText(x.check(t.Context(), &p))
 }
 
 func TestHTTPProbe(t *testing.T) {
-	ca, strange := newAuthority(t), newAuthority(t)
+	ca, other := newAuthority(t), newAuthority(t)
 	key := must(newKey())(t)
 	client := ca.issue(t, "node", &must(parseKey(key))(t).PublicKey, 1e12)
 	status := http.StatusOK
@@ -156,7 +156,7 @@ func TestHTTPProbe(t *testing.T) {
 			return
 		}
 		w.WriteHeader(status)
-		_, _ = w.Write([]byte("etcd is not ready")) // the client may have gone
+		_, _ = w.Write([]byte("etcd is not ready")) // fails if the client has disconnected
 	}))
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.TLS = &tls.Config{Certificates: []tls.Certificate{ca.serverCertificate(t)}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: pool}
@@ -165,7 +165,7 @@ func TestHTTPProbe(t *testing.T) {
 
 	root := t.TempDir()
 	for name, content := range map[string][]byte{
-		"ca": []byte(ca.pem()), "strange": []byte(strange.pem()), "none": []byte("x"), "key": key,
+		"ca": []byte(ca.pem()), "other": []byte(other.pem()), "none": []byte("x"), "key": key,
 		"crt": pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: client.Raw}),
 	} {
 		if err := os.WriteFile(filepath.Join(root, name), content, 0o600); err != nil {
@@ -181,46 +181,46 @@ func TestHTTPProbe(t *testing.T) {
 	}
 	for _, c := range []struct{ ca, crt, err string }{
 		{"ca", "crt", ""},
-		// The server refuses after the client's handshake (TLS 1.3), so that its alert may come while the request
-		// is being written: what is read of it is a matter of who is first.
+		// With TLS 1.3 the server refuses after the client's handshake. Its alert may
+		// arrive while the client still writes its request, so the exact error varies.
 		{"ca", "", "readyz"},
-		{"strange", "crt", "certificate signed by unknown authority"},
+		{"other", "crt", "certificate signed by unknown authority"},
 		{"none", "crt", "no PEM certificate"},
 		{"missing", "crt", "no such file"},
 		{"ca", "missing", "no such file"},
 	} {
-		got := look(t, root, probe(c.ca, c.crt))
+		got := check(t, root, probe(c.ca, c.crt))
 		if (got == "") != (c.err == "") || !strings.Contains(got, c.err) {
-			t.Errorf("CA %s, certificate %s: %q", c.ca, c.crt, got)
+			t.Errorf("CA %s, certificate %s: got error %q, want %q", c.ca, c.crt, got, c.err)
 		}
 	}
-	away := probe("ca", "crt")
-	away.HTTP.URL = s.URL + "/elsewhere"
-	if got := look(t, root, away); !strings.Contains(got, "302") {
-		t.Errorf("a redirect: %q", got)
+	redirect := probe("ca", "crt")
+	redirect.HTTP.URL = s.URL + "/elsewhere"
+	if got := check(t, root, redirect); !strings.Contains(got, "302") {
+		t.Errorf("redirect: got error %q, want status 302", got)
 	}
 	status = http.StatusInternalServerError
-	if got := look(t, root, probe("ca", "crt")); !strings.Contains(got, "500") || !strings.Contains(got, "etcd is not ready") {
-		t.Errorf("status 500: %q", got)
+	if got := check(t, root, probe("ca", "crt")); !strings.Contains(got, "500") || !strings.Contains(got, "etcd is not ready") {
+		t.Errorf("status 500: got error %q, want the status and the body", got)
 	}
 }
 
 func TestTCPAndExecProbes(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	if got := look(t, "", plan.Probe{TCP: l.Addr().String()}); got != "" {
-		t.Errorf("listening: %q", got)
+	if got := check(t, "", plan.Probe{TCP: l.Addr().String()}); got != "" {
+		t.Errorf("open port: %s", got)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := look(t, "", plan.Probe{TCP: l.Addr().String()}); !strings.Contains(got, "refused") {
-		t.Errorf("not listening: %q", got)
+	if got := check(t, "", plan.Probe{TCP: l.Addr().String()}); !strings.Contains(got, "refused") {
+		t.Errorf("closed port: got error %q, want refused", got)
 	}
-	if got := look(t, "", plan.Probe{Exec: []string{"true"}}); got != "" {
-		t.Errorf("true: %q", got)
+	if got := check(t, "", plan.Probe{Exec: []string{"true"}}); got != "" {
+		t.Errorf("true: %s", got)
 	}
-	if got := look(t, "", plan.Probe{Exec: []string{"sh", "-c", "echo almost; exit 4"}}); got != "sh: exit status 4: almost" {
-		t.Errorf("exit 4: %q", got)
+	if got := check(t, "", plan.Probe{Exec: []string{"sh", "-c", "echo almost; exit 4"}}); got != "sh: exit status 4: almost" {
+		t.Errorf("failing command: got error %q, want its status and output", got)
 	}
 }
 
@@ -249,7 +249,7 @@ func TestDNSProbe(t *testing.T) {
 			case name == "six.test." && q.Type == dnsmessage.TypeAAAA:
 				m.Answers = []dnsmessage.Resource{{Header: h, Body: &dnsmessage.AAAAResource{}}}
 			case name == "late.test.":
-				// An answer to an earlier question comes first.
+				// Send an answer to an earlier query first.
 				late := m
 				late.ID++
 				if _, err := conn.WriteTo(must(late.Pack())(t), from); err != nil {
@@ -268,13 +268,13 @@ func TestDNSProbe(t *testing.T) {
 	for name, want := range map[string]string{
 		"four.test": "", "four.test.": "", "six.test": "",
 		"none.test": "no address", "late.test": "RCodeServerFailure",
-		// In every machine's hosts file, which is not what is asked.
+		// localhost is in every hosts file, which the probe must not use.
 		"localhost":               "RCodeNameError",
 		strings.Repeat("x.", 200): "name",
 	} {
-		got := look(t, "", plan.Probe{DNS: &plan.DNSProbe{Server: conn.LocalAddr().String(), Name: name}})
+		got := check(t, "", plan.Probe{DNS: &plan.DNSProbe{Server: conn.LocalAddr().String(), Name: name}})
 		if (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: got error %q, want %q", name, got, want)
 		}
 	}
 }

@@ -22,7 +22,7 @@ type link struct {
 	addresses []netip.Addr
 }
 
-// systemLinks lists the machine's interfaces.
+// systemLinks returns the machine's network interfaces, except loopback.
 func systemLinks() ([]link, error) {
 	all, err := net.Interfaces()
 	if err != nil {
@@ -48,26 +48,25 @@ func systemLinks() ([]link, error) {
 	return out, nil
 }
 
-// surveyor finds out facts about the machine. It is not for concurrent use.
+// surveyor collects facts about the machine. It is not safe for concurrent use.
 type surveyor struct {
 	root    string
 	version string
 	network []model.VMNetwork
 	links   func() ([]link, error)
-	// onDisk are the kernel's modules on disk: a long list that does not change
-	// while the kernel runs, so it is read once. Nil before.
+	// onDisk contains the kernel modules on disk. They do not change while the kernel runs, so
+	// they are read only once; nil means not yet.
 	onDisk map[string]bool
 }
 
-// facts never fails: what cannot be read is left out, and the controller sees
-// that it is missing.
+// facts returns what is known about the machine. It omits what it cannot read.
 func (s *surveyor) facts() plan.Facts {
 	f := plan.Facts{
 		AgentVersion: s.version,
 		BootID:       s.line("/proc/sys/kernel/random/boot_id"),
 		Hostname:     s.line("/proc/sys/kernel/hostname"),
 		Kernel:       s.line("/proc/sys/kernel/osrelease"),
-		CPUs:         runtime.NumCPU(), // those of the process's CPU set, thus a container's own
+		CPUs:         runtime.NumCPU(), // respects the CPU set of a container
 		Memory:       memTotal(s.read("/proc/meminfo")),
 		Features:     s.features(),
 	}
@@ -88,8 +87,8 @@ func (s *surveyor) facts() plan.Facts {
 	return f
 }
 
-// ours tells the interfaces the node was given from those that its cluster
-// made, e.g. bridges of containers.
+// ours reports whether an interface belongs to the node itself, rather than to its cluster, like a
+// container bridge.
 func (s *surveyor) ours(l link) bool {
 	named := false
 	for _, n := range s.network {
@@ -103,12 +102,12 @@ func (s *surveyor) ours(l link) bool {
 	return !named && isPlainNIC(l.name)
 }
 
-// isPlainNIC goes by the names that the kernel and udev give to Ethernet cards.
+// isPlainNIC reports whether a name is one that the kernel or udev gives to Ethernet cards.
 func isPlainNIC(name string) bool {
 	return strings.HasPrefix(name, "eth") || strings.HasPrefix(name, "en")
 }
 
-// uptime is in seconds, load is the average over one minute.
+// uptime returns the uptime in seconds, and the load average over one minute.
 func (s *surveyor) uptime() (seconds int64, load float64) {
 	up, _, _ := strings.Cut(s.line("/proc/uptime"), " ")
 	if v, err := strconv.ParseFloat(up, 64); err == nil {
@@ -121,23 +120,23 @@ func (s *surveyor) uptime() (seconds int64, load float64) {
 	return seconds, load
 }
 
-// kernelFeatures are modules that kinds ask about. A module that is built in,
-// loaded, or lies where the kernel could load it from counts as there.
+// kernelFeatures are kernel modules that kinds of clusters may require. A module is
+// available if it is built in, loaded, or installed.
 var kernelFeatures = []string{
 	"br_netfilter", "btrfs", "fuse", "ip_tables", "ip_vs", "nf_conntrack", "nf_tables", "overlay", "tun", "vxlan", "wireguard", "zfs",
 }
 
-// traces are paths that exist when a feature is there, since not every one that
-// is built in shows below /sys/module.
-var traces = map[string]string{
+// featurePaths are paths that exist if a feature is available. Some built-in modules do not
+// appear in /sys/module.
+var featurePaths = map[string]string{
 	"br_netfilter": "/proc/sys/net/bridge/bridge-nf-call-iptables",
 	"fuse":         "/dev/fuse",
 	"ip_vs":        "/proc/net/ip_vs",
 	"nf_conntrack": "/proc/sys/net/netfilter/nf_conntrack_max",
 	"tun":          "/dev/net/tun",
-	// Not modules, but asked about just as much:
+	// These are not modules, but kinds may require them too.
 	"cgroup2":   "/sys/fs/cgroup/cgroup.controllers",
-	"container": "/run/systemd/container", // the machine is a system container and shares its kernel
+	"container": "/run/systemd/container", // the machine is a system container
 }
 
 func (s *surveyor) features() []string {
@@ -145,7 +144,7 @@ func (s *surveyor) features() []string {
 		s.onDisk = s.modulesOnDisk()
 	}
 	found := maps.Clone(s.onDisk)
-	for name, path := range traces {
+	for name, path := range featurePaths {
 		found[name] = found[name] || s.exists(path)
 	}
 	for _, name := range kernelFeatures {
@@ -196,7 +195,7 @@ func (s *surveyor) read(path string) []byte {
 
 func (s *surveyor) line(path string) string { return string(bytes.TrimSpace(s.read(path))) }
 
-// memTotal reads the total of /proc/meminfo, in bytes; 0 when it is not there.
+// memTotal returns the total memory in /proc/meminfo in bytes, or 0 if it is missing.
 func memTotal(meminfo []byte) int64 {
 	for line := range bytes.Lines(meminfo) {
 		if f := bytes.Fields(line); len(f) >= 2 && string(f[0]) == "MemTotal:" {

@@ -13,9 +13,8 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// FuzzState starts an agent's work from whatever is in its files after a crash,
-// or after another version of it. What cannot be used is told or left; what can
-// be is gone on with, and never makes the agent panic.
+// FuzzState starts an agent with arbitrary state files. It must continue with what is
+// valid, report the rest, and never panic.
 func FuzzState(f *testing.F) {
 	p := scriptPlan([]string{"a:1", "b:2", "c:3?"})
 	raw, err := json.Marshal(p)
@@ -47,12 +46,12 @@ func FuzzState(f *testing.F) {
 			}
 		}
 		if _, ok, err := st.bootstrap(); ok != (err == nil) {
-			t.Errorf("a bootstrap document is there: %v, %v", ok, err)
+			t.Errorf("bootstrap document: got ok %v, error %v", ok, err)
 		}
 		saved, journal, err := st.loadPlan(log)
 		if err != nil {
 			if !strings.Contains(err.Error(), fileResults) {
-				t.Errorf("%v does not name its file", err)
+				t.Errorf("the error does not name the file: %v", err)
 			}
 			return
 		}
@@ -61,7 +60,7 @@ func FuzzState(f *testing.F) {
 		for range 3 {
 			d := a.next(now)
 			if d.verb == start && (saved == nil || d.step.ID == "") {
-				t.Fatalf("starts step %+v of %+v", d.step, saved)
+				t.Fatalf("started step %+v, which is not in plan %+v", d.step, saved)
 			}
 			now = now.Add(time.Hour)
 		}
@@ -69,13 +68,12 @@ func FuzzState(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, again, err := st.loadPlan(log); err != nil || len(again) != len(a.journal()) {
-			t.Errorf("results %v became %v, %v", a.journal(), again, err)
+			t.Errorf("saved results %v, loaded %v, error %v", a.journal(), again, err)
 		}
 	})
 }
 
-// FuzzCredentials reads keys and certificates that were saved, or that a
-// controller answers with.
+// FuzzCredentials parses arbitrary keys and certificates.
 func FuzzCredentials(f *testing.F) {
 	key, err := newKey()
 	if err != nil {
@@ -86,15 +84,15 @@ func FuzzCredentials(f *testing.F) {
 	f.Add([]byte(nil))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if k, err := parseKey(text); err == nil && k.Curve == nil {
-			t.Error("a key without a curve")
+			t.Error("accepted a key without a curve")
 		}
 		if certs, err := parseCertificates(string(text)); err == nil && (len(certs) == 0 || len(certs[0].Raw) == 0) {
-			t.Errorf("read as certificates: %v", certs)
+			t.Errorf("accepted as certificates: %v", certs)
 		}
 	})
 }
 
-// FuzzHostsFile has our line in any /etc/hosts, once, however often it is written.
+// FuzzHostsFile checks that any /etc/hosts gets our line exactly once, however often it is written.
 func FuzzHostsFile(f *testing.F) {
 	f.Add("127.0.0.1 localhost\n127.0.1.1 old\n::1 ip6-localhost")
 	f.Add("")
@@ -103,19 +101,19 @@ func FuzzHostsFile(f *testing.F) {
 		b := bootstrap.Bootstrap{Hostname: "demo-worker-0"}
 		once := hostsFile(old, b)
 		if strings.Count(once, "127.0.1.1 demo-worker-0 "+hostsMark+"\n") != 1 || hostsFile(once, b) != once {
-			t.Errorf("%q became %q", old, once)
+			t.Errorf("%q: got %q, want our line once", old, once)
 		}
 	})
 }
 
-// FuzzMeminfo never finds a negative amount of memory.
+// FuzzMeminfo checks that the amount of memory is never negative.
 func FuzzMeminfo(f *testing.F) {
 	f.Add([]byte("MemTotal:       16384 kB\nMemFree: 1 kB\n"))
 	f.Add([]byte("MemTotal: -5 kB"))
 	f.Add([]byte("MemTotal: 9223372036854775807 kB"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if n := memTotal(text); n < 0 {
-			t.Errorf("%q has %d bytes", text, n)
+			t.Errorf("%q: got %d bytes", text, n)
 		}
 	})
 }

@@ -20,9 +20,9 @@ import (
 	"github.com/pleiad/pleiad/internal/node/wire"
 )
 
-// identity is the node's key and certificate. The key is made once and saved
-// before it is first used: a registration whose answer was lost is repeated
-// with the same one, which the controller takes for what it is.
+// identity is the node's key and certificate. The key is saved before its first use. So if
+// the answer to a registration is lost, the agent can repeat it with the same key, which
+// the controller accepts.
 type identity struct {
 	state  *state
 	boot   bootstrap.Bootstrap
@@ -35,7 +35,7 @@ type identity struct {
 	leaf *x509.Certificate
 }
 
-// openIdentity loads the key, or makes one.
+// openIdentity loads the node's key, or creates it.
 func openIdentity(s *state, b bootstrap.Bootstrap, c *Client, log *slog.Logger) (*identity, error) {
 	id := &identity{state: s, boot: b, client: c, log: log}
 	raw, err := s.read(fileKey)
@@ -90,8 +90,8 @@ func parseKey(raw []byte) (*ecdsa.PrivateKey, error) {
 	return ec, nil
 }
 
-// resume takes up the certificate saved before. It returns false when there is
-// none that is good now, so that the node must register.
+// resume loads the saved certificate. It returns false if there is no valid one and the node must
+// register.
 func (id *identity) resume() (bool, error) {
 	cert, err := id.state.read(fileCert)
 	if err != nil || cert == nil {
@@ -102,13 +102,13 @@ func (id *identity) resume() (bool, error) {
 		return false, err
 	}
 	if err := id.use(wire.Credentials{Certificate: string(cert), CA: string(ca)}); err != nil {
-		id.log.Warn("the saved certificate is of no use, registering again", "error", err)
+		id.log.Warn("cannot use the saved certificate; registering again", "error", err)
 		return false, nil
 	}
 	return true, nil
 }
 
-// register gets the first certificate; it tries until it has it or ctx ends.
+// register requests the first certificate. It retries until it succeeds or ctx ends.
 func (id *identity) register(ctx context.Context) {
 	out := outage{log: id.log, what: "registration"}
 	for wait := newBackoff(); ; {
@@ -118,7 +118,7 @@ func (id *identity) register(ctx context.Context) {
 			err = id.take(cred)
 		}
 		if err == nil {
-			id.log.Info("registered", "certificateEnds", id.leaf.NotAfter, "took", time.Since(start).Round(time.Millisecond))
+			id.log.Info("registered the node", "certificateEnds", id.leaf.NotAfter, "took", time.Since(start).Round(time.Millisecond))
 			return
 		}
 		if ctx.Err() != nil {
@@ -131,10 +131,10 @@ func (id *identity) register(ctx context.Context) {
 	}
 }
 
-// keepFresh renews the certificate after two thirds of its life, until ctx ends.
-func (id *identity) keepFresh(ctx context.Context) {
+// keepRenewed renews the certificate after two thirds of its lifetime, until ctx ends.
+func (id *identity) keepRenewed(ctx context.Context) {
 	out := outage{log: id.log, what: "renewal of the node's certificate"}
-	// Unlike a request that somebody waits for, this one has days.
+	// The old certificate remains valid for a long time, so retry slowly.
 	wait := &backoff{base: time.Second, max: 5 * time.Minute}
 	for {
 		life := id.leaf.NotAfter.Sub(id.leaf.NotBefore)
@@ -148,23 +148,23 @@ func (id *identity) keepFresh(ctx context.Context) {
 		if err == nil {
 			out.over()
 			wait.reset()
-			id.log.Info("certificate renewed", "certificateEnds", id.leaf.NotAfter)
+			id.log.Info("renewed the node's certificate", "certificateEnds", id.leaf.NotAfter)
 		} else {
 			if ctx.Err() != nil {
 				return
 			}
 			out.failed(err)
 		}
-		// After a success too: a controller that gives out certificates which are
-		// due at once must not be asked in a loop.
+		// Wait after a success too: if the controller issues certificates that are due at once,
+		// the agent must not request them in a loop.
 		if !pause(ctx, wait.next()) {
 			return
 		}
 	}
 }
 
-// take checks credentials, saves them and uses them. The certificate is saved
-// last: it is what says that registration is complete.
+// take validates credentials, uses them and saves them. It saves the certificate last, because that
+// file marks the registration as complete.
 func (id *identity) take(cred wire.Credentials) error {
 	if err := id.use(cred); err != nil {
 		return fmt.Errorf("the controller's answer: %w", err)
@@ -175,8 +175,8 @@ func (id *identity) take(cred wire.Credentials) error {
 	return id.state.write(fileCert, []byte(cred.Certificate))
 }
 
-// use verifies that the certificate is for our key and node, by a CA we were
-// told to trust, and good now; then the client goes on with it.
+// use checks that the certificate is valid, for this key and node, and issued by a trusted CA. Then
+// the client uses it for its requests.
 func (id *identity) use(cred wire.Credentials) error {
 	roots, err := id.trusted(cred.CA)
 	if err != nil {
@@ -188,19 +188,19 @@ func (id *identity) use(cred wire.Credentials) error {
 	}
 	leaf := certs[0]
 	if !id.key.PublicKey.Equal(leaf.PublicKey) {
-		return errors.New("certificate: it is for another key")
+		return errors.New("certificate: it belongs to another key")
 	}
 	if leaf.Subject.CommonName != id.boot.NodeID {
-		return fmt.Errorf("certificate: it is for %q, not for node %s", leaf.Subject.CommonName, id.boot.NodeID)
+		return fmt.Errorf("certificate: it belongs to %q, not to node %s", leaf.Subject.CommonName, id.boot.NodeID)
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	tc := tls.Certificate{PrivateKey: id.key, Leaf: leaf}
 	for _, c := range certs {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 		tc.Certificate = append(tc.Certificate, c.Raw)
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{
-		Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}); err != nil {
 		return fmt.Errorf("certificate: %w", err)
 	}
@@ -209,8 +209,8 @@ func (id *identity) use(cred wire.Credentials) error {
 	return nil
 }
 
-// trusted reads the CA bundle, which may hold the next CA beside the present
-// one, and insists that it holds the one of the bootstrap document.
+// trusted parses a bundle of CA certificates. It must contain the CA from the bootstrap
+// document; it may also contain the CA that will replace it.
 func (id *identity) trusted(bundle string) (*x509.CertPool, error) {
 	certs, err := parseCertificates(bundle)
 	if err != nil {
@@ -220,7 +220,7 @@ func (id *identity) trusted(bundle string) (*x509.CertPool, error) {
 	if want == "" {
 		pinned, err := parseCertificates(id.boot.CA)
 		if err != nil {
-			return nil, fmt.Errorf("the bootstrap's CA: %w", err)
+			return nil, fmt.Errorf("CA in the bootstrap document: %w", err)
 		}
 		want = bootstrap.Fingerprint(pinned[0])
 	}
@@ -230,7 +230,7 @@ func (id *identity) trusted(bundle string) (*x509.CertPool, error) {
 		found = found || strings.EqualFold(bootstrap.Fingerprint(c), want)
 	}
 	if !found {
-		return nil, fmt.Errorf("CA: the one the node was made with, %s, is not among them", want)
+		return nil, fmt.Errorf("CA: the answer does not contain the CA from the bootstrap document, %s", want)
 	}
 	return pool, nil
 }

@@ -14,14 +14,13 @@ import (
 )
 
 const (
-	logTimeout = 10 * time.Second // for one journal
-	logLines   = 60               // of each journal
-	logFiles   = 4                // of each pattern, the last by name
+	logTimeout = 10 * time.Second // per journal
+	logLines   = 60               // per journal
+	logFiles   = 4                // per pattern, the last ones by name
 )
 
-// logs is what explains a step's failure: what its program printed, the
-// journals of its units, the ends of its files. Together they keep to
-// plan.MaxLogTail, each with an equal share.
+// logs collects what may explain the failure of a step: the program's output, the journals of its
+// units and the ends of its log files. Each gets an equal share of plan.MaxLogTail.
 func (x *executor) logs(ctx context.Context, s plan.Step, printed string) string {
 	type section struct{ name, text string }
 	var sections []section
@@ -35,7 +34,7 @@ func (x *executor) logs(ctx context.Context, s plan.Step, printed string) string
 		out, err := x.run(ctx, logTimeout, Cmd{Argv: []string{
 			"journalctl", "--no-pager", "--quiet", "--boot", "--unit", unit, "--lines", strconv.Itoa(logLines)}})
 		if err != nil {
-			out.Tail = "no journal: " + err.Error()
+			out.Tail = "cannot read the journal: " + err.Error()
 		}
 		add("journal of "+unit, out.Tail)
 	}
@@ -67,9 +66,9 @@ func (x *executor) logs(ctx context.Context, s plan.Step, printed string) string
 	return b.String()
 }
 
-// fileTail reads the last bytes of a regular file.
+// fileTail returns the last bytes of a regular file.
 func fileTail(path string, limit int64) (string, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO must not block
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // do not block on a FIFO
 	if err != nil {
 		return "", err
 	}

@@ -16,8 +16,7 @@ import (
 const (
 	// pollWait is how long a controller may hold a request for a plan.
 	pollWait = 30 * time.Second
-	// pollPause keeps a controller that answers at once, again and again, from
-	// being asked in a tight loop.
+	// pollPause is the minimum time between requests if a controller does not hold them.
 	pollPause = time.Second
 
 	heartbeatDefault = 10 * time.Second
@@ -25,18 +24,19 @@ const (
 	heartbeatMax     = 10 * time.Minute
 )
 
-// poll asks for the next plan and offers it to the engine, and its observations
-// to the observer, until ctx ends.
+// poll requests plans until ctx ends. It passes each new plan to the engine, and its
+// observations to the observer.
 func poll(ctx context.Context, c *Client, e *engine, o *observer, log *slog.Logger) {
-	out := outage{log: log, what: "asking for a plan"}
-	// An unusable plan stays so until the controller makes another.
+	out := outage{log: log, what: "requesting a plan"}
+	// A plan that was refused stays unusable until the controller changes it, so retry it
+	// less often.
 	failed, unusable := newBackoff(), &backoff{base: time.Second, max: 30 * time.Second}
 	for ctx.Err() == nil {
 		asked := time.Now()
 		have := e.planHash()
 		p, err := c.Plan(ctx, have, pollWait)
-		news := err == nil && p != nil && p.Hash() != have
-		if news {
+		isNew := err == nil && p != nil && p.Hash() != have
+		if isNew {
 			if err = e.offer(ctx, *p); err == nil {
 				o.follow(ctx, p.Observe)
 			}
@@ -58,23 +58,23 @@ func poll(ctx context.Context, c *Client, e *engine, o *observer, log *slog.Logg
 		out.over()
 		failed.reset()
 		unusable.reset()
-		if !news && time.Since(asked) < pollPause {
+		if !isNew && time.Since(asked) < pollPause {
 			pause(ctx, jitter(pollPause))
 		}
 	}
 }
 
-// reporter sends the node's state whenever it changed. What changes while a
-// report is under way goes with the next one.
+// reporter sends a report whenever the node's state has changed. Changes during a request are sent
+// with the next one.
 type reporter struct {
 	state    *state
 	client   *Client
 	engine   *engine
 	observer *observer
 	log      *slog.Logger
-	wake     chan struct{} // holds one: a change not reported yet
+	wake     chan struct{} // holds one element if there is a change to report
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	facts     plan.Facts
 	heartbeat time.Duration
 }
@@ -83,7 +83,7 @@ func newReporter(log *slog.Logger) *reporter {
 	return &reporter{log: log, wake: make(chan struct{}, 1), heartbeat: heartbeatDefault}
 }
 
-// changed says that there is something to report. It does not block.
+// changed triggers a report. It does not block.
 func (r *reporter) changed() {
 	select {
 	case r.wake <- struct{}{}:
@@ -101,11 +101,11 @@ func (r *reporter) setFacts(f plan.Facts) {
 	}
 }
 
-// run reports until ctx ends.
+// run sends reports until ctx ends.
 func (r *reporter) run(ctx context.Context) {
-	out := outage{log: r.log, what: "reporting"}
+	out := outage{log: r.log, what: "sending a report"}
 	wait := newBackoff()
-	r.changed() // the first report tells that the node is there
+	r.changed() // the first report announces the node
 	rep := plan.Report{Agent: rand.Text()}
 	for {
 		select {
@@ -125,24 +125,25 @@ func (r *reporter) run(ctx context.Context) {
 				return
 			}
 			out.failed(err)
-			r.changed() // not told yet
+			r.changed() // try again
 			pause(ctx, wait.next())
 			continue
 		}
 		out.over()
 		wait.reset()
-		r.obey(answer)
+		r.apply(answer)
 	}
 }
 
-// beat sends heartbeats, and looks whether the facts changed, until ctx ends.
+// beat sends heartbeats until ctx ends. It also updates the node's facts.
 func (r *reporter) beat(ctx context.Context, s *surveyor) {
-	out := outage{log: r.log, what: "heartbeat"}
+	out := outage{log: r.log, what: "sending a heartbeat"}
 	for {
 		r.mu.Lock()
 		every := r.heartbeat
 		r.mu.Unlock()
-		// Up to a tenth sooner, so that nodes started together drift apart.
+		// Shorten the interval by up to a tenth, so that nodes started together do not stay
+		// in step.
 		if !pause(ctx, every-jitter(every/10)) {
 			return
 		}
@@ -155,18 +156,19 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 				return
 			}
 			out.failed(err)
-			continue // the next one comes soon enough
+			continue // no extra retry: the next heartbeat follows soon
 		}
 		out.over()
-		r.obey(answer)
+		r.apply(answer)
 	}
 }
 
-func (r *reporter) obey(a wire.Answer) {
+// apply applies the settings in a controller's answer.
+func (r *reporter) apply(a wire.Answer) {
 	if len(a.Controllers) > 0 && r.client.SetControllers(a.Controllers) {
-		r.log.Info("controllers changed", "urls", a.Controllers)
+		r.log.Info("the list of controllers has changed", "urls", a.Controllers)
 		if err := r.state.saveControllers(a.Controllers); err != nil {
-			r.log.Warn("the controllers could not be saved; after a restart those known before are asked first", "error", err)
+			r.log.Warn("cannot save the list of controllers; after a restart the agent uses the previous one first", "error", err)
 		}
 	}
 	if a.HeartbeatSeconds <= 0 {

@@ -16,22 +16,23 @@ import (
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 const (
 	networkDir = "/etc/systemd/network"
-	// networkPrefix sorts ours before what an image or cloud-init brings:
-	// systemd-networkd takes the first file that matches.
+	// networkPrefix sorts our files before those of the image and cloud-init: systemd-networkd
+	// uses the first file that matches an interface.
 	networkPrefix = "05-pleiad-"
 	ipTimeout     = 5 * time.Second
-	// reloadTries, one each half second, are enough for systemd-networkd to come
-	// up beside the agent on a slow machine.
+	// reloadTries is the number of attempts, one every half second, to reach systemd-networkd. On
+	// a slow machine it may still be starting.
 	reloadTries = 120
 )
 
-// network gives the machine its name and addresses. The files make them last;
-// static addresses are set at once as well, since systemd-networkd may not run
-// yet, and comes to the same result when it does.
+// network sets the machine's host name and addresses. The configuration files make them
+// permanent. Static addresses are also set immediately, because systemd-networkd may not be
+// running yet; it applies the same settings later.
 type network struct {
 	root   string
 	runner Runner
@@ -39,8 +40,9 @@ type network struct {
 	log    *slog.Logger
 }
 
-// configure returns whether systemd-networkd must be told of new files. Errors
-// of setting addresses at once are logged only: the files will do it.
+// configure applies the network settings, and reports whether systemd-networkd must reload
+// its files. It only logs errors from setting an address immediately, as the files have the
+// same effect later.
 func (n *network) configure(ctx context.Context, b bootstrap.Bootstrap) (reload bool, err error) {
 	start := time.Now()
 	if err := n.setHostname(b); err != nil {
@@ -55,15 +57,16 @@ func (n *network) configure(ctx context.Context, b bootstrap.Bootstrap) (reload 
 		reload = reload || changed
 		if w.IPAddress != "" {
 			if err := n.setAddress(ctx, w); err != nil {
-				n.log.Warn("address not set at once, leaving it to systemd-networkd", "address", w.IPAddress, "error", err)
+				n.log.Warn("cannot set an address immediately; leaving it to systemd-networkd", "address", w.IPAddress, "error", err)
 			}
 		}
 	}
-	n.log.Info("network configured", "took", time.Since(start).Round(time.Millisecond))
+	n.log.Info("configured the network", "took", time.Since(start).Round(time.Millisecond))
 	return reload, nil
 }
 
-// reload makes systemd-networkd read its files again, trying until it is up.
+// reload makes systemd-networkd reload its files. It retries, because the service may still
+// be starting.
 func (n *network) reload(ctx context.Context) {
 	var err error
 	for range reloadTries {
@@ -71,14 +74,14 @@ func (n *network) reload(ctx context.Context) {
 		_, err = n.runner.Run(limited, Cmd{Argv: []string{"networkctl", "reload"}})
 		cancel()
 		if err == nil {
-			n.log.Info("systemd-networkd has read the network's files")
+			n.log.Info("systemd-networkd has reloaded its configuration")
 			return
 		}
 		if !pause(ctx, 500*time.Millisecond) {
 			return
 		}
 	}
-	n.log.Warn("systemd-networkd cannot be told of the network's files; it reads them when it starts", "error", err)
+	n.log.Warn("cannot make systemd-networkd reload its configuration; it will read it when it starts", "error", err)
 }
 
 // setAddress sets a static address with ip(8).
@@ -95,7 +98,7 @@ func (n *network) setAddress(ctx context.Context, w model.VMNetwork) error {
 		commands[1] = []string{"ip", "address", "replace", w.IPAddress + "/" + strconv.Itoa(w.Prefix), "dev", nic}
 	}
 	if w.Gateway != "" {
-		// With systemd-networkd's own protocol mark, so that it takes the route for its own.
+		// systemd-networkd uses the same protocol, so it will recognise the route as its own.
 		commands = append(commands, []string{"ip", "route", "replace", "default", "via", w.Gateway, "dev", nic, "proto", "static"})
 	}
 	for _, argv := range commands {
@@ -103,13 +106,14 @@ func (n *network) setAddress(ctx context.Context, w model.VMNetwork) error {
 		out, err := n.runner.Run(limited, Cmd{Argv: argv})
 		cancel()
 		if err != nil {
-			return fmt.Errorf("%s: %w: %s", strings.Join(argv[:3], " "), err, lastLine(out.Tail))
+			return fmt.Errorf("%s: %w: %s", strings.Join(argv[:3], " "), err, plan.Cause(out.Tail))
 		}
 	}
 	return nil
 }
 
-// nic finds the interface by its MAC address; without one, the first Ethernet card.
+// nic returns the interface with the given MAC address, or the first Ethernet card if that
+// is empty.
 func (n *network) nic(w model.VMNetwork) (string, error) {
 	links, err := n.links()
 	if err != nil {
@@ -120,16 +124,16 @@ func (n *network) nic(w model.VMNetwork) (string, error) {
 			return l.name, nil
 		}
 	}
-	return "", fmt.Errorf("there is no interface with MAC address %q", w.MACAddress)
+	return "", fmt.Errorf("no interface has MAC address %q", w.MACAddress)
 }
 
-// networkFile renders systemd-networkd's configuration of one interface.
+// networkFile returns systemd-networkd's configuration for an interface.
 func networkFile(w model.VMNetwork) string {
 	var b strings.Builder
 	b.WriteString("# Written by pleiad from the node's bootstrap document.\n[Match]\n")
 	if w.MACAddress != "" {
 		fmt.Fprintf(&b, "MACAddress=%s\n", w.MACAddress)
-		// A bridge or VLAN made on the interface inherits its MAC address.
+		// A bridge or VLAN on top of the interface has the same MAC address.
 		b.WriteString("Kind=!bridge vlan bond macvlan ipvlan\n")
 	} else {
 		b.WriteString("Name=eth* en*\n")
@@ -140,7 +144,7 @@ func networkFile(w model.VMNetwork) string {
 		if w.Gateway != "" {
 			fmt.Fprintf(&b, "Gateway=%s\n", w.Gateway)
 		}
-		// Waiting for routers that do not advertise would hold up network-online.target.
+		// Otherwise network-online.target would wait for IPv6 routers that may not exist.
 		b.WriteString("IPv6AcceptRA=no\n")
 	} else {
 		b.WriteString("DHCP=ipv4\n")
@@ -149,13 +153,13 @@ func networkFile(w model.VMNetwork) string {
 		fmt.Fprintf(&b, "DNS=%s\n", d)
 	}
 	if w.IPAddress == "" {
-		// The MAC address as identifier gives a copied machine its own lease.
+		// Identify by MAC address, so that a copy of the machine gets its own lease.
 		b.WriteString("\n[DHCPv4]\nClientIdentifier=mac\nUseHostname=no\n")
 	}
 	return b.String()
 }
 
-// setHostname sets the name now and for later, and makes it resolve without DNS.
+// setHostname sets the host name, now and permanently, and makes it resolvable without DNS.
 func (n *network) setHostname(b bootstrap.Bootstrap) error {
 	if _, err := writeFile(filepath.Join(n.root, "/etc/hostname"), []byte(b.Hostname+"\n"), 0o644); err != nil {
 		return err
@@ -172,9 +176,8 @@ func (n *network) setHostname(b bootstrap.Bootstrap) error {
 	return err
 }
 
-// setKernelHostname uses the system call, since /proc/sys may be read-only in a
-// container. Below another root it must not touch the machine's own name, and
-// writes the file that shows it.
+// setKernelHostname sets the host name with a system call, since /proc/sys may be read-only in a
+// container. With another root it must not change the machine's name, so it only writes the file.
 func setKernelHostname(root, name string) error {
 	if root == "" {
 		return syscall.Sethostname([]byte(name))
@@ -185,9 +188,9 @@ func setKernelHostname(root, name string) error {
 
 const hostsMark = "# pleiad"
 
-// hostsFile replaces our line in /etc/hosts. The name stands for the node's
-// first static address, so that services which look themselves up find the
-// address others see; with DHCP it is Debian's 127.0.1.1.
+// hostsFile adds or replaces our line in /etc/hosts. The host name resolves to the node's
+// first static address, which other machines can reach, or to 127.0.1.1 with DHCP, as
+// Debian does it.
 func hostsFile(old string, b bootstrap.Bootstrap) string {
 	address := "127.0.1.1"
 	for _, w := range b.Network {
@@ -201,7 +204,7 @@ func hostsFile(old string, b bootstrap.Bootstrap) string {
 	for line := range strings.Lines(old) {
 		line = strings.TrimRight(line, "\n")
 		fields := strings.Fields(line)
-		// 127.0.1.1 is the installer's or cloud-init's idea of the same line.
+		// The installer or cloud-init may have written a 127.0.1.1 line for the same purpose.
 		if strings.HasSuffix(line, hostsMark) || (len(fields) > 0 && fields[0] == "127.0.1.1") {
 			continue
 		}

@@ -10,14 +10,14 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// observer runs the observations of the node's plan, each on a goroutine of its
-// own, and remembers what they saw last.
+// observer runs the observations in the node's plan, each in its own goroutine, and stores
+// their last results.
 type observer struct {
 	executor *executor
-	// changed is called when something else was seen; it must not block.
+	// changed is called when a result has changed. It must not block.
 	changed func()
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards running and its results
 	running map[string]*observing
 	wg      sync.WaitGroup
 }
@@ -25,16 +25,15 @@ type observer struct {
 type observing struct {
 	plan.Observation
 	stop context.CancelFunc
-	seen plan.Observed
-	done bool // seen is something
+	seen plan.Observed // the last result
+	done bool          // whether there is a result
 }
 
 func newObserver(x *executor, changed func()) *observer {
 	return &observer{executor: x, changed: changed, running: map[string]*observing{}}
 }
 
-// follow runs the observations of a plan in place of those before, until ctx
-// ends. What is the same goes on.
+// follow runs the wanted observations until ctx ends, and stops all others. Unchanged ones keep running.
 func (o *observer) follow(ctx context.Context, wanted []plan.Observation) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -57,8 +56,7 @@ func (o *observer) follow(ctx context.Context, wanted []plan.Observation) {
 	}
 }
 
-// wait returns when no observation runs any more, which follow's context must
-// have made them do.
+// wait waits until all observations have ended. The context passed to follow must have ended.
 func (o *observer) wait() { o.wg.Wait() }
 
 func (o *observer) observe(ctx context.Context, r *observing) {
@@ -69,15 +67,15 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 		if ctx.Err() != nil {
 			return
 		}
-		now := plan.Observed{ID: r.ID, Output: out.Stdout}
+		result := plan.Observed{ID: r.ID, Output: out.Stdout}
 		o.mu.Lock()
 		if err != nil {
-			now.Output, now.Error = r.seen.Output, err.Error()
+			result.Output, result.Error = r.seen.Output, err.Error()
 		}
-		news := !r.done || now != r.seen
-		r.seen, r.done = now, true
+		changed := !r.done || result != r.seen
+		r.seen, r.done = result, true
 		o.mu.Unlock()
-		if news {
+		if changed {
 			o.changed()
 		}
 		if !pause(ctx, interval-time.Since(began)) {
@@ -86,7 +84,7 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 	}
 }
 
-// report returns what was seen, by id.
+// report returns the last results, sorted by id.
 func (o *observer) report() []plan.Observed {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// An observation runs while it is in the plan, beside a step that hangs, and only
-// what is new is told.
+// An observation runs as long as it is in the plan, even while a step hangs, and only
+// changed results are reported.
 func TestObservations(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var sees atomic.Int32
@@ -39,7 +39,7 @@ func TestObservations(t *testing.T) {
 		fails.Store(true)
 		rep := w.ctl.await(saw("2 nodes", false))
 		if o := rep.Observed[0]; o.Error != "look: exit status 1" {
-			t.Errorf("observed %+v", o)
+			t.Errorf("got result %+v, want the command's error", o)
 		}
 		fails.Store(false)
 		w.ctl.await(saw("2 nodes", true))
@@ -47,7 +47,7 @@ func TestObservations(t *testing.T) {
 		looks := w.programs.count("look around")
 		<-time.After(time.Minute)
 		if more := w.programs.count("look around") - looks; more < 5 || more > 7 {
-			t.Errorf("%d looks in a minute", more)
+			t.Errorf("got %d runs in a minute, want about 6", more)
 		}
 		p.Observe = nil
 		w.ctl.give(p)
@@ -55,7 +55,7 @@ func TestObservations(t *testing.T) {
 		looks = w.programs.count("look around")
 		<-time.After(time.Minute)
 		if more := w.programs.count("look around") - looks; more != 0 {
-			t.Errorf("%d looks that nobody asked for", more)
+			t.Errorf("got %d runs after the observation was removed, want none", more)
 		}
 	})
 }

@@ -17,14 +17,14 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Deadlines of one look.
+// Timeouts of a single check.
 const (
-	lookTimeout     = 5 * time.Second
-	execLookTimeout = 30 * time.Second
-	defaultInterval = 200 * time.Millisecond
+	checkTimeout     = 5 * time.Second
+	execCheckTimeout = 30 * time.Second
+	defaultInterval  = 200 * time.Millisecond
 )
 
-// probe looks until it is true. Its error tells what the last look saw.
+// probe repeats a check until it succeeds. The error contains the result of the last check.
 func (x *executor) probe(ctx context.Context, p *plan.Probe) error {
 	timeout := seconds(p.TimeoutSeconds)
 	limited, cancel := context.WithTimeout(ctx, timeout)
@@ -34,12 +34,12 @@ func (x *executor) probe(ctx context.Context, p *plan.Probe) error {
 		interval = defaultInterval
 	}
 	var last error
-	for looks := 1; ; looks++ {
-		err := x.look(limited, p)
+	for attempts := 1; ; attempts++ {
+		err := x.check(limited, p)
 		if err == nil {
 			return nil
 		}
-		// The look that the end of time cut off saw less than the one before it.
+		// If the timeout interrupted the last check, the previous one is more informative.
 		if last == nil || limited.Err() == nil {
 			last = err
 		}
@@ -47,21 +47,21 @@ func (x *executor) probe(ctx context.Context, p *plan.Probe) error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			return fmt.Errorf("not true after %s and %d looks: %w", timeout, looks, last)
+			return fmt.Errorf("timed out after %s (%d attempts): %w", timeout, attempts, last)
 		}
 	}
 }
 
-func (x *executor) look(ctx context.Context, p *plan.Probe) error {
-	timeout := lookTimeout
+func (x *executor) check(ctx context.Context, p *plan.Probe) error {
+	timeout := checkTimeout
 	if len(p.Exec) > 0 {
-		timeout = execLookTimeout
+		timeout = execCheckTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch {
 	case p.HTTP != nil:
-		return x.lookHTTP(ctx, p.HTTP)
+		return x.checkHTTP(ctx, p.HTTP)
 	case p.TCP != "":
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", p.TCP)
 		if err != nil {
@@ -69,18 +69,18 @@ func (x *executor) look(ctx context.Context, p *plan.Probe) error {
 		}
 		return conn.Close()
 	case p.DNS != nil:
-		return lookDNS(ctx, p.DNS)
+		return checkDNS(ctx, p.DNS)
 	default:
 		out, err := x.run(ctx, timeout, Cmd{Argv: p.Exec})
-		if line := lastLine(out.Tail); err != nil && line != "" {
+		if line := plan.Cause(out.Tail); err != nil && line != "" {
 			return fmt.Errorf("%w: %s", err, line)
 		}
 		return err
 	}
 }
 
-func (x *executor) lookHTTP(ctx context.Context, p *plan.HTTPProbe) error {
-	// Read anew each time: the files may be made while the probe waits.
+func (x *executor) checkHTTP(ctx context.Context, p *plan.HTTPProbe) error {
+	// Read the files for each check, as they may be created while the probe waits.
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
 	if p.CAFile != "" {
 		pem, err := os.ReadFile(x.path(p.CAFile))
@@ -89,7 +89,7 @@ func (x *executor) lookHTTP(ctx context.Context, p *plan.HTTPProbe) error {
 		}
 		conf.RootCAs = x509.NewCertPool()
 		if !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return fmt.Errorf("%s holds no PEM certificate", p.CAFile)
+			return fmt.Errorf("%s contains no PEM certificate", p.CAFile)
 		}
 	}
 	if p.CertFile != "" {
@@ -116,17 +116,17 @@ func (x *executor) lookHTTP(ctx context.Context, p *plan.HTTPProbe) error {
 		return err
 	}
 	if resp.StatusCode < 200 || resp.StatusCode > 299 {
-		return fmt.Errorf("%s answered %s: %s", p.URL, resp.Status, lastLine(clean(body, len(body))))
+		return fmt.Errorf("%s answered %s: %s", p.URL, resp.Status, plan.Cause(clean(body, len(body))))
 	}
 	return nil
 }
 
-// lookDNS asks the server itself for addresses of the name, whole as it is.
-// The standard resolver would look into /etc/hosts and use the search list.
-func lookDNS(ctx context.Context, p *plan.DNSProbe) error {
+// checkDNS asks the given server for addresses of the name. Go's resolver is not suitable,
+// because it also uses /etc/hosts and the search list.
+func checkDNS(ctx context.Context, p *plan.DNSProbe) error {
 	var errs []error
 	for _, t := range []dnsmessage.Type{dnsmessage.TypeA, dnsmessage.TypeAAAA} {
-		err := askDNS(ctx, p, t)
+		err := queryDNS(ctx, p, t)
 		if err == nil {
 			return nil
 		}
@@ -140,7 +140,7 @@ func lookDNS(ctx context.Context, p *plan.DNSProbe) error {
 
 var errNoAddress = errors.New("no address")
 
-func askDNS(ctx context.Context, p *plan.DNSProbe, qtype dnsmessage.Type) error {
+func queryDNS(ctx context.Context, p *plan.DNSProbe, qtype dnsmessage.Type) error {
 	name := p.Name
 	if name == "" || name[len(name)-1] != '.' {
 		name += "."
@@ -168,7 +168,7 @@ func askDNS(ctx context.Context, p *plan.DNSProbe, qtype dnsmessage.Type) error 
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	// A lost packet must not cost the whole of the look's time.
+	// Packets can get lost, so do not wait for the whole timeout of the check.
 	if err := conn.SetDeadline(time.Now().Add(time.Second)); err != nil {
 		return err
 	}
@@ -184,16 +184,16 @@ func askDNS(ctx context.Context, p *plan.DNSProbe, qtype dnsmessage.Type) error 
 		}
 		var m dnsmessage.Message
 		if m.Unpack(buf[:n]) != nil || m.ID != id || !m.Response {
-			continue // not the answer to this question
+			continue // an answer to another query
 		}
 		if m.RCode != dnsmessage.RCodeSuccess {
-			return fmt.Errorf("%s says %s for %s", server, m.RCode, name)
+			return fmt.Errorf("%s answered %s for %s", server, m.RCode, name)
 		}
 		for _, a := range m.Answers {
 			if a.Header.Type == qtype {
 				return nil
 			}
 		}
-		return fmt.Errorf("%s knows %w of type %s for %s", server, errNoAddress, qtype, name)
+		return fmt.Errorf("%s returned %w of type %s for %s", server, errNoAddress, qtype, name)
 	}
 }

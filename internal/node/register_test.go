@@ -17,23 +17,22 @@ import (
 
 func anyReport(plan.Report) bool { return true }
 
-func TestRegistrationSurvivesLostAnswers(t *testing.T) {
+func TestRegistrationAnswersLost(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.ctl.lose = 3
 		w.start()
 		w.ctl.await(anyReport)
 		w.ctl.do(func() {
 			if w.ctl.lose != 0 || len(w.ctl.enrolled) != 1 {
-				t.Errorf("%d answers left to lose, %d nodes enrolled", w.ctl.lose, len(w.ctl.enrolled))
+				t.Errorf("got %d answers left to lose, %d nodes registered; want 0, 1", w.ctl.lose, len(w.ctl.enrolled))
 			}
 		})
-		w.mustLog("registration failed, trying again")
+		w.mustLog("registration failed; retrying")
 	})
 }
 
-// A crash between the registration and the saving of its answer is a lost
-// answer to another process: the key must be the same.
-func TestRegistrationAfterACrashUsesTheSameKey(t *testing.T) {
+// After a crash during the registration, the agent must register with the same key.
+func TestRegistrationAfterCrash(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.ctl.lose = 1 << 30
 		stop := w.start()
@@ -45,12 +44,12 @@ func TestRegistrationAfterACrashUsesTheSameKey(t *testing.T) {
 	})
 }
 
-func TestATokenOfAnotherKeyIsRefused(t *testing.T) {
+func TestTokenWithAnotherKey(t *testing.T) {
 	inWorld(t, func(w *world) {
 		stop := w.start()
 		w.ctl.await(anyReport)
 		stop()
-		// Somebody has copied the token, but not the key.
+		// A node with a copy of the token, but not of the key.
 		w.root = t.TempDir()
 		w.start()
 		<-time.After(time.Minute)
@@ -58,18 +57,18 @@ func TestATokenOfAnotherKeyIsRefused(t *testing.T) {
 	})
 }
 
-func TestAnExpiredTokenIsToldAndTriedAgain(t *testing.T) {
+func TestExpiredToken(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.ctl.allow(testToken, testNode, -time.Second)
 		w.start()
 		<-time.After(2 * time.Minute)
-		w.mustLog("ExpiredAuthToken", "the token has expired", "make the node anew")
+		w.mustLog("ExpiredAuthToken", "the token has expired", "recreate the node")
 		if n := strings.Count(w.log.String(), "registration failed"); n > 4 {
-			t.Errorf("%d lines of the same failure in two minutes", n)
+			t.Errorf("got %d log lines for one failure in two minutes, want at most 4", n)
 		}
 		w.ctl.do(func() {
 			if w.ctl.requests < 20 || w.ctl.requests > 80 {
-				t.Errorf("%d requests in two minutes", w.ctl.requests)
+				t.Errorf("got %d requests in two minutes, want 20 to 80", w.ctl.requests)
 			}
 		})
 		w.ctl.allow(testToken, testNode, time.Hour)
@@ -77,8 +76,8 @@ func TestAnExpiredTokenIsToldAndTriedAgain(t *testing.T) {
 	})
 }
 
-// What is not the controller that the node was made by must not see the token.
-func TestImpostorsNeverSeeTheToken(t *testing.T) {
+// The agent must not send its token to a server that is not its controller.
+func TestImpostors(t *testing.T) {
 	for _, name := range []string{"own CA", "own CA, showing the real one", "own CA, pinned by PEM", "fingerprint of a leaf"} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -91,7 +90,8 @@ func TestImpostorsNeverSeeTheToken(t *testing.T) {
 				case "own CA, pinned by PEM":
 					w.boot.CAFingerprint, w.boot.CA = "", w.ctl.ca.pem()
 				case "fingerprint of a leaf":
-					// An operator who pinned a server's certificate instead of the CA's.
+					// The operator has configured the fingerprint of a server certificate
+					// instead of the CA's.
 					leaf := must(parseCertificates(certPEM(cert.Certificate[0])))(t)[0]
 					w.boot.CAFingerprint = bootstrap.Fingerprint(leaf)
 				}
@@ -101,52 +101,52 @@ func TestImpostorsNeverSeeTheToken(t *testing.T) {
 				<-time.After(time.Minute)
 				impostor.do(func() {
 					if impostor.requests != 0 {
-						t.Errorf("the impostor got %d requests", impostor.requests)
+						t.Errorf("the impostor got %d requests, want none", impostor.requests)
 					}
 				})
 				w.mustLog("registration failed")
 				if _, err := os.Stat(filepath.Join(w.root, stateDir, fileCert)); err == nil {
-					t.Error("there is a certificate")
+					t.Error("the agent saved a certificate, want none")
 				}
 			})
 		})
 	}
 }
 
-// The controller is the right one, but what it answers is not what was asked for.
-func TestWrongCredentialsAreRefused(t *testing.T) {
+// The agent must refuse invalid credentials, even from the right controller.
+func TestInvalidCredentials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca, other := newAuthority(t), newAuthority(t)
 		st := must(openState(t.TempDir()))(t)
 		defer st.close()
 		boot := bootstrap.Bootstrap{NodeID: testNode, ControllerURLs: []string{"https://c"}, CA: ca.pem()}
 		id := must(openIdentity(st, boot, must(NewClient(boot, nil))(t), nil))(t)
-		strange := must(parseKey(must(newKey())(t)))(t)
+		otherKey := must(parseKey(must(newKey())(t)))(t)
 		good := certPEM(ca.issue(t, testNode, &id.key.PublicKey, time.Hour).Raw)
 		for name, c := range map[string]struct{ cert, ca, err string }{
-			"not PEM":       {"x", ca.pem(), "no PEM certificate"},
-			"no CA":         {good, "", "CA: no PEM certificate"},
-			"another CA":    {good, other.pem(), "is not among them"},
-			"another key":   {certPEM(ca.issue(t, testNode, &strange.PublicKey, time.Hour).Raw), ca.pem(), "another key"},
-			"another node":  {certPEM(ca.issue(t, "node-2", &id.key.PublicKey, time.Hour).Raw), ca.pem(), `for "node-2"`},
-			"other issuer":  {certPEM(other.issue(t, testNode, &id.key.PublicKey, time.Hour).Raw), ca.pem(), "unknown authority"},
-			"ended already": {certPEM(ca.issue(t, testNode, &id.key.PublicKey, -time.Second).Raw), ca.pem(), "expired"},
+			"not PEM":      {"x", ca.pem(), "no PEM certificate"},
+			"no CA":        {good, "", "CA: no PEM certificate"},
+			"another CA":   {good, other.pem(), "does not contain the CA"},
+			"another key":  {certPEM(ca.issue(t, testNode, &otherKey.PublicKey, time.Hour).Raw), ca.pem(), "another key"},
+			"another node": {certPEM(ca.issue(t, "node-2", &id.key.PublicKey, time.Hour).Raw), ca.pem(), `to "node-2"`},
+			"other issuer": {certPEM(other.issue(t, testNode, &id.key.PublicKey, time.Hour).Raw), ca.pem(), "unknown authority"},
+			"expired":      {certPEM(ca.issue(t, testNode, &id.key.PublicKey, -time.Second).Raw), ca.pem(), "expired"},
 		} {
 			err := id.take(wire.Credentials{Certificate: c.cert, CA: c.ca})
 			if err == nil || !strings.Contains(err.Error(), c.err) {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: got error %v, want %q", name, err, c.err)
 			}
 		}
 		if raw, err := st.read(fileCert); raw != nil || err != nil || id.leaf != nil {
-			t.Error("something was taken")
+			t.Error("the agent saved or used invalid credentials")
 		}
 		if err := id.take(wire.Credentials{Certificate: good, CA: other.pem() + ca.pem()}); err != nil {
-			t.Errorf("a bundle with the next CA: %v", err)
+			t.Errorf("a bundle with an additional CA: %v", err)
 		}
 	})
 }
 
-func TestCertificatesAreRenewed(t *testing.T) {
+func TestCertificateRenewal(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.ctl.certLife = 3 * time.Hour
 		w.ctl.answer.HeartbeatSeconds = 600
@@ -155,7 +155,7 @@ func TestCertificatesAreRenewed(t *testing.T) {
 		<-time.After(119 * time.Minute)
 		w.ctl.do(func() {
 			if len(w.ctl.serials) != 1 {
-				t.Errorf("%d certificates after 1:59", len(w.ctl.serials))
+				t.Errorf("got %d certificates after 1:59, want 1", len(w.ctl.serials))
 			}
 			w.ctl.down = true
 		})
@@ -164,25 +164,25 @@ func TestCertificatesAreRenewed(t *testing.T) {
 		<-time.After(30 * time.Hour)
 		w.ctl.do(func() {
 			if n := len(w.ctl.serials); n < 12 || n > 20 {
-				t.Errorf("%d certificates in 32 hours", n)
+				t.Errorf("got %d certificates in 32 hours, want 12 to 20", n)
 			}
-			// As rare as the controller asked for, and still accepted.
+			// The interval is the one that the controller asked for.
 			if n := len(w.ctl.beats); n < 185 || n > 220 {
-				t.Errorf("%d heartbeats in 32 hours", n)
+				t.Errorf("got %d heartbeats in 32 hours, want 185 to 220", n)
 			}
 		})
-		w.mustLog("renewal of the node's certificate failed", "renewal of the node's certificate works again")
+		w.mustLog("renewal of the node's certificate failed", "renewal of the node's certificate succeeded again")
 	})
 }
 
-func TestAnotherControllerTakesOver(t *testing.T) {
+func TestControllerFails(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.boot.ControllerURLs = []string{"https://nowhere:9443", "https://controller-1:9443", "https://controller-2:9443"}
 		second := w.ctl.serve(w.net.listen("controller-2"), w.ctl.ca.serverCertificate(t, w.ctl.ca))
 		w.t.Cleanup(second.Close)
 		w.start()
 		w.ctl.await(anyReport)
-		// The first one is gone for good; its connections too.
+		// The first controller goes down permanently and drops its connections.
 		must(0, w.net.listeners["controller-1"].Close())(t)
 		w.net.listen("controller-1").Close()
 		p := w.plan(command("a", "true"))
@@ -191,8 +191,8 @@ func TestAnotherControllerTakesOver(t *testing.T) {
 	})
 }
 
-// Controllers that the node was not made with take over, also after a restart.
-func TestControllersAreLearned(t *testing.T) {
+// The agent uses controllers that it learned from another one, even after a restart.
+func TestLearnControllers(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.boot.ControllerURLs = []string{"https://controller-1:9443"}
 		w.ctl.answer.Controllers = []string{"https://controller-2:9443/", "http://in-the-clear:9443"}
@@ -203,7 +203,7 @@ func TestControllersAreLearned(t *testing.T) {
 		p := w.plan(command("a", "true"))
 		w.ctl.give(p)
 		w.ctl.await(allDone(p))
-		w.mustLog("controllers changed")
+		w.mustLog("the list of controllers has changed")
 		stop()
 		must(0, w.net.listeners["controller-1"].Close())(t)
 		w.net.listen("controller-1").Close()
@@ -214,7 +214,7 @@ func TestControllersAreLearned(t *testing.T) {
 	})
 }
 
-func TestTheAgentGoesOnWhereItWas(t *testing.T) {
+func TestRestart(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.plan(command("a", "first"), command("b", "second"))
 		w.ctl.give(p)
@@ -222,31 +222,31 @@ func TestTheAgentGoesOnWhereItWas(t *testing.T) {
 		stop := w.start()
 		w.ctl.await(inState("b", plan.StepRunning))
 		stop()
-		w.mustLog("step cut off")
+		w.mustLog("step interrupted")
 
-		// Without any controller: the saved plan is enough.
+		// Without any controller, the agent uses the saved plan.
 		w.ctl.do(func() { w.ctl.down = true; w.ctl.reports = nil })
 		w.programs.set("second", nil)
 		w.start()
 		<-time.After(time.Minute)
 		if first, second := w.programs.count("first"), w.programs.count("second"); first != 1 || second != 2 {
-			t.Errorf("the first step ran %d times, the second %d", first, second)
+			t.Errorf("got %d runs of the first step and %d of the second, want 1 and 2", first, second)
 		}
-		w.mustLog("reporting failed, trying again")
+		w.mustLog("sending a report failed; retrying")
 		w.ctl.do(func() { w.ctl.down = false })
 		rep := w.ctl.await(allDone(p))
 		if got := rep.Result("b").Attempts; got != 2 {
-			t.Errorf("%d attempts", got)
+			t.Errorf("got %d attempts, want 2", got)
 		}
 		w.ctl.do(func() {
 			if len(w.ctl.enrolled) != 1 || len(w.ctl.reports) != 1 {
-				t.Errorf("%d reports of what is one state", len(w.ctl.reports))
+				t.Errorf("got %d reports and %d registrations, want 1 each", len(w.ctl.reports), len(w.ctl.enrolled))
 			}
 		})
 	})
 }
 
-func TestACopiedDiskIsANewNode(t *testing.T) {
+func TestCopiedDisk(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.plan(command("a", "true"))
 		w.ctl.give(p)
@@ -259,20 +259,20 @@ func TestACopiedDiskIsANewNode(t *testing.T) {
 		w.start()
 		rep := w.ctl.await(anyReport)
 		if rep.NodeID != "node-2" || rep.PlanHash != "" || len(rep.Results) != 0 {
-			t.Errorf("the copy reports %+v", rep)
+			t.Errorf("got report %+v, want node-2 without a plan", rep)
 		}
-		w.mustLog("this disk was another node's")
+		w.mustLog("copy of another node's disk")
 	})
 }
 
-func TestTheBootstrapDocumentMayComeLate(t *testing.T) {
+func TestLateBootstrapDocument(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put(bootstrap.Path, []byte("{"))
 		late := w.boot
 		stop := func() func() {
 			defer func() { w.boot = late }()
 			w.boot = bootstrap.Bootstrap{}
-			return w.start() // writes an empty document
+			return w.start() // writes an invalid document
 		}()
 		<-time.After(time.Minute)
 		w.mustLog("search for the bootstrap document failed", "nodeId")
@@ -282,11 +282,11 @@ func TestTheBootstrapDocumentMayComeLate(t *testing.T) {
 	})
 }
 
-func TestOnlyOneAgent(t *testing.T) {
+func TestSecondAgent(t *testing.T) {
 	dir := t.TempDir()
 	st := must(openState(dir))(t)
 	if _, err := openState(dir); err == nil || !strings.Contains(err.Error(), "another agent") {
-		t.Errorf("second agent: %v", err)
+		t.Errorf("second agent: got error %v, want one about another agent", err)
 	}
 	if err := st.close(); err != nil {
 		t.Fatal(err)
@@ -297,19 +297,19 @@ func TestOnlyOneAgent(t *testing.T) {
 	}
 }
 
-func TestBackoffGrowsToItsLimit(t *testing.T) {
+func TestBackoff(t *testing.T) {
 	b := newBackoff()
 	for i, whole := range []int{100, 200, 400, 800, 1600, 3200, 5000, 5000} {
 		d, limit := b.next(), time.Duration(whole)*time.Millisecond
 		if d < limit/2 || d > limit {
-			t.Errorf("try %d: %s is not within half and all of %s", i, d, limit)
+			t.Errorf("attempt %d: got %s, want between half of %s and all of it", i, d, limit)
 		}
 	}
 	b.reset()
 	if d := b.next(); d > 100*time.Millisecond {
-		t.Errorf("after a reset: %s", d)
+		t.Errorf("after a reset: got %s, want at most 100ms", d)
 	}
 	if got := fmt.Sprint(doubled(time.Second, 30*time.Second, 1), doubled(time.Second, 30*time.Second, 5), doubled(time.Second, 30*time.Second, 1<<30)); got != "1s 16s 30s" {
-		t.Errorf("doubled: %s", got)
+		t.Errorf("doubled: got %s, want 1s 16s 30s", got)
 	}
 }

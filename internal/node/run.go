@@ -9,29 +9,27 @@ import (
 	"sync"
 )
 
-// Options of an agent. The zero value is a node's own.
+// Options configure an agent. The zero value is right for a real node.
 type Options struct {
-	// Version is the program's, for the controller to see.
+	// Version of the program, which the controller shows.
 	Version string
-	// Log gets the agent's story; nil means slog.Default.
+	// Log is the agent's log; nil means slog.Default.
 	Log *slog.Logger
-	// Root is put before every path, e.g. a temporary directory; programs are
-	// not confined to it.
+	// Root is a prefix for every path, e.g. a temporary directory. It does not apply to programs.
 	Root string
-	// Runner runs programs; nil means those of the machine.
+	// Runner runs programs; nil means real processes.
 	Runner Runner
-	// Dial opens connections to controllers; nil means the network's.
+	// Dial opens connections to controllers; nil means a normal network connection.
 	Dial DialFunc
 
-	// links lists network interfaces; nil means the machine's.
+	// links lists the network interfaces; nil means those of the machine.
 	links func() ([]link, error)
 }
 
-// Run is the agent: it works until ctx ends, which the caller makes happen at
-// SIGTERM. The step that runs then is stopped, with all its processes, and runs
-// again at the next start. Run returns nil when ctx ended, and an error only
-// when its own state or the network's files cannot be read or written, or when
-// another agent works with them; everything else it tries again.
+// Run runs the agent until ctx ends, which should happen on SIGTERM. It then stops the running
+// step with all its processes; the step runs again at the next start. Run returns an error only if
+// it cannot read or write its state or the network configuration, or if another agent is running.
+// It retries everything else.
 func Run(ctx context.Context, o Options) (err error) {
 	if o.Log == nil {
 		o.Log = slog.Default()
@@ -47,12 +45,12 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, st.close()) }()
-	o.Log.Info("agent starts", "version", o.Version)
+	o.Log.Info("starting the agent", "version", o.Version)
 	err = run(ctx, o, st)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		err = nil
 	}
-	o.Log.Info("agent ends")
+	o.Log.Info("the agent has stopped")
 	return err
 }
 
@@ -87,8 +85,8 @@ func run(ctx context.Context, o Options, st *state) error {
 		return err
 	}
 
-	// Nothing fails from here on. The engine goes on with the saved plan, whether
-	// a controller can be reached or not.
+	// Nothing below can fail. The engine continues with the saved plan even if no controller
+	// can be reached.
 	rep := newReporter(o.Log)
 	x := &executor{root: o.Root, runner: o.Runner}
 	eng := newEngine(boot.NodeID, st, x, newApplier(saved, results), o.Log, rep.changed)
@@ -112,7 +110,7 @@ func run(ctx context.Context, o Options, st *state) error {
 		running.Go(func() { poll(ctx, client, eng, obs, o.Log) })
 		running.Go(func() { rep.run(ctx) })
 		running.Go(func() { rep.beat(ctx, survey) })
-		id.keepFresh(ctx)
+		id.keepRenewed(ctx)
 	}
 	running.Wait()
 	obs.wait()

@@ -17,19 +17,19 @@ import (
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 )
 
-// errAbsent says that a source has no document for us, which may change.
-var errAbsent = errors.New("no bootstrap document there")
+// errAbsent means that a source has no bootstrap document for this node yet.
+var errAbsent = errors.New("no bootstrap document")
 
-// lxdSockets are where LXD and Incus serve an instance its own configuration.
+// lxdSockets are the sockets on which LXD and Incus serve the instance's configuration.
 var lxdSockets = []string{"/dev/lxd/sock", "/dev/incus/sock"}
 
-// source is a place where a hypervisor leaves the document.
+// source is a place where a hypervisor provides the bootstrap document.
 type source struct {
 	name string
 	read func(ctx context.Context) (bootstrap.Bootstrap, error)
 }
 
-// sources in the order in which they are asked.
+// sources returns all sources in the order in which they are read.
 func sources(root string) []source {
 	out := []source{{bootstrap.Path, func(context.Context) (bootstrap.Bootstrap, error) {
 		return readDocument(filepath.Join(root, bootstrap.Path))
@@ -58,7 +58,7 @@ func readDocument(path string) (bootstrap.Bootstrap, error) {
 	return bootstrap.Parse(raw)
 }
 
-// readDevLXD asks the hypervisor for the instance's user data.
+// readDevLXD reads the document from the instance's user data.
 func readDevLXD(ctx context.Context, socket string) (bootstrap.Bootstrap, error) {
 	if _, err := os.Stat(socket); err != nil {
 		return bootstrap.Bootstrap{}, errAbsent
@@ -104,14 +104,13 @@ func getDevLXD(ctx context.Context, client *http.Client, url string) ([]byte, er
 	case http.StatusNotFound:
 		return nil, errAbsent
 	default:
-		return nil, fmt.Errorf("answered %s", resp.Status)
+		return nil, fmt.Errorf("LXD answered %s", resp.Status)
 	}
 }
 
-// findBootstrap returns the document of the first source that has one, or else
-// the one saved before; it looks until there is one or ctx ends. A document for
-// another node than the saved one means that the disk was copied: then
-// everything saved is another node's and is forgotten.
+// findBootstrap returns the bootstrap document from the first source that has one, or else
+// the saved one. It retries until it finds a document or ctx ends. If the saved document
+// belongs to another node, the disk is a copy, and findBootstrap deletes all saved state.
 func findBootstrap(ctx context.Context, s *state, from []source, log *slog.Logger) (bootstrap.Bootstrap, error) {
 	out := outage{log: log, what: "search for the bootstrap document"}
 	for wait := newBackoff(); ; {
@@ -123,7 +122,7 @@ func findBootstrap(ctx context.Context, s *state, from []source, log *slog.Logge
 		switch {
 		case err == nil:
 			if have && saved.NodeID != b.NodeID {
-				log.Warn("this disk was another node's, forgetting its state", "node", b.NodeID, "other", saved.NodeID)
+				log.Warn("this disk is a copy of another node's disk; deleting its state", "node", b.NodeID, "other", saved.NodeID)
 				if err := s.forget(); err != nil {
 					return bootstrap.Bootstrap{}, err
 				}
@@ -131,10 +130,10 @@ func findBootstrap(ctx context.Context, s *state, from []source, log *slog.Logge
 			if err := s.saveBootstrap(b); err != nil {
 				return bootstrap.Bootstrap{}, err
 			}
-			log.Info("bootstrap document found", "source", name, "bootstrap", b)
+			log.Info("found the bootstrap document", "source", name, "bootstrap", b)
 			return b, nil
 		case have && ctx.Err() == nil:
-			log.Info("using the saved bootstrap document", "because", err, "bootstrap", saved)
+			log.Info("using the saved bootstrap document", "reason", err, "bootstrap", saved)
 			return saved, nil
 		}
 		if ctx.Err() != nil {
@@ -147,7 +146,7 @@ func findBootstrap(ctx context.Context, s *state, from []source, log *slog.Logge
 	}
 }
 
-// ask asks each source once. A broken document does not hide a good one.
+// ask reads each source once, and returns the first valid document.
 func ask(ctx context.Context, from []source) (bootstrap.Bootstrap, string, error) {
 	var errs []error
 	for _, src := range from {

@@ -10,14 +10,15 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// stateDir is where the agent keeps what it must not forget.
+// stateDir is the directory with the agent's state.
 const stateDir = "/var/lib/pleiad"
 
-// Files of the state directory, all of mode 0600.
+// Files in the state directory. All have mode 0600.
 const (
 	fileLock      = "lock"
 	fileBootstrap = "bootstrap.json"
@@ -26,19 +27,18 @@ const (
 	fileCA        = "ca.crt"
 	filePlan      = "plan.json"
 	fileResults   = "results.json"
-	// fileControllers has the controllers there were last.
+	// fileControllers contains the last known list of controllers.
 	fileControllers = "controllers.json"
 )
 
-// state is the agent's directory. Each write is whole and on disk when it
-// returns. Writes are made by one goroutine at a time for each file.
+// state is the state directory. Every write is atomic and on disk when it returns. Only one
+// goroutine may write to a file at a time.
 type state struct {
 	dir  string
 	lock *os.File
 }
 
-// openState makes the directory, and locks it: two agents would run the same
-// steps at once.
+// openState creates and locks the directory. Without the lock, two agents could run the same steps.
 func openState(dir string) (*state, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("state directory: %w", err)
@@ -51,14 +51,14 @@ func openState(dir string) (*state, error) {
 		return nil, fmt.Errorf("state directory: %w", err)
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("another agent works in %s: %w", dir, err), f.Close())
+		return nil, errors.Join(fmt.Errorf("another agent is using %s: %w", dir, err), f.Close())
 	}
 	return &state{dir: dir, lock: f}, nil
 }
 
 func (s *state) close() error { return s.lock.Close() }
 
-// read returns nil for a file that is not there.
+// read returns a file's content, or nil if the file does not exist.
 func (s *state) read(name string) ([]byte, error) {
 	b, err := os.ReadFile(filepath.Join(s.dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -72,18 +72,19 @@ func (s *state) write(name string, content []byte) error {
 	return err
 }
 
-// forget removes everything but the lock. What says whose the state is goes
-// last, so that a crash in between is noticed and this is done again.
+// forget deletes everything but the lock. It deletes the bootstrap document last, as that
+// identifies the node: after a crash in between, the next start notices the difference and
+// continues.
 func (s *state) forget() error {
 	for _, name := range []string{filePlan, fileResults, fileControllers, fileCert, fileCA, fileKey, fileBootstrap} {
 		if err := os.Remove(filepath.Join(s.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	return syncDir(s.dir)
+	return atomicfile.Sync(s.dir)
 }
 
-// bootstrap returns the document saved before; ok is false when there is none.
+// bootstrap returns the saved document; ok is false if there is none.
 func (s *state) bootstrap() (b bootstrap.Bootstrap, ok bool, err error) {
 	raw, err := s.read(fileBootstrap)
 	if err != nil || raw == nil {
@@ -103,15 +104,15 @@ func (s *state) saveBootstrap(b bootstrap.Bootstrap) error {
 	return s.write(fileBootstrap, raw)
 }
 
-// controllers returns the URLs saved last; none before the first, or if they
-// cannot be read, for the bootstrap has some too.
+// controllers returns the URLs that were saved last. Errors are only logged, because the bootstrap
+// document contains URLs as well.
 func (s *state) controllers(log *slog.Logger) (urls []string) {
 	raw, err := s.read(fileControllers)
 	if err == nil && raw != nil {
 		err = json.Unmarshal(raw, &urls)
 	}
 	if err != nil {
-		log.Warn("the saved controllers cannot be used", "error", err)
+		log.Warn("cannot use the saved controllers", "error", err)
 		return nil
 	}
 	return urls
@@ -125,9 +126,9 @@ func (s *state) saveControllers(urls []string) error {
 	return s.write(fileControllers, raw)
 }
 
-// loadPlan returns the plan and the results saved last; the plan is nil before
-// the first. A plan that this version of the agent cannot read counts as none:
-// the controller has it, while the results are ours alone.
+// loadPlan returns the saved plan and results. The plan is nil if there is none, or if this
+// version cannot read it, because the controller will send it again. Results exist only
+// here, so if they are invalid, loadPlan returns an error.
 func (s *state) loadPlan(log *slog.Logger) (*plan.Plan, []plan.StepResult, error) {
 	raw, err := s.read(fileResults)
 	if err != nil {
@@ -144,7 +145,7 @@ func (s *state) loadPlan(log *slog.Logger) (*plan.Plan, []plan.StepResult, error
 	}
 	p, err := plan.Parse(raw)
 	if err != nil {
-		log.Warn("the saved plan cannot be used, waiting for the controller's", "error", err)
+		log.Warn("cannot use the saved plan; waiting for one from a controller", "error", err)
 		return nil, results, nil
 	}
 	return &p, results, nil

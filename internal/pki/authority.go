@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// Skew is how long before they are made certificates start to be valid.
+	// Skew is how far certificates are backdated, to allow for clock skew.
 	Skew = 10 * time.Minute
-	// AuthorityValidity is for authorities: longer than anything they sign for.
+	// AuthorityValidity is the lifetime of authorities, longer than that of other certificates.
 	AuthorityValidity = 10 * 365 * 24 * time.Hour
-	// LeafValidity is for certificates of servers and clients.
+	// LeafValidity is the default lifetime of server and client certificates.
 	LeafValidity = 365 * 24 * time.Hour
 )
 
@@ -32,7 +32,7 @@ type Authority struct {
 	pair        Pair
 }
 
-// NewAuthority makes a self-signed authority. random is for its serial number.
+// NewAuthority creates a self-signed authority. random is used for its serial number.
 func NewAuthority(commonName string, validity time.Duration, now time.Time, random io.Reader) (*Authority, error) {
 	if commonName == "" {
 		return nil, errors.New("authority: the common name must not be empty")
@@ -66,7 +66,7 @@ func NewAuthority(commonName string, validity time.Duration, now time.Time, rand
 	return LoadAuthority(Pair{encodeCertificate(der), private})
 }
 
-// LoadAuthority reads an authority made before, or one that was given to us.
+// LoadAuthority loads an existing authority.
 func LoadAuthority(p Pair) (*Authority, error) {
 	c, err := ParseCertificate(p.Certificate)
 	if err != nil {
@@ -77,43 +77,43 @@ func LoadAuthority(p Pair) (*Authority, error) {
 		return nil, fmt.Errorf("authority %s: %w", c.Subject.CommonName, err)
 	}
 	if !c.IsCA || c.KeyUsage&x509.KeyUsageCertSign == 0 {
-		return nil, fmt.Errorf("authority %s: the certificate is not one of an authority", c.Subject.CommonName)
+		return nil, fmt.Errorf("authority %s: the certificate does not belong to an authority", c.Subject.CommonName)
 	}
 	if !key.PublicKey.Equal(c.PublicKey) {
-		return nil, fmt.Errorf("authority %s: the private key is not that of the certificate", c.Subject.CommonName)
+		return nil, fmt.Errorf("authority %s: the private key does not match the certificate", c.Subject.CommonName)
 	}
 	return &Authority{c, key, p}, nil
 }
 
-// Pair returns certificate and private key, to be kept.
+// Pair returns the certificate and private key, to store them.
 func (a *Authority) Pair() Pair { return a.pair }
 
-// Certificate returns the authority's certificate, PEM.
+// Certificate returns the authority's certificate in PEM.
 func (a *Authority) Certificate() []byte { return a.pair.Certificate }
 
-// Fingerprint returns that of the authority's certificate.
+// Fingerprint returns the fingerprint of the authority's certificate.
 func (a *Authority) Fingerprint() string { return Fingerprint(a.certificate.Raw) }
 
-// Pool returns a pool that trusts this authority alone.
+// Pool returns a pool that trusts only this authority.
 func (a *Authority) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.certificate)
 	return pool
 }
 
-// Leaf is what a certificate of a server or client says.
+// Leaf describes a server or client certificate.
 type Leaf struct {
 	CommonName   string
 	Organization []string
 	DNSNames     []string
 	IPs          []netip.Addr
-	// Server and Client are what it may be used for; at least one.
+	// Server and Client select the extended key usages; at least one must be set.
 	Server, Client bool
-	// Validity is LeafValidity if zero.
+	// Validity is the lifetime; 0 means LeafValidity.
 	Validity time.Duration
 }
 
-// Issue makes a key and a certificate for it.
+// Issue creates a key and a certificate for it.
 func (a *Authority) Issue(leaf Leaf, now time.Time, random io.Reader) (Pair, error) {
 	key, err := newKey()
 	if err != nil {
@@ -130,9 +130,9 @@ func (a *Authority) Issue(leaf Leaf, now time.Time, random io.Reader) (Pair, err
 	return Pair{certificate, private}, nil
 }
 
-// SignRequest makes a certificate for the key of a PEM certificate request. Every name and use comes
-// from leaf: what the request says of them is not looked at, since whoever sent it could say anything. The
-// request's signature shows that the sender has the key, which must be ECDSA on P-256.
+// SignRequest creates a certificate for the key of a PEM certificate request. All names and uses
+// come from leaf; those in the request are ignored, because its sender could claim anything. The
+// request's signature proves that the sender has the key, which must be ECDSA on P-256.
 func (a *Authority) SignRequest(request []byte, leaf Leaf, now time.Time, random io.Reader) ([]byte, error) {
 	public, err := requestKey(request)
 	if err != nil {
@@ -160,8 +160,8 @@ func requestKey(request []byte) (*ecdsa.PublicKey, error) {
 	return public, nil
 }
 
-// NewRequest makes a key and a PEM certificate request for it, without names: the
-// authority knows better.
+// NewRequest creates a key and a PEM certificate request for it. The request contains no names,
+// because SignRequest ignores them.
 func NewRequest() (request, key []byte, err error) {
 	private, err := newKey()
 	if err != nil {
@@ -185,7 +185,7 @@ func (a *Authority) sign(leaf Leaf, public *ecdsa.PublicKey, now time.Time, rand
 		return nil, fmt.Errorf("certificate %s: must be for a server, a client or both", leaf.CommonName)
 	}
 	if !now.Before(a.certificate.NotAfter) {
-		return nil, fmt.Errorf("certificate %s: authority %s ended at %s", leaf.CommonName,
+		return nil, fmt.Errorf("certificate %s: authority %s expired at %s", leaf.CommonName,
 			a.certificate.Subject.CommonName, a.certificate.NotAfter.Format(time.RFC3339))
 	}
 	serial, err := newSerial(random)
@@ -211,7 +211,7 @@ func (a *Authority) sign(leaf Leaf, public *ecdsa.PublicKey, now time.Time, rand
 	}
 	for _, ip := range leaf.IPs {
 		if !ip.IsValid() {
-			return nil, fmt.Errorf("certificate %s: has an empty IP address", leaf.CommonName)
+			return nil, fmt.Errorf("certificate %s: an IP address is empty", leaf.CommonName)
 		}
 		template.IPAddresses = append(template.IPAddresses, net.IP(ip.Unmap().AsSlice()))
 	}
@@ -228,7 +228,7 @@ func (a *Authority) sign(leaf Leaf, public *ecdsa.PublicKey, now time.Time, rand
 	return encodeCertificate(der), nil
 }
 
-// newSerial returns a positive number of 127 random bits.
+// newSerial returns a random positive number of 127 bits.
 func newSerial(random io.Reader) (*big.Int, error) {
 	var b [16]byte
 	if _, err := io.ReadFull(random, b[:]); err != nil {

@@ -1,13 +1,13 @@
-// Package pki makes certificate authorities, certificates, keys and tokens: those
-// of Pleiad itself and those that kinds of clusters ask for.
+// Package pki creates certificate authorities, certificates, keys and tokens, both for
+// Pleiad itself and for clusters.
 //
-// All keys are ECDSA on P-256. Private keys are PEM-encoded PKCS #8; SEC 1 is
-// read too. Certificates are valid from Skew before they are made, since the
-// clocks of new nodes are not set yet, and never longer than their authority.
-// Tokens are JWTs signed with ES256, and with nothing else.
+// All keys are ECDSA on P-256. Private keys are written as PEM with PKCS #8; SEC 1 can be read
+// as well. Certificates are valid from Skew before their creation, because the clocks of new
+// nodes may be behind, and never longer than their authority. Tokens are JWTs; ES256 is the
+// only accepted algorithm.
 //
-// The clock is the caller's. Random readers are parameters where Go lets them be: keys
-// and signatures always come from the system's secure source. Everything here is
-// safe for concurrent use. Values of Pair and kind.Secret hold private keys: they
-// belong into files of mode 0600 or sealed records, never into logs.
+// Callers pass the current time, and a source of randomness for serial numbers and tokens.
+// Keys and signatures always use the system's secure source. The package is safe for concurrent
+// use. Pair and kind.Secret contain private keys: store them only in files of mode 0600 or
+// encrypted in the store, and never log them.
 package pki

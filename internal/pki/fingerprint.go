@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
-// Fingerprint returns the SHA-256 of a DER certificate as the store and the API have it: 64 small hexadecimal digits.
+// Fingerprint returns the SHA-256 of a DER certificate as 64 lower-case hexadecimal digits. The
+// store and the API use this form.
 func Fingerprint(der []byte) string {
 	sum := sha256.Sum256(der)
 	return hex.EncodeToString(sum[:])
 }
 
-// FormatFingerprint returns a fingerprint as people compare it: capital bytes with colons between.
+// FormatFingerprint formats a fingerprint for people: upper-case bytes separated by colons.
 func FormatFingerprint(fingerprint string) string {
 	var out strings.Builder
 	for i, r := range strings.ToUpper(fingerprint) {
@@ -25,8 +26,8 @@ func FormatFingerprint(fingerprint string) string {
 	return out.String()
 }
 
-// ParseFingerprint reads a fingerprint as people copy it, with or without colons, spaces
-// and a leading "SHA256:" or "sha256:", and returns it like Fingerprint.
+// ParseFingerprint parses a fingerprint with or without colons, spaces and the prefix "SHA256:",
+// and returns it in the form of Fingerprint.
 func ParseFingerprint(text string) (string, error) {
 	s := strings.ToLower(strings.TrimSpace(text))
 	s = strings.TrimPrefix(s, "sha256:")

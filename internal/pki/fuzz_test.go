@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Whatever FuzzParsePEM reads as a key signs, and as a certificate is one block of it.
+// FuzzParsePEM checks that an accepted key can sign, and that an accepted certificate really
+// is a certificate.
 func FuzzParsePEM(f *testing.F) {
 	a := authority(f, "ours")
 	_, key, err := NewRequest()
@@ -24,16 +25,16 @@ func FuzzParsePEM(f *testing.F) {
 		if key, err := ParseKey(text); err == nil {
 			digest := bytes.Repeat([]byte{1}, 32)
 			if _, err := key.Sign(rand.Reader, digest, nil); err != nil {
-				t.Errorf("a key that was read does not sign: %v", err)
+				t.Errorf("an accepted key cannot sign: %v", err)
 			}
 		}
 		if c, err := ParseCertificate(text); err == nil && (len(c.Raw) == 0 || !bytes.Contains(text, []byte("BEGIN CERTIFICATE"))) {
-			t.Errorf("read as a certificate: %q", text)
+			t.Errorf("accepted as a certificate: %q", text)
 		}
 	})
 }
 
-// A fingerprint is read as it is shown, however it was copied.
+// FuzzParseFingerprint checks that fingerprints survive formatting.
 func FuzzParseFingerprint(f *testing.F) {
 	plain := Fingerprint([]byte("abc"))
 	f.Add(plain)
@@ -44,15 +45,15 @@ func FuzzParseFingerprint(f *testing.F) {
 		got, err := ParseFingerprint(text)
 		if err != nil {
 			if got != "" || len(err.Error()) > 1000 {
-				t.Errorf("%q and %v", got, err)
+				t.Errorf("got %q with error %v", got, err)
 			}
 			return
 		}
 		if len(got) != 64 || strings.Trim(got, "0123456789abcdef") != "" {
-			t.Errorf("%q became %q", text, got)
+			t.Errorf("%q: got %q, want 64 lower-case hexadecimal digits", text, got)
 		}
 		if again, err := ParseFingerprint(FormatFingerprint(got)); err != nil || again != got {
-			t.Errorf("%q is shown as %q and read as %q, %v", got, FormatFingerprint(got), again, err)
+			t.Errorf("%q is formatted as %q and parsed as %q, error %v", got, FormatFingerprint(got), again, err)
 		}
 	})
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 )
 
-// Issue fulfils a kind's request with what was issued to the cluster before. A name
-// that was issued already is returned as it is, so that a decision carried out twice changes nothing;
-// but for a certificate that is due. Validity is how long those are good that are to be made anew, which
-// is due after two thirds of it.
-// Errors mean that the kind asked for something impossible, or that a stored secret is damaged.
+// Issue returns what a kind requested for its cluster. If it was issued before, Issue returns it
+// unchanged, so that repeating a decision has no effect, unless a certificate is due for renewal.
+// Certificates are valid for validity and are renewed after two thirds of it.
+//
+// An error means that the request is invalid or that a stored secret is damaged.
 func Issue(r kind.Request, issued map[string]kind.Secret, validity time.Duration, now time.Time, random io.Reader) (kind.Secret, error) {
 	if r.Answered(issued, now.UnixMilli()) {
 		return issued[r.Name], nil
@@ -32,7 +32,7 @@ func fulfil(r kind.Request, issued map[string]kind.Secret, validity time.Duratio
 		}
 	}
 	if r.Name == "" || set != 1 {
-		return kind.Secret{}, fmt.Errorf("a request must have a name and ask for exactly one thing (asks for %d)", set)
+		return kind.Secret{}, fmt.Errorf("a request must have a name and ask for exactly one secret (asks for %d)", set)
 	}
 	switch {
 	case r.CA != nil:
@@ -45,7 +45,7 @@ func fulfil(r kind.Request, issued map[string]kind.Secret, validity time.Duratio
 		c := r.Certificate
 		ca, ok := issued[c.Issuer]
 		if !ok {
-			return kind.Secret{}, fmt.Errorf("its issuer %q was not issued before", c.Issuer)
+			return kind.Secret{}, fmt.Errorf("its issuer %q has not been issued", c.Issuer)
 		}
 		a, err := LoadAuthority(Pair{ca.Certificate, ca.Key})
 		if err != nil {
@@ -53,7 +53,7 @@ func fulfil(r kind.Request, issued map[string]kind.Secret, validity time.Duratio
 		}
 		end := a.certificate.NotAfter
 		renew := now.Add(validity * 2 / 3)
-		if c.Lasting || renew.After(end) { // another would end with its issuer, too
+		if c.Lasting || renew.After(end) { // renewal cannot extend a certificate beyond its issuer's expiry
 			validity, renew = end.Sub(now), end
 		}
 		p, err := a.Issue(Leaf{

@@ -29,7 +29,7 @@ func TestIssue(t *testing.T) {
 		}
 		issued[r.Name] = s
 		if again, err := Issue(r, issued, LeafValidity, now, rand.Reader); err != nil || !reflect.DeepEqual(again, s) {
-			t.Errorf("%s: not the same the second time, %v", r.Name, err)
+			t.Errorf("%s: got another secret the second time, error %v; want the same", r.Name, err)
 		}
 	}
 	roots := x509.NewCertPool()
@@ -47,31 +47,31 @@ func TestIssue(t *testing.T) {
 		t.Error(err)
 	}
 	if s := issued["sa"]; s.Certificate != nil || !strings.Contains(string(s.PublicKey), "BEGIN PUBLIC KEY") {
-		t.Errorf("key pair: %s", s.PublicKey)
+		t.Errorf("got key pair with public key %s", s.PublicKey)
 	}
 	if s := issued["bootstrap"]; len(s.Token) != 23 || s.Key != nil {
-		t.Error("bootstrap token has the wrong shape")
+		t.Error("the bootstrap token does not match the pattern")
 	}
 	for name, c := range map[string]struct {
 		request kind.Request
-		says    string
+		want    string
 	}{
-		"nothing":      {kind.Request{Name: "n"}, "exactly one thing (asks for 0)"},
-		"two things":   {kind.Request{Name: "n", KeyPair: true, Token: "x"}, "exactly one thing (asks for 2)"},
+		"nothing":      {kind.Request{Name: "n"}, "exactly one secret (asks for 0)"},
+		"two secrets":  {kind.Request{Name: "n", KeyPair: true, Token: "x"}, "exactly one secret (asks for 2)"},
 		"no name":      {kind.Request{KeyPair: true}, "must have a name"},
-		"no issuer":    {kind.Request{Name: "n", Certificate: &kind.CertificateRequest{Issuer: "other", CommonName: "n", Client: true}}, `issue n: its issuer "other" was not issued before`},
-		"issuer no CA": {kind.Request{Name: "n", Certificate: &kind.CertificateRequest{Issuer: "admin", CommonName: "n", Client: true}}, "not one of an authority"},
+		"no issuer":    {kind.Request{Name: "n", Certificate: &kind.CertificateRequest{Issuer: "other", CommonName: "n", Client: true}}, `issue n: its issuer "other" has not been issued`},
+		"issuer no CA": {kind.Request{Name: "n", Certificate: &kind.CertificateRequest{Issuer: "admin", CommonName: "n", Client: true}}, "does not belong to an authority"},
 		"no use":       {kind.Request{Name: "n", Certificate: &kind.CertificateRequest{Issuer: "ca", CommonName: "n"}}, "must be for a server, a client or both"},
 		"fixed token":  {kind.Request{Name: "n", Token: "secret"}, "must have an x"},
 		"unnamed CA":   {kind.Request{Name: "n", CA: &kind.CARequest{}}, "common name must not be empty"},
 	} {
-		if s, err := Issue(c.request, issued, LeafValidity, now, rand.Reader); err == nil || !strings.Contains(err.Error(), c.says) || !reflect.DeepEqual(s, kind.Secret{}) {
-			t.Errorf("%s: %v; want %q", name, err, c.says)
+		if s, err := Issue(c.request, issued, LeafValidity, now, rand.Reader); err == nil || !strings.Contains(err.Error(), c.want) || !reflect.DeepEqual(s, kind.Secret{}) {
+			t.Errorf("%s: got error %v, want %q", name, err, c.want)
 		}
 	}
 }
 
-func TestIssueAgain(t *testing.T) {
+func TestRenew(t *testing.T) {
 	issued := map[string]kind.Secret{}
 	issue := func(r kind.Request, at time.Time) kind.Secret {
 		t.Helper()
@@ -86,21 +86,21 @@ func TestIssueAgain(t *testing.T) {
 	server := kind.Request{Name: "server", Certificate: &kind.CertificateRequest{Issuer: "ca", CommonName: "server", Server: true}}
 	first := issue(server, now)
 	if end := parse(t, first.Certificate).NotAfter; !end.Equal(now.Add(90 * 24 * time.Hour)) {
-		t.Errorf("it ends at %s", end)
+		t.Errorf("got end %s, want 90 days from now", end)
 	}
 	if again := issue(server, now.Add(59*24*time.Hour)); !reflect.DeepEqual(again, first) {
-		t.Error("it was made anew after 59 of 90 days")
+		t.Error("the certificate was renewed after 59 of 90 days, want 60")
 	}
 	if again := issue(server, now.Add(60*24*time.Hour)); reflect.DeepEqual(again, first) {
-		t.Error("it was not made anew after 60 of 90 days")
+		t.Error("the certificate was not renewed after 60 of 90 days")
 	}
 	lasting := kind.Request{Name: "lasting", Certificate: &kind.CertificateRequest{Issuer: "ca", CommonName: "lasting", Client: true, Lasting: true}}
 	end := parse(t, issued["ca"].Certificate).NotAfter
 	if s := issue(lasting, now); !parse(t, s.Certificate).NotAfter.Equal(end) || s.Renew != end.UnixMilli() {
-		t.Error("a lasting one does not last as long as its issuer")
+		t.Error("a lasting certificate must be valid as long as its issuer")
 	}
-	// Near the issuer's end there is nothing to be gained by another.
+	// A certificate that expires with its issuer is not renewed early.
 	if s := issue(kind.Request{Name: "late", Certificate: server.Certificate}, end.Add(-time.Hour)); s.Renew != end.UnixMilli() {
-		t.Errorf("one that ends with its issuer is made anew at %d", s.Renew)
+		t.Errorf("certificate that ends with its issuer: got renewal at %d, want %d", s.Renew, end.UnixMilli())
 	}
 }

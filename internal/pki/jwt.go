@@ -9,33 +9,33 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// Audiences of tokens: a token for one is refused by the other.
+// Audiences of tokens. A token is valid for one audience only.
 const (
-	// AudienceUser is for people and programs that use the API.
+	// AudienceUser is for users of the API.
 	AudienceUser = "pleiad"
-	// AudienceNode is for the one request with which a node's agent registers.
+	// AudienceNode is for the single request that registers a node.
 	AudienceNode = "pleiad-node"
 )
 
-// Why Verify refuses a token. Match with errors.Is.
+// Verify returns one of these errors. Use errors.Is to compare.
 var (
 	ErrTokenMalformed = errors.New("the token is malformed")
-	ErrTokenSignature = errors.New("the token's signature is not ours")
+	ErrTokenSignature = errors.New("the token has an invalid signature")
 	ErrTokenExpired   = errors.New("the token has expired")
-	ErrTokenAudience  = errors.New("the token is for another use")
+	ErrTokenAudience  = errors.New("the token is for a different purpose")
 )
 
-// tokenLimit bounds what Verify reads, in bytes.
+// tokenLimit is the maximum size of a token in bytes.
 const tokenLimit = 8 << 10
 
-// Claims is what a token says.
+// Claims is the content of a token.
 type Claims struct {
 	// Subject is a user's name or a VM's id.
 	Subject  string
 	Audience string
-	// ID tells the token apart, so that it can be used once, or revoked.
+	// ID identifies the token, so that it can be limited to one use or revoked.
 	ID string
-	// Expires has a resolution of a second.
+	// Expires is rounded to seconds.
 	Expires time.Time
 }
 
@@ -46,7 +46,7 @@ type Tokens struct {
 	parser *jwt.Parser
 }
 
-// NewTokens returns Tokens that use a PEM private key and a clock.
+// NewTokens returns Tokens for a PEM private key. now returns the current time.
 func NewTokens(key []byte, now func() time.Time) (*Tokens, error) {
 	private, err := ParseKey(key)
 	if err != nil {
@@ -61,7 +61,7 @@ func NewTokens(key []byte, now func() time.Time) (*Tokens, error) {
 	return &Tokens{private, now, parser}, nil
 }
 
-// Sign makes a token. All claims must be set.
+// Sign creates a token. All claims must be set.
 func (t *Tokens) Sign(c Claims) (string, error) {
 	if c.Subject == "" || c.Audience == "" || c.ID == "" || c.Expires.IsZero() {
 		return "", errors.New("sign token: subject, audience, id and expiry must all be set")
@@ -79,10 +79,9 @@ func (t *Tokens) Sign(c Claims) (string, error) {
 	return token, nil
 }
 
-// Verify returns the claims of a token that was signed by Sign with the same key for
-// the audience and has not expired. The error is one of ErrTokenMalformed,
-// ErrTokenSignature, ErrTokenAudience and ErrTokenExpired, in this order where several would do; it never
-// shows the token.
+// Verify checks that a token was signed with this key, is for the audience and has not expired,
+// and returns its claims. If several checks fail, the error is the first of ErrTokenMalformed,
+// ErrTokenSignature, ErrTokenAudience and ErrTokenExpired. It never contains the token.
 func (t *Tokens) Verify(token, audience string) (Claims, error) {
 	if len(token) > tokenLimit {
 		return Claims{}, ErrTokenMalformed
@@ -91,7 +90,7 @@ func (t *Tokens) Verify(token, audience string) (Claims, error) {
 	_, err := t.parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return &t.key.PublicKey, nil })
 	switch {
 	case err == nil, errors.Is(err, jwt.ErrTokenInvalidClaims):
-		// The signature is ours: the claims tell the rest.
+		// The signature is valid, so the claims below show what is wrong.
 	case errors.Is(err, jwt.ErrTokenMalformed):
 		return Claims{}, ErrTokenMalformed
 	default:

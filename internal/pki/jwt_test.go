@@ -34,7 +34,7 @@ func TestTokens(t *testing.T) {
 	}
 	got, err := tk.Verify(token, AudienceNode)
 	if err != nil || got.Subject != "vm-1" || got.ID != "once" || got.Audience != AudienceNode || !got.Expires.Equal(claims.Expires) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("got %+v, error %v; want %+v", got, err, claims)
 	}
 
 	stranger, _ := tokens(t, func() time.Time { return now })
@@ -47,7 +47,7 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The classic confusion: the public key, which is no secret, used as the secret of an HMAC.
+	// A known attack uses the public key, which is not secret, as an HMAC secret.
 	public, err := x509.MarshalPKIXPublicKey(&tk.key.PublicKey)
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestTokens(t *testing.T) {
 		want            error
 	}{
 		"empty":               {"", AudienceNode, now, ErrTokenMalformed},
-		"words":               {"not a token", AudienceNode, now, ErrTokenMalformed},
+		"text":                {"not a token", AudienceNode, now, ErrTokenMalformed},
 		"two parts":           {part[0] + "." + part[1], AudienceNode, now, ErrTokenMalformed},
 		"not base64":          {part[0] + ".%%%." + part[2], AudienceNode, now, ErrTokenMalformed},
 		"too long":            {strings.Repeat("a", tokenLimit+1), AudienceNode, now, ErrTokenMalformed},
@@ -91,8 +91,8 @@ func TestTokens(t *testing.T) {
 		"other audience":      {token, AudienceUser, now, ErrTokenAudience},
 		"no audience":         {token, "", now, ErrTokenAudience},
 		"expired":             {token, AudienceNode, now.Add(time.Hour), ErrTokenExpired},
-		"expired and foreign": {foreign, AudienceNode, now.Add(time.Hour), ErrTokenSignature},
-		"expired, elsewhere":  {token, AudienceUser, now.Add(time.Hour), ErrTokenAudience},
+		"expired, other key":  {foreign, AudienceNode, now.Add(time.Hour), ErrTokenSignature},
+		"expired, audience":   {token, AudienceUser, now.Add(time.Hour), ErrTokenAudience},
 		"no expiry":           {ours(noExpiry), AudienceUser, now, ErrTokenMalformed},
 		"two audiences":       {ours(twoAudiences), AudienceUser, now, ErrTokenMalformed},
 		"not yet valid":       {ours(notYet), AudienceUser, now, ErrTokenMalformed},
@@ -100,12 +100,12 @@ func TestTokens(t *testing.T) {
 	} {
 		clock = c.at
 		if got, err := tk.Verify(c.token, c.audience); !errors.Is(err, c.want) || got != (Claims{}) {
-			t.Errorf("%s: %+v, %v; want %v", name, got, err, c.want)
+			t.Errorf("%s: got %+v, error %v; want error %v", name, got, err, c.want)
 		}
 	}
 	clock = now.Add(time.Hour - time.Second)
 	if _, err := tk.Verify(token, AudienceNode); err != nil {
-		t.Errorf("in its last second: %v", err)
+		t.Errorf("a second before the expiry: %v", err)
 	}
 	for name, c := range map[string]Claims{
 		"no subject":  {Audience: "a", ID: "i", Expires: now},
@@ -114,11 +114,11 @@ func TestTokens(t *testing.T) {
 		"no expiry":   {Subject: "s", Audience: "a", ID: "i"},
 	} {
 		if _, err := tk.Sign(c); err == nil {
-			t.Errorf("%s: signed", name)
+			t.Errorf("%s: Sign succeeded, want an error", name)
 		}
 	}
 	if _, err := NewTokens([]byte("no key"), time.Now); err == nil {
-		t.Error("made from no key")
+		t.Error("NewTokens accepted an invalid key, want an error")
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 )
 
-// pemLimit bounds PEM input, in bytes: nodes and operators send it.
+// pemLimit is the maximum size of PEM input in bytes, as some of it comes from nodes and users.
 const pemLimit = 64 << 10
 
 // PEM block types.
@@ -24,17 +24,17 @@ const (
 	blockPublic      = "PUBLIC KEY"
 )
 
-// Pair is a PEM certificate and its PEM private key.
+// Pair is a certificate and its private key, both in PEM.
 type Pair struct {
 	Certificate, Key []byte
 }
 
-// KeyPair is a PEM private key and its PEM public key.
+// KeyPair is a private key and its public key, both in PEM.
 type KeyPair struct {
 	Key, PublicKey []byte
 }
 
-// NewKeyPair makes a key pair, e.g. the one that signs service account tokens.
+// NewKeyPair creates a key pair, for example to sign service account tokens.
 func NewKeyPair() (KeyPair, error) {
 	key, err := newKey()
 	if err != nil {
@@ -67,15 +67,15 @@ func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: blockPKCS8, Bytes: der}), nil
 }
 
-// ParseKey reads a private key, PKCS #8 or SEC 1, which must be ECDSA on P-256.
-// Errors never show what was read.
+// ParseKey parses a private key in PKCS #8 or SEC 1. It must be ECDSA on P-256. Errors never
+// contain the input.
 func ParseKey(text []byte) (*ecdsa.PrivateKey, error) {
-	der, kind, err := onlyBlock(text, blockPKCS8, blockSEC1)
+	der, blockType, err := onlyBlock(text, blockPKCS8, blockSEC1)
 	if err != nil {
 		return nil, fmt.Errorf("private key: %w", err)
 	}
 	var key *ecdsa.PrivateKey
-	if kind == blockSEC1 {
+	if blockType == blockSEC1 {
 		key, err = x509.ParseECPrivateKey(der)
 	} else {
 		var parsed any
@@ -92,7 +92,7 @@ func ParseKey(text []byte) (*ecdsa.PrivateKey, error) {
 	return key, nil
 }
 
-// ParseCertificate reads one certificate.
+// ParseCertificate parses a single certificate.
 func ParseCertificate(text []byte) (*x509.Certificate, error) {
 	der, _, err := onlyBlock(text, blockCertificate)
 	if err != nil {
@@ -105,9 +105,9 @@ func ParseCertificate(text []byte) (*x509.Certificate, error) {
 	return c, nil
 }
 
-// onlyBlock returns the contents and type of the one PEM block in text, which must be of one of the types.
-// Anything else beside it is refused rather than skipped.
-func onlyBlock(text []byte, types ...string) (der []byte, kind string, err error) {
+// onlyBlock returns the content and type of the single PEM block in text. The type must be one of
+// types, and no other data is allowed.
+func onlyBlock(text []byte, types ...string) (der []byte, blockType string, err error) {
 	if len(text) > pemLimit {
 		return nil, "", fmt.Errorf("must be at most %d bytes of PEM", pemLimit)
 	}
@@ -119,7 +119,7 @@ func onlyBlock(text []byte, types ...string) (der []byte, kind string, err error
 		return nil, "", fmt.Errorf("must be PEM of type %s (was %.40q)", types[0], block.Type)
 	}
 	if len(bytes.TrimSpace(rest)) > 0 {
-		return nil, "", errors.New("must be one PEM block only")
+		return nil, "", errors.New("must be a single PEM block")
 	}
 	return block.Bytes, block.Type, nil
 }

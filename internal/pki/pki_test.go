@@ -49,8 +49,8 @@ func parse(t testing.TB, text []byte) *x509.Certificate {
 	return c
 }
 
-// handshake has a TLS client and server meet at a time, each showing its certificate and
-// trusting an authority; it returns the first error of either side and what the server saw.
+// handshake connects a TLS client and server. Each side presents its certificate and trusts one
+// authority. It returns the first error of either side, and the certificate that the server saw.
 func handshake(t *testing.T, server, client Pair, trustServer, trustClient *Authority, name string, at time.Time) (*x509.Certificate, error) {
 	t.Helper()
 	load := func(p Pair) []tls.Certificate {
@@ -75,7 +75,8 @@ func handshake(t *testing.T, server, client Pair, trustServer, trustClient *Auth
 	}()
 	err := c.Handshake()
 	if err == nil {
-		// Only a read tells a client of TLS 1.3 whether the server took its certificate.
+		// With TLS 1.3, a client learns only by reading whether the server accepted its
+		// certificate.
 		_, err = io.ReadFull(c, make([]byte, 1))
 	}
 	far.Close()
@@ -88,7 +89,7 @@ func handshake(t *testing.T, server, client Pair, trustServer, trustClient *Auth
 	return s.ConnectionState().PeerCertificates[0], nil
 }
 
-func TestTLSAcceptsTheChain(t *testing.T) {
+func TestHandshake(t *testing.T) {
 	ours, other := authority(t, "ours"), authority(t, "other")
 	server := issue(t, ours, Leaf{CommonName: "api", Server: true, DNSNames: []string{"api.example"}, IPs: []netip.Addr{netip.MustParseAddr("100.64.0.1"), netip.MustParseAddr("fd00::1")}})
 	client := issue(t, ours, Leaf{CommonName: "admin", Organization: []string{"system:masters"}, Client: true})
@@ -97,7 +98,7 @@ func TestTLSAcceptsTheChain(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		} else if seen.Subject.CommonName != "admin" || !slices.Equal(seen.Subject.Organization, []string{"system:masters"}) {
-			t.Errorf("%s: the server saw %v", name, seen.Subject)
+			t.Errorf("%s: the server saw %v, want admin of system:masters", name, seen.Subject)
 		}
 	}
 	for name, c := range map[string]struct {
@@ -115,11 +116,11 @@ func TestTLSAcceptsTheChain(t *testing.T) {
 		"too early":              {server, client, ours, ours, "api.example", now.Add(-Skew - time.Second)},
 	} {
 		if _, err := handshake(t, c.server, c.client, c.trustServer, c.trustClient, c.host, c.at); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: the handshake succeeded, want an error", name)
 		}
 	}
 	if _, err := handshake(t, server, client, ours, ours, "api.example", now.Add(-Skew)); err != nil {
-		t.Errorf("a clock that is behind by the skew: %v", err)
+		t.Errorf("with a clock that is behind by Skew: %v", err)
 	}
 }
 
@@ -127,39 +128,39 @@ func TestCertificateContents(t *testing.T) {
 	a := authority(t, "ours")
 	root := parse(t, a.Certificate())
 	if !root.IsCA || !root.MaxPathLenZero || !root.NotAfter.Equal(now.Add(AuthorityValidity)) || root.Subject.CommonName != "ours" {
-		t.Errorf("authority: %+v", root)
+		t.Errorf("got authority %+v", root)
 	}
 	one := parse(t, issue(t, a, Leaf{CommonName: "n", Client: true}).Certificate)
 	two := parse(t, issue(t, a, Leaf{CommonName: "n", Client: true, Validity: time.Hour}).Certificate)
 	if one.IsCA || one.SerialNumber.Cmp(two.SerialNumber) == 0 || one.SerialNumber.Sign() <= 0 {
-		t.Errorf("leaf: %+v", one)
+		t.Errorf("got leaf %+v", one)
 	}
 	if !one.NotBefore.Equal(now.Add(-Skew)) || !one.NotAfter.Equal(now.Add(LeafValidity)) || !two.NotAfter.Equal(now.Add(time.Hour)) {
-		t.Errorf("validity: %v to %v; %v", one.NotBefore, one.NotAfter, two.NotAfter)
+		t.Errorf("got validity from %v to %v, and to %v", one.NotBefore, one.NotAfter, two.NotAfter)
 	}
-	// A leaf ends with its authority, and none is made after that.
+	// A certificate expires no later than its authority, and an expired authority cannot sign.
 	short, err := NewAuthority("short", time.Hour, now, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if c := parse(t, issue(t, short, Leaf{CommonName: "n", Client: true}).Certificate); !c.NotAfter.Equal(now.Add(time.Hour)) {
-		t.Errorf("ends at %v, after its authority", c.NotAfter)
+		t.Errorf("got end %v, want that of the authority", c.NotAfter)
 	}
 	if _, err := short.Issue(Leaf{CommonName: "n", Client: true}, now.Add(time.Hour), rand.Reader); err == nil {
-		t.Error("an ended authority still signs")
+		t.Error("an expired authority signed a certificate, want an error")
 	}
 	for name, leaf := range map[string]Leaf{
 		"no name": {Client: true}, "no use": {CommonName: "n"}, "empty address": {CommonName: "n", Server: true, IPs: []netip.Addr{{}}},
 	} {
 		if _, err := a.Issue(leaf, now, rand.Reader); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: Issue succeeded, want an error", name)
 		}
 	}
 	if _, err := NewAuthority("", time.Hour, now, rand.Reader); err == nil {
-		t.Error("an authority without a name")
+		t.Error("NewAuthority accepted an empty name, want an error")
 	}
 	if _, err := NewAuthority("x", time.Hour, now, strings.NewReader("short")); err == nil {
-		t.Error("a serial number without enough randomness")
+		t.Error("NewAuthority accepted too few random bytes, want an error")
 	}
 }
 
@@ -167,7 +168,7 @@ func TestLoadAuthority(t *testing.T) {
 	a, b := authority(t, "a"), authority(t, "b")
 	again, err := LoadAuthority(a.Pair())
 	if err != nil || again.Fingerprint() != a.Fingerprint() {
-		t.Fatalf("%v", err)
+		t.Fatalf("got error %v or another fingerprint", err)
 	}
 	p, err := again.Issue(Leaf{CommonName: "n", Client: true}, now, rand.Reader)
 	if err != nil {
@@ -176,7 +177,7 @@ func TestLoadAuthority(t *testing.T) {
 	if _, err := parse(t, p.Certificate).Verify(x509.VerifyOptions{Roots: a.Pool(), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 		t.Error(err)
 	}
-	// SEC 1, as openssl and kubeadm write it.
+	// openssl and kubeadm write keys in SEC 1.
 	key, err := ParseKey(a.Pair().Key)
 	if err != nil {
 		t.Fatal(err)
@@ -199,7 +200,7 @@ func TestLoadAuthority(t *testing.T) {
 		"damaged key":      {a.Certificate(), pem.EncodeToMemory(&pem.Block{Type: blockPKCS8, Bytes: []byte("x")})},
 	} {
 		if _, err := LoadAuthority(p); err == nil {
-			t.Errorf("%s: accepted", name)
+			t.Errorf("%s: LoadAuthority succeeded, want an error", name)
 		}
 	}
 }
@@ -230,7 +231,7 @@ func TestSignRequestIgnoresItsNames(t *testing.T) {
 	c := parse(t, signed)
 	if c.Subject.String() != "CN=node-1" || c.DNSNames != nil || c.IPAddresses != nil || c.EmailAddresses != nil ||
 		!slices.Equal(c.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}) || !key.PublicKey.Equal(c.PublicKey) {
-		t.Errorf("signed %v %v %v %v %v", c.Subject, c.DNSNames, c.IPAddresses, c.EmailAddresses, c.ExtKeyUsage)
+		t.Errorf("got %v %v %v %v %v, want only CN=node-1 for a client", c.Subject, c.DNSNames, c.IPAddresses, c.EmailAddresses, c.ExtKeyUsage)
 	}
 }
 
@@ -260,18 +261,18 @@ func TestSignRequest(t *testing.T) {
 	forged[len(forged)-1] ^= 1
 	for name, c := range map[string]struct {
 		request []byte
-		says    string
+		want    string
 	}{
 		"P-384":       {encodeRequest(t, &x509.CertificateRequest{}, p384), "must be ECDSA on P-256"},
 		"Ed25519":     {encodeRequest(t, &x509.CertificateRequest{}, ed), "must be ECDSA on P-256"},
 		"forged":      {pem.EncodeToMemory(&pem.Block{Type: blockRequest, Bytes: forged}), "certificate request"},
 		"certificate": {a.Certificate(), `must be PEM of type CERTIFICATE REQUEST (was "CERTIFICATE")`},
 		"empty":       {nil, "must be PEM"},
-		"two":         {append(bytes.Clone(request), request...), "one PEM block only"},
+		"two":         {append(bytes.Clone(request), request...), "a single PEM block"},
 		"too long":    {append(bytes.Clone(request), make([]byte, pemLimit)...), "at most 65536 bytes"},
 	} {
-		if _, err := a.SignRequest(c.request, Leaf{CommonName: "n", Client: true}, now, rand.Reader); err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v; want %q", name, err, c.says)
+		if _, err := a.SignRequest(c.request, Leaf{CommonName: "n", Client: true}, now, rand.Reader); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got error %v, want %q", name, err, c.want)
 		}
 	}
 }
@@ -291,7 +292,7 @@ func FuzzSignRequest(f *testing.F) {
 			return
 		}
 		if c := parse(t, signed); c.Subject.String() != "CN=n" || c.IsCA {
-			t.Fatalf("signed %v", c.Subject)
+			t.Fatalf("got certificate for %v, want CN=n", c.Subject)
 		}
 	})
 }
@@ -306,7 +307,7 @@ func FuzzLoadAuthority(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever is taken for an authority can sign.
+		// An accepted authority must be able to sign.
 		if _, err := loaded.Issue(Leaf{CommonName: "n", Client: true}, loaded.certificate.NotAfter.Add(-time.Second), rand.Reader); err != nil {
 			t.Fatal(err)
 		}
@@ -320,16 +321,16 @@ func TestFingerprint(t *testing.T) {
 	}
 	shown := FormatFingerprint(plain)
 	if !strings.HasPrefix(shown, "BA:78:16:BF:") || len(shown) != 95 {
-		t.Errorf("shown as %s", shown)
+		t.Errorf("got formatted fingerprint %s", shown)
 	}
 	for _, text := range []string{plain, shown, "SHA256:" + shown, " sha256:" + plain + "\n", strings.ReplaceAll(shown, ":", " ")} {
 		if got, err := ParseFingerprint(text); err != nil || got != plain {
-			t.Errorf("%q: %s, %v", text, got, err)
+			t.Errorf("%q: got %s, error %v; want %s", text, got, err, plain)
 		}
 	}
 	for _, text := range []string{"", plain[2:], plain + "00", "g" + plain[1:]} {
 		if got, err := ParseFingerprint(text); err == nil {
-			t.Errorf("%q became %s", text, got)
+			t.Errorf("%q: got %s, want an error", text, got)
 		}
 	}
 }
@@ -337,11 +338,11 @@ func TestFingerprint(t *testing.T) {
 func TestRandomToken(t *testing.T) {
 	token, err := RandomToken("xxxxxx.xxxxxxxxxxxxxxxx", rand.Reader)
 	if err != nil || len(token) != 23 || token[6] != '.' || strings.Trim(token, alphabet+".") != "" {
-		t.Errorf("%q, %v", token, err)
+		t.Errorf("got %q, error %v", token, err)
 	}
-	// Bytes of 252 and more are skipped: 36 letters go into 256 seven times, with 4 left.
+	// 36 characters fit seven times into 256, so bytes from 252 on are skipped.
 	if got, err := RandomToken("<xx-x>", bytes.NewReader([]byte{0, 252, 255, 35, 251})); err != nil || got != "<a9-9>" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, error %v; want <a9-9>", got, err)
 	}
 	var every []byte
 	for b := range 252 {
@@ -350,13 +351,13 @@ func TestRandomToken(t *testing.T) {
 	all, err := RandomToken(strings.Repeat("x", 252), bytes.NewReader(every))
 	for _, r := range alphabet {
 		if n := strings.Count(all, string(r)); n != 7 || err != nil {
-			t.Errorf("%c is made by %d bytes of 252, %v", r, n, err)
+			t.Errorf("got %c for %d of 252 bytes, error %v; want 7", r, n, err)
 		}
 	}
 	if _, err := RandomToken("", rand.Reader); err == nil {
-		t.Error("an empty pattern gave a token")
+		t.Error("RandomToken accepted an empty pattern, want an error")
 	}
 	if _, err := RandomToken("xx", strings.NewReader("a")); !errors.Is(err, io.EOF) {
-		t.Errorf("too little randomness: %v", err)
+		t.Errorf("too few random bytes: got error %v, want EOF", err)
 	}
 }

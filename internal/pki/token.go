@@ -9,13 +9,14 @@ import (
 
 const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789"
 
-// RandomToken fills a pattern: each 'x' becomes one of a-z and 0-9, all equally
-// likely; every other rune stays. A pattern without 'x' is an error, since its token would be no secret.
+// RandomToken replaces each 'x' in a pattern with a random character from a-z and 0-9. A
+// pattern without 'x' is an error, as the result would not be secret.
 func RandomToken(pattern string, random io.Reader) (string, error) {
 	if !strings.ContainsRune(pattern, 'x') {
 		return "", errors.New("token: the pattern must have an x")
 	}
-	// Bytes from the last, incomplete run of the alphabet are thrown away: they would favour its beginning.
+	// Skip bytes above the largest multiple of the alphabet's length: they would make its first
+	// characters more likely.
 	const usable = 256 - 256%len(alphabet)
 	var out strings.Builder
 	var b [1]byte

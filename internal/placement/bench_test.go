@@ -9,7 +9,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Eight threads choose among 10,000 hosts at once. Photon Controller's own figure was 1,904/s.
+// BenchmarkChoose10000Hosts places nodes among 10,000 hosts from 8 goroutines. Photon
+// Controller reached 1,904 placements/s.
 func BenchmarkChoose10000Hosts(b *testing.B) {
 	one := Request{Nodes: []Node{{Name: "vm", Resources: model.Capacity{MilliCPU: 1000, Memory: gb, Disk: gb}, Networks: [][]string{{"br0"}}, Image: Image{ID: "k8s"}}}}
 	cluster := Request{}

@@ -9,23 +9,24 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// sampleSize is how many hosts of a large fleet are looked at. The best of 32 is, on
-// average, among the best 3 % of all, and finds a place in nine of ten cases even if only 7 % of hosts have room.
+// sampleSize is the number of hosts examined in a large fleet. The best of 32 is on average
+// among the best 3% of all hosts, and a sample finds room in nine of ten cases even if only
+// 7% of the hosts have room.
 const sampleSize = 32
 
-// draft is a request while its nodes are being placed one after the other. It
-// holds what the nodes so far take, the fleet itself is not changed.
-type draft struct {
+// attempt is an attempt to place all nodes of a request, one after the other. It records
+// what the nodes use and does not change the fleet.
+type attempt struct {
 	fleet  *Fleet
-	random *rand.Rand // nil: look at all hosts, in order
-	// tight packs: the fullest host that fits is taken, and spreading is not looked at.
+	random *rand.Rand // nil examines all hosts in order
+	// tight packs the nodes: it prefers the fullest host that fits, and ignores spreading.
 	tight   bool
 	placed  int
 	changes map[*entry]*change
 	groups  map[string]*group
 }
 
-// change is what nodes of the draft take of a host.
+// change is what the nodes of an attempt use on a host.
 type change struct {
 	used   model.Capacity
 	stores []int64 // by index in Host.Datastores
@@ -33,19 +34,19 @@ type change struct {
 	images []string
 }
 
-// group counts the nodes of a spread label.
+// group counts the nodes with the same spread label.
 type group struct {
 	hosts map[*entry]int
 	zones map[*zone]int
 }
 
-// add counts a node.
+// add counts a node on the host.
 func (g *group) add(e *entry) {
 	g.hosts[e]++
 	g.zones[e.zone]++
 }
 
-// on returns how many nodes are on the host; a nil group has none anywhere.
+// on returns the number of nodes on the host. A nil group has no nodes.
 func (g *group) on(e *entry) int {
 	if g == nil {
 		return 0
@@ -61,18 +62,18 @@ func (g *group) in(z *zone) int {
 }
 
 func (f *Fleet) choose(r Request, source rand.Source) ([]Placement, error) {
-	places, err := f.draft(r, source, false)
+	places, err := f.attempt(r, source, false)
 	if err != nil && !alike(r.Nodes) {
-		// Spreading may have left gaps too small for one of the nodes.
-		if packed, errPacked := f.draft(r, source, true); errPacked == nil {
+		// Spreading may have left gaps that are too small for one of the nodes.
+		if packed, errPacked := f.attempt(r, source, true); errPacked == nil {
 			return packed, nil
 		}
 	}
 	return places, err
 }
 
-// alike reports whether all nodes ask for the same: then, placing one after the
-// other finds a place for all if there is one.
+// alike reports whether all nodes have the same requirements. If so, placing them one after
+// the other succeeds whenever there is room for all.
 func alike(nodes []Node) bool {
 	for i := 1; i < len(nodes); i++ {
 		a, b := nodes[0], nodes[i]
@@ -84,19 +85,19 @@ func alike(nodes []Node) bool {
 	return true
 }
 
-func (f *Fleet) draft(r Request, source rand.Source, tight bool) ([]Placement, error) {
-	d := draft{fleet: f, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}}
+func (f *Fleet) attempt(r Request, source rand.Source, tight bool) ([]Placement, error) {
+	at := attempt{fleet: f, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}}
 	if source != nil {
-		d.random = rand.New(source)
+		at.random = rand.New(source)
 	}
 	for _, p := range r.Peers {
 		if e := f.byID[p.HostID]; e != nil && p.SpreadBy != "" {
-			d.group(p.SpreadBy).add(e)
+			at.group(p.SpreadBy).add(e)
 		}
 	}
 	places := make([]Placement, len(r.Nodes))
 	for _, i := range hardestFirst(r.Nodes) {
-		p, err := d.place(&r.Nodes[i])
+		p, err := at.place(&r.Nodes[i])
 		if err != nil {
 			return nil, err
 		}
@@ -105,8 +106,8 @@ func (f *Fleet) draft(r Request, source rand.Source, tight bool) ([]Placement, e
 	return places, nil
 }
 
-// hardestFirst returns the indices of nodes in the order to place them in: those that
-// ask for certain hosts, then the largest.
+// hardestFirst returns the indices of the nodes in the order to place them: first those
+// that require certain hosts, then the largest.
 func hardestFirst(nodes []Node) []int {
 	order := make([]int, len(nodes))
 	for i := range order {
@@ -129,31 +130,31 @@ func hardestFirst(nodes []Node) []int {
 	return order
 }
 
-func (d *draft) group(label string) *group {
+func (at *attempt) group(label string) *group {
 	if label == "" {
 		return nil
 	}
-	g := d.groups[label]
+	g := at.groups[label]
 	if g == nil {
 		g = &group{hosts: map[*entry]int{}, zones: map[*zone]int{}}
-		d.groups[label] = g
+		at.groups[label] = g
 	}
 	return g
 }
 
-// place chooses for one node and notes what it takes.
-func (d *draft) place(n *Node) (Placement, error) {
-	g := d.group(n.SpreadBy)
-	best := d.best(n, g)
+// place chooses a host for one node and records what the node uses.
+func (at *attempt) place(n *Node) (Placement, error) {
+	g := at.group(n.SpreadBy)
+	best := at.best(n, g)
 	if best.host == nil {
-		return Placement{}, d.refuse(n, d.fleet.all())
+		return Placement{}, at.refuse(n, at.fleet.all())
 	}
 	e := best.host
-	p := Placement{Node: n.Name, HostID: e.ID, Resources: n.Resources, CopyImage: !d.hasImage(e, n.Image.ID)}
-	c := d.changes[e]
+	p := Placement{Node: n.Name, HostID: e.ID, Resources: n.Resources, CopyImage: !at.hasImage(e, n.Image.ID)}
+	c := at.changes[e]
 	if c == nil {
 		c = &change{stores: make([]int64, len(e.Datastores))}
-		d.changes[e] = c
+		at.changes[e] = c
 	}
 	c.used = c.used.Add(n.Resources)
 	if p.IsVM() {
@@ -169,15 +170,15 @@ func (d *draft) place(n *Node) (Placement, error) {
 	if g != nil {
 		g.add(e)
 	}
-	d.placed++
+	at.placed++
 	return p, nil
 }
 
-// candidate is a host that fits; the zero value is none.
+// candidate is a host that fits. The zero value means that no host fits.
 type candidate struct {
 	host   *entry
 	store  int
-	onHost int // nodes of the group there
+	onHost int // nodes of the group on this host
 	inZone int
 	score  float64
 }
@@ -194,53 +195,53 @@ func (c candidate) better(than candidate) bool {
 	return c.score > than.score
 }
 
-// best returns the best host for the node that was looked at, and none only if no host fits.
-func (d *draft) best(n *Node, g *group) candidate {
+// best returns the best host found for the node. It finds one if any host fits.
+func (at *attempt) best(n *Node, g *group) candidate {
 	var best candidate
 	if len(n.Hosts) > 0 {
 		for _, id := range n.Hosts {
-			if e := d.fleet.byID[id]; e != nil {
-				d.look(n, g, e, &best)
+			if e := at.fleet.byID[id]; e != nil {
+				at.look(n, g, e, &best)
 			}
 		}
 		return best
 	}
-	zones := d.allowedZones(n)
-	if d.random != nil && !d.tight {
-		if c, good := d.sample(n, g, zones); good {
+	zones := at.allowedZones(n)
+	if at.random != nil && !at.tight {
+		if c, good := at.sample(n, g, zones); good {
 			return c
 		}
 	}
 	for _, z := range zones {
-		// A random start makes callers that choose at once take different ones of equals.
+		// A random start lets concurrent callers choose different hosts of equal score.
 		start := 0
-		if d.random != nil {
-			start = d.random.IntN(len(z.hosts))
+		if at.random != nil {
+			start = at.random.IntN(len(z.hosts))
 		}
 		for _, e := range z.hosts[start:] {
-			d.look(n, g, e, &best)
+			at.look(n, g, e, &best)
 		}
 		for _, e := range z.hosts[:start] {
-			d.look(n, g, e, &best)
+			at.look(n, g, e, &best)
 		}
 	}
 	return best
 }
 
-// look makes a host the best candidate if it fits and is better.
-func (d *draft) look(n *Node, g *group, e *entry, best *candidate) {
-	why, c := d.fits(n, e, g)
+// look replaces the best candidate if the host fits and is better.
+func (at *attempt) look(n *Node, g *group, e *entry, best *candidate) {
+	why, c := at.fits(n, e, g)
 	if why == fits && c.better(*best) {
 		*best = c
 	}
 }
 
-func (d *draft) allowedZones(n *Node) []*zone {
+func (at *attempt) allowedZones(n *Node) []*zone {
 	if len(n.Zones) == 0 && len(n.NotZones) == 0 {
-		return d.fleet.zones
+		return at.fleet.zones
 	}
 	var zones []*zone
-	for _, z := range d.fleet.zones {
+	for _, z := range at.fleet.zones {
 		if zoneAllowed(n, z.name) {
 			zones = append(zones, z)
 		}
@@ -248,9 +249,10 @@ func (d *draft) allowedZones(n *Node) []*zone {
 	return zones
 }
 
-// sample looks at a few hosts of the zones with the fewest nodes of the group. What it finds is good if no look
-// at all hosts could find one better for spreading. A fleet that is not much larger than a sample has none.
-func (d *draft) sample(n *Node, g *group, zones []*zone) (c candidate, good bool) {
+// sample examines random hosts of the zones with the fewest nodes of the group. good
+// reports whether no other host could be better for spreading. It is false for a fleet that
+// is not much larger than a sample.
+func (at *attempt) sample(n *Node, g *group, zones []*zone) (c candidate, good bool) {
 	total, least := 0, 0
 	for i, z := range zones {
 		if k := g.in(z); i == 0 || k < least {
@@ -265,13 +267,13 @@ func (d *draft) sample(n *Node, g *group, zones []*zone) (c candidate, good bool
 	}
 	var best candidate
 	for range sampleSize {
-		i := d.random.IntN(total)
+		i := at.random.IntN(total)
 		for _, z := range zones {
 			if g.in(z) != least {
 				continue
 			}
 			if i < len(z.hosts) {
-				d.look(n, g, z.hosts[i], &best)
+				at.look(n, g, z.hosts[i], &best)
 				break
 			}
 			i -= len(z.hosts)
@@ -280,7 +282,7 @@ func (d *draft) sample(n *Node, g *group, zones []*zone) (c candidate, good bool
 	return best, best.host != nil && best.onHost == 0
 }
 
-// all returns all hosts, zone by zone.
+// all returns all hosts, ordered by zone.
 func (f *Fleet) all() []*entry {
 	hosts := make([]*entry, 0, len(f.byID))
 	for _, z := range f.zones {

@@ -6,7 +6,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// reason is why a host does not take a node: the first filter that failed, in this order.
+// reason is why a host cannot take a node: the first filter that it fails, in this order.
 type reason int
 
 const (
@@ -24,12 +24,12 @@ const (
 	lackStorage
 	lackLimit
 	notApart
-	reasons // how many there are
+	reasons // number of reasons
 )
 
-// fits says whether a host takes a node beside what is on it and what the draft
-// has put there, and how good it would be.
-func (d *draft) fits(n *Node, e *entry, g *group) (reason, candidate) {
+// fits applies the filters to a host, counting the nodes that the attempt has already
+// placed there. If the host fits, the candidate has its score.
+func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	switch {
 	case e.State != model.HostReady:
 		return notReady, candidate{}
@@ -50,21 +50,21 @@ func (d *draft) fits(n *Node, e *entry, g *group) (reason, candidate) {
 		return otherImage, candidate{}
 	}
 
-	free := d.free(e)
+	free := at.free(e)
 	memory := free.Memory - n.Resources.Memory
 	if memory < 0 {
 		return lackMemory, candidate{}
 	}
 	cpu := free.MilliCPU - n.Resources.MilliCPU
-	// A VM with more CPUs than its host has would only wait for itself.
+	// A VM cannot use more CPUs in parallel than its host has.
 	if cpu < 0 || n.Resources.MilliCPU > e.Capacity.MilliCPU {
 		return lackCPU, candidate{}
 	}
-	store, storeShare := d.datastore(n, e)
+	store, storeShare := at.datastore(n, e)
 	if store < 0 && n.Resources.Disk > 0 {
 		return lackStorage, candidate{}
 	}
-	if e.MaxVMs > 0 && d.vms(e) >= e.MaxVMs && isVM(n.Resources) {
+	if e.MaxVMs > 0 && at.vms(e) >= e.MaxVMs && isVM(n.Resources) {
 		return lackLimit, candidate{}
 	}
 	c := candidate{host: e, store: store}
@@ -72,34 +72,34 @@ func (d *draft) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	if n.Apart && g.on(e) > 0 {
 		return notApart, candidate{}
 	}
-	if d.tight {
+	if at.tight {
 		c.score = -c.score
 		return fits, c
 	}
-	if !d.hasImage(e, n.Image.ID) {
-		c.score -= d.fleet.policy.ImagePrice
+	if !at.hasImage(e, n.Image.ID) {
+		c.score -= at.fleet.policy.ImagePrice
 	}
 	c.onHost, c.inZone = g.on(e), g.in(e.zone)
 	return fits, c
 }
 
-// free returns the memory and CPU that may still be reserved.
-func (d *draft) free(e *entry) model.Capacity {
+// free returns the unreserved memory and CPU.
+func (at *attempt) free(e *entry) model.Capacity {
 	free := model.Capacity{MilliCPU: e.milliCPU - e.Used.MilliCPU, Memory: e.Capacity.Memory - e.Used.Memory}
-	if c := d.changes[e]; c != nil {
+	if c := at.changes[e]; c != nil {
 		free.MilliCPU -= c.used.MilliCPU
 		free.Memory -= c.used.Memory
 	}
 	return free
 }
 
-// datastore returns the index of the datastore with the largest free share once the node is
-// in it, and that share; -1 and 1 if there is none with room.
-func (d *draft) datastore(n *Node, e *entry) (index int, freeShare float64) {
+// datastore returns the index of the datastore that has the largest free share after
+// placing the node, and that share. If no datastore has room it returns -1 and 1.
+func (at *attempt) datastore(n *Node, e *entry) (index int, freeShare float64) {
 	index, freeShare = -1, 1
 	for i := range e.Datastores {
 		s := &e.Datastores[i]
-		rest := d.storeFree(e, i) - n.Resources.Disk
+		rest := at.storeFree(e, i) - n.Resources.Disk
 		if rest < 0 || n.Datastore != "" && s.Name != n.Datastore {
 			continue
 		}
@@ -110,33 +110,34 @@ func (d *draft) datastore(n *Node, e *entry) (index int, freeShare float64) {
 	return index, freeShare
 }
 
-// storeFree returns the bytes that may still be reserved on a datastore.
-func (d *draft) storeFree(e *entry, index int) int64 {
+// storeFree returns the unreserved bytes of a datastore.
+func (at *attempt) storeFree(e *entry, index int) int64 {
 	s := &e.Datastores[index]
 	free := s.Capacity - s.Used
-	if c := d.changes[e]; c != nil {
+	if c := at.changes[e]; c != nil {
 		free -= c.stores[index]
 	}
 	return free
 }
 
-func (d *draft) vms(e *entry) int {
-	if c := d.changes[e]; c != nil {
+func (at *attempt) vms(e *entry) int {
+	if c := at.changes[e]; c != nil {
 		return e.VMs + c.vms
 	}
 	return e.VMs
 }
 
-// hasImage counts an image that a node of the draft brings along: it is copied once.
-func (d *draft) hasImage(e *entry, id string) bool {
+// hasImage reports whether the host has the image, or will get it for an earlier node of
+// the attempt.
+func (at *attempt) hasImage(e *entry, id string) bool {
 	if id == "" || slices.Contains(e.Images, id) {
 		return true
 	}
-	c := d.changes[e]
+	c := at.changes[e]
 	return c != nil && slices.Contains(c.images, id)
 }
 
-// share returns part of whole; of nothing, all is free.
+// share returns part divided by whole, or 1 if whole is zero.
 func share(part, whole int64) float64 {
 	if whole <= 0 {
 		return 1

@@ -9,8 +9,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Fleet is all hosts, laid out for choosing: by id, and by zone in slices that can be
-// drawn from at random.
+// Fleet holds all hosts, by id and by zone. The hosts of a zone are in a slice, so that
+// random ones can be picked.
 type Fleet struct {
 	policy Policy
 
@@ -19,13 +19,13 @@ type Fleet struct {
 	zones []*zone // sorted by name
 }
 
-// entry is a host of the fleet. Its slices are the fleet's own.
+// entry is a host of the fleet. The fleet owns its slices.
 type entry struct {
 	Host
-	// milliCPU is what VMs may reserve, overcommitment included.
+	// milliCPU is the CPU capacity including overcommitment.
 	milliCPU int64
 	zone     *zone
-	// index in zone.hosts.
+	// index is the position in zone.hosts.
 	index int
 }
 
@@ -34,13 +34,13 @@ type zone struct {
 	hosts []*entry
 }
 
-// NewFleet returns an empty fleet. A CPUOvercommit below 1 counts as 1.
+// NewFleet returns an empty fleet. A CPUOvercommit below 1 means 1.
 func NewFleet(policy Policy) *Fleet {
 	policy.CPUOvercommit = max(policy.CPUOvercommit, 1)
 	return &Fleet{policy: policy, byID: map[string]*entry{}}
 }
 
-// Set adds a host or replaces all that is known of it, what is used included.
+// Set adds a host, or replaces everything known about it, including its usage.
 func (f *Fleet) Set(h Host) {
 	h.Tags = slices.Clone(h.Tags)
 	h.Formats = slices.Clone(h.Formats)
@@ -65,7 +65,7 @@ func (f *Fleet) Set(h Host) {
 	e.milliCPU = int64(float64(h.Capacity.MilliCPU) * f.policy.CPUOvercommit)
 }
 
-// zoneNamed returns the zone, new if it is the first host's.
+// zoneNamed returns the zone and creates it if necessary.
 func (f *Fleet) zoneNamed(name string) *zone {
 	i, found := slices.BinarySearchFunc(f.zones, name, func(z *zone, name string) int { return strings.Compare(z.name, name) })
 	if !found {
@@ -74,7 +74,7 @@ func (f *Fleet) zoneNamed(name string) *zone {
 	return f.zones[i]
 }
 
-// Remove takes a host out of the fleet; one that is not there is no error.
+// Remove removes a host if it exists.
 func (f *Fleet) Remove(id string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,14 +96,14 @@ func (f *Fleet) remove(e *entry) {
 	}
 }
 
-// Len returns how many hosts there are.
+// Len returns the number of hosts.
 func (f *Fleet) Len() int {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return len(f.byID)
 }
 
-// Host returns what the fleet knows of a host.
+// Host returns the fleet's record of a host.
 func (f *Fleet) Host(id string) (Host, bool) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -112,26 +112,25 @@ func (f *Fleet) Host(id string) (Host, bool) {
 		return Host{}, false
 	}
 	h := e.Host
-	h.Datastores = slices.Clone(h.Datastores) // the only slice that changes in place
+	h.Datastores = slices.Clone(h.Datastores) // the only slice that is changed in place
 	return h, true
 }
 
-// Choose finds a place for every node of the request, in its order, and reserves nothing.
-// source is used by this call only; with a nil source every host is looked at, and
-// of equals the first is taken.
+// Choose finds a place for each node of the request, in the order of the request, and reserves
+// nothing. With a nil source it examines all hosts and breaks ties by taking the first.
 //
-// The error is a *model.Error that says for how many hosts which filter failed, and
-// what is lacking: NotEnoughCpuResource, NotEnoughMemoryResource, NotEnoughDatastoreCapacity,
-// HostLimits, or InsufficientCapacity for several of these; UnfullfillableAffinities
-// where hosts, zones, tags or keeping nodes apart rule out the rest; NoSuchResource where no host has the
-// network or takes the image, or there is no host at all.
+// The error is a *model.Error that says how many hosts failed which filter. Its code is
+// NotEnoughCpuResource, NotEnoughMemoryResource, NotEnoughDatastoreCapacity or HostLimits,
+// or InsufficientCapacity if several of these apply; UnfullfillableAffinities if no host
+// matches the requested hosts, zones, tags and separation; or NoSuchResource if no host has
+// the network or can run the image, or there are no hosts.
 func (f *Fleet) Choose(r Request, source rand.Source) ([]Placement, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.choose(r, source)
 }
 
-// Place chooses and reserves in one: no other call can take the places in between.
+// Place chooses and reserves places in one step, so that no other call can take them in between.
 func (f *Fleet) Place(r Request, source rand.Source) ([]Placement, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -145,8 +144,8 @@ func (f *Fleet) Place(r Request, source rand.Source) ([]Placement, error) {
 	return places, nil
 }
 
-// Reserve takes what a placement chosen before takes. Its error is a *model.Error:
-// HostNotFound, or what lacks by now.
+// Reserve reserves a placement that was chosen before. The error is a *model.Error:
+// HostNotFound, or a shortage that has arisen since.
 func (f *Fleet) Reserve(p Placement) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -155,16 +154,16 @@ func (f *Fleet) Reserve(p Placement) error {
 		return model.Errorf(model.CodeHostNotFound, "host %s is not in the fleet", p.HostID).With("id", p.HostID)
 	}
 	n := Node{Name: p.Node, Resources: p.Resources, Datastore: p.Datastore}
-	d := draft{fleet: f}
-	if why, _ := d.fits(&n, e, nil); why != fits {
-		return d.refuse(&n, []*entry{e})
+	at := attempt{fleet: f}
+	if why, _ := at.fits(&n, e, nil); why != fits {
+		return at.refuse(&n, []*entry{e})
 	}
 	e.take(p, 1)
 	return nil
 }
 
-// Release gives back what Place or Reserve took. A host that is gone is no error, and
-// nothing falls below zero: Set may have counted the change already.
+// Release returns what Place or Reserve took. It ignores missing hosts, and usage never
+// becomes negative, because Set may already have counted the change.
 func (f *Fleet) Release(p Placement) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -173,7 +172,7 @@ func (f *Fleet) Release(p Placement) {
 	}
 }
 
-// take changes what is used by the placement, sign times.
+// take adds the placement's resources to the host's usage, multiplied by sign.
 func (e *entry) take(p Placement, sign int64) {
 	e.Used = model.Capacity{
 		MilliCPU: max(0, e.Used.MilliCPU+sign*p.Resources.MilliCPU),

@@ -14,7 +14,7 @@ import (
 
 const gb = 1 << 30
 
-// randomHosts are hosts of different sizes, filled to the given share.
+// randomHosts returns hosts of different sizes that are filled to the given share.
 func randomHosts(r *rand.Rand, count int, fill float64) []Host {
 	hosts := make([]Host, count)
 	for i := range hosts {
@@ -46,8 +46,7 @@ func fleetOf(hosts []Host) *Fleet {
 	return f
 }
 
-// room returns how many nodes like n the host takes: the rule written down a second time, without
-// any of Fleet's layout.
+// room returns how many nodes like n fit on the host. It calculates this independently of Fleet.
 func room(h Host, n Node) int {
 	if h.State != model.HostReady || h.Silent || n.Resources.MilliCPU > h.Capacity.MilliCPU {
 		return 0
@@ -83,8 +82,8 @@ func randomNode(r *rand.Rand) Node {
 	return n
 }
 
-// However full the fleet, any number of equal nodes is placed if and only if there
-// is room for them, no host is filled beyond what it has, and no level of spreading is higher than it must be.
+// Any number of identical nodes must be placed if and only if there is room for them, however full
+// the fleet is. No host may be overfilled, and the nodes must be spread as evenly as possible.
 func TestNoFalseShortageAndEvenSpread(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	placed, refused := 0, 0
@@ -101,7 +100,7 @@ func TestNoFalseShortageAndEvenSpread(t *testing.T) {
 		}
 		count := 1 + r.IntN(5)
 		if total > 0 && total < 200 && r.IntN(3) == 0 {
-			count = total + r.IntN(2) // the last place, or one more than there are
+			count = total + r.IntN(2) // fill the last place, or ask for one more
 		}
 		nodes := make([]Node, count)
 		for i := range nodes {
@@ -109,7 +108,7 @@ func TestNoFalseShortageAndEvenSpread(t *testing.T) {
 		}
 		places, err := f.Place(Request{Nodes: nodes}, rand.NewPCG(uint64(round), 0))
 		if (err == nil) != (count <= total) {
-			t.Fatalf("round %d: %d nodes, room for %d: %v", round, count, total, err)
+			t.Fatalf("round %d: placing %d nodes with room for %d: got error %v", round, count, total, err)
 		}
 		if err != nil {
 			refused++
@@ -121,7 +120,7 @@ func TestNoFalseShortageAndEvenSpread(t *testing.T) {
 		for _, p := range places {
 			on[p.HostID]++
 		}
-		level := 0 // the lowest number of nodes on a host with which all find a place
+		level := 0 // the smallest maximum of nodes per host with which all nodes fit
 		for sum := 0; sum < count; level++ {
 			sum = 0
 			for _, k := range slots {
@@ -130,16 +129,16 @@ func TestNoFalseShortageAndEvenSpread(t *testing.T) {
 		}
 		for i, h := range hosts {
 			if k := on[h.ID]; k > level || k < min(slots[i], level-1) {
-				t.Fatalf("round %d: %d nodes on a host with room for %d, where %d is enough", round, k, slots[i], level)
+				t.Fatalf("round %d: host has %d nodes and room for %d, want at most %d nodes per host", round, k, slots[i], level)
 			}
 		}
 	}
 	if placed < 30 || refused < 30 {
-		t.Fatalf("placed %d, refused %d: the test does not test", placed, refused)
+		t.Fatalf("placed %d and refused %d requests, want at least 30 of each", placed, refused)
 	}
 }
 
-// checkCapacity compares what is used with what there is.
+// checkCapacity fails the test if a host is overfilled.
 func checkCapacity(t *testing.T, f *Fleet, hosts []Host) {
 	t.Helper()
 	for _, h := range hosts {
@@ -154,7 +153,7 @@ func checkCapacity(t *testing.T, f *Fleet, hosts []Host) {
 	}
 }
 
-// Different nodes at once never take more than there is either, in whichever of the two ways they are packed.
+// Different nodes must not overfill a host either, whether they are spread or packed.
 func TestMixedNodesNeverOverCapacity(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	placed := 0
@@ -176,7 +175,7 @@ func TestMixedNodesNeverOverCapacity(t *testing.T) {
 		for i, p := range places {
 			n := request.Nodes[i]
 			if p.Node != n.Name || p.Resources != n.Resources {
-				t.Fatalf("place %d is %+v, of %+v", i, p, n)
+				t.Fatalf("place %d is %+v, want one for %+v", i, p, n)
 			}
 		}
 		for _, p := range places {
@@ -186,17 +185,17 @@ func TestMixedNodesNeverOverCapacity(t *testing.T) {
 			now, _ := f.Host(h.ID)
 			now.Used.Disk = h.Used.Disk
 			if fmt.Sprint(now) != fmt.Sprint(h) {
-				t.Fatalf("after release %+v, before %+v", now, h)
+				t.Fatalf("after releasing everything: got %+v, want %+v", now, h)
 			}
 		}
 	}
 	if placed < 50 {
-		t.Fatalf("placed only %d", placed)
+		t.Fatalf("placed only %d requests, want at least 50", placed)
 	}
 }
 
-// In a fleet that is sampled, nodes are still spread over hosts and evenly over zones,
-// also if one zone has far fewer hosts than the others.
+// Nodes must also be spread evenly when only a sample of the hosts is examined, even if one
+// zone has far fewer hosts than the others.
 func TestLargeFleetSpreadsOverZones(t *testing.T) {
 	f := NewFleet(DefaultPolicy)
 	for i := range 3000 {
@@ -221,11 +220,11 @@ func TestLargeFleetSpreadsOverZones(t *testing.T) {
 		zones[h.Zone]++
 	}
 	if len(hosts) != 30 || zones["small"] != 10 || zones["big-0"] != 10 || zones["big-1"] != 10 {
-		t.Errorf("%d hosts, zones %v", len(hosts), zones)
+		t.Errorf("got %d hosts, nodes by zone %v; want 30 hosts, 10 nodes in each zone", len(hosts), zones)
 	}
 }
 
-// A sample gives hosts with more room, not just any.
+// Choosing from a sample must prefer hosts with more free memory.
 func TestSamplePrefersEmptyHosts(t *testing.T) {
 	f := NewFleet(DefaultPolicy)
 	for i := range 10_000 {
@@ -243,7 +242,7 @@ func TestSamplePrefersEmptyHosts(t *testing.T) {
 		free += (h.Capacity.Memory - h.Used.Memory) / gb
 	}
 	if mean := free / 1000; mean < 95 {
-		t.Errorf("chosen hosts have %d of 100 GB free on average", mean)
+		t.Errorf("chosen hosts have %d GB free on average, want at least 95", mean)
 	}
 }
 
@@ -256,7 +255,7 @@ func TestSameSourceSameChoice(t *testing.T) {
 	}
 	for range 10 {
 		if again, err := f.Choose(request, rand.NewPCG(7, 8)); err != nil || fmt.Sprint(again) != fmt.Sprint(first) {
-			t.Fatalf("%v, %v; before %v", again, err, first)
+			t.Fatalf("got %v, %v; want %v as before", again, err, first)
 		}
 	}
 }
@@ -268,40 +267,40 @@ func TestFleetChanges(t *testing.T) {
 	f.Set(Host{ID: "h2", Zone: "a"})
 	node := Node{Name: "n", Resources: model.Capacity{MilliCPU: 1500, Memory: gb, Disk: gb}, Zones: []string{"b"}}
 	if _, err := f.Choose(Request{Nodes: []Node{node}}, nil); !errors.Is(err, model.ErrorOf(model.CodeUnfulfillableAffinities)) {
-		t.Fatalf("no host in zone b: %v", err)
+		t.Fatalf("no host in zone b: got %v, want UnfullfillableAffinities", err)
 	}
 	h.Zone = "b"
 	f.Set(h)
-	h.Datastores[0].Capacity = 0 // the caller's own from now on
+	h.Datastores[0].Capacity = 0 // must not affect the fleet
 	places, err := f.Choose(Request{Nodes: []Node{node}}, nil)
 	if err != nil || places[0].HostID != "h1" || places[0].Datastore != "s" {
-		t.Fatalf("%v, %v", places, err)
+		t.Fatalf("got %v, %v; want h1 and datastore s", places, err)
 	}
 	if err := f.Reserve(places[0]); err != nil {
 		t.Fatal(err)
 	}
-	// Overcommitment below 1 counts as 1.
+	// An overcommitment below 1 means 1.
 	if err := f.Reserve(places[0]); !errors.Is(err, model.ErrorOf(model.CodeNotEnoughCPU)) {
-		t.Fatalf("reserved twice: %v", err)
+		t.Fatalf("reserving twice: got %v, want NotEnoughCpuResource", err)
 	}
 	f.Release(places[0])
 	f.Release(places[0])
 	if h, _ := f.Host("h1"); h.Used != (model.Capacity{}) || h.Datastores[0].Used != 0 || h.VMs != 0 {
-		t.Fatalf("released twice: %+v", h)
+		t.Fatalf("after releasing twice: got %+v, want no usage", h)
 	}
 	f.Remove("h1")
 	f.Remove("h1")
 	f.Release(places[0])
 	if err := f.Reserve(places[0]); !errors.Is(err, model.ErrorOf(model.CodeHostNotFound)) {
-		t.Fatalf("host is gone: %v", err)
+		t.Fatalf("reserving on a removed host: got %v, want HostNotFound", err)
 	}
 	if _, ok := f.Host("h1"); ok || f.Len() != 1 {
-		t.Fatal("h1 is still there")
+		t.Fatal("h1 still exists after Remove")
 	}
 }
 
-// Eight callers place, release and change hosts at once; nothing is ever over capacity and
-// in the end nothing is left.
+// Concurrent callers place, release and change hosts. No host may ever be overfilled, and
+// in the end nothing must be reserved.
 func TestConcurrentUse(t *testing.T) {
 	hosts := make([]Host, 100)
 	for i := range hosts {
@@ -340,7 +339,7 @@ func TestConcurrentUse(t *testing.T) {
 	wg.Wait()
 	for i := range hosts {
 		if h, _ := f.Host(fmt.Sprint(i)); h.Used != (model.Capacity{}) || h.VMs != 0 {
-			t.Fatalf("left over on %+v", h)
+			t.Fatalf("after releasing everything: got %+v, want no usage", h)
 		}
 	}
 	if full.Load() == 0 {

@@ -11,33 +11,33 @@ import (
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-// tally is what stands in the way of a node, counted over hosts.
+// tally counts why hosts cannot take a node.
 type tally struct {
 	count  [reasons]int
 	states map[string]int
-	limits []string // each once
-	// The most that any host that lacks it has left for one VM.
+	limits []string // without duplicates
+	// The largest free amounts among the hosts that do not have enough.
 	memory, milliCPU, disk int64
 }
 
-// refuse says why no host takes the node. It goes over all hosts with the same
-// filter that refused them, so that message and decision cannot differ.
-func (d *draft) refuse(n *Node, hosts []*entry) *model.Error {
+// refuse explains why no host can take the node. It uses the filter that made the decision,
+// so that message and decision agree.
+func (at *attempt) refuse(n *Node, hosts []*entry) *model.Error {
 	t := tally{states: map[string]int{}}
 	for _, e := range hosts {
-		why, _ := d.fits(n, e, d.groups[n.SpreadBy])
+		why, _ := at.fits(n, e, at.groups[n.SpreadBy])
 		t.count[why]++
 		switch why {
 		case notReady:
 			t.states[string(e.State)]++
 		case lackMemory:
-			t.memory = max(t.memory, d.free(e).Memory)
+			t.memory = max(t.memory, at.free(e).Memory)
 		case lackCPU:
-			t.milliCPU = max(t.milliCPU, min(d.free(e).MilliCPU, e.Capacity.MilliCPU))
+			t.milliCPU = max(t.milliCPU, min(at.free(e).MilliCPU, e.Capacity.MilliCPU))
 		case lackStorage:
 			for i := range e.Datastores {
 				if n.Datastore == "" || n.Datastore == e.Datastores[i].Name {
-					t.disk = max(t.disk, d.storeFree(e, i))
+					t.disk = max(t.disk, at.storeFree(e, i))
 				}
 			}
 		case lackLimit:
@@ -46,36 +46,51 @@ func (d *draft) refuse(n *Node, hosts []*entry) *model.Error {
 			}
 		}
 	}
-	return d.errorOf(n, &t, len(hosts))
+	return at.errorOf(n, &t, len(hosts))
 }
 
-// phrases tell each reason in words, after the number of hosts.
-func phrases(n *Node, t *tally) [reasons]string {
-	return [reasons]string{
-		notReady:    "not READY (" + listed(t.states) + ")",
-		silent:      "not answer",
-		notAsked:    "not among the hosts asked for",
-		otherZone:   "in other zones",
-		noTag:       "without tag " + strings.Join(n.Tags, " and "),
-		noDatastore: "without datastore " + n.Datastore,
-		noNetwork:   "without network " + networkText(n.Networks),
-		otherImage:  "unable to run the image (" + imageNeeds(n.Image) + ")",
-		lackMemory:  "short of memory (largest free " + down(t.memory) + ")",
-		lackCPU:     "short of CPU (largest free for one VM " + cpus(t.milliCPU) + ")",
-		lackStorage: "short of storage (largest free " + down(t.disk) + " in one datastore)",
-		lackLimit:   "at a kernel limit (" + strings.Join(t.limits, ", ") + ")",
-		notApart:    "taken by a node of " + n.SpreadBy + ", from which it must stay apart",
+// verb is a verb in singular and plural.
+type verb struct{ one, many string }
+
+var (
+	is    = verb{"is", "are"}
+	has   = verb{"has", "have"}
+	does  = verb{"does", "do"}
+	takes = verb{"already runs", "already run"}
+)
+
+// phrase is the text of a reason. In a message, it follows the number of hosts.
+type phrase struct {
+	verb verb
+	rest string
+}
+
+func phrases(n *Node, t *tally) [reasons]phrase {
+	return [reasons]phrase{
+		notReady:    {is, "not READY (" + listed(t.states) + ")"},
+		silent:      {does, "not answer"},
+		notAsked:    {is, "not among the requested hosts"},
+		otherZone:   {is, "not in an allowed zone"},
+		noTag:       {does, "not have the tag " + strings.Join(n.Tags, " and ")},
+		noDatastore: {has, "no datastore " + n.Datastore},
+		noNetwork:   {has, "no network " + networkText(n.Networks)},
+		otherImage:  {does, "not support the image (" + imageNeeds(n.Image) + ")"},
+		lackMemory:  {does, "not have enough memory (at most " + down(t.memory) + " free)"},
+		lackCPU:     {does, "not have enough CPU (at most " + cpus(t.milliCPU) + " free for one VM)"},
+		lackStorage: {does, "not have enough storage (at most " + down(t.disk) + " free in one datastore)"},
+		lackLimit:   {has, "reached a kernel limit (" + strings.Join(t.limits, ", ") + ")"},
+		notApart:    {takes, "a node of " + n.SpreadBy + ", which must not share a host"},
 	}
 }
 
-// names of the reasons in an error's data.
+// names are the keys of the reasons in an error's data.
 var names = [reasons]string{
 	notReady: "notReady", silent: "silent", notAsked: "notAsked", otherZone: "otherZone", noTag: "noTag", noDatastore: "noDatastore",
 	noNetwork: "noNetwork", otherImage: "otherImage", lackMemory: "lackMemory", lackCPU: "lackCpu",
 	lackStorage: "lackStorage", lackLimit: "lackLimit", notApart: "notApart",
 }
 
-func (d *draft) errorOf(n *Node, t *tally, hosts int) *model.Error {
+func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	code, action := verdict(t)
 	err := model.Errorf(code, "there is no host for node %s (%s)", n.Name, size(n.Resources)).WithAction("%s", action)
 	err.With("node", n.Name).With("hosts", strconv.Itoa(hosts))
@@ -86,37 +101,34 @@ func (d *draft) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	var parts []string
 	for why := notReady; why < reasons; why++ {
 		if k := t.count[why]; k > 0 {
-			verb := "are"
-			switch {
-			case why == silent && k == 1:
-				verb = "does"
-			case why == silent:
-				verb = "do"
-			case k == 1:
-				verb = "is"
+			verb := words[why].verb.many
+			if k == 1 {
+				verb = words[why].verb.one
 			}
-			parts = append(parts, fmt.Sprintf("%d %s %s", k, verb, words[why]))
+			subject := strconv.Itoa(k)
+			if hosts == 1 {
+				subject = "it"
+			}
+			parts = append(parts, subject+" "+verb+" "+words[why].rest)
 			err.With(names[why], strconv.Itoa(k))
 		}
 	}
-	besides := ""
-	if d.placed > 0 {
-		besides = fmt.Sprintf(" besides the %d placed before it", d.placed)
+	others := ""
+	if at.placed > 0 {
+		others = fmt.Sprintf(" after placing %s", model.Count(at.placed, "other node"))
 	}
-	of := fmt.Sprintf("none of %d hosts", hosts)
-	if hosts == 1 {
-		of = "the one host cannot"
-	} else {
-		of += " can"
+	who := "the only host cannot"
+	if hosts > 1 {
+		who = fmt.Sprintf("none of %d hosts can", hosts)
 	}
-	err.Message = fmt.Sprintf("%s take node %s (%s)%s: %s", of, n.Name, size(n.Resources), besides, strings.Join(parts, ", "))
+	err.Message = fmt.Sprintf("%s take node %s (%s)%s: %s", who, n.Name, size(n.Resources), others, strings.Join(parts, ", "))
 	return err
 }
 
-// verdict finds the code: that of the hosts that came furthest through the filters, since they
-// are nearest to taking the node, and what to do about it.
+// verdict returns the code and the next action. They refer to the hosts that passed the
+// most filters, because these are the closest to taking the node.
 func verdict(t *tally) (model.Code, string) {
-	lacks := []struct {
+	shortages := []struct {
 		why    reason
 		code   model.Code
 		action string
@@ -127,28 +139,28 @@ func verdict(t *tally) (model.Code, string) {
 		{lackLimit, model.CodeHostLimits, "raise the kernel limit on the hosts, or add hosts"},
 	}
 	var found []int
-	for i, l := range lacks {
+	for i, l := range shortages {
 		if t.count[l.why] > 0 {
 			found = append(found, i)
 		}
 	}
 	switch {
 	case t.count[notApart] > 0:
-		return model.CodeUnfulfillableAffinities, "add hosts, or ask for fewer nodes that must be apart"
+		return model.CodeUnfulfillableAffinities, "add hosts, or request fewer nodes that must not share a host"
 	case len(found) == 1:
-		return lacks[found[0]].code, lacks[found[0]].action
+		return shortages[found[0]].code, shortages[found[0]].action
 	case len(found) > 1:
 		return model.CodeInsufficientCapacity, "add hosts, free capacity, or use a smaller flavor"
 	case t.count[noNetwork] > 0:
-		return model.CodeNoSuchResource, "use a subnet whose port groups are on the hosts"
+		return model.CodeNoSuchResource, "choose a subnet whose port groups exist on the hosts"
 	case t.count[otherImage] > 0:
-		return model.CodeNoSuchResource, "use an image made for these hosts"
+		return model.CodeNoSuchResource, "choose an image that these hosts support"
 	case t.count[notAsked]+t.count[otherZone]+t.count[noTag]+t.count[noDatastore] > 0:
-		return model.CodeUnfulfillableAffinities, "ask for other hosts, zones, tags or datastores"
+		return model.CodeUnfulfillableAffinities, "request other hosts, zones, tags or datastores"
 	case t.count[silent] > 0:
-		return model.CodeInsufficientCapacity, "see why hosts do not answer ('host show' says), or add some"
+		return model.CodeInsufficientCapacity, "check the hosts that do not answer with 'host show', or add hosts"
 	case t.count[notReady] > 0:
-		return model.CodeInsufficientCapacity, "bring hosts back to READY, or add some"
+		return model.CodeInsufficientCapacity, "make hosts READY again, or add hosts"
 	}
 	return model.CodeNoSuchResource, "add a host"
 }
@@ -184,10 +196,10 @@ func cpus(milli int64) string {
 	return strconv.FormatFloat(float64(max(milli, 0))/1000, 'f', -1, 64) + " vCPU"
 }
 
-func exact(bytes int64) string { return quota.Bytes(bytes, model.UnitGB).Humane().String() }
+func exact(bytes int64) string { return quota.Bytes(bytes, model.UnitGB).Text() }
 
-// down rounds down to a tenth of a readable unit: what is free must never look
-// like enough when it is not.
+// down rounds down to a tenth of a readable unit, so that the free amount never looks
+// sufficient when it is not.
 func down(bytes int64) string {
 	bytes = max(bytes, 0)
 	unit, size := model.UnitB, int64(1)
@@ -204,7 +216,7 @@ func down(bytes int64) string {
 	return fmt.Sprintf("%d.%d %s", whole, tenth, unit)
 }
 
-// listed returns counts in words, sorted, e.g. "2 ERROR, 1 SUSPENDED".
+// listed formats counts, sorted by name, e.g. "2 ERROR, 1 SUSPENDED".
 func listed(counts map[string]int) string {
 	var parts []string
 	for _, k := range slices.Sorted(maps.Keys(counts)) {

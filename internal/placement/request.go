@@ -2,109 +2,113 @@ package placement
 
 import "github.com/pleiad/pleiad/internal/model"
 
-// Request asks for places for nodes that are made together, e.g. those of a
-// cluster. All get one or none does.
+// Request asks for places for nodes that are created together, e.g. those of a cluster.
+// Either all nodes get a place or none.
 type Request struct {
 	Nodes []Node
-	// Peers are nodes that are placed already and count for spreading.
+	// Peers are nodes that already have a place. They count for spreading.
 	Peers []Peer
 }
 
-// Node is a VM that needs a place. Empty wishes mean any.
+// Node is a VM that needs a place. Empty requirements match any host.
 type Node struct {
-	// Name is for messages and for telling placements apart.
+	// Name identifies the node in placements and messages.
 	Name      string
 	Resources model.Capacity
-	// Networks are, for each connection, names of networks one of which the host must have.
+	// Networks has an entry for each interface: alternative networks, of which the host
+	// must have one.
 	Networks [][]string
 	Image    Image
-	// Zones are those allowed, NotZones those forbidden.
+	// Zones are the allowed zones, NotZones the forbidden ones.
 	Zones, NotZones []string
-	// Hosts are ids of those allowed, NotHosts of those forbidden.
+	// Hosts are the ids of the allowed hosts, NotHosts of the forbidden ones.
 	Hosts, NotHosts []string
-	// Tags must all be on the host.
+	// Tags must all be present on the host.
 	Tags []string
-	// Datastore is the one that the disks must go to.
+	// Datastore is the required datastore, if any.
 	Datastore string
-	// SpreadBy is a label: nodes with the same one are spread over hosts, then zones.
+	// SpreadBy is a label. Nodes with the same label are spread over hosts, then over zones.
 	SpreadBy string
-	// Apart forbids a second node of the label on a host; without it, spreading is a wish.
+	// Apart forbids two nodes with the same label on one host. Otherwise spreading is only
+	// preferred.
 	Apart bool
 }
 
-// Image is what matters of the image a node starts from.
+// Image describes the image that a node starts from.
 type Image struct {
 	ID string
-	// Architecture is the host's, e.g. x86_64.
+	// Architecture is the required architecture of the host, e.g. x86_64.
 	Architecture string
-	// Formats are those of the payloads in the image, one of which the host must take.
+	// Formats are the image's payload formats. The host must support one of them.
 	Formats []string
 }
 
-// Peer is a node placed before.
+// Peer is a node that already has a place.
 type Peer struct {
 	SpreadBy string
 	HostID   string
 }
 
-// Placement is the place of one node.
+// Placement is the place chosen for a node.
 type Placement struct {
 	Node   string
 	HostID string
-	// Datastore is empty only if the host has none and the node needs no storage.
+	// Datastore is empty only if the host has no datastore and the node needs no storage.
 	Datastore string
 	Resources model.Capacity
-	// CopyImage says that the host does not have the image yet.
+	// CopyImage reports whether the image must be copied to the host first.
 	CopyImage bool
 }
 
-// IsVM tells a VM from a disk alone, which takes no memory.
+// IsVM distinguishes a VM from a separate disk, which needs no memory.
 func (p Placement) IsVM() bool { return isVM(p.Resources) }
 
 func isVM(r model.Capacity) bool { return r.Memory > 0 }
 
-// Host is what matters of a host.
+// Host is what placement needs to know about a host.
 type Host struct {
 	ID    string
 	Zone  string
 	Tags  []string
 	State model.HostState
-	// Silent says that the host did not answer when it was last asked: what is put there would wait for it.
+	// Silent is set if the host did not answer the last request. VMs placed there would
+	// have to wait.
 	Silent bool
-	// Architecture and Formats (of images) are what the host runs; empty matches any.
+	// Architecture and Formats are what the host can run. Empty values match any image.
 	Architecture string
 	Formats      []string
 	Networks     []string
-	// Images are ids of those the host has a copy of.
+	// Images are the ids of the images that the host has.
 	Images []string
-	// Capacity is what the host has, before overcommitment; Used is what is reserved of it. Storage
-	// is counted by datastore: Capacity.Disk is not looked at.
+	// Capacity is the host's capacity before overcommitment, Used the reserved part.
+	// Storage is counted by datastore, so Capacity.Disk is ignored.
 	Capacity, Used model.Capacity
 	Datastores     []Datastore
-	// MaxVMs is how many VMs the host's kernel limits carry, 0 for any number; Limit
-	// names the limit for messages, e.g. "fs.inotify.max_user_instances 128".
+	// MaxVMs is the number of VMs that the host's kernel limits allow, or 0 if unlimited.
+	// Limit names the kernel limit for messages, e.g. "fs.inotify.max_user_instances 128".
 	MaxVMs int
 	Limit  string
-	// VMs are on the host now.
+	// VMs is the number of VMs on the host.
 	VMs int
 }
 
 // Datastore is storage of a host, in bytes.
 type Datastore struct {
 	Name string
-	// Capacity is what VMs may reserve in all, Used what is reserved.
+	// Capacity is the total, Used the reserved part.
 	Capacity, Used int64
 }
 
-// Policy is how an operator wants hosts to be used.
+// Policy controls how hosts are used.
 type Policy struct {
-	// CPUOvercommit is how many virtual CPUs may be reserved for each the host has, at least 1.
+	// CPUOvercommit is the number of virtual CPUs that can be reserved for each CPU of a
+	// host, at least 1.
 	CPUOvercommit float64
-	// ImagePrice is how much larger a share of a host without the image must be free before it is
-	// preferred to one that has it, 0 to 1.
+	// ImagePrice is the penalty for copying an image, 0 to 1: a host without the image is
+	// preferred only if its free share is larger by this amount.
 	ImagePrice float64
 }
 
-// DefaultPolicy overcommits CPU fourfold: nodes of clusters idle most of the time,
-// and a CPU, unlike memory, can be shared without anything failing. An image's copy is worth a tenth of a host.
+// DefaultPolicy overcommits CPU by a factor of 4, because cluster nodes are idle most of
+// the time, and sharing a CPU, unlike memory, does not make anything fail.
 var DefaultPolicy = Policy{CPUOvercommit: 4, ImagePrice: 0.1}

@@ -14,9 +14,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var update = flag.Bool("update", false, "write what is decided into the scripts, to be reviewed")
+var update = flag.Bool("update", false, "write the decisions to the scripts")
 
-// Each script in testdata has hosts, peers and nodes, a line "=>", and the decision:
+// TestScenarios runs the scripts in testdata. A script has hosts, peers and nodes, a line
+// "=>", and the expected decision:
 //
 //	policy cpu=1 image=0
 //	host NAME [zone=Z] [cpu=N] [memory=N] [used=CPU,MEMORY] [disk=STORE:SIZE[:USED],…] [net=a,b]
@@ -29,7 +30,7 @@ var update = flag.Bool("update", false, "write what is decided into the scripts,
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
-		t.Fatal("no scripts", err)
+		t.Fatalf("found no scripts: %v", err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
@@ -39,7 +40,7 @@ func TestScenarios(t *testing.T) {
 			}
 			input, want, found := strings.Cut(string(text), "=>\n")
 			if !found {
-				t.Fatal("the script has no =>")
+				t.Fatal("the script has no line =>")
 			}
 			got := decide(t, input)
 			if *update {
@@ -47,7 +48,7 @@ func TestScenarios(t *testing.T) {
 					t.Fatal(err)
 				}
 			} else if got != want {
-				t.Errorf("decided:\n%s\nwant:\n%s", got, want)
+				t.Errorf("got:\n%s\nwant:\n%s", got, want)
 			}
 		})
 	}
@@ -93,7 +94,7 @@ func decide(t *testing.T, input string) string {
 	if errors.As(err, &refusal) {
 		return fmt.Sprintf("%s: %s\n%s\n", refusal.Code, refusal.Message, refusal.Action)
 	} else if err != nil {
-		t.Fatalf("%v is not a *model.Error", err)
+		t.Fatalf("got error %v, want a *model.Error", err)
 	}
 	var out strings.Builder
 	for _, p := range places {

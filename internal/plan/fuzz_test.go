@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzReport asks everything there is to ask of whatever a node may say.
+// FuzzReport checks that the methods of a Report agree, whatever a node sends.
 func FuzzReport(f *testing.F) {
 	p := sample()
 	for _, state := range []StepState{StepDone, StepRunning, StepFailed, "ELSE"} {
@@ -33,18 +33,18 @@ func FuzzReport(f *testing.F) {
 			}
 			done++
 			if res := r.Result(s.ID); res == nil || res.Hash != s.Hash() {
-				t.Errorf("step %s is done by %+v", s.ID, res)
+				t.Errorf("step %s is done with result %+v, want one with the step's hash", s.ID, res)
 			}
 		}
 		if r.AllDone(p) != (done == len(p.Steps)) {
-			t.Errorf("%d of %d steps are done, all: %v", done, len(p.Steps), r.AllDone(p))
+			t.Errorf("%d of %d steps are done, but AllDone = %v", done, len(p.Steps), r.AllDone(p))
 		}
 		e := r.Failure("node-1", p)
 		if e == nil {
 			return
 		}
 		if r.AllDone(p) || !strings.HasPrefix(e.Message, "node node-1: ") || e.Data["step"] == "" {
-			t.Errorf("failure %+v", e)
+			t.Errorf("got failure %+v, want one that names node and step of an unfinished plan", e)
 		}
 	})
 }

@@ -1,16 +1,14 @@
-// Package plan is the vocabulary in which the controller says what a node
-// should be, and the node says how far it is.
+// Package plan defines what the controller tells a node to do (Plan), and what the node
+// reports back (Report).
 //
-// A Plan is a list of steps, applied in order. Each step has an id and a hash
-// of its content; the agent runs a step at most once for each hash, so a plan
-// can be sent again after a crash, extended at its end, or changed in the
-// middle (then that step runs again, and the ones behind it only if they
-// changed too). A step that fails stops the plan there until the agent's next
-// try; a Report says which step, why, and shows the log tail.
+// A Plan is a list of steps that the node's agent runs in order. Each step has an id and a hash of
+// its content. The agent does not repeat a step that has succeeded with the same hash. So the
+// controller can send a plan again after a crash, append steps, or change a step in the middle:
+// then the agent runs only the changed steps again. If a step fails, the agent stops there and
+// retries later. Its Report says which step failed, and why, with the end of the logs.
 //
-// The package is pure: it does no I/O, reads no clock, starts no goroutine.
-// A plan may carry private keys: it is stored sealed, sent only to its own
-// node, and must never be logged.
+// The package is pure: it does no I/O, reads no clock and starts no goroutine. A plan may contain
+// private keys. It is stored encrypted, sent only to its own node, and must never be logged.
 package plan
 
 import (
@@ -26,73 +24,72 @@ import (
 	"strings"
 )
 
-// Plan is what one node should be.
+// Plan is the desired state of a node.
 type Plan struct {
-	// NodeID is the id of the VM the plan is for.
+	// NodeID is the id of the node's VM.
 	NodeID string `json:"nodeId"`
 	Steps  []Step `json:"steps"`
-	// Retry, when it differs from the plan's before, has the attempts of steps that
-	// failed counted anew: what made them fail may have been mended.
+	// Retry resets the attempt counters of failed steps whenever it changes, because the
+	// cause may have been fixed.
 	Retry string `json:"retry,omitempty"`
-	// Observe are looks at the world, beside the steps.
+	// Observe are commands to run periodically, in parallel with the steps.
 	Observe []Observation `json:"observe,omitempty"`
 }
 
-// Observation is a command that runs again and again, as long as it is in the
-// node's plan. What it prints is reported whenever it changes.
+// Observation is a command that the agent runs periodically as long as the plan has it. The
+// agent reports its output whenever it changes.
 type Observation struct {
-	// ID names the observation within its plan.
+	// ID is unique within the plan.
 	ID string `json:"id"`
-	// Argv must change nothing. It has Interval to end.
+	// Argv must not change anything. The agent stops it after IntervalSeconds.
 	Argv []string `json:"argv"`
-	// IntervalSeconds from one run's start to the next; at least 1.
+	// IntervalSeconds is the time between the starts of two runs, at least 1.
 	IntervalSeconds int `json:"intervalSeconds"`
 }
 
-// Step is one thing to do. Exactly one of Files, Command, Service and Probe is set.
+// Step is one action. Exactly one of Files, Command, Service and Probe is set.
 type Step struct {
-	// ID names the step within its plan; it stays the same when the content changes.
+	// ID is unique within the plan. It stays the same when the content changes.
 	ID string `json:"id"`
-	// Title says in words what the step does, for people who watch.
+	// Title describes the step to users.
 	Title   string   `json:"title,omitempty"`
 	Files   []File   `json:"files,omitempty"`
 	Command *Command `json:"command,omitempty"`
 	Service *Service `json:"service,omitempty"`
 	Probe   *Probe   `json:"probe,omitempty"`
-	// LogUnits are systemd units whose journal explains a failure; their last
-	// lines are sent with it.
+	// LogUnits are systemd units. The ends of their journals are reported if the step fails.
 	LogUnits []string `json:"logUnits,omitempty"`
-	// LogFiles are files, by glob pattern, whose last lines are sent with a failure.
+	// LogFiles are glob patterns of files. Their ends are reported if the step fails.
 	LogFiles []string `json:"logFiles,omitempty"`
 }
 
-// File is written whole, atomically, when its content or mode differs.
+// File is replaced atomically if its content or mode differs.
 type File struct {
 	Path string `json:"path"`
-	// Mode in octal digits, e.g. "0600".
+	// Mode is octal, e.g. "0600".
 	Mode    string `json:"mode"`
 	Content []byte `json:"content"`
 }
 
-// Command runs a program, without a shell.
+// Command runs a program directly, without a shell.
 type Command struct {
 	Argv []string `json:"argv"`
 	Env  []string `json:"env,omitempty"`
-	// Stdin is given to the program; secrets go here or into files, never into Argv.
+	// Stdin is the program's input. Pass secrets here or in files, never in Argv.
 	Stdin []byte `json:"stdin,omitempty"`
-	// Creates is a path: when it exists the command has been done and is not run.
+	// Creates is a path. If it exists, the step is done and the command does not run.
 	Creates string `json:"creates,omitempty"`
-	// Unless is a command: when it exits with 0, the step is done and Argv is not run.
+	// Unless is a command. If it succeeds, the step is done and Argv does not run.
 	Unless []string `json:"unless,omitempty"`
-	// Cleanup runs before a second try of a command that failed or was cut off.
+	// Cleanup runs before a command is retried after it failed or was interrupted.
 	Cleanup []string `json:"cleanup,omitempty"`
-	// TimeoutSeconds bounds one run; 0 means 60.
+	// TimeoutSeconds limits each run. 0 means 60.
 	TimeoutSeconds int `json:"timeoutSeconds,omitempty"`
-	// Report asks for the program's standard output (at most MaxOutput bytes) in the result.
+	// Report adds the program's standard output to the result, up to MaxOutput bytes.
 	Report bool `json:"report,omitempty"`
 }
 
-// Service sets a systemd unit's state.
+// Service sets the state of a systemd unit.
 type Service struct {
 	Unit string `json:"unit"`
 	// State is started, restarted or stopped.
@@ -100,55 +97,55 @@ type Service struct {
 	Enable bool   `json:"enable,omitempty"`
 }
 
-// Probe waits until something is true. Exactly one of HTTP, TCP, DNS and Exec is set.
+// Probe waits until a check succeeds. Exactly one of HTTP, TCP, DNS and Exec is set.
 type Probe struct {
 	HTTP *HTTPProbe `json:"http,omitempty"`
 	TCP  string     `json:"tcp,omitempty"`
 	DNS  *DNSProbe  `json:"dns,omitempty"`
 	Exec []string   `json:"exec,omitempty"`
-	// IntervalMillis between looks; 0 means 200.
+	// IntervalMillis is the time between checks. 0 means 200.
 	IntervalMillis int `json:"intervalMillis,omitempty"`
-	// TimeoutSeconds until the step fails; 0 means 60.
+	// TimeoutSeconds is the time after which the step fails. 0 means 60.
 	TimeoutSeconds int `json:"timeoutSeconds,omitempty"`
 }
 
-// HTTPProbe succeeds on a status of 200 to 299.
+// HTTPProbe succeeds if the server returns a status from 200 to 299.
 type HTTPProbe struct {
 	URL string `json:"url"`
-	// CAFile verifies the server; empty means the system's trust.
+	// CAFile is used to verify the server. If it is empty, the system's CAs are used.
 	CAFile string `json:"caFile,omitempty"`
-	// CertFile and KeyFile authenticate the node.
+	// CertFile and KeyFile are the client certificate.
 	CertFile string `json:"certFile,omitempty"`
 	KeyFile  string `json:"keyFile,omitempty"`
 }
 
-// DNSProbe succeeds when Server answers Name with at least one address.
+// DNSProbe succeeds if Server returns at least one address for Name.
 type DNSProbe struct {
 	Server string `json:"server"`
 	Name   string `json:"name"`
 }
 
-// Limits of what a node sends back.
+// Limits of plans and reports.
 const (
-	MaxOutput  = 16 << 10 // bytes of a command's output
-	MaxLogTail = 16 << 10 // bytes of a log tail
+	MaxOutput  = 16 << 10 // bytes of a command's output in a report
+	MaxLogTail = 16 << 10 // bytes of a log in a report
 	MaxSteps   = 200      // steps in a plan
-	// MaxObservations in a plan.
+	// MaxObservations is the number of observations in a plan.
 	MaxObservations = 8
-	MaxPlan         = 4 << 20 // bytes of a plan, as JSON
+	MaxPlan         = 4 << 20 // bytes of a plan as JSON
 )
 
-// Hash identifies a step's content.
+// Hash returns a hash of the step's content.
 func (s Step) Hash() string {
 	b, err := json.Marshal(s)
-	if err != nil { // a Step has no type that JSON cannot carry
+	if err != nil { // cannot happen: JSON can encode all fields of a Step
 		panic(err)
 	}
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:8])
 }
 
-// Hash identifies a plan's content.
+// Hash returns a hash of the plan's content.
 func (p Plan) Hash() string {
 	h := sha256.New()
 	fmt.Fprintln(h, p.NodeID)
@@ -164,12 +161,11 @@ func (p Plan) Hash() string {
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
-// Parse reads and checks a plan. It refuses unknown fields: a node that ignored
-// what it does not know would do something else than asked, and its hash of the
-// step would never be the controller's.
+// Parse decodes and validates a plan. It refuses unknown fields: a node that ignored them
+// would not do what was asked, and would calculate other hashes than the controller.
 func Parse(data []byte) (Plan, error) {
 	if len(data) > MaxPlan {
-		return Plan{}, fmt.Errorf("plan is over %d bytes", MaxPlan)
+		return Plan{}, fmt.Errorf("plan exceeds %d bytes", MaxPlan)
 	}
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
@@ -178,7 +174,7 @@ func Parse(data []byte) (Plan, error) {
 		return Plan{}, fmt.Errorf("plan: %w", err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return Plan{}, errors.New("plan: something follows the document")
+		return Plan{}, errors.New("plan: more data follows the JSON document")
 	}
 	if err := p.Validate(); err != nil {
 		return Plan{}, err
@@ -186,8 +182,7 @@ func Parse(data []byte) (Plan, error) {
 	return p, nil
 }
 
-// Validate checks that a plan can be applied: ids present and unique, one
-// action in each step, absolute paths, known states, within the limits.
+// Validate checks that the agent can apply the plan.
 func (p Plan) Validate() error {
 	if len(p.Steps) > MaxSteps {
 		return fmt.Errorf("plan has %d steps, at most %d are allowed", len(p.Steps), MaxSteps)
@@ -195,7 +190,7 @@ func (p Plan) Validate() error {
 	seen := make(map[string]bool, len(p.Steps))
 	for _, s := range p.Steps {
 		if s.ID == "" || seen[s.ID] {
-			return fmt.Errorf("step id %q is empty or not unique", s.ID)
+			return fmt.Errorf("step id %q is empty or a duplicate", s.ID)
 		}
 		seen[s.ID] = true
 		if err := s.validate(); err != nil {
@@ -209,11 +204,11 @@ func (p Plan) Validate() error {
 	for _, o := range p.Observe {
 		switch {
 		case o.ID == "" || observed[o.ID]:
-			return fmt.Errorf("observation id %q is empty or not unique", o.ID)
+			return fmt.Errorf("observation id %q is empty or a duplicate", o.ID)
 		case len(o.Argv) == 0 || o.Argv[0] == "":
 			return fmt.Errorf("observation %s: command is empty", o.ID)
 		case o.IntervalSeconds < 1 || o.IntervalSeconds > 24*60*60:
-			return fmt.Errorf("observation %s: intervalSeconds %d is not 1 to 86400", o.ID, o.IntervalSeconds)
+			return fmt.Errorf("observation %s: intervalSeconds must be 1 to 86400 (was %d)", o.ID, o.IntervalSeconds)
 		}
 		observed[o.ID] = true
 	}
@@ -229,7 +224,7 @@ func (s Step) validate() error {
 				return fmt.Errorf("file path %q is not absolute and clean", f.Path)
 			}
 			if mode, err := strconv.ParseUint(f.Mode, 8, 32); err != nil || mode > 0o7777 {
-				return fmt.Errorf("mode %q of %s is not octal", f.Mode, f.Path)
+				return fmt.Errorf("mode of %s must be octal (was %q)", f.Path, f.Mode)
 			}
 		}
 	}
@@ -239,7 +234,7 @@ func (s Step) validate() error {
 			return fmt.Errorf("command is empty")
 		}
 		if c.Creates != "" && !isFilePath(c.Creates) {
-			return fmt.Errorf("creates %q is not an absolute and clean path", c.Creates)
+			return fmt.Errorf("creates %q must be an absolute and clean path", c.Creates)
 		}
 		if err := checkTimeout(c.TimeoutSeconds); err != nil {
 			return err
@@ -248,7 +243,7 @@ func (s Step) validate() error {
 	if v := s.Service; v != nil {
 		actions++
 		if v.Unit == "" || (v.State != "started" && v.State != "restarted" && v.State != "stopped") {
-			return fmt.Errorf("service %q: state %q is not started, restarted or stopped", v.Unit, v.State)
+			return fmt.Errorf("state of service %q must be started, restarted or stopped (was %q)", v.Unit, v.State)
 		}
 	}
 	if b := s.Probe; b != nil {
@@ -260,31 +255,31 @@ func (s Step) validate() error {
 			}
 		}
 		if n != 1 {
-			return fmt.Errorf("a probe looks at exactly one thing, not %d", n)
+			return fmt.Errorf("a probe must have exactly one check (has %d)", n)
 		}
 		if b.IntervalMillis < 0 {
-			return fmt.Errorf("intervalMillis %d is negative", b.IntervalMillis)
+			return fmt.Errorf("intervalMillis must not be negative (was %d)", b.IntervalMillis)
 		}
 		if err := checkTimeout(b.TimeoutSeconds); err != nil {
 			return err
 		}
 	}
 	if actions != 1 {
-		return fmt.Errorf("a step has exactly one action, not %d", actions)
+		return fmt.Errorf("a step must have exactly one action (has %d)", actions)
 	}
 	return nil
 }
 
-// checkTimeout refuses what cannot be meant; a day also keeps durations from overflowing.
+// checkTimeout limits timeouts to a day, which also keeps durations from overflowing.
 func checkTimeout(seconds int) error {
 	if seconds < 0 || seconds > 24*60*60 {
-		return fmt.Errorf("timeoutSeconds %d is not 0 to 86400", seconds)
+		return fmt.Errorf("timeoutSeconds must be 0 to 86400 (was %d)", seconds)
 	}
 	return nil
 }
 
-// isFilePath accepts the one spelling of an absolute path of a file, so that
-// two steps cannot name the same file differently.
+// isFilePath reports whether p is an absolute path in its shortest form, so that a file has
+// only one name.
 func isFilePath(p string) bool {
 	return path.IsAbs(p) && path.Clean(p) == p && p != "/" && !strings.ContainsRune(p, 0)
 }

@@ -24,7 +24,7 @@ func sample() Plan {
 	}}
 }
 
-func TestParseReadsWhatWasWritten(t *testing.T) {
+func TestParseReadsMarshalledPlan(t *testing.T) {
 	want := sample()
 	raw, err := json.Marshal(want)
 	if err != nil {
@@ -32,11 +32,11 @@ func TestParseReadsWhatWasWritten(t *testing.T) {
 	}
 	got, err := Parse(raw)
 	if err != nil || !reflect.DeepEqual(got, want) || got.Hash() != want.Hash() {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }
 
-func TestParseAndValidateRefuse(t *testing.T) {
+func TestParseAndValidateRefuseInvalidPlans(t *testing.T) {
 	many := Plan{}
 	for i := range MaxSteps + 1 {
 		many.Steps = append(many.Steps, step(fmt.Sprint(i)))
@@ -50,47 +50,47 @@ func TestParseAndValidateRefuse(t *testing.T) {
 		return Plan{Steps: []Step{s}}
 	}
 	for want, p := range map[string]Plan{
-		"at most 200":                          many,
-		`step id "" is empty`:                  {Steps: []Step{step("")}},
-		`step id "x" is empty or not unique`:   {Steps: []Step{step("x"), step("x")}},
-		"not 0":                                {Steps: []Step{{ID: "a"}}},
-		"exactly one action, not 2":            one(func(s *Step) { s.Service = &Service{Unit: "u", State: "started"} }),
-		"command is empty":                     one(func(s *Step) { s.Command.Argv = nil }),
-		`creates "x" is not`:                   one(func(s *Step) { s.Command.Creates = "x" }),
-		"timeoutSeconds -1":                    one(func(s *Step) { s.Command.TimeoutSeconds = -1 }),
-		"timeoutSeconds 9000000000":            one(func(s *Step) { s.Command.TimeoutSeconds = 9_000_000_000 }),
-		`state "running" is not`:               {Steps: []Step{{ID: "a", Service: &Service{Unit: "u", State: "running"}}}},
-		"one thing, not 0":                     {Steps: []Step{{ID: "a", Probe: &Probe{}}}},
-		"one thing, not 2":                     {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", Exec: []string{"y"}}}}},
-		"intervalMillis -5":                    {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", IntervalMillis: -5}}}},
-		"timeoutSeconds 86401":                 {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", TimeoutSeconds: 86401}}}},
-		`"etc/x" is not absolute`:              file("etc/x", "0600"),
-		`"/etc/../x" is not absolute`:          file("/etc/../x", "0600"),
-		`"/etc/x/" is not absolute`:            file("/etc/x/", "0600"),
-		`"/" is not absolute`:                  file("/", "0600"),
-		"\"/a\\x00\" is not absolute":          file("/a\x00", "0600"),
-		`mode "" of /x is not octal`:           file("/x", ""),
-		`mode "0800" of /x is not octal`:       file("/x", "0800"),
-		`mode "0600 and more" of /x is not oc`: file("/x", "0600 and more"),
-		`mode "10000" of /x is not octal`:      file("/x", "10000"),
+		"at most 200":                         many,
+		`step id "" is empty`:                 {Steps: []Step{step("")}},
+		`step id "x" is empty or a duplicate`: {Steps: []Step{step("x"), step("x")}},
+		"exactly one action (has 0)":          {Steps: []Step{{ID: "a"}}},
+		"exactly one action (has 2)":          one(func(s *Step) { s.Service = &Service{Unit: "u", State: "started"} }),
+		"command is empty":                    one(func(s *Step) { s.Command.Argv = nil }),
+		`creates "x" must be`:                 one(func(s *Step) { s.Command.Creates = "x" }),
+		"86400 (was -1)":                      one(func(s *Step) { s.Command.TimeoutSeconds = -1 }),
+		"86400 (was 9000000000)":              one(func(s *Step) { s.Command.TimeoutSeconds = 9_000_000_000 }),
+		`stopped (was "running")`:             {Steps: []Step{{ID: "a", Service: &Service{Unit: "u", State: "running"}}}},
+		"one check (has 0)":                   {Steps: []Step{{ID: "a", Probe: &Probe{}}}},
+		"one check (has 2)":                   {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", Exec: []string{"y"}}}}},
+		"negative (was -5)":                   {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", IntervalMillis: -5}}}},
+		"86400 (was 86401)":                   {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", TimeoutSeconds: 86401}}}},
+		`"etc/x" is not absolute`:             file("etc/x", "0600"),
+		`"/etc/../x" is not absolute`:         file("/etc/../x", "0600"),
+		`"/etc/x/" is not absolute`:           file("/etc/x/", "0600"),
+		`"/" is not absolute`:                 file("/", "0600"),
+		"\"/a\\x00\" is not absolute":         file("/a\x00", "0600"),
+		`mode of /x must be octal (was "")`:   file("/x", ""),
+		`must be octal (was "0800")`:          file("/x", "0800"),
+		`must be octal (was "0600 and more")`: file("/x", "0600 and more"),
+		`must be octal (was "10000")`:         file("/x", "10000"),
 	} {
 		err := p.Validate()
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("want %s: %v", want, err)
+			t.Errorf("Validate: got %v, want an error with %q", err, want)
 		}
 		raw, jsonErr := json.Marshal(p)
 		if jsonErr != nil {
 			t.Fatal(jsonErr)
 		}
 		if _, err := Parse(raw); err == nil {
-			t.Errorf("%s: parsed all the same", want)
+			t.Errorf("Parse accepted a plan for which Validate returns %q", want)
 		}
 	}
 }
 
-func TestHashesFollowTheContent(t *testing.T) {
+func TestHashDependsOnContent(t *testing.T) {
 	p := sample()
-	seen := map[string]string{p.Hash(): "the plan itself"}
+	seen := map[string]string{p.Hash(): "the unchanged plan"}
 	for name, change := range map[string]func(*Plan){
 		"node":    func(p *Plan) { p.NodeID = "n2" },
 		"order":   func(p *Plan) { p.Steps[0], p.Steps[1] = p.Steps[1], p.Steps[0] },
@@ -102,7 +102,7 @@ func TestHashesFollowTheContent(t *testing.T) {
 		q := sample()
 		change(&q)
 		if other, ok := seen[q.Hash()]; ok {
-			t.Errorf("%s has the hash of %s", name, other)
+			t.Errorf("changing %s gives the same hash as %s", name, other)
 		}
 		seen[q.Hash()] = name
 	}
@@ -112,25 +112,25 @@ func TestReport(t *testing.T) {
 	p := Plan{NodeID: "n", Steps: []Step{step("a"), {ID: "b", Title: "Do b", Command: &Command{Argv: []string{"b"}}}}}
 	var none *Report
 	if none.AllDone(p) || none.Done(p.Steps[0]) || none.Result("a") != nil || none.Failure("n", p) != nil {
-		t.Error("a node that said nothing has done something")
+		t.Error("a nil report has results")
 	}
 	r := &Report{Results: []StepResult{
 		{ID: "a", Hash: p.Steps[0].Hash(), State: StepDone},
 		{ID: "b", Hash: p.Steps[1].Hash(), State: StepFailed, Error: "exit status 1", LogTail: "tail"},
 	}}
 	if !r.Done(p.Steps[0]) || r.Done(p.Steps[1]) || r.AllDone(p) {
-		t.Error("a is done, b is not")
+		t.Error("want step a done, step b not done")
 	}
 	if err := r.Failure("n", p); err == nil || err.Message != "node n: Do b: exit status 1" || err.Data["log"] != "tail" || err.Data["step"] != "b" {
-		t.Errorf("failure %+v", err)
+		t.Errorf("got failure %+v, want that of step b", err)
 	}
 	p.Steps[1].Command.Argv = []string{"c"}
 	if r.Failure("n", p) != nil {
-		t.Error("the failure of another content counts")
+		t.Error("got the failure of an outdated step, want nil")
 	}
 	r.Results[1] = StepResult{ID: "b", Hash: p.Steps[1].Hash(), State: StepDone}
 	if !r.AllDone(p) {
-		t.Error("all are done")
+		t.Error("AllDone = false, want true")
 	}
 }
 
@@ -147,17 +147,17 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// The node's hash must be the controller's, whatever either writes out again.
+		// The node and the controller must calculate the same hash from their own encodings.
 		raw, err := json.Marshal(p)
 		if err != nil {
 			t.Fatal(err)
 		}
 		again, err := Parse(raw)
 		if err != nil && len(raw) <= MaxPlan {
-			t.Fatalf("not accepted again: %v", err)
+			t.Fatalf("Parse refused the encoded plan: %v", err)
 		}
 		if err == nil && again.Hash() != p.Hash() {
-			t.Fatalf("another hash after a round: %s", raw)
+			t.Fatalf("the hash changed after encoding and parsing: %s", raw)
 		}
 	})
 }

@@ -2,34 +2,34 @@ package plan
 
 import "github.com/pleiad/pleiad/internal/model"
 
-// StepState is how far a node is with a step.
+// StepState is the state of a step on a node.
 type StepState string
 
-// States of a step on a node.
+// Values of StepState.
 const (
 	StepRunning StepState = "RUNNING"
 	StepDone    StepState = "DONE"
 	StepFailed  StepState = "FAILED"
 )
 
-// StepResult is what a node says of one step. Times are milliseconds since the Unix epoch.
+// StepResult is a node's report about one step. Times are milliseconds since the Unix epoch.
 type StepResult struct {
 	ID      string    `json:"id"`
 	Hash    string    `json:"hash"`
 	State   StepState `json:"state"`
 	Started int64     `json:"started"`
 	Ended   int64     `json:"ended,omitempty"`
-	// Attempts counts runs of this hash, the present one included.
+	// Attempts counts the runs with this hash, including the current one.
 	Attempts int `json:"attempts"`
-	// Error is why the last attempt failed, also while another runs.
+	// Error is why the last attempt failed. It is kept while the next attempt runs.
 	Error string `json:"error,omitempty"`
-	// LogTail is set when State is StepFailed.
+	// LogTail is set if State is StepFailed.
 	LogTail string `json:"logTail,omitempty"`
-	// Output is what a Command with Report printed.
+	// Output is the standard output of a Command with Report.
 	Output string `json:"output,omitempty"`
 }
 
-// Facts are what a node finds out about itself.
+// Facts describe a node, as found by its agent.
 type Facts struct {
 	AgentVersion string   `json:"agentVersion"`
 	BootID       string   `json:"bootId"`
@@ -38,42 +38,42 @@ type Facts struct {
 	Addresses    []string `json:"addresses,omitempty"`
 	CPUs         int      `json:"cpus"`
 	Memory       int64    `json:"memory" doc:"Bytes."`
-	// Features are what the node's kernel has of the things kinds ask about,
-	// e.g. ip_vs, br_netfilter, overlay.
+	// Features are the kernel features that a cluster type may need and the node has, e.g.
+	// ip_vs, br_netfilter, overlay.
 	Features []string `json:"features,omitempty"`
 }
 
-// Report is the state of a node as the node tells it; the controller keeps the latest.
+// Report is the state of a node as reported by its agent. The controller keeps the latest one.
 type Report struct {
 	NodeID string `json:"nodeId"`
-	// Agent is a word of the agent's own, another each time it starts; Serial counts its
-	// reports. One that took long to arrive must not undo a later one.
+	// Agent is a random id of the agent process, and Serial the number of its report. They
+	// show which of two reports is newer, as reports may arrive late.
 	Agent  string `json:"agent,omitempty"`
 	Serial int64  `json:"serial,omitempty"`
-	// PlanHash is the plan the node has now; Results are of its steps, in order.
+	// PlanHash identifies the node's current plan. Results are in the order of its steps.
 	PlanHash string `json:"planHash,omitempty"`
-	// Refused says why the node did not take the plan it was offered last; empty when it did.
+	// Refused is why the node rejected the last plan, if it did.
 	Refused string       `json:"refused,omitempty"`
 	Facts   Facts        `json:"facts"`
 	Results []StepResult `json:"results,omitempty"`
-	// Observed is what the plan's observations see.
+	// Observed are the results of the plan's observations.
 	Observed []Observed `json:"observed,omitempty"`
 }
 
-// Before reports whether the same agent made another report after this one.
+// Before reports whether both reports are from the same agent process and r is the older one.
 func (r *Report) Before(o *Report) bool { return r.Agent == o.Agent && r.Serial < o.Serial }
 
-// Observed is what an observation saw last.
+// Observed is the latest result of an observation.
 type Observed struct {
 	ID string `json:"id"`
-	// Output is what the command printed, at most MaxOutput bytes, when it last succeeded.
+	// Output is what the command printed when it last succeeded, up to MaxOutput bytes.
 	Output string `json:"output"`
-	// Error is why it failed when it last ran; empty when it did not.
+	// Error is why the last run failed, or empty if it succeeded.
 	Error string `json:"error,omitempty"`
 }
 
-// Saw returns what an observation saw, if the last look succeeded. It is safe on
-// a nil Report.
+// Saw returns the output of an observation. ok is false if the last run failed, or there
+// was none. Saw works on a nil Report.
 func (r *Report) Saw(id string) (output string, ok bool) {
 	if r == nil {
 		return "", false
@@ -86,24 +86,24 @@ func (r *Report) Saw(id string) (output string, ok bool) {
 	return "", false
 }
 
-// Enrollment is the controller's record of a node's registration: it makes the
-// token one-time. A second registration with the same key is a repeat and gets
-// the certificate again; one with another key is refused.
+// Enrollment records the registration of a node, so that its token works only once. A
+// second registration with the same key is a retry and gets the same certificate. One with
+// another key is refused.
 type Enrollment struct {
 	NodeID string `json:"nodeId"`
-	// KeyHash is the SHA-256 of the node's public key, hexadecimal.
+	// KeyHash is the SHA-256 of the node's public key, in hexadecimal.
 	KeyHash     string `json:"keyHash"`
 	Certificate []byte `json:"certificate"`
 	Time        int64  `json:"time"`
 }
 
-// Done reports whether the step with this id and content is done.
+// Done reports whether the node has completed the current version of the step.
 func (r *Report) Done(s Step) bool {
 	res := r.Result(s.ID)
 	return res != nil && res.State == StepDone && res.Hash == s.Hash()
 }
 
-// Result returns what the node said of a step, or nil. It is safe on a nil Report.
+// Result returns the result of a step, or nil if there is none. It works on a nil Report.
 func (r *Report) Result(id string) *StepResult {
 	if r == nil {
 		return nil
@@ -116,7 +116,7 @@ func (r *Report) Result(id string) *StepResult {
 	return nil
 }
 
-// AllDone reports whether every step of p is done.
+// AllDone reports whether the node has completed all steps of p.
 func (r *Report) AllDone(p Plan) bool {
 	for _, s := range p.Steps {
 		if !r.Done(s) {
@@ -126,8 +126,7 @@ func (r *Report) AllDone(p Plan) bool {
 	return r != nil
 }
 
-// Failure returns an error for the first failed step of p, or nil. It carries
-// the node's own words and log tail.
+// Failure returns an error with the log for the first failed step of p, or nil.
 func (r *Report) Failure(node string, p Plan) *model.Error {
 	for _, s := range p.Steps {
 		res := r.Result(s.ID)

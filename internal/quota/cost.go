@@ -4,18 +4,18 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Keys that a flavor of kind vm must have.
+// Keys that a flavor of kind vm must have in its cost.
 const (
 	KeyCPU    = "vm.cpu"
 	KeyMemory = "vm.memory"
 
 	capacitySuffix = ".capacity"
-	countSuffix    = ".count" // the name of Photon 1.2 for how many there are
+	countSuffix    = ".count" // Photon 1.2 counts objects under this name
 	flavorInfix    = ".flavor."
 )
 
-// ValidateFlavor checks the kind and the cost of a flavor: InvalidEntity for lines
-// that are wrong in themselves, InvalidFlavorSpecification for those that do not suit the kind.
+// ValidateFlavor checks the cost of a flavor of the given kind. It returns InvalidEntity
+// for malformed lines, and InvalidFlavorSpecification for lines that do not match the kind.
 func ValidateFlavor(kind string, cost []model.QuotaLineItem) error {
 	s, err := Parse("cost", cost)
 	if err != nil {
@@ -25,33 +25,35 @@ func ValidateFlavor(kind string, cost []model.QuotaLineItem) error {
 	case model.FlavorVM:
 		for _, need := range []struct{ key, unit string }{{KeyCPU, "in COUNT"}, {KeyMemory, "in GB, MB, KB or B"}} {
 			if s[need.key].IsZero() {
-				return model.Errorf(model.CodeInvalidFlavorSpec, "cost of a flavor of kind %s must have %s, %s and more than 0",
+				return model.Errorf(model.CodeInvalidFlavorSpec, "cost of a flavor of kind %s must include %s, %s and greater than 0",
 					kind, need.key, need.unit)
 			}
 		}
 	case model.FlavorEphemeralDisk, model.FlavorPersistentDisk:
 		if _, ok := s[kind+capacitySuffix]; ok {
 			return model.Errorf(model.CodeInvalidFlavorSpec,
-				"cost of a flavor of kind %s must not have %s: a disk's size is given when it is made", kind, kind+capacitySuffix)
+				"cost of a flavor of kind %s must not include %s: the size is set when a disk is created", kind, kind+capacitySuffix)
 		}
 	default:
 		return model.Errorf(model.CodeInvalidEntity, "kind must be %s, %s or %s (was %q)",
 			model.FlavorVM, model.FlavorEphemeralDisk, model.FlavorPersistentDisk, clip(kind))
 	}
 	if _, ok := s[KeyPercent]; ok {
-		return model.Errorf(model.CodeInvalidFlavorSpec, "cost must not have %s, which is for the limits of projects", KeyPercent)
+		return model.Errorf(model.CodeInvalidFlavorSpec, "cost must not include %s, which is only for the limits of projects", KeyPercent)
 	}
 	return nil
 }
 
-// VMCost returns what a VM of a flavor costs: the flavor's lines, and 1 COUNT each of
-// "vm", "vm.count" and "vm.flavor.NAME" unless the flavor, as many of Photon's do, has these itself.
+// VMCost returns the cost of a VM: the flavor's cost plus 1 COUNT for each of "vm",
+// "vm.count" and "vm.flavor.NAME". Many of Photon's flavors already include these keys;
+// then the flavor's value counts.
 func VMCost(flavorName string, cost []model.QuotaLineItem) (Set, error) {
 	return costOf(model.FlavorVM, flavorName, cost)
 }
 
-// DiskCost returns what a disk costs: the flavor's lines, 1 COUNT each of KIND, "KIND.count" and
-// "KIND.flavor.NAME" unless the flavor has these itself, and its size as "KIND.capacity".
+// DiskCost returns the cost of a disk: the flavor's cost, 1 COUNT for each of KIND,
+// "KIND.count" and "KIND.flavor.NAME" unless the flavor includes them, and the size as
+// "KIND.capacity".
 func DiskCost(kind, flavorName string, cost []model.QuotaLineItem, capacityGB int) (Set, error) {
 	s, err := costOf(kind, flavorName, cost)
 	if err != nil {
@@ -78,7 +80,7 @@ func costOf(kind, flavorName string, cost []model.QuotaLineItem) (Set, error) {
 	return s, nil
 }
 
-// Capacity returns what a cost takes of a host: vm.cpu, vm.memory and the capacity of disks.
+// Capacity returns the host capacity that corresponds to a cost.
 func Capacity(cost Set) model.Capacity {
 	return model.Capacity{
 		MilliCPU: cost[KeyCPU].n,

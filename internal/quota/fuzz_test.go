@@ -9,8 +9,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// FuzzParse takes lines as the API gets them. What is accepted stays what it is
-// when written out, and adding it and taking it away leaves nothing.
+// FuzzParse checks that accepted lines survive being written and parsed again, and that
+// adding and subtracting a set restores the original.
 func FuzzParse(f *testing.F) {
 	f.Add("vm.memory", 4.0, "GB", "vm.cpu", 0.1)
 	f.Add("a", 1e-9, "GB", "a", -1.0)
@@ -21,27 +21,27 @@ func FuzzParse(f *testing.F) {
 		s, err := Parse("limits", lines)
 		if err != nil {
 			if e := model.AsError(err); e.Code != model.CodeInvalidEntity || !strings.HasPrefix(e.Message, "limits[") {
-				t.Fatalf("%v does not name its line", err)
+				t.Fatalf("got %v, want an InvalidEntity that names the line", err)
 			}
 			return
 		}
 		again, err := Parse("limits", s.Lines())
 		if err != nil || !cmp.Equal(s, again, cmp.AllowUnexported(Amount{})) {
-			t.Fatalf("%v became %v, %v", s, again, err)
+			t.Fatalf("%v was parsed again as %v, %v", s, again, err)
 		}
 		sum, err := s.Add(s)
 		if err != nil {
-			return // too much of it
+			return // the sum exceeds the maximum
 		}
 		if back, err := sum.Sub(s); err != nil || back.String() != s.String() {
-			t.Fatalf("%v and as much, less that, is %v, %v", s, back, err)
+			t.Fatalf("adding and subtracting %v gives %v, %v", s, back, err)
 		}
 		nothing := s[key].IsZero() && s[other].IsZero()
 		if err := Check(s, s, s); (err == nil) != nothing {
-			t.Fatalf("as much as the limit %v on top of it: %v", s, err)
+			t.Fatalf("limit, usage and request of %v: got error %v, want one unless all amounts are zero", s, err)
 		}
 		if err := Check(s, s.Zero(), s); err != nil {
-			t.Fatalf("exactly the limit %v: %v", s, err)
+			t.Fatalf("a request of exactly the limit %v: got error %v, want none", s, err)
 		}
 	})
 }

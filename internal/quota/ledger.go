@@ -9,29 +9,29 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// KeyPercent is the one key that reserves a part of every limit of a ticket instead of amounts.
+// KeyPercent reserves a percentage of every limit of a ticket.
 const KeyPercent = "subdivide.percent"
 
-// ErrReturnedTooMuch is returned, together with a result, by Return.
+// ErrReturnedTooMuch is returned by Return together with a valid result.
 var ErrReturnedTooMuch = errors.New("more quota returned than was used")
 
-// Check says whether request fits into limits beside usage. Its error is a QuotaError
-// that names everything that lacks, not only the first; its data is Photon's limit,
-// usage and newUsage of the first key, key, and keys. An InvalidEntity error
-// names a key whose units do not go together, or whose usage would be over MaxBytes or MaxCount.
+// Check reports whether usage plus request is within limits. The error is a QuotaError that
+// names every exceeded limit. Its data has Photon's fields limit, usage and newUsage for
+// the first exceeded key, and the keys as key and keys. An InvalidEntity error names a key
+// with incompatible units, or a usage above MaxBytes or MaxCount.
 func Check(limits, usage, request Set) error {
 	_, err := Reserve(limits, usage, request)
 	return err
 }
 
-// Reserve returns usage with request in it, each key in its limit's unit, or the
-// error of Check.
+// Reserve returns usage plus request, each key in the unit of its limit. It returns the
+// same errors as Check.
 func Reserve(limits, usage, request Set) (Set, error) {
 	sum := maps.Clone(usage)
 	if sum == nil {
 		sum = make(Set, len(request))
 	}
-	var lacking []string
+	var exceeded []string
 	for _, k := range request.Keys() {
 		asked := request[k]
 		limit, limited := limits[k]
@@ -39,7 +39,7 @@ func Reserve(limits, usage, request Set) (Set, error) {
 			return nil, mismatch(k, limit, asked)
 		}
 		if limited && asked.n > 0 && usage[k].n+asked.n > limit.n {
-			lacking = append(lacking, k)
+			exceeded = append(exceeded, k)
 			continue
 		}
 		a, err := plus(k, usage[k], asked)
@@ -51,8 +51,8 @@ func Reserve(limits, usage, request Set) (Set, error) {
 		}
 		sum[k] = a
 	}
-	if lacking != nil {
-		return nil, refuse(limits, usage, request, lacking)
+	if exceeded != nil {
+		return nil, refuse(limits, usage, request, exceeded)
 	}
 	return sum, nil
 }
@@ -61,24 +61,24 @@ func refuse(limits, usage, request Set, keys []string) *model.Error {
 	parts := make([]string, len(keys))
 	for i, k := range keys {
 		used := Amount{usage[k].n, limits[k].unit}
-		short := Amount{usage[k].n + request[k].n - limits[k].n, limits[k].unit}
-		parts[i] = fmt.Sprintf("%s is short of %s (limit %s, usage %s, request %s)",
-			k, short.Humane(), limits[k].Humane(), used.Humane(), request[k].Humane())
+		needed := Amount{usage[k].n + request[k].n, limits[k].unit}
+		parts[i] = fmt.Sprintf("%s needs %s, limit is %s (%s in use, %s requested)",
+			k, needed.Text(), limits[k].Text(), used.Text(), request[k].Text())
 	}
 	first := keys[0]
 	limit := limits[first]
-	return model.Errorf(model.CodeQuotaError, "the quota does not allow it: %s", strings.Join(parts, "; ")).
+	return model.Errorf(model.CodeQuotaError, "quota exceeded: %s", strings.Join(parts, "; ")).
 		With("key", first).
 		With("keys", strings.Join(keys, ",")).
 		With("limit", limit.String()).
 		With("usage", Amount{usage[first].n, limit.unit}.String()).
 		With("newUsage", Amount{usage[first].n + request[first].n, limit.unit}.String()).
-		WithAction("ask for less, delete what is not needed, or have the limit raised")
+		WithAction("request less, delete unused objects, or raise the limit")
 }
 
-// Relimit returns usage under other limits, each key in its limit's unit. Its error is
-// a QuotaError that names every limit that is less than what is used, with the data
-// of Check, or an InvalidEntity that names a key whose units do not go together.
+// Relimit returns usage under new limits, each key in the unit of its limit. The error is a
+// QuotaError that names every limit below the present usage, with the same data as Check,
+// or an InvalidEntity that names a key with incompatible units.
 func Relimit(field string, limits, usage Set) (Set, error) {
 	out := limits.Zero()
 	var over, parts []string
@@ -95,7 +95,7 @@ func Relimit(field string, limits, usage Set) (Set, error) {
 			return nil, mismatch(k, limit, used)
 		case used.n > limit.n:
 			over = append(over, k)
-			parts = append(parts, fmt.Sprintf("%s cannot be %s: %s are in use", k, limit.Humane(), used.Humane()))
+			parts = append(parts, fmt.Sprintf("%s cannot be %s: %s in use", k, limit.Text(), used.Text()))
 		}
 		out[k] = used.in(limit.unit)
 	}
@@ -107,13 +107,13 @@ func Relimit(field string, limits, usage Set) (Set, error) {
 	return nil, model.Errorf(model.CodeQuotaError, "%s: %s", field, strings.Join(parts, "; ")).
 		With("key", first).With("keys", strings.Join(over, ",")).
 		With("limit", limit.String()).With("usage", used.String()).With("newUsage", used.String()).
-		WithAction("free what is not needed first, or leave the limit higher")
+		WithAction("delete unused objects first, or choose a higher limit")
 }
 
-// Return gives back what was reserved. Keys without a limit of which nothing is
-// used any more are left out of the result. There always is a result: a key of which more is
-// returned than was used becomes zero, and the error, ErrReturnedTooMuch, names it. Deletion goes on
-// in spite of it; it is for the log, since a ledger was wrong before.
+// Return subtracts a reserved amount from usage. It omits keys without a limit that are no
+// longer used. If more is returned than was used, the usage of that key becomes zero and
+// the error is ErrReturnedTooMuch. The result is valid nevertheless, so callers log the
+// error and continue: it means that the ledger was wrong before.
 func Return(limits, usage, amount Set) (Set, error) {
 	rest := maps.Clone(usage)
 	if rest == nil {
@@ -143,10 +143,10 @@ func Return(limits, usage, amount Set) (Set, error) {
 	return rest, nil
 }
 
-// Subdivide returns the limits of a project that reserves a part of a ticket. lines is either
-// one line of KeyPercent, or limits of its own, which must have every key of
-// the ticket's: a key left out would be without limit in the project. That the ticket still has so much is for
-// Check to say, with the result as the request. field names lines in errors.
+// Subdivide returns the limits of a project that reserves a part of a ticket. lines is
+// either one line of KeyPercent, or limits with every key of the ticket, because a missing
+// key would be unlimited in the project. The caller must then Check the result against what
+// the ticket has left. Errors start with field.
 func Subdivide(field string, ticketLimits Set, lines []model.QuotaLineItem) (Set, error) {
 	s, err := Parse(field, lines)
 	if err != nil {
@@ -157,7 +157,7 @@ func Subdivide(field string, ticketLimits Set, lines []model.QuotaLineItem) (Set
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s must be either one line of %s or limits, not both", field, KeyPercent)
 		}
 		if percent.n == 0 || percent.n > 100*thousand {
-			return nil, model.Errorf(model.CodeInvalidEntity, "%s[0] (%s) must be more than 0 and at most 100 COUNT (was %s)", field, KeyPercent, percent)
+			return nil, model.Errorf(model.CodeInvalidEntity, "%s[0] (%s) must be greater than 0 and at most 100 (was %s)", field, KeyPercent, percent.Text())
 		}
 		return ticketLimits.Percent(percent), nil
 	}
@@ -170,14 +170,14 @@ func Subdivide(field string, ticketLimits Set, lines []model.QuotaLineItem) (Set
 	if missing != nil {
 		list := strings.Join(missing, ", ")
 		return nil, model.Errorf(model.CodeInvalidTicketSubdivide,
-			"%s must have every key that the resource ticket limits; missing: %s", field, list).
+			"%s must include every key of the resource ticket's limits; missing: %s", field, list).
 			With("missingLimit", list).
 			WithAction("add the missing keys, or use one line of %s", KeyPercent)
 	}
 	return s, nil
 }
 
-// Left returns what limits leave beside usage.
+// Left returns limits minus usage.
 func Left(limits, usage Set) Set {
 	out := make(Set, len(limits))
 	for k, limit := range limits {
@@ -186,8 +186,7 @@ func Left(limits, usage Set) Set {
 	return out
 }
 
-// Unlimited returns what is used of those keys of a ticket's limits that a project's own
-// have not got.
+// Unlimited returns the usage of the keys that the ticket limits but the project does not.
 func Unlimited(ticketLimits, limits, usage Set) Set {
 	out := Set{}
 	for k, limit := range ticketLimits {

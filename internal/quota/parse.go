@@ -10,7 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// KeyLimit is the longest key, in characters.
+// KeyLimit is the maximum length of a key, in characters.
 const KeyLimit = 127
 
 var (
@@ -18,19 +18,19 @@ var (
 	valuePattern = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?$`)
 )
 
-// Set is amounts by key: limits, usage or a cost. A key that is absent costs
-// nothing, or has no limit.
+// Set holds amounts by key: limits, usage or a cost. A missing key means no limit, or no
+// cost.
 type Set map[string]Amount
 
-// Parse checks lines and returns them as a Set. field names the list in errors,
-// e.g. "limits". Errors are InvalidEntity and name the line, its key and the limit.
+// Parse validates lines and returns them as a Set. Errors are InvalidEntity and start with
+// field, e.g. "limits", and the index of the line.
 func Parse(field string, lines []model.QuotaLineItem) (Set, error) {
 	s := make(Set, len(lines))
 	for i, l := range lines {
 		where := fmt.Sprintf("%s[%d]", field, i)
 		if len(l.Key) == 0 || len(l.Key) > KeyLimit || !keyPattern.MatchString(l.Key) {
 			return nil, model.Errorf(model.CodeInvalidEntity,
-				"%s.key must be 1 to %d characters, start with a letter and have only letters, digits, dots, hyphens and underscores (was %s)",
+				"%s.key must be 1 to %d characters, start with a letter and contain only letters, digits, dots, hyphens and underscores (was %s)",
 				where, KeyLimit, strconv.Quote(clip(l.Key)))
 		}
 		a, refusal := Of(l.Value, l.Unit)
@@ -45,15 +45,15 @@ func Parse(field string, lines []model.QuotaLineItem) (Set, error) {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s (%s) must have a unit of %s (was %s)", where, l.Key, want, l.Unit)
 		}
 		if _, twice := s[l.Key]; twice {
-			return nil, model.Errorf(model.CodeInvalidEntity, "%s (%s) must not have a key for the second time", where, l.Key)
+			return nil, model.Errorf(model.CodeInvalidEntity, "%s (%s) repeats a key", where, l.Key)
 		}
 		s[l.Key] = a
 	}
 	return s, nil
 }
 
-// sortOf says whether a key Pleiad itself charges is in bytes or in COUNT. A limit
-// of the other sort could never be used, so it is refused where it is written.
+// sortOf reports whether a key that Pleiad charges is measured in bytes or in COUNT. A
+// limit of the other sort would never apply, so Parse refuses it.
 func sortOf(key string) (bytes, known bool) {
 	switch key {
 	case KeyMemory, model.FlavorEphemeralDisk + capacitySuffix, model.FlavorPersistentDisk + capacitySuffix:
@@ -69,9 +69,9 @@ func sortOf(key string) (bytes, known bool) {
 	return false, false
 }
 
-// ParseTriples reads the CLI's notation, Photon's: "vm.memory 4 GB, vm.cpu 2 COUNT".
-// Values are plain decimals; units may be written small. field names the text in errors,
-// e.g. "limits".
+// ParseTriples parses Photon's notation of the CLI: "vm.memory 4 GB, vm.cpu 2 COUNT".
+// Values are plain decimals, units may be lower case. Errors start with field, e.g.
+// "limits".
 func ParseTriples(field, text string) ([]model.QuotaLineItem, error) {
 	items := strings.Split(text, ",")
 	lines := make([]model.QuotaLineItem, 0, len(items))
@@ -84,7 +84,7 @@ func ParseTriples(field, text string) ([]model.QuotaLineItem, error) {
 		}
 		value, err := strconv.ParseFloat(words[1], 64)
 		if err != nil || !valuePattern.MatchString(words[1]) {
-			return nil, model.Errorf(model.CodeInvalidEntity, "%s[%d] (%s) must have a decimal number as its value (was %s)",
+			return nil, model.Errorf(model.CodeInvalidEntity, "%s[%d] (%s) must have a decimal number as value (was %s)",
 				field, i, clip(words[0]), strconv.Quote(clip(words[1])))
 		}
 		lines = append(lines, model.QuotaLineItem{Key: words[0], Value: value, Unit: model.Unit(strings.ToUpper(words[2]))})
@@ -105,8 +105,8 @@ func (s Set) Keys() []string {
 	return keys
 }
 
-// Lines returns the set as lines sorted by key, each in the unit it was given in.
-// The result is never nil, so that it is served as [].
+// Lines returns the set as lines sorted by key. The result is never nil, so that JSON shows
+// it as [].
 func (s Set) Lines() []model.QuotaLineItem {
 	lines := make([]model.QuotaLineItem, 0, len(s))
 	for _, k := range s.Keys() {

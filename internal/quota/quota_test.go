@@ -13,7 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// set reads the CLI's notation; "" is the empty set.
+// set parses the CLI's notation. "" is the empty set.
 func set(t testing.TB, text string) Set {
 	t.Helper()
 	if text == "" {
@@ -61,14 +61,13 @@ func TestAmountsAreExact(t *testing.T) {
 		{1e12, model.UnitCount, MaxCount * 1000, "1000000000000 COUNT"},
 	} {
 		a, refusal := Of(c.value, c.unit)
-		if refusal != "" || a.Units() != c.units || a.String() != c.text || a.Value() != c.value {
-			t.Errorf("Of(%v, %s) = %d units, %q, %v, refusal %q; want %d, %q", c.value, c.unit, a.Units(), a, a.Value(), refusal, c.units, c.text)
+		if refusal != "" || a.n != c.units || a.String() != c.text || a.Value() != c.value {
+			t.Errorf("Of(%v, %s) = %d units, %q, %v, refusal %q; want %d, %q", c.value, c.unit, a.n, a, a.Value(), refusal, c.units, c.text)
 		}
 	}
 }
 
-// Whatever amounts are added and taken away, writing them to JSON in any unit and
-// reading them back changes none.
+// Amounts in any unit survive being written to JSON and read back.
 func TestAmountsSurviveTheWire(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	units := []model.Unit{model.UnitGB, model.UnitMB, model.UnitKB, model.UnitB, model.UnitCount}
@@ -86,13 +85,13 @@ func TestAmountsSurviveTheWire(t *testing.T) {
 		}
 		s, err := Parse("test", back)
 		if err != nil || s["x"] != (Amount{n, unit}) {
-			t.Fatalf("%d units of %s came back as %v, %v (%s)", n, unit, s["x"], err, text)
+			t.Fatalf("%d units of %s were read back as %v, %v (%s)", n, unit, s["x"], err, text)
 		}
-		if h := s["x"].Humane(); h.n != n {
-			t.Fatalf("Humane changed %d into %d", n, h.n)
+		if h := s["x"].readable(); h.n != n {
+			t.Fatalf("readable changed %d to %d", n, h.n)
 		}
 		if again := set(t, s.String()); again["x"] != s["x"] {
-			t.Fatalf("%q came back as %v", s, again)
+			t.Fatalf("%q was parsed as %v", s, again)
 		}
 	}
 }
@@ -115,11 +114,11 @@ func TestParseRefuses(t *testing.T) {
 		"not a number":     {l("a", math.NaN(), "GB"), "must be a finite number"},
 		"infinite":         {l("a", math.Inf(1), "GB"), "must be a finite number"},
 		"over bytes":       {l("a", 8388608.001, "GB"), "limits[0] (a) must be at most 8388608 GB"},
-		"over bytes in B":  {l("a", math.MaxFloat64, "B"), "must be at most 9007199254740992 B"},
-		"over count":       {l("a", 1.1e12, "COUNT"), "must be at most 1000000000000 COUNT"},
-		"too fine":         {l("a", 0.0001, "COUNT"), "must be 0 or at least 0.001 COUNT"},
+		"over bytes in B":  {l("a", math.MaxFloat64, "B"), "must be at most 8388608 GB"},
+		"over count":       {l("a", 1.1e12, "COUNT"), "must be at most 1000000000000 (was 1.1e+12)"},
+		"too fine":         {l("a", 0.0001, "COUNT"), "must be 0 or at least 0.001 (was 0.0001)"},
 		"too fine bytes":   {l("a", 0.25, "B"), "must be 0 or at least 1 B"},
-		"twice":            {append(l("a", 1, "GB"), l("a", 1, "GB")...), "limits[1] (a) must not have a key for the second time"},
+		"twice":            {append(l("a", 1, "GB"), l("a", 1, "GB")...), "limits[1] (a) repeats a key"},
 		"memory in COUNT":  {l("vm.memory", 1, "COUNT"), "limits[0] (vm.memory) must have a unit of GB, MB, KB or B (was COUNT)"},
 		"percent in GB":    {l("subdivide.percent", 1, "GB"), "limits[0] (subdivide.percent) must have a unit of COUNT (was GB)"},
 		"cpu in GB":        {l("vm.cpu", 1, "GB"), "limits[0] (vm.cpu) must have a unit of COUNT (was GB)"},
@@ -143,7 +142,7 @@ func TestParseTriples(t *testing.T) {
 		"":                           "limits[0] must be a key, a value and a unit",
 		"vm.memory 4 GB,":            "limits[1] must be a key, a value and a unit",
 		"vm.memory 4GB":              `(was "vm.memory 4GB")`,
-		"vm.memory four GB":          `limits[0] (vm.memory) must have a decimal number as its value (was "four")`,
+		"vm.memory four GB":          `limits[0] (vm.memory) must have a decimal number as value (was "four")`,
 		"vm.memory 0x10 GB":          "decimal number",
 		"vm.memory -1 GB":            "decimal number",
 		"vm.memory NaN GB":           "decimal number",
@@ -170,41 +169,41 @@ func FuzzParseTriples(f *testing.F) {
 		}
 		s, err := Parse("limits", parsed)
 		if err != nil {
-			t.Fatalf("%q was accepted as text, refused as lines: %v", text, err)
+			t.Fatalf("ParseTriples accepted %q, but Parse refused the result: %v", text, err)
 		}
 		if again := set(t, s.String()); !cmp.Equal(s, again, cmp.AllowUnexported(Amount{})) {
-			t.Fatalf("%q became %q and then %q", text, s, again)
+			t.Fatalf("%q was parsed as %q, and that as %q", text, s, again)
 		}
 	})
 }
 
-func TestCheckNamesEverythingThatLacks(t *testing.T) {
+func TestCheckNamesEveryExceededLimit(t *testing.T) {
 	limits := set(t, "vm 10 COUNT, vm.cpu 4 COUNT, vm.memory 4 GB")
 	usage := set(t, "vm 1 COUNT, vm.cpu 3 COUNT, vm.memory 4 GB, vm.cost 7 COUNT")
 	err := Check(limits, usage, set(t, "vm 1 COUNT, vm.cpu 2 COUNT, vm.memory 1 MB, vm.cost 100 COUNT"))
 	want := &model.Error{
 		Code: model.CodeQuotaError,
-		Message: "the quota does not allow it: vm.cpu is short of 1 COUNT (limit 4 COUNT, usage 3 COUNT, request 2 COUNT); " +
-			"vm.memory is short of 1 MB (limit 4 GB, usage 4 GB, request 1 MB)",
+		Message: "quota exceeded: vm.cpu needs 5, limit is 4 (3 in use, 2 requested); " +
+			"vm.memory needs 4097 MB, limit is 4 GB (4 GB in use, 1 MB requested)",
 		Data:   map[string]string{"key": "vm.cpu", "keys": "vm.cpu,vm.memory", "limit": "4 COUNT", "usage": "3 COUNT", "newUsage": "5 COUNT"},
-		Action: "ask for less, delete what is not needed, or have the limit raised",
+		Action: "request less, delete unused objects, or raise the limit",
 	}
 	if d := cmp.Diff(want, model.AsError(err)); d != "" {
 		t.Error(d)
 	}
 	if err := Check(limits, usage, set(t, "vm.cpu 1 COUNT")); err != nil {
-		t.Errorf("exactly to the limit: %v", err)
+		t.Errorf("request up to the limit: got %v, want no error", err)
 	}
 	if err := Check(set(t, "vm.cpu 1 COUNT"), set(t, "vm.cpu 2 COUNT"), set(t, "vm.cpu 0 COUNT, vm 1 COUNT")); err != nil {
-		t.Errorf("a limit below usage must not refuse what costs nothing of that key: %v", err)
+		t.Errorf("usage above the limit, request without that key: got %v, want no error", err)
 	}
 	err = Check(set(t, "x 4 COUNT"), Set{}, set(t, "x 1 GB"))
 	if code(err) != model.CodeInvalidEntity {
-		t.Errorf("bytes against a limit in COUNT: %v", err)
+		t.Errorf("bytes with a limit in COUNT: got %v, want InvalidEntity", err)
 	}
 	err = Check(Set{}, set(t, "x 8388608 GB"), set(t, "x 1 B"))
-	if code(err) != model.CodeInvalidEntity || !strings.Contains(err.Error(), "8388608 GB in all") {
-		t.Errorf("usage beyond what can be counted: %v", err)
+	if code(err) != model.CodeInvalidEntity || !strings.Contains(err.Error(), "8388608 GB in total") {
+		t.Errorf("usage above the maximum: got %v, want InvalidEntity", err)
 	}
 }
 
@@ -224,8 +223,8 @@ func TestUsageIsInTheUnitOfItsLimit(t *testing.T) {
 	}
 }
 
-// A ledger, stored as lines after every change, is never over its limits, and
-// is back at zero once everything is returned.
+// A ledger that is stored after every change never exceeds its limits, and is zero again
+// once everything has been returned.
 func TestLedgerBalances(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	limits := set(t, "vm 40 COUNT, vm.cpu 99.9 COUNT, vm.memory 77.7 GB")
@@ -258,7 +257,7 @@ func TestLedgerBalances(t *testing.T) {
 		usage = again
 		for k, l := range limits {
 			if usage[k].n > l.n {
-				t.Fatalf("%s: %s of %s", k, usage[k], l)
+				t.Fatalf("usage of %s is %s, over the limit of %s", k, usage[k], l)
 			}
 		}
 	}
@@ -269,7 +268,7 @@ func TestLedgerBalances(t *testing.T) {
 		}
 	}
 	if !cmp.Equal(usage, limits.Zero(), cmp.AllowUnexported(Amount{})) || refused == 0 {
-		t.Fatalf("left over: %v; refused %d", usage, refused)
+		t.Fatalf("after returning everything usage is %v, want zero; %d requests were refused, want some", usage, refused)
 	}
 }
 
@@ -277,29 +276,20 @@ func TestArithmetic(t *testing.T) {
 	a, b := set(t, "x 1.5 GB, y 2 COUNT"), set(t, "x 512 MB, z 1 COUNT")
 	sum, err := a.Add(b)
 	if err != nil || sum.String() != "x 2 GB, y 2 COUNT, z 1 COUNT" || a.String() != "x 1.5 GB, y 2 COUNT" {
-		t.Errorf("sum %v, %v; a is now %v", sum, err, a)
+		t.Errorf("got sum %v, %v; a became %v", sum, err, a)
 	}
 	rest, err := sum.Sub(b)
 	if err != nil || rest.String() != "x 1.5 GB, y 2 COUNT, z 0 COUNT" {
-		t.Errorf("rest %v, %v", rest, err)
+		t.Errorf("got difference %v, %v", rest, err)
 	}
-	if _, err := a.Sub(sum); code(err) != model.CodeInvalidEntity || !strings.Contains(err.Error(), "x cannot be lowered by 2 GB: it is only 1.5 GB") {
-		t.Errorf("below zero: %v", err)
+	if _, err := a.Sub(sum); code(err) != model.CodeInvalidEntity || !strings.Contains(err.Error(), "x cannot be reduced by 2 GB: it is only 1.5 GB") {
+		t.Errorf("negative result: got %v, want InvalidEntity", err)
 	}
 	if _, err := a.Add(set(t, "y 1 B")); code(err) != model.CodeInvalidEntity {
-		t.Errorf("bytes and COUNT: %v", err)
+		t.Errorf("bytes and COUNT: got %v, want InvalidEntity", err)
 	}
 	if _, err := a.Sub(set(t, "y 1 B")); code(err) != model.CodeInvalidEntity {
-		t.Errorf("bytes and COUNT: %v", err)
-	}
-	three, err := a.Scale(3)
-	if err != nil || three.String() != "x 4.5 GB, y 6 COUNT" {
-		t.Errorf("three %v, %v", three, err)
-	}
-	for _, n := range []int{-1, math.MaxInt} {
-		if _, err := a.Scale(n); code(err) != model.CodeInvalidEntity {
-			t.Errorf("Scale(%d): %v", n, err)
-		}
+		t.Errorf("bytes and COUNT: got %v, want InvalidEntity", err)
 	}
 }
 
@@ -312,8 +302,8 @@ func TestSubdivide(t *testing.T) {
 	}{
 		"percent":          {"subdivide.percent 33.3 COUNT", "vm 3.33 COUNT, vm.memory 357556027 B", "", ""},
 		"whole":            {"subdivide.percent 100 COUNT", "vm 10 COUNT, vm.memory 1073741824 B", "", ""},
-		"nothing":          {"subdivide.percent 0 COUNT", "", model.CodeInvalidEntity, "more than 0 and at most 100"},
-		"over":             {"subdivide.percent 100.001 COUNT", "", model.CodeInvalidEntity, "more than 0 and at most 100"},
+		"zero":             {"subdivide.percent 0 COUNT", "", model.CodeInvalidEntity, "greater than 0 and at most 100"},
+		"over 100":         {"subdivide.percent 100.001 COUNT", "", model.CodeInvalidEntity, "greater than 0 and at most 100"},
 		"both":             {"subdivide.percent 10 COUNT, vm 1 COUNT", "", model.CodeInvalidEntity, "not both"},
 		"superset":         {"vm 1 COUNT, vm.memory 1 KB, x 1 COUNT", "vm 1 COUNT, vm.memory 1024 B, x 1 COUNT", "", ""},
 		"one key missing":  {"vm 1 COUNT, x 1 COUNT", "", model.CodeInvalidTicketSubdivide, "missing: vm.memory"},
@@ -333,11 +323,11 @@ func TestSubdivide(t *testing.T) {
 	}
 	_, err := Subdivide("limits", ticket, lines(t, "vm 1 COUNT"))
 	if model.AsError(err).Data["missingLimit"] != "vm.memory" {
-		t.Errorf("data: %v", err)
+		t.Errorf("got %v, want data missingLimit=vm.memory", err)
 	}
 }
 
-// Parts by percent never add up to more than the whole.
+// Percentages that add up to 100 never add up to more than the whole.
 func TestPercentRoundsDown(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for range 10_000 {
@@ -366,14 +356,14 @@ func TestValidateFlavor(t *testing.T) {
 		{"vm", "vm.memory 1 GB, vm.cpu 0 COUNT", model.CodeInvalidFlavorSpec, "vm.cpu"},
 		{"vm", "vm.memory 1 GB, vm.cpu 1 COUNT, subdivide.percent 1 COUNT", model.CodeInvalidFlavorSpec, "subdivide.percent"},
 		{"ephemeral-disk", "ephemeral-disk.cost 1 COUNT", "", ""},
-		{"ephemeral-disk", "ephemeral-disk.capacity 1 GB", model.CodeInvalidFlavorSpec, "must not have ephemeral-disk.capacity"},
-		{"persistent-disk", "persistent-disk.capacity 1 GB", model.CodeInvalidFlavorSpec, "must not have persistent-disk.capacity"},
+		{"ephemeral-disk", "ephemeral-disk.capacity 1 GB", model.CodeInvalidFlavorSpec, "must not include ephemeral-disk.capacity"},
+		{"persistent-disk", "persistent-disk.capacity 1 GB", model.CodeInvalidFlavorSpec, "must not include persistent-disk.capacity"},
 		{"persistent-disk", "storage.NFS 1 COUNT", "", ""},
 		{"gpu", "vm.cpu 1 COUNT", model.CodeInvalidEntity, `kind must be vm, ephemeral-disk or persistent-disk (was "gpu")`},
 	} {
 		err := ValidateFlavor(c.kind, lines(t, c.cost))
 		if c.code == "" && err != nil || c.code != "" && (code(err) != c.code || !strings.Contains(err.Error(), c.says)) {
-			t.Errorf("%s %q: %v; want %s %q", c.kind, c.cost, err, c.code, c.says)
+			t.Errorf("%s %q: got %v, want %s with %q", c.kind, c.cost, err, c.code, c.says)
 		}
 	}
 }
@@ -383,7 +373,7 @@ func TestCosts(t *testing.T) {
 	if err != nil || vm.String() != "vm 1 COUNT, vm.count 1 COUNT, vm.cpu 0.5 COUNT, vm.flavor.small 1 COUNT, vm.memory 2.5 GB" {
 		t.Errorf("%v, %v", vm, err)
 	}
-	// Photon's own flavors name these keys; they must not be charged twice.
+	// Photon's flavors include these keys. They must not be charged twice.
 	own, err := VMCost("small", lines(t, "vm 2 COUNT, vm.flavor.small 1 COUNT, vm.cpu 1 COUNT, vm.memory 1 GB"))
 	if err != nil || own.String() != "vm 2 COUNT, vm.count 1 COUNT, vm.cpu 1 COUNT, vm.flavor.small 1 COUNT, vm.memory 1 GB" {
 		t.Errorf("%v, %v", own, err)
@@ -393,7 +383,7 @@ func TestCosts(t *testing.T) {
 		t.Errorf("%v, %v", disk, err)
 	}
 	if _, err := DiskCost(model.FlavorEphemeralDisk, "core", nil, -1); code(err) != model.CodeInvalidEntity {
-		t.Errorf("negative size: %v", err)
+		t.Errorf("negative size: got %v, want InvalidEntity", err)
 	}
 	all, err := vm.Add(disk)
 	if err != nil {
@@ -411,13 +401,13 @@ func TestRelimit(t *testing.T) {
 		code         model.Code
 		says         string
 	}{
-		"more":              {"vm 9 COUNT, vm.memory 4096 MB, x 2 COUNT", "vm 4 COUNT, vm.memory 2048 MB, x 1 COUNT", "", ""},
-		"no less than used": {"vm 4 COUNT, vm.memory 2 GB, x 1 COUNT", "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT", "", ""},
-		"a key less":        {"vm 4 COUNT", "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT", "", ""},
-		"a key more":        {"vm 4 COUNT, z 1 COUNT", "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT, z 0 COUNT", "", ""},
-		"less than used": {"vm 3 COUNT, vm.memory 1 GB, x 1 COUNT", "", model.CodeQuotaError,
-			"limits: vm cannot be 3 COUNT: 4 COUNT are in use; vm.memory cannot be 1 GB: 2 GB are in use"},
-		"another sort": {"x 1 GB", "", model.CodeInvalidEntity, "do not measure the same"},
+		"higher limits":         {"vm 9 COUNT, vm.memory 4096 MB, x 2 COUNT", "vm 4 COUNT, vm.memory 2048 MB, x 1 COUNT", "", ""},
+		"limits equal to usage": {"vm 4 COUNT, vm.memory 2 GB, x 1 COUNT", "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT", "", ""},
+		"a key removed":         {"vm 4 COUNT", "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT", "", ""},
+		"a key added":           {"vm 4 COUNT, z 1 COUNT", "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT, z 0 COUNT", "", ""},
+		"limits below usage": {"vm 3 COUNT, vm.memory 1 GB, x 1 COUNT", "", model.CodeQuotaError,
+			"limits: vm cannot be 3: 4 in use; vm.memory cannot be 1 GB: 2 GB in use"},
+		"incompatible unit": {"x 1 GB", "", model.CodeInvalidEntity, "cannot be combined"},
 	} {
 		got, err := Relimit("limits", set(t, c.limits), usage)
 		if c.code == "" {
@@ -434,9 +424,9 @@ func TestLeftAndUnlimited(t *testing.T) {
 	limits := set(t, "vm 4 COUNT, vm.memory 2 GB, x 1 COUNT")
 	usage := set(t, "vm 1 COUNT, vm.memory 512 MB, y 7 COUNT")
 	if got, want := Left(limits, usage), "vm 3 COUNT, vm.memory 1.5 GB, x 1 COUNT"; got.String() != set(t, want).String() {
-		t.Errorf("%s is left, want %s", got, want)
+		t.Errorf("Left = %s, want %s", got, want)
 	}
 	if got, want := Unlimited(limits, set(t, "vm 1 COUNT"), usage), "vm.memory 512 MB, x 0 COUNT"; got.String() != set(t, want).String() {
-		t.Errorf("%s is used without a limit, want %s", got, want)
+		t.Errorf("Unlimited = %s, want %s", got, want)
 	}
 }

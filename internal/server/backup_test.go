@@ -15,17 +15,17 @@ import (
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 
-// TestBackupAndRestore backs a running server up over its API, and restores it
-// to another data directory and to an etcd of three members: the same CA, the
-// same tokens, the same objects, and what is done from then on is kept.
+// TestBackupAndRestore downloads a backup of a running server. It restores the backup to an
+// embedded store and to an external etcd. The restored servers must have the same CA, tokens
+// and objects, and must keep new changes.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	first := start(t, Options{Version: "v1.2.3"})
 	c := first.client(t)
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Fatal(err)
 	}
-	body, err := c.Backup(t.Context())
+	body, err := c.System.Backup(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,13 +35,13 @@ func TestBackupAndRestore(t *testing.T) {
 	if err = errors.Join(err, os.WriteFile(file, content, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	// What comes after is not in it.
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "later"}); err != nil {
+	// Later changes must not appear in the backup.
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "later"}); err != nil {
 		t.Fatal(err)
 	}
-	keys, err := c.SealKeys(t.Context())
+	keys, err := c.System.SealKeys(t.Context())
 	if err != nil || keys.InUse != keys.Wanted || len(keys.Keys) != 1 || keys.Keys[0].Values < 4 || !keys.Keys[0].InFile {
-		t.Errorf("sealing keys %+v, %v", keys, err)
+		t.Errorf("got sealing keys %+v, %v; want one key", keys, err)
 	}
 	if err := first.stop(); err != nil {
 		t.Fatal(err)
@@ -57,42 +57,42 @@ func TestBackupAndRestore(t *testing.T) {
 			o.UnsafeNoFsync, o.Logger = true, quiet
 			checked, err := CheckBackup(o, file)
 			if err != nil || checked.Version != "v1.2.3" || checked.Objects["tenants"] != 1 {
-				t.Fatalf("checked: %+v, %v", checked, err)
+				t.Fatalf("CheckBackup: got %+v, %v; want version v1.2.3 and one tenant", checked, err)
 			}
 			wrong := o
 			wrong.SealKey = filepath.Join(t.TempDir(), "absent")
 			if _, err := Restore(t.Context(), wrong, file); !errors.Is(err, store.ErrKeyMissing) {
-				t.Errorf("without the key: %v", err)
+				t.Errorf("restore without the key: got %v, want ErrKeyMissing", err)
 			}
 			restored, err := Restore(t.Context(), o, file)
 			if err != nil || restored.SHA256 != checked.SHA256 {
-				t.Fatalf("restored: %+v, %v", restored, err)
+				t.Fatalf("Restore: got %+v, %v; want the checksum of CheckBackup", restored, err)
 			}
 			if _, err := Restore(t.Context(), o, file); !errors.Is(err, store.ErrNotEmpty) {
-				t.Errorf("restored twice: %v", err)
+				t.Errorf("second restore: got %v, want ErrNotEmpty", err)
 			}
 			second := start(t, o)
 			if second.fingerprint != first.fingerprint {
-				t.Error("another CA")
+				t.Error("the restored server has another CA")
 			}
 			if err := copyFile(filepath.Join(second.dir, "admin.token"), filepath.Join(first.dir, "admin.token")); err != nil {
 				t.Fatal(err)
 			}
-			c := second.client(t) // with the token of before
-			tenants, err := c.Tenants(t.Context())
+			c := second.client(t) // uses the token from before the restore
+			tenants, err := c.Tenants.List(t.Context())
 			if err != nil || len(tenants) != 1 || tenants[0].Name != "acme" {
-				t.Errorf("tenants %+v, %v", tenants, err)
+				t.Errorf("got tenants %+v, %v; want acme", tenants, err)
 			}
-			if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"}); !errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
+			if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); !errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
 				t.Errorf("a name that is taken: %v", err)
 			}
-			if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "later"}); err != nil {
+			if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "later"}); err != nil {
 				t.Error(err)
 			}
 			if err := second.stop(); err != nil {
 				t.Fatal(err)
 			}
-			if tenants, err := start(t, o).client(t).Tenants(t.Context()); err != nil || len(tenants) != 2 {
+			if tenants, err := start(t, o).client(t).Tenants.List(t.Context()); err != nil || len(tenants) != 2 {
 				t.Errorf("after a restart: %+v, %v", tenants, err)
 			}
 		})
@@ -102,7 +102,7 @@ func TestBackupAndRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Restore(t.Context(), Options{DataDir: t.TempDir(), SealKey: key, Logger: quiet}, bad); !errors.Is(err, backup.ErrDamaged) {
-		t.Errorf("a file that was cut: %v", err)
+		t.Errorf("truncated backup: got %v, want ErrDamaged", err)
 	}
 }
 

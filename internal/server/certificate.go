@@ -13,9 +13,9 @@ import (
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-// servingCertificate is this replica's certificate: made anew at each start, so
-// that it has the machine's present addresses, and again whenever two thirds of
-// its life are over. It is safe for concurrent use.
+// servingCertificate holds the certificate of the HTTPS listener. Each start issues a new
+// one with the current addresses of the machine. It is renewed after two thirds of its
+// lifetime. servingCertificate is safe for concurrent use.
 type servingCertificate struct {
 	identity *identity
 	names    func() ([]string, error)
@@ -23,29 +23,29 @@ type servingCertificate struct {
 
 	mu      sync.Mutex
 	current *tls.Certificate
-	renew   time.Time // when the current one is to be replaced
+	renewAt time.Time
 }
 
-// newServingCertificate makes the first certificate.
+// newServingCertificate issues the first certificate.
 func newServingCertificate(i *identity, names func() ([]string, error), log *slog.Logger) (*servingCertificate, error) {
 	s := &servingCertificate{identity: i, names: names, log: log}
 	return s, s.issue(i.clock())
 }
 
-// get returns the certificate to show now. When it cannot be replaced in time,
-// the old one serves on: a third of its life is left to mend that.
+// get returns the certificate for a connection, and renews it if necessary. If that fails,
+// it returns the old certificate, which is still valid for a third of its lifetime.
 func (s *servingCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now := s.identity.clock(); !now.Before(s.renew) {
+	if now := s.identity.clock(); !now.Before(s.renewAt) {
 		if err := s.issue(now); err != nil {
-			s.log.Error("the serving certificate is not renewed", "ends", s.current.Leaf.NotAfter, "error", err)
+			s.log.Error("cannot renew the certificate of the HTTPS listener", "expires", s.current.Leaf.NotAfter, "error", err)
 		}
 	}
 	return s.current, nil
 }
 
-// issue replaces the certificate; s.mu is held, or s not shared yet.
+// issue replaces the certificate. The caller must hold s.mu, unless s is not shared yet.
 func (s *servingCertificate) issue(now time.Time) error {
 	names, err := s.names()
 	if err != nil {
@@ -63,18 +63,19 @@ func (s *servingCertificate) issue(now time.Time) error {
 	}
 	pair, err := s.identity.ca.Issue(leaf, now, rand.Reader)
 	if err != nil {
-		return fmt.Errorf("serving certificate: %w", err)
+		return fmt.Errorf("certificate of the HTTPS listener: %w", err)
 	}
-	// The CA goes with it: who pins its fingerprint must see it.
+	// Clients that pin the fingerprint of the CA need the CA in the chain.
 	cert, err := tls.X509KeyPair(slices.Concat(pair.Certificate, s.identity.ca.Certificate()), pair.Key)
 	if err != nil {
-		return fmt.Errorf("serving certificate: %w", err)
+		return fmt.Errorf("certificate of the HTTPS listener: %w", err)
 	}
-	s.current, s.renew = &cert, now.Add(cert.Leaf.NotAfter.Sub(now)*2/3)
+	s.current, s.renewAt = &cert, now.Add(cert.Leaf.NotAfter.Sub(now)*2/3)
 	return nil
 }
 
-// tlsConfig serves with that certificate, and knows nodes by the CA's.
+// tlsConfig returns the configuration of the HTTPS listener. It verifies client
+// certificates of nodes and replicas.
 func (s *servingCertificate) tlsConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:     tls.VersionTLS12,

@@ -12,49 +12,49 @@ import (
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-// TestServingCertificate: it is replaced after two thirds of its life, and
-// serves on when it cannot be.
+// The certificate is renewed after two thirds of its lifetime. If that fails, the old one
+// stays in use.
 func TestServingCertificate(t *testing.T) {
 	now := wholeSeconds()
 	id := installation(t, &now)
-	names, fails := []string{"one.example", "127.0.0.1", "127.0.0.1"}, error(nil)
-	s, err := newServingCertificate(id, func() ([]string, error) { return names, fails }, slog.New(slog.DiscardHandler))
+	names, failure := []string{"one.example", "127.0.0.1", "127.0.0.1"}, error(nil)
+	s, err := newServingCertificate(id, func() ([]string, error) { return names, failure }, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	config := s.tlsConfig()
-	shown := func() *tls.Certificate {
+	current := func() *tls.Certificate {
 		t.Helper()
 		c, err := config.GetCertificate(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !now.Before(c.Leaf.NotAfter) {
-			t.Fatalf("at %s a certificate is shown that ended at %s", now, c.Leaf.NotAfter)
+			t.Fatalf("at %s: got a certificate that expired at %s", now, c.Leaf.NotAfter)
 		}
 		return c
 	}
-	first := shown()
+	first := current()
 	if len(first.Certificate) != 2 || !slices.Equal(first.Leaf.DNSNames, []string{"one.example"}) || fmt.Sprint(first.Leaf.IPAddresses) != "[127.0.0.1]" {
-		t.Errorf("%d certificates, for %v and %v", len(first.Certificate), first.Leaf.DNSNames, first.Leaf.IPAddresses)
+		t.Errorf("got %d certificates for %v and %v, want 2 for one.example and 127.0.0.1", len(first.Certificate), first.Leaf.DNSNames, first.Leaf.IPAddresses)
 	}
-	begun := now
-	now = begun.Add(pki.LeafValidity*2/3 - time.Second)
-	if shown() != first {
-		t.Error("replaced before two thirds of its life")
+	issued := now
+	now = issued.Add(pki.LeafValidity*2/3 - time.Second)
+	if current() != first {
+		t.Error("the certificate was renewed before two thirds of its lifetime")
 	}
-	now, fails = begun.Add(pki.LeafValidity*2/3), errors.New("no addresses")
-	if shown() != first {
-		t.Error("another one, though none could be made")
+	now, failure = issued.Add(pki.LeafValidity*2/3), errors.New("no addresses")
+	if current() != first {
+		t.Error("got another certificate although the renewal failed")
 	}
-	names, fails = []string{"two.example"}, nil
-	second := shown()
+	names, failure = []string{"two.example"}, nil
+	second := current()
 	if second == first || !slices.Equal(second.Leaf.DNSNames, names) {
-		t.Errorf("not replaced after two thirds of its life: for %v", second.Leaf.DNSNames)
+		t.Errorf("got a certificate for %v, want a renewed one for two.example", second.Leaf.DNSNames)
 	}
-	if shown() != second {
-		t.Error("replaced again at once")
+	if current() != second {
+		t.Error("the certificate was renewed twice")
 	}
-	now = begun.Add(pki.LeafValidity * 5)
-	shown() // nobody came for years
+	now = issued.Add(pki.LeafValidity * 5)
+	current() // no connection for years
 }

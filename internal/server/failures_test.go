@@ -21,22 +21,22 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
-// patience is how long a test waits for what must come.
-const patience = 30 * time.Second
+// maxWait is how long a test waits for an expected event.
+const maxWait = 30 * time.Second
 
-// eventually looks again until ok says yes; what it waits for tells nobody.
+// eventually polls until ok returns true. It is for conditions without an event.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(patience); !ok(); <-tick.C {
+	for end := time.Now().Add(maxWait); !ok(); <-tick.C {
 		if time.Now().After(end) {
-			t.Fatalf("%s: not within %s", what, patience)
+			t.Fatalf("timed out after %[2]s waiting for %[1]s", what, maxWait)
 		}
 	}
 }
 
-// imageFiles lists what the server has of images on its disk.
+// imageFiles lists the directory of image files.
 func (r *running) imageFiles(t *testing.T) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(filepath.Join(r.dir, "images"))
@@ -49,9 +49,9 @@ func (r *running) imageFiles(t *testing.T) (names []string) {
 	return names
 }
 
-// halfUpload begins an upload on a connection of its own and returns that once
-// the server has stored a part of it.
-func (r *running) halfUpload(t *testing.T) *tls.Conn {
+// startUpload sends the first half of an image. It returns the connection when the server
+// has stored a part of the file.
+func (r *running) startUpload(t *testing.T) *tls.Conn {
 	t.Helper()
 	token, err := os.ReadFile(filepath.Join(r.dir, "admin.token"))
 	if err != nil {
@@ -70,7 +70,7 @@ func (r *running) halfUpload(t *testing.T) *tls.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a part of the upload on the disk", func() bool {
+	eventually(t, "a part of the upload on disk", func() bool {
 		var size int64
 		_ = filepath.WalkDir(filepath.Join(r.dir, "images"), func(_ string, e fs.DirEntry, err error) error {
 			if err == nil && e.Type().IsRegular() {
@@ -85,26 +85,26 @@ func (r *running) halfUpload(t *testing.T) *tls.Conn {
 	return conn
 }
 
-func TestUploadCutOff(t *testing.T) {
+func TestInterruptedUpload(t *testing.T) {
 	r := start(t, Options{})
-	if err := r.halfUpload(t).NetConn().Close(); err != nil {
+	if err := r.startUpload(t).NetConn().Close(); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "nothing left of the upload", func() bool { return len(r.imageFiles(t)) == 0 })
-	if images, err := r.client(t).Images(t.Context()); err != nil || len(images) != 0 {
+	if images, err := r.client(t).Images.List(t.Context()); err != nil || len(images) != 0 {
 		t.Errorf("images are recorded: %v, %v", images, err)
 	}
-	if _, err := r.client(t).CreateImage(t.Context(), "node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 4<<20)))); err != nil {
+	if _, err := r.client(t).Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 4<<20)))); err != nil {
 		t.Errorf("the next upload: %v", err)
 	}
 }
 
-// TestImagesWithoutARecord: a server that crashed between storing an image's
-// files and recording it deletes them when it starts again, and no others.
-func TestImagesWithoutARecord(t *testing.T) {
+// A server can crash after it stored an image file and before it created the record. The
+// next start deletes only that file.
+func TestStartDeletesUnrecordedImages(t *testing.T) {
 	dir := t.TempDir()
 	r := start(t, Options{DataDir: dir})
-	if _, err := r.client(t).CreateImage(t.Context(), "node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 1000)))); err != nil {
+	if _, err := r.client(t).Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 1000)))); err != nil {
 		t.Fatal(err)
 	}
 	recorded := r.imageFiles(t)
@@ -116,18 +116,18 @@ func TestImagesWithoutARecord(t *testing.T) {
 	}
 	r = start(t, Options{DataDir: dir})
 	if left := r.imageFiles(t); len(left) != 1 || left[0] != recorded[0] {
-		t.Errorf("after the start there are %v, want %v", left, recorded)
+		t.Errorf("got image files %v, want %v", left, recorded)
 	}
 }
 
-// TestDiskFull: a server whose disk is full says so, and works again when there is space.
+// If the disk is full, changes fail with StorageFull. They work again when there is space.
 func TestDiskFull(t *testing.T) {
 	dir := t.TempDir()
 	resize := func(flags uintptr, size string) error {
 		return syscall.Mount("tmpfs", dir, "tmpfs", flags, "size="+size)
 	}
 	if err := resize(0, "1g"); errors.Is(err, syscall.EPERM) {
-		t.Skip("needs the right to mount a small disk")
+		t.Skip("needs permission to mount a tmpfs")
 	} else if err != nil {
 		t.Fatal(err)
 	}
@@ -139,76 +139,76 @@ func TestDiskFull(t *testing.T) {
 	r := start(t, Options{DataDir: dir})
 	c := r.client(t)
 	image := archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 1<<20))
-	// Less than the store must keep free.
+	// This is less than the free space that the store requires.
 	if err := resize(syscall.MS_REMOUNT, "256m"); err != nil {
 		t.Fatal(err)
 	}
 	full := model.ErrorOf(model.CodeStorageFull)
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"}); !errors.Is(err, full) {
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); !errors.Is(err, full) {
 		t.Errorf("a tenant: %v", err)
 	}
-	if _, err := c.CreateImage(t.Context(), "node", "ON_DEMAND", bytes.NewReader(image)); !errors.Is(err, full) {
+	if _, err := c.Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(image)); !errors.Is(err, full) {
 		t.Errorf("an image: %v", err)
 	}
 	if left := r.imageFiles(t); len(left) != 0 {
-		t.Errorf("left of the image: %v", left)
+		t.Errorf("got image files %v, want none", left)
 	}
-	if tenants, err := c.Tenants(t.Context()); err != nil || len(tenants) != 0 {
+	if tenants, err := c.Tenants.List(t.Context()); err != nil || len(tenants) != 0 {
 		t.Errorf("reading: %v, %v", tenants, err)
 	}
 	if err := resize(syscall.MS_REMOUNT, "1g"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Errorf("a tenant, with space: %v", err)
 	}
-	if _, err := c.CreateImage(t.Context(), "node", "ON_DEMAND", bytes.NewReader(image)); err != nil {
+	if _, err := c.Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(image)); err != nil {
 		t.Errorf("an image, with space: %v", err)
 	}
 }
 
-// TestStop: a server that is stopped ends what follows a task at once and an
-// upload when its time is over, and leaves nothing of that.
+// A server that stops ends event streams immediately, and cancels an upload after
+// DrainTimeout. It deletes the partial upload.
 func TestStop(t *testing.T) {
 	const drain = time.Second
 	fleet := sim.New()
 	t.Cleanup(fleet.Close)
 	fleet.AddHost("slow", sim.DefaultFacts(4, 8<<30, 1<<40))
 	fleet.Hook = func(ctx context.Context, _ sim.Call, _ sim.Moment) error {
-		<-ctx.Done() // the host answers nothing, so that its task goes on
+		<-ctx.Done() // the host does not answer, so the task keeps running
 		return ctx.Err()
 	}
 	r := startWith(t, fleet, Options{DrainTimeout: drain})
 	c := r.client(t)
-	task, err := c.CreateHost(t.Context(), "default", model.HostCreateSpec{Address: "slow", Driver: "sim", UsageTags: []string{"CLOUD"}})
+	task, err := c.Hosts.Create(t.Context(), "default", model.HostCreateSpec{Address: "slow", Driver: "sim", UsageTags: []string{"CLOUD"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	events := r.events(t, task.ID)
-	r.halfUpload(t)
+	r.startUpload(t)
 
-	began := time.Now()
+	start := time.Now()
 	followed := make(chan time.Duration, 1)
 	go func() {
 		_, _ = io.Copy(io.Discard, events)
-		followed <- time.Since(began)
+		followed <- time.Since(start)
 	}()
 	if err := r.stop(); err != nil {
-		t.Errorf("the server ended with %v", err)
+		t.Errorf("the server stopped with %v", err)
 	}
-	took := time.Since(began)
+	took := time.Since(start)
 	if took < drain || took > drain+5*time.Second {
-		t.Errorf("the server stopped after %s; an upload has %s", took, drain)
+		t.Errorf("the server stopped after %s, want %s", took, drain)
 	}
 	if end := <-followed; end >= drain {
-		t.Errorf("the events ended after %s, not at once", end)
+		t.Errorf("the event stream ended after %s, want immediately", end)
 	}
 	if left := r.imageFiles(t); len(left) != 0 {
-		t.Errorf("left of the upload: %v", left)
+		t.Errorf("got image files %v, want none", left)
 	}
 }
 
-// events follows a task, and returns its stream once that has begun.
+// events follows a task. It returns the stream when it has started.
 func (r *running) events(t *testing.T, taskID string) io.Reader {
 	t.Helper()
 	token, err := os.ReadFile(filepath.Join(r.dir, "admin.token"))
@@ -228,7 +228,7 @@ func (r *running) events(t *testing.T, taskID string) io.Reader {
 	}
 	t.Cleanup(func() { response.Body.Close() })
 	if _, err := io.ReadFull(response.Body, make([]byte, len(": following"))); err != nil || response.StatusCode != http.StatusOK {
-		t.Fatalf("following the task: %s, %v", response.Status, err)
+		t.Fatalf("follow the task: got %s, %v; want 200", response.Status, err)
 	}
 	return response.Body
 }

@@ -11,32 +11,29 @@ import (
 )
 
 const (
-	// healthTimeout bounds one look at the store.
+	// healthTimeout is the maximum duration of a check.
 	healthTimeout = 2 * time.Second
-	// healthLasts is how long an answer is good: anybody may ask, as often as they like.
-	healthLasts = time.Second
+	// healthCached is how long a result is reused, since anyone can send any number of requests.
+	healthCached = time.Second
 )
 
-// Codes that only /healthz answers.
-const (
-	codeStopping model.Code = "Stopping" // the server stops
-)
+// codeStopping is the code of /healthz while the server stops.
+const codeStopping model.Code = "Stopping"
 
-// health tells whether this server can do its work, which it can as long as its
-// store answers. It is safe for concurrent use: those who ask while the store is
-// being asked wait for that answer.
+// health checks whether the store answers. It is safe for concurrent use. Concurrent
+// callers share one check.
 type health struct {
-	life  context.Context // the server's
+	life  context.Context // cancelled when the server stops
 	probe func(context.Context) error
 	clock func() time.Time
 
-	mu    sync.Mutex
-	asked time.Time
-	err   error
+	mu      sync.Mutex
+	checked time.Time // when err was set
+	err     error
 }
 
-// probeStore is a read that etcd's members must agree on: it writes nothing,
-// and fails where writes would for lack of an answer.
+// probeStore returns a function that commits an empty transaction. Like a write, it fails
+// if etcd has no quorum.
 func probeStore(st *store.Store) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_, err := st.Update(ctx, "", func(*store.Tx) error { return nil })
@@ -44,23 +41,23 @@ func probeStore(st *store.Store) func(context.Context) error {
 	}
 }
 
-// check returns nil or a *model.Error that wraps the cause. The answer is for
-// all who ask, so it does not depend on the patience of the one whose ctx this is.
+// check returns nil or a *model.Error with the cause. It ignores the context of the
+// request, because other requests get the same result.
 func (h *health) check(context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.life.Err() != nil {
 		return model.Errorf(codeStopping, "the server is stopping")
 	}
-	if now := h.clock(); h.asked.IsZero() || now.Sub(h.asked) >= healthLasts {
+	if now := h.clock(); h.checked.IsZero() || now.Sub(h.checked) >= healthCached {
 		ctx, cancel := context.WithTimeout(h.life, healthTimeout)
 		defer cancel()
 		h.err = h.probe(ctx)
-		h.asked = h.clock()
+		h.checked = h.clock()
 	}
-	var known *model.Error // e.g. that the store's disk is full
+	var known *model.Error // e.g. the disk of the store is full
 	if h.err == nil || errors.As(h.err, &known) {
 		return h.err
 	}
-	return errors.Join(model.Errorf(model.CodeStoreUnavailable, "the store does not answer"), h.err)
+	return errors.Join(model.Errorf(model.CodeStoreUnavailable, "the store does not respond"), h.err)
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,24 +15,27 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// identityID is the id of the secret that holds the installation's keys.
+// identityID is the id of the secret with the keys of the installation.
 const identityID = "installation"
 
 const (
 	adminTokenTTL   = 365 * 24 * time.Hour
 	defaultTokenTTL = 24 * time.Hour
-	// adminSubject is the one user there is until users are objects.
+	// adminSubject is the name of the administrator.
 	adminSubject = "admin"
 )
 
-// identity is the installation's keys, made at the first start and kept in the
-// store, so that all replicas have the same.
+// identity holds the keys of the installation. They are in the store, so that all replicas
+// have the same.
 type identity struct {
 	id     string
 	ca     *pki.Authority
@@ -42,8 +44,8 @@ type identity struct {
 	clock  func() time.Time
 }
 
-// loadIdentity reads the installation's keys; the first replica to start makes
-// them, and the deployment with them. Whatever ends, ends by clock.
+// loadIdentity loads the keys of the installation. The first replica creates them together
+// with the deployment. clock determines when certificates and tokens expire.
 func loadIdentity(ctx context.Context, st *store.Store, clock func() time.Time) (*identity, error) {
 	fresh, err := newIdentity(clock())
 	if err != nil {
@@ -58,7 +60,7 @@ func loadIdentity(ctx context.Context, st *store.Store, clock func() time.Time) 
 		}
 		secret = fresh
 		return errors.Join(store.Secrets.Put(tx, fresh), store.Deployments.Put(tx, &model.Deployment{
-			Meta:  model.Meta{ID: control.DeploymentID, Kind: "deployment", CreatedTime: clock().UnixMilli()},
+			Meta:  model.Meta{ID: deployment.ID, Kind: "deployment", CreatedTime: clock().UnixMilli()},
 			State: model.StateReady, ImageDatastores: []string{}, Auth: model.AuthInfo{Enabled: true},
 			ClusterConfigurations: []model.ClusterConfiguration{},
 		}))
@@ -86,8 +88,8 @@ func newIdentity(now time.Time) (*model.Secret, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Hypervisors trust this certificate itself, not its issuer, and have no way
-	// to be told of a successor: it lasts as long as the CA.
+	// Hypervisors trust this certificate itself and not its issuer, so it cannot be renewed.
+	// It is valid as long as the CA.
 	host, err := ca.Issue(pki.Leaf{CommonName: "pleiad", Client: true, Validity: pki.AuthorityValidity}, now, rand.Reader)
 	if err != nil {
 		return nil, err
@@ -110,18 +112,17 @@ func (i *identity) control() *control.Identity {
 
 func (i *identity) fingerprint() string { return i.ca.Fingerprint() }
 
-// nodeFromCertificate returns whose certificate it is, if it is a node's.
+// nodeFromCertificate returns the id of the node that a certificate belongs to.
 func nodeFromCertificate(c *x509.Certificate) (string, error) {
-	if !slices.Contains(c.Subject.Organization, control.NodeOrganization) || c.Subject.CommonName == "" {
-		return "", model.Errorf(model.CodeAccessForbidden, "the certificate is not a node's")
+	if !slices.Contains(c.Subject.Organization, nodes.Organization) || c.Subject.CommonName == "" {
+		return "", model.Errorf(model.CodeAccessForbidden, "the certificate does not belong to a node")
 	}
 	return c.Subject.CommonName, nil
 }
 
-// writeAdminToken makes sure that the file at path holds a token of the
-// administrator's that is good here. One that is missing, empty, expired or of
-// another installation is replaced: whoever deletes the file gets a new one at
-// the next start.
+// writeAdminToken makes sure that the file at path contains a valid token of the
+// administrator. It replaces the file if the token is missing, expired or from another
+// installation.
 func (i *identity) writeAdminToken(path string, log *slog.Logger) error {
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -136,59 +137,37 @@ func (i *identity) writeAdminToken(path string, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("administrator's token: %w", err)
 	}
-	if err := replaceFile(path, []byte(token+"\n")); err != nil {
+	if err := atomicfile.Write(path, []byte(token+"\n"), 0o600); err != nil {
 		return fmt.Errorf("administrator's token: %w", err)
 	}
-	log.Info("the administrator's token was written", "file", path)
+	log.Info("wrote the administrator's token", "file", path)
 	return nil
 }
 
-// replaceFile puts a file of mode 0600 in the place of what is at path: after a
-// crash the old content is there or the new, never a part.
-func replaceFile(path string, content []byte) error {
-	next := path + ".new"
-	f, err := os.OpenFile(next, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(next))
-	}
-	if err := os.Rename(next, path); err != nil {
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
-
-// Authenticate says whose token it is.
+// Authenticate implements api.Authenticator.
 func (i *identity) Authenticate(_ context.Context, token string) (api.Principal, error) {
 	claims, err := i.tokens.Verify(token, pki.AudienceUser)
 	switch {
 	case errors.Is(err, pki.ErrTokenExpired):
 		return api.Principal{}, model.Errorf(model.CodeExpiredAuthToken, "the token has expired").
-			WithAction("get another one from an administrator, and set it with 'pleiad target login'; " +
-				"the administrator's own is renewed when the server starts, in admin.token of its data directory")
+			WithAction("ask an administrator for a new token and pass it to 'pleiad target login'; " +
+				"a restart of the server renews the administrator's own token in the file admin.token")
 	case errors.Is(err, pki.ErrTokenMalformed):
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is not one").
-			WithAction("set a token with 'pleiad target login'")
+		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is malformed").
+			WithAction("pass a valid token to 'pleiad target login'")
 	case err != nil:
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is not good here: %v", err).
-			WithAction("set a token of this installation with 'pleiad target login'")
+		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is not valid for this installation: %v", err).
+			WithAction("pass a token of this installation to 'pleiad target login'")
 	}
 	return api.Principal{Subject: claims.Subject, Admin: claims.Subject == adminSubject, Expires: claims.Expires}, nil
 }
 
-// IssueToken makes an access token. One for the caller's own subject ends with
-// the token it is asked for with: else whoever once had a token could have
-// tokens for ever.
+// IssueToken implements api.Authenticator. A token for the caller's own subject expires no
+// later than the caller's current token. Otherwise, users could extend their access
+// forever.
 func (i *identity) IssueToken(_ context.Context, caller api.Principal, spec model.TokenCreateSpec) (model.Token, error) {
 	if spec.Subject != caller.Subject && !caller.Admin {
-		return model.Token{}, model.Errorf(model.CodeAccessForbidden, "only an administrator makes tokens for others")
+		return model.Token{}, model.Errorf(model.CodeAccessForbidden, "only administrators can create tokens for other users")
 	}
 	ttl := defaultTokenTTL
 	if spec.TTLSeconds > 0 {

@@ -15,11 +15,11 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
-// Image files without a record go, unless the store knows of none at all: then it
-// may be another store than theirs.
-func TestImageFilesWithoutARecord(t *testing.T) {
+// openImages deletes image files without a record, unless the store has no images at all:
+// then the files may belong to another store.
+func TestOpenImages(t *testing.T) {
 	dir, st := t.TempDir(), storetest.Open(t)
-	opened := func() {
+	open := func() {
 		t.Helper()
 		if _, err := openImages(dir, st, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
@@ -38,7 +38,7 @@ func TestImageFilesWithoutARecord(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	opened()
+	open()
 	if !has("known") || !has("lost") {
 		t.Error("image files were deleted because the store is empty")
 	}
@@ -47,12 +47,12 @@ func TestImageFilesWithoutARecord(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	opened()
+	open()
 	if !has("known") || has("lost") {
-		t.Errorf("known is there: %t, lost is there: %t", has("known"), has("lost"))
+		t.Errorf("got known %t and lost %t, want only known", has("known"), has("lost"))
 	}
 
-	// After a restore, what may have been uploaded before it stays.
+	// A restored store may have forgotten recent uploads, so their files stay.
 	if _, err := files.Save(context.Background(), "forgotten", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 100)))); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestImageFilesWithoutARecord(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	opened()
+	open()
 	if !has("forgotten") {
 		t.Error("a file that the restored store has forgotten was deleted")
 	}

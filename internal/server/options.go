@@ -1,6 +1,6 @@
-// Package server is the process that serves Pleiad: it opens the store, makes
-// or loads the installation's identity, starts the controller and the HTTPS
-// listener, and stops them in order. It is wiring: what the parts do is theirs.
+// Package server runs a Pleiad server: it opens the store, creates or loads the keys of
+// the installation, starts the controller and the HTTPS listener, and stops them in
+// order. The logic of these parts is in other packages.
 package server
 
 import (
@@ -19,36 +19,36 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// DefaultPort is where the server listens, unless told otherwise.
+// DefaultPort is the default port of the HTTPS listener.
 const DefaultPort = 9443
 
 const defaultDrainTimeout = 10 * time.Second
 
-// Options say how to run a server.
+// Options configure a server.
 type Options struct {
-	// DataDir holds all that is kept: the embedded store, image files, the
-	// sealing key and the administrator's token. Mode 0700.
+	// DataDir is the directory of the embedded store, the image files, the key that encrypts
+	// the store, and the administrator's token. Its mode is 0700.
 	DataDir string
-	// SealKey is the file of the key that seals the store; empty means seal.key in
-	// DataDir. Replicas that share an etcd share the key.
+	// SealKey is the file with the key that encrypts the store; by default seal.key in
+	// DataDir. Replicas that share an etcd need the same key.
 	SealKey string
 	// Listen is the address of the HTTPS listener, e.g. ":9443".
 	Listen string
-	// Advertise are names and addresses by which users and nodes reach this
-	// server; the first is what nodes are told first. They are in the server's
-	// certificate. Empty means all addresses of the machine.
+	// Advertise lists the names and addresses that users and nodes use to connect to this
+	// server. Nodes prefer the first. The server's certificate contains all of them. If
+	// empty, the server advertises all addresses of the machine.
 	Advertise []string
-	// EtcdEndpoints are the URLs of an external etcd; empty embeds one.
+	// EtcdEndpoints lists the URLs of an external etcd. If empty, the server runs its own.
 	EtcdEndpoints []string
-	// EtcdCA, EtcdCert and EtcdKey are files for TLS with the external etcd.
+	// EtcdCA, EtcdCert and EtcdKey are the files for TLS connections to an external etcd.
 	EtcdCA, EtcdCert, EtcdKey string
-	// CertificateValidity is how long the certificates of clusters are good, which are
-	// made anew before; a year if 0.
+	// CertificateValidity is the lifetime of cluster certificates; 0 means one year. The
+	// controller renews them before they expire.
 	CertificateValidity time.Duration
-	// DrainTimeout is how long requests under way may take once the server
-	// stops; 10 seconds if 0.
+	// DrainTimeout is how long the server waits for open requests when it stops; 0 means
+	// 10 seconds.
 	DrainTimeout time.Duration
-	// UnsafeNoFsync is for tests: the embedded store forgets commits in a crash.
+	// UnsafeNoFsync speeds up tests. The embedded store can lose commits in a crash.
 	UnsafeNoFsync bool
 
 	Kinds      kind.Registry
@@ -56,12 +56,12 @@ type Options struct {
 	Version    string
 	Commit     string
 	Logger     *slog.Logger
-	// Ready is called once the server answers, with its address and the
-	// SHA-256 of its CA; nil is fine.
+	// Ready is called when the server accepts requests, with its address and the SHA-256
+	// fingerprint of its CA. It is optional.
 	Ready func(address, fingerprint string)
 }
 
-// storeOptions says where the store is.
+// storeOptions returns the options to open the store.
 func (o *Options) storeOptions() (store.Options, error) {
 	etcdTLS, err := o.etcdTLS()
 	if err != nil {
@@ -81,7 +81,7 @@ func (o *Options) storeOptions() (store.Options, error) {
 	}, nil
 }
 
-// etcdTLS is the configuration for an external etcd, nil without TLS.
+// etcdTLS returns the TLS configuration for an external etcd, or nil without TLS.
 func (o *Options) etcdTLS() (*tls.Config, error) {
 	if o.EtcdCA == "" && o.EtcdCert == "" {
 		return nil, nil
@@ -94,7 +94,7 @@ func (o *Options) etcdTLS() (*tls.Config, error) {
 		}
 		cfg.RootCAs = x509.NewCertPool()
 		if !cfg.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("etcd CA: %s has no PEM certificate", o.EtcdCA)
+			return nil, fmt.Errorf("etcd CA: %s contains no PEM certificate", o.EtcdCA)
 		}
 	}
 	if o.EtcdCert != "" {
@@ -107,8 +107,8 @@ func (o *Options) etcdTLS() (*tls.Config, error) {
 	return cfg, nil
 }
 
-// names are the host names and addresses the server's certificate is for, the
-// advertised ones first.
+// names returns the host names and addresses for the server's certificate, the advertised
+// ones first.
 func (o *Options) names() ([]string, error) {
 	names := append([]string(nil), o.Advertise...)
 	addrs, err := net.InterfaceAddrs()
@@ -132,8 +132,8 @@ func (o *Options) names() ([]string, error) {
 	return append(append(names, "localhost"), loopback...), nil
 }
 
-// nodeEndpoints are the URLs nodes are given: what is advertised, or else every
-// address of the machine that is not its own alone.
+// nodeEndpoints returns the URLs for nodes: the advertised names, or by default all
+// addresses of the machine that other machines can reach.
 func (o *Options) nodeEndpoints(port int) ([]string, error) {
 	names := o.Advertise
 	if len(names) == 0 {

@@ -22,24 +22,25 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-// replicaOrganization marks certificates of replicas, so that no other
-// certificate of the CA passes for one.
+// replicaOrganization is the organization in the certificates of replicas. It distinguishes
+// them from other certificates of the CA.
 const replicaOrganization = "pleiad:replicas"
 
 const (
-	// replicaCertificateTTL is how long a replica's client certificate is good: it
-	// is made for one request, which may take as long.
+	// replicaCertificateTTL is the lifetime of a client certificate. Each is for one request,
+	// and a download can take long.
 	replicaCertificateTTL = time.Hour
-	replicaAnswerTimeout  = 10 * time.Second // until an answer begins
+	replicaAnswerTimeout  = 10 * time.Second // until the answer starts
 )
 
-// replicaID returns the id of this replica, which is its data directory's: made
-// at the first start. The directory is locked until release is called, since two
-// processes of one id would end each other's sessions.
+// replicaID returns the id of this replica. The first start creates it in the data
+// directory. replicaID locks the directory until release is called, because two processes
+// with the same id would end each other's sessions.
 func replicaID(dir string) (id string, release func(), err error) {
 	lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -55,11 +56,11 @@ func replicaID(dir string) (id string, release func(), err error) {
 		if id = strings.TrimSpace(string(b)); uuid.Validate(id) == nil {
 			return id, release, nil
 		}
-		err = fmt.Errorf("%s holds no id; delete it for a new one", path)
+		err = fmt.Errorf("%s contains no valid id; delete it to get a new one", path)
 	}
 	if errors.Is(err, os.ErrNotExist) {
 		id = uuid.NewString()
-		err = replaceFile(path, []byte(id+"\n"))
+		err = atomicfile.Write(path, []byte(id+"\n"), 0o600)
 	}
 	if err != nil {
 		release()
@@ -68,31 +69,31 @@ func replicaID(dir string) (id string, release func(), err error) {
 	return id, release, nil
 }
 
-// isReplica reports whether a certificate of our CA is another replica's.
+// isReplica reports whether a verified certificate belongs to a replica.
 func isReplica(c *x509.Certificate) bool {
 	return slices.Contains(c.Subject.Organization, replicaOrganization)
 }
 
-// peers reaches the other replicas, as one of them.
+// peers connects to the other replicas.
 type peers struct {
 	identity *identity
 	id       string
 }
 
-// ImageFile implements control.Peers.
+// ImageFile implements images.Peers.
 func (p peers) ImageFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error) {
 	pair, err := p.identity.ca.Issue(pki.Leaf{
 		CommonName: p.id, Organization: []string{replicaOrganization}, Client: true, Validity: replicaCertificateTTL,
 	}, p.identity.clock(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("certificate of this replica: %w", err)
+		return nil, fmt.Errorf("create a client certificate: %w", err)
 	}
 	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 	if err != nil {
-		return nil, fmt.Errorf("certificate of this replica: %w", err)
+		return nil, fmt.Errorf("create a client certificate: %w", err)
 	}
 	transport := &http.Transport{
-		// No proxy: replicas are in one network.
+		// Replicas are in the same network, so there is no proxy.
 		DialContext:           (&net.Dialer{Timeout: replicaAnswerTimeout, KeepAlive: 15 * time.Second}).DialContext,
 		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: p.identity.ca.Pool(), Certificates: []tls.Certificate{certificate}},
 		TLSHandshakeTimeout:   replicaAnswerTimeout,

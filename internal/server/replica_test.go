@@ -14,14 +14,15 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
-	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
-// A data directory is one replica's, always the same, and one process's at a time.
+// The id of a replica belongs to its data directory. Only one process can use the directory
+// at a time.
 func TestReplicaID(t *testing.T) {
 	dir := t.TempDir()
 	first, release, err := replicaID(dir)
@@ -29,33 +30,33 @@ func TestReplicaID(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := replicaID(dir); err == nil || !strings.Contains(err.Error(), dir) {
-		t.Errorf("a second process on the directory: %v", err)
+		t.Errorf("second process: got %v, want an error with the directory", err)
 	}
 	release()
 	again, release, err := replicaID(dir)
 	if err != nil || again != first {
-		t.Errorf("%q became %q, %v", first, again, err)
+		t.Errorf("second start: want id %q, got %q, %v", first, again, err)
 	}
 	release()
-	if err := os.WriteFile(filepath.Join(dir, "replica.id"), []byte("nonsense"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "replica.id"), []byte("invalid"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := replicaID(dir); err == nil || !strings.Contains(err.Error(), "replica.id") {
-		t.Errorf("nonsense as id: %v", err)
+		t.Errorf("invalid id: got %v, want an error with the file name", err)
 	}
 	other, release, err := replicaID(t.TempDir())
 	if err != nil || other == first {
-		t.Errorf("another directory's is %q, %v", other, err)
+		t.Errorf("other directory: got id %q, %v; want another id", other, err)
 	}
 	release()
 }
 
-// The files of images are for replicas of the same installation.
-func TestImageFileFromAnotherReplica(t *testing.T) {
+// Only replicas of the same installation can download image files.
+func TestImageDownload(t *testing.T) {
 	endpoint, _ := startEtcd(t)
 	key := filepath.Join(t.TempDir(), "seal.key")
 	r := start(t, Options{EtcdEndpoints: []string{endpoint}, SealKey: key})
-	task, err := r.client(t).CreateImage(t.Context(), "node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 100))))
+	task, err := r.client(t).Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 100))))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,18 +83,18 @@ func TestImageFileFromAnotherReplica(t *testing.T) {
 	}
 	got, err := file(ours, task.Entity.ID)
 	if err != nil || !bytes.Equal(got, archivetest.Kubernetes(t, bytes.Repeat([]byte{'x'}, 100))) {
-		t.Errorf("%d bytes, %v", len(got), err)
+		t.Errorf("got %d bytes, %v; want the image", len(got), err)
 	}
 	if _, err := file(ours, "none"); !errors.Is(err, model.ErrorOf(model.CodeImageNotFound)) {
-		t.Errorf("an image that is not there: %v", err)
+		t.Errorf("unknown image: got %v, want ImageNotFound", err)
 	}
 	now := time.Now()
 	if _, err := file(installation(t, &now), task.Entity.ID); err == nil {
-		t.Error("a server of another installation is believed")
+		t.Error("a replica accepted the certificate of another installation")
 	}
 
-	// A node's certificate is good, but for other things.
-	pair, err := ours.ca.Issue(pki.Leaf{CommonName: "node", Organization: []string{control.NodeOrganization}, Client: true}, time.Now(), rand.Reader)
+	// The certificate of a node is valid, but does not allow downloads.
+	pair, err := ours.ca.Issue(pki.Leaf{CommonName: "node", Organization: []string{nodes.Organization}, Client: true}, time.Now(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,6 +112,6 @@ func TestImageFileFromAnotherReplica(t *testing.T) {
 	}
 	response.Body.Close()
 	if response.StatusCode != http.StatusForbidden {
-		t.Errorf("a node gets %s", response.Status)
+		t.Errorf("node: got %s, want 403", response.Status)
 	}
 }

@@ -10,9 +10,8 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Restore makes the store that Options say of the backup in a file. No server
-// may run on it, nor may there be a store. The sealing key is the one the backup
-// was made with, in o.SealKey.
+// Restore creates the store from a backup file. The store must not exist yet, and no
+// server may be running. o.SealKey must contain the key that encrypts the backup.
 func Restore(ctx context.Context, o Options, file string) (backup.Summary, error) {
 	at, err := o.storeOptions()
 	if err != nil {
@@ -26,14 +25,14 @@ func Restore(ctx context.Context, o Options, file string) (backup.Summary, error
 	s, err := backup.RestoreFile(ctx, at, file, time.Now())
 	switch {
 	case errors.Is(err, store.ErrKeyMissing):
-		err = errors.Join(err, errors.New("say where the key file is with --seal-key; nothing was written"))
+		err = errors.Join(err, errors.New("nothing was written; pass the key file with --seal-key"))
 	case errors.Is(err, store.ErrNotEmpty):
-		err = errors.Join(err, errors.New("restore into a place that is empty; nothing was written"))
+		err = errors.Join(err, errors.New("nothing was written; restore to an empty data directory or etcd"))
 	}
 	return s, err
 }
 
-// CheckBackup reads a backup as Restore would, and writes nothing.
+// CheckBackup validates a backup like Restore, but writes nothing.
 func CheckBackup(o Options, file string) (backup.Summary, error) {
 	at, err := o.storeOptions()
 	if err != nil {

@@ -14,9 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/imagefile"
@@ -24,9 +21,9 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Run serves until ctx ends, then stops: no new requests, requests under way
-// end or are cut off after DrainTimeout, the controller puts down its work where it can be taken up again, and
-// the store is closed last. It returns an error if it could not start, or if the store failed.
+// Run starts a server and runs it until ctx is cancelled. It then waits up to DrainTimeout
+// for open requests, stops the controller, and closes the store. It returns an error if the
+// server cannot start or if the store fails.
 func Run(ctx context.Context, o Options) (err error) {
 	if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
 		return fmt.Errorf("data directory: %w", err)
@@ -70,7 +67,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	hostname, _ := os.Hostname() // for people; the id below is what counts
+	hostname, _ := os.Hostname() // only for display: replicas are identified by id
 	controller := control.New(control.Config{
 		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, Replica: id, ReplicaName: fmt.Sprintf("%s:%d", hostname, port), Version: o.Version,
@@ -85,10 +82,10 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	tlsConfig := certificate.tlsConfig()
-	var inHand sync.WaitGroup // requests
-	srv := api.NewHTTPServer(counted(&inHand, handler), tlsConfig, o.Logger)
-	requests, cutOff := context.WithCancel(context.WithoutCancel(ctx))
-	defer cutOff()
+	var open sync.WaitGroup // requests
+	srv := api.NewHTTPServer(counted(&open, handler), tlsConfig, o.Logger)
+	requests, cancelRequests := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancelRequests()
 	srv.BaseContext = func(net.Listener) context.Context { return requests }
 
 	var wg sync.WaitGroup
@@ -119,50 +116,31 @@ func Run(ctx context.Context, o Options) (err error) {
 	shutdown, done := context.WithTimeout(context.WithoutCancel(ctx), o.DrainTimeout)
 	defer done()
 	if err := srv.Shutdown(shutdown); err != nil {
-		o.Logger.Warn("requests were cut off", "error", err)
-		cutOff()
+		o.Logger.Warn("requests did not finish in time and were cancelled", "error", err)
+		cancelRequests()
 		_ = srv.Close()
 	}
 	wg.Wait()
-	inHand.Wait() // those cut off clean up behind them while there is a store
+	open.Wait() // cancelled requests still need the store to clean up
 	if errors.Is(cause, context.Canceled) {
 		return nil
 	}
 	return cause
 }
 
-func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c *control.Controller) api.Config {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	registerCounts(registry, st)
-	return api.Config{
-		Operations: c, Nodes: c, Storage: storage{st, id.id, o.Version, time.Now}, Authenticator: id, NodeFromCertificate: nodeFromCertificate,
-		ReplicaCertificate: isReplica, Peers: c, Current: c.Current,
-		Sources: sources(st),
-		Info: model.Info{
-			BaseVersion: o.Version, FullVersion: o.Version + "+" + o.Commit, GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
-		},
-		Auth:     model.AuthInfo{Enabled: true},
-		Logger:   o.Logger,
-		Metrics:  registry,
-		Healthy:  (&health{life: ctx, probe: probeStore(st), clock: time.Now}).check,
-		Stopping: ctx.Done(),
-	}
-}
-
-// counted is a handler whose requests in hand are counted.
-func counted(inHand *sync.WaitGroup, h http.Handler) http.Handler {
+// counted returns a handler that adds its open requests to a WaitGroup.
+func counted(open *sync.WaitGroup, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		inHand.Add(1)
-		defer inHand.Done()
+		open.Add(1)
+		defer open.Done()
 		h.ServeHTTP(w, r)
 	})
 }
 
-// openImages opens the directory of image files and deletes those the store
-// knows nothing of: a crash came between the file and its record. A store that
-// knows of no image at all may be another one than these files belong to, and
-// one that was restored has forgotten some that may be wanted.
+// openImages opens the directory of image files. It deletes files without a record in the
+// store, which a crash during an upload leaves behind. It keeps all files if the store has
+// no images, since the files may belong to another store. It also keeps files that a
+// restore of the store may have forgotten.
 func openImages(dir string, st *store.Store, log *slog.Logger) (*imagefile.Store, error) {
 	images, err := imagefile.Open(dir)
 	if err != nil {
@@ -184,50 +162,7 @@ func openImages(dir string, st *store.Store, log *slog.Logger) (*imagefile.Store
 			slices.ContainsFunc(restores, func(r *model.Restore) bool { return r.MayHaveForgotten(id) })
 	})
 	if len(pruned) > 0 {
-		log.Warn("image files without a record were deleted", "images", pruned)
+		log.Warn("deleted image files without a record", "images", pruned)
 	}
 	return images, err
-}
-
-func sources(st *store.Store) api.Sources {
-	return api.Sources{
-		Tenants:         api.Stored(st, store.Tenants),
-		ResourceTickets: api.Stored(st, store.ResourceTickets, "tenantId"),
-		Projects:        api.Stored(st, store.Projects, "tenantId"),
-		Flavors:         api.Stored(st, store.Flavors, "kind"),
-		Images:          api.Stored(st, store.Images),
-		Zones:           api.Stored(st, store.Zones),
-		Hosts:           api.Stored(st, store.Hosts),
-		Datastores:      api.Stored(st, store.Datastores),
-		Orphans:         api.Stored(st, store.Orphans),
-		Replicas:        api.Stored(st, store.Replicas),
-		Subnets:         api.Stored(st, store.Subnets),
-		Deployments:     api.Stored(st, store.Deployments),
-		VMs:             api.Stored(st, store.VMs, "projectId", "clusterId", "hostId"),
-		Disks:           api.Stored(st, store.Disks, "projectId"),
-		Clusters:        api.Stored(st, store.Clusters, "projectId"),
-		Tasks:           api.Stored(st, store.Tasks, "entityId", "state", "projectId", "tenantId"),
-	}
-}
-
-// registerCounts shows how many objects of each noun there are.
-func registerCounts(r *prometheus.Registry, st *store.Store) {
-	count := func(noun string, n func() (int, error)) {
-		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "pleiad_objects", Help: "Objects in the store, by noun.", ConstLabels: prometheus.Labels{"noun": noun},
-		}, func() float64 {
-			v, err := n()
-			if err != nil {
-				return -1
-			}
-			return float64(v)
-		}))
-	}
-	all := store.Query{}
-	count("host", func() (int, error) { return store.Hosts.Count(st, all) })
-	count("vm", func() (int, error) { return store.VMs.Count(st, all) })
-	count("disk", func() (int, error) { return store.Disks.Count(st, all) })
-	count("cluster", func() (int, error) { return store.Clusters.Count(st, all) })
-	count("project", func() (int, error) { return store.Projects.Count(st, all) })
-	count("task", func() (int, error) { return store.Tasks.Count(st, all) })
 }

@@ -26,7 +26,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// running is a server of a test's.
+// running is a server that a test has started.
 type running struct {
 	url, fingerprint string
 	dir              string
@@ -39,15 +39,21 @@ func start(t *testing.T, o Options) *running {
 	return startWith(t, sim.New(), o)
 }
 
-// startWith runs a server with those hosts.
+// startWith is like start, with simulated hosts.
 func startWith(t *testing.T, fleet *sim.Fleet, o Options) *running {
+	t.Helper()
+	o.Kinds = kind.NewRegistry(kubernetes.Kind{})
+	o.Connectors = hypervisor.Connectors{"sim": fleet}
+	return serve(t, o)
+}
+
+// serve is like start, with the kinds and drivers in the options.
+func serve(t *testing.T, o Options) *running {
 	t.Helper()
 	if o.DataDir == "" {
 		o.DataDir = t.TempDir()
 	}
 	o.Listen, o.UnsafeNoFsync, o.Logger = "127.0.0.1:0", true, slog.New(slog.DiscardHandler)
-	o.Kinds = kind.NewRegistry(kubernetes.Kind{})
-	o.Connectors = hypervisor.Connectors{"sim": fleet}
 	ready := make(chan *running, 1)
 	o.Ready = func(address, fingerprint string) {
 		ready <- &running{url: "https://" + address, fingerprint: fingerprint, dir: o.DataDir}
@@ -65,7 +71,7 @@ func startWith(t *testing.T, fleet *sim.Fleet, o Options) *running {
 		}
 		t.Cleanup(func() {
 			if err := r.stop(); err != nil {
-				t.Errorf("the server ended with %v", err)
+				t.Errorf("the server stopped with %v", err)
 			}
 		})
 		return r
@@ -97,25 +103,25 @@ func TestFirstStart(t *testing.T) {
 	for _, name := range []string{"admin.token", "seal.key"} {
 		st, err := os.Stat(filepath.Join(r.dir, name))
 		if err != nil || st.Mode().Perm() != 0o600 {
-			t.Errorf("%s: mode %v, %v", name, st.Mode(), err)
+			t.Errorf("%s: got mode %v, %v; want 0600", name, st.Mode(), err)
 		}
 	}
-	task, err := r.client(t).CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"})
+	task, err := r.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"})
 	if err != nil || task.State != model.TaskCompleted {
-		t.Fatalf("the administrator's token made %+v, %v", task, err)
+		t.Fatalf("create a tenant with the administrator's token: got %+v, %v; want a completed task", task, err)
 	}
-	// Without the token: health is for anyone, figures are not.
-	anyone := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	defer anyone.CloseIdleConnections()
+	// Of these routes, only /healthz is public.
+	public := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	defer public.CloseIdleConnections()
 	for path, want := range map[string]int{"/healthz": 200, "/metrics": 401, "/v1/tenants": 401} {
-		resp, err := anyone.Get(r.url + path)
+		resp, err := public.Get(r.url + path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, _ = io.Copy(io.Discard, resp.Body)
 		resp.Body.Close()
 		if resp.StatusCode != want {
-			t.Errorf("%s answers %d, want %d", path, resp.StatusCode, want)
+			t.Errorf("%s: got %d, want %d", path, resp.StatusCode, want)
 		}
 	}
 }
@@ -123,7 +129,7 @@ func TestFirstStart(t *testing.T) {
 func TestRestartKeepsEverything(t *testing.T) {
 	dir := t.TempDir()
 	first := start(t, Options{DataDir: dir})
-	if _, err := first.client(t).CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := first.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := first.stop(); err != nil {
@@ -131,15 +137,15 @@ func TestRestartKeepsEverything(t *testing.T) {
 	}
 	second := start(t, Options{DataDir: dir})
 	if second.fingerprint != first.fingerprint {
-		t.Error("a restart made another CA")
+		t.Error("the server has another CA after a restart")
 	}
-	tenants, err := second.client(t).Tenants(t.Context())
+	tenants, err := second.client(t).Tenants.List(t.Context())
 	if err != nil || len(tenants) != 1 || tenants[0].Name != "acme" {
-		t.Errorf("after a restart the tenants are %v, %v", tenants, err)
+		t.Errorf("after a restart: got tenants %v, %v; want acme", tenants, err)
 	}
 }
 
-func TestWrongSealKeyIsTold(t *testing.T) {
+func TestMissingSealKey(t *testing.T) {
 	dir := t.TempDir()
 	if err := start(t, Options{DataDir: dir}).stop(); err != nil {
 		t.Fatal(err)
@@ -149,14 +155,14 @@ func TestWrongSealKeyIsTold(t *testing.T) {
 	}
 	err := Run(t.Context(), Options{DataDir: dir, Listen: "127.0.0.1:0", UnsafeNoFsync: true, Logger: slog.New(slog.DiscardHandler)})
 	if !errors.Is(err, store.ErrKeyMissing) {
-		t.Errorf("without the key: %v", err)
+		t.Errorf("start without the key: got %v, want ErrKeyMissing", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "seal.key")); err == nil {
-		t.Error("a new key was made although the store is sealed with another")
+		t.Error("the server created a new key although the store uses another")
 	}
 }
 
-// TestExternalEtcd runs two servers on one etcd of its own: one installation.
+// Two servers with the same external etcd are one installation.
 func TestExternalEtcd(t *testing.T) {
 	t.Parallel()
 	endpoint, _ := startEtcd(t)
@@ -164,32 +170,32 @@ func TestExternalEtcd(t *testing.T) {
 	o := Options{EtcdEndpoints: []string{endpoint}, SealKey: key}
 	one, two := start(t, o), start(t, o)
 	if one.fingerprint != two.fingerprint {
-		t.Error("the two have different CAs")
+		t.Error("the two servers have different CAs")
 	}
-	if _, err := one.client(t).CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := one.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := two.client(t).CreateTenant(t.Context(), model.TenantCreateSpec{Name: "acme"})
+	_, err := two.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"})
 	if !errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
-		t.Errorf("the other server gave the name again: %v", err)
+		t.Errorf("create an existing tenant on the other server: got %v, want NameTaken", err)
 	}
-	// Whichever leads may stop: the other carries on what the API takes.
+	// The remaining server takes over all shards.
 	if err := one.stop(); err != nil {
 		t.Fatal(err)
 	}
 	c := two.client(t)
-	task, err := c.CreateHost(t.Context(), "default", model.HostCreateSpec{Address: "nowhere", Driver: "sim", UsageTags: []string{"CLOUD"}})
+	task, err := c.Hosts.Create(t.Context(), "default", model.HostCreateSpec{Address: "nowhere", Driver: "sim", UsageTags: []string{"CLOUD"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	task, err = c.WaitTask(t.Context(), task.ID, nil)
+	task, err = c.Tasks.Wait(t.Context(), task.ID, nil)
 	if task == nil || task.State != model.TaskError {
-		t.Errorf("a host that is not there: task %+v, %v", task, err)
+		t.Errorf("unknown host: got task %+v, %v; want state ERROR", task, err)
 	}
 }
 
-// startEtcd runs a real etcd of one member on loopback, until stop kills it or the test
-// ends, and returns its client URL.
+// startEtcd runs an etcd with one member until the test ends or stop is called. It returns
+// the client URL.
 func startEtcd(t *testing.T) (endpoint string, stop func()) {
 	t.Helper()
 	cfg := embed.NewConfig()

@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// The benchmarks sync every commit to disk, as a server does.
+// The benchmarks flush every commit to disk, like a real server.
 
 func benchOptions(b *testing.B) Options {
 	o := embedded(b)
@@ -20,7 +20,7 @@ func benchOptions(b *testing.B) Options {
 	return o
 }
 
-// benchVM is an object of usual size and indexes: about 700 bytes, in five lists.
+// benchVM returns a VM of typical size: about 700 bytes, in five indexes.
 func benchVM(id, project string) *model.VM {
 	return &model.VM{
 		Meta:  model.Meta{ID: id, Kind: "vm", Name: "worker-" + id, SelfLink: "https://pleiad.example/v1/vms/" + id, CreatedTime: 1700000000000},
@@ -32,7 +32,7 @@ func benchVM(id, project string) *model.VM {
 	}
 }
 
-// parallel runs fn n times, on w goroutines, with each run's number.
+// parallel calls fn with 1 to n, on w goroutines.
 func parallel(b *testing.B, w, n int, fn func(i int) error) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
@@ -76,8 +76,8 @@ func BenchmarkCreate32Writers(b *testing.B) {
 	}
 }
 
-// BenchmarkLedger64Writers books on one account: grouped, and by optimistic
-// transactions that conflict with each other.
+// BenchmarkLedger64Writers adds bookings to one account, once with a common group and once
+// with separate transactions that conflict.
 func BenchmarkLedger64Writers(b *testing.B) {
 	for _, group := range []string{"g", ""} {
 		name := "grouped"
@@ -106,13 +106,13 @@ func BenchmarkLedger64Writers(b *testing.B) {
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "bookings/s")
 			b.ReportMetric(float64(worst.Load())/1e6, "worst-ms")
 			if a, _ := accounts.Get(s, "a"); a.Used != b.N {
-				b.Fatalf("%d bookings, the account says %d", b.N, a.Used)
+				b.Fatalf("got Used %d, want %d bookings", a.Used, b.N)
 			}
 		})
 	}
 }
 
-// fill stores n VMs, 100 to a project.
+// fill stores n VMs, 100 per project.
 func fill(b *testing.B, s *Store, n int) {
 	for from := 0; from < n; from += 200 {
 		if _, err := s.Update(context.Background(), "", func(tx *Tx) error {
@@ -138,14 +138,14 @@ func BenchmarkList(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				if page, _, err := VMs.List(s, q); err != nil || len(page) == 0 {
-					b.Fatal(len(page), err)
+					b.Fatalf("got %d VMs, error %v; want some", len(page), err)
 				}
 			}
 		})
 	}
 }
 
-// BenchmarkOpen is the start of a server: empty, and with 10,000 VMs.
+// BenchmarkOpen measures the start of a store that is empty or has 10,000 VMs.
 func BenchmarkOpen(b *testing.B) {
 	for _, n := range []int{0, 10000} {
 		b.Run(fmt.Sprint("vms=", n), func(b *testing.B) {
@@ -172,7 +172,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkWatch is the time from an update's start to its event.
+// BenchmarkWatch measures the time from the start of an update to its event.
 func BenchmarkWatch(b *testing.B) {
 	s := open(b, benchOptions(b))
 	ctx, cancel := context.WithCancel(context.Background())
@@ -190,7 +190,7 @@ func BenchmarkWatch(b *testing.B) {
 		vm := benchVM(fmt.Sprintf("%08d", i), "p")
 		go s.Update(ctx, "", func(tx *Tx) error { return VMs.Create(tx, vm) })
 		if id := <-seen; id != vm.ID {
-			b.Fatalf("%s, want %s", id, vm.ID)
+			b.Fatalf("got event for %s, want %s", id, vm.ID)
 		}
 	}
 }

@@ -10,34 +10,34 @@ import (
 	"strings"
 )
 
-// Schema says how the objects of a collection are stored and found.
+// Schema defines how the objects of a collection are stored and found.
 type Schema[T any] struct {
 	// ID returns the object's id, unique in the collection.
 	ID func(*T) string
-	// Version of the stored form; 0 counts as 1. Raise it when old values need Upgrade.
+	// Version of the stored format; 0 means 1. Increase it when old values need Upgrade.
 	Version int
-	// Unique are the names no two objects may share, by a name of their own:
-	// each function returns an object's key, or "" for none. Key composes one of parts.
+	// Unique defines the collection's unique keys by name. Each function returns an object's
+	// key, or "" if it has none. Use Key to compose a key from several parts.
 	Unique map[string]func(*T) string
-	// Index are the lists objects are found in, by name: each function returns
-	// the values an object is listed under. Empty strings are left out.
+	// Index defines the collection's indexes by name. Each function returns the values under
+	// which an object is listed. Empty strings are ignored.
 	Index map[string]func(*T) []string
-	// Leased objects end with the session they were put under (Tx.Under). They
-	// have no unique keys and no indexes, and a Tx must not depend on a list of
-	// them: none of these hears of the end of a lease.
+	// Leased objects are deleted when the session they were written under ends (Tx.Under).
+	// They have no unique keys and no indexes, and a Tx must not rely on a list of them:
+	// etcd does not update these when a lease ends.
 	Leased bool
-	// Upgrade turns the JSON of an older version into the present one's.
-	// A replica that meets a newer version than its own stops.
+	// Upgrade converts the JSON of an older version to the current one. A replica stops when
+	// it reads a newer version than it knows.
 	Upgrade func(version int, raw []byte) ([]byte, error)
 }
 
-// Collection is all objects of one type. Declare it as a package-level variable.
+// Collection contains all objects of one type. Declare it as a package-level variable.
 type Collection[T any] struct {
 	sch *schema
 	id  func(*T) string
 }
 
-// schema is a Schema without its type parameter, which the cache and transactions work with.
+// schema is a Schema without its type parameter, for the cache and transactions.
 type schema struct {
 	name    string
 	version int
@@ -45,18 +45,17 @@ type schema struct {
 	upgrade func(int, []byte) ([]byte, error)
 	unique  func(any) []string // as "name/key"
 	index   func(any) []string // as "name/value"
-	uniques map[string]bool    // their names
+	uniques map[string]bool    // names of the unique keys
 	indexes map[string]bool
 	leased  bool
 }
 
-// registry holds every collection of the program: Open must know them all to
-// decode what it loads. It is written only while packages initialise.
+// registry contains all collections of the program, as Open has to decode every object it
+// loads. It is written only during package initialisation.
 var registry = map[string]*schema{}
 
-// NewCollection declares a collection. Its name is part of the stored keys; a
-// name used twice panics. Call it where package-level variables are
-// initialised, nowhere else.
+// NewCollection declares a collection. The name is part of the stored keys. Call it only to
+// initialise package-level variables. It panics if the name is invalid or already in use.
 func NewCollection[T any](name string, s Schema[T]) *Collection[T] {
 	if registry[name] != nil || name == "" || strings.Contains(name, "/") {
 		panic("store: bad or repeated collection name " + name)
@@ -102,9 +101,9 @@ func NewCollection[T any](name string, s Schema[T]) *Collection[T] {
 	return &Collection[T]{sch: sch, id: s.ID}
 }
 
-// Key composes a unique key of parts that may hold any characters, so that
-// different parts never give the same key. It is empty if the last part is:
-// an object without a name claims none.
+// Key composes a unique key from parts that may contain any characters; different parts
+// never give the same key. It returns "" if the last part is empty, so an object without a
+// name has no key.
 func Key(parts ...string) string {
 	if len(parts) == 0 || parts[len(parts)-1] == "" {
 		return ""
@@ -116,9 +115,9 @@ func Key(parts ...string) string {
 	return strings.Join(escaped, "/")
 }
 
-// Reader is what objects are read from: a *Store, whose objects are shared and
-// must not be changed, or a *Tx, which gives copies of the caller's own and
-// makes its commit depend on what was read.
+// Reader is a source of objects: a *Store, whose objects are shared and must not be
+// modified, or a *Tx, which returns copies and adds what was read to the conditions of its
+// commit.
 type Reader interface {
 	get(sch *schema, id string) (any, error)
 	find(sch *schema, unique string) (id string)
@@ -126,11 +125,11 @@ type Reader interface {
 	count(sch *schema, q Query) int
 }
 
-// Query selects objects of a collection, in order of their ids.
+// Query selects objects of a collection, sorted by id.
 type Query struct {
-	Index, Value string // both empty: all objects
-	After        string // only ids after this one: the token of the page before
-	Limit        int    // at most so many; 0: all
+	Index, Value string // both empty selects all objects
+	After        string // only objects with a greater id: the token that List returned for the next page
+	Limit        int    // maximum number of objects; 0 means no limit
 }
 
 func (q Query) key() string {
@@ -159,7 +158,7 @@ func (c *Collection[T]) Get(r Reader, id string) (*T, error) {
 	return v.(*T), nil
 }
 
-// Find returns the object that holds a unique key, as its schema composes it.
+// Find returns the object that holds a unique key, as composed by its schema.
 // The error wraps ErrNotFound if there is none.
 func (c *Collection[T]) Find(r Reader, unique, key string) (*T, error) {
 	if !c.sch.uniques[unique] {
@@ -172,10 +171,9 @@ func (c *Collection[T]) Find(r Reader, unique, key string) (*T, error) {
 	return c.Get(r, id)
 }
 
-// List returns the objects that match, and the token of the next page (Query's
-// After), empty if there is none. Pages are stable: an object present
-// throughout is on exactly one. Read with a Tx, each object it returns adds to
-// what the transaction must carry.
+// List returns the objects that match, and a token for Query.After to get the next page,
+// empty on the last page. An object that exists throughout appears on exactly one page.
+// With a Tx, each returned object adds to the size of the transaction.
 func (c *Collection[T]) List(r Reader, q Query) (page []*T, next string, err error) {
 	if err := c.check(q); err != nil {
 		return nil, "", err
@@ -191,8 +189,8 @@ func (c *Collection[T]) List(r Reader, q Query) (page []*T, next string, err err
 	return page, next, nil
 }
 
-// Count returns how many objects have the query's index value; After and Limit
-// are ignored. Read with a Tx it is protected like a list, at the cost of one key.
+// Count returns the number of objects with the query's index value. It ignores After and
+// Limit. With a Tx, the count is protected like a list, but costs only one condition.
 func (c *Collection[T]) Count(r Reader, q Query) (int, error) {
 	if err := c.check(q); err != nil {
 		return 0, err
@@ -200,8 +198,8 @@ func (c *Collection[T]) Count(r Reader, q Query) (int, error) {
 	return r.count(c.sch, q), nil
 }
 
-// Create writes a new object. The error wraps ErrExists if its id exists, and
-// is a *TakenError if another object holds one of its unique keys.
+// Create writes a new object. The error wraps ErrExists if the id exists, and is a
+// *TakenError if another object holds one of its unique keys.
 func (c *Collection[T]) Create(tx *Tx, v *T) error {
 	id := c.id(v)
 	old, err := tx.current(c.sch, id)
@@ -214,9 +212,8 @@ func (c *Collection[T]) Create(tx *Tx, v *T) error {
 	return c.Put(tx, v)
 }
 
-// Put writes an object, new or not. What is equal to what is stored is not
-// written again. The error is a *TakenError if another object holds one of its
-// unique keys.
+// Put writes an object, whether it exists or not. It does nothing if the stored object is
+// equal. The error is a *TakenError if another object holds one of its unique keys.
 func (c *Collection[T]) Put(tx *Tx, v *T) error {
 	id := c.id(v)
 	if id == "" {
@@ -229,15 +226,15 @@ func (c *Collection[T]) Put(tx *Tx, v *T) error {
 	st := &state{raw: raw, unique: c.sch.unique(v), index: c.sch.index(v)}
 	if c.sch.leased {
 		if tx.lease == 0 {
-			return fmt.Errorf("store: %s %q is put under no session", c.sch.name, id)
+			return fmt.Errorf("store: %s %q is leased, but the transaction has no session", c.sch.name, id)
 		}
 		st.lease = tx.lease
 	}
 	return tx.set(c.sch, id, st)
 }
 
-// Delete removes an object; its unique keys are free with it. The error wraps
-// ErrNotFound if there is none.
+// Delete deletes an object and releases its unique keys. The error wraps ErrNotFound if there
+// is none.
 func (c *Collection[T]) Delete(tx *Tx, id string) error {
 	old, err := tx.current(c.sch, id)
 	if err != nil {
@@ -249,7 +246,7 @@ func (c *Collection[T]) Delete(tx *Tx, id string) error {
 	return tx.set(c.sch, id, nil)
 }
 
-// open decodes what is stored at key, a key without the prefix.
+// open decrypts and decodes the value of an object's key (without prefix).
 func (sch *schema) open(s Sealer, key string, sealed []byte) (any, error) {
 	version, raw, err := unseal(s, key, sealed)
 	if err != nil {
@@ -257,13 +254,13 @@ func (sch *schema) open(s Sealer, key string, sealed []byte) (any, error) {
 	}
 	switch {
 	case version > sch.version:
-		return nil, fmt.Errorf("written by a newer version of pleiad (schema %d, this one knows %d): upgrade this one",
+		return nil, fmt.Errorf("written by a newer version of pleiad (schema version %d, this one supports %d): upgrade this server",
 			version, sch.version)
 	case version < sch.version && sch.upgrade == nil:
-		return nil, errors.New("written by an older version of pleiad, and there is no way to upgrade it")
+		return nil, errors.New("written by an older version of pleiad that cannot be upgraded")
 	case version < sch.version:
 		if raw, err = sch.upgrade(version, raw); err != nil {
-			return nil, fmt.Errorf("upgrade from schema %d: %w", version, err)
+			return nil, fmt.Errorf("upgrade from schema version %d: %w", version, err)
 		}
 	}
 	return sch.decode(raw)

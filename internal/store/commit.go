@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime/debug"
 	"slices"
 	"sync/atomic"
@@ -16,66 +17,60 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// group is a queue of updates that commit together. It exists, with one
-// goroutine that works it off, while there is something in it; Store.mu guards it.
+// committer runs updates against the cache and commits them to etcd, in batches by group.
+type committer struct {
+	log       *slog.Logger
+	life      *lifecycle
+	etcd      *backend
+	sealer    Sealer
+	cache     *cache
+	reflector *reflector
+
+	groups map[string]*group // guarded by life.mu
+}
+
+// group is a queue of updates that commit together. It exists, with one goroutine that
+// serves it, only while it has updates.
 type group struct{ queue []*job }
 
 // job is one call of Update.
 type job struct {
 	ctx   context.Context
-	lead  *Leadership // its fence; nil without
+	fence *Ownership // must still be held at commit; nil if the update is not fenced
 	fn    func(*Tx) error
-	taken atomic.Bool // by the one who will answer it, or by the caller who gave up
+	taken atomic.Bool // claims the job, either for the goroutine that commits it or for a caller that gives up
 	done  chan struct{}
-	// The answer, set before done is closed.
+	// The result, set before done is closed.
 	rev   Revision
 	err   error
 	panic any
 }
 
-// Update runs fn and commits what it wrote, if what it read is still so; else
-// it waits a little and runs fn again. fn may run several times, also after it
-// has returned an error: it must have no effect but by its Tx and by variables
-// it sets anew each time, must not block, and must not call Update. An error of
-// fn's is returned as it is, once etcd has confirmed what fn read; nothing is
-// written then.
-//
-// Updates with the same group run one after the other and commit together, in
-// order, each seeing what those before it wrote. An update in group "" commits
-// alone.
-//
-// When Update returns, reads with s show the commit. It takes 30 seconds at
-// most, or what ctx allows. The error wraps ErrUnknownOutcome if etcd did not
-// answer, ErrTooLarge if fn reads or writes more than a transaction carries,
-// and is a model.Error with CodeStorageFull if there is no space.
-func (s *Store) Update(ctx context.Context, groupName string, fn func(*Tx) error) (Revision, error) {
-	return s.update(ctx, groupName, nil, fn)
-}
-
-func (s *Store) update(ctx context.Context, name string, lead *Leadership, fn func(*Tx) error) (Revision, error) {
+// update implements Store.Update and, if fence is not nil, Fenced.Update.
+func (c *committer) update(ctx context.Context, name string, fence *Ownership, fn func(*Tx) error) (Revision, error) {
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout)
 	defer cancel()
-	j := &job{ctx: ctx, lead: lead, fn: fn, done: make(chan struct{})}
-	s.mu.Lock()
-	if s.closed {
-		s.mu.Unlock()
+	j := &job{ctx: ctx, fence: fence, fn: fn, done: make(chan struct{})}
+	c.life.mu.Lock()
+	if c.life.closed {
+		c.life.mu.Unlock()
 		return 0, ErrClosed
 	}
-	s.updates.Add(1)
-	defer s.updates.Done()
+	c.life.calls.Add(1)
+	defer c.life.calls.Done()
 	if name == "" {
-		s.mu.Unlock()
+		c.life.mu.Unlock()
 		j.taken.Store(true)
-		s.commit([]*job{j})
+		c.commit([]*job{j})
 	} else {
-		g := s.groups[name]
+		g := c.groups[name]
 		if g == nil {
 			g = &group{}
-			s.groups[name] = g
-			s.updates.Go(func() { s.work(name, g) })
+			c.groups[name] = g
+			c.life.calls.Go(func() { c.work(name, g) })
 		}
 		g.queue = append(g.queue, j)
-		s.mu.Unlock()
+		c.life.mu.Unlock()
 	}
 	select {
 	case <-j.done:
@@ -83,7 +78,7 @@ func (s *Store) update(ctx context.Context, name string, lead *Leadership, fn fu
 		if j.taken.CompareAndSwap(false, true) {
 			return 0, fmt.Errorf("store: update still queued: %w", ctx.Err())
 		}
-		<-j.done // it is on its way: the answer must say how it ended
+		<-j.done // it is being committed: wait for the result
 	}
 	if j.panic != nil {
 		panic(j.panic)
@@ -91,25 +86,25 @@ func (s *Store) update(ctx context.Context, name string, lead *Leadership, fn fu
 	return j.rev, j.err
 }
 
-// work commits a group's queue until it is empty.
-func (s *Store) work(name string, g *group) {
+// work commits the updates of a group until its queue is empty.
+func (c *committer) work(name string, g *group) {
 	var jobs []*job
 	for {
-		s.mu.Lock()
+		c.life.mu.Lock()
 		fresh := g.queue
 		g.queue = nil
 		if len(jobs)+len(fresh) == 0 {
-			delete(s.groups, name)
-			s.mu.Unlock()
+			delete(c.groups, name)
+			c.life.mu.Unlock()
 			return
 		}
-		s.mu.Unlock()
+		c.life.mu.Unlock()
 		for _, j := range fresh {
 			if j.taken.CompareAndSwap(false, true) {
 				jobs = append(jobs, j)
 			}
 		}
-		jobs = s.commit(jobs)
+		jobs = c.commit(jobs)
 	}
 }
 
@@ -124,15 +119,15 @@ func answerAll(jobs []*job, err error) {
 	}
 }
 
-// commit runs as many of the jobs as one transaction carries, commits and
-// answers them, and returns the rest.
-func (s *Store) commit(jobs []*job) (rest []*job) {
+// commit runs as many jobs as fit in one transaction, commits them, answers them, and
+// returns the remaining ones.
+func (c *committer) commit(jobs []*job) (rest []*job) {
 	for attempt := 0; ; attempt++ {
-		if s.ctx.Err() != nil {
-			answerAll(jobs, context.Cause(s.ctx))
+		if c.life.ctx.Err() != nil {
+			answerAll(jobs, context.Cause(c.life.ctx))
 			return rest
 		}
-		var deadline time.Time // the latest of theirs
+		var deadline time.Time // the latest deadline of any job
 		jobs = slices.DeleteFunc(jobs, func(j *job) bool {
 			if err := j.ctx.Err(); err != nil {
 				j.answer(0, fmt.Errorf("store: update not committed after %d conflicts: %w", attempt, err))
@@ -146,15 +141,15 @@ func (s *Store) commit(jobs []*job) (rest []*job) {
 		if len(jobs) == 0 {
 			return rest
 		}
-		batch, errs := s.runJobs(jobs)
+		batch, errs := c.runJobs(jobs)
 		rest = append(slices.Clone(jobs[len(errs):]), rest...)
 		jobs = jobs[:len(errs)]
 
-		rev, err := s.send(batch, jobs, deadline)
+		rev, err := c.send(batch, jobs, deadline)
 		if lost, ok := errors.AsType[*fencedError](err); ok {
-			// Those fail; the others are run again without what they wrote.
+			// Fail the jobs that lost their ownership, and run the others again without them.
 			jobs = slices.DeleteFunc(jobs, func(j *job) bool {
-				if slices.Contains(lost.leads, j.lead) {
+				if slices.Contains(lost.fences, j.fence) {
 					j.answer(0, ErrFenced)
 					return true
 				}
@@ -163,32 +158,31 @@ func (s *Store) commit(jobs []*job) (rest []*job) {
 			continue
 		}
 		if conflict, ok := errors.AsType[*conflictError](err); ok {
-			// Wait first, then read: the other way round, many writers of one
-			// object would all find it changed again.
+			// Back off before rereading, or concurrent writers of one object would conflict again.
 			select {
-			case <-s.closing:
+			case <-c.life.closing:
 				answerAll(jobs, ErrClosed)
 				return rest
 			default:
 			}
-			ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+			ctx, cancel := context.WithTimeout(c.life.ctx, requestTimeout)
 			pause(ctx, backoff(attempt, 2*time.Millisecond, 250*time.Millisecond))
-			s.WaitFor(ctx, conflict.rev) // if it fails, the next attempt does, too, and says why
+			c.reflector.waitFor(ctx, conflict.rev) // if this fails, the next attempt fails too and says why
 			cancel()
 			continue
 		}
 		if err != nil {
 			if !errors.Is(err, ErrUnknownOutcome) {
-				err = s.outage(err)
+				err = c.life.outage(err)
 			}
 			answerAll(jobs, err)
 			return rest
 		}
 		if len(batch.writes) > 0 {
-			// The commit stands, whether or not this replica gets to see it in time.
-			ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
-			if err := s.WaitFor(ctx, rev); err != nil && s.ctx.Err() == nil {
-				s.log.Warn("a commit is not seen by the watch of the store", "error", err)
+			// The commit is valid even if this replica does not see it in time.
+			ctx, cancel := context.WithTimeout(c.life.ctx, requestTimeout)
+			if err := c.reflector.waitFor(ctx, rev); err != nil && c.life.ctx.Err() == nil {
+				c.log.Warn("the store's watch did not report a commit in time", "error", err)
 			}
 			cancel()
 		}
@@ -203,28 +197,29 @@ func (s *Store) commit(jobs []*job) (rest []*job) {
 	}
 }
 
-// ownConditions is one: that the sealing key is still in use.
+// ownConditions is the number of conditions that the store adds to every transaction. The only one
+// checks that the sealing key is unchanged.
 const ownConditions = 1
 
-// runJobs runs jobs one after the other, each on top of those before it, until
-// a transaction is full. There is one error, nil or not, for each job that ran.
-func (s *Store) runJobs(jobs []*job) (*layer, []error) {
+// runJobs runs jobs in order, each on top of the previous ones, until the transaction is
+// full. It returns one error, possibly nil, for each job that ran.
+func (c *committer) runJobs(jobs []*job) (*layer, []error) {
 	batch := newLayer()
 	var errs []error
 	ops, size := ownConditions, 0
 	for i, j := range jobs {
-		tx := &Tx{s: s, batch: batch, own: newLayer()}
+		tx := &Tx{cache: c.cache, batch: batch, own: newLayer()}
 		err := j.run(tx)
 		moreOps, moreSize := tx.own.size()
-		if j.lead != nil && !slices.Contains(fencesOf(jobs[:i]), j.lead) {
-			moreOps++ // its fence is a condition
+		if j.fence != nil && !slices.Contains(fencesOf(jobs[:i]), j.fence) {
+			moreOps++ // each distinct fence adds one condition
 		}
-		if ops+moreOps > s.maxOps || size+moreSize > s.maxBytes {
+		if ops+moreOps > c.etcd.maxOps || size+moreSize > c.etcd.maxBytes {
 			if i > 0 {
 				break
 			}
 			err = fmt.Errorf("%w: %d operations of %d, about %d bytes of %d",
-				ErrTooLarge, moreOps, s.maxOps-ownConditions, moreSize, s.maxBytes)
+				ErrTooLarge, moreOps, c.etcd.maxOps-ownConditions, moreSize, c.etcd.maxBytes)
 			return batch, append(errs, err)
 		}
 		batch.absorb(tx.own, err == nil)
@@ -239,29 +234,30 @@ func (s *Store) runJobs(jobs []*job) (*layer, []error) {
 	return batch, errs
 }
 
-// fencesOf are the leaderships that jobs depend on, each once.
-func fencesOf(jobs []*job) (leads []*Leadership) {
+// fencesOf returns the ownerships that jobs require, without duplicates.
+func fencesOf(jobs []*job) (fences []*Ownership) {
 	for _, j := range jobs {
-		if j.lead != nil && !slices.Contains(leads, j.lead) {
-			leads = append(leads, j.lead)
+		if j.fence != nil && !slices.Contains(fences, j.fence) {
+			fences = append(fences, j.fence)
 		}
 	}
-	return leads
+	return fences
 }
 
-// abandoned reports whether all who asked for the jobs have given up.
+// abandoned reports whether the callers of all jobs have given up.
 func abandoned(jobs []*job) bool {
 	return !slices.ContainsFunc(jobs, func(j *job) bool { return j.ctx.Err() == nil })
 }
 
-// fencedError says which leaderships are lost.
-type fencedError struct{ leads []*Leadership }
+// fencedError lists the ownerships that were lost.
+type fencedError struct{ fences []*Ownership }
 
 func (*fencedError) Error() string { return ErrFenced.Error() }
 
 var errPanicked = errors.New("store: the function panicked")
 
-// run runs the job's function. A panic in it is its caller's, not the group's.
+// run calls the job's function. A panic is passed on to the caller of Update, so that other
+// jobs of the group are not affected.
 func (j *job) run(tx *Tx) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -273,67 +269,67 @@ func (j *job) run(tx *Tx) (err error) {
 	return j.fn(tx)
 }
 
-// conflictError says that something read has changed, at rev or before.
+// conflictError means that something the transaction read had changed by revision rev.
 type conflictError struct{ rev Revision }
 
 func (*conflictError) Error() string { return "store: conflict" }
 
-// send commits a layer in one transaction. An unanswered transaction is sent
-// again as it is: since it requires what it changes to be unchanged, it can be
-// committed once at most. It is sent until the deadline, or until nobody waits
-// for its outcome any more.
-func (s *Store) send(l *layer, jobs []*job, deadline time.Time) (Revision, error) {
-	leads := fencesOf(jobs)
-	conditions, writes, mark, err := s.operations(l)
+// send commits a layer in one transaction. If etcd does not answer, send repeats the same
+// transaction until the deadline or until all callers have given up. That is safe because
+// the transaction requires everything it changes to be unchanged, so it can succeed only
+// once.
+func (c *committer) send(l *layer, jobs []*job, deadline time.Time) (Revision, error) {
+	fences := fencesOf(jobs)
+	conditions, writes, mark, err := c.operations(l)
 	if err != nil {
 		return 0, err
 	}
-	if len(writes) > 0 && s.dataDir != "" {
-		floor := s.minFree
-		if l.frees || len(leads) > 0 {
+	if len(writes) > 0 && c.etcd.dataDir != "" {
+		floor := c.etcd.minFree
+		if l.frees || len(fences) > 0 {
 			floor /= 4
 		}
-		if err := checkSpace(s.dataDir, floor); err != nil {
+		if err := checkSpace(c.etcd.dataDir, floor); err != nil {
 			return 0, err
 		}
 	}
 	then := writes
 	if len(then) == 0 {
-		// A transaction of conditions alone counts as serializable: a member of etcd
-		// that is behind would check them against its past (txn.IsTxnSerializable).
-		// One that reads is checked by all.
-		then = []clientv3.Op{clientv3.OpGet(s.prefix, clientv3.WithCountOnly())}
+		// etcd treats a transaction with conditions only as serializable
+		// (txn.IsTxnSerializable), so a member that lags behind would check outdated data.
+		// With a read in it, the transaction goes through the whole cluster.
+		then = []clientv3.Op{clientv3.OpGet(c.etcd.prefix, clientv3.WithCountOnly())}
 	}
-	// On conflict, tell whose: a leader's key shows whether leadership is
-	// lost, the mark whether an earlier sending was committed after all.
-	var look []clientv3.Op
+	// On a conflict, read the keys that explain it: the key of each ownership shows whether it
+	// was lost, and the landmark shows whether an earlier attempt was committed after all.
+	var reads []clientv3.Op
 	if mark != nil {
-		look = append(look, clientv3.OpGet(mark.key))
+		reads = append(reads, clientv3.OpGet(mark.key))
 	}
-	for _, lead := range leads {
-		conditions = append(conditions, lead.condition())
-		look = append(look, clientv3.OpGet(lead.key))
+	for _, fence := range fences {
+		conditions = append(conditions, fence.condition())
+		reads = append(reads, clientv3.OpGet(fence.key))
 	}
-	untilDeadline, cancel := context.WithDeadline(s.ctx, deadline)
+	untilDeadline, cancel := context.WithDeadline(c.life.ctx, deadline)
 	defer cancel()
 	for attempt := 0; ; attempt++ {
 		ctx, cancel := context.WithTimeout(untilDeadline, sendTimeout)
-		resp, err := s.client.Txn(ctx).If(conditions...).Then(then...).Else(look...).Commit()
+		resp, err := c.etcd.client.Txn(ctx).If(conditions...).Then(then...).Else(reads...).Commit()
 		cancel()
 		switch {
 		case err == nil && resp.Succeeded:
 			return Revision(resp.Header.Revision), nil
 		case err == nil:
 			if mark != nil && attempt > 0 {
-				rev, err := s.landed(untilDeadline, mark, resp.Responses[0].GetResponseRange().Kvs)
+				rev, err := c.landed(untilDeadline, mark, resp.Responses[0].GetResponseRange().Kvs)
 				if rev != 0 || err != nil {
 					return rev, err
 				}
 			}
-			var lost []*Leadership
-			for i, answer := range resp.Responses[len(look)-len(leads):] {
-				if kvs := answer.GetResponseRange().Kvs; len(kvs) == 0 || kvs[0].CreateRevision != leads[i].rev {
-					lost = append(lost, leads[i])
+			var lost []*Ownership
+			for i, answer := range resp.Responses[len(reads)-len(fences):] {
+				if kvs := answer.GetResponseRange().Kvs; len(kvs) == 0 || kvs[0].CreateRevision != fences[i].rev {
+					lost = append(lost, fences[i])
 				}
 			}
 			if len(lost) > 0 {
@@ -343,78 +339,78 @@ func (s *Store) send(l *layer, jobs []*job, deadline time.Time) (Revision, error
 		case errors.Is(err, rpctypes.ErrRequestTooLarge), errors.Is(err, rpctypes.ErrTooManyOps):
 			return 0, fmt.Errorf("%w: %w", ErrTooLarge, err)
 		case leaseGone(err):
-			return 0, fmt.Errorf("store: a leased object: %w", errSessionEnded)
+			return 0, fmt.Errorf("store: write a leased object: %w", errSessionEnded)
 		case refused(err) && !errors.Is(err, rpctypes.ErrTooManyRequests):
-			return 0, fmt.Errorf("store: etcd refuses the transaction: %w", err)
+			return 0, fmt.Errorf("store: etcd refused the transaction: %w", err)
 		case (untilDeadline.Err() != nil || abandoned(jobs)) && len(writes) == 0:
 			return 0, fmt.Errorf("store: etcd does not answer: %w", err)
 		case untilDeadline.Err() != nil || abandoned(jobs):
-			return 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, errors.Join(context.Cause(s.ctx), err))
+			return 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, errors.Join(context.Cause(c.life.ctx), err))
 		}
-		s.log.Warn("etcd did not answer a transaction, which is sent again", "error", err)
+		c.log.Warn("etcd did not answer a transaction; retrying", "error", err)
 		pause(untilDeadline, backoff(attempt, 20*time.Millisecond, time.Second))
 	}
 }
 
-// landmark is a write that shows whether its transaction was committed: no
-// other transaction writes the same bytes there.
+// landmark is a write that proves that its transaction was committed, because no other
+// transaction writes the same value to that key.
 type landmark struct {
 	key     string
 	value   []byte
-	since   int64 // a revision before the transaction was sent
+	since   int64 // a revision before the transaction was first sent
 	lasting bool  // the key is never deleted
 }
 
-// landed looks for the landmark in the history of its key, from what it holds
-// now back to before the transaction was sent. It returns the revision of the
-// commit, or 0 if there was none.
-func (s *Store) landed(ctx context.Context, m *landmark, kvs []*mvccpb.KeyValue) (Revision, error) {
+// landed searches the history of the landmark's key, from its current value (kvs) back to
+// the time before the transaction was sent. It returns the revision of the commit, or 0 if
+// the transaction was not committed.
+func (c *committer) landed(ctx context.Context, m *landmark, kvs []*mvccpb.KeyValue) (Revision, error) {
 	for len(kvs) > 0 && kvs[0].ModRevision > m.since {
 		if bytes.Equal(kvs[0].Value, m.value) {
 			return Revision(kvs[0].ModRevision), nil
 		}
-		resp, err := s.client.Get(ctx, m.key, clientv3.WithRev(kvs[0].ModRevision-1))
+		resp, err := c.etcd.client.Get(ctx, m.key, clientv3.WithRev(kvs[0].ModRevision-1))
 		if err != nil {
 			return 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 		}
 		kvs = resp.Kvs
 	}
 	if len(kvs) == 0 && !m.lasting {
-		return 0, fmt.Errorf("%w: what it may have written was deleted since", ErrUnknownOutcome)
+		return 0, fmt.Errorf("%w: the objects it may have written were deleted since", ErrUnknownOutcome)
 	}
 	return 0, nil
 }
 
-// operations turns a layer into conditions and writes.
-func (s *Store) operations(l *layer) (conditions []clientv3.Cmp, writes []clientv3.Op, mark *landmark, err error) {
+// operations converts a layer to the conditions and writes of an etcd transaction.
+func (c *committer) operations(l *layer) (conditions []clientv3.Cmp, writes []clientv3.Op, mark *landmark, err error) {
 	for k, r := range l.reads {
-		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(s.prefix+k.String()), "=", r.mod))
+		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(c.etcd.prefix+k.String()), "=", r.mod))
 	}
 	for key := range l.free {
-		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(s.prefix+key), "=", 0))
+		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(c.etcd.prefix+key), "=", 0))
 	}
 	for key, rev := range l.lists {
-		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(s.prefix+key), "<", rev+1))
+		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(c.etcd.prefix+key), "<", rev+1))
 	}
-	nonce, since := rand.Text(), int64(s.Revision())
+	nonce, since := rand.Text(), int64(c.cache.revision())
 	for key := range l.moved {
-		writes = append(writes, clientv3.OpPut(s.prefix+key, nonce))
-		mark = &landmark{s.prefix + key, []byte(nonce), since, true}
+		writes = append(writes, clientv3.OpPut(c.etcd.prefix+key, nonce))
+		mark = &landmark{c.etcd.prefix + key, []byte(nonce), since, true}
 	}
 	for key, id := range l.claims {
 		if id == "" {
-			writes = append(writes, clientv3.OpDelete(s.prefix+key))
+			writes = append(writes, clientv3.OpDelete(c.etcd.prefix+key))
 		} else {
-			writes = append(writes, clientv3.OpPut(s.prefix+key, id))
+			writes = append(writes, clientv3.OpPut(c.etcd.prefix+key, id))
 		}
 	}
-	seals := s.cache.sealing()
-	sealer := sealerOf{s.sealer, seals.id}
+	seals := c.cache.sealing()
+	sealer := sealerOf{c.sealer, seals.id}
 	if len(l.writes) > 0 {
-		conditions = append(conditions, seals.condition(s.prefix))
+		conditions = append(conditions, seals.condition(c.etcd.prefix))
 	}
 	for k, st := range l.writes {
-		key := s.prefix + k.String()
+		key := c.etcd.prefix + k.String()
 		if st == nil {
 			writes = append(writes, clientv3.OpDelete(key))
 			continue

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// lossy is a network that loses transactions, or their answers.
+// lossy is a connection that loses transactions or their answers.
 type lossy struct {
 	clientv3.KV
 	lose func(commit func() error) error // nil loses nothing
@@ -49,13 +49,13 @@ func (t *lossyTxn) Commit() (resp *clientv3.TxnResponse, err error) {
 
 var errLost = status.Error(codes.Unavailable, "connection lost")
 
-// TestLostAnswers: a transaction that etcd did not answer is committed once,
-// and its outcome is known unless somebody has deleted what it wrote.
+// TestLostAnswers checks that an unanswered transaction is committed once, and that its outcome
+// is known unless its writes have been deleted since.
 func TestLostAnswers(t *testing.T) {
 	o := embedded(t)
 	s := open(t, o)
-	network := &lossy{KV: s.client.KV}
-	s.client.KV = network
+	network := &lossy{KV: s.etcd.client.KV}
+	s.etcd.client.KV = network
 	create := func(id string) func(tx *Tx) error {
 		return func(tx *Tx) error { return accounts.Create(tx, &account{ID: id, Owner: "o", Name: id}) }
 	}
@@ -66,14 +66,14 @@ func TestLostAnswers(t *testing.T) {
 	network.lose = func(commit func() error) error { return errors.Join(commit(), errLost) }
 	rev := must(t, s, create("b"))
 	if _, err := accounts.Get(s, "b"); err != nil || s.Revision() != rev {
-		t.Fatalf("after a lost answer: %v, revision %d, cache at %d", err, rev, s.Revision())
+		t.Fatalf("after a lost answer: got error %v, revision %d, cache at %d; want the same revision", err, rev, s.Revision())
 	}
-	// The answer to a refusal is lost: nothing was written, it is simply asked again.
+	// The answer to a refusal is lost: as nothing was written, the store just asks again.
 	network.lose = func(commit func() error) error { return errors.Join(commit(), errLost) }
 	if _, err := s.Update(testContext(t), "", create("b")); !errors.Is(err, ErrExists) {
 		t.Fatal(err)
 	}
-	// The transaction is lost, and meanwhile somebody changes what it read.
+	// The transaction is lost, and then another update changes what it read.
 	network.lose = func(func() error) error {
 		put(t, s, "a", 5)
 		return errLost
@@ -87,9 +87,9 @@ func TestLostAnswers(t *testing.T) {
 		return accounts.Put(tx, a)
 	})
 	if a, _ := accounts.Get(s, "a"); a.Used != 6 {
-		t.Fatalf("after a lost transaction and a conflict: %+v", a)
+		t.Fatalf("after a lost transaction and a conflict: got %+v, want Used 6", a)
 	}
-	// The answer is lost, and what it wrote is written over twice: history tells.
+	// The answer is lost and the value is overwritten twice: the key's history shows the commit.
 	network.lose = func(commit func() error) error {
 		err := commit()
 		put(t, s, "c", 8)
@@ -105,9 +105,9 @@ func TestLostAnswers(t *testing.T) {
 	}
 	put(t, s, "a", 7)
 	if a, _ := accounts.Get(s, "a"); a.Used != 9 {
-		t.Fatalf("written over: %+v", a)
+		t.Fatalf("after overwriting: got %+v, want Used 9", a)
 	}
-	// What was written is deleted since: nobody can tell.
+	// The value was deleted since, so the outcome is unknown.
 	network.lose = func(commit func() error) error {
 		err := commit()
 		remove(t, s, "a")
@@ -115,24 +115,25 @@ func TestLostAnswers(t *testing.T) {
 	}
 	_, err := s.Update(testContext(t), "", func(tx *Tx) error { return accounts.Put(tx, &account{ID: "a", Used: 10}) })
 	if !errors.Is(err, ErrUnknownOutcome) {
-		t.Fatalf("deleted since: %v", err)
+		t.Fatalf("value deleted since: got error %v, want ErrUnknownOutcome", err)
 	}
 	// The answer to a delete is lost.
 	network.lose = func(commit func() error) error { return errors.Join(commit(), errLost) }
 	must(t, s, func(tx *Tx) error { return accounts.Delete(tx, "c") })
-	// No answer at all.
+	// etcd never answers.
 	ctx, cancel := context.WithTimeout(testContext(t), 50*time.Millisecond)
 	defer cancel()
 	var never func(func() error) error
 	never = func(func() error) error { network.lose = never; return errLost }
 	network.lose = never
 	if _, err := s.Update(ctx, "", create("d")); !errors.Is(err, ErrUnknownOutcome) {
-		t.Fatalf("never answered: %v", err)
+		t.Fatalf("no answer: got error %v, want ErrUnknownOutcome", err)
 	}
 	network.lose = nil
 }
 
-// TestTooLarge: what no transaction can carry is refused, and does not hold up its group.
+// TestTooLarge checks that an update too large for a transaction fails without affecting its
+// group.
 func TestTooLarge(t *testing.T) {
 	o := embedded(t)
 	o.MaxTxnOps = 32
@@ -146,7 +147,7 @@ func TestTooLarge(t *testing.T) {
 		return nil
 	}
 	big := func(tx *Tx) error {
-		return accounts.Create(tx, &account{ID: "big", Name: strings.Repeat("x", s.maxBytes)})
+		return accounts.Create(tx, &account{ID: "big", Name: strings.Repeat("x", s.etcd.maxBytes)})
 	}
 	var wg sync.WaitGroup
 	for i := range 24 {
@@ -155,13 +156,13 @@ func TestTooLarge(t *testing.T) {
 				return accounts.Create(tx, &account{ID: fmt.Sprint("small", i), Owner: "o", Name: fmt.Sprint("small", i)})
 			}}[i%3])
 			if fits := i%3 == 2; fits && err != nil || !fits && !errors.Is(err, ErrTooLarge) {
-				t.Errorf("%d: %v", i, err)
+				t.Errorf("update %d (fits: %t): got error %v", i, fits, err)
 			}
 		})
 	}
 	wg.Wait()
 	if n, _ := accounts.Count(s, Query{}); n != 8 {
-		t.Errorf("%d objects", n)
+		t.Errorf("got %d objects, want 8", n)
 	}
 }
 
@@ -184,7 +185,7 @@ func blocked(t *testing.T, s *Store, group string) (release func()) {
 	return sync.OnceFunc(func() { close(released); wg.Wait() })
 }
 
-// TestGiveUp: a caller who gives up while queued has changed nothing.
+// TestGiveUp checks that an update whose context ends while it is queued changes nothing.
 func TestGiveUp(t *testing.T) {
 	s := open(t, embedded(t))
 	release := blocked(t, s, "g")
@@ -192,18 +193,18 @@ func TestGiveUp(t *testing.T) {
 	defer cancel()
 	_, err := s.Update(ctx, "g", func(tx *Tx) error { return accounts.Create(tx, &account{ID: "a"}) })
 	if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrUnknownOutcome) {
-		t.Fatalf("given up: %v", err)
+		t.Fatalf("deadline in the queue: got error %v, want DeadlineExceeded", err)
 	}
 	release()
 	must(t, s, func(tx *Tx) error {
 		if _, err := accounts.Get(tx, "a"); !errors.Is(err, ErrNotFound) {
-			return fmt.Errorf("a given-up update: %w", err)
+			return fmt.Errorf("object of the abandoned update: got error %w, want ErrNotFound", err)
 		}
 		return nil
 	})
-	// One whose conflicts never end gives up, too.
+	// An update with endless conflicts can be cancelled too.
 	put(t, s, "b", 0)
-	ctx, cancel = context.WithCancel(testContext(t)) // a deadline may come while etcd has the answer
+	ctx, cancel = context.WithCancel(testContext(t)) // no deadline, which could pass while etcd answers
 	defer cancel()
 	n := 0
 	_, err = s.Update(ctx, "", func(tx *Tx) error {
@@ -215,11 +216,11 @@ func TestGiveUp(t *testing.T) {
 		return errors.Join(err, accounts.Create(tx, &account{ID: "a"}))
 	})
 	if !errors.Is(err, context.Canceled) || errors.Is(err, ErrUnknownOutcome) || n < 2 {
-		t.Fatalf("endless conflicts: %v after %d runs", err, n)
+		t.Fatalf("endless conflicts: got error %v after %d runs, want Canceled after 3", err, n)
 	}
 }
 
-// TestPanic: a panic is its caller's; the others in its group are committed.
+// TestPanic checks that a panic reaches the caller, and the rest of the group is committed.
 func TestPanic(t *testing.T) {
 	s := open(t, embedded(t))
 	release := blocked(t, s, "g")
@@ -231,7 +232,7 @@ func TestPanic(t *testing.T) {
 				if p := recover(); p != nil {
 					panics.Add(1)
 					if text := fmt.Sprint(p); i%2 == 0 || !strings.Contains(text, "boom") {
-						t.Errorf("update %d: %s", i, text)
+						t.Errorf("update %d: got panic %s, want boom from odd updates only", i, text)
 					}
 				}
 			}()
@@ -250,11 +251,11 @@ func TestPanic(t *testing.T) {
 	release()
 	wg.Wait()
 	if list, _, _ := accounts.List(s, Query{}); ids(list) != "0 2 4" || panics.Load() != 3 {
-		t.Fatalf("%q is there after %d panics", ids(list), panics.Load())
+		t.Fatalf("got accounts %q and %d panics, want 0 2 4 and 3", ids(list), panics.Load())
 	}
 }
 
-// TestClose: Close waits for what is under way; what comes later is refused.
+// TestClose checks that Close waits for running updates and refuses later ones.
 func TestClose(t *testing.T) {
 	o := embedded(t)
 	s := open(t, o)
@@ -292,7 +293,7 @@ func TestClose(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatalf("second Close: %v", err)
 	}
-	// Restart keeps everything that was acknowledged.
+	// After a restart, everything that was confirmed still exists.
 	s = open(t, o)
 	stored.Range(func(id, _ any) bool {
 		if _, err := accounts.Get(s, id.(string)); err != nil {
@@ -305,8 +306,8 @@ func TestClose(t *testing.T) {
 	})
 }
 
-// TestMemberLost: when one of three members is killed, even the leader, writes
-// go on: none fails, and none is lost or doubled.
+// TestMemberLost kills the leader of a three-member etcd. No update may fail, get lost or be
+// applied twice.
 func TestMemberLost(t *testing.T) {
 	x := startExternal(t, 3, 0)
 	s := open(t, x.options(t))
@@ -348,6 +349,6 @@ func TestMemberLost(t *testing.T) {
 	sum, err := accounts.Get(s, "sum")
 	n, _ := bookings.Count(s, Query{})
 	if err != nil || sum.Used != writers*each || n != writers*each {
-		t.Fatalf("sum %+v, %d bookings, %v", sum, n, err)
+		t.Fatalf("got sum %+v and %d bookings, error %v; want %d each", sum, n, err, writers*each)
 	}
 }

@@ -40,13 +40,13 @@ func testConflicts(t *testing.T, options func(testing.TB) Options) {
 	wg.Wait()
 	if a, _ := accounts.Get(s, "a"); a.Used != writers*each && s.WaitFor(testContext(t), r.Revision()) == nil {
 		if a, _ = accounts.Get(s, "a"); a.Used != writers*each {
-			t.Fatalf("%d increments left %d", writers*each, a.Used)
+			t.Fatalf("got Used %d, want %d", a.Used, writers*each)
 		}
 	}
 	t.Logf("%d increments took %d runs", writers*each, runs.Load())
 }
 
-// reserve books an entry on an account, within its limit.
+// reserve adds a booking to an account, within the account's limit.
 func reserve(tx *Tx, acct, id string, amount int) error {
 	a, err := accounts.Get(tx, acct)
 	if err != nil {
@@ -62,7 +62,7 @@ func reserve(tx *Tx, acct, id string, amount int) error {
 var errOverLimit = errors.New("over the limit")
 
 func testGroupedLedger(t *testing.T, options func(testing.TB) Options) {
-	for _, maxOps := range []int{0, 24} { // the second splits what waits into several commits
+	for _, maxOps := range []int{0, 24} { // with 24, the queue needs several commits
 		o := options(t)
 		o.MaxTxnOps = maxOps
 		s := open(t, o)
@@ -78,7 +78,7 @@ func testGroupedLedger(t *testing.T, options func(testing.TB) Options) {
 		for w := range writers {
 			at := s
 			if w%8 == 0 {
-				at = r // another replica takes from the same account
+				at = r // another replica adds a booking to the same account
 			}
 			wg.Go(func() {
 				for i := range each {
@@ -103,14 +103,14 @@ func testGroupedLedger(t *testing.T, options func(testing.TB) Options) {
 		a, _ := accounts.Get(s, "a")
 		n, _ := bookings.Count(s, Query{Index: "account", Value: "a"})
 		if granted.Load() != limit || refused.Load() != writers*each-limit || a.Used != limit || n != limit {
-			t.Fatalf("%d granted, %d refused; the account says %d, bookings %d; the limit is %d",
+			t.Fatalf("got %d granted, %d refused, Used %d and %d bookings; the limit is %d",
 				granted.Load(), refused.Load(), a.Used, n, limit)
 		}
 	}
 }
 
-// testRefusalValidated: a refusal that rests on a state that is no more is not
-// returned, but made anew.
+// testRefusalValidated checks that an update is not refused because of stale data, but runs
+// again.
 func testRefusalValidated(t *testing.T, options func(testing.TB) Options) {
 	for _, group := range []string{"", "g"} {
 		s := open(t, options(t))
@@ -120,18 +120,18 @@ func testRefusalValidated(t *testing.T, options func(testing.TB) Options) {
 			runs++
 			err := reserve(tx, "a", "e", 1)
 			if runs == 1 {
-				// Meanwhile, somebody else returns what he had.
+				// Meanwhile, another update releases what it had reserved.
 				must(t, s, func(tx *Tx) error { return accounts.Put(tx, &account{ID: "a", Limit: 1}) })
 			}
 			return err
 		})
 		if err != nil || runs != 2 {
-			t.Fatalf("group %q: %v after %d runs", group, err, runs)
+			t.Fatalf("group %q: got error %v after %d runs, want success after 2", group, err, runs)
 		}
 	}
 }
 
-// testPhantom: a parent is deleted for having no children while it gets one.
+// testPhantom deletes an account that has no bookings, while another update adds one.
 func testPhantom(t *testing.T, options func(testing.TB) Options) {
 	s := open(t, options(t))
 	notEmpty := errors.New("not empty")
@@ -156,7 +156,7 @@ func testPhantom(t *testing.T, options func(testing.TB) Options) {
 			}
 			if runs == 1 {
 				must(t, s, func(tx *Tx) error {
-					_, err := accounts.Get(tx, "a") // what makes the child's side safe
+					_, err := accounts.Get(tx, "a") // protects the booking if the account is deleted first
 					return errors.Join(err, bookings.Create(tx, &booking{ID: "child", Account: "a"}))
 				})
 			}
@@ -166,11 +166,11 @@ func testPhantom(t *testing.T, options func(testing.TB) Options) {
 			return accounts.Delete(tx, "a")
 		})
 		if !errors.Is(err, notEmpty) || runs != 2 {
-			t.Errorf("%s: %v after %d runs", name, err, runs)
+			t.Errorf("%s: got error %v after %d runs, want %v after 2", name, err, runs, notEmpty)
 		}
 		must(t, s, func(tx *Tx) error { return bookings.Delete(tx, "child") })
 	}
-	// The other way round: the parent goes while a child is being made.
+	// The other way round: the account is deleted while a booking is added.
 	runs := 0
 	_, err := s.Update(testContext(t), "", func(tx *Tx) error {
 		runs++
@@ -181,7 +181,7 @@ func testPhantom(t *testing.T, options func(testing.TB) Options) {
 		return errors.Join(err, bookings.Create(tx, &booking{ID: "child", Account: "a"}))
 	})
 	if !errors.Is(err, ErrNotFound) || runs != 2 {
-		t.Errorf("child of a deleted parent: %v after %d runs", err, runs)
+		t.Errorf("booking on a deleted account: got error %v after %d runs, want ErrNotFound after 2", err, runs)
 	}
 }
 
@@ -192,10 +192,10 @@ func testReplica(t *testing.T, options func(testing.TB) Options) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 	if err := r.WaitFor(ctx, rev); !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("waiting for a cache that stands still: %v", err)
+		t.Fatalf("wait for a cache that is not updated: got error %v, want DeadlineExceeded", err)
 	}
 	if len(r.cache.waiters) != 0 {
-		t.Fatal("a wait that was given up is remembered")
+		t.Fatal("the cache still has a waiter that gave up")
 	}
 	start()
 	if err := r.WaitFor(testContext(t), rev); err != nil {
@@ -204,8 +204,8 @@ func testReplica(t *testing.T, options func(testing.TB) Options) {
 	if _, err := accounts.Get(r, "a"); err != nil {
 		t.Fatal(err)
 	}
-	// A revision made by another user of the same etcd is no change of ours.
-	put, err := s.client.Put(testContext(t), "/elsewhere"+s.prefix, "x")
+	// Wait for a revision that another user of the same etcd created.
+	put, err := s.etcd.client.Put(testContext(t), "/elsewhere"+s.etcd.prefix, "x")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,59 +1,64 @@
-// Package store keeps Pleiad's objects in etcd: embedded in the process by
-// default, or an external cluster by endpoints. Everything above the etcd
-// client is one code path.
+// Package store keeps Pleiad's objects in etcd: by default in an etcd embedded
+// in the process, or in an external etcd cluster.
 //
 // # Objects
 //
-// A [Collection] is declared once, as a package-level value, for one type. It
-// says how an object's id is found, which names are unique and by what the
-// objects are listed. Values are JSON, each sealed with AES-256-GCM (see
-// [Sealer]) and marked with its schema's version. Ids order the lists, so ids
-// that grow with time (UUIDv7) give lists in order of creation.
+// A [Collection] holds the objects of one type. It is declared once, as a
+// package-level variable, with a [Schema] that defines the object's id, its unique
+// keys and its indexes. Objects are stored as JSON, encrypted with AES-256-GCM (see
+// [Sealer]) and tagged with the version of their schema. Lists are sorted by id, so
+// time-ordered ids (UUIDv7) list objects in order of creation.
 //
 // # Reads
 //
-// A Store keeps a full, indexed copy of the objects in memory, kept up by a
-// watch; it is always the state of the store at one revision. Reads with a
-// *Store come from it and cost no I/O. What they return is shared: it must not
-// be changed. Another replica's write is seen a moment later; [Store.WaitFor]
-// waits for a given one, [Store.Sync] for all that are committed by now.
+// A Store keeps all objects in an indexed in-memory cache, which a watch keeps up to
+// date. The cache always shows the state of etcd at one revision. Reading through a
+// *Store costs no I/O. The returned objects are shared: do not modify them. Writes of
+// other processes appear after a short delay; [Store.WaitFor] waits for a given
+// revision, and [Store.Sync] for everything committed so far.
 //
 // # Writes
 //
-// [Store.Update] runs a function over a [Tx] and commits everything it wrote in
-// one etcd transaction, on condition that nothing it read has changed since:
-// objects, absent ids, free names, and the membership of the lists it read. A
-// list is protected as a whole, by a version key per collection, index and
-// bucket of values, which each change of membership rewrites: a parent deleted
-// after Count said that it has no children, and a child created at the same
-// time, cannot both succeed, provided that the child's creation reads the
-// parent with its Tx. On conflict the function runs again. A refusal (the
-// function's own error) is validated in the same way before it is returned.
+// [Store.Update] runs a function with a [Tx] and commits its writes in one etcd
+// transaction, provided that nothing the function read has changed: objects, missing
+// ids, free unique keys and lists. On a conflict the function runs again. If the
+// function returns an error, the store checks its reads in the same way first, so
+// that a request is never refused because of stale data.
 //
-// Updates of one group commit together: one transaction carries all that wait,
-// whatever they are fenced by.
-// Use one group for the writers of a contended object, e.g. the tenant whose
-// quota they take from.
+// Lists are protected as a whole: whenever an object joins or leaves a list, the
+// commit also writes the list's version key. So if one transaction deletes a parent
+// after Count found no children, and another creates a child after reading the parent
+// with its Tx, only one of them succeeds.
+//
+// Updates with the same group name are committed together in one transaction. Use one
+// group for all updates that compete for an object, such as a tenant's quota.
 //
 // # Several processes
 //
-// A [Session] is a process's lease. Under it the process campaigns for
-// leaderships, by which [Fenced] updates are fenced, and puts objects in leased
-// collections; all of them end with it. A session has an id of its own, so that a
-// process that is started again ends what it left behind.
+// A [Session] is a process's lease in etcd. A session can own names, for example
+// shards: [Session.Campaign] waits for the ownership, and [Fenced] updates succeed
+// only while it lasts. Objects in leased collections, too, last as long as the session
+// they were written under. When a process restarts and opens a session with the same id,
+// its previous session ends immediately.
 //
 // # Keys in etcd
 //
-// Under the prefix: o/<collection>/<id> holds an object, sealed;
-// u/<collection>/<unique>/<key> the id that holds a unique key;
-// g/<collection>/[<index>/<bucket>] is the version key of lists;
-// s/<id> a session, l/<name>/<lease> a candidate for leadership, or which sealing
-// keys a server has; seal is a check value, sealed with the key that seals (see
-// [Fenced.Rotate]); restoring marks a restore that has not ended. Keys are in
-// clear. A backup holds all but restoring and what hangs on a lease ([Store.Export], [Restore]).
+// All keys start with a configurable prefix. Keys are not encrypted.
+//
+//   - o/<collection>/<id> holds an object, encrypted.
+//   - u/<collection>/<unique>/<key> holds the id of the object with that unique key.
+//   - g/<collection>/[<index>/<bucket>] is the version key of a group of lists.
+//   - s/<id> belongs to a session.
+//   - l/<name>/<lease> belongs to a session that owns a name or waits for it, or lists
+//     the sealing keys of a server.
+//   - seal holds a check value, encrypted with the key in use (see [Fenced.Rotate]).
+//   - restoring exists while a restore is incomplete.
+//
+// Backups contain everything except "restoring" and the keys attached to a lease (see
+// [Store.Export] and [Restore]).
 //
 // # Concurrency
 //
-// All methods of Store and Collection may be called from many goroutines. A Tx
-// belongs to the call of the function it is given to.
+// Store and Collection are safe for concurrent use. A Tx is not, and must not be used
+// after its function has returned.
 package store

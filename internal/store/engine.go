@@ -30,22 +30,22 @@ import (
 const (
 	embeddedTxnOps = 16384
 	externalTxnOps = 128 // etcd's own default
-	// Bytes of a transaction, with room for what etcd wraps them in: a cluster of a
-	// thousand nodes is 2 MB. An external etcd accepts 1.5 MB unless told otherwise.
+	// The maximum size of a transaction, with room for etcd's own overhead. Creating a
+	// cluster of a thousand nodes takes 2 MB. An external etcd accepts 1.5 MB by default.
 	embeddedTxnBytes = 8 << 20
 	externalTxnBytes = 1 << 20
 	quotaBytes       = 8 << 30
 )
 
-// engine is an etcd server in this process. It listens on no socket.
+// engine is an etcd server in this process. It opens no sockets.
 type engine struct {
 	etcd *embed.Etcd
 	lock *os.File
-	dead atomic.Bool // a goroutine of etcd's is held by haltForever
+	dead atomic.Bool // haltForever has stopped one of etcd's goroutines
 }
 
-// startEngine starts etcd in dir and returns once it serves. died is called,
-// at any later time, with the reason why the engine cannot go on.
+// startEngine starts etcd in dir and waits until it is ready. If etcd fails fatally, now or
+// later, died is called with the reason.
 func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool, died func(error)) (*engine, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("store: data directory: %w", err)
@@ -58,17 +58,17 @@ func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool,
 	cfg.Name = "pleiad"
 	cfg.Dir = filepath.Join(dir, "etcd")
 	cfg.ListenPeerUrls, cfg.ListenClientUrls = nil, nil
-	// Members need names for their URLs even if nothing listens there.
+	// A member needs a URL even if it does not listen there.
 	cfg.AdvertisePeerUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:2380"}}
 	cfg.AdvertiseClientUrls = nil
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
-	// A single member elects itself after one election timeout: small ticks
-	// make that a tenth of a second, and there is no network to be patient with.
+	// A single member elects itself after one election timeout. Without a network to wait
+	// for, short ticks reduce that to 0.1 seconds.
 	cfg.TickMs, cfg.ElectionMs = 20, 100
 	cfg.MaxTxnOps = embeddedTxnOps
 	cfg.MaxRequestBytes = embeddedTxnBytes + 1<<20
 	cfg.QuotaBackendBytes = quotaBytes
-	// Nobody reads old revisions but a watch that was cut off for a moment.
+	// Old revisions are needed only briefly, for example to resume an interrupted watch.
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModePeriodic, "10m"
 	cfg.UnsafeNoFsync = o.UnsafeNoFsync
 	e := &engine{lock: lock}
@@ -80,8 +80,8 @@ func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool,
 
 	done := make(chan error, 1)
 	go func() {
-		// etcd panics, or ends its goroutine by way of the hook, when the disk
-		// fails under its first writes: the caller must hear of it all the same.
+		// If the disk fails during its first writes, etcd panics or ends this goroutine
+		// through the hook. The caller must get an error in both cases.
 		defer func() {
 			if p := recover(); p != nil {
 				done <- fmt.Errorf("%v", p)
@@ -102,16 +102,16 @@ func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool,
 	case err := <-done:
 		if err != nil {
 			lock.Close()
-			return nil, fmt.Errorf("store: etcd does not start in %s: %w", cfg.Dir, err)
+			return nil, fmt.Errorf("store: cannot start etcd in %s: %w", cfg.Dir, err)
 		}
 		return e, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("store: etcd does not start in %s: %w", cfg.Dir, context.Cause(ctx))
+		return nil, fmt.Errorf("store: cannot start etcd in %s: %w", cfg.Dir, context.Cause(ctx))
 	}
 }
 
-// lockDir keeps two processes out of one data directory: etcd itself would
-// wait in silence for the first to end.
+// lockDir prevents two processes from using the same data directory. Without it, etcd would
+// wait silently for the first process to end.
 func lockDir(dir string) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -124,15 +124,15 @@ func lockDir(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// client calls the engine directly, and each call ends with its context.
+// client returns a client that calls the engine directly. Every call ends with its context.
 func (e *engine) client() *clientv3.Client {
 	c := v3client.New(e.etcd.Server)
 	c.KV = clientv3.NewKVFromKVClient(boundedKV{adapter.KvServerToKvClient(v3rpc.NewQuotaKVServer(e.etcd.Server))}, c)
 	return c
 }
 
-// boundedKV ends calls with their contexts. etcd's own wait for locks without
-// looking at it, and an engine that died may hold those forever.
+// boundedKV ends calls when their context ends. etcd ignores the context while it waits for
+// locks, and a dead engine may hold these forever.
 type boundedKV struct{ etcdserverpb.KVClient }
 
 func (b boundedKV) Range(ctx context.Context, r *etcdserverpb.RangeRequest, o ...grpc.CallOption) (*etcdserverpb.RangeResponse, error) {
@@ -151,9 +151,8 @@ func (b boundedKV) Txn(ctx context.Context, r *etcdserverpb.TxnRequest, o ...grp
 	return bounded(ctx, r, o, b.KVClient.Txn)
 }
 
-// bounded waits for a call's answer for as long as ctx allows. What the engine
-// never answers stays behind in a goroutine, which ends with the process, as
-// the engine does.
+// bounded waits for the answer to a call until ctx ends. If the engine never answers, the
+// call's goroutine remains until the process ends.
 func bounded[Req, Resp any](ctx context.Context, r *Req, o []grpc.CallOption,
 	call func(context.Context, *Req, ...grpc.CallOption) (*Resp, error)) (*Resp, error) {
 	type answer struct {
@@ -175,13 +174,13 @@ func bounded[Req, Resp any](ctx context.Context, r *Req, o []grpc.CallOption,
 
 func (e *engine) stop() error {
 	if e.dead.Load() {
-		return nil // it cannot be stopped, but with the process
+		return nil // a dead engine cannot be stopped; it ends with the process
 	}
 	e.etcd.Close()
 	return e.lock.Close()
 }
 
-// dial makes a client of an external cluster. It does not wait for an answer.
+// dial creates a client for an external cluster. It does not wait for a connection.
 func dial(endpoints []string, o Options, ready *atomic.Bool) (*clientv3.Client, error) {
 	core := &etcdLog{log: o.Logger.With("component", "etcd client"), ready: ready, died: func(error) {}}
 	client, err := clientv3.New(clientv3.Config{
@@ -198,8 +197,8 @@ func dial(endpoints []string, o Options, ready *atomic.Bool) (*clientv3.Client, 
 	return client, nil
 }
 
-// acceptedOps asks an external etcd whether it was set to accept as many
-// operations in one transaction as the embedded one.
+// acceptedOps finds out whether an external etcd accepts as many operations in one
+// transaction as the embedded one.
 func acceptedOps(ctx context.Context, c *clientv3.Client, prefix string) (int, error) {
 	look := make([]clientv3.Op, embeddedTxnOps)
 	for i := range look {
@@ -215,8 +214,8 @@ func acceptedOps(ctx context.Context, c *clientv3.Client, prefix string) (int, e
 	return embeddedTxnOps, nil
 }
 
-// checkSpace refuses to go below min free bytes where dir is. etcd cannot
-// survive a full disk: better to refuse a write than to die of it.
+// checkSpace returns an error if less than min bytes are free on the disk of dir. etcd does
+// not survive a full disk, so it is better to refuse writes in time.
 func checkSpace(dir string, min uint64) error {
 	var fs syscall.Statfs_t
 	if err := syscall.Statfs(dir, &fs); err != nil {
@@ -231,13 +230,13 @@ func checkSpace(dir string, min uint64) error {
 	return nil
 }
 
-// etcdLog passes etcd's warnings and errors on to a slog.Logger; as debugging
-// output until ready, since a healthy start brings some, and Open returns its errors.
+// etcdLog forwards etcd's warnings and errors to a slog.Logger. Until ready is set it logs
+// them as debug messages, as even a normal start causes some, and Open returns real errors.
 type etcdLog struct {
 	log   *slog.Logger
 	with  []zapcore.Field
 	ready *atomic.Bool
-	died  func(error) // called on what etcd cannot survive
+	died  func(error) // called when etcd reports a fatal error
 }
 
 func (l *etcdLog) Enabled(level zapcore.Level) bool { return level >= zapcore.WarnLevel }
@@ -287,10 +286,9 @@ func (l *etcdLog) Write(e zapcore.Entry, fields []zapcore.Field) error {
 
 func (l *etcdLog) Sync() error { return nil }
 
-// haltForever holds the goroutine in which etcd met a fatal error. etcd would
-// end the process there and then; ended alone, the goroutine would run
-// deferred calls that panic. The store's Failed channel tells the process to
-// stop, in order.
+// haltForever blocks the goroutine in which etcd hit a fatal error. By default etcd would exit
+// the process at once; if only the goroutine ended, its deferred calls would panic. Instead,
+// Store.Failed tells the process to shut down properly.
 type haltForever struct{}
 
 func (haltForever) OnWrite(*zapcore.CheckedEntry, []zapcore.Field) { select {} }

@@ -22,7 +22,7 @@ func TestDataDirInUse(t *testing.T) {
 	o := embedded(t)
 	open(t, o)
 	if _, err := Open(testContext(t), o); !errors.Is(err, syscall.EWOULDBLOCK) {
-		t.Fatalf("opened twice: %v", err)
+		t.Fatalf("second Open of a data directory: got error %v, want EWOULDBLOCK", err)
 	}
 }
 
@@ -30,7 +30,7 @@ func TestBadOptions(t *testing.T) {
 	good := embedded(t)
 	for name, spoil := range map[string]func(*Options){
 		"no sealer":    func(o *Options) { o.Sealer = nil },
-		"no place":     func(o *Options) { o.DataDir = "" },
+		"no location":  func(o *Options) { o.DataDir = "" },
 		"prefix":       func(o *Options) { o.Prefix = "/x" },
 		"data dir":     func(o *Options) { o.DataDir = filepath.Join(o.DataDir, "key", "x") },
 		"bad endpoint": func(o *Options) { o.Endpoints = []string{"http://a b:1"} },
@@ -42,18 +42,18 @@ func TestBadOptions(t *testing.T) {
 		spoil(&o)
 		ctx, cancel := context.WithTimeout(testContext(t), time.Second)
 		if _, err := Open(ctx, o); err == nil {
-			t.Errorf("%s: opened", name)
+			t.Errorf("%s: Open succeeded, want an error", name)
 		}
 		cancel()
 	}
 }
 
-// TestNoSocket: the embedded engine listens nowhere.
+// TestNoSocket checks that the embedded etcd opens no listening sockets.
 func TestNoSocket(t *testing.T) {
 	before := listening(t)
 	open(t, embedded(t))
 	if after := listening(t); after != before {
-		t.Fatalf("sockets that listen: %d before, %d now", before, after)
+		t.Fatalf("got %d listening sockets, want %d as before", after, before)
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -61,11 +61,11 @@ func TestNoSocket(t *testing.T) {
 	}
 	defer l.Close()
 	if listening(t) != before+1 {
-		t.Fatal("the test does not see sockets that listen")
+		t.Fatal("this test cannot detect listening sockets")
 	}
 }
 
-// listening counts the sockets this process listens on.
+// listening returns the number of listening sockets of this process.
 func listening(t *testing.T) (n int) {
 	listens := map[string]bool{}
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
@@ -100,15 +100,15 @@ func listening(t *testing.T) (n int) {
 	return n
 }
 
-// TestMinFree: writes are refused before the disk is full; reads go on.
+// TestMinFree checks that writes fail before the disk is full, while reads still work.
 func TestMinFree(t *testing.T) {
 	s := open(t, embedded(t))
 	put(t, s, "a", 1)
-	s.minFree = 1 << 60
+	s.etcd.minFree = 1 << 60
 	for _, group := range []string{"", "g"} {
 		_, err := s.Update(testContext(t), group, func(tx *Tx) error { return accounts.Put(tx, &account{ID: "b"}) })
 		if !errors.Is(err, model.ErrorOf(model.CodeStorageFull)) {
-			t.Fatalf("no space: %v", err)
+			t.Fatalf("write without free space: got error %v, want StorageFull", err)
 		}
 	}
 	must(t, s, func(tx *Tx) error {
@@ -117,26 +117,25 @@ func TestMinFree(t *testing.T) {
 	})
 }
 
-// TestMinFreeForWhatFrees: on a disk with too little space for anything new,
-// what leads to space being freed goes on.
-func TestMinFreeForWhatFrees(t *testing.T) {
+// TestMinFreeReserve checks that updates which help to free space may use the reserve.
+func TestMinFreeReserve(t *testing.T) {
 	s := open(t, embedded(t))
 	put(t, s, "a", 1)
 	var fs syscall.Statfs_t
-	if err := syscall.Statfs(s.dataDir, &fs); err != nil {
+	if err := syscall.Statfs(s.etcd.dataDir, &fs); err != nil {
 		t.Fatal(err)
 	}
-	s.minFree = 2 * fs.Bavail * uint64(fs.Bsize)
-	lead, err := openSession(t, s, "me", time.Second).Campaign(testContext(t), "test", "me")
+	s.etcd.minFree = 2 * fs.Bavail * uint64(fs.Bsize)
+	owner, err := openSession(t, s, "me", time.Second).Campaign(testContext(t), "test", "me")
 	if err != nil {
 		t.Fatal(err)
 	}
 	change := func(tx *Tx) error { return accounts.Put(tx, &account{ID: "a", Limit: 2}) }
 	if _, err := s.Update(testContext(t), "", change); !errors.Is(err, model.ErrorOf(model.CodeStorageFull)) {
-		t.Errorf("too little space: %v", err)
+		t.Errorf("normal update: got error %v, want StorageFull", err)
 	}
-	if _, err := s.Fenced(lead).Update(testContext(t), "", change); err != nil {
-		t.Errorf("a leader's change: %v", err)
+	if _, err := s.Fenced(owner).Update(testContext(t), "", change); err != nil {
+		t.Errorf("fenced update: %v", err)
 	}
 	must(t, s, func(tx *Tx) error {
 		tx.Frees()
@@ -145,7 +144,7 @@ func TestMinFreeForWhatFrees(t *testing.T) {
 	must(t, s, func(tx *Tx) error { return accounts.Delete(tx, "a") })
 }
 
-// TestQuota: an etcd over its quota raises an alarm, and the store says what that means.
+// TestQuota checks the error when etcd exceeds its quota.
 func TestQuota(t *testing.T) {
 	s := open(t, startExternal(t, 1, 1<<20).options(t))
 	load := strings.Repeat("x", 200<<10)
@@ -156,35 +155,34 @@ func TestQuota(t *testing.T) {
 		})
 	}
 	if !errors.Is(err, model.ErrorOf(model.CodeStorageFull)) {
-		t.Fatalf("over etcd's quota: %v", err)
+		t.Fatalf("etcd exceeds its quota: got error %v, want StorageFull", err)
 	}
 	if n, _ := accounts.Count(s, Query{}); n == 0 {
-		t.Fatal("reads do not go on")
+		t.Fatal("got no objects, want reads to work")
 	}
 }
 
-// smallDisk mounts a disk of that size, in tmpfs' notation.
+// smallDisk mounts a tmpfs of the given size.
 func smallDisk(t *testing.T, size string) string {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-		t.Skipf("needs to mount a small disk: %v", err)
+		t.Skipf("cannot mount a tmpfs: %v", err)
 	}
 	t.Cleanup(func() { syscall.Unmount(dir, syscall.MNT_DETACH) })
 	return dir
 }
 
-// TestOpenDiskFull: a disk too small for etcd's log is an error, not the end of the process.
+// TestOpenDiskFull checks that Open returns an error if the disk is too small for etcd's log.
 func TestOpenDiskFull(t *testing.T) {
 	o := embedded(t)
 	o.DataDir = smallDisk(t, "1m")
 	if _, err := Open(testContext(t), o); !errors.Is(err, model.ErrorOf(model.CodeStorageFull)) {
-		t.Fatal(err)
+		t.Fatalf("got error %v, want StorageFull", err)
 	}
 }
 
-// TestDiskFull: on a disk that fills up under etcd, the store fails with
-// StorageFull; etcd does not take the process with it, and what was
-// acknowledged is there when there is space again.
+// TestDiskFull fills the disk under a running etcd. The store must fail with StorageFull without
+// ending the process, and keep everything that it has confirmed.
 func TestDiskFull(t *testing.T) {
 	dir := smallDisk(t, "130m")
 	o := embedded(t)
@@ -193,7 +191,7 @@ func TestDiskFull(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.minFree = 0 // else the store may see the full disk first, and refuse
+	s.etcd.minFree = 0 // otherwise the store may notice the full disk before etcd does
 	load := strings.Repeat("x", 900<<10)
 	stored := 0
 	for ; err == nil; stored++ {
@@ -202,21 +200,21 @@ func TestDiskFull(t *testing.T) {
 		})
 	}
 	if !errors.Is(err, model.ErrorOf(model.CodeStorageFull)) {
-		t.Fatalf("the disk is full: %v", err)
+		t.Fatalf("write to a full disk: got error %v, want StorageFull", err)
 	}
 	select {
 	case err := <-s.Failed():
 		if !errors.Is(err, model.ErrorOf(model.CodeStorageFull)) {
-			t.Fatalf("Failed: %v", err)
+			t.Fatalf("Failed: got error %v, want StorageFull", err)
 		}
 	default:
-		t.Fatal("the store has not failed")
+		t.Fatal("got no error from Failed, want StorageFull")
 	}
-	t.Logf("%d objects of 900 kB: %v", stored-1, err)
+	t.Logf("stored %d objects of 900 kB, then: %v", stored-1, err)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// What was acknowledged is there, on a disk with space.
+	// All confirmed objects exist when the files are on a disk with space.
 	o.DataDir = t.TempDir()
 	if err := os.CopyFS(o.DataDir, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
@@ -229,7 +227,7 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-// stuck is an engine that died with its locks held.
+// stuck is an engine that died while it held its locks.
 type stuck struct {
 	etcdserverpb.KVClient
 	held chan struct{}
@@ -240,13 +238,13 @@ func (s stuck) Range(context.Context, *etcdserverpb.RangeRequest, ...grpc.CallOp
 	return nil, errors.New("never seen")
 }
 
-// TestStuckEngine: a call to an engine that died in the middle of another ends with its context.
+// TestStuckEngine checks that a call to a dead engine ends with its context.
 func TestStuckEngine(t *testing.T) {
 	held := make(chan struct{})
 	defer close(held)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 	if _, err := (boundedKV{stuck{held: held}}).Range(ctx, nil); !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatal(err)
+		t.Fatalf("got error %v, want DeadlineExceeded", err)
 	}
 }

@@ -14,36 +14,37 @@ import (
 
 // Errors to compare with errors.Is.
 var (
-	// ErrNotFound: there is no object with that id or unique key.
+	// ErrNotFound means that there is no object with that id or unique key.
 	ErrNotFound = errors.New("not found")
-	// ErrExists: Create found an object with that id.
-	ErrExists = errors.New("exists already")
-	// ErrTooLarge: one update reads or writes more than a transaction can carry.
+	// ErrExists means that Create found an object with the same id.
+	ErrExists = errors.New("already exists")
+	// ErrTooLarge means that one update reads or writes more than fits in a transaction.
 	ErrTooLarge = errors.New("store: too large for one transaction")
-	// ErrFenced: the leadership the update was made under is lost; nothing was written.
-	ErrFenced = errors.New("store: leadership lost")
-	// ErrUnknownOutcome: etcd did not answer in time, so that the update may
-	// have been committed or not, wholly. Run it again with the same ids: if it
-	// was committed, Create finds its object (ErrExists).
+	// ErrFenced means that the session no longer owns the name under which the update was
+	// made. Nothing was written.
+	ErrFenced = errors.New("store: ownership lost")
+	// ErrUnknownOutcome means that etcd did not answer in time: the update was committed as
+	// a whole or not at all. Run it again with the same ids; if it was committed, Create
+	// returns ErrExists.
 	ErrUnknownOutcome = errors.New("store: outcome unknown")
-	// ErrClosed: the store is closed.
+	// ErrClosed means that the store is closed.
 	ErrClosed = errors.New("store: closed")
-	// ErrKeyMissing: a value cannot be sealed or opened for lack of its key.
+	// ErrKeyMissing means that the key to encrypt or decrypt a value is missing.
 	ErrKeyMissing = errors.New("store: sealing key missing")
-	// ErrCorrupt: a value in the store is not what was written there.
+	// ErrCorrupt means that a stored value is not what the store wrote.
 	ErrCorrupt = errors.New("store: corrupt value")
-	// ErrNotEmpty: there is a store where one was to be restored.
+	// ErrNotEmpty means that Restore found existing data.
 	ErrNotEmpty = errors.New("store: there is a store already")
-	// ErrRestoring: a restore of the store has not ended, or was interrupted.
-	ErrRestoring = errors.New("store: a restore is not finished")
+	// ErrRestoring means that a restore is still running or was interrupted.
+	ErrRestoring = errors.New("store: incomplete restore")
 )
 
-// TakenError says that a unique key is held by another object.
+// TakenError means that another object holds a unique key.
 type TakenError struct {
 	Collection string // e.g. "projects"
 	Unique     string // name of the unique key in the schema, e.g. "name"
-	Key        string // the key itself, as the schema composed it
-	Holder     string // id of the object that holds it
+	Key        string // the key itself, as composed by the schema
+	Holder     string // id of the object that holds the key
 }
 
 // Error names the key and its holder.
@@ -51,8 +52,8 @@ func (e *TakenError) Error() string {
 	return fmt.Sprintf("store: %s: %s %q is taken by %s", e.Collection, e.Unique, e.Key, e.Holder)
 }
 
-// storageFull translates the errors that say a disk or a quota is full; it
-// returns nil for any other.
+// storageFull converts errors about a full disk or quota to a model.Error. It returns nil
+// for any other error.
 func storageFull(err error) error {
 	switch {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
@@ -65,7 +66,7 @@ func storageFull(err error) error {
 	return nil
 }
 
-// refused reports whether etcd rejected a request before it could have any effect.
+// refused reports whether etcd rejected a request without executing it.
 func refused(err error) bool {
 	var code codes.Code
 	if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
@@ -81,5 +82,5 @@ func refused(err error) bool {
 	return false
 }
 
-// leaseGone reports whether etcd knows a lease no more.
+// leaseGone reports whether the error means that a lease no longer exists.
 func leaseGone(err error) bool { return errors.Is(err, rpctypes.ErrLeaseNotFound) }

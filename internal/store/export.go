@@ -7,34 +7,33 @@ import (
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Pair is a key, without the store's prefix, and its value as etcd has it:
-// objects are sealed.
+// Pair is a key without the store's prefix, and its value as stored in etcd: objects are
+// encrypted.
 type Pair struct {
 	Key   string
 	Value []byte
 }
 
-// Contents say what a store holds at one revision.
+// Contents summarises what a store contains at one revision.
 type Contents struct {
 	Revision Revision
-	// Pairs is how many there are.
+	// Pairs is the number of keys.
 	Pairs int
-	// Objects by collection.
+	// Objects is the number of objects per collection.
 	Objects map[string]int
-	// Sealed is how many values are sealed with each key.
+	// Sealed is the number of values encrypted with each key.
 	Sealed map[KeyID]int
 }
 
-// markerKey says that a restore is under way. Like all that hangs on a lease it
-// is no part of a store's content.
+// markerKey exists while a restore is incomplete. Like leased keys, it does not count as
+// content of the store.
 const markerKey = "restoring"
 
-// Contents looks through the store as it is now: it has everything that was
-// committed before. That costs a read of all values.
+// Contents counts what the store contains now, including everything committed before the
+// call. It reads all values.
 func (s *Store) Contents(ctx context.Context) (Contents, error) {
 	c := Contents{Objects: map[string]int{}, Sealed: map[KeyID]int{}}
 	rev, err := s.pairs(ctx, 0, func(p Pair) error {
@@ -55,17 +54,17 @@ func (s *Store) Contents(ctx context.Context) (Contents, error) {
 	return c, err
 }
 
-// Export calls fn with every pair of the store at a revision that Contents
-// returned, in order of their keys. It must not take longer than etcd keeps
-// revisions, ten minutes if it is embedded.
+// Export calls fn with every pair of the store at a revision that Contents returned, sorted
+// by key. It must finish before etcd compacts that revision; an embedded etcd keeps revisions
+// for ten minutes.
 func (s *Store) Export(ctx context.Context, at Revision, fn func(Pair) error) error {
 	_, err := s.pairs(ctx, int64(at), fn)
 	return err
 }
 
 func (s *Store) pairs(ctx context.Context, rev int64, fn func(Pair) error) (int64, error) {
-	return s.scan(ctx, rev, s.prefix, clientv3.GetPrefixRangeEnd(s.prefix), func(kv *mvccpb.KeyValue) error {
-		p := Pair{strings.TrimPrefix(string(kv.Key), s.prefix), kv.Value}
+	return s.etcd.scan(ctx, rev, s.etcd.prefix, clientv3.GetPrefixRangeEnd(s.etcd.prefix), func(kv *mvccpb.KeyValue) error {
+		p := Pair{strings.TrimPrefix(string(kv.Key), s.etcd.prefix), kv.Value}
 		if kv.Lease != 0 || p.Key == markerKey {
 			return nil
 		}
@@ -73,45 +72,15 @@ func (s *Store) pairs(ctx context.Context, rev int64, fn func(Pair) error) (int6
 	})
 }
 
-// scan calls fn with all keys of a range at one revision, read page by page.
-// Revision 0 is the present one, which all members of etcd agree on: a
-// linearizable read waits until the member asked has it.
-func (s *Store) scan(ctx context.Context, rev int64, key, end string, fn func(*mvccpb.KeyValue) error) (int64, error) {
-	const page = 500
-	for {
-		reqCtx, cancel := context.WithTimeout(ctx, 6*requestTimeout)
-		resp, err := s.client.Get(reqCtx, key, clientv3.WithRange(end), clientv3.WithLimit(page), clientv3.WithRev(rev))
-		cancel()
-		switch {
-		case errors.Is(err, rpctypes.ErrCompacted):
-			return rev, fmt.Errorf("store: reading took longer than etcd keeps revisions: %w", err)
-		case err != nil:
-			return rev, s.outage(fmt.Errorf("store: etcd does not answer: %w", err))
-		}
-		if rev == 0 {
-			rev = resp.Header.Revision
-		}
-		for _, kv := range resp.Kvs {
-			if err := fn(kv); err != nil {
-				return rev, err
-			}
-		}
-		if !resp.More {
-			return rev, nil
-		}
-		key = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00"
-	}
-}
-
-// collection returns the collection of an object's pair; ok is false for another's.
+// collection returns the collection that an object's key belongs to; ok is false for other keys.
 func (p Pair) collection() (name string, ok bool) {
 	rest, ok := strings.CutPrefix(p.Key, "o/")
 	name, _, _ = strings.Cut(rest, "/")
 	return name, ok
 }
 
-// Check reports why this program could not use a store that holds the pair:
-// its sealing key is missing, it is corrupt, or a newer version wrote it.
+// Check returns an error if this program could not use a store with this pair: because the
+// sealing key is missing, the value is corrupt, or a newer version wrote it.
 func (p Pair) Check(s Sealer) error {
 	if err := p.check(s); err != nil {
 		return fmt.Errorf("store: %s: %w", p.Key, err)
@@ -128,18 +97,18 @@ func (p Pair) check(s Sealer) error {
 	}
 	name, ok := p.collection()
 	if !ok {
-		return errors.New("not a key of a store of this version: a newer version of pleiad may have written it")
+		return errors.New("unknown kind of key: a newer version of pleiad may have written it")
 	}
 	if sch := registry[name]; sch != nil {
 		_, err := sch.open(s, p.Key, p.Value)
 		return err
 	}
-	_, _, err := unseal(s, p.Key, p.Value) // of a newer version, which is left alone
+	_, _, err := unseal(s, p.Key, p.Value) // the store ignores collections of a newer version
 	return err
 }
 
-// Sealed returns the pair of an object, for a store that is being restored. The
-// object's collection must have no unique keys.
+// Sealed returns the encrypted pair of an object, to add it to a store during a restore. The
+// collection must have no unique keys.
 func (c *Collection[T]) Sealed(s Sealer, v *T) (Pair, error) {
 	if len(c.sch.uniques) > 0 {
 		return Pair{}, fmt.Errorf("store: %s have unique keys", c.sch.name)

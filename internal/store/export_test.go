@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// What the tests of stored releases need of collections whose types they do not know.
+// These functions let the release tests work with collections whose types they do not know.
 
-// Registered returns the names of all collections that outlive their writers, but for
-// those of this package's tests.
+// Registered returns the names of all collections except leased ones and those of this
+// package's tests.
 func Registered() (names []string) {
 	for name := range registry {
 		if !registry[name].leased && reflect.TypeOf(Blank(name)).Elem().PkgPath() != reflect.TypeFor[schema]().PkgPath() {
@@ -21,7 +21,7 @@ func Registered() (names []string) {
 	return names
 }
 
-// Blank returns a new object of a collection.
+// Blank returns a new, empty object of a collection.
 func Blank(name string) any {
 	v, err := registry[name].decode([]byte("{}"))
 	if err != nil {
@@ -30,7 +30,7 @@ func Blank(name string) any {
 	return v
 }
 
-// Pairs returns what a store holds of an object.
+// Pairs returns the pairs that a store keeps for an object.
 func Pairs(s Sealer, name, id string, v any) ([]Pair, error) {
 	sch := registry[name]
 	raw, err := json.Marshal(v)
@@ -46,7 +46,7 @@ func Pairs(s Sealer, name, id string, v any) ([]Pair, error) {
 	return pairs, err
 }
 
-// CheckValue returns the pair by which a store knows its sealing key.
+// CheckValue returns the pair with the check value.
 func CheckValue(s Sealer) (Pair, error) {
 	value, err := sealCheck(s)
 	return Pair{sealKey, value}, err
@@ -63,7 +63,8 @@ func Stored(s *Store, name string) map[string]any {
 	return out
 }
 
-// Rewrite writes an object as it is, in the present version of its schema, which it returns.
+// Rewrite writes an unchanged object with the current version of its schema, and returns the
+// version.
 func Rewrite(t *testing.T, s *Store, name, id string) (version int) {
 	t.Helper()
 	sch := registry[name]
@@ -77,18 +78,18 @@ func Rewrite(t *testing.T, s *Store, name, id string) (version int) {
 		_, err = st.json()
 		return err
 	})
-	resp, err := s.client.Get(testContext(t), s.prefix+key.String())
+	resp, err := s.etcd.client.Get(testContext(t), s.etcd.prefix+key.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	version, _, err = unseal(s.sealer, key.String(), resp.Kvs[0].Value)
+	version, _, err = unseal(s.keys.sealer, key.String(), resp.Kvs[0].Value)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return version
 }
 
-// Bump raises the version of a collection's schema until the test ends.
+// Bump increases the version of a collection's schema until the test ends.
 func Bump(t *testing.T, name string, upgrade func(version int, raw []byte) ([]byte, error)) {
 	sch := registry[name]
 	version, before := sch.version, sch.upgrade

@@ -17,8 +17,8 @@ import (
 	"github.com/pleiad/pleiad/test/etcdmember"
 )
 
-// member is one etcd server of an external cluster, in a process of its own:
-// this test binary, started again.
+// member is an etcd server of an external cluster. It runs in a process of its own, which
+// executes this test binary again.
 type member struct {
 	etcdmember.Member
 	process *os.Process
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// serve runs a member until its standard input ends, as it does when the test ends.
+// serve runs a member until its standard input is closed, which happens when the test ends.
 func serve(text string) error {
 	var m etcdmember.Member
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
@@ -46,19 +46,20 @@ func serve(text string) error {
 	return m.Serve()
 }
 
-// external is an etcd cluster that listens on loopback. Each test has a prefix of its own.
+// external is an etcd cluster that listens on the loopback interface. Each test uses its own
+// prefix.
 type external struct {
 	members []*member
 	tests   atomic.Int64
 }
 
-// startExternal starts n members with a quota in bytes, 0 for etcd's own.
+// startExternal starts n members with a quota in bytes; 0 means etcd's default.
 func startExternal(t testing.TB, n int, quota int64) *external {
 	t.Helper()
 	return startMembers(t, n, etcdmember.Member{Quota: quota})
 }
 
-// startMembers starts n members that are set like one of them.
+// startMembers starts n members with the given settings.
 func startMembers(t testing.TB, n int, like etcdmember.Member) *external {
 	t.Helper()
 	x := &external{}
@@ -79,7 +80,7 @@ func startMembers(t testing.TB, n int, like etcdmember.Member) *external {
 		cmd := exec.Command(os.Args[0])
 		cmd.Env = append(os.Environ(), memberEnv+"="+string(text))
 		cmd.Stderr = os.Stderr
-		_, err1 := cmd.StdinPipe() // ends with us
+		_, err1 := cmd.StdinPipe() // closed when this process ends
 		out, err2 := cmd.StdoutPipe()
 		if err1 != nil || err2 != nil {
 			t.Fatal(err1, err2)
@@ -89,14 +90,14 @@ func startMembers(t testing.TB, n int, like etcdmember.Member) *external {
 		}
 		t.Cleanup(func() {
 			cmd.Process.Kill()
-			cmd.Wait() // reports the kill
+			cmd.Wait() // returns an error because of the kill
 		})
 		m.process = cmd.Process
 		ready = append(ready, bufio.NewReader(out))
 	}
 	for _, r := range ready {
 		if line, err := r.ReadString('\n'); line != "ready\n" {
-			t.Fatalf("an etcd member says %q, %v", line, err)
+			t.Fatalf("start an etcd member: got output %q, error %v; want ready", line, err)
 		}
 	}
 	return x
@@ -120,12 +121,12 @@ func (x *external) options(t testing.TB) Options {
 	return o
 }
 
-// TestAcceptedOps: an external etcd is used to what it was set to.
+// TestAcceptedOps checks that the store uses the transaction limit of an external etcd.
 func TestAcceptedOps(t *testing.T) {
 	for set, want := range map[int]int{0: externalTxnOps, embeddedTxnOps: embeddedTxnOps} {
 		s := open(t, startMembers(t, 1, etcdmember.Member{MaxTxnOps: uint(set)}).options(t))
-		if s.maxOps != want {
-			t.Errorf("of an etcd set to %d operations %d are used, want %d", set, s.maxOps, want)
+		if s.etcd.maxOps != want {
+			t.Errorf("etcd's limit is %d operations: got %d, want %d", set, s.etcd.maxOps, want)
 		}
 		_, err := s.Update(testContext(t), "", func(tx *Tx) error {
 			for i := range 200 {
@@ -136,16 +137,16 @@ func TestAcceptedOps(t *testing.T) {
 			return nil
 		})
 		if fits := want > 200; fits != (err == nil) || !fits && !errors.Is(err, ErrTooLarge) {
-			t.Errorf("200 objects in an etcd set to %d operations: %v", set, err)
+			t.Errorf("200 objects with a limit of %d operations: got error %v, want success %t", set, err, fits)
 		}
 	}
 }
 
-// killLeader kills the member that leads the cluster.
+// killLeader kills the member that is etcd's leader.
 func (x *external) killLeader(t testing.TB, s *Store) {
 	t.Helper()
 	for _, m := range x.members {
-		status, err := s.client.Status(context.Background(), m.Client)
+		status, err := s.etcd.client.Status(context.Background(), m.Client)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -156,5 +157,5 @@ func (x *external) killLeader(t testing.TB, s *Store) {
 			return
 		}
 	}
-	t.Fatal("no member leads")
+	t.Fatal("the etcd cluster has no leader")
 }

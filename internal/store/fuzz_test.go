@@ -10,8 +10,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// FuzzStored opens values whose seal is good and whose content is anything, as a
-// newer or an older version may have left it. What opens is stored as it is again.
+// FuzzStored opens correctly encrypted values with arbitrary content, as another version might
+// have written them. What can be decoded must survive encoding.
 func FuzzStored(f *testing.F) {
 	key := openAny{newKeyFile(f)}
 	f.Add(Clusters.sch.version, []byte(`{"id":"1","name":"demo","projectId":"2","pools":[{"name":"workers","count":2,"numbers":[0,4]}]}`))
@@ -28,7 +28,7 @@ func FuzzStored(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, err := Clusters.sch.open(key, "o/clusters/2", sealed); err == nil {
-			t.Fatal("opened at another key")
+			t.Fatal("a value moved to another key was opened, want an error")
 		}
 		v, err := Clusters.sch.open(key, "o/clusters/1", sealed)
 		if err != nil {
@@ -36,7 +36,7 @@ func FuzzStored(f *testing.F) {
 		}
 		c, ok := v.(*model.Cluster)
 		if !ok || c == nil {
-			t.Fatalf("opened as %T", v)
+			t.Fatalf("got a %T, want a *model.Cluster", v)
 		}
 		again, err := copyOf(Clusters.sch, &state{val: c})
 		if err != nil {
@@ -44,14 +44,14 @@ func FuzzStored(f *testing.F) {
 		}
 		for name, index := range map[string]func(any) []string{"unique": Clusters.sch.unique, "index": Clusters.sch.index} {
 			if !reflect.DeepEqual(index(c), index(again)) {
-				t.Errorf("%s keys %v became %v", name, index(c), index(again))
+				t.Errorf("%s keys: got %v after encoding, want %v", name, index(again), index(c))
 			}
 		}
 	})
 }
 
-// A key file that FuzzKeyFile accepts seals and opens, and a refusal never shows
-// what is in it.
+// FuzzKeyFile checks that an accepted key file can encrypt and decrypt, and that errors never
+// contain a key.
 func FuzzKeyFile(f *testing.F) {
 	good := strings.Repeat("A", 43) + "="
 	for _, s := range []string{good, good + "\n" + strings.Repeat("B", 43) + "=\n", "", "secret", good + " x", strings.Repeat("A", 44)} {
@@ -66,7 +66,7 @@ func FuzzKeyFile(f *testing.F) {
 		if err != nil {
 			for _, word := range strings.Fields(string(text)) {
 				if len(word) > 8 && strings.Contains(err.Error(), word) {
-					t.Errorf("%v shows the key", err)
+					t.Errorf("the error contains the key: %v", err)
 				}
 			}
 			return
@@ -76,7 +76,7 @@ func FuzzKeyFile(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, plain, err := unseal(s, "k", sealed); err != nil || string(plain) != "v" {
-			t.Fatalf("%q, %v", plain, err)
+			t.Fatalf("got %q, error %v; want v", plain, err)
 		}
 	})
 }

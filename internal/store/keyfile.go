@@ -15,17 +15,19 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+
+	"github.com/pleiad/pleiad/internal/atomicfile"
 )
 
-// FileSealer is a Sealer whose keys are in a file: one key a line, 32 bytes in
-// base64. The first is the one that is to seal, all open; AddKey and RetireKey
-// change the file. It is safe for concurrent use.
+// FileSealer is a Sealer that reads its keys from a file. Each line is a key of 32 bytes in
+// base64. The first key encrypts, all of them decrypt. AddKey and RetireKey change the file.
+// A FileSealer is safe for concurrent use.
 type FileSealer struct {
 	path string
 
 	mu sync.RWMutex
-	// keys are those in the file. Those that were removed from it since open
-	// until the process ends: values sealed with them may be on their way.
+	// keys are the keys in the file. removed are keys that were deleted from the file since
+	// this process started: values encrypted with them may still arrive.
 	keys, removed []fileKey
 	stamp         stamp
 }
@@ -35,7 +37,7 @@ type fileKey struct {
 	aead cipher.AEAD
 }
 
-// stamp tells one content of a file from the next, which is put in its place.
+// stamp identifies a version of the file.
 type stamp struct {
 	inode uint64
 	time  syscall.Timespec
@@ -47,9 +49,8 @@ func stampOf(info fs.FileInfo) stamp {
 	return stamp{st.Ino, st.Mtim, st.Size}
 }
 
-// NewFileSealer reads the keys in the file at path, which nobody but its owner
-// may access (mode 0600). The file may be absent: Open then makes it, unless
-// the store holds data already.
+// NewFileSealer reads the keys from the file at path. Only its owner may have access to it
+// (mode 0600). If the file does not exist, Open creates it, unless the store contains data.
 func NewFileSealer(path string) (*FileSealer, error) {
 	f := &FileSealer{path: path}
 	if err := f.Refresh(); err != nil {
@@ -58,7 +59,7 @@ func NewFileSealer(path string) (*FileSealer, error) {
 	return f, nil
 }
 
-// Refresh reads the file again if it has changed. If that fails, all stays as it was.
+// Refresh reads the file again if it has changed. After an error, the previous keys remain in use.
 func (f *FileSealer) Refresh() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -87,14 +88,14 @@ func (f *FileSealer) Refresh() error {
 
 func (k fileKey) is(other fileKey) bool { return k.id == other.id }
 
-// readKeyFile returns a key file's content and what it means.
+// readKeyFile returns the content of a key file and the keys in it.
 func readKeyFile(path string) (text []byte, keys []fileKey, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, nil, fmt.Errorf("store: key file: %w", err)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return nil, nil, fmt.Errorf("store: key file %s has mode %04o, so that others can read it: chmod it to 0600",
+		return nil, nil, fmt.Errorf("store: key file %s has mode %04o, which gives other users access: change it to 0600",
 			path, info.Mode().Perm())
 	}
 	text, err = os.ReadFile(path)
@@ -109,7 +110,7 @@ func readKeyFile(path string) (text []byte, keys []fileKey, err error) {
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
-		return nil, nil, fmt.Errorf("store: key file %s holds no key", path)
+		return nil, nil, fmt.Errorf("store: key file %s contains no key", path)
 	}
 	return text, keys, nil
 }
@@ -132,7 +133,7 @@ func parseKey(line []byte) (fileKey, error) {
 	return fileKey{KeyID(sum[:4]), aead}, nil
 }
 
-// newKeyLine makes a key.
+// newKeyLine generates a key, in the format of the key file.
 func newKeyLine() []byte {
 	key := make([]byte, 32)
 	rand.Read(key)
@@ -144,28 +145,28 @@ func (f *FileSealer) Sealing() (KeyID, cipher.AEAD, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	if len(f.keys) == 0 {
-		return KeyID{}, nil, fmt.Errorf("%w: there is no key file %s", ErrKeyMissing, f.path)
+		return KeyID{}, nil, fmt.Errorf("%w: key file %s does not exist", ErrKeyMissing, f.path)
 	}
 	return f.keys[0].id, f.keys[0].aead, nil
 }
 
-// Opening returns the key of that id, wherever it is in the file. A key that
-// has just been put there is found.
+// Opening returns the key with the given id. If it does not know the key, it reads the file
+// again first.
 func (f *FileSealer) Opening(id KeyID) (cipher.AEAD, error) {
 	if aead := f.find(id); aead != nil {
 		return aead, nil
 	}
 	if err := f.Refresh(); err != nil {
-		return nil, fmt.Errorf("%w: the store is sealed with key %s: %w", ErrKeyMissing, id, err)
+		return nil, fmt.Errorf("%w: the store is encrypted with key %s: %w", ErrKeyMissing, id, err)
 	}
 	if aead := f.find(id); aead != nil {
 		return aead, nil
 	}
 	if len(f.Keys()) == 0 {
-		return nil, fmt.Errorf("%w: the store is sealed with key %s, and there is no key file %s: put it back from where it was kept",
+		return nil, fmt.Errorf("%w: the store is encrypted with key %s, and there is no key file %s: restore it from your copy",
 			ErrKeyMissing, id, f.path)
 	}
-	return nil, fmt.Errorf("%w: the store is sealed with key %s, which is not in the key file %s: it belongs to another store, or that key was removed too early",
+	return nil, fmt.Errorf("%w: the store is encrypted with key %s, which is not in key file %s: the file belongs to another store, or the key was removed too early",
 		ErrKeyMissing, id, f.path)
 }
 
@@ -182,7 +183,7 @@ func (f *FileSealer) find(id KeyID) cipher.AEAD {
 	return nil
 }
 
-// Keys returns the ids of the keys in the file, in their order.
+// Keys returns the ids of the keys in the file, in the file's order.
 func (f *FileSealer) Keys() []KeyID {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -193,7 +194,7 @@ func (f *FileSealer) Keys() []KeyID {
 	return ids
 }
 
-// Init makes the key file, with one new key, if it is absent.
+// Init creates the key file with one new key, if it does not exist.
 func (f *FileSealer) Init() error {
 	if len(f.Keys()) > 0 {
 		return nil
@@ -204,9 +205,9 @@ func (f *FileSealer) Init() error {
 	return f.Refresh()
 }
 
-// AddKey puts a new key in the first line of the key file at path, which must
-// exist, and returns its id. Copy the file to all servers of the store: they
-// seal with the new key once all of them have it.
+// AddKey inserts a new key in the first line of the key file at path, which must exist, and
+// returns the key's id. Copy the file to all servers that use the store; they start to use the
+// key when all of them have it.
 func AddKey(path string) (KeyID, error) {
 	text, _, err := readKeyFile(path)
 	if err != nil {
@@ -220,9 +221,9 @@ func AddKey(path string) (KeyID, error) {
 	return key.id, replaceKeyFile(path, append(append(line, '\n'), text...))
 }
 
-// RetireKey removes a key from the key file at path, but never the first one.
-// Whether values are sealed with it still is for the caller to find out
-// (Store.Rotation); backups that were made with it need it as long as they are kept.
+// RetireKey removes a key from the key file at path. It refuses to remove the first one. The
+// caller must make sure that no value is encrypted with the key any more (Store.Rotation).
+// Backups made with the key still need it.
 func RetireKey(path string, id KeyID) error {
 	text, keys, err := readKeyFile(path)
 	if err != nil {
@@ -231,42 +232,38 @@ func RetireKey(path string, id KeyID) error {
 	at := slices.IndexFunc(keys, func(k fileKey) bool { return k.id == id })
 	switch at {
 	case -1:
-		return fmt.Errorf("store: there is no key %s in key file %s", id, path)
+		return fmt.Errorf("store: key file %s does not contain key %s", path, id)
 	case 0:
-		return fmt.Errorf("store: key %s is the first in key file %s, the one that seals: add another one first", id, path)
+		return fmt.Errorf("store: key %s is the first key in key file %s, which encrypts new values: add a new key first", id, path)
 	}
 	lines := bytes.Fields(text)
 	return replaceKeyFile(path, append(bytes.Join(slices.Delete(lines, at, at+1), []byte("\n")), '\n'))
 }
 
-// replaceKeyFile puts content in the place of a key file, by a rename: a crash
-// leaves one or the other. Its owner stays.
+// replaceKeyFile replaces a key file atomically. The new file has the owner of the old one.
 func replaceKeyFile(path string, content []byte) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return fmt.Errorf("store: key file: %w", err)
 	}
-	next := path + ".new"
-	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("store: key file: %w", err) // a crash left it
-	}
-	if err := writeSynced(next, content); err != nil {
+	f, err := atomicfile.Create(path)
+	if err != nil {
 		return fmt.Errorf("store: key file: %w", err)
 	}
+	defer func() { _ = f.Cleanup() }()
+	_, err = f.Write(content)
 	owner := info.Sys().(*syscall.Stat_t)
-	if int(owner.Uid) != os.Geteuid() || int(owner.Gid) != os.Getegid() {
-		if err := os.Chown(next, int(owner.Uid), int(owner.Gid)); err != nil {
-			return errors.Join(fmt.Errorf("store: key file: %w", err), os.Remove(next))
-		}
+	if err = errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid))); err == nil {
+		err = atomicfile.Commit(f, path)
 	}
-	if err := os.Rename(next, path); err != nil {
+	if err != nil {
 		return fmt.Errorf("store: key file: %w", err)
 	}
-	return syncDir(filepath.Dir(path))
+	return nil
 }
 
-// writeSynced creates a file that must not exist, and has it on disk, name and
-// all, when it returns: data sealed with a key that a crash takes is lost.
+// writeSynced creates a file, which must not exist, and flushes it and its directory entry to
+// disk. Losing a new key in a crash would make the data sealed with it unreadable.
 func writeSynced(path string, data []byte) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -277,5 +274,5 @@ func writeSynced(path string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(path))
+	return atomicfile.Sync(filepath.Dir(path))
 }

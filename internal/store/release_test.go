@@ -20,18 +20,17 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// release is the version whose stored form testdata/releases has last: the next
-// one to be released, or the last one if nothing stored has changed since. Those
-// of releases that are out stay as they are, for ever.
+// release is the newest version in testdata/releases: the next version to be released or, if the
+// stored format has not changed since, the last one. The files of published releases never change.
 const release = "v0.3.0"
 
-var update = flag.Bool("update", false, "write testdata/releases of version "+release+" anew")
+var update = flag.Bool("update", false, "rewrite testdata/releases for version "+release)
 
-// fixture is what is to be read out of a backup of a release, with the key to it.
+// fixture contains the expected objects of a release's backup, and the key to decrypt it.
 type fixture struct {
 	Key string `json:"key"`
-	// Objects by collection and id, as that release wrote them. If a later
-	// version gives them another form on purpose, by an Upgrade, change them here.
+	// Objects by collection and id, as that release wrote them. If an Upgrade of a later version
+	// changes their format, change them here.
 	Objects map[string]map[string]json.RawMessage `json:"objects"`
 }
 
@@ -39,8 +38,8 @@ func releaseFile(version, suffix string) string {
 	return filepath.Join("testdata", "releases", version+suffix)
 }
 
-// TestReleaseIsStored: the fixture of the coming release has one object of each
-// collection with all its fields.
+// TestReleaseIsStored checks that the fixture of the next release contains an object of each
+// collection, with all its fields.
 func TestReleaseIsStored(t *testing.T) {
 	if *update {
 		writeRelease(t)
@@ -53,18 +52,18 @@ func TestReleaseIsStored(t *testing.T) {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(string(f.Objects[name][id]), string(want)); diff != "" {
-			t.Errorf("%s are not stored as in the fixture of %s (-fixture +now): if %s is out, set release to the next version; "+
-				"then \"go test ./internal/store -run Release -update\"\n%s", name, release, release, diff)
+			t.Errorf("the stored format of %s differs from the fixture of %s (-fixture +now). If %s has been released, set release to the next version. "+
+				"Then run \"go test ./internal/store -run Release -update\"\n%s", name, release, release, diff)
 		}
 	}
 }
 
-// TestStoresOfReleases opens the store of each release with this program, and
-// finds every object with every field as it was written.
+// TestStoresOfReleases opens the store of each release with this program, and checks every field
+// of every object.
 func TestStoresOfReleases(t *testing.T) {
 	files, err := filepath.Glob(releaseFile("v*", ".backup"))
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no releases: %v", err)
+		t.Fatalf("got no releases, error %v", err)
 	}
 	for _, file := range files {
 		version := strings.TrimSuffix(filepath.Base(file), ".backup")
@@ -77,8 +76,8 @@ func TestStoresOfReleases(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					for _, lack := range lacking(decoded(t, want), decoded(t, got), name) {
-						t.Error(lack)
+					for _, d := range missing(decoded(t, want), decoded(t, got), name) {
+						t.Error(d)
 					}
 				}
 			}
@@ -86,9 +85,9 @@ func TestStoresOfReleases(t *testing.T) {
 	}
 }
 
-// TestUpgradeOfRelease raises the version of each collection's schema in turn:
-// what the release stored is upgraded as it is read, written in the new form, and
-// then refused by a program that knows the old one alone.
+// TestUpgradeOfRelease increases the schema version of each collection in turn. Objects of the
+// release must be upgraded when they are read and written in the new format. A program with the
+// old schema must then refuse to open the store.
 func TestUpgradeOfRelease(t *testing.T) {
 	for _, name := range store.Registered() {
 		t.Run(name, func(t *testing.T) {
@@ -103,19 +102,19 @@ func TestUpgradeOfRelease(t *testing.T) {
 					return raw, nil
 				})
 				s := openAt(t, o)
-				if there := len(store.Stored(s, name)); there == 0 || upgraded != there {
-					t.Errorf("%d of %d objects were upgraded", upgraded, there)
+				if all := len(store.Stored(s, name)); all == 0 || upgraded != all {
+					t.Errorf("got %d of %d objects upgraded, want all", upgraded, all)
 				}
 				for id, want := range f.Objects[name] {
 					got, err := json.Marshal(store.Stored(s, name)[id])
 					if err != nil {
 						t.Fatal(err)
 					}
-					for _, lack := range lacking(decoded(t, want), decoded(t, got), name) {
-						t.Error(lack)
+					for _, d := range missing(decoded(t, want), decoded(t, got), name) {
+						t.Error(d)
 					}
 					if version := store.Rewrite(t, s, name, id); version < 2 {
-						t.Errorf("written anew with version %d", version)
+						t.Errorf("got schema version %d after rewriting, want 2 or higher", version)
 					}
 				}
 				if err := s.Close(); err != nil {
@@ -123,27 +122,27 @@ func TestUpgradeOfRelease(t *testing.T) {
 				}
 			})
 			if _, err := store.Open(t.Context(), o); err == nil || !strings.Contains(err.Error(), "newer version") {
-				t.Errorf("a program that knows the old schema alone opens it: %v", err)
+				t.Errorf("open with the old schema: got error %v, want one about a newer version", err)
 			}
 		})
 	}
 }
 
-// TestLacking proves that the comparison can fail.
-func TestLacking(t *testing.T) {
+// TestMissing checks that missing finds differences.
+func TestMissing(t *testing.T) {
 	want := decoded(t, json.RawMessage(`{"a":{"b":[1,{"c":"x"}]}}`))
-	if l := lacking(want, decoded(t, json.RawMessage(`{"new":1,"a":{"b":[1,{"c":"x","d":0}],"e":null}}`)), "x"); len(l) != 0 {
-		t.Error(l)
+	if l := missing(want, decoded(t, json.RawMessage(`{"new":1,"a":{"b":[1,{"c":"x","d":0}],"e":null}}`)), "x"); len(l) != 0 {
+		t.Errorf("got differences %v for additional fields, want none", l)
 	}
 	for _, got := range []string{`{}`, `{"a":{"b":[1]}}`, `{"a":{"b":[1,{"c":"y"}]}}`, `{"a":{"b":{}}}`, `null`} {
-		if l := lacking(want, decoded(t, json.RawMessage(got)), "x"); len(l) == 0 {
-			t.Errorf("%s lacks nothing", got)
+		if l := missing(want, decoded(t, json.RawMessage(got)), "x"); len(l) == 0 {
+			t.Errorf("got no differences for %s, want some", got)
 		}
 	}
 }
 
-// lacking says what of want is not in got; got may have more fields.
-func lacking(want, got any, path string) []string {
+// missing lists the parts of want that got does not contain. got may have additional fields.
+func missing(want, got any, path string) []string {
 	switch want := want.(type) {
 	case map[string]any:
 		fields, ok := got.(map[string]any)
@@ -152,7 +151,7 @@ func lacking(want, got any, path string) []string {
 		}
 		var out []string
 		for name, v := range want {
-			out = append(out, lacking(v, fields[name], path+"."+name)...)
+			out = append(out, missing(v, fields[name], path+"."+name)...)
 		}
 		return out
 	case []any:
@@ -162,14 +161,14 @@ func lacking(want, got any, path string) []string {
 		}
 		var out []string
 		for i, v := range want {
-			out = append(out, lacking(v, items[i], fmt.Sprintf("%s[%d]", path, i))...)
+			out = append(out, missing(v, items[i], fmt.Sprintf("%s[%d]", path, i))...)
 		}
 		return out
 	}
 	if reflect.DeepEqual(want, got) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s: written %v, read %v", path, want, got)}
+	return []string{fmt.Sprintf("%s: got %v, want %v", path, got, want)}
 }
 
 func decoded(t *testing.T, raw json.RawMessage) (v any) {
@@ -189,7 +188,7 @@ func readFixture(t *testing.T, version string) (f fixture) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, objects := range f.Objects { // indented in the file
+	for _, objects := range f.Objects { // the file is indented
 		for id, raw := range objects {
 			var flat bytes.Buffer
 			if err := json.Compact(&flat, raw); err != nil {
@@ -201,7 +200,7 @@ func readFixture(t *testing.T, version string) (f fixture) {
 	return f
 }
 
-// releaseOptions restores the backup of a release, and returns where to.
+// releaseOptions restores the backup of a release, and returns the options to open it.
 func releaseOptions(t *testing.T, version string) store.Options {
 	t.Helper()
 	dir := t.TempDir()
@@ -230,7 +229,7 @@ func openAt(t *testing.T, o store.Options) *store.Store {
 	return s
 }
 
-// writeRelease writes the fixture of the coming release.
+// writeRelease writes the fixture of the next release.
 func writeRelease(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
@@ -294,7 +293,7 @@ func writeRelease(t *testing.T) {
 	}
 }
 
-// sample returns an object of a collection with something in every field, and its id.
+// sample returns an object of a collection with a value in every field, and its id.
 func sample(t *testing.T, name string) (v any, id string) {
 	t.Helper()
 	v = store.Blank(name)
@@ -313,11 +312,11 @@ func sample(t *testing.T, name string) (v any, id string) {
 			return v, id
 		}
 	}
-	t.Fatalf("%s have no id that is known here: %s", name, raw)
+	t.Fatalf("this test does not know the id field of %s: %s", name, raw)
 	return nil, ""
 }
 
-// fill puts something in a value and in all that is in it, no number twice.
+// fill sets a value and everything in it to distinct non-zero values.
 func fill(t *testing.T, v reflect.Value, path string, n *int64) {
 	t.Helper()
 	*n++
@@ -350,7 +349,7 @@ func fill(t *testing.T, v reflect.Value, path string, n *int64) {
 			return
 		}
 		if strings.Count(path, ".") > 20 {
-			t.Fatalf("%s holds itself", path)
+			t.Fatalf("%s contains itself", path)
 		}
 		for i := range v.NumField() {
 			f := v.Type().Field(i)
@@ -363,8 +362,8 @@ func fill(t *testing.T, v reflect.Value, path string, n *int64) {
 			v.Set(reflect.ValueOf(fmt.Sprint(path, " ", *n)))
 			return
 		}
-		t.Fatalf("%s is a %s, which cannot be filled here", path, v.Type())
+		t.Fatalf("cannot fill %s of type %s", path, v.Type())
 	default:
-		t.Fatalf("%s is a %s, which cannot be filled here", path, v.Type())
+		t.Fatalf("cannot fill %s of type %s", path, v.Type())
 	}
 }

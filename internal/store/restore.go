@@ -14,16 +14,18 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/atomicfile"
 )
 
-// Restore makes a store where Options say, which must hold none, of the pairs
-// that each calls its argument with. The pairs are written as they are: check
-// them beforehand (Pair.Check). The error wraps ErrNotEmpty if there is a store already.
+// Restore creates a store from the pairs that the each callback writes. The destination must
+// be empty; otherwise the error wraps ErrNotEmpty. Pairs are written unchanged, so validate
+// them first with Pair.Check.
 //
-// Nothing is ever half-restored. An embedded store is made beside its directory
-// and appears there by a rename. In an external etcd a mark says that a restore
-// is under way; it goes with the last transaction. Until then no store opens
-// there (ErrRestoring), and a restore that runs again begins anew.
+// A restore is all or nothing. With an embedded etcd, the store is built in a temporary
+// directory, which is renamed at the end. In an external etcd, a marker key exists until the
+// last transaction; meanwhile Open returns ErrRestoring. To resume an interrupted restore, run
+// it again: it starts from the beginning.
 func Restore(ctx context.Context, o Options, each func(write func(Pair) error) error) error {
 	if err := o.complete(); err != nil {
 		return err
@@ -38,7 +40,7 @@ func restoreEmbedded(ctx context.Context, o Options, each func(func(Pair) error)
 	if o.DataDir == "" {
 		return errors.New("store: neither a data directory nor etcd endpoints given")
 	}
-	// Held to the end: of two restores at once, one would take the other's files away.
+	// Keep the lock to the end, so that a second restore does not delete the files of this one.
 	lock, err := lockParent(o.DataDir)
 	if err != nil {
 		return err
@@ -52,7 +54,7 @@ func restoreEmbedded(ctx context.Context, o Options, each func(func(Pair) error)
 		return fmt.Errorf("%w: directory %s", ErrNotEmpty, o.DataDir)
 	}
 	tmp := o.DataDir + ".restoring"
-	if err := os.RemoveAll(tmp); err != nil { // a restore that was interrupted left it
+	if err := os.RemoveAll(tmp); err != nil { // left by an interrupted restore
 		return fmt.Errorf("store: data directory: %w", err)
 	}
 	defer func() {
@@ -68,7 +70,7 @@ func restoreEmbedded(ctx context.Context, o Options, each func(func(Pair) error)
 		return restoreFailed(ctx, err)
 	}
 	client := engine.client()
-	w := &restoring{client: client, prefix: o.Prefix, maxOps: embeddedTxnOps, maxBytes: embeddedTxnBytes, dataDir: tmp, minFree: o.MinFree}
+	w := &restoreWriter{client: client, prefix: o.Prefix, maxOps: embeddedTxnOps, maxBytes: embeddedTxnBytes, dataDir: tmp, minFree: o.MinFree}
 	err = w.all(ctx, each)
 	err = errors.Join(restoreFailed(ctx, err), ignoreCanceled(client.Close()), engine.stop())
 	if err != nil {
@@ -77,13 +79,14 @@ func restoreEmbedded(ctx context.Context, o Options, each func(func(Pair) error)
 	if err := os.Remove(o.DataDir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store: data directory: %w", err)
 	}
-	if err := errors.Join(syncDir(tmp), os.Rename(tmp, o.DataDir), syncDir(filepath.Dir(o.DataDir))); err != nil {
+	if err := errors.Join(atomicfile.Sync(tmp), os.Rename(tmp, o.DataDir), atomicfile.Sync(filepath.Dir(o.DataDir))); err != nil {
 		return fmt.Errorf("store: data directory: %w", err)
 	}
 	return nil
 }
 
-// restoreFailed prefers the cause of what etcd died of.
+// restoreFailed returns the error for a failed restore. If etcd died, it reports the root
+// cause instead of the errors that followed.
 func restoreFailed(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -94,7 +97,7 @@ func restoreFailed(ctx context.Context, err error) error {
 	return err
 }
 
-// lockParent keeps other restores away from a directory that is to be made.
+// lockParent creates and locks the parent of dir, to keep other restores away.
 func lockParent(dir string) (*os.File, error) {
 	parent := filepath.Dir(dir)
 	if err := os.MkdirAll(parent, 0o700); err != nil {
@@ -106,17 +109,9 @@ func lockParent(dir string) (*os.File, error) {
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		f.Close()
-		return nil, fmt.Errorf("store: another restore works in %s: %w", parent, err)
+		return nil, fmt.Errorf("store: another restore is running in %s: %w", parent, err)
 	}
 	return f, nil
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }
 
 func restoreExternal(ctx context.Context, o Options, each func(func(Pair) error) error) error {
@@ -126,15 +121,15 @@ func restoreExternal(ctx context.Context, o Options, each func(func(Pair) error)
 	if err != nil {
 		return err
 	}
-	defer client.Close() // nothing is to be told of it: what counts was answered
-	w := &restoring{client: client, prefix: o.Prefix, maxOps: o.MaxTxnOps, maxBytes: externalTxnBytes, mine: rand.Text()}
+	defer client.Close() // an error here does not matter: etcd has confirmed all writes
+	w := &restoreWriter{client: client, prefix: o.Prefix, maxOps: o.MaxTxnOps, maxBytes: externalTxnBytes, token: rand.Text()}
 	if err := w.begin(ctx); err != nil {
 		return err
 	}
 	if w.maxOps == 0 {
-		askCtx, cancel := context.WithTimeout(ctx, openTimeout)
+		reqCtx, cancel := context.WithTimeout(ctx, openTimeout)
 		defer cancel()
-		if w.maxOps, err = acceptedOps(askCtx, client, o.Prefix); err != nil {
+		if w.maxOps, err = acceptedOps(reqCtx, client, o.Prefix); err != nil {
 			return err
 		}
 	}
@@ -144,11 +139,11 @@ func restoreExternal(ctx context.Context, o Options, each func(func(Pair) error)
 	return w.finish(ctx)
 }
 
-// restoring writes pairs in transactions of a size that etcd accepts. With an
-// external etcd each requires the mark to be ours.
-type restoring struct {
+// restoreWriter writes pairs in transactions of a size that etcd accepts. In an external etcd,
+// each transaction requires that the marker is still ours.
+type restoreWriter struct {
 	client           *clientv3.Client
-	prefix, mine     string // mine is what the mark holds; empty without one
+	prefix, token    string // token is our marker's value; empty with an embedded etcd
 	maxOps, maxBytes int
 	dataDir          string // empty with an external etcd
 	minFree          uint64
@@ -157,22 +152,22 @@ type restoring struct {
 	size  int
 }
 
-func (w *restoring) marker() string { return w.prefix + markerKey }
+func (w *restoreWriter) marker() string { return w.prefix + markerKey }
 
-// owned are the conditions of each transaction.
-func (w *restoring) owned() []clientv3.Cmp {
-	if w.mine == "" {
+// owned returns the conditions that check that this restore still owns the marker.
+func (w *restoreWriter) owned() []clientv3.Cmp {
+	if w.token == "" {
 		return nil
 	}
-	return []clientv3.Cmp{clientv3.Compare(clientv3.Value(w.marker()), "=", w.mine)}
+	return []clientv3.Cmp{clientv3.Compare(clientv3.Value(w.marker()), "=", w.token)}
 }
 
-// begin puts the mark where there is nothing. What it finds of a restore that
-// was interrupted it removes; should that one still run, its next transaction fails.
-func (w *restoring) begin(ctx context.Context) error {
+// begin writes the marker into an empty store. It deletes what an interrupted restore has
+// left; if that restore is still running, its next transaction fails.
+func (w *restoreWriter) begin(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	put := clientv3.OpPut(w.marker(), w.mine)
+	put := clientv3.OpPut(w.marker(), w.token)
 	resp, err := w.client.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(w.prefix).WithPrefix(), "=", 0)).
 		Then(put).Else(clientv3.OpGet(w.marker())).Commit()
 	if err != nil {
@@ -197,17 +192,17 @@ func (w *restoring) begin(ctx context.Context) error {
 	return nil
 }
 
-var errOtherRestore = errors.New("store: another restore works on the same etcd")
+var errOtherRestore = errors.New("store: another restore is running on the same etcd")
 
-func (w *restoring) all(ctx context.Context, each func(func(Pair) error) error) error {
+func (w *restoreWriter) all(ctx context.Context, each func(func(Pair) error) error) error {
 	if err := each(func(p Pair) error { return w.add(ctx, p) }); err != nil {
 		return err
 	}
 	return w.flush(ctx)
 }
 
-func (w *restoring) add(ctx context.Context, p Pair) error {
-	const perKey = 100 // what etcd adds to a key and its value
+func (w *restoreWriter) add(ctx context.Context, p Pair) error {
+	const perKey = 100 // etcd's overhead per key
 	size := len(w.prefix) + len(p.Key) + len(p.Value) + perKey
 	if len(w.batch) >= w.maxOps || len(w.batch) > 0 && w.size+size > w.maxBytes {
 		if err := w.flush(ctx); err != nil {
@@ -219,7 +214,7 @@ func (w *restoring) add(ctx context.Context, p Pair) error {
 	return nil
 }
 
-func (w *restoring) flush(ctx context.Context) error {
+func (w *restoreWriter) flush(ctx context.Context) error {
 	if len(w.batch) == 0 {
 		return ctx.Err()
 	}
@@ -233,7 +228,7 @@ func (w *restoring) flush(ctx context.Context) error {
 	resp, err := w.client.Txn(ctx).If(w.owned()...).Then(w.batch...).Commit()
 	switch {
 	case errors.Is(err, rpctypes.ErrRequestTooLarge):
-		return fmt.Errorf("%w: etcd takes less than the %d bytes of one value: start it with a larger --max-request-bytes", ErrTooLarge, w.size)
+		return fmt.Errorf("%w: a value of %d bytes exceeds etcd's limit: restart etcd with a larger --max-request-bytes", ErrTooLarge, w.size)
 	case err != nil:
 		return fmt.Errorf("store: etcd does not answer: %w", err)
 	case !resp.Succeeded:
@@ -243,24 +238,24 @@ func (w *restoring) flush(ctx context.Context) error {
 	return nil
 }
 
-// finish takes the mark away: the store is whole. It asks again if it gets no
-// answer, since the mark may be gone then or not.
-func (w *restoring) finish(ctx context.Context) error {
+// finish deletes the marker, which completes the restore. If etcd does not answer, the marker
+// may be gone or not, so finish tries again.
+func (w *restoreWriter) finish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	for attempt := 0; ; attempt++ {
-		ask, cancel := context.WithTimeout(ctx, requestTimeout)
-		resp, err := w.client.Txn(ask).If(w.owned()...).Then(clientv3.OpDelete(w.marker())).Else(clientv3.OpGet(w.marker())).Commit()
+		reqCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+		resp, err := w.client.Txn(reqCtx).If(w.owned()...).Then(clientv3.OpDelete(w.marker())).Else(clientv3.OpGet(w.marker())).Commit()
 		cancel()
 		switch {
 		case err == nil && resp.Succeeded:
 			return nil
 		case err == nil && attempt > 0 && len(resp.Responses[0].GetResponseRange().Kvs) == 0:
-			return nil // by the attempt that was not answered
+			return nil // an earlier attempt was successful
 		case err == nil:
 			return errOtherRestore
 		case ctx.Err() != nil:
-			return fmt.Errorf("%w: the restore is finished if a server opens the store, else run it again: %w", ErrUnknownOutcome, err)
+			return fmt.Errorf("%w: if a server can open the store, the restore is complete; otherwise run it again: %w", ErrUnknownOutcome, err)
 		}
 		pause(ctx, backoff(attempt, 50*time.Millisecond, time.Second))
 	}

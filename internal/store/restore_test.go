@@ -16,7 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// exported returns all pairs of a store as it is.
+// exported returns all pairs of a store.
 func exported(t *testing.T, s *Store) []Pair {
 	t.Helper()
 	c, err := s.Contents(testContext(t))
@@ -31,7 +31,7 @@ func exported(t *testing.T, s *Store) []Pair {
 		t.Fatal(err)
 	}
 	if len(pairs) != c.Pairs {
-		t.Errorf("%d pairs were counted, %d exported", c.Pairs, len(pairs))
+		t.Errorf("got %d exported pairs, want %d as in Contents", len(pairs), c.Pairs)
 	}
 	return pairs
 }
@@ -47,7 +47,7 @@ func eachOf(pairs []Pair) func(func(Pair) error) error {
 	}
 }
 
-// vacant returns options for a store that is to be restored, with the keys of another.
+// vacant returns options for an empty restore destination, with the given keys.
 func vacant(t *testing.T, options func(testing.TB) Options, s Sealer) Options {
 	o := options(t)
 	o.Sealer = s
@@ -57,11 +57,11 @@ func vacant(t *testing.T, options func(testing.TB) Options, s Sealer) Options {
 	return o
 }
 
-// testRestore: what is restored is what was exported at one revision, sealed as
-// it was, and works on: unique names, lists, transactions.
+// testRestore checks that a restored store equals the exported revision, and works: unique
+// keys, lists and transactions.
 func testRestore(t *testing.T, options func(testing.TB) Options) {
 	s := open(t, options(t))
-	const n = 1200 // more than a page, and more than a transaction of an etcd with its defaults
+	const n = 1200 // exceeds both a page and etcd's default transaction limit
 	for i := 0; i < n; i += 40 {
 		must(t, s, func(tx *Tx) error {
 			for j := range 40 {
@@ -76,7 +76,7 @@ func testRestore(t *testing.T, options func(testing.TB) Options) {
 	must(t, s, func(tx *Tx) error {
 		return Secrets.Create(tx, &model.Secret{ID: "s", Values: map[string][]byte{"k": []byte("hidden in plain sight")}})
 	})
-	lead, err := campaign(testContext(t), t, s, "shard", "me")
+	owner, err := campaign(testContext(t), t, s, "shard", "me")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,68 +84,68 @@ func testRestore(t *testing.T, options func(testing.TB) Options) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id, _, _ := s.sealer.Sealing()
+	id, _, _ := s.keys.sealer.Sealing()
 	if c.Objects["test-accounts"] != n || c.Objects["secrets"] != 1 || c.Sealed[id] != n+2 || len(c.Sealed) != 1 {
-		t.Errorf("contents %+v", c)
+		t.Errorf("got contents %+v", c)
 	}
-	// Written after the revision: not part of it.
+	// This object is newer than the exported revision.
 	must(t, s, func(tx *Tx) error { return accounts.Create(tx, &account{ID: "later"}) })
 	var pairs []Pair
 	if err := s.Export(testContext(t), c.Revision, func(p Pair) error {
 		if bytes.Contains(p.Value, []byte("plain sight")) {
-			t.Errorf("%s is exported in clear", p.Key)
+			t.Errorf("%s was exported without encryption", p.Key)
 		}
 		if strings.HasPrefix(p.Key, "l/") {
-			t.Errorf("%s is exported", p.Key)
+			t.Errorf("got leased key %s in the export, want none", p.Key)
 		}
 		pairs = append(pairs, p)
-		return p.Check(s.sealer)
+		return p.Check(s.keys.sealer)
 	}); err != nil || len(pairs) != c.Pairs {
-		t.Fatal(len(pairs), c.Pairs, err)
+		t.Fatalf("Export: got %d pairs, error %v; want %d", len(pairs), err, c.Pairs)
 	}
-	if err := lead.Resign(testContext(t)); err != nil {
+	if err := owner.Resign(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 
-	o := vacant(t, options, s.sealer)
+	o := vacant(t, options, s.keys.sealer)
 	if err := Restore(testContext(t), o, eachOf(pairs)); err != nil {
 		t.Fatal(err)
 	}
 	r := open(t, o)
 	if got, want := exported(t, r), pairs; len(got) != len(want) {
-		t.Fatalf("%d pairs restored, want %d", len(got), len(want))
+		t.Fatalf("got %d restored pairs, want %d", len(got), len(want))
 	} else {
 		for i := range want {
 			if got[i].Key != want[i].Key || !bytes.Equal(got[i].Value, want[i].Value) {
-				t.Fatalf("pair %d is %s, want %s as it was", i, got[i].Key, want[i].Key)
+				t.Fatalf("pair %d: got %s, want %s with the same value", i, got[i].Key, want[i].Key)
 			}
 		}
 	}
 	for want, q := range map[int]Query{n: {}, n / 3: {Index: "tag", Value: "1"}} {
 		if got, err := accounts.Count(r, q); got != want || err != nil {
-			t.Errorf("%+v: %d, %v", q, got, err)
+			t.Errorf("%+v: got count %d, error %v; want %d", q, got, err, want)
 		}
 	}
 	taken := func(tx *Tx) error { return accounts.Create(tx, &account{ID: "x", Owner: "o", Name: "7"}) }
 	if _, err := r.Update(testContext(t), "", taken); !errors.As(err, new(*TakenError)) {
-		t.Errorf("a name that is taken: %v", err)
+		t.Errorf("create with a taken name: got error %v, want a TakenError", err)
 	}
 	must(t, r, func(tx *Tx) error { return accounts.Delete(tx, "0007") })
 	must(t, r, taken)
 
-	// A client's revision of before is not waited for; one that is to come is.
+	// Clients may wait for a revision from before the restore, which etcd has not reached.
 	ctx, cancel := context.WithTimeout(testContext(t), 20*time.Second)
 	defer cancel()
 	if err := r.WaitFor(ctx, r.Revision()+1_000_000); err != nil {
-		t.Errorf("a revision of before the restore: %v", err)
+		t.Errorf("wait for a revision from before the restore: %v", err)
 	}
 
-	// Nothing is restored over a store.
+	// Restore does not overwrite a store.
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := Restore(testContext(t), o, eachOf(pairs)); !errors.Is(err, ErrNotEmpty) {
-		t.Errorf("restored over a store: %v", err)
+		t.Errorf("restore over a store: got error %v, want ErrNotEmpty", err)
 	}
 	r = open(t, o)
 	if _, err := accounts.Get(r, "x"); err != nil {
@@ -153,13 +153,13 @@ func testRestore(t *testing.T, options func(testing.TB) Options) {
 	}
 }
 
-// TestRestoreInterruptedEmbedded: what is left of a restore is no store, and does
-// not hinder the next one.
+// TestRestoreInterruptedEmbedded checks that the remains of an interrupted restore do not
+// prevent the next one.
 func TestRestoreInterruptedEmbedded(t *testing.T) {
 	s := open(t, embedded(t))
 	put(t, s, "a", 1)
 	pairs := exported(t, s)
-	o := vacant(t, embedded, s.sealer)
+	o := vacant(t, embedded, s.keys.sealer)
 	cut := errors.New("cut")
 	err := Restore(testContext(t), o, func(write func(Pair) error) error {
 		return errors.Join(write(pairs[0]), cut)
@@ -168,9 +168,9 @@ func TestRestoreInterruptedEmbedded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if entries, err := os.ReadDir(filepath.Dir(o.DataDir)); err != nil || len(entries) != 0 {
-		t.Errorf("a failed restore leaves %v, %v", entries, err)
+		t.Errorf("after a failed restore: got files %v, error %v; want none", entries, err)
 	}
-	// One that was killed leaves its directory.
+	// A killed restore leaves its temporary directory.
 	left := filepath.Join(o.DataDir+".restoring", "etcd", "member")
 	if err := os.MkdirAll(left, 0o700); err != nil {
 		t.Fatal(err)
@@ -179,16 +179,16 @@ func TestRestoreInterruptedEmbedded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a, err := accounts.Get(open(t, o), "a"); err != nil || a.Used != 1 {
-		t.Errorf("%+v, %v", a, err)
+		t.Errorf("got %+v, error %v; want Used 1", a, err)
 	}
 	if _, err := os.Stat(o.DataDir + ".restoring"); !errors.Is(err, os.ErrNotExist) {
-		t.Error(err)
+		t.Errorf("temporary directory: got error %v, want that it does not exist", err)
 	}
-	// Two at once: the second is refused.
-	o = vacant(t, embedded, s.sealer)
+	// A second restore into the same directory fails while the first is running.
+	o = vacant(t, embedded, s.keys.sealer)
 	err = Restore(testContext(t), o, func(write func(Pair) error) error {
 		if err := Restore(testContext(t), o, eachOf(pairs)); err == nil {
-			t.Error("two restores into one directory at once")
+			t.Error("second concurrent restore succeeded, want an error")
 		}
 		return eachOf(pairs)(write)
 	})
@@ -197,14 +197,15 @@ func TestRestoreInterruptedEmbedded(t *testing.T) {
 	}
 }
 
-// TestRestoreInterruptedExternal: an etcd with half a restore is not opened, and
-// the next restore begins anew; one that was thought dead can do no harm.
+// TestRestoreInterruptedExternal checks that an etcd with an incomplete restore cannot be
+// opened, that the next restore starts from the beginning, and that it stops an older one that
+// is still running.
 func TestRestoreInterruptedExternal(t *testing.T) {
 	s := open(t, embedded(t))
 	put(t, s, "a", 1)
 	pairs := exported(t, s)
 	x := startExternal(t, 1, 0)
-	o := vacant(t, func(t testing.TB) Options { return x.options(t) }, s.sealer)
+	o := vacant(t, func(t testing.TB) Options { return x.options(t) }, s.keys.sealer)
 	o.MaxTxnOps = 1 // a transaction for each pair
 	halfway := func() error {
 		return Restore(testContext(t), o, func(write func(Pair) error) error {
@@ -212,12 +213,12 @@ func TestRestoreInterruptedExternal(t *testing.T) {
 		})
 	}
 	if err := halfway(); err == nil {
-		t.Fatal("the interruption was not told")
+		t.Fatal("an interrupted restore returned no error")
 	}
 	if _, err := Open(testContext(t), o); !errors.Is(err, ErrRestoring) {
-		t.Fatalf("opened half a restore: %v", err)
+		t.Fatalf("open during an incomplete restore: got error %v, want ErrRestoring", err)
 	}
-	// One that goes on although another has begun.
+	// The first restore continues although another has started.
 	err := Restore(testContext(t), o, func(write func(Pair) error) error {
 		if err := Restore(testContext(t), o, eachOf(pairs)); err != nil {
 			t.Error(err)
@@ -225,21 +226,21 @@ func TestRestoreInterruptedExternal(t *testing.T) {
 		return errors.Join(write(Pair{"o/test-accounts/b", []byte("x")}), write(pairs[0]))
 	})
 	if !errors.Is(err, errOtherRestore) {
-		t.Errorf("two restores at once: %v", err)
+		t.Errorf("first of two concurrent restores: got error %v, want %v", err, errOtherRestore)
 	}
 	r := open(t, o)
 	if got := exported(t, r); len(got) != len(pairs) {
-		t.Errorf("%d pairs, want %d: %v", len(got), len(pairs), got)
+		t.Errorf("got %d pairs, want %d: %v", len(got), len(pairs), got)
 	}
 	if a, err := accounts.Get(r, "a"); err != nil || a.Used != 1 {
-		t.Errorf("%+v, %v", a, err)
+		t.Errorf("got %+v, error %v; want Used 1", a, err)
 	}
-	if resp, err := r.client.Get(testContext(t), r.prefix+markerKey, clientv3.WithCountOnly()); err != nil || resp.Count != 0 {
-		t.Errorf("the mark is still there: %v, %v", resp, err)
+	if resp, err := r.etcd.client.Get(testContext(t), r.etcd.prefix+markerKey, clientv3.WithCountOnly()); err != nil || resp.Count != 0 {
+		t.Errorf("got marker %v, error %v; want none", resp, err)
 	}
 }
 
-// TestPairCheck: what this program cannot use is told before it is written anywhere.
+// TestPairCheck checks that pairs this program cannot use are found before they are written.
 func TestPairCheck(t *testing.T) {
 	f := newKeyFile(t)
 	value := func(key string, version int, text string) []byte {
@@ -252,7 +253,7 @@ func TestPairCheck(t *testing.T) {
 	good := value("o/test-accounts/a", 2, `{"ID":"a"}`)
 	for name, c := range map[string]struct {
 		pair Pair
-		want error // nil: any
+		want error // nil accepts any error
 		ok   bool
 	}{
 		"good":               {Pair{"o/test-accounts/a", good}, nil, true},
@@ -261,15 +262,15 @@ func TestPairCheck(t *testing.T) {
 		"check value":        {Pair{sealKey, value(sealKey, 1, sealText)}, nil, true},
 		"unique":             {Pair{"u/test-accounts/name/x", []byte("a")}, nil, true},
 		"newer schema":       {Pair{"o/test-accounts/a", value("o/test-accounts/a", 3, `{}`)}, nil, false},
-		"elsewhere":          {Pair{"o/test-accounts/b", good}, ErrCorrupt, false},
-		"cut":                {Pair{"o/test-accounts/a", good[:20]}, ErrCorrupt, false},
-		"another key":        {Pair{"o/test-accounts/a", sealed(t, newKeyFile(t), "o/test-accounts/a")}, ErrKeyMissing, false},
-		"another text":       {Pair{sealKey, value(sealKey, 1, "x")}, ErrCorrupt, false},
-		"unheard of":         {Pair{"x/y", nil}, nil, false},
+		"moved":              {Pair{"o/test-accounts/b", good}, ErrCorrupt, false},
+		"truncated":          {Pair{"o/test-accounts/a", good[:20]}, ErrCorrupt, false},
+		"other sealing key":  {Pair{"o/test-accounts/a", sealed(t, newKeyFile(t), "o/test-accounts/a")}, ErrKeyMissing, false},
+		"wrong check value":  {Pair{sealKey, value(sealKey, 1, "x")}, ErrCorrupt, false},
+		"unknown key":        {Pair{"x/y", nil}, nil, false},
 	} {
 		err := c.pair.Check(f)
 		if c.ok != (err == nil) || c.want != nil && !errors.Is(err, c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got error %v, want ok %t, error %v", name, err, c.ok, c.want)
 		}
 	}
 }
@@ -283,7 +284,7 @@ func sealed(t *testing.T, f *FileSealer, key string) []byte {
 	return v
 }
 
-// TestExportCompacted: an export that takes too long says so.
+// TestExportCompacted checks the error of an export that takes longer than etcd keeps revisions.
 func TestExportCompacted(t *testing.T) {
 	s := open(t, embedded(t))
 	put(t, s, "a", 1)
@@ -292,11 +293,11 @@ func TestExportCompacted(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, s, "b", 1)
-	if _, err := s.client.Compact(testContext(t), int64(s.Revision())); err != nil {
+	if _, err := s.etcd.client.Compact(testContext(t), int64(s.Revision())); err != nil {
 		t.Fatal(err)
 	}
 	err = s.Export(testContext(t), c.Revision, func(Pair) error { return nil })
-	if err == nil || !strings.Contains(err.Error(), "longer") {
-		t.Errorf("a revision that is gone: %v", err)
+	if err == nil || !strings.Contains(err.Error(), "compacted") {
+		t.Errorf("export of a compacted revision: got error %v, want one that says so", err)
 	}
 }

@@ -2,63 +2,51 @@ package store
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"log/slog"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// The sealing key is changed like this. A new key is put first in the key file
-// of every server, in any order and at any time: each server says in etcd, under
-// a lease, which keys it has. When all have it, the server that rotates seals
-// the check value with it. From that revision on all servers seal with the new
-// key, since every commit requires the check value to be the one it knows. What
-// was sealed before is sealed anew, some values at a time; when none is left,
-// nothing needs the old key any more but old backups.
+// How the sealing key is rotated: the operator puts a new key in the first line of every
+// server's key file, in any order. Each server announces its keys in etcd, under a lease. When
+// all servers have the new key, one of them encrypts the check value with it. Every commit
+// requires the check value to be unchanged, so from that revision on all servers use the new
+// key. Old values are then re-encrypted in batches. When none is left, only old backups still
+// need the old key.
 
 const (
-	presenceKeys = "l/seal-keys/"
-	presenceTTL  = 15 * time.Second
-	// keyPoll is how often it is looked whether the Sealer's keys have changed.
+	// keyPoll is how often a server checks whether the Sealer's keys have changed.
 	keyPoll = 5 * time.Second
-	// resealBatch is how many values one transaction seals anew: each takes a
-	// condition and a write, and an external etcd may allow no more than 128.
+	// resealBatch is the number of values re-encrypted in one transaction. Each takes a
+	// condition and a write, and an external etcd may allow only 128 operations.
 	resealBatch = 32
 )
 
-// Rotation says how far a change of the sealing key is.
+// Rotation is the progress of a key rotation.
 type Rotation struct {
-	// InUse seals. Wanted is to: it is the first of this server's keys.
+	// InUse is the key that encrypts new values. Wanted is the first key of this server,
+	// which is going to replace it.
 	InUse, Wanted KeyID
-	// Keys are what this server has.
+	// Keys are the keys of this server.
 	Keys []KeyID
-	// Lacking are the servers that do not have Wanted; it cannot seal before they do.
-	Lacking []string
-	// Sealed is how many values are sealed with each key.
+	// Pending are the servers that do not have Wanted yet. The rotation waits for them.
+	Pending []string
+	// Sealed is the number of values encrypted with each key.
 	Sealed map[KeyID]int
 }
 
-// Rotation looks how far a change of the sealing key is. It reads the Sealer's
-// keys anew, and costs a read of all values.
+// Rotation returns the progress of a key rotation. It refreshes the Sealer's keys and reads
+// all values.
 func (s *Store) Rotation(ctx context.Context) (Rotation, error) {
-	if err := errors.Join(s.sealer.Refresh(), s.present.update(ctx, s)); err != nil {
-		return Rotation{}, err
-	}
-	wanted, _, err := s.sealer.Sealing()
+	r, err := s.keys.status(ctx)
 	if err != nil {
-		return Rotation{}, err
-	}
-	r := Rotation{InUse: s.cache.sealing().id, Wanted: wanted, Keys: s.sealer.Keys()}
-	if r.Lacking, _, err = s.lacking(ctx, wanted); err != nil {
 		return r, err
 	}
 	contents, err := s.Contents(ctx)
@@ -66,133 +54,228 @@ func (s *Store) Rotation(ctx context.Context) (Rotation, error) {
 	return r, err
 }
 
-// resealing is how far the values have been sealed anew. Only Rotate uses it.
-type resealing struct {
-	resealMu sync.Mutex
-	since    int64  // revision of the check value it is about
-	next     string // the key to go on from
-	done     bool   // all values are sealed with the key in use
+// Rotate continues a key rotation, if there is one: it switches to the new key once all
+// servers have it, and re-encrypts up to limit values. more reports whether there are values
+// left. A rotation can be interrupted at any time and continued by any server, but only the
+// owner of this task should call Rotate.
+func (f *Fenced) Rotate(ctx context.Context, limit int) (more bool, err error) {
+	return f.keys.rotate(ctx, f.ownership, limit)
 }
 
-// Rotate does some of what a change of the sealing key takes, if one is wanted:
-// it begins to use the key once all servers have it, and seals up to limit
-// values anew. more says that there are more to seal. It can be stopped and gone
-// on with at any time, here or elsewhere. One server does it at a time: the one
-// that leads.
-func (f *Fenced) Rotate(ctx context.Context, limit int) (more bool, err error) {
-	s := f.s
-	s.resealMu.Lock()
-	defer s.resealMu.Unlock()
-	if err := errors.Join(s.sealer.Refresh(), s.present.update(ctx, s)); err != nil {
+// keyManager verifies, refreshes and rotates the sealing keys.
+type keyManager struct {
+	log       *slog.Logger
+	life      *lifecycle
+	etcd      *backend
+	sealer    Sealer
+	cache     *cache
+	reflector *reflector
+	announcer *announcer
+
+	// mu serializes calls of rotate and guards the progress of re-encryption.
+	mu    sync.Mutex
+	since int64  // revision of the check value that the progress refers to
+	next  string // first key that has not been processed
+	done  bool   // all values are encrypted with the key in use
+}
+
+// verify decrypts the check value. In a new store it asks the Sealer to create its
+// first key, and writes the check value. It fails while the store is being restored.
+func (k *keyManager) verify(ctx context.Context) error {
+	key, marker := k.etcd.prefix+sealKey, k.etcd.prefix+markerKey
+	reads := []clientv3.Op{clientv3.OpGet(key), clientv3.OpGet(marker)}
+	resp, err := k.etcd.client.Txn(ctx).Then(reads...).Commit()
+	if err != nil {
+		return fmt.Errorf("store: etcd does not answer: %w", err)
+	}
+	if resp.Responses[0].GetResponseRange().Count+resp.Responses[1].GetResponseRange().Count == 0 {
+		if err := k.sealer.Init(); err != nil {
+			return err
+		}
+		value, err := sealCheck(k.sealer)
+		if err != nil {
+			return err
+		}
+		resp, err = k.etcd.client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", 0), clientv3.Compare(clientv3.ModRevision(marker), "=", 0)).
+			Then(clientv3.OpPut(key, string(value))).Else(reads...).Commit()
+		if err != nil {
+			return fmt.Errorf("store: etcd does not answer: %w", err)
+		}
+		if resp.Succeeded {
+			return nil
+		} // otherwise another replica or a restore was faster
+	}
+	if resp.Responses[1].GetResponseRange().Count > 0 {
+		return fmt.Errorf("%w: wait until it completes, or run it again if it was interrupted", ErrRestoring)
+	}
+	if err := checkSealed(k.sealer, resp.Responses[0].GetResponseRange().Kvs[0].Value); err != nil {
+		return fmt.Errorf("store: %s: %w", key, err)
+	}
+	return nil
+}
+
+// run refreshes the Sealer's keys and keeps the announcement up to date until the store
+// ends.
+func (k *keyManager) run() {
+	defer k.announcer.end()
+	tick := time.NewTicker(keyPoll)
+	defer tick.Stop()
+	for {
+		select {
+		case <-k.life.ctx.Done():
+			return
+		case <-k.life.closing:
+			return
+		case <-k.announcer.ended():
+			if err := k.announcer.renew(k.life.ctx); err != nil && k.life.ctx.Err() == nil {
+				k.log.Warn("cannot announce this server's sealing keys; retrying", "error", err)
+				pause(k.life.ctx, backoff(0, time.Second, time.Second))
+			}
+		case <-tick.C:
+			k.refresh()
+		}
+	}
+}
+
+// refresh reads the keys again and announces them if they have changed.
+func (k *keyManager) refresh() {
+	if err := k.sealer.Refresh(); err != nil {
+		k.log.Error("cannot read the sealing keys again; the previous ones remain in use", "error", err)
+		return
+	}
+	if id := k.cache.sealing().id; !slices.Contains(k.sealer.Keys(), id) {
+		k.log.Error("the sealing key in use was removed from the key file; put it back, or no server will be able to start", "key", id)
+	}
+	if err := k.announcer.update(k.life.ctx); err != nil && k.life.ctx.Err() == nil {
+		k.log.Warn("cannot announce this server's sealing keys; retrying", "error", err)
+	}
+}
+
+// status returns the progress of a rotation, without counting the values.
+func (k *keyManager) status(ctx context.Context) (Rotation, error) {
+	if err := errors.Join(k.sealer.Refresh(), k.announcer.update(ctx)); err != nil {
+		return Rotation{}, err
+	}
+	wanted, _, err := k.sealer.Sealing()
+	if err != nil {
+		return Rotation{}, err
+	}
+	r := Rotation{InUse: k.cache.sealing().id, Wanted: wanted, Keys: k.sealer.Keys()}
+	r.Pending, _, err = k.announcer.serversWithout(ctx, wanted)
+	return r, err
+}
+
+// rotate implements Fenced.Rotate.
+func (k *keyManager) rotate(ctx context.Context, fence *Ownership, limit int) (more bool, err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err := errors.Join(k.sealer.Refresh(), k.announcer.update(ctx)); err != nil {
 		return false, err
 	}
-	if err := f.useWanted(ctx); err != nil {
+	if err := k.useWanted(ctx, fence); err != nil {
 		return false, err
 	}
-	seals := s.cache.sealing()
-	from := s.prefix + "o/"
-	if s.since != seals.rev {
-		s.since, s.next, s.done = seals.rev, from, false
+	seals := k.cache.sealing()
+	from := k.etcd.prefix + "o/"
+	if k.since != seals.rev {
+		k.since, k.next, k.done = seals.rev, from, false
 	}
-	if s.done {
+	if k.done {
 		return false, nil
 	}
 	var stale []*mvccpb.KeyValue
-	_, err = s.scan(ctx, 0, s.next, clientv3.GetPrefixRangeEnd(from), func(kv *mvccpb.KeyValue) error {
+	_, err = k.etcd.scan(ctx, 0, k.next, clientv3.GetPrefixRangeEnd(from), func(kv *mvccpb.KeyValue) error {
 		if len(stale) == limit {
-			return errEnough
+			return errLimitReached
 		}
-		s.next = string(kv.Key) + "\x00"
+		k.next = string(kv.Key) + "\x00"
 		if id, err := sealedWith(kv.Value); err != nil || id != seals.id {
 			stale = append(stale, kv)
 		}
 		return nil
 	})
-	if err != nil && !errors.Is(err, errEnough) {
+	if err != nil && !errors.Is(err, errLimitReached) {
 		return false, err
 	}
 	ended := err == nil
 	for batch := range slices.Chunk(stale, resealBatch) {
-		if err := f.reseal(ctx, seals, batch); err != nil {
-			s.since = 0 // begin anew: what is done stays done
+		if err := k.reseal(ctx, fence, seals, batch); err != nil {
+			k.since = 0 // start again; finished values are skipped
 			return false, err
 		}
 	}
-	s.done = ended
+	k.done = ended
 	return !ended, nil
 }
 
-var errEnough = errors.New("enough")
+var errLimitReached = errors.New("limit reached")
 
-// useWanted begins to seal with the Sealer's first key, if it is another and all
-// servers have it.
-func (f *Fenced) useWanted(ctx context.Context) error {
-	s := f.s
-	wanted, _, err := s.sealer.Sealing()
-	seals := s.cache.sealing()
+// useWanted switches to the Sealer's first key, if it is not in use yet and all servers have it.
+func (k *keyManager) useWanted(ctx context.Context, fence *Ownership) error {
+	wanted, _, err := k.sealer.Sealing()
+	seals := k.cache.sealing()
 	if err != nil || wanted == seals.id {
 		return err
 	}
-	lacking, rev, err := s.lacking(ctx, wanted)
+	missing, rev, err := k.announcer.serversWithout(ctx, wanted)
 	if err != nil {
 		return err
 	}
-	if len(lacking) > 0 {
-		s.log.Warn("a new sealing key cannot be used yet: servers lack it", "key", wanted, "servers", lacking)
+	if len(missing) > 0 {
+		k.log.Warn("cannot use the new sealing key yet: some servers do not have it", "key", wanted, "servers", missing)
 		return nil
 	}
-	value, err := sealCheck(s.sealer)
+	value, err := sealCheck(k.sealer)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	resp, err := s.client.Txn(ctx).If(f.l.condition(), seals.condition(s.prefix),
-		// No server has come since, and none has other keys.
-		clientv3.Compare(clientv3.ModRevision(s.prefix+presenceKeys).WithPrefix(), "<", rev+1)).
-		Then(clientv3.OpPut(s.prefix+sealKey, string(value))).Commit()
+	resp, err := k.etcd.client.Txn(ctx).If(fence.condition(), seals.condition(k.etcd.prefix),
+		// No server has joined or changed its keys since they were read.
+		clientv3.Compare(clientv3.ModRevision(k.etcd.prefix+presenceKeys).WithPrefix(), "<", rev+1)).
+		Then(clientv3.OpPut(k.etcd.prefix+sealKey, string(value))).Commit()
 	if err != nil {
-		return s.outage(fmt.Errorf("store: etcd does not answer: %w", err))
+		return k.life.outage(fmt.Errorf("store: etcd does not answer: %w", err))
 	}
 	if !resp.Succeeded {
-		return nil // the next call looks again
+		return nil // the next call tries again
 	}
-	s.log.Info("the store is sealed with another key from now on", "key", wanted, "before", seals.id)
-	return s.WaitFor(ctx, Revision(resp.Header.Revision))
+	k.log.Info("switched to a new sealing key", "key", wanted, "before", seals.id)
+	return k.reflector.waitFor(ctx, Revision(resp.Header.Revision))
 }
 
-// reseal seals values with the key in use. A value that has changed since it
-// was read was sealed with it then: it needs nothing more.
-func (f *Fenced) reseal(ctx context.Context, seals inUse, batch []*mvccpb.KeyValue) error {
-	s := f.s
-	conditions := []clientv3.Cmp{f.l.condition(), seals.condition(s.prefix)}
+// reseal re-encrypts values with the key in use. It skips a value that has changed since it
+// was read, as the change was already encrypted with that key.
+func (k *keyManager) reseal(ctx context.Context, fence *Ownership, seals inUse, batch []*mvccpb.KeyValue) error {
+	conditions := []clientv3.Cmp{fence.condition(), seals.condition(k.etcd.prefix)}
 	var writes []clientv3.Op
 	for _, kv := range batch {
-		key := strings.TrimPrefix(string(kv.Key), s.prefix)
-		version, plain, err := unseal(s.sealer, key, kv.Value)
+		key := strings.TrimPrefix(string(kv.Key), k.etcd.prefix)
+		version, plain, err := unseal(k.sealer, key, kv.Value)
 		if err != nil {
 			return fmt.Errorf("store: %s: %w", key, err)
 		}
-		value, err := seal(sealerOf{s.sealer, seals.id}, key, version, plain)
+		value, err := seal(sealerOf{k.sealer, seals.id}, key, version, plain)
 		if err != nil {
 			return err
 		}
 		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(string(kv.Key)), "=", kv.ModRevision))
 		writes = append(writes, clientv3.OpPut(string(kv.Key), string(value), clientv3.WithLease(clientv3.LeaseID(kv.Lease))))
 	}
-	ask, cancel := context.WithTimeout(ctx, requestTimeout)
+	reqCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	resp, err := s.client.Txn(ask).If(conditions...).Then(writes...).
-		Else(clientv3.OpGet(f.l.key), clientv3.OpGet(s.prefix+sealKey)).Commit()
+	resp, err := k.etcd.client.Txn(reqCtx).If(conditions...).Then(writes...).
+		Else(clientv3.OpGet(fence.key), clientv3.OpGet(k.etcd.prefix+sealKey)).Commit()
 	if err != nil {
-		return s.outage(fmt.Errorf("store: etcd does not answer: %w", err))
+		return k.life.outage(fmt.Errorf("store: etcd does not answer: %w", err))
 	}
 	if resp.Succeeded {
 		return nil
 	}
-	lead, check := resp.Responses[0].GetResponseRange().Kvs, resp.Responses[1].GetResponseRange().Kvs
+	owner, check := resp.Responses[0].GetResponseRange().Kvs, resp.Responses[1].GetResponseRange().Kvs
 	switch {
-	case len(lead) == 0 || lead[0].CreateRevision != f.l.rev:
+	case len(owner) == 0 || owner[0].CreateRevision != fence.rev:
 		return ErrFenced
 	case len(check) == 0 || check[0].ModRevision != seals.rev:
 		return errSealChanged
@@ -200,173 +283,11 @@ func (f *Fenced) reseal(ctx context.Context, seals inUse, batch []*mvccpb.KeyVal
 		return nil
 	}
 	for i := range batch {
-		if err := f.reseal(ctx, seals, batch[i:i+1]); err != nil {
+		if err := k.reseal(ctx, fence, seals, batch[i:i+1]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-var errSealChanged = errors.New("store: the sealing key has changed again")
-
-func (c *cache) sealing() inUse {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	return c.seals
-}
-
-// condition requires that the key is still the one that seals.
-func (u inUse) condition(prefix string) clientv3.Cmp {
-	return clientv3.Compare(clientv3.ModRevision(prefix+sealKey), "=", u.rev)
-}
-
-// announcement is a server's word in etcd on which keys it has. An embedded etcd
-// has one server, which need not tell itself.
-type announcement struct {
-	name string
-
-	mu      sync.Mutex
-	session *concurrency.Session // nil if there is nothing to say
-	said    []KeyID
-}
-
-// said is what a server says of itself.
-type said struct {
-	Server string   `json:"server"`
-	Keys   []string `json:"keys"`
-}
-
-func (p *announcement) begin(ctx context.Context, s *Store) error {
-	if s.engine != nil {
-		return nil
-	}
-	host, _ := os.Hostname() // for people
-	p.name = fmt.Sprintf("%s:%d", host, os.Getpid())
-	return p.renew(ctx, s)
-}
-
-// renew makes a lease and says which keys there are.
-func (p *announcement) renew(ctx context.Context, s *Store) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	grant, err := s.client.Grant(ctx, int64(presenceTTL/time.Second))
-	if err != nil {
-		return fmt.Errorf("store: etcd does not answer: %w", err)
-	}
-	if p.session, err = concurrency.NewSession(s.client, concurrency.WithLease(grant.ID), concurrency.WithContext(s.ctx)); err != nil {
-		return fmt.Errorf("store: etcd does not answer: %w", err)
-	}
-	p.said = nil
-	return p.say(ctx, s)
-}
-
-// update says which keys there are, if that is not what was said last.
-func (p *announcement) update(ctx context.Context, s *Store) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.session == nil || slices.Equal(s.sealer.Keys(), p.said) {
-		return nil
-	}
-	return p.say(ctx, s)
-}
-
-// ended is closed when the lease has ended.
-func (p *announcement) ended() <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.session == nil {
-		return nil
-	}
-	return p.session.Done()
-}
-
-func (p *announcement) say(ctx context.Context, s *Store) error {
-	keys := s.sealer.Keys()
-	words := said{Server: p.name}
-	for _, id := range keys {
-		words.Keys = append(words.Keys, id.String())
-	}
-	value, err := json.Marshal(words)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	key := s.prefix + presenceKeys + strconv.FormatInt(int64(p.session.Lease()), 16)
-	if _, err := s.client.Put(ctx, key, string(value), clientv3.WithLease(p.session.Lease())); err != nil {
-		return fmt.Errorf("store: etcd does not answer: %w", err)
-	}
-	p.said = keys
-	return nil
-}
-
-// end takes the word back, so that nobody waits for this server.
-func (p *announcement) end() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.session == nil {
-		return
-	}
-	p.session.Orphan()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	// It ends by itself if etcd does not answer.
-	_, _ = p.session.Client().Revoke(ctx, p.session.Lease())
-}
-
-// lacking returns which servers lack a key, at a revision.
-func (s *Store) lacking(ctx context.Context, id KeyID) (servers []string, rev int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	resp, err := s.client.Get(ctx, s.prefix+presenceKeys, clientv3.WithPrefix())
-	if err != nil {
-		return nil, 0, s.outage(fmt.Errorf("store: etcd does not answer: %w", err))
-	}
-	for _, kv := range resp.Kvs {
-		var words said
-		if err := json.Unmarshal(kv.Value, &words); err != nil || !slices.Contains(words.Keys, id.String()) {
-			servers = append(servers, words.Server)
-		}
-	}
-	slices.Sort(servers)
-	return servers, resp.Header.Revision, nil
-}
-
-// keepKeys takes note of keys that are added or removed, and keeps this
-// server's word on them, until the store ends.
-func (s *Store) keepKeys() {
-	defer s.present.end()
-	tick := time.NewTicker(keyPoll)
-	defer tick.Stop()
-	for {
-		select {
-		case <-s.ctx.Done():
-			return
-		case <-s.closing:
-			return
-		case <-s.present.ended():
-			if err := s.present.renew(s.ctx, s); err != nil && s.ctx.Err() == nil {
-				s.log.Warn("etcd was not told which sealing keys there are", "error", err)
-				pause(s.ctx, backoff(0, time.Second, time.Second))
-			}
-		case <-tick.C:
-			s.refreshKeys()
-		}
-	}
-}
-
-// refreshKeys reads the keys anew, and says so in etcd if they have changed.
-func (s *Store) refreshKeys() {
-	if err := s.sealer.Refresh(); err != nil {
-		s.log.Error("the sealing keys could not be read again; those of before stay in use", "error", err)
-		return
-	}
-	if id := s.cache.sealing().id; !slices.Contains(s.sealer.Keys(), id) {
-		s.log.Error("the sealing key in use was removed from the key file: put it back, or no server will start", "key", id)
-	}
-	if err := s.present.update(s.ctx, s); err != nil && s.ctx.Err() == nil {
-		s.log.Warn("etcd was not told which sealing keys there are", "error", err)
-	}
-}
+var errSealChanged = errors.New("store: the sealing key has changed in the meantime")

@@ -12,14 +12,14 @@ import (
 	"testing"
 )
 
-// rotator leads, and so rotates.
+// rotator returns a fenced writer to rotate with.
 func rotator(t *testing.T, s *Store) *Fenced {
 	t.Helper()
-	lead, err := campaign(testContext(t), t, s, "rotation", "me")
+	owner, err := campaign(testContext(t), t, s, "rotation", "me")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s.Fenced(lead)
+	return s.Fenced(owner)
 }
 
 func rotation(t *testing.T, s *Store) Rotation {
@@ -42,7 +42,7 @@ func rotate(t *testing.T, f *Fenced, limit int) (steps int) {
 	return steps
 }
 
-// withKeyFile gives options a key file with a key, and returns its path.
+// withKeyFile makes the options use a new key file, and returns its path.
 func withKeyFile(t *testing.T, o *Options) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "key")
@@ -53,8 +53,8 @@ func withKeyFile(t *testing.T, o *Options) string {
 	return path
 }
 
-// testRotation rotates under writes, is cut off in the middle, and goes on
-// elsewhere; then the old key is retired, and the store opens without it.
+// testRotation rotates the key while writers are active, interrupts the rotation and continues
+// it as another owner. Then the old key is retired, and the store must open without it.
 func testRotation(t *testing.T, options func(testing.TB) Options) {
 	o := options(t)
 	path := withKeyFile(t, &o)
@@ -64,8 +64,8 @@ func testRotation(t *testing.T, options func(testing.TB) Options) {
 		put(t, s, fmt.Sprintf("%03d", i), i)
 	}
 	first := rotation(t, s)
-	if first.InUse != first.Wanted || first.Sealed[first.InUse] != n+1 || len(first.Sealed) != 1 || len(first.Lacking) != 0 {
-		t.Fatalf("before: %+v", first)
+	if first.InUse != first.Wanted || first.Sealed[first.InUse] != n+1 || len(first.Sealed) != 1 || len(first.Pending) != 0 {
+		t.Fatalf("before the rotation: got %+v", first)
 	}
 	old := first.InUse
 	fresh, err := AddKey(path)
@@ -73,7 +73,7 @@ func testRotation(t *testing.T, options func(testing.TB) Options) {
 		t.Fatal(err)
 	}
 
-	// Writers that go on all the while.
+	// These writers are active during the whole rotation.
 	ctx, stop := context.WithCancel(testContext(t))
 	var writers sync.WaitGroup
 	for w := range 3 {
@@ -92,31 +92,31 @@ func testRotation(t *testing.T, options func(testing.TB) Options) {
 	f := rotator(t, s)
 	more, err := f.Rotate(testContext(t), 40)
 	if err != nil || !more {
-		t.Fatalf("the first step: more %t, %v", more, err)
+		t.Fatalf("first step: got more %t, error %v; want more", more, err)
 	}
 	half := rotation(t, s)
 	if half.InUse != fresh || half.Sealed[fresh] < 41 {
-		t.Errorf("after one step: %+v", half)
+		t.Errorf("after one step: got %+v", half)
 	}
-	// The leader dies; another begins anew, and does what is left.
-	s.resealing.since = 0
-	if err := f.l.Resign(testContext(t)); err != nil {
+	// The owner dies; the next one starts again and re-encrypts the remaining values.
+	s.keys.since = 0
+	if err := f.ownership.Resign(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := f.Rotate(testContext(t), 40); half.Sealed[old] > 0 && !errors.Is(err, ErrFenced) {
-		t.Errorf("a leader that is none: %v", err)
+		t.Errorf("rotate without ownership: got error %v, want ErrFenced", err)
 	}
 	f = rotator(t, s)
 	if steps := rotate(t, f, 40); steps > 10 {
-		t.Errorf("%d steps for what is left of %d values", steps, n)
+		t.Errorf("got %d steps for the rest of %d values, want at most 10", steps, n)
 	}
 	stop()
 	writers.Wait()
 	if r := rotation(t, s); r.InUse != fresh || len(r.Sealed) != 1 || r.Sealed[fresh] != n+1 {
-		t.Fatalf("after: %+v", r)
+		t.Fatalf("after the rotation: got %+v", r)
 	}
 	if more, err := f.Rotate(testContext(t), 40); more || err != nil {
-		t.Errorf("when all is done: %t, %v", more, err)
+		t.Errorf("rotate again: got more %t, error %v; want no more", more, err)
 	}
 	want := exported(t, s)
 	if err := s.Close(); err != nil {
@@ -128,14 +128,14 @@ func testRotation(t *testing.T, options func(testing.TB) Options) {
 	o.Sealer = keyFile(t, path)
 	s = open(t, o)
 	if got := exported(t, s); len(got) != len(want) {
-		t.Errorf("%d pairs with the new key alone, want %d", len(got), len(want))
+		t.Errorf("opened with the new key only: got %d pairs, want %d", len(got), len(want))
 	}
 	put(t, s, "000", 1)
 }
 
-// TestRotationOfSeveral: a key does not seal before every server has it; a server
-// that comes without it is refused, and one whose file lost it says so.
-func TestRotationOfSeveral(t *testing.T) {
+// TestRotationWithTwoServers checks that a key is not used before every server has it, that a
+// server without the key in use cannot start, and that a running one survives its removal.
+func TestRotationWithTwoServers(t *testing.T) {
 	x := startExternal(t, 1, 0)
 	o := x.options(t)
 	path := withKeyFile(t, &o)
@@ -159,50 +159,50 @@ func TestRotationOfSeveral(t *testing.T) {
 	f := rotator(t, s)
 	rotate(t, f, 10)
 	r := rotation(t, s)
-	if r.InUse != old || r.Wanted != fresh || len(r.Lacking) != 1 {
-		t.Fatalf("while a server lacks the key: %+v", r)
+	if r.InUse != old || r.Wanted != fresh || len(r.Pending) != 1 {
+		t.Fatalf("while one server does not have the key: got %+v", r)
 	}
 	put(t, s, "b", 1)
-	// It gets the key, and says so.
+	// The other server gets the key and announces it.
 	if text, err = os.ReadFile(path); err == nil {
 		err = replaceKeyFile(elsewhere, text)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	other.refreshKeys()
+	other.keys.refresh()
 	rotate(t, f, 10)
-	if r = rotation(t, s); r.InUse != fresh || r.Sealed[old] != 0 || len(r.Lacking) != 0 {
-		t.Fatalf("when all have the key: %+v", r)
+	if r = rotation(t, s); r.InUse != fresh || r.Sealed[old] != 0 || len(r.Pending) != 0 {
+		t.Fatalf("when all servers have the key: got %+v", r)
 	}
 	put(t, other, "c", 1)
 	if r = rotation(t, other); r.InUse != fresh || r.Sealed[fresh] != 4 {
-		t.Errorf("the other server: %+v", r)
+		t.Errorf("on the other server: got %+v", r)
 	}
-	// A third with the old file.
+	// A third server has another key file.
 	o3 := o
 	o3.Sealer = newKeyFile(t)
 	if _, err := Open(testContext(t), o3); !errors.Is(err, ErrKeyMissing) || !strings.Contains(err.Error(), fresh.String()) {
-		t.Errorf("a server without the key: %v", err)
+		t.Errorf("open without the key in use: got error %v, want ErrKeyMissing with the key's id", err)
 	}
-	// The key in use is taken out of a file: what runs goes on, what starts is refused.
+	// The key in use is removed from a file. The running server continues; a new one cannot start.
 	if err := replaceKeyFile(elsewhere, append(newKeyLine(), '\n')); err != nil {
 		t.Fatal(err)
 	}
-	other.refreshKeys()
+	other.keys.refresh()
 	put(t, other, "d", 1)
 	o2.Sealer = keyFile(t, elsewhere)
 	if _, err := Open(testContext(t), o2); !errors.Is(err, ErrKeyMissing) || !strings.Contains(err.Error(), "removed too early") {
-		t.Errorf("the key was removed too early: %v", err)
+		t.Errorf("open after the key was removed: got error %v, want ErrKeyMissing with the reason", err)
 	}
 	if r = rotation(t, s); !slices.Equal(r.Keys, []KeyID{fresh, old}) {
-		t.Errorf("the file of the first has keys %v", r.Keys)
+		t.Errorf("first server: got keys %v, want %v", r.Keys, []KeyID{fresh, old})
 	}
 }
 
-// TestRemovedTooEarly: values sealed with a key that is gone from the file keep
-// the store shut, with words that say why.
-func TestRemovedTooEarly(t *testing.T) {
+// TestKeyRemovedTooEarly checks that a store cannot be opened without the key of some of its
+// values, and that the error explains why.
+func TestKeyRemovedTooEarly(t *testing.T) {
 	o := embedded(t)
 	o.DataDir = filepath.Join(o.DataDir, "store")
 	path := withKeyFile(t, &o)
@@ -211,17 +211,17 @@ func TestRemovedTooEarly(t *testing.T) {
 		put(t, s, fmt.Sprint(i), i)
 	}
 	old := rotation(t, s).InUse
-	if err := RetireKey(path, old); err == nil || !strings.Contains(err.Error(), "the one that seals") {
-		t.Errorf("the only key was retired: %v", err)
+	if err := RetireKey(path, old); err == nil || !strings.Contains(err.Error(), "add a new key first") {
+		t.Errorf("retire the only key: got error %v, want the next action", err)
 	}
 	if _, err := AddKey(path); err != nil {
 		t.Fatal(err)
 	}
 	if more, err := rotator(t, s).Rotate(testContext(t), 20); !more || err != nil {
-		t.Fatal(more, err)
+		t.Fatalf("got more %t, error %v; want more", more, err)
 	}
 	if r := rotation(t, s); r.Sealed[old] == 0 || r.InUse == old {
-		t.Fatalf("in the middle: %+v", r)
+		t.Fatalf("during the rotation: got %+v", r)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -235,9 +235,9 @@ func TestRemovedTooEarly(t *testing.T) {
 	}
 	o.Sealer = keyFile(t, path)
 	if _, err := Open(testContext(t), o); !errors.Is(err, ErrKeyMissing) || !strings.Contains(err.Error(), old.String()) || !strings.Contains(err.Error(), "removed too early") {
-		t.Fatalf("opened without a key that values are sealed with: %v", err)
+		t.Fatalf("open without a key that is still needed: got error %v, want ErrKeyMissing with the reason", err)
 	}
-	// The file of before puts it right, and the rotation goes on.
+	// With the previous key file, the store opens and the rotation continues.
 	if err := replaceKeyFile(path, kept); err != nil {
 		t.Fatal(err)
 	}
@@ -245,12 +245,12 @@ func TestRemovedTooEarly(t *testing.T) {
 	s = open(t, o)
 	rotate(t, rotator(t, s), 20)
 	if r := rotation(t, s); r.Sealed[old] != 0 {
-		t.Errorf("after it went on: %+v", r)
+		t.Errorf("after the rotation: got %+v", r)
 	}
 }
 
-// TestKeyFileChanges: the file is changed as a whole, keeps its mode, and a file
-// that cannot be read changes nothing.
+// TestKeyFileChanges checks that changing a key file keeps its mode, and that an invalid file
+// leaves the keys in memory unchanged.
 func TestKeyFileChanges(t *testing.T) {
 	f := newKeyFile(t)
 	first := f.Keys()[0]
@@ -259,42 +259,42 @@ func TestKeyFileChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := f.Refresh(); err != nil || !slices.Equal(f.Keys(), []KeyID{fresh, first}) {
-		t.Fatalf("keys %v, %v", f.Keys(), err)
+		t.Fatalf("got keys %v, error %v; want %v", f.Keys(), err, []KeyID{fresh, first})
 	}
 	info, err := os.Stat(f.path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
+		t.Errorf("got mode %v, error %v; want 0600", info.Mode(), err)
 	}
 	if err := replaceKeyFile(f.path, []byte("garbage\n")); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Refresh(); err == nil || len(f.Keys()) != 2 {
-		t.Errorf("after a file of garbage: %v, %v", f.Keys(), err)
+		t.Errorf("refresh from an invalid file: got keys %v, error %v; want an error and both keys", f.Keys(), err)
 	}
 	if _, err := AddKey(f.path); err == nil {
-		t.Error("a key was added to garbage")
+		t.Error("AddKey accepted an invalid file, want an error")
 	}
 	if _, err := AddKey(f.path + ".absent"); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a key was added to no file: %v", err)
+		t.Errorf("AddKey without a file: got error %v, want ErrNotExist", err)
 	}
 	if err := RetireKey(f.path+".absent", first); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a key was retired from no file: %v", err)
+		t.Errorf("RetireKey without a file: got error %v, want ErrNotExist", err)
 	}
 	g := newKeyFile(t)
 	if err := RetireKey(g.path, first); err == nil {
-		t.Error("a key was retired from another file")
+		t.Error("RetireKey accepted a key of another file, want an error")
 	}
 	if id, err := ParseKeyID(first.String()); err != nil || id != first {
-		t.Errorf("%s read as %s, %v", first, id, err)
+		t.Errorf("ParseKeyID(%s): got %s, error %v", first, id, err)
 	}
 	for _, bad := range []string{"", "00", "0011223344", "zz112233"} {
 		if _, err := ParseKeyID(bad); err == nil {
-			t.Errorf("%q is an id", bad)
+			t.Errorf("ParseKeyID(%q) succeeded, want an error", bad)
 		}
 	}
 }
 
-// FuzzParseKey: what is taken for a key is one, and its id is that of its bytes.
+// FuzzParseKey checks that an accepted key is usable, and that its id depends only on its content.
 func FuzzParseKey(f *testing.F) {
 	f.Add(newKeyLine())
 	f.Add([]byte("AAAA"))
@@ -305,7 +305,7 @@ func FuzzParseKey(f *testing.F) {
 		}
 		again, err := parseKey(line)
 		if err != nil || again.id != key.id || key.aead.NonceSize() != nonceSize {
-			t.Errorf("%q: %v, then %v, %v", line, key.id, again.id, err)
+			t.Errorf("parseKey(%q): got %v, then %v, error %v; want the same key", line, key.id, again.id, err)
 		}
 	})
 }

@@ -7,16 +7,16 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// The collections of the model's nouns. Names of unique keys and indexes are
-// part of the stored keys or used by other packages: they do not change.
+// The collections of Pleiad's model. Other packages use the names of unique keys and indexes,
+// and unique keys are also part of stored keys: do not change them.
 var (
-	// Tenants: unique by name.
+	// Tenants have unique names.
 	Tenants = NewCollection("tenants", Schema[model.Tenant]{
 		ID:     func(t *model.Tenant) string { return t.ID },
 		Unique: map[string]func(*model.Tenant) string{"name": func(t *model.Tenant) string { return Key(t.Name) }},
 	})
 
-	// ResourceTickets: unique by name in their tenant, Key(tenant id, name).
+	// ResourceTickets have unique names in their tenant: Key(tenant id, name).
 	ResourceTickets = NewCollection("resource-tickets", Schema[model.ResourceTicket]{
 		ID: func(t *model.ResourceTicket) string { return t.ID },
 		Unique: map[string]func(*model.ResourceTicket) string{
@@ -27,7 +27,7 @@ var (
 		},
 	})
 
-	// Projects: unique by name in their tenant, Key(tenant id, name).
+	// Projects have unique names in their tenant: Key(tenant id, name).
 	Projects = NewCollection("projects", Schema[model.Project]{
 		ID: func(p *model.Project) string { return p.ID },
 		Unique: map[string]func(*model.Project) string{
@@ -39,7 +39,7 @@ var (
 		},
 	})
 
-	// Flavors: unique by name in their kind, Key(kind, name).
+	// Flavors have unique names among flavors of the same kind: Key(kind, name).
 	Flavors = NewCollection("flavors", Schema[model.Flavor]{
 		ID: func(f *model.Flavor) string { return f.ID },
 		Unique: map[string]func(*model.Flavor) string{
@@ -50,28 +50,31 @@ var (
 		},
 	})
 
-	// Images: names need not be unique.
+	// Images may share a name.
 	Images = NewCollection("images", Schema[model.Image]{
 		ID:    func(i *model.Image) string { return i.ID },
 		Index: map[string]func(*model.Image) []string{"name": func(i *model.Image) []string { return []string{i.Name} }},
 	})
 
-	// Zones: unique by name.
+	// Zones have unique names.
 	Zones = NewCollection("availability-zones", Schema[model.Zone]{
 		ID:     func(z *model.Zone) string { return z.ID },
 		Unique: map[string]func(*model.Zone) string{"name": func(z *model.Zone) string { return Key(z.Name) }},
 	})
 
-	// Hosts: unique by address.
+	// Hosts have unique addresses and names.
 	Hosts = NewCollection("hosts", Schema[model.Host]{
-		ID:     func(h *model.Host) string { return h.ID },
-		Unique: map[string]func(*model.Host) string{"address": func(h *model.Host) string { return Key(h.Address) }},
+		ID: func(h *model.Host) string { return h.ID },
+		Unique: map[string]func(*model.Host) string{
+			"address": func(h *model.Host) string { return Key(h.Address) },
+			"name":    func(h *model.Host) string { return Key(h.Name) },
+		},
 		Index: map[string]func(*model.Host) []string{
 			"zone": func(h *model.Host) []string { return []string{h.AvailabilityZone} },
 		},
 	})
 
-	// Datastores: unique by name on their host, Key(host id, name).
+	// Datastores have unique names on their host: Key(host id, name).
 	Datastores = NewCollection("datastores", Schema[model.Datastore]{
 		ID: func(d *model.Datastore) string { return d.ID },
 		Unique: map[string]func(*model.Datastore) string{
@@ -82,7 +85,7 @@ var (
 		},
 	})
 
-	// Subnets: unique by name. Index default has the one that is used when none is named.
+	// Subnets have unique names. Index "default" finds the default subnet.
 	Subnets = NewCollection("subnets", Schema[model.Subnet]{
 		Version: 2, Upgrade: namesOfPortGroups,
 		ID:     func(n *model.Subnet) string { return n.ID },
@@ -90,7 +93,7 @@ var (
 		Index: map[string]func(*model.Subnet) []string{
 			"default":   func(n *model.Subnet) []string { return []string{strconv.FormatBool(n.IsDefault)} },
 			"portGroup": func(n *model.Subnet) []string { return n.PortGroups.Names },
-			"rangeOn": func(n *model.Subnet) []string { // the port groups on which it gives out addresses
+			"rangeOn": func(n *model.Subnet) []string { // port groups on which the subnet assigns addresses
 				if n.CIDR == "" {
 					return nil
 				}
@@ -99,7 +102,7 @@ var (
 		},
 	})
 
-	// VMs: names need not be unique. Index flavor is by name.
+	// VMs may share a name. Index "flavor" contains flavor names.
 	VMs = NewCollection("vms", Schema[model.VM]{
 		ID: func(v *model.VM) string { return v.ID },
 		Index: map[string]func(*model.VM) []string{
@@ -108,7 +111,7 @@ var (
 			"hostId":    func(v *model.VM) []string { return []string{v.HostID} },
 			"image":     func(v *model.VM) []string { return []string{v.SourceImageID} },
 			"flavor":    func(v *model.VM) []string { return []string{v.Flavor} },
-			"diskFlavor": func(v *model.VM) (flavors []string) { // of the disks that go with it
+			"diskFlavor": func(v *model.VM) (flavors []string) { // flavors of the ephemeral disks
 				for _, d := range v.AttachedDisks {
 					if d.Kind == model.FlavorEphemeralDisk {
 						flavors = append(flavors, d.Flavor)
@@ -125,7 +128,7 @@ var (
 		},
 	})
 
-	// Disks are the persistent ones: names need not be unique. Index flavor is by name.
+	// Disks are persistent disks. They may share a name. Index "flavor" contains flavor names.
 	Disks = NewCollection("disks", Schema[model.Disk]{
 		ID: func(d *model.Disk) string { return d.ID },
 		Index: map[string]func(*model.Disk) []string{
@@ -141,7 +144,7 @@ var (
 				}
 				return ids
 			},
-			"left": func(d *model.Disk) []string { // the hosts that a disk has left, and may be on yet
+			"left": func(d *model.Disk) []string { // the host that the disk was moved from and may still be on
 				if d.Left == nil {
 					return nil
 				}
@@ -150,7 +153,7 @@ var (
 		},
 	})
 
-	// Orphans are VMs by id that nothing else knows.
+	// Orphans are VMs, by id, that exist on a host but belong to no other object.
 	Orphans = NewCollection("orphans", Schema[model.Orphan]{
 		ID: func(o *model.Orphan) string { return o.ID },
 		Index: map[string]func(*model.Orphan) []string{
@@ -172,7 +175,8 @@ var (
 		},
 	})
 
-	// Clusters: unique by name in their project, Key(project id, name). Index flavor is by name.
+	// Clusters have unique names in their project: Key(project id, name). Index "flavor"
+	// contains flavor names.
 	Clusters = NewCollection("clusters", Schema[model.Cluster]{
 		ID: func(c *model.Cluster) string { return c.ID },
 		Unique: map[string]func(*model.Cluster) string{
@@ -182,9 +186,9 @@ var (
 			"projectId": func(c *model.Cluster) []string { return []string{c.ProjectID} },
 			"image":     func(c *model.Cluster) []string { return []string{c.ImageID} },
 			"subnet":    func(c *model.Cluster) []string { return []string{c.SubnetID} },
-			"etcd":      func(c *model.Cluster) []string { return []string{c.EtcdClusterID} }, // whose etcd nodes it uses
+			"etcd":      func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
 			"flavor": func(c *model.Cluster) []string {
-				names := []string{c.ControlPlane.Flavor, c.ControlPlane.DiskFlavor, c.Etcd.Flavor, c.Etcd.DiskFlavor}
+				names := []string{c.ControlPlane.Flavor, c.ControlPlane.DiskFlavor, c.Service.Flavor, c.Service.DiskFlavor}
 				for _, p := range c.Pools {
 					names = append(names, p.Flavor, p.DiskFlavor)
 				}
@@ -193,8 +197,8 @@ var (
 		},
 	})
 
-	// Tasks: index entityId is by the id of what the task works on; open is the
-	// same of those not finished.
+	// Tasks have an index "entityId" with the id of the object they work on. Index "open" is
+	// the same for unfinished tasks only.
 	Tasks = NewCollection("tasks", Schema[model.Task]{
 		ID: func(t *model.Task) string { return t.ID },
 		Index: map[string]func(*model.Task) []string{
@@ -211,29 +215,29 @@ var (
 		},
 	})
 
-	// Deployments holds the one object of the system's settings.
+	// Deployments contains a single object with the settings of the whole system.
 	Deployments = NewCollection("deployments", Schema[model.Deployment]{
 		ID: func(d *model.Deployment) string { return d.ID },
 	})
 
-	// Replicas are the servers that use this store, or did not long ago.
+	// Replicas are the servers that use this store now or did so recently.
 	Replicas = NewCollection("replicas", Schema[model.Replica]{
 		ID: func(r *model.Replica) string { return r.ID },
 	})
 
-	// Secrets have the id of the object they belong to.
+	// Secrets have the same id as the object they belong to.
 	Secrets = NewCollection("secrets", Schema[model.Secret]{
 		ID: func(s *model.Secret) string { return s.ID },
 	})
 
-	// Restores say when the store was restored from a backup, the last one last.
+	// Restores record when the store was restored from a backup, in order of time.
 	Restores = NewCollection("restores", Schema[model.Restore]{
 		ID: func(r *model.Restore) string { return r.ID },
 	})
 )
 
-// namesOfPortGroups makes an object of names of the list that a subnet's port groups
-// were.
+// namesOfPortGroups upgrades a subnet from schema version 1, where portGroups was a list of
+// names, to an object with that list in its "names" field.
 func namesOfPortGroups(_ int, raw []byte) ([]byte, error) {
 	var subnet map[string]json.RawMessage
 	if err := json.Unmarshal(raw, &subnet); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 
-// TestSchema writes one object of each noun, and finds it by its unique key and indexes.
+// TestSchema writes an object to each collection, and finds it by its unique key and indexes.
 func TestSchema(t *testing.T) {
 	s := storetest.Open(t)
 	meta := func(id string) model.Meta { return model.Meta{ID: id, Name: "n"} }
@@ -60,7 +60,7 @@ func TestSchema(t *testing.T) {
 	found(t, s, store.Restores, "", "")
 }
 
-// found checks that one object has the unique key, and one each index value.
+// found checks that the unique key finds an object, and that each index value finds one.
 func found[T any](t *testing.T, s *store.Store, c *store.Collection[T], unique, key string, indexes ...string) {
 	t.Helper()
 	if unique != "" {
@@ -71,7 +71,7 @@ func found[T any](t *testing.T, s *store.Store, c *store.Collection[T], unique, 
 	for i := 0; i < len(indexes); i += 2 {
 		n, err := c.Count(s, store.Query{Index: indexes[i], Value: indexes[i+1]})
 		if n != 1 || err != nil {
-			t.Errorf("%s=%s: %d objects, %v", indexes[i], indexes[i+1], n, err)
+			t.Errorf("%s=%s: got %d objects, error %v; want 1", indexes[i], indexes[i+1], n, err)
 		}
 	}
 }

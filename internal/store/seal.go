@@ -8,15 +8,17 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// KeyID names a sealing key: the first bytes of the SHA-256 of the key.
+// KeyID identifies a sealing key: the first four bytes of its SHA-256.
 type KeyID [4]byte
 
 // String returns the id in hexadecimal.
 func (id KeyID) String() string { return hex.EncodeToString(id[:]) }
 
-// ParseKeyID reads a key's id in hexadecimal.
+// ParseKeyID parses the hexadecimal form of a key id.
 func ParseKeyID(text string) (KeyID, error) {
 	var id KeyID
 	if b, err := hex.DecodeString(text); err != nil || copy(id[:], b) != len(id) || len(b) != len(id) {
@@ -25,33 +27,31 @@ func ParseKeyID(text string) (KeyID, error) {
 	return id, nil
 }
 
-// Sealer holds the keys that seal the values of a store. Its keys must not be
-// kept in that store, nor in its backups.
+// Sealer holds the keys that encrypt the store's values. Never keep these keys in that
+// store or in its backups.
 type Sealer interface {
-	// Sealing returns the key that is to seal new values, as the store will once
-	// all servers have it. The error wraps ErrKeyMissing when there is none.
+	// Sealing returns the key that should encrypt new values. The store starts to use it
+	// once all servers have it. The error wraps ErrKeyMissing if there is no key.
 	Sealing() (KeyID, cipher.AEAD, error)
-	// Opening returns the key with that id, to open values sealed with it. The
-	// error wraps ErrKeyMissing when there is none.
+	// Opening returns the key with this id, to decrypt values. The error wraps
+	// ErrKeyMissing if the Sealer does not have it.
 	Opening(KeyID) (cipher.AEAD, error)
-	// Keys returns the ids of all keys there are.
+	// Keys returns the ids of all keys.
 	Keys() []KeyID
-	// Refresh takes note of keys that were added or removed. With an error, all
-	// stays as it was.
+	// Refresh reads the keys again. After an error, the previous keys remain in use.
 	Refresh() error
-	// Init makes a first key if there is none at all. Open calls it for a store
-	// that holds nothing yet, and only then: a key made later would hide that
-	// the right one is lost.
+	// Init creates the first key if there is none. Open calls it only for an empty store:
+	// with existing data, a new key would hide that the right one was lost.
 	Init() error
 }
 
-// The layout of a sealed value: one byte format, the schema's version as a
-// uvarint, the key's id, the nonce, the ciphertext with its tag. Everything
-// before the nonce and the value's own key are authenticated with it, so that
-// a value can neither be moved to another key nor given another version.
+// A sealed value consists of one format byte, the schema version as a uvarint, the key id,
+// the nonce, and the ciphertext with its tag. The parts before the nonce and the value's
+// etcd key are authenticated too, so a value cannot be moved to another key or given
+// another version.
 //
-// Nonces are random: a key is good for 2^32 values, over a year of 100 writes
-// a second; rotate it before that.
+// Nonces are random, so a key is good for 2^32 values: more than a year at 100 writes per
+// second. Rotate the key before that.
 const (
 	sealFormat = 1
 	nonceSize  = 12
@@ -72,8 +72,8 @@ func seal(s Sealer, key string, version int, plain []byte) ([]byte, error) {
 	return aead.Seal(out, out[header:], plain, additional(out[:header], key)), nil
 }
 
-// sealHeader reads what a sealed value says of itself, unauthenticated: its
-// schema's version, its key, and how many bytes that takes.
+// sealHeader parses the unauthenticated header of a sealed value and returns the schema
+// version, the key id and the header's size.
 func sealHeader(sealed []byte) (version int, id KeyID, size int, err error) {
 	if len(sealed) == 0 || sealed[0] != sealFormat {
 		return 0, id, 0, fmt.Errorf("%w: unknown format", ErrCorrupt)
@@ -90,7 +90,7 @@ func sealHeader(sealed []byte) (version int, id KeyID, size int, err error) {
 	return int(v), id, size, nil
 }
 
-// sealedWith returns the key a value is sealed with.
+// sealedWith returns the id of the key that a value is encrypted with.
 func sealedWith(sealed []byte) (KeyID, error) {
 	_, id, _, err := sealHeader(sealed)
 	return id, err
@@ -108,7 +108,7 @@ func unseal(s Sealer, key string, sealed []byte) (version int, plain []byte, err
 	nonce, box := sealed[header:header+nonceSize], sealed[header+nonceSize:]
 	plain, err = aead.Open(nil, nonce, box, additional(sealed[:header], key))
 	if err != nil {
-		return 0, nil, fmt.Errorf("%w: not what was sealed", ErrCorrupt)
+		return 0, nil, fmt.Errorf("%w: authentication failed", ErrCorrupt)
 	}
 	return version, plain, nil
 }
@@ -117,9 +117,9 @@ func additional(header []byte, key string) []byte {
 	return append(slices.Clone(header), key...)
 }
 
-// Under sealKey is a check value. The key it is sealed with is the one that
-// seals: every server that opens the store must have it, and all change it at
-// one revision, that of the check value.
+// sealKey is where etcd stores the check value, which is encrypted with the current sealing
+// key. Every server that opens the store must have that key, and all servers switch to another
+// key at the revision at which the check value changes.
 const (
 	sealKey  = "seal"
 	sealText = "pleiad"
@@ -135,19 +135,24 @@ func checkSealed(s Sealer, value []byte) error {
 	return err
 }
 
-// inUse is which key seals, since which revision.
+// inUse identifies the key that encrypts new values.
 type inUse struct {
 	id  KeyID
-	rev int64 // of the check value; 0 before it was read
+	rev int64 // revision of the check value; 0 if unknown
 }
 
-// sealerOf is a Sealer that seals with one of its keys.
+// condition returns an etcd condition that is true while the key is in use.
+func (u inUse) condition(prefix string) clientv3.Cmp {
+	return clientv3.Compare(clientv3.ModRevision(prefix+sealKey), "=", u.rev)
+}
+
+// sealerOf is a Sealer that encrypts with a given key.
 type sealerOf struct {
 	Sealer
 	id KeyID
 }
 
-// Sealing returns that key.
+// Sealing returns the given key.
 func (s sealerOf) Sealing() (KeyID, cipher.AEAD, error) {
 	aead, err := s.Opening(s.id)
 	return s.id, aead, err

@@ -28,27 +28,27 @@ func TestSeal(t *testing.T) {
 	}
 	again, _ := seal(f, "o/secrets/a", 300, plain)
 	if bytes.Contains(sealed, []byte("swordfish")) || bytes.Equal(sealed, again) {
-		t.Fatal("not sealed, or with the same nonce twice")
+		t.Fatal("the value is not encrypted, or a nonce was used twice")
 	}
 	version, got, err := unseal(f, "o/secrets/a", sealed)
 	if err != nil || version != 300 || !bytes.Equal(got, plain) {
-		t.Fatalf("unsealed %q, version %d, %v", got, version, err)
+		t.Fatalf("unseal: got %q, version %d, error %v; want %q, 300", got, version, err, plain)
 	}
 	if _, _, err := unseal(f, "o/secrets/b", sealed); !errors.Is(err, ErrCorrupt) {
-		t.Fatalf("moved to another key: %v", err)
+		t.Fatalf("value moved to another key: got error %v, want ErrCorrupt", err)
 	}
 	for i := range sealed {
 		bad := bytes.Clone(sealed)
 		bad[i] ^= 1
 		if _, _, err := unseal(f, "o/secrets/a", bad); !errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrKeyMissing) {
-			t.Fatalf("byte %d changed: %v", i, err)
+			t.Fatalf("byte %d changed: got error %v, want ErrCorrupt or ErrKeyMissing", i, err)
 		}
 		if _, _, err := unseal(f, "o/secrets/a", sealed[:i]); !errors.Is(err, ErrCorrupt) {
-			t.Fatalf("cut to %d bytes: %v", i, err)
+			t.Fatalf("truncated to %d bytes: got error %v, want ErrCorrupt", i, err)
 		}
 	}
 	if _, _, err := unseal(newKeyFile(t), "o/secrets/a", sealed); !errors.Is(err, ErrKeyMissing) {
-		t.Fatalf("another key file: %v", err)
+		t.Fatalf("unseal with another key file: got error %v, want ErrKeyMissing", err)
 	}
 }
 
@@ -56,26 +56,26 @@ func TestKeyFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	f := keyFile(t, path)
 	if _, _, err := f.Sealing(); !errors.Is(err, ErrKeyMissing) {
-		t.Fatalf("sealing without a key: %v", err)
+		t.Fatalf("Sealing without a key: got error %v, want ErrKeyMissing", err)
 	}
 	if err := f.Init(); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Fatalf("key file: %v, %v", info.Mode(), err)
+		t.Fatalf("got key file mode %v, error %v; want 0600", info.Mode(), err)
 	}
 	old, _ := seal(f, "k", 1, []byte("old"))
 	if err := keyFile(t, path).Init(); err != nil {
-		t.Fatalf("Init of a file with a key: %v", err)
+		t.Fatalf("Init with an existing key: %v", err)
 	}
-	// A second sealer that found no file does not overwrite one made since.
+	// A sealer that found no file does not overwrite one that was created since.
 	late := &FileSealer{path: path}
 	if err := late.Init(); !errors.Is(err, os.ErrExist) {
-		t.Fatalf("overwrote a key file: %v", err)
+		t.Fatalf("Init over a newer key file: got error %v, want ErrExist", err)
 	}
 
-	// Rotation: a new key first, the old one after it.
+	// Rotate: insert a new key before the old one.
 	text, _ := os.ReadFile(path)
 	fresh := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{7}, 32))
 	if err := os.WriteFile(path, []byte(fresh+"\n"+string(text)), 0o600); err != nil {
@@ -83,11 +83,11 @@ func TestKeyFile(t *testing.T) {
 	}
 	rotated := keyFile(t, path)
 	if _, plain, err := unseal(rotated, "k", old); err != nil || string(plain) != "old" {
-		t.Fatalf("sealed before the rotation: %q, %v", plain, err)
+		t.Fatalf("value from before the rotation: got %q, error %v; want old", plain, err)
 	}
 	new, _ := seal(rotated, "k", 1, []byte("new"))
 	if _, plain, err := unseal(f, "k", new); err != nil || string(plain) != "new" {
-		t.Fatalf("sealed after the rotation, by who had read the file before: %q, %v", plain, err)
+		t.Fatalf("new value, read by a sealer that had only the old key: got %q, error %v; want new", plain, err)
 	}
 
 	for name, bad := range map[string]struct {
@@ -105,13 +105,13 @@ func TestKeyFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := NewFileSealer(path); err == nil || !strings.Contains(err.Error(), bad.want) {
-			t.Errorf("%s key file: %v", name, err)
+			t.Errorf("%s key file: got error %v, want one with %q", name, err, bad.want)
 		}
 	}
 }
 
-// TestKeyMissing: a store with data opens with its key only, and no new key
-// is made in its place.
+// TestKeyMissing checks that a store with data opens only with its key, and that no new key is
+// created for it.
 func TestKeyMissing(t *testing.T) {
 	o := embedded(t)
 	s := open(t, o)
@@ -126,23 +126,23 @@ func TestKeyMissing(t *testing.T) {
 	}
 	o.Sealer = keyFile(t, path)
 	if _, err := Open(testContext(t), o); !errors.Is(err, ErrKeyMissing) || !strings.Contains(err.Error(), path) {
-		t.Fatalf("opened without the key file: %v", err)
+		t.Fatalf("open without the key file: got error %v, want ErrKeyMissing with its path", err)
 	}
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
-		t.Fatalf("a key file was made for a store that has data: %v", err)
+		t.Fatalf("key file of a store with data: got error %v, want that none was created", err)
 	}
 	o.Sealer = newKeyFile(t)
 	if _, err := Open(testContext(t), o); !errors.Is(err, ErrKeyMissing) {
-		t.Fatalf("opened with another key: %v", err)
+		t.Fatalf("open with another key: got error %v, want ErrKeyMissing", err)
 	}
 	o.Sealer = keyFile(t, kept)
 	s = open(t, o)
 	if a, err := accounts.Get(s, "a"); err != nil || a.Used != 1 {
-		t.Fatalf("with the right key again: %+v, %v", a, err)
+		t.Fatalf("with the right key again: got %+v, error %v; want Used 1", a, err)
 	}
 }
 
-// openAny opens with one key whatever the id, so that fuzzing gets as far as the cipher.
+// openAny uses one key for every id, so that the fuzzer reaches the decryption.
 type openAny struct{ *FileSealer }
 
 func (o openAny) Opening(KeyID) (cipher.AEAD, error) { return o.keys[0].aead, nil }
@@ -163,18 +163,18 @@ func FuzzUnseal(f *testing.F) {
 		version, plain, err := unseal(key, "k", sealed)
 		if err != nil {
 			if plain != nil || !errors.Is(err, ErrCorrupt) {
-				t.Fatalf("%q, %v", plain, err)
+				t.Fatalf("got %q, error %v; want ErrCorrupt and no content", plain, err)
 			}
 			return
 		}
-		// Only what seal made opens; sealing it again keeps version and text.
+		// Only values written by seal can be opened. Sealing again keeps version and content.
 		again, err := seal(key, "k", version, plain)
 		if err != nil {
 			t.Fatal(err)
 		}
 		v, p, err := unseal(key, "k", again)
 		if err != nil || v != version || !bytes.Equal(p, plain) {
-			t.Fatalf("sealed again: %d %q, %v", v, p, err)
+			t.Fatalf("sealed again: got version %d, %q, error %v; want %d, %q", v, p, err, version, plain)
 		}
 	})
 }

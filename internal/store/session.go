@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -11,44 +12,45 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// Session is the presence of one process among those that share the store: a
-// lease that is kept alive until Close or the end of the process. All it leads,
-// and its objects in leased collections, end with it, at one moment.
+// Session represents a process among all that share the store. It is a lease that is kept
+// alive until Close or until the process dies. Its ownerships and its objects in leased
+// collections end together with it.
 type Session struct {
-	s     *Store
+	log   *slog.Logger
+	life  *lifecycle
+	etcd  *backend
 	lease *concurrency.Session
 	close sync.Once
 }
 
-// OpenSession begins the session of a process by that id, which no other living
-// process may have: what an earlier process of the same id has left behind ends
-// at once. When this process dies, what it held is free after ttl (5 seconds is
-// usual; etcd counts whole seconds, and has a minimum of its own).
+// OpenSession opens the session of a process. No other running process may use the same
+// id: an earlier session with this id is ended at once. After a crash the session ends
+// when ttl has passed. 5 seconds is usual; etcd counts in seconds and has its own minimum.
 func (s *Store) OpenSession(ctx context.Context, id string, ttl time.Duration) (_ *Session, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	defer func() {
 		if err != nil {
-			err = s.outage(fmt.Errorf("store: open a session: %w", err))
+			err = s.life.outage(fmt.Errorf("store: open a session: %w", err))
 		}
 	}()
-	grant, err := s.client.Grant(ctx, max(1, int64(ttl/time.Second)))
+	grant, err := s.etcd.client.Grant(ctx, max(1, int64(ttl/time.Second)))
 	if err != nil {
 		return nil, err
 	}
-	lease, err := concurrency.NewSession(s.client, concurrency.WithLease(grant.ID), concurrency.WithContext(s.ctx))
+	lease, err := concurrency.NewSession(s.etcd.client, concurrency.WithLease(grant.ID), concurrency.WithContext(s.life.ctx))
 	if err != nil {
 		return nil, err
 	}
-	x := &Session{s: s, lease: lease}
+	x := &Session{log: s.log, life: s.life, etcd: s.etcd, lease: lease}
 	defer func() {
 		if err != nil {
-			_ = x.Close(context.WithoutCancel(ctx)) // it would end by itself, a little later
+			_ = x.Close(context.WithoutCancel(ctx)) // if this fails, the lease expires
 		}
 	}()
-	key := s.prefix + "s/" + id
+	key := s.etcd.prefix + "s/" + id
 	for {
-		resp, err := s.client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", 0)).
+		resp, err := s.etcd.client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", 0)).
 			Then(clientv3.OpPut(key, "", clientv3.WithLease(grant.ID))).Else(clientv3.OpGet(key)).Commit()
 		if err != nil {
 			return nil, err
@@ -57,26 +59,26 @@ func (s *Store) OpenSession(ctx context.Context, id string, ttl time.Duration) (
 			return x, nil
 		}
 		before := clientv3.LeaseID(resp.Responses[0].GetResponseRange().Kvs[0].Lease)
-		if before == grant.ID { // an earlier try's answer was lost
+		if before == grant.ID { // the answer to an earlier attempt was lost
 			return x, nil
 		}
-		if _, err := s.client.Revoke(ctx, before); err != nil && !leaseGone(err) {
+		if _, err := s.etcd.client.Revoke(ctx, before); err != nil && !leaseGone(err) {
 			return nil, err
 		}
 	}
 }
 
-// Done is closed when the session has ended, or is about to for want of an
-// answer from etcd. Work under it must stop; what it still writes by Fenced fails.
+// Done is closed when the session has ended, or is about to expire because etcd does not
+// answer. Stop all work under it; further Fenced updates fail.
 func (x *Session) Done() <-chan struct{} { return x.lease.Done() }
 
-// Close ends the session and all that hangs on it.
+// Close ends the session with everything that depends on it.
 func (x *Session) Close(ctx context.Context) (err error) {
 	x.close.Do(func() {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		x.lease.Orphan() // stops keeping it alive
-		if _, err = x.s.client.Revoke(ctx, x.lease.Lease()); leaseGone(err) {
+		x.lease.Orphan() // stops the keep-alive
+		if _, err = x.etcd.client.Revoke(ctx, x.lease.Lease()); leaseGone(err) {
 			err = nil
 		}
 	})
@@ -86,5 +88,5 @@ func (x *Session) Close(ctx context.Context) (err error) {
 	return nil
 }
 
-// errSessionEnded says that the session ended meanwhile.
+// errSessionEnded is returned when the session has ended during a call.
 var errSessionEnded = errors.New("store: the session ended")

@@ -22,8 +22,8 @@ func present(x *Session, id string, n int) func(*Tx) error {
 	}
 }
 
-// gone waits until there is no such leased object.
-func gone(t *testing.T, s *Store, id string) {
+// waitDeleted waits until the leased object with this id is deleted.
+func waitDeleted(t *testing.T, s *Store, id string) {
 	t.Helper()
 	changes := presences.Watch(testContext(t), s, WatchOptions{ID: id})
 	if _, err := presences.Get(s, id); errors.Is(err, ErrNotFound) {
@@ -34,7 +34,7 @@ func gone(t *testing.T, s *Store, id string) {
 			return
 		}
 	}
-	t.Fatalf("%s is still there", id)
+	t.Fatalf("timed out waiting for the deletion of %s", id)
 }
 
 func testSession(t *testing.T, options func(testing.TB) Options) {
@@ -50,33 +50,33 @@ func testSession(t *testing.T, options func(testing.TB) Options) {
 		}
 	}
 	if p, err := presences.Get(s, "me"); err != nil || p.N != 1 {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, error %v; want N 1", p, err)
 	}
 	if _, err := s.Update(ctx, "", func(tx *Tx) error { return presences.Put(tx, &presence{ID: "other"}) }); err == nil {
-		t.Error("a leased object without a session")
+		t.Error("a leased object was written without a session, want an error")
 	}
-	l, err := x.Campaign(ctx, "shard", "me")
+	o, err := x.Campaign(ctx, "shard", "me")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	// The next process of the same id does not wait for the lease of the one before.
+	// A new process with the same id ends the previous session at once.
 	y := openSession(t, s, "me", 5*time.Second)
-	if _, err := s.Fenced(l).Update(ctx, "", func(tx *Tx) error { return accounts.Create(tx, &account{ID: "late"}) }); !errors.Is(err, ErrFenced) {
-		t.Errorf("a write by the process before: %v", err)
+	if _, err := s.Fenced(o).Update(ctx, "", func(tx *Tx) error { return accounts.Create(tx, &account{ID: "late"}) }); !errors.Is(err, ErrFenced) {
+		t.Errorf("write by the previous process: got error %v, want ErrFenced", err)
 	}
 	if _, err := s.Update(ctx, "", present(x, "me", 2)); !errors.Is(err, errSessionEnded) {
-		t.Errorf("a leased object of a session that ended: %v", err)
+		t.Errorf("leased object of an ended session: got error %v, want %v", err, errSessionEnded)
 	}
-	gone(t, s, "me")
+	waitDeleted(t, s, "me")
 	if err := x.Close(ctx); err != nil {
 		t.Error(err)
 	}
 	if _, err := x.Campaign(ctx, "shard", "me"); !errors.Is(err, errSessionEnded) {
-		t.Errorf("a campaign of a session that ended: %v", err)
+		t.Errorf("campaign in an ended session: got error %v, want %v", err, errSessionEnded)
 	}
 
-	// All of a session ends with it.
+	// Closing a session ends its ownerships and its objects.
 	if _, err := y.Campaign(ctx, "shard", "me"); err != nil {
 		t.Fatal(err)
 	}
@@ -87,16 +87,15 @@ func testSession(t *testing.T, options func(testing.TB) Options) {
 		t.Fatal(err)
 	}
 	wait(t, "the end of the session", y.Done())
-	gone(t, s, "me")
+	waitDeleted(t, s, "me")
 	if _, err := campaign(ctx, t, s, "shard", "another"); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestLostFenceFailsItsOwn: updates of a group that are fenced by different
-// leaderships commit together, and one that is lost takes no other with it, nor
-// what the others were to see of its writes.
-func TestLostFenceFailsItsOwn(t *testing.T) {
+// TestLostOwnershipFailsOnlyItsUpdates checks a group of updates with different owners. If one ownership is
+// lost, only its updates fail, and the others do not see their writes.
+func TestLostOwnershipFailsOnlyItsUpdates(t *testing.T) {
 	s := open(t, embedded(t))
 	ctx := testContext(t)
 	kept, err1 := campaign(ctx, t, s, "a", "one")
@@ -135,15 +134,15 @@ func TestLostFenceFailsItsOwn(t *testing.T) {
 	}()
 	<-began
 	results := make([]chan error, 4)
-	for i, lead := range []*Leadership{kept, lost, nil, lost} {
+	for i, fence := range []*Ownership{kept, lost, nil, lost} {
 		results[i] = make(chan error, 1)
-		queued := s.queued("g")
+		queued := s.committer.queued("g")
 		go func() {
-			_, err := s.update(ctx, "g", lead, add(1<<i))
+			_, err := s.committer.update(ctx, "g", fence, add(1<<i))
 			results[i] <- err
 		}()
 		tick := time.NewTicker(time.Millisecond)
-		for s.queued("g") == queued && ctx.Err() == nil {
+		for s.committer.queued("g") == queued && ctx.Err() == nil {
 			<-tick.C
 		}
 		tick.Stop()
@@ -154,31 +153,31 @@ func TestLostFenceFailsItsOwn(t *testing.T) {
 	}
 	for i, want := range []error{nil, ErrFenced, nil, ErrFenced} {
 		if err := <-results[i]; !errors.Is(err, want) {
-			t.Errorf("update %d: %v, want %v", i, err, want)
+			t.Errorf("update %d: got error %v, want %v", i, err, want)
 		}
 	}
 	if a, err := accounts.Get(s, "sum"); err != nil || a.Limit != 1<<0+1<<2 {
-		t.Errorf("%+v, %v", a, err)
+		t.Errorf("got %+v, error %v; want limit %d", a, err, 1<<0+1<<2)
 	}
 }
 
-// queued is how many updates of a group wait.
-func (s *Store) queued(name string) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if g := s.groups[name]; g != nil {
+// queued returns the number of waiting updates in a group.
+func (c *committer) queued(name string) int {
+	c.life.mu.Lock()
+	defer c.life.mu.Unlock()
+	if g := c.groups[name]; g != nil {
 		return len(g.queue)
 	}
 	return 0
 }
 
-// TestSync: after it a replica's reads show what another has committed, and an
-// etcd that does not answer is an error.
+// TestSync checks that reads after Sync show what another replica has committed, and that Sync
+// fails if etcd does not answer.
 func TestSync(t *testing.T) {
 	x := startExternal(t, 1, 0)
 	writer, reader := open(t, x.options(t)), (*Store)(nil)
 	o := x.options(t)
-	o.Prefix, o.Sealer = writer.prefix, writer.sealer
+	o.Prefix, o.Sealer = writer.etcd.prefix, writer.keys.sealer
 	reader = open(t, o)
 	for n := range 50 {
 		put(t, writer, "a", n)
@@ -186,18 +185,18 @@ func TestSync(t *testing.T) {
 			t.Fatal(err)
 		}
 		if a, err := accounts.Get(reader, "a"); err != nil || a.Used != n {
-			t.Fatalf("after write %d the other reads %+v, %v", n, a, err)
+			t.Fatalf("after write %d: got %+v, error %v from the other replica", n, a, err)
 		}
 	}
 	brief, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := reader.Sync(brief); !errors.Is(err, context.Canceled) {
-		t.Errorf("given up: %v", err)
+		t.Errorf("cancelled Sync: got error %v, want Canceled", err)
 	}
 	if err := x.members[0].process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if err := reader.Sync(testContext(t)); err == nil {
-		t.Error("in step with an etcd that is dead")
+		t.Error("Sync succeeded with a dead etcd, want an error")
 	}
 }

@@ -13,8 +13,7 @@ import (
 	"time"
 )
 
-// account and entry stand for a ledger and what is booked on it: bookings take
-// from their account's limit.
+// account and booking model a ledger: bookings count against the limit of their account.
 type account struct {
 	ID    string
 	Owner string
@@ -64,7 +63,7 @@ func testContext(t testing.TB) context.Context {
 	return ctx
 }
 
-// embedded returns options for an embedded store of the test's own.
+// embedded returns options for a new embedded store.
 func embedded(t testing.TB) Options {
 	dir := t.TempDir()
 	return Options{DataDir: dir, Sealer: keyFile(t, filepath.Join(dir, "key")), UnsafeNoFsync: true, Logger: testLogger(t), MinFree: 1}
@@ -93,21 +92,20 @@ func open(t testing.TB, o Options) *Store {
 	return s
 }
 
-// replica returns a second store on the etcd of s, as another process on an
-// external etcd would have. Its cache stands still until start is called.
+// replica returns a second store on the etcd of s, like that of another process with an
+// external etcd. Its cache is not updated until start is called.
 func replica(t testing.TB, s *Store) (r *Store, start func()) {
 	t.Helper()
-	r = &Store{log: s.log, client: s.client, sealer: s.sealer, prefix: s.prefix, maxOps: s.maxOps, maxBytes: s.maxBytes, cache: newCache(),
-		failed: make(chan error, 1), closing: make(chan struct{}), groups: map[string]*group{}}
-	r.ctx, r.cancel = context.WithCancelCause(context.Background())
+	r = newStore(Options{Logger: s.log, Sealer: s.keys.sealer, Prefix: s.etcd.prefix, MaxTxnOps: s.etcd.maxOps})
+	r.etcd.client, r.etcd.maxBytes = s.etcd.client, s.etcd.maxBytes
 	if err := r.prepare(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { r.cancel(ErrClosed); r.follow.Wait() })
-	return r, func() { r.follow.Go(r.run) }
+	t.Cleanup(func() { r.life.cancel(ErrClosed); r.life.background.Wait() })
+	return r, func() { r.life.background.Go(r.reflector.run) }
 }
 
-// must runs an update that has to succeed.
+// must runs an update and fails the test if the update fails.
 func must(t testing.TB, s *Store, fn func(tx *Tx) error) Revision {
 	t.Helper()
 	rev, err := s.Update(testContext(t), "", fn)
@@ -117,7 +115,7 @@ func must(t testing.TB, s *Store, fn func(tx *Tx) error) Revision {
 	return rev
 }
 
-// TestConformance runs one suite on every sort of engine.
+// TestConformance runs the same suite with an embedded and with an external etcd.
 func TestConformance(t *testing.T) {
 	suite := []struct {
 		name string
@@ -137,7 +135,7 @@ func TestConformance(t *testing.T) {
 		{"WatchSlow", testWatchSlow},
 		{"WatchCompacted", testWatchCompacted},
 		{"Replica", testReplica},
-		{"Leadership", testLeadership},
+		{"Ownership", testOwnership},
 		{"Session", testSession},
 		{"Restore", testRestore},
 		{"Rotation", testRotation},
@@ -163,15 +161,15 @@ func TestConformance(t *testing.T) {
 func testCRUD(t *testing.T, options func(testing.TB) Options) {
 	s := open(t, options(t))
 	if _, err := accounts.Get(s, "a"); !errors.Is(err, ErrNotFound) {
-		t.Fatalf("Get of nothing: %v", err)
+		t.Fatalf("Get of a missing object: got error %v, want ErrNotFound", err)
 	}
 	rev := must(t, s, func(tx *Tx) error { return accounts.Create(tx, &account{ID: "a", Limit: 1}) })
 	if got, err := accounts.Get(s, "a"); err != nil || got.Limit != 1 {
-		t.Fatalf("after Create: %+v, %v", got, err)
+		t.Fatalf("after Create: got %+v, error %v; want limit 1", got, err)
 	}
 	_, err := s.Update(testContext(t), "", func(tx *Tx) error { return accounts.Create(tx, &account{ID: "a"}) })
 	if !errors.Is(err, ErrExists) {
-		t.Fatalf("second Create: %v", err)
+		t.Fatalf("second Create: got error %v, want ErrExists", err)
 	}
 	rev2 := must(t, s, func(tx *Tx) error {
 		a, err := accounts.Get(tx, "a")
@@ -182,35 +180,35 @@ func testCRUD(t *testing.T, options func(testing.TB) Options) {
 		return accounts.Put(tx, a)
 	})
 	if rev2 <= rev || s.Revision() < rev2 {
-		t.Fatalf("revisions: %d, then %d, cache at %d", rev, rev2, s.Revision())
+		t.Fatalf("got revisions %d, then %d, and the cache at %d; want them to grow", rev, rev2, s.Revision())
 	}
 	if got, _ := accounts.Get(s, "a"); got.Limit != 2 {
-		t.Fatalf("after Put: %+v", got)
+		t.Fatalf("after Put: got %+v, want limit 2", got)
 	}
 	must(t, s, func(tx *Tx) error { return accounts.Delete(tx, "a") })
 	if _, err := accounts.Get(s, "a"); !errors.Is(err, ErrNotFound) {
-		t.Fatalf("after Delete: %v", err)
+		t.Fatalf("after Delete: got error %v, want ErrNotFound", err)
 	}
 	_, err = s.Update(testContext(t), "", func(tx *Tx) error { return accounts.Delete(tx, "a") })
 	if !errors.Is(err, ErrNotFound) {
-		t.Fatalf("second Delete: %v", err)
+		t.Fatalf("second Delete: got error %v, want ErrNotFound", err)
 	}
-	// An update whose function fails leaves nothing, though it wrote before.
+	// If the function fails, its writes are discarded.
 	boom := errors.New("boom")
 	_, err = s.Update(testContext(t), "", func(tx *Tx) error {
 		return errors.Join(accounts.Create(tx, &account{ID: "b"}), boom)
 	})
 	if _, gone := accounts.Get(s, "b"); !errors.Is(err, boom) || !errors.Is(gone, ErrNotFound) {
-		t.Fatalf("failed update: %v; its object: %v", err, gone)
+		t.Fatalf("got error %v from a failed update, and %v for the object it created; want boom and ErrNotFound", err, gone)
 	}
 	if _, err := s.Update(testContext(t), "", func(tx *Tx) error { return accounts.Put(tx, &account{}) }); err == nil {
-		t.Fatal("an object without id was stored")
+		t.Fatal("Put stored an object without an id, want an error")
 	}
 	if _, _, err := accounts.List(s, Query{Index: "nonsense"}); err == nil {
-		t.Fatal("a list by an unknown index")
+		t.Fatal("List accepted an unknown index, want an error")
 	}
 	if _, err := accounts.Find(s, "nonsense", ""); err == nil || errors.Is(err, ErrNotFound) {
-		t.Fatalf("Find by an unknown key: %v", err)
+		t.Fatalf("Find with an unknown unique key: got error %v, want another one", err)
 	}
 }
 
@@ -222,15 +220,15 @@ func testUnique(t *testing.T, options func(testing.TB) Options) {
 	})
 	taken, ok := errors.AsType[*TakenError](err)
 	if !ok || *taken != (TakenError{"test-accounts", "name", "o/x", "1"}) {
-		t.Fatalf("same name: %v", err)
+		t.Fatalf("second account with the same name: got error %v, want a TakenError", err)
 	}
-	// The same name elsewhere is another; parts do not run into each other.
+	// The same name is free under another owner, and key parts with slashes are not confused.
 	must(t, s, func(tx *Tx) error { return accounts.Create(tx, &account{ID: "3", Owner: "o/x", Name: "x"}) })
 	must(t, s, func(tx *Tx) error { return accounts.Create(tx, &account{ID: "4", Owner: "o", Name: "x/x"}) })
 	if a, err := accounts.Find(s, "name", Key("o", "x/x")); err != nil || a.ID != "4" {
-		t.Fatalf("Find: %v, %v", a, err)
+		t.Fatalf("Find: got %v, error %v; want account 4", a, err)
 	}
-	// Two swap their names in one update; a third takes a name as it becomes free.
+	// Two accounts swap their names in one update.
 	must(t, s, func(tx *Tx) error {
 		a, err1 := accounts.Get(tx, "1")
 		b, err2 := accounts.Get(tx, "4")
@@ -242,7 +240,7 @@ func testUnique(t *testing.T, options func(testing.TB) Options) {
 	})
 	for id, name := range map[string]string{"1": "x/x", "4": "x"} {
 		if a, err := accounts.Find(s, "name", Key("o", name)); err != nil || a.ID != id {
-			t.Fatalf("after the swap, %s is held by %+v, %v", name, a, err)
+			t.Fatalf("after the swap: got holder %[2]v of name %[1]s, error %[3]v", name, a, err)
 		}
 	}
 	must(t, s, func(tx *Tx) error { return accounts.Delete(tx, "1") })
@@ -252,12 +250,12 @@ func testUnique(t *testing.T, options func(testing.TB) Options) {
 	})
 	must(t, s, func(tx *Tx) error {
 		if a, err := accounts.Find(tx, "name", Key("o", "x/x")); err != nil || a.ID != "6" {
-			return fmt.Errorf("in a Tx: %v, %w", a, err)
+			return fmt.Errorf("Find with a Tx: got %v, error %w; want account 6", a, err)
 		}
 		return nil
 	})
 	if _, err := accounts.Find(s, "name", Key("o", "parked")); !errors.Is(err, ErrNotFound) {
-		t.Fatalf("a name held for a moment in an update: %v", err)
+		t.Fatalf("Find a name that was used only within an update: got error %v, want ErrNotFound", err)
 	}
 }
 
@@ -286,7 +284,7 @@ func testUniqueConcurrent(t *testing.T, options func(testing.TB) Options) {
 		}
 		wg.Wait()
 		if wins.Load() != 1 || lost.Load() != 15 {
-			t.Fatalf("%d creations of one name succeeded, %d were refused", wins.Load(), lost.Load())
+			t.Fatalf("got %d accounts with the same name created and %d refused, want 1 and 15", wins.Load(), lost.Load())
 		}
 	}
 }
@@ -301,8 +299,8 @@ func testPaging(t *testing.T, options func(testing.TB) Options) {
 		}
 		return errs
 	})
-	// Between the pages, an object behind and one before the place are created,
-	// and the one the token names is deleted.
+	// Between the first two pages, delete the object that the token names, and create one
+	// object before and one after it.
 	seen := map[string]int{}
 	q := Query{Index: "owner", Value: "o", Limit: 10}
 	for pages := 0; ; pages++ {
@@ -315,7 +313,7 @@ func testPaging(t *testing.T, options func(testing.TB) Options) {
 		}
 		if next == "" {
 			if pages != 2 {
-				t.Fatalf("%d pages", pages+1)
+				t.Fatalf("got %d pages, want 3", pages+1)
 			}
 			break
 		}
@@ -330,15 +328,16 @@ func testPaging(t *testing.T, options func(testing.TB) Options) {
 	}
 	for i := range n {
 		if id := fmt.Sprintf("%03d", 2*i); seen[id] != 1 {
-			t.Errorf("%s is on %d pages", id, seen[id])
+			t.Errorf("got %s on %d pages, want 1", id, seen[id])
 		}
 	}
 	if seen["001"] != 0 || seen["031"] != 1 {
-		t.Errorf("created meanwhile: before the place %d, behind it %d", seen["001"], seen["031"])
+		t.Errorf("created between pages: got the object before the token %d times, the one after it %d times; want 0 and 1",
+			seen["001"], seen["031"])
 	}
-	// The last page says that it is the last, also when it is full.
+	// The last page has no token, even if it is full.
 	if page, next, _ := accounts.List(s, Query{Limit: 26}); len(page) != 26 || next != "" {
-		t.Errorf("a full last page has %d objects, token %q", len(page), next)
+		t.Errorf("full last page: got %d objects and token %q, want 26 and no token", len(page), next)
 	}
 }
 
@@ -363,7 +362,7 @@ func testIndex(t *testing.T, options func(testing.TB) Options) {
 		list, _, err := accounts.List(r, Query{Index: index, Value: value})
 		n, err2 := accounts.Count(r, Query{Index: index, Value: value})
 		if got := ids(list); got != want || n != len(list) || err != nil || err2 != nil {
-			t.Errorf("%s=%s: %q, count %d, want %q; %v, %v", index, value, got, n, want, err, err2)
+			t.Errorf("%s=%s: got %q, count %d, errors %v, %v; want %q", index, value, got, n, err, err2, want)
 		}
 	}
 	check(s, "", "", "a b c")
@@ -388,8 +387,7 @@ func testIndex(t *testing.T, options func(testing.TB) Options) {
 	})
 }
 
-// testOverlay: a transaction sees its own writes, as those before it in its
-// group, and what it gets are copies of its own.
+// testOverlay checks that a transaction sees its own writes, and gets copies of objects.
 func testOverlay(t *testing.T, options func(testing.TB) Options) {
 	s := open(t, options(t))
 	must(t, s, func(tx *Tx) error {
@@ -401,34 +399,34 @@ func testOverlay(t *testing.T, options func(testing.TB) Options) {
 		a, _ := accounts.Get(tx, "a")
 		a.Owner = "changed, but not put"
 		if again, _ := accounts.Get(tx, "a"); again.Owner != "o" {
-			t.Error("a change of a copy shows in another")
+			t.Error("changing a copy changed the object for the next Get")
 		}
 		err := errors.Join(accounts.Delete(tx, "a"), accounts.Create(tx, &account{ID: "c", Owner: "o", Name: "a"}))
 		list, next, _ := accounts.List(tx, Query{Index: "owner", Value: "o", Limit: 1})
 		if n, _ := accounts.Count(tx, q); ids(list) != "b" || next != "b" || n != 2 {
-			t.Errorf("first page %q, token %q, count %d", ids(list), next, n)
+			t.Errorf("got first page %q, token %q, count %d; want b, b, 2", ids(list), next, n)
 		}
 		if list, next, _ := accounts.List(tx, Query{Index: "owner", Value: "o", Limit: 1, After: next}); ids(list) != "c" || next != "" {
-			t.Errorf("second page %q, token %q", ids(list), next)
+			t.Errorf("got second page %q, token %q; want c and no token", ids(list), next)
 		}
 		if _, gone := accounts.Get(tx, "a"); !errors.Is(gone, ErrNotFound) {
-			t.Errorf("deleted in the same transaction: %v", gone)
+			t.Errorf("Get after Delete in the same transaction: got error %v, want ErrNotFound", gone)
 		}
 		c, _ := accounts.Get(tx, "c")
 		c.Owner = "p"
 		err = errors.Join(err, accounts.Put(tx, c))
 		if n, _ := accounts.Count(tx, q); n != 1 {
-			t.Errorf("count after a move: %d", n)
+			t.Errorf("after a change of owner: got count %d, want 1", n)
 		}
 		return err
 	})
 	if list, _, _ := accounts.List(s, q); ids(list) != "b" {
-		t.Errorf("committed: %q", ids(list))
+		t.Errorf("after the commit: got %q, want b", ids(list))
 	}
-	// Put of what is there already is no write: watchers are not woken for nothing.
+	// Put of an unchanged object writes nothing, so watchers do not wake up.
 	before := must(t, s, func(tx *Tx) error { return accounts.Put(tx, &account{ID: "d"}) })
 	must(t, s, func(tx *Tx) error { return accounts.Put(tx, &account{ID: "d"}) })
 	if s.Revision() != before {
-		t.Errorf("an equal Put made revision %d of %d", s.Revision(), before)
+		t.Errorf("Put of an unchanged object: got revision %d, want %d", s.Revision(), before)
 	}
 }

@@ -7,41 +7,41 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// syncRound is one question to etcd of what its revision is, and those who wait
-// for the answer.
+// syncer waits until the cache has caught up with etcd, with one request at a time.
+type syncer struct {
+	life      *lifecycle
+	etcd      *backend
+	reflector *reflector
+
+	// Guarded by life.mu.
+	next    *syncRound // the round after the running one; nil if nobody waits for it
+	running bool
+}
+
+// syncRound is one request for etcd's revision, shared by all callers who wait for it.
 type syncRound struct {
 	done chan struct{}
 	err  error // set before done is closed
 }
 
-// Shared reports whether other processes may write to the store's etcd.
-func (s *Store) Shared() bool { return s.engine == nil }
-
-// Sync returns once reads with s show everything that was committed before the
-// call, by whatever process: it makes the reads that follow linearizable. Calls
-// at the same time share one question to etcd. Where etcd is embedded nobody
-// else writes, and it costs nothing.
-func (s *Store) Sync(ctx context.Context) error {
-	if !s.Shared() {
-		return nil
-	}
-	s.mu.Lock()
-	if s.closed {
-		s.mu.Unlock()
+// sync waits for a round that starts after the call.
+func (s *syncer) sync(ctx context.Context) error {
+	s.life.mu.Lock()
+	if s.life.closed {
+		s.life.mu.Unlock()
 		return ErrClosed
 	}
-	// A question under way may be answered with a revision from before this call:
-	// the next one will not.
-	r := s.nextSync
+	// The running request may return a revision from before this call, so wait for the next one.
+	r := s.next
 	if r == nil {
 		r = &syncRound{done: make(chan struct{})}
-		s.nextSync = r
-		if !s.syncing {
-			s.syncing = true
-			s.updates.Go(s.answerSyncs)
+		s.next = r
+		if !s.running {
+			s.running = true
+			s.life.calls.Go(s.serve)
 		}
 	}
-	s.mu.Unlock()
+	s.life.mu.Unlock()
 	select {
 	case <-r.done:
 		return r.err
@@ -50,14 +50,14 @@ func (s *Store) Sync(ctx context.Context) error {
 	}
 }
 
-// answerSyncs asks etcd as long as somebody wants to know.
-func (s *Store) answerSyncs() {
+// serve runs rounds until no caller is waiting.
+func (s *syncer) serve() {
 	for {
-		s.mu.Lock()
-		r := s.nextSync
-		s.nextSync = nil
-		s.syncing = r != nil
-		s.mu.Unlock()
+		s.life.mu.Lock()
+		r := s.next
+		s.next = nil
+		s.running = r != nil
+		s.life.mu.Unlock()
 		if r == nil {
 			return
 		}
@@ -66,20 +66,20 @@ func (s *Store) answerSyncs() {
 	}
 }
 
-// catchUp asks for etcd's revision and waits for it. A member that is lost may
-// take the first try with it.
-func (s *Store) catchUp() error {
-	ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+// catchUp asks for etcd's revision and waits for it. It retries, because the first request
+// may go to a member of etcd that has just failed.
+func (s *syncer) catchUp() error {
+	ctx, cancel := context.WithTimeout(s.life.ctx, requestTimeout)
 	defer cancel()
 	for {
 		try, cancel := context.WithTimeout(ctx, sendTimeout)
-		resp, err := s.client.Get(try, s.prefix+"seal", clientv3.WithCountOnly())
+		resp, err := s.etcd.client.Get(try, s.etcd.prefix+sealKey, clientv3.WithCountOnly())
 		cancel()
 		if err == nil {
-			return s.WaitFor(ctx, Revision(resp.Header.Revision))
+			return s.reflector.waitFor(ctx, Revision(resp.Header.Revision))
 		}
 		if ctx.Err() != nil {
-			return s.outage(fmt.Errorf("store: sync: %w", err))
+			return s.life.outage(fmt.Errorf("store: sync: %w", err))
 		}
 		pause(ctx, backoff(0, sendTimeout/20, sendTimeout))
 	}

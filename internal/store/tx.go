@@ -12,25 +12,25 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Tx is a transaction being made. It sees the store as the in-memory copy has
-// it, with what it and the transactions committed together with it have
-// written on top. It is good until the function it was given to returns.
+// Tx is a transaction. It sees the in-memory cache with its own writes on top, and with
+// those of earlier transactions in the same commit. It must not be used after the
+// function it was passed to has returned.
 type Tx struct {
-	s     *Store
-	batch *layer // what the transactions before this one in the same commit have done
+	cache *cache
+	batch *layer // earlier transactions in the same commit
 	own   *layer
-	lease clientv3.LeaseID // of what is put in leased collections; 0 for none
+	lease clientv3.LeaseID // for objects in leased collections; 0 means none
 }
 
-// Under has what the transaction puts in leased collections end with the session.
+// Under attaches the objects that the transaction puts in leased collections to a session.
 func (t *Tx) Under(x *Session) { t.lease = x.lease.Lease() }
 
-// state is an object as a transaction sees it; nil stands for no object.
+// state is an object as a transaction sees it. A nil *state means that there is no object.
 type state struct {
-	val           any    // shared with the cache; nil for a state made by a transaction
-	raw           []byte // JSON; made when needed from val
+	val           any    // shared with the cache; nil if a transaction wrote the state
+	raw           []byte // JSON, created from val on demand
 	unique, index []string
-	lease         clientv3.LeaseID // it ends with; 0 for none
+	lease         clientv3.LeaseID // 0 means none
 }
 
 func (st *state) json() ([]byte, error) {
@@ -51,23 +51,23 @@ type objectKey struct {
 
 func (k objectKey) String() string { return "o/" + k.sch.name + "/" + k.id }
 
-// read is an object as it was first read, and the revision of its last change,
-// 0 for an absent one. The commit requires it to be still that.
+// read is an object as it was first read, with the revision of its last change (0 if it
+// does not exist). The commit requires that revision to be unchanged.
 type read struct {
 	state *state
 	mod   int64
 }
 
-// layer is what a transaction, or several in a row, have read and written.
-// All strings are etcd keys without the prefix.
+// layer collects the reads and writes of one or more transactions. Strings are etcd keys
+// without the prefix.
 type layer struct {
 	reads  map[objectKey]read
-	free   map[string]bool  // unique keys seen absent from the store
-	lists  map[string]int64 // version keys of lists, to the revision the list was read at
+	free   map[string]bool  // unique keys that were not in the store
+	lists  map[string]int64 // version keys of lists, with the revision at which the list was read
 	writes map[objectKey]*state
-	claims map[string]string // unique keys, to the id that holds them now; "" when freed
-	moved  map[string]bool   // version keys of lists whose membership changes
-	frees  bool              // it is on the way to space being freed
+	claims map[string]string // unique keys, with the id of their new holder; "" releases the key
+	moved  map[string]bool   // version keys of the lists that change
+	frees  bool              // it helps to free space
 }
 
 func newLayer() *layer {
@@ -75,17 +75,17 @@ func newLayer() *layer {
 		writes: map[objectKey]*state{}, claims: map[string]string{}, moved: map[string]bool{}}
 }
 
-// Frees says that the transaction begins what frees space, so that it may use
-// some of what must otherwise stay free on the disk. One that deletes an object,
-// and one of a leader's, who works on what was accepted before, may anyway.
+// Frees marks a transaction that helps to free space, so that it may use some of the space
+// reserved by Options.MinFree. Deletions can always use that space, and so can fenced
+// transactions, which continue work that was already accepted.
 func (t *Tx) Frees() { t.own.frees = true }
 
-// absorb adds what l has read to b and, if it is to be committed, what it has written.
+// absorb adds the reads of l to b and, if commit is set, its writes.
 func (b *layer) absorb(l *layer, commit bool) {
 	maps.Copy(b.reads, l.reads)
 	maps.Copy(b.free, l.free)
 	for key, rev := range l.lists {
-		if _, ok := b.lists[key]; !ok { // the earlier read is the stricter condition
+		if _, ok := b.lists[key]; !ok { // the earlier revision is the stricter condition
 			b.lists[key] = rev
 		}
 	}
@@ -97,14 +97,14 @@ func (b *layer) absorb(l *layer, commit bool) {
 	}
 }
 
-// size returns how many operations of etcd's the layer takes (it counts
-// conditions and writes apart; the larger is limited), and about how many bytes.
+// size returns the number of etcd operations that the layer needs, and its approximate
+// size in bytes. etcd limits conditions and writes separately, so the larger number counts.
 func (l *layer) size() (ops, bytes int) {
-	const perKey = 120 // bytes of a key, its condition and the seal
+	const perKey = 120 // bytes for a key, its condition and encryption
 	ops = max(len(l.reads)+len(l.free)+len(l.lists), len(l.writes)+len(l.claims)+len(l.moved))
 	bytes = perKey * (len(l.reads) + len(l.free) + len(l.lists) + len(l.writes) + len(l.claims) + len(l.moved))
 	for key := range l.claims {
-		bytes += 2 * len(key) // it may be a condition, too
+		bytes += 2 * len(key) // it may be in a condition as well
 	}
 	for _, st := range l.writes {
 		if st != nil {
@@ -114,9 +114,9 @@ func (l *layer) size() (ops, bytes int) {
 	return ops, bytes
 }
 
-// listKey returns the version key of a list: each change of its membership
-// rewrites it. A list's own key would stay behind when the list is long gone,
-// so all lists of an index share 256 keys; sharing costs a needless retry now and then.
+// listKey returns the version key of a list, which is rewritten whenever an object joins
+// or leaves the list. A key per list would remain after the list is gone, so the lists of
+// an index share 256 keys, at the price of a rare unnecessary retry.
 func listKey(sch *schema, indexKey string) string {
 	name, value, ok := strings.Cut(indexKey, "/")
 	if !ok {
@@ -127,7 +127,7 @@ func listKey(sch *schema, indexKey string) string {
 	return fmt.Sprintf("g/%s/%s/%02x", sch.name, name, byte(h.Sum32()))
 }
 
-// current returns the object as the transaction sees it now, and takes note of the read.
+// current returns the object as the transaction sees it, and records the read.
 func (t *Tx) current(sch *schema, id string) (*state, error) {
 	k := objectKey{sch, id}
 	for _, l := range []*layer{t.own, t.batch} {
@@ -135,14 +135,14 @@ func (t *Tx) current(sch *schema, id string) (*state, error) {
 			return st, nil
 		}
 	}
-	t.s.cache.mu.RLock()
-	defer t.s.cache.mu.RUnlock()
-	return t.read(sch, id, t.s.cache.tables[sch].byID[id]), nil
+	t.cache.mu.RLock()
+	defer t.cache.mu.RUnlock()
+	return t.read(sch, id, t.cache.tables[sch].byID[id]), nil
 }
 
-// read takes note that the cache has e (nil: nothing) under that id, unless it
-// was read before: all reads of an object in one commit are of one state.
-// The cache must be locked.
+// read records that the cache holds e (nil for no object) under this id. If the object was
+// read before, it returns the earlier state: all reads of an object in one commit see the same
+// state. The caller must hold the cache's lock.
 func (t *Tx) read(sch *schema, id string, e *entry) *state {
 	k := objectKey{sch, id}
 	for _, l := range []*layer{t.own, t.batch} {
@@ -158,7 +158,7 @@ func (t *Tx) read(sch *schema, id string, e *entry) *state {
 	return r.state
 }
 
-// copyOf returns a fresh copy of an object's state; nil of nil.
+// copyOf returns a copy of an object, or nil if st is nil.
 func copyOf(sch *schema, st *state) (any, error) {
 	if st == nil {
 		return nil, nil
@@ -178,8 +178,8 @@ func (t *Tx) get(sch *schema, id string) (any, error) {
 	return copyOf(sch, st)
 }
 
-// find returns the id of the object that holds a unique key, "" if none does.
-// Either answer becomes a condition of the commit.
+// find returns the id of the object that holds a unique key, or "". Either result becomes a
+// condition of the commit.
 func (t *Tx) find(sch *schema, unique string) string {
 	key := "u/" + sch.name + "/" + unique
 	for _, l := range []*layer{t.own, t.batch} {
@@ -187,9 +187,9 @@ func (t *Tx) find(sch *schema, unique string) string {
 			return id
 		}
 	}
-	t.s.cache.mu.RLock()
-	defer t.s.cache.mu.RUnlock()
-	table := t.s.cache.tables[sch]
+	t.cache.mu.RLock()
+	defer t.cache.mu.RUnlock()
+	table := t.cache.tables[sch]
 	id := table.unique[unique]
 	if id == "" {
 		t.own.free[key] = true
@@ -199,7 +199,7 @@ func (t *Tx) find(sch *schema, unique string) string {
 	return id
 }
 
-// written returns what the transaction has written in a collection.
+// written returns the objects of a collection that the transaction has written.
 func (t *Tx) written(sch *schema) map[string]*state {
 	w := map[string]*state{}
 	for _, l := range []*layer{t.batch, t.own} {
@@ -216,11 +216,12 @@ func (st *state) listed(key string) bool {
 	return st != nil && (key == "" || slices.Contains(st.index, key))
 }
 
-// watchList makes the list's membership a condition of the commit. The cache must be locked.
+// watchList makes the commit conditional on the list being unchanged. The caller must hold the
+// cache's lock.
 func (t *Tx) watchList(sch *schema, key string) {
 	lk := listKey(sch, key)
 	if _, ok := t.own.lists[lk]; !ok {
-		t.own.lists[lk] = t.s.cache.rev
+		t.own.lists[lk] = t.cache.rev
 	}
 }
 
@@ -232,10 +233,10 @@ func (t *Tx) list(sch *schema, q Query) (page []any, next string, err error) {
 			found[id] = st
 		}
 	}
-	t.s.cache.mu.RLock()
+	t.cache.mu.RLock()
 	t.watchList(sch, q.key())
 	stored := 0
-	for _, e := range after(t.s.cache.tables[sch].list(q.key()), q.After) {
+	for _, e := range after(t.cache.tables[sch].list(q.key()), q.After) {
 		if q.Limit > 0 && stored > q.Limit {
 			break
 		}
@@ -251,16 +252,16 @@ func (t *Tx) list(sch *schema, q Query) (page []any, next string, err error) {
 	}
 	for _, id := range ids {
 		if found[id] == nil {
-			found[id] = t.read(sch, id, t.s.cache.tables[sch].byID[id])
+			found[id] = t.read(sch, id, t.cache.tables[sch].byID[id])
 		}
 	}
-	t.s.cache.mu.RUnlock()
+	t.cache.mu.RUnlock()
 	for _, id := range ids {
 		v, err := copyOf(sch, found[id])
 		if err != nil {
 			return nil, "", err
 		}
-		if v != nil { // else read as absent before, and the commit will fail
+		if v != nil { // otherwise an earlier read found no object, and the commit will fail
 			page = append(page, v)
 		}
 	}
@@ -269,10 +270,10 @@ func (t *Tx) list(sch *schema, q Query) (page []any, next string, err error) {
 
 func (t *Tx) count(sch *schema, q Query) int {
 	written := t.written(sch)
-	t.s.cache.mu.RLock()
-	defer t.s.cache.mu.RUnlock()
+	t.cache.mu.RLock()
+	defer t.cache.mu.RUnlock()
 	t.watchList(sch, q.key())
-	table := t.s.cache.tables[sch]
+	table := t.cache.tables[sch]
 	n := len(table.list(q.key()))
 	for id, st := range written {
 		before := false
@@ -289,7 +290,7 @@ func (t *Tx) count(sch *schema, q Query) int {
 	return n
 }
 
-// set writes an object, or removes it if st is nil.
+// set writes an object, or deletes it if st is nil.
 func (t *Tx) set(sch *schema, id string, st *state) error {
 	old, err := t.current(sch, id)
 	if err != nil {

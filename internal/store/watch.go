@@ -6,30 +6,31 @@ import (
 	"sync"
 )
 
-// Event says that an object has changed.
+// Event describes a change of an object.
 type Event[T any] struct {
 	ID string
-	// Old is the object as the watcher last knew it, nil if it did not; New is
-	// what it is now, nil if it is gone. Both are shared and must not be changed.
+	// Old is the object as the watcher last saw it, nil if it has not seen it. New is its
+	// current state, nil if it was deleted. Both are shared: do not modify them.
 	Old, New *T
 	Revision Revision
 }
 
-// WatchOptions choose what Watch yields.
+// WatchOptions select the events of a Watch.
 type WatchOptions struct {
-	ID      string // only this object; empty for all
-	Present bool   // yield first what there is, as events without Old, in order of ids
+	ID      string // only this object; empty means all
+	Present bool   // start with an event for each existing object, sorted by id, without Old
 }
 
-// Watch returns the changes from now on, in the order they happened, until ctx
-// or the store ends. It begins when Watch is called, not when the sequence is
-// first used. The sequence can be used once.
+// Watch returns the changes of a collection in the order in which they happen, until ctx
+// ends or the store closes. It starts when Watch is called, not when the sequence is first
+// used. The sequence can be used once.
 //
-// A watcher may be slow: changes of one object that it has not taken yet are
-// merged into one, so that it always gets every object's latest state, never
-// holds up anybody, and is owed no more events than there are objects. That
-// makes Watch a source for a queue of work, keyed by id.
-func (c *Collection[T]) Watch(ctx context.Context, s *Store, o WatchOptions) iter.Seq[Event[T]] {
+// A slow watcher blocks nobody. Changes of an object that it has not received yet are
+// merged into one event, so it always gets the latest state of every object, and there is
+// at most one pending event per object. Watch is therefore a good source for a work queue
+// keyed by id.
+func (c *Collection[T]) Watch(ctx context.Context, from Source, o WatchOptions) iter.Seq[Event[T]] {
+	s := from.source()
 	sub := &subscription{sch: c.sch, id: o.ID, pending: map[string]*pendingChange{}, wake: make(chan struct{}, 1)}
 	s.cache.mu.Lock()
 	if o.Present {
@@ -67,18 +68,18 @@ func (c *Collection[T]) Watch(ctx context.Context, s *Store, o WatchOptions) ite
 			case <-sub.wake:
 			case <-ctx.Done():
 				return
-			case <-s.ctx.Done():
+			case <-s.life.ctx.Done():
 				return
 			}
 		}
 	}
 }
 
-// subscription is what one watcher has still to be told.
+// subscription holds the pending events of one watcher.
 type subscription struct {
 	sch  *schema
 	id   string
-	wake chan struct{} // has one element when there may be something to take
+	wake chan struct{} // holds one element if there may be something to take
 
 	mu      sync.Mutex
 	pending map[string]*pendingChange
@@ -90,7 +91,7 @@ type pendingChange struct {
 	old any
 }
 
-// add never blocks: the cache calls it with its lock held.
+// add does not block, as the cache calls it with its lock held.
 func (sub *subscription) add(c change, old any) {
 	if c.sch != sub.sch || sub.id != "" && sub.id != c.id {
 		return
@@ -110,8 +111,8 @@ func (sub *subscription) add(c change, old any) {
 	}
 }
 
-// take returns the next change, nil if there is none. What came and went
-// unseen is left out.
+// take returns the next change, or nil. It skips objects that were created and deleted
+// before the watcher saw them.
 func (sub *subscription) take() *pendingChange {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()

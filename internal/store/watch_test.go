@@ -10,7 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// show writes an event as "id:old>new", by the accounts' Used, with "-" for none.
+// show formats an event as "id:old>new" with the accounts' Used, or "-" for no account.
 func show(e Event[account]) string {
 	used := func(a *account) string {
 		if a == nil {
@@ -21,16 +21,16 @@ func show(e Event[account]) string {
 	return e.ID + ":" + used(e.Old) + ">" + used(e.New)
 }
 
-// expect takes as many events as are wanted.
+// expect checks the next events.
 func expect(t *testing.T, next func() (Event[account], bool), want ...string) {
 	t.Helper()
 	for i, w := range want {
 		e, ok := next()
 		if !ok {
-			t.Fatalf("the watch ended before event %d, %s", i, w)
+			t.Fatalf("the watch ended before event %d, want %s", i, w)
 		}
 		if got := show(e); got != w {
-			t.Fatalf("event %d is %s, want %s", i, got, w)
+			t.Fatalf("event %d: got %s, want %s", i, got, w)
 		}
 	}
 }
@@ -63,7 +63,7 @@ func testWatch(t *testing.T, options func(testing.TB) Options) {
 	rev := put(t, s, "b", 3)
 	e, _ := fromNow()
 	if show(e) != "b:1>3" || e.Revision != rev {
-		t.Fatalf("event %s at %d, want it at %d", show(e), e.Revision, rev)
+		t.Fatalf("got event %s at revision %d, want b:1>3 at %d", show(e), e.Revision, rev)
 	}
 	expect(t, all, "b:1>3")
 	remove(t, s, "a")
@@ -73,12 +73,12 @@ func testWatch(t *testing.T, options func(testing.TB) Options) {
 	expect(t, only, "b:->3")
 	cancel()
 	if e, ok := all(); ok {
-		t.Fatalf("%s after the end of the context", show(e))
+		t.Fatalf("got event %s after the context ended, want none", show(e))
 	}
 }
 
-// testWatchSlow: a watcher that takes nothing holds up nobody, and then gets
-// each object's latest state once.
+// testWatchSlow checks that a slow watcher blocks nobody, and then gets the latest state of each
+// object once.
 func testWatchSlow(t *testing.T, options func(testing.TB) Options) {
 	s := open(t, options(t))
 	put(t, s, "kept", 0)
@@ -98,8 +98,8 @@ func testWatchSlow(t *testing.T, options func(testing.TB) Options) {
 	expect(t, next, "kept:0>50", "gone:0>-", "remade:1>2", "last:->1")
 }
 
-// testWatchCompacted: a replica that was cut off while etcd forgot what
-// happened reads everything again, and its watchers miss nothing.
+// testWatchCompacted checks that a replica reads everything again if etcd has compacted the
+// changes it missed, and that its watchers miss nothing.
 func testWatchCompacted(t *testing.T, options func(testing.TB) Options) {
 	s := open(t, options(t))
 	put(t, s, "same", 1)
@@ -110,11 +110,11 @@ func testWatchCompacted(t *testing.T, options func(testing.TB) Options) {
 	put(t, s, "changed", 2)
 	remove(t, s, "gone")
 	rev := put(t, s, "new", 3)
-	if _, err := s.client.Compact(testContext(t), int64(rev), clientv3.WithCompactPhysical()); err != nil {
+	if _, err := s.etcd.client.Compact(testContext(t), int64(rev), clientv3.WithCompactPhysical()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.client.Get(testContext(t), "x", clientv3.WithRev(int64(r.Revision()))); err == nil {
-		t.Fatal("nothing was compacted")
+	if _, err := s.etcd.client.Get(testContext(t), "x", clientv3.WithRev(int64(r.Revision()))); err == nil {
+		t.Fatal("the old revision still exists, want it compacted")
 	}
 	start()
 	if err := r.WaitFor(testContext(t), rev); err != nil {
@@ -123,21 +123,22 @@ func testWatchCompacted(t *testing.T, options func(testing.TB) Options) {
 	expect(t, next, "gone:1>-", "changed:1>2", "new:->3")
 	list, _, err := accounts.List(r, Query{})
 	if err != nil || ids(list) != "changed new same" {
-		t.Fatalf("after reading again: %q, %v", ids(list), err)
+		t.Fatalf("after loading again: got %q, error %v; want changed new same", ids(list), err)
 	}
 	put(t, s, "new", 4)
 	expect(t, next, "new:3>4")
 }
 
-// TestUndecodable: a value that cannot be read ends the store, by watch as by Open.
+// TestUndecodable checks that the store fails when it reads an invalid value, and that Open
+// does too.
 func TestUndecodable(t *testing.T) {
 	for name, value := range map[string]func(s *Store, key string) ([]byte, error){
 		"garbage": func(*Store, string) ([]byte, error) { return []byte("garbage"), nil },
 		"moved": func(s *Store, key string) ([]byte, error) {
-			return seal(s.sealer, key+"x", 1, []byte(`{"ID":"a"}`))
+			return seal(s.keys.sealer, key+"x", 1, []byte(`{"ID":"a"}`))
 		},
-		"newer":    func(s *Store, key string) ([]byte, error) { return seal(s.sealer, key, 3, []byte(`{"ID":"a"}`)) },
-		"not JSON": func(s *Store, key string) ([]byte, error) { return seal(s.sealer, key, 2, []byte(`{`)) },
+		"newer":    func(s *Store, key string) ([]byte, error) { return seal(s.keys.sealer, key, 3, []byte(`{"ID":"a"}`)) },
+		"not JSON": func(s *Store, key string) ([]byte, error) { return seal(s.keys.sealer, key, 2, []byte(`{`)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := embedded(t)
@@ -147,22 +148,22 @@ func TestUndecodable(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := s.client.Put(testContext(t), s.prefix+key, string(raw)); err != nil {
+			if _, err := s.etcd.client.Put(testContext(t), s.etcd.prefix+key, string(raw)); err != nil {
 				t.Fatal(err)
 			}
 			select {
 			case err = <-s.Failed():
 			case <-testContext(t).Done():
-				t.Fatal("the watch did not notice")
+				t.Fatal("timed out after 60s waiting for the store to fail")
 			}
 			if _, err2 := s.Update(testContext(t), "", func(*Tx) error { return nil }); !errors.Is(err2, err) {
-				t.Errorf("an update after the failure: %v, the failure: %v", err2, err)
+				t.Errorf("update after the failure: got error %v, want %v", err2, err)
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := Open(testContext(t), o); err == nil {
-				t.Fatal("opened a store with an unreadable value")
+				t.Fatal("opened a store with an invalid value, want an error")
 			} else {
 				t.Log(err)
 			}
@@ -170,16 +171,16 @@ func TestUndecodable(t *testing.T) {
 	}
 }
 
-// TestOlderSubnet: a subnet's port groups were a list once.
+// TestOlderSubnet reads a subnet from schema version 1, where portGroups was a list.
 func TestOlderSubnet(t *testing.T) {
 	o := embedded(t)
 	s := open(t, o)
 	const key = "o/subnets/a"
-	raw, err := seal(s.sealer, key, 1, []byte(`{"id":"a","name":"net","portGroups":["br0","br1"]}`))
+	raw, err := seal(s.keys.sealer, key, 1, []byte(`{"id":"a","name":"net","portGroups":["br0","br1"]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.client.Put(testContext(t), s.prefix+key, string(raw)); err != nil {
+	if _, err := s.etcd.client.Put(testContext(t), s.etcd.prefix+key, string(raw)); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -188,21 +189,21 @@ func TestOlderSubnet(t *testing.T) {
 	s = open(t, o)
 	list, _, err := Subnets.List(s, Query{Index: "portGroup", Value: "br1"})
 	if err != nil || len(list) != 1 || list[0].Name != "net" || len(list[0].PortGroups.Names) != 2 {
-		t.Errorf("an old subnet is read as %+v, %v", list, err)
+		t.Errorf("got %+v, error %v; want the upgraded subnet", list, err)
 	}
 }
 
-// TestOlderVersion: values of an older binary are upgraded as they are read,
-// and written in the new form; collections of a newer one are left alone.
+// TestOlderVersion checks that old values are upgraded when they are read and written in the new
+// format, and that collections of a newer version remain unchanged.
 func TestOlderVersion(t *testing.T) {
 	o := embedded(t)
 	s := open(t, o)
 	for key, plain := range map[string]string{"o/test-accounts/a": `{"ID":"a","Holder":"o"}`, "o/from-the-future/x": `{}`} {
-		raw, err := seal(s.sealer, key, 1, []byte(plain))
+		raw, err := seal(s.keys.sealer, key, 1, []byte(plain))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.client.Put(testContext(t), s.prefix+key, string(raw)); err != nil {
+		if _, err := s.etcd.client.Put(testContext(t), s.etcd.prefix+key, string(raw)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -212,7 +213,7 @@ func TestOlderVersion(t *testing.T) {
 	}
 	s = open(t, o)
 	if list, _, err := accounts.List(s, Query{Index: "owner", Value: "o"}); err != nil || ids(list) != "a" {
-		t.Fatalf("an old value: %q, %v", ids(list), err)
+		t.Fatalf("old value: got %q, error %v; want a", ids(list), err)
 	}
 	must(t, s, func(tx *Tx) error {
 		a, err := accounts.Get(tx, "a")
@@ -222,15 +223,15 @@ func TestOlderVersion(t *testing.T) {
 		a.Used = 7
 		return accounts.Put(tx, a)
 	})
-	resp, err := s.client.Get(testContext(t), s.prefix+"o/test-accounts/a")
+	resp, err := s.etcd.client.Get(testContext(t), s.etcd.prefix+"o/test-accounts/a")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if version, _, err := unseal(s.sealer, "o/test-accounts/a", resp.Kvs[0].Value); err != nil || version != 2 {
-		t.Fatalf("rewritten with version %d, %v", version, err)
+	if version, _, err := unseal(s.keys.sealer, "o/test-accounts/a", resp.Kvs[0].Value); err != nil || version != 2 {
+		t.Fatalf("rewritten value: got schema version %d, error %v; want 2", version, err)
 	}
-	resp, err = s.client.Get(testContext(t), s.prefix+"o/from-the-future/x")
+	resp, err = s.etcd.client.Get(testContext(t), s.etcd.prefix+"o/from-the-future/x")
 	if err != nil || len(resp.Kvs) != 1 {
-		t.Fatalf("the unknown collection's object: %v, %v", resp, err)
+		t.Fatalf("object of an unknown collection: got %v, error %v; want it unchanged", resp, err)
 	}
 }

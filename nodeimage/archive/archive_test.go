@@ -20,7 +20,7 @@ import (
 
 const metadata, rootfs = "lxd/metadata.tar.gz", "lxd/rootfs.squashfs"
 
-// sample writes an archive of two payloads and returns its bytes.
+// sample returns an archive with two payloads, and its manifest.
 func sample(t testing.TB) ([]byte, *Manifest) {
 	t.Helper()
 	dir := t.TempDir()
@@ -74,7 +74,7 @@ func TestRoundTrip(t *testing.T) {
 	data, want := sample(t)
 	again, _ := sample(t)
 	if !bytes.Equal(data, again) {
-		t.Error("the same input gave two different archives")
+		t.Error("two archives of the same input differ")
 	}
 	r, err := Open(iotest.HalfReader(bytes.NewReader(data)))
 	if err != nil {
@@ -82,30 +82,31 @@ func TestRoundTrip(t *testing.T) {
 	}
 	m := r.Manifest()
 	if m.Kind != "KUBERNETES" || m.Version != "v1.37.1" || m.Images["coredns"] != "pleiad.local/coredns:v1.14.6" || m.Size() != want.Size() {
-		t.Errorf("manifest: %+v", m)
+		t.Errorf("got manifest %+v, want %+v", m, want)
 	}
 	if p, ok := m.Payload(LXDSquashfs); !ok || p.Path != rootfs {
-		t.Errorf("Payload(%s) = %+v, %t", LXDSquashfs, p, ok)
+		t.Errorf("Payload(%s): got %+v, %t, want path %s", LXDSquashfs, p, ok, rootfs)
 	}
 	if _, ok := m.Payload(QCOW2); ok {
-		t.Error("a qcow2 payload was found where there is none")
+		t.Error("Payload(qcow2): got a payload, want none")
 	}
 	dir := t.TempDir()
 	if err := r.Extract(t.Context(), dir); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(filepath.Join(dir, metadata)); err != nil || string(got) != "metadata" {
-		t.Errorf("metadata = %q, %v", got, err)
+		t.Errorf("got metadata %q, %v", got, err)
 	}
 	if n := len(files(t, dir)); n != 2 {
-		t.Errorf("%d files extracted", n)
+		t.Errorf("got %d extracted files, want 2", n)
 	}
 	if err := r.Extract(t.Context(), t.TempDir()); err == nil {
-		t.Error("a second Extract succeeded")
+		t.Error("second Extract: got no error")
 	}
 }
 
-// rewrite builds a tar from the sample's manifest, changed, and entries.
+// rewrite returns a tar with a changed copy of the sample's manifest and the given
+// entries.
 func rewrite(t *testing.T, change func(*Manifest), entries ...[2]string) []byte {
 	t.Helper()
 	_, m := sample(t)
@@ -180,17 +181,17 @@ func TestBadArchives(t *testing.T) {
 				err = r.Extract(t.Context(), dir)
 			}
 			if !errors.Is(err, tt.want) {
-				t.Errorf("error %v, want %v", err, tt.want)
+				t.Errorf("got error %v, want %v", err, tt.want)
 			}
 			if left := files(t, dir); len(left) != 0 {
-				t.Errorf("left behind: %v", left)
+				t.Errorf("files not removed: %v", left)
 			}
 		})
 	}
 }
 
-// Wherever an upload is cut off before its last payload's end, it is refused.
-func TestTruncatedAnywhere(t *testing.T) {
+// TestTruncated cuts an archive at many places and expects an error for each.
+func TestTruncated(t *testing.T) {
 	data, _ := sample(t)
 	end := bytes.LastIndex(data, []byte("root")) + len("root")
 	for n := 0; n < end; n += 97 {
@@ -199,7 +200,7 @@ func TestTruncatedAnywhere(t *testing.T) {
 			err = r.Verify(t.Context())
 		}
 		if !errors.Is(err, ErrTruncated) && !errors.Is(err, ErrNotImage) {
-			t.Fatalf("cut at %d of %d: error %v", n, end, err)
+			t.Fatalf("first %d of %d bytes: got error %v, want ErrTruncated or ErrNotImage", n, end, err)
 		}
 	}
 }
@@ -214,10 +215,10 @@ func TestExtractErrors(t *testing.T) {
 		}
 		dir := t.TempDir()
 		if err := r.Extract(t.Context(), dir); !errors.Is(err, boom) {
-			t.Errorf("error %v, want %v", err, boom)
+			t.Errorf("got error %v, want %v", err, boom)
 		}
 		if left := files(t, dir); len(left) != 0 {
-			t.Errorf("left behind: %v", left)
+			t.Errorf("files not removed: %v", left)
 		}
 	})
 	t.Run("cancelled", func(t *testing.T) {
@@ -229,10 +230,10 @@ func TestExtractErrors(t *testing.T) {
 		cancel()
 		dir := t.TempDir()
 		if err := r.Extract(ctx, dir); !errors.Is(err, context.Canceled) {
-			t.Errorf("error %v", err)
+			t.Errorf("got error %v, want context.Canceled", err)
 		}
 		if left := files(t, dir); len(left) != 0 {
-			t.Errorf("left behind: %v", left)
+			t.Errorf("files not removed: %v", left)
 		}
 	})
 	t.Run("file exists", func(t *testing.T) {
@@ -249,10 +250,10 @@ func TestExtractErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := r.Extract(t.Context(), dir); !errors.Is(err, fs.ErrExist) {
-			t.Errorf("error %v", err)
+			t.Errorf("got error %v, want fs.ErrExist", err)
 		}
 		if got, err := os.ReadFile(kept); err != nil || string(got) != "mine" {
-			t.Errorf("the file that was there is now %q, %v", got, err)
+			t.Errorf("the existing file changed to %q, %v", got, err)
 		}
 	})
 }
@@ -273,10 +274,10 @@ func FuzzParseManifest(f *testing.F) {
 		}
 		for _, p := range m.Payloads {
 			if !filepath.IsLocal(filepath.FromSlash(p.Path)) {
-				t.Errorf("path %q leaves its directory", p.Path)
+				t.Errorf("path %q is outside the directory", p.Path)
 			}
 			if b, err := hex.DecodeString(p.SHA256); err != nil || len(b) != sha256.Size {
-				t.Errorf("sha256 %q", p.SHA256)
+				t.Errorf("invalid SHA-256 %q accepted", p.SHA256)
 			}
 		}
 		out, err := json.Marshal(m)
@@ -284,7 +285,7 @@ func FuzzParseManifest(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, err := ParseManifest(out); err != nil {
-			t.Errorf("a valid manifest does not survive a round trip: %v", err)
+			t.Errorf("cannot parse a valid manifest after encoding it: %v", err)
 		}
 	})
 }

@@ -14,9 +14,9 @@ import (
 	"testing"
 )
 
-// extracted checks what became of an archive: all of it, as its manifest says,
-// in its directory and nowhere else; or a reason that the caller knows, and nothing.
-func extracted(t *testing.T, data []byte) {
+// checkExtract extracts an archive. It expects either exactly the files in the
+// manifest, or one of the package's errors and no files.
+func checkExtract(t *testing.T, data []byte) {
 	t.Helper()
 	a, err := Open(bytes.NewReader(data))
 	if err == nil {
@@ -32,7 +32,7 @@ func extracted(t *testing.T, data []byte) {
 	}
 	if err != nil {
 		if !known(err) {
-			t.Fatalf("refused without a kind: %v", err)
+			t.Fatalf("got error %v, want one of the package", err)
 		}
 		return
 	}
@@ -57,25 +57,25 @@ func extracted(t *testing.T, data []byte) {
 	}); werr != nil {
 		t.Fatal(werr)
 	}
-	if err != nil { // e.g. two payloads at one path, which a file system tells
+	if err != nil { // for example, a file name that is too long
 		if len(found) > 0 {
-			t.Fatalf("extraction failed with %v and left %v", err, found)
+			t.Fatalf("Extract failed with %v but left the files %v", err, found)
 		}
 		return
 	}
 	for _, p := range a.Manifest().Payloads {
 		name := filepath.Join(dir, filepath.FromSlash(p.Path))
 		if found[name] != p.SHA256 {
-			t.Fatalf("payload %s has sum %q, not %q", p.Path, found[name], p.SHA256)
+			t.Fatalf("payload %s: got SHA-256 %q, want %q", p.Path, found[name], p.SHA256)
 		}
 		delete(found, name)
 	}
 	if len(found) > 0 {
-		t.Fatalf("extracted beside its payloads: %v", found)
+		t.Fatalf("extracted files that are not payloads: %v", found)
 	}
 }
 
-// FuzzOpen reads any file whatever as an image.
+// FuzzOpen reads arbitrary files as archives.
 func FuzzOpen(f *testing.F) {
 	good, _ := sample(f)
 	f.Add(good)
@@ -85,12 +85,12 @@ func FuzzOpen(f *testing.F) {
 	f.Add(append(bytes.Clone(good), good...))
 	f.Add(bytes.Replace(good, []byte("lxd/"), []byte("../x"), -1))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		extracted(t, data)
+		checkExtract(t, data)
 	})
 }
 
-// FuzzExtract makes files whose checksums are right, as those of an attacker
-// would be, with whatever paths, sizes, types and contents.
+// FuzzExtract builds archives like an attacker would: with correct checksums, but
+// arbitrary paths, sizes, types and contents.
 func FuzzExtract(f *testing.F) {
 	f.Add("rootfs", "rootfs", []byte("content"), byte(tar.TypeReg), 0, true)
 	f.Add("../../escape", "../../escape", []byte("x"), byte(tar.TypeReg), 0, true)
@@ -101,13 +101,13 @@ func FuzzExtract(f *testing.F) {
 	f.Add(ManifestName, ManifestName, []byte("x"), byte(tar.TypeReg), -1, true)
 	f.Add("a\x00b", "a", []byte("x"), byte(tar.TypeLink), 0, true)
 	_, m := sample(f)
-	f.Fuzz(func(t *testing.T, says, path string, content []byte, typeflag byte, more int, rightSum bool) {
+	f.Fuzz(func(t *testing.T, manifestPath, path string, content []byte, typeflag byte, more int, rightSum bool) {
 		manifest := *m
 		sum := sha256.Sum256(content)
 		if !rightSum {
 			sum[0]++
 		}
-		manifest.Payloads = []Payload{{Path: says, Format: LXDSquashfs, Size: int64(len(content) + more), SHA256: hex.EncodeToString(sum[:])}}
+		manifest.Payloads = []Payload{{Path: manifestPath, Format: LXDSquashfs, Size: int64(len(content) + more), SHA256: hex.EncodeToString(sum[:])}}
 		raw, err := json.Marshal(manifest)
 		if err != nil {
 			return
@@ -127,7 +127,7 @@ func FuzzExtract(f *testing.F) {
 				break
 			}
 		}
-		_ = w.Close() // an archive that is cut off is one to be read, too
-		extracted(t, out.Bytes())
+		_ = w.Close() // an incomplete archive is a useful input, too
+		checkExtract(t, out.Bytes())
 	})
 }

@@ -15,58 +15,56 @@ import (
 // ManifestName is the name of an archive's first entry.
 const ManifestName = "pleiad-image.json"
 
-// FormatVersion is the version of the archive format that this package writes,
-// and the only one that it reads.
+// FormatVersion is the only version of the archive format that this package reads
+// and writes.
 const FormatVersion = 1
 
-// Bounds on what is believed before any of it has been verified.
+// Limits for data that has not been verified yet.
 const (
-	// MaxManifestSize is the largest manifest accepted, in bytes.
+	// MaxManifestSize is the maximum size of a manifest in bytes.
 	MaxManifestSize = 256 << 10
-	// MaxPayloads is the largest number of payloads in one archive.
+	// MaxPayloads is the maximum number of payloads in an archive.
 	MaxPayloads = 16
-	// MaxPayloadSize is the largest payload accepted, in bytes (1 TiB). A server
-	// sets a tighter bound from its disk with Manifest.Size.
+	// MaxPayloadSize is the maximum size of a payload in bytes (1 TiB). Servers also
+	// compare Manifest.Size with their free disk space.
 	MaxPayloadSize = 1 << 40
 
 	maxNames = 256
 	maxText  = 512
 )
 
-// Errors that a reader of archives tells apart, by errors.Is. The message that
-// wraps them says what exactly was found.
+// Errors for errors.Is. The functions of this package wrap them with details.
 var (
-	// ErrNotImage: the data is not a node image archive at all.
+	// ErrNotImage means that the data is not a node image archive.
 	ErrNotImage = errors.New("not a Pleiad node image archive")
-	// ErrUnsupported: an archive, but of a format version not known here.
-	ErrUnsupported = errors.New("node image archive of an unsupported format version")
-	// ErrInvalid: the archive contradicts itself or its manifest breaks a rule.
+	// ErrUnsupported means that the archive has another format version.
+	ErrUnsupported = errors.New("unsupported format version of node image archive")
+	// ErrInvalid means that the manifest is invalid or does not match the archive.
 	ErrInvalid = errors.New("invalid node image archive")
-	// ErrTruncated: the data ends before the archive does.
+	// ErrTruncated means that the data ends before the end of the archive.
 	ErrTruncated = errors.New("truncated node image archive")
-	// ErrChecksum: a payload's content is not what the manifest promises.
-	ErrChecksum = errors.New("node image archive fails its checksum")
+	// ErrChecksum means that the SHA-256 of a payload is not the one in the manifest.
+	ErrChecksum = errors.New("wrong checksum in node image archive")
 )
 
-// Format names what a payload is.
+// Format is the file format of a payload.
 type Format string
 
-// Formats of payloads. A reader accepts formats that it does not know: a host
-// that cannot use a payload ignores it.
+// Formats of payloads. Readers accept unknown formats, because a host ignores
+// payloads that it cannot use.
 const (
-	// LXDMetadata is the metadata.tar.gz of a split LXD image.
+	// LXDMetadata is the metadata.tar.gz of an LXD image in two files.
 	LXDMetadata Format = "lxd-metadata"
-	// LXDSquashfs is the root file system of a split LXD image.
+	// LXDSquashfs is the root file system of an LXD image in two files.
 	LXDSquashfs Format = "lxd-squashfs"
-	// LXDUnified is an LXD image of one file, as "lxc image export" writes it.
+	// LXDUnified is an LXD image in one file, as written by "lxc image export".
 	LXDUnified Format = "lxd-unified"
 	// QCOW2 is a bootable disk for libvirt/KVM.
 	QCOW2 Format = "qcow2"
-	// OVA is a virtual appliance for vSphere.
-	OVA Format = "ova"
 )
 
-// Plain is the Kind of an image that is no cluster's, and Unknown what is not known of it.
+// Plain is the Kind of images that are not for cluster nodes. Unknown is the value
+// of their Version and Architecture.
 const (
 	Plain   = "PLAIN"
 	Unknown = "unknown"
@@ -74,37 +72,36 @@ const (
 
 // Manifest describes an archive and the image in it.
 type Manifest struct {
-	// FormatVersion is the archive format's version.
 	FormatVersion int `json:"formatVersion"`
-	// Kind is the cluster type that nodes of this image serve, as "KUBERNETES".
+	// Kind is the kind of cluster that the image is for, such as "KUBERNETES".
 	Kind string `json:"kind"`
-	// Version is that of the kind's main software, as "v1.37.1".
+	// Version is the version of the cluster software, such as "v1.37.1".
 	Version string `json:"version"`
-	// Architecture is Go's and Debian's name of it, as "amd64".
+	// Architecture is the processor architecture as Go names it, such as "amd64".
 	Architecture string `json:"architecture"`
-	// Created is when the image was made, in UTC.
+	// Created is the time of the build, in UTC.
 	Created time.Time `json:"created"`
-	// Components holds the version of each part inside, as "etcd": "v3.7.0".
+	// Components maps the name of each component to its version: "etcd": "v3.7.0".
 	Components map[string]string `json:"components"`
-	// Images holds the full reference of each preloaded container image by its
-	// short name, as "coredns": "pleiad.local/coredns:v1.14.6".
+	// Images maps the short name of each preloaded container image to its reference:
+	// "coredns": "pleiad.local/coredns:v1.14.6".
 	Images map[string]string `json:"images"`
-	// Payloads lists the entries that follow the manifest, in order.
+	// Payloads lists the entries after the manifest, in order.
 	Payloads []Payload `json:"payloads"`
 }
 
 // Payload is one entry after the manifest.
 type Payload struct {
-	// Path is the entry's name: relative, slash-separated, clean.
+	// Path is the name of the entry, a valid path according to fs.ValidPath.
 	Path   string `json:"path"`
 	Format Format `json:"format"`
 	// Size is in bytes.
 	Size int64 `json:"size"`
-	// SHA256 is the content's checksum in lower-case hexadecimal.
+	// SHA256 is the checksum of the content in lower-case hexadecimal.
 	SHA256 string `json:"sha256"`
 }
 
-// Size returns the sum of the payloads' sizes in bytes.
+// Size returns the total size of the payloads in bytes.
 func (m *Manifest) Size() int64 {
 	var n int64
 	for _, p := range m.Payloads {
@@ -113,7 +110,7 @@ func (m *Manifest) Size() int64 {
 	return n
 }
 
-// Payload returns the first payload of format f, and whether there is one.
+// Payload returns the first payload with format f, and whether there is one.
 func (m *Manifest) Payload(f Format) (Payload, bool) {
 	for _, p := range m.Payloads {
 		if p.Format == f {
@@ -123,15 +120,14 @@ func (m *Manifest) Payload(f Format) (Payload, bool) {
 	return Payload{}, false
 }
 
-// ParseManifest parses and validates a manifest. It never panics, whatever the
-// data. Fields that it does not know are ignored, so that a later minor
-// addition to the format does not shut out older servers.
+// ParseManifest parses and validates a manifest. It ignores unknown fields, so that
+// older servers accept archives with fields that were added later.
 func ParseManifest(data []byte) (*Manifest, error) {
 	if len(data) > MaxManifestSize {
-		return nil, fmt.Errorf("%w: manifest of %d bytes, at most %d allowed", ErrInvalid, len(data), MaxManifestSize)
+		return nil, fmt.Errorf("%w: manifest has %d bytes, limit is %d", ErrInvalid, len(data), MaxManifestSize)
 	}
-	// The version is looked at alone first: a manifest of another version may
-	// differ in any other field, and the message should say version.
+	// Check the version first: in another version any field may differ, and the
+	// error must name the version.
 	var head struct {
 		FormatVersion *int `json:"formatVersion"`
 	}
@@ -142,7 +138,7 @@ func ParseManifest(data []byte) (*Manifest, error) {
 		return nil, fmt.Errorf("%w: %s has no formatVersion", ErrNotImage, ManifestName)
 	}
 	if *head.FormatVersion != FormatVersion {
-		return nil, fmt.Errorf("%w: version %d, only %d is known", ErrUnsupported, *head.FormatVersion, FormatVersion)
+		return nil, fmt.Errorf("%w: got %d, want %d", ErrUnsupported, *head.FormatVersion, FormatVersion)
 	}
 	m := new(Manifest)
 	dec := json.NewDecoder(bytes.NewReader(data))
@@ -150,7 +146,7 @@ func ParseManifest(data []byte) (*Manifest, error) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrInvalid, ManifestName, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: %s has data after its end", ErrInvalid, ManifestName)
+		return nil, fmt.Errorf("%w: %s has data after the JSON object", ErrInvalid, ManifestName)
 	}
 	if err := m.Validate(); err != nil {
 		return nil, err
@@ -158,10 +154,10 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	return m, nil
 }
 
-// Validate checks the manifest's own rules; it does not look at any payload.
+// Validate checks the fields of the manifest. It does not read any payload.
 func (m *Manifest) Validate() error {
 	if m.FormatVersion != FormatVersion {
-		return fmt.Errorf("%w: version %d, only %d is known", ErrUnsupported, m.FormatVersion, FormatVersion)
+		return fmt.Errorf("%w: got %d, want %d", ErrUnsupported, m.FormatVersion, FormatVersion)
 	}
 	for _, f := range []struct{ name, value string }{
 		{"kind", m.Kind}, {"version", m.Version}, {"architecture", m.Architecture},
@@ -175,7 +171,7 @@ func (m *Manifest) Validate() error {
 		values map[string]string
 	}{{"components", m.Components}, {"images", m.Images}} {
 		if len(f.values) > maxNames {
-			return fmt.Errorf("%w: %s has %d entries, at most %d allowed", ErrInvalid, f.name, len(f.values), maxNames)
+			return fmt.Errorf("%w: %s has %d entries, limit is %d", ErrInvalid, f.name, len(f.values), maxNames)
 		}
 		for k, v := range f.values {
 			if err := errors.Join(checkText(f.name+" name", k), checkText(f.name+" value", v)); err != nil {
@@ -184,7 +180,7 @@ func (m *Manifest) Validate() error {
 		}
 	}
 	if len(m.Payloads) == 0 || len(m.Payloads) > MaxPayloads {
-		return fmt.Errorf("%w: %d payloads, 1 to %d allowed", ErrInvalid, len(m.Payloads), MaxPayloads)
+		return fmt.Errorf("%w: got %d payloads, want 1 to %d", ErrInvalid, len(m.Payloads), MaxPayloads)
 	}
 	for i, p := range m.Payloads {
 		if err := p.validate(); err != nil {
@@ -192,7 +188,7 @@ func (m *Manifest) Validate() error {
 		}
 		for _, q := range m.Payloads[:i] {
 			if p.Path == q.Path || strings.HasPrefix(p.Path, q.Path+"/") || strings.HasPrefix(q.Path, p.Path+"/") {
-				return fmt.Errorf("%w: payload paths %q and %q collide", ErrInvalid, q.Path, p.Path)
+				return fmt.Errorf("%w: payload paths %q and %q conflict", ErrInvalid, q.Path, p.Path)
 			}
 		}
 	}
@@ -203,28 +199,29 @@ func (p Payload) validate() error {
 	if err := errors.Join(checkText("payload path", p.Path), checkText("payload format", string(p.Format))); err != nil {
 		return err
 	}
-	// The path becomes a file under a directory of the server: nothing absolute,
-	// no "..", no backslash that another system would read as a separator.
+	// The server creates a file with this path below one of its directories.
+	// ValidPath rejects absolute paths and "..".
 	if !fs.ValidPath(p.Path) || p.Path == "." || p.Path == ManifestName || strings.ContainsRune(p.Path, '\\') {
-		return fmt.Errorf("%w: payload path %q", ErrInvalid, p.Path)
+		return fmt.Errorf("%w: invalid payload path %q", ErrInvalid, p.Path)
 	}
 	if p.Size < 0 || p.Size > MaxPayloadSize {
-		return fmt.Errorf("%w: payload %s has size %d", ErrInvalid, p.Path, p.Size)
+		return fmt.Errorf("%w: payload %s has the invalid size %d", ErrInvalid, p.Path, p.Size)
 	}
 	if sum, err := hex.DecodeString(p.SHA256); err != nil || len(sum) != 32 || strings.ToLower(p.SHA256) != p.SHA256 {
-		return fmt.Errorf("%w: payload %s has sha256 %q", ErrInvalid, p.Path, p.SHA256)
+		return fmt.Errorf("%w: payload %s has the invalid SHA-256 %q", ErrInvalid, p.Path, p.SHA256)
 	}
 	return nil
 }
 
-// checkText refuses what has no place in a name that is shown and logged.
+// checkText rejects empty and long values and control characters, because the
+// value is shown to users and logged.
 func checkText(field, s string) error {
 	if s == "" || len(s) > maxText {
-		return fmt.Errorf("%w: %s has %d bytes, 1 to %d allowed", ErrInvalid, field, len(s), maxText)
+		return fmt.Errorf("%w: %s has %d bytes, want 1 to %d", ErrInvalid, field, len(s), maxText)
 	}
 	for _, r := range s {
 		if r < ' ' || r == 0x7f || r == '\uFFFD' {
-			return fmt.Errorf("%w: %s %q has a control character", ErrInvalid, field, s)
+			return fmt.Errorf("%w: %s %q contains a control character", ErrInvalid, field, s)
 		}
 	}
 	return nil

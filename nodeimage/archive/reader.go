@@ -13,29 +13,29 @@ import (
 	"path/filepath"
 )
 
-// copyBuffer is the unit in which payloads are streamed, in bytes.
+// copyBuffer is the size of the buffer for copying payloads, in bytes.
 const copyBuffer = 1 << 20
 
-// Reader reads one archive from front to back.
+// Reader reads an archive from start to end.
 type Reader struct {
 	manifest *Manifest
 	tar      *tar.Reader
 	done     bool
 }
 
-// Open reads and validates the manifest at the head of r, and nothing beyond.
-// The error wraps ErrNotImage, ErrUnsupported, ErrInvalid or ErrTruncated, or
-// is r's own. The caller keeps ownership of r.
+// Open reads and validates the manifest at the start of r and nothing after it.
+// The error wraps ErrNotImage, ErrUnsupported, ErrInvalid, ErrTruncated or an
+// error of r.
 func Open(r io.Reader) (*Reader, error) {
-	// Whatever kind of file somebody uploads by mistake, its first block tells:
-	// reading that block here separates "empty" and "cut off" from "not a tar".
+	// Read the first block separately, to distinguish empty and short files from
+	// files that are not a tar.
 	block := make([]byte, 512)
 	n, err := io.ReadFull(r, block)
 	switch {
 	case errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("%w: it is empty", ErrNotImage)
+		return nil, fmt.Errorf("%w: the file is empty", ErrNotImage)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, fmt.Errorf("%w: it has only %d bytes", ErrNotImage, n)
+		return nil, fmt.Errorf("%w: the file has only %d bytes", ErrNotImage, n)
 	case err != nil:
 		return nil, fmt.Errorf("read node image archive: %w", err)
 	}
@@ -43,13 +43,13 @@ func Open(r io.Reader) (*Reader, error) {
 	h, err := tr.Next()
 	switch {
 	case errors.Is(err, tar.ErrHeader), errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("%w: it is not a tar file", ErrNotImage)
+		return nil, fmt.Errorf("%w: not a tar file", ErrNotImage)
 	case err != nil:
-		return nil, readError("its first header", err)
+		return nil, readError("first header", err)
 	case h.Name != ManifestName || h.Typeflag != tar.TypeReg:
-		return nil, fmt.Errorf("%w: its first entry is %q, expected %q", ErrNotImage, h.Name, ManifestName)
+		return nil, fmt.Errorf("%w: the first entry is %q, want %q", ErrNotImage, h.Name, ManifestName)
 	case h.Size > MaxManifestSize:
-		return nil, fmt.Errorf("%w: manifest of %d bytes, at most %d allowed", ErrInvalid, h.Size, MaxManifestSize)
+		return nil, fmt.Errorf("%w: manifest has %d bytes, limit is %d", ErrInvalid, h.Size, MaxManifestSize)
 	}
 	data, err := io.ReadAll(io.LimitReader(tr, MaxManifestSize+1))
 	if err != nil {
@@ -62,8 +62,7 @@ func Open(r io.Reader) (*Reader, error) {
 	return &Reader{manifest: m, tar: tr}, nil
 }
 
-// ReadManifest reads the manifest at the head of r. It is Open for those who
-// want nothing else.
+// ReadManifest reads and validates the manifest at the start of r.
 func ReadManifest(r io.Reader) (*Manifest, error) {
 	a, err := Open(r)
 	if err != nil {
@@ -75,12 +74,10 @@ func ReadManifest(r io.Reader) (*Manifest, error) {
 // Manifest returns the archive's manifest. The caller must not change it.
 func (a *Reader) Manifest() *Manifest { return a.manifest }
 
-// Extract streams every payload into dir, at its path, and verifies each. It
-// creates missing directories (mode 0755) and files (0644, synced to disk), and
-// replaces no file. When it fails it removes the files it made; when it returns
-// nil the archive is complete and exact. It may be called once. The error wraps
-// ErrInvalid, ErrTruncated or ErrChecksum, or is the file system's, the
-// underlying reader's or the context's own.
+// Extract writes every payload to its path below dir and verifies it. It syncs the
+// files to disk and never replaces an existing file. If it fails, it removes the
+// files that it created. Besides I/O errors it returns ErrInvalid, ErrTruncated or
+// ErrChecksum, wrapped. A Reader allows one call of Extract or Verify.
 func (a *Reader) Extract(ctx context.Context, dir string) (err error) {
 	var made []string
 	defer func() {
@@ -104,16 +101,14 @@ func (a *Reader) Extract(ctx context.Context, dir string) (err error) {
 	})
 }
 
-// Verify reads the archive to its end and checks every payload, keeping
-// nothing. Its errors are those of Extract. It may be called once, and instead
-// of Extract.
+// Verify reads and verifies every payload like Extract, but writes no files.
 func (a *Reader) Verify(ctx context.Context) error {
 	return a.each(ctx, func(Payload) (io.WriteCloser, error) { return discard{}, nil })
 }
 
 func (a *Reader) each(ctx context.Context, create func(Payload) (io.WriteCloser, error)) error {
 	if a.done {
-		return errors.New("node image archive: read twice")
+		return errors.New("node image archive: payloads were already read")
 	}
 	a.done = true
 	buf := make([]byte, copyBuffer)
@@ -123,13 +118,13 @@ func (a *Reader) each(ctx context.Context, create func(Payload) (io.WriteCloser,
 			return fmt.Errorf("%w: payload %s is missing", ErrTruncated, p.Path)
 		}
 		if err != nil {
-			return readError("the header of "+p.Path, err)
+			return readError("header of "+p.Path, err)
 		}
 		if h.Name != p.Path || h.Typeflag != tar.TypeReg {
-			return fmt.Errorf("%w: entry %q where payload %q was expected", ErrInvalid, h.Name, p.Path)
+			return fmt.Errorf("%w: got entry %q, want payload %q", ErrInvalid, h.Name, p.Path)
 		}
 		if h.Size != p.Size {
-			return fmt.Errorf("%w: payload %s has %d bytes, its manifest says %d", ErrInvalid, p.Path, h.Size, p.Size)
+			return fmt.Errorf("%w: payload %s has %d bytes, the manifest says %d", ErrInvalid, p.Path, h.Size, p.Size)
 		}
 		if err := a.copy(ctx, p, create, buf); err != nil {
 			return err
@@ -137,9 +132,9 @@ func (a *Reader) each(ctx context.Context, create func(Payload) (io.WriteCloser,
 	}
 	switch h, err := a.tar.Next(); {
 	case err == nil:
-		return fmt.Errorf("%w: entry %q is not in its manifest", ErrInvalid, h.Name)
+		return fmt.Errorf("%w: entry %q is not in the manifest", ErrInvalid, h.Name)
 	case !errors.Is(err, io.EOF):
-		return readError("its end", err)
+		return readError("end of the archive", err)
 	}
 	return nil
 }
@@ -172,7 +167,7 @@ func (a *Reader) copy(ctx context.Context, p Payload, create func(Payload) (io.W
 		}
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != p.SHA256 {
-		return fmt.Errorf("%w: payload %s has sha256 %s, its manifest says %s", ErrChecksum, p.Path, got, p.SHA256)
+		return fmt.Errorf("%w: payload %s has SHA-256 %s, the manifest says %s", ErrChecksum, p.Path, got, p.SHA256)
 	}
 	return nil
 }
@@ -180,14 +175,14 @@ func (a *Reader) copy(ctx context.Context, p Payload, create func(Payload) (io.W
 func readError(where string, err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("%w: it ends within %s", ErrTruncated, where)
+		return fmt.Errorf("%w: unexpected end of file: %s", ErrTruncated, where)
 	case errors.Is(err, tar.ErrHeader):
-		return fmt.Errorf("%w: %s is not a tar header", ErrInvalid, where)
+		return fmt.Errorf("%w: invalid tar header: %s", ErrInvalid, where)
 	}
 	return fmt.Errorf("read node image archive: %s: %w", where, err)
 }
 
-// syncedFile is a file whose Close says whether the data reached the disk.
+// syncedFile is a file whose Close syncs it to disk.
 type syncedFile struct{ *os.File }
 
 func (f syncedFile) Close() error { return errors.Join(f.Sync(), f.File.Close()) }

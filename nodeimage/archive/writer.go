@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 )
 
-// Describe returns the payload that the file name would be at path: its size
-// and checksum are taken by reading it once.
+// Describe reads the file name and returns its description as a payload with the
+// given path and format.
 func Describe(name, path string, format Format) (Payload, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -27,10 +27,9 @@ func Describe(name, path string, format Format) (Payload, error) {
 	return Payload{Path: path, Format: format, Size: n, SHA256: hex.EncodeToString(sum.Sum(nil))}, nil
 }
 
-// Write writes an archive to w: the manifest m, then each of its payloads from
-// the file at its path under dir. The same manifest and files give the same
-// bytes. A file whose length is not the manifest's is an error; checksums are
-// the caller's, as Describe gave them.
+// Write writes an archive to w: the manifest m, followed by the payloads, which it
+// reads from their paths below dir. It fails if the size of a file differs from the
+// manifest, but does not verify checksums. The output is reproducible.
 func Write(w io.Writer, m *Manifest, dir string) error {
 	if err := m.Validate(); err != nil {
 		return err
@@ -41,7 +40,7 @@ func Write(w io.Writer, m *Manifest, dir string) error {
 	}
 	data = append(data, '\n')
 	if len(data) > MaxManifestSize {
-		return fmt.Errorf("%w: manifest of %d bytes, at most %d allowed", ErrInvalid, len(data), MaxManifestSize)
+		return fmt.Errorf("%w: manifest has %d bytes, limit is %d", ErrInvalid, len(data), MaxManifestSize)
 	}
 	tw := tar.NewWriter(w)
 	header := func(name string, size int64) error {
@@ -61,7 +60,7 @@ func Write(w io.Writer, m *Manifest, dir string) error {
 			return fmt.Errorf("payload %s: %w", p.Path, err)
 		}
 	}
-	return tw.Close() // reports a payload shorter than its header said
+	return tw.Close() // fails if the last payload is too short
 }
 
 func writeFile(w io.Writer, name string) error {

@@ -1,16 +1,16 @@
 #!/bin/sh
-# Turns the fresh Debian system at $1 into the base of a node of any kind: it boots fast,
-# in a container as in a machine, and holds nothing of the machine it was made
-# on. Runs on the machine that builds, as mmdebstrap's last hook.
+# Prepares the new Debian system at $1 for nodes of any kind: it boots fast, both in
+# containers and in virtual machines, and contains no data of the build machine.
+# mmdebstrap runs this script on the build machine as its last step.
 set -eu
 root=$1
 unit=$root/etc/systemd/system
 
-# The agent writes the network's configuration when the node boots.
+# The agent writes the network configuration when the node boots.
 chroot "$root" systemctl --quiet enable systemd-networkd.service systemd-resolved.service
 ln -sf ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
 
-# Not a node's business, or not possible in a container, or slow.
+# Units that a node does not need, that fail in a container, or that are slow.
 for name in \
 	apt-daily.service apt-daily.timer apt-daily-upgrade.service apt-daily-upgrade.timer \
 	dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer logrotate.timer motd-news.timer \
@@ -23,13 +23,13 @@ for name in \
 	modprobe@.service systemd-network-generator.service; do
 	ln -sf /dev/null "$unit/$name"
 done
-# The image starts as nobody in particular; the first boot makes it somebody.
+# The first boot creates the identity of the node.
 : >"$root/etc/machine-id"
 rm -f "$root/var/lib/dbus/machine-id" "$root/etc/hostname" "$root"/etc/ssh/ssh_host_*
 printf '127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n' >"$root/etc/hosts"
 : >"$root/etc/fstab"
 
-# Nothing of the mirror or of the build stays.
+# Remove the mirror's configuration, caches and logs.
 rm -rf "$root/etc/apt/sources.list" "$root"/etc/apt/sources.list.d/* "$root/etc/apt/apt.conf.d/99mmdebstrap" \
 	"$root"/var/lib/apt/lists/* "$root"/var/cache/apt/* "$root"/var/cache/debconf/*-old "$root"/var/lib/dpkg/*-old \
 	"$root"/var/cache/ldconfig/aux-cache "$root"/var/log/*.log "$root"/var/log/apt "$root"/usr/share/doc/* \

@@ -1,11 +1,11 @@
-# What goes into Docker Swarm node images: the Docker Engine that Debian has, with
-# its security updates. What the fields mean is in Kubernetes' versions.yaml.
+# The content of Docker Swarm node images: Debian's Docker Engine with its security
+# updates. ../kubernetes/versions.yaml explains the fields.
 format: 1
 
 base:
   suite: bookworm
   packages:
-    - busybox # what tests run in containers
+    - busybox # tests run it in containers
     - ca-certificates
     - conntrack
     - curl
@@ -30,8 +30,8 @@ units: [containerd.service, docker.service, pleiad-agent.service]
 disabled: [docker.socket, keepalived.service, nftables.service]
 directories: [etc/docker, etc/keepalived]
 
-# A release may be named after packages of the base instead of components: the
-# versions, without Debian's own part, that must have been installed.
+# These releases have no components. `packages` lists the upstream versions of Debian
+# packages; the build fails if Debian has another version.
 releases:
   - version: v20.10.24
     packages: {docker.io: 20.10.24, containerd: 1.6.20, runc: 1.1.5}

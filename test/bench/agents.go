@@ -22,37 +22,34 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// agents are what runs inside the simulated VMs of a simserver: each answers
-// like a node's agent, over connections of its own with mutual TLS, and does
-// nothing of what its plan says. They live in this process, so that a server's
-// memory and CPU are its own.
+// agents simulates the node agents of a simserver's VMs. Each has its own mutual TLS
+// connection and reports on its plan without running it. They run in this process so that they
+// do not count towards the server's memory and CPU time.
 type agents struct {
 	nodes simnode.Nodes
-	// endpoints are the servers they speak to; empty means those they are told at
-	// their start.
+	// endpoints, if set, overrides the server URLs in the nodes' user data.
 	endpoints []string
 	listener  net.Listener
 	running   sync.WaitGroup
 
-	mu    sync.Mutex
-	byID  map[string]*agent
-	token map[string]*agent // by the token with which it registers
+	mu      sync.Mutex
+	byID    map[string]*agent
+	byToken map[string]*agent // by registration token
 }
 
-// agent is one of them.
 type agent struct {
 	id     string
 	client *node.Client
-	end    context.CancelFunc
+	cancel context.CancelFunc
 }
 
-// started is what a simserver says of a VM: that it runs, with this user data, or, without, that it does not.
-type started struct {
+// vmEvent is a simserver's message that a VM has started or, if UserData is nil, stopped.
+type vmEvent struct {
 	ID       string `json:"id"`
 	UserData []byte `json:"userData,omitempty"`
 }
 
-// listenForVMs returns agents for the VMs of the simservers that are told of socket.
+// listenForVMs runs agents for the VMs of every simserver that connects to socket.
 func listenForVMs(ctx context.Context, socket string, endpoints []string) (*agents, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", socket)
 	if err != nil {
@@ -75,56 +72,55 @@ func listenForVMs(ctx context.Context, socket string, endpoints []string) (*agen
 	return a, nil
 }
 
-// newAgents returns agents for the VMs that run is called for.
 func newAgents(endpoints []string) *agents {
-	a := &agents{endpoints: endpoints, byID: map[string]*agent{}, token: map[string]*agent{}}
+	a := &agents{endpoints: endpoints, byID: map[string]*agent{}, byToken: map[string]*agent{}}
 	a.nodes.Dial = func(context.Context) (simnode.Controller, error) { return a, nil }
 	return a
 }
 
-// close ends all agents; the simservers have ended before.
+// close stops all agents. The simservers must have exited.
 func (a *agents) close() {
 	if a.listener != nil {
 		_ = a.listener.Close()
 	}
 	a.mu.Lock()
 	for _, n := range a.byID {
-		n.end()
+		n.cancel()
 	}
 	a.mu.Unlock()
 	a.running.Wait()
 }
 
-// follow runs an agent for each VM that a simserver says is started.
+// follow starts and stops agents according to a simserver's events.
 func (a *agents) follow(ctx context.Context, from io.Reader) {
 	for vms := json.NewDecoder(from); ; {
-		var vm started
+		var vm vmEvent
 		if err := vms.Decode(&vm); err != nil {
 			return
 		}
 		if vm.UserData == nil {
 			a.mu.Lock()
 			if n := a.byID[vm.ID]; n != nil {
-				n.end()
+				n.cancel()
 				delete(a.byID, vm.ID)
 			}
 			a.mu.Unlock()
 			continue
 		}
 		if n, ctx, err := a.add(ctx, vm); err == nil {
-			a.running.Go(func() { a.live(ctx, n, vm) })
+			a.running.Go(func() { a.runAgent(ctx, n, vm) })
 		}
 	}
 }
 
-// run is the agent of a VM of a fleet of this process.
+// run runs the agent of a VM whose simulated host is in this process.
 func (a *agents) run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
-	vm := started{spec.ID, spec.UserData}
+	vm := vmEvent{spec.ID, spec.UserData}
 	n, ctx, err := a.add(ctx, vm)
 	if err != nil {
 		return
 	}
-	a.live(ctx, n, vm)
+	a.runAgent(ctx, n, vm)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.byID[n.id] == n {
@@ -132,14 +128,14 @@ func (a *agents) run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	}
 }
 
-func (a *agents) live(ctx context.Context, n *agent, vm started) {
-	defer n.end()
+func (a *agents) runAgent(ctx context.Context, n *agent, vm vmEvent) {
+	defer n.cancel()
 	defer n.client.Close()
 	a.nodes.Run(ctx, "", hypervisor.VMSpec{ID: vm.ID, UserData: vm.UserData})
 }
 
-// add makes the agent of a VM; an error if it is no node.
-func (a *agents) add(ctx context.Context, vm started) (*agent, context.Context, error) {
+// add creates the agent of a VM. It fails if the VM is not a cluster node.
+func (a *agents) add(ctx context.Context, vm vmEvent) (*agent, context.Context, error) {
 	boot, err := bootstrap.ParseUserData(vm.UserData)
 	if err != nil {
 		return nil, nil, err
@@ -155,10 +151,10 @@ func (a *agents) add(ctx context.Context, vm started) (*agent, context.Context, 
 		return nil, nil, err
 	}
 	n := &agent{id: vm.ID, client: client}
-	ctx, n.end = context.WithCancel(ctx)
+	ctx, n.cancel = context.WithCancel(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.byID[n.id], a.token[boot.Token] = n, n
+	a.byID[n.id], a.byToken[boot.Token] = n, n
 	return n, ctx, nil
 }
 
@@ -168,14 +164,14 @@ func (a *agents) agent(id string) (*agent, error) {
 	if n := a.byID[id]; n != nil {
 		return n, nil
 	}
-	return nil, fmt.Errorf("there is no VM %s", id)
+	return nil, fmt.Errorf("unknown VM %s", id)
 }
 
-// Register gets a node's certificate and has it used from then on. The key is
-// made here: a simnode's own is for controllers that are called without TLS.
+// Register obtains a node's certificate and uses it for later requests. It generates a new
+// key, because the simnode's key cannot be used for TLS.
 func (a *agents) Register(ctx context.Context, token string, _ []byte) (certificate, ca []byte, err error) {
 	a.mu.Lock()
-	n := a.token[token]
+	n := a.byToken[token]
 	a.mu.Unlock()
 	if n == nil {
 		return nil, nil, errors.New("no VM has this token")
@@ -198,7 +194,7 @@ func (a *agents) Register(ctx context.Context, token string, _ []byte) (certific
 	return []byte(got.Certificate), []byte(got.CA), nil
 }
 
-// Plan asks for a node's plan.
+// Plan fetches a node's plan.
 func (a *agents) Plan(ctx context.Context, id, hash string, wait time.Duration) (*plan.Plan, error) {
 	n, err := a.agent(id)
 	if err != nil {
@@ -207,7 +203,7 @@ func (a *agents) Plan(ctx context.Context, id, hash string, wait time.Duration) 
 	return n.client.Plan(ctx, hash, wait)
 }
 
-// Report tells a node's state.
+// Report sends a node's report.
 func (a *agents) Report(ctx context.Context, id string, r plan.Report) error {
 	n, err := a.agent(id)
 	if err == nil {
@@ -216,19 +212,18 @@ func (a *agents) Report(ctx context.Context, id string, r plan.Report) error {
 	return err
 }
 
-// beats are what came of heartbeats.
-type beats struct {
-	took   []time.Duration // of each that was answered
-	failed int
-	first  error // of those that failed
+type heartbeatResults struct {
+	took     []time.Duration // latencies of the successful heartbeats
+	failed   int
+	firstErr error
 }
 
-// beat has every node send its heartbeats until ctx ends, each in a phase of its
-// own, beginning at some time within ramp: the first one opens a connection. take returns what came of those since it was called before. Between them
-// nodes wait for plans, as always.
-func (a *agents) beat(ctx context.Context, every, ramp time.Duration) (take func() beats, wait func()) {
+// startHeartbeats sends heartbeats from every node until ctx ends. Each node starts at a
+// random time within ramp, because its first heartbeat opens a connection. take returns the
+// results since its previous call.
+func (a *agents) startHeartbeats(ctx context.Context, interval, ramp time.Duration) (take func() heartbeatResults, wait func()) {
 	var mu sync.Mutex
-	var now beats
+	var current heartbeatResults
 	var wg sync.WaitGroup
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -242,7 +237,7 @@ func (a *agents) beat(ctx context.Context, every, ramp time.Duration) (take func
 				case <-ctx.Done():
 					return
 				}
-				next.Reset(every)
+				next.Reset(interval)
 				began := time.Now()
 				_, err := n.client.Heartbeat(ctx, wire.Heartbeat{NodeID: n.id})
 				if ctx.Err() != nil {
@@ -250,19 +245,19 @@ func (a *agents) beat(ctx context.Context, every, ramp time.Duration) (take func
 				}
 				mu.Lock()
 				if err == nil {
-					now.took = append(now.took, time.Since(began))
-				} else if now.failed++; now.first == nil {
-					now.first = err
+					current.took = append(current.took, time.Since(began))
+				} else if current.failed++; current.firstErr == nil {
+					current.firstErr = err
 				}
 				mu.Unlock()
 			}
 		})
 	}
-	return func() beats {
+	return func() heartbeatResults {
 		mu.Lock()
 		defer mu.Unlock()
-		b := now
-		now = beats{}
+		b := current
+		current = heartbeatResults{}
 		return b
 	}, wg.Wait
 }

@@ -19,58 +19,58 @@ PASS
 		t.Fatal(err)
 	}
 	if v, err := r.get("BenchmarkChoose/cluster-of-8", "placements/s"); err != nil || v != 200.5 {
-		t.Errorf("placements/s %v, %v", v, err)
+		t.Errorf("placements/s: got %v, %v, want 200.5", v, err)
 	}
 	if v, err := r.get("BenchmarkChoose/cluster-of-8", "ns/op"); err != nil || v != 20 {
-		t.Errorf("ns/op %v, %v", v, err)
+		t.Errorf("ns/op: got %v, %v, want 20", v, err)
 	}
 	if _, err := r.get("BenchmarkChoose/cluster-of-8", "things/s"); err == nil {
-		t.Error("a unit that was not reported was found")
+		t.Error("got no error for a unit that was not reported, want one")
 	}
-	// One processor is not part of the name.
+	// With GOMAXPROCS=1, names have no suffix.
 	if r, err = parseBench(strings.ReplaceAll(text, "-8-8", "-8"), 1); err != nil || r["BenchmarkChoose/cluster-of-8"] == nil {
-		t.Errorf("with one processor: %v, %v", r, err)
+		t.Errorf("with one processor: got %v, %v, want a result for cluster-of-8", r, err)
 	}
 }
 
 func TestParsePhases(t *testing.T) {
 	phases, err := parsePhases("launch 3.72\ntotal 31.27\n")
 	if err != nil || len(phases) != 2 || phases["total"] != 31.27 {
-		t.Errorf("%v, %v", phases, err)
+		t.Errorf("got %v, %v, want 2 phases with total 31.27", phases, err)
 	}
 	if _, err := parsePhases("launch 3.72\nkubeadm join\n"); err == nil {
-		t.Error("a line that is no phase was taken for one")
+		t.Error("got no error for a malformed line, want one")
 	}
 }
 
-func TestFigures(t *testing.T) {
+func TestStatisticsAndFormatting(t *testing.T) {
 	if m := median([]float64{9, 1, 5}); m != 5 {
-		t.Errorf("median %v", m)
+		t.Errorf("median: got %v, want 5", m)
 	}
 	if m := median([]float64{9, 1, 5, 3}); m != 4 {
-		t.Errorf("median of four %v", m)
+		t.Errorf("median of four values: got %v, want 4", m)
 	}
 	var took []time.Duration
 	for i := range 200 {
 		took = append(took, time.Duration(200-i))
 	}
 	if p := percentile(took, 99); p != 198 {
-		t.Errorf("p99 %v", p)
+		t.Errorf("p99: got %d, want 198", p)
 	}
 	if p := percentile(took[:1], 50); p != 200 {
-		t.Errorf("p50 of one %v", p)
+		t.Errorf("p50 of one value: got %d, want 200", p)
 	}
 	for got, want := range map[string]string{
 		rate(1234567.8): "1,234,568/s", rate(999): "999/s", ratio(29, 2): "14", ratio(1, 2): "0.50", ratio(1, 0): "",
 	} {
 		if got != want {
-			t.Errorf("%s, want %s", got, want)
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 	var out strings.Builder
 	tab := table{head: "load 1"}
-	tab.add(row{what: "a", figure: "1 s", ratio: "2"})
+	tab.add(row{label: "a", result: "1 s", ratio: "2"})
 	if err := tab.print(&out); err != nil || !strings.HasSuffix(out.String(), "a     1 s     -            2      -\n") {
-		t.Errorf("%v\n%s", err, out.String())
+		t.Errorf("got %q, %v, want an aligned row with dashes in the empty cells", out.String(), err)
 	}
 }

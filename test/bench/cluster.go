@@ -17,30 +17,31 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// The box is beside any other on the machine. Its subnet ends where by-hand's addresses begin.
+// These settings avoid conflicts with other devboxes on the machine. hack/by-hand uses the
+// addresses after the range of the devbox's subnet.
 const (
-	boxBridge  = "plbench0"
-	boxAddress = "100.64.44.1/24"
-	boxPort    = "19543"
-	handFirst  = "100.64.44.201"
-	boxPool    = "default"
+	boxBridge          = "plbench0"
+	boxAddress         = "100.64.44.1/24"
+	boxPort            = "19543"
+	byHandFirstAddress = "100.64.44.201"
+	boxPool            = "default"
 )
 
-// milestones of a cluster in the making, in seconds from the request. Ours
-// overlap and theirs do not, so that only when each is reached can be compared.
+// milestones are the times at which a new cluster reaches each stage, in seconds since the
+// request. Durations cannot be compared, because Pleiad's stages overlap.
 type milestones struct{ launched, api, joined, ready float64 }
 
-// cluster makes clusters by hand and by Pleiad in turns.
+// cluster creates clusters alternately by hand and with Pleiad.
 func (b *bench) cluster(ctx context.Context) (err error) {
 	dir := b.path("box")
 	defer func() {
-		// Whatever happened, and if it was Ctrl-C: all of it goes.
+		// Clean up even after Ctrl-C.
 		down, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Minute)
 		defer cancel()
-		_, derr := b.output(b.command(down, b.pleiad, "devbox", "down", "--dir", dir))
+		_, derr := b.programs.output(b.programs.command(down, b.pleiad, "devbox", "down", "--dir", dir))
 		err = errors.Join(err, derr)
 	}()
-	if _, err := b.output(b.command(ctx, b.pleiad, "devbox", "up", "--dir", dir, "--bridge", boxBridge,
+	if _, err := b.programs.output(b.programs.command(ctx, b.pleiad, "devbox", "up", "--dir", dir, "--bridge", boxBridge,
 		"--address", boxAddress, "--port", boxPort, "--image", b.image, "--cluster", "")); err != nil {
 		return err
 	}
@@ -49,14 +50,14 @@ func (b *bench) cluster(ctx context.Context) (err error) {
 		return err
 	}
 	defer c.Close()
-	images, err := c.Images(ctx)
+	images, err := c.Images.List(ctx)
 	if err != nil {
 		return err
 	}
 	if len(images) != 1 {
-		return fmt.Errorf("the box has %d images, want 1", len(images))
+		return fmt.Errorf("the devbox has %d images, want 1", len(images))
 	}
-	alias := "pleiad-" + images[0].ID // the driver's name for it on the host
+	alias := "pleiad-" + images[0].ID // the LXD driver's alias for the image
 	if err := b.firstContainer(ctx, dir, alias); err != nil {
 		return err
 	}
@@ -64,85 +65,85 @@ func (b *bench) cluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := b.plainVMs(ctx, c, dir, project, images[0].ID, alias); err != nil {
+	if err := b.standaloneVMs(ctx, c, dir, project, images[0].ID, alias); err != nil {
 		return err
 	}
 	var hand, ours []milestones
 	for i := range b.pairs {
-		h, err := b.makeByHand(ctx, dir, alias)
+		h, err := b.createByHand(ctx, dir, alias)
 		if err != nil {
 			return err
 		}
-		o, err := b.makeOurs(ctx, c, project, model.Kubernetes, fmt.Sprintf("bench-%d", i+1))
+		o, err := b.createWithPleiad(ctx, c, project, model.Kubernetes, fmt.Sprintf("bench-%d", i+1))
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(b.out, "   pair %d: by hand %.1f s, ours %.1f s (load %s)\n", i+1, h.ready, o.ready, load())
+		fmt.Fprintf(b.out, "   pair %d: by hand %.1f s, Pleiad %.1f s (load %s)\n", i+1, h.ready, o.ready, load())
 		hand, ours = append(hand, h), append(ours, o)
 	}
 	b.compareClusters(hand, ours)
 	return b.swarms(ctx, c, project, ours)
 }
 
-// swarms makes swarms on the same box, and compares them with what Kubernetes took.
+// swarms creates swarms on the same devbox and compares their times with those of Kubernetes.
 func (b *bench) swarms(ctx context.Context, c *client.Client, project string, kubernetes []milestones) (err error) {
 	f, err := os.Open(b.swarmImage)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	task, err := c.CreateImage(ctx, "swarm", "EAGER", f)
+	task, err := c.Images.Create(ctx, "swarm", "EAGER", f)
 	if err == nil {
-		task, err = c.WaitTask(ctx, task.ID, nil)
+		task, err = c.Tasks.Wait(ctx, task.ID, nil)
 	}
 	if err != nil {
 		return err
 	}
-	deployments, err := c.Deployments(ctx)
+	deployments, err := c.Deployments.List(ctx)
 	if err != nil || len(deployments) != 1 {
-		return errors.Join(err, fmt.Errorf("there are %d deployments, want 1", len(deployments)))
+		return errors.Join(err, fmt.Errorf("got %d deployments, want 1", len(deployments)))
 	}
 	spec := model.ClusterConfigurationSpec{Type: string(model.Swarm), ImageID: task.Entity.ID}
-	if _, err := c.EnableClusterType(ctx, deployments[0].ID, spec); err != nil {
+	if _, err := c.Deployments.EnableClusterType(ctx, deployments[0].ID, spec); err != nil {
 		return err
 	}
 	var swarms []milestones
 	for i := range b.pairs {
-		m, err := b.makeOurs(ctx, c, project, model.Swarm, fmt.Sprintf("swarm-%d", i+1))
+		m, err := b.createWithPleiad(ctx, c, project, model.Swarm, fmt.Sprintf("swarm-%d", i+1))
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(b.out, "   swarm %d: %.1f s (load %s)\n", i+1, m.ready, load())
 		swarms = append(swarms, m)
 	}
-	all := func(list []milestones) (ready []float64) {
+	readyTimes := func(list []milestones) (ready []float64) {
 		for _, m := range list {
 			ready = append(ready, m.ready)
 		}
 		return ready
 	}
-	s, k := median(all(swarms)), median(all(kubernetes))
+	s, k := median(readyTimes(swarms)), median(readyTimes(kubernetes))
 	b.table.add(row{fmt.Sprintf("swarm of 1+2 from request to READY, median of %d", len(swarms)), seconds(s), "Kubernetes " + seconds(k), ratio(s, k), ""})
 	return nil
 }
 
 func (b *bench) compareClusters(hand, ours []milestones) {
-	compare := func(what, aim string, of func(milestones) float64) {
+	compare := func(label, goal string, value func(milestones) float64) {
 		var h, o []float64
 		for i := range hand {
-			h, o = append(h, of(hand[i])), append(o, of(ours[i]))
+			h, o = append(h, value(hand[i])), append(o, value(ours[i]))
 		}
-		b.table.add(row{what, seconds(median(o)), "by hand " + seconds(median(h)), ratio(median(o), median(h)), aim})
+		b.table.add(row{label, seconds(median(o)), "by hand " + seconds(median(h)), ratio(median(o), median(h)), goal})
 	}
 	compare(fmt.Sprintf("cluster of 1+2 from request to READY, median of %d", len(ours)), "0.6", func(m milestones) float64 { return m.ready })
-	compare("  its containers started (by hand: and booted) after", "", func(m milestones) float64 { return m.launched })
-	compare("  its control plane answering after", "", func(m milestones) float64 { return m.api })
-	compare("  its workers joined after", "", func(m milestones) float64 { return m.joined })
+	compare("  until the containers have started (by hand: booted)", "", func(m milestones) float64 { return m.launched })
+	compare("  until the control plane answers", "", func(m milestones) float64 { return m.api })
+	compare("  until the workers have joined", "", func(m milestones) float64 { return m.joined })
 	tail := func(m milestones) float64 { return m.ready - m.joined }
-	compare("  from there to Ready nodes and DNS on each", "", tail)
+	compare("  from then until all nodes are Ready and DNS works", "", tail)
 }
 
-// boxClient is the devbox's administrator.
+// boxClient returns an administrator's client for the devbox.
 func boxClient(dir string) (*client.Client, error) {
 	raw, err := os.ReadFile(dir + "/state.json")
 	if err != nil {
@@ -152,17 +153,17 @@ func boxClient(dir string) (*client.Client, error) {
 		URL string `json:"url"`
 	}
 	if err := json.Unmarshal(raw, &state); err != nil {
-		return nil, fmt.Errorf("state of the devbox: %w", err)
+		return nil, fmt.Errorf("parse the devbox state: %w", err)
 	}
 	fingerprint, err := os.ReadFile(dir + "/server.ready")
 	if err != nil {
 		return nil, err
 	}
-	return administrator(client.Options{Endpoints: []string{state.URL}, CAFingerprint: strings.TrimSpace(string(fingerprint))}, dir+"/server")
+	return adminClient(client.Options{Endpoints: []string{state.URL}, CAFingerprint: strings.TrimSpace(string(fingerprint))}, dir+"/server")
 }
 
-// administrator is a client with the token of a server's data directory.
-func administrator(o client.Options, dataDir string) (*client.Client, error) {
+// adminClient returns a client that uses the administrator's token in dataDir.
+func adminClient(o client.Options, dataDir string) (*client.Client, error) {
 	token, err := os.ReadFile(dataDir + "/admin.token")
 	if err != nil {
 		return nil, err
@@ -172,46 +173,45 @@ func administrator(o client.Options, dataDir string) (*client.Client, error) {
 }
 
 func onlyProject(ctx context.Context, c *client.Client) (id string, err error) {
-	tenants, err := c.Tenants(ctx)
+	tenants, err := c.Tenants.List(ctx)
 	if err != nil || len(tenants) != 1 {
-		return "", errors.Join(err, fmt.Errorf("there are %d tenants, want 1", len(tenants)))
+		return "", errors.Join(err, fmt.Errorf("got %d tenants, want 1", len(tenants)))
 	}
-	projects, err := c.Projects(ctx, tenants[0].ID)
+	projects, err := c.Projects.List(ctx, tenants[0].ID)
 	if err != nil || len(projects) != 1 {
-		return "", errors.Join(err, fmt.Errorf("there are %d projects, want 1", len(projects)))
+		return "", errors.Join(err, fmt.Errorf("got %d projects, want 1", len(projects)))
 	}
 	return projects[0].ID, nil
 }
 
-// onBox is a command that speaks to the box's LXD daemon.
-func (b *bench) onBox(ctx context.Context, dir string, name string, args ...string) *exec.Cmd {
-	cmd := b.command(ctx, name, args...)
+// boxCommand returns a command that uses the devbox's LXD daemon.
+func (b *bench) boxCommand(ctx context.Context, dir string, name string, args ...string) *exec.Cmd {
+	cmd := b.programs.command(ctx, name, args...)
 	cmd.Env = append(os.Environ(), "LXD_DIR="+dir+"/h0/lxd")
 	return cmd
 }
 
-// firstContainer compares the first container that is made of an image on a pool,
-// for which LXD unpacks the image, with the next one. Clusters come after it,
-// so none of them pays for that.
+// firstContainer compares the first container of an image, for which LXD unpacks the image,
+// with the second. It runs first so that no cluster's time includes the unpacking.
 func (b *bench) firstContainer(ctx context.Context, dir, alias string) error {
 	var took [2]float64
 	for i := range took {
 		name := "unpack-" + strconv.Itoa(i)
 		began := time.Now()
-		if _, err := b.output(b.onBox(ctx, dir, "lxc", "init", alias, name)); err != nil {
+		if _, err := b.programs.output(b.boxCommand(ctx, dir, "lxc", "init", alias, name)); err != nil {
 			return err
 		}
 		took[i] = time.Since(began).Seconds()
-		if _, err := b.output(b.onBox(ctx, dir, "lxc", "delete", name)); err != nil {
+		if _, err := b.programs.output(b.boxCommand(ctx, dir, "lxc", "delete", name)); err != nil {
 			return err
 		}
 	}
-	b.table.add(row{"first container of an image on a host's pool", seconds(took[0]), "the next one " + seconds(took[1]), ratio(took[0], took[1]), ""})
+	b.table.add(row{"first container of an image on a host's pool", seconds(took[0]), "the second " + seconds(took[1]), ratio(took[0], took[1]), ""})
 	return nil
 }
 
-func (b *bench) makeByHand(ctx context.Context, dir, alias string) (m milestones, err error) {
-	out, err := b.output(b.onBox(ctx, dir, b.byHand, b.image, alias, boxPool, boxBridge, handFirst))
+func (b *bench) createByHand(ctx context.Context, dir, alias string) (m milestones, err error) {
+	out, err := b.programs.output(b.boxCommand(ctx, dir, b.byHand, b.image, alias, boxPool, boxBridge, byHandFirstAddress))
 	if err != nil {
 		return m, err
 	}
@@ -221,7 +221,7 @@ func (b *bench) makeByHand(ctx context.Context, dir, alias string) (m milestones
 	}
 	for _, p := range []string{"launch", "init", "network", "join-worker-1", "join-worker-2", "ready", "dns", "total"} {
 		if _, ok := phases[p]; !ok {
-			return m, fmt.Errorf("%s did not tell of phase %s, only of %v", b.byHand, p, slices.Sorted(maps.Keys(phases)))
+			return m, fmt.Errorf("%s did not report phase %s, only %v", b.byHand, p, slices.Sorted(maps.Keys(phases)))
 		}
 	}
 	m.launched = phases["launch"]
@@ -231,28 +231,28 @@ func (b *bench) makeByHand(ctx context.Context, dir, alias string) (m milestones
 	return m, nil
 }
 
-// parsePhases reads lines "PHASE SECONDS".
+// parsePhases parses lines of the form "PHASE SECONDS".
 func parsePhases(text string) (map[string]float64, error) {
 	phases := map[string]float64{}
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		s, err := strconv.ParseFloat(value, 64)
 		if err != nil {
-			return nil, fmt.Errorf("line %q is no phase and its seconds: %w", line, err)
+			return nil, fmt.Errorf("got line %q, want PHASE SECONDS: %w", line, err)
 		}
 		phases[name] = s
 	}
 	return phases, nil
 }
 
-func (b *bench) makeOurs(ctx context.Context, c *client.Client, project string, of model.ClusterType, name string) (m milestones, err error) {
+func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, clusterType model.ClusterType, name string) (m milestones, err error) {
 	workers := 2
 	began := time.Now()
-	task, err := c.CreateCluster(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(of), WorkerCount: &workers})
+	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(clusterType), WorkerCount: &workers})
 	if err != nil {
 		return m, err
 	}
-	if task, err = c.WaitTask(ctx, task.ID, nil); err != nil {
+	if task, err = c.Tasks.Wait(ctx, task.ID, nil); err != nil {
 		return m, fmt.Errorf("cluster %s: %w", name, err)
 	}
 	m.ready = time.Since(began).Seconds()
@@ -265,18 +265,18 @@ func (b *bench) makeOurs(ctx context.Context, c *client.Client, project string, 
 	}
 	for step, at := range map[string]*float64{
 		"CREATE_VM": &m.launched,
-		"CREATE_" + string(of) + "_CLUSTER_SETUP_MASTER":  &m.api,
-		"CREATE_" + string(of) + "_CLUSTER_SETUP_WORKERS": &m.joined,
+		"CREATE_" + string(clusterType) + "_CLUSTER_SETUP_MASTER":  &m.api,
+		"CREATE_" + string(clusterType) + "_CLUSTER_SETUP_WORKERS": &m.joined,
 	} {
 		var ok bool
 		if *at, ok = ends[step]; !ok {
 			return m, fmt.Errorf("the task has no step %s", step)
 		}
 	}
-	if task, err = c.DeleteCluster(ctx, task.Entity.ID); err != nil {
+	if task, err = c.Clusters.Delete(ctx, task.Entity.ID); err != nil {
 		return m, err
 	}
-	if _, err = c.WaitTask(ctx, task.ID, nil); err != nil {
+	if _, err = c.Tasks.Wait(ctx, task.ID, nil); err != nil {
 		return m, fmt.Errorf("delete cluster %s: %w", name, err)
 	}
 	return m, nil

@@ -12,26 +12,26 @@ import (
 	"sync/atomic"
 
 	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// tasks asks for one thing after the other, until the first that fails.
+// tasks runs tasks in sequence and skips the rest after the first error.
 type tasks struct {
 	ctx context.Context
 	c   *client.Client
 	err error
 }
 
-// do waits for the task that ask starts, and returns the id of what it made.
-func (t *tasks) do(ask func() (*model.Task, error)) (id string) {
+// do starts a task, waits for it and returns the id of its entity.
+func (t *tasks) do(start func() (*model.Task, error)) (id string) {
 	if t.err != nil {
 		return ""
 	}
-	task, err := ask()
+	task, err := start()
 	if err == nil {
-		task, err = t.c.WaitTask(t.ctx, task.ID, nil)
+		task, err = t.c.Tasks.Wait(t.ctx, task.ID, nil)
 	}
 	if t.err = err; err != nil {
 		return ""
@@ -39,12 +39,12 @@ func (t *tasks) do(ask func() (*model.Task, error)) (id string) {
 	return task.Entity.ID
 }
 
-// tenancy sets up all that simulated clusters need, and returns the project they go to.
-func (b *bench) tenancy(ctx context.Context, c *client.Client) (project string, err error) {
+// setUp creates everything that simulated clusters need and returns their project.
+func (b *bench) setUp(ctx context.Context, c *client.Client) (project string, err error) {
 	t := &tasks{ctx: ctx, c: c}
 	for i := range b.vms / vmsPerHost {
 		t.do(func() (*model.Task, error) {
-			return c.CreateHost(ctx, control.DeploymentID, model.HostCreateSpec{
+			return c.Hosts.Create(ctx, deployment.ID, model.HostCreateSpec{
 				Address: fmt.Sprintf("sim-%d", i), Driver: "sim", UsageTags: []string{model.UsageCloud},
 			})
 		})
@@ -53,30 +53,30 @@ func (b *bench) tenancy(ctx context.Context, c *client.Client) (project string, 
 	if err != nil {
 		return "", err
 	}
-	image := t.do(func() (*model.Task, error) { return c.CreateImage(ctx, "simulated", "EAGER", file) })
+	image := t.do(func() (*model.Task, error) { return c.Images.Create(ctx, "simulated", "EAGER", file) })
 	t.do(func() (*model.Task, error) {
-		return c.EnableClusterType(ctx, control.DeploymentID, model.ClusterConfigurationSpec{Type: string(model.Kubernetes), ImageID: image})
+		return c.Deployments.EnableClusterType(ctx, deployment.ID, model.ClusterConfigurationSpec{Type: string(model.Kubernetes), ImageID: image})
 	})
 	t.do(func() (*model.Task, error) {
-		return c.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "nodes", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/16", Gateway: "100.72.0.1"})
+		return c.Subnets.Create(ctx, model.SubnetCreateSpec{Name: "nodes", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/16", Gateway: "100.72.0.1"})
 	})
-	tenant := t.do(func() (*model.Task, error) { return c.CreateTenant(ctx, model.TenantCreateSpec{Name: "bench"}) })
+	tenant := t.do(func() (*model.Task, error) { return c.Tenants.Create(ctx, model.TenantCreateSpec{Name: "bench"}) })
 	t.do(func() (*model.Task, error) {
-		return c.CreateResourceTicket(ctx, tenant, model.ResourceTicketCreateSpec{Name: "all", Limits: []model.QuotaLineItem{
+		return c.ResourceTickets.Create(ctx, tenant, model.ResourceTicketCreateSpec{Name: "all", Limits: []model.QuotaLineItem{
 			{Key: "vm", Value: float64(b.vms), Unit: model.UnitCount},
 			{Key: "vm.memory", Value: 2 * float64(b.vms), Unit: model.UnitGB},
 		}})
 	})
 	project = t.do(func() (*model.Task, error) {
-		return c.CreateProject(ctx, tenant, model.ProjectCreateSpec{Name: "bench", ResourceTicket: model.ResourceTicketReservation{
+		return c.Projects.Create(ctx, tenant, model.ProjectCreateSpec{Name: "bench", ResourceTicket: model.ResourceTicketReservation{
 			Name: "all", Limits: []model.QuotaLineItem{{Key: "subdivide.percent", Value: 100, Unit: model.UnitCount}},
 		}})
 	})
 	return project, t.err
 }
 
-// smallImage is the node image with a few random bytes for its payload: to the
-// simulated hosts it is all the same.
+// smallImage returns the node image with a few random bytes as its payload, which is enough
+// for simulated hosts.
 func (b *bench) smallImage() (io.Reader, error) {
 	whole, err := os.Open(b.image)
 	if err != nil {
@@ -104,21 +104,20 @@ func (b *bench) smallImage() (io.Reader, error) {
 	return &file, archive.Write(&file, m, b.dir)
 }
 
-// makeClusters makes the clusters of the numbers from first to below last, several at
-// a time, and returns when all are made.
-func (b *bench) makeClusters(ctx context.Context, c *client.Client, project string, first, last int) error {
+// createClusters creates the clusters numbered first to last-1 in parallel and waits for them.
+func (b *bench) createClusters(ctx context.Context, c *client.Client, project string, first, last int) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	workers := clusterSize - 1
 	next := atomic.Int64{}
 	next.Store(int64(first))
 	var wg sync.WaitGroup
-	for range makers {
+	for range creators {
 		wg.Go(func() {
 			for i := int(next.Add(1)) - 1; i < last && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
 				t := &tasks{ctx: ctx, c: c}
 				t.do(func() (*model.Task, error) {
-					return c.CreateCluster(ctx, project, model.ClusterCreateSpec{
+					return c.Clusters.Create(ctx, project, model.ClusterCreateSpec{
 						Name: fmt.Sprintf("bench-%d", i), Type: string(model.Kubernetes), WorkerCount: &workers,
 					})
 				})

@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// photon is Photon Controller's own figure for placements among 10,000 hosts
-// with 8 threads, choice only.
-const photon = 1904.0
+// photonRate is Photon Controller's published rate of placements per second among 10,000 hosts
+// with 8 threads. It covers only the choice of a host.
+const photonRate = 1904.0
 
 // benchmarks runs the Go benchmarks of placement and of the store.
 func (b *bench) benchmarks(ctx context.Context) error {
@@ -21,11 +21,11 @@ func (b *bench) benchmarks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, r := range []struct{ name, what string }{
+	for _, r := range []struct{ name, label string }{
 		{"BenchmarkChoose10000Hosts/one", "placements among 10,000 hosts, 8 threads, choice only"},
 		{"BenchmarkChoose10000Hosts/cluster-of-3", "  as clusters of three nodes"},
 	} {
-		if err := b.addPlacements(choice, r.name, "placements/s", r.what, "20,000/s"); err != nil {
+		if err := b.addPlacements(choice, r.name, "placements/s", r.label, "20,000/s"); err != nil {
 			return err
 		}
 	}
@@ -34,7 +34,7 @@ func (b *bench) benchmarks(ctx context.Context) error {
 		return err
 	}
 	if len(committed) == 0 {
-		b.table.add(row{what: "  committed with quota", figure: "not measured: there is no benchmark", aim: "5,000/s"})
+		b.table.add(row{label: "  committed with quota", result: "not measured: there is no benchmark", goal: "5,000/s"})
 	}
 	for _, name := range slices.Sorted(maps.Keys(committed)) {
 		if err := b.addPlacements(committed, name, "placements/s", "  committed with quota"+variant(name), "5,000/s"); err != nil {
@@ -44,10 +44,10 @@ func (b *bench) benchmarks(ctx context.Context) error {
 	return b.store(ctx)
 }
 
-func (b *bench) addPlacements(r results, name, unit, what, aim string) error {
+func (b *bench) addPlacements(r results, name, unit, label, goal string) error {
 	v, err := r.get(name, unit)
 	if err == nil {
-		b.table.add(row{what, rate(v), "Photon Controller, choice only: " + rate(photon), ratio(v, photon), aim})
+		b.table.add(row{label, rate(v), "Photon Controller, choice only: " + rate(photonRate), ratio(v, photonRate), goal})
 	}
 	return err
 }
@@ -61,11 +61,11 @@ func (b *bench) store(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	rows := []struct{ what, unit, a, against, other string }{
-		{"store: one account booked by 64 writers, in groups", "bookings/s",
-			"BenchmarkLedger64Writers/grouped", "each optimistic ", "BenchmarkLedger64Writers/optimistic"},
-		{"store: VMs created by 32 writers, in groups", "creates/s",
-			"BenchmarkCreate32Writers/group=g", "each on its own ", "BenchmarkCreate32Writers/group="},
+	rows := []struct{ label, unit, a, against, other string }{
+		{"store: 64 writers booking on one account, grouped", "bookings/s",
+			"BenchmarkLedger64Writers/grouped", "optimistic ", "BenchmarkLedger64Writers/optimistic"},
+		{"store: VMs created by 32 writers, grouped", "creates/s",
+			"BenchmarkCreate32Writers/group=g", "ungrouped ", "BenchmarkCreate32Writers/group="},
 	}
 	for _, w := range rows {
 		a, err := r.get(w.a, w.unit)
@@ -76,13 +76,13 @@ func (b *bench) store(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b.table.add(row{w.what, rate(a), w.against + rate(other), ratio(a, other), ""})
+		b.table.add(row{w.label, rate(a), w.against + rate(other), ratio(a, other), ""})
 	}
-	alone, err := r.get("BenchmarkCreate32Writers/group=", "creates/s")
+	ungrouped, err := r.get("BenchmarkCreate32Writers/group=", "creates/s")
 	if err != nil {
 		return err
 	}
-	b.table.add(row{"store: VMs created by 32 writers, each on its own", rate(alone), "one writer " + rate(1e9/serial), ratio(alone*serial, 1e9), ""})
+	b.table.add(row{"store: VMs created by 32 writers, ungrouped", rate(ungrouped), "one writer " + rate(1e9/serial), ratio(ungrouped*serial, 1e9), ""})
 	return nil
 }
 
@@ -97,7 +97,7 @@ func (r results) get(name, unit string) (float64, error) {
 	return v, nil
 }
 
-// variant is what follows a benchmark's own name.
+// variant returns the name of the sub-benchmark as a label suffix, or "".
 func variant(name string) string {
 	if _, sub, ok := strings.Cut(name, "/"); ok {
 		return ": " + sub
@@ -107,22 +107,22 @@ func variant(name string) string {
 
 // goBench runs benchmarks of a package three times.
 func (b *bench) goBench(ctx context.Context, pkg, pattern string) (results, error) {
-	cmd := b.command(ctx, "go", "test", "-run", "^$", "-bench", pattern, "-count", "3", "-timeout", "10m", pkg)
-	// The store's files must be on a disk: what an fsync costs is what is measured.
+	cmd := b.programs.command(ctx, "go", "test", "-run", "^$", "-bench", pattern, "-count", "3", "-timeout", "10m", pkg)
+	// The store must be on a disk, because the benchmarks measure the cost of fsync.
 	tmp := b.path("tmp")
 	if err := os.MkdirAll(tmp, 0o700); err != nil {
 		return nil, err
 	}
 	cmd.Env = append(os.Environ(), "TMPDIR="+tmp)
-	out, err := b.output(cmd)
+	out, err := b.programs.output(cmd)
 	if err != nil {
 		return nil, err
 	}
 	return parseBench(out, runtime.GOMAXPROCS(0))
 }
 
-// parseBench reads the output of go test -bench: lines of a name, with -procs
-// unless that is 1, a count, and pairs of a value and its unit.
+// parseBench parses the output of go test -bench. Each line has a name (with the suffix -procs
+// unless procs is 1), a count, and pairs of value and unit.
 func parseBench(text string, procs int) (results, error) {
 	values := map[string]map[string][]float64{}
 	for line := range strings.Lines(text) {

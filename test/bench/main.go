@@ -1,17 +1,16 @@
-// Command bench measures Pleiad and prints one table of figures beside what
-// they compare to, as ratios, all taken in one run on one machine: `make bench`.
-// Nothing in it passes or fails by a figure.
+// Command bench measures Pleiad and prints a table of results, each with a baseline and the
+// ratio between the two. `make bench` runs it. All results come from one run on one machine,
+// and no result can fail the run. It measures:
 //
-//   - A cluster of one master and two workers, against hack/by-hand, in turns,
-//     on one LXD daemon of the bench's own, swarms of the same size there, and VMs.
-//   - Placement and the store, by the Go benchmarks of their packages.
+//   - A cluster of one master and two workers, alternating with hack/by-hand
+//     on a private LXD daemon; also swarms of the same size, and standalone VMs.
+//   - Placement and the store, with the Go benchmarks of their packages.
 //   - The server with 10,000 VMs on simulated hosts: memory, latencies, start-up.
-//   - A fleet, by make bench-scale: 1,000 clusters whose simulated nodes answer
-//     like agents, and 10,000 such nodes heartbeating, on one server and on three.
+//   - A fleet (`make bench-scale`): 1,000 clusters with simulated agents,
+//     and 10,000 nodes that send heartbeats to one server and to three.
 //
-// It needs root and what `make bench` installs and builds. Everything it starts
-// and makes is below one directory in /var/tmp and gone when it ends, also when
-// it is interrupted.
+// It needs root, and the packages and programs that `make bench` provides. It keeps its files
+// in one directory under /var/tmp and cleans up on exit, even when interrupted.
 package main
 
 import (
@@ -29,33 +28,34 @@ import (
 	"time"
 )
 
-// bench is one run.
+// bench holds the settings and results of a run.
 type bench struct {
 	pleiad, simserver, byHand, image, swarmImage string
 	pairs, vms, clusters                         int
-	// endpoints are the servers that simulated nodes speak to, if not those they are told.
+	// endpoints overrides the server URLs of the simulated nodes.
 	endpoints []string
 	profile   string
 	dir       string
-	// raw gets everything, out is what the user sees; out writes to raw as well.
+	// raw is the full log. out writes to both standard output and raw.
 	raw, out io.Writer
+	programs runner
 	table    table
 }
 
 func main() {
 	b := &bench{}
-	raw := flag.String("raw", "", "`FILE` for everything the parts print")
+	raw := flag.String("raw", "", "`FILE` for the full log")
 	parts := flag.String("parts", "cluster,go,scale", "which parts to measure: cluster, go, scale, fleet, replicas")
-	endpoints := flag.String("endpoints", "", "`URLS` of the servers that simulated nodes speak to, comma separated, if not the one that is measured alone")
-	flag.IntVar(&b.clusters, "clusters", 1000, "how many clusters of 1+2 the fleet has, in hundreds")
+	endpoints := flag.String("endpoints", "", "`URLS` of the servers that simulated nodes connect to, comma separated (default: the measured server)")
+	flag.IntVar(&b.clusters, "clusters", 1000, "number of clusters (1 master, 2 workers) in the fleet; a multiple of 100")
 	flag.StringVar(&b.profile, "profile", "", "`FILE` for a CPU profile of the fleet's server")
 	flag.StringVar(&b.pleiad, "pleiad", "", "the pleiad `PROGRAM`")
 	flag.StringVar(&b.simserver, "simserver", "", "the simserver `PROGRAM`")
-	flag.StringVar(&b.byHand, "by-hand", "", "the `SCRIPT` that makes a cluster by hand")
+	flag.StringVar(&b.byHand, "by-hand", "", "the `SCRIPT` that creates a cluster by hand")
 	flag.StringVar(&b.image, "image", "", "`FILE` of the node image")
 	flag.StringVar(&b.swarmImage, "swarm-image", "", "`FILE` of the node image for swarms")
-	flag.IntVar(&b.pairs, "pairs", 3, "how many clusters to make each way")
-	flag.IntVar(&b.vms, "vms", 10_000, "how many simulated VMs to make, in thousands, at least 2000")
+	flag.IntVar(&b.pairs, "pairs", 3, "number of clusters to create by hand, and with Pleiad")
+	flag.IntVar(&b.vms, "vms", 10_000, "number of simulated VMs; a multiple of 1000, at least 2000")
 	flag.Parse()
 	if *endpoints != "" {
 		b.endpoints = strings.Split(*endpoints, ",")
@@ -70,10 +70,10 @@ func main() {
 
 func (b *bench) run(ctx context.Context, raw string, parts []string) (err error) {
 	if b.pairs < 1 || b.vms <= pageSize*clusterSize || b.vms%(pageSize*clusterSize) != 0 {
-		return fmt.Errorf("-pairs must be at least 1, and -vms a multiple of %d and more", pageSize*clusterSize)
+		return fmt.Errorf("-pairs must be at least 1, and -vms a multiple of %d greater than %[1]d", pageSize*clusterSize)
 	}
 	if b.clusters < fleetStep || b.clusters%fleetStep != 0 || b.vms < 3*b.clusters {
-		return fmt.Errorf("-clusters must be a multiple of %d, and -vms at least 3 times as many", fleetStep)
+		return fmt.Errorf("-clusters must be a multiple of %d, and -vms at least 3 times -clusters", fleetStep)
 	}
 	f, err := os.Create(raw)
 	if err != nil {
@@ -81,12 +81,13 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	b.raw, b.out = f, io.MultiWriter(os.Stdout, f)
-	// Short, because LXD's sockets are below it, and on a disk, which /tmp need not be.
+	b.programs = runner{log: f}
+	// The path must be short because it holds LXD's sockets, and on a disk, which /tmp may not be.
 	if b.dir, err = os.MkdirTemp("/var/tmp", "plbench"); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
-	if err := os.Chmod(b.dir, 0o711); err != nil { // the roots of containers are below it
+	if err := os.Chmod(b.dir, 0o711); err != nil { // containers must reach their root file systems in it
 		return err
 	}
 	b.table.head = fmt.Sprintf("%s on %d CPUs; load at the start: %s", time.Now().Format(time.DateTime), runtime.NumCPU(), load())
@@ -94,7 +95,7 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	for _, name := range parts {
 		part := map[string]func(context.Context) error{"cluster": b.cluster, "go": b.benchmarks, "scale": b.scale, "fleet": b.fleet, "replicas": b.replicas}[name]
 		if part == nil {
-			return fmt.Errorf("there is no part %q", name)
+			return fmt.Errorf("unknown part %q", name)
 		}
 		fmt.Fprintf(b.out, "== %s (load %s)\n", name, load())
 		began := time.Now()
@@ -113,7 +114,7 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	return errors.Join(append(errs, b.table.print(b.out))...)
 }
 
-// load is the machine's load averages of 1, 5 and 15 minutes.
+// load returns the load averages over 1, 5 and 15 minutes.
 func load() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	fields := strings.Fields(string(text))
@@ -123,7 +124,7 @@ func load() string {
 	return strings.Join(fields[:3], " ")
 }
 
-// path is a path below the run's directory.
+// path returns a path in the run's directory.
 func (b *bench) path(elem ...string) string {
 	return filepath.Join(append([]string{b.dir}, elem...)...)
 }

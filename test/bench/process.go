@@ -19,42 +19,45 @@ import (
 	"github.com/pleiad/pleiad/internal/client"
 )
 
-// endGrace is how long a child may take to clean up before it is killed.
-const endGrace = time.Minute
+// gracePeriod is how long a child may take to clean up before it is killed.
+const gracePeriod = time.Minute
 
-// command is a child in a process group of its own, so that a terminal's Ctrl-C
-// reaches us alone. When ctx ends the whole group is told to end, and cleans up.
-func (b *bench) command(ctx context.Context, name string, args ...string) *exec.Cmd {
+// runner runs programs and logs their output.
+type runner struct{ log io.Writer }
+
+// command returns a command that runs in its own process group, so that Ctrl-C reaches only
+// this process. When ctx ends, the group gets SIGTERM.
+func (r runner) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
-	cmd.WaitDelay = endGrace
-	cmd.Stderr = b.raw
+	cmd.WaitDelay = gracePeriod
+	cmd.Stderr = r.log
 	return cmd
 }
 
-// output runs a child and returns what it printed, which goes to the raw output, too.
-func (b *bench) output(cmd *exec.Cmd) (string, error) {
+// output runs cmd and returns its standard output, which it also logs.
+func (r runner) output(cmd *exec.Cmd) (string, error) {
 	var out strings.Builder
-	cmd.Stdout = io.MultiWriter(&out, b.raw)
-	fmt.Fprintln(b.raw, "$", strings.Join(cmd.Args, " "))
+	cmd.Stdout = io.MultiWriter(&out, r.log)
+	fmt.Fprintln(r.log, "$", strings.Join(cmd.Args, " "))
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("%s: %w; the raw output says more", cmd.Args[0], err)
+		return "", fmt.Errorf("%s: %w; see the -raw log", cmd.Args[0], err)
 	}
 	return out.String(), nil
 }
 
-// server is a running server, ours to stop.
+// server is a server process that this program started.
 type server struct {
 	cmd    *exec.Cmd
-	client client.Options // how to reach it; without a token
-	// startUp is the time from its start to its first answer that it is healthy.
+	client client.Options // without a token
+	// startUp is the time until the first successful health check.
 	startUp time.Duration
 }
 
 // serve starts a server and waits until it is healthy.
-func (b *bench) serve(ctx context.Context, program string, args ...string) (_ *server, err error) {
-	cmd := b.command(ctx, program, args...)
+func (r runner) serve(ctx context.Context, program string, args ...string) (_ *server, err error) {
+	cmd := r.command(ctx, program, args...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -79,13 +82,13 @@ func (b *bench) serve(ctx context.Context, program string, args ...string) (_ *s
 		}
 	}
 	if url == "" || fingerprint == "" {
-		return nil, fmt.Errorf("%s did not say where it serves; the raw output says why", program)
+		return nil, fmt.Errorf("%s did not print its address; see the -raw log", program)
 	}
-	seen, err := client.FetchCertificate(ctx, url)
+	cert, err := client.FetchCertificate(ctx, url)
 	if err != nil {
 		return nil, err
 	}
-	if err := healthy(ctx, url, seen); err != nil {
+	if err := checkHealth(ctx, url, cert); err != nil {
 		return nil, err
 	}
 	s.startUp = time.Since(began)
@@ -93,41 +96,41 @@ func (b *bench) serve(ctx context.Context, program string, args ...string) (_ *s
 	return s, nil
 }
 
-// healthy asks a server once whether it is; it must say yes.
-func healthy(ctx context.Context, url string, seen client.Certificate) error {
+// checkHealth requests /healthz once.
+func checkHealth(ctx context.Context, url string, cert client.Certificate) error {
 	roots := x509.NewCertPool()
-	roots.AddCert(seen.CA)
+	roots.AddCert(cert.CA)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
 	defer transport.CloseIdleConnections()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/healthz", nil)
 	if err != nil {
 		return err
 	}
-	answer, err := (&http.Client{Transport: transport, Timeout: time.Minute}).Do(request)
+	response, err := (&http.Client{Transport: transport, Timeout: time.Minute}).Do(request)
 	if err != nil {
 		return err
 	}
-	if err := answer.Body.Close(); err != nil || answer.StatusCode != http.StatusOK {
-		return errors.Join(err, fmt.Errorf("/healthz answers %s", answer.Status))
+	if err := response.Body.Close(); err != nil || response.StatusCode != http.StatusOK {
+		return errors.Join(err, fmt.Errorf("/healthz: got %s, want 200 OK", response.Status))
 	}
 	return nil
 }
 
-// stop ends the server in good order.
+// stop shuts the server down gracefully.
 func (s *server) stop() error {
 	if err := s.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
-	kill := time.AfterFunc(endGrace, func() { _ = s.cmd.Process.Kill() })
+	kill := time.AfterFunc(gracePeriod, func() { _ = s.cmd.Process.Kill() })
 	defer kill.Stop()
 	if err := s.cmd.Wait(); err != nil {
-		return fmt.Errorf("the server ended: %w", err)
+		return fmt.Errorf("server exited: %w", err)
 	}
 	return nil
 }
 
-// memory is what of a process is resident.
-type memory struct{ all, files int64 } // bytes; files are pages of mapped files: its program and the store's
+// memory is the resident memory of a process, in bytes.
+type memory struct{ all, files int64 } // files is the part in mapped files: the binary and the store
 
 func (m memory) String() string {
 	return fmt.Sprintf("%s (%s of it mapped files)", megabytes(m.all), megabytes(m.files))
@@ -157,7 +160,7 @@ func (s *server) memory() (m memory, err error) {
 		}
 	}
 	if m.all == 0 {
-		return m, errors.New("/proc does not say how much memory the server has")
+		return m, errors.New("no VmRSS in the server's /proc status")
 	}
 	return m, nil
 }

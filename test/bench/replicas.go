@@ -19,13 +19,13 @@ import (
 	"github.com/pleiad/pleiad/test/simhosts"
 )
 
-// manyReplicas is how many servers there are, and members of their etcd.
-const manyReplicas = 3
+// replicaCount is the number of servers, and of etcd members.
+const replicaCount = 3
 
-// replicas measures three servers on an etcd of three members, all on this machine:
-// what it takes that very many nodes send heartbeats and wait for plans.
+// replicas measures the heartbeat load on three servers that share a three-member etcd, all on
+// this machine.
 func (b *bench) replicas(ctx context.Context) (err error) {
-	nodes, err := b.nodesWithin()
+	nodes, err := b.maxNodes()
 	if err != nil {
 		return err
 	}
@@ -41,17 +41,17 @@ func (b *bench) replicas(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	front := &http.Server{Handler: simhosts.Handler(fleet), ReadHeaderTimeout: time.Minute}
+	hostServer := &http.Server{Handler: simhosts.Handler(fleet), ReadHeaderTimeout: time.Minute}
 	served := make(chan error, 1)
-	go func() { served <- front.Serve(hosts) }()
+	go func() { served <- hostServer.Serve(hosts) }()
 	defer func() {
-		_ = front.Close()
+		_ = hostServer.Close()
 		if serr := <-served; !errors.Is(serr, http.ErrServerClosed) {
 			err = errors.Join(err, serr)
 		}
 	}()
 
-	endpoints, stop, err := b.etcd(ctx)
+	endpoints, stop, err := b.startEtcd(ctx)
 	defer stop()
 	if err != nil {
 		return err
@@ -63,8 +63,8 @@ func (b *bench) replicas(ctx context.Context) (err error) {
 		}
 	}()
 	var urls []string
-	for i := range manyReplicas {
-		s, err := b.serve(ctx, b.simserver, "-data-dir", b.path("replica"+strconv.Itoa(i)), "-seal-key", b.path("seal.key"),
+	for i := range replicaCount {
+		s, err := b.programs.serve(ctx, b.simserver, "-data-dir", b.path("replica"+strconv.Itoa(i)), "-seal-key", b.path("seal.key"),
 			"-etcd", strings.Join(endpoints, ","), "-remote-hosts", "http://"+hosts.Addr().String())
 		if err != nil {
 			return err
@@ -74,52 +74,52 @@ func (b *bench) replicas(ctx context.Context) (err error) {
 	}
 	o := servers[0].client
 	o.Endpoints = urls
-	c, err := administrator(o, b.path("replica0"))
+	c, err := adminClient(o, b.path("replica0"))
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := complete(ctx, c); err != nil {
+	if err := waitForShardOwners(ctx, c); err != nil {
 		return err
 	}
-	project, err := b.tenancy(ctx, c)
+	project, err := b.setUp(ctx, c)
 	if err != nil {
 		return err
 	}
 	return b.heartbeats(ctx, servers, c, project, a, 0, nodes)
 }
 
-// complete waits until each replica leads some of the work. There is no event for it.
-func complete(ctx context.Context, c *client.Client) error {
+// waitForShardOwners polls until every replica owns a shard.
+func waitForShardOwners(ctx context.Context, c *client.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
-		all, err := c.Replicas(ctx)
-		leading := 0
+		all, err := c.Replicas.List(ctx)
+		owners := 0
 		for _, r := range all {
 			if r.State == model.ReplicaReady && len(r.Shards) > 0 {
-				leading++
+				owners++
 			}
 		}
-		if leading == manyReplicas {
+		if owners == replicaCount {
 			return nil
 		}
-		if perr := pause(ctx, 100*time.Millisecond); perr != nil {
-			return errors.Join(err, fmt.Errorf("%d of %d servers take part: %w", leading, manyReplicas, perr))
+		if perr := sleep(ctx, 100*time.Millisecond); perr != nil {
+			return errors.Join(err, fmt.Errorf("only %d of %d servers own shards: %w", owners, replicaCount, perr))
 		}
 	}
 }
 
-// etcd starts three members with fsync, each a simserver in that role, and returns
-// their URLs and what ends them.
-func (b *bench) etcd(ctx context.Context) (endpoints []string, stop func(), err error) {
-	var ends []func()
+// startEtcd starts three simservers as etcd members with fsync enabled. It returns their URLs
+// and a function that stops them.
+func (b *bench) startEtcd(ctx context.Context) (endpoints []string, stop func(), err error) {
+	var stops []func()
 	stop = func() {
-		for _, end := range ends {
-			end()
+		for _, stopMember := range stops {
+			stopMember()
 		}
 	}
-	members, cluster := make([]etcdmember.Member, manyReplicas), []string{}
+	members, cluster := make([]etcdmember.Member, replicaCount), []string{}
 	for i := range members {
 		m := &members[i]
 		*m = etcdmember.Member{Name: "m" + strconv.Itoa(i), Dir: b.path("etcd" + strconv.Itoa(i)), Fsync: true, MaxTxnOps: 16384, MaxRequestBytes: 10 << 20}
@@ -140,7 +140,7 @@ func (b *bench) etcd(ctx context.Context) (endpoints []string, stop func(), err 
 		if err != nil {
 			return nil, stop, err
 		}
-		cmd := b.command(ctx, b.simserver, "-etcd-member", string(role))
+		cmd := b.programs.command(ctx, b.simserver, "-etcd-member", string(role))
 		in, err1 := cmd.StdinPipe()
 		out, err2 := cmd.StdoutPipe()
 		if err := errors.Join(err1, err2); err != nil {
@@ -149,12 +149,12 @@ func (b *bench) etcd(ctx context.Context) (endpoints []string, stop func(), err 
 		if err := cmd.Start(); err != nil {
 			return nil, stop, err
 		}
-		ends = append(ends, func() { _ = in.Close(); _ = cmd.Wait() })
+		stops = append(stops, func() { _ = in.Close(); _ = cmd.Wait() })
 		ready = append(ready, bufio.NewScanner(out))
 	}
 	for _, r := range ready {
 		if !r.Scan() {
-			return nil, stop, errors.New("a member of etcd did not start; the raw output says why")
+			return nil, stop, errors.New("an etcd member did not start; see the -raw log")
 		}
 	}
 	return endpoints, stop, nil

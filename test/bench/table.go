@@ -8,32 +8,31 @@ import (
 	"time"
 )
 
-// table is what the bench prints.
 type table struct {
 	head string
 	rows []row
 }
 
-// row is a figure and what it compares to. Cells that say nothing are empty.
-type row struct{ what, figure, comparedTo, ratio, aim string }
+// row is a result with its baseline. Cells that do not apply are empty.
+type row struct{ label, result, comparedTo, ratio, goal string }
 
 func (t *table) add(r row) { t.rows = append(t.rows, r) }
 
 func (t *table) print(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "%s\n\nWHAT\tFIGURE\tCOMPARED TO\tRATIO\tAIM\n", t.head)
+	fmt.Fprintf(w, "%s\n\nNAME\tRESULT\tCOMPARED TO\tRATIO\tGOAL\n", t.head)
 	for _, r := range t.rows {
-		for _, cell := range []*string{&r.figure, &r.comparedTo, &r.ratio, &r.aim} {
+		for _, cell := range []*string{&r.result, &r.comparedTo, &r.ratio, &r.goal} {
 			if *cell == "" {
 				*cell = "-"
 			}
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", r.what, r.figure, r.comparedTo, r.ratio, r.aim)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", r.label, r.result, r.comparedTo, r.ratio, r.goal)
 	}
 	return w.Flush()
 }
 
-// ratio is a divided by b, for a table.
+// ratio formats a/b. It returns "" if b is 0.
 func ratio(a, b float64) string {
 	switch r := a / b; {
 	case b == 0:
@@ -45,7 +44,7 @@ func ratio(a, b float64) string {
 	}
 }
 
-// rate is a number of things in a second, with commas.
+// rate formats a rate with thousands separators.
 func rate(perSecond float64) string {
 	digits := fmt.Sprintf("%.0f", perSecond)
 	for i := len(digits) - 3; i > 0; i -= 3 {
@@ -56,18 +55,17 @@ func rate(perSecond float64) string {
 
 func seconds(s float64) string { return fmt.Sprintf("%.1f s", s) }
 
-// brief is for times that may be well below a second.
-func brief(s float64) string { return fmt.Sprintf("%.1f ms", s*1000) }
+func milliseconds(s float64) string { return fmt.Sprintf("%.1f ms", s*1000) }
 
 func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/(1<<20)) }
 
-// median of at least one value; of two in the middle the mean.
+// median returns the median of values, which must not be empty.
 func median(values []float64) float64 {
 	s := slices.Sorted(slices.Values(values))
 	return (s[(len(s)-1)/2] + s[len(s)/2]) / 2
 }
 
-// percentile is the smallest of at least one value that p percent of them do not exceed.
+// percentile returns the nearest-rank percentile of values, which must not be empty.
 func percentile(values []time.Duration, p int) time.Duration {
 	s := slices.Sorted(slices.Values(values))
 	return s[max(0, (len(s)*p+99)/100-1)]

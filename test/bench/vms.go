@@ -8,66 +8,72 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 const (
-	vmsAtOnce = 4
-	vmsInAll  = 24
+	parallelVMs = 4
+	totalVMs    = 24
 )
 
-// plainVMs makes VMs of no cluster on the box, several at a time, by Pleiad, and as
-// many with the daemon's own client.
-func (b *bench) plainVMs(ctx context.Context, c *client.Client, dir, project, image, alias string) error {
-	hand, err := atOnce(func(i int) error {
-		_, err := b.output(b.onBox(ctx, dir, "lxc", "init", alias, fmt.Sprintf("hand-%d", i)))
+// standaloneVMs compares how fast Pleiad and lxc create VMs that belong to no cluster.
+func (b *bench) standaloneVMs(ctx context.Context, c *client.Client, dir, project, image, alias string) error {
+	// The VMs must be small, so that all of them fit on a host with two cores.
+	flavor := model.FlavorCreateSpec{Name: "tiny", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
+		{Key: "vm.cpu", Value: 0.25, Unit: model.UnitCount}, {Key: "vm.memory", Value: 256, Unit: model.UnitMB},
+	}}
+	if _, err := c.Flavors.Create(ctx, flavor); err != nil {
+		return err
+	}
+	hand, err := timeParallel(func(i int) error {
+		_, err := b.programs.output(b.boxCommand(ctx, dir, "lxc", "init", alias, fmt.Sprintf("hand-%d", i)))
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	ours, err := atOnce(func(i int) error {
+	ours, err := timeParallel(func(i int) error {
 		t := &tasks{ctx: ctx, c: c}
 		t.do(func() (*model.Task, error) {
-			return c.CreateVM(ctx, project, model.VMCreateSpec{Name: fmt.Sprintf("ours-%d", i), Flavor: member.DefaultOtherFlavor, SourceImageID: image,
-				AttachedDisks: []model.AttachedDiskCreateSpec{{Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: member.DefaultDiskFlavor, BootDisk: true}}})
+			return c.VMs.Create(ctx, project, model.VMCreateSpec{Name: fmt.Sprintf("ours-%d", i), Flavor: flavor.Name, SourceImageID: image,
+				AttachedDisks: []model.AttachedDiskCreateSpec{{Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: nodespec.DefaultDiskFlavor, CapacityGB: 2, BootDisk: true}}})
 		})
 		return t.err
 	})
 	if err != nil {
 		return err
 	}
-	b.table.add(row{fmt.Sprintf("VMs made on one host, from the request to STOPPED, %d at once", vmsAtOnce),
-		rate(vmsInAll / ours), "lxc init " + rate(vmsInAll/hand), ratio(hand, ours), ""})
+	b.table.add(row{fmt.Sprintf("VMs created on one host, from request to STOPPED, %d at once", parallelVMs),
+		rate(totalVMs / ours), "lxc init " + rate(totalVMs/hand), ratio(hand, ours), ""})
 
-	vms, err := c.VMs(ctx, project)
+	vms, err := c.VMs.List(ctx, project)
 	if err != nil {
 		return err
 	}
 	for _, v := range vms {
 		t := &tasks{ctx: ctx, c: c}
-		t.do(func() (*model.Task, error) { return c.DeleteVM(ctx, v.ID) })
+		t.do(func() (*model.Task, error) { return c.VMs.Delete(ctx, v.ID) })
 		err = errors.Join(err, t.err)
 	}
-	for i := range vmsInAll {
-		_, derr := b.output(b.onBox(ctx, dir, "lxc", "delete", fmt.Sprintf("hand-%d", i)))
+	for i := range totalVMs {
+		_, derr := b.programs.output(b.boxCommand(ctx, dir, "lxc", "delete", fmt.Sprintf("hand-%d", i)))
 		err = errors.Join(err, derr)
 	}
 	return err
 }
 
-// atOnce does something for each VM, and returns how many seconds all took.
-func atOnce(do func(i int) error) (took float64, err error) {
-	next := make(chan int, vmsInAll)
-	for i := range vmsInAll {
+// timeParallel calls do for each VM, parallelVMs at a time, and returns the elapsed seconds.
+func timeParallel(do func(i int) error) (took float64, err error) {
+	next := make(chan int, totalVMs)
+	for i := range totalVMs {
 		next <- i
 	}
 	close(next)
-	errs := make([]error, vmsAtOnce)
+	errs := make([]error, parallelVMs)
 	began := time.Now()
 	var wg sync.WaitGroup
-	for worker := range vmsAtOnce {
+	for worker := range parallelVMs {
 		wg.Go(func() {
 			for i := range next {
 				if errs[worker] = do(i); errs[worker] != nil {

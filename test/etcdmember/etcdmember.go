@@ -1,6 +1,5 @@
-// Package etcdmember runs one server of an etcd cluster, for programs that are such
-// a server and nothing else: tests and benchmarks start themselves again in this
-// role, so that a member can be killed.
+// Package etcdmember runs an etcd member as a separate process. Tests and benchmarks
+// re-execute themselves in this role so that they can kill a member.
 package etcdmember
 
 import (
@@ -13,23 +12,23 @@ import (
 	"go.uber.org/zap"
 )
 
-// Member is one server of etcd. It is passed to its process as JSON.
+// Member configures an etcd member. It is passed to its process as JSON.
 type Member struct {
 	Name, Dir string
-	// Client and Peer are the URLs it listens at.
+	// Client and Peer are the URLs to listen on.
 	Client, Peer string
-	// Cluster is all members as etcd's initial cluster: NAME=PEER,…
+	// Cluster lists all members in the format of etcd's --initial-cluster: NAME=PEER,…
 	Cluster string
-	// Quota of its data in bytes; 0 means etcd's own.
+	// Quota limits the database size in bytes. 0 means etcd's default.
 	Quota int64
-	// MaxTxnOps and MaxRequestBytes are etcd's own when 0.
+	// MaxTxnOps and MaxRequestBytes use etcd's defaults if they are 0.
 	MaxTxnOps, MaxRequestBytes uint
-	// Fsync keeps what is committed through a loss of power, at the price of it.
+	// Fsync makes commits survive a power failure, but slows them down.
 	Fsync bool
 }
 
-// Serve runs the member: it prints a line when it is ready, and returns when its
-// standard input ends, as it does with the process that started it.
+// Serve runs the member and prints a line when it is ready. It returns when standard input is
+// closed, which happens when the parent process exits.
 func (m *Member) Serve() error {
 	client, err := url.Parse(m.Client)
 	if err != nil {

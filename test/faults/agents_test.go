@@ -16,15 +16,15 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// agents speak for the simulated nodes as the agents of real ones do: by the
-// agent's own client, over mutual TLS, to the servers that they were told of.
+// agents connects simulated nodes to their servers with the real agent's client, over mutual
+// TLS.
 type agents struct {
 	mu      sync.Mutex
 	byNode  map[string]*agent
 	byToken map[string]*agent
 }
 
-// agent is one node's way to its controllers. Its key outlives its client.
+// agent holds a node's client and key.
 type agent struct {
 	client   *node.Client
 	csr, key []byte
@@ -41,7 +41,7 @@ func newAgents() (*agents, *simnode.Nodes) {
 func (a *agents) boot(_ context.Context, b bootstrap.Bootstrap) {
 	client, err := node.NewClient(b, nil)
 	if err != nil {
-		return // its cluster will say that it is silent
+		return // the cluster will report the node as silent
 	}
 	csr, key, err := pki.NewRequest()
 	if err != nil {
@@ -50,55 +50,55 @@ func (a *agents) boot(_ context.Context, b bootstrap.Bootstrap) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.byNode[b.NodeID] == nil {
-		one := &agent{client, csr, key}
-		a.byNode[b.NodeID], a.byToken[b.Token] = one, one
+		n := &agent{client, csr, key}
+		a.byNode[b.NodeID], a.byToken[b.Token] = n, n
 	}
 }
 
-func (a *agents) of(m map[string]*agent, name string) (*agent, error) {
+func (a *agents) lookup(m map[string]*agent, name string) (*agent, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if one := m[name]; one != nil {
-		return one, nil
+	if n := m[name]; n != nil {
+		return n, nil
 	}
-	return nil, errors.New("a node that did not boot")
+	return nil, errors.New("the node has not booted")
 }
 
 func (a *agents) Register(ctx context.Context, token string, _ []byte) (certificate, ca []byte, err error) {
-	one, err := a.of(a.byToken, token)
+	n, err := a.lookup(a.byToken, token)
 	if err != nil {
 		return nil, nil, err
 	}
-	cred, err := one.client.Register(ctx, wire.RegisterRequest{Token: token, CSR: string(one.csr)})
+	cred, err := n.client.Register(ctx, wire.RegisterRequest{Token: token, CSR: string(n.csr)})
 	if err != nil {
 		return nil, nil, err
 	}
-	pair, err := tls.X509KeyPair([]byte(cred.Certificate), one.key)
+	pair, err := tls.X509KeyPair([]byte(cred.Certificate), n.key)
 	if err != nil {
 		return nil, nil, err
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(cred.CA))
-	one.client.Use(pair, roots)
+	n.client.Use(pair, roots)
 	return []byte(cred.Certificate), []byte(cred.CA), nil
 }
 
 func (a *agents) Plan(ctx context.Context, id, hash string, wait time.Duration) (*plan.Plan, error) {
-	one, err := a.of(a.byNode, id)
+	n, err := a.lookup(a.byNode, id)
 	if err != nil {
 		return nil, err
 	}
-	return one.client.Plan(ctx, hash, wait)
+	return n.client.Plan(ctx, hash, wait)
 }
 
 func (a *agents) Report(ctx context.Context, id string, r plan.Report) error {
-	one, err := a.of(a.byNode, id)
+	n, err := a.lookup(a.byNode, id)
 	if err != nil {
 		return err
 	}
-	answer, err := one.client.Report(ctx, r)
+	answer, err := n.client.Report(ctx, r)
 	if err == nil && len(answer.Controllers) > 0 {
-		one.client.SetControllers(answer.Controllers)
+		n.client.SetControllers(answer.Controllers)
 	}
 	return err
 }

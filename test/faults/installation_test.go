@@ -16,7 +16,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 	"github.com/pleiad/pleiad/test/simhosts"
@@ -26,36 +26,36 @@ const (
 	servers  = 3
 	hosts    = 4
 	hostGB   = 8
-	masterGB = 2 // memory of a master; a worker's is 1
-	// patience is how long is waited for what must come.
-	patience = 90 * time.Second
-	// slowness is how long a host takes to make a VM.
-	slowness = 150 * time.Millisecond
+	masterGB = 2 // memory of a master; a worker has 1 GB
+	// waitTimeout limits every wait.
+	waitTimeout = 90 * time.Second
+	// createDelay is the time that a host takes to create a VM.
+	createDelay = 150 * time.Millisecond
 )
 
-// installation is three servers on three members of etcd, with hosts.
+// installation has three servers, three etcd members and simulated hosts.
 type installation struct {
-	t       *testing.T
-	etcd    []*process
-	servers []*site
-	fleet   *sim.Fleet
-	token   string
-	pin     string
+	t           *testing.T
+	etcd        []*process
+	servers     []*serverProcess
+	fleet       *sim.Fleet
+	token       string
+	fingerprint string
 
 	image, project, deployment string // ids
 }
 
-// site is a server and its ways to the world.
-type site struct {
+// serverProcess is a server with its network links.
+type serverProcess struct {
 	*process
-	url    string
-	cables map[network]*cable
+	url   string
+	links map[network]*link
 }
 
-func (s *site) cut(n network)  { s.cables[n].cut() }
-func (s *site) mend(n network) { s.cables[n].mend() }
+func (s *serverProcess) disconnect(n network) { s.links[n].disconnect() }
+func (s *serverProcess) reconnect(n network)  { s.links[n].reconnect() }
 
-// install starts everything and sets it up for clusters.
+// install starts an installation that is ready to create clusters.
 func install(t *testing.T) *installation {
 	t.Helper()
 	in := &installation{t: t, fleet: sim.New()}
@@ -64,7 +64,7 @@ func install(t *testing.T) *installation {
 	in.fleet.Hook = func(ctx context.Context, c sim.Call, m sim.Moment) error {
 		if c.Op == "CreateVM" && m == sim.Before {
 			select {
-			case <-time.After(slowness):
+			case <-time.After(createDelay):
 			case <-ctx.Done():
 			}
 		}
@@ -74,8 +74,8 @@ func install(t *testing.T) *installation {
 	for i := range hosts {
 		in.fleet.AddHost(fmt.Sprintf("h%d", i), sim.DefaultFacts(512, hostGB<<30, 1<<50))
 	}
-	lay(t)
-	front := serveHosts(t, in.fleet)
+	createNetworks(t)
+	hostsURL := serveHosts(t, in.fleet)
 	in.etcd = startEtcd(t)
 	level := os.Getenv("PLEIAD_TEST_LOG")
 	if level == "" {
@@ -83,12 +83,12 @@ func install(t *testing.T) *installation {
 	}
 	root := t.TempDir()
 	for i := range servers {
-		s := &site{process: &process{t: t}}
+		s := &serverProcess{process: &process{t: t}}
 		var address string
-		s.namespace, address, s.cables = namespace(t, i)
+		s.namespace, address, s.links = createNamespace(t, i)
 		r := &replica{
 			Dir: filepath.Join(root, fmt.Sprint("server-", i)), SealKey: filepath.Join(root, "seal.key"), Listen: address + ":9443",
-			Hosts: front, Log: level,
+			Hosts: hostsURL, Log: level,
 		}
 		for _, m := range in.etcd {
 			r.Etcd = append(r.Etcd, m.role.Etcd.Client)
@@ -96,8 +96,8 @@ func install(t *testing.T) *installation {
 		s.role = role{Server: r}
 		s.url = "https://" + r.Listen
 		in.servers = append(in.servers, s)
-		t.Cleanup(func() { _ = s.end(syscall.SIGKILL) })
-		_, in.pin, _ = strings.Cut(s.start(), " ") // one after the other: the first makes the key
+		t.Cleanup(func() { _ = s.kill(syscall.SIGKILL) })
+		_, in.fingerprint, _ = strings.Cut(s.start(), " ") // in sequence, because the first creates the sealing key
 	}
 	token, err := os.ReadFile(filepath.Join(root, "server-0", "admin.token"))
 	if err != nil {
@@ -108,19 +108,19 @@ func install(t *testing.T) *installation {
 	return in
 }
 
-// client returns a client of the servers, that one first.
+// client returns a client for all servers that starts with the given one.
 func (in *installation) client(first int) *client.Client {
 	in.t.Helper()
 	var urls []string
 	for i := range servers {
 		urls = append(urls, in.servers[(first+i)%servers].url)
 	}
-	return in.clientOf(urls...)
+	return in.clientFor(urls...)
 }
 
-func (in *installation) clientOf(urls ...string) *client.Client {
+func (in *installation) clientFor(urls ...string) *client.Client {
 	in.t.Helper()
-	c, err := client.New(client.Options{Endpoints: urls, Token: in.token, CAFingerprint: in.pin})
+	c, err := client.New(client.Options{Endpoints: urls, Token: in.token, CAFingerprint: in.fingerprint})
 	if err != nil {
 		in.t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func (in *installation) clientOf(urls ...string) *client.Client {
 	return c
 }
 
-// serveHosts puts the fleet where servers reach it.
+// serveHosts serves the fleet on the host network.
 func serveHosts(t *testing.T, fleet *sim.Fleet) (url string) {
 	t.Helper()
 	s := httptest.NewUnstartedServer(simhosts.Handler(fleet))
@@ -145,92 +145,92 @@ func serveHosts(t *testing.T, fleet *sim.Fleet) (url string) {
 
 func (in *installation) setUp() {
 	in.t.Helper()
-	ctx, cancel := context.WithTimeout(in.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(in.t.Context(), waitTimeout)
 	defer cancel()
 	c := in.client(0)
-	done := func(task *model.Task, err error) string {
+	wait := func(task *model.Task, err error) string {
 		in.t.Helper()
 		if err == nil {
-			task, err = c.WaitTask(ctx, task.ID, nil)
+			task, err = c.Tasks.Wait(ctx, task.ID, nil)
 		}
 		if err != nil {
 			in.t.Fatal(err)
 		}
 		return task.Entity.ID
 	}
-	deployments, err := c.Deployments(ctx)
+	deployments, err := c.Deployments.List(ctx)
 	if err != nil {
 		in.t.Fatal(err)
 	}
 	in.deployment = deployments[0].ID
 	for i := range hosts {
-		done(c.CreateHost(ctx, in.deployment, model.HostCreateSpec{Address: fmt.Sprintf("h%d", i), Driver: "sim", UsageTags: []string{model.UsageCloud}}))
+		wait(c.Hosts.Create(ctx, in.deployment, model.HostCreateSpec{Address: fmt.Sprintf("h%d", i), Driver: "sim", UsageTags: []string{model.UsageCloud}}))
 	}
-	// On demand: each host gets it by way of the server that leads its shard.
-	in.image = done(c.CreateImage(ctx, "k8s-node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(in.t, []byte("root file system")))))
-	for name, gb := range map[string]float64{member.DefaultMasterFlavor: masterGB, member.DefaultOtherFlavor: 1} {
-		done(c.CreateFlavor(ctx, model.FlavorCreateSpec{Name: name, Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
+	// With ON_DEMAND, each host gets the image from its shard owner.
+	in.image = wait(c.Images.Create(ctx, "k8s-node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(in.t, []byte("root file system")))))
+	for name, gb := range map[string]float64{nodespec.DefaultMasterFlavor: masterGB, nodespec.DefaultOtherFlavor: 1} {
+		wait(c.Flavors.Create(ctx, model.FlavorCreateSpec{Name: name, Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
 			{Key: "vm.cpu", Value: 1, Unit: model.UnitCount}, {Key: "vm.memory", Value: gb, Unit: model.UnitGB}}}))
 	}
-	done(c.CreateFlavor(ctx, model.FlavorCreateSpec{Name: member.DefaultDiskFlavor, Kind: model.FlavorEphemeralDisk,
+	wait(c.Flavors.Create(ctx, model.FlavorCreateSpec{Name: nodespec.DefaultDiskFlavor, Kind: model.FlavorEphemeralDisk,
 		Cost: []model.QuotaLineItem{{Key: "ephemeral-disk.cost", Value: 1, Unit: model.UnitCount}}}))
-	done(c.EnableClusterType(ctx, in.deployment, model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: in.image}))
-	done(c.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "net", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
+	wait(c.Deployments.EnableClusterType(ctx, in.deployment, model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: in.image}))
+	wait(c.Subnets.Create(ctx, model.SubnetCreateSpec{Name: "net", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
 		CIDR: "100.64.0.0/18", Gateway: "100.64.0.1", DNS: []string{"100.64.0.2"}}))
-	// A little more than the hosts have, so that they are the limit.
+	// The quota exceeds the hosts' capacity, so that capacity runs out first.
 	limits := []model.QuotaLineItem{{Key: "vm.memory", Value: hosts*hostGB + masterGB, Unit: model.UnitGB}}
-	tenant := done(c.CreateTenant(ctx, model.TenantCreateSpec{Name: "acme"}))
-	done(c.CreateResourceTicket(ctx, tenant, model.ResourceTicketCreateSpec{Name: "gold", Limits: limits}))
-	in.project = done(c.CreateProject(ctx, tenant, model.ProjectCreateSpec{Name: "web",
+	tenant := wait(c.Tenants.Create(ctx, model.TenantCreateSpec{Name: "acme"}))
+	wait(c.ResourceTickets.Create(ctx, tenant, model.ResourceTicketCreateSpec{Name: "gold", Limits: limits}))
+	in.project = wait(c.Projects.Create(ctx, tenant, model.ProjectCreateSpec{Name: "web",
 		ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: limits}}))
 }
 
-// poll asks until the answer is yes. There is no event for what it is used for.
-func (in *installation) poll(what string, yes func(context.Context) bool) {
+// poll waits until condition returns true.
+func (in *installation) poll(what string, condition func(context.Context) bool) {
 	in.t.Helper()
-	ctx, cancel := context.WithTimeout(in.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(in.t.Context(), waitTimeout)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
-	for !yes(ctx) {
+	for !condition(ctx) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			in.t.Fatalf("%s did not come", what)
+			in.t.Fatalf("timed out after %s waiting for %s", waitTimeout, what)
 		}
 	}
 }
 
-// complete waits until all servers take part: each is there and leads what it
-// should, which is some of the work.
-func (in *installation) complete() {
+// waitForShardOwners waits until every server is ready and owns a shard, and every shard has
+// exactly one owner.
+func (in *installation) waitForShardOwners() {
 	in.t.Helper()
 	c := in.client(0)
-	in.poll("the part of each server in the work", func(ctx context.Context) bool {
-		all, err := c.Replicas(ctx)
+	in.poll("all servers to own shards", func(ctx context.Context) bool {
+		all, err := c.Replicas.List(ctx)
 		if err != nil || len(all) != servers {
 			return false
 		}
-		var led []int
+		var owned []int
 		for _, r := range all {
 			if r.State != model.ReplicaReady || len(r.Shards) == 0 {
 				return false
 			}
-			led = append(led, r.Shards...)
+			owned = append(owned, r.Shards...)
 		}
-		slices.Sort(led)
-		return len(led) == 16 && len(slices.Compact(led)) == 16
+		slices.Sort(owned)
+		return len(owned) == 16 && len(slices.Compact(owned)) == 16
 	})
 }
 
-// reaches waits until a server serves by itself.
-func (in *installation) reaches(s *site) {
+// waitUntilServing waits until s answers requests.
+func (in *installation) waitUntilServing(s *serverProcess) {
 	in.t.Helper()
-	c := in.clientOf(s.url)
-	in.poll("an answer of "+s.url, func(ctx context.Context) bool {
+	c := in.clientFor(s.url)
+	in.poll("a response from "+s.url, func(ctx context.Context) bool {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
-		_, err := c.Info(ctx)
+		_, err := c.System.Version(ctx)
 		return err == nil
 	})
 }

@@ -8,29 +8,27 @@ import (
 	"testing"
 )
 
-// network is one of those between the parts: a bridge of this machine, with an
-// address of its own on which what serves there listens.
+// network is a bridge on this machine. Services on the network listen on the bridge's address.
 type network struct {
 	bridge, address string
 }
 
-// Users and nodes reach servers over one network, and servers one another; etcd
-// and the hosts are each on a network of theirs.
+// Users, nodes and other servers reach a server over toUsers. etcd and the hosts each have a
+// separate network.
 var (
 	toUsers = network{"pltfu", "100.64.61.1"}
 	toEtcd  = network{"pltfe", "100.64.62.1"}
 	toHosts = network{"pltfh", "100.64.63.1"}
 )
 
-// cable is a server's way to a network. What it carries is lost while it is
-// pulled, and nobody is told.
-type cable struct {
+// link connects a server to a network. While it is down, packets are dropped silently.
+type link struct {
 	t    *testing.T
-	name string // of its end at the bridge
+	name string // interface on the bridge's side
 }
 
-func (c *cable) cut()  { run(c.t, "ip", "link", "set", c.name, "down") }
-func (c *cable) mend() { run(c.t, "ip", "link", "set", c.name, "up") }
+func (l *link) disconnect() { run(l.t, "ip", "link", "set", l.name, "down") }
+func (l *link) reconnect()  { run(l.t, "ip", "link", "set", l.name, "up") }
 
 func run(t *testing.T, name string, args ...string) {
 	t.Helper()
@@ -39,8 +37,8 @@ func run(t *testing.T, name string, args ...string) {
 	}
 }
 
-// lay makes the networks, without what an earlier run may have left.
-func lay(t *testing.T) {
+// createNetworks creates the bridges, replacing any that an earlier run left behind.
+func createNetworks(t *testing.T) {
 	t.Helper()
 	for _, n := range []network{toUsers, toEtcd, toHosts} {
 		remove := func() { _ = exec.Command("ip", "link", "delete", n.bridge).Run() }
@@ -52,14 +50,14 @@ func lay(t *testing.T) {
 	}
 }
 
-// namespace makes the network namespace of a server, and its cables. Its address
-// is that which users reach it at.
-func namespace(t *testing.T, server int) (name, address string, cables map[network]*cable) {
+// createNamespace creates a server's network namespace and links. address is the server's
+// address on toUsers.
+func createNamespace(t *testing.T, server int) (name, address string, links map[network]*link) {
 	t.Helper()
 	name = fmt.Sprint("pltf", server)
 	remove := func() {
 		_ = exec.Command("ip", "netns", "delete", name).Run()
-		for _, n := range []network{toUsers, toEtcd, toHosts} { // a namespace may linger with its last connections
+		for _, n := range []network{toUsers, toEtcd, toHosts} { // a namespace can linger until its connections close
 			_ = exec.Command("ip", "link", "delete", fmt.Sprint(n.bridge, server)).Run()
 		}
 	}
@@ -67,23 +65,23 @@ func namespace(t *testing.T, server int) (name, address string, cables map[netwo
 	run(t, "ip", "netns", "add", name)
 	t.Cleanup(remove)
 	run(t, "ip", "-n", name, "link", "set", "lo", "up")
-	cables = map[network]*cable{}
+	links = map[network]*link{}
 	for _, n := range []network{toUsers, toEtcd, toHosts} {
-		c := &cable{t, fmt.Sprint(n.bridge, server)}
+		l := &link{t, fmt.Sprint(n.bridge, server)}
 		own := strings.TrimSuffix(n.address, "1") + fmt.Sprint(10+server)
-		run(t, "ip", "link", "add", c.name, "type", "veth", "peer", "name", n.bridge, "netns", name)
-		run(t, "ip", "link", "set", c.name, "master", n.bridge, "up")
+		run(t, "ip", "link", "add", l.name, "type", "veth", "peer", "name", n.bridge, "netns", name)
+		run(t, "ip", "link", "set", l.name, "master", n.bridge, "up")
 		run(t, "ip", "-n", name, "address", "add", own+"/24", "dev", n.bridge)
 		run(t, "ip", "-n", name, "link", "set", n.bridge, "up")
 		if n == toUsers {
 			address = own
 		}
-		cables[n] = c
+		links[n] = l
 	}
-	return name, address, cables
+	return name, address, links
 }
 
-// freePort is a free port of one of this machine's addresses.
+// freePort returns address:port with a port that is not in use.
 func freePort(t *testing.T, address string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", address+":0")

@@ -25,8 +25,8 @@ import (
 	"github.com/pleiad/pleiad/test/simhosts"
 )
 
-// role is what this test binary is when it is started again: one member of etcd,
-// or one server. It ends with its standard input, as it does when the test ends.
+// role tells a re-executed test binary to run as an etcd member or as a server. The process
+// exits when its standard input is closed, at the latest when the test exits.
 type role struct {
 	Etcd   *etcdmember.Member
 	Server *replica
@@ -37,7 +37,7 @@ const roleEnv = "PLEIAD_TEST_FAULTS_ROLE"
 func TestMain(m *testing.M) {
 	text := os.Getenv(roleEnv)
 	if text == "" {
-		os.Exit(m.Run())
+		os.Exit(runTests(m))
 	}
 	var r role
 	err := json.Unmarshal([]byte(text), &r)
@@ -54,14 +54,35 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// process is this binary in a role, and in a network namespace if it has one.
+// etcdProgram is this test binary without the race detector, which would only slow etcd down.
+var etcdProgram string
+
+// runTests builds etcdProgram, runs the tests and returns the exit code.
+func runTests(m *testing.M) int {
+	dir, err := os.MkdirTemp("", "pleiad-faults-")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	defer os.RemoveAll(dir)
+	etcdProgram = filepath.Join(dir, "etcd")
+	build := exec.Command("go", "test", "-c", "-vet=off", "-race=false", "-ldflags=-s -w", "-o", etcdProgram)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		fmt.Fprintf(os.Stderr, "build the etcd members: %v\n%s", err, out)
+		return 1
+	}
+	return m.Run()
+}
+
+// process runs this binary in a role, optionally in a network namespace.
 type process struct {
 	t         *testing.T
 	role      role
 	namespace string
 	mu        sync.Mutex
 	cmd       *exec.Cmd
-	ended     chan error
+	exited    chan error
 }
 
 // start starts the process and returns the line it prints when it is ready.
@@ -71,13 +92,17 @@ func (p *process) start() string {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	cmd := exec.Command(os.Args[0])
+	program := os.Args[0]
+	if p.role.Etcd != nil {
+		program = etcdProgram
+	}
+	cmd := exec.Command(program)
 	if p.namespace != "" {
-		cmd = exec.Command("ip", "netns", "exec", p.namespace, os.Args[0])
+		cmd = exec.Command("ip", "netns", "exec", p.namespace, program)
 	}
 	cmd.Env = append(os.Environ(), roleEnv+"="+string(text))
 	cmd.Stderr = os.Stderr
-	_, err1 := cmd.StdinPipe() // ends with us
+	_, err1 := cmd.StdinPipe() // closed when the test exits
 	out, err2 := cmd.StdoutPipe()
 	if err1 != nil || err2 != nil {
 		p.t.Fatal(err1, err2)
@@ -88,20 +113,20 @@ func (p *process) start() string {
 	lines := bufio.NewReader(out)
 	line, err := lines.ReadString('\n')
 	if err != nil {
-		p.t.Fatalf("a process ended before it was ready: %v, %v", err, cmd.Wait())
+		p.t.Fatalf("process exited before it was ready: %v, %v", err, cmd.Wait())
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cmd, p.ended = cmd, ended
+	p.cmd, p.exited = cmd, exited
 	return strings.TrimSpace(line)
 }
 
-// end ends the process by a signal and returns how it ended.
-func (p *process) end(s syscall.Signal) error {
+// kill sends a signal to the process and returns the result of waiting for it.
+func (p *process) kill(s syscall.Signal) error {
 	p.mu.Lock()
-	cmd, ended := p.cmd, p.ended
+	cmd, exited := p.cmd, p.exited
 	p.cmd = nil
 	p.mu.Unlock()
 	if cmd == nil {
@@ -110,7 +135,7 @@ func (p *process) end(s syscall.Signal) error {
 	if err := cmd.Process.Signal(s); err != nil {
 		p.t.Error(err)
 	}
-	return <-ended
+	return <-exited
 }
 
 // startEtcd starts three members.
@@ -119,7 +144,7 @@ func startEtcd(t *testing.T) []*process {
 	var members []*etcdmember.Member
 	var cluster []string
 	for i := range 3 {
-		// Without fsync: the machine does not fail, only processes do.
+		// No fsync is needed, because only processes fail, not the machine.
 		m := &etcdmember.Member{Name: fmt.Sprintf("m%d", i), Dir: t.TempDir(), MaxTxnOps: 16384, MaxRequestBytes: 10 << 20,
 			Client: "http://" + freePort(t, toEtcd.address), Peer: "http://" + freePort(t, "127.0.0.1")}
 		members = append(members, m)
@@ -131,8 +156,8 @@ func startEtcd(t *testing.T) []*process {
 		m.Cluster = strings.Join(cluster, ",")
 		p := &process{t: t, role: role{Etcd: m}}
 		processes = append(processes, p)
-		t.Cleanup(func() { _ = p.end(syscall.SIGKILL) })
-		started.Go(func() { p.start() }) // one alone is not ready
+		t.Cleanup(func() { _ = p.kill(syscall.SIGKILL) })
+		started.Go(func() { p.start() }) // in parallel, because a member needs a quorum to become ready
 	}
 	started.Wait()
 	if t.Failed() {
@@ -141,7 +166,7 @@ func startEtcd(t *testing.T) []*process {
 	return processes
 }
 
-// replica is one server of Pleiad.
+// replica configures a Pleiad server.
 type replica struct {
 	Dir, SealKey, Listen string
 	Etcd                 []string // URLs

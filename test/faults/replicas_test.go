@@ -10,119 +10,117 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// users is how many create and delete clusters at the same time.
+// users is the number of concurrent users.
 const users = 4
 
-// TestFaultsUnderLoad takes one part after the other away while users work, and
-// gives it back. No task fails, and what is written down is what exists. How long
-// users had to wait is printed.
+// TestFaultsUnderLoad injects and repairs one fault at a time while users work, and logs their
+// longest wait. No task may fail, and the store must match the hosts afterwards.
 func TestFaultsUnderLoad(t *testing.T) {
 	in := install(t)
-	in.complete()
-	in.filesEverywhere()
+	in.waitForShardOwners()
+	in.waitForImageCopies()
 	l := startLoad(in, users)
-	t.Logf("undisturbed: no user waited longer than %v", l.progress(4))
+	t.Logf("without faults: no user waited longer than %v", l.waitForTasks(4))
 
 	victim := in.servers[0]
 	for _, f := range []struct {
-		name       string
-		take, give func()
-		gone       bool // the others see that it is gone
+		name           string
+		inject, repair func()
+		gone           bool // the other servers should report the victim as gone
 	}{
-		{"kill -9 of a server", func() { _ = victim.end(syscall.SIGKILL) }, func() { victim.start() }, true},
-		{"kill -9 of a server and of a member of etcd", func() {
-			_ = victim.end(syscall.SIGKILL)
-			_ = in.etcd[0].end(syscall.SIGKILL)
+		{"kill -9 of a server", func() { _ = victim.kill(syscall.SIGKILL) }, func() { victim.start() }, true},
+		{"kill -9 of a server and an etcd member", func() {
+			_ = victim.kill(syscall.SIGKILL)
+			_ = in.etcd[0].kill(syscall.SIGKILL)
 		}, func() {
 			in.etcd[0].start()
 			victim.start()
 		}, true},
-		{"stop of a server", func() {
-			if err := victim.end(syscall.SIGTERM); err != nil {
-				t.Errorf("a server that was told to stop ended with %v", err)
+		{"graceful shutdown of a server", func() {
+			if err := victim.kill(syscall.SIGTERM); err != nil {
+				t.Errorf("after SIGTERM: got %v, want a clean exit", err)
 			}
 		}, func() { victim.start() }, true},
-		{"a server cut off from etcd", func() { victim.cut(toEtcd) }, func() { victim.mend(toEtcd) }, true},
-		{"a server cut off from the hosts", func() { victim.cut(toHosts) }, func() { victim.mend(toHosts) }, false},
-		{"a server cut off from users and nodes", func() { victim.cut(toUsers) }, func() { victim.mend(toUsers) }, false},
+		{"a server cut off from etcd", func() { victim.disconnect(toEtcd) }, func() { victim.reconnect(toEtcd) }, true},
+		{"a server cut off from the hosts", func() { victim.disconnect(toHosts) }, func() { victim.reconnect(toHosts) }, false},
+		{"a server cut off from users and nodes", func() { victim.disconnect(toUsers) }, func() { victim.reconnect(toUsers) }, false},
 	} {
-		f.take()
-		t.Logf("%s: no user waited longer than %v", f.name, l.progress(4))
+		f.inject()
+		t.Logf("%s: no user waited longer than %v", f.name, l.waitForTasks(4))
 		if f.gone {
-			in.isGone(victim)
+			in.waitUntilGone(victim)
 		}
-		f.give()
-		in.reaches(victim)
-		in.complete()
-		t.Logf("%s, mended: no user waited longer than %v", f.name, l.progress(2))
+		f.repair()
+		in.waitUntilServing(victim)
+		in.waitForShardOwners()
+		t.Logf("%s, repaired: no user waited longer than %v", f.name, l.waitForTasks(2))
 		victim = in.servers[(slices.Index(in.servers, victim)+1)%servers]
 	}
 	for i, m := range in.etcd {
-		_ = m.end(syscall.SIGKILL)
-		t.Logf("kill -9 of member %d of etcd: no user waited longer than %v", i, l.progress(3))
+		_ = m.kill(syscall.SIGKILL)
+		t.Logf("kill -9 of etcd member %d: no user waited longer than %v", i, l.waitForTasks(3))
 		m.start()
-		t.Logf("member %d of etcd is back: no user waited longer than %v", i, l.progress(1))
+		t.Logf("etcd member %d is back: no user waited longer than %v", i, l.waitForTasks(1))
 	}
-	l.end()
-	in.complete()
+	l.finish()
+	in.waitForShardOwners()
 	in.audit()
 }
 
-// isGone waits until the others say that a server is gone.
-func (in *installation) isGone(s *site) {
+// waitUntilGone waits until the other servers report s as gone.
+func (in *installation) waitUntilGone(s *serverProcess) {
 	in.t.Helper()
 	c := in.client(0)
-	in.poll("the news that "+s.url+" is gone", func(ctx context.Context) bool {
-		all, err := c.Replicas(ctx)
+	in.poll(s.url+" to be reported as gone", func(ctx context.Context) bool {
+		all, err := c.Replicas.List(ctx)
 		return err == nil && slices.ContainsFunc(all, func(r model.Replica) bool {
 			return slices.Contains(r.Endpoints, s.url) && r.State == model.ReplicaGone && r.LastSeenTime > 0
 		})
 	})
 }
 
-// filesEverywhere waits until every server has the image's file.
-func (in *installation) filesEverywhere() {
+// waitForImageCopies waits until every server has the image's file.
+func (in *installation) waitForImageCopies() {
 	in.t.Helper()
 	c := in.client(0)
-	in.poll("the image's file at every server", func(ctx context.Context) bool {
-		img, err := c.Image(ctx, in.image)
+	in.poll("the image file to reach every server", func(ctx context.Context) bool {
+		img, err := c.Images.Get(ctx, in.image)
 		return err == nil && len(img.Replicas) == servers
 	})
 }
 
-// TestAnyServerServes: what was written by one server is read at once at any
-// other, and can be built upon there, without anything passed from one request
-// to the next.
-func TestAnyServerServes(t *testing.T) {
+// TestReadAfterWriteAcrossServers checks that a write on one server is immediately visible on
+// the others, even to clients that share no state.
+func TestReadAfterWriteAcrossServers(t *testing.T) {
 	in := install(t)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	limits := []model.QuotaLineItem{{Key: "vm.memory", Value: 1, Unit: model.UnitGB}}
 	for round := range 20 {
-		at := func(n int) *site { return in.servers[(round+n)%servers] }
-		first, second, third := in.clientOf(at(0).url), in.clientOf(at(1).url), in.clientOf(at(2).url)
+		at := func(n int) *serverProcess { return in.servers[(round+n)%servers] }
+		first, second, third := in.clientFor(at(0).url), in.clientFor(at(1).url), in.clientFor(at(2).url)
 		name := fmt.Sprint("tenant-", round)
-		task, err := first.CreateTenant(ctx, model.TenantCreateSpec{Name: name})
+		task, err := first.Tenants.Create(ctx, model.TenantCreateSpec{Name: name})
 		if err != nil {
 			t.Fatal(err)
 		}
 		id := task.Entity.ID
-		if got, err := second.Tenant(ctx, id); err != nil || got.Name != name {
-			t.Fatalf("at another server the tenant is %+v, %v", got, err)
+		if got, err := second.Tenants.Get(ctx, id); err != nil || got.Name != name {
+			t.Fatalf("tenant on another server: got %+v, %v, want name %q", got, err, name)
 		}
-		if _, err := third.CreateResourceTicket(ctx, id, model.ResourceTicketCreateSpec{Name: "gold", Limits: limits}); err != nil {
+		if _, err := third.ResourceTickets.Create(ctx, id, model.ResourceTicketCreateSpec{Name: "gold", Limits: limits}); err != nil {
 			t.Fatal(err)
 		}
-		if tickets, err := first.ResourceTickets(ctx, id); err != nil || len(tickets) != 1 {
-			t.Fatalf("at a third the tickets are %+v, %v", tickets, err)
+		if tickets, err := first.ResourceTickets.List(ctx, id); err != nil || len(tickets) != 1 {
+			t.Fatalf("tickets on another server: got %+v, %v, want 1 ticket", tickets, err)
 		}
-		if _, err := second.DeleteTenant(ctx, id); err != nil {
+		if _, err := second.Tenants.Delete(ctx, id); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := third.Tenant(ctx, id); err == nil {
-			t.Fatal("a tenant that was deleted elsewhere is still there")
+		if _, err := third.Tenants.Get(ctx, id); err == nil {
+			t.Fatal("got a tenant that another server deleted, want an error")
 		}
 	}
-	// The upload went to the first server; the others have it all the same.
-	in.filesEverywhere()
+	// The image was uploaded to the first server only.
+	in.waitForImageCopies()
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// load is users who create, resize and delete clusters all the time, each with a
-// client of all servers. None of their tasks may fail.
+// load simulates users who keep creating, resizing and deleting clusters. Each has a client
+// for all servers. None of their tasks may fail.
 type load struct {
 	in    *installation
 	stop  chan struct{}
 	users sync.WaitGroup
 
-	mu      sync.Mutex
-	done    []int         // tasks completed, by user
-	changed chan struct{} // closed, and made anew, when done changes
-	moved   []time.Time   // when the user's task last moved
-	pause   time.Duration // the longest that a user waited for a move, since it was last asked for
+	mu          sync.Mutex
+	done        []int         // tasks completed, by user
+	changed     chan struct{} // closed and replaced when done changes
+	updated     []time.Time   // time of the last task update, by user
+	longestWait time.Duration // longest gap between two updates; waitForTasks resets it
 }
 
 func startLoad(in *installation, users int) *load {
-	l := &load{in: in, stop: make(chan struct{}), done: make([]int, users), changed: make(chan struct{}), moved: make([]time.Time, users)}
+	l := &load{in: in, stop: make(chan struct{}), done: make([]int, users), changed: make(chan struct{}), updated: make([]time.Time, users)}
 	for n := range users {
 		c := in.client(n)
 		l.users.Go(func() {
@@ -47,50 +47,49 @@ func startLoad(in *installation, users int) *load {
 	return l
 }
 
-// end lets the users finish what they have begun.
-func (l *load) end() {
+// finish stops the users after their current cycle.
+func (l *load) finish() {
 	close(l.stop)
 	l.users.Wait()
 }
 
-// move takes note that a user's task has moved.
-func (l *load) move(user int) {
+func (l *load) recordUpdate(user int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	if before := l.moved[user]; !before.IsZero() {
-		l.pause = max(l.pause, now.Sub(before))
+	if before := l.updated[user]; !before.IsZero() {
+		l.longestWait = max(l.longestWait, now.Sub(before))
 	}
-	l.moved[user] = now
+	l.updated[user] = now
 }
 
-// progress waits until each user has completed so many more tasks, and returns
-// for how long at most a user saw nothing move in that time.
-func (l *load) progress(tasks int) time.Duration {
+// waitForTasks waits until each user has completed that many more tasks. It returns the
+// longest time that a user waited for a task update.
+func (l *load) waitForTasks(tasks int) time.Duration {
 	l.in.t.Helper()
 	l.mu.Lock()
 	var goal []int
 	for _, n := range l.done {
 		goal = append(goal, n+tasks)
 	}
-	l.pause = 0
+	l.longestWait = 0
 	l.mu.Unlock()
-	limit := time.After(patience)
+	limit := time.After(waitTimeout)
 	for {
 		l.mu.Lock()
-		changed, there := l.changed, true
-		for n, is := range l.done {
-			there = there && is >= goal[n]
+		changed, reached := l.changed, true
+		for n, count := range l.done {
+			reached = reached && count >= goal[n]
 		}
-		pause := l.pause
+		longestWait := l.longestWait
 		l.mu.Unlock()
-		if there {
-			return pause
+		if reached {
+			return longestWait
 		}
 		select {
 		case <-changed:
 		case <-limit:
-			l.in.t.Fatalf("in %s the users have not completed %d tasks each: %v of %v", patience, tasks, l.done, goal)
+			l.in.t.Fatalf("timed out after %s waiting for %d more tasks per user: got %v, want %v", waitTimeout, tasks, l.done, goal)
 		}
 		if l.in.t.Failed() {
 			l.in.t.FailNow()
@@ -98,7 +97,7 @@ func (l *load) progress(tasks int) time.Duration {
 	}
 }
 
-func (l *load) completed(user int) {
+func (l *load) recordCompletion(user int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.done[user]++
@@ -106,28 +105,28 @@ func (l *load) completed(user int) {
 	l.changed = make(chan struct{})
 }
 
-// cycle is the life of one cluster.
+// cycle creates, resizes and deletes one cluster.
 func (l *load) cycle(ctx context.Context, c *client.Client, user int, name string) error {
 	wait := func(id string) error {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 		defer cancel()
-		if _, err := c.WaitTask(ctx, id, func(model.Task) { l.move(user) }); err != nil {
+		if _, err := c.Tasks.Wait(ctx, id, func(model.Task) { l.recordUpdate(user) }); err != nil {
 			return err
 		}
-		l.completed(user)
+		l.recordCompletion(user)
 		return nil
 	}
 	one := 1
 	var cluster string
-	id, err := insist(ctx, func(ctx context.Context) (string, error) {
-		t, err := c.CreateCluster(ctx, l.in.project, model.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &one})
+	id, err := applyOnce(ctx, func(ctx context.Context) (string, error) {
+		t, err := c.Clusters.Create(ctx, l.in.project, model.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &one})
 		if err != nil {
 			return "", err
 		}
 		cluster = t.Entity.ID
 		return t.ID, nil
 	}, func(ctx context.Context) (string, bool, error) {
-		all, err := c.Clusters(ctx, l.in.project)
+		all, err := c.Clusters.List(ctx, l.in.project)
 		for _, cl := range all {
 			if cl.Name == name {
 				cluster = cl.ID
@@ -144,14 +143,14 @@ func (l *load) cycle(ctx context.Context, c *client.Client, user int, name strin
 		return fmt.Errorf("create: %w", err)
 	}
 	for _, workers := range []int{2, 1} {
-		id, err := insist(ctx, func(ctx context.Context) (string, error) {
-			t, err := c.ResizeCluster(ctx, cluster, model.ClusterResizeOperation{NewWorkerCount: &workers})
+		id, err := applyOnce(ctx, func(ctx context.Context) (string, error) {
+			t, err := c.Clusters.Resize(ctx, cluster, model.ClusterResizeOperation{NewWorkerCount: &workers})
 			if err != nil {
 				return "", err
 			}
 			return t.ID, nil
 		}, func(ctx context.Context) (string, bool, error) {
-			cl, err := c.Cluster(ctx, cluster)
+			cl, err := c.Clusters.Get(ctx, cluster)
 			if err != nil || cl.WorkerCount != workers {
 				return "", false, err
 			}
@@ -165,8 +164,8 @@ func (l *load) cycle(ctx context.Context, c *client.Client, user int, name strin
 			return fmt.Errorf("resize to %d: %w", workers, err)
 		}
 	}
-	id, err = insist(ctx, func(ctx context.Context) (string, error) {
-		t, err := c.DeleteCluster(ctx, cluster)
+	id, err = applyOnce(ctx, func(ctx context.Context) (string, error) {
+		t, err := c.Clusters.Delete(ctx, cluster)
 		if err != nil {
 			return "", err
 		}
@@ -184,41 +183,41 @@ func (l *load) cycle(ctx context.Context, c *client.Client, user int, name strin
 	return nil
 }
 
-// insist has a change made, as a careful user does who gets no answer: they look
-// whether it was made, and if not, make it again. The client does not, since it
-// cannot know.
-func insist(ctx context.Context, change func(context.Context) (string, error), made func(context.Context) (string, bool, error)) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// applyOnce requests a change. If the outcome is unknown, it checks whether the change was
+// applied and retries if not. The client cannot do this, because it does not know what to
+// check.
+func applyOnce(ctx context.Context, change func(context.Context) (string, error), applied func(context.Context) (string, bool, error)) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for {
 		id, err := change(ctx)
-		if err == nil || !unanswered(err) || ctx.Err() != nil {
+		if err == nil || !outcomeUnknown(err) || ctx.Err() != nil {
 			return id, err
 		}
 		for {
-			id, yes, lookErr := made(ctx)
-			if lookErr == nil && yes {
+			id, ok, checkErr := applied(ctx)
+			if checkErr == nil && ok {
 				return id, nil
 			}
-			if lookErr == nil {
+			if checkErr == nil {
 				break
 			}
 			if ctx.Err() != nil {
-				return "", errors.Join(err, lookErr)
+				return "", errors.Join(err, checkErr)
 			}
 		}
 	}
 }
 
-// unanswered reports whether a change may have been made or not.
-func unanswered(err error) bool {
+// outcomeUnknown reports whether a change may have been applied despite err.
+func outcomeUnknown(err error) bool {
 	answer, ok := errors.AsType[*client.ResponseError](err)
 	return !ok || answer.Status >= http.StatusInternalServerError
 }
 
-// lastTask is the id of the last task of an operation on an object; empty if there is none.
+// lastTask returns the id of the entity's last task with this operation, or "".
 func lastTask(ctx context.Context, c *client.Client, entity, operation string) (id string, err error) {
-	all, err := c.Tasks(ctx, client.Filter{Field: "entityId", Value: entity})
+	all, err := c.Tasks.List(ctx, client.Filter{Field: "entityId", Value: entity})
 	for _, t := range all {
 		if t.Operation == operation {
 			id = t.ID
@@ -227,63 +226,62 @@ func lastTask(ctx context.Context, c *client.Client, entity, operation string) (
 	return id, err
 }
 
-// audit finds out, by what users can see, whether the ledgers are what exists:
-// clusters are made until the hosts are full to the last byte; one more is
-// refused; and each VM is on its host, once.
+// audit checks through the API that the ledgers match the hosts. Clusters must fill the hosts
+// exactly, one more must be refused, and each VM must exist only on its own host.
 func (in *installation) audit() {
 	t := in.t
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	c := in.client(1)
 	create := func(name string) (*model.Task, error) {
 		none := 0
-		return c.CreateCluster(ctx, in.project, model.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &none})
+		return c.Clusters.Create(ctx, in.project, model.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &none})
 	}
 	const fits = hosts * hostGB / masterGB
 	var tasks []*model.Task
 	for i := range fits {
 		task, err := create(fmt.Sprint("full-", i))
 		if err != nil {
-			t.Fatalf("of %d clusters that fit on empty hosts the %dth is refused: %v", fits, i+1, err)
+			t.Fatalf("cluster %d: got %v, want room for %d clusters", i+1, err, fits)
 		}
 		tasks = append(tasks, task)
 	}
-	if _, err := create("one-too-many"); err == nil || unanswered(err) {
-		t.Errorf("one cluster more than the hosts have room for: %v", err)
+	if _, err := create("one-too-many"); err == nil || outcomeUnknown(err) {
+		t.Errorf("cluster on full hosts: got %v, want a refusal", err)
 	}
 	for _, task := range tasks {
-		if _, err := c.WaitTask(ctx, task.ID, nil); err != nil {
+		if _, err := c.Tasks.Wait(ctx, task.ID, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if used := in.used(ctx, c); used != hosts*hostGB {
-		t.Errorf("the project has used %v GB, and its clusters have %d", used, hosts*hostGB)
+	if usedGB := in.usedGB(ctx, c); usedGB != hosts*hostGB {
+		t.Errorf("project usage: got %v GB, want %d", usedGB, hosts*hostGB)
 	}
-	in.sameVMs(ctx, c)
+	in.checkVMs(ctx, c)
 	for i, task := range tasks {
 		var err error
-		if tasks[i], err = c.DeleteCluster(ctx, task.Entity.ID); err != nil {
+		if tasks[i], err = c.Clusters.Delete(ctx, task.Entity.ID); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, task := range tasks {
-		if _, err := c.WaitTask(ctx, task.ID, nil); err != nil {
+		if _, err := c.Tasks.Wait(ctx, task.ID, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if used := in.used(ctx, c); used != 0 {
-		t.Errorf("the project has used %v GB, and there is no cluster", used)
+	if usedGB := in.usedGB(ctx, c); usedGB != 0 {
+		t.Errorf("project usage without clusters: got %v GB, want 0", usedGB)
 	}
-	in.sameVMs(ctx, c)
-	if orphans, err := c.Orphans(ctx); err != nil || len(orphans) > 0 {
-		t.Errorf("orphans: %+v, %v", orphans, err)
+	in.checkVMs(ctx, c)
+	if orphans, err := c.Orphans.List(ctx); err != nil || len(orphans) > 0 {
+		t.Errorf("orphans: got %+v, %v, want none", orphans, err)
 	}
 }
 
-func (in *installation) used(ctx context.Context, c *client.Client) float64 {
+func (in *installation) usedGB(ctx context.Context, c *client.Client) float64 {
 	in.t.Helper()
-	p, err := c.Project(ctx, in.project)
+	p, err := c.Projects.Get(ctx, in.project)
 	if err != nil {
 		in.t.Fatal(err)
 	}
@@ -295,31 +293,31 @@ func (in *installation) used(ctx context.Context, c *client.Client) float64 {
 	return 0
 }
 
-// sameVMs checks that the VMs on the hosts are those that the API knows.
-func (in *installation) sameVMs(ctx context.Context, c *client.Client) {
+// checkVMs checks that the hosts have exactly the VMs that the API lists.
+func (in *installation) checkVMs(ctx context.Context, c *client.Client) {
 	t := in.t
 	t.Helper()
-	known, err := c.DeploymentVMs(ctx, in.deployment)
+	known, err := c.Deployments.VMs(ctx, in.deployment)
 	if err != nil {
 		t.Fatal(err)
 	}
-	on := map[string]string{} // host by VM
+	hostOf := map[string]string{} // host by VM
 	for i := range hosts {
 		name := fmt.Sprintf("h%d", i)
 		for _, spec := range in.fleet.Host(name).Specs() {
-			if on[spec.ID] != "" {
-				t.Errorf("VM %s is on %s and on %s", spec.Name, on[spec.ID], name)
+			if hostOf[spec.ID] != "" {
+				t.Errorf("VM %s is on %s and %s, want one host", spec.Name, hostOf[spec.ID], name)
 			}
-			on[spec.ID] = name
+			hostOf[spec.ID] = name
 		}
 	}
 	for _, v := range known {
-		if on[v.ID] != v.Host {
-			t.Errorf("VM %s is on host %q, not on %s", v.Name, on[v.ID], v.Host)
+		if hostOf[v.ID] != v.Host {
+			t.Errorf("VM %s: got host %q, want %q", v.Name, hostOf[v.ID], v.Host)
 		}
-		delete(on, v.ID)
+		delete(hostOf, v.ID)
 	}
-	for id, host := range on {
-		t.Errorf("VM %s on host %s is known to nobody", id, host)
+	for id, host := range hostOf {
+		t.Errorf("VM %s on host %s is not listed by the API", id, host)
 	}
 }

@@ -1,6 +1,5 @@
-// Package house holds the rules of the repository as tests: which room may
-// import which, what pure rooms must not touch, that every package says what it
-// is for, and what no file may contain. A rule that nothing checks is a wish.
+// Package house checks the rules of the repository: the order of imports, the purity of
+// the packages that decide, and the size and content of types, packages and files.
 package house
 
 import (
@@ -21,22 +20,25 @@ import (
 	"testing"
 )
 
-const module = "github.com/pleiad/pleiad/"
+const (
+	module  = "github.com/pleiad/pleiad/"
+	control = "internal/control"
+)
 
-// rooms in order: a room imports only rooms listed above it. A prefix stands
-// for the packages below it too; the longest prefix counts. Rooms of one line
-// may not import each other.
+// rooms lists the packages in order. Each may import only those on earlier lines, so imports
+// cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
 	{"internal/model"},
 	{"internal/quota"},
 	{"internal/placement"},
 	{"internal/plan"},
 	{"internal/kind"},
-	{"internal/kind/member", "internal/kind/floating"},
+	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/floating"},
 	{"internal/kind/egress"},
 	{"internal/kind/kubernetes", "internal/kind/swarm"},
-	{"internal/kind/kindtest"}, // below them: only their tests import it
+	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
+	{"internal/atomicfile"},
 	{"nodeimage/archive"},
 	{"internal/store"},
 	{"internal/backup"},
@@ -49,7 +51,15 @@ var rooms = [][]string{
 	{"internal/node/bootstrap"},
 	{"internal/node"},
 	{"internal/control/simnode"},
+	{"internal/control/tasks"},
+	{"internal/control/reconcile", "internal/control/ledger"},
+	{"internal/control/tenancy", "internal/control/subnets", "internal/control/hosts", "internal/control/nodes"},
+	{"internal/control/deployment", "internal/control/disks"},
+	{"internal/control/images"},
+	{"internal/control/vms"},
+	{"internal/control/orphans", "internal/control/clusters"},
 	{"internal/control"},
+	{"internal/control/controltest"},
 	{"internal/api"},
 	{"internal/client"},
 	{"nodeimage"},
@@ -63,27 +73,24 @@ var rooms = [][]string{
 // pure rooms do no I/O, read no clock, start no goroutine.
 var pure = []string{"internal/model", "internal/quota", "internal/placement", "internal/plan", "internal/kind"}
 
-// readsScripts is in a pure room, but for its tests: it reads the files that they play.
+// readsScripts is exempt from purity, because it reads the scenario files for tests.
 const readsScripts = "internal/kind/kindtest"
 
-// banned in pure rooms: the world.
+// banned lists the packages that pure rooms must not import.
 var banned = []string{
 	"context", "crypto/rand", "io/fs", "log", "log/slog", "net", "net/http", "os", "os/exec", "os/signal",
 	"path/filepath", "runtime", "syscall",
 }
 
-// clock is what of package time reads it or waits for it; durations and
-// conversions are arithmetic.
+// clock lists the functions of package time that read the clock or wait.
 var clock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
 
 type pkg struct {
-	ImportPath   string
-	Dir          string
-	Doc          string
-	Imports      []string
-	TestImports  []string
-	XTestImports []string
-	GoFiles      []string
+	ImportPath string
+	Dir        string
+	Doc        string
+	Imports    []string
+	GoFiles    []string
 }
 
 func packages(t *testing.T) []pkg {
@@ -133,7 +140,7 @@ func TestRoomsImportOnlyRoomsAbove(t *testing.T) {
 	for _, p := range packages(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		at, name := room(path)
-		if at < 0 {
+		if at < 0 || strings.HasPrefix(path, control+"/") && name != path {
 			t.Errorf("%s is in no room: give it one in rooms, and a line in docs/architecture.md", path)
 			continue
 		}
@@ -150,7 +157,7 @@ func TestRoomsImportOnlyRoomsAbove(t *testing.T) {
 	}
 }
 
-func TestPureRoomsAreCutOffFromTheWorld(t *testing.T) {
+func TestPureRoomsHaveNoSideEffects(t *testing.T) {
 	for _, p := range packages(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		if path == readsScripts || !slices.ContainsFunc(pure, func(r string) bool { return path == r || strings.HasPrefix(path, r+"/") }) {
@@ -181,7 +188,7 @@ func TestPureRoomsAreCutOffFromTheWorld(t *testing.T) {
 	}
 }
 
-func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
+func TestEveryPackageHasAComment(t *testing.T) {
 	for _, p := range packages(t) {
 		if len(p.GoFiles) > 0 && len(p.Doc) < 20 {
 			t.Errorf("%s has no package comment", p.ImportPath)
@@ -192,8 +199,8 @@ func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
 var (
 	sleep    = regexp.MustCompile(`time\.Sleep\(`)
 	leftOver = regexp.MustCompile(`\b(TODO|FIXME|XXX)\b`)
-	// mirror is the host of a registry or a mirror: which ones are used is the
-	// machine's own setting, or a flag.
+	// mirror matches the hosts of registries and mirrors. They must come from the
+	// machine's configuration or from a flag.
 	mirror = regexp.MustCompile(`\b(deb|security|ftp[a-z.]*)\.debian\.org|\bproxy\.golang\.org|\bsum\.golang\.org|\b(registry\.k8s|docker|quay|ghcr)\.io/|\bregistry\.npmjs\.org`)
 )
 
@@ -223,19 +230,19 @@ func TestFilesKeepTheHouseRules(t *testing.T) {
 			continue
 		}
 		if found := mirror.Find(b); found != nil {
-			t.Errorf("%s names %s: the machine says where things come from", name, found)
+			t.Errorf("%s names %s: take it from the machine's configuration", name, found)
 		}
 		if !strings.HasSuffix(name, ".go") {
 			continue
 		}
 		if n := bytes.Count(b, []byte("\n")); n > maxLines {
-			t.Errorf("%s has %d lines: is there more than one thing in it?", name, n)
+			t.Errorf("%s has %d lines, want at most %d", name, n, maxLines)
 		}
 		if leftOver.Match(b) {
-			t.Errorf("%s leaves something for later", name)
+			t.Errorf("%s contains a marker for unfinished work", name)
 		}
 		if strings.HasSuffix(name, "_test.go") && sleep.Match(b) {
-			t.Errorf("%s sleeps for a fixed time; await an event", name)
+			t.Errorf("%s sleeps for a fixed time; wait for an event instead", name)
 		}
 	}
 }
@@ -251,7 +258,7 @@ func TestRulesCatch(t *testing.T) {
 	model, _ := room("internal/model")
 	kube, name := room("internal/kind/kubernetes/manifests")
 	if model >= kube || name != "internal/kind/kubernetes" {
-		t.Errorf("order of rooms is off: %d, %d %s", model, kube, name)
+		t.Errorf("got position %d for model and %d for %s, want model before internal/kind/kubernetes", model, kube, name)
 	}
 	if !sleep.MatchString("time.Sleep(1)") || !leftOver.MatchString("// TODO: x") || !mirror.MatchString("https://deb."+"debian.org/debian") || mirror.MatchString("debian.org") {
 		t.Error("patterns do not match what they look for")

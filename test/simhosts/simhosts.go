@@ -1,7 +1,6 @@
-// Package simhosts puts simulated hosts behind HTTP, for servers that are other
-// processes than the one that has the fleet: they then survive these servers, and
-// are the same for all of them. Handler is the one side, Connector the other; both
-// are safe for concurrent use.
+// Package simhosts provides simulated hosts over HTTP, so that servers in other processes
+// can share them and the hosts outlive those servers. Handler serves a fleet, and Connector
+// is the driver that the servers use. Both are safe for concurrent use.
 package simhosts
 
 import (
@@ -20,33 +19,33 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// hostCall is a call of a driver on its way from a server to the simulated hosts.
+// hostCall is a driver call that a server sends to the simulated hosts.
 type hostCall struct {
 	Op, Host, ID string
 	Target       hypervisor.Target
 	Spec         hypervisor.VMSpec
 	Image        hypervisor.Image
 	Disk         hypervisor.DiskAt
-	Text         string            // what is on a disk
-	Parts        map[string][]byte // of an image; nil to ask whether they are needed
+	Text         string            // content of a disk
+	Parts        map[string][]byte // parts of an image; nil to ask whether the host needs them
 	Number       int
 }
 
-// hostAnswer is what the host says.
+// hostAnswer is the answer to a hostCall.
 type hostAnswer struct {
 	Fingerprint, Text string
 	Facts             model.HostFacts
 	VM                hypervisor.VM
 	VMs               []hypervisor.VM
 	Disks             []hypervisor.Disk
-	Wanted            bool // the image's parts
+	NeedsImage        bool
 	File              []byte
 	Error             *model.Error
 	NotFound          bool
 	Failure           string // any other error
 }
 
-// Handler answers a Connector's calls by a fleet.
+// Handler serves the calls of Connectors with a fleet.
 func Handler(fleet *sim.Fleet) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var c hostCall
@@ -62,11 +61,11 @@ func Handler(fleet *sim.Fleet) http.Handler {
 		} else if err != nil {
 			a.Failure = err.Error()
 		}
-		_ = json.NewEncoder(w).Encode(a) // who is gone needs no answer
+		_ = json.NewEncoder(w).Encode(a) // fails only if the client has disconnected
 	})
 }
 
-var errWanted = errors.New("the image is wanted")
+var errNeedsImage = errors.New("the host needs the image")
 
 func (c hostCall) do(ctx context.Context, fleet *sim.Fleet) (a hostAnswer, err error) {
 	d, fingerprint, err := fleet.Connect(ctx, c.Target)
@@ -80,7 +79,7 @@ func (c hostCall) do(ctx context.Context, fleet *sim.Fleet) (a hostAnswer, err e
 	case "EnsureImage":
 		err = d.EnsureImage(ctx, c.Image, func() (hypervisor.Payload, error) {
 			if c.Parts == nil {
-				return hypervisor.Payload{}, errWanted
+				return hypervisor.Payload{}, errNeedsImage
 			}
 			p := hypervisor.Payload{Parts: map[string]hypervisor.Part{}}
 			for name, b := range c.Parts {
@@ -88,7 +87,7 @@ func (c hostCall) do(ctx context.Context, fleet *sim.Fleet) (a hostAnswer, err e
 			}
 			return p, nil
 		})
-		if a.Wanted = errors.Is(err, errWanted); a.Wanted {
+		if a.NeedsImage = errors.Is(err, errNeedsImage); a.NeedsImage {
 			err = nil
 		}
 	case "DeleteImage":
@@ -132,30 +131,30 @@ func (c hostCall) do(ctx context.Context, fleet *sim.Fleet) (a hostAnswer, err e
 	case "ConsoleTail":
 		a.Text, err = d.ConsoleTail(ctx, c.ID, c.Number)
 	default:
-		err = fmt.Errorf("no operation %q", c.Op)
+		err = fmt.Errorf("unknown operation %q", c.Op)
 	}
 	return a, err
 }
 
-// Connector connects a server to the hosts at a URL, that of a Handler.
+// Connector connects to the hosts of the Handler at a URL.
 type Connector struct{ URL string }
 
 var _ hypervisor.Connector = Connector{}
 
-// client keeps its connections: a server has many calls at once to the one address.
+// client keeps many idle connections, because a server makes many parallel calls to one address.
 var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}
 
-// hostPatience is how long a host may take for one request.
-const hostPatience = 3 * time.Second
+// hostTimeout limits each request to a host.
+const hostTimeout = 3 * time.Second
 
 func (r Connector) call(ctx context.Context, c hostCall) (a hostAnswer, err error) {
 	body, err := json.Marshal(c)
 	if err != nil {
 		return a, err
 	}
-	within, cancel := context.WithTimeout(ctx, hostPatience)
+	limited, cancel := context.WithTimeout(ctx, hostTimeout)
 	defer cancel()
-	q, err := http.NewRequestWithContext(within, http.MethodPost, r.URL, bytes.NewReader(body))
+	q, err := http.NewRequestWithContext(limited, http.MethodPost, r.URL, bytes.NewReader(body))
 	if err != nil {
 		return a, err
 	}
@@ -178,6 +177,9 @@ func (r Connector) call(ctx context.Context, c hostCall) (a hostAnswer, err erro
 	return a, nil
 }
 
+// Describe implements hypervisor.Connector.
+func (r Connector) Describe() hypervisor.Description { return (*sim.Fleet)(nil).Describe() }
+
 // Connect implements hypervisor.Connector.
 func (r Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
 	t.Certificate, t.Key = nil, nil
@@ -188,7 +190,7 @@ func (r Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor
 	return remoteHost{r, t}, a.Fingerprint, nil
 }
 
-// remoteHost is a session with one of them.
+// remoteHost is a session with one host.
 type remoteHost struct {
 	remote Connector
 	target hypervisor.Target
@@ -210,7 +212,7 @@ func (h remoteHost) Facts(ctx context.Context) (model.HostFacts, error) {
 
 func (h remoteHost) EnsureImage(ctx context.Context, image hypervisor.Image, open func() (hypervisor.Payload, error)) error {
 	a, err := h.call(ctx, hostCall{Op: "EnsureImage", Image: image})
-	if err != nil || !a.Wanted {
+	if err != nil || !a.NeedsImage {
 		return err
 	}
 	p, err := open()
@@ -327,7 +329,7 @@ func (h remoteHost) ExportVM(ctx context.Context, id string, w io.Writer) error 
 	return err
 }
 
-func (h remoteHost) ConsoleTail(ctx context.Context, id string, most int) (string, error) {
-	a, err := h.call(ctx, hostCall{Op: "ConsoleTail", ID: id, Number: most})
+func (h remoteHost) ConsoleTail(ctx context.Context, id string, limit int) (string, error) {
+	a, err := h.call(ctx, hostCall{Op: "ConsoleTail", ID: id, Number: limit})
 	return a.Text, err
 }

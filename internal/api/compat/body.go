@@ -8,21 +8,21 @@ import (
 	"net/http"
 )
 
-// object is a JSON object on its way through.
+// object is a JSON object.
 type object = map[string]any
 
-// largest is how much of a body is held to be edited. A larger one passes as it
-// is, for the guard of the route to refuse.
-const largest = 1<<20 + 1
+// maxEdited is the maximum size of a body that is edited. Larger ones pass unchanged, and
+// the route refuses them.
+const maxEdited = 1<<20 + 1
 
-// isJSON reports whether a body is JSON, or does not say what it is.
+// isJSON reports whether the Content-Type is JSON or missing.
 func isJSON(h http.Header) bool {
 	media, _, err := mime.ParseMediaType(h.Get("Content-Type"))
 	return err == nil && media == "application/json" || h.Get("Content-Type") == ""
 }
 
-// editedBody is a request's body whose edit happens at the first read of it: by
-// then the route's guard knows who sends it.
+// editedBody edits the body of a request during the first read. At that time the route
+// has already checked the caller's permission.
 type editedBody struct {
 	io.ReadCloser
 	edit   func(object)
@@ -31,11 +31,11 @@ type editedBody struct {
 
 func (b *editedBody) Read(p []byte) (int, error) {
 	if b.edited == nil {
-		read, err := io.ReadAll(io.LimitReader(b.ReadCloser, largest))
+		read, err := io.ReadAll(io.LimitReader(b.ReadCloser, maxEdited))
 		if err != nil {
-			// How much came before it is the guard's to tell.
+			// Pass the bytes read so far and then the error to the route, which reports it.
 			b.edited = io.MultiReader(bytes.NewReader(read), failing{err})
-		} else if len(read) == largest {
+		} else if len(read) == maxEdited {
 			b.edited = io.MultiReader(bytes.NewReader(read), b.ReadCloser)
 		} else {
 			b.edited = bytes.NewReader(edited(read, func(o object) object {
@@ -50,18 +50,17 @@ func (b *editedBody) Read(p []byte) (int, error) {
 	return b.edited.Read(p)
 }
 
-// failing is a reader that only fails.
+// failing is a reader that always fails.
 type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
-// answer is an answer that is held, if it is JSON, until it can be edited. It is
-// a page of a list at most.
+// answer buffers a JSON answer to edit it. The largest one is a page of a list.
 type answer struct {
 	http.ResponseWriter
 	edit   func(object) object
 	status int
-	held   *bytes.Buffer // nil for one that passes as it comes
+	buffer *bytes.Buffer // nil if the answer passes unchanged
 }
 
 func (a *answer) WriteHeader(status int) {
@@ -74,7 +73,7 @@ func (a *answer) WriteHeader(status int) {
 	}
 	a.status = status
 	if media, _, err := mime.ParseMediaType(a.Header().Get("Content-Type")); err == nil && media == "application/json" {
-		a.held = &bytes.Buffer{}
+		a.buffer = &bytes.Buffer{}
 		return
 	}
 	a.ResponseWriter.WriteHeader(status)
@@ -84,36 +83,35 @@ func (a *answer) Write(p []byte) (int, error) {
 	if a.status == 0 {
 		a.WriteHeader(http.StatusOK)
 	}
-	if a.held != nil {
-		return a.held.Write(p)
+	if a.buffer != nil {
+		return a.buffer.Write(p)
 	}
 	return a.ResponseWriter.Write(p)
 }
 
-// Unwrap lets http.ResponseController reach the connection.
+// Unwrap gives http.ResponseController access to the connection.
 func (a *answer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
 
-// end sends what was held.
+// end edits and sends the buffered answer.
 func (a *answer) end() {
-	if a.held == nil {
+	if a.buffer == nil {
 		return
 	}
 	a.Header().Del("Content-Length")
 	a.ResponseWriter.WriteHeader(a.status)
-	_, _ = a.ResponseWriter.Write(edited(a.held.Bytes(), a.edit)) // an error means that the client is gone
+	_, _ = a.ResponseWriter.Write(edited(a.buffer.Bytes(), a.edit)) // an error means that the client has disconnected
 }
 
-// edited returns a JSON object edited; what is none is left as it is, and for
-// others to complain of.
+// edited applies edit to a JSON object. It returns any other body unchanged.
 func edited(body []byte, edit func(object) object) []byte {
 	decode := json.NewDecoder(bytes.NewReader(body))
-	decode.UseNumber() // figures pass as they were written
+	decode.UseNumber() // numbers must not lose precision
 	var o object
 	if decode.Decode(&o) != nil || o == nil {
 		return body
 	}
 	if _, err := decode.Token(); err != io.EOF {
-		return body // there is more than an object
+		return body // more data follows the object
 	}
 	var out bytes.Buffer
 	encode := json.NewEncoder(&out)
@@ -121,11 +119,11 @@ func edited(body []byte, edit func(object) object) []byte {
 	if encode.Encode(edit(o)) != nil {
 		return body
 	}
-	return bytes.TrimSuffix(out.Bytes(), []byte("\n")) // it is to be no longer than it was
+	return bytes.TrimSuffix(out.Bytes(), []byte("\n")) // the edited body must not exceed the size limit if the original did not
 }
 
-// withoutNulls drops fields that are null, which to Photon are fields left out:
-// its Go client writes a list that it has not got so.
+// withoutNulls removes fields that are null. Photon treats them as omitted, and its Go
+// client sends null for an empty list.
 func withoutNulls(o object) {
 	for name, v := range o {
 		switch v := v.(type) {

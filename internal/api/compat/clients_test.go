@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// TestClients sends what Photon's own clients send where that is more than the tables
-// tell: null for what they have not got, and both names of what has two.
+// TestClients sends requests with quirks of Photon's clients that the tables in testdata do
+// not cover: null for missing values, and both names of a field.
 func TestClients(t *testing.T) {
 	w := newWorld(t)
-	w.settle()
+	w.createAll()
 
-	t.Run("1.2.1's tenant and project without limits", func(t *testing.T) {
+	t.Run("tenant and project of 1.2.1 without limits", func(t *testing.T) {
 		if r := w.send("POST", "/v1/tenants", `{"name":"limitless","quota":{"quotaItems":null}}`); r.status != 201 {
 			t.Error(r.text)
 		}
@@ -22,18 +22,18 @@ func TestClients(t *testing.T) {
 		p := w.done("POST", "/v1/tenants/"+tenant+"/projects", `{"name":"all"}`)
 		w.done("PATCH", "/v1/tenants/"+tenant+"/quota", `{"vm.memory":{"unit":"GB","limit":64,"usage":0}}`)
 		if r := w.send("GET", "/v1/projects/"+p+"/quota", nil); !strings.Contains(r.text, `"vm.memory"`) || !strings.Contains(r.text, `"limit":2`) {
-			t.Errorf("the project may have %s", r.text)
+			t.Errorf("got quota %s, want the limits of the tenant", r.text)
 		}
 	})
-	t.Run("1.2.1's properties of a service", func(t *testing.T) {
+	t.Run("extended properties of a service", func(t *testing.T) {
 		id := w.done("POST", "/v1/projects/"+w.project+"/services", `{"name":"ha","type":"KUBERNETES","workerCount":1,
 			"extendedProperties":{"number_of_masters":"3","load_balancer_ip":"100.64.9.9"}}`)
 		c := w.send("GET", "/v1/clusters/"+id, nil)
 		if n := c.body["controlPlane"].(map[string]any)["count"]; n != 3.0 || !strings.Contains(fmt.Sprint(c.body["endpoint"]), "100.64.9.9") {
-			t.Errorf("%v masters, endpoint %v", n, c.body["endpoint"])
+			t.Errorf("got %v masters and endpoint %v, want 3 and 100.64.9.9", n, c.body["endpoint"])
 		}
 	})
-	t.Run("a registry's certificate, and a password", func(t *testing.T) {
+	t.Run("certificate of a registry, and a password", func(t *testing.T) {
 		trusted := string(newIdentity(t).CA.Certificate())
 		ca, err := json.Marshal(trusted)
 		if err != nil {
@@ -44,50 +44,50 @@ func TestClients(t *testing.T) {
 		for _, path := range []string{"/clusters/", "/v1/services/"} {
 			r := w.send("GET", path+id, nil)
 			if p := r.body["extendedProperties"].(map[string]any); p["registry_ca_cert"] != trusted || strings.Contains(r.text, "hidden") {
-				t.Errorf("GET %s answers %v", path, p)
+				t.Errorf("GET %s: got extended properties %v, want the certificate and no password", path, p)
 			}
 		}
 		if r := w.send("GET", "/v1/tasks?entityKind=service&entityId="+id, nil); len(r.body["items"].([]any)) != 1 {
-			t.Errorf("the service's tasks: %s", r.text)
+			t.Errorf("got tasks %s, want one task of the service", r.text)
 		}
 	})
-	t.Run("what a cluster's VMs are for", func(t *testing.T) {
+	t.Run("roles of a cluster's VMs", func(t *testing.T) {
 		r := w.send("GET", "/clusters/"+w.cluster+"/vms", nil)
 		for _, role := range []string{"Master", "Worker"} {
 			if !strings.Contains(r.text, `"cluster:`+w.cluster+`:Kubernetes`+role+`"`) {
-				t.Errorf("no tag says %s: %s", role, r.text)
+				t.Errorf("no VM has a tag for the role %s: %s", role, r.text)
 			}
 		}
 	})
 	t.Run("both names of a count", func(t *testing.T) {
 		w.done("POST", "/clusters/"+w.cluster+"/resize", `{"newSlaveCount":2,"newWorkerCount":0}`)
 		if n := w.send("GET", "/clusters/"+w.cluster, nil).body["workerCount"]; n != 2.0 {
-			t.Errorf("newSlaveCount 2 left %v workers", n)
+			t.Errorf("got %v workers, want 2", n)
 		}
 	})
-	t.Run("1.2's names of how many there may be", func(t *testing.T) {
+	t.Run("quota keys of 1.2", func(t *testing.T) {
 		const one = `"quota":{"quotaItems":{"vm.count":{"unit":"COUNT","limit":1,"usage":0}}}}`
 		tenant := w.done("POST", "/v1/tenants", `{"name":"counted",`+one)
 		p := w.done("POST", "/v1/tenants/"+tenant+"/projects", `{"name":"p",`+one)
 		w.done("POST", "/v1/projects/"+p+"/vms", w.vmSpec())
 		if r := w.send("POST", "/v1/projects/"+p+"/vms", w.vmSpec()); r.code() != "QuotaError" {
-			t.Errorf("a second VM within vm.count 1: %d %s", r.status, r.text)
+			t.Errorf("second VM with vm.count 1: got %d %s, want QuotaError", r.status, r.text)
 		}
 	})
-	t.Run("a screen's ticket is in the task that is polled", func(t *testing.T) {
+	t.Run("console ticket in the polled task", func(t *testing.T) {
 		vm := w.newVM()
 		w.done("POST", "/vms/"+vm+"/start", nil)
 		r := w.send("GET", "/vms/"+vm+"/mks_ticket", nil)
 		if r = w.send("GET", r.body["selfLink"].(string), nil); r.body["resourceProperties"] == nil {
-			t.Error("resourceProperties are gone")
+			t.Error("the task has no resourceProperties, want the ticket")
 		}
 	})
-	t.Run("a tag as the table has it", func(t *testing.T) {
+	t.Run("tag with its kind", func(t *testing.T) {
 		if r := w.send("POST", "/vms/"+w.vm+"/tags", `{"kind":"tag","value":"a"}`); r.status != 201 {
 			t.Error(r.text)
 		}
 	})
-	t.Run("a cluster on a network without addresses", func(t *testing.T) {
+	t.Run("cluster in a subnet without addresses", func(t *testing.T) {
 		n := w.done("POST", "/networks", `{"name":"photon-net","portGroups":["vmnet"]}`)
 		spec := fmt.Sprintf(`{"name":"c2","type":"KUBERNETES","vmNetworkId":%q,"workerCount":1,"extendedProperties":{"dns":"100.65.0.1",
 			"gateway":"100.65.0.1","netmask":"255.255.255.0","master_ip":"100.65.0.30","container_network":"10.2.0.0/16","etcd_ip1":"100.65.0.31"}}`, n)

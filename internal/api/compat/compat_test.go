@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "rewrite docs/photon-compatibility.md")
 
 type row = compat.Row
 
-// lines reads a table of Photon's: fields by tabs, comments by #.
+// lines reads a table from testdata. Tabs separate fields, and # starts a comment.
 func lines(t testing.TB, name string) [][]string {
 	t.Helper()
 	f, err := os.Open(filepath.Join("testdata", name))
@@ -39,19 +39,19 @@ func contracts(t testing.TB) []contract {
 		all = append(all, contract{f[0], f[1], f[2], f[3], strings.Fields(f[4])})
 	}
 	if len(all) < 300 {
-		t.Fatalf("only %d endpoints are listed", len(all))
+		t.Fatalf("got %d endpoints, want at least 300", len(all))
 	}
 	return all
 }
 
-// TestCompat sends the request of every endpoint that Photon's documents list to a
-// whole server, and checks that the documentation says what came back.
+// TestCompat sends a request for every documented endpoint of Photon to a complete server,
+// and checks that docs/photon-compatibility.md matches the answers.
 func TestCompat(t *testing.T) {
 	w := newWorld(t)
-	w.settle()
+	w.createAll()
 	var doc document
 	found, later := readFields(t, "fields.txt"), readFields(t, "fields-1.2.1.txt")
-	later.zeroes = true // Go's
+	later.zeroes = true // the client is written in Go
 	for _, c := range contracts(t) {
 		var r row
 		for _, known := range compat.Rows(c.version) {
@@ -60,7 +60,7 @@ func TestCompat(t *testing.T) {
 			}
 		}
 		if r.Path == "" {
-			t.Errorf("%s %s %s is not in the table", c.version, c.method, c.path)
+			t.Errorf("%s %s %s is missing in the table", c.version, c.method, c.path)
 			continue
 		}
 		t.Run(fmt.Sprintf("%s %s %s", c.version, c.method, c.path), func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestCompat(t *testing.T) {
 				if c.version == "1.2.1" {
 					of = later
 				}
-				for _, fault := range of.look(c.answers, answer.body) {
+				for _, fault := range of.check(c.answers, answer.body) {
 					t.Error(fault)
 				}
 			}
@@ -84,13 +84,12 @@ func TestCompat(t *testing.T) {
 	}
 	var missing []string
 	doc.answers, missing = found.table()
-
 	doc.laterAnswers, _ = later.table()
 	if len(missing) > 0 {
-		t.Errorf("required fields that no answer had: %v", missing)
+		t.Errorf("no answer has the required fields %v", missing)
 	}
-	doc.operations = w.operations()
-	document := w.openAPI()
+	doc.operations = taskOperations(w)
+	document := readOpenAPI(w)
 	doc.requests = found.specs(document)
 	doc.routes, doc.fields = found.additive(document)
 	doc.check(t)

@@ -6,31 +6,31 @@ import (
 	"strings"
 )
 
-// dialect is how answers read to clients of some versions.
+// dialect translates responses for the clients of particular Photon versions.
 type dialect struct {
-	// links are where our links lead, and where they are to, by prefix.
+	// links maps the prefixes of Pleiad's links to those of the version.
 	links [][2]string
-	// nouns edit the objects that are served at one of our paths.
+	// nouns edit objects, by the first segment of their link after /v1.
 	nouns map[string]func(object)
-	// codes of errors that have other names.
+	// codes maps error codes to those of the version.
 	codes map[string]string
 }
 
-// unprefixed is what clients of 0.9.1 and 1.1.1 speak.
+// unprefixed is the dialect of 0.9.1 and 1.1.1.
 var unprefixed = dialect{
 	links: [][2]string{{"/v1/", "/"}},
 	nouns: map[string]func(object){
 		"clusters":    oldCluster,
-		"datastores":  orNone("tags"),
+		"datastores":  orEmptyList("tags"),
 		"deployments": oldDeployment,
-		"hosts":       orNone("usageTags"),
+		"hosts":       orEmptyList("usageTags"),
 		"subnets":     oldSubnet,
 	},
-	// 1.1.1's table of codes has none of their own for these.
+	// 1.1.1 has no specific codes for these errors.
 	codes: map[string]string{"TenantNotFound": "NotFound", "ProjectNotFound": "NotFound", "TaskNotFound": "NotFound"},
 }
 
-// prefixed is what clients of 1.2.1 speak, where it is not what we speak.
+// prefixed is the dialect of 1.2.1, for endpoints that are not identical to Pleiad's.
 var prefixed = dialect{
 	links: [][2]string{
 		{"/v1/clusters/", "/v1/services/"},
@@ -41,22 +41,22 @@ var prefixed = dialect{
 	nouns: map[string]func(object){
 		"clusters":          service,
 		"availabilityzones": func(o object) { o["kind"] = "zone" },
-		"datastores":        orNone("tags"),
+		"datastores":        orEmptyList("tags"),
 		"hosts":             copied("availabilityZone", "zone"),
 	},
 }
 
-// tell edits an answer to a request for a path; row is what the endpoint itself has
-// to add, and may be nil.
-func (d *dialect) tell(o object, asked string, row func(object) object) object {
+// translate edits the answer to a request. asked is the path that the client requested, and
+// first is the endpoint's own edit, or nil.
+func (d *dialect) translate(o object, asked string, first func(object) object) object {
 	if code, ok := o["code"].(string); ok {
 		if other, ok := d.codes[code]; ok {
 			o["code"] = other
 		}
 		return o
 	}
-	if row != nil {
-		o = row(o)
+	if first != nil {
+		o = first(o)
 	}
 	d.present(o, asked)
 	items, _ := o["items"].([]any)
@@ -68,13 +68,13 @@ func (d *dialect) tell(o object, asked string, row func(object) object) object {
 	for _, name := range []string{"nextPageLink", "previousPageLink"} {
 		if link, ok := o[name].(string); ok {
 			_, query, _ := strings.Cut(link, "?")
-			o[name] = asked + "?" + query // a page is where its list is
+			o[name] = asked + "?" + query // keep the path that the client requested
 		}
 	}
 	return o
 }
 
-// present edits one object.
+// present translates one object.
 func (d *dialect) present(o object, asked string) {
 	link, ok := o["selfLink"].(string)
 	if !ok {
@@ -96,8 +96,8 @@ func (d *dialect) present(o object, asked string) {
 	o["selfLink"] = link
 }
 
-// orNone gives an object an empty list where it has none.
-func orNone(field string) func(object) {
+// orEmptyList adds an empty list if the field is missing.
+func orEmptyList(field string) func(object) {
 	return func(o object) {
 		if o[field] == nil {
 			o[field] = []any{}
@@ -105,7 +105,7 @@ func orNone(field string) func(object) {
 	}
 }
 
-// copied gives an object the same field under another name, too.
+// copied adds a field with the same value under another name.
 func copied(from, to string) func(object) {
 	return func(o object) {
 		if v, ok := o[from]; ok {
@@ -114,7 +114,7 @@ func copied(from, to string) func(object) {
 	}
 }
 
-// renamed gives a request's field our name. Our own, if that is given too, counts.
+// renamed renames a field of a request. If the request has both names, the new one wins.
 func renamed(from, to string) func(object) {
 	return func(o object) {
 		v, ok := o[from]
@@ -125,12 +125,12 @@ func renamed(from, to string) func(object) {
 	}
 }
 
-// without drops a request's field that has no meaning here.
+// without removes a field that Pleiad does not support.
 func without(field string) func(object) {
 	return func(o object) { delete(o, field) }
 }
 
-// each edits a request by several edits, one after the other.
+// each applies several edits in order.
 func each(edits ...func(object)) func(object) {
 	return func(o object) {
 		for _, edit := range edits {
@@ -139,8 +139,8 @@ func each(edits ...func(object)) func(object) {
 	}
 }
 
-// oneOf keeps of two names for one number the one that says something: who knows both
-// may write both, and 0 for what was not meant.
+// oneOf handles a numeric field that has two names. Some clients send both, with 0 for the one
+// they do not use.
 func oneOf(name, other string) func(object) {
 	return func(o object) {
 		const zero = json.Number("0")
@@ -153,8 +153,8 @@ func oneOf(name, other string) func(object) {
 	}
 }
 
-// withoutEmptyQuota drops a quota without limits, which 1.2.1's client writes when none
-// were given.
+// withoutEmptyQuota removes a quota without limits. The client of 1.2.1 sends one if the
+// user gave no limits.
 func withoutEmptyQuota(o object) {
 	if quota, ok := o["quota"].(object); ok {
 		if items, _ := quota["quotaItems"].(object); len(items) == 0 {
@@ -163,7 +163,7 @@ func withoutEmptyQuota(o object) {
 	}
 }
 
-// serviceProperties makes fields of those properties of a service that are more than words here.
+// serviceProperties converts extended properties of a service to fields of a cluster.
 func serviceProperties(o object) {
 	properties, _ := o["extendedProperties"].(object)
 	if n, ok := properties["number_of_masters"].(string); ok {
@@ -176,7 +176,7 @@ func serviceProperties(o object) {
 	}
 }
 
-// oldCluster has 0.9.1's and 1.1.1's names.
+// oldCluster adds the field names of 0.9.1 and 1.1.1.
 func oldCluster(o object) {
 	registryCA(o)
 	copied("workerCount", "slaveCount")(o)
@@ -190,7 +190,8 @@ func oldCluster(o object) {
 	}
 }
 
-// registryCA puts the certificates that a cluster trusts where Photon's clients look for them.
+// registryCA adds the trusted certificates of a cluster as the extended property that
+// Photon's clients read.
 func registryCA(o object) {
 	egress, _ := o["egress"].(object)
 	properties, ok := o["extendedProperties"].(object)
@@ -199,14 +200,14 @@ func registryCA(o object) {
 	}
 }
 
-// service is what 1.2.1 calls a cluster.
+// service converts a cluster to a service, as 1.2.1 calls it.
 func service(o object) {
 	registryCA(o)
 	o["kind"] = "service"
-	copied("projectId", "projectID")(o) // its client's spelling
+	copied("projectId", "projectID")(o) // spelled as in the client of 1.2.1
 }
 
-// oldDeployment says what Photon's deployments can have and ours do not.
+// oldDeployment adds the features of Photon's deployments that Pleiad does not have.
 func oldDeployment(o object) {
 	for field, none := range map[string]any{
 		"useImageDatastoreForVms": false,
@@ -220,13 +221,13 @@ func oldDeployment(o object) {
 	}
 }
 
-// noExtras says the same of the system.
-func noExtras(o object) object {
+// oldSystem does the same for the system.
+func oldSystem(o object) object {
 	oldDeployment(o)
 	return o
 }
 
-// asInstances makes the servers of an installation instances of the one component
+// asInstances lists the servers of an installation as instances of the only component
 // that Photon's clients know.
 func asInstances(o object) object {
 	components, _ := o["components"].([]any)
@@ -253,20 +254,19 @@ func asInstances(o object) object {
 	return o
 }
 
-// emptyList is the list of what Pleiad has none of, in place of the object below
-// which it would be.
+// emptyList replaces an object with an empty list, for objects that Pleiad does not have.
 func emptyList(object) object { return object{"items": []any{}} }
 
-// noProperties is what there is to say of the settings of Photon's own store.
+// noProperties returns an empty object in place of the settings of Photon's store.
 func noProperties(object) object { return object{} }
 
-// services counts what 1.2.1 calls so.
+// services copies numberClusters to numberServices, its name in 1.2.1.
 func services(o object) object {
 	copied("numberClusters", "numberServices")(o)
 	return o
 }
 
-// oldSubnet has a list of port groups, where later versions have an object of names.
+// oldSubnet converts the port groups to a list. Later versions have an object with names.
 func oldSubnet(o object) {
 	groups, _ := o["portGroups"].(object)
 	if o["portGroups"] = groups["names"]; groups["names"] == nil {
@@ -274,14 +274,14 @@ func oldSubnet(o object) {
 	}
 }
 
-// listedPortGroups makes that list an object.
+// listedPortGroups converts a list of port groups to an object with names.
 func listedPortGroups(o object) {
 	if groups, ok := o["portGroups"].([]any); ok {
 		o["portGroups"] = object{"names": groups}
 	}
 }
 
-// withoutBlanks drops what 1.2.1's client has not got, and writes as nothing.
+// withoutBlanks removes empty fields, which the client of 1.2.1 sends for missing values.
 func withoutBlanks(o object) {
 	for _, name := range []string{"type", "description", "privateIpCidr"} {
 		if o[name] == "" {

@@ -14,10 +14,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// What a client of 0.9.1 or 1.1.1, and one of 1.2.1, is told of the same things.
+// Clients of 0.9.1 and 1.1.1 get other field names and links than clients of 1.2.1.
 func TestDialects(t *testing.T) {
 	w := newWorld(t)
-	w.settle()
+	w.createAll()
 	for _, c := range []struct {
 		path string
 		want map[string]any
@@ -40,16 +40,16 @@ func TestDialects(t *testing.T) {
 		r := w.send("GET", c.path, nil)
 		for field, want := range c.want {
 			if got := r.body[field]; got != want {
-				t.Errorf("%s: %s is %v, want %v: %s", c.path, field, got, want, r.text)
+				t.Errorf("%s: got %s %v, want %v: %s", c.path, field, got, want, r.text)
 			}
 		}
 	}
 	if r := w.send("GET", "/status", nil); len(r.body["components"].([]any)) != 1 || !strings.Contains(r.text, `"instances":[{"address":"server a"`) {
-		t.Errorf("the status has servers that are no instances: %s", r.text)
+		t.Errorf("got status %s, want the servers as instances of one component", r.text)
 	}
 }
 
-// A next page is found by its link, whatever a list is called.
+// Page links work under all names of a list.
 func TestPages(t *testing.T) {
 	w := newWorld(t)
 	for range 3 {
@@ -61,20 +61,21 @@ func TestPages(t *testing.T) {
 		for ; next != "" && pages < 5; pages++ {
 			r := w.send("GET", next, nil)
 			if r.status != http.StatusOK || len(r.body["items"].([]any)) != 1 {
-				t.Fatalf("%s: %d %s", next, r.status, r.text)
+				t.Fatalf("%s: got %d %s, want one object", next, r.status, r.text)
 			}
 			if next, _ = r.body["nextPageLink"].(string); next != "" && !strings.HasPrefix(next, path+"?pageLink=") {
-				t.Fatalf("the page after one of %s is at %s", path, next)
+				t.Fatalf("%s: got next page %s, want the same path", path, next)
 			}
 		}
 		if pages != 3 {
-			t.Errorf("%s has %d pages", path, pages)
+			t.Errorf("%s: got %d pages, want 3", path, pages)
 		}
 	}
 }
 
-// The guard of our own routes is in front of everything, refusals too.
-func TestGuard(t *testing.T) {
+// All endpoints check the token and the body like Pleiad's own routes, even those that
+// are not supported.
+func TestChecks(t *testing.T) {
 	w := newWorld(t)
 	anyone := func(method, path string, body io.Reader) reply {
 		q, err := http.NewRequest(method, w.server.URL+path, body)
@@ -99,9 +100,9 @@ func TestGuard(t *testing.T) {
 				want = http.StatusOK
 			}
 			r := anyone(row.Method, strings.Replace(row.Path, "{id}", "default", 1), nil)
-			missing := strings.Contains(r.text, "there is nothing at") || r.status == http.StatusMethodNotAllowed
+			missing := strings.Contains(r.text, "unknown path") || r.status == http.StatusMethodNotAllowed
 			if r.status != want && !missing {
-				t.Errorf("%s %s without a token: %d, want %d: %s", row.Method, row.Path, r.status, want, r.text)
+				t.Errorf("%s %s without a token: got %d, want %d: %s", row.Method, row.Path, r.status, want, r.text)
 			}
 		}
 	}
@@ -114,7 +115,7 @@ func TestGuard(t *testing.T) {
 		{`{"name":"` + strings.Repeat("a", 1<<20) + `"}`, model.CodeRequestTooLarge},
 	} {
 		if r := w.send("POST", "/tenants", c.body); r.code() != string(c.code) {
-			t.Errorf("%.40s answers %d %s, want %s", c.body, r.status, r.text, c.code)
+			t.Errorf("body %.40s: got %d %s, want %s", c.body, r.status, r.text, c.code)
 		}
 	}
 	for path, want := range map[string]int{
@@ -122,17 +123,17 @@ func TestGuard(t *testing.T) {
 		"/tenants/a%2Ftasks": 404, "/tenants/%3Fa": 404,
 	} {
 		if r := w.send("GET", path, nil); r.status != want {
-			t.Errorf("%s answers %d, want %d: %s", path, r.status, want, r.text)
+			t.Errorf("%s: got %d, want %d: %s", path, r.status, want, r.text)
 		}
 	}
 	if r := w.send("PUT", "/tenants", `{}`); r.status != http.StatusMethodNotAllowed || r.header.Get("Allow") != "GET, POST" {
-		t.Errorf("PUT /tenants: %d, allowed are %q", r.status, r.header.Get("Allow"))
+		t.Errorf("PUT /tenants: got %d and Allow %q, want 405 and GET, POST", r.status, r.header.Get("Allow"))
 	}
 }
 
-// A body is read by who answers, not before; what is no JSON passes as it comes.
-func TestBodiesPass(t *testing.T) {
-	read := errors.New("the body was read")
+// Only the route reads the body of a request. Bodies that are not JSON pass unchanged.
+func TestBodiesAreNotBuffered(t *testing.T) {
+	read := errors.New("read error")
 	var seen *http.Request
 	mux := compat.New(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		seen = r
@@ -148,23 +149,23 @@ func TestBodiesPass(t *testing.T) {
 		w := httptest.NewRecorder()
 		mux.ServeHTTP(w, r)
 		if seen.URL.Path != "/v1/images" || seen.URL.RawQuery != "a=b" || w.Body.String() != `{"code":"TenantNotFound"}` || !w.Flushed {
-			t.Errorf("%s: became %s and answered %s", contentType, seen.URL, w.Body)
+			t.Errorf("%s: got request %s and answer %s, want both unchanged", contentType, seen.URL, w.Body)
 		}
 		if (seen.Body != body) != wrapped {
-			t.Errorf("%s: the body is wrapped: %v", contentType, !wrapped)
+			t.Errorf("%s: got wrapped body %t, want %t", contentType, !wrapped, wrapped)
 		}
 		if _, err := io.ReadAll(seen.Body); !errors.Is(err, read) {
-			t.Errorf("%s: reading fails with %v", contentType, err)
+			t.Errorf("%s: got read error %v", contentType, err)
 		}
 	}
 }
 
-// failing is a reader that only fails.
+// failing is a reader that always fails.
 type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
-// FuzzEdited: an edit changes nothing of a body but nulls, and what it has edited it leaves alone.
+// FuzzEdited checks that editing a body twice has the same result as editing it once.
 func FuzzEdited(f *testing.F) {
 	for _, seed := range []string{`{"a":null,"b":[{"c":null}],"d":1e400}`, `[]`, `{}{}`, `{"a":12345678901234567890}`, `null`, ``} {
 		f.Add([]byte(seed))
@@ -172,7 +173,7 @@ func FuzzEdited(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		once := compat.Edited(body)
 		if twice := compat.Edited(once); string(twice) != string(once) {
-			t.Errorf("%q became %q, and that %q", body, once, twice)
+			t.Errorf("%q: got %q after the first edit and %q after the second", body, once, twice)
 		}
 	})
 }

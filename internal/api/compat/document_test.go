@@ -8,16 +8,18 @@ import (
 	"testing"
 )
 
-// document is docs/photon-compatibility.md as the tests find it to be.
+// document collects the content of docs/photon-compatibility.md.
 type document struct {
-	answers      []string            // rows of fields
-	laterAnswers []string            // those of 1.2.1
-	operations   []string            // rows
-	requests     []string            // rows of fields
-	routes       []string            // of ours, rows
-	fields       []string            // of ours, rows
-	endpoints    map[string][]string // by version
-	count        map[string]int      // by state
+	// Rows of tables.
+	answers      []string // fields of answers of 1.1.1
+	laterAnswers []string // fields of answers of 1.2.1
+	operations   []string
+	requests     []string // fields of requests
+	routes       []string // routes that Photon does not have
+	fields       []string // fields that Photon does not have
+
+	endpoints map[string][]string // by version
+	count     map[string]int      // by state
 }
 
 func (d *document) endpoint(c contract, r row, state string) {
@@ -28,8 +30,8 @@ func (d *document) endpoint(c contract, r row, state string) {
 	if state == notYet {
 		note = ""
 	}
-	if r.Why != "" {
-		note = r.Code + ": " + r.Why
+	if r.Refusal != "" {
+		note = r.Code + ": " + r.Refusal
 	}
 	d.count[c.version+" "+state]++
 	d.endpoints[c.version] = append(d.endpoints[c.version], fmt.Sprintf("| %s | `%s` | %s | %s |", c.method, c.path, state, note))
@@ -37,12 +39,12 @@ func (d *document) endpoint(c contract, r row, state string) {
 
 const head = `# Compatibility with Photon Controller
 
-<!-- Written by "go test ./internal/api/compat -run Compat -update": it is what the tests find. -->
+<!-- Generated from the results of the tests by "go test ./internal/api/compat -run Compat -update". -->
 
-Clients of Photon Controller 0.9.1, 1.1.1 and 1.2.1 work with Pleiad unchanged, but for
-what the notes say. Those of 0.9.1 and 1.1.1 use paths without a prefix, and are served
-the union of both: answers have both versions' names of fields, requests may have either.
-1.2.1's paths are under /v1, as ours are; where they are the same, the answer is ours.
+Clients of Photon Controller 0.9.1, 1.1.1 and 1.2.1 work with Pleiad unchanged, except for
+the differences noted below. Clients of 0.9.1 and 1.1.1 use paths without a prefix. Answers to
+them contain the field names of both versions, and requests can use either. Clients of 1.2.1 use
+paths under /v1, like Pleiad. If both have the same path, the answer is Pleiad's.
 
 `
 
@@ -60,19 +62,19 @@ func (d *document) text() string {
 		title, about string
 		rows         []string
 	}{
-		{"Fields of answers", "Those of 1.1.1, as a client without prefix gets them.", d.answers},
-		{"Fields of answers of 1.2.1", "As a client gets them under /v1. A type is its Go client's.", d.laterAnswers},
-		{"Fields of requests", "Those of 1.1.1. Pleiad's own come in addition, see /v1/openapi.json.", d.requests},
+		{"Fields of answers", "The fields of 1.1.1, in answers to requests without a prefix.", d.answers},
+		{"Fields of answers of 1.2.1", "The fields of 1.2.1, in answers to requests under /v1. The types are those of its Go client.", d.laterAnswers},
+		{"Fields of requests", "The fields of 1.1.1. For the additional fields of Pleiad see /v1/openapi.json.", d.requests},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| type | field | | state | |\n|---|---|---|---|---|\n%s\n", part.title, part.about, strings.Join(part.rows, "\n"))
 	}
 	fmt.Fprintf(&b, "\n## Operations of tasks and steps\n\n| operation | state |\n|---|---|\n%s\n", strings.Join(d.operations, "\n"))
-	fmt.Fprintf(&b, "\n## What is Pleiad's own\n\n| method | path | state | |\n|---|---|---|---|\n%s\n", strings.Join(d.routes, "\n"))
+	fmt.Fprintf(&b, "\n## Additions of Pleiad\n\n| method | path | state | |\n|---|---|---|---|\n%s\n", strings.Join(d.routes, "\n"))
 	fmt.Fprintf(&b, "\n| type | state | fields |\n|---|---|---|\n%s\n", strings.Join(d.fields, "\n"))
 	return b.String()
 }
 
-// check compares the document with the one there is, or writes it.
+// check compares the document with the file, or updates the file.
 func (d *document) check(t *testing.T) {
 	t.Helper()
 	name := filepath.Join("..", "..", "..", "docs", "photon-compatibility.md")
@@ -82,9 +84,9 @@ func (d *document) check(t *testing.T) {
 		}
 		return
 	}
-	there, err := os.ReadFile(name)
-	if err != nil || string(there) != d.text() {
-		t.Errorf("docs/photon-compatibility.md is not what the tests find (%v); see the difference with "+
-			"\"go test ./internal/api/compat -run Compat -update\" and git diff", err)
+	current, err := os.ReadFile(name)
+	if err != nil || string(current) != d.text() {
+		t.Errorf("docs/photon-compatibility.md is outdated (%v): run "+
+			"\"go test ./internal/api/compat -run Compat -update\" and check git diff", err)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// Errors have Photon's code and the keys of its data.
+// Errors have the codes of Photon and the same keys in their data.
 func TestErrors(t *testing.T) {
 	w := newWorld(t)
-	w.settle()
+	w.createAll()
 	name := func() string { return w.fresh() }
 	cost := `[{"key":"vm.cpu","value":1,"unit":"COUNT"},{"key":"vm.memory","value":1,"unit":"GB"}]`
 	used := name()
@@ -67,36 +67,36 @@ func TestErrors(t *testing.T) {
 		r := w.send(c.method, c.path, body)
 		data, _ := r.body["data"].(map[string]any)
 		if r.status != c.status || r.code() != c.code || c.code != "" && data == nil {
-			t.Errorf("%s %s %.80s answers %d %s, want %d %s", c.method, c.path, c.body, r.status, r.text, c.status, c.code)
+			t.Errorf("%s %s %.80s: got %d %s, want %d %s", c.method, c.path, c.body, r.status, r.text, c.status, c.code)
 		}
 		for _, key := range strings.Fields(c.keys) {
 			if text, _ := data[key].(string); text == "" {
-				t.Errorf("%s %s: %s has no %s: %s", c.method, c.path, c.code, key, r.text)
+				t.Errorf("%s %s: the data of %s has no %s: %s", c.method, c.path, c.code, key, r.text)
 			}
 		}
 	}
 }
 
-// A paused system answers SystemPaused to all that changes something, until it is resumed.
+// A paused system refuses all changes with SystemPaused until it is resumed.
 func TestPausedSystem(t *testing.T) {
 	w := newWorld(t)
 	w.done("POST", "/deployments/default/pause_system", nil)
 	if r := w.send("GET", "/deployments/default", nil); r.body["state"] != "PAUSED" {
-		t.Errorf("the deployment is %v", r.body["state"])
+		t.Errorf("got state %v, want PAUSED", r.body["state"])
 	}
 	for _, path := range []string{"/tenants", "/v1/tenants", "/deployments/default/pause_system", "/v1/system/pause"} {
 		if r := w.send("POST", path, `{"name":"a"}`); r.status != 403 || r.code() != "SystemPaused" {
-			t.Errorf("%s of a paused system: %d %s", path, r.status, r.text)
+			t.Errorf("%s while the system is paused: got %d %s, want 403 SystemPaused", path, r.status, r.text)
 		}
 	}
 	if r := w.send("GET", "/tenants", nil); r.status != 200 {
-		t.Errorf("a paused system cannot be read: %d", r.status)
+		t.Errorf("GET while the system is paused: got %d, want 200", r.status)
 	}
 	w.done("POST", "/v1/system/resume", nil)
 	w.newTenant()
 }
 
-// Groups that are set above are inherited below.
+// Tenants inherit the groups of the deployment, and projects those of their tenant.
 func TestInheritedGroups(t *testing.T) {
 	w := newWorld(t)
 	w.tenant = w.newTenant()
@@ -112,9 +112,9 @@ func TestInheritedGroups(t *testing.T) {
 		return list
 	}
 	if got, want := groups("/tenants/"+w.tenant), []string{`a\admins true`, "b false"}; !slices.Equal(got, want) {
-		t.Errorf("the tenant has %q, want %q", got, want)
+		t.Errorf("got tenant groups %q, want %q", got, want)
 	}
 	if got, want := groups("/projects/"+project), []string{`a\admins true`, "b true", "c false"}; !slices.Equal(got, want) {
-		t.Errorf("the project has %q, want %q", got, want)
+		t.Errorf("got project groups %q, want %q", got, want)
 	}
 }

@@ -11,19 +11,19 @@ import (
 	"github.com/pleiad/pleiad/internal/api/compat"
 )
 
-// field is one of a type of Photon's.
+// field is a field of one of Photon's types.
 type field struct {
-	of, name, kind string
-	required       bool
+	owner, name, kind string
+	required          bool
 }
 
-// fields are those of all types, and which of them answers had.
+// fields holds the fields of all types, and records which of them occurred in answers.
 type fields struct {
 	all []field
-	// zeroes says that who reads an answer takes what is left out for nothing, also
-	// where the field is required.
+	// zeroes says that clients read a missing field as its zero value, even if it is
+	// required.
 	zeroes bool
-	seen   map[string]bool // by type and name; by type alone for one that was answered
+	seen   map[string]bool // keys are "type.field", and "type" for each type that occurred
 }
 
 func readFields(t testing.TB, name string) *fields {
@@ -32,33 +32,33 @@ func readFields(t testing.TB, name string) *fields {
 		f.all = append(f.all, field{l[0], l[1], l[2], l[3] == "required"})
 	}
 	if len(f.all) < 200 {
-		t.Fatalf("only %d fields are listed", len(f.all))
+		t.Fatalf("got %d fields, want at least 200", len(f.all))
 	}
 	return f
 }
 
-// of are the fields of a type; none of what is no type with fields.
+// of returns the fields of a type. It returns nil for a type without fields.
 func (f *fields) of(name string) []field {
 	name = strings.TrimPrefix(name, "*")
 	var of []field
 	for _, one := range f.all {
-		if one.of == name {
+		if one.owner == name {
 			of = append(of, one)
 		}
 	}
 	return of
 }
 
-// look takes note of the fields that an answer has, and returns what is wrong
-// with their types.
-func (f *fields) look(answers string, v any) (faults []string) {
+// check records the fields of an answer, and returns an error for each field with the
+// wrong type.
+func (f *fields) check(answers string, v any) (faults []string) {
 	if name, ok := strings.CutPrefix(answers, "list of "); ok {
 		list, _ := v.(map[string]any)["items"].([]any)
-		return f.lookAll(name, list)
+		return f.checkAll(name, list)
 	}
-	if name, ok := elements(answers); ok {
+	if name, ok := elementType(answers); ok {
 		list, _ := v.([]any)
-		return f.lookAll(name, list)
+		return f.checkAll(name, list)
 	}
 	answers = strings.TrimPrefix(answers, "*")
 	of := f.of(answers)
@@ -73,24 +73,24 @@ func (f *fields) look(answers string, v any) (faults []string) {
 			continue
 		}
 		f.seen[answers+"."+one.name] = true
-		if !f.fit(one.kind, value) {
-			faults = append(faults, fmt.Sprintf("%s.%s is %v, want %s", answers, one.name, value, one.kind))
+		if !f.fits(one.kind, value) {
+			faults = append(faults, fmt.Sprintf("%s.%s: got %v, want %s", answers, one.name, value, one.kind))
 			continue
 		}
-		faults = append(faults, f.look(one.kind, value)...)
+		faults = append(faults, f.check(one.kind, value)...)
 	}
 	return faults
 }
 
-func (f *fields) lookAll(name string, list []any) (faults []string) {
+func (f *fields) checkAll(name string, list []any) (faults []string) {
 	for _, item := range list {
-		faults = append(faults, f.look(name, item)...)
+		faults = append(faults, f.check(name, item)...)
 	}
 	return faults
 }
 
-// elements is the type of what a list holds, in Java's words or in Go's.
-func elements(kind string) (string, bool) {
+// elementType returns the element type of a list type in Java or Go.
+func elementType(kind string) (string, bool) {
 	for _, form := range [][2]string{{"List<", ">"}, {"Set<", ">"}, {"[]", ""}} {
 		if name, ok := strings.CutPrefix(kind, form[0]); ok {
 			return strings.TrimSuffix(name, form[1]), true
@@ -99,9 +99,9 @@ func elements(kind string) (string, bool) {
 	return "", false
 }
 
-// fit reports whether a value is JSON of a type, in Java's words or in Go's.
-func (f *fields) fit(kind string, value any) bool {
-	_, isList := elements(kind)
+// fits reports whether a JSON value matches a type in Java or Go.
+func (f *fields) fits(kind string, value any) bool {
+	_, isList := elementType(kind)
 	switch {
 	case isList:
 		_, ok := value.([]any)
@@ -126,13 +126,13 @@ func (f *fields) fit(kind string, value any) bool {
 	case kind == "Object" || kind == "interface{}":
 		return true
 	}
-	_, ok := value.(string) // text, a link, or a word of an enumeration
+	_, ok := value.(string) // a text, a link or an enumeration
 	return ok
 }
 
-// unanswered are required fields that Pleiad does not answer, and why.
-var unanswered = map[string]string{
-	"Host.password": "Passwords are never answered.",
+// omitted lists the required fields that answers do not contain, with the reason.
+var omitted = map[string]string{
+	"Host.password": "Answers never contain passwords.",
 	"NetworkConfiguration.networkManagerAddress":  noNSX,
 	"NetworkConfiguration.networkManagerUsername": noNSX,
 	"NetworkConfiguration.networkManagerPassword": noNSX,
@@ -143,40 +143,40 @@ var unanswered = map[string]string{
 	"NetworkConfiguration.floatingIpRange":        noNSX,
 }
 
-const noNSX = "sdnEnabled is false: there is no NSX to tell of."
+const noNSX = "Omitted, since Pleiad does not use NSX and sdnEnabled is false."
 
-// later are required fields that are not answered yet.
-var later = []string{"AttachedDisk.id"}
+// unsupported lists the required fields that answers do not contain yet.
+var unsupported = []string{"AttachedDisk.id"}
 
-// table is the fields of all types that answers had, as rows of the documentation,
-// and those that are missing.
+// table returns the fields of all types that occurred in answers, as rows of the
+// documentation. missing lists the required fields that did not occur.
 func (f *fields) table() (rows, missing []string) {
 	for _, one := range f.all {
-		if !f.seen[one.of] {
+		if !f.seen[one.owner] {
 			continue
 		}
 		state, note := works, ""
-		if !f.seen[one.of+"."+one.name] {
-			name := one.of + "." + one.name
+		if !f.seen[one.owner+"."+one.name] {
+			name := one.owner + "." + one.name
 			switch {
-			case unanswered[name] != "":
-				state, note = refused, unanswered[name]
-			case slices.Contains(later, name):
+			case omitted[name] != "":
+				state, note = refused, omitted[name]
+			case slices.Contains(unsupported, name):
 				state = notYet
 			case one.required && !f.zeroes:
 				missing = append(missing, name)
 			default:
-				if state, note = "left out", "Optional; there was nothing to say."; one.required {
-					note = "There was nothing to say, and its client reads that."
+				if state, note = "omitted", "Optional; not set in the tests."; one.required {
+					note = "Not set in the tests. The client accepts that."
 				}
 			}
 		}
-		rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |", one.of, one.name, one.kind, state, note))
+		rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |", one.owner, one.name, one.kind, state, note))
 	}
 	return rows, missing
 }
 
-// openAPI is what is looked at of the document of our own routes.
+// openAPI holds the parts of Pleiad's OpenAPI document that the tests use.
 type openAPI struct {
 	Paths      map[string]map[string]struct{ Summary string } `json:"paths"`
 	Components struct {
@@ -186,7 +186,7 @@ type openAPI struct {
 	} `json:"components"`
 }
 
-func (w *world) openAPI() (document openAPI) {
+func readOpenAPI(w *world) (document openAPI) {
 	r := w.send("GET", "/v1/openapi.json", nil)
 	if err := json.Unmarshal([]byte(r.text), &document); err != nil {
 		w.t.Fatal(err)
@@ -194,7 +194,8 @@ func (w *world) openAPI() (document openAPI) {
 	return document
 }
 
-// additive are the routes and the fields that Photon does not have, as rows of the documentation.
+// additive returns the routes and the fields that Photon does not have, as rows of the
+// documentation.
 func (f *fields) additive(document openAPI) (routes, own []string) {
 	photon := map[string]bool{}
 	for _, version := range []string{"0.9.1", "1.1.1", "1.2.1"} {
@@ -231,42 +232,42 @@ func (f *fields) additive(document openAPI) (routes, own []string) {
 	return routes, own
 }
 
-// specs are the fields of bodies of requests, as rows of the documentation.
+// specs returns the fields of request bodies, as rows of the documentation.
 func (f *fields) specs(document openAPI) (rows []string) {
 	for _, one := range f.all {
-		ours := one.of
+		ours := one.owner
 		if other, ok := sameAs[ours]; ok {
 			ours = other
 		}
-		if !strings.HasSuffix(one.of, "Spec") && !strings.HasSuffix(one.of, "Operation") && !slices.Contains(otherBodies, one.of) {
+		if !strings.HasSuffix(one.owner, "Spec") && !strings.HasSuffix(one.owner, "Operation") && !slices.Contains(otherBodies, one.owner) {
 			continue
 		}
 		schema, ok := document.Components.Schemas[ours]
 		if !ok {
-			continue // nothing takes it: its endpoints are refused, or are not there yet
+			continue // Pleiad does not support the endpoints that use this type
 		}
 		state := works
-		note := noted[one.of+"."+one.name]
+		note := fieldNotes[one.owner+"."+one.name]
 		if _, ok := schema.Properties[one.name]; !ok && note == "" {
 			state = notYet
 		}
-		rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |", one.of, one.name, one.kind, state, note))
+		rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |", one.owner, one.name, one.kind, state, note))
 	}
 	return rows
 }
 
-// otherBodies are types that clients send, and whose names do not say so.
+// otherBodies lists the types of request bodies whose names do not end in Spec or Operation.
 var otherBodies = []string{"ResourceTicketReservation", "VmMetadata", "Tag"}
 
-// noted is what there is to say of fields that are taken.
-var noted = map[string]string{
-	"ClusterCreateSpec.slaveBatchExpansionSize":  "Has no effect: all workers are made at once.",
-	"ClusterCreateSpec.workerBatchExpansionSize": "Has no effect: all workers are made at once.",
-	"ClusterCreateSpec.type":                     "KUBERNETES and SWARM; others are refused.",
-	"ClusterCreateSpec.extendedProperties":       "dns, gateway, netmask and the addresses of etcd nodes are checked and kept: what nodes have is the subnet's.",
-	"FlavorCreateSpec.cost":                      "storage.TAG is counted like any other key: datastores have no tags here.",
+// fieldNotes are notes on fields of requests.
+var fieldNotes = map[string]string{
+	"ClusterCreateSpec.slaveBatchExpansionSize":  "No effect: all workers are created at once.",
+	"ClusterCreateSpec.workerBatchExpansionSize": "No effect: all workers are created at once.",
+	"ClusterCreateSpec.type":                     "Only KUBERNETES and SWARM are supported.",
+	"ClusterCreateSpec.extendedProperties":       "dns, gateway, netmask and the addresses of etcd nodes are validated and stored, but the nodes use the settings of their subnet.",
+	"FlavorCreateSpec.cost":                      "storage.TAG counts like any other key, since datastores have no tags.",
 	"Tag.id":                                     "Ignored.", "Tag.kind": "Ignored.", "Tag.selfLink": "Ignored.",
 }
 
-// sameAs are types of Photon's that are ours by other names.
+// sameAs maps Photon's types to Pleiad's types with other names.
 var sameAs = map[string]string{"AvailabilityZoneCreateSpec": "ZoneCreateSpec", "VmCreateSpec": "VMCreateSpec", "Vm": "VM", "VmMetadata": "VMMetadata", "VmDiskOperation": "VMDiskOperation", "AvailabilityZone": "Zone", "ApiError": "Error"}

@@ -9,51 +9,51 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
-// contract is an endpoint as Photon's own documents list it.
+// contract is an endpoint in Photon's documentation.
 type contract struct {
 	version, method, path, answers string
-	parameters                     []string // of the query
+	parameters                     []string // query parameters
 }
 
-// States of an endpoint, as the documentation has them.
+// The states of an endpoint in the documentation.
 const (
 	works   = "works"
 	refused = "documented refusal"
 	notYet  = "not yet"
 )
 
-// probe sends the request of an endpoint to the server, and returns its state
-// and what is wrong with the answer, if anything is.
+// probe sends a request to an endpoint. It returns the state of the endpoint, the answer,
+// and an error message if the answer is wrong.
 func (w *world) probe(c contract, row row) (state string, r reply, fault string) {
 	path, body := w.request(c.method, c.path)
 	r = w.send(c.method, path, body)
 	if r.header.Get("REQUEST-ID") == "" || r.header.Get("X-API-VERSION") == "" {
-		fault = fmt.Sprintf("headers are missing: %v", r.header)
+		fault = fmt.Sprintf("got headers %v, want REQUEST-ID and X-API-VERSION", r.header)
 	}
 	switch {
-	case row.Why != "":
-		if r.code() != row.Code || r.status < 400 || strings.Contains(r.text, "there is nothing at") {
-			fault = fmt.Sprintf("answers %d %s, want a refusal with %s", r.status, r.text, row.Code)
+	case row.Refusal != "":
+		if r.code() != row.Code || r.status < 400 || strings.Contains(r.text, "unknown path") {
+			fault = fmt.Sprintf("got %d %s, want a refusal with %s", r.status, r.text, row.Code)
 		}
 		return refused, r, fault
-	case r.status == http.StatusMethodNotAllowed || strings.Contains(r.text, "there is nothing at"):
+	case r.status == http.StatusMethodNotAllowed || strings.Contains(r.text, "unknown path"):
 		return notYet, r, fault
 	}
 	if fault == "" {
-		fault = w.faultOf(c, path, r)
+		fault = answerFault(w, c, path, r)
 	}
 	if strings.Contains(path, "pause") && r.status == http.StatusCreated {
 		w.done("POST", "/deployments/default/resume_system", nil)
 	}
 	if fault == "" {
-		fault = w.filters(c, path)
+		fault = filterFault(w, c, path)
 	}
 	return works, r, fault
 }
 
-// filters says what is wrong with a list that is asked for with all of its parameters,
-// for what nothing is.
-func (w *world) filters(c contract, path string) string {
+// filterFault requests a list with all its query parameters, and values that match no
+// object. It returns an error message if the answer is wrong.
+func filterFault(w *world, c contract, path string) string {
 	if len(c.parameters) == 0 {
 		return ""
 	}
@@ -70,16 +70,16 @@ func (w *world) filters(c contract, path string) string {
 	r := w.send(c.method, path+"?"+query.Encode(), nil)
 	items, ok := r.body["items"].([]any)
 	if r.status != http.StatusOK || !ok || narrowed && len(items) > 0 || len(items) > 1 {
-		return fmt.Sprintf("with %s answers %d %s", query.Encode(), r.status, r.text)
+		return fmt.Sprintf("with %s: got %d %s, want an empty list", query.Encode(), r.status, r.text)
 	}
 	return ""
 }
 
-// faultOf says what is wrong with an answer that should be good.
-func (w *world) faultOf(c contract, path string, r reply) string {
+// answerFault returns an error message if an answer is not the expected success.
+func answerFault(w *world, c contract, path string, r reply) string {
 	wants := func(field string, want string) string {
 		if got, _ := r.body[field].(string); got != want {
-			return fmt.Sprintf("%s is %q, want %q: %s", field, got, want, r.text)
+			return fmt.Sprintf("got %s %q, want %q: %s", field, got, want, r.text)
 		}
 		return ""
 	}
@@ -90,19 +90,19 @@ func (w *world) faultOf(c contract, path string, r reply) string {
 	}
 	switch {
 	case r.status != status:
-		return fmt.Sprintf("answers %d, want %d: %s", r.status, status, r.text)
+		return fmt.Sprintf("got %d, want %d: %s", r.status, status, r.text)
 	case strings.HasSuffix(c.path, "/iam") && !isTask:
 		if !strings.HasPrefix(r.text, "[") {
-			return "is no list of bindings: " + r.text
+			return "want a list of role bindings, got " + r.text
 		}
 	case strings.HasPrefix(c.answers, "list of ") || isList(r):
 		if !isList(r) {
-			return "is no list: " + r.text
+			return "want a list, got " + r.text
 		}
 	case isTask:
 		link, _ := r.body["selfLink"].(string)
 		if again := w.send("GET", link, nil); again.body["id"] != r.body["id"] {
-			return fmt.Sprintf("its task is not at %q: %d", link, again.status)
+			return fmt.Sprintf("GET %q: got %d, want the task", link, again.status)
 		}
 		return wants("kind", "task")
 	case strings.Contains(c.path, "{id}") && strings.Count(path, "/") == strings.Count(c.path[:strings.Index(c.path, "{id}")], "/"):
@@ -113,28 +113,29 @@ func (w *world) faultOf(c contract, path string, r reply) string {
 
 func isList(r reply) bool { _, ok := r.body["items"].([]any); return ok }
 
-// plain makes a path of 1.2.1 one of 1.1.1, as far as its words are the same.
+// plain converts paths of 1.2.1 to those of 1.1.1 if they differ only in the prefix or a
+// separator.
 var plain = strings.NewReplacer("/v1", "", "/infrastructure/hosts", "/hosts", "r-maintenance", "r_maintenance", "t-maintenance", "t_maintenance")
 
-// request makes what is needed for a request, and returns its path and body.
+// request prepares the objects for a request. It returns the path and the body.
 func (w *world) request(method, pattern string) (path string, body any) {
 	key := method + " " + plain.Replace(pattern)
 	segments := strings.Split(strings.Trim(plain.Replace(pattern), "/"), "/")
-	id := w.known(segments[0])
-	if make := w.own(segments[0]); make != nil && (method == http.MethodDelete && len(segments) == 2 || changes[key] != nil) {
-		id = make()
+	id := w.existing(segments[0])
+	if create := w.creator(segments[0]); create != nil && (method == http.MethodDelete && len(segments) == 2 || changes[key] != nil) {
+		id = create()
 	}
 	if change := changes[key]; change != nil {
 		change(w, id)
 	}
-	if method+" "+pattern == "POST /v1/subnets" { // as 1.2.1's client writes what it has not got
+	if method+" "+pattern == "POST /v1/subnets" { // the client of 1.2.1 sends empty values
 		return pattern, fmt.Sprintf(`{"name":%q,"description":"","privateIpCidr":"","type":"","portGroups":{"names":["other"]},"dnsServerAddresses":null}`, w.fresh())
 	}
 	return strings.Replace(pattern, "{id}", id, 1), w.body(key)
 }
 
-// known is the id of what settle has made.
-func (w *world) known(noun string) string {
+// existing returns the id of the object that createAll created.
+func (w *world) existing(noun string) string {
 	return map[string]string{
 		"tenants": w.tenant, "resource-tickets": w.ticket, "projects": w.project, "flavors": w.flavor, "images": w.image,
 		"availabilityzones": w.zone, "zones": w.zone, "hosts": w.host, "datastores": w.datastore,
@@ -143,8 +144,8 @@ func (w *world) known(noun string) string {
 	}[noun]
 }
 
-// own makes one of a noun for a request that changes or deletes it.
-func (w *world) own(noun string) func() string {
+// creator returns a function that creates an object, for requests that change or delete it.
+func (w *world) creator(noun string) func() string {
 	return map[string]func() string{
 		"tenants": w.newTenant, "projects": w.newProject, "images": w.newImage, "hosts": w.newHost,
 		"flavors":           func() string { return w.newFlavor("persistent-disk") },
@@ -153,7 +154,8 @@ func (w *world) own(noun string) func() string {
 	}[noun]
 }
 
-// changes are what is done to an object of its own before a request.
+// changes maps a request to the function that prepares its object. Requests in this map
+// get an object of their own.
 var changes = map[string]func(w *world, id string){
 	"POST /hosts/{id}/suspend": func(*world, string) {},
 	"POST /hosts/{id}/resume": func(w *world, id string) {
@@ -189,7 +191,7 @@ var changes = map[string]func(w *world, id string){
 	"POST /networks/{id}/set_portgroups":     func(*world, string) {},
 	"PATCH /subnets/{id}":                    func(*world, string) {},
 	"POST /deployments/{id}/disable_cluster_type": func(w *world, _ string) {
-		w.send("POST", "/deployments/default/enable_cluster_type", w.typeSpec())
+		w.send("POST", "/deployments/default/enable_cluster_type", typeSpec(w))
 	},
 	"PATCH /tenants/{id}/quota":  setQuota,
 	"DELETE /tenants/{id}/quota": setQuota,
@@ -204,9 +206,9 @@ func setQuota(w *world, id string) {
 	w.send("PUT", "/v1/tenants/"+id+"/quota", `{"vm.memory":{"limit":4,"unit":"GB"},"vm.cpu":{"limit":4,"unit":"COUNT"}}`)
 }
 
-func (w *world) typeSpec() string { return fmt.Sprintf(`{"type":"KUBERNETES","imageId":%q}`, w.image) }
+func typeSpec(w *world) string { return fmt.Sprintf(`{"type":"KUBERNETES","imageId":%q}`, w.image) }
 
-// body is what a client sends.
+// body returns the body that a client sends.
 func (w *world) body(key string) any {
 	groups := `{"items":["a\\b"]}`
 	switch key {
@@ -241,16 +243,16 @@ func (w *world) body(key string) any {
 	case "POST /deployments/{id}/set_image_datastores", "POST /infrastructure/image-datastores":
 		return `{"items":["default"]}`
 	case "POST /deployments/{id}/enable_cluster_type", "POST /system/enable-service-type":
-		w.send("POST", "/deployments/default/disable_cluster_type", w.typeSpec())
-		return w.typeSpec()
+		w.send("POST", "/deployments/default/disable_cluster_type", typeSpec(w))
+		return typeSpec(w)
 	case "POST /deployments/{id}/disable_cluster_type", "POST /system/disable-service-type":
-		w.send("POST", "/deployments/default/enable_cluster_type", w.typeSpec())
-		return w.typeSpec()
+		w.send("POST", "/deployments/default/enable_cluster_type", typeSpec(w))
+		return typeSpec(w)
 	case "POST /projects/{id}/clusters":
-		w.send("POST", "/deployments/default/enable_cluster_type", w.typeSpec())
+		w.send("POST", "/deployments/default/enable_cluster_type", typeSpec(w))
 		return w.clusterSpec()
 	case "POST /projects/{id}/services":
-		w.send("POST", "/deployments/default/enable_cluster_type", w.typeSpec())
+		w.send("POST", "/deployments/default/enable_cluster_type", typeSpec(w))
 		return fmt.Sprintf(`{"name":%q,"type":"KUBERNETES","workerCount":1,"subnetId":%q,"extendedProperties":null}`, w.fresh(), w.subnet)
 	case "POST /clusters/{id}/resize":
 		return `{"newSlaveCount":2}`

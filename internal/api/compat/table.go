@@ -2,7 +2,7 @@ package compat
 
 import "github.com/pleiad/pleiad/internal/model"
 
-// version of Photon Controller's API.
+// version is a set of versions of Photon Controller's API.
 type version int
 
 const (
@@ -14,259 +14,259 @@ const (
 	all = old | v12
 )
 
-// endpoint is one of Photon's and what answers it.
+// endpoint is an endpoint of Photon and the route that serves it.
 type endpoint struct {
 	versions version
-	// at is method and path, without the prefix that 1.2.1 has.
-	at string
-	// ours is the path that answers; empty where it is the same, under /v1.
-	ours string
-	// ask edits the request's body, tell the answer besides what its dialect does
-	// with every answer.
-	ask  func(object)
-	tell func(object) object
-	// why Pleiad does not do it; empty for what it does. code is that of the refusal,
-	// InvalidOperation if it is empty.
-	why  string
-	code model.Code
+	// pattern is the method and the path without the prefix /v1 of 1.2.1.
+	pattern string
+	// route is the path of Pleiad's route. If empty, it is the path in pattern under /v1.
+	route string
+	// request edits the body of a request. response edits the body of an answer, before
+	// the dialect does. Both are optional.
+	request  func(object)
+	response func(object) object
+	// refusal says why Pleiad does not support the endpoint. It is empty for endpoints that
+	// work. code is the error code of the refusal, by default InvalidOperation.
+	refusal string
+	code    model.Code
 	// note is for the documentation.
 	note string
 }
 
-// Why some of it has no meaning here.
+// Reasons for refusals.
 const (
-	noNSX       = "Pleiad does not manage NSX: subnets are networks that the hosts have"
-	noMigration = "there is nothing to migrate: replicas of the server share one store, and are upgraded one by one"
-	noDeploy    = "the deployment is the server itself: it is there while the server runs, and cannot be deployed or removed through the API"
-	noRouters   = "Pleiad has no routers: subnets are networks that the hosts have, and routed where those are"
-	noFloating  = "Pleiad does not translate addresses: a VM is reached at those of its subnets"
-	noProjectOf = "images belong to the whole deployment: upload them to /images"
+	noNSX       = "Pleiad does not manage NSX: subnets use the networks of the hosts"
+	noMigration = "Pleiad needs no migration: the servers share one store and are upgraded one by one"
+	noDeploy    = "the deployment is the server itself, so the API cannot create or remove it"
+	noRouters   = "Pleiad has no routers: subnets use the networks of the hosts and their routing"
+	noFloating  = "Pleiad has no floating IPs for VMs: use the addresses that a VM has in its subnets"
+	noProjectOf = "projects have no images of their own: upload images to /images"
 
-	containers = "System containers (LXD) have neither drives nor screens: for those it is refused with Unsupported, at once."
+	containers = "Fails with Unsupported for system containers (LXD), which have neither a drive nor a console."
 
 	deployment = "/v1/deployments/" + Deployment
 )
 
 var endpoints = []endpoint{
-	{versions: old, at: "GET /auth"},
-	{versions: v12, at: "GET /system/auth", ours: "/v1/auth"},
-	{versions: old, at: "GET /available"},
-	{versions: v11 | v12, at: "GET /info"},
-	{versions: old, at: "GET /status", tell: asInstances},
-	{versions: v12, at: "GET /system/status", ours: "/v1/status", tell: asInstances},
-	{versions: v11, at: "GET /system/properties", ours: "/v1/info", tell: noProperties, note: "Empty: the store's quorum is etcd's own, a majority of its members."},
-	{versions: v12, at: "GET /system/info", tell: noExtras},
+	{versions: old, pattern: "GET /auth"},
+	{versions: v12, pattern: "GET /system/auth", route: "/v1/auth"},
+	{versions: old, pattern: "GET /available"},
+	{versions: v11 | v12, pattern: "GET /info"},
+	{versions: old, pattern: "GET /status", response: asInstances},
+	{versions: v12, pattern: "GET /system/status", route: "/v1/status", response: asInstances},
+	{versions: v11, pattern: "GET /system/properties", route: "/v1/info", response: noProperties, note: "Always empty: the quorum of etcd is always a majority of its members."},
+	{versions: v12, pattern: "GET /system/info", response: oldSystem},
 
-	{versions: all, at: "GET /tenants"},
-	{versions: old, at: "POST /tenants"},
-	{versions: v12, at: "POST /tenants", ask: withoutEmptyQuota},
-	{versions: all, at: "GET /tenants/{id}"},
-	{versions: all, at: "DELETE /tenants/{id}"},
-	{versions: all, at: "GET /tenants/{id}/tasks"},
-	{versions: all, at: "POST /tenants/{id}/set_security_groups", note: stored},
-	{versions: all, at: "GET /tenants/{id}/projects"},
-	{versions: old, at: "POST /tenants/{id}/projects"},
-	{versions: v12, at: "POST /tenants/{id}/projects", ask: each(without("defaultRouterPrivateIpCidr"), withoutEmptyQuota), note: "Without routers, defaultRouterPrivateIpCidr has no meaning and is ignored. Without a quota the project gets what is left of the tenant's, which must have one."},
-	{versions: old, at: "GET /tenants/{id}/resource-tickets"},
-	{versions: old, at: "POST /tenants/{id}/resource-tickets"},
-	{versions: old, at: "GET /resource-tickets/{id}"},
-	{versions: old, at: "GET /resource-tickets/{id}/tasks"},
-	{versions: v12, at: "GET /tenants/{id}/quota", note: tenantQuota},
-	{versions: v12, at: "PUT /tenants/{id}/quota", note: tenantQuota},
-	{versions: v12, at: "PATCH /tenants/{id}/quota", note: tenantQuota},
-	{versions: v12, at: "DELETE /tenants/{id}/quota", note: tenantQuota},
-	{versions: v12, at: "GET /tenants/{id}/iam", note: storedRoles},
-	{versions: v12, at: "POST /tenants/{id}/iam", note: storedRoles},
-	{versions: v12, at: "PATCH /tenants/{id}/iam", note: storedRoles},
+	{versions: all, pattern: "GET /tenants"},
+	{versions: old, pattern: "POST /tenants"},
+	{versions: v12, pattern: "POST /tenants", request: withoutEmptyQuota},
+	{versions: all, pattern: "GET /tenants/{id}"},
+	{versions: all, pattern: "DELETE /tenants/{id}"},
+	{versions: all, pattern: "GET /tenants/{id}/tasks"},
+	{versions: all, pattern: "POST /tenants/{id}/set_security_groups", note: stored},
+	{versions: all, pattern: "GET /tenants/{id}/projects"},
+	{versions: old, pattern: "POST /tenants/{id}/projects"},
+	{versions: v12, pattern: "POST /tenants/{id}/projects", request: each(without("defaultRouterPrivateIpCidr"), withoutEmptyQuota), note: "defaultRouterPrivateIpCidr is ignored, since there are no routers. A project without a quota gets the rest of the tenant's quota, so the tenant must have one."},
+	{versions: old, pattern: "GET /tenants/{id}/resource-tickets"},
+	{versions: old, pattern: "POST /tenants/{id}/resource-tickets"},
+	{versions: old, pattern: "GET /resource-tickets/{id}"},
+	{versions: old, pattern: "GET /resource-tickets/{id}/tasks"},
+	{versions: v12, pattern: "GET /tenants/{id}/quota", note: tenantQuota},
+	{versions: v12, pattern: "PUT /tenants/{id}/quota", note: tenantQuota},
+	{versions: v12, pattern: "PATCH /tenants/{id}/quota", note: tenantQuota},
+	{versions: v12, pattern: "DELETE /tenants/{id}/quota", note: tenantQuota},
+	{versions: v12, pattern: "GET /tenants/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "POST /tenants/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "PATCH /tenants/{id}/iam", note: storedRoles},
 
-	{versions: all, at: "GET /projects/{id}"},
-	{versions: all, at: "DELETE /projects/{id}"},
-	{versions: all, at: "GET /projects/{id}/tasks"},
-	{versions: all, at: "POST /projects/{id}/set_security_groups", note: stored},
-	{versions: v12, at: "GET /projects/{id}/quota"},
-	{versions: v12, at: "PUT /projects/{id}/quota"},
-	{versions: v12, at: "PATCH /projects/{id}/quota"},
-	{versions: v12, at: "DELETE /projects/{id}/quota"},
-	{versions: v12, at: "GET /projects/{id}/iam", note: storedRoles},
-	{versions: v12, at: "POST /projects/{id}/iam", note: storedRoles},
-	{versions: v12, at: "PATCH /projects/{id}/iam", note: storedRoles},
-	{versions: v12, at: "POST /projects/{id}/images", why: noProjectOf},
+	{versions: all, pattern: "GET /projects/{id}"},
+	{versions: all, pattern: "DELETE /projects/{id}"},
+	{versions: all, pattern: "GET /projects/{id}/tasks"},
+	{versions: all, pattern: "POST /projects/{id}/set_security_groups", note: stored},
+	{versions: v12, pattern: "GET /projects/{id}/quota"},
+	{versions: v12, pattern: "PUT /projects/{id}/quota"},
+	{versions: v12, pattern: "PATCH /projects/{id}/quota"},
+	{versions: v12, pattern: "DELETE /projects/{id}/quota"},
+	{versions: v12, pattern: "GET /projects/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "POST /projects/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "PATCH /projects/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "POST /projects/{id}/images", refusal: noProjectOf},
 
-	{versions: all, at: "GET /flavors"},
-	{versions: all, at: "POST /flavors"},
-	{versions: all, at: "GET /flavors/{id}"},
-	{versions: all, at: "DELETE /flavors/{id}", note: inUse},
-	{versions: all, at: "GET /flavors/{id}/tasks"},
+	{versions: all, pattern: "GET /flavors"},
+	{versions: all, pattern: "POST /flavors"},
+	{versions: all, pattern: "GET /flavors/{id}"},
+	{versions: all, pattern: "DELETE /flavors/{id}", note: inUse},
+	{versions: all, pattern: "GET /flavors/{id}/tasks"},
 
-	{versions: all, at: "GET /images"},
-	{versions: all, at: "POST /images"},
-	{versions: all, at: "GET /images/{id}"},
-	{versions: all, at: "DELETE /images/{id}", note: inUse},
-	{versions: all, at: "GET /images/{id}/tasks"},
-	{versions: v12, at: "GET /images/{id}/iam", note: storedRoles},
-	{versions: v12, at: "POST /images/{id}/iam", note: storedRoles},
-	{versions: v12, at: "PATCH /images/{id}/iam", note: storedRoles},
+	{versions: all, pattern: "GET /images"},
+	{versions: all, pattern: "POST /images"},
+	{versions: all, pattern: "GET /images/{id}"},
+	{versions: all, pattern: "DELETE /images/{id}", note: inUse},
+	{versions: all, pattern: "GET /images/{id}/tasks"},
+	{versions: v12, pattern: "GET /images/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "POST /images/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "PATCH /images/{id}/iam", note: storedRoles},
 
-	{versions: old, at: "GET /availabilityzones"},
-	{versions: old, at: "POST /availabilityzones", note: namedOnce},
-	{versions: old, at: "GET /availabilityzones/{id}"},
-	{versions: old, at: "DELETE /availabilityzones/{id}", note: inUse},
-	{versions: old, at: "GET /availabilityzones/{id}/tasks"},
-	{versions: v12, at: "GET /zones", ours: "/v1/availabilityzones"},
-	{versions: v12, at: "POST /zones", ours: "/v1/availabilityzones", note: namedOnce},
-	{versions: v12, at: "GET /zones/{id}", ours: "/v1/availabilityzones/{id}"},
-	{versions: v12, at: "DELETE /zones/{id}", ours: "/v1/availabilityzones/{id}", note: inUse},
-	{versions: v12, at: "GET /zones/{id}/tasks", ours: "/v1/availabilityzones/{id}/tasks"},
+	{versions: old, pattern: "GET /availabilityzones"},
+	{versions: old, pattern: "POST /availabilityzones", note: namedOnce},
+	{versions: old, pattern: "GET /availabilityzones/{id}"},
+	{versions: old, pattern: "DELETE /availabilityzones/{id}", note: inUse},
+	{versions: old, pattern: "GET /availabilityzones/{id}/tasks"},
+	{versions: v12, pattern: "GET /zones", route: "/v1/availabilityzones"},
+	{versions: v12, pattern: "POST /zones", route: "/v1/availabilityzones", note: namedOnce},
+	{versions: v12, pattern: "GET /zones/{id}", route: "/v1/availabilityzones/{id}"},
+	{versions: v12, pattern: "DELETE /zones/{id}", route: "/v1/availabilityzones/{id}", note: inUse},
+	{versions: v12, pattern: "GET /zones/{id}/tasks", route: "/v1/availabilityzones/{id}/tasks"},
 
-	{versions: old, at: "GET /deployments/{id}/hosts"},
-	{versions: old, at: "POST /deployments/{id}/hosts"},
-	{versions: old, at: "GET /hosts/{id}", note: noPassword},
-	{versions: old, at: "DELETE /hosts/{id}", note: deleteHost},
-	{versions: old, at: "POST /hosts/{id}/enter_maintenance"},
-	{versions: old, at: "POST /hosts/{id}/exit_maintenance"},
-	{versions: old, at: "POST /hosts/{id}/resume"},
-	{versions: old, at: "POST /hosts/{id}/suspend"},
-	{versions: old, at: "POST /hosts/{id}/set_availability_zone"},
-	{versions: old, at: "GET /hosts/{id}/tasks"},
-	{versions: old, at: "GET /hosts/{id}/vms"},
-	{versions: v12, at: "GET /infrastructure/hosts", ours: deployment + "/hosts"},
-	{versions: v12, at: "POST /infrastructure/hosts", ours: deployment + "/hosts", ask: renamed("zone", "availabilityZone")},
-	{versions: v12, at: "GET /infrastructure/hosts/{id}", ours: "/v1/hosts/{id}", note: noPassword},
-	{versions: v12, at: "DELETE /infrastructure/hosts/{id}", ours: "/v1/hosts/{id}", note: deleteHost},
-	{versions: v12, at: "POST /infrastructure/hosts/{id}/enter-maintenance", ours: "/v1/hosts/{id}/enter_maintenance"},
-	{versions: v12, at: "POST /infrastructure/hosts/{id}/exit-maintenance", ours: "/v1/hosts/{id}/exit_maintenance"},
-	{versions: v12, at: "POST /infrastructure/hosts/{id}/provision", ours: "/v1/hosts/{id}/provision", note: "A host is provisioned as it is registered; this looks at it anew."},
-	{versions: v12, at: "POST /infrastructure/hosts/{id}/resume", ours: "/v1/hosts/{id}/resume"},
-	{versions: v12, at: "POST /infrastructure/hosts/{id}/suspend", ours: "/v1/hosts/{id}/suspend"},
-	{versions: v12, at: "POST /infrastructure/hosts/{id}/set_availability_zone", ours: "/v1/hosts/{id}/set_availability_zone"},
-	{versions: v12, at: "GET /infrastructure/hosts/{id}/tasks", ours: "/v1/hosts/{id}/tasks"},
-	{versions: v12, at: "GET /infrastructure/hosts/{id}/vms", ours: "/v1/hosts/{id}/vms"},
+	{versions: old, pattern: "GET /deployments/{id}/hosts"},
+	{versions: old, pattern: "POST /deployments/{id}/hosts"},
+	{versions: old, pattern: "GET /hosts/{id}", note: noPassword},
+	{versions: old, pattern: "DELETE /hosts/{id}", note: deleteHost},
+	{versions: old, pattern: "POST /hosts/{id}/enter_maintenance"},
+	{versions: old, pattern: "POST /hosts/{id}/exit_maintenance"},
+	{versions: old, pattern: "POST /hosts/{id}/resume"},
+	{versions: old, pattern: "POST /hosts/{id}/suspend"},
+	{versions: old, pattern: "POST /hosts/{id}/set_availability_zone"},
+	{versions: old, pattern: "GET /hosts/{id}/tasks"},
+	{versions: old, pattern: "GET /hosts/{id}/vms"},
+	{versions: v12, pattern: "GET /infrastructure/hosts", route: deployment + "/hosts"},
+	{versions: v12, pattern: "POST /infrastructure/hosts", route: deployment + "/hosts", request: renamed("zone", "availabilityZone")},
+	{versions: v12, pattern: "GET /infrastructure/hosts/{id}", route: "/v1/hosts/{id}", note: noPassword},
+	{versions: v12, pattern: "DELETE /infrastructure/hosts/{id}", route: "/v1/hosts/{id}", note: deleteHost},
+	{versions: v12, pattern: "POST /infrastructure/hosts/{id}/enter-maintenance", route: "/v1/hosts/{id}/enter_maintenance"},
+	{versions: v12, pattern: "POST /infrastructure/hosts/{id}/exit-maintenance", route: "/v1/hosts/{id}/exit_maintenance"},
+	{versions: v12, pattern: "POST /infrastructure/hosts/{id}/provision", route: "/v1/hosts/{id}/provision", note: "Refreshes the state of the host, which was already provisioned when it was registered."},
+	{versions: v12, pattern: "POST /infrastructure/hosts/{id}/resume", route: "/v1/hosts/{id}/resume"},
+	{versions: v12, pattern: "POST /infrastructure/hosts/{id}/suspend", route: "/v1/hosts/{id}/suspend"},
+	{versions: v12, pattern: "POST /infrastructure/hosts/{id}/set_availability_zone", route: "/v1/hosts/{id}/set_availability_zone"},
+	{versions: v12, pattern: "GET /infrastructure/hosts/{id}/tasks", route: "/v1/hosts/{id}/tasks"},
+	{versions: v12, pattern: "GET /infrastructure/hosts/{id}/vms", route: "/v1/hosts/{id}/vms"},
 
-	{versions: old, at: "GET /datastores"},
-	{versions: old, at: "GET /datastores/{id}"},
-	{versions: v12, at: "GET /infrastructure/datastores", ours: "/v1/datastores"},
-	{versions: v12, at: "GET /infrastructure/datastores/{id}", ours: "/v1/datastores/{id}"},
-	{versions: v12, at: "POST /infrastructure/image-datastores", ours: deployment + "/set_image_datastores"},
-	{versions: v12, at: "POST /infrastructure/sync-hosts-config", ours: deployment + "/sync_hosts_config"},
+	{versions: old, pattern: "GET /datastores"},
+	{versions: old, pattern: "GET /datastores/{id}"},
+	{versions: v12, pattern: "GET /infrastructure/datastores", route: "/v1/datastores"},
+	{versions: v12, pattern: "GET /infrastructure/datastores/{id}", route: "/v1/datastores/{id}"},
+	{versions: v12, pattern: "POST /infrastructure/image-datastores", route: deployment + "/set_image_datastores"},
+	{versions: v12, pattern: "POST /infrastructure/sync-hosts-config", route: deployment + "/sync_hosts_config"},
 
-	{versions: old, at: "GET /networks", ours: "/v1/subnets"},
-	{versions: old, at: "POST /networks", ours: "/v1/subnets", ask: listedPortGroups, note: namedOnce},
-	{versions: old, at: "GET /networks/{id}", ours: "/v1/subnets/{id}"},
-	{versions: old, at: "DELETE /networks/{id}", ours: "/v1/subnets/{id}", note: inUse},
-	{versions: old, at: "POST /networks/{id}/set_portgroups", ours: "/v1/subnets/{id}/set_portgroups"},
-	{versions: v11, at: "POST /networks/{id}/set_default", ours: "/v1/subnets/{id}/set_default"},
-	{versions: v11 | v12, at: "GET /subnets"},
-	{versions: v11, at: "POST /subnets", ask: listedPortGroups, note: namedOnce},
-	{versions: v12, at: "POST /subnets", ask: withoutBlanks, note: namedOnce},
-	{versions: v11 | v12, at: "GET /subnets/{id}"},
-	{versions: v12, at: "PATCH /subnets/{id}"},
-	{versions: v11 | v12, at: "DELETE /subnets/{id}", note: inUse},
-	{versions: v11 | v12, at: "POST /subnets/{id}/set_default"},
-	{versions: v11, at: "POST /subnets/{id}/set_portgroups"},
-	{versions: v09, at: "GET /portgroups"},
-	{versions: v09, at: "GET /portgroups/{id}"},
-	{versions: v11, at: "GET /projects/{id}/networks", ours: "/v1/projects/{id}", tell: emptyList, note: noVirtual},
-	{versions: v11, at: "GET /projects/{id}/subnets", ours: "/v1/projects/{id}", tell: emptyList, note: noVirtual},
-	{versions: v11, at: "POST /projects/{id}/networks", why: noNSX},
-	{versions: v11, at: "POST /projects/{id}/subnets", why: noNSX},
-	{versions: v12, at: "GET /projects/{id}/routers", ours: "/v1/projects/{id}", tell: emptyList, note: "Always empty."},
-	{versions: v12, at: "POST /projects/{id}/routers", why: noRouters},
-	{versions: v12, at: "GET /routers/{id}", why: noRouters},
-	{versions: v12, at: "PATCH /routers/{id}", why: noRouters},
-	{versions: v12, at: "DELETE /routers/{id}", why: noRouters},
-	{versions: v12, at: "GET /routers/{id}/subnets", why: noRouters},
-	{versions: v12, at: "POST /routers/{id}/subnets", why: noRouters},
+	{versions: old, pattern: "GET /networks", route: "/v1/subnets"},
+	{versions: old, pattern: "POST /networks", route: "/v1/subnets", request: listedPortGroups, note: namedOnce},
+	{versions: old, pattern: "GET /networks/{id}", route: "/v1/subnets/{id}"},
+	{versions: old, pattern: "DELETE /networks/{id}", route: "/v1/subnets/{id}", note: inUse},
+	{versions: old, pattern: "POST /networks/{id}/set_portgroups", route: "/v1/subnets/{id}/set_portgroups"},
+	{versions: v11, pattern: "POST /networks/{id}/set_default", route: "/v1/subnets/{id}/set_default"},
+	{versions: v11 | v12, pattern: "GET /subnets"},
+	{versions: v11, pattern: "POST /subnets", request: listedPortGroups, note: namedOnce},
+	{versions: v12, pattern: "POST /subnets", request: withoutBlanks, note: namedOnce},
+	{versions: v11 | v12, pattern: "GET /subnets/{id}"},
+	{versions: v12, pattern: "PATCH /subnets/{id}"},
+	{versions: v11 | v12, pattern: "DELETE /subnets/{id}", note: inUse},
+	{versions: v11 | v12, pattern: "POST /subnets/{id}/set_default"},
+	{versions: v11, pattern: "POST /subnets/{id}/set_portgroups"},
+	{versions: v09, pattern: "GET /portgroups"},
+	{versions: v09, pattern: "GET /portgroups/{id}"},
+	{versions: v11, pattern: "GET /projects/{id}/networks", route: "/v1/projects/{id}", response: emptyList, note: noVirtual},
+	{versions: v11, pattern: "GET /projects/{id}/subnets", route: "/v1/projects/{id}", response: emptyList, note: noVirtual},
+	{versions: v11, pattern: "POST /projects/{id}/networks", refusal: noNSX},
+	{versions: v11, pattern: "POST /projects/{id}/subnets", refusal: noNSX},
+	{versions: v12, pattern: "GET /projects/{id}/routers", route: "/v1/projects/{id}", response: emptyList, note: "Always empty."},
+	{versions: v12, pattern: "POST /projects/{id}/routers", refusal: noRouters},
+	{versions: v12, pattern: "GET /routers/{id}", refusal: noRouters},
+	{versions: v12, pattern: "PATCH /routers/{id}", refusal: noRouters},
+	{versions: v12, pattern: "DELETE /routers/{id}", refusal: noRouters},
+	{versions: v12, pattern: "GET /routers/{id}/subnets", refusal: noRouters},
+	{versions: v12, pattern: "POST /routers/{id}/subnets", refusal: noRouters},
 
-	{versions: old, at: "GET /deployments"},
-	{versions: v09, at: "POST /deployments", why: noDeploy, code: model.CodeDeploymentAlreadyExist},
-	{versions: old, at: "GET /deployments/{id}"},
-	{versions: v09, at: "DELETE /deployments/{id}", why: noDeploy},
-	{versions: v09, at: "POST /deployments/{id}/deploy", why: noDeploy},
-	{versions: v09, at: "POST /deployments/{id}/destroy", why: noDeploy},
-	{versions: old, at: "POST /deployments/{id}/initialize_migration", why: noMigration},
-	{versions: old, at: "POST /deployments/{id}/finalize_migration", why: noMigration},
-	{versions: v11, at: "POST /deployments/{id}/configure_nsx", why: noNSX},
-	{versions: v12, at: "POST /system/configure-nsx", why: noNSX},
-	{versions: old, at: "POST /deployments/{id}/enable_cluster_type", note: "Answers a task, as 1.1.1 does, to 0.9.1 too."},
-	{versions: old, at: "POST /deployments/{id}/disable_cluster_type"},
-	{versions: v12, at: "POST /system/enable-service-type", ours: deployment + "/enable_cluster_type"},
-	{versions: v12, at: "POST /system/disable-service-type", ours: deployment + "/disable_cluster_type"},
-	{versions: old, at: "POST /deployments/{id}/pause_system"},
-	{versions: old, at: "POST /deployments/{id}/pause_background_tasks", note: pausedBackground},
-	{versions: old, at: "POST /deployments/{id}/resume_system"},
-	{versions: v12, at: "POST /system/pause", ours: deployment + "/pause_system"},
-	{versions: v12, at: "POST /system/pause-background-tasks", ours: deployment + "/pause_background_tasks", note: pausedBackground},
-	{versions: v12, at: "POST /system/resume", ours: deployment + "/resume_system"},
-	{versions: old, at: "POST /deployments/{id}/set_image_datastores", note: storedDatastores},
-	{versions: old, at: "POST /deployments/{id}/set_security_groups", note: stored},
-	{versions: v12, at: "POST /system/set-security-groups", ours: deployment + "/set_security_groups", note: stored},
-	{versions: v11, at: "GET /deployments/{id}/size"},
-	{versions: v12, at: "GET /system/usage", ours: deployment + "/size", tell: services},
-	{versions: v11, at: "POST /deployments/{id}/sync_hosts_config"},
-	{versions: old, at: "GET /deployments/{id}/vms"},
-	{versions: v12, at: "GET /system/vms", ours: deployment + "/vms"},
+	{versions: old, pattern: "GET /deployments"},
+	{versions: v09, pattern: "POST /deployments", refusal: noDeploy, code: model.CodeDeploymentAlreadyExist},
+	{versions: old, pattern: "GET /deployments/{id}"},
+	{versions: v09, pattern: "DELETE /deployments/{id}", refusal: noDeploy},
+	{versions: v09, pattern: "POST /deployments/{id}/deploy", refusal: noDeploy},
+	{versions: v09, pattern: "POST /deployments/{id}/destroy", refusal: noDeploy},
+	{versions: old, pattern: "POST /deployments/{id}/initialize_migration", refusal: noMigration},
+	{versions: old, pattern: "POST /deployments/{id}/finalize_migration", refusal: noMigration},
+	{versions: v11, pattern: "POST /deployments/{id}/configure_nsx", refusal: noNSX},
+	{versions: v12, pattern: "POST /system/configure-nsx", refusal: noNSX},
+	{versions: old, pattern: "POST /deployments/{id}/enable_cluster_type", note: "Returns a task to clients of 0.9.1 too, like 1.1.1."},
+	{versions: old, pattern: "POST /deployments/{id}/disable_cluster_type"},
+	{versions: v12, pattern: "POST /system/enable-service-type", route: deployment + "/enable_cluster_type"},
+	{versions: v12, pattern: "POST /system/disable-service-type", route: deployment + "/disable_cluster_type"},
+	{versions: old, pattern: "POST /deployments/{id}/pause_system"},
+	{versions: old, pattern: "POST /deployments/{id}/pause_background_tasks", note: pausedBackground},
+	{versions: old, pattern: "POST /deployments/{id}/resume_system"},
+	{versions: v12, pattern: "POST /system/pause", route: deployment + "/pause_system"},
+	{versions: v12, pattern: "POST /system/pause-background-tasks", route: deployment + "/pause_background_tasks", note: pausedBackground},
+	{versions: v12, pattern: "POST /system/resume", route: deployment + "/resume_system"},
+	{versions: old, pattern: "POST /deployments/{id}/set_image_datastores", note: storedDatastores},
+	{versions: old, pattern: "POST /deployments/{id}/set_security_groups", note: stored},
+	{versions: v12, pattern: "POST /system/set-security-groups", route: deployment + "/set_security_groups", note: stored},
+	{versions: v11, pattern: "GET /deployments/{id}/size"},
+	{versions: v12, pattern: "GET /system/usage", route: deployment + "/size", response: services},
+	{versions: v11, pattern: "POST /deployments/{id}/sync_hosts_config"},
+	{versions: old, pattern: "GET /deployments/{id}/vms"},
+	{versions: v12, pattern: "GET /system/vms", route: deployment + "/vms"},
 
-	{versions: old, at: "GET /projects/{id}/clusters"},
-	{versions: old, at: "POST /projects/{id}/clusters", ask: oneOf("slaveCount", "workerCount"), note: "slaveCount and slaveBatchExpansionSize are workerCount and workerBatchExpansionSize."},
-	{versions: old, at: "GET /clusters/{id}"},
-	{versions: old, at: "DELETE /clusters/{id}"},
-	{versions: old, at: "POST /clusters/{id}/resize", ask: oneOf("newSlaveCount", "newWorkerCount"), note: "newSlaveCount is newWorkerCount."},
-	{versions: v11, at: "POST /clusters/{id}/trigger_maintenance"},
-	{versions: old, at: "GET /clusters/{id}/vms"},
-	{versions: v12, at: "GET /projects/{id}/services", ours: "/v1/projects/{id}/clusters"},
-	{versions: v12, at: "POST /projects/{id}/services", ours: "/v1/projects/{id}/clusters", ask: each(renamed("subnetId", "vmNetworkId"), serviceProperties),
-		note: "Of extendedProperties number_of_masters is controlPlaneCount, and load_balancer_ip endpointIp. Its task's operation is CREATE_CLUSTER, and the entity's kind cluster."},
-	{versions: v12, at: "GET /services/{id}", ours: "/v1/clusters/{id}"},
-	{versions: v12, at: "DELETE /services/{id}", ours: "/v1/clusters/{id}"},
-	{versions: v12, at: "POST /services/{id}/resize", ours: "/v1/clusters/{id}/resize"},
-	{versions: v12, at: "POST /services/{id}/trigger_maintenance", ours: "/v1/clusters/{id}/trigger_maintenance"},
-	{versions: v12, at: "POST /services/{id}/change_version", ours: "/v1/clusters/{id}/change_version"},
-	{versions: v12, at: "GET /services/{id}/vms", ours: "/v1/clusters/{id}/vms"},
+	{versions: old, pattern: "GET /projects/{id}/clusters"},
+	{versions: old, pattern: "POST /projects/{id}/clusters", request: oneOf("slaveCount", "workerCount"), note: "slaveCount and slaveBatchExpansionSize are other names of workerCount and workerBatchExpansionSize."},
+	{versions: old, pattern: "GET /clusters/{id}"},
+	{versions: old, pattern: "DELETE /clusters/{id}"},
+	{versions: old, pattern: "POST /clusters/{id}/resize", request: oneOf("newSlaveCount", "newWorkerCount"), note: "newSlaveCount is another name of newWorkerCount."},
+	{versions: v11, pattern: "POST /clusters/{id}/trigger_maintenance"},
+	{versions: old, pattern: "GET /clusters/{id}/vms"},
+	{versions: v12, pattern: "GET /projects/{id}/services", route: "/v1/projects/{id}/clusters"},
+	{versions: v12, pattern: "POST /projects/{id}/services", route: "/v1/projects/{id}/clusters", request: each(renamed("subnetId", "vmNetworkId"), serviceProperties),
+		note: "The extended properties number_of_masters and load_balancer_ip set controlPlaneCount and endpointIp. The task has the operation CREATE_CLUSTER and an entity of kind cluster."},
+	{versions: v12, pattern: "GET /services/{id}", route: "/v1/clusters/{id}"},
+	{versions: v12, pattern: "DELETE /services/{id}", route: "/v1/clusters/{id}"},
+	{versions: v12, pattern: "POST /services/{id}/resize", route: "/v1/clusters/{id}/resize"},
+	{versions: v12, pattern: "POST /services/{id}/trigger_maintenance", route: "/v1/clusters/{id}/trigger_maintenance"},
+	{versions: v12, pattern: "POST /services/{id}/change_version", route: "/v1/clusters/{id}/change_version"},
+	{versions: v12, pattern: "GET /services/{id}/vms", route: "/v1/clusters/{id}/vms"},
 
-	{versions: all, at: "GET /projects/{id}/disks"},
-	{versions: all, at: "POST /projects/{id}/disks"},
-	{versions: all, at: "GET /disks/{id}"},
-	{versions: all, at: "DELETE /disks/{id}"},
-	{versions: all, at: "GET /disks/{id}/tasks"},
+	{versions: all, pattern: "GET /projects/{id}/disks"},
+	{versions: all, pattern: "POST /projects/{id}/disks"},
+	{versions: all, pattern: "GET /disks/{id}"},
+	{versions: all, pattern: "DELETE /disks/{id}"},
+	{versions: all, pattern: "GET /disks/{id}/tasks"},
 
-	{versions: all, at: "GET /projects/{id}/vms"},
-	{versions: old, at: "POST /projects/{id}/vms", ask: renamed("networks", "subnets")},
-	{versions: v12, at: "POST /projects/{id}/vms"},
-	{versions: all, at: "GET /vms/{id}"},
-	{versions: all, at: "DELETE /vms/{id}"},
-	{versions: all, at: "GET /vms/{id}/tasks"},
-	{versions: all, at: "POST /vms/{id}/attach_disk"},
-	{versions: all, at: "POST /vms/{id}/detach_disk"},
-	{versions: all, at: "POST /vms/{id}/attach_iso", note: containers},
-	{versions: all, at: "POST /vms/{id}/detach_iso", note: containers},
-	{versions: all, at: "POST /vms/{id}/create_image"},
-	{versions: all, at: "GET /vms/{id}/mks_ticket", note: containers},
-	{versions: old, at: "GET /vms/{id}/networks", ours: "/v1/vms/{id}/subnets"},
-	{versions: v11 | v12, at: "GET /vms/{id}/subnets"},
-	{versions: all, at: "POST /vms/{id}/restart"},
-	{versions: all, at: "POST /vms/{id}/resume"},
-	{versions: all, at: "POST /vms/{id}/set_metadata"},
-	{versions: all, at: "POST /vms/{id}/start"},
-	{versions: all, at: "POST /vms/{id}/stop"},
-	{versions: all, at: "POST /vms/{id}/suspend"},
-	{versions: all, at: "POST /vms/{id}/tags", ask: each(without("id"), without("kind"), without("selfLink"))},
-	{versions: v11 | v12, at: "POST /vms/{id}/acquire_floating_ip", why: noFloating},
-	{versions: v11 | v12, at: "DELETE /vms/{id}/release_floating_ip", why: noFloating},
+	{versions: all, pattern: "GET /projects/{id}/vms"},
+	{versions: old, pattern: "POST /projects/{id}/vms", request: renamed("networks", "subnets")},
+	{versions: v12, pattern: "POST /projects/{id}/vms"},
+	{versions: all, pattern: "GET /vms/{id}"},
+	{versions: all, pattern: "DELETE /vms/{id}"},
+	{versions: all, pattern: "GET /vms/{id}/tasks"},
+	{versions: all, pattern: "POST /vms/{id}/attach_disk"},
+	{versions: all, pattern: "POST /vms/{id}/detach_disk"},
+	{versions: all, pattern: "POST /vms/{id}/attach_iso", note: containers},
+	{versions: all, pattern: "POST /vms/{id}/detach_iso", note: containers},
+	{versions: all, pattern: "POST /vms/{id}/create_image"},
+	{versions: all, pattern: "GET /vms/{id}/mks_ticket", note: containers},
+	{versions: old, pattern: "GET /vms/{id}/networks", route: "/v1/vms/{id}/subnets"},
+	{versions: v11 | v12, pattern: "GET /vms/{id}/subnets"},
+	{versions: all, pattern: "POST /vms/{id}/restart"},
+	{versions: all, pattern: "POST /vms/{id}/resume"},
+	{versions: all, pattern: "POST /vms/{id}/set_metadata"},
+	{versions: all, pattern: "POST /vms/{id}/start"},
+	{versions: all, pattern: "POST /vms/{id}/stop"},
+	{versions: all, pattern: "POST /vms/{id}/suspend"},
+	{versions: all, pattern: "POST /vms/{id}/tags", request: each(without("id"), without("kind"), without("selfLink"))},
+	{versions: v11 | v12, pattern: "POST /vms/{id}/acquire_floating_ip", refusal: noFloating},
+	{versions: v11 | v12, pattern: "DELETE /vms/{id}/release_floating_ip", refusal: noFloating},
 
-	{versions: all, at: "GET /tasks"},
-	{versions: all, at: "GET /tasks/{id}"},
+	{versions: all, pattern: "GET /tasks"},
+	{versions: all, pattern: "GET /tasks/{id}"},
 }
 
-// Notes that several endpoints have.
+// Notes that several endpoints share.
 const (
-	inUse            = "One that is in use is refused, and says by what; Photon had it be PENDING_DELETE until it was not."
-	stored           = "The groups are stored and shown, to whom they are inherited too; they do not restrict anybody yet."
-	storedRoles      = "The bindings are stored and shown; they do not restrict anybody yet."
-	storedDatastores = "The names are stored and shown; images are kept by the server, and copied to the datastores that VMs are placed on."
-	tenantQuota      = "A tenant's quota is its resource ticket named quota: projects without a ticket's name are made out of it."
-	deleteHost       = "One that is READY is deleted as well, if nothing is on it."
-	namedOnce        = "Two of one name are refused, since commands take names for ids, and names have at most 63 characters."
-	noPassword       = "The password is never answered."
-	noVirtual        = "Always empty: there are no virtual subnets."
-	pausedBackground = "Old tasks are not pruned, and orphans are not removed, until the system is resumed."
+	inUse            = "Fails while the object is in use, and names its users. Photon kept the object as PENDING_DELETE until then."
+	stored           = "The groups are stored, inherited and shown, but do not restrict access yet."
+	storedRoles      = "The role bindings are stored and shown, but do not restrict access yet."
+	storedDatastores = "The names are stored and shown, but have no effect: the server keeps the images and copies them to the datastores of the VMs."
+	tenantQuota      = "The quota of a tenant is its resource ticket with the name quota. Projects use it unless they name another ticket."
+	deleteHost       = "Also deletes a READY host if it has no VMs."
+	namedOnce        = "Names must be unique, since commands accept names instead of ids. They have at most 63 characters."
+	noPassword       = "The answer never contains the password."
+	noVirtual        = "Always empty, since there are no virtual subnets."
+	pausedBackground = "The controller deletes no old tasks and removes no orphans until the system is resumed."
 )

@@ -20,6 +20,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
@@ -35,30 +36,27 @@ import (
 
 const gib = int64(1) << 30
 
-// world is a whole server, real but for its hosts and nodes, and what a client of
-// 1.1.1 has made in it.
+// world is a complete server with simulated hosts and nodes, and the objects that a client
+// of 1.1.1 has created.
 type world struct {
 	t      testing.TB
 	fleet  *sim.Fleet
 	server *httptest.Server
-	made   int // things so far, for names
+	names  int // number of names that fresh has returned
 
-	// ids
+	// The ids of the objects that createAll creates.
 	tenant, ticket, project, image, subnet, zone, host, cluster, vm, disk, flavor, datastore, task string
 }
 
-// admin knows one token.
+// admin accepts one token.
 type admin struct{ api.Authenticator }
 
 func (admin) Authenticate(_ context.Context, token string) (api.Principal, error) {
 	if token != "admin" {
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is not one of ours")
+		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is invalid")
 	}
 	return api.Principal{Subject: "administrator", Admin: true}, nil
 }
-
-// storage has nothing to tell.
-type storage struct{ api.Storage }
 
 func newWorld(t testing.TB) *world {
 	w := &world{t: t, fleet: sim.New()}
@@ -68,7 +66,7 @@ func newWorld(t testing.TB) *world {
 	}
 	w.transact(st, func(tx *store.Tx) error {
 		return store.Deployments.Put(tx, &model.Deployment{
-			Meta: model.Meta{ID: control.DeploymentID, Kind: "deployment"}, State: model.StateReady,
+			Meta: model.Meta{ID: deployment.ID, Kind: "deployment"}, State: model.StateReady,
 			ImageDatastores: []string{}, ClusterConfigurations: []model.ClusterConfiguration{},
 		})
 	})
@@ -81,7 +79,7 @@ func newWorld(t testing.TB) *world {
 		Images: files, Identity: newIdentity(t), NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: "a", ReplicaName: "server a", Logger: slog.New(slog.DiscardHandler),
 	})
-	nodes := &simnode.Nodes{Dial: func(context.Context) (simnode.Controller, error) { return controller, nil }}
+	nodes := &simnode.Nodes{Dial: func(context.Context) (simnode.Controller, error) { return controller.Nodes, nil }}
 	w.fleet.Agent = nodes.Run
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -92,7 +90,7 @@ func newWorld(t testing.TB) *world {
 		w.fleet.Close()
 		stop()
 		if err := errors.Join(<-done, st.Close()); err != nil {
-			t.Errorf("the server ended with %v", err)
+			t.Errorf("the server stopped with %v", err)
 		}
 	})
 	return w
@@ -122,24 +120,15 @@ func newIdentity(t testing.TB) *control.Identity {
 
 func config(ctx context.Context, st *store.Store, c *control.Controller) api.Config {
 	return api.Config{
-		Operations: c, Nodes: c, Storage: storage{}, Authenticator: admin{}, Stopping: ctx.Done(),
+		Services: api.ServicesOf(c),
+		Store:    st, Status: c.Status, Nodes: c.Nodes, Authenticator: admin{}, Stopping: ctx.Done(),
 		NodeFromCertificate: func(*x509.Certificate) (string, error) { return "", errors.New("not a node") },
-		Sources: api.Sources{
-			Tenants: api.Stored(st, store.Tenants), ResourceTickets: api.Stored(st, store.ResourceTickets, "tenantId"),
-			Projects: api.Stored(st, store.Projects, "tenantId"), Flavors: api.Stored(st, store.Flavors, "kind"),
-			Images: api.Stored(st, store.Images), Zones: api.Stored(st, store.Zones), Hosts: api.Stored(st, store.Hosts),
-			Datastores: api.Stored(st, store.Datastores), Orphans: api.Stored(st, store.Orphans),
-			Replicas: api.Stored(st, store.Replicas), Subnets: api.Stored(st, store.Subnets),
-			Deployments: api.Stored(st, store.Deployments), Disks: api.Stored(st, store.Disks, "projectId"), VMs: api.Stored(st, store.VMs, "projectId", "clusterId", "hostId"),
-			Clusters: api.Stored(st, store.Clusters, "projectId"),
-			Tasks:    api.Stored(st, store.Tasks, "entityId", "state", "projectId", "tenantId"),
-		},
-		Info: model.Info{BaseVersion: "1.1.1", FullVersion: "1.1.1+test", NetworkType: "PHYSICAL"},
-		Auth: model.AuthInfo{Enabled: true},
+		Info:                model.Info{BaseVersion: "1.1.1", FullVersion: "1.1.1+test", NetworkType: "PHYSICAL"},
+		Auth:                model.AuthInfo{Enabled: true},
 	}
 }
 
-// reply is an answer that was read.
+// reply is an answer with its body.
 type reply struct {
 	status int
 	header http.Header
@@ -176,15 +165,15 @@ func (w *world) send(method, path string, body any) reply {
 		w.t.Fatal(err)
 	}
 	r := reply{status: response.StatusCode, header: response.Header, text: string(text)}
-	_ = json.Unmarshal(text, &r.body) // what is no object has none
+	_ = json.Unmarshal(text, &r.body) // body stays nil if the answer is not an object
 	return r
 }
 
-// form is a file that is uploaded, after the fields that go with it.
+// form is an upload of a file.
 type form struct {
 	name    string
 	content []byte
-	disc    bool // not an image
+	disc    bool // a disc image for a VM instead of an image
 }
 
 func (f form) encoded(t testing.TB) (body io.Reader, contentType string) {
@@ -206,13 +195,13 @@ func (f form) encoded(t testing.TB) (body io.Reader, contentType string) {
 	return &out, m.FormDataContentType()
 }
 
-// done sends what makes a task, waits for it as Photon's clients do, and returns
-// the id of what the task is about.
+// done sends a request that creates a task, and polls the task until it completes, like
+// Photon's clients. It returns the id of the task's entity.
 func (w *world) done(method, path string, body any) string {
 	w.t.Helper()
 	r := w.send(method, path, body)
 	if r.status != http.StatusCreated {
-		w.t.Fatalf("%s %s: %d %s", method, path, r.status, r.text)
+		w.t.Fatalf("%s %s: got %d %s, want 201", method, path, r.status, r.text)
 	}
 	return w.finished(r)
 }
@@ -226,22 +215,22 @@ func (w *world) finished(r reply) string {
 		case "COMPLETED":
 			return r.body["entity"].(map[string]any)["id"].(string)
 		case "QUEUED", "STARTED":
-			<-time.After(5 * time.Millisecond) // there is nothing to wait for but what clients poll
+			<-time.After(5 * time.Millisecond) // Photon's clients can only poll
 			continue
 		}
 		break
 	}
-	w.t.Fatalf("task %s: %d %s", link, r.status, r.text)
+	w.t.Fatalf("task %s did not complete: %d %s", link, r.status, r.text)
 	return ""
 }
 
-// fresh returns a name that nothing has.
+// fresh returns an unused name.
 func (w *world) fresh() string {
-	w.made++
-	return fmt.Sprintf("n%d", w.made)
+	w.names++
+	return fmt.Sprintf("n%d", w.names)
 }
 
-// What a client makes, each with a name of its own; they return ids.
+// The following methods create an object with a fresh name and return its id.
 
 func (w *world) newTenant() string {
 	return w.done("POST", "/tenants", fmt.Sprintf(`{"name":%q}`, w.fresh()))
@@ -275,7 +264,7 @@ func (w *world) newSubnet() string {
 	return w.done("POST", "/subnets", fmt.Sprintf(`{"name":%q,"portGroups":["other"]}`, w.fresh()))
 }
 
-// hostSpec is for a host that is there to be registered.
+// hostSpec adds a simulated host and returns the spec that registers it.
 func (w *world) hostSpec() string {
 	address := w.fresh()
 	w.fleet.AddHost(address, sim.DefaultFacts(512, 64*gib, 1<<50))
@@ -313,8 +302,8 @@ func (w *world) newDisk() string {
 	return w.done("POST", "/projects/"+w.project+"/disks", w.diskSpec())
 }
 
-// settle makes one of each.
-func (w *world) settle() {
+// createAll creates one object of each noun.
+func (w *world) createAll() {
 	w.host = w.newHost()
 	w.zone = w.newZone()
 	w.image = w.newImage()
@@ -339,7 +328,7 @@ func (w *world) first(path string) string {
 	r := w.send("GET", path, nil)
 	items, _ := r.body["items"].([]any)
 	if len(items) == 0 {
-		w.t.Fatalf("%s is empty: %d %s", path, r.status, r.text)
+		w.t.Fatalf("%s: got %d %s, want at least one object", path, r.status, r.text)
 	}
 	return items[0].(map[string]any)["id"].(string)
 }

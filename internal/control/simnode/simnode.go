@@ -1,14 +1,12 @@
-// Package simnode is the program inside simulated nodes: what the node agent
-// is to a real VM, Nodes is to those of hypervisor/sim. Tests and benchmarks
-// give Nodes.Run to a fleet as its Agent, and every VM that starts finds who it
-// is in its user data, registers, asks for its plan and reports its steps done.
+// Package simnode simulates the node agent for the VMs of hypervisor/sim. Set Nodes.Run as a fleet's
+// Agent, and every node that starts reads its identity from its user data, registers, polls for its
+// plan and reports the steps as done.
 //
-// It speaks to a controller by plain calls, without HTTP, keeps no time, and
-// does nothing of what a plan says: a node costs a goroutine and its results. A
-// test makes nodes silent, slow or failing by the hooks of Nodes.
+// A simulated node calls the controller directly, without HTTP, and does not execute its steps, so it
+// costs little more than a goroutine. Tests use the hooks of Nodes to make nodes silent, slow or
+// faulty.
 //
-// A Nodes may serve any number of VMs at once. What a VM has done is kept, as
-// on a disk, for when it is started again.
+// One Nodes can serve any number of VMs concurrently. A node's state survives restarts of its VM.
 package simnode
 
 import (
@@ -25,35 +23,34 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Controller is what a node asks its controller for.
+// Controller is the part of the controller's API that nodes call.
 type Controller interface {
 	Register(ctx context.Context, token string, csrPEM []byte) (certificate, ca []byte, err error)
 	Plan(ctx context.Context, id, hash string, wait time.Duration) (*plan.Plan, error)
 	Report(ctx context.Context, id string, r plan.Report) error
 }
 
-// Attempts is how often a failing step is tried, each time at once. After that
-// the node waits for another plan.
+// Attempts is how many times a node tries a failing step, without pausing, before it waits for a new
+// plan.
 const Attempts = 5
 
 const (
 	pollWait = 30 * time.Second
-	// retryPause is between calls that fail: a controller that is not there must not be hammered.
+	// retryPause keeps nodes from spinning while the controller is unavailable.
 	retryPause = 5 * time.Millisecond
 )
 
-// Nodes are the programs inside a fleet's VMs. Its fields are set before the
-// first VM starts.
+// Nodes simulates the agents of a fleet's VMs. Set its fields before the first VM starts.
 type Nodes struct {
-	// Dial returns the controller to speak to. It is asked before each call, so a
-	// test may put another in its place; it may wait for one until ctx ends.
+	// Dial returns the controller, and may block until ctx ends. It runs before every call, so a test can
+	// replace the controller.
 	Dial func(ctx context.Context) (Controller, error)
-	// Boot, if any, runs before a node registers. The node is silent while it waits.
+	// Boot, if set, runs before a node registers. The node is silent while Boot blocks.
 	Boot func(ctx context.Context, node bootstrap.Bootstrap)
-	// Do, if any, does a step. Its error, best a *Failure, fails the step. A node
-	// whose step waits is slow; what it has done before is reported by then.
+	// Do, if set, executes a step, after the earlier steps have been reported. An error fails the step;
+	// use a *Failure to attach a log.
 	Do func(ctx context.Context, node bootstrap.Bootstrap, step plan.Step) error
-	// Observe, if any, is what a node's observations see when it reports.
+	// Observe, if set, returns the observations to include in each report.
 	Observe func() []plan.Observed
 
 	mu    sync.Mutex
@@ -61,25 +58,25 @@ type Nodes struct {
 	ended map[string]chan struct{}
 }
 
-// Failure is why a step fails.
+// Failure is a step error with log output.
 type Failure struct{ Cause, Log string }
 
 func (f *Failure) Error() string { return f.Cause }
 
-// disk is what a node keeps.
+// disk is the node state that survives a restart.
 type disk struct {
 	csr        []byte
 	registered bool
-	retry      string // of the plan before
+	retry      string // Retry of the previous plan
 	results    []plan.StepResult
 	reports    int64
 }
 
-// Run is one VM from its start until ctx ends: the Agent of a sim.Fleet.
+// Run simulates the agent of one VM until ctx ends. Use it as the Agent of a sim.Fleet.
 func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	boot, err := bootstrap.ParseUserData(spec.UserData)
 	if err != nil {
-		return // a plain VM, with nothing of ours in it
+		return // not a cluster node
 	}
 	if n.Boot != nil {
 		n.Boot(ctx, boot)
@@ -89,13 +86,13 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	if !d.registered && !n.register(ctx, boot, d) {
 		return
 	}
-	if !n.report(ctx, boot, d, "") { // tells that the node is there
+	if !n.report(ctx, boot, d, "") { // announce the node
 		return
 	}
 	hash := ""
 	for {
 		var next *plan.Plan
-		if !n.insist(ctx, func(c Controller) (err error) {
+		if !n.retry(ctx, func(c Controller) (err error) {
 			next, err = c.Plan(ctx, boot.NodeID, hash, pollWait)
 			return err
 		}) {
@@ -111,7 +108,7 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	}
 }
 
-// begin notes that a node runs; it closes what it gets when it does no more.
+// begin marks a node as running. The caller closes the channel when the node stops.
 func (n *Nodes) begin(id string) chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -122,8 +119,8 @@ func (n *Nodes) begin(id string) chan struct{} {
 	return n.ended[id]
 }
 
-// Ended is closed once a node that was told to end does so: nothing comes from it any
-// more. One that never began has ended.
+// Ended returns a channel that is closed when the node has stopped and will make no more calls. If the
+// node never started, the channel is already closed.
 func (n *Nodes) Ended(id string) <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -149,7 +146,7 @@ func (n *Nodes) disk(id string) *disk {
 	return d
 }
 
-// register gets the node's certificate, with the same key however often it asks.
+// register requests the node's certificate, using the same key for every attempt.
 func (n *Nodes) register(ctx context.Context, boot bootstrap.Bootstrap, d *disk) bool {
 	if d.csr == nil {
 		csr, _, err := pki.NewRequest()
@@ -158,16 +155,15 @@ func (n *Nodes) register(ctx context.Context, boot bootstrap.Bootstrap, d *disk)
 		}
 		d.csr = csr
 	}
-	d.registered = n.insist(ctx, func(c Controller) error {
+	d.registered = n.retry(ctx, func(c Controller) error {
 		_, _, err := c.Register(ctx, boot.Token, d.csr)
 		return err
 	})
 	return d.registered
 }
 
-// apply does a plan's steps, in order, and reports. Without Do no step takes
-// any time, so it reports once, as a real node does that has several steps done
-// while a report is on its way. It returns false once there is nobody to report to.
+// apply runs a plan's steps in order and reports the results; without Do it sends a single report. It
+// returns false if the node should stop.
 func (n *Nodes) apply(ctx context.Context, boot bootstrap.Bootstrap, d *disk, p plan.Plan, hash string) bool {
 	d.results = slices.DeleteFunc(d.results, func(r plan.StepResult) bool {
 		return !slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.ID == r.ID && s.Hash() == r.Hash })
@@ -212,10 +208,10 @@ func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, h
 	if n.Observe != nil {
 		r.Observed = n.Observe()
 	}
-	return n.insist(ctx, func(c Controller) error { return c.Report(ctx, boot.NodeID, r) })
+	return n.retry(ctx, func(c Controller) error { return c.Report(ctx, boot.NodeID, r) })
 }
 
-// result returns the step's result, new if there is none. It is good until the next call.
+// result returns the step's result, creating it if needed. The pointer is valid until the next call.
 func (d *disk) result(s plan.Step) *plan.StepResult {
 	hash := s.Hash()
 	i := slices.IndexFunc(d.results, func(r plan.StepResult) bool { return r.ID == s.ID })
@@ -226,9 +222,9 @@ func (d *disk) result(s plan.Step) *plan.StepResult {
 	return &d.results[i]
 }
 
-// insist calls a controller until it succeeds. It returns false once ctx has
-// ended or the controller has said that the node is not to be.
-func (n *Nodes) insist(ctx context.Context, call func(Controller) error) bool {
+// retry repeats a call until it succeeds. It returns false if ctx ends or the controller rejects the
+// node permanently.
+func (n *Nodes) retry(ctx context.Context, call func(Controller) error) bool {
 	for ctx.Err() == nil {
 		c, err := n.Dial(ctx)
 		if err == nil {

@@ -8,29 +8,28 @@ import (
 	"path/filepath"
 )
 
-// Config says what daemon there should be.
+// Config describes a daemon.
 type Config struct {
-	// Dir holds all of the daemon's files. It is absolute and at most 60 bytes
-	// long, because the daemon's sockets are below it.
+	// Dir holds all of the daemon's files. The path must be absolute and at most 60 bytes long,
+	// because the daemon creates sockets below it.
 	Dir string
-	// Bridge is the network interface instances are put on, at most 15 bytes.
+	// Bridge is the network interface that connects the instances, at most 15 bytes.
 	Bridge string
-	// CreateBridge makes the bridge a network of this daemon's, with Address,
-	// NAT and DHCP. Otherwise the daemon joins an existing bridge: a second host
-	// on one machine joins the bridge of the first, since two NAT bridges could
-	// not reach each other.
+	// CreateBridge makes this daemon create the bridge with Address, NAT and DHCP.
+	// Otherwise the daemon uses an existing bridge. A second host on the same machine
+	// must use the bridge of the first, as two NAT bridges cannot reach each other.
 	CreateBridge bool
-	// Address is the bridge's own address and the length of its prefix, e.g.
-	// 100.64.10.1/24. Only with CreateBridge.
+	// Address is the bridge's own address with the length of its prefix, such as
+	// 100.64.10.1/24. It is only used with CreateBridge.
 	Address netip.Prefix
-	// HTTPSAddress is where the daemon listens, e.g. 127.0.0.1:8443; empty for
-	// its unix socket alone.
+	// HTTPSAddress is the address that the daemon listens on, such as 127.0.0.1:8443.
+	// If it is empty, the daemon uses only its unix socket.
 	HTTPSAddress string
-	// PoolSize bounds the storage pool, in bytes; 30 GiB when 0. The file behind
-	// it is sparse.
+	// PoolSize is the size limit of the storage pool in bytes, 30 GiB if 0. The file that
+	// backs the pool is sparse.
 	PoolSize int64
-	// InotifyInstances is what fs.inotify.max_user_instances is raised to where it is
-	// lower; 0 leaves it. The host and its privileged containers share it.
+	// InotifyInstances is the minimum for fs.inotify.max_user_instances, which the host
+	// shares with its privileged containers. 0 keeps the current value.
 	InotifyInstances int64
 }
 
@@ -44,9 +43,9 @@ const (
 func (c Config) validate() error {
 	switch {
 	case !filepath.IsAbs(c.Dir) || filepath.Clean(c.Dir) == "/":
-		return fmt.Errorf("directory %q is not an absolute path of its own", c.Dir)
+		return fmt.Errorf("directory %q must be an absolute path other than /", c.Dir)
 	case len(c.Dir) > maxDir:
-		return fmt.Errorf("directory %q is longer than %d bytes, too long for the sockets below it", c.Dir, maxDir)
+		return fmt.Errorf("directory %q is longer than %d bytes, so the paths of the sockets below it would be too long", c.Dir, maxDir)
 	case c.Bridge == "" || len(c.Bridge) > maxInterface:
 		return fmt.Errorf("bridge name %q must have 1 to %d bytes", c.Bridge, maxInterface)
 	case c.PoolSize < 0 || c.InotifyInstances < 0:
@@ -61,20 +60,20 @@ func (c Config) validate() error {
 		return nil
 	}
 	if a := c.Address.Addr(); !a.Is4() || c.Address.Bits() > 28 || a == c.Address.Masked().Addr() {
-		return fmt.Errorf("bridge address %s must be a host's IPv4 address in a network of at least 16 addresses", c.Address)
+		return fmt.Errorf("bridge address %s must be the IPv4 address of a host in a network of at least 16 addresses", c.Address)
 	}
 	return nil
 }
 
-// checkFree says whether a new bridge would collide with the machine's own networks.
-func (c Config) checkFree() error {
+// checkConflicts checks that a new bridge does not conflict with the machine's networks.
+func (c Config) checkConflicts() error {
 	ifaces, err := net.Interfaces()
 	if err != nil {
 		return err
 	}
 	for _, i := range ifaces {
 		if i.Name == c.Bridge {
-			return fmt.Errorf("interface %s exists already: choose another name for the bridge", c.Bridge)
+			return fmt.Errorf("interface %s already exists: choose another name for the bridge", c.Bridge)
 		}
 		addrs, err := i.Addrs()
 		if err != nil {
@@ -90,8 +89,8 @@ func (c Config) checkFree() error {
 	return nil
 }
 
-// Ranges splits the bridge's network: the upper quarter is given out by DHCP, the
-// rest, without the network's and the bridge's own address, is for static addresses.
+// Ranges splits the addresses of the bridge's network. DHCP assigns the upper quarter. The
+// rest, except the addresses of the network and the bridge, is for static addresses.
 func (c Config) Ranges() (staticFirst, staticLast, dhcpFirst, dhcpLast netip.Addr) {
 	base := c.Address.Masked().Addr().As4()
 	size := uint32(1) << (32 - c.Address.Bits())

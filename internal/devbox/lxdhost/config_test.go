@@ -13,19 +13,19 @@ func TestValidate(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*lxdhost.Config)
-		want   string // in the error; empty: valid
+		want   string // part of the error; empty if the configuration is valid
 	}{
-		{"as it should be", func(*lxdhost.Config) {}, ""},
-		{"joining a bridge needs no address", func(c *lxdhost.Config) { c.CreateBridge, c.Address = false, netip.Prefix{} }, ""},
+		{"valid", func(*lxdhost.Config) {}, ""},
+		{"an existing bridge needs no address", func(c *lxdhost.Config) { c.CreateBridge, c.Address = false, netip.Prefix{} }, ""},
 		{"no HTTPS", func(c *lxdhost.Config) { c.HTTPSAddress = "" }, ""},
 		{"relative directory", func(c *lxdhost.Config) { c.Dir = "d" }, "absolute"},
-		{"root directory", func(c *lxdhost.Config) { c.Dir = "/." }, "absolute"},
+		{"root directory", func(c *lxdhost.Config) { c.Dir = "/." }, "other than /"},
 		{"deep directory", func(c *lxdhost.Config) { c.Dir = "/" + strings.Repeat("d", 60) }, "60 bytes"},
 		{"no bridge", func(c *lxdhost.Config) { c.Bridge = "" }, "bridge name"},
 		{"long bridge", func(c *lxdhost.Config) { c.Bridge = strings.Repeat("b", 16) }, "15 bytes"},
-		{"the network's own address", func(c *lxdhost.Config) { c.Address = netip.MustParsePrefix("100.64.10.0/24") }, "host's IPv4"},
+		{"network address", func(c *lxdhost.Config) { c.Address = netip.MustParsePrefix("100.64.10.0/24") }, "IPv4 address of a host"},
 		{"IPv6", func(c *lxdhost.Config) { c.Address = netip.MustParsePrefix("fd00::1/64") }, "IPv4"},
-		{"tiny network", func(c *lxdhost.Config) { c.Address = netip.MustParsePrefix("100.64.10.1/29") }, "16 addresses"},
+		{"small network", func(c *lxdhost.Config) { c.Address = netip.MustParsePrefix("100.64.10.1/29") }, "16 addresses"},
 		{"HTTPS address without port", func(c *lxdhost.Config) { c.HTTPSAddress = "127.0.0.1" }, "HTTPS address"},
 		{"negative pool", func(c *lxdhost.Config) { c.PoolSize = -1 }, "negative"},
 	} {
@@ -34,7 +34,7 @@ func TestValidate(t *testing.T) {
 			c.change(&config)
 			err := config.Validate()
 			if (c.want == "") != (err == nil) || (err != nil && !strings.Contains(err.Error(), c.want)) {
-				t.Errorf("error %v, want %q", err, c.want)
+				t.Errorf("got error %v, want %q", err, c.want)
 			}
 		})
 	}
@@ -48,7 +48,7 @@ func TestRanges(t *testing.T) {
 	} {
 		a, b, c, d := lxdhost.Config{Address: netip.MustParsePrefix(address)}.Ranges()
 		if got := strings.Join([]string{a.String(), b.String(), c.String(), d.String()}, " "); got != want {
-			t.Errorf("%s: %s, want %s", address, got, want)
+			t.Errorf("%s: got ranges %s, want %s", address, got, want)
 		}
 	}
 }

@@ -1,17 +1,13 @@
-// Package lxdhost brings up an LXD daemon of Pleiad's own on a machine, and
-// takes it down again. It is what the development box and the tests use for a
-// hypervisor host.
+// Package lxdhost starts LXD daemons for the devbox and for tests, and removes them again.
 //
-// The daemon lives in one directory: its own LXD_DIR, pool, log and state. It
-// runs beside any LXD or Incus that the machine has, and needs no systemd: it
-// is an ordinary process that survives the command that started it. Up is
-// idempotent; Down leaves the machine as it was. What daemons on one machine
-// share (lxcfs, kernel settings) is kept in a small register under /run, so that
-// the last one to leave puts it back.
+// Each daemon has a directory of its own for its LXD_DIR, pool, log and state. It runs next to
+// any LXD or Incus that the machine has, needs no systemd, and keeps running after the command
+// that started it. Up is idempotent, and Down leaves the machine as it was. A registry under
+// /run tracks what several daemons share (lxcfs, kernel settings), so that it can be restored
+// when the last daemon is removed.
 //
-// Everything Down removes is recognised by the directory or the bridge it
-// belongs to, never by a process name alone: it works the same whether the
-// daemon is healthy, was killed, or never came up. Up and Down of one directory
-// must not run at the same time; those of different directories may. All of it
-// needs root.
+// Down identifies everything it removes by the daemon's directory or bridge, never by a
+// process name alone. It therefore works for a healthy daemon, for one that was killed and
+// for one that never started. Up and Down must not run at the same time for the same
+// directory. Both need root.
 package lxdhost

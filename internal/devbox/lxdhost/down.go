@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,14 +12,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lxc/incus/v6/shared/api"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-// Down removes the daemon of a directory and all it made: instances, bridge,
-// firewall rules, mounts, loop device, processes, files. It tells through
-// progress (which may be nil) what it does. It asks the daemon first, since LXD
-// knows best how to undo its work; whatever remains, because the daemon is dead
-// or refuses, is found and removed without it. A directory that is not there is no error.
+// Down removes the daemon of a directory and everything it created: instances, bridge,
+// firewall rules, mounts, loop device, processes and files. It reports to progress, which may
+// be nil. Down first asks the daemon to clean up, because LXD knows best how to undo its work,
+// and then removes any leftovers itself. It succeeds if the directory does not exist.
 func Down(ctx context.Context, dir string, progress func(string)) error {
 	if progress == nil {
 		progress = func(string) {}
@@ -29,129 +29,111 @@ func Down(ctx context.Context, dir string, progress func(string)) error {
 		if _, err := os.Stat(filepath.Join(dir, "lxd")); errors.Is(err, os.ErrNotExist) {
 			return nil
 		}
-		return fmt.Errorf("%s has no state file: it is not known to be ours", dir)
+		return fmt.Errorf("%s has no state file, so it may not be ours", dir)
 	}
 	if err != nil {
 		return err
 	}
 	if st.Config.Dir != dir {
-		return fmt.Errorf("%s holds the state of %s: it was moved", dir, st.Config.Dir)
+		return fmt.Errorf("%s has the state of %s: it was moved", dir, st.Config.Dir)
 	}
-	var cables []string
+	var links []string
 	if st.Config.CreateBridge {
-		cables = cablesOf(st.Config.Bridge)
+		links = linksOn(st.Config.Bridge)
 	}
 	if st.Daemon.Alive() {
-		cables = append(cables, ownCables(ctx, st.Config)...)
-		if err := empty(ctx, st.Config, progress); err != nil {
-			progress(fmt.Sprintf("LXD could not undo everything, removing the rest without it: %v", err))
+		client := lxdapi.Unix(st.Config.socket())
+		defer client.Close()
+		links = append(links, containerLinks(ctx, client)...)
+		if err := cleanUp(ctx, client, st.Config, progress); err != nil {
+			progress(fmt.Sprintf("LXD could not remove everything, removing the rest without it: %v", err))
 		}
 		progress("stopping LXD in " + dir)
 		if err := st.Daemon.Stop(ctx, syscall.SIGTERM, 20*time.Second); err != nil {
 			return err
 		}
 	}
-	if err := sweep(ctx, st.Config, cables); err != nil {
+	if err := sweep(ctx, st.Config, links); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	return leave(ctx, dir, progress)
+	return restoreMachine(ctx, dir, progress)
 }
 
-// empty asks the daemon to remove its instances and its network.
-func empty(ctx context.Context, c Config, progress func(string)) error {
+func listInstances(ctx context.Context, client *lxdapi.Client) ([]lxdapi.Instance, error) {
+	return lxdapi.List[lxdapi.Instance](ctx, client, lxdapi.Path("instances"))
+}
+
+// cleanUp asks the daemon to remove its instances and its network.
+func cleanUp(ctx context.Context, client *lxdapi.Client, c Config, progress func(string)) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	client, err := dial(ctx, c)
-	if err != nil {
-		return err
-	}
-	instances, err := client.GetInstances(api.InstanceTypeAny)
+	instances, err := listInstances(ctx, client)
 	if err != nil {
 		return fmt.Errorf("list instances: %w", err)
 	}
 	if len(instances) > 0 {
 		progress(fmt.Sprintf("removing %d instances", len(instances)))
 	}
-	const atOnce = 4
+	const parallel = 4
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, atOnce)
-	failed := make([]error, len(instances))
+	slots := make(chan struct{}, parallel)
+	errs := make([]error, len(instances))
 	for i, inst := range instances {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			failed[i] = remove(ctx, c, inst.Name, inst.StatusCode == api.Stopped)
+			errs[i] = deleteInstance(ctx, client, inst)
 		})
 	}
 	wg.Wait()
-	if err := errors.Join(failed...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 	if !c.CreateBridge {
 		return nil
 	}
-	profile, etag, err := client.GetProfile("default")
-	if err != nil {
-		return fmt.Errorf("read the default profile: %w", err)
+	// LXD does not delete a network that a profile uses.
+	if err := setProfileDevices(ctx, client, lxdapi.Devices{}); err != nil {
+		return err
 	}
-	want := profile.Writable()
-	want.Devices = nil // it holds on to the network
-	if err := client.UpdateProfile("default", want, etag); err != nil {
-		return fmt.Errorf("write the default profile: %w", err)
-	}
-	if err := client.DeleteNetwork(c.Bridge); err != nil {
+	if _, err := client.Do(ctx, http.MethodDelete, lxdapi.Path("networks", c.Bridge), nil); err != nil {
 		return fmt.Errorf("delete network %s: %w", c.Bridge, err)
 	}
 	return nil
 }
 
-// ownCables asks the daemon for its containers' cables: on a bridge of another daemon no one else can tell.
-func ownCables(ctx context.Context, c Config) []string {
+// containerLinks asks the daemon for the host-side interfaces of its containers. There is no
+// other way to identify them on another daemon's bridge.
+func containerLinks(ctx context.Context, client *lxdapi.Client) []string {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	client, err := dial(ctx, c)
+	instances, err := listInstances(ctx, client)
 	if err != nil {
-		return nil
+		return nil // cleanUp reports the error
 	}
-	instances, err := client.GetInstances(api.InstanceTypeAny)
-	if err != nil {
-		return nil // empty will say why
-	}
-	var cables []string
+	var links []string
 	for _, inst := range instances {
 		for key, value := range inst.Config {
 			if strings.HasPrefix(key, "volatile.") && strings.HasSuffix(key, ".host_name") && strings.HasPrefix(value, "veth") {
-				cables = append(cables, value)
+				links = append(links, value)
 			}
 		}
 	}
-	return cables
+	return links
 }
 
-func remove(ctx context.Context, c Config, name string, stopped bool) error {
-	// A client of its own: waiting for an operation changes the client's transport.
-	client, err := dial(ctx, c)
-	if err != nil {
-		return err
-	}
-	if !stopped {
-		op, err := client.UpdateInstanceState(name, api.InstanceStatePut{Action: "stop", Force: true, Timeout: -1}, "")
-		if err == nil {
-			err = op.WaitContext(ctx)
-		}
-		if err != nil {
-			return fmt.Errorf("stop %s: %w", name, err)
+func deleteInstance(ctx context.Context, client *lxdapi.Client, inst lxdapi.Instance) error {
+	path := lxdapi.Path("instances", inst.Name)
+	if inst.StatusCode != lxdapi.Stopped {
+		if _, err := client.Do(ctx, http.MethodPut, path+"/state", lxdapi.StateChange{Action: "stop", Force: true, Timeout: -1}); err != nil {
+			return fmt.Errorf("stop %s: %w", inst.Name, err)
 		}
 	}
-	op, err := client.DeleteInstance(name)
-	if err == nil {
-		err = op.WaitContext(ctx)
-	}
-	if err != nil {
-		return fmt.Errorf("delete %s: %w", name, err)
+	if _, err := client.Do(ctx, http.MethodDelete, path, nil); err != nil {
+		return fmt.Errorf("delete %s: %w", inst.Name, err)
 	}
 	return nil
 }

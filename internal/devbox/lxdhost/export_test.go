@@ -1,16 +1,16 @@
 package lxdhost
 
-// What tests of the package look at from outside; they cannot be inside it, since
-// lxdtest, which they use, imports it.
+// Internals for tests, which cannot be in this package because they use lxdtest, and
+// lxdtest imports this package.
 var (
-	AdmitBridge = admitBridge
+	AllowBridge = allowBridge
 	RemoveRules = removeRules
 	MountsUnder = mountsUnder
-	OthersHere  = othersHere
+	OtherUsers  = otherUsers
 )
 
-// MachineDir is the register's directory.
+// MachineDir is the registry's directory.
 const MachineDir = machineDir
 
-// Validate is Config's check before anything is done.
+// Validate checks the configuration.
 func (c Config) Validate() error { return c.validate() }

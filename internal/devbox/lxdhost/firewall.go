@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// LXD's own rules accept and masquerade the bridge's traffic, but in nftables an accept
-// in one table does not help against a drop in another. Where the machine has
-// a firewall that drops (Docker's FORWARD policy, ufw, firewalld), the bridge is
-// admitted at the head of those chains, by rules that carry our comment.
+// LXD's own rules accept and masquerade the bridge's traffic, but nftables also drops a
+// packet that any other table drops. If the machine has a firewall that drops packets
+// (Docker's FORWARD policy, ufw, firewalld), allowBridge inserts rules at the start of its
+// chains that accept the bridge's traffic. Our comment identifies these rules.
 
 const lxdTable = "lxd" // inet lxd, shared by all LXD daemons of a machine
 
-// nftChain and nftRule are what we read of nft's JSON.
+// nftChain and nftRule are parts of nft's JSON output.
 type nftChain struct {
 	Family, Table, Name, Type, Hook, Policy string
 }
@@ -31,10 +31,10 @@ type nftRule struct {
 
 func ruleComment(bridge string) string { return "pleiad-lxdhost:" + bridge }
 
-// admitBridge lets a bridge of ours through chains that would drop its traffic.
-func admitBridge(ctx context.Context, c Config) error {
+// allowBridge accepts the traffic of our bridge in chains that would drop it.
+func allowBridge(ctx context.Context, c Config) error {
 	if !c.CreateBridge {
-		return nil // whoever made it sees to it
+		return nil // the daemon that created the bridge did this
 	}
 	bridge := c.Bridge
 	chains, rules, err := listRules(ctx)
@@ -43,7 +43,7 @@ func admitBridge(ctx context.Context, c Config) error {
 	}
 	var script strings.Builder
 	for _, chain := range chains {
-		if !chain.drops(rules) || chain.admits(rules, bridge) {
+		if !chain.drops(rules) || chain.allows(rules, bridge) {
 			continue
 		}
 		matches := []string{"iifname"}
@@ -57,7 +57,7 @@ func admitBridge(ctx context.Context, c Config) error {
 	return runNFT(ctx, script.String())
 }
 
-// drops reports whether the chain filters what hosts of the bridge send, and would refuse some of it.
+// drops reports whether the chain may drop packets that instances on the bridge send.
 func (c nftChain) drops(rules []nftRule) bool {
 	if c.Type != "filter" || (c.Hook != "input" && c.Hook != "forward") || (c.Family != "ip" && c.Family != "inet") {
 		return false
@@ -81,7 +81,7 @@ func (c nftChain) drops(rules []nftRule) bool {
 	return false
 }
 
-func (c nftChain) admits(rules []nftRule, bridge string) bool {
+func (c nftChain) allows(rules []nftRule, bridge string) bool {
 	for _, r := range rules {
 		if r.Family == c.Family && r.Table == c.Table && r.Chain == c.Name && r.Comment == ruleComment(bridge) {
 			return true
@@ -90,8 +90,8 @@ func (c nftChain) admits(rules []nftRule, bridge string) bool {
 	return false
 }
 
-// removeRules takes away the rules of admitBridge and the chains LXD made for the
-// bridge, and LXD's table once it is empty.
+// removeRules removes the rules of allowBridge, the chains that LXD created for the bridge,
+// and LXD's table if it is empty afterwards.
 func removeRules(ctx context.Context, bridge string) error {
 	chains, rules, err := listRules(ctx)
 	if err != nil {
@@ -109,7 +109,7 @@ func removeRules(ctx context.Context, bridge string) error {
 			continue
 		}
 		tables[c.Family] = true
-		// LXD names its chains by what they do and the network: fwd.lxdbr0.
+		// LXD's chains have names such as fwd.lxdbr0.
 		if _, network, _ := strings.Cut(c.Name, "."); network == bridge {
 			fmt.Fprintf(&script, "flush chain %s %s %s\ndelete chain %s %s %s\n", c.Family, c.Table, c.Name, c.Family, c.Table, c.Name)
 		} else {
@@ -185,7 +185,7 @@ func outputNFT(ctx context.Context, args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// runNFT applies a script as one transaction; an empty one does nothing.
+// runNFT applies a script in one transaction. It does nothing if the script is empty.
 func runNFT(ctx context.Context, script string) error {
 	if script == "" {
 		return nil

@@ -10,13 +10,13 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 )
 
-// TestAdmitBridge runs nft in a network namespace of its own, with the sort of rules that
-// Docker, ufw and firewalld leave there.
-func TestAdmitBridge(t *testing.T) {
+// TestAllowBridge runs nft in a separate network namespace, with rules like those of Docker,
+// ufw and firewalld.
+func TestAllowBridge(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs root")
 	}
-	runtime.LockOSThread() // never unlocked: the thread ends with the test, and its namespace with it
+	runtime.LockOSThread() // without an unlock, so that the thread and its namespace end with the test
 	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
 		t.Fatal(err)
 	}
@@ -41,20 +41,20 @@ func TestAdmitBridge(t *testing.T) {
 	}
 	before := nft("list", "ruleset")
 	config := lxdhost.Config{Bridge: "plfw0", CreateBridge: true}
-	for range 2 { // the second time must add nothing
-		if err := lxdhost.AdmitBridge(t.Context(), config); err != nil {
+	for range 2 { // the second call must not add rules
+		if err := lxdhost.AllowBridge(t.Context(), config); err != nil {
 			t.Fatal(err)
 		}
 		after := nft("list", "ruleset")
 		if n := strings.Count(after, "plfw0\" accept"); n != 3 {
-			t.Errorf("%d rules admit the bridge, want 3 (both directions forwarded, input):\n%s", n, after)
+			t.Errorf("got %d rules for the bridge, want 3 (forward in both directions, input):\n%s", n, after)
 		}
 		input := after[strings.Index(after, "filter_INPUT"):]
 		if strings.Index(input, "plfw0") > strings.Index(input, "reject") {
-			t.Errorf("the bridge is refused before it is admitted:\n%s", after)
+			t.Errorf("a rule rejects the bridge's traffic before ours accepts it:\n%s", after)
 		}
 	}
-	// LXD's own chains go with the bridge; those of another network stay.
+	// LXD's chains for the bridge must be removed, and those for other networks kept.
 	nft("add", "table", "inet", "lxd")
 	nft("add", "chain", "inet", "lxd", "fwd.plfw0")
 	nft("add", "chain", "inet", "lxd", "fwd.other")
@@ -62,13 +62,13 @@ func TestAdmitBridge(t *testing.T) {
 		t.Fatal(err)
 	}
 	if after := nft("list", "ruleset"); strings.Contains(after, "plfw0") || !strings.Contains(after, "fwd.other") {
-		t.Errorf("rules left: %s", after)
+		t.Errorf("got rules\n%s\nwant none for plfw0 and those of the other network", after)
 	}
 	nft("delete", "chain", "inet", "lxd", "fwd.other")
 	if err := lxdhost.RemoveRules(t.Context(), "plfw0"); err != nil {
 		t.Fatal(err)
 	}
 	if after := nft("list", "ruleset"); after != before {
-		t.Errorf("rules were\n%s\nand are\n%s", before, after)
+		t.Errorf("got rules\n%s\nwant those from before:\n%s", after, before)
 	}
 }

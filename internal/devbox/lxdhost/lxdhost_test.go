@@ -25,14 +25,14 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestUpAndDown brings two daemons up on one bridge, with a container on each, and takes them down
-// again: nothing of them is left.
+// TestUpAndDown starts two daemons on one bridge with a container on each, and checks that
+// Down removes everything.
 func TestUpAndDown(t *testing.T) {
 	image := lxdtest.BuildImage(t)
-	shared := shared(t)
+	checkMachine := machineState(t)
 	first := lxdtest.StartHost(t, "100.64.212.1/24")
 	if !first.Started || first.Fingerprint == "" || first.PoolDriver == "" {
-		t.Errorf("started: %+v", first.Daemon)
+		t.Errorf("got %+v, want a started daemon with a fingerprint and a pool", first.Daemon)
 	}
 
 	start := time.Now()
@@ -41,100 +41,100 @@ func TestUpAndDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if took := time.Since(start); took > 500*time.Millisecond {
-		t.Errorf("finding it running took %s", took)
+		t.Errorf("Up took %s for a running daemon, want at most 500ms", took)
 	}
 	if again.Started || again.PID != first.PID || again.Fingerprint != first.Fingerprint {
-		t.Errorf("second start: %+v, first: %+v", again, first.Daemon)
+		t.Errorf("second Up: got %+v, want the running daemon %+v", again, first.Daemon)
 	}
 	if found, err := lxdhost.Find(t.Context(), first.Config.Dir); err != nil || found.PID != first.PID {
-		t.Errorf("find: %+v, %v", found, err)
+		t.Errorf("find: got %+v, %v, want PID %d", found, err, first.PID)
 	}
 	other := first.Config
 	other.HTTPSAddress = "127.0.0.1:1"
-	if _, err := lxdhost.Up(t.Context(), other, nil); err == nil || !strings.Contains(err.Error(), "other settings") {
-		t.Errorf("start with other settings: %v", err)
+	if _, err := lxdhost.Up(t.Context(), other, nil); err == nil || !strings.Contains(err.Error(), "different settings") {
+		t.Errorf("Up with different settings: got error %v", err)
 	}
 	overlapping := first.Config
 	overlapping.Dir, overlapping.Bridge = t.TempDir(), "pltestx"
 	if _, err := lxdhost.Up(t.Context(), overlapping, nil); err == nil || !strings.Contains(err.Error(), "overlaps") {
-		t.Errorf("start with a network that overlaps: %v", err)
+		t.Errorf("Up with an overlapping network: got error %v", err)
 	}
 
 	second := lxdtest.StartSecond(t, first)
 	a := runVM(t, first, image, "100.64.212.10")
 	b := runVM(t, second, image, "")
-	reach(t, a)
-	reach(t, b)
+	checkReachable(t, a)
+	checkReachable(t, b)
 
-	// The first goes while the second still has a container on its bridge.
+	// Remove the first daemon while the second still has a container on its bridge.
 	for _, h := range []lxdtest.Host{first, second} {
-		traces := watch(t, h)
+		checkRemoved := findTraces(t, h)
 		if err := lxdhost.Down(t.Context(), h.Config.Dir, nil); err != nil {
 			t.Fatal(err)
 		}
-		traces(t)
+		checkRemoved(t)
 		if err := lxdhost.Down(t.Context(), h.Config.Dir, nil); err != nil {
-			t.Errorf("down again: %v", err)
+			t.Errorf("second Down: %v", err)
 		}
 		if _, err := lxdhost.Find(t.Context(), h.Config.Dir); !errors.Is(err, lxdhost.ErrNotRunning) {
-			t.Errorf("find after down: %v", err)
+			t.Errorf("find after Down: got error %v, want %v", err, lxdhost.ErrNotRunning)
 		}
 	}
-	shared(t)
+	checkMachine(t)
 }
 
-// TestCrash kills the daemon: the container goes on, the daemon comes back to it, and when
-// it is killed again, Down removes all of it without its help.
+// TestCrash kills the daemon. Its container must keep running, and Up must restart the daemon.
+// After a second kill, Down must remove everything without the daemon's help.
 func TestCrash(t *testing.T) {
 	image := lxdtest.BuildImage(t)
-	shared := shared(t)
+	checkMachine := machineState(t)
 	host := lxdtest.StartHost(t, "100.64.213.1/24")
 	address := runVM(t, host, image, "100.64.213.10")
 	kill(t, host.Daemon)
 	if _, err := lxdhost.Find(t.Context(), host.Config.Dir); !errors.Is(err, lxdhost.ErrNotRunning) {
-		t.Errorf("find after a crash: %v", err)
+		t.Errorf("find after a crash: got error %v, want %v", err, lxdhost.ErrNotRunning)
 	}
 	again, err := lxdhost.Up(t.Context(), host.Config, func(s string) { t.Log(s) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !again.Started || again.PID == host.PID || again.Fingerprint != host.Fingerprint {
-		t.Errorf("started again: %+v, before: %+v", again, host.Daemon)
+		t.Errorf("got %+v, want a new process of the daemon %+v", again, host.Daemon)
 	}
-	reach(t, address)
+	checkReachable(t, address)
 	kill(t, again)
-	traces := watch(t, host)
+	checkRemoved := findTraces(t, host)
 	if err := lxdhost.Down(t.Context(), host.Config.Dir, nil); err != nil {
 		t.Fatal(err)
 	}
-	traces(t)
-	shared(t)
+	checkRemoved(t)
+	checkMachine(t)
 }
 
-// TestDownIsCareful has Down refuse what it cannot know to be ours.
+// TestDownIsCareful checks that Down refuses directories that may not be ours.
 func TestDownIsCareful(t *testing.T) {
 	dir := t.TempDir()
 	if err := lxdhost.Down(t.Context(), filepath.Join(dir, "nothing"), nil); err != nil {
-		t.Errorf("nothing there: %v", err)
+		t.Errorf("a missing directory: %v", err)
 	}
 	if err := os.Mkdir(filepath.Join(dir, "lxd"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := lxdhost.Down(t.Context(), dir, nil); err == nil {
-		t.Error("a directory without state was taken for ours")
+		t.Error("Down accepted a directory without a state file")
 	}
 	if err := os.WriteFile(filepath.Join(dir, "state.json"), []byte(`{"config":{"Dir":"/elsewhere"}}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := lxdhost.Down(t.Context(), dir, nil); err == nil {
-		t.Error("a directory with the state of another was taken for ours")
+		t.Error("Down accepted a directory with the state of another one")
 	}
 	if _, err := os.Stat(filepath.Join(dir, "lxd")); err != nil {
-		t.Errorf("what was refused was touched: %v", err)
+		t.Errorf("Down changed a directory that it refused: %v", err)
 	}
 }
 
-// runVM runs a container and returns the address it got.
+// runVM starts a container and returns its address.
 func runVM(t *testing.T, h lxdtest.Host, image lxdtest.Image, address string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -173,21 +173,21 @@ func runVM(t *testing.T, h lxdtest.Host, image lxdtest.Image, address string) st
 		}
 		select {
 		case <-ctx.Done():
-			t.Fatal("the container got no address")
+			t.Fatal("timed out waiting for the container's address")
 		case <-tick.C:
 		}
 	}
 }
 
-// reach makes sure that a container answers this machine: a port nobody listens on refuses.
-func reach(t *testing.T, address string) {
+// checkReachable checks that a container answers: it must refuse connections to a closed port.
+func checkReachable(t *testing.T, address string) {
 	t.Helper()
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(address, "9"), 10*time.Second)
 	if err == nil {
 		conn.Close()
 	}
 	if !errors.Is(err, syscall.ECONNREFUSED) {
-		t.Errorf("container at %s does not answer: %v", address, err)
+		t.Errorf("connect to the container at %s: got error %v, want %v", address, err, syscall.ECONNREFUSED)
 	}
 }
 
@@ -200,22 +200,22 @@ func kill(t *testing.T, d *lxdhost.Daemon) {
 	if err := p.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	// It is our child here, and would stay as a zombie.
+	// In this test it is a child process, which would remain as a zombie.
 	if _, err := p.Wait(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// watch notes what belongs to a host, makes sure that it sees it, and returns a test that none of it is left.
-// It looks at that host's things alone: other tests and people may use LXD on this machine at the same time.
-func watch(t *testing.T, h lxdtest.Host) func(t *testing.T) {
+// findTraces finds what a host has on the machine, and returns a check that all of it is gone.
+// It ignores other hosts, as other tests and people may use LXD on this machine.
+func findTraces(t *testing.T, h lxdtest.Host) func(t *testing.T) {
 	t.Helper()
 	dir := h.Config.Dir
 	names, err := os.ReadDir(filepath.Join(dir, "lxd", "containers"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cables := cables(t, h.Config.Bridge)
+	links := linksOn(t, h.Config.Bridge)
 	look := func() map[string][]string {
 		found := map[string][]string{}
 		found["mounts"], err = lxdhost.MountsUnder(dir)
@@ -244,7 +244,7 @@ func watch(t *testing.T, h lxdtest.Host) func(t *testing.T) {
 					found["firewall rules"] = append(found["firewall rules"], line)
 				}
 			}
-			interfaces := append([]string{h.Config.Bridge}, cables...)
+			interfaces := append([]string{h.Config.Bridge}, links...)
 			for _, name := range interfaces {
 				if _, err := net.InterfaceByName(name); err == nil {
 					found["interfaces"] = append(found["interfaces"], name)
@@ -255,19 +255,19 @@ func watch(t *testing.T, h lxdtest.Host) func(t *testing.T) {
 	}
 	if before := look(); len(before["mounts"]) == 0 || len(before["processes"]) == 0 || len(before["files"]) == 0 ||
 		(h.Config.CreateBridge && (len(before["firewall rules"]) == 0 || len(before["interfaces"]) < 2)) {
-		t.Fatalf("the test does not see what it is to look for: %v", before)
+		t.Fatalf("got %v, want traces of every sort", before)
 	}
 	return func(t *testing.T) {
 		t.Helper()
 		for what, list := range look() {
 			if len(list) > 0 {
-				t.Errorf("%s left: %q", what, list)
+				t.Errorf("got %s %q after Down, want none", what, list)
 			}
 		}
 	}
 }
 
-func cables(t *testing.T, bridge string) []string {
+func linksOn(t *testing.T, bridge string) []string {
 	t.Helper()
 	ends, err := filepath.Glob("/sys/class/net/" + bridge + "/brif/*")
 	if err != nil {
@@ -291,12 +291,12 @@ func grepFiles(t *testing.T, pattern, text string) []string {
 	})
 }
 
-// shared notes what daemons on a machine share, and returns a test that it is as before. It says
-// something only where nobody else has, or had, a daemon or a bridge.
-func shared(t *testing.T) func(t *testing.T) {
+// machineState reads the settings that daemons on a machine share, and returns a check that they
+// are unchanged. The check does nothing if others have, or had, a daemon or a bridge.
+func machineState(t *testing.T) func(t *testing.T) {
 	t.Helper()
 	look := func() (state string, alone bool) {
-		if _, err := os.Stat(lxdhost.MachineDir); err == nil || lxdhost.OthersHere() != "" {
+		if _, err := os.Stat(lxdhost.MachineDir); err == nil || lxdhost.OtherUsers() != "" {
 			return "", false
 		}
 		mounts, err := lxdhost.MountsUnder("/var/lib/lxcfs")
@@ -317,13 +317,13 @@ func shared(t *testing.T) func(t *testing.T) {
 	return func(t *testing.T) {
 		t.Helper()
 		if after, still := look(); alone && still && after != before {
-			t.Errorf("the machine was %s and is %s", before, after)
+			t.Errorf("got machine settings %s, want those from before: %s", after, before)
 		}
 	}
 }
 
-// TestJoinNothing has the second host's bridge missing.
-func TestJoinNothing(t *testing.T) {
+// TestMissingBridge starts a daemon on a bridge that does not exist.
+func TestMissingBridge(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs LXD")
 	}
@@ -332,14 +332,14 @@ func TestJoinNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := lxdhost.Config{Dir: dir, Bridge: "plnothere", Address: netip.Prefix{}}
-	if _, err := lxdhost.Up(t.Context(), c, nil); err == nil || !strings.Contains(err.Error(), "no bridge plnothere") {
-		t.Errorf("error %v", err)
+	if _, err := lxdhost.Up(t.Context(), c, nil); err == nil || !strings.Contains(err.Error(), "bridge plnothere does not exist") {
+		t.Errorf("got error %v, want one that names the bridge", err)
 	}
-	// What came up half-way goes down like the rest.
+	// Down must also remove a daemon that did not start completely.
 	if err := lxdhost.Down(t.Context(), dir, nil); err != nil {
 		t.Error(err)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%s is left", dir)
+		t.Errorf("got error %v for %s after Down, want %v", err, dir, os.ErrNotExist)
 	}
 }

@@ -14,10 +14,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/devbox/process"
 )
 
-// machineDir is gone after a reboot, like everything it tells of.
+// machineDir holds the registry of daemons. A reboot clears it, along with everything it describes.
 const machineDir = "/run/pleiad-lxdhost"
 
 const (
@@ -27,20 +28,20 @@ const (
 	sysctlInotifyKey = "fs.inotify.max_user_instances"
 )
 
-// machine is what all daemons of ours on this machine share.
+// machine describes what all our daemons on this machine share.
 type machine struct {
 	// Users are the directories of the daemons.
 	Users []string `json:"users"`
-	// LXCFS is the lxcfs we started; zero when the machine had one.
+	// LXCFS is the lxcfs that we started; zero if the machine already had one.
 	LXCFS process.Process `json:"lxcfs"`
-	// Before holds kernel settings as they were before the first of us.
+	// Before has the kernel settings from before our first daemon.
 	Before map[string]string `json:"before"`
-	// Set holds those that we set ourselves, as we set them.
+	// Set has the values of the kernel settings that we changed.
 	Set map[string]string `json:"set"`
 }
 
-// withMachine runs change on the register, locked against other processes, and writes it back,
-// whether change failed or not: what was done must be known to be undone.
+// withMachine locks the shared registry, runs change on it, and saves it. It saves even if
+// change fails, so that partial changes can be undone.
 func withMachine(change func(*machine) error) error {
 	lock, err := lockMachine()
 	if err != nil {
@@ -59,15 +60,16 @@ func withMachine(change func(*machine) error) error {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 	}
-	failed := change(&m)
+	err = change(&m)
 	if len(m.Users) == 0 && m.LXCFS.PID == 0 && len(m.Before) == 0 {
-		return errors.Join(failed, os.RemoveAll(machineDir))
+		return errors.Join(err, os.RemoveAll(machineDir))
 	}
-	return errors.Join(failed, writeJSON(file, m))
+	return errors.Join(err, writeJSON(file, m))
 }
 
-// lockMachine makes and locks the register's directory. The last to leave removes it, so
-// whoever waited for the lock makes sure that it is still the one of that name.
+// lockMachine creates and locks the registry's directory. While it waits for the lock, the
+// last daemon may remove the directory, so it checks afterwards that it locked the existing
+// one.
 func lockMachine() (*os.File, error) {
 	for {
 		if err := os.MkdirAll(machineDir, 0o700); err != nil {
@@ -94,8 +96,8 @@ func lockMachine() (*os.File, error) {
 	}
 }
 
-// join makes the machine ready for a daemon.
-func join(ctx context.Context, c Config, progress func(string)) error {
+// prepareMachine makes the machine ready for a daemon, and registers the daemon.
+func prepareMachine(ctx context.Context, c Config, progress func(string)) error {
 	return withMachine(func(m *machine) error {
 		if m.Before == nil {
 			m.Before, m.Set = map[string]string{}, map[string]string{}
@@ -113,38 +115,38 @@ func join(ctx context.Context, c Config, progress func(string)) error {
 	})
 }
 
-// leave gives up a daemon's part, and puts everything back with the last one, as
-// far as nobody else has come to rely on it.
-func leave(ctx context.Context, dir string, progress func(string)) error {
+// restoreMachine removes a daemon from the registry. After the last daemon it restores the
+// machine, unless other programs may depend on the changes by now.
+func restoreMachine(ctx context.Context, dir string, progress func(string)) error {
 	return withMachine(func(m *machine) error {
 		m.Users = slices.DeleteFunc(m.Users, func(u string) bool { return u == dir })
 		if len(m.Users) > 0 {
 			return nil
 		}
-		if others := othersHere(); others != "" {
-			progress("leaving lxcfs and kernel settings as they are: " + others + " on this machine may need them")
+		if users := otherUsers(); users != "" {
+			progress("keeping lxcfs and kernel settings: " + users + " on this machine may need them")
 			*m = machine{}
 			return nil
 		}
-		var failed []error
+		var errs []error
 		for key, value := range m.Before {
 			if err := m.restore(key, value); err != nil {
-				failed = append(failed, err)
+				errs = append(errs, err)
 				continue
 			}
 			delete(m.Before, key)
 		}
 		if m.LXCFS.PID != 0 {
-			failed = append(failed, m.stopLXCFS(ctx))
+			errs = append(errs, m.stopLXCFS(ctx))
 		}
-		// LXC makes these once for all containers.
+		// LXC creates these groups once for all containers.
 		removeGroups("lxc.pivot")
-		return errors.Join(failed...)
+		return errors.Join(errs...)
 	})
 }
 
-// othersHere says who else would suffer from our putting things back; empty if nobody.
-func othersHere() string {
+// otherUsers describes anything else that may depend on our changes to the machine, or returns "".
+func otherUsers() string {
 	if n := containerMonitors(); n > 0 {
 		return fmt.Sprintf("%d other containers", n)
 	}
@@ -165,7 +167,7 @@ func (m *machine) remember(key string) error {
 	return err
 }
 
-// restore puts a setting back, unless somebody has set it to a value of his own since.
+// restore resets a kernel setting, unless somebody else has changed it since.
 func (m *machine) restore(key, before string) error {
 	now, err := readSysctl(key)
 	if err != nil {
@@ -192,18 +194,18 @@ func (m *machine) raiseInotify(want int64, progress func(string)) error {
 	if err := m.remember(sysctlInotify); err != nil {
 		return err
 	}
-	progress(fmt.Sprintf("raising %s of this machine from %d to %d, until the box is taken down", sysctlInotifyKey, have, want))
+	progress(fmt.Sprintf("raising %s of this machine from %d to %d until its last LXD daemon is taken down", sysctlInotifyKey, have, want))
 	m.Set[sysctlInotify] = strconv.FormatInt(want, 10)
 	return writeSysctl(sysctlInotify, m.Set[sysctlInotify])
 }
 
-// startLXCFS runs lxcfs where the machine does not: it shows containers their own memory and CPUs.
+// startLXCFS starts lxcfs unless it is running. It shows containers their own memory and CPUs.
 func (m *machine) startLXCFS(ctx context.Context, progress func(string)) error {
 	mounts, err := mountsUnder(lxcfsMount)
 	if err != nil || (len(mounts) > 0 && (m.LXCFS.PID == 0 || m.LXCFS.Alive())) {
 		return err
 	}
-	// One that was killed leaves a mount that answers nothing.
+	// An lxcfs that was killed leaves a dead mount.
 	for _, at := range mounts {
 		if err := unix.Unmount(at, unix.MNT_DETACH); err != nil {
 			return fmt.Errorf("unmount %s: %w", at, err)
@@ -220,7 +222,7 @@ func (m *machine) startLXCFS(ctx context.Context, progress func(string)) error {
 	}
 	return process.WaitFor(ctx, "lxcfs", 10*time.Second, func() (bool, error) {
 		if !m.LXCFS.Alive() {
-			return false, fmt.Errorf("lxcfs ended: %s", lastLines(log))
+			return false, fmt.Errorf("lxcfs exited: %s", lastLines(log))
 		}
 		mounts, err := mountsUnder(lxcfsMount)
 		return len(mounts) > 0, err
@@ -244,7 +246,7 @@ func (m *machine) stopLXCFS(ctx context.Context) error {
 	return nil
 }
 
-// containerMonitors counts running containers of any LXC, LXD or Incus.
+// containerMonitors counts the running containers of all LXC, LXD and Incus installations.
 func containerMonitors() int {
 	n := 0
 	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
@@ -268,14 +270,11 @@ func writeSysctl(key, value string) error {
 	return os.WriteFile(filepath.Join("/proc/sys", key), []byte(value), 0o644)
 }
 
-// writeJSON replaces a file of mode 0600 as a whole.
+// writeJSON replaces a file atomically, with mode 0600.
 func writeJSON(file string, v any) error {
 	data, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(file+".new", data, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(file+".new", file)
+	return atomicfile.Write(file, data, 0o600)
 }

@@ -10,9 +10,8 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox/process"
 )
 
-// processesOf finds the processes that belong to an LXD directory: the daemon, its
-// helpers, container monitors and DNS servers all name the directory in their
-// arguments, and the executable is one of LXD's.
+// processesOf finds the processes that belong to an LXD directory. The daemon, its helpers,
+// container monitors and DNS servers all have the directory in their arguments.
 func processesOf(lxdDir string) ([]process.Process, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -26,7 +25,7 @@ func processesOf(lxdDir string) ([]process.Process, error) {
 		}
 		exe, err := os.Readlink(filepath.Join("/proc", e.Name(), "exe"))
 		if err != nil {
-			continue // gone, or a kernel thread
+			continue // the process has exited, or is a kernel thread
 		}
 		switch filepath.Base(strings.TrimSuffix(exe, " (deleted)")) {
 		case "lxd", "dnsmasq":

@@ -10,69 +10,63 @@ import (
 	"strconv"
 	"strings"
 
-	incus "github.com/lxc/incus/v6/client"
-	"github.com/lxc/incus/v6/shared/api"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-// setUp gives a fresh daemon its pool, its network, its default profile and its
-// address. Each part is looked up first, so that a set-up cut off goes on.
-func setUp(ctx context.Context, c Config, progress func(string)) error {
-	client, err := dial(ctx, c)
-	if err != nil {
+// configure gives a new daemon its pool, network, default profile and address. It skips
+// what exists, so that it can complete an interrupted configuration.
+func configure(ctx context.Context, c Config, progress func(string)) error {
+	client := lxdapi.Unix(c.socket())
+	defer client.Close()
+	if err := createPool(ctx, client, c, progress); err != nil {
 		return err
 	}
-	if err := setUpPool(client, c, progress); err != nil {
+	if err := createNetwork(ctx, client, c, progress); err != nil {
 		return err
 	}
-	if err := setUpNetwork(client, c, progress); err != nil {
+	if err := configureProfile(ctx, client, c); err != nil {
 		return err
 	}
-	if err := setUpProfile(client, c); err != nil {
-		return err
-	}
-	server, etag, err := client.GetServer()
-	if err != nil {
-		return fmt.Errorf("read the settings of LXD: %w", err)
-	}
-	want := server.Writable()
-	want.Config["images.auto_update_interval"] = "0"
+	settings := map[string]string{"images.auto_update_interval": "0"}
 	if c.HTTPSAddress != "" {
-		want.Config["core.https_address"] = c.HTTPSAddress
+		settings["core.https_address"] = c.HTTPSAddress
 	}
-	if err := client.UpdateServer(want, etag); err != nil {
+	if _, err := client.Do(ctx, http.MethodPatch, lxdapi.Path(), map[string]any{"config": settings}); err != nil {
 		return fmt.Errorf("set the address of LXD to %q: %w", c.HTTPSAddress, err)
 	}
 	return nil
 }
 
-func setUpPool(client incus.InstanceServer, c Config, progress func(string)) error {
-	_, _, err := client.GetStoragePool(poolName)
+func createPool(ctx context.Context, client *lxdapi.Client, c Config, progress func(string)) error {
+	err := client.Get(ctx, lxdapi.Path("storage-pools", poolName), &lxdapi.StoragePool{})
 	if err == nil {
 		return nil
 	}
-	if !api.StatusErrorCheck(err, http.StatusNotFound) {
-		return fmt.Errorf("look for the storage pool: %w", err)
+	if !lxdapi.HasStatus(err, http.StatusNotFound) {
+		return fmt.Errorf("look up the storage pool: %w", err)
 	}
-	if why := lacksBtrfs(); why != "" {
-		progress("no copy on write for instances: " + why)
+	create := func(pool lxdapi.StoragePool) error {
+		_, err := client.Do(ctx, http.MethodPost, lxdapi.Path("storage-pools"), pool)
+		return err
+	}
+	if reason := whyNoBtrfs(); reason != "" {
+		progress("every VM gets a full copy of its image: " + reason)
 	} else {
-		pool := api.StoragePoolsPost{Name: poolName, Driver: "btrfs"}
-		pool.Config = map[string]string{"size": strconv.FormatInt(c.PoolSize, 10) + "B"}
-		err := client.CreateStoragePool(pool)
+		err := create(lxdapi.StoragePool{Name: poolName, Driver: "btrfs", Config: map[string]string{"size": strconv.FormatInt(c.PoolSize, 10) + "B"}})
 		if err == nil {
 			return nil
 		}
-		progress(fmt.Sprintf("no copy on write for instances: no btrfs pool could be made: %v", err))
+		progress(fmt.Sprintf("every VM gets a full copy of its image: cannot create a btrfs pool: %v", err))
 	}
-	if err := client.CreateStoragePool(api.StoragePoolsPost{Name: poolName, Driver: "dir"}); err != nil {
-		return fmt.Errorf("make the storage pool: %w", err)
+	if err := create(lxdapi.StoragePool{Name: poolName, Driver: "dir"}); err != nil {
+		return fmt.Errorf("create the storage pool: %w", err)
 	}
 	return nil
 }
 
-// lacksBtrfs says why there can be no btrfs pool, or nothing. Where the kernel's
-// modules can be loaded, only trying would tell; LXD tries then.
-func lacksBtrfs() string {
+// whyNoBtrfs returns why the machine cannot have a btrfs pool, or an empty string. If the
+// kernel can load modules, the only way to find out is to let LXD try.
+func whyNoBtrfs() string {
 	if _, err := exec.LookPath("mkfs.btrfs"); err != nil {
 		return "mkfs.btrfs is missing (package btrfs-progs)"
 	}
@@ -84,58 +78,60 @@ func lacksBtrfs() string {
 		return ""
 	}
 	if _, err := exec.LookPath("modprobe"); err != nil {
-		return "the kernel has no btrfs"
+		return "the kernel does not support btrfs"
 	}
 	return ""
 }
 
-func setUpNetwork(client incus.InstanceServer, c Config, progress func(string)) error {
-	network, _, err := client.GetNetwork(c.Bridge)
+func createNetwork(ctx context.Context, client *lxdapi.Client, c Config, progress func(string)) error {
+	var network lxdapi.Network
+	err := client.Get(ctx, lxdapi.Path("networks", c.Bridge), &network)
 	switch {
 	case err == nil && network.Managed == c.CreateBridge:
 		return nil
 	case err == nil:
-		return fmt.Errorf("interface %s exists, and is not a network of this daemon", c.Bridge)
-	case !api.StatusErrorCheck(err, http.StatusNotFound):
-		return fmt.Errorf("look for network %s: %w", c.Bridge, err)
+		return fmt.Errorf("interface %s exists and is not a network of this daemon", c.Bridge)
+	case !lxdapi.HasStatus(err, http.StatusNotFound):
+		return fmt.Errorf("look up network %s: %w", c.Bridge, err)
 	case !c.CreateBridge:
-		return fmt.Errorf("there is no bridge %s to join", c.Bridge)
+		return fmt.Errorf("bridge %s does not exist", c.Bridge)
 	}
-	progress(fmt.Sprintf("making bridge %s with %s", c.Bridge, c.Address))
+	progress(fmt.Sprintf("creating bridge %s with address %s", c.Bridge, c.Address))
 	_, _, first, last := c.Ranges()
-	post := api.NetworksPost{Name: c.Bridge, Type: "bridge"}
-	post.Config = map[string]string{
+	post := lxdapi.Network{Name: c.Bridge, Type: "bridge", Config: map[string]string{
 		"ipv4.address":     c.Address.String(),
 		"ipv4.nat":         "true",
 		"ipv4.dhcp.ranges": rangeOf(first, last),
 		"ipv6.address":     "none",
-	}
-	if err := client.CreateNetwork(post); err != nil {
-		return fmt.Errorf("make network %s: %w", c.Bridge, err)
+	}}
+	if _, err := client.Do(ctx, http.MethodPost, lxdapi.Path("networks"), post); err != nil {
+		return fmt.Errorf("create network %s: %w", c.Bridge, err)
 	}
 	return nil
 }
 
 func rangeOf(first, last netip.Addr) string { return first.String() + "-" + last.String() }
 
-// setUpProfile gives instances made by hand (lxc launch) a root disk and a network;
-// the driver's own instances use no profile.
-func setUpProfile(client incus.InstanceServer, c Config) error {
-	profile, etag, err := client.GetProfile("default")
-	if err != nil {
-		return fmt.Errorf("read the default profile: %w", err)
-	}
+// configureProfile gives instances that people create by hand (lxc launch) a root disk and
+// a network. The driver's own instances use no profile.
+func configureProfile(ctx context.Context, client *lxdapi.Client, c Config) error {
 	nic := map[string]string{"type": "nic", "name": "eth0", "network": c.Bridge}
 	if !c.CreateBridge {
 		nic = map[string]string{"type": "nic", "name": "eth0", "nictype": "bridged", "parent": c.Bridge}
 	}
-	want := profile.Writable()
-	want.Devices = map[string]map[string]string{
+	return setProfileDevices(ctx, client, lxdapi.Devices{
 		"eth0": nic,
 		"root": {"type": "disk", "path": "/", "pool": poolName},
-	}
-	if err := client.UpdateProfile("default", want, etag); err != nil {
-		return fmt.Errorf("write the default profile: %w", err)
+	})
+}
+
+func setProfileDevices(ctx context.Context, client *lxdapi.Client, devices lxdapi.Devices) error {
+	err := lxdapi.Update(ctx, client, lxdapi.Path("profiles", "default"), func(p *lxdapi.Profile) bool {
+		p.Devices = devices
+		return true
+	})
+	if err != nil {
+		return fmt.Errorf("update the default profile: %w", err)
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sweep removes what a dead or disobedient daemon left on the machine. All of it
-// is found by the directory or the bridge it belongs to.
-// cables are network interfaces of its containers, as they were before the daemon was stopped.
-func sweep(ctx context.Context, c Config, cables []string) error {
+// sweep removes what a daemon left on the machine, because it was dead or failed to clean
+// up. It finds everything by the daemon's directory or bridge, except links: these are
+// the containers' network links, listed before the daemon was stopped.
+func sweep(ctx context.Context, c Config, links []string) error {
 	containers, err := containerNames(c.lxdDir())
 	if err != nil {
 		return err
@@ -30,33 +30,33 @@ func sweep(ctx context.Context, c Config, cables []string) error {
 		return err
 	}
 	removeCgroups(containers)
-	var failed []error
-	for _, name := range cables {
-		failed = append(failed, deleteLink(ctx, name))
+	var errs []error
+	for _, name := range links {
+		errs = append(errs, deleteLink(ctx, name))
 	}
 	if c.CreateBridge {
-		failed = append(failed, deleteLink(ctx, c.Bridge), removeRules(ctx, c.Bridge))
+		errs = append(errs, deleteLink(ctx, c.Bridge), removeRules(ctx, c.Bridge))
 	}
-	failed = append(failed, unmountAll(c.Dir), detachLoops(c.Dir))
-	return errors.Join(failed...)
+	errs = append(errs, unmountAll(c.Dir), detachLoops(c.Dir))
+	return errors.Join(errs...)
 }
 
-// stopProcesses ends the daemon, its helpers, and containers with their monitors.
+// stopProcesses stops the daemon, its helpers, and the containers with their monitors.
 func stopProcesses(ctx context.Context, lxdDir string) error {
 	processes, err := processesOf(lxdDir)
 	if err != nil {
 		return err
 	}
-	var failed []error
+	var errs []error
 	for _, p := range processes {
-		// A monitor's child is the container's first process, with which all in it end. Killing the
-		// monitor alone would leave it running.
+		// The child of a monitor is the container's first process, and the whole container
+		// ends with it. If only the monitor is killed, the container keeps running.
 		for _, child := range p.Children() {
-			failed = append(failed, child.Stop(ctx, syscall.SIGKILL, 5*time.Second))
+			errs = append(errs, child.Stop(ctx, syscall.SIGKILL, 5*time.Second))
 		}
-		failed = append(failed, p.Stop(ctx, syscall.SIGTERM, 2*time.Second))
+		errs = append(errs, p.Stop(ctx, syscall.SIGTERM, 2*time.Second))
 	}
-	return errors.Join(failed...)
+	return errors.Join(errs...)
 }
 
 func containerNames(lxdDir string) ([]string, error) {
@@ -71,16 +71,16 @@ func containerNames(lxdDir string) ([]string, error) {
 	return names, err
 }
 
-// removeCgroups removes the groups of killed containers. The kernel refuses to remove
-// a group that has processes, so another LXD's container of the same name is safe;
-// what it refuses costs nothing and is left.
+// removeCgroups removes the control groups of killed containers. Another LXD may have a
+// running container with the same name, but the kernel never removes a group that has
+// processes. Groups that remain do no harm.
 func removeCgroups(containers []string) {
 	for _, name := range containers {
 		removeGroups("lxc.*." + name)
 	}
 }
 
-// removeGroups removes groups by pattern, in every hierarchy of control groups.
+// removeGroups removes the groups that match a pattern from every control group hierarchy.
 func removeGroups(pattern string) {
 	for _, root := range []string{"/sys/fs/cgroup/", "/sys/fs/cgroup/*/"} {
 		groups, err := filepath.Glob(root + pattern)
@@ -106,9 +106,9 @@ func removeGroup(root string) {
 	}
 }
 
-// cablesOf lists the ends on our side of the virtual cables on a bridge. Those of a
-// container that failed to start stay behind when it and the bridge are gone.
-func cablesOf(bridge string) []string {
+// linksOn lists the host-side ends of the virtual links on a bridge. The link of a container
+// that failed to start remains even after the container and the bridge are deleted.
+func linksOn(bridge string) []string {
 	ends, err := filepath.Glob("/sys/class/net/" + bridge + "/brif/veth*")
 	if err != nil {
 		return nil
@@ -119,7 +119,7 @@ func cablesOf(bridge string) []string {
 	return ends
 }
 
-// deleteLink removes a network interface; one that is gone is no error.
+// deleteLink removes a network interface. It succeeds if the interface does not exist.
 func deleteLink(ctx context.Context, name string) error {
 	if _, err := net.InterfaceByName(name); err != nil {
 		return nil
@@ -135,7 +135,7 @@ func deleteLink(ctx context.Context, name string) error {
 	return nil
 }
 
-// mountsUnder lists mount points at or below a directory, in the order they were mounted.
+// mountsUnder lists the mount points at or below a directory in the order of mounting.
 func mountsUnder(dir string) ([]string, error) {
 	f, err := os.Open("/proc/self/mountinfo")
 	if err != nil {
@@ -159,7 +159,7 @@ func mountsUnder(dir string) ([]string, error) {
 }
 
 func unmountAll(dir string) error {
-	// Mounts can be stacked and propagate; each round removes what it sees.
+	// Mounts can be stacked and can propagate, so new ones may show up after each round.
 	const rounds = 5
 	for range rounds {
 		mounts, err := mountsUnder(dir)
@@ -172,10 +172,10 @@ func unmountAll(dir string) error {
 			}
 		}
 	}
-	return fmt.Errorf("mounts below %s come back", dir)
+	return fmt.Errorf("mounts below %s keep reappearing", dir)
 }
 
-// detachLoops frees loop devices whose file is in the directory.
+// detachLoops detaches the loop devices whose files are in the directory.
 func detachLoops(dir string) error {
 	backing, err := filepath.Glob("/sys/block/loop*/loop/backing_file")
 	if err != nil {

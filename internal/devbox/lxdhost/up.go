@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,42 +14,40 @@ import (
 	"syscall"
 	"time"
 
-	incus "github.com/lxc/incus/v6/client"
-	"github.com/lxc/incus/v6/shared/api"
-
 	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-// ErrNotRunning is returned by Find where there is no daemon.
-var ErrNotRunning = errors.New("no LXD daemon of ours runs there")
+// ErrNotRunning is returned by Find if no daemon runs in the directory.
+var ErrNotRunning = errors.New("no LXD daemon is running")
 
 // Daemon is a running daemon.
 type Daemon struct {
 	// Socket is the path of its unix socket; hypervisor addresses write it unix:PATH.
 	Socket string
-	// HTTPSAddress is where it listens, empty if nowhere.
+	// HTTPSAddress is the address that it listens on, empty if it uses only its socket.
 	HTTPSAddress string
 	// Fingerprint is the SHA-256 of its certificate, hexadecimal.
 	Fingerprint string
-	// Pool and PoolDriver are its storage pool, e.g. "default" and "btrfs".
+	// Pool and PoolDriver describe its storage pool, such as "default" and "btrfs".
 	Pool, PoolDriver string
 	// PID of the process.
 	PID int
-	// Started says that Up had to start it.
+	// Started is set if Up had to start it.
 	Started bool
 }
 
-// state is what Up leaves behind for the next Up and for Down.
+// state is stored by Up for the next Up and for Down.
 type state struct {
 	Config Config          `json:"config"`
 	Daemon process.Process `json:"daemon"`
-	// Ready says that the pool, the network and the profile were made once.
+	// Ready is set once the pool, the network and the profile exist.
 	Ready bool `json:"ready"`
 }
 
-// Up makes the daemon that c describes run, and tells through progress (which may
-// be nil) what it does. One that runs already is left alone; one that was killed
-// or lost to a reboot is started again on its old files.
+// Up makes sure that the daemon described by c is running, and reports to progress, which
+// may be nil. It does not touch a running daemon. It restarts a daemon that was killed or
+// ended with a reboot, with its existing files.
 func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	if progress == nil {
 		progress = func(string) {}
@@ -67,18 +66,18 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	case err != nil:
 		return nil, err
 	case st.Config != c:
-		return nil, fmt.Errorf("%s holds a daemon with other settings: take it down first", c.Dir)
+		return nil, fmt.Errorf("%s has a daemon with different settings: take it down first", c.Dir)
 	case st.Ready && st.Daemon.Alive():
 		if d, err := find(ctx, st); err == nil {
-			// The machine's part may have been undone by hand; checking costs nothing.
-			return d, errors.Join(join(ctx, c, progress), admitBridge(ctx, c))
+			// Somebody may have reset the machine's settings; checking them is cheap.
+			return d, errors.Join(prepareMachine(ctx, c, progress), allowBridge(ctx, c))
 		}
 	}
-	if err := checkMachine(); err != nil {
+	if err := checkRequirements(); err != nil {
 		return nil, err
 	}
 	if c.CreateBridge && !st.Ready {
-		if err := c.checkFree(); err != nil && !st.Daemon.Alive() {
+		if err := c.checkConflicts(); err != nil && !st.Daemon.Alive() {
 			return nil, err
 		}
 	}
@@ -88,12 +87,12 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	if err := writeJSON(c.stateFile(), st); err != nil {
 		return nil, err
 	}
-	if err := join(ctx, c, progress); err != nil {
+	if err := prepareMachine(ctx, c, progress); err != nil {
 		return nil, err
 	}
 	if !st.Daemon.Alive() {
 		progress("starting LXD in " + c.Dir)
-		// A log file in the arguments makes the process recognisable by its directory.
+		// The path of the log file in the arguments lets processesOf find the process.
 		st.Daemon, err = process.Start(c.log(), []string{"LXD_DIR=" + c.lxdDir()},
 			"lxd", "--group", "root", "--logfile", filepath.Join(c.lxdDir(), "daemon.log"))
 		if err != nil {
@@ -106,10 +105,10 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	if err := waitReady(ctx, st); err != nil {
 		return nil, err
 	}
-	if err := setUp(ctx, c, progress); err != nil {
+	if err := configure(ctx, c, progress); err != nil {
 		return nil, err
 	}
-	if err := admitBridge(ctx, c); err != nil {
+	if err := allowBridge(ctx, c); err != nil {
 		return nil, err
 	}
 	st.Ready = true
@@ -123,7 +122,7 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	return d, err
 }
 
-// Find returns the daemon of a directory if it runs, and ErrNotRunning if not.
+// Find returns the running daemon of a directory, or ErrNotRunning.
 func Find(ctx context.Context, dir string) (*Daemon, error) {
 	st, err := readState(filepath.Clean(dir))
 	if errors.Is(err, os.ErrNotExist) || (err == nil && !(st.Ready && st.Daemon.Alive())) {
@@ -139,17 +138,15 @@ func find(ctx context.Context, st state) (*Daemon, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	c := st.Config
-	client, err := dial(ctx, c)
-	if err != nil {
-		return nil, err
+	client := lxdapi.Unix(c.socket())
+	defer client.Close()
+	var server lxdapi.Server
+	if err := client.Get(ctx, lxdapi.Path(), &server); err != nil {
+		return nil, fmt.Errorf("connect to LXD in %s: %w", c.Dir, err)
 	}
-	server, _, err := client.GetServer()
-	if err != nil {
-		return nil, fmt.Errorf("ask LXD in %s: %w", c.Dir, err)
-	}
-	pool, _, err := client.GetStoragePool(poolName)
-	if err != nil {
-		return nil, fmt.Errorf("ask LXD in %s for its pool: %w", c.Dir, err)
+	var pool lxdapi.StoragePool
+	if err := client.Get(ctx, lxdapi.Path("storage-pools", poolName), &pool); err != nil {
+		return nil, fmt.Errorf("read the storage pool of LXD in %s: %w", c.Dir, err)
 	}
 	return &Daemon{
 		Socket: c.socket(), HTTPSAddress: c.HTTPSAddress,
@@ -158,59 +155,42 @@ func find(ctx context.Context, st state) (*Daemon, error) {
 	}, nil
 }
 
-// TrustToken makes a token with which one client, called name in the daemon's
-// list, joins its trust. It can be used once.
+// TrustToken creates a token that makes the daemon trust one client, listed under the given
+// name. The token works once.
 func (d *Daemon) TrustToken(ctx context.Context, name string) (string, error) {
-	client, err := dialSocket(ctx, d.Socket)
+	client := lxdapi.Unix(d.Socket)
+	defer client.Close()
+	// The operation lasts until somebody uses the token.
+	op, err := client.Start(ctx, http.MethodPost, lxdapi.Path("certificates"),
+		map[string]any{"type": "client", "name": name, "token": true})
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("create a trust token: %w", err)
 	}
-	post := api.CertificatesPost{Token: true}
-	post.Name, post.Type = name, api.CertificateTypeClient
-	op, err := client.CreateCertificateToken(post)
-	if err != nil {
-		return "", fmt.Errorf("make a trust token: %w", err)
-	}
-	o := op.Get()
-	token, err := o.ToCertificateAddToken()
-	if err != nil {
-		return "", fmt.Errorf("make a trust token: %w", err)
-	}
-	return token.String(), nil
+	token, err := lxdapi.TrustTokenOf(op)
+	return token.String(), err
 }
 
-// dial returns a client whose requests all end with ctx.
-func dial(ctx context.Context, c Config) (incus.InstanceServer, error) {
-	return dialSocket(ctx, c.socket())
-}
-
-func dialSocket(ctx context.Context, path string) (incus.InstanceServer, error) {
-	return incus.ConnectIncusUnixWithContext(ctx, path, &incus.ConnectionArgs{SkipGetServer: true, SkipGetEvents: true})
-}
-
-// waitReady waits until the daemon has started all of its parts.
+// waitReady waits until the daemon has started completely.
 func waitReady(ctx context.Context, st state) error {
+	client := lxdapi.Unix(st.Config.socket())
+	defer client.Close()
 	err := process.WaitFor(ctx, "LXD", 90*time.Second, func() (bool, error) {
 		if !st.Daemon.Alive() {
-			return false, errors.New("LXD ended")
+			return false, errors.New("LXD exited")
 		}
-		client, err := dial(ctx, st.Config)
-		if err != nil {
-			return false, nil // no socket yet
-		}
-		_, _, err = client.RawQuery("GET", "/internal/ready", nil, "")
+		_, err := client.Do(ctx, http.MethodGet, "/internal/ready", nil)
 		return err == nil, nil
 	})
 	if err != nil {
-		return fmt.Errorf("%w; the end of its log:\n%s", err, lastLines(st.Config.log()))
+		return fmt.Errorf("%w; its log ends with:\n%s", err, lastLines(st.Config.log()))
 	}
 	return nil
 }
 
-// checkMachine says what the machine lacks before anything is started.
-func checkMachine() error {
+// checkRequirements checks that the machine has everything that LXD needs.
+func checkRequirements() error {
 	if os.Geteuid() != 0 {
-		return errors.New("LXD must be started as root")
+		return errors.New("LXD must run as root")
 	}
 	for tool, pkg := range map[string]string{"lxd": "lxd", "lxcfs": "lxcfs", "nft": "nftables", "dnsmasq": "dnsmasq-base", "unsquashfs": "squashfs-tools"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -220,14 +200,14 @@ func checkMachine() error {
 	var fs syscall.Statfs_t
 	const cgroup2Magic, tmpfsMagic = 0x63677270, 0x01021994
 	if err := syscall.Statfs("/sys/fs/cgroup", &fs); err != nil {
-		return fmt.Errorf("control groups: %w", err)
+		return fmt.Errorf("find out the version of control groups: %w", err)
 	}
 	switch int64(fs.Type) {
 	case cgroup2Magic:
-	case tmpfsMagic: // version 1, alone or beside 2: the controllers LXC insists on, and systemd's tree for containers that run it
+	case tmpfsMagic: // cgroup v1 or hybrid: LXC needs four controllers, and systemd in containers needs its own hierarchy
 		for _, name := range []string{"devices", "freezer", "memory", "pids", "systemd"} {
 			if _, err := os.Stat(filepath.Join("/sys/fs/cgroup", name, "cgroup.procs")); err != nil {
-				return fmt.Errorf("control group hierarchy %s is not mounted: %w", name, err)
+				return fmt.Errorf("the control group hierarchy %s is not mounted: %w", name, err)
 			}
 		}
 	default:
@@ -236,8 +216,8 @@ func checkMachine() error {
 	return nil
 }
 
-// makeDir makes the directory so that users of unprivileged containers get to their
-// own files below it, and says where an ancestor keeps them out.
+// makeDir creates the directory. The users of unprivileged containers must be able to reach
+// their files below it, so makeDir refuses a directory with a parent that denies access.
 func makeDir(c Config) error {
 	if err := os.MkdirAll(c.lxdDir(), 0o711); err != nil {
 		return err
@@ -251,7 +231,7 @@ func makeDir(c Config) error {
 			return err
 		}
 		if info.Mode().Perm()&0o001 == 0 {
-			return fmt.Errorf("unprivileged containers cannot get to %s: %s has mode %#o; choose a directory whose parents all can be entered by others (mode 0711)", c.Dir, dir, info.Mode().Perm())
+			return fmt.Errorf("unprivileged containers cannot access %s because %s has mode %#o: choose a directory whose parents all have mode 0711 or more", c.Dir, dir, info.Mode().Perm())
 		}
 	}
 	return nil
@@ -264,20 +244,20 @@ func readState(dir string) (state, error) {
 		return st, err
 	}
 	if err := json.Unmarshal(data, &st); err != nil {
-		return st, fmt.Errorf("state of %s: %w", dir, err)
+		return st, fmt.Errorf("read the state of %s: %w", dir, err)
 	}
 	return st, nil
 }
 
 // lastLines returns the end of a log, for an error message.
 func lastLines(file string) string {
-	const most = 2000
+	const limit = 2000
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return ""
 	}
-	if len(data) > most {
-		data = data[len(data)-most:]
+	if len(data) > limit {
+		data = data[len(data)-limit:]
 		data = data[bytes.IndexByte(data, '\n')+1:]
 	}
 	return strings.TrimSpace(string(data))

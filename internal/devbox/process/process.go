@@ -1,9 +1,8 @@
-// Package process starts programs that outlive the command that starts them,
-// and finds and stops them again by number, without ever taking another process
-// for one of them.
+// Package process starts programs that keep running after the command that started them,
+// and stops them later. It never confuses them with other processes that got the same PID.
 //
-// A Process is plain data that can be kept in a file. Its methods may be called
-// from any goroutine.
+// A Process is plain data that can be stored in a file. Its methods are safe for
+// concurrent use.
 package process
 
 import (
@@ -22,14 +21,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Process is one process, however often its number is used again: the kernel's
-// start time tells it from a later one.
+// Process identifies a process by its PID and start time, because the kernel reuses PIDs.
 type Process struct {
 	PID   int    `json:"pid"`
 	Start uint64 `json:"start"`
 }
 
-// Start starts a program that outlives us, with its output appended to a file.
+// Start starts a program in the background and appends its output to a file.
 func Start(log string, env []string, argv ...string) (Process, error) {
 	out, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -38,7 +36,7 @@ func Start(log string, env []string, argv ...string) (Process, error) {
 	defer out.Close()
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = append(os.Environ(), env...)
-	cmd.Dir = "/" // it must not hold on to the caller's directory
+	cmd.Dir = "/" // the caller's directory may be deleted or unmounted
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
@@ -52,19 +50,19 @@ func Start(log string, env []string, argv ...string) (Process, error) {
 	return p, cmd.Process.Release()
 }
 
-// Find returns the process that has the number now.
+// Find returns the process that currently has the PID.
 func Find(pid int) (Process, error) {
 	_, start, err := stat(pid)
 	return Process{pid, start}, err
 }
 
-// stat returns state and start time from /proc/PID/stat.
+// stat returns the state and the start time from /proc/PID/stat.
 func stat(pid int) (state byte, start uint64, err error) {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, 0, err
 	}
-	// The command's name may hold anything; what follows its bracket is regular.
+	// The command's name in brackets may contain anything, so parse only what follows it.
 	i := bytes.LastIndexByte(data, ')')
 	fields := strings.Fields(string(data[i+1:]))
 	if i < 0 || len(fields) < 20 {
@@ -74,7 +72,7 @@ func stat(pid int) (state byte, start uint64, err error) {
 	return fields[0][0], start, err
 }
 
-// Alive reports whether the process still runs; a zombie does not.
+// Alive reports whether the process is running. A zombie is not.
 func (p Process) Alive() bool {
 	if p.PID <= 0 {
 		return false
@@ -83,7 +81,7 @@ func (p Process) Alive() bool {
 	return err == nil && start == p.Start && state != 'Z' && state != 'X'
 }
 
-// Stop ends the process: with sig, and with SIGKILL once grace is over.
+// Stop sends sig to the process, and SIGKILL if it has not exited after the grace period.
 func (p Process) Stop(ctx context.Context, sig syscall.Signal, grace time.Duration) error {
 	fd, err := unix.PidfdOpen(p.PID, 0)
 	if errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EINVAL) {
@@ -93,7 +91,8 @@ func (p Process) Stop(ctx context.Context, sig syscall.Signal, grace time.Durati
 		return fmt.Errorf("open process %d: %w", p.PID, err)
 	}
 	defer unix.Close(fd)
-	// The descriptor names one process for good; checking after opening rules out another with the same number.
+	// The descriptor always refers to the same process. The check after opening it rules out
+	// another process with the same PID.
 	if !p.Alive() {
 		p.reap()
 		return nil
@@ -113,10 +112,10 @@ func (p Process) Stop(ctx context.Context, sig syscall.Signal, grace time.Durati
 			return nil
 		}
 	}
-	return fmt.Errorf("process %d does not end", p.PID)
+	return fmt.Errorf("process %d does not exit", p.PID)
 }
 
-// waitExit waits for the process of a pidfd to end.
+// waitExit waits until the process of a pidfd has exited, and reports whether it has.
 func waitExit(fd int, timeout time.Duration) bool {
 	for end := time.Now().Add(timeout); ; {
 		left := max(time.Until(end), 0)
@@ -130,12 +129,12 @@ func waitExit(fd int, timeout time.Duration) bool {
 	}
 }
 
-// reap collects the process if it is a child of ours, so that no zombie stays while we live.
+// reap waits for the process if it is our child, so that it does not remain as a zombie.
 func (p Process) reap() {
 	_, _ = syscall.Wait4(p.PID, nil, syscall.WNOHANG, nil)
 }
 
-// Children lists the direct children of a process.
+// Children returns the direct children of the process.
 func (p Process) Children() []Process {
 	var found []Process
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", p.PID))
@@ -160,7 +159,7 @@ func (p Process) Children() []Process {
 	return found
 }
 
-// WaitFor asks ready again and again until it says yes, fails, or the time is over.
+// WaitFor polls ready until it returns true or an error, or the timeout expires.
 func WaitFor(ctx context.Context, what string, timeout time.Duration, ready func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -173,7 +172,7 @@ func WaitFor(ctx context.Context, what string, timeout time.Duration, ready func
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waiting for %s: %w", what, ctx.Err())
+			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
 		case <-tick.C:
 		}
 	}

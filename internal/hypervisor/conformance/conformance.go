@@ -1,9 +1,9 @@
-// Package conformance is the suite that every hypervisor driver must pass. It
-// holds a driver to the contract of package hypervisor, on a real host where
-// there is one: a driver's own test gives it a Fixture and calls Run.
+// Package conformance has the tests that every hypervisor driver must pass. They check the
+// contract of package hypervisor, on a real host if possible. The tests of a driver pass a
+// Fixture to Run.
 //
-// The suite works through one host, one case after the other; each case uses ids
-// of its own, so that what one leaves behind shows in the last.
+// The cases run one after the other on the same host. Each uses its own IDs, so that the
+// last case can find what the others left behind.
 package conformance
 
 import (
@@ -23,35 +23,35 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Fixture is a host to test a driver on.
+// Fixture is a host for the tests.
 type Fixture struct {
-	// Driver and Other are two sessions with the same host, as two installations
-	// (or two replicas of one) would have.
+	// Driver and Other are two sessions with the same host, like those of two
+	// installations or of two replicas.
 	Driver, Other hypervisor.Driver
-	// Open gives an image that boots at once, asks DHCP for an address where the
-	// hypervisor reserves them, and prints on the console: its user data, GREETING of its
-	// environment, and, for each disk, "disk PATH seen N times before".
+	// Open opens an image that boots within a second. It must request its address by DHCP if
+	// the hypervisor reserves addresses, and print to the console its user data, GREETING
+	// from its environment, and "disk PATH seen N times before" for each disk.
 	Open func() (hypervisor.Payload, error)
-	// Network is the i-th connection to a network of the host: the MAC and IP addresses are
-	// different for each i from 0 to 9.
+	// Network returns a connection to a network of the host, with different MAC and IP
+	// addresses for each i from 0 to 9.
 	Network func(i int) model.VMNetwork
-	// Datastore of the host.
+	// Datastore is the name of a datastore of the host.
 	Datastore string
-	// Foreign makes things on the host that are not ours, as much like ours as it can,
-	// and returns a function that fails the test if one was changed.
+	// Foreign creates objects on the host that look like ours but are not, and returns a
+	// check that they are unchanged.
 	Foreign func(t *testing.T) (unchanged func(t *testing.T))
-	// Images counts all images on the host, ours or not.
+	// Images returns the number of all images on the host.
 	Images func(t *testing.T) int
 }
 
 const (
 	owner   = "installation-a"
 	another = "installation-b"
-	// patience bounds each case: a driver that hangs fails here, not at go test's own limit.
-	patience = 90 * time.Second
+	// caseTimeout limits each case, so that a driver that hangs fails before the timeout of go test.
+	caseTimeout = 90 * time.Second
 )
 
-// suite is one case's view of the fixture.
+// suite is the fixture together with the state of one case.
 type suite struct {
 	*testing.T
 	Fixture
@@ -59,7 +59,7 @@ type suite struct {
 	image hypervisor.Image
 }
 
-// Run runs the suite against one host.
+// Run runs all cases on one host.
 func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 	f := newFixture(t)
 	image := hypervisor.Image{ID: uuid.NewString(), Name: "conformance", SHA256: strings.Repeat("ab", 32)}
@@ -69,64 +69,64 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		name string
 		test func(*suite)
 	}{
-		{"facts are sane", facts},
-		{"a truncated image leaves nothing", imageTruncated},
-		{"an image with too many bytes leaves nothing", imageTooLong},
-		{"an error of the image's source is passed on", imageSourceFails},
-		{"an image in a format of another hypervisor is refused", imageOfAnother},
-		{"an image asked for many times at once is uploaded once", imageConcurrent},
-		{"an image that is there is not opened", imageThere},
-		{"two images of the same content live and go on their own", imageTwins},
-		{"creating twice gives the same VM, stopped", createTwice},
-		{"creating many times at once gives one VM", createConcurrent},
-		{"what cannot be created leaves nothing", createRefused},
-		{"an id of another installation is refused", createOfAnother},
-		{"what is missing is not found, and deleting it is no error", missing},
-		{"starting and stopping is idempotent from any state", startStop},
-		{"a VM that heeds a shutdown stops within its grace", stopGracefully},
-		{"deleting works from any state, any number of times", deleteAny},
-		{"deleting while creating ends with nothing or a whole VM", deleteWhileCreating},
-		{"a cluster node is created, started and deleted", node},
-		{"lists show ours, of all installations, and nobody else's", lists},
-		{"user data is seen inside, addresses are as given, the console tells", inside},
-		{"an image is made of a VM, and a VM of it", imageOfVM},
-		{"a VM is given other resources, and keeps its disks", resize},
-		{"a VM that is suspended stands still, and goes on", suspend},
-		{"disks outlive the VMs that have them", disksOutlive},
-		{"what is on a disk goes with it to another host", disksMove},
-		{"disks come and go while a VM runs", disksWhileRunning},
-		{"disks that a VM was made with go with it", disksOfVM},
-		{"making and removing disks is idempotent", disksIdempotent},
-		{"contexts end every call", contexts},
+		{"facts are plausible", facts},
+		{"a truncated image leaves nothing behind", imageTruncated},
+		{"an image with too many bytes leaves nothing behind", imageTooLong},
+		{"an error of the image's source is returned", imageSourceFails},
+		{"an image for another hypervisor is rejected", imageWrongFormat},
+		{"parallel requests upload an image once", imageConcurrent},
+		{"an existing image is not opened", imageExists},
+		{"two images with the same content are independent", imageTwins},
+		{"creating a VM twice returns the same stopped VM", createTwice},
+		{"parallel requests create one VM", createConcurrent},
+		{"a failed creation leaves nothing behind", createRefused},
+		{"the ID of another installation's VM is rejected", createDuplicate},
+		{"missing objects are not found, and deleting them succeeds", missing},
+		{"starting and stopping is idempotent", startStop},
+		{"a VM shuts down within the grace period", stopGracefully},
+		{"deleting works in any state and repeatedly", deleteAny},
+		{"deleting a VM during its creation leaves no VM or a complete one", deleteWhileCreating},
+		{"a cluster node boots", node},
+		{"lists have the VMs of all installations and no others", lists},
+		{"a VM has its user data, address and console", inside},
+		{"a VM can be exported as an image", imageOfVM},
+		{"a resized VM keeps its disks", resize},
+		{"a VM can be suspended and resumed", suspend},
+		{"persistent disks outlive their VMs", disksOutlive},
+		{"a disk can be moved to another host with its content", disksMove},
+		{"disks can be attached to a running VM", disksWhileRunning},
+		{"disks that were created with a VM are deleted with it", disksOfVM},
+		{"creating and deleting disks is idempotent", disksIdempotent},
+		{"every call ends with its context", contexts},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			ctx, cancel := context.WithTimeout(t.Context(), caseTimeout)
 			defer cancel()
 			c.test(&suite{T: t, Fixture: f, ctx: ctx, image: image})
 		})
 	}
-	t.Run("nothing is left, and what is not ours is as it was", func(t *testing.T) {
+	t.Run("nothing is left behind, and foreign objects are unchanged", func(t *testing.T) {
 		s := &suite{T: t, Fixture: f, ctx: t.Context(), image: image}
 		s.ok(s.Driver.DeleteImage(s.ctx, image.ID), "delete the image")
 		s.ok(s.Driver.DeleteImage(s.ctx, image.ID), "delete the image again")
 		vms, err := s.Driver.VMs(s.ctx)
 		s.ok(err, "list")
 		if len(vms) != 0 {
-			s.Errorf("VMs left: %+v", vms)
+			s.Errorf("got VMs %+v, want none", vms)
 		}
 		disks, err := s.Driver.Disks(s.ctx)
 		s.ok(err, "list disks")
 		if len(disks) != 0 {
-			s.Errorf("disks left: %+v", disks)
+			s.Errorf("got disks %+v, want none", disks)
 		}
 		if n := f.Images(t); n != before {
-			s.Errorf("the host has %d images, at the start %d", n, before)
+			s.Errorf("got %d images, want %d as at the start", n, before)
 		}
 		unchanged(t)
 	})
 }
 
-// ok fails the test at once on an error.
+// ok ends the case if err is not nil.
 func (s *suite) ok(err error, what string) {
 	s.Helper()
 	if err != nil {
@@ -134,19 +134,19 @@ func (s *suite) ok(err error, what string) {
 	}
 }
 
-// code demands a *model.Error with that code.
+// code ends the case unless err is a *model.Error with that code.
 func (s *suite) code(err error, code model.Code, what string) {
 	s.Helper()
 	if !errors.Is(err, model.ErrorOf(code)) {
-		s.Fatalf("%s: error %v, want code %s", what, err, code)
+		s.Fatalf("%s: got error %v, want code %s", what, err, code)
 	}
 }
 
-// notFound demands ErrNotFound.
+// notFound ends the case unless err is ErrNotFound.
 func (s *suite) notFound(err error, what string) {
 	s.Helper()
 	if !errors.Is(err, hypervisor.ErrNotFound) {
-		s.Fatalf("%s: error %v, want ErrNotFound", what, err)
+		s.Fatalf("%s: got error %v, want ErrNotFound", what, err)
 	}
 }
 
@@ -155,7 +155,7 @@ func (s *suite) ensureImage() {
 	s.ok(s.Driver.EnsureImage(s.ctx, s.image, s.Open), "ensure the image")
 }
 
-// spec is a small VM with an id of its own.
+// spec returns a small VM with a new ID.
 func (s *suite) spec(name string) hypervisor.VMSpec {
 	return hypervisor.VMSpec{
 		ID: uuid.NewString(), Name: name, ImageID: s.image.ID, Owner: owner,
@@ -167,7 +167,7 @@ func (s *suite) spec(name string) hypervisor.VMSpec {
 	}
 }
 
-// create makes a VM that is deleted when the case ends.
+// create creates a VM and deletes it at the end of the case.
 func (s *suite) create(spec hypervisor.VMSpec) hypervisor.VM {
 	s.Helper()
 	s.ensureImage()
@@ -179,7 +179,7 @@ func (s *suite) create(spec hypervisor.VMSpec) hypervisor.VM {
 
 func (s *suite) cleanUp(id string) {
 	s.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), patience)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), caseTimeout)
 		defer cancel()
 		if err := s.Driver.DeleteVM(ctx, id); err != nil {
 			s.Errorf("clean up %s: %v", id, err)
@@ -192,7 +192,7 @@ func (s *suite) power(id string, want hypervisor.PowerState) {
 	vm, err := s.Driver.VM(s.ctx, id)
 	s.ok(err, "look up "+id)
 	if vm.Power != want {
-		s.Fatalf("VM is %s, want %s", vm.Power, want)
+		s.Fatalf("got VM in state %s, want %s", vm.Power, want)
 	}
 }
 
@@ -203,7 +203,7 @@ func (s *suite) listed(id string) bool {
 	return slices.ContainsFunc(vms, func(v hypervisor.VM) bool { return v.ID == id })
 }
 
-// eventually asks until cond holds; the host's work cannot be awaited by any event of the contract.
+// eventually polls until cond is true, as the contract has no events to wait for.
 func (s *suite) eventually(what string, cond func() bool) {
 	s.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
@@ -211,14 +211,14 @@ func (s *suite) eventually(what string, cond func() bool) {
 	for !cond() {
 		select {
 		case <-s.ctx.Done():
-			s.Fatalf("waited in vain for %s", what)
+			s.Fatalf("timed out after %s waiting for %s", caseTimeout, what)
 		case <-tick.C:
 		}
 	}
 }
 
-// atOnce calls f n times at once and returns the errors.
-func atOnce(n int, f func() error) []error {
+// parallel runs n calls of f in parallel and returns their errors.
+func parallel(n int, f func() error) []error {
 	errs := make([]error, n)
 	var wg sync.WaitGroup
 	for i := range n {
@@ -232,24 +232,24 @@ func facts(s *suite) {
 	f, err := s.Driver.Facts(s.ctx)
 	s.ok(err, "facts")
 	if f.Hypervisor == "" {
-		s.Error("no name of the hypervisor")
+		s.Error("got no name of the hypervisor")
 	}
 	if c := f.Capacity; c.MilliCPU < 100 || c.Memory < 64<<20 || c.Disk < 64<<20 {
-		s.Errorf("capacity %+v cannot be true", c)
+		s.Errorf("got implausible capacity %+v", c)
 	}
 	if !slices.Contains(f.Networks, s.Network(0).Network) {
-		s.Errorf("network %s is not among %v", s.Network(0).Network, f.Networks)
+		s.Errorf("got networks %v, want %s among them", f.Networks, s.Network(0).Network)
 	}
 	i := slices.IndexFunc(f.Datastores, func(d model.HostDatastore) bool { return d.Name == s.Datastore })
 	if i < 0 {
-		s.Fatalf("datastore %s is not among %+v", s.Datastore, f.Datastores)
+		s.Fatalf("got datastores %+v, want %s among them", f.Datastores, s.Datastore)
 	}
 	if d := f.Datastores[i]; d.Type == "" || d.Capacity <= 0 || d.Free < 0 || d.Free > d.Capacity {
-		s.Errorf("datastore %+v cannot be true", d)
+		s.Errorf("got implausible datastore %+v", d)
 	}
 	for key, n := range f.Limits {
 		if n <= 0 {
-			s.Errorf("limit %s is %d", key, n)
+			s.Errorf("got limit %s = %d, want a positive number", key, n)
 		}
 	}
 }
@@ -267,7 +267,7 @@ func missing(s *suite) {
 	s.notFound(err, "console")
 	s.ok(s.Driver.DeleteVM(s.ctx, id), "delete")
 	s.ok(s.Driver.DeleteImage(s.ctx, id), "delete image")
-	s.notFound(s.Driver.AttachDisk(s.ctx, id, diskAt(s.disk("nowhere"))), "attach a disk that is missing")
+	s.notFound(s.Driver.AttachDisk(s.ctx, id, diskAt(s.disk("nowhere"))), "attach a missing disk")
 	s.ok(s.Driver.DetachDisk(s.ctx, id, id), "detach")
 	s.ok(s.Driver.DeleteDisk(s.ctx, id), "delete disk")
 }
@@ -276,7 +276,7 @@ func contexts(s *suite) {
 	s.ensureImage()
 	spec := s.spec("late")
 	s.cleanUp(spec.ID)
-	over, cancel := context.WithCancel(s.ctx)
+	canceled, cancel := context.WithCancel(s.ctx)
 	cancel()
 	unknown := hypervisor.Image{ID: uuid.NewString(), SHA256: strings.Repeat("cd", 32)}
 	for name, call := range map[string]func(context.Context) error{
@@ -298,35 +298,35 @@ func contexts(s *suite) {
 		"DeleteDisk":  func(ctx context.Context) error { return s.Driver.DeleteDisk(ctx, spec.ID) },
 	} {
 		start := time.Now()
-		if err := call(over); !errors.Is(err, context.Canceled) {
-			s.Errorf("%s with an ended context: error %v, want context.Canceled", name, err)
+		if err := call(canceled); !errors.Is(err, context.Canceled) {
+			s.Errorf("%s with a canceled context: got error %v, want context.Canceled", name, err)
 		}
 		if took := time.Since(start); took > 2*time.Second {
-			s.Errorf("%s with an ended context took %s", name, took)
+			s.Errorf("%s with a canceled context took %s, want at most 2s", name, took)
 		}
-		passed, cancel := context.WithDeadline(s.ctx, time.Now().Add(-time.Second))
-		if err := call(passed); !errors.Is(err, context.DeadlineExceeded) {
-			s.Errorf("%s with a passed deadline: error %v, want context.DeadlineExceeded", name, err)
+		expired, cancel := context.WithDeadline(s.ctx, time.Now().Add(-time.Second))
+		if err := call(expired); !errors.Is(err, context.DeadlineExceeded) {
+			s.Errorf("%s with an expired deadline: got error %v, want context.DeadlineExceeded", name, err)
 		}
 		cancel()
 	}
 	if s.listed(spec.ID) {
-		s.Error("a call with an ended context made a VM")
+		s.Error("a call with a canceled context created a VM")
 	}
-	// One that ends in the middle of the work is heeded as well, and can be done again.
-	long := s.spec("cut-off")
-	s.cleanUp(long.ID)
-	half, cancelHalf := context.WithTimeout(s.ctx, 15*time.Millisecond)
-	defer cancelHalf()
-	if _, err := s.Driver.CreateVM(half, long); err != nil && !errors.Is(err, context.DeadlineExceeded) {
-		s.Errorf("create, cut off: %v", err)
+	// A call that is canceled midway must return, and must be safe to retry.
+	interrupted := s.spec("interrupted")
+	s.cleanUp(interrupted.ID)
+	short, cancelShort := context.WithTimeout(s.ctx, 15*time.Millisecond)
+	defer cancelShort()
+	if _, err := s.Driver.CreateVM(short, interrupted); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		s.Errorf("interrupted create: got error %v, want context.DeadlineExceeded", err)
 	}
-	vm, err := s.Driver.CreateVM(s.ctx, long)
-	s.ok(err, "create again")
-	if vm.ID != long.ID || vm.Power != hypervisor.Stopped {
-		s.Errorf("created again: %+v", vm)
+	vm, err := s.Driver.CreateVM(s.ctx, interrupted)
+	s.ok(err, "repeat create")
+	if vm.ID != interrupted.ID || vm.Power != hypervisor.Stopped {
+		s.Errorf("repeated create: got %+v, want the stopped VM", vm)
 	}
-	s.ok(s.Driver.StartVM(s.ctx, long.ID), "start what was created again")
+	s.ok(s.Driver.StartVM(s.ctx, interrupted.ID), "start after the repeated create")
 }
 
 func lists(s *suite) {
@@ -334,7 +334,7 @@ func lists(s *suite) {
 	b.Owner, b.Networks = another, []model.VMNetwork{s.Network(1)}
 	s.create(a)
 	s.create(b)
-	// Each installation sees both, and whose they are.
+	// Each installation sees both VMs and their owners.
 	for name, d := range map[string]hypervisor.Driver{"Driver": s.Driver, "Other": s.Other} {
 		vms, err := d.VMs(s.ctx)
 		s.ok(err, "list")
@@ -344,11 +344,11 @@ func lists(s *suite) {
 		}
 		want := map[string]string{a.ID: owner + " of-a stopped", b.ID: another + " of-b stopped"}
 		if fmt.Sprint(got) != fmt.Sprint(want) {
-			s.Errorf("%s lists %v, want %v", name, got, want)
+			s.Errorf("%s: got VMs %v, want %v", name, got, want)
 		}
 	}
-	s.ok(s.Other.DeleteVM(s.ctx, b.ID), "delete the other's")
+	s.ok(s.Other.DeleteVM(s.ctx, b.ID), "delete the VM of the other installation")
 	if s.listed(b.ID) || !s.listed(a.ID) {
-		s.Error("deleting one installation's VM did not take that one alone")
+		s.Error("want only the VM of the other installation to be deleted")
 	}
 }

@@ -15,42 +15,42 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// disk is a small disk with an id of its own.
+// disk returns a small disk with a new ID.
 func (s *suite) disk(name string) hypervisor.DiskSpec {
 	return hypervisor.DiskSpec{ID: uuid.NewString(), Name: name, Size: 64 << 20, Datastore: s.Datastore, Owner: owner}
 }
 
-// diskAt is where a VM is to have a disk.
+// diskAt returns the disk with a path in the VM.
 func diskAt(spec hypervisor.DiskSpec) hypervisor.DiskAt {
 	return hypervisor.DiskAt{DiskSpec: spec, Path: "/mnt/" + spec.Name}
 }
 
-// makeDisk makes a disk that is deleted when the case ends.
-func (s *suite) makeDisk(name string) hypervisor.DiskSpec {
+// createDisk creates a disk and deletes it at the end of the case.
+func (s *suite) createDisk(name string) hypervisor.DiskSpec {
 	s.Helper()
 	spec := s.disk(name)
 	s.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), patience)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), caseTimeout)
 		defer cancel()
 		if err := s.Driver.DeleteDisk(ctx, spec.ID); err != nil {
 			s.Errorf("clean up disk %s: %v", name, err)
 		}
 	})
-	s.ok(s.Driver.CreateDisk(s.ctx, spec), "make disk "+name)
+	s.ok(s.Driver.CreateDisk(s.ctx, spec), "create disk "+name)
 	return spec
 }
 
-// has demands that a disk is there, and that these VMs have it.
-func (s *suite) has(id string, vms ...string) {
+// attachedTo ends the case unless the disk exists and is attached to exactly these VMs.
+func (s *suite) attachedTo(id string, vms ...string) {
 	s.Helper()
 	list, err := s.Other.Disks(s.ctx)
 	s.ok(err, "list disks")
 	i := slices.IndexFunc(list, func(d hypervisor.Disk) bool { return d.ID == id })
 	if i < 0 {
-		s.Fatalf("disk %s is not among %+v", id, list)
+		s.Fatalf("got disks %+v, want %s among them", list, id)
 	}
 	if list[i].Owner != owner || !slices.Equal(list[i].VMs, vms) {
-		s.Fatalf("disk %+v, want it at %v", list[i], vms)
+		s.Fatalf("got disk %+v, want it attached to %v", list[i], vms)
 	}
 }
 
@@ -67,53 +67,53 @@ func (s *suite) prints(id, text string) {
 func suspend(s *suite) {
 	spec := s.spec("still")
 	s.create(spec)
-	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend a stopped one")
+	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend a stopped VM")
 	s.power(spec.ID, hypervisor.Stopped)
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend")
 	s.power(spec.ID, hypervisor.Suspended)
 	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend again")
 	s.power(spec.ID, hypervisor.Suspended)
-	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "have it go on")
+	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "resume")
 	s.power(spec.ID, hypervisor.Running)
 	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend once more")
-	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop a suspended one")
+	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop a suspended VM")
 	s.power(spec.ID, hypervisor.Stopped)
-	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start it anew")
-	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend what is to be deleted")
-	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete a suspended one")
+	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start it again")
+	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend before deleting")
+	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete a suspended VM")
 }
 
 func disksOutlive(s *suite) {
-	k := s.makeDisk("data")
+	k := s.createDisk("data")
 	first, second := s.spec("first"), s.spec("second")
 	second.Networks = []model.VMNetwork{s.Network(1)}
 	s.create(first)
 	s.ok(s.Driver.AttachDisk(s.ctx, first.ID, diskAt(k)), "attach")
 	s.ok(s.Other.AttachDisk(s.ctx, first.ID, diskAt(k)), "attach again")
-	s.has(k.ID, first.ID)
+	s.attachedTo(k.ID, first.ID)
 	s.ok(s.Driver.StartVM(s.ctx, first.ID), "start")
 	s.prints(first.ID, "disk /mnt/data seen 0 times before")
-	s.code(s.Driver.DeleteDisk(s.ctx, k.ID), model.CodeHypervisorError, "delete a disk that a VM has")
+	s.code(s.Driver.DeleteDisk(s.ctx, k.ID), model.CodeHypervisorError, "delete an attached disk")
 	s.ok(s.Driver.StopVM(s.ctx, first.ID, 0), "stop")
 	s.ok(s.Driver.DeleteVM(s.ctx, first.ID), "delete the VM")
-	s.has(k.ID)
+	s.attachedTo(k.ID)
 	s.create(second)
-	s.ok(s.Driver.AttachDisk(s.ctx, second.ID, diskAt(k)), "attach to another")
+	s.ok(s.Driver.AttachDisk(s.ctx, second.ID, diskAt(k)), "attach to another VM")
 	third := s.spec("third")
 	third.Networks = []model.VMNetwork{s.Network(3)}
 	s.create(third)
-	s.code(s.Driver.AttachDisk(s.ctx, third.ID, diskAt(k)), model.CodeHypervisorError, "attach what another has")
-	s.ok(s.Driver.StartVM(s.ctx, second.ID), "start another")
+	s.code(s.Driver.AttachDisk(s.ctx, third.ID, diskAt(k)), model.CodeHypervisorError, "attach a disk of another VM")
+	s.ok(s.Driver.StartVM(s.ctx, second.ID), "start the other VM")
 	s.prints(second.ID, "disk /mnt/data seen 1 times before")
-	s.ok(s.Driver.StopVM(s.ctx, second.ID, 0), "stop another")
+	s.ok(s.Driver.StopVM(s.ctx, second.ID, 0), "stop the other VM")
 	s.ok(s.Driver.DetachDisk(s.ctx, second.ID, k.ID), "detach")
 	s.ok(s.Driver.DetachDisk(s.ctx, second.ID, k.ID), "detach again")
-	s.has(k.ID)
+	s.attachedTo(k.ID)
 }
 
 func disksMove(s *suite) {
-	k := s.makeDisk("moved")
+	k := s.createDisk("moved")
 	spec := s.spec("mover")
 	s.create(spec)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach")
@@ -122,52 +122,52 @@ func disksMove(s *suite) {
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
 	s.ok(s.Driver.DetachDisk(s.ctx, spec.ID, k.ID), "detach")
 	var content bytes.Buffer
-	s.notFound(s.Driver.ExportDisk(s.ctx, uuid.NewString(), io.Discard), "export what is not there")
+	s.notFound(s.Driver.ExportDisk(s.ctx, uuid.NewString(), io.Discard), "export a missing disk")
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach once more")
-	s.code(s.Driver.ExportDisk(s.ctx, k.ID, io.Discard), model.CodeHypervisorError, "export what a VM has")
+	s.code(s.Driver.ExportDisk(s.ctx, k.ID, io.Discard), model.CodeHypervisorError, "export an attached disk")
 	s.ok(s.Driver.DetachDisk(s.ctx, spec.ID, k.ID), "detach once more")
 	s.ok(s.Driver.ExportDisk(s.ctx, k.ID, &content), "export")
 	content.Reset()
 	s.ok(s.Driver.ExportDisk(s.ctx, k.ID, &content), "export again")
-	s.has(k.ID)
+	s.attachedTo(k.ID)
 	copied := s.disk("moved")
 	s.Cleanup(func() {
 		if err := s.Driver.DeleteDisk(context.WithoutCancel(s.ctx), copied.ID); err != nil {
 			s.Error(err)
 		}
 	})
-	broken := errors.New("the other host is gone")
+	broken := errors.New("the other host is down")
 	cut := io.MultiReader(bytes.NewReader(content.Bytes()[:content.Len()/2]), iotest.ErrReader(broken))
 	if err := s.Driver.ImportDisk(s.ctx, copied, cut); !errors.Is(err, broken) {
-		s.Errorf("half a disk: error %v, want the reader's own", err)
+		s.Errorf("import half a disk: got error %v, want %v", err, broken)
 	}
 	if list, err := s.Driver.Disks(s.ctx); err != nil || len(list) != 1 {
-		s.Errorf("half a disk left %+v, %v", list, err)
+		s.Errorf("after importing half a disk: got disks %+v, %v, want one", list, err)
 	}
-	s.ok(s.Other.ImportDisk(s.ctx, copied, &content), "import the other")
-	s.has(copied.ID)
-	s.ok(s.Driver.DeleteDisk(s.ctx, k.ID), "delete the one")
-	s.has(copied.ID)
-	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(copied)), "attach the other")
-	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start with the other")
+	s.ok(s.Other.ImportDisk(s.ctx, copied, &content), "import")
+	s.attachedTo(copied.ID)
+	s.ok(s.Driver.DeleteDisk(s.ctx, k.ID), "delete the original")
+	s.attachedTo(copied.ID)
+	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(copied)), "attach the copy")
+	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start with the copy")
 	s.prints(spec.ID, "disk /mnt/moved seen 1 times before")
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
 }
 
 func disksWhileRunning(s *suite) {
-	k := s.makeDisk("hot")
+	k := s.createDisk("hot")
 	spec := s.spec("runs")
 	s.create(spec)
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.booted(spec)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach")
-	s.has(k.ID, spec.ID)
+	s.attachedTo(k.ID, spec.ID)
 	s.power(spec.ID, hypervisor.Running)
 	s.ok(s.Driver.DetachDisk(s.ctx, spec.ID, k.ID), "detach")
-	s.has(k.ID)
+	s.attachedTo(k.ID)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach once more")
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
-	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start with it")
+	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start with the disk")
 	s.prints(spec.ID, "disk /mnt/hot seen 0 times before")
 }
 
@@ -181,14 +181,14 @@ func disksOfVM(s *suite) {
 	s.prints(spec.ID, "GREETING good morning")
 	s.prints(spec.ID, "disk /mnt/scratch seen 0 times before")
 	s.prints(spec.ID, "disk /mnt/more seen 0 times before")
-	kept := s.makeDisk("kept")
+	kept := s.createDisk("kept")
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(kept)), "attach")
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
-	s.has(kept.ID)
+	s.attachedTo(kept.ID)
 	list, err := s.Driver.Disks(s.ctx)
 	s.ok(err, "list disks")
 	if len(list) != 1 {
-		s.Errorf("disks left: %+v", list)
+		s.Errorf("got disks %+v, want only the attached one", list)
 	}
 
 	refused := s.spec("refused")
@@ -196,24 +196,24 @@ func disksOfVM(s *suite) {
 	_, err = s.Driver.CreateVM(s.ctx, refused)
 	s.code(err, model.CodeHypervisorError, "create without an image")
 	if list, err = s.Driver.Disks(s.ctx); err != nil || len(list) != 1 {
-		s.Errorf("what cannot be made left disks: %+v, %v", list, err)
+		s.Errorf("after a failed create: got disks %+v, %v, want one", list, err)
 	}
 }
 
 func disksIdempotent(s *suite) {
-	k := s.makeDisk("twice")
-	s.ok(s.Other.CreateDisk(s.ctx, k), "make again")
-	s.has(k.ID)
+	k := s.createDisk("twice")
+	s.ok(s.Other.CreateDisk(s.ctx, k), "create again")
+	s.attachedTo(k.ID)
 	theirs := k
 	theirs.Owner = another
-	s.code(s.Driver.CreateDisk(s.ctx, theirs), model.CodeHypervisorError, "make another installation's")
+	s.code(s.Driver.CreateDisk(s.ctx, theirs), model.CodeHypervisorError, "create with the ID of another installation's disk")
 	nowhere := s.disk("nowhere")
 	nowhere.Datastore = "nowhere"
-	s.code(s.Driver.CreateDisk(s.ctx, nowhere), model.CodeHypervisorError, "make on a datastore that is not there")
+	s.code(s.Driver.CreateDisk(s.ctx, nowhere), model.CodeHypervisorError, "create on a missing datastore")
 	spec := s.spec("without")
 	s.create(spec)
-	s.notFound(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(s.disk("missing"))), "attach what is not there")
-	s.notFound(s.Driver.AttachDisk(s.ctx, uuid.NewString(), diskAt(k)), "attach to what is not there")
+	s.notFound(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(s.disk("missing"))), "attach a missing disk")
+	s.notFound(s.Driver.AttachDisk(s.ctx, uuid.NewString(), diskAt(k)), "attach to a missing VM")
 	s.ok(s.Driver.DeleteDisk(s.ctx, k.ID), "delete")
 	s.ok(s.Driver.DeleteDisk(s.ctx, k.ID), "delete again")
 }

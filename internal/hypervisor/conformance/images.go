@@ -15,14 +15,14 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// tampered is the fixture's payload with the reader of one part replaced.
+// tampered returns the fixture's payload with another reader for one part.
 func (s *suite) tampered(change func(hypervisor.Part) io.Reader) func() (hypervisor.Payload, error) {
 	return func() (hypervisor.Payload, error) {
 		p, err := s.Open()
 		if err != nil {
 			return p, err
 		}
-		// The largest part is the file system, the last that is sent.
+		// The largest part is the file system, which is sent last.
 		largest := ""
 		for name, part := range p.Parts {
 			if largest == "" || part.Size > p.Parts[largest].Size {
@@ -36,47 +36,47 @@ func (s *suite) tampered(change func(hypervisor.Part) io.Reader) func() (hypervi
 	}
 }
 
-// spoiled tries to bring an image to the host that cannot be, and returns the error.
-func (s *suite) spoiled(open func() (hypervisor.Payload, error)) error {
+// rejected uploads an image that the driver must reject, and returns the error.
+func (s *suite) rejected(open func() (hypervisor.Payload, error)) error {
 	s.Helper()
 	before := s.Images(s.T)
-	image := hypervisor.Image{ID: uuid.NewString(), Name: "spoiled", SHA256: strings.Repeat("ef", 32)}
+	image := hypervisor.Image{ID: uuid.NewString(), Name: "rejected", SHA256: strings.Repeat("ef", 32)}
 	err := s.Driver.EnsureImage(s.ctx, image, open)
 	if err == nil {
-		s.Fatal("it was taken")
+		s.Fatal("got no error for a damaged image")
 	}
 	if n := s.Images(s.T); n != before {
-		s.Errorf("the host has %d images, before %d", n, before)
+		s.Errorf("got %d images, want %d as before", n, before)
 	}
 	return err
 }
 
 func imageTruncated(s *suite) {
-	err := s.spoiled(s.tampered(func(p hypervisor.Part) io.Reader { return io.LimitReader(p.Reader, p.Size/2) }))
-	s.code(err, model.CodeImageUploadError, "a part with half its bytes")
+	err := s.rejected(s.tampered(func(p hypervisor.Part) io.Reader { return io.LimitReader(p.Reader, p.Size/2) }))
+	s.code(err, model.CodeImageUploadError, "a part with half of its bytes")
 }
 
 func imageTooLong(s *suite) {
-	err := s.spoiled(s.tampered(func(p hypervisor.Part) io.Reader { return io.MultiReader(p.Reader, strings.NewReader("more")) }))
-	s.code(err, model.CodeImageUploadError, "a part with more than its bytes")
+	err := s.rejected(s.tampered(func(p hypervisor.Part) io.Reader { return io.MultiReader(p.Reader, strings.NewReader("more")) }))
+	s.code(err, model.CodeImageUploadError, "a part with too many bytes")
 }
 
 func imageSourceFails(s *suite) {
 	broken := errors.New("the disk of the server is broken")
-	err := s.spoiled(s.tampered(func(p hypervisor.Part) io.Reader {
+	err := s.rejected(s.tampered(func(p hypervisor.Part) io.Reader {
 		return io.MultiReader(io.LimitReader(p.Reader, p.Size/2), iotest.ErrReader(broken))
 	}))
 	if !errors.Is(err, broken) {
-		s.Errorf("error %v while reading, want the source's own", err)
+		s.Errorf("read the source: got error %v, want %v", err, broken)
 	}
-	err = s.spoiled(func() (hypervisor.Payload, error) { return hypervisor.Payload{}, broken })
+	err = s.rejected(func() (hypervisor.Payload, error) { return hypervisor.Payload{}, broken })
 	if !errors.Is(err, broken) {
-		s.Errorf("error %v while opening, want the source's own", err)
+		s.Errorf("open the source: got error %v, want %v", err, broken)
 	}
 }
 
-func imageOfAnother(s *suite) {
-	err := s.spoiled(func() (hypervisor.Payload, error) {
+func imageWrongFormat(s *suite) {
+	err := s.rejected(func() (hypervisor.Payload, error) {
 		return hypervisor.Payload{Parts: map[string]hypervisor.Part{"floppy": {Reader: strings.NewReader("x"), Size: 1}}}, nil
 	})
 	s.code(err, model.CodeUnsupported, "a payload without a known part")
@@ -97,15 +97,15 @@ func imageConcurrent(s *suite) {
 		}
 		return p, err
 	}
-	for _, err := range atOnce(4, func() error { return s.Driver.EnsureImage(s.ctx, s.image, open) }) {
+	for _, err := range parallel(4, func() error { return s.Driver.EnsureImage(s.ctx, s.image, open) }) {
 		s.ok(err, "ensure")
 	}
 	if opened.Load() != 1 || closed.Load() != 1 {
-		s.Errorf("opened %d times, closed %d times, want once each", opened.Load(), closed.Load())
+		s.Errorf("got %d opened and %d closed payloads, want 1 and 1", opened.Load(), closed.Load())
 	}
 }
 
-func imageThere(s *suite) {
+func imageExists(s *suite) {
 	s.ensureImage()
 	unopened := func() (hypervisor.Payload, error) {
 		return hypervisor.Payload{}, errors.New("opened, although the host has the image")
@@ -114,7 +114,7 @@ func imageThere(s *suite) {
 	s.ok(s.Other.EnsureImage(s.ctx, s.image, unopened), "ensure in another session")
 }
 
-// imageTwins is what happens when one file is uploaded twice, or by two installations.
+// imageTwins uploads the same file as two images, like two installations.
 func imageTwins(s *suite) {
 	s.ensureImage()
 	twin := s.image
@@ -127,7 +127,7 @@ func imageTwins(s *suite) {
 	spec.ImageID, spec.Networks = twin.ID, nil
 	if _, err := s.Driver.CreateVM(s.ctx, spec); err == nil {
 		s.cleanUp(spec.ID)
-		s.Error("a VM was made of an image that was deleted")
+		s.Error("got no error when creating a VM from a deleted image")
 	}
 }
 
@@ -138,7 +138,7 @@ func imageOfVM(s *suite) {
 	var file bytes.Buffer
 	s.ok(s.Driver.ExportVM(s.ctx, first.ID, &file), "export")
 	if n := s.Images(s.T); n != before {
-		s.Errorf("the host has %d images, before %d", n, before)
+		s.Errorf("got %d images, want %d as before", n, before)
 	}
 	s.ok(s.Driver.DeleteVM(s.ctx, first.ID), "delete the original")
 	image := hypervisor.Image{ID: uuid.NewString(), Name: "copy", SHA256: strings.Repeat("ba", 32)}
@@ -147,8 +147,8 @@ func imageOfVM(s *suite) {
 			return hypervisor.Payload{Parts: map[string]hypervisor.Part{"lxd-unified": {Reader: bytes.NewReader(file.Bytes()), Size: int64(size)}}}, nil
 		}
 	}
-	s.code(s.Driver.EnsureImage(s.ctx, image, part(file.Len()+1)), model.CodeImageUploadError, "an image that lacks a byte")
-	s.ok(s.Driver.EnsureImage(s.ctx, image, part(file.Len())), "take the image")
+	s.code(s.Driver.EnsureImage(s.ctx, image, part(file.Len()+1)), model.CodeImageUploadError, "an image with one byte missing")
+	s.ok(s.Driver.EnsureImage(s.ctx, image, part(file.Len())), "upload the image")
 	s.Cleanup(func() {
 		if err := s.Driver.DeleteImage(context.WithoutCancel(s.ctx), image.ID); err != nil {
 			s.Error(err)
@@ -158,8 +158,8 @@ func imageOfVM(s *suite) {
 	copied.ImageID = image.ID
 	s.cleanUp(copied.ID)
 	_, err := s.Driver.CreateVM(s.ctx, copied)
-	s.ok(err, "create of the image")
+	s.ok(err, "create from the image")
 	s.ok(s.Driver.StartVM(s.ctx, copied.ID), "start")
 	s.booted(copied)
-	s.ok(s.Driver.DeleteVM(s.ctx, copied.ID), "delete") // before its image
+	s.ok(s.Driver.DeleteVM(s.ctx, copied.ID), "delete") // the VM must be deleted before its image
 }

@@ -14,24 +14,24 @@ func createTwice(s *suite) {
 	spec := s.spec("twice")
 	first := s.create(spec)
 	if first.ID != spec.ID || first.Name != spec.Name || first.Owner != owner || first.Power != hypervisor.Stopped {
-		s.Errorf("created %+v", first)
+		s.Errorf("create: got %+v, want a stopped VM as specified", first)
 	}
 	second, err := s.Driver.CreateVM(s.ctx, spec)
 	s.ok(err, "create again")
 	if second.ID != first.ID || second.Power != hypervisor.Stopped {
-		s.Errorf("created again: %+v", second)
+		s.Errorf("create again: got %+v, want the same stopped VM", second)
 	}
 	looked, err := s.Other.VM(s.ctx, spec.ID)
 	s.ok(err, "look up in another session")
 	if looked.ID != spec.ID || looked.Name != spec.Name || looked.Owner != owner || looked.Power != hypervisor.Stopped {
-		s.Errorf("looked up %+v", looked)
+		s.Errorf("look up: got %+v, want the same stopped VM", looked)
 	}
-	// A running one is the same VM, too, and goes on running.
+	// A running VM is returned as well, and keeps running.
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	third, err := s.Driver.CreateVM(s.ctx, spec)
 	s.ok(err, "create while it runs")
 	if third.Power != hypervisor.Running {
-		s.Errorf("created while it runs: %+v", third)
+		s.Errorf("create while it runs: got %+v, want the running VM", third)
 	}
 }
 
@@ -39,50 +39,50 @@ func createConcurrent(s *suite) {
 	s.ensureImage()
 	spec := s.spec("at-once")
 	s.cleanUp(spec.ID)
-	for _, err := range atOnce(3, func() error { _, err := s.Driver.CreateVM(s.ctx, spec); return err }) {
+	for _, err := range parallel(3, func() error { _, err := s.Driver.CreateVM(s.ctx, spec); return err }) {
 		s.ok(err, "create")
 	}
 	vms, err := s.Driver.VMs(s.ctx)
 	s.ok(err, "list")
 	if len(vms) != 1 || vms[0].ID != spec.ID {
-		s.Errorf("the host has %+v", vms)
+		s.Errorf("got VMs %+v, want one", vms)
 	}
 }
 
 func createRefused(s *suite) {
 	s.ensureImage()
-	for name, spoil := range map[string]func(*hypervisor.VMSpec){
+	for name, change := range map[string]func(*hypervisor.VMSpec){
 		"unknown image":     func(v *hypervisor.VMSpec) { v.ImageID = uuid.NewString() },
 		"unknown datastore": func(v *hypervisor.VMSpec) { v.Datastore = "nowhere" },
 		"unknown network":   func(v *hypervisor.VMSpec) { v.Networks[0].Network = "nowhere" },
 	} {
 		spec := s.spec("refused")
-		spoil(&spec)
+		change(&spec)
 		s.cleanUp(spec.ID)
 		_, err := s.Driver.CreateVM(s.ctx, spec)
 		s.code(err, model.CodeHypervisorError, name)
 		if s.listed(spec.ID) {
-			s.Errorf("%s: left a VM", name)
+			s.Errorf("%s: the failed create left a VM behind", name)
 		}
 	}
 	spec := s.spec("bad-id")
 	spec.ID = "../../etc"
 	if _, err := s.Driver.CreateVM(s.ctx, spec); err == nil {
-		s.Error("an id that is a path was taken")
+		s.Error("got no error for an ID that is a path")
 	}
 }
 
-func createOfAnother(s *suite) {
+func createDuplicate(s *suite) {
 	spec := s.spec("mine")
 	s.create(spec)
 	theirs := spec
 	theirs.Owner = another
 	_, err := s.Other.CreateVM(s.ctx, theirs)
-	s.code(err, model.CodeHypervisorError, "create with an id that is taken")
+	s.code(err, model.CodeHypervisorError, "create with the ID of another installation's VM")
 	vm, err := s.Driver.VM(s.ctx, spec.ID)
 	s.ok(err, "look up")
 	if vm.Owner != owner {
-		s.Errorf("the owner is now %s", vm.Owner)
+		s.Errorf("got owner %s, want %s", vm.Owner, owner)
 	}
 }
 
@@ -99,12 +99,12 @@ func startStop(s *suite) {
 		s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
 		s.power(spec.ID, hypervisor.Stopped)
 	}
-	for _, err := range atOnce(3, func() error { return s.Driver.StartVM(s.ctx, spec.ID) }) {
-		s.ok(err, "start at once")
+	for _, err := range parallel(3, func() error { return s.Driver.StartVM(s.ctx, spec.ID) }) {
+		s.ok(err, "start in parallel")
 	}
 	s.power(spec.ID, hypervisor.Running)
-	for _, err := range atOnce(3, func() error { return s.Driver.StopVM(s.ctx, spec.ID, 0) }) {
-		s.ok(err, "stop at once")
+	for _, err := range parallel(3, func() error { return s.Driver.StopVM(s.ctx, spec.ID, 0) }) {
+		s.ok(err, "stop in parallel")
 	}
 	s.power(spec.ID, hypervisor.Stopped)
 }
@@ -125,16 +125,16 @@ func deleteAny(s *suite) {
 		if running {
 			s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 		}
-		for _, err := range atOnce(2, func() error { return s.Driver.DeleteVM(s.ctx, spec.ID) }) {
-			s.ok(err, "delete at once")
+		for _, err := range parallel(2, func() error { return s.Driver.DeleteVM(s.ctx, spec.ID) }) {
+			s.ok(err, "delete in parallel")
 		}
 		s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete again")
 		_, err := s.Driver.VM(s.ctx, spec.ID)
 		s.notFound(err, "look up")
 		if s.listed(spec.ID) {
-			s.Error("it is still listed")
+			s.Error("the deleted VM is still listed")
 		}
-		// Its id is free again.
+		// The ID can be used again.
 		s.create(spec)
 		s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete the second")
 	}
@@ -150,11 +150,11 @@ func deleteWhileCreating(s *suite) {
 	if err := <-created; err != nil && s.ctx.Err() != nil {
 		s.Fatalf("create: %v", err)
 	}
-	// Whichever came last, the host is in a state from which both work.
+	// Whichever call ended last, a VM can be created, started and deleted again.
 	vm, err := s.Driver.CreateVM(s.ctx, spec)
 	s.ok(err, "create")
 	if vm.Power != hypervisor.Stopped {
-		s.Errorf("created %+v", vm)
+		s.Errorf("got %+v, want a stopped VM", vm)
 	}
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
@@ -187,22 +187,22 @@ func inside(s *suite) {
 	text, err := s.Driver.ConsoleTail(s.ctx, spec.ID, 4096)
 	s.ok(err, "console of a VM that never ran")
 	if text != "" {
-		s.Errorf("console of a VM that never ran: %q", text)
+		s.Errorf("got console output %q of a VM that never ran, want none", text)
 	}
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.booted(spec)
-	s.eventually("the address given", func() bool {
+	s.eventually("the VM's address", func() bool {
 		vm, err := s.Driver.VM(s.ctx, spec.ID)
 		s.ok(err, "look up")
 		return slices.Equal(vm.Addresses, []string{spec.Networks[0].IPAddress})
 	})
-	// It is not used up by looking, and is there when the VM is not running any more.
+	// The output can be read repeatedly, also after the VM has stopped.
 	s.booted(spec)
-	for _, most := range []int{0, 1, 10} {
-		text, err := s.Driver.ConsoleTail(s.ctx, spec.ID, most)
+	for _, size := range []int{0, 1, 10} {
+		text, err := s.Driver.ConsoleTail(s.ctx, spec.ID, size)
 		s.ok(err, "console")
-		if len(text) != most {
-			s.Errorf("asked for the last %d bytes, got %q", most, text)
+		if len(text) != size {
+			s.Errorf("got console output %q, want the last %d bytes", text, size)
 		}
 	}
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
@@ -210,9 +210,9 @@ func inside(s *suite) {
 }
 
 func resize(s *suite) {
-	spec := s.spec("other-size")
-	s.notFound(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize what is missing")
-	k := s.makeDisk("kept")
+	spec := s.spec("resized")
+	s.notFound(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize a missing VM")
+	k := s.createDisk("kept")
 	s.create(spec)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach a disk")
 	more := model.Capacity{MilliCPU: 2 * spec.Resources.MilliCPU, Memory: 2 * spec.Resources.Memory}
@@ -220,9 +220,9 @@ func resize(s *suite) {
 		s.ok(s.Driver.ResizeVM(s.ctx, spec.ID, more), "resize")
 		s.power(spec.ID, hypervisor.Stopped)
 	}
-	s.has(k.ID, spec.ID)
+	s.attachedTo(k.ID, spec.ID)
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.prints(spec.ID, "disk /mnt/kept seen 0 times before")
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
-	s.ok(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize to what it was")
+	s.ok(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize back")
 }

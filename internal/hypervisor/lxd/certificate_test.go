@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// newCertificate makes a client certificate as a controller would have.
+// newCertificate creates a client certificate like that of a controller.
 func newCertificate(t *testing.T) (cert, key []byte) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -2,8 +2,6 @@ package lxd_test
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"net"
 	"net/http"
@@ -13,35 +11,34 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lxc/incus/v6/shared/api"
-
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// refused connects where that must fail with a code, and returns the error.
-func refused(t *testing.T, target hypervisor.Target, code model.Code) *model.Error {
+// connectFails connects to a target, expects an error with a code, and returns the error.
+func connectFails(t *testing.T, target hypervisor.Target, code model.Code) *model.Error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	d, _, err := lxd.Connector{}.Connect(ctx, target)
 	if err == nil {
 		d.Close()
-		t.Fatalf("connected; want %s", code)
+		t.Fatalf("connected, want an error with code %s", code)
 	}
 	var e *model.Error
 	if !errors.As(err, &e) || e.Code != code {
-		t.Fatalf("error %v, want code %s", err, code)
+		t.Fatalf("got error %v, want code %s", err, code)
 	}
 	if target.Password != "" && strings.Contains(err.Error(), target.Password) {
-		t.Errorf("the error shows the password: %v", err)
+		t.Errorf("the error contains the password: %v", err)
 	}
 	return e
 }
 
-func TestConnectToWhatIsNotLXD(t *testing.T) {
+func TestConnectToOtherServer(t *testing.T) {
 	address := func(s *httptest.Server) string { return s.Listener.Addr().String() }
 	page := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>hello</html>")) })
 	object := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"metadata":{},"type":"sync"}`)) })
@@ -49,16 +46,16 @@ func TestConnectToWhatIsNotLXD(t *testing.T) {
 	servers := map[string]*httptest.Server{
 		"a web page over TLS":    httptest.NewTLSServer(page),
 		"another API over TLS":   httptest.NewTLSServer(object),
-		"nothing there over TLS": httptest.NewTLSServer(nothing),
+		"an empty site over TLS": httptest.NewTLSServer(nothing),
 		"plain HTTP":             httptest.NewServer(page),
 	}
 	for name, s := range servers {
 		t.Run(name, func(t *testing.T) {
 			t.Cleanup(s.Close)
-			refused(t, hypervisor.Target{Address: address(s)}, model.CodeHostDriver)
+			connectFails(t, hypervisor.Target{Address: address(s)}, model.CodeHostDriver)
 		})
 	}
-	t.Run("a unix socket of something else", func(t *testing.T) {
+	t.Run("a unix socket of another server", func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "s")
 		l, err := net.Listen("unix", path)
 		if err != nil {
@@ -69,18 +66,18 @@ func TestConnectToWhatIsNotLXD(t *testing.T) {
 		s.Listener = l
 		s.Start()
 		t.Cleanup(s.Close)
-		refused(t, hypervisor.Target{Address: "unix:" + path}, model.CodeHostDriver)
+		connectFails(t, hypervisor.Target{Address: "unix:" + path}, model.CodeHostDriver)
 	})
 	t.Run("no such socket", func(t *testing.T) {
-		refused(t, hypervisor.Target{Address: "unix:" + filepath.Join(t.TempDir(), "s")}, model.CodeHostUnreachable)
+		connectFails(t, hypervisor.Target{Address: "unix:" + filepath.Join(t.TempDir(), "s")}, model.CodeHostUnreachable)
 	})
-	t.Run("nobody listens", func(t *testing.T) {
-		e := refused(t, hypervisor.Target{Address: lxdtest.FreeAddress(t)}, model.CodeHostUnreachable)
+	t.Run("a closed port", func(t *testing.T) {
+		e := connectFails(t, hypervisor.Target{Address: lxdtest.FreeAddress(t)}, model.CodeHostUnreachable)
 		if !strings.Contains(e.Message, "refused") || e.Action == "" {
-			t.Errorf("it does not say what is wrong or what to do: %v", e)
+			t.Errorf("got error %v, want one with the reason and the next action", e)
 		}
 	})
-	t.Run("a host that takes the connection and says nothing", func(t *testing.T) {
+	t.Run("a host that never answers", func(t *testing.T) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -89,49 +86,50 @@ func TestConnectToWhatIsNotLXD(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		if _, _, err := (lxd.Connector{}).Connect(ctx, hypervisor.Target{Address: l.Addr().String()}); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("error %v, want the caller's deadline", err)
+			t.Errorf("got error %v, want the caller's deadline", err)
 		}
 	})
-	t.Run("a fingerprint that is none", func(t *testing.T) {
-		refused(t, hypervisor.Target{Address: "127.0.0.1:1", Fingerprint: "abc"}, model.CodeHostCertificate)
+	t.Run("an invalid fingerprint", func(t *testing.T) {
+		connectFails(t, hypervisor.Target{Address: "127.0.0.1:1", Fingerprint: "abc"}, model.CodeHostCertificate)
 	})
 }
 
 func TestConnectAndTrust(t *testing.T) {
 	host := lxdtest.StartHost(t, "100.64.214.1/24")
-	good := trusting(t, host)
+	good := newTarget(t, host)
 
 	wrong := good
 	wrong.Fingerprint = strings.Repeat("ab", 32)
-	e := refused(t, wrong, model.CodeHostCertificate)
+	e := connectFails(t, wrong, model.CodeHostCertificate)
 	if e.Data["fingerprint"] != host.Fingerprint {
-		t.Errorf("it does not say what the certificate is: %+v", e)
+		t.Errorf("got fingerprint %q in the error, want %q", e.Data["fingerprint"], host.Fingerprint)
 	}
 
-	// A token made by another daemon must not be sent to this one.
-	misled := good
-	misled.Fingerprint, misled.Password = "", token(t, api.CertificateAddToken{ClientName: "x", Fingerprint: strings.Repeat("cd", 32), Secret: "s"})
-	refused(t, misled, model.CodeHostCertificate)
+	// The driver must not send a token of another daemon to this one.
+	foreign := good
+	foreign.Fingerprint, foreign.Password = "", lxdapi.TrustToken{ClientName: "x", Fingerprint: strings.Repeat("cd", 32), Secret: "s"}.String()
+	connectFails(t, foreign, model.CodeHostCertificate)
 
 	for name, password := range map[string]string{
-		"no password":       "",
-		"a wrong password":  "hunter2",
-		"an unknown token":  token(t, api.CertificateAddToken{ClientName: "test", Fingerprint: host.Fingerprint, Secret: "unknown"}),
-		"an outdated token": token(t, api.CertificateAddToken{ClientName: "test", Fingerprint: host.Fingerprint, Secret: "s", ExpiresAt: time.Unix(1, 0)}),
+		"no password":      "",
+		"a wrong password": "hunter2",
+		"an unknown token": lxdapi.TrustToken{ClientName: "test", Fingerprint: host.Fingerprint, Secret: "unknown"}.String(),
+		"an expired token": lxdapi.TrustToken{ClientName: "test", Fingerprint: host.Fingerprint, Secret: "s", ExpiresAt: time.Unix(1, 0)}.String(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			target := good
 			target.Password = password
-			if e := refused(t, target, model.CodeHostUnauthorized); e.Action == "" {
-				t.Errorf("it does not say what to do: %v", e)
+			if e := connectFails(t, target, model.CodeHostUnauthorized); e.Action == "" {
+				t.Errorf("got error %v, want one with the next action", e)
 			}
 		})
 	}
 	bare := good
 	bare.Certificate, bare.Key = nil, nil
-	refused(t, bare, model.CodeHostUnauthorized)
+	connectFails(t, bare, model.CodeHostUnauthorized)
 
-	// The right one, without a fingerprint given: the token vouches for it, and it is told.
+	// Without an expected fingerprint, the token proves that it is the right host, and
+	// Connect returns the fingerprint.
 	first := good
 	first.Fingerprint = ""
 	d, fingerprint, err := lxd.Connector{}.Connect(t.Context(), first)
@@ -140,41 +138,30 @@ func TestConnectAndTrust(t *testing.T) {
 	}
 	defer d.Close()
 	if fingerprint != host.Fingerprint {
-		t.Errorf("fingerprint %s, want %s", fingerprint, host.Fingerprint)
+		t.Errorf("got fingerprint %s, want %s", fingerprint, host.Fingerprint)
 	}
 	if facts, err := d.Facts(t.Context()); err != nil || facts.Limits["fs.inotify.max_user_instances"] == 0 {
-		t.Errorf("facts of a daemon on this machine: %+v, %v", facts, err)
+		t.Errorf("got facts %+v, %v, want them with the kernel limits of this machine", facts, err)
 	}
-	// From now on the certificate is known: the token, used up, is not needed.
+	// The host trusts the certificate from now on, so the used token is no longer needed.
 	for _, password := range []string{good.Password, ""} {
 		again := good
 		again.Password = password
 		connect(t, again)
 	}
-	// The token cannot be used by anybody else.
+	// Nobody else can use the token again.
 	thief := good
 	thief.Certificate, thief.Key = newCertificate(t)
-	refused(t, thief, model.CodeHostUnauthorized)
+	connectFails(t, thief, model.CodeHostUnauthorized)
 
-	// A trust that is taken away is said in so many words.
-	c := raw(t, host)
-	certificates, err := c.GetCertificates()
-	if err != nil || len(certificates) != 1 {
-		t.Fatalf("trusted certificates: %+v, %v", certificates, err)
+	// The error says so if the host no longer trusts the certificate.
+	c := operator(t, host)
+	certificates := get[[]string](t, c, lxdapi.Path("certificates"))
+	if len(certificates) != 1 {
+		t.Fatalf("got trusted certificates %q, want one", certificates)
 	}
-	if err := c.DeleteCertificate(certificates[0].Fingerprint); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c, http.MethodDelete, certificates[0], nil)
 	if _, err := d.VMs(t.Context()); !errors.Is(err, model.ErrorOf(model.CodeHostUnauthorized)) {
-		t.Errorf("error %v, want %s", err, model.CodeHostUnauthorized)
+		t.Errorf("got error %v, want %s", err, model.CodeHostUnauthorized)
 	}
-}
-
-func token(t *testing.T, add api.CertificateAddToken) string {
-	t.Helper()
-	data, err := json.Marshal(add)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return base64.StdEncoding.EncodeToString(data)
 }

@@ -13,15 +13,13 @@ import (
 	"strings"
 	"time"
 
-	incus "github.com/lxc/incus/v6/client"
-	"github.com/lxc/incus/v6/shared/api"
-
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-// A disk is a custom volume, a file system: a container gets it as a directory. What
-// an instance was made with is in its key user.pleiad.disks, so that it is found when
-// the instance is deleted, however often that is begun.
+// A disk is a custom storage volume with a file system. A container sees it as a
+// directory. The key user.pleiad.disks of an instance lists the disks that it was created
+// with, so that every attempt to delete the instance finds them.
 const (
 	volumeType = "custom"
 	keyDisks   = "user.pleiad.disks" // POOL/VOLUME, separated by spaces
@@ -31,66 +29,71 @@ func volumeName(id string) string { return "pleiad-" + id }
 
 func diskDevice(id string) string { return "disk-" + id }
 
+func volumePath(pool, name string, more ...string) string {
+	return lxdapi.Path(append([]string{"storage-pools", pool, "volumes", volumeType, name}, more...)...)
+}
+
 // CreateDisk implements hypervisor.Driver.
 func (d *Driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
-	return d.call(ctx, "make disk "+spec.Name, changeTimeout, func(_ context.Context, c client) error {
-		return createVolume(c, spec)
+	return d.call(ctx, "create disk "+spec.Name, changeTimeout, func(ctx context.Context) error {
+		return createVolume(ctx, d.api, spec)
 	})
 }
 
-func createVolume(c client, spec hypervisor.DiskSpec) error {
+func createVolume(ctx context.Context, c *lxdapi.Client, spec hypervisor.DiskSpec) error {
 	if err := checkID(spec.ID); err != nil {
 		return err
 	}
-	pool, err := storagePool(c, spec.Datastore)
+	pool, err := storagePool(ctx, c, spec.Datastore)
 	if err != nil {
 		return err
 	}
 	name := volumeName(spec.ID)
-	vol, _, err := c.GetStoragePoolVolume(pool.Name, volumeType, name)
+	var existing lxdapi.Volume
+	err = c.Get(ctx, volumePath(pool.Name, name), &existing)
 	if err == nil {
-		if vol.Config[keyID] != spec.ID || vol.Config[keyOwner] != spec.Owner {
-			return fmt.Errorf("a volume %s is there and is not ours", name)
+		if existing.Config[keyID] != spec.ID || existing.Config[keyOwner] != spec.Owner {
+			return fmt.Errorf("volume %s exists and is not ours", name)
 		}
 		return nil
 	}
-	if !api.StatusErrorCheck(err, http.StatusNotFound) {
+	if !lxdapi.HasStatus(err, http.StatusNotFound) {
 		return err
 	}
-	post := api.StorageVolumesPost{Name: name, Type: volumeType, ContentType: "filesystem"}
-	post.Description = spec.Name
-	post.Config = volumeKeys(spec, pool)
-	return c.CreateStoragePoolVolume(pool.Name, post)
+	post := lxdapi.Volume{Name: name, Type: volumeType, ContentType: "filesystem"}
+	post.Description, post.Config = spec.Name, volumeConfig(spec, pool)
+	_, err = c.Do(ctx, http.MethodPost, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType), post)
+	return err
 }
 
-// volumeKeys are what makes a volume that disk.
-func volumeKeys(spec hypervisor.DiskSpec, pool *api.StoragePool) api.ConfigMap {
-	keys := api.ConfigMap{keyID: spec.ID, keyName: spec.Name, keyOwner: spec.Owner}
-	if bounded(pool) {
-		keys["size"] = strconv.FormatInt(spec.Size, 10) + "B"
+// volumeConfig returns the configuration that identifies a volume as the disk.
+func volumeConfig(spec hypervisor.DiskSpec, pool *lxdapi.StoragePool) map[string]string {
+	config := map[string]string{keyID: spec.ID, keyName: spec.Name, keyOwner: spec.Owner}
+	if hasSizeLimits(pool) {
+		config["size"] = strconv.FormatInt(spec.Size, 10) + "B"
 	}
-	return keys
+	return config
 }
 
-// bounded reports whether a pool can bound its volumes: one that is a plain directory
-// can only with project quotas, which are rarely on.
-func bounded(pool *api.StoragePool) bool { return pool.Driver != "dir" }
+// hasSizeLimits reports whether a pool can limit the size of its volumes. A pool in a plain
+// directory needs project quotas for that, which are rarely enabled.
+func hasSizeLimits(pool *lxdapi.StoragePool) bool { return pool.Driver != "dir" }
 
 // Disks implements hypervisor.Driver.
 func (d *Driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 	var list []hypervisor.Disk
-	err := d.call(ctx, "list its disks", queryTimeout, func(_ context.Context, c client) error {
-		pools, err := c.GetStoragePoolNames()
+	err := d.call(ctx, "list its disks", queryTimeout, func(ctx context.Context) error {
+		pools, err := storagePools(ctx, d.api)
 		if err != nil {
 			return err
 		}
 		for _, pool := range pools {
-			volumes, err := c.GetStoragePoolVolumes(pool)
+			volumes, err := lxdapi.List[lxdapi.Volume](ctx, d.api, lxdapi.Path("storage-pools", pool.Name, "volumes"))
 			if err != nil {
 				return err
 			}
 			for _, v := range volumes {
-				// Not by our key: one that is just being imported has that of another yet.
+				// Take the ID from the name: during an import, the config key still holds the ID of the exported disk.
 				id, named := strings.CutPrefix(v.Name, volumeName(""))
 				if v.Type != volumeType || !named || v.Config[keyOwner] == "" {
 					continue
@@ -103,8 +106,8 @@ func (d *Driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 	return list, err
 }
 
-// vmsOf are the ids of the VMs that have a volume.
-func vmsOf(v *api.StorageVolume) (ids []string) {
+// vmsOf returns the IDs of the VMs that a volume is attached to.
+func vmsOf(v *lxdapi.Volume) (ids []string) {
 	for _, user := range v.UsedBy {
 		if vm, ours := strings.CutPrefix(path.Base(user), instanceName("")); ours && strings.HasPrefix(user, "/1.0/instances/") {
 			ids = append(ids, vm)
@@ -115,21 +118,23 @@ func vmsOf(v *api.StorageVolume) (ids []string) {
 
 // AttachDisk implements hypervisor.Driver.
 func (d *Driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.DiskAt) error {
-	return d.call(ctx, "attach disk "+at.Name, changeTimeout, func(ctx context.Context, c client) error {
-		pool, vol, err := findVolume(c, at.ID)
+	return d.call(ctx, "attach disk "+at.Name, changeTimeout, func(ctx context.Context) error {
+		pool, vol, err := findVolume(ctx, d.api, at.ID)
 		if err != nil {
 			return err
 		}
 		if others := slices.DeleteFunc(vmsOf(vol), func(id string) bool { return id == vmID }); len(others) > 0 {
-			return fmt.Errorf("VM %s has it", others[0])
+			return errAttached(others[0])
 		}
-		return changeDevices(ctx, c, vmID, func(devices api.DevicesMap) bool {
-			was, want := devices[diskDevice(at.ID)], diskDeviceAt(pool, at)
-			devices[diskDevice(at.ID)] = want
-			return !maps.Equal(was, want)
+		return updateInstance(ctx, d.api, vmID, func(put *lxdapi.InstancePut) bool {
+			before, want := put.Devices[diskDevice(at.ID)], diskDeviceAt(pool, at)
+			put.Devices[diskDevice(at.ID)] = want
+			return !maps.Equal(before, want)
 		})
 	})
 }
+
+func errAttached(vmID string) error { return fmt.Errorf("the disk is attached to VM %s", vmID) }
 
 func diskDeviceAt(pool string, at hypervisor.DiskAt) map[string]string {
 	return map[string]string{"type": "disk", "pool": pool, "source": volumeName(at.ID), "path": at.Path}
@@ -137,11 +142,11 @@ func diskDeviceAt(pool string, at hypervisor.DiskAt) map[string]string {
 
 // DetachDisk implements hypervisor.Driver.
 func (d *Driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
-	return d.call(ctx, "detach disk "+diskID, changeTimeout, func(ctx context.Context, c client) error {
-		err := changeDevices(ctx, c, vmID, func(devices api.DevicesMap) bool {
-			_, has := devices[diskDevice(diskID)]
-			delete(devices, diskDevice(diskID))
-			return has
+	return d.call(ctx, "detach disk "+diskID, changeTimeout, func(ctx context.Context) error {
+		err := updateInstance(ctx, d.api, vmID, func(put *lxdapi.InstancePut) bool {
+			_, attached := put.Devices[diskDevice(diskID)]
+			delete(put.Devices, diskDevice(diskID))
+			return attached
 		})
 		if errors.Is(err, hypervisor.ErrNotFound) {
 			return nil
@@ -150,213 +155,135 @@ func (d *Driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
 	})
 }
 
-// changeDevices changes the devices of an instance, unless edit says that they are as they should be.
-func changeDevices(ctx context.Context, c client, vmID string, edit func(api.DevicesMap) bool) error {
-	return changeInstance(ctx, c, vmID, func(put *api.InstancePut) bool { return edit(put.Devices) })
-}
-
-// changeInstance changes what is set of an instance, unless edit says that it is as it should be.
-func changeInstance(ctx context.Context, c client, vmID string, edit func(*api.InstancePut) bool) error {
-	return change(ctx, c, vmID, stubbornly, func(*api.Instance) (incus.Operation, error) {
-		inst, etag, err := c.GetInstance(instanceName(vmID))
-		if err != nil {
-			return nil, err
-		}
-		put := inst.Writable()
-		put.Devices, put.Config = maps.Clone(put.Devices), maps.Clone(put.Config)
-		if !edit(&put) {
-			return nil, nil
-		}
-		return c.UpdateInstance(inst.Name, put, etag)
-	})
-}
-
 // DeleteDisk implements hypervisor.Driver.
 func (d *Driver) DeleteDisk(ctx context.Context, id string) error {
-	return d.call(ctx, "delete disk "+id, changeTimeout, func(_ context.Context, c client) error {
-		pool, vol, err := findVolume(c, id)
+	return d.call(ctx, "delete disk "+id, changeTimeout, func(ctx context.Context) error {
+		pool, vol, err := findVolume(ctx, d.api, id)
 		if errors.Is(err, hypervisor.ErrNotFound) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		return deleteVolume(c, pool, vol.Name)
+		return deleteObject(ctx, d.api, volumePath(pool, vol.Name))
 	})
 }
 
-// exportName is that of the backup that a volume is exported by.
+// exportName is the name of the temporary backup that ExportDisk reads.
 const exportName = "pleiad-export"
 
-// ExportDisk implements hypervisor.Driver. LXD makes a file of the volume first, in its
-// own directory.
+// ExportDisk implements hypervisor.Driver. LXD first writes a backup of the volume to a
+// file in its own directory.
 func (d *Driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
-	return d.call(ctx, "export disk "+id, moveTimeout, func(ctx context.Context, c client) (err error) {
-		pool, vol, err := findVolume(c, id)
+	return d.call(ctx, "export disk "+id, moveTimeout, func(ctx context.Context) (err error) {
+		pool, vol, err := findVolume(ctx, d.api, id)
 		if err != nil {
 			return err
 		}
 		if vms := vmsOf(vol); len(vms) > 0 {
-			return fmt.Errorf("VM %s has it", vms[0])
+			return errAttached(vms[0])
 		}
-		if err := dropExport(c, pool, vol.Name); err != nil { // of one that was cut off
+		backup := volumePath(pool, vol.Name, "backups", exportName)
+		if err := deleteObject(ctx, d.api, backup); err != nil { // left by an interrupted call
 			return err
 		}
-		op, err := c.CreateStorageVolumeBackup(pool, vol.Name, api.StorageVolumeBackupsPost{
-			Name: exportName, ExpiresAt: time.Now().Add(moveTimeout), VolumeOnly: true, CompressionAlgorithm: "none"})
+		_, err = d.api.Do(ctx, http.MethodPost, volumePath(pool, vol.Name, "backups"), map[string]any{
+			"name": exportName, "expires_at": time.Now().Add(moveTimeout), "volume_only": true, "compression_algorithm": "none"})
 		if err != nil {
 			return err
 		}
-		if _, err := wait(c, op); err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, dropExport(c, pool, vol.Name)) }()
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet,
-			"https://host/1.0/storage-pools/"+pool+"/volumes/custom/"+vol.Name+"/backups/"+exportName+"/export", nil)
-		if err != nil {
-			return err
-		}
-		resp, err := d.http.Do(req)
-		if err != nil {
-			return err
-		}
-		defer resp.Body.Close()
-		if resp.StatusCode != http.StatusOK {
-			_, err := decode(resp)
-			return err
-		}
-		_, err = io.Copy(w, resp.Body)
-		return err
+		defer func() { err = errors.Join(err, deleteObject(ctx, d.api, backup)) }()
+		return copyFile(ctx, d.api, backup+"/export", w)
 	})
 }
 
-func dropExport(c client, pool, volume string) error {
-	op, err := c.DeleteStorageVolumeBackup(pool, volume, exportName)
-	if err == nil {
-		_, err = wait(c, op)
-	}
-	if api.StatusErrorCheck(err, http.StatusNotFound) {
-		return nil
-	}
-	return err
-}
-
-// ImportDisk implements hypervisor.Driver. What was exported comes with the keys of its
-// own volume, which are ours in its place.
+// ImportDisk implements hypervisor.Driver. The imported volume has the configuration of the
+// exported disk, which ImportDisk replaces with its own.
 func (d *Driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.Reader) error {
-	return d.call(ctx, "import disk "+spec.Name, moveTimeout, func(ctx context.Context, c client) error {
-		pool, err := storagePool(c, spec.Datastore)
+	return d.call(ctx, "import disk "+spec.Name, moveTimeout, func(ctx context.Context) error {
+		pool, err := storagePool(ctx, d.api, spec.Datastore)
 		if err != nil {
 			return err
 		}
-		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://host/1.0/storage-pools/"+pool.Name+"/volumes/custom", io.NopCloser(source{r}))
-		if err != nil {
-			return err
-		}
-		req.Header.Set("Content-Type", "application/octet-stream")
 		name := volumeName(spec.ID)
-		req.Header.Set("X-LXD-name", name)
-		req.Header.Set("X-Incus-name", name)
-		resp, err := d.http.Do(req)
+		_, err = d.api.Upload(ctx, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType),
+			http.Header{"X-LXD-name": {name}, "X-Incus-name": {name}}, source{r})
 		if err != nil {
 			return err
 		}
-		defer resp.Body.Close()
-		answer, err := decode(resp)
-		if err != nil {
-			return err
-		}
-		started, err := answer.MetadataAsOperation()
-		if err != nil {
-			return err
-		}
-		if _, err = waitID(c, started.ID); err != nil {
-			return err
-		}
-		vol, etag, err := c.GetStoragePoolVolume(pool.Name, volumeType, name)
-		if err != nil {
-			return err
-		}
-		put := vol.Writable()
-		put.Description = spec.Name
-		put.Config = maps.Clone(put.Config)
-		maps.Copy(put.Config, volumeKeys(spec, pool))
-		return c.UpdateStoragePoolVolume(pool.Name, volumeType, name, put, etag)
+		return lxdapi.Update(ctx, d.api, volumePath(pool.Name, name), func(put *lxdapi.VolumePut) bool {
+			put.Description = spec.Name
+			maps.Copy(put.Config, volumeConfig(spec, pool))
+			return true
+		})
 	})
 }
 
-// findVolume finds a disk of ours; ErrNotFound if there is none.
-func findVolume(c client, id string) (pool string, vol *api.StorageVolume, err error) {
+// findVolume finds the volume of our disk, or returns ErrNotFound.
+func findVolume(ctx context.Context, c *lxdapi.Client, id string) (pool string, vol *lxdapi.Volume, err error) {
 	if checkID(id) != nil {
 		return "", nil, hypervisor.ErrNotFound
 	}
-	pools, err := c.GetStoragePoolNames()
+	pools, err := storagePools(ctx, c)
 	if err != nil {
 		return "", nil, err
 	}
 	for _, pool := range pools {
-		vol, _, err := c.GetStoragePoolVolume(pool, volumeType, volumeName(id))
+		var vol lxdapi.Volume
+		err := c.Get(ctx, volumePath(pool.Name, volumeName(id)), &vol)
 		switch {
-		case api.StatusErrorCheck(err, http.StatusNotFound):
+		case lxdapi.HasStatus(err, http.StatusNotFound):
 		case err != nil:
 			return "", nil, err
 		case vol.Config[keyOwner] != "":
-			return pool, vol, nil
+			return pool.Name, &vol, nil
 		}
 	}
 	return "", nil, hypervisor.ErrNotFound
 }
 
-func deleteVolume(c client, pool, name string) error {
-	err := c.DeleteStoragePoolVolume(pool, volumeType, name)
-	if api.StatusErrorCheck(err, http.StatusNotFound) {
-		return nil
-	}
-	return err
-}
-
-// createDisks makes the disks that a VM has from the first, and adds them to it.
-func createDisks(c client, post *api.InstancesPost, pool string, disks []hypervisor.DiskAt) error {
-	var made []string
+// createDisks creates the disks that belong to a new VM, and adds them to its instance.
+func createDisks(ctx context.Context, c *lxdapi.Client, post *lxdapi.NewInstance, pool string, disks []hypervisor.DiskAt) error {
+	var created []string
 	for _, at := range disks {
 		at.Datastore = pool
-		if err := createVolume(c, at.DiskSpec); err != nil {
-			return errors.Join(err, deleteDisks(c, strings.Join(made, " ")))
+		if err := createVolume(ctx, c, at.DiskSpec); err != nil {
+			return errors.Join(err, deleteDisks(ctx, c, strings.Join(created, " ")))
 		}
-		made = append(made, pool+"/"+volumeName(at.ID))
+		created = append(created, pool+"/"+volumeName(at.ID))
 		post.Devices[diskDevice(at.ID)] = diskDeviceAt(pool, at)
 	}
-	if len(made) > 0 {
-		post.Config[keyDisks] = strings.Join(made, " ")
+	if len(created) > 0 {
+		post.Config[keyDisks] = strings.Join(created, " ")
 	}
 	return nil
 }
 
-// deleteDisks deletes the disks that an instance was made with, by its key.
-func deleteDisks(c client, list string) error {
+// deleteDisks deletes the listed disks. The list is in the format of keyDisks.
+func deleteDisks(ctx context.Context, c *lxdapi.Client, list string) error {
 	var errs []error
-	for at := range strings.FieldsSeq(list) {
-		if pool, name, ok := strings.Cut(at, "/"); ok && strings.HasPrefix(name, volumeName("")) {
-			errs = append(errs, deleteVolume(c, pool, name))
+	for disk := range strings.FieldsSeq(list) {
+		if pool, name, ok := strings.Cut(disk, "/"); ok && strings.HasPrefix(name, volumeName("")) {
+			errs = append(errs, deleteObject(ctx, c, volumePath(pool, name)))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// dropDisks takes the disks that a stopped instance was made with from it, and deletes them.
-func dropDisks(ctx context.Context, c client, inst *api.Instance) error {
+// removeOwnDisks detaches and deletes the disks that a stopped instance was created with.
+func removeOwnDisks(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {
 	list := inst.Config[keyDisks]
 	if list == "" {
 		return nil
 	}
 	own := strings.Fields(list)
-	err := changeDevices(ctx, c, inst.Config[keyID], func(devices api.DevicesMap) (changed bool) {
-		for name, dev := range devices {
+	err := updateInstance(ctx, c, inst.Config[keyID], func(put *lxdapi.InstancePut) (changed bool) {
+		for name, dev := range put.Devices {
 			if dev["type"] == "disk" && slices.Contains(own, dev["pool"]+"/"+dev["source"]) {
-				delete(devices, name)
+				delete(put.Devices, name)
 				changed = true
 			}
 		}
 		return changed
 	})
-	return errors.Join(err, deleteDisks(c, list))
+	return errors.Join(err, deleteDisks(ctx, c, list))
 }

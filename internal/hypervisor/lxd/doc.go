@@ -1,23 +1,24 @@
-// Package lxd is the hypervisor driver for LXD and Incus: VMs are system containers.
+// Package lxd is the hypervisor driver for LXD and Incus. VMs are system containers.
 //
-// It speaks to one daemon, over its unix socket or over HTTPS with a client
-// certificate. The certificate of the daemon is pinned by its SHA-256; ours
-// joins the daemon's trust with a trust token or password, once.
+// A driver talks to one daemon, over its unix socket or over HTTPS with a client
+// certificate. It pins the daemon's certificate by its SHA-256. A trust token or a
+// password makes the daemon trust our certificate; it is needed only once.
 //
-// What is ours on a host:
-//   - an instance is named pleiad-ID and carries the keys user.pleiad.*: id,
-//     name, owner, address, made, and tag.* for people. One of that name without the
-//     key user.pleiad.id is somebody else's, and is neither listed nor touched;
-//   - an image has an alias pleiad-ID for each image of ours with that content,
-//     and, where we uploaded it, the property pleiad.image.
+// These objects on a host are ours:
+//   - instances named pleiad-ID with the keys user.pleiad.*: id, name, owner, address,
+//     made, and tag.* for people. An instance with such a name but without the key
+//     user.pleiad.id belongs to somebody else: the driver neither lists nor touches it;
+//   - the alias pleiad-ID of an image, one for each of our images with that content. An
+//     image that we uploaded also has the property pleiad.image;
+//   - custom storage volumes named pleiad-ID with the key user.pleiad.owner.
 //
-// User data is in the key cloud-init.user-data. Inside the VM it is read without
-// any network from the socket /dev/lxd/sock (Incus: /dev/incus/sock), by
-// GET /1.0/config/cloud-init.user-data; cloud-init's LXD datasource finds it as well.
+// User data is in the key cloud-init.user-data. Programs in the VM read it without any
+// network from the socket /dev/lxd/sock (Incus: /dev/incus/sock) with
+// GET /1.0/config/cloud-init.user-data. cloud-init's LXD datasource finds it as well.
 //
-// Instances use no profile: what they have is what the driver gives them.
+// Instances use no profiles, only the settings that the driver gives them.
 //
-// A Driver is safe for concurrent use. It holds one pool of connections and, for
-// each VM whose console was asked for, the last 64 KiB seen: LXD hands the console of
-// a running container out only once.
+// A Driver is safe for concurrent use. It holds one pool of connections and the last
+// 64 KiB of each console that was read, because LXD returns the console output of a
+// running container only once.
 package lxd

@@ -10,71 +10,63 @@ import (
 	"sync"
 	"time"
 
-	incus "github.com/lxc/incus/v6/client"
-	"github.com/lxc/incus/v6/shared/api"
-
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Deadlines of calls; the caller's is kept if it is earlier.
+// Deadlines of calls. The caller's deadline applies if it is earlier.
 const (
 	queryTimeout  = 30 * time.Second
 	changeTimeout = 2 * time.Minute
-	createTimeout = 10 * time.Minute // the first one on a pool unpacks the image
+	createTimeout = 10 * time.Minute // the first VM in a pool unpacks the image
 	uploadTimeout = 30 * time.Minute
-	moveTimeout   = 6 * time.Hour // of what is on a disk
+	moveTimeout   = 6 * time.Hour // copies the content of a disk
 )
 
-type client = incus.InstanceServer
-
-// Driver speaks to one daemon.
+// Driver talks to one daemon.
 type Driver struct {
-	http  *http.Client
-	name  string // the host's address, for messages
-	local bool   // the daemon may be on this machine
+	api     *lxdapi.Client
+	name    string // what messages call the host
+	address string
+	local   bool // the daemon may run on this machine
 
-	uploads   *keyedMutex // by image id
-	creations *keyedMutex // by VM id
+	uploads   *keyedMutex // by image ID
+	creations *keyedMutex // by VM ID
 
 	mu       sync.Mutex
-	consoles map[string]string // by VM id
+	consoles map[string]string // by VM ID
 }
 
 var _ hypervisor.Driver = (*Driver)(nil)
 
 // Close implements hypervisor.Driver.
 func (d *Driver) Close() error {
-	d.http.CloseIdleConnections()
+	d.api.Close()
 	return nil
 }
 
-// call runs f with a client whose requests all end with the context, and explains its error.
-// what completes "host X did not …".
-func (d *Driver) call(ctx context.Context, what string, timeout time.Duration, f func(context.Context, client) error) error {
-	own, cancel := context.WithTimeout(ctx, timeout)
+// call runs f with a deadline and explains its error. The message reads "host X did not
+// ACTION" or "host X could not ACTION".
+func (d *Driver) call(ctx context.Context, action string, timeout time.Duration, f func(context.Context) error) error {
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	// The client keeps its context for good, so each call has one of its own; the connections are in d.http.
-	c, err := incus.ConnectIncusHTTPWithContext(own, &incus.ConnectionArgs{SkipGetServer: true, SkipGetEvents: true}, d.http)
-	if err != nil {
-		return err
-	}
-	err = f(own, c)
+	err := f(limited)
 	switch {
 	case err == nil:
 		return nil
-	case ended(ctx):
-		return fmt.Errorf("host %s did not %s in time: %w", d.name, what, causeOf(ctx))
-	case ended(own):
-		return model.Errorf(model.CodeHostUnreachable, "host %s did not %s within %s", d.name, what, timeout).
-			With("address", d.name).WithAction("check that the host runs and is not overloaded")
+	case expired(ctx):
+		return fmt.Errorf("host %s did not %s in time: %w", d.name, action, causeOf(ctx))
+	case expired(limited):
+		return model.Errorf(model.CodeHostUnreachable, "host %s did not %s within %s", d.name, action, timeout).
+			With("address", d.address).WithAction("check that the host is running and not overloaded")
 	}
-	return d.explain(what, err)
+	return d.explain(action, err)
 }
 
-// ended reports whether a context is over, or is just about to say so: a connection can
-// notice the deadline before the context's own timer does.
-func ended(ctx context.Context) bool {
+// expired reports whether a context has ended. It compares the deadline, too, because a
+// connection can notice it before the context's own timer fires.
+func expired(ctx context.Context) bool {
 	deadline, ok := ctx.Deadline()
 	return ctx.Err() != nil || (ok && !time.Now().Before(deadline))
 }
@@ -86,8 +78,8 @@ func causeOf(ctx context.Context) error {
 	return context.DeadlineExceeded
 }
 
-// explain turns errors of the client into those a user can act on.
-func (d *Driver) explain(what string, err error) error {
+// explain turns an error of the client into one that a user can act on.
+func (d *Driver) explain(action string, err error) error {
 	var known *model.Error
 	if errors.As(err, &known) || errors.Is(err, hypervisor.ErrNotFound) {
 		return err
@@ -98,9 +90,9 @@ func (d *Driver) explain(what string, err error) error {
 	}
 	var pinned *pinError
 	if errors.As(err, &pinned) {
-		return model.Errorf(model.CodeHostCertificate, "host %s showed another certificate than expected: its SHA-256 is %s, not %s", d.name, pinned.got, pinned.want).
-			With("address", d.name).With("fingerprint", pinned.got).With("expected", pinned.want).
-			WithAction("if the host's certificate was renewed, say so with 'pleiad host update ID --fingerprint SHA256'; if not, somebody is in between")
+		return model.Errorf(model.CodeHostCertificate, "host %s presented an unexpected certificate: its SHA-256 is %s, want %s", d.name, pinned.got, pinned.want).
+			With("address", d.address).With("fingerprint", pinned.got).With("expected", pinned.want).
+			WithAction("if the host's certificate was renewed, accept it with 'pleiad host update ID --fingerprint SHA256'; if not, somebody may be intercepting the connection")
 	}
 	var notTLS tls.RecordHeaderError
 	var alert tls.AlertError
@@ -108,22 +100,22 @@ func (d *Driver) explain(what string, err error) error {
 		return d.notLXD()
 	}
 	if !isAnswer(err) {
-		return model.Errorf(model.CodeHostUnreachable, "host %s did not %s: %v", d.name, what, withoutURL(err)).
-			With("address", d.name).WithAction("check that the host runs, and its address and port")
+		return model.Errorf(model.CodeHostUnreachable, "host %s did not %s: %v", d.name, action, withoutURL(err)).
+			With("address", d.address).WithAction("check that the host is running, and its address and port")
 	}
-	if _, ok := api.StatusErrorMatch(err, http.StatusForbidden, http.StatusUnauthorized); ok {
-		return d.unauthorized("it no longer trusts our certificate, or allows it less than it needs")
+	if lxdapi.HasStatus(err, http.StatusForbidden, http.StatusUnauthorized) {
+		return d.unauthorized("it no longer trusts our certificate, or restricts its permissions")
 	}
-	return model.Errorf(model.CodeHypervisorError, "host %s could not %s: %v", d.name, what, err).With("address", d.name)
+	return model.Errorf(model.CodeHypervisorError, "host %s could not %s: %v", d.name, action, err).With("address", d.address)
 }
 
-// isAnswer reports whether an error is something the host said, rather than that nothing was heard.
+// isAnswer reports whether the error is a response from the host rather than a connection failure.
 func isAnswer(err error) bool {
 	var transport *url.Error
 	return err != nil && !errors.As(err, &transport)
 }
 
-// withoutURL strips the request's URL, which has no meaning to a user.
+// withoutURL strips the request's URL, which means nothing to a user.
 func withoutURL(err error) error {
 	var transport *url.Error
 	if errors.As(err, &transport) {
@@ -132,28 +124,7 @@ func withoutURL(err error) error {
 	return err
 }
 
-// wait waits for an operation to end and returns it. The client's own Wait is not used: it
-// takes an operation that goes on when the time is over for one that succeeded.
-func wait(c client, op incus.Operation) (api.Operation, error) {
-	return waitID(c, op.Get().ID)
-}
-
-func waitID(c client, id string) (api.Operation, error) {
-	resp, _, err := c.RawQuery(http.MethodGet, "/1.0/operations/"+url.PathEscape(id)+"/wait?timeout=-1", nil, "")
-	if err != nil {
-		return api.Operation{}, err
-	}
-	op, err := resp.MetadataAsOperation()
-	if err != nil {
-		return api.Operation{}, err
-	}
-	if op.StatusCode != api.Success {
-		return *op, errors.New(op.Err)
-	}
-	return *op, nil
-}
-
-// keyedMutex is a lock per key whose waiters give up with their context.
+// keyedMutex provides one mutex per key. A caller stops waiting when its context ends.
 type keyedMutex struct {
 	mu   sync.Mutex
 	held map[string]*keyedLock
@@ -166,7 +137,7 @@ type keyedLock struct {
 
 func newKeyedMutex() *keyedMutex { return &keyedMutex{held: map[string]*keyedLock{}} }
 
-// lock returns the function that unlocks.
+// lock locks a key and returns the function that unlocks it.
 func (m *keyedMutex) lock(ctx context.Context, key string) (func(), error) {
 	m.mu.Lock()
 	l := m.held[key]

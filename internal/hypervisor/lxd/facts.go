@@ -7,22 +7,21 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lxc/incus/v6/shared/api"
-
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// localLimits are the kernel limits read where the daemon is on this machine; a
-// remote daemon does not tell them.
+// localLimits are kernel limits that can only be read if the daemon runs on this
+// machine: its API does not report them.
 var localLimits = []string{"fs.inotify.max_user_instances", "fs.inotify.max_user_watches"}
 
-// Facts implements hypervisor.Driver. Networks are those LXD manages and other
-// bridges of the host. Limits are there only for a daemon on this machine.
+// Facts implements hypervisor.Driver. Networks are those that LXD manages and the
+// host's other bridges. Only a daemon on this machine has Limits.
 func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	var facts model.HostFacts
-	err := d.call(ctx, "tell its capacity", queryTimeout, func(_ context.Context, c client) error {
-		server, _, err := c.GetServer()
-		if err != nil {
+	err := d.call(ctx, "report its capacity", queryTimeout, func(ctx context.Context) error {
+		var server lxdapi.Server
+		if err := d.api.Get(ctx, lxdapi.Path(), &server); err != nil {
 			return err
 		}
 		env := server.Environment
@@ -31,19 +30,20 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 			Architecture: env.KernelArchitecture,
 			Kernel:       env.KernelVersion,
 		}
-		resources, err := c.GetServerResources()
-		if err != nil {
+		var resources lxdapi.Resources
+		if err := d.api.Get(ctx, lxdapi.Path("resources"), &resources); err != nil {
 			return err
 		}
 		facts.Capacity.MilliCPU = int64(resources.CPU.Total) * 1000
 		facts.Capacity.Memory = int64(resources.Memory.Total)
-		if facts.Datastores, err = datastores(c); err != nil {
+		var err error
+		if facts.Datastores, err = datastores(ctx, d.api); err != nil {
 			return err
 		}
 		for _, ds := range facts.Datastores {
 			facts.Capacity.Disk += ds.Capacity
 		}
-		networks, err := c.GetNetworks()
+		networks, err := lxdapi.List[lxdapi.Network](ctx, d.api, lxdapi.Path("networks"))
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 				facts.Networks = append(facts.Networks, n.Name)
 			}
 		}
-		if d.onThisMachine(env) {
+		if d.local && onThisMachine(env) {
 			facts.Limits, err = readLimits()
 		}
 		return err
@@ -60,15 +60,15 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	return facts, err
 }
 
-func datastores(c client) ([]model.HostDatastore, error) {
-	pools, err := c.GetStoragePools()
+func datastores(ctx context.Context, c *lxdapi.Client) ([]model.HostDatastore, error) {
+	pools, err := storagePools(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	var list []model.HostDatastore
 	for _, p := range pools {
-		r, err := c.GetStoragePoolResources(p.Name)
-		if err != nil {
+		var r lxdapi.StoragePoolResources
+		if err := c.Get(ctx, lxdapi.Path("storage-pools", p.Name, "resources"), &r); err != nil {
 			return nil, err
 		}
 		list = append(list, model.HostDatastore{
@@ -79,13 +79,10 @@ func datastores(c client) ([]model.HostDatastore, error) {
 	return list, nil
 }
 
-// onThisMachine makes sure of it by the daemon's process: an address of ours may
-// be forwarded elsewhere, and a socket may be mounted into the container we run in.
-func (d *Driver) onThisMachine(env api.ServerEnvironment) bool {
-	if !d.local {
-		return false
-	}
-	comm, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", env.ServerPid))
+// onThisMachine checks the daemon's process. The address alone proves nothing: it may be
+// forwarded to another machine, and a socket may be mounted into our container.
+func onThisMachine(env lxdapi.Environment) bool {
+	comm, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", env.ServerPID))
 	return err == nil && strings.HasPrefix(strings.TrimSpace(string(comm)), env.Server)
 }
 

@@ -4,21 +4,22 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/lxc/incus/v6/shared/api"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestOnTheHost looks at what the driver leaves on the host with the operator's eyes: two hosts,
-// the second on the bridge of the first.
+// TestOnTheHost checks what the operator of a host sees of the driver's work. The second
+// host uses the bridge of the first.
 func TestOnTheHost(t *testing.T) {
 	image := lxdtest.BuildImage(t)
 	first := lxdtest.StartHost(t, "100.64.215.1/24")
@@ -48,16 +49,12 @@ func TestOnTheHost(t *testing.T) {
 		}
 		return spec
 	}
-	instance := func(t *testing.T, h lxdtest.Host, id string) api.Instance {
+	instance := func(t *testing.T, h lxdtest.Host, id string) lxdapi.Instance {
 		t.Helper()
-		inst, _, err := raw(t, h).GetInstance("pleiad-" + id)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return *inst
+		return get[lxdapi.Instance](t, operator(t, h), lxdapi.Path("instances", "pleiad-"+id))
 	}
 
-	t.Run("a VM is tagged, limited, and no more than it must be", func(t *testing.T) {
+	t.Run("a VM has tags, limits and no other settings", func(t *testing.T) {
 		spec := create(t, "first", func(s *hypervisor.VMSpec) {
 			s.Resources = model.Capacity{MilliCPU: 1500, Memory: 128 << 20, Disk: 512 << 20}
 			s.Tags = map[string]string{"cluster": "demo"}
@@ -74,10 +71,10 @@ func TestOnTheHost(t *testing.T) {
 			"boot.autostart": "false", "raw.lxc": "lxc.uts.name = demo-worker-1\nlxc.net.0.ipv4.address = 100.64.215.30/24",
 		}
 		if !maps.Equal(got, want) {
-			t.Errorf("config %v, want %v", got, want)
+			t.Errorf("got config %v, want %v", got, want)
 		}
 		if len(inst.Profiles) != 0 || len(inst.Devices) != 2 || inst.Devices["root"]["size"] != "536870912B" {
-			t.Errorf("profiles %v, devices %v", inst.Profiles, inst.Devices)
+			t.Errorf("got profiles %v and devices %v, want no profiles, and eth0 and a root of 512 MiB", inst.Profiles, inst.Devices)
 		}
 		eth0 := map[string]string{"type": "nic", "name": "eth0", "network": first.Config.Bridge, "hwaddr": "02:00:00:00:d7:01", "ipv4.address": "100.64.215.30"}
 		if !maps.Equal(inst.Devices["eth0"], eth0) {
@@ -86,21 +83,21 @@ func TestOnTheHost(t *testing.T) {
 		if err := drivers["first"].StartVM(t.Context(), spec.ID); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "its name inside", func() bool {
+		waitUntil(t, "the VM reports its host name", func() bool {
 			text, err := drivers["first"].ConsoleTail(t.Context(), spec.ID, 4096)
 			return err == nil && strings.Contains(text, "up as demo-worker-1")
 		})
 	})
 
-	t.Run("a node may run containers", func(t *testing.T) {
+	t.Run("a node can run containers", func(t *testing.T) {
 		spec := create(t, "first", func(s *hypervisor.VMSpec) { s.Node = true; s.Resources.MilliCPU = 2000 })
 		inst := instance(t, first, spec.ID)
 		if inst.Config["security.privileged"] != "true" || inst.Config["security.nesting"] != "true" ||
 			!strings.Contains(inst.Config["raw.lxc"], "cgroup:rw:force") || inst.Devices["kmsg"]["source"] != "/dev/kmsg" {
-			t.Errorf("config %v, devices %v", inst.Config, inst.Devices)
+			t.Errorf("got config %v and devices %v, want a privileged container with /dev/kmsg", inst.Config, inst.Devices)
 		}
 		if inst.Config["limits.cpu"] != "2" || inst.Config["limits.cpu.allowance"] != "" {
-			t.Errorf("two whole CPUs are %v", inst.Config)
+			t.Errorf("got config %v, want limits.cpu 2 and no allowance", inst.Config)
 		}
 	})
 
@@ -110,7 +107,7 @@ func TestOnTheHost(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.Contains(strings.Join(facts.Networks, " "), first.Config.Bridge) {
-			t.Errorf("networks %v lack the bridge", facts.Networks)
+			t.Errorf("got networks %v, want %s among them", facts.Networks, first.Config.Bridge)
 		}
 		spec := create(t, "second", func(*hypervisor.VMSpec) {})
 		eth0 := instance(t, second, spec.ID).Devices["eth0"]
@@ -120,95 +117,75 @@ func TestOnTheHost(t *testing.T) {
 		if err := drivers["second"].StartVM(t.Context(), spec.ID); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "its address, of which no DHCP server knows", func() bool {
+		waitUntil(t, "the VM has its address, although no DHCP server knows it", func() bool {
 			vm, err := drivers["second"].VM(t.Context(), spec.ID)
 			return err == nil && slices.Equal(vm.Addresses, []string{"100.64.215.30"})
 		})
 		if _, err := drivers["first"].VM(t.Context(), spec.ID); !errors.Is(err, hypervisor.ErrNotFound) {
-			t.Errorf("the first host knows the second's VM: %v", err)
+			t.Errorf("got error %v for a VM of the second host, want %v", err, hypervisor.ErrNotFound)
 		}
 	})
 
-	t.Run("a VM that was half-made is made anew", func(t *testing.T) {
+	t.Run("an incomplete VM is replaced", func(t *testing.T) {
 		id := uuid.NewString()
-		empty(t, raw(t, first), "pleiad-"+id, map[string]string{"user.pleiad.id": id, "user.pleiad.owner": "here"})
+		createEmpty(t, operator(t, first), "pleiad-"+id, map[string]string{"user.pleiad.id": id, "user.pleiad.owner": "here"})
 		spec := create(t, "first", func(s *hypervisor.VMSpec) { s.ID = id })
 		if inst := instance(t, first, spec.ID); inst.Config["user.pleiad.made"] != "true" || len(inst.Devices) != 2 {
-			t.Errorf("it is %+v", inst)
+			t.Errorf("got %+v, want a complete instance", inst)
 		}
 		if err := drivers["first"].StartVM(t.Context(), id); err != nil {
 			t.Error(err)
 		}
 	})
 
-	t.Run("an instance with our name that is not ours is left alone", func(t *testing.T) {
+	t.Run("an instance that only has a name like ours is not touched", func(t *testing.T) {
 		id := uuid.NewString()
-		c := raw(t, first)
-		empty(t, c, "pleiad-"+id, nil)
+		c := operator(t, first)
+		createEmpty(t, c, "pleiad-"+id, nil)
 		d := drivers["first"]
 		if _, err := d.VM(t.Context(), id); !errors.Is(err, hypervisor.ErrNotFound) {
-			t.Errorf("look up: %v", err)
+			t.Errorf("look up: got error %v, want %v", err, hypervisor.ErrNotFound)
 		}
 		if _, err := d.CreateVM(t.Context(), hypervisor.VMSpec{ID: id, ImageID: ensured.ID}); !errors.Is(err, model.ErrorOf(model.CodeHypervisorError)) {
-			t.Errorf("create: %v", err)
+			t.Errorf("create: got error %v, want %s", err, model.CodeHypervisorError)
 		}
 		if err := d.StartVM(t.Context(), id); !errors.Is(err, hypervisor.ErrNotFound) {
-			t.Errorf("start: %v", err)
+			t.Errorf("start: got error %v, want %v", err, hypervisor.ErrNotFound)
 		}
 		if err := d.DeleteVM(t.Context(), id); err != nil {
 			t.Errorf("delete: %v", err)
 		}
-		if inst, _, err := c.GetInstance("pleiad-" + id); err != nil || inst.Config["user.pleiad.id"] != "" {
-			t.Errorf("it is %+v, %v", inst, err)
+		if inst := instance(t, first, id); inst.Config["user.pleiad.id"] != "" {
+			t.Errorf("got config %v, want no ID of ours", inst.Config)
 		}
 	})
 
-	t.Run("a start that fails says why", func(t *testing.T) {
+	t.Run("a failed start returns LXC's reason", func(t *testing.T) {
 		spec := create(t, "first", func(s *hypervisor.VMSpec) { s.Name = "broken" })
-		c := raw(t, first)
-		inst, etag, err := c.GetInstance("pleiad-" + spec.ID)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := inst.Writable()
-		want.Config["raw.lxc"] = "lxc.init.cmd = /no/such/program"
-		op, err := c.UpdateInstance(inst.Name, want, etag)
-		if err == nil {
-			err = op.Wait()
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = drivers["first"].StartVM(t.Context(), spec.ID)
+		must(t, operator(t, first), http.MethodPatch, lxdapi.Path("instances", "pleiad-"+spec.ID),
+			map[string]any{"config": map[string]string{"raw.lxc": "lxc.init.cmd = /no/such/program"}})
+		err := drivers["first"].StartVM(t.Context(), spec.ID)
 		var e *model.Error
-		if !errors.As(err, &e) || e.Code != model.CodeHypervisorError || !strings.Contains(e.Data["log"], "/no/such/program") {
-			t.Errorf("error %v, data %v", err, e)
+		if !errors.As(err, &e) || e.Code != model.CodeHypervisorError || !strings.Contains(e.Data["log"], "/no/such/program") ||
+			!strings.Contains(e.Message, "/no/such/program") || strings.Contains(e.Message, "forkstart") {
+			t.Errorf("got error %v with data %v, want LXC's reason instead of LXD's command line", err, e.Data)
 		}
-		// Right after a start that failed, LXD is busy with the instance without saying so.
+		// After a failed start, LXD is busy with the instance for a while but lists no operation.
 		if err := drivers["first"].DeleteVM(t.Context(), spec.ID); err != nil {
 			t.Errorf("delete: %v", err)
 		}
 	})
 
-	t.Run("content somebody else uploaded is used and left", func(t *testing.T) {
-		c := raw(t, second)
-		aliases, err := c.GetImageAliases()
-		if err != nil || len(aliases) != 1 {
-			t.Fatalf("aliases %+v, %v", aliases, err)
+	t.Run("an image of the operator is used and kept", func(t *testing.T) {
+		c := operator(t, second)
+		images := get[[]lxdapi.Image](t, c, lxdapi.Path("images")+"?recursion=1")
+		if len(images) != 1 || len(images[0].Aliases) != 1 {
+			t.Fatalf("got images %+v, want one with one alias", images)
 		}
-		// As if the operator had imported it: without our mark.
-		img, etag, err := c.GetImage(aliases[0].Target)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := img.Writable()
-		want.Properties = nil
-		if err := c.UpdateImage(img.Fingerprint, want, etag); err != nil {
-			t.Fatal(err)
-		}
-		if err := c.DeleteImageAlias(aliases[0].Name); err != nil {
-			t.Fatal(err)
-		}
+		// Without our property and alias, the image looks as if the operator had imported it.
+		path := lxdapi.Path("images", images[0].Fingerprint)
+		must(t, c, http.MethodPut, path, map[string]any{"properties": map[string]string{}})
+		must(t, c, http.MethodDelete, lxdapi.Path("images", "aliases", images[0].Aliases[0].Name), nil)
 		d := drivers["second"]
 		if err := d.EnsureImage(t.Context(), ensured, func() (hypervisor.Payload, error) { return payload(image), nil }); err != nil {
 			t.Fatal(err)
@@ -216,13 +193,13 @@ func TestOnTheHost(t *testing.T) {
 		if err := d.DeleteImage(t.Context(), ensured.ID); err != nil {
 			t.Fatal(err)
 		}
-		if left, _, err := c.GetImage(img.Fingerprint); err != nil || len(left.Aliases) != 0 {
-			t.Errorf("the operator's image: %+v, %v", left, err)
+		if kept := get[lxdapi.Image](t, c, path); len(kept.Aliases) != 0 {
+			t.Errorf("got aliases %+v, want none", kept.Aliases)
 		}
 	})
 }
 
-func until(t *testing.T, what string, cond func() bool) {
+func waitUntil(t *testing.T, condition string, cond func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -231,7 +208,7 @@ func until(t *testing.T, what string, cond func() bool) {
 	for !cond() {
 		select {
 		case <-ctx.Done():
-			t.Fatalf("waited in vain for %s", what)
+			t.Fatalf("timed out after a minute waiting until %s", condition)
 		case <-tick.C:
 		}
 	}

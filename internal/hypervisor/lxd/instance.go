@@ -11,21 +11,19 @@ import (
 	"strings"
 	"time"
 
-	incus "github.com/lxc/incus/v6/client"
-	"github.com/lxc/incus/v6/shared/api"
-
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// CreateVM implements hypervisor.Driver. An instance whose making was cut off by the
-// host's own end is removed and made anew.
+// CreateVM implements hypervisor.Driver. It replaces an incomplete instance, which
+// remains if the host stopped while it created one.
 func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervisor.VM, error) {
 	if err := checkID(spec.ID); err != nil {
 		return hypervisor.VM{}, err
 	}
 	var vm hypervisor.VM
-	err := d.call(ctx, "create VM "+spec.Name, createTimeout, func(ctx context.Context, c client) error {
+	err := d.call(ctx, "create VM "+spec.Name, createTimeout, func(ctx context.Context) error {
 		unlock, err := d.creations.lock(ctx, spec.ID)
 		if err != nil {
 			return err
@@ -33,77 +31,75 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 		defer unlock()
 		const tries = 5
 		for range tries {
-			inst, err := ours(c, spec.ID)
+			inst, err := ours(ctx, d.api, spec.ID)
 			if errors.Is(err, hypervisor.ErrNotFound) {
-				if inst, err = create(c, spec); inst == nil && err == nil {
-					continue // somebody else was at it
+				if inst, err = create(ctx, d.api, spec); inst == nil && err == nil {
+					continue // another request created it
 				}
 			}
 			if err != nil {
 				return err
 			}
 			if owner := inst.Config[keyOwner]; owner != spec.Owner {
-				return model.Errorf(model.CodeHypervisorError, "VM %s is on host %s already, and belongs to installation %q", spec.ID, d.name, owner)
+				return model.Errorf(model.CodeHypervisorError, "VM %s already exists on host %s and belongs to installation %q", spec.ID, d.name, owner)
 			}
-			if inst.Config[keyMade] != "" || inst.StatusCode != api.Stopped {
+			if inst.Config[keyMade] != "" || inst.StatusCode != lxdapi.Stopped {
 				vm = view(*inst)
 				return nil
 			}
-			if busy, err := waitBusy(c, inst.Name); err != nil {
+			if busy, err := waitBusy(ctx, d.api, inst.Name); err != nil {
 				return err
 			} else if !busy {
-				if err := d.remove(ctx, c, spec.ID); err != nil {
+				if err := remove(ctx, d.api, spec.ID); err != nil {
 					return err
 				}
 			}
 		}
-		return errors.New("it appears and vanishes: somebody else works on it")
+		return errors.New("another client keeps creating and deleting it")
 	})
 	return vm, err
 }
 
-// create makes the instance and marks it as whole. It returns nil when another request for the
-// same instance came first: one of ours that was cut off goes on in the daemon.
-func create(c client, spec hypervisor.VMSpec) (*api.Instance, error) {
+// create creates the instance and marks it as complete. It returns nil if another request
+// created the instance first, such as an interrupted one that continued in the daemon.
+func create(ctx context.Context, c *lxdapi.Client, spec hypervisor.VMSpec) (*lxdapi.Instance, error) {
 	name := instanceName(spec.ID)
-	// A name alone does not make an instance ours.
-	if inst, _, err := c.GetInstance(name); err == nil {
-		if inst.Config[keyID] == spec.ID {
+	// The name alone does not prove that an instance is ours.
+	var existing lxdapi.Instance
+	if err := c.Get(ctx, lxdapi.Path("instances", name), &existing); err == nil {
+		if existing.Config[keyID] == spec.ID {
 			return nil, nil
 		}
-		return nil, fmt.Errorf("an instance %s is there and is not ours", name)
-	} else if !api.StatusErrorCheck(err, http.StatusNotFound) {
+		return nil, fmt.Errorf("instance %s exists and is not ours", name)
+	} else if !lxdapi.HasStatus(err, http.StatusNotFound) {
 		return nil, err
 	}
-	post, err := instanceOf(c, spec)
+	post, err := instanceOf(ctx, c, spec)
 	if err != nil {
 		return nil, err
 	}
-	op, err := c.CreateInstance(post)
-	if err == nil {
-		_, err = wait(c, op)
-	}
-	if err != nil {
-		busy, busyErr := waitBusy(c, name)
-		if _, lookErr := ours(c, spec.ID); busyErr == nil && (busy || lookErr == nil) {
+	if _, err = c.Do(ctx, http.MethodPost, lxdapi.Path("instances"), post); err != nil {
+		busy, busyErr := waitBusy(ctx, c, name)
+		if _, lookErr := ours(ctx, c, spec.ID); busyErr == nil && (busy || lookErr == nil) {
 			return nil, nil
 		}
-		return nil, errors.Join(err, deleteDisks(c, post.Config[keyDisks]))
+		return nil, errors.Join(err, deleteDisks(ctx, c, post.Config[keyDisks]))
 	}
 	made := map[string]any{"config": map[string]string{keyMade: "true"}}
-	if _, _, err := c.RawQuery(http.MethodPatch, "/1.0/instances/"+name, made, ""); err != nil {
+	if _, err := c.Do(ctx, http.MethodPatch, lxdapi.Path("instances", name), made); err != nil {
 		return nil, err
 	}
-	return ours(c, spec.ID)
+	return ours(ctx, c, spec.ID)
 }
 
-// ours looks an instance up by our id; ErrNotFound if there is none or it is not ours.
-func ours(c client, id string) (*api.Instance, error) {
+// ours returns our instance with an ID, or ErrNotFound.
+func ours(ctx context.Context, c *lxdapi.Client, id string) (*lxdapi.Instance, error) {
 	if err := checkID(id); err != nil {
 		return nil, hypervisor.ErrNotFound
 	}
-	inst, _, err := c.GetInstance(instanceName(id))
-	if api.StatusErrorCheck(err, http.StatusNotFound) {
+	var inst lxdapi.Instance
+	err := c.Get(ctx, lxdapi.Path("instances", instanceName(id)), &inst)
+	if lxdapi.HasStatus(err, http.StatusNotFound) {
 		return nil, hypervisor.ErrNotFound
 	}
 	if err != nil {
@@ -112,22 +108,23 @@ func ours(c client, id string) (*api.Instance, error) {
 	if inst.Config[keyID] != id {
 		return nil, hypervisor.ErrNotFound
 	}
-	return inst, nil
+	return &inst, nil
 }
 
-// VM implements hypervisor.Driver. Addresses are those the VM has now.
+// VM implements hypervisor.Driver. It returns the addresses that the VM has now.
 func (d *Driver) VM(ctx context.Context, id string) (hypervisor.VM, error) {
 	var vm hypervisor.VM
-	err := d.call(ctx, "look up VM "+id, queryTimeout, func(_ context.Context, c client) error {
-		inst, err := ours(c, id)
+	err := d.call(ctx, "look up VM "+id, queryTimeout, func(ctx context.Context) error {
+		inst, err := ours(ctx, d.api, id)
 		if err != nil {
 			return err
 		}
 		vm = view(*inst)
-		if inst.StatusCode == api.Stopped {
+		if inst.StatusCode == lxdapi.Stopped {
 			return nil
 		}
-		state, _, err := c.GetInstanceState(inst.Name)
+		var state lxdapi.InstanceState
+		err = d.api.Get(ctx, lxdapi.Path("instances", inst.Name, "state"), &state)
 		if err == nil {
 			vm.Addresses = addresses(*inst, state)
 		}
@@ -136,12 +133,12 @@ func (d *Driver) VM(ctx context.Context, id string) (hypervisor.VM, error) {
 	return vm, err
 }
 
-// VMs implements hypervisor.Driver. Addresses are those the VMs were created with: asking each
-// for its own would take the host a process per VM.
+// VMs implements hypervisor.Driver. It returns the addresses that VMs were created with,
+// because the host has to start a process to find out the current ones of a VM.
 func (d *Driver) VMs(ctx context.Context) ([]hypervisor.VM, error) {
 	var list []hypervisor.VM
-	err := d.call(ctx, "list its VMs", queryTimeout, func(_ context.Context, c client) error {
-		instances, err := c.GetInstances(api.InstanceTypeAny)
+	err := d.call(ctx, "list its VMs", queryTimeout, func(ctx context.Context) error {
+		instances, err := lxdapi.List[lxdapi.Instance](ctx, d.api, lxdapi.Path("instances"))
 		for _, inst := range instances {
 			if id := inst.Config[keyID]; id != "" && inst.Name == instanceName(id) {
 				list = append(list, view(inst))
@@ -152,24 +149,24 @@ func (d *Driver) VMs(ctx context.Context) ([]hypervisor.VM, error) {
 	return list, err
 }
 
-func view(inst api.Instance) hypervisor.VM {
+func view(inst lxdapi.Instance) hypervisor.VM {
 	vm := hypervisor.VM{
 		ID: inst.Config[keyID], Name: inst.Config[keyName], Owner: inst.Config[keyOwner],
 		Power: hypervisor.Other, Addresses: strings.Fields(inst.Config[keyAddress]),
 	}
 	switch inst.StatusCode {
-	case api.Running:
+	case lxdapi.Running:
 		vm.Power = hypervisor.Running
-	case api.Frozen:
+	case lxdapi.Frozen:
 		vm.Power = hypervisor.Suspended
-	case api.Stopped:
+	case lxdapi.Stopped:
 		vm.Power = hypervisor.Stopped
 	}
 	return vm
 }
 
-// addresses leaves out interfaces the VM made itself, such as bridges of its own containers.
-func addresses(inst api.Instance, state *api.InstanceState) []string {
+// addresses skips interfaces that the VM created itself, such as its containers' bridges.
+func addresses(inst lxdapi.Instance, state lxdapi.InstanceState) []string {
 	var list []string
 	for name, network := range state.Network {
 		if inst.ExpandedDevices[name]["type"] != "nic" {
@@ -185,54 +182,28 @@ func addresses(inst api.Instance, state *api.InstanceState) []string {
 	return list
 }
 
-// StartVM implements hypervisor.Driver.
-func (d *Driver) StartVM(ctx context.Context, id string) error {
-	what := "start VM " + id
-	return d.call(ctx, what, changeTimeout, func(ctx context.Context, c client) error {
-		err := change(ctx, c, id, once, func(inst *api.Instance) (incus.Operation, error) {
-			switch inst.StatusCode {
-			case api.Running:
-				return nil, nil
-			case api.Frozen:
-				return setState(c, inst, "unfreeze", false, -1)
-			default:
-				return setState(c, inst, "start", false, -1)
-			}
-		})
-		if err == nil || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
-			return err
-		}
-		// LXD itself says little more than that a program of its own failed.
-		explained := model.AsError(d.explain(what, err))
-		if log := d.startLog(ctx, instanceName(id)); log != "" {
-			explained = explained.With("log", log)
-		}
-		return explained
-	})
-}
-
 // ResizeVM implements hypervisor.Driver.
 func (d *Driver) ResizeVM(ctx context.Context, id string, resources model.Capacity) error {
-	return d.call(ctx, "resize VM "+id, changeTimeout, func(ctx context.Context, c client) error {
-		return changeInstance(ctx, c, id, func(put *api.InstancePut) bool {
+	return d.call(ctx, "resize VM "+id, changeTimeout, func(ctx context.Context) error {
+		return updateInstance(ctx, d.api, id, func(put *lxdapi.InstancePut) bool {
 			before := maps.Clone(put.Config)
 			for _, limit := range []string{limitCPU, limitAllowance, limitMemory} {
 				delete(put.Config, limit)
 			}
-			limits(put.Config, resources)
+			setLimits(put.Config, resources)
 			return !maps.Equal(before, put.Config)
 		})
 	})
 }
 
-// SuspendVM implements hypervisor.Driver. Its processes are frozen.
+// SuspendVM implements hypervisor.Driver. It freezes the VM's processes.
 func (d *Driver) SuspendVM(ctx context.Context, id string) error {
-	return d.call(ctx, "suspend VM "+id, changeTimeout, func(ctx context.Context, c client) error {
-		return change(ctx, c, id, once, func(inst *api.Instance) (incus.Operation, error) {
-			if inst.StatusCode == api.Frozen || inst.StatusCode == api.Stopped {
-				return nil, nil
+	return d.call(ctx, "suspend VM "+id, changeTimeout, func(ctx context.Context) error {
+		return change(ctx, d.api, id, once, func(inst *lxdapi.Instance) error {
+			if inst.StatusCode == lxdapi.Frozen || inst.StatusCode == lxdapi.Stopped {
+				return nil
 			}
-			return setState(c, inst, "freeze", false, -1)
+			return setState(ctx, d.api, inst, "freeze", false, -1)
 		})
 	})
 }
@@ -240,108 +211,103 @@ func (d *Driver) SuspendVM(ctx context.Context, id string) error {
 // StopVM implements hypervisor.Driver.
 func (d *Driver) StopVM(ctx context.Context, id string, graceSeconds int) error {
 	timeout := changeTimeout + time.Duration(max(graceSeconds, 0))*time.Second
-	return d.call(ctx, "stop VM "+id, timeout, func(ctx context.Context, c client) error {
+	return d.call(ctx, "stop VM "+id, timeout, func(ctx context.Context) error {
 		if graceSeconds > 0 {
-			inst, err := ours(c, id)
+			inst, err := ours(ctx, d.api, id)
 			if err != nil {
 				return err
 			}
-			if inst.StatusCode == api.Running {
-				op, err := setState(c, inst, "stop", false, graceSeconds)
-				if err == nil {
-					_, err = wait(c, op)
-				}
-				if err == nil || ctx.Err() != nil {
+			if inst.StatusCode == lxdapi.Running {
+				if err := setState(ctx, d.api, inst, "stop", false, graceSeconds); err == nil || ctx.Err() != nil {
 					return err
 				}
 			}
 		}
-		return change(ctx, c, id, stubbornly, func(inst *api.Instance) (incus.Operation, error) {
-			if inst.StatusCode == api.Stopped {
-				return nil, nil
+		return change(ctx, d.api, id, persistently, func(inst *lxdapi.Instance) error {
+			if inst.StatusCode == lxdapi.Stopped {
+				return nil
 			}
-			return setState(c, inst, "stop", true, -1)
+			return setState(ctx, d.api, inst, "stop", true, -1)
 		})
 	})
 }
 
 // DeleteVM implements hypervisor.Driver.
 func (d *Driver) DeleteVM(ctx context.Context, id string) error {
-	err := d.call(ctx, "delete VM "+id, changeTimeout, func(ctx context.Context, c client) error { return d.remove(ctx, c, id) })
+	err := d.call(ctx, "delete VM "+id, changeTimeout, func(ctx context.Context) error { return remove(ctx, d.api, id) })
 	if err == nil {
 		d.forgetConsole(id)
 	}
 	return err
 }
 
-// remove stops the instance by force and deletes it.
-func (d *Driver) remove(ctx context.Context, c client, id string) error {
-	err := change(ctx, c, id, stubbornly, func(inst *api.Instance) (incus.Operation, error) {
-		if inst.StatusCode != api.Stopped {
-			op, err := setState(c, inst, "stop", true, -1)
-			if err == nil {
-				_, err = wait(c, op)
-			}
-			if err != nil {
-				return nil, err
+// remove stops an instance by force and deletes it with its own disks.
+func remove(ctx context.Context, c *lxdapi.Client, id string) error {
+	err := change(ctx, c, id, persistently, func(inst *lxdapi.Instance) error {
+		if inst.StatusCode != lxdapi.Stopped {
+			if err := setState(ctx, c, inst, "stop", true, -1); err != nil {
+				return err
 			}
 		}
-		if err := dropDisks(ctx, c, inst); err != nil {
-			return nil, err
+		if err := removeOwnDisks(ctx, c, inst); err != nil {
+			return err
 		}
-		return c.DeleteInstance(inst.Name)
+		_, err := c.Do(ctx, http.MethodDelete, lxdapi.Path("instances", inst.Name), nil)
+		return err
 	})
-	if errors.Is(err, hypervisor.ErrNotFound) || api.StatusErrorCheck(err, http.StatusNotFound) {
+	if errors.Is(err, hypervisor.ErrNotFound) || lxdapi.HasStatus(err, http.StatusNotFound) {
 		return nil
 	}
 	return err
 }
 
-func setState(c client, inst *api.Instance, action string, force bool, timeout int) (incus.Operation, error) {
-	return c.UpdateInstanceState(inst.Name, api.InstanceStatePut{Action: action, Force: force, Timeout: timeout}, "")
+func setState(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, action string, force bool, timeout int) error {
+	_, err := c.Do(ctx, http.MethodPut, lxdapi.Path("instances", inst.Name, "state"),
+		lxdapi.StateChange{Action: action, Force: force, Timeout: timeout})
+	return err
 }
 
-// How change treats a refusal that has no reason to be seen: after a start that failed, LXD
-// is busy with the instance for a while without an operation that would tell so.
+// How many times change retries after an unexplained failure. After a failed start, LXD stays
+// busy with the instance for a while but lists no operation for it.
 const (
-	once       = 0
-	stubbornly = 6 // pauses, each twice the one before: 12 s in all
+	once         = 0
+	persistently = 6 // the pauses double each time, 12 s in all
 )
 
-// change looks at an instance of ours, does what step says, and waits for it. step returns nil
-// when nothing is to be done. The daemon refuses to work on an instance it is at work on (for a call of
-// ours that was cut off, or another's): then change waits for that to end and looks again.
-func change(ctx context.Context, c client, id string, pauses int, step func(*api.Instance) (incus.Operation, error)) error {
-	const looks = 5
+// updateInstance changes the settings of an instance. edit returns false if nothing has to change.
+func updateInstance(ctx context.Context, c *lxdapi.Client, id string, edit func(*lxdapi.InstancePut) bool) error {
+	return change(ctx, c, id, persistently, func(inst *lxdapi.Instance) error {
+		return lxdapi.Update(ctx, c, lxdapi.Path("instances", inst.Name), edit)
+	})
+}
+
+// change runs step on our instance. LXD refuses to change an instance that another
+// operation is working on, such as one of an interrupted call. change then waits for
+// that operation and runs step again with the new state of the instance.
+func change(ctx context.Context, c *lxdapi.Client, id string, retries int, step func(*lxdapi.Instance) error) error {
+	const maxConflicts = 5
 	pause := 200 * time.Millisecond
-	for look := 1; ; {
-		inst, err := ours(c, id)
+	for conflicts := 1; ; {
+		inst, err := ours(ctx, c, id)
 		if err != nil {
 			return err
 		}
-		op, err := step(inst)
-		if err == nil && op == nil {
-			return nil
-		}
-		if err == nil {
-			_, err = wait(c, op)
-		}
-		if err == nil || !isAnswer(err) {
+		if err = step(inst); err == nil || !isAnswer(err) {
 			return err
 		}
-		busy, busyErr := waitBusy(c, inst.Name)
+		busy, busyErr := waitBusy(ctx, c, inst.Name)
 		switch {
 		case busyErr != nil:
 			return err
-		case (busy || !unchanged(c, inst)) && look < looks:
-			look++
-		case pauses > 0:
+		case (busy || !unchanged(ctx, c, inst)) && conflicts < maxConflicts:
+			conflicts++
+		case retries > 0:
 			select {
 			case <-ctx.Done():
 				return err
 			case <-time.After(pause):
 			}
-			pauses--
+			retries--
 			pause *= 2
 		default:
 			return err
@@ -349,30 +315,35 @@ func change(ctx context.Context, c client, id string, pauses int, step func(*api
 	}
 }
 
-// unchanged reports whether an instance is as it was seen; if not, what just failed may work now or need not be done.
-func unchanged(c client, seen *api.Instance) bool {
-	now, _, err := c.GetInstance(seen.Name)
-	return err == nil && now.StatusCode == seen.StatusCode
+// unchanged reports whether an instance still has the state it had before. If not, the
+// step that failed may succeed now, or may no longer be necessary.
+func unchanged(ctx context.Context, c *lxdapi.Client, before *lxdapi.Instance) bool {
+	var now lxdapi.Instance
+	err := c.Get(ctx, lxdapi.Path("instances", before.Name), &now)
+	return err == nil && now.StatusCode == before.StatusCode
 }
 
-// waitBusy waits for running operations on an instance, and reports whether there were any.
-func waitBusy(c client, name string) (bool, error) {
-	operations, err := c.GetOperations()
-	if err != nil {
+// waitBusy waits for the running operations on an instance, and reports whether there were any.
+func waitBusy(ctx context.Context, c *lxdapi.Client, name string) (bool, error) {
+	var byStatus map[string][]lxdapi.Operation
+	if err := c.Get(ctx, lxdapi.Path("operations")+"?recursion=1", &byStatus); err != nil {
 		return false, err
 	}
 	busy := false
-	for _, op := range operations {
-		// Sessions of people (exec, console) are operations as well, and keep nobody from working.
-		if op.Class != "task" || op.StatusCode.IsFinal() || !slices.ContainsFunc(op.Resources["instances"], func(url string) bool {
-			return strings.HasSuffix(url, "/"+name)
-		}) {
-			continue
-		}
-		busy = true
-		// How it ends is for the next look to see; that its record is gone means that it has ended.
-		if _, err := waitID(c, op.ID); err != nil && !isAnswer(err) {
-			return true, err
+	for _, operations := range byStatus {
+		for _, op := range operations {
+			// Interactive sessions (exec, console) are operations as well, but block nothing.
+			if op.Class != "task" || op.StatusCode.Ended() || !slices.ContainsFunc(op.Resources["instances"], func(url string) bool {
+				return strings.HasSuffix(url, "/"+name)
+			}) {
+				continue
+			}
+			busy = true
+			// The caller looks at the instance again, so the operation's own result does not
+			// matter. If LXD no longer knows the operation, it has ended.
+			if _, err := c.Wait(ctx, op.ID); err != nil && !isAnswer(err) {
+				return true, err
+			}
 		}
 	}
 	return busy, nil

@@ -2,19 +2,17 @@ package lxd_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
-
-	incus "github.com/lxc/incus/v6/client"
-	"github.com/lxc/incus/v6/shared/api"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/conformance"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -31,12 +29,12 @@ func TestConformanceHTTPS(t *testing.T) {
 	image := lxdtest.BuildImage(t)
 	host := lxdtest.StartHost(t, "100.64.211.1/24")
 	conformance.Run(t, func(t *testing.T) conformance.Fixture {
-		return fixture(t, host, image, connect(t, trusting(t, host)), connect(t, trusting(t, host)))
+		return fixture(t, host, image, connect(t, newTarget(t, host)), connect(t, newTarget(t, host)))
 	})
 }
 
-// trusting is a target with a certificate and a token of its own.
-func trusting(t *testing.T, host lxdtest.Host) hypervisor.Target {
+// newTarget returns a target with a new certificate and a trust token for it.
+func newTarget(t *testing.T, host lxdtest.Host) hypervisor.Target {
 	t.Helper()
 	token, err := host.TrustToken(t.Context(), "test")
 	if err != nil {
@@ -75,7 +73,7 @@ func fixture(t *testing.T, host lxdtest.Host, image lxdtest.Image, driver, other
 		},
 		Foreign: func(t *testing.T) func(t *testing.T) { return foreign(t, host) },
 		Images: func(t *testing.T) int {
-			images, err := raw(t, host).GetImages()
+			images, err := lxdapi.List[lxdapi.Image](t.Context(), operator(t, host), lxdapi.Path("images"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -91,45 +89,56 @@ func payload(image lxdtest.Image) hypervisor.Payload {
 	return hypervisor.Payload{Parts: map[string]hypervisor.Part{"lxd-metadata": part(image.Metadata), "lxd-squashfs": part(image.Squashfs)}}
 }
 
-// raw is a client beside the driver, for what the operator of the host would do.
-func raw(t *testing.T, host lxdtest.Host) incus.InstanceServer {
+// operator returns a client that acts as the host's operator.
+func operator(t *testing.T, host lxdtest.Host) *lxdapi.Client {
 	t.Helper()
-	c, err := incus.ConnectIncusUnixWithContext(context.WithoutCancel(t.Context()), host.Socket, &incus.ConnectionArgs{SkipGetEvents: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := lxdapi.Unix(host.Socket)
+	t.Cleanup(c.Close)
 	return c
 }
 
-// empty makes an instance without content, as an operator would by hand.
-func empty(t *testing.T, c incus.InstanceServer, name string, config map[string]string) {
+// must sends a request that has to succeed.
+func must(t *testing.T, c *lxdapi.Client, method, path string, body any) {
 	t.Helper()
-	post := api.InstancesPost{Name: name, Type: api.InstanceTypeContainer, Source: api.InstanceSource{Type: "none"}}
-	post.Config = config
-	op, err := c.CreateInstance(post)
-	if err == nil {
-		err = op.Wait()
-	}
-	if err != nil {
-		t.Fatal(err)
+	if _, err := c.Do(t.Context(), method, path, body); err != nil {
+		t.Fatalf("%s %s: %v", method, path, err)
 	}
 }
 
-// foreign makes instances that look like ours: one has our prefix, one an id of ours for another name.
+// get reads an object that has to exist.
+func get[T any](t *testing.T, c *lxdapi.Client, path string) (object T) {
+	t.Helper()
+	if err := c.Get(t.Context(), path, &object); err != nil {
+		t.Fatalf("get %s: %v", path, err)
+	}
+	return object
+}
+
+// createEmpty creates an instance without content, as an operator could by hand.
+func createEmpty(t *testing.T, c *lxdapi.Client, name string, config map[string]string) {
+	t.Helper()
+	post := lxdapi.NewInstance{Name: name, Type: "container", Source: lxdapi.InstanceSource{Type: "none"}}
+	post.Config = config
+	must(t, c, http.MethodPost, lxdapi.Path("instances"), post)
+}
+
+// foreign creates two instances that look like ours but are not: one has only our name
+// prefix, the other has an ID of ours under another name. It returns a check that they
+// are unchanged.
 func foreign(t *testing.T, host lxdtest.Host) func(t *testing.T) {
 	t.Helper()
-	c := raw(t, host)
-	empty(t, c, "pleiad-of-somebody", nil)
-	empty(t, c, "copied", map[string]string{"user.pleiad.id": "0b6b9e3e-0000-4000-8000-000000000000", "user.pleiad.made": "true"})
+	c := operator(t, host)
+	createEmpty(t, c, "pleiad-of-somebody", nil)
+	createEmpty(t, c, "copied", map[string]string{"user.pleiad.id": "0b6b9e3e-0000-4000-8000-000000000000", "user.pleiad.made": "true"})
 	look := func(t *testing.T) string {
-		instances, err := c.GetInstances(api.InstanceTypeAny)
+		instances, err := lxdapi.List[lxdapi.Instance](t.Context(), c, lxdapi.Path("instances"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		var lines []string
 		for _, i := range instances {
 			if i.Name == "copied" || i.Name == "pleiad-of-somebody" {
-				lines = append(lines, fmt.Sprintf("%s %s %v %v", i.Name, i.Status, i.Config, i.Devices))
+				lines = append(lines, fmt.Sprintf("%s %d %v %v", i.Name, i.StatusCode, i.Config, i.Devices))
 			}
 		}
 		slices.Sort(lines)
@@ -137,12 +146,12 @@ func foreign(t *testing.T, host lxdtest.Host) func(t *testing.T) {
 	}
 	before := look(t)
 	if strings.Count(before, "\n") != 1 {
-		t.Fatalf("unexpected: %s", before)
+		t.Fatalf("got instances\n%s\nwant the two that were just created", before)
 	}
 	return func(t *testing.T) {
 		t.Helper()
 		if after := look(t); after != before {
-			t.Errorf("what is not ours was\n%s\nand is\n%s", before, after)
+			t.Errorf("the driver changed instances that are not ours from\n%s\nto\n%s", before, after)
 		}
 	}
 }

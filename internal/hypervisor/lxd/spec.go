@@ -1,6 +1,7 @@
 package lxd
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,20 +10,19 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lxc/incus/v6/shared/api"
-
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Keys of an instance that make it ours.
+// Configuration keys that mark an instance as ours.
 const (
 	keyID      = "user.pleiad.id"
 	keyName    = "user.pleiad.name"
 	keyOwner   = "user.pleiad.owner"
 	keyAddress = "user.pleiad.address"
 	keyTag     = "user.pleiad.tag."
-	// keyMade is written when the instance is whole: one without it was cut off half-way.
+	// keyMade is set last. An instance without it is incomplete.
 	keyMade = "user.pleiad.made"
 )
 
@@ -32,26 +32,25 @@ const (
 )
 
 var (
-	idPattern    = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9-]{0,54}$`) // with the prefix a host name
+	idPattern    = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9-]{0,54}$`) // a valid host name with our prefix
 	labelPattern = regexp.MustCompile(`^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$`)
 )
 
 func checkID(id string) error {
 	if !idPattern.MatchString(id) {
-		return fmt.Errorf("id %q cannot be part of a name on the host", id)
+		return fmt.Errorf("ID %q has characters that a host does not allow in names, or is too long", id)
 	}
 	return nil
 }
 
 func instanceName(id string) string { return "pleiad-" + id }
 
-// A cluster node runs containers itself: it is privileged, so that kubelet and
-// containerd may mount, make device nodes and write its own control groups.
+// nodeLXC makes a cluster node privileged: kubelet and containerd must mount file systems,
+// create device nodes and write the node's control groups.
 //
-// systemd leaves the co-mounted cpu and cpuacct groups empty unless the whole tree is
-// mounted writable (cgroup:rw:force), and limits of inner containers fail. The rules
-// for devices are there twice, because LXC heeds those of the host's version of
-// control groups and ignores the other.
+// cgroup:rw:force mounts the whole tree writable. Otherwise systemd leaves the co-mounted
+// cpu and cpuacct groups empty, and limits of inner containers fail. The device rules
+// exist for both versions of control groups; LXC ignores the version that the host lacks.
 var nodeLXC = []string{
 	"lxc.mount.auto = cgroup:rw:force",
 	"lxc.mount.auto = proc:rw sys:rw",
@@ -60,18 +59,18 @@ var nodeLXC = []string{
 	"lxc.cgroup2.devices.allow = a",
 }
 
-// kmsg is where kubelet looks for processes that the kernel killed for want of memory.
+// kmsg is the kernel's log, in which kubelet finds processes that ran out of memory.
 var kmsg = map[string]string{"type": "unix-char", "source": "/dev/kmsg", "path": "/dev/kmsg"}
 
-// instanceOf says what instance a spec is, on this host.
-func instanceOf(c client, spec hypervisor.VMSpec) (api.InstancesPost, error) {
-	post := api.InstancesPost{Name: instanceName(spec.ID), Type: api.InstanceTypeContainer}
-	post.Source = api.InstanceSource{Type: "image", Alias: imageAlias(spec.ImageID)}
-	post.Profiles = []string{} // nil would be the default profile
+// instanceOf returns the instance to create for a VM, and creates the VM's own disks.
+func instanceOf(ctx context.Context, c *lxdapi.Client, spec hypervisor.VMSpec) (lxdapi.NewInstance, error) {
+	post := lxdapi.NewInstance{Name: instanceName(spec.ID), Type: "container"}
+	post.Source = lxdapi.InstanceSource{Type: "image", Alias: imageAlias(spec.ImageID)}
+	post.Profiles = []string{} // nil selects the default profile
 	post.Description = spec.Name
-	post.Config = api.ConfigMap{
+	post.Config = map[string]string{
 		keyID: spec.ID, keyName: spec.Name, keyOwner: spec.Owner,
-		// After a power loss the controller decides what starts, and where.
+		// After a power failure the controller decides which VMs start, and where.
 		"boot.autostart": "false",
 	}
 	if len(spec.UserData) > 0 {
@@ -86,20 +85,20 @@ func instanceOf(c client, spec hypervisor.VMSpec) (api.InstancesPost, error) {
 	for k, v := range spec.Environment {
 		post.Config["environment."+k] = v
 	}
-	limits(post.Config, spec.Resources)
+	setLimits(post.Config, spec.Resources)
 	var lxc []string
 	if labelPattern.MatchString(spec.Name) {
 		lxc = append(lxc, "lxc.uts.name = "+spec.Name)
 	}
-	pool, err := storagePool(c, spec.Datastore)
+	pool, err := storagePool(ctx, c, spec.Datastore)
 	if err != nil {
 		return post, err
 	}
 	root := map[string]string{"type": "disk", "path": "/", "pool": pool.Name}
-	if spec.Resources.Disk > 0 && bounded(pool) {
+	if spec.Resources.Disk > 0 && hasSizeLimits(pool) {
 		root["size"] = strconv.FormatInt(spec.Resources.Disk, 10) + "B"
 	}
-	post.Devices = api.DevicesMap{"root": root}
+	post.Devices = lxdapi.Devices{"root": root}
 	if spec.Node {
 		post.Config["security.privileged"] = "true"
 		post.Config["security.nesting"] = "true"
@@ -109,13 +108,13 @@ func instanceOf(c client, spec hypervisor.VMSpec) (api.InstancesPost, error) {
 	var addresses []string
 	for i, n := range spec.Networks {
 		device := fmt.Sprintf("eth%d", i)
-		if post.Devices[device], err = nic(c, device, n); err != nil {
+		if post.Devices[device], err = nic(ctx, c, device, n); err != nil {
 			return post, err
 		}
 		if n.IPAddress != "" {
 			addresses = append(addresses, n.IPAddress)
 		}
-		if !spec.Node { // a node's agent sets its addresses
+		if !spec.Node { // a node's agent sets its own addresses
 			lxc = append(lxc, staticAddress(i, n)...)
 		}
 	}
@@ -123,19 +122,19 @@ func instanceOf(c client, spec hypervisor.VMSpec) (api.InstancesPost, error) {
 		post.Config["raw.lxc"] = strings.Join(lxc, "\n")
 	}
 	post.Config[keyAddress] = strings.Join(addresses, " ")
-	return post, createDisks(c, &post, pool.Name, spec.Disks)
+	return post, createDisks(ctx, c, &post, pool.Name, spec.Disks)
 }
 
-// What bounds CPU and memory in an instance's configuration.
+// Configuration keys that limit CPU and memory.
 const (
 	limitCPU       = "limits.cpu"
 	limitAllowance = "limits.cpu.allowance"
 	limitMemory    = "limits.memory"
 )
 
-// limits bounds CPU and memory. Whole CPUs are a set of that size, so that programs inside
-// see as many; a fraction is a share of time on one more.
-func limits(config api.ConfigMap, r model.Capacity) {
+// setLimits limits CPU and memory. The instance gets a whole number of CPUs, so that its
+// programs see that many, plus a CPU time limit if the requested number is fractional.
+func setLimits(config map[string]string, r model.Capacity) {
 	if r.MilliCPU > 0 {
 		config[limitCPU] = strconv.FormatInt((r.MilliCPU+999)/1000, 10)
 		if r.MilliCPU%1000 != 0 {
@@ -147,9 +146,13 @@ func limits(config api.ConfigMap, r model.Capacity) {
 	}
 }
 
-// storagePool returns the pool of that name; the first if it is empty.
-func storagePool(c client, name string) (*api.StoragePool, error) {
-	pools, err := c.GetStoragePools()
+func storagePools(ctx context.Context, c *lxdapi.Client) ([]lxdapi.StoragePool, error) {
+	return lxdapi.List[lxdapi.StoragePool](ctx, c, lxdapi.Path("storage-pools"))
+}
+
+// storagePool returns the pool with that name, or the first pool if the name is empty.
+func storagePool(ctx context.Context, c *lxdapi.Client, name string) (*lxdapi.StoragePool, error) {
+	pools, err := storagePools(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -164,10 +167,10 @@ func storagePool(c client, name string) (*api.StoragePool, error) {
 	return nil, fmt.Errorf("the host has no storage pool %s", name)
 }
 
-// nic connects to a network that LXD manages, or to any bridge of the host.
-func nic(c client, device string, n model.VMNetwork) (map[string]string, error) {
-	network, _, err := c.GetNetwork(n.Network)
-	if err != nil {
+// nic returns a device on a network that LXD manages, or on any bridge of the host.
+func nic(ctx context.Context, c *lxdapi.Client, device string, n model.VMNetwork) (map[string]string, error) {
+	var network lxdapi.Network
+	if err := c.Get(ctx, lxdapi.Path("networks", n.Network), &network); err != nil {
 		return nil, fmt.Errorf("network %s: %w", n.Network, err)
 	}
 	d := map[string]string{"type": "nic", "name": device}
@@ -176,22 +179,22 @@ func nic(c client, device string, n model.VMNetwork) (map[string]string, error) 
 	}
 	if !network.Managed {
 		if network.Type != "bridge" {
-			return nil, fmt.Errorf("network %s is neither a network of LXD nor a bridge", n.Network)
+			return nil, fmt.Errorf("network %s is neither managed by LXD nor a bridge", n.Network)
 		}
 		d["nictype"], d["parent"] = "bridged", n.Network
 		return d, nil
 	}
 	d["network"] = n.Network
-	// Where LXD gives out addresses, it is to give this VM its own.
+	// LXD's DHCP server must assign the VM its own address.
 	if reservable(network, n.IPAddress) {
 		d["ipv4.address"] = n.IPAddress
 	}
 	return d, nil
 }
 
-// networkConfig tells the cloud-init of an image that has one what addresses the
-// interfaces have (cloudinit.readthedocs.io, networking config version 2): else it would
-// ask DHCP, and forget them. It is YAML, of which JSON is a part.
+// networkConfig returns the addresses for images with cloud-init, which would otherwise
+// replace them with addresses from DHCP. The format is cloud-init's networking config version
+// 2, in YAML; JSON is valid YAML.
 func networkConfig(networks []model.VMNetwork) string {
 	type nameservers struct {
 		Addresses []string `json:"addresses"`
@@ -218,13 +221,13 @@ func networkConfig(networks []model.VMNetwork) string {
 	}
 	document, err := json.Marshal(map[string]any{"version": 2, "ethernets": ethernets})
 	if err != nil {
-		panic(err) // strings only
+		panic(err) // strings and booleans can always be encoded
 	}
 	return string(document)
 }
 
-// staticAddress has an interface get its address before the first process starts,
-// whatever network it is on and whatever the image does about addresses.
+// staticAddress returns LXC settings that give an interface its address before the first
+// process starts, so that it does not depend on the network or the image.
 func staticAddress(index int, n model.VMNetwork) []string {
 	addr, err := netip.ParseAddr(n.IPAddress)
 	if err != nil || !addr.Is4() || n.Prefix == 0 {
@@ -238,7 +241,8 @@ func staticAddress(index int, n model.VMNetwork) []string {
 	return lines
 }
 
-func reservable(network *api.Network, address string) bool {
+// reservable reports whether LXD's DHCP server on the network can reserve the address.
+func reservable(network lxdapi.Network, address string) bool {
 	addr, err := netip.ParseAddr(address)
 	if err != nil || network.Type != "bridge" || network.Config["ipv4.dhcp"] == "false" {
 		return false

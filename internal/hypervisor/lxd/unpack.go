@@ -2,46 +2,38 @@ package lxd
 
 import (
 	"context"
+	"net/http"
 	"slices"
 
-	"github.com/lxc/incus/v6/shared/api"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-// unpackingPools are drivers of pools that keep an unpacked copy of an image
-// and clone it for each instance. The others unpack it for each one anew.
+// unpackingPools are the drivers of pools that keep an unpacked copy of each image and
+// clone it for every instance. Other pools unpack the image for every instance.
 var unpackingPools = []string{"btrfs", "ceph", "lvm", "zfs"}
 
-// unpack has the host unpack a new image into its pools. LXD does so when the
-// first instance is made of it, which for a node image takes seconds: they are
-// better spent while the image is replicated than while somebody waits for a
-// cluster. There is no request for that alone, so an instance is made and
-// deleted. It is worth no error: where it fails, the first VM waits, or says why.
-func unpack(ctx context.Context, c client, imageID, fingerprint string) {
-	pools, err := c.GetStoragePools()
+// unpack makes the host unpack a new image in its pools. LXD otherwise does that when it
+// creates the first instance, and a user who waits for a cluster would wait seconds
+// longer. LXD has no request for it, so unpack creates an instance and deletes it. It
+// ignores errors: the first VM will unpack the image, or report why it cannot.
+func unpack(ctx context.Context, c *lxdapi.Client, imageID, fingerprint string) {
+	pools, err := storagePools(ctx, c)
 	if err != nil {
 		return
 	}
 	name := "pleiad-unpack-" + imageID[:min(len(imageID), 36)]
+	path := lxdapi.Path("instances", name)
 	for _, p := range pools {
 		if !slices.Contains(unpackingPools, p.Driver) || ctx.Err() != nil {
 			continue
 		}
-		deleteUnpacked(c, name) // one that was cut off left it
-		post := api.InstancesPost{Name: name, Type: api.InstanceTypeContainer}
-		post.Source = api.InstanceSource{Type: "image", Fingerprint: fingerprint}
+		_, _ = c.Do(ctx, http.MethodDelete, path, nil) // left by an interrupted call
+		post := lxdapi.NewInstance{Name: name, Type: "container"}
+		post.Source = lxdapi.InstanceSource{Type: "image", Fingerprint: fingerprint}
 		post.Profiles = []string{}
-		post.Description = "unpacks an image, and goes"
-		post.Devices = api.DevicesMap{"root": {"type": "disk", "path": "/", "pool": p.Name}}
-		op, err := c.CreateInstance(post)
-		if err == nil {
-			_, _ = wait(c, op)
-		}
-		deleteUnpacked(c, name)
-	}
-}
-
-func deleteUnpacked(c client, name string) {
-	if op, err := c.DeleteInstance(name); err == nil {
-		_, _ = wait(c, op)
+		post.Description = "temporary, unpacks an image"
+		post.Devices = lxdapi.Devices{"root": {"type": "disk", "path": "/", "pool": p.Name}}
+		_, _ = c.Do(ctx, http.MethodPost, lxdapi.Path("instances"), post)
+		_, _ = c.Do(ctx, http.MethodDelete, path, nil)
 	}
 }

@@ -33,7 +33,7 @@ func (d *driver) ConsoleTicket(ctx context.Context, vmID string) (ticket model.C
 	return ticket, err
 }
 
-// Disc is what is in a VM's drive; empty if nothing is.
+// Disc returns the disc in a VM's drive, or an empty string.
 func (h *Host) Disc(vmID string) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -17,18 +17,18 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		h := d.host
 		if known, ok := h.disks[spec.ID]; ok {
 			if known.spec.Owner != spec.Owner {
-				return d.refuse("disk %s belongs to installation %q", spec.ID, known.spec.Owner)
+				return d.errorf("disk %s belongs to installation %q", spec.ID, known.spec.Owner)
 			}
 			return nil
 		}
 		if !idPattern.MatchString(spec.ID) {
-			return d.refuse("%q is no id", spec.ID)
+			return d.errorf("invalid ID %q", spec.ID)
 		}
 		if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
-			return d.refuse("there is no datastore %s", spec.Datastore)
+			return d.errorf("datastore %s not found", spec.Datastore)
 		}
 		if after := h.used.Disk + spec.Size; after > h.facts.Capacity.Disk {
-			return model.Errorf(model.CodeInsufficientCapacity, "host %s has no room for disk %s", h.Name, spec.ID)
+			return model.Errorf(model.CodeInsufficientCapacity, "host %s does not have enough space for disk %s", h.Name, spec.ID)
 		}
 		if h.disks == nil {
 			h.disks = map[string]*disk{}
@@ -56,8 +56,8 @@ func (d *driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 		if k == nil || d.host.vms[vmID] == nil {
 			return hypervisor.ErrNotFound
 		}
-		if _, has := k.at[vmID]; !has && len(k.at) > 0 {
-			return d.refuse("disk %s is attached to another VM", at.ID)
+		if _, attached := k.at[vmID]; !attached && len(k.at) > 0 {
+			return d.errorf("disk %s is attached to another VM", at.ID)
 		}
 		k.at[vmID] = at.Path
 		return nil
@@ -80,7 +80,7 @@ func (d *driver) DeleteDisk(ctx context.Context, id string) error {
 			return nil
 		}
 		if len(k.at) > 0 {
-			return d.refuse("disk %s is attached to %d VMs", id, len(k.at))
+			return d.errorf("disk %s is attached to %d VMs", id, len(k.at))
 		}
 		d.host.used.Disk -= k.spec.Size
 		delete(d.host.disks, id)
@@ -88,13 +88,13 @@ func (d *driver) DeleteDisk(ctx context.Context, id string) error {
 	})
 }
 
-// boot is what a VM that starts prints of its disks. It is called with the lock held.
-func (h *Host) boot(v *vm) (text string) {
+// mountDisks returns what a starting VM prints about its disks. It must be called with the lock held.
+func (h *Host) mountDisks(v *vm) (text string) {
 	for _, at := range v.spec.Disks {
 		text += fmt.Sprintf("sim: disk %s seen 0 times before\n", at.Path)
 	}
 	for _, k := range h.disks {
-		if path, has := k.at[v.spec.ID]; has {
+		if path, attached := k.at[v.spec.ID]; attached {
 			text += fmt.Sprintf("sim: disk %s seen %d times before\n", path, k.seen)
 			k.seen++
 		}
@@ -109,19 +109,19 @@ func (d *driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 			return hypervisor.ErrNotFound
 		}
 		if len(k.at) > 0 {
-			return d.refuse("disk %s is attached to a VM", id)
+			return d.errorf("disk %s is attached to a VM", id)
 		}
 		return json.NewEncoder(w).Encode(exported{k.seen})
 	})
 }
 
-// exported is what is on a disk.
+// exported is the content of a disk.
 type exported struct{ Seen int }
 
 func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.Reader) error {
 	var e exported
 	if err := json.NewDecoder(r).Decode(&e); err != nil {
-		return fmt.Errorf("read what was exported: %w", err)
+		return fmt.Errorf("read the exported disk: %w", err)
 	}
 	if err := d.CreateDisk(ctx, spec); err != nil {
 		return err
@@ -132,8 +132,8 @@ func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 	})
 }
 
-// DiskSeen is how often VMs have started with a disk, which is all that is on it; -1 if
-// there is no such disk.
+// DiskSeen returns how many times VMs have started with a disk, or -1 if the disk does not
+// exist. This number is the only content of a disk.
 func (h *Host) DiskSeen(id string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -143,7 +143,7 @@ func (h *Host) DiskSeen(id string) int {
 	return -1
 }
 
-// RemoveDisk takes a disk away, as somebody may behind our back.
+// RemoveDisk deletes a disk without the controller's knowledge.
 func (h *Host) RemoveDisk(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

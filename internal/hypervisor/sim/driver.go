@@ -19,19 +19,19 @@ type driver struct{ host *Host }
 
 var _ hypervisor.Driver = (*driver)(nil)
 
-// call has an effect between the two moments of the fleet's hook. effect runs with the host's lock held.
+// call runs the fleet's hook, then effect with the host's lock held, and then the hook again.
 func (d *driver) call(ctx context.Context, op, id string, effect func() error) error {
-	return d.around(ctx, op, id, func() error {
+	return d.callUnlocked(ctx, op, id, func() error {
 		d.host.mu.Lock()
 		defer d.host.mu.Unlock()
 		return effect()
 	})
 }
 
-// around is call for effects that take the lock themselves.
-func (d *driver) around(ctx context.Context, op, id string, effect func() error) error {
+// callUnlocked is like call for effects that take the lock themselves.
+func (d *driver) callUnlocked(ctx context.Context, op, id string, effect func() error) error {
 	c := Call{Host: d.host.Name, Op: op, ID: id}
-	if err := d.ask(ctx, c, Before); err != nil {
+	if err := d.host.runHook(ctx, c, Before); err != nil {
 		return err
 	}
 	d.host.mu.Lock()
@@ -43,12 +43,12 @@ func (d *driver) around(ctx context.Context, op, id string, effect func() error)
 	if err := effect(); err != nil {
 		return err
 	}
-	return d.ask(ctx, c, After)
+	return d.host.runHook(ctx, c, After)
 }
 
-// ask asks the hook; a context that has ended ends the call, too.
-func (d *driver) ask(ctx context.Context, c Call, m Moment) error {
-	if hook := d.host.fleet.Hook; hook != nil && ctx.Err() == nil {
+// runHook runs the fleet's hook. It fails if the context has ended.
+func (h *Host) runHook(ctx context.Context, c Call, m Moment) error {
+	if hook := h.fleet.Hook; hook != nil && ctx.Err() == nil {
 		if err := hook(ctx, c, m); err != nil {
 			return err
 		}
@@ -59,8 +59,8 @@ func (d *driver) ask(ctx context.Context, c Call, m Moment) error {
 	return nil
 }
 
-// refuse is an error of the host.
-func (d *driver) refuse(format string, args ...any) error {
+// errorf returns an error of the host.
+func (d *driver) errorf(format string, args ...any) error {
 	return model.Errorf(model.CodeHypervisorError, "host %s: %s", d.host.Name, fmt.Sprintf(format, args...))
 }
 
@@ -71,7 +71,7 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	err := d.call(ctx, "Facts", "", func() error {
 		facts = d.host.facts
 		facts.Datastores = slices.Clone(facts.Datastores)
-		// All VMs are on the first datastore as far as its free space goes: the host's disk is one.
+		// All disks count against the first datastore.
 		if len(facts.Datastores) > 0 {
 			first := &facts.Datastores[0]
 			first.Free = max(0, first.Capacity-d.host.used.Disk)
@@ -82,7 +82,7 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 }
 
 func (d *driver) EnsureImage(ctx context.Context, image hypervisor.Image, open func() (hypervisor.Payload, error)) error {
-	return d.around(ctx, "EnsureImage", image.ID, func() error {
+	return d.callUnlocked(ctx, "EnsureImage", image.ID, func() error {
 		h := d.host
 		for {
 			h.mu.Lock()
@@ -121,7 +121,7 @@ func (d *driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 	})
 }
 
-// read reads a payload as a host would, and keeps nothing of it. Any known format will do.
+// read reads a payload like a host would, and discards it. It accepts every known format.
 func read(open func() (hypervisor.Payload, error)) (err error) {
 	payload, err := open()
 	if err != nil {
@@ -141,11 +141,11 @@ func read(open func() (hypervisor.Payload, error)) (err error) {
 			return fmt.Errorf("read the image: %w", err)
 		}
 		if n != part.Size {
-			return model.Errorf(model.CodeImageUploadError, "the image's part %s does not have its %d bytes", name, part.Size)
+			return model.Errorf(model.CodeImageUploadError, "the image's part %s does not have the expected size of %d bytes", name, part.Size)
 		}
 	}
 	if known == 0 {
-		return model.Errorf(model.CodeUnsupported, "the image has no format this host knows")
+		return model.Errorf(model.CodeUnsupported, "the image has no format that this host supports")
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 		h := d.host
 		if v, ok := h.vms[spec.ID]; ok {
 			if v.spec.Owner != spec.Owner {
-				return d.refuse("VM %s belongs to installation %q", spec.ID, v.spec.Owner)
+				return d.errorf("VM %s belongs to installation %q", spec.ID, v.spec.Owner)
 			}
 			view = v.view()
 			return nil
@@ -178,33 +178,33 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 		}
 		v := &vm{spec: spec, power: hypervisor.Stopped}
 		h.vms[spec.ID] = v
-		h.used = h.used.Add(taken(spec))
+		h.used = h.used.Add(sizeOf(spec))
 		view = v.view()
 		return nil
 	})
 	return view, err
 }
 
-// check says why a VM cannot be on the host. It is called with the lock held.
+// check returns an error if the host cannot run the VM. It must be called with the lock held.
 func (d *driver) check(spec hypervisor.VMSpec) error {
 	h := d.host
 	if !idPattern.MatchString(spec.ID) {
-		return d.refuse("%q is no id", spec.ID)
+		return d.errorf("invalid ID %q", spec.ID)
 	}
 	if !h.images[spec.ImageID] {
-		return d.refuse("there is no image %s", spec.ImageID)
+		return d.errorf("image %s not found", spec.ImageID)
 	}
 	if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
-		return d.refuse("there is no datastore %s", spec.Datastore)
+		return d.errorf("datastore %s not found", spec.Datastore)
 	}
 	for _, n := range spec.Networks {
 		if !slices.Contains(h.facts.Networks, n.Network) {
-			return d.refuse("there is no network %s", n.Network)
+			return d.errorf("network %s not found", n.Network)
 		}
 	}
-	after, has := h.used.Add(taken(spec)), h.facts.Capacity
-	if after.MilliCPU > has.MilliCPU || after.Memory > has.Memory || after.Disk > has.Disk {
-		return model.Errorf(model.CodeInsufficientCapacity, "host %s has %+v in all, and VM %s would make it %+v", h.Name, has, spec.ID, after)
+	after, limit := h.used.Add(sizeOf(spec)), h.facts.Capacity
+	if after.MilliCPU > limit.MilliCPU || after.Memory > limit.Memory || after.Disk > limit.Disk {
+		return model.Errorf(model.CodeInsufficientCapacity, "host %s is too small for VM %s: %+v needed, capacity is %+v", h.Name, spec.ID, after, limit)
 	}
 	return nil
 }
@@ -227,7 +227,7 @@ func (d *driver) VMs(ctx context.Context) ([]hypervisor.VM, error) {
 	return list, err
 }
 
-// onVM is a call on a VM that must be there.
+// onVM is like call for operations on an existing VM.
 func (d *driver) onVM(ctx context.Context, op, id string, effect func(*vm)) error {
 	return d.call(ctx, op, id, func() error {
 		v, ok := d.host.vms[id]
@@ -250,24 +250,25 @@ func (d *driver) StartVM(ctx context.Context, id string) error {
 		if greeting := v.spec.Environment["GREETING"]; greeting != "" {
 			v.print("sim: GREETING " + greeting + "\n")
 		}
-		v.print(d.host.boot(v))
+		v.print(d.host.mountDisks(v))
 		if d.host.fleet.Agent != nil {
 			d.host.runAgent(v)
 		}
 	})
 }
 
-// runAgent runs the fleet's agent once the one of an earlier start has ended. It is called with the lock held.
+// runAgent starts the fleet's agent for a VM. The agent waits until the VM's previous agent
+// has returned. runAgent must be called with the lock held.
 func (h *Host) runAgent(v *vm) {
 	ctx, cancel := context.WithCancel(context.Background())
-	before, ended := v.ended, make(chan struct{})
+	previous, ended := v.ended, make(chan struct{})
 	v.cancel, v.ended = cancel, ended
 	spec := v.spec
 	h.fleet.agents.Go(func() {
 		defer close(ended)
 		defer cancel()
-		if before != nil {
-			<-before
+		if previous != nil {
+			<-previous
 		}
 		h.fleet.Agent(ctx, h.Name, spec)
 	})
@@ -290,7 +291,7 @@ func (d *driver) SuspendVM(ctx context.Context, id string) error {
 	})
 }
 
-// StopVM stops at once: nothing inside a simulated VM is worth a grace.
+// StopVM stops the VM immediately, as a simulated VM needs no grace period.
 func (d *driver) StopVM(ctx context.Context, id string, _ int) error {
 	return d.onVM(ctx, "StopVM", id, func(v *vm) { v.powerOff() })
 }
@@ -302,21 +303,21 @@ func (d *driver) DeleteVM(ctx context.Context, id string) error {
 	})
 }
 
-// ExportVM writes what passes for an LXD image of one file.
+// ExportVM writes a file that looks like a unified LXD image.
 func (d *driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
 	return d.onVM(ctx, "ExportVM", id, func(v *vm) {
 		packed := gzip.NewWriter(w)
 		file := tar.NewWriter(packed)
 		text := []byte("properties: {of: " + v.spec.ID + "}\n")
-		// Whoever reads may have gone, and says so himself.
+		// If writing fails, the reader reports the error.
 		_ = file.WriteHeader(&tar.Header{Name: "metadata.yaml", Mode: 0o644, Size: int64(len(text))})
 		_, _ = file.Write(text)
 		_ = errors.Join(file.Close(), packed.Close())
 	})
 }
 
-func (d *driver) ConsoleTail(ctx context.Context, id string, most int) (string, error) {
+func (d *driver) ConsoleTail(ctx context.Context, id string, limit int) (string, error) {
 	var tail string
-	err := d.onVM(ctx, "ConsoleTail", id, func(v *vm) { tail = v.console[max(0, len(v.console)-max(most, 0)):] })
+	err := d.onVM(ctx, "ConsoleTail", id, func(v *vm) { tail = v.console[max(0, len(v.console)-max(limit, 0)):] })
 	return tail, err
 }

@@ -1,18 +1,15 @@
-// Package sim is a hypervisor in memory: a Fleet of hosts that a test makes,
-// looks at and breaks. It passes the conformance suite of package hypervisor.
+// Package sim simulates a hypervisor in memory. A test creates a Fleet of hosts, inspects it
+// and injects faults. The driver passes the conformance tests of package hypervisor.
 //
-// The fleet belongs to the test, so it survives the controllers that the test
-// kills. It has no time of its own and reads no clock: calls take no longer than
-// the fleet's Hook makes them. The hook also injects faults: before a call has
-// its effect, or after, so that the answer is lost. With an Agent, started VMs
-// run a function of the test's, as if it were the program inside.
+// The fleet belongs to the test and survives the controllers that the test kills. It reads
+// no clock, so a call takes only as long as the fleet's Hook. The hook can also make a call
+// fail, either before it has its effect or afterwards, as if the answer was lost. Started
+// VMs run the fleet's Agent, which takes the place of the program in the VM.
 //
-// A host refuses VMs beyond its capacity, so that a controller that oversubscribes
-// one is found out.
+// A host rejects VMs beyond its capacity, which reveals a controller that overcommits it.
 //
-// Hosts cost a few hundred bytes and VMs little more; 10,000 of each are no
-// burden. Everything is safe for concurrent use, except that Hook and Agent are
-// set before the fleet is used.
+// Hosts and VMs need a few hundred bytes each, so tests can use 10,000 of them. Everything
+// is safe for concurrent use, but Hook and Agent must be set before the fleet is used.
 package sim
 
 import (
@@ -28,34 +25,34 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Call is one call of a driver.
+// Call describes a call to a driver.
 type Call struct {
 	// Host is the name of the host.
 	Host string
-	// Op is the method of hypervisor.Driver, or Connect.
+	// Op is the name of the called method of hypervisor.Driver, or Connect.
 	Op string
-	// ID is that of the VM or image; empty where there is none.
+	// ID is the ID of the VM, image or disk; empty if the call has none.
 	ID string
 }
 
-// Moment says when a hook is asked.
+// Moment is the time at which the hook runs.
 type Moment int
 
 // Moments of a call.
 const (
-	// Before: an error keeps the call from having any effect.
+	// Before the call has its effect. An error from the hook prevents the effect.
 	Before Moment = iota
-	// After: the call had its effect; an error is what the caller gets instead of the answer.
+	// After the call had its effect. The caller gets an error from the hook instead of the result.
 	After
 )
 
-// Fleet is a number of hosts.
+// Fleet is a set of hosts.
 type Fleet struct {
-	// Hook, if any, is asked before and after each call. It may wait, for as long as
-	// the context of the call allows, and may fail the call.
+	// Hook runs before and after each call unless it is nil. It can delay the call until the
+	// context ends, and can make it fail.
 	Hook func(ctx context.Context, call Call, moment Moment) error
-	// Agent, if any, runs for each VM while it is started, in a goroutine of its own. Its
-	// context ends when the VM stops; it must return then.
+	// Agent runs in a separate goroutine for each started VM unless it is nil. It must return
+	// when its context ends, which happens when the VM stops.
 	Agent func(ctx context.Context, host string, spec hypervisor.VMSpec)
 
 	mu     sync.RWMutex
@@ -65,10 +62,10 @@ type Fleet struct {
 
 var _ hypervisor.Connector = (*Fleet)(nil)
 
-// New returns a fleet without hosts.
+// New returns an empty fleet.
 func New() *Fleet { return &Fleet{hosts: map[string]*Host{}} }
 
-// Close stops all agents and waits for them. The VMs stay as they are. No VM may be started from then on.
+// Close stops all agents and waits for them. It does not change the VMs. No VM may be started afterwards.
 func (f *Fleet) Close() {
 	f.mu.RLock()
 	for _, h := range f.hosts {
@@ -82,7 +79,7 @@ func (f *Fleet) Close() {
 	f.agents.Wait()
 }
 
-// AddHost adds a host, reached at sim:NAME. It replaces one of that name.
+// AddHost adds a host with the address sim:NAME. It replaces a host with the same name.
 func (f *Fleet) AddHost(name string, facts model.HostFacts) *Host {
 	h := &Host{Name: name, fleet: f, facts: facts}
 	f.mu.Lock()
@@ -91,18 +88,22 @@ func (f *Fleet) AddHost(name string, facts model.HostFacts) *Host {
 	return h
 }
 
-// Host returns a host by name, nil if there is none.
+// Host returns the host with a name, or nil.
 func (f *Fleet) Host(name string) *Host {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.hosts[name]
 }
 
-// Fingerprint is the SHA-256 a host shows as its certificate's.
+// Fingerprint returns the SHA-256 of a host's simulated certificate.
 func Fingerprint(name string) string {
 	sum := sha256.Sum256([]byte("sim:" + name))
 	return hex.EncodeToString(sum[:])
 }
+
+// Describe implements hypervisor.Connector. Hosts accept every image format and check the
+// password each time.
+func (f *Fleet) Describe() hypervisor.Description { return hypervisor.Description{Default: true} }
 
 // Connect implements hypervisor.Connector. The address is sim:NAME or NAME.
 func (f *Fleet) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
@@ -114,10 +115,10 @@ func (f *Fleet) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Dr
 	d := &driver{host: h}
 	err := d.call(ctx, "Connect", "", func() error {
 		if t.Fingerprint != "" && !strings.EqualFold(t.Fingerprint, Fingerprint(name)) {
-			return model.Errorf(model.CodeHostCertificate, "host %s showed another certificate than expected", name)
+			return model.Errorf(model.CodeHostCertificate, "host %s presented an unexpected certificate", name)
 		}
 		if h.password != "" && h.password != t.Password {
-			return model.Errorf(model.CodeHostUnauthorized, "host %s refuses the password", name)
+			return model.Errorf(model.CodeHostUnauthorized, "host %s rejected the password", name)
 		}
 		return nil
 	})
@@ -131,8 +132,8 @@ func unreachable(host string) error {
 	return model.Errorf(model.CodeHostUnreachable, "host %s does not answer", host).With("address", host)
 }
 
-// DefaultFacts are those of a host with cpus CPUs, memory and disk in bytes, one
-// network "vmnet" and one datastore "default".
+// DefaultFacts returns the facts of a host with one network "vmnet" and one datastore
+// "default". Memory and disk are in bytes.
 func DefaultFacts(cpus, memory, disk int64) model.HostFacts {
 	return model.HostFacts{
 		Hypervisor: "sim 1", Architecture: "x86_64",
@@ -142,8 +143,8 @@ func DefaultFacts(cpus, memory, disk int64) model.HostFacts {
 	}
 }
 
-// Host is one host of a fleet. Its methods are the test's hand on it, behind the
-// controller's back; they heed no Hook.
+// Host is a host of a fleet. Its methods let tests inspect and change it without the
+// controller's knowledge. They do not run the Hook.
 type Host struct {
 	Name  string
 	fleet *Fleet
@@ -164,33 +165,33 @@ type vm struct {
 	spec    hypervisor.VMSpec
 	power   hypervisor.PowerState
 	console string
-	disc    string             // what is in its drive
-	cancel  context.CancelFunc // ends the agent; nil while none runs
-	ended   chan struct{}      // closed when it has ended
+	disc    string             // the disc in its drive
+	cancel  context.CancelFunc // stops the agent; nil if none is running
+	ended   chan struct{}      // closed when the agent has returned
 }
 
-// disk is one that outlives VMs.
+// disk is a persistent disk.
 type disk struct {
 	spec hypervisor.DiskSpec
-	at   map[string]string // the path, by the ids of the VMs that have it
-	seen int               // how often a VM started with it
+	at   map[string]string // the path in each VM, by VM ID
+	seen int               // how many times a VM has started with it
 }
 
-// SetPassword has the host demand a password of new sessions.
+// SetPassword makes the host require a password for new sessions.
 func (h *Host) SetPassword(password string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.password = password
 }
 
-// SetDown takes the host off the network, or back. Its VMs go on.
+// SetDown disconnects the host from the network, or reconnects it. Its VMs keep running.
 func (h *Host) SetDown(down bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.down = down
 }
 
-// Crash stops all VMs at once, as a power loss does, and takes the host off the network.
+// Crash simulates a power failure: it stops all VMs and disconnects the host from the network.
 func (h *Host) Crash() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -200,7 +201,7 @@ func (h *Host) Crash() {
 	}
 }
 
-// PowerOff stops a VM, and reports whether there is one.
+// PowerOff stops a VM, and reports whether the VM exists.
 func (h *Host) PowerOff(id string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -211,7 +212,7 @@ func (h *Host) PowerOff(id string) bool {
 	return ok
 }
 
-// Remove deletes a VM, and reports whether there was one.
+// Remove deletes a VM, and reports whether the VM existed.
 func (h *Host) Remove(id string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -227,7 +228,7 @@ func (h *Host) Has(id string) bool {
 	return h.vms[id] != nil
 }
 
-// Specs returns the specs of all VMs of ours, in no order.
+// Specs returns the specs of all our VMs in no particular order.
 func (h *Host) Specs() []hypervisor.VMSpec {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -238,21 +239,21 @@ func (h *Host) Specs() []hypervisor.VMSpec {
 	return specs
 }
 
-// DiskIDs are the ids of the disks of ours, sorted: not of those that go with their VMs.
+// DiskIDs returns the sorted IDs of the persistent disks.
 func (h *Host) DiskIDs() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Sorted(maps.Keys(h.disks))
 }
 
-// Used is what the VMs and disks take of the host's capacity.
+// Used returns the capacity that VMs and disks use.
 func (h *Host) Used() model.Capacity {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.used
 }
 
-// Images returns the ids of the host's images, sorted.
+// Images returns the sorted IDs of the host's images.
 func (h *Host) Images() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -264,7 +265,7 @@ func (h *Host) Images() []string {
 	return ids
 }
 
-// AddForeign puts a VM on the host that is not ours; drivers neither see nor touch it.
+// AddForeign adds a VM that is not ours. Drivers neither list nor change it.
 func (h *Host) AddForeign(name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -278,7 +279,7 @@ func (h *Host) Foreign() []string {
 	return slices.Clone(h.foreign)
 }
 
-// WriteConsole appends to a VM's console, for an Agent to be heard there.
+// WriteConsole appends to a VM's console output, for use by an Agent.
 func (h *Host) WriteConsole(id, text string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -287,24 +288,24 @@ func (h *Host) WriteConsole(id, text string) {
 	}
 }
 
-// remove is called with the lock held.
+// remove must be called with the lock held.
 func (h *Host) remove(id string) {
 	v, ok := h.vms[id]
 	if !ok {
 		return
 	}
 	v.powerOff()
-	h.used = h.used.Sub(taken(v.spec))
+	h.used = h.used.Sub(sizeOf(v.spec))
 	delete(h.vms, id)
 	for _, d := range h.disks {
 		delete(d.at, id)
 	}
 }
 
-// The methods of vm are called with its host's lock held.
+// The methods of vm must be called with the host's lock held.
 
-// taken is what a VM takes of its host, the disks that go with it included.
-func taken(spec hypervisor.VMSpec) model.Capacity {
+// sizeOf returns the capacity that a VM uses, including its own disks.
+func sizeOf(spec hypervisor.VMSpec) model.Capacity {
 	c := spec.Resources
 	for _, d := range spec.Disks {
 		c.Disk += d.Size
@@ -324,7 +325,7 @@ func (v *vm) endAgent() {
 	}
 }
 
-// consoleKept bounds what is kept of a console, in bytes.
+// consoleKept is the number of bytes that a console remembers.
 const consoleKept = 16 << 10
 
 func (v *vm) print(text string) {

@@ -43,7 +43,7 @@ func TestConformance(t *testing.T) {
 				host.AddForeign("somebody")
 				return func(t *testing.T) {
 					if got := host.Foreign(); !slices.Equal(got, []string{"somebody"}) {
-						t.Errorf("not ours: %v", got)
+						t.Errorf("got foreign VMs %v, want only somebody", got)
 					}
 				}
 			},
@@ -51,12 +51,12 @@ func TestConformance(t *testing.T) {
 		}
 	})
 	if used := host.Used(); used != (model.Capacity{}) {
-		t.Errorf("capacity not given back: %+v", used)
+		t.Errorf("got used capacity %+v, want none", used)
 	}
 }
 
-// box is a fleet of one host with an image.
-func box(t *testing.T, fleet *sim.Fleet, facts model.HostFacts) (*sim.Host, hypervisor.Driver) {
+// oneHost adds a host with an image to the fleet.
+func oneHost(t *testing.T, fleet *sim.Fleet, facts model.HostFacts) (*sim.Host, hypervisor.Driver) {
 	t.Helper()
 	h := fleet.AddHost("h", facts)
 	d := connect(t, fleet, "h")
@@ -73,9 +73,9 @@ func TestConnect(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		target hypervisor.Target
-		want   model.Code // empty: connects
+		want   model.Code // empty if Connect must succeed
 	}{
-		{"right", hypervisor.Target{Address: "sim:h", Password: "secret", Fingerprint: sim.Fingerprint("h")}, ""},
+		{"correct", hypervisor.Target{Address: "sim:h", Password: "secret", Fingerprint: sim.Fingerprint("h")}, ""},
 		{"without prefix", hypervisor.Target{Address: "h", Password: "secret"}, ""},
 		{"unknown host", hypervisor.Target{Address: "sim:x"}, model.CodeHostUnreachable},
 		{"wrong password", hypervisor.Target{Address: "sim:h", Password: "x"}, model.CodeHostUnauthorized},
@@ -84,16 +84,16 @@ func TestConnect(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			_, fingerprint, err := fleet.Connect(t.Context(), c.target)
 			if c.want == "" && (err != nil || fingerprint != sim.Fingerprint("h")) {
-				t.Errorf("fingerprint %s, error %v", fingerprint, err)
+				t.Errorf("got fingerprint %s and error %v, want %s", fingerprint, err, sim.Fingerprint("h"))
 			}
 			if c.want != "" && !errors.Is(err, model.ErrorOf(c.want)) {
-				t.Errorf("error %v, want %s", err, c.want)
+				t.Errorf("got error %v, want %s", err, c.want)
 			}
 		})
 	}
 	h.SetDown(true)
 	if _, _, err := fleet.Connect(t.Context(), hypervisor.Target{Address: "h", Password: "secret"}); !errors.Is(err, model.ErrorOf(model.CodeHostUnreachable)) {
-		t.Errorf("a host that is down: %v", err)
+		t.Errorf("connect to a host that is down: got error %v, want %s", err, model.CodeHostUnreachable)
 	}
 }
 
@@ -112,35 +112,35 @@ func TestFaults(t *testing.T) {
 		}
 		return nil
 	}
-	h, d := box(t, fleet, sim.DefaultFacts(4, 4<<30, 4<<30))
+	h, d := oneHost(t, fleet, sim.DefaultFacts(4, 4<<30, 4<<30))
 	spec := hypervisor.VMSpec{ID: "v", ImageID: "i"}
 
 	fail = sim.Before
 	if _, err := d.CreateVM(t.Context(), spec); !errors.Is(err, lost) || len(h.Specs()) != 0 {
-		t.Errorf("failed before: %v, VMs %v", err, h.Specs())
+		t.Errorf("fault before the effect: got error %v and VMs %v, want no VM", err, h.Specs())
 	}
 	fail = sim.After
 	if _, err := d.CreateVM(t.Context(), spec); !errors.Is(err, lost) || len(h.Specs()) != 1 {
-		t.Errorf("answer lost: %v, VMs %v", err, h.Specs())
+		t.Errorf("lost answer: got error %v and VMs %v, want one VM", err, h.Specs())
 	}
 	fail = -1
 	if _, err := d.CreateVM(t.Context(), spec); err != nil || len(h.Specs()) != 1 {
-		t.Errorf("again: %v, VMs %v", err, h.Specs())
+		t.Errorf("repeated call: got error %v and VMs %v, want one VM", err, h.Specs())
 	}
 	if want := []string{"hv0", "hv0", "hv1", "hv0", "hv1"}; !slices.Equal(calls, want) {
-		t.Errorf("hook saw %v, want %v", calls, want)
+		t.Errorf("got hook calls %v, want %v", calls, want)
 	}
 
-	// A call that takes longer than its context allows ends with it.
+	// A call must end with its context.
 	ctx, cancel := context.WithCancel(t.Context())
 	fleet.Hook = func(ctx context.Context, _ sim.Call, _ sim.Moment) error { cancel(); <-ctx.Done(); return nil }
 	if err := d.DeleteVM(ctx, "v"); !errors.Is(err, context.Canceled) || len(h.Specs()) != 1 {
-		t.Errorf("delete, cut off: %v, VMs %v", err, h.Specs())
+		t.Errorf("canceled delete: got error %v and VMs %v, want the VM to remain", err, h.Specs())
 	}
 }
 
-func TestBehindOurBack(t *testing.T) {
-	h, d := box(t, sim.New(), sim.DefaultFacts(4, 4<<30, 4<<30))
+func TestChangesByOthers(t *testing.T) {
+	h, d := oneHost(t, sim.New(), sim.DefaultFacts(4, 4<<30, 4<<30))
 	ctx := t.Context()
 	for _, id := range []string{"a", "b"} {
 		if _, err := d.CreateVM(ctx, hypervisor.VMSpec{ID: id, ImageID: "i", Resources: model.Capacity{MilliCPU: 1000}}); err != nil {
@@ -151,44 +151,44 @@ func TestBehindOurBack(t *testing.T) {
 		}
 	}
 	if h.Used().MilliCPU != 2000 {
-		t.Errorf("used %+v", h.Used())
+		t.Errorf("got used capacity %+v, want 2000 milliCPU", h.Used())
 	}
 	if !h.PowerOff("a") || !h.Remove("b") || h.Remove("b") || h.PowerOff("b") {
-		t.Error("it does not know what it has")
+		t.Error("PowerOff and Remove must report whether the VM exists")
 	}
 	if v, err := d.VM(ctx, "a"); err != nil || v.Power != hypervisor.Stopped {
-		t.Errorf("powered off: %+v, %v", v, err)
+		t.Errorf("after PowerOff: got %+v, %v, want a stopped VM", v, err)
 	}
 	if _, err := d.VM(ctx, "b"); !errors.Is(err, hypervisor.ErrNotFound) || h.Used().MilliCPU != 1000 {
-		t.Errorf("removed: %v, used %+v", err, h.Used())
+		t.Errorf("after Remove: got error %v and used capacity %+v, want %v and 1000 milliCPU", err, h.Used(), hypervisor.ErrNotFound)
 	}
 	if err := d.StartVM(ctx, "a"); err != nil {
 		t.Fatal(err)
 	}
 	h.Crash()
 	if _, err := d.VMs(ctx); !errors.Is(err, model.ErrorOf(model.CodeHostUnreachable)) {
-		t.Errorf("crashed: %v", err)
+		t.Errorf("crashed host: got error %v, want %s", err, model.CodeHostUnreachable)
 	}
 	h.SetDown(false)
 	if v, err := d.VM(ctx, "a"); err != nil || v.Power != hypervisor.Stopped {
-		t.Errorf("back after a crash: %+v, %v", v, err)
+		t.Errorf("after a crash: got %+v, %v, want a stopped VM", v, err)
 	}
 }
 
 func TestCapacity(t *testing.T) {
-	_, d := box(t, sim.New(), sim.DefaultFacts(2, 2<<30, 2<<30))
+	_, d := oneHost(t, sim.New(), sim.DefaultFacts(2, 2<<30, 2<<30))
 	one := model.Capacity{MilliCPU: 1000, Memory: 1 << 30, Disk: 1 << 30}
 	for i := range 3 {
 		_, err := d.CreateVM(t.Context(), hypervisor.VMSpec{ID: fmt.Sprint(i), ImageID: "i", Resources: one})
 		if full := i == 2; full != errors.Is(err, model.ErrorOf(model.CodeInsufficientCapacity)) || !full && err != nil {
-			t.Errorf("VM %d: %v", i, err)
+			t.Errorf("VM %d: got error %v, want one only for the third VM", i, err)
 		}
 	}
 	if err := d.DeleteVM(t.Context(), "0"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.CreateVM(t.Context(), hypervisor.VMSpec{ID: "2", ImageID: "i", Resources: one}); err != nil {
-		t.Errorf("room given back: %v", err)
+		t.Errorf("create after a VM was deleted: %v", err)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestAgent(t *testing.T) {
 		<-ctx.Done()
 		note("down " + spec.ID)
 	}
-	_, d := box(t, fleet, sim.DefaultFacts(4, 4<<30, 4<<30))
+	_, d := oneHost(t, fleet, sim.DefaultFacts(4, 4<<30, 4<<30))
 	ctx := t.Context()
 	if _, err := d.CreateVM(ctx, hypervisor.VMSpec{ID: "v", ImageID: "i"}); err != nil {
 		t.Fatal(err)
@@ -227,10 +227,10 @@ func TestAgent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := <-seen; got != step.want {
-			t.Fatalf("agent: %s, want %s", got, step.want)
+			t.Fatalf("got agent event %q, want %q", got, step.want)
 		}
 	}
-	// Close ends what still runs, and waits for it.
+	// Close stops running agents and waits for them.
 	if _, err := d.CreateVM(ctx, hypervisor.VMSpec{ID: "w", ImageID: "i"}); err != nil {
 		t.Fatal(err)
 	}
@@ -239,17 +239,17 @@ func TestAgent(t *testing.T) {
 	}
 	<-seen
 	if text, err := d.ConsoleTail(ctx, "w", 100); err != nil || !strings.HasSuffix(text, "agent speaks\n") {
-		t.Errorf("console %q, %v", text, err)
+		t.Errorf("got console %q, %v, want the agent's output", text, err)
 	}
 	fleet.Close()
 	mu.Lock()
 	defer mu.Unlock()
 	if want := "down w"; events[len(events)-1] != want || len(events) != 6 {
-		t.Errorf("events %v", events)
+		t.Errorf("got events %v, want six that end with %q", events, want)
 	}
 }
 
-// BenchmarkFleet tells what 10,000 hosts with a VM each cost.
+// BenchmarkFleet measures 10,000 hosts with one VM each.
 func BenchmarkFleet(b *testing.B) {
 	const hosts = 10_000
 	for b.Loop() {

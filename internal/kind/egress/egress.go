@@ -1,25 +1,24 @@
-// Package egress has the nodes of a cluster trust a company's certificates and go by
-// its proxy (model.Egress): the first steps of a node's plan, before anything is
-// fetched, and the roll-out of a change to nodes that run. What a node image needs
-// for it is Debian's ca-certificates.
+// Package egress configures the outbound access of nodes (model.Egress): it adds steps that
+// install certificates and set a proxy to the start of the nodes' plans, and rolls out
+// changes to running nodes. The node image needs Debian's ca-certificates.
 //
-//   - The certificates are in the system's trust, the proxy in a drop-in of the
-//     container runtime's unit, and for shells in a script of /etc/profile.d. The
-//     agent, and what speaks within the cluster alone, have no proxy.
-//   - A runtime reads both when it starts. So a change restarts it, and reaches only so
-//     many nodes at once as may be missed: the next when those before have done it. A
-//     node that fails holds the change up, which spares the others; one that is gone,
-//     or silent for as long as makes one lost, does not.
-//   - Those that wait for their turn are told what they were told. A node without a
-//     plan runs nothing yet: it has what is wanted at once, and so does one that has not
-//     done what it was told, for the next settings may be what mends it.
-//   - Where nothing was ever set no node has steps. Where nothing is any more, those
-//     that had some are told to clean up.
+//   - The certificates are added to the system's trust store. The proxy is set for the
+//     container runtime, by a drop-in of its systemd unit, and for shells, by a script in
+//     /etc/profile.d. The agent and programs that only connect within the cluster use no
+//     proxy.
+//   - The container runtime reads both only when it starts. So a change restarts it, on a
+//     limited number of nodes at a time. If a node fails, the roll-out stops and the other
+//     nodes keep working. Nodes that are gone or lost do not stop it.
+//   - Nodes that wait for their turn keep their previous steps. A node without a plan runs
+//     nothing yet and gets the new settings immediately. So does a node that has not
+//     finished its previous steps, because the new settings may fix its problem.
+//   - If nothing was ever set, there are no steps. If all settings have been removed, the
+//     steps clean up the nodes that had some.
 //
-// Mirrors of registries take no restart: how they are told is a kind's own matter.
+// Registry mirrors do not require a restart, so each kind configures them itself.
 //
-// The package is pure: it makes steps of plans. It may be used by many goroutines
-// at once, each with members of its own.
+// The package is pure: it creates steps of plans. It is safe for concurrent use if each
+// goroutine has its own nodes.
 package egress
 
 import (
@@ -32,20 +31,20 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Ids of steps. That of mirrors is here for the kinds that have them.
+// Ids of steps. StepMirrors is for kinds that configure registry mirrors.
 const (
-	StepFiles   = "egress-files" // certificates and proxy are written
-	StepApply   = "egress"       // and in effect
-	StepBack    = "egress-back"  // the node is of use again
-	StepMirrors = "mirrors"      // the runtime knows the mirrors of registries
+	StepFiles   = "egress-files" // write the certificates and the proxy
+	StepApply   = "egress"       // install them and restart the runtime
+	StepBack    = "egress-back"  // wait until the node works again
+	StepMirrors = "mirrors"      // configure the runtime's registry mirrors
 )
 
-// Condition is the type of the condition that tells how far the nodes are.
+// Condition is the type of the condition that shows how many nodes have the current settings.
 const Condition = "EgressCurrent"
 
 const (
@@ -53,8 +52,8 @@ const (
 	profileFile = "/etc/profile.d/pleiad-proxy.sh"
 )
 
-// applyScript gets the runtime's unit and the certificates to keep. A unit that has
-// conditions which are not met yet is not started by it.
+// applyScript takes the runtime's unit and the certificates to keep. systemctl does not
+// start a unit whose conditions are not met yet.
 const applyScript = `set -e
 unit=$1
 shift
@@ -68,69 +67,70 @@ update-ca-certificates --fresh >/dev/null
 systemctl daemon-reload
 systemctl restart "$unit"`
 
-// Runtime is the container runtime of a kind's nodes.
+// Runtime describes the container runtime of a kind's nodes.
 type Runtime struct {
-	// Unit is systemd's name of it.
+	// Unit is its systemd unit.
 	Unit string
-	// Local are domains of the cluster's own, which no proxy knows.
+	// Local are the cluster's own domains, for which no proxy is used.
 	Local []string
-	// Back, if any, is a script that exits with 0 when a node is of use again whose
-	// runtime was restarted, or was none yet.
-	Back string
-	// AtOnce is how many nodes may be restarted at once.
-	AtOnce int
+	// ReadyScript is a script that succeeds when the node works again after a restart of the
+	// runtime, or has never worked. It may be empty.
+	ReadyScript string
+	// MaxRestarts is the number of nodes that may restart their runtime at the same time.
+	MaxRestarts int
 }
 
-// RollOut puts the steps in front of the plans that members should have; those of
-// members without plans, or that are to go, are not for it. May says of a member that
-// has settings from before whether it may be restarted now. It returns a condition
-// that tells how far the nodes are, and none where nothing was ever set.
-func RollOut(v kind.View, r Runtime, members []*member.Member, may func(*member.Member) bool) []model.Condition {
+// RollOut adds steps to the start of the nodes' plans. Do not pass nodes
+// that have no plan or are leaving. mayRestart reports whether a node that has previous settings
+// may restart its runtime now. RollOut returns a condition that shows how many nodes have the
+// current settings, or nothing if there were never any settings.
+func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*nodestate.State) bool) []model.Condition {
 	wanted, none := newSettings(steps(v, r)), v.Egress.TrustBundle == "" && v.Egress.Proxy.IsZero()
-	told, busy := make([]settings, len(members)), 0
-	for i, m := range members {
-		told[i] = settingsOf(m, wanted)
-		if !told[i].doneBy(m) && m.Node.Report != nil && !m.Gone() && !m.LongSilent() {
+	told, busy := make([]settings, len(nodes)), 0
+	for i, n := range nodes {
+		told[i] = settingsOf(n, wanted)
+		if !told[i].doneBy(n) && n.Node.Report != nil && !n.Health.Gone() && !n.Health.LongSilent() {
 			busy++
 		}
 	}
-	current, of, doing := 0, 0, ""
-	for i, m := range members {
+	current, total, activity := 0, 0, ""
+	for i, n := range nodes {
 		has, gets, waits := told[i], wanted, false
 		switch {
 		case none && len(has.steps) == 0:
 			gets = settings{}
-		case m.Node.Plan == nil || has.same(wanted) || !has.doneBy(m):
-		case busy < r.AtOnce && m.Heard() && !m.Gone() && may(m):
+		case n.Node.Plan == nil || has.same(wanted) || !has.doneBy(n):
+		case busy < r.MaxRestarts && n.Health.Responsive() && !n.Health.Gone() && mayRestart(n):
 			busy++
 		default:
 			gets, waits = has, true
 		}
 		if len(gets.steps) > 0 {
-			p := m.Plan
+			p := n.Plan
 			p.Steps = slices.Concat(gets.steps, p.Steps)
-			m.ShouldHave(p)
+			n.SetPlan(p)
 		}
-		if len(gets.steps) == 0 && !waits && !m.Planned(StepMirrors) {
+		if len(gets.steps) == 0 && !waits && !n.Planned(StepMirrors) {
 			continue
 		}
-		of++
-		switch at := m.Undone(); {
-		case !waits && gets.doneBy(m) && (!m.Planned(StepMirrors) || m.Done(StepMirrors)):
+		total++
+		switch at := n.FirstPending(); {
+		case !waits && gets.doneBy(n) && (!n.Planned(StepMirrors) || n.Done(StepMirrors)):
 			current++
-		case doing == "" && !waits && at >= 0:
-			doing = "; " + m.Doing("")
+		case activity == "" && !waits && at >= 0:
+			activity = "; " + n.Activity("")
 		}
 	}
-	if of == 0 {
+	if total == 0 {
 		return nil
 	}
-	c := member.Counted(Condition, current, of, "nodes have the certificates, proxy and mirrors that are set")
-	c.Message += doing
+	c := nodestate.CountCondition(Condition, current, total, "nodes have the current certificates, proxy and mirrors")
+	c.Message += activity
 	return []model.Condition{c}
 }
 
-// steps are those that have what is set now, which may be nothing.
+// steps returns the steps for the current settings, which may be empty. Any change of these
+// steps, even of a title, restarts the container runtimes of all nodes that have them.
 func steps(v kind.View, r Runtime) []plan.Step {
 	var keep []string
 	var files []plan.File
@@ -148,25 +148,25 @@ func steps(v kind.View, r Runtime) []plan.Step {
 		plan.File{Path: "/etc/systemd/system/" + r.Unit + ".d/50-pleiad-proxy.conf", Mode: "0644", Content: []byte(unit)},
 		plan.File{Path: profileFile, Mode: "0644", Content: []byte(profile)})
 	written := plan.Step{ID: StepFiles, Title: "Write the company's certificates and proxy", Files: files}
-	// What follows is done again when a file changed.
+	// These steps run again when a file changes.
 	version := written.Hash()
-	out := []plan.Step{written, {ID: StepApply, Title: "Trust the company's certificates, and go by its proxy",
+	out := []plan.Step{written, {ID: StepApply, Title: "Apply the company's certificates and proxy",
 		Command: &plan.Command{
 			Argv:           slices.Concat([]string{"sh", "-c", applyScript, "sh", r.Unit}, keep),
 			Env:            []string{"VERSION=" + version},
 			TimeoutSeconds: 180,
 		},
 		LogUnits: []string{r.Unit}}}
-	if r.Back != "" {
+	if r.ReadyScript != "" {
 		out = append(out, plan.Step{ID: StepBack, Title: "Wait until the node is back",
-			Probe:    &plan.Probe{Exec: []string{"sh", "-c", r.Back, "sh", version}, IntervalMillis: 500, TimeoutSeconds: 120},
+			Probe:    &plan.Probe{Exec: []string{"sh", "-c", r.ReadyScript, "sh", version}, IntervalMillis: 500, TimeoutSeconds: 120},
 			LogUnits: []string{r.Unit}})
 	}
 	return out
 }
 
-// proxyFiles are a drop-in of a unit and a script of a shell that name the proxy.
-// Checked settings have nothing in them that would have to be quoted.
+// proxyFiles returns a systemd drop-in and a shell script that set the proxy. Validated
+// settings need no quoting.
 func proxyFiles(v kind.View, local []string) (unit, profile string) {
 	const head = "# Written by Pleiad: the proxy that is set for the deployment or the cluster.\n"
 	unit, profile = head+"[Service]\n", head
@@ -185,7 +185,7 @@ func proxyFiles(v kind.View, local []string) (unit, profile string) {
 		if set.value == "" || (proxy.HTTPProxy == "" && proxy.HTTPSProxy == "") {
 			continue
 		}
-		// Programs differ in which of the two they look at.
+		// Some programs read the upper-case variables, others the lower-case ones.
 		for _, name := range []string{set.name, strings.ToLower(set.name)} {
 			unit += fmt.Sprintf("Environment=\"%s=%s\"\n", name, set.value)
 			profile += fmt.Sprintf("export %s='%s'\n", name, set.value)
@@ -201,8 +201,8 @@ func subnetOf(v kind.View) string {
 	return v.Subnet.CIDR
 }
 
-// settings are steps with their hashes, which take time to make: most often what a
-// member was told is what is wanted.
+// settings are steps with their hashes. The hashes are stored because they are expensive,
+// and usually the same for all nodes.
 type settings struct {
 	steps  []plan.Step
 	hashes []string
@@ -216,11 +216,11 @@ func newSettings(steps []plan.Step) settings {
 	return s
 }
 
-// settingsOf are those that a member was told.
-func settingsOf(m *member.Member, wanted settings) settings {
+// settingsOf returns the settings in the plan that was last sent to a node.
+func settingsOf(n *nodestate.State, wanted settings) settings {
 	var steps []plan.Step
 	for _, id := range []string{StepFiles, StepApply, StepBack} {
-		if s := m.Told(id); s != nil {
+		if s := n.Told(id); s != nil {
 			steps = append(steps, *s)
 		}
 	}
@@ -230,13 +230,13 @@ func settingsOf(m *member.Member, wanted settings) settings {
 	return newSettings(steps)
 }
 
-// same reports whether two have the same content.
+// same reports whether s and o have the same content.
 func (s settings) same(o settings) bool { return slices.Equal(s.hashes, o.hashes) }
 
-// doneBy reports whether a member has done all of the steps; of none, it has.
-func (s settings) doneBy(m *member.Member) bool {
+// doneBy reports whether a node has completed all steps.
+func (s settings) doneBy(n *nodestate.State) bool {
 	for i, st := range s.steps {
-		if r := m.Node.Report.Result(st.ID); r == nil || r.State != plan.StepDone || r.Hash != s.hashes[i] {
+		if r := n.Node.Report.Result(st.ID); r == nil || r.State != plan.StepDone || r.Hash != s.hashes[i] {
 			return false
 		}
 	}

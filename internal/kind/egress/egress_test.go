@@ -11,12 +11,12 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-var runtime = Runtime{Unit: "runtime.service", Local: []string{".svc"}, Back: "exit 0", AtOnce: 1}
+var runtime = Runtime{Unit: "runtime.service", Local: []string{".svc"}, ReadyScript: "exit 0", MaxRestarts: 1}
 
 func bundle(names ...string) string {
 	var b strings.Builder
@@ -26,7 +26,7 @@ func bundle(names ...string) string {
 	return b.String()
 }
 
-// cluster is a view of started nodes without plans.
+// cluster returns a view with started nodes that have no plans.
 func cluster(e model.Egress, nodes ...string) kind.View {
 	v := kind.View{Now: 10_000_000, Cluster: &model.Cluster{PodCIDR: "10.1.0.0/16"}, Subnet: &model.Subnet{CIDR: "10.0.0.0/20"}, Egress: e}
 	for _, n := range nodes {
@@ -36,42 +36,42 @@ func cluster(e model.Egress, nodes ...string) kind.View {
 	return v
 }
 
-// roll plans all nodes of a view, tells them, and returns the ids of those that were
-// told something else, and the condition.
-func roll(t *testing.T, v *kind.View, may func(*member.Member) bool) (told []string, c model.Condition) {
+// roll plans all nodes of a view and sends the plans. It returns the names of the nodes
+// that received a new plan, and the condition.
+func roll(t *testing.T, v *kind.View, may func(*nodestate.State) bool) (told []string, c model.Condition) {
 	t.Helper()
 	var specs []kind.NodeSpec
 	for _, n := range v.Nodes {
 		specs = append(specs, kind.NodeSpec{Name: n.VM.Name})
 	}
-	wanted, _ := member.Of(specs, *v)
-	var members []*member.Member
+	wanted, _ := nodestate.Of(specs, *v)
+	var nodes []*nodestate.State
 	for i := range wanted {
-		m := &wanted[i]
-		m.ShouldHave(plan.Plan{NodeID: m.Node.VM.ID, Steps: []plan.Step{{ID: "own", Service: &plan.Service{Unit: "a", State: "started"}}}})
-		members = append(members, m)
+		n := &wanted[i]
+		n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: []plan.Step{{ID: "own", Service: &plan.Service{Unit: "a", State: "started"}}}})
+		nodes = append(nodes, n)
 	}
-	conditions := RollOut(*v, runtime, members, may)
+	conditions := RollOut(*v, runtime, nodes, may)
 	if len(conditions) > 0 {
 		c = conditions[0]
 	}
 	var d kind.Decision
-	for _, m := range members {
-		m.Tell(&d)
-		if p, ok := d.Apply[m.Node.VM.ID]; ok {
+	for _, n := range nodes {
+		n.Tell(&d)
+		if p, ok := d.Apply[n.Node.VM.ID]; ok {
 			if err := p.Validate(); err != nil {
 				t.Fatal(err)
 			}
-			m.Node.Plan = &p
-			told = append(told, m.Spec.Name)
+			n.Node.Plan = &p
+			told = append(told, n.Spec.Name)
 		}
 	}
 	return told, c
 }
 
-func anyone(*member.Member) bool { return true }
+func anyone(*nodestate.State) bool { return true }
 
-// work has nodes do all that they were told.
+// work makes nodes complete all steps of their plans.
 func work(v *kind.View, names ...string) {
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
@@ -85,22 +85,22 @@ func work(v *kind.View, names ...string) {
 	}
 }
 
-func toldAre(t *testing.T, what string, got, want []string) {
+func checkTold(t *testing.T, what string, got, want []string) {
 	t.Helper()
 	if !slices.Equal(got, want) {
 		t.Errorf("%s: told %v, want %v", what, got, want)
 	}
 }
 
-// Where nothing is set plans have no more steps than before, and there is no condition.
+// Without settings there must be no additional steps and no condition.
 func TestNothingSet(t *testing.T) {
 	v := cluster(model.Egress{}, "a", "b")
 	if _, c := roll(t, &v, anyone); c.Type != "" {
-		t.Errorf("a condition: %+v", c)
+		t.Errorf("got condition %+v, want none", c)
 	}
 	for _, n := range v.Nodes {
 		if len(n.Plan.Steps) != 1 {
-			t.Errorf("%s was told %+v", n.VM.Name, n.Plan.Steps)
+			t.Errorf("%s got steps %+v, want only its own", n.VM.Name, n.Plan.Steps)
 		}
 	}
 }
@@ -108,69 +108,70 @@ func TestNothingSet(t *testing.T) {
 func TestRollOut(t *testing.T) {
 	v := cluster(model.Egress{TrustBundle: bundle("one")}, "a", "b", "c")
 	told, _ := roll(t, &v, anyone)
-	toldAre(t, "nodes that run nothing", told, []string{"a", "b", "c"})
+	checkTold(t, "nodes without a plan", told, []string{"a", "b", "c"})
 	if v.Nodes[0].Plan.Steps[0].ID != StepFiles {
-		t.Errorf("first of all it is to do %s", v.Nodes[0].Plan.Steps[0].ID)
+		t.Errorf("got first step %s, want %s", v.Nodes[0].Plan.Steps[0].ID, StepFiles)
 	}
 	work(&v, "a", "b", "c")
 
 	v.Egress.TrustBundle = bundle("two")
-	notA := func(m *member.Member) bool { return m.Spec.Name != "a" }
+	notA := func(n *nodestate.State) bool { return n.Spec.Name != "a" }
 	told, _ = roll(t, &v, notA)
-	toldAre(t, "the first that may", told, []string{"b"})
+	checkTold(t, "the first node that may restart", told, []string{"b"})
 	told, _ = roll(t, &v, anyone)
-	toldAre(t, "while it is at work", told, nil)
-	v.Nodes[2].Silent = (2 * member.DoubtAfter).Milliseconds()
+	checkTold(t, "while that node is busy", told, nil)
+	v.Nodes[2].Silent = (2 * nodestate.SuspectAfter).Milliseconds()
 	work(&v, "b")
 	told, _ = roll(t, &v, notA)
-	toldAre(t, "with the only one left silent", told, nil)
+	checkTold(t, "while the only remaining node is silent", told, nil)
 	v.Nodes[2].Silent = 0
 	told, c := roll(t, &v, notA)
-	toldAre(t, "when it is heard of again", told, []string{"c"})
+	checkTold(t, "when it reports again", told, []string{"c"})
 	if c.Type != Condition || c.Status != "False" || !strings.HasPrefix(c.Message, "1 of 3 nodes") {
-		t.Errorf("condition %+v", c)
+		t.Errorf("got condition %+v, want 1 of 3 nodes", c)
 	}
-	v.Nodes[2].Missing, v.Nodes[2].Silent = true, (4 * member.DoubtAfter).Milliseconds()
+	v.Nodes[2].Missing, v.Nodes[2].Silent = true, (4 * nodestate.SuspectAfter).Milliseconds()
 	told, _ = roll(t, &v, anyone)
-	toldAre(t, "when it is gone", told, []string{"a"})
+	checkTold(t, "when a node is gone", told, []string{"a"})
 	work(&v, "a", "c")
 	v.Nodes[2].Missing, v.Nodes[2].Silent = false, 0
 	if _, c = roll(t, &v, anyone); c.Status != "True" {
-		t.Errorf("condition %+v", c)
+		t.Errorf("got condition %+v, want True", c)
 	}
 }
 
-// A node that has not been heard of since it was made holds nobody up.
-func TestRollOutBesideNewNode(t *testing.T) {
+// A new node that has not reported yet must not stop the roll-out.
+func TestRollOutWithNewNode(t *testing.T) {
 	v := cluster(model.Egress{TrustBundle: bundle("one")}, "a", "new")
 	roll(t, &v, anyone)
 	work(&v, "a")
 	v.Egress.TrustBundle = bundle("two")
 	told, _ := roll(t, &v, anyone)
-	toldAre(t, "beside a new node", told, []string{"a", "new"})
+	checkTold(t, "with a new node", told, []string{"a", "new"})
 }
 
-// The proxy is never that of what is the cluster's own, and none where there is none.
+// The proxy must not be used for the cluster's own addresses. Without a proxy, no variables
+// may be set.
 func TestProxyFiles(t *testing.T) {
 	v := cluster(model.Egress{Proxy: model.Proxy{HTTPProxy: "http://p:1", NoProxy: []string{".x"}}})
 	unit, profile := proxyFiles(v, runtime.Local)
 	const direct = "localhost,127.0.0.0/8,::1,10.0.0.0/20,10.1.0.0/16,.svc,.x"
 	for _, line := range []string{`Environment="HTTP_PROXY=http://p:1"`, `Environment="no_proxy=` + direct + `"`} {
 		if !strings.Contains(unit, "[Service]\n") || !strings.Contains(unit, line+"\n") || strings.Contains(unit, "HTTPS_PROXY") {
-			t.Errorf("the unit lacks %s or has what is not set:\n%s", line, unit)
+			t.Errorf("want %s and no HTTPS_PROXY in the unit:\n%s", line, unit)
 		}
 	}
 	out, err := exec.Command("sh", "-c", profile+`echo "$http_proxy $NO_PROXY"`).Output()
 	if err != nil || strings.TrimSpace(string(out)) != "http://p:1 "+direct {
-		t.Errorf("a shell says %q, %v", out, err)
+		t.Errorf("the shell printed %q, %v", out, err)
 	}
 	v.Egress.Proxy = model.Proxy{NoProxy: []string{"*"}}
 	if unit, profile := proxyFiles(v, nil); strings.Contains(unit+profile, "PROXY") {
-		t.Errorf("without a proxy:\n%s%s", unit, profile)
+		t.Errorf("without a proxy: got variables in\n%s%s", unit, profile)
 	}
 }
 
-// TestApplyScript runs the script on folders of the test's.
+// TestApplyScript runs the script in temporary directories.
 func TestApplyScript(t *testing.T) {
 	dir, bin := t.TempDir(), t.TempDir()
 	for _, name := range []string{"update-ca-certificates", "systemctl"} {
@@ -193,12 +194,12 @@ func TestApplyScript(t *testing.T) {
 		}
 		left, _ := filepath.Glob(filepath.Join(dir, "*.crt"))
 		if want := append(keep[:len(keep):len(keep)], filepath.Join(dir, "somebody-elses.crt")); !slices.Equal(left, want) {
-			t.Errorf("left is %v, want %v", left, want)
+			t.Errorf("got files %v, want %v", left, want)
 		}
 	}
 	log, err := os.ReadFile(filepath.Join(dir, "log"))
 	const once = "update-ca-certificates --fresh\nsystemctl daemon-reload\nsystemctl restart runtime.service\n"
 	if err != nil || !bytes.HasPrefix(log, []byte(once)) {
-		t.Errorf("it did\n%s", log)
+		t.Errorf("got commands\n%s", log)
 	}
 }

@@ -1,18 +1,19 @@
-// Package floating lets the address of a cluster's API float between the nodes
-// that serve it: keepalived, on each of them, gives it to one by VRRP (RFC 5798).
-// What a node image needs for it is Debian's keepalived, and what the check uses.
+// Package floating moves the address of a cluster's API between the nodes that serve it.
+// keepalived runs on each of them and assigns the address to one by VRRP (RFC 5798). The
+// node image needs Debian's keepalived and the programs that the check script uses.
 //
-//   - Adverts are unicast. Multicast would not pass every hypervisor's network,
-//     and would let clusters on one network take each other's addresses.
-//   - A node without peers names the loopback as its peer: without any,
-//     keepalived falls back to multicast.
-//   - A node that has the address keeps it when another comes back, so that
-//     connections break once for a failure and not twice.
-//   - With adverts every half second a dead node is noticed after two, and one
-//     whose check fails gives the address up after as long.
+//   - Adverts are unicast. Some hypervisor networks drop multicast, and clusters on the
+//     same network could take each other's addresses. Adverts that do not come from a peer
+//     are ignored.
+//   - A node without peers has the floating address itself as its peer, because keepalived
+//     would fall back to multicast without any. The node only sends adverts while it has
+//     the address, so they never leave it.
+//   - A node keeps the address when another one returns, so that a failure interrupts
+//     connections once and not twice.
+//   - Adverts are sent every half second. Another node takes over within two seconds after
+//     a node fails, or after its check fails.
 //
-// The package is pure: it makes steps of plans. It may be used by many goroutines
-// at once.
+// The package is pure: it creates steps of plans. It is safe for concurrent use.
 package floating
 
 import (
@@ -27,8 +28,7 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Ids of the steps by which a node holds the address, CheckFile being there, and by
-// which it leaves it.
+// Ids of the steps that make a node hold the address, and release it.
 const (
 	StepHold    = "keepalived"
 	StepRelease = "release"
@@ -40,10 +40,8 @@ const (
 	CheckFile  = "/etc/keepalived/check-api"
 )
 
-const (
-	// routerID is the same everywhere: only the peers of a cluster hear it.
-	routerID = 61
-)
+// routerID can be the same for all clusters, because only peers receive the adverts.
+const routerID = 61
 
 const keepalivedTemplate = `global_defs {
   router_id %s
@@ -65,6 +63,7 @@ vrrp_instance api {
   virtual_router_id %d
   priority 100
   advert_int 0.5
+  check_unicast_src
   unicast_src_ip %s
   unicast_peer {
     %s
@@ -75,19 +74,19 @@ vrrp_instance api {
 %s}
 `
 
-// holdScript puts the configuration into effect. What the interface that has the
-// node's address is called differs from one hypervisor to the next.
+// holdScript activates the configuration. The name of the interface that has the node's
+// address depends on the hypervisor.
 const holdScript = `set -e
 interface=$(ip -o -4 address show to "$1" | awk '{ print $2; exit }')
 sed "s/INTERFACE/$interface/" "$2" >/etc/keepalived/keepalived.conf
 systemctl enable --quiet keepalived.service
 systemctl reload-or-restart keepalived.service`
 
-// Hold are the steps by which a node takes part in holding the API's address, as
-// long as check, a script that has two seconds, exits with 0. A node without peers
-// holds it whatever the check says: there is nobody to take it.
+// Hold returns the steps that let a node hold the API's address as long as the script check
+// succeeds, which must finish within two seconds. Without peers the node always holds the
+// address, because no other node could take over.
 func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []netip.Addr, check string) []plan.Step {
-	names, track := []string{"127.0.0.1"}, ""
+	names, track := []string{endpoint.String()}, ""
 	if len(peers) > 0 {
 		names, track = nil, "  track_script {\n    api\n  }\n"
 		for _, p := range peers {
@@ -103,17 +102,17 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 			{Path: CheckFile, Mode: "0700", Content: []byte(check)},
 			{Path: ConfigFile, Mode: "0644", Content: []byte(config)},
 		}},
-		{ID: StepHold, Title: "Take part in holding the API's address",
+		{ID: StepHold, Title: "Start keepalived for the API's address",
 			Command: &plan.Command{
 				Argv: []string{"sh", "-c", holdScript, "sh", address.String(), ConfigFile},
-				// So that it is told again when its configuration changed.
+				// Makes the step run again when the configuration changes.
 				Env: []string{"CONFIGURATION=" + hex.EncodeToString(sum[:8])},
 			},
 			LogUnits: []string{"keepalived.service"}},
 	}
 }
 
-// prefixOf is the length of the subnet's prefix.
+// prefixOf returns the prefix length of the subnet.
 func prefixOf(s *model.Subnet) int {
 	if s != nil {
 		if p, err := netip.ParsePrefix(s.CIDR); err == nil {
@@ -123,8 +122,8 @@ func prefixOf(s *model.Subnet) int {
 	return 32
 }
 
-// Release gives the API's address to another, at once.
+// Release returns the step that moves the API's address to another node immediately.
 func Release() plan.Step {
-	return plan.Step{ID: StepRelease, Title: "Leave the API's address to the others",
+	return plan.Step{ID: StepRelease, Title: "Release the API's address",
 		Command: &plan.Command{Argv: []string{"systemctl", "disable", "--now", "keepalived.service"}}}
 }

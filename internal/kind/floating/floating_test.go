@@ -22,8 +22,7 @@ var (
 
 const check = "#!/bin/sh\nexit 0\n"
 
-// held are the files of the steps by which a node holds the address, and the other
-// steps' ids.
+// held returns the configuration, the modes of the files and the ids of the steps.
 func held(t *testing.T, steps []plan.Step) (config string, mode map[string]string, ids []string) {
 	t.Helper()
 	mode = map[string]string{}
@@ -38,14 +37,14 @@ func held(t *testing.T, steps []plan.Step) (config string, mode map[string]strin
 				config = string(f.Content)
 			}
 			if f.Path == CheckFile && string(f.Content) != check {
-				t.Errorf("the check is %s", f.Content)
+				t.Errorf("got check %q, want %q", f.Content, check)
 			}
 		}
 	}
 	return config, mode, ids
 }
 
-// section is what is between the braces of a part of keepalived's configuration.
+// section returns the words between the braces of a section of keepalived's configuration.
 func section(t *testing.T, config, name string) []string {
 	t.Helper()
 	_, after, found := strings.Cut(config, name+" {")
@@ -59,57 +58,58 @@ func section(t *testing.T, config, name string) []string {
 func TestHold(t *testing.T) {
 	config, mode, ids := held(t, Hold(node, endpoint, subnet, peers, check))
 	if want := []string{"endpoint", "keepalived"}; !slices.Equal(ids, want) {
-		t.Errorf("steps %v", ids)
+		t.Errorf("got steps %v, want %v", ids, want)
 	}
 	if want := map[string]string{CheckFile: "0700", ConfigFile: "0644"}; !reflect.DeepEqual(mode, want) {
-		t.Errorf("files %v", mode) // keepalived runs no script that others can write
+		t.Errorf("got files %v, want %v", mode, want) // keepalived does not run scripts that other users can write
 	}
 	if got := section(t, config, "unicast_peer"); !slices.Equal(got, []string{"10.0.0.2", "10.0.0.3"}) {
-		t.Errorf("peers %v", got)
+		t.Errorf("got peers %v", got)
 	}
 	if got := section(t, config, "virtual_ipaddress"); !slices.Equal(got, []string{"10.0.0.9/20", "dev", "INTERFACE"}) {
-		t.Errorf("address %v", got)
+		t.Errorf("got address %v", got)
 	}
 	if got := section(t, config, "track_script"); !slices.Equal(got, []string{"api"}) {
-		t.Errorf("checks %v", got)
+		t.Errorf("got checks %v", got)
 	}
-	for _, line := range []string{"unicast_src_ip 10.0.0.1", "router_id demo-a", "nopreempt", "script " + CheckFile} {
+	for _, line := range []string{"unicast_src_ip 10.0.0.1", "router_id demo-a", "nopreempt", "check_unicast_src", "script " + CheckFile} {
 		if !strings.Contains(config, line+"\n") {
-			t.Errorf("no %q in\n%s", line, config)
+			t.Errorf("want %q in\n%s", line, config)
 		}
 	}
 }
 
-// Alone it speaks to itself, not to everybody, and holds the address whatever the check says.
+// A node without peers must not use multicast, and must hold the address whatever the check
+// returns.
 func TestHoldWithoutPeers(t *testing.T) {
 	config, _, _ := held(t, Hold(node, endpoint, subnet, nil, check))
-	if got := section(t, config, "unicast_peer"); !slices.Equal(got, []string{"127.0.0.1"}) {
-		t.Errorf("peers %v", got)
+	if got := section(t, config, "unicast_peer"); !slices.Equal(got, []string{"10.0.0.9"}) {
+		t.Errorf("got peers %v", got)
 	}
 	if strings.Contains(config, "track_script") {
-		t.Errorf("a check of who holds it alone in\n%s", config)
+		t.Errorf("a node without peers has a check in\n%s", config)
 	}
-	// Without a subnet, the address is a network of its own.
+	// Without a subnet, the address has a /32 prefix.
 	config, _, _ = held(t, Hold(node, endpoint, nil, nil, check))
 	if got := section(t, config, "virtual_ipaddress")[0]; got != "10.0.0.9/32" {
-		t.Errorf("address %s", got)
+		t.Errorf("got address %s, want 10.0.0.9/32", got)
 	}
 }
 
-// keepalived is told again when its configuration, or the check, is another one.
-func TestHoldAnew(t *testing.T) {
-	told := func(steps []plan.Step) string { return steps[1].Hash() }
-	as := told(Hold(node, endpoint, subnet, peers, check))
-	if again := told(Hold(node, endpoint, subnet, peers, check)); again != as {
-		t.Error("it is told again, and nothing changed")
+// keepalived must be reloaded when its configuration or the check changes.
+func TestHoldRunsAgainOnChange(t *testing.T) {
+	hash := func(steps []plan.Step) string { return steps[1].Hash() }
+	before := hash(Hold(node, endpoint, subnet, peers, check))
+	if again := hash(Hold(node, endpoint, subnet, peers, check)); again != before {
+		t.Error("the step's hash changed without a change")
 	}
 	for name, steps := range map[string][]plan.Step{
 		"peers":    Hold(node, endpoint, subnet, peers[:1], check),
 		"check":    Hold(node, endpoint, subnet, peers, check+"\n"),
 		"endpoint": Hold(node, peers[0], subnet, peers, check),
 	} {
-		if told(steps) == as {
-			t.Errorf("another %s, and it is not told", name)
+		if hash(steps) == before {
+			t.Errorf("changing the %s does not change the step's hash", name)
 		}
 	}
 }
@@ -117,9 +117,9 @@ func TestHoldAnew(t *testing.T) {
 func TestRelease(t *testing.T) {
 	s := Release()
 	if _, _, ids := held(t, []plan.Step{s}); ids[0] != StepRelease {
-		t.Errorf("steps %v", ids)
+		t.Errorf("got steps %v", ids)
 	}
 	if got := strings.Join(s.Command.Argv, " "); got != "systemctl disable --now keepalived.service" {
-		t.Errorf("it runs %s", got)
+		t.Errorf("got command %s", got)
 	}
 }

@@ -17,13 +17,13 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Command does what a line of a script says, and returns what it prints.
+// Command executes a command of a script and returns its output.
 type Command func(name string, args []string) ([]string, error)
 
-// Play plays the scripts in testdata, each with a Command of its own, and compares
-// what they print; update writes it down. A line is a command; lines that start with
-// "> " are what the command before them printed, those that start with # are words
-// for people.
+// Play runs the scripts in testdata, each with a new Command, and compares their output.
+// With update it writes the output to the scripts instead. Each line of a script is a
+// command. Lines that start with "> " are the output of the command before them, and lines
+// that start with # are comments.
 func Play(t *testing.T, update bool, begin func() Command) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -41,13 +41,13 @@ func Play(t *testing.T, update bool, begin func() Command) {
 					t.Fatal(err)
 				}
 			} else if got != string(script) {
-				t.Errorf("the scenario went otherwise (go test -update writes it down):\n%s", FirstDifference(got, string(script)))
+				t.Errorf("the output differs (go test -update writes it to the script):\n%s", FirstDifference(got, string(script)))
 			}
 		})
 	}
 }
 
-// play runs a script and returns it with what its commands print.
+// play runs a script and returns it with the output of its commands.
 func play(t *testing.T, script string, command Command) string {
 	t.Helper()
 	var out strings.Builder
@@ -71,8 +71,8 @@ func play(t *testing.T, script string, command Command) string {
 	return out.String()
 }
 
-// Spec is the cluster of the words NAME KEY=VALUE…: workers=N is of all kinds; other
-// gets the rest.
+// Spec returns the cluster described by the words NAME KEY=VALUE…. It handles workers=N,
+// and passes other keys to other.
 func Spec(words []string, other func(c *model.Cluster, key, value string)) *model.Cluster {
 	c := &model.Cluster{Meta: model.Meta{Name: words[0]}}
 	for _, w := range words[1:] {
@@ -86,34 +86,38 @@ func Spec(words []string, other func(c *model.Cluster, key, value string)) *mode
 	return c
 }
 
-// Command is what scripts of all kinds say:
+// Interpreter applies the commands that scripts of all kinds have in common to a World.
+type Interpreter struct {
+	World *World
+}
+
+// Execute executes one of these commands:
 //
-//	decide                   asks for a decision and prints it
-//	do                       carries the last decision out
+//	decide                   makes a decision and prints it
+//	do                       carries out the last decision
 //	settle                   decides and carries out until nothing changes
-//	works                    VMs come and go, and all nodes that are heard of do all they
-//	                         are told, until nothing changes
-//	start NODE...            the VM is started
-//	reports NODE...          the agent registers; it has done nothing yet
-//	runs NODE STEP           the agent has done its plan up to a step, or all
-//	fails NODE STEP N TEXT   the step failed N times
-//	silent NODE DURATION     nothing was heard of the node for so long
-//	broken NODE TEXT         the hypervisor could not make the VM
+//	run-all                  creates and deletes VMs, and lets all nodes that report do their
+//	                         plans, until nothing changes
+//	start NODE...            starts the VMs
+//	reports NODE...          the agents register, but have not done anything yet
+//	runs NODE STEP           the agent does its plan up to this step, or all of it
+//	fails NODE STEP N TEXT   the step fails for the Nth time
+//	silent NODE DURATION     the node has not reported for this time
+//	broken NODE TEXT         the hypervisor cannot create the VM
 //	deleting NODE            the VM is being deleted
-//	gone NODE                the VM is gone
-//	resize N                 there are to be N workers
-//	image VERSION            the nodes are to be of an image with that version
-//	nodes                    prints the nodes there are, with their versions
-//	ends                     the task ends, and nodes are told what follows from it
-//	later DURATION           so much time passes
-//	missing NODE             the host says that it has no such VM
-//	leave NODE               the node is to leave its host
-//	content NODE STEP        prints the files of a step it was told, or the arguments of
-//	                         its script
-//	egress KEY=VALUE...      what is set of how nodes reach what is outside, all of it:
+//	gone NODE                the VM has been deleted
+//	resize N                 changes the number of workers
+//	image VERSION            changes the cluster to an image with this version
+//	nodes                    prints the existing nodes with their versions
+//	end-task                 ends the task, and sends the plans that result from that
+//	wait DURATION            advances the time
+//	missing NODE             the host reports that the VM does not exist
+//	leave NODE               the node must leave its host
+//	content NODE STEP        prints the files of a step, or the arguments of its script
+//	egress KEY=VALUE...      replaces the settings for outbound access:
 //	                         trust=NAME,NAME proxy=URL direct=HOST,HOST REGISTRY=URL,URL
-func (w *World) Command(name string, args []string) ([]string, error) {
-	c := w.View.Cluster
+func (in Interpreter) Execute(name string, args []string) ([]string, error) {
+	w, c := in.World, in.World.View.Cluster
 	switch name {
 	case "decide":
 		return w.Describe(w.Decide()), nil
@@ -129,9 +133,9 @@ func (w *World) Command(name string, args []string) ([]string, error) {
 				return nil, nil
 			}
 		}
-		return nil, fmt.Errorf("does not settle")
-	case "works":
-		return nil, w.Works()
+		return nil, fmt.Errorf("the decisions do not settle")
+	case "run-all":
+		return nil, w.RunAll()
 	case "resize":
 		count, err := strconv.Atoi(args[0])
 		w.Resize(c.Pools[0].Name, count)
@@ -146,11 +150,11 @@ func (w *World) Command(name string, args []string) ([]string, error) {
 		}
 		slices.Sort(out)
 		return out, nil
-	case "ends":
+	case "end-task":
 		c.State, c.TaskID = model.ClusterReady, ""
 		w.Decide()
 		return nil, w.CarryOut()
-	case "later":
+	case "wait":
 		d, err := time.ParseDuration(args[0])
 		w.View.Now += d.Milliseconds()
 		return nil, err
@@ -160,16 +164,16 @@ func (w *World) Command(name string, args []string) ([]string, error) {
 	}
 	for _, a := range args[:1] {
 		if w.Node(a) == nil {
-			return nil, fmt.Errorf("no node %s", a)
+			return nil, fmt.Errorf("node %s does not exist", a)
 		}
 	}
 	if name == "content" {
 		return content(w.Node(args[0]), args[1])
 	}
-	return nil, w.onNode(name, w.Node(args[0]), args)
+	return nil, in.executeOnNode(name, w.Node(args[0]), args)
 }
 
-// content prints the files of a step, or the arguments of its script.
+// content returns the files of a step, or the arguments of its script.
 func content(n *kind.Node, step string) ([]string, error) {
 	for _, s := range n.Plan.Steps {
 		if s.ID != step {
@@ -186,10 +190,10 @@ func content(n *kind.Node, step string) ([]string, error) {
 		}
 		return out, nil
 	}
-	return nil, fmt.Errorf("no step %s", step)
+	return nil, fmt.Errorf("step %s does not exist", step)
 }
 
-// egress is what the words of a script say is set. Certificates are words, too.
+// egress parses the settings of the egress command. Its certificates contain only their names.
 func egress(words []string) model.Egress {
 	var e model.Egress
 	for _, w := range words {
@@ -211,37 +215,9 @@ func egress(words []string) model.Egress {
 	return e
 }
 
-// Works has VMs come and go, and all nodes that are heard of do all they are told, until
-// nothing changes.
-func (w *World) Works() error {
-	for range 50 {
-		idle := Idle(w.Decide())
-		if err := w.CarryOut(); err != nil {
-			return err
-		}
-		w.forget()
-		for i := range w.View.Nodes {
-			n := &w.View.Nodes[i]
-			if n.VM.State == model.VMCreating {
-				n.VM.State, idle = model.VMStarted, false
-			}
-			if n.VM.State != model.VMStarted || n.Missing || n.Silent > 0 || n.Plan == nil || n.Report.AllDone(*n.Plan) {
-				continue
-			}
-			if err := w.Run(n.VM.Name, "all"); err != nil {
-				return err
-			}
-			idle = false
-		}
-		if idle {
-			return nil
-		}
-	}
-	return fmt.Errorf("does not come to rest")
-}
-
-// onNode are the commands about a node, the first of the arguments.
-func (w *World) onNode(name string, n *kind.Node, args []string) error {
+// executeOnNode executes the commands for a single node, which is the first argument.
+func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) error {
+	w := in.World
 	switch name {
 	case "start":
 		for _, a := range args {
@@ -252,20 +228,20 @@ func (w *World) onNode(name string, n *kind.Node, args []string) error {
 			w.Node(a).Report = &plan.Report{NodeID: w.Node(a).VM.ID}
 		}
 	case "runs":
-		return w.Run(args[0], args[1])
+		return w.Agents.Run(args[0], args[1])
 	case "fails":
 		attempts, err := strconv.Atoi(args[2])
 		if err != nil {
 			return err
 		}
-		return w.Fail(args[0], args[1], attempts, strings.Join(args[3:], " "))
+		return w.Agents.Fail(args[0], args[1], attempts, strings.Join(args[3:], " "))
 	case "silent":
 		d, err := time.ParseDuration(args[1])
 		n.Silent = d.Milliseconds()
 		return err
 	case "broken":
 		n.VM.State = model.VMError
-		n.VM.Error = model.Errorf(model.CodeHypervisorError, "%s", strings.Join(args[1:], " ")).WithAction("look at the host")
+		n.VM.Error = model.Errorf(model.CodeHypervisorError, "%s", strings.Join(args[1:], " ")).WithAction("check the host")
 	case "missing":
 		n.Missing = true
 	case "leave":
@@ -280,15 +256,7 @@ func (w *World) onNode(name string, n *kind.Node, args []string) error {
 	return nil
 }
 
-// Observes has a node report what an observation sees.
-func (w *World) Observes(name, id string, lines []string) {
-	n := w.Node(name)
-	r := *n.Report
-	r.Observed = []plan.Observed{{ID: id, Output: strings.Join(lines, "\n")}}
-	n.Report = &r
-}
-
-// Describe prints a decision for people.
+// Describe formats a decision.
 func (w *World) Describe(d kind.Decision) []string {
 	var out []string
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
@@ -311,7 +279,7 @@ func (w *World) Describe(d kind.Decision) []string {
 	for _, name := range d.Forget {
 		say("forget   %s", name)
 	}
-	for _, id := range d.EtcdDropped {
+	for _, id := range d.ForgottenUsers {
 		say("dropped  %s", id)
 	}
 	for _, id := range d.Remove {
@@ -348,7 +316,7 @@ func (w *World) Describe(d kind.Decision) []string {
 	return out
 }
 
-// FirstDifference is the first line in which two texts differ.
+// FirstDifference returns the first line in which two texts differ.
 func FirstDifference(got, want string) string {
 	g, w := strings.Split(got, "\n"), strings.Split(want, "\n")
 	for i := range g {

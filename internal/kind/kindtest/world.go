@@ -1,9 +1,9 @@
-// Package kindtest has what tests of kinds of cluster share: a World carries a
-// kind's decisions out as the controller and the agents would, in memory; scripts of
-// scenarios are played on it, and random histories, a fuzzer's among them, are led
-// through it.
+// Package kindtest contains what the tests of cluster kinds have in common. A World is a
+// simulated cluster that carries out a kind's decisions in memory, as the controller would,
+// and its Agents run the plans. Scripts (Play, Interpreter), random histories (CheckConvergence)
+// and fuzzers (CheckHistory) drive a World.
 //
-// It is for tests only. A World is for one goroutine.
+// The package is for tests only. A World must not be used by several goroutines.
 package kindtest
 
 import (
@@ -21,29 +21,26 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// World is a cluster and its nodes. Its secrets are readable words, so that tests
-// can look for them.
+// World is a cluster and its nodes. Its secrets are readable texts, so that tests can
+// search for them.
 type World struct {
 	Kind kind.Kind
 	View kind.View
-	// Last is the decision made last.
+	// Last is the latest decision.
 	Last kind.Decision
-	// Prints, if set, is what a step prints that a node has just done.
-	Prints func(s plan.Step) string
-	// Happens, if set, is what a step does outside of its node in a random history;
-	// it reports whether the step succeeds.
-	Happens func(n *kind.Node, s plan.Step) bool
-	// Bears, if set, reports whether the cluster bears the loss of a node in a random
-	// history.
-	Bears func(n *kind.Node) bool
-	// Recalls says that workers that were to go are called back when there are to be more.
-	Recalls bool
+	// Agents run the plans of the nodes.
+	Agents Agents
+	// Tolerates reports whether the cluster tolerates the loss of a node in a random history.
+	// It may be nil.
+	Tolerates func(n *kind.Node) bool
+	// ReusesWorkers makes a resize use surplus workers again before it creates new ones.
+	ReusesWorkers bool
 
-	// made counts nodes, for their addresses.
-	made int
+	// created is the number of created nodes, which determines their addresses.
+	created int
 }
 
-// New is a world in which a cluster was asked for, and its VMs are being made.
+// New returns a World with a new cluster whose VMs are being created.
 func New(k kind.Kind, c *model.Cluster, image *model.NodeImage) *World {
 	c.Type, c.ID, c.Version, c.ImageID = k.Type(), "cluster-id", image.Version, "image-1"
 	k.Default(c)
@@ -56,16 +53,17 @@ func New(k kind.Kind, c *model.Cluster, image *model.NodeImage) *World {
 		Secrets:   map[string]kind.Secret{},
 		Addresses: map[string]netip.Addr{kind.EndpointAddress: netip.MustParseAddr("100.64.10.9")},
 	}}
+	w.Agents.view = &w.View
 	for _, spec := range k.Nodes(c) {
 		w.create(spec)
 	}
 	return w
 }
 
-// create makes a VM with the address that goes with the node's place in the spec.
+// create adds a VM with the next address.
 func (w *World) create(spec kind.NodeSpec) {
-	address := netip.AddrFrom4([4]byte{100, 64, 10, byte(20 + w.made)})
-	w.made++
+	address := netip.AddrFrom4([4]byte{100, 64, 10, byte(20 + w.created)})
+	w.created++
 	w.View.Nodes = append(w.View.Nodes, kind.Node{Image: w.View.Image, VM: &model.VM{
 		Meta: model.Meta{ID: "vm-" + spec.Name, Name: spec.Name}, State: model.VMCreating, SourceImageID: w.View.Cluster.ImageID,
 		Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1",
@@ -73,10 +71,10 @@ func (w *World) create(spec kind.NodeSpec) {
 	}})
 }
 
-// Node is the node of that name, or nil.
+// Node returns the node with this name, or nil.
 func (w *World) Node(name string) *kind.Node { return w.View.NodeNamed(name) }
 
-// ByID is the node of that VM, or nil.
+// ByID returns the node with this VM id, or nil.
 func (w *World) ByID(id string) *kind.Node {
 	i := slices.IndexFunc(w.View.Nodes, func(n kind.Node) bool { return n.VM.ID == id })
 	if i < 0 {
@@ -85,30 +83,30 @@ func (w *World) ByID(id string) *kind.Node {
 	return &w.View.Nodes[i]
 }
 
-// Decide asks for a decision.
+// Decide makes a decision and stores it in Last.
 func (w *World) Decide() kind.Decision {
 	w.Last = w.Kind.Decide(w.View)
 	return w.Last
 }
 
-// renewAfter is after how long certificates are made anew.
+// renewAfter is the time after which certificates are renewed.
 const renewAfter = 240 * 24 * time.Hour
 
-// Word is a secret's content.
-func Word(what, name string) []byte { return []byte("<" + what + " " + name + ">\n") }
+// SecretText returns the content of a secret.
+func SecretText(what, name string) []byte { return []byte("<" + what + " " + name + ">\n") }
 
-// Issue makes a secret, and fails on one whose issuer is not there.
+// Issue issues a secret. It returns an error if the issuer does not exist.
 func (w *World) Issue(r kind.Request) error {
 	switch {
 	case r.KeyPair:
-		w.View.Secrets[r.Name] = kind.Secret{Key: Word("key", r.Name), PublicKey: Word("public", r.Name)}
+		w.View.Secrets[r.Name] = kind.Secret{Key: SecretText("key", r.Name), PublicKey: SecretText("public", r.Name)}
 	case r.Token != "":
 		w.View.Secrets[r.Name] = kind.Secret{Token: "abcdef.0123456789abcdef"}
 	case r.CA != nil:
-		w.View.Secrets[r.Name] = kind.Secret{Certificate: Word("cert", r.Name), Key: Word("key", r.Name)}
+		w.View.Secrets[r.Name] = kind.Secret{Certificate: SecretText("cert", r.Name), Key: SecretText("key", r.Name)}
 	case r.Certificate != nil:
 		if _, ok := w.View.Secrets[r.Certificate.Issuer]; !ok {
-			return fmt.Errorf("%s was asked for before its issuer %s", r.Name, r.Certificate.Issuer)
+			return fmt.Errorf("%s was requested before its issuer %s", r.Name, r.Certificate.Issuer)
 		}
 		name, renew := r.Name, w.View.Now+renewAfter.Milliseconds()
 		if _, ok := w.View.Secrets[r.Name]; ok {
@@ -117,27 +115,27 @@ func (w *World) Issue(r kind.Request) error {
 		if r.Certificate.Lasting {
 			renew = math.MaxInt64
 		}
-		w.View.Secrets[r.Name] = kind.Secret{Certificate: Word("cert", name), Key: Word("key", name), Renew: renew}
+		w.View.Secrets[r.Name] = kind.Secret{Certificate: SecretText("cert", name), Key: SecretText("key", name), Renew: renew}
 	default:
-		return fmt.Errorf("request %s asks for nothing", r.Name)
+		return fmt.Errorf("request %s is empty", r.Name)
 	}
 	return nil
 }
 
-// Apply gives a node a plan.
+// Apply sends a plan to a node.
 func (w *World) Apply(id string, p plan.Plan) error {
 	if err := p.Validate(); err != nil {
 		return err
 	}
 	n := w.ByID(id)
 	if n == nil || p.NodeID != id {
-		return fmt.Errorf("plan of %s for %s", p.NodeID, id)
+		return fmt.Errorf("the plan for node %s was sent to node %s", p.NodeID, id)
 	}
 	n.Plan = &p
 	return nil
 }
 
-// Replace makes another node in the place of one.
+// Replace replaces a node. The new node gets a different number.
 func (w *World) Replace(old *kind.Node) {
 	for _, spec := range w.Kind.Nodes(w.View.Cluster) {
 		if spec.Name == old.VM.Name {
@@ -149,7 +147,7 @@ func (w *World) Replace(old *kind.Node) {
 	}
 }
 
-// grow makes one more node, under the lowest number of which there is none.
+// grow adds a node to a group, with the lowest free number.
 func (w *World) grow(pool string) {
 	g, taken := w.View.Cluster.Group(pool), map[int]bool{}
 	for _, n := range w.View.Nodes {
@@ -169,7 +167,7 @@ func (w *World) grow(pool string) {
 	}
 }
 
-// Resize asks for another number of nodes of a group, by another task.
+// Resize changes the number of nodes in a group, in a new task.
 func (w *World) Resize(pool string, count int) {
 	c := w.View.Cluster
 	if len(c.Pools) > 0 && pool == c.Pools[0].Name {
@@ -182,7 +180,7 @@ func (w *World) Resize(pool string, count int) {
 	}
 	for _, n := range w.View.Nodes {
 		vm := n.VM
-		if w.Recalls && pool != "" && vm.Pool == pool && group.Count < count && !group.Has(vm.Number) &&
+		if w.ReusesWorkers && pool != "" && vm.Pool == pool && group.Count < count && !group.Has(vm.Number) &&
 			vm.State == model.VMStarted && !vm.Deleting && !vm.PowerOff && !vm.Leaving && vm.SourceImageID == c.ImageID {
 			*group = group.With(vm.Number)
 		}
@@ -193,7 +191,7 @@ func (w *World) Resize(pool string, count int) {
 	c.State, c.TaskID = model.ClusterResizing, "task-2"
 }
 
-// ChangeImage asks for nodes of another version, by another task.
+// ChangeImage changes the cluster to an image with this version, in a new task.
 func (w *World) ChangeImage(version string) {
 	c, image := w.View.Cluster, *w.View.Image
 	image.ContainerImages = maps.Clone(image.ContainerImages)
@@ -205,7 +203,7 @@ func (w *World) ChangeImage(version string) {
 	c.State, c.TaskID = model.ClusterResizing, "task-3"
 }
 
-// Publish records what users see.
+// Publish stores the published properties and the endpoint.
 func (w *World) Publish(d kind.Decision) {
 	if w.View.Cluster.ExtendedProperties == nil {
 		w.View.Cluster.ExtendedProperties = map[string]string{}
@@ -216,7 +214,7 @@ func (w *World) Publish(d kind.Decision) {
 	}
 }
 
-// CarryOut does what the last decision says, in the order of the contract.
+// CarryOut carries out the last decision in the order that kind.Decision requires.
 func (w *World) CarryOut() error {
 	d := w.Last
 	for _, r := range d.Issue {
@@ -230,8 +228,8 @@ func (w *World) CarryOut() error {
 	for _, id := range d.Stop {
 		w.ByID(id).VM.PowerOff, w.ByID(id).VM.State = true, model.VMStopped
 	}
-	if len(d.EtcdDropped) > 0 {
-		w.View.Cluster.EtcdDropped = nil
+	if len(d.ForgottenUsers) > 0 {
+		w.View.Cluster.FormerUsers = nil
 	}
 	for _, name := range d.Forget {
 		delete(w.View.Secrets, name)
@@ -251,57 +249,12 @@ func (w *World) CarryOut() error {
 	return nil
 }
 
-// Idle reports whether a decision asks for nothing.
+// Idle reports whether there is nothing to do.
 func Idle(d kind.Decision) bool {
 	return len(d.Issue)+len(d.Apply)+len(d.Publish)+len(d.Stop)+len(d.Remove)+len(d.Replace)+len(d.Forget) == 0
 }
 
-// Run has a node do the steps of its plan up to one, or all of them.
-func (w *World) Run(name, until string) error { return w.run(name, until, nil) }
-
-// Fail has a node do the steps of its plan before one, which fails.
-func (w *World) Fail(name, step string, attempts int, text string) error {
-	return w.run(name, step, &plan.StepResult{State: plan.StepFailed, Attempts: attempts, Error: text, LogTail: "the node's log"})
-}
-
-func (w *World) run(name, until string, failed *plan.StepResult) error {
-	n := w.Node(name)
-	if n == nil || n.Plan == nil {
-		return fmt.Errorf("%s has no plan", name)
-	}
-	was, now := n.Report, &plan.Report{NodeID: n.VM.ID, PlanHash: n.Plan.Hash()}
-	over := false
-	for _, s := range n.Plan.Steps {
-		last := s.ID == until
-		switch {
-		case last && failed != nil:
-			r := *failed
-			r.ID, r.Hash = s.ID, s.Hash()
-			now.Results = append(now.Results, r)
-		case was.Done(s): // what it did under an earlier plan it did
-			now.Results = append(now.Results, *was.Result(s.ID))
-		case !over:
-			now.Results = append(now.Results, w.done(s))
-		}
-		over = over || last
-	}
-	if until != "all" && !over {
-		return fmt.Errorf("%s has no step %s", name, until)
-	}
-	n.Report = now
-	return nil
-}
-
-// done is the result of a step that a node has just done.
-func (w *World) done(s plan.Step) plan.StepResult {
-	r := plan.StepResult{ID: s.ID, Hash: s.Hash(), State: plan.StepDone, Attempts: 1}
-	if w.Prints != nil {
-		r.Output = w.Prints(s)
-	}
-	return r
-}
-
-// Settle carries decisions out, and lets all nodes do what they are told, some times.
+// Settle carries out decisions and lets all nodes run their plans, for a number of rounds.
 func (w *World) Settle(t testing.TB, rounds int) {
 	t.Helper()
 	carryOut := func() {
@@ -318,10 +271,44 @@ func (w *World) Settle(t testing.TB, rounds int) {
 			if n.Plan == nil {
 				continue
 			}
-			if err := w.Run(n.VM.Name, "all"); err != nil {
+			if err := w.Agents.Run(n.VM.Name, "all"); err != nil {
 				t.Fatal(err)
 			}
 		}
 		carryOut()
 	}
+}
+
+// RunAll creates and deletes VMs, and lets all nodes that are reporting run their plans, until
+// nothing changes.
+func (w *World) RunAll() error {
+	for range 50 {
+		idle := Idle(w.Decide())
+		if err := w.CarryOut(); err != nil {
+			return err
+		}
+		w.finishDeletions()
+		for i := range w.View.Nodes {
+			n := &w.View.Nodes[i]
+			if n.VM.State == model.VMCreating {
+				n.VM.State, idle = model.VMStarted, false
+			}
+			if n.VM.State != model.VMStarted || n.Missing || n.Silent > 0 || n.Plan == nil || n.Report.AllDone(*n.Plan) {
+				continue
+			}
+			if err := w.Agents.Run(n.VM.Name, "all"); err != nil {
+				return err
+			}
+			idle = false
+		}
+		if idle {
+			return nil
+		}
+	}
+	return fmt.Errorf("the cluster keeps changing")
+}
+
+// finishDeletions removes VMs that are being deleted.
+func (w *World) finishDeletions() {
+	w.View.Nodes = slices.DeleteFunc(w.View.Nodes, func(n kind.Node) bool { return n.VM.Deleting })
 }

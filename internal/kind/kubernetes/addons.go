@@ -16,11 +16,10 @@ var manifestFiles embed.FS
 
 var manifests = template.Must(template.New("").Option("missingkey=error").ParseFS(manifestFiles, "manifests/*.yaml"))
 
-// addOns are in the order in which they are applied: what a node needs to be
-// Ready comes first.
+// addOns are applied in this order: what a node needs to be Ready comes first.
 var addOns = []string{"flannel.yaml", "kube-proxy.yaml", "coredns.yaml"}
 
-// addOnValues are what the manifests are filled with.
+// addOnValues are the values for the templates in manifests.
 type addOnValues struct {
 	images
 	PodCIDR      string
@@ -33,7 +32,7 @@ type addOnValues struct {
 	EndpointPort int
 }
 
-// renderAddOns returns the manifests of the network, kube-proxy and DNS as one stream.
+// renderAddOns returns the manifests of the network, kube-proxy and DNS in one YAML stream.
 func renderAddOns(v kind.View, img images, endpoint netip.Addr) []byte {
 	values := addOnValues{
 		images:       img,
@@ -41,7 +40,7 @@ func renderAddOns(v kind.View, img images, endpoint netip.Addr) []byte {
 		DNSAddress:   serviceAddress(v.Cluster, dnsServiceIndex),
 		DNSReplicas:  min(2, v.Cluster.ControlPlane.Count+v.Cluster.WorkerCount),
 		Domain:       clusterDomain,
-		Upstream:     "/etc/resolv.conf", // the node's own servers
+		Upstream:     "/etc/resolv.conf", // the node's own DNS servers
 		EndpointURL:  endpointURL(endpoint),
 		EndpointHost: endpoint.String(),
 		EndpointPort: apiPort,
@@ -54,8 +53,8 @@ func renderAddOns(v kind.View, img images, endpoint netip.Addr) []byte {
 		if i > 0 {
 			out.WriteString("---\n")
 		}
-		// The templates are part of the program and the values plain: a failure is a
-		// programming error, found by the package's tests.
+		// The templates are part of the program and the values are plain, so an error is a
+		// bug that the package's tests find.
 		if err := manifests.ExecuteTemplate(&out, name, values); err != nil {
 			panic(fmt.Sprintf("rendering %s: %v", name, err))
 		}

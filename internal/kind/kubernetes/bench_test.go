@@ -7,7 +7,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// BenchmarkDecide is what one look at a cluster costs when nothing is to be done.
+// BenchmarkDecide measures a decision when there is nothing to do.
 func BenchmarkDecide(b *testing.B) {
 	for _, workers := range []int{2, 1000} {
 		b.Run(fmt.Sprintf("%d workers", workers), func(b *testing.B) {
@@ -19,7 +19,7 @@ func BenchmarkDecide(b *testing.B) {
 				}
 				for _, n := range w.View.Nodes {
 					if n.Plan != nil {
-						if err := w.Run(n.VM.Name, "all"); err != nil {
+						if err := w.Agents.Run(n.VM.Name, "all"); err != nil {
 							b.Fatal(err)
 						}
 					}

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// changing is the kind while nodes are changed to another image. No node is ever told
-// to run what its image does not have, and a worker is never of a later version than
-// the control plane.
+// changing checks the decisions while nodes are replaced by nodes of another image: no node
+// may be told to run a version that its image does not have, and no worker may be newer
+// than the control plane.
 type changing struct {
 	Kind
 	t *testing.T
@@ -31,22 +31,22 @@ func (k changing) Decide(v kind.View) kind.Decision {
 		for _, s := range p.Steps {
 			for _, f := range s.Files {
 				if f.Path == initConfigFile && !strings.Contains(string(f.Content), `"kubernetesVersion": "`+n.Image.Version+`"`) {
-					k.t.Errorf("%s, which has %s, is told to run another version", n.VM.Name, n.Image.Version)
+					k.t.Errorf("%s has an image of %s, but is told to run another version", n.VM.Name, n.Image.Version)
 				}
 			}
 			if s.ID == uploadStep().ID && !current {
-				k.t.Errorf("%s is to take the cluster's configuration back to %s", n.VM.Name, n.Image.Version)
+				k.t.Errorf("%s would change the cluster's configuration back to %s", n.VM.Name, n.Image.Version)
 			}
 		}
-		if n.Plan == nil && member.HasStep(p, stepEtcd) && current != member.HasStep(p, uploadStep().ID) {
-			k.t.Errorf("%s joins etcd by the configuration of another version", n.VM.Name)
+		if n.Plan == nil && nodestate.HasStep(p, stepEtcd) && current != nodestate.HasStep(p, uploadStep().ID) {
+			k.t.Errorf("%s joins etcd with the configuration of another version", n.VM.Name)
 		}
 	}
 	for _, n := range v.Nodes {
 		if n.VM.Role == RoleWorker && n.VM.SourceImageID == v.Cluster.ImageID && n.Image.Version != "v9.8.7" {
-			for _, m := range v.Nodes {
-				if m.VM.Role == RoleMaster && m.Image.Version == "v9.8.7" {
-					k.t.Errorf("%s has %s before %s has", n.VM.Name, n.Image.Version, m.VM.Name)
+			for _, other := range v.Nodes {
+				if other.VM.Role == RoleMaster && other.Image.Version == "v9.8.7" {
+					k.t.Errorf("%s has %s before %s", n.VM.Name, n.Image.Version, other.VM.Name)
 				}
 			}
 		}
@@ -60,15 +60,15 @@ func TestChangeImage(t *testing.T) {
 		w.Kind = changing{t: t}
 		w.View.Cluster.State, w.View.Cluster.TaskID = model.ClusterReady, ""
 		w.ChangeImage("v9.9.0")
-		if err := w.Works(); err != nil {
+		if err := w.RunAll(); err != nil {
 			t.Fatal(err)
 		}
 		if w.Decide(); !w.Last.Ready {
-			t.Errorf("it did not get ready: %v", w.Describe(w.Last))
+			t.Errorf("with %d masters: the cluster is not ready after the change: %v", masters, w.Describe(w.Last))
 		}
 		for _, n := range w.View.Nodes {
 			if n.Image.Version != "v9.9.0" {
-				t.Errorf("%s has %s", n.VM.Name, n.Image.Version)
+				t.Errorf("%s has %s, want v9.9.0", n.VM.Name, n.Image.Version)
 			}
 		}
 	}
@@ -85,9 +85,9 @@ func TestValidateChange(t *testing.T) {
 		{to: "v1.36.3"}, {to: "v1.36.9"}, {to: "v1.36.1"}, {to: "v1.37.0"},
 		{to: "v1.38.0", code: model.CodeInvalidEntity, says: "one minor version at a time"},
 		{to: "v2.36.0", code: model.CodeInvalidEntity, says: "one minor version at a time"},
-		{to: "v1.35.9", code: model.CodeInvalidEntity, says: "cannot be changed to v1.35.9"},
+		{to: "v1.35.9", code: model.CodeInvalidEntity, says: "to v1.35.9, which may not support"},
 		{to: "1.37", code: model.CodeInvalidEntity, says: "cannot be changed"},
-		{to: "v1.37.0", proxy: "pleiad.local/kube-proxy:v1.37.0", code: model.CodeInvalidImageState, says: "side by side"},
+		{to: "v1.37.0", proxy: "pleiad.local/kube-proxy:v1.37.0", code: model.CodeInvalidImageState, says: "cannot run in one cluster"},
 	} {
 		to := testImage()
 		to.Version, to.ContainerImages = tt.to, maps.Clone(to.ContainerImages)
@@ -99,7 +99,7 @@ func TestValidateChange(t *testing.T) {
 			continue
 		}
 		if tt.code == "" || !errors.Is(err, model.ErrorOf(tt.code)) || !strings.Contains(err.Error(), tt.says) {
-			t.Errorf("to %s: %v, want %s with %q", tt.to, err, tt.code, tt.says)
+			t.Errorf("to %s: got %v, want %s with %q", tt.to, err, tt.code, tt.says)
 		}
 	}
 }

@@ -13,13 +13,14 @@ const (
 	masterTaint   = "node-role.kubernetes.io/control-plane"
 )
 
-// Service addresses that kubeadm, too, gives to the API and to DNS.
+// Service addresses of the API and DNS, as chosen by kubeadm.
 const (
 	apiServiceIndex = 1
 	dnsServiceIndex = 10
 )
 
-// serviceAddress is the n-th address of the cluster's service range, which Validate has checked.
+// serviceAddress returns the n-th address of the cluster's service range, which Validate
+// has checked.
 func serviceAddress(c *model.Cluster, n int) netip.Addr {
 	p, err := netip.ParsePrefix(c.ServiceCIDR)
 	if err != nil {
@@ -32,8 +33,8 @@ func serviceAddress(c *model.Cluster, n int) netip.Addr {
 	return a
 }
 
-// The types below have those fields of kubeadm's and the kubelet's configuration
-// that are set here, under the names of their APIs.
+// The types below contain only the fields of kubeadm's and the kubelet's configuration that
+// are set here.
 
 type typeMeta struct {
 	APIVersion string `json:"apiVersion"`
@@ -69,7 +70,8 @@ type nodeRegistration struct {
 	CRISocket        string     `json:"criSocket"`
 	ImagePullPolicy  string     `json:"imagePullPolicy"`
 	KubeletExtraArgs []argument `json:"kubeletExtraArgs"`
-	// Taints is never left out: kubeadm takes an empty list for none and no list for its own.
+	// Taints must not be omitted: for kubeadm an empty list means no taints, and a missing
+	// list its default.
 	Taints []taint `json:"taints"`
 }
 
@@ -90,20 +92,21 @@ type clusterConfiguration struct {
 	ControlPlaneEndpoint string        `json:"controlPlaneEndpoint"`
 	EncryptionAlgorithm  string        `json:"encryptionAlgorithm"`
 	ImageRepository      string        `json:"imageRepository"`
-	APIServer            *controlPlane `json:"apiServer,omitempty"`
-	ControllerManager    controlPlane  `json:"controllerManager"`
-	Scheduler            controlPlane  `json:"scheduler"`
+	APIServer            *component    `json:"apiServer,omitempty"`
+	ControllerManager    component     `json:"controllerManager"`
+	Scheduler            component     `json:"scheduler"`
 	Etcd                 etcdConfig    `json:"etcd"`
 	Networking           networking    `json:"networking"`
 	DNS                  disabledAddOn `json:"dns"`
 	Proxy                disabledAddOn `json:"proxy"`
 }
 
-type controlPlane struct {
+// component configures a component of the control plane.
+type component struct {
 	ExtraArgs []argument `json:"extraArgs,omitempty"`
 }
 
-// etcdConfig has one of the two.
+// etcdConfig has either Local or External.
 type etcdConfig struct {
 	Local    *localEtcd    `json:"local,omitempty"`
 	External *externalEtcd `json:"external,omitempty"`
@@ -128,7 +131,7 @@ type networking struct {
 	ServiceSubnet string `json:"serviceSubnet"`
 }
 
-// disabledAddOn keeps kubeadm from making and upgrading an add-on that is ours.
+// disabledAddOn prevents kubeadm from installing an add-on that Pleiad installs itself.
 type disabledAddOn struct {
 	Disabled bool `json:"disabled"`
 }
@@ -169,12 +172,11 @@ type kubeletAuthorization struct {
 	Mode string `json:"mode"`
 }
 
-// newKubeletConfiguration is every kubelet's configuration: kubeadm's defaults,
-// spelt out because a worker gets them without kubeadm, and what system
-// containers need, which does no harm in a virtual machine: they may have
-// cgroups of version 1, see the host's swap, share its disk, and cannot lower an
-// OOM score. resolvConf is resolved's list of real servers; the stub's address
-// would be the pod's own loopback and make CoreDNS ask itself.
+// newKubeletConfiguration returns the configuration of all kubelets. It spells out kubeadm's
+// defaults, because workers do not use kubeadm. The other settings are needed in system containers,
+// which may have cgroups v1, see the host's swap, share its disk, and cannot lower an OOM score;
+// they are harmless in virtual machines. ResolvConf is the list of real DNS servers, because the
+// address of systemd-resolved's stub would make CoreDNS query itself.
 func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 	k := kubeletConfiguration{
 		typeMeta:                    typeMeta{"kubelet.config.k8s.io/v1beta1", "KubeletConfiguration"},
@@ -196,8 +198,8 @@ func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 	return k
 }
 
-// initConfig is the file kubeadm init reads. It holds the bootstrap token. Servers
-// are the members of an etcd on nodes of its own; none has it on the control plane's.
+// initConfig returns the configuration file for kubeadm init, which contains the bootstrap
+// token. servers are the URLs of external etcd nodes, if any.
 func initConfig(c *model.Cluster, img images, node string, address, endpoint netip.Addr, token string, elects bool, servers []string) []byte {
 	init := initConfiguration{
 		typeMeta: typeMeta{"kubeadm.k8s.io/v1beta4", "InitConfiguration"},
@@ -215,8 +217,8 @@ func initConfig(c *model.Cluster, img images, node string, address, endpoint net
 			KubeletExtraArgs: []argument{{"node-ip", address.String()}},
 			Taints:           []taint{},
 		},
-		// preflight: see the package's comment. kubelet-finalize would restart the
-		// kubelet to make it use a certificate that it gets in that place at once.
+		// For preflight, see the package comment. kubelet-finalize would only restart the
+		// kubelet so that it uses the renewable certificate, which it has from the start.
 		SkipPhases: []string{"preflight", "kubelet-finalize", "upload-certs", "show-join-command"},
 	}
 	init.LocalAPIEndpoint.AdvertiseAddress = address.String()
@@ -239,12 +241,12 @@ func initConfig(c *model.Cluster, img images, node string, address, endpoint net
 		DNS:                  disabledAddOn{true},
 		Proxy:                disabledAddOn{true},
 	}
-	// At its start the controller manager makes an account and a token for each of
-	// its controllers, one after the other; with its default of 20 calls a second
-	// that takes five seconds, in which nothing else happens.
+	// When it starts, the controller manager creates a service account and a token for each
+	// controller, one after the other. With the default limit of 20 calls per second that
+	// takes 5 seconds.
 	cluster.ControllerManager.ExtraArgs = []argument{{"kube-api-qps", "100"}, {"kube-api-burst", "200"}}
-	// A lone controller manager or scheduler has nobody to elect against, and one
-	// that is up before the API would wait seconds for its next try.
+	// A single controller manager or scheduler needs no leader election. If it started
+	// before the API server, it would wait seconds for the next attempt.
 	if !elects {
 		alone := argument{"leader-elect", "false"}
 		cluster.ControllerManager.ExtraArgs = append(cluster.ControllerManager.ExtraArgs, alone)
@@ -253,9 +255,9 @@ func initConfig(c *model.Cluster, img images, node string, address, endpoint net
 	if hasEtcdNodes(c) {
 		cluster.Etcd.External = &externalEtcd{Endpoints: servers, CAFile: pkiDir + "/etcd/ca.crt",
 			CertFile: pkiDir + "/apiserver-etcd-client.crt", KeyFile: pkiDir + "/apiserver-etcd-client.key"}
-		// The cluster has a right to what is under its prefix. Removing old revisions is
-		// for all clusters that use this etcd, and etcd does it itself.
-		cluster.APIServer = &controlPlane{ExtraArgs: []argument{{"etcd-prefix", "/clusters/" + c.ID}, {"etcd-compaction-interval", "0"}}}
+		// The cluster may only access its own prefix. Etcd removes old revisions itself,
+		// because that affects all clusters that use it.
+		cluster.APIServer = &component{ExtraArgs: []argument{{"etcd-prefix", "/clusters/" + c.ID}, {"etcd-compaction-interval", "0"}}}
 	} else {
 		cluster.Etcd.Local = &localEtcd{DataDir: "/var/lib/etcd", ImageRepository: img.EtcdRepository, ImageTag: img.EtcdTag}
 	}
@@ -263,7 +265,7 @@ func initConfig(c *model.Cluster, img images, node string, address, endpoint net
 	return bytes.Join([][]byte{mustJSON(init), mustJSON(cluster), mustJSON(newKubeletConfiguration(c))}, []byte("---\n"))
 }
 
-// joinConfiguration is what kubeadm's phase that joins etcd reads.
+// joinConfiguration is the configuration for kubeadm's phase that joins etcd.
 type joinConfiguration struct {
 	typeMeta
 	Discovery struct {
@@ -280,8 +282,8 @@ type joinConfiguration struct {
 	} `json:"controlPlane"`
 }
 
-// joinConfig is the file kubeadm join reads. Whoever reads it may do anything in
-// the cluster, by the file it names: there is no need to discover what is known.
+// joinConfig returns the configuration file for kubeadm join. It uses the administrator's
+// kubeconfig, so there is nothing to discover.
 func joinConfig(node string, address netip.Addr) []byte {
 	join := joinConfiguration{
 		typeMeta:         typeMeta{"kubeadm.k8s.io/v1beta4", "JoinConfiguration"},
@@ -293,11 +295,10 @@ func joinConfig(node string, address netip.Addr) []byte {
 	return mustJSON(join)
 }
 
-// networkConfig is what the container runtime reads of the pod network. From
-// version 1.1.0 on, the runtime asks the plugins whether they can serve, and
-// flannel's cannot before it has its subnet: so no node is Ready, and no pod
-// started, too early, after a reboot either. A pod that is started too early
-// fails, and is tried again only after many seconds.
+// networkConfig returns the CNI configuration of the pod network. Since CNI version 1.1.0
+// the runtime asks the plugins whether they are ready, and flannel's plugin is not ready
+// before it has a subnet. So no node is Ready too early, not even after a reboot. A pod
+// that started too early would fail and be retried only after many seconds.
 func networkConfig() []byte {
 	type object = map[string]any
 	return mustJSON(object{

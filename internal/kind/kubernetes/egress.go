@@ -9,43 +9,45 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/egress"
 	"github.com/pleiad/pleiad/internal/kind/floating"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// How nodes reach what is outside. containerd restarts to trust another certificate,
-// or to go by another proxy; its pods go on. So a fifth of the nodes may do so at once,
-// workers first: what is wrong with new settings shows on a few. Of the control plane
-// it is one after the other.
+// containerd must restart to use new certificates or another proxy. Its pods keep running, so up to
+// a fifth of the nodes may restart it at the same time. Workers come first, so that a wrong setting
+// affects few nodes. Control plane nodes restart it one after the other.
 
-// rollOut has the nodes that are to stay reach what is outside as it is set.
-func (s *situation) rollOut() {
-	var members, control []*member.Member
-	for _, m := range s.all() {
-		if steps := m.Plan.Steps; len(steps) == 0 || steps[0].ID == floating.StepRelease {
+// rollOut adds the settings for outbound access to the plans of the nodes, and returns the
+// condition about them, if there is one.
+func rollOut(v kind.View, all nodeList) []model.Condition {
+	var nodes, control []*nodestate.State
+	for _, n := range all {
+		if steps := n.Plan.Steps; len(steps) == 0 || steps[0].ID == floating.StepRelease {
 			continue
 		}
-		if m.Spec.Role == RoleWorker {
-			members = append(members, &m.Member)
+		if n.Spec.Role == RoleWorker {
+			nodes = append(nodes, &n.State)
 		} else {
-			control = append(control, &m.Member)
+			control = append(control, &n.State)
 		}
 	}
-	members = append(members, control...)
-	may := func(m *member.Member) bool {
-		return m.Spec.Role == RoleWorker || !slices.ContainsFunc(control, func(other *member.Member) bool {
-			return other != m && !other.AllDone() && !other.Gone() && !other.LongSilent()
+	nodes = append(nodes, control...)
+	mayRestart := func(n *nodestate.State) bool {
+		return n.Spec.Role == RoleWorker || !slices.ContainsFunc(control, func(other *nodestate.State) bool {
+			return other != n && !other.AllDone() && !other.Health.Gone() && !other.Health.LongSilent()
 		})
 	}
-	runtime := egress.Runtime{Unit: "containerd.service", Local: []string{".svc", "." + clusterDomain}, AtOnce: max(1, len(members)/5)}
-	s.egress = egress.RollOut(s.view, runtime, members, may)
+	runtime := egress.Runtime{Unit: "containerd.service", Local: []string{".svc", "." + clusterDomain}, MaxRestarts: max(1, len(nodes)/5)}
+	return egress.RollOut(v, runtime, nodes, mayRestart)
 }
 
-// mirrorsMark is in the files that are ours.
+// mirrorsMark is the first line of files written by Pleiad. Changing it would leave old
+// files behind.
 const mirrorsMark = "# Written by Pleiad: the registry mirrors that are set for the deployment or the cluster."
 
-// mirrorsScript gets the mark, and then pairs of a registry and its hosts.toml, which
-// containerd reads at each pull. Files without the mark are somebody else's.
+// mirrorsScript takes the mark, followed by pairs of a registry and its hosts.toml, which
+// containerd reads for each pull. It does not touch files without the mark.
 const mirrorsScript = `set -e
 mark=$1
 shift
@@ -60,10 +62,10 @@ while [ $# -gt 0 ]; do
   shift 2
 done`
 
-// runtimeSteps start the container runtime, which knows mirrors of registries if
-// there are any, or were.
-func runtimeSteps(v kind.View, m *member.Member) []plan.Step {
-	if len(v.Egress.RegistryMirrors) == 0 && !m.ToldTo(egress.StepMirrors) {
+// runtimeSteps start the container runtime, and configure registry mirrors if there are or
+// were any.
+func runtimeSteps(v kind.View, n *nodestate.State) []plan.Step {
+	if len(v.Egress.RegistryMirrors) == 0 && !n.ToldTo(egress.StepMirrors) {
 		return []plan.Step{startContainerd()}
 	}
 	argv := []string{"sh", "-c", mirrorsScript, "sh", mirrorsMark}
@@ -71,18 +73,18 @@ func runtimeSteps(v kind.View, m *member.Member) []plan.Step {
 		argv = append(argv, r.Registry, hostsFile(r.Endpoints))
 	}
 	return []plan.Step{
-		{ID: egress.StepMirrors, Title: "Have the container runtime know its mirrors", Command: &plan.Command{Argv: argv}},
+		{ID: egress.StepMirrors, Title: "Configure the container runtime's registry mirrors", Command: &plan.Command{Argv: argv}},
 		startContainerd(),
 	}
 }
 
-// hostsFile is containerd's hosts.toml. Checked endpoints need no quoting.
+// hostsFile returns containerd's hosts.toml. Validated endpoints need no quoting.
 func hostsFile(endpoints []string) string {
 	var b strings.Builder
 	for _, e := range endpoints {
 		fmt.Fprintf(&b, "\n[host.\"%s\"]\n  capabilities = [\"pull\", \"resolve\"]\n", e)
 		if u, err := url.Parse(e); err == nil && u.Path != "" {
-			b.WriteString("  override_path = true\n") // the path is the whole one, without another /v2
+			b.WriteString("  override_path = true\n") // do not append /v2 to the path
 		}
 	}
 	return b.String()

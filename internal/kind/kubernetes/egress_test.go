@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestMirrorsScript runs the script on a folder of the test's: files of others stay.
+// TestMirrorsScript runs the script in a temporary directory. It must not change files that
+// Pleiad did not write.
 func TestMirrorsScript(t *testing.T) {
 	dir := t.TempDir()
 	read := func(registry string) string {
@@ -22,7 +23,7 @@ func TestMirrorsScript(t *testing.T) {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
-	run() // of an empty folder
+	run() // in an empty directory
 	const others = "server = \"https://other.example\"\n"
 	if err := os.MkdirAll(filepath.Join(dir, "other.example"), 0o700); err != nil {
 		t.Fatal(err)
@@ -33,10 +34,10 @@ func TestMirrorsScript(t *testing.T) {
 	hub := hostsFile([]string{"https://mirror.example:5000", "https://harbor.example/v2/hub"})
 	run("docker.io", hub, "registry.example:5000", hostsFile([]string{"http://10.0.0.1"}))
 	if read("docker.io") != mirrorsMark+"\n"+hub || strings.Count(hub, "override_path") != 1 || read("registry.example:5000") == "" {
-		t.Errorf("docker.io:\n%s\nregistry.example:5000:\n%s", read("docker.io"), read("registry.example:5000"))
+		t.Errorf("got docker.io:\n%s\nregistry.example:5000:\n%s", read("docker.io"), read("registry.example:5000"))
 	}
 	run("docker.io", hub)
 	if read("registry.example:5000") != "" || read("docker.io") == "" || read("other.example") != others {
-		t.Errorf("of another's is left %q, of docker.io %q, of what is gone %q", read("other.example"), read("docker.io"), read("registry.example:5000"))
+		t.Errorf("after removing a registry: got file of others %q, docker.io %q, removed registry %q", read("other.example"), read("docker.io"), read("registry.example:5000"))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// FuzzSpec fills in and checks any cluster whatever.
+// FuzzSpec checks Default and Validate with arbitrary specs.
 func FuzzSpec(f *testing.F) {
 	for _, c := range []*model.Cluster{
 		{Meta: model.Meta{Name: "demo"}, WorkerCount: 2, Version: testImage().Version},
@@ -30,9 +30,9 @@ func FuzzSpec(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) { kindtest.CheckSpec(t, Kind{}, testImage(), raw) })
 }
 
-// FuzzDecide leads a cluster through any history.
+// FuzzDecide checks the decisions in arbitrary histories of a cluster.
 func FuzzDecide(f *testing.F) {
-	// All of it in order, as the controller does it: a cluster comes up, grows, and shrinks.
+	// In the usual order of events, a cluster is created, grows, and shrinks.
 	round := []byte{3, 0, 0, 0, 4, 0, 4, 1, 4, 2}
 	smooth := append([]byte{2, 1}, bytes.Repeat(round, 4)...)
 	f.Add(1, 2, smooth)
@@ -46,13 +46,13 @@ func FuzzDecide(f *testing.F) {
 		if masters %= 8; masters < 1 || masters > 5 || etcd > 5 || workers < 0 || workers > 4 || len(script) > 150 {
 			return
 		}
-		c := &model.Cluster{Meta: model.Meta{Name: "demo"}, ControlPlane: model.NodeGroup{Count: masters}, Etcd: model.NodeGroup{Count: etcd}, WorkerCount: workers,
+		c := &model.Cluster{Meta: model.Meta{Name: "demo"}, ControlPlane: model.NodeGroup{Count: masters}, Service: model.NodeGroup{Count: etcd}, WorkerCount: workers,
 			State: model.ClusterCreating, ExtendedProperties: map[string]string{}}
 		w := newWorld(c)
 		if (Kind{}).Validate(c, testImage()) != nil {
 			return
 		}
-		w.disturb(t)
-		w.Lead(t, script, []string{RoleWorker, RoleMaster, RoleEtcd, ""})
+		w.trackEffects(t)
+		kindtest.CheckHistory(t, w.World, script, []string{RoleWorker, RoleMaster, RoleEtcd, ""})
 	})
 }

@@ -6,28 +6,27 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// images are the container images of a node image, as references.
+// images are the references of the container images in a node image.
 type images struct {
-	// Version is Kubernetes'.
+	// Version is the version of Kubernetes.
 	Version string
-	// Repository is where kubeadm finds the control plane's, tagged with the version.
+	// Repository is where kubeadm expects the control plane's images, tagged with Version.
 	Repository string
-	// EtcdRepository and EtcdTag are etcd's.
+	// EtcdRepository and EtcdTag are the reference of etcd's image.
 	EtcdRepository, EtcdTag string
 
 	KubeProxy, CoreDNS, Flannel string
 }
 
-// newImages reads the references out of a node image's manifest. kubeadm builds
-// those of the control plane itself, from a repository and the version, so they
-// must have that form.
+// newImages reads the references from the manifest of a node image. kubeadm constructs those of the
+// control plane from a repository and the version, so they must have that form.
 func newImages(image *model.NodeImage) (images, error) {
 	refs := image.ContainerImages
 	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler",
 		"kube-proxy", "etcd", "coredns", "pause", "flannel"} {
 		if refs[name] == "" {
-			return images{}, model.Errorf(model.CodeInvalidImageState, "the node image carries no container image %s", name).
-				WithAction("build the node image again")
+			return images{}, model.Errorf(model.CodeInvalidImageState, "the node image has no container image %s", name).
+				WithAction("rebuild the node image")
 		}
 	}
 	repository, found := strings.CutSuffix(refs["kube-apiserver"], "/kube-apiserver:"+image.Version)
@@ -54,19 +53,7 @@ func newImages(image *model.NodeImage) (images, error) {
 	}, nil
 }
 
-// imagesOf are those that a node has, which may be of another version than what the
-// cluster is to have.
-func (s *situation) imagesOf(m *node, target images) images {
-	if !m.Outdated() || m.Node.Image == nil {
-		return target
-	}
-	if own, err := newImages(m.Node.Image); err == nil {
-		return own
-	}
-	return target
-}
-
 func unexpectedImage(name string, refs map[string]string, want string) error {
-	return model.Errorf(model.CodeInvalidImageState, "the node image calls its container image %s %q, kubeadm needs %q",
-		name, refs[name], want).WithAction("build the node image again")
+	return model.Errorf(model.CodeInvalidImageState, "container image %s in the node image is named %q, but kubeadm needs %q",
+		name, refs[name], want).WithAction("rebuild the node image")
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// kubeconfig is a file that says where an API is and how to authenticate.
+// kubeconfig is a kubectl configuration file.
 type kubeconfig struct {
 	APIVersion     string              `json:"apiVersion"`
 	Kind           string              `json:"kind"`
@@ -33,7 +33,7 @@ type kubeconfigUser struct {
 	User kubeconfigAuth `json:"user"`
 }
 
-// kubeconfigAuth has one of: certificate and key, their file, a token.
+// kubeconfigAuth has either a certificate and key, or their file, or a token.
 type kubeconfigAuth struct {
 	CertificateData []byte `json:"client-certificate-data,omitempty"`
 	KeyData         []byte `json:"client-key-data,omitempty"`
@@ -50,8 +50,8 @@ type kubeconfigContext struct {
 	} `json:"context"`
 }
 
-// newKubeconfig renders a kubeconfig with one cluster, one user and one context,
-// named as kubeadm names them.
+// newKubeconfig returns a kubeconfig with one cluster, one user and one context, named as
+// by kubeadm.
 func newKubeconfig(c *model.Cluster, server string, ca kind.Secret, user string, auth kubeconfigAuth) kubeconfig {
 	context := user + "@" + c.Name
 	cluster := kubeconfigCluster{Name: c.Name}
@@ -70,20 +70,20 @@ func newKubeconfig(c *model.Cluster, server string, ca kind.Secret, user string,
 	}
 }
 
-// clientConfig is a kubeconfig that carries a client certificate and its key.
+// clientConfig returns a kubeconfig that contains a client certificate and its key.
 func clientConfig(c *model.Cluster, server string, ca kind.Secret, user string, client kind.Secret) kubeconfig {
 	return newKubeconfig(c, server, ca, user, kubeconfigAuth{CertificateData: client.Certificate, KeyData: client.Key})
 }
 
-// json is the form for programs.
+// json encodes the kubeconfig for programs on nodes.
 func (k kubeconfig) json() []byte { return mustJSON(k) }
 
-// yaml is the form for people.
+// yaml encodes the kubeconfig for users.
 func (k kubeconfig) yaml() ([]byte, error) { return yaml.Marshal(k) }
 
-// mustJSON renders plain structs of ours, which cannot fail. Whatever reads
-// YAML on a node reads JSON as well, and it is made in a tenth of the time,
-// which counts where every look at a cluster renders what its nodes should be.
+// mustJSON encodes our own plain structs, which cannot fail. Programs that read YAML also
+// accept JSON, which is ten times faster to encode. That matters because each decision
+// encodes the files of all nodes.
 func mustJSON(v any) []byte {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {

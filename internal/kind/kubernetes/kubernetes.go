@@ -1,39 +1,37 @@
-// Package kubernetes is the cluster kind KUBERNETES: a kubeadm cluster with
-// flannel, kube-proxy and CoreDNS, made from a node image that carries all of it.
+// Package kubernetes implements the cluster type KUBERNETES: a kubeadm cluster with flannel,
+// kube-proxy and CoreDNS. Its node image contains all software, so that nodes download nothing.
 //
-// How a cluster comes to be, and why it is quick:
+// These are the steps to create a cluster, chosen so that it is ready quickly:
 //
-//   - The controller makes every key and certificate that kubeadm would make,
-//     as soon as the addresses are known, so a node only writes files. The CA
-//     keys of etcd and of the front proxy never leave the controller; that of
-//     the cluster goes to the control plane, where the controller manager signs
-//     the kubelets' certificates.
-//   - The first control plane node, the founder, runs kubeadm init without its
-//     preflight: that phase is for machines somebody prepared by hand, and refuses
-//     a second run, while all other phases may be run again. So a node that dies in
-//     the middle goes on by running the same step once more, and nothing is ever reset.
-//   - All others boot and prepare themselves beside it. The moment its API and its
-//     bootstrap token are there, the workers' kubelets start and join by TLS
-//     bootstrap, which is what kubeadm join leads to; everything kubeadm join
-//     would fetch from the API first is known here and given beforehand. Of kubeadm
-//     join, the other control plane nodes run the phase that joins etcd, one node
-//     after the other; then each starts an API server of its own.
-//   - The container runtime calls a node's network ready only once flannel has
-//     its subnet, so no pod is started too early and then retried late.
+//   - The controller issues all keys and certificates that kubeadm would create, as soon
+//     as the addresses are known, so nodes only write files. The CA keys of etcd and of
+//     the front proxy never leave the controller. The cluster's CA key is on the control
+//     plane, where the controller manager signs the kubelets' certificates.
+//   - The first control plane node, the founder, runs kubeadm init without its preflight
+//     phase. That phase is for machines set up by hand and refuses a second run, whereas
+//     all other phases can be repeated. So a node that is interrupted runs the same step
+//     again, and nothing is ever reset.
+//   - All other nodes boot and prepare themselves in parallel. When the founder's API
+//     server and the bootstrap token are available, the workers' kubelets start and join
+//     by TLS bootstrap, as with kubeadm join, but without downloading the configuration
+//     first, since the controller knows it. The other control plane nodes run only
+//     kubeadm's phase that joins etcd, one node after the other, and then start an API
+//     server of their own.
+//   - The container runtime reports a node's network as ready only when flannel has a
+//     subnet. So no pod starts too early and has to be retried.
 //
-// Etcd may be on nodes of its own instead (etcd.go), of this cluster or of another:
-// then the founder waits for that, and the others for nothing but the API.
+// Etcd can run on dedicated nodes instead (etcd.go), of this cluster or of another one.
+// Then the founder waits for etcd, and the other nodes only for the API.
 //
-// From then on the control plane nodes are alike. One of them leads: it is told what
-// is to be done once in the cluster, such as installing the network, or taking leave
-// of a node. What happens to nodes that are lost is in lost.go.
+// After that, all control plane nodes are equal. One of them is the leader: it runs the
+// cluster-wide steps, such as installing the network or removing a node. For lost nodes, see
+// repair.go.
 //
-// A cluster is READY when every node says that it is Ready and that the
-// cluster's DNS answers there, through kube-proxy and the pod network.
+// A cluster is READY when every node is Ready and can use the cluster's DNS, which requires
+// kube-proxy and the pod network.
 //
-// The package is pure: no I/O, no clock, no goroutines. All of it may be used
-// by many goroutines at once. The decisions are in decide.go, about the control plane
-// in masters.go; what a node is told is in plan.go.
+// The package is pure: no I/O, no clock, no goroutines. It is safe for concurrent use.
+// Start reading at decide.go, which connects the parts of a decision.
 package kubernetes
 
 import (
@@ -42,7 +40,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -50,26 +48,26 @@ import (
 const (
 	RoleMaster = "master"
 	RoleEtcd   = "etcd"
-	RoleWorker = member.RoleWorker
+	RoleWorker = nodespec.RoleWorker
 )
 
-// Defaults of a spec, besides those of its nodes.
+// Defaults of a spec, in addition to those of package nodespec.
 const (
 	DefaultPodCIDR     = "10.244.0.0/16"
 	DefaultServiceCIDR = "10.96.0.0/12"
 )
 
-// Keys of extended properties: the first is read from a spec that has no
-// PodCIDR, the second is published. Both are Photon's.
+// Keys of extended properties, as in Photon. The first is read if a spec has no PodCIDR,
+// the second is published.
 const (
 	propertyContainerNetwork = "container_network"
 	propertyVersion          = "cluster_version"
 )
 
-// apiPort is where the API server listens on every control plane node.
+// apiPort is the port of the API server on every control plane node.
 const apiPort = 6443
 
-// Operations of the task that makes a cluster. All but the network's are Photon's.
+// Operations of the task that creates a cluster. All but opNetwork are Photon's.
 const (
 	opInitiate = "CREATE_KUBERNETES_CLUSTER_INITIATE"
 	opEtcd     = "CREATE_KUBERNETES_CLUSTER_SETUP_ETCD"
@@ -83,18 +81,23 @@ const (
 // Kind implements kind.Kind. The zero value is ready to use.
 type Kind struct{}
 
-var _ kind.Kind = Kind{}
+var (
+	_ kind.Kind            = Kind{}
+	_ kind.ServiceProvider = Kind{}
+)
 
-// Type is KUBERNETES.
+// Type returns KUBERNETES.
 func (Kind) Type() model.ClusterType { return model.Kubernetes }
 
-// Flavors are those that Default names.
-func (Kind) Flavors() []model.FlavorCreateSpec { return member.Flavors() }
+// Service returns the service that clusters can run on dedicated nodes and share.
+func (Kind) Service() string { return "etcd" }
 
-// Default fills what the spec leaves open. The version is the image's, which the
-// caller fills in.
+// Flavors returns the flavors that Default uses.
+func (Kind) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
+
+// Default fills in omitted fields. The caller has already set the version to that of the image.
 func (Kind) Default(c *model.Cluster) {
-	member.Default(c)
+	nodespec.Default(c)
 	if c.PodCIDR == "" {
 		c.PodCIDR = c.ExtendedProperties[propertyContainerNetwork]
 	}
@@ -106,20 +109,20 @@ func (Kind) Default(c *model.Cluster) {
 	}
 }
 
-// Nodes are the masters, the etcd nodes, and then the workers, pool by pool. A node's
-// name is its host name and its name in Kubernetes.
+// Nodes returns the masters, the etcd nodes and the workers of each pool. The name of a
+// node is also its host name and its name in Kubernetes.
 func (Kind) Nodes(c *model.Cluster) []kind.NodeSpec {
 	return slices.Concat(
-		member.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleMaster, Role: RoleMaster, SpreadBy: RoleMaster}),
-		member.Group(c, c.Etcd, kind.NodeSpec{Name: RoleEtcd, Role: RoleEtcd, Pool: model.EtcdGroup, SpreadBy: RoleEtcd}),
-		member.Workers(c))
+		nodespec.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleMaster, Role: RoleMaster, SpreadBy: RoleMaster}),
+		nodespec.Group(c, c.Service, kind.NodeSpec{Name: RoleEtcd, Role: RoleEtcd, Pool: model.ServiceGroup, SpreadBy: RoleEtcd}),
+		nodespec.Workers(c))
 }
 
-// Addresses is the API's: it goes to another control plane node when the one that
-// has it fails. A lone one has it too, so that the cluster can grow.
+// Addresses returns the floating address of the API. Clusters with one master have one too,
+// so that they can grow.
 func (Kind) Addresses(*model.Cluster) []string { return []string{kind.EndpointAddress} }
 
-// Steps are the operations of the task that makes a cluster, or changes it.
+// Steps returns the operations of the task that creates or changes a cluster.
 func (Kind) Steps(c *model.Cluster) []string {
 	control := []string{opMaster}
 	if hasEtcdNodes(c) {
@@ -131,7 +134,7 @@ func (Kind) Steps(c *model.Cluster) []string {
 	return slices.Concat([]string{opInitiate}, control, []string{opWorkers, opNetwork, opPublish})
 }
 
-// Removal is the draining of the nodes that are to go, until their VMs are gone.
+// Removal returns the operation that drains and deletes nodes.
 func (Kind) Removal(*model.Cluster) []string { return []string{opRemove} }
 
 // Access returns the administrator's kubeconfig.
@@ -149,7 +152,7 @@ func (Kind) Access(v kind.View) (map[string][]byte, error) {
 	return map[string][]byte{"kubeconfig": file}, nil
 }
 
-// endpointURL is where the API answers at an address.
+// endpointURL returns the URL of the API at an address.
 func endpointURL(a netip.Addr) string {
 	return "https://" + netip.AddrPortFrom(a, apiPort).String()
 }

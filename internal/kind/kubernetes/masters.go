@@ -4,289 +4,266 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/floating"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// The control plane. Its founder runs kubeadm init. The others wait for its API,
-// then join etcd one after the other, since etcd changes its membership once at
-// a time, and after that start an API server of their own, all at once. One of
-// those that are up is the leader: it does what is to be done once.
+// masterPlanner sets the plans of the control plane nodes.
+type masterPlanner struct {
+	view *kind.View
+	// images are the container images that the cluster should have.
+	images  images
+	nodes   *nodeSet
+	store   *datastore
+	control *controlPlane
+	quorum  *quorum
+	removal *removal
+}
 
-// masters are the control plane nodes that have an address.
-func (s *situation) masters() []*node { return s.withRole(RoleMaster) }
-
-// withRole are the nodes of a role that have an address, those that should not be
-// after those that should.
-func (s *situation) withRole(role string) []*node {
-	var out []*node
-	for _, m := range s.all() {
-		if m.Spec.Role == role && m.Address().IsValid() {
-			out = append(out, m)
+func (p *masterPlanner) setPlans() {
+	next := p.control.nextToJoin()
+	for _, n := range p.control.masters {
+		n.SetPlan(p.planOf(n, n == next))
+	}
+	// The steps for surplus nodes depend on the plans of all nodes.
+	leaving := p.removal.leaving()
+	if p.control.leader != nil {
+		p.extendLeaderPlan(leaving)
+	}
+	for _, n := range p.control.masters {
+		if n.released() || n.up && slices.Contains(leaving, n) || !n.wanted && p.removal.mayBeJoining(n) {
+			n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: []plan.Step{floating.Release()}})
 		}
 	}
+}
+
+// planOf returns the plan of a node that is not being removed. mayJoin is set if it is the
+// node's turn to join etcd.
+func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
+	out := plan.Plan{NodeID: n.Node.VM.ID, Steps: append([]plan.Step{
+		{ID: "files", Title: "Write certificates and configuration", Files: p.files(n)},
+		// The kubelet needs this path to be a symlink in order to renew its certificate.
+		{ID: "certificate", Title: "Hand the kubelet its first certificate",
+			Command: &plan.Command{Argv: []string{"ln", "-s", kubeletFirstCert, kubeletCert}, Creates: kubeletCert}},
+	}, runtimeSteps(*p.view, &n.State)...)}
+	switch {
+	case n.founder:
+		out.Steps = append(out.Steps, p.founderSteps(n)...)
+	case p.control.apiUp() || n.ToldTo(stepKubelet) || (p.store.external && p.control.everUp()):
+		out.Steps = append(out.Steps, p.joinSteps(n, mayJoin)...)
+	}
+	runsAPI := nodestate.HasStep(out, stepInit) || nodestate.HasStep(out, stepAPI)
+	if runsAPI && p.store.external {
+		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.control.masters)))
+	}
+	if n == p.control.leader {
+		out.Steps = append(out.Steps, addOnsStep(*p.view, p.images, p.control.endpoint))
+	}
+	if runsAPI {
+		out.Steps = append(out.Steps, verify(*p.view, n.Spec.Name)...)
+	}
+	out.Observe = p.observations(n, nodestate.HasStep(out, floating.StepHold))
 	return out
 }
 
-// first is the node that does what one of these is to do for all: who does it, by
-// the step it was told, goes on as long as it is heard of; else the first that is up.
-func (s *situation) first(nodes []*node, told string) *node {
-	rank := func(m *node) int {
-		switch {
-		case !m.up || m.Gone():
-			return 0
-		case !m.Heard() || m.unwell():
-			return 1
-		case !s.owns(m):
-			return 2
-		case !m.ToldTo(told):
-			return 3
-		default:
-			return 4
-		}
+// founderSteps returns the steps that create the control plane, or nil until etcd is ready.
+func (p *masterPlanner) founderSteps(n *node) []plan.Step {
+	if p.control.waitsForEtcd(n) {
+		return nil
 	}
-	var best *node
-	for _, m := range nodes {
-		if rank(m) > 0 && (best == nil || rank(m) > rank(best)) {
-			best = m
-		}
+	steps := append(p.holdSteps(n), initStep())
+	if p.control.elects(n) {
+		steps = append(steps, electStep())
 	}
-	return best
+	return steps
 }
 
-// findLeader finds out who founded the cluster, who is up, and who leads.
-func (s *situation) findLeader(masters []*node) {
-	var founder *node
-	began := s.began()
-	for _, m := range masters {
-		if m.ToldTo(stepInit) && (began || s.owns(m)) {
-			founder = m
-		}
+// joinSteps returns the steps that add a node to the control plane. A node that must wait
+// only starts its kubelet.
+func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
+	steps := kubeletSteps(mustJSON(newKubeletConfiguration(p.view.Cluster)), *n.Node, p.taints())
+	external, masters := p.store.external, p.control.masters
+	if external && !p.control.founderElects() || !external && !mayJoin && !n.ToldTo(stepEtcd) {
+		return steps
 	}
-	if founder == nil && !began && len(masters) > 0 && s.owns(masters[0]) {
-		founder = masters[0]
+	if !n.Health.Outdated() && slices.ContainsFunc(masters, func(o *node) bool { return o.Health.Outdated() }) {
+		steps = append(steps, uploadStep())
 	}
-	if founder != nil {
-		founder.founder = true
+	if !external {
+		steps = append(steps, n.Once(prunePodsStep(p.quorum.voters(masters))), etcdStep())
 	}
-	for _, m := range masters {
-		proof := apiStep(m.Address())
-		if m.founder {
-			proof = initStep()
-		}
-		m.up = m.Node.Report.Done(proof)
-	}
-	s.leader = s.first(masters, stepAddOns)
-	if s.leader == nil && founder != nil && !began && !s.waitsForEtcd(founder) {
-		s.leader = founder // nobody is up yet
-	}
+	steps = append(steps, manifestsStep(), apiStep(n.Address()))
+	steps = append(steps, p.holdSteps(n)...)
+	return append(steps, markStep())
 }
 
-// began reports whether the API answered once. If not, who failed to found the
-// cluster may be replaced.
-func (s *situation) began() bool { return s.view.Cluster.Endpoint != "" }
-
-// founderElects reports whether the founder's controller manager and scheduler act
-// when elected only: until then, no others may act.
-func (s *situation) founderElects(masters []*node) bool {
-	return !slices.ContainsFunc(masters, func(m *node) bool {
-		return m.founder && !m.Gone() && (!m.up || !m.Node.Report.Done(electStep()))
-	})
+// extendLeaderPlan adds the steps that manage the bootstrap token and remove nodes.
+func (p *masterPlanner) extendLeaderPlan(leaving nodeList) {
+	var steps []plan.Step
+	if step := p.tokenStep(); step != nil {
+		steps = append(steps, *step)
+	}
+	steps = append(steps, p.removal.steps(leaving)...)
+	// These steps come before the final checks, because the DNS server that the checks need
+	// may be on a node that is gone.
+	extended := p.control.leader.Plan
+	checks := slices.IndexFunc(extended.Steps, func(s plan.Step) bool { return s.ID == stepReady })
+	if checks < 0 {
+		checks = len(extended.Steps)
+	}
+	extended.Steps = slices.Concat(extended.Steps[:checks], steps, extended.Steps[checks:])
+	p.control.leader.SetPlan(extended)
 }
 
-// owns reports whether a node is one that should be.
-func (s *situation) owns(m *node) bool {
-	for i := range s.members {
-		if m == &s.members[i] {
-			return true
-		}
-	}
-	return slices.Contains(s.etcd, m)
-}
-
-// planMasters says what the control plane nodes should be.
-func (s *situation) planMasters(masters []*node, img images) {
-	next := s.nextToJoin(masters)
-	var up []netip.Addr
-	for _, m := range masters {
-		if m.up && !m.released() {
-			up = append(up, m.Address())
-		}
-	}
-	for _, m := range masters {
-		p := plan.Plan{NodeID: m.Node.VM.ID, Steps: append([]plan.Step{
-			{ID: "files", Title: "Write certificates and configuration", Files: s.masterFiles(s.imagesOf(m, img), m, masters)},
-			// A kubelet replaces its certificate through this link, and only through a link.
-			{ID: "certificate", Title: "Hand the kubelet its first certificate",
-				Command: &plan.Command{Argv: []string{"ln", "-s", kubeletFirstCert, kubeletCert}, Creates: kubeletCert}},
-		}, runtimeSteps(s.view, &m.Member)...)}
-		switch {
-		case m.founder && s.waitsForEtcd(m):
-		case m.founder:
-			p.Steps = append(p.Steps, s.hold(m, up)...)
-			p.Steps = append(p.Steps, initStep())
-			if s.elects(m) {
-				p.Steps = append(p.Steps, electStep())
-			}
-		case s.apiUp() || m.ToldTo(stepKubelet) || (s.external() && s.began()): // which is there, with all it holds
-			p.Steps = append(p.Steps, kubeletSteps(mustJSON(newKubeletConfiguration(s.view.Cluster)), *m.Node, s.taints())...)
-			if s.external() && !s.founderElects(masters) || !s.external() && m != next && !m.ToldTo(stepEtcd) {
-				break
-			}
-			if !m.Outdated() && slices.ContainsFunc(masters, func(o *node) bool { return o.Outdated() }) {
-				p.Steps = append(p.Steps, uploadStep())
-			}
-			if !s.external() {
-				p.Steps = append(p.Steps, m.Once(pastStep(s.voters(masters))), etcdStep())
-			}
-			p.Steps = append(p.Steps, manifestsStep(), apiStep(m.Address()))
-			p.Steps = append(p.Steps, s.hold(m, up)...)
-			p.Steps = append(p.Steps, markStep())
-		}
-		if s.external() && (member.HasStep(p, stepInit) || member.HasStep(p, stepAPI)) {
-			p.Steps = append(p.Steps, serversStep(m.Address(), s.serversOf(m, masters)))
-		}
-		if m == s.leader {
-			p.Steps = append(p.Steps, addOnsStep(s.view, img, s.endpoint))
-		}
-		if member.HasStep(p, stepInit) || member.HasStep(p, stepAPI) {
-			p.Steps = append(p.Steps, verify(s.view, m.Spec.Name)...)
-		}
-		p.Observe = s.opinions(m, p)
-		m.ShouldHave(p)
-	}
-	// What is to be done about others hangs on how far all of them are.
-	leaving := s.leaving()
-	if s.leader != nil {
-		p := s.leader.Plan
-		var steps []plan.Step
-		if step := s.tokenStep(); step != nil {
-			steps = append(steps, *step)
-		}
-		steps = append(steps, s.leave(leaving)...)
-		// Before it is proved to be of use: the DNS that it is to find may be on a node that is gone.
-		proofs := slices.IndexFunc(p.Steps, func(st plan.Step) bool { return st.ID == stepReady })
-		if proofs < 0 {
-			proofs = len(p.Steps)
-		}
-		p.Steps = slices.Concat(p.Steps[:proofs], steps, p.Steps[proofs:])
-		s.leader.ShouldHave(p)
-	}
-	for _, m := range masters {
-		if m.released() || m.up && slices.Contains(leaving, m) || !s.owns(m) && s.joins(m) {
-			m.ShouldHave(plan.Plan{NodeID: m.Node.VM.ID, Steps: []plan.Step{floating.Release()}})
-		}
+// tokenStep returns the leader's step for the bootstrap token. The token that kubeadm init
+// creates is removed when all workers have joined. After that there is always such a step:
+// it creates the token again when another worker has to join, and removes it afterwards.
+func (p *masterPlanner) tokenStep() *plan.Step {
+	waiting := p.nodes.kube.count(func(n *node) bool { return n.Spec.Role == RoleWorker && n.Address().IsValid() && !n.joined() })
+	token := p.view.Secrets[secretToken].Token
+	// The token from kubeadm init may have expired by the time a later task adds workers.
+	again := p.control.leader.ToldTo(stepToken) || !p.control.leader.founder || p.view.Cluster.State == model.ClusterResizing
+	switch {
+	case again && waiting > 0:
+		today := time.UnixMilli(p.view.Now).UTC().Truncate(24 * time.Hour)
+		return makeToken(token, today.Add(2*tokenTTL))
+	case again || p.nodes.kube.count((*node).joined) == p.nodes.workers:
+		return removeToken(token)
+	default:
+		return nil
 	}
 }
 
-// hold are the steps of a node that may hold the API's address.
-func (s *situation) hold(m *node, up []netip.Addr) []plan.Step {
+// holdSteps returns the steps for a node that may hold the API's address.
+func (p *masterPlanner) holdSteps(n *node) []plan.Step {
 	var peers []netip.Addr
-	for _, a := range up {
-		if a != m.Address() {
-			peers = append(peers, a)
+	for _, o := range p.control.masters {
+		if o.up && !o.released() && o.Address() != n.Address() {
+			peers = append(peers, o.Address())
 		}
 	}
-	check := fmt.Sprintf(checkScript, pkiDir+"/ca.crt", netip.AddrPortFrom(m.Address(), apiPort))
-	return floating.Hold(*m.Node, s.endpoint, s.view.Subnet, peers, check)
+	check := fmt.Sprintf(checkScript, pkiDir+"/ca.crt", netip.AddrPortFrom(n.Address(), apiPort))
+	return floating.Hold(*n.Node, p.control.endpoint, p.view.Subnet, peers, check)
 }
 
-// checkScript succeeds while this node's API server is ready to serve.
+// checkScript succeeds while the node's API server is ready.
 const checkScript = `#!/bin/sh
 printf 'GET /readyz HTTP/1.0\r\n\r\n' |
   timeout 2 openssl s_client -quiet -verify_return_error -CAfile %s -connect %s 2>/dev/null |
   head -n 1 | grep -q ' 200 '
 `
 
-// elects reports whether a node's controller manager and scheduler have to be
-// elected: all have, but those of a founder as long as it is alone.
-func (s *situation) elects(m *node) bool {
-	return !m.founder || s.view.Cluster.ControlPlane.Count > 1 || len(s.masters()) > 1 || m.ToldTo(stepElect)
-}
-
-func (s *situation) taints() []taint {
-	if s.view.Cluster.Converged {
+func (p *masterPlanner) taints() []taint {
+	if p.view.Cluster.Converged {
 		return []taint{}
 	}
 	return []taint{{Key: masterTaint, Effect: "NoSchedule"}}
 }
 
-// nextToJoin is the control plane node that may join etcd now: when nobody else
-// is at it, all that are in it are heard of, and who is lost has been taken out of
-// it. A member more that does not serve would bring it nearer to the loss of its quorum.
-func (s *situation) nextToJoin(masters []*node) *node {
-	if !s.apiUp() || !s.founderElects(masters) {
+// observations returns the observations for a control plane node: its own API server and, for
+// the leader, all nodes, more often while one is silent. To save CPU there are none while a
+// cluster is being created.
+func (p *masterPlanner) observations(n *node, holdsAddress bool) []plan.Observation {
+	silent := slices.ContainsFunc(p.nodes.all, func(n *node) bool {
+		return n.Spec.Role != RoleEtcd && n.established() && n.Health.Silence() >= nodestate.SuspectAfter
+	})
+	if !n.up || p.view.Cluster.State == model.ClusterCreating && !silent {
 		return nil
 	}
-	var next *node
-	for _, m := range masters {
-		switch {
-		case m.founder || m.Node.Report.Done(etcdStep()):
-			if !m.Heard() || m.Gone() {
-				return nil
-			}
-		case m.ToldTo(stepEtcd):
-			return nil
-		case next == nil && s.owns(m) && m.ToldTo(stepKubelet) && m.Node.Report.Done(startKubelet()):
-			next = m
-		}
+	var out []plan.Observation
+	if holdsAddress {
+		out = append(out, plan.Observation{ID: observeAPI, IntervalSeconds: 20, Argv: []string{"sh", "-c", apiScript}})
 	}
-	return next
-}
-
-// quorumWithout reports whether the etcd that a node is part of has its quorum
-// without it; of a control plane whose etcd is elsewhere, whether another serves. One
-// that is to go serves until it is taken out, though its report says nothing of that
-// any more: two that leave must not wait for each other.
-func (s *situation) quorumWithout(leaving *node) bool {
-	return s.quorum(leaving, 0, func(m *node) bool { return m.up || m.released() })
-}
-
-// mayStop reports whether a node may be powered off that was not taken out of
-// etcd: as long as etcd counts it, the others have to be a majority of all.
-func (s *situation) mayStop(m *node) bool {
-	return !s.votes(m) || s.quorum(m, 1, func(m *node) bool { return m.up })
-}
-
-// quorum reports whether those that serve and are well, but for one, are a majority of
-// the members of etcd: of the others, and of so many that do not serve.
-func (s *situation) quorum(leaving *node, voters int, serves func(*node) bool) bool {
-	serving, sick := 0, s.unwell()
-	for _, m := range s.withRole(leaving.Spec.Role) {
-		if m == leaving {
-			continue
-		}
-		if s.votes(m) {
-			voters++
-		}
-		if serves(m) && m.Heard() && !m.Gone() && !m.unwell() && !slices.Contains(sick, m.Spec.Name) {
-			serving++
-		}
+	if n != p.control.leader {
+		return out
 	}
-	return serving > voters/2
+	interval := 30
+	if silent {
+		interval = 10
+	}
+	return append(out, plan.Observation{ID: observeNotReady, IntervalSeconds: interval, Argv: []string{
+		"kubectl", "--kubeconfig", adminConf, "--cache-dir", "/run/kubectl", "--request-timeout", "8s",
+		"get", "nodes", "-o", "go-template=" + notReadyTemplate}})
 }
 
-// voters are the names of those that may be members of etcd, and answer.
-func (s *situation) voters(masters []*node) []string {
-	var names []string
-	for _, m := range masters {
-		if s.votes(m) && !m.Gone() {
-			names = append(names, m.Spec.Name)
-		}
+// imagesOf returns the images that a node has, which may differ from the cluster's.
+func (p *masterPlanner) imagesOf(n *node) images {
+	if !n.Health.Outdated() || n.Node.Image == nil {
+		return p.images
 	}
-	return names
+	if own, err := newImages(n.Node.Image); err == nil {
+		return own
+	}
+	return p.images
 }
 
-// votes reports whether a node may be a member of etcd, so that it counts for the quorum.
-func (s *situation) votes(m *node) bool {
-	switch {
-	case m.Spec.Role == RoleEtcd:
-		return m.ToldTo(stepServe)
-	case m.Spec.Role != RoleMaster || s.external():
-		return false
-	default:
-		return m.founder || m.ToldTo(stepEtcd) || m.released() || m.Node.Report.Done(etcdStep())
+// files returns kubeadm's configuration, and the files that kubeadm would create if
+// they did not exist. It omits the keys of two of the three CAs: a node only needs the
+// cluster's own, to sign kubelets' certificates.
+func (p *masterPlanner) files(n *node) []plan.File {
+	v, endpoint := p.view, p.control.endpoint
+	name, address := n.Spec.Name, n.Address()
+	own := func(what string) kind.Secret { return v.Secrets[nodeSecret(what, name, address)] }
+	etcdCA, etcdClient := v.Secrets[secretEtcdCA], v.Secrets[secretEtcdClient]
+	var servers []string
+	if p.store.external {
+		etcdCA, etcdClient = p.store.credentials()
+		servers = p.store.serversOf(n, p.control.masters)
 	}
+
+	files := []plan.File{
+		{Path: networkConfFile, Mode: "0644", Content: networkConfig()},
+		{Path: pkiDir + "/etcd/ca.crt", Mode: "0644", Content: etcdCA.Certificate},
+		{Path: pkiDir + "/front-proxy-ca.crt", Mode: "0644", Content: v.Secrets[secretFrontProxyCA].Certificate},
+		{Path: pkiDir + "/sa.key", Mode: "0600", Content: v.Secrets[secretServiceAccount].Key},
+		{Path: pkiDir + "/sa.pub", Mode: "0644", Content: v.Secrets[secretServiceAccount].PublicKey},
+	}
+	type pair struct {
+		path   string
+		secret kind.Secret
+	}
+	pairs := []pair{
+		{"/ca", v.Secrets[secretCA]},
+		{"/apiserver", own(ofAPIServer)},
+		{"/apiserver-kubelet-client", v.Secrets[secretKubeletClient]},
+		{"/apiserver-etcd-client", etcdClient},
+		{"/front-proxy-client", v.Secrets[secretFrontProxyClient]},
+	}
+	if !p.store.external {
+		pairs = append(pairs, pair{"/etcd/server", own(ofEtcdServer)}, pair{"/etcd/peer", own(ofEtcdPeer)},
+			pair{"/etcd/healthcheck-client", v.Secrets[secretEtcdHealthcheck]})
+	}
+	for _, pair := range pairs {
+		files = append(files,
+			plan.File{Path: pkiDir + pair.path + ".crt", Mode: "0644", Content: pair.secret.Certificate},
+			plan.File{Path: pkiDir + pair.path + ".key", Mode: "0600", Content: pair.secret.Key})
+	}
+
+	// The components of a control plane node connect to its own API server.
+	ca, local, shared := v.Secrets[secretCA], endpointURL(address), endpointURL(endpoint)
+	config := func(path, server, user, secret string) plan.File {
+		return plan.File{Path: path, Mode: "0600", Content: clientConfig(v.Cluster, server, ca, user, v.Secrets[secret]).json()}
+	}
+	kubelet := own(ofKubelet)
+	files = append(files,
+		config(adminConf, shared, "kubernetes-admin", secretAdmin),
+		config("/etc/kubernetes/controller-manager.conf", local, "system:kube-controller-manager", secretControllerManager),
+		config("/etc/kubernetes/scheduler.conf", local, "system:kube-scheduler", secretScheduler),
+		plan.File{Path: kubeletConf, Mode: "0600", Content: newKubeconfig(v.Cluster, shared, ca, "system:node:"+name,
+			kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert}).json()},
+		plan.File{Path: kubeletFirstCert, Mode: "0600", Content: append(append([]byte{}, kubelet.Certificate...), kubelet.Key...)},
+		plan.File{Path: initConfigFile, Mode: "0600",
+			Content: initConfig(v.Cluster, p.imagesOf(n), name, address, endpoint, v.Secrets[secretToken].Token, p.control.elects(n), servers)},
+	)
+	if n.founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
+		files = append(files, config("/etc/kubernetes/super-admin.conf", shared, "kubernetes-super-admin", secretSuperAdmin))
+	} else {
+		files = append(files, plan.File{Path: joinConfigFile, Mode: "0600", Content: joinConfig(name, address)})
+	}
+	return files
 }

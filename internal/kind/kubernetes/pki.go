@@ -7,12 +7,12 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Names of secrets that do not depend on a node.
+// Names of secrets that all nodes share.
 const (
 	secretCA                = "ca"
 	secretEtcdCA            = "etcd-ca"
-	secretEtcdPeerCA        = "etcd-peer-ca" // of etcd nodes
-	secretEtcdAdmin         = "etcd-admin"   // of etcd nodes
+	secretEtcdPeerCA        = "etcd-peer-ca" // only for dedicated etcd nodes
+	secretEtcdAdmin         = "etcd-admin"   // only for dedicated etcd nodes
 	secretFrontProxyCA      = "front-proxy-ca"
 	secretServiceAccount    = "sa"
 	secretToken             = "bootstrap-token"
@@ -26,20 +26,35 @@ const (
 	secretScheduler         = "scheduler"
 )
 
-// tokenPattern is the form of a bootstrap token: a public id, a dot, a secret.
+// tokenPattern is the form of a bootstrap token: a public id, a dot, and a secret.
 const tokenPattern = "xxxxxx.xxxxxxxxxxxxxxxx"
 
-// sharedSecrets need no address. Those of etcd nodes, and of the clusters that use
-// them (etcdUsers, itself among them), are the cluster's that has these nodes. Subjects and usages are kubeadm's
-// (cmd/kubeadm/app/phases/certs and kubeconfig); the bindings of the groups
-// kubeadm:cluster-admins and of the kubelet client are made by kubeadm init.
+// secretRequests returns the requests for all secrets that can be issued now.
+func secretRequests(c *model.Cluster, control *controlPlane, etcd *etcdCluster) []kind.Request {
+	requests := sharedSecrets(c, etcd.clusterIDs())
+	if control.endpoint.IsValid() {
+		for _, n := range control.masters {
+			requests = append(requests, masterSecrets(c, n.Spec.Name, n.Address(), control.endpoint)...)
+		}
+	}
+	for _, n := range etcd.present {
+		requests = append(requests, memberSecrets(n.Spec.Name, n.Address(), secretEtcdPeerCA)...)
+	}
+	return requests
+}
+
+// sharedSecrets returns the requests for secrets that do not contain a node's address. The
+// cluster that has dedicated etcd nodes also requests the secrets of all clusters that use
+// them (etcdUsers, which includes itself). Subjects and usages are the same as kubeadm's
+// (cmd/kubeadm/app/phases/certs and kubeconfig). kubeadm init creates the role bindings for
+// the group kubeadm:cluster-admins and for the kubelet client.
 func sharedSecrets(c *model.Cluster, etcdUsers []string) []kind.Request {
 	client := func(name, issuer, commonName string, organization ...string) kind.Request {
 		return kind.Request{Name: name, Certificate: &kind.CertificateRequest{
 			Issuer: issuer, CommonName: commonName, Organization: organization, Client: true,
 		}}
 	}
-	// What has its certificate in a kubeconfig reads it once.
+	// Programs that have their certificate in a kubeconfig read it only once.
 	lasting := func(name, commonName string) kind.Request {
 		r := client(name, secretCA, commonName)
 		r.Certificate.Lasting = true
@@ -48,13 +63,13 @@ func sharedSecrets(c *model.Cluster, etcdUsers []string) []kind.Request {
 	etcdCA := kind.Request{Name: secretEtcdCA, CA: &kind.CARequest{CommonName: "etcd-ca"}}
 	var etcd []kind.Request
 	switch {
-	case c.Etcd.Count > 0:
+	case c.Service.Count > 0:
 		etcd = append(etcd, etcdCA, kind.Request{Name: secretEtcdPeerCA, CA: &kind.CARequest{CommonName: "etcd-peer-ca"}},
-			client(secretEtcdAdmin, secretEtcdCA, "root")) // etcd's name of who may do anything
+			client(secretEtcdAdmin, secretEtcdCA, "root")) // etcd's name for the administrator
 		for _, id := range etcdUsers {
 			etcd = append(etcd, client(etcdUserSecret(id), secretEtcdCA, id))
 		}
-	case c.EtcdClusterID == "":
+	case c.ProviderID == "":
 		etcd = append(etcd, etcdCA,
 			client(secretEtcdClient, secretEtcdCA, "kube-apiserver-etcd-client"),
 			client(secretEtcdHealthcheck, secretEtcdCA, "kube-etcd-healthcheck-client"))
@@ -73,11 +88,11 @@ func sharedSecrets(c *model.Cluster, etcdUsers []string) []kind.Request {
 	}, etcd...)
 }
 
-// etcdUserSecret names the certificate by which a cluster uses etcd nodes.
+// etcdUserSecret returns the name of the certificate that a cluster uses for dedicated etcd nodes.
 func etcdUserSecret(clusterID string) string { return "etcd-user/" + clusterID }
 
-// nodeSecret names a secret of one node at one address, so that a node that comes
-// back with another address gets another certificate.
+// nodeSecret returns the name of a node's secret. It contains the address, so that a node
+// gets a new certificate when its address changes.
 func nodeSecret(what, node string, address netip.Addr) string {
 	return what + "/" + node + "/" + address.String()
 }
@@ -89,21 +104,21 @@ const (
 	ofKubelet    = "kubelet"
 )
 
-// memberSecrets are those of one node of etcd. Where all nodes of a cluster's control
-// plane are, peers have the CA that users have.
+// memberSecrets returns the requests for the secrets of an etcd member. peerCA is the CA
+// for peers; on control plane nodes it is the same as for clients.
 func memberSecrets(node string, address netip.Addr, peerCA string) []kind.Request {
 	loopback := []netip.Addr{address, netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
 	etcd := func(what, issuer string) kind.Request {
 		return kind.Request{Name: nodeSecret(what, node, address), Certificate: &kind.CertificateRequest{
 			Issuer: issuer, CommonName: node, DNSNames: []string{node, "localhost"}, IPs: loopback,
-			// etcd dials itself and its peers with the certificate it serves.
+			// etcd uses its server certificate also as a client of itself and its peers.
 			Server: true, Client: true,
 		}}
 	}
 	return []kind.Request{etcd(ofEtcdServer, secretEtcdCA), etcd(ofEtcdPeer, peerCA)}
 }
 
-// masterSecrets are those of one control plane node.
+// masterSecrets returns the requests for the secrets of a control plane node.
 func masterSecrets(c *model.Cluster, node string, address, endpoint netip.Addr) []kind.Request {
 	addresses := []netip.Addr{serviceAddress(c, apiServiceIndex), address, endpoint}
 	requests := []kind.Request{

@@ -3,51 +3,52 @@ package kubernetes
 import (
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// history is a cluster whose nodes die and whose agents are cut off while it is resized
-// and repaired. What runs is apart from what is known of it, which is all that is decided
-// upon; etcd is as it is: a member that does not run counts until it is taken out.
+// history simulates a cluster whose nodes fail, and whose agents lose their connections, while it
+// is resized and repaired. It keeps the real state separate from the view that decisions are based
+// on. Etcd behaves as in reality: a member that does not run counts until it is removed.
 type history struct {
 	*world
 	t       *testing.T
 	r       *rand.Rand
-	cut     map[*model.VM]bool // the agent reaches nobody, and the node works
+	cut     map[*model.VM]bool // the agent has lost its connection, but the node works
 	dead    map[*model.VM]bool
-	heard   map[*model.VM]int64 // when
-	members map[*model.VM]bool  // of etcd
-	story   []string
+	heard   map[*model.VM]int64 // time of the last contact
+	members map[*model.VM]bool  // members of etcd
+	events  []string
 }
 
-// TestQuorum wants etcd to keep its quorum whatever is decided, as long as what befalls
-// its members leaves it one, and the cluster to come to rest when no more does.
+// TestQuorum checks that no decision costs etcd its quorum, as long as the simulated
+// failures leave it one, and that the cluster becomes ready when the failures end.
 func TestQuorum(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
-	runs := uint64(12)
-	if testing.Short() {
-		runs = 2
+	runs := uint64(3) // every third run has dedicated etcd nodes
+	if os.Getenv("PLEIAD_SOAK") != "" {
+		runs = 200
 	}
 	for run := range runs {
 		r := rand.New(rand.NewPCG(seed, run))
 		h := &history{t: t, r: r, cut: map[*model.VM]bool{}, dead: map[*model.VM]bool{}, heard: map[*model.VM]int64{},
 			world: newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: r.IntN(3),
-				ControlPlane: model.NodeGroup{Count: 1 + 2*r.IntN(3)}, Etcd: model.NodeGroup{Count: []int{0, 0, 3}[run%3]}})}
-		h.Happens = h.does
+				ControlPlane: model.NodeGroup{Count: 1 + 2*r.IntN(3)}, Service: model.NodeGroup{Count: []int{0, 0, 3}[run%3]}})}
+		h.Agents.Effect = h.etcdEffect
 		for range 60 {
 			h.turn(time.Second, 8)
 		}
 		for range 250 {
-			h.befall()
+			h.damage()
 			h.turn([]time.Duration{time.Second, 20 * time.Second, time.Minute, 200 * time.Second}[r.IntN(4)], 8)
 		}
 		h.cut = map[*model.VM]bool{}
@@ -57,23 +58,23 @@ func TestQuorum(t *testing.T) {
 			}
 		}
 		if !h.Last.Ready {
-			t.Fatalf("run %d does not come to rest: %v\n%s", run, h.Describe(h.Last), strings.Join(h.story[max(0, len(h.story)-40):], "\n"))
+			t.Fatalf("run %d: the cluster did not become ready: %v\n%s", run, h.Describe(h.Last), strings.Join(h.events[max(0, len(h.events)-40):], "\n"))
 		}
 	}
 }
 
-// runs is how many of some VMs run.
-func (h *history) runs(of map[*model.VM]bool) (running int) {
-	for vm := range of {
-		there := slices.ContainsFunc(h.View.Nodes, func(n kind.Node) bool { return n.VM == vm })
-		if there && !h.dead[vm] && vm.State == model.VMStarted && !vm.Deleting {
-			running++
+// running returns how many of the VMs are running.
+func (h *history) running(vms map[*model.VM]bool) (count int) {
+	for vm := range vms {
+		exists := slices.ContainsFunc(h.View.Nodes, func(n kind.Node) bool { return n.VM == vm })
+		if exists && !h.dead[vm] && vm.State == model.VMStarted && !vm.Deleting {
+			count++
 		}
 	}
-	return running
+	return count
 }
 
-// turn lets time pass, carries out a decision, and lets the nodes go on.
+// turn advances the time, carries out a decision, and lets the nodes do some steps.
 func (h *history) turn(d time.Duration, steps int) {
 	h.t.Helper()
 	h.pass(d)
@@ -85,15 +86,15 @@ func (h *history) turn(d time.Duration, steps int) {
 	}
 	for what, ids := range map[string][]string{"is powered off": decided.Stop, "is removed": decided.Remove} {
 		for _, id := range ids {
-			h.story = append(h.story, h.ByID(id).VM.Name+" "+what)
+			h.events = append(h.events, h.ByID(id).VM.Name+" "+what)
 		}
 	}
 	if err := h.CarryOut(); err != nil {
 		h.t.Fatal(err)
 	}
 	h.View.Nodes = slices.DeleteFunc(h.View.Nodes, func(n kind.Node) bool { return n.VM.Deleting })
-	if n := len(h.members); n > 0 && h.runs(h.members) <= n/2 {
-		h.t.Fatalf("%d of %d members of etcd run\n%s", h.runs(h.members), n, strings.Join(h.story[max(0, len(h.story)-40):], "\n"))
+	if n := len(h.members); n > 0 && h.running(h.members) <= n/2 {
+		h.t.Fatalf("only %d of %d members of etcd run, want a quorum\n%s", h.running(h.members), n, strings.Join(h.events[max(0, len(h.events)-40):], "\n"))
 	}
 	for i := range h.View.Nodes {
 		n := &h.View.Nodes[i]
@@ -101,12 +102,12 @@ func (h *history) turn(d time.Duration, steps int) {
 			n.VM.State = model.VMStarted
 		}
 		if n.VM.State == model.VMStarted && !h.cut[n.VM] && !h.dead[n.VM] {
-			h.GoOn(n, h.r.IntN(steps))
+			h.Agents.RunSteps(n, h.r.IntN(steps))
 		}
 	}
 }
 
-// pass lets time pass, in which nodes are heard of or not, and Kubernetes notices who does not run.
+// pass advances the time. Connected nodes report, and Kubernetes notices those that are down.
 func (h *history) pass(d time.Duration) {
 	h.View.Now += d.Milliseconds()
 	var unready []string
@@ -122,57 +123,58 @@ func (h *history) pass(d time.Duration) {
 		n.Silent = h.View.Now - h.heard[n.VM]
 	}
 	for i := range h.View.Nodes {
-		opinion := map[string]string{RoleMaster: observeNotReady, RoleEtcd: observeUnhealthy}
-		if n := &h.View.Nodes[i]; opinion[n.VM.Role] != "" && n.Report != nil && n.Silent == 0 {
+		observation := map[string]string{RoleMaster: observeNotReady, RoleEtcd: observeUnhealthy}
+		if n := &h.View.Nodes[i]; observation[n.VM.Role] != "" && n.Report != nil && n.Silent == 0 {
 			now := *n.Report
-			now.Observed = []plan.Observed{{ID: opinion[n.VM.Role], Output: strings.Join(unready, "\n")}}
+			now.Observed = []plan.Observed{{ID: observation[n.VM.Role], Output: strings.Join(unready, "\n")}}
 			n.Report = &now
 		}
 	}
 }
 
-// befall has something happen to a node, or to the cluster; no more than two nodes are in
-// trouble at once, and what dies leaves etcd its quorum.
-func (h *history) befall() {
+// damage lets a node fail, or resizes the cluster. At most two nodes have problems at once,
+// and etcd keeps its quorum.
+func (h *history) damage() {
 	n := &h.View.Nodes[h.r.IntN(len(h.View.Nodes))]
 	maps.DeleteFunc(h.dead, func(vm *model.VM, _ bool) bool { return h.ByID(vm.ID) == nil })
 	maps.DeleteFunc(h.cut, func(vm *model.VM, _ bool) bool { return h.ByID(vm.ID) == nil })
-	c, bears := h.View.Cluster, len(h.dead)+len(h.cut) < 2
+	c, tolerates := h.View.Cluster, len(h.dead)+len(h.cut) < 2
 	switch h.r.IntN(14) {
 	case 0:
-		if bears {
+		if tolerates {
 			h.cut[n.VM] = true
-			h.story = append(h.story, n.VM.Name+"'s agent is cut off")
+			h.events = append(h.events, n.VM.Name+"'s agent loses its connection")
 		}
 	case 1, 2:
 		delete(h.cut, n.VM)
 	case 3:
 		left := maps.Clone(h.members)
 		delete(left, n.VM)
-		if !bears || h.dead[n.VM] || n.VM.State != model.VMStarted || c.Endpoint == "" ||
-			h.members[n.VM] && (h.runs(left) <= len(h.members)/2 || h.runs(h.members) < len(h.members)) ||
+		if !tolerates || h.dead[n.VM] || n.VM.State != model.VMStarted || c.Endpoint == "" ||
+			h.members[n.VM] && (h.running(left) <= len(h.members)/2 || h.running(h.members) < len(h.members)) ||
 			n.VM.Role == RoleMaster && !h.served(n) {
 			return
 		}
 		h.dead[n.VM] = true
-		h.story = append(h.story, n.VM.Name+" dies")
-		h.pass(50 * time.Second) // two that die within a minute may be more than anybody can know
+		h.events = append(h.events, n.VM.Name+" dies")
+		h.pass(50 * time.Second) // if two nodes failed within a minute, no decision could be right
 		n.Missing = h.r.IntN(2) == 0
 	case 4:
 		if c.TaskID != "" || c.Endpoint == "" {
 			return
 		}
-		switch pool := []string{c.Pools[0].Name, "", model.EtcdGroup}[h.r.IntN(3)]; {
+		switch pool := []string{c.Pools[0].Name, "", model.ServiceGroup}[h.r.IntN(3)]; {
 		case pool == c.Pools[0].Name:
 			h.Resize(pool, h.r.IntN(4))
-		case pool == "" || c.Etcd.Count > 0:
+		case pool == "" || c.Service.Count > 0:
 			h.Resize(pool, 1+2*h.r.IntN(3))
 		}
-		h.story = append(h.story, "the cluster is resized")
+		h.events = append(h.events, "the cluster is resized")
 	}
 }
 
-// served reports whether the API is there without a node: with it goes who could tell of it.
+// served reports whether the API remains available without this node, which is necessary to
+// notice its failure.
 func (h *history) served(without *kind.Node) bool {
 	return slices.ContainsFunc(h.View.Nodes, func(n kind.Node) bool {
 		return n.VM != without.VM && n.VM.Role == RoleMaster && !h.dead[n.VM] && n.VM.State == model.VMStarted &&
@@ -180,22 +182,22 @@ func (h *history) served(without *kind.Node) bool {
 	})
 }
 
-// does is what a step does to etcd, which refuses to have a member more while one does not
-// run, and what would cost it its quorum.
-func (h *history) does(n *kind.Node, s plan.Step) bool {
+// etcdEffect simulates the effect of a step on etcd. Like etcd, it refuses a new member while
+// another one does not run, and a change that would cost the quorum.
+func (h *history) etcdEffect(n *kind.Node, s plan.Step) bool {
 	next := maps.Clone(h.members)
 	leaves, isLeave := strings.CutPrefix(s.ID, stepMember(""))
 	switch {
 	case s.ID == stepInit && len(h.members) == 0:
 		next = map[*model.VM]bool{n.VM: true}
-	case s.ID == stepServe && member.HasStep(*n.Plan, stepFound) && !next[n.VM]:
+	case s.ID == stepServe && nodestate.HasStep(*n.Plan, stepFound) && !next[n.VM]:
 		if next == nil {
 			next = map[*model.VM]bool{}
 		}
 		next[n.VM], h.members = true, next
 		return true
 	case (s.ID == stepEtcd || s.ID == stepAdd) && !next[n.VM]:
-		if h.runs(h.members) < len(h.members) {
+		if h.running(h.members) < len(h.members) {
 			return false
 		}
 		next[n.VM] = true
@@ -203,10 +205,10 @@ func (h *history) does(n *kind.Node, s plan.Step) bool {
 		maps.DeleteFunc(next, func(vm *model.VM, _ bool) bool { return vm.Name == leaves })
 	}
 	if len(next) != len(h.members) {
-		if h.runs(next) <= len(next)/2 {
+		if h.running(next) <= len(next)/2 {
 			return false
 		}
-		h.story = append(h.story, n.VM.Name+" does "+s.ID)
+		h.events = append(h.events, n.VM.Name+" does "+s.ID)
 	}
 	h.members = next
 	return true

@@ -18,7 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// settled is a cluster whose nodes all have their whole plans.
+// settled returns a cluster whose nodes have their complete plans.
 func settled(t *testing.T, workers int) *world {
 	t.Helper()
 	return settledWith(t, 1, workers)
@@ -31,10 +31,10 @@ func settledWith(t *testing.T, masters, workers int) *world {
 	return w
 }
 
-// settledEtcd is a cluster with three etcd nodes, one of which came later.
+// settledEtcd returns a cluster with three dedicated etcd nodes, one of which joined later.
 func settledEtcd(t *testing.T) *world {
 	t.Helper()
-	w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: 1, Etcd: model.NodeGroup{Count: 3}})
+	w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: 1, Service: model.NodeGroup{Count: 3}})
 	w.Settle(t, 8)
 	w.Replace(w.Node("demo-etcd-0"))
 	w.Settle(t, 8)
@@ -66,8 +66,7 @@ func step(t *testing.T, n *kind.Node, id string) plan.Step {
 	return plan.Step{}
 }
 
-// TestGolden compares the whole of what is rendered with testdata/golden, where
-// it can be read.
+// TestGolden compares all rendered files with those in testdata/golden.
 func TestGolden(t *testing.T) {
 	w := settled(t, 2)
 	master, worker := w.Node("demo-master-0"), w.Node("demo-worker-0")
@@ -76,15 +75,15 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	joiner := settledWith(t, 3, 0).Node("demo-master-1")
-	parted := settledEtcd(t)
+	dedicated := settledEtcd(t)
 	for name, got := range map[string][]byte{
 		"keepalived.conf":        files(t, joiner)[floating.ConfigFile].Content,
 		"check-api":              files(t, joiner)[floating.CheckFile].Content,
 		"keepalived-lone.conf":   files(t, master)[floating.ConfigFile].Content,
 		"kubeadm-join.conf":      files(t, joiner)[joinConfigFile].Content,
-		"kubeadm-etcd.conf":      files(t, parted.Node("demo-master-0"))[initConfigFile].Content,
-		"etcd.env":               files(t, parted.Node("demo-etcd-1"))[etcdEnv].Content,
-		"etcd-joined.env":        files(t, parted.Node("demo-etcd-3"))[etcdEnv].Content,
+		"kubeadm-etcd.conf":      files(t, dedicated.Node("demo-master-0"))[initConfigFile].Content,
+		"etcd.env":               files(t, dedicated.Node("demo-etcd-1"))[etcdEnv].Content,
+		"etcd-joined.env":        files(t, dedicated.Node("demo-etcd-3"))[etcdEnv].Content,
 		"kubeadm.conf":           files(t, master)[initConfigFile].Content,
 		"kubelet.conf":           files(t, master)[kubeletConf].Content,
 		"addons.yaml":            step(t, master, "addons").Command.Stdin,
@@ -111,7 +110,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// documents splits a stream as kubectl and kubeadm do.
+// documents splits a YAML stream as kubectl and kubeadm do.
 func documents(stream []byte) [][]byte {
 	return bytes.Split(stream, []byte("\n---\n"))
 }
@@ -128,21 +127,21 @@ func TestKubeadmConfigIsStrict(t *testing.T) {
 		}
 	}
 	if got := init.BootstrapTokens[0].Token; got != w.View.Secrets[secretToken].Token {
-		t.Errorf("the bootstrap token is %q", got)
+		t.Errorf("got bootstrap token %q, want that of the cluster", got)
 	}
 	if got, want := cluster.ControlPlaneEndpoint, "100.64.10.9:6443"; got != want {
-		t.Errorf("controlPlaneEndpoint is %q, want %q", got, want)
+		t.Errorf("got controlPlaneEndpoint %q, want %q", got, want)
 	}
 	if got, want := kubelet.ClusterDNS, []string{"10.96.0.10"}; !slices.Equal(got, want) {
-		t.Errorf("clusterDNS is %v, want %v", got, want)
+		t.Errorf("got clusterDNS %v, want %v", got, want)
 	}
-	// The worker's file is the same one that kubeadm gives the master's kubelet.
+	// The worker's file must equal the one that kubeadm writes for the master's kubelet.
 	if got := files(t, w.Node("demo-worker-0"))[kubeletConfig].Content; !bytes.Equal(bytes.TrimSpace(got), bytes.TrimSpace(docs[2])) {
 		t.Error("master and worker get different kubelet configurations")
 	}
 }
 
-// Masters do the workers' work when that was asked for, all of them alike.
+// Control plane nodes run workloads only if the cluster is converged.
 func TestConverged(t *testing.T) {
 	for _, converged := range []bool{false, true} {
 		w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: 1, ControlPlane: model.NodeGroup{Count: 3}})
@@ -157,9 +156,9 @@ func TestConverged(t *testing.T) {
 			if got := len(init.NodeRegistration.Taints) == 0; got != converged {
 				t.Errorf("converged %t: %s has taints %v", converged, name, init.NodeRegistration.Taints)
 			}
-			// A node that joins is tainted from its first moment on.
+			// A joining node must register with its taints.
 			if name == "demo-master-1" && strings.Contains(string(given[kubeletFlags].Content), "--register-with-taints="+masterTaint) == converged {
-				t.Errorf("converged %t: %s", converged, given[kubeletFlags].Content)
+				t.Errorf("converged %t: got kubelet flags %s", converged, given[kubeletFlags].Content)
 			}
 		}
 	}
@@ -200,12 +199,12 @@ func TestManifests(t *testing.T) {
 		}
 		id := m.Kind + "/" + m.Metadata.Name
 		if _, twice := seen[id]; twice || m.APIVersion == "" || m.Kind == "" || m.Metadata.Name == "" {
-			t.Errorf("%s is there twice or incomplete", id)
+			t.Errorf("%s is a duplicate or incomplete", id)
 		}
 		seen[id] = m
 		for _, c := range m.Spec.Template.Spec.Containers {
 			if !inImage[c.Image] || c.ImagePullPolicy != "IfNotPresent" {
-				t.Errorf("%s: image %q (%s) is not one of the node image's", id, c.Image, c.ImagePullPolicy)
+				t.Errorf("%s: image %q (%s) is not in the node image, or may be pulled", id, c.Image, c.ImagePullPolicy)
 			}
 		}
 		for key, text := range m.Data {
@@ -223,18 +222,18 @@ func TestManifests(t *testing.T) {
 		}
 	}
 	if got := *seen["Deployment/coredns"].Spec.Replicas; got != 2 {
-		t.Errorf("coredns has %d replicas on three nodes", got)
+		t.Errorf("got %d replicas of coredns on three nodes, want 2", got)
 	}
 }
 
-// TestSecretsAreHandledAsSuch: no key or token in arguments, which any process of
-// the node can see, and none in a file that others can read.
-func TestSecretsAreHandledAsSuch(t *testing.T) {
-	t.Run("etcd on the control plane", func(t *testing.T) { secretsAreHandledAsSuch(t, settled(t, 2)) })
-	t.Run("etcd on its own", func(t *testing.T) { secretsAreHandledAsSuch(t, settledEtcd(t)) })
+// Arguments must not contain keys or tokens, because every process on the node can see
+// them. Files with secrets must not be readable by other users.
+func TestSecretsAreProtected(t *testing.T) {
+	t.Run("etcd on the control plane", func(t *testing.T) { checkSecretsAreProtected(t, settled(t, 2)) })
+	t.Run("etcd on its own", func(t *testing.T) { checkSecretsAreProtected(t, settledEtcd(t)) })
 }
 
-func secretsAreHandledAsSuch(t *testing.T, w *world) {
+func checkSecretsAreProtected(t *testing.T, w *world) {
 	_, _, tokenSecret := tokenObject(w.View.Secrets[secretToken].Token)
 	isSecret := func(b []byte) bool {
 		return bytes.Contains(b, []byte("<key ")) || bytes.Contains(b, []byte(tokenSecret)) ||
@@ -261,18 +260,18 @@ func secretsAreHandledAsSuch(t *testing.T, w *world) {
 		}
 	}
 	if secrets < 10 {
-		t.Errorf("only %d files with secrets were looked at", secrets)
+		t.Errorf("found only %d files with secrets, want at least 10", secrets)
 	}
 }
 
-// TestCAKeysStayHome: of the three CAs only the cluster's own key is on a node, and on the master only.
-func TestCAKeysStayHome(t *testing.T) {
+// No CA key may be on a node, except the cluster's own on control plane nodes.
+func TestCAKeysAreNotOnNodes(t *testing.T) {
 	for _, w := range []*world{settled(t, 2), settledEtcd(t)} {
 		for _, n := range w.View.Nodes {
 			for path, f := range files(t, &n) {
 				for _, ca := range []string{secretCA, secretEtcdCA, secretEtcdPeerCA, secretFrontProxyCA} {
-					if bytes.Contains(f.Content, kindtest.Word("key", ca)) && (path != pkiDir+"/ca.key" || n.VM.Role != RoleMaster || ca != secretCA) {
-						t.Errorf("%s: %s holds the key of %s", n.VM.Name, path, ca)
+					if bytes.Contains(f.Content, kindtest.SecretText("key", ca)) && (path != pkiDir+"/ca.key" || n.VM.Role != RoleMaster || ca != secretCA) {
+						t.Errorf("%s: %s contains the key of %s", n.VM.Name, path, ca)
 					}
 				}
 			}
@@ -280,46 +279,46 @@ func TestCAKeysStayHome(t *testing.T) {
 	}
 }
 
-// TestEtcdRightsStayOnItsNodes: what runs pods has a right to its own cluster's keys only.
-func TestEtcdRightsStayOnItsNodes(t *testing.T) {
-	lender := settledEtcd(t)
-	other := newWorld(&model.Cluster{Meta: model.Meta{Name: "other"}, WorkerCount: 1, EtcdClusterID: "cluster-id"})
-	other.share(lender)
-	lender.Settle(t, 4)
+// A node that runs pods may only have its own cluster's key to etcd.
+func TestClustersHaveOnlyTheirOwnEtcdKey(t *testing.T) {
+	provider := settledEtcd(t)
+	other := newWorld(&model.Cluster{Meta: model.Meta{Name: "other"}, WorkerCount: 1, ProviderID: "cluster-id"})
+	other.share(provider)
+	provider.Settle(t, 4)
 	other.Settle(t, 8)
 	if !other.Last.Ready {
 		t.Fatalf("%v", other.Describe(other.Last))
 	}
-	for _, w := range []*world{lender, other} {
+	for _, w := range []*world{provider, other} {
 		for _, n := range w.View.Nodes {
 			if n.VM.Role == RoleEtcd {
 				continue
 			}
 			users := 0
 			for path, f := range files(t, &n) {
-				for name := range lender.View.Secrets {
-					if strings.Contains(name, "etcd") && bytes.Contains(f.Content, kindtest.Word("key", name)) {
+				for name := range provider.View.Secrets {
+					if strings.Contains(name, "etcd") && bytes.Contains(f.Content, kindtest.SecretText("key", name)) {
 						if users++; name != etcdUserSecret(w.View.Cluster.ID) {
-							t.Errorf("%s: %s holds the key of %s", n.VM.Name, path, name)
+							t.Errorf("%s: %s contains the key of %s", n.VM.Name, path, name)
 						}
 					}
 				}
 			}
 			if want := map[string]int{RoleMaster: 1}[n.VM.Role]; users != want {
-				t.Errorf("%s has %d keys to etcd", n.VM.Name, users)
+				t.Errorf("%s has %d keys to etcd, want %d", n.VM.Name, users, want)
 			}
 		}
 	}
 }
 
-// TestEverySecretIsUsed finds secrets that are issued for nothing.
+// Every issued secret must be used on some node.
 func TestEverySecretIsUsed(t *testing.T) {
 	for _, w := range []*world{settled(t, 1), settledEtcd(t)} {
-		everySecretIsUsed(t, w)
+		checkEverySecretIsUsed(t, w)
 	}
 }
 
-func everySecretIsUsed(t *testing.T, w *world) {
+func checkEverySecretIsUsed(t *testing.T, w *world) {
 	var all bytes.Buffer
 	for _, n := range w.View.Nodes {
 		for _, f := range files(t, &n) {
@@ -335,7 +334,7 @@ func everySecretIsUsed(t *testing.T, w *world) {
 	}
 }
 
-func TestTokenIsMadeAgainWithAnEnd(t *testing.T) {
+func TestNewTokenExpires(t *testing.T) {
 	w := settled(t, 1)
 	n := w.Node("demo-worker-0")
 	n.Report, n.Plan, n.VM.CreatedTime = nil, nil, 86_400_000
@@ -352,14 +351,14 @@ func TestTokenIsMadeAgainWithAnEnd(t *testing.T) {
 		t.Errorf("the token expires at %s, want %s", got, want)
 	}
 	if got := string(secret.Data["token-id"]) + "." + string(secret.Data["token-secret"]); got != w.View.Secrets[secretToken].Token {
-		t.Errorf("the token is %s", got)
+		t.Errorf("got token %s, want that of the cluster", got)
 	}
 }
 
 func TestAccessNeedsAnEndpoint(t *testing.T) {
 	w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}})
 	if _, err := (Kind{}).Access(w.View); err == nil {
-		t.Error("a kubeconfig for a cluster that is not there")
+		t.Error("got a kubeconfig for a cluster without an endpoint, want an error")
 	}
 }
 

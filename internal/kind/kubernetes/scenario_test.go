@@ -11,19 +11,19 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var update = flag.Bool("update", false, "write what the scenarios print into testdata")
+var update = flag.Bool("update", false, "write the output of the scenarios to testdata")
 
-// TestScenarios runs the scripts in testdata. Beside what kindtest.World.Command has,
-// they say:
+// TestScenarios runs the scripts in testdata. In addition to the commands of
+// kindtest.Interpreter, they use:
 //
-//	cluster NAME workers=N masters=N etcd=N   begins with a spec, and its VMs
-//	cluster NAME workers=N of=NAME   the same, with the etcd nodes of another
-//	in NAME                  goes on with a cluster that began before
-//	ended NAME               a cluster that used this one's etcd nodes is gone
-//	masters N                there are to be N control plane nodes
-//	etcd N                   there are to be N etcd nodes
-//	unready NODE DURATION... Kubernetes has called these nodes not Ready for so long; a
-//	                         duration may be left out
+//	cluster NAME workers=N masters=N etcd=N   creates a cluster and its VMs
+//	cluster NAME workers=N of=NAME   the same, with the etcd nodes of another cluster
+//	in NAME                  switches to a cluster that was created before
+//	ended NAME               deletes a cluster that used this one's etcd nodes
+//	masters N                changes the number of control plane nodes
+//	etcd N                   changes the number of etcd nodes
+//	unready NODE DURATION... Kubernetes has reported these nodes as not Ready for this time,
+//	                         which may be omitted
 //	api-fails NODE...        the API servers of these nodes do not answer
 //	unhealthy NODE...        the etcd of these nodes does not answer
 func TestScenarios(t *testing.T) {
@@ -33,7 +33,7 @@ func TestScenarios(t *testing.T) {
 	})
 }
 
-// scene is what a script is played on: a world, and others that it shares etcd with.
+// scene holds the clusters of a script, and the current one.
 type scene struct {
 	w      *world
 	worlds map[string]*world
@@ -49,9 +49,9 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 			case "masters":
 				c.ControlPlane.Count, _ = strconv.Atoi(value)
 			case "etcd":
-				c.Etcd.Count, _ = strconv.Atoi(value)
+				c.Service.Count, _ = strconv.Atoi(value)
 			case "of":
-				of, c.EtcdClusterID = value, "cluster-id"
+				of, c.ProviderID = value, "cluster-id"
 			}
 		})
 		s.w = newWorld(spec)
@@ -63,11 +63,11 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 		s.w = s.worlds[args[0]]
 	case "ended":
 		id := s.worlds[args[0]].View.Cluster.ID
-		w.View.Cluster.EtcdDropped = append(w.View.Cluster.EtcdDropped, id)
-		w.View.EtcdUsers = slices.DeleteFunc(slices.Clone(w.View.EtcdUsers), func(u string) bool { return u == id })
+		w.View.Cluster.FormerUsers = append(w.View.Cluster.FormerUsers, id)
+		w.View.Users = slices.DeleteFunc(slices.Clone(w.View.Users), func(u string) bool { return u == id })
 	case "masters", "etcd":
 		count, err := strconv.Atoi(args[0])
-		w.Resize(map[string]string{"etcd": model.EtcdGroup}[name], count)
+		w.Resize(map[string]string{"etcd": model.ServiceGroup}[name], count)
 		return nil, err
 	case "unready":
 		var lines []string
@@ -78,15 +78,15 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 				lines = append(lines, a)
 			}
 		}
-		w.Observes(newSituation(Kind{}.Nodes(w.View.Cluster), w.View, images{}).leader.Spec.Name, observeNotReady, lines)
+		w.Agents.Observe(newSituation(&w.View).control.leader.Spec.Name, observeNotReady, lines)
 	case "unhealthy":
-		w.Observes(newSituation(Kind{}.Nodes(w.View.Cluster), w.View, images{}).keeper.Spec.Name, observeUnhealthy, args)
+		w.Agents.Observe(newSituation(&w.View).etcd.keeper.Spec.Name, observeUnhealthy, args)
 	case "api-fails":
 		for _, a := range args {
-			w.Observes(a, observeAPI, []string{apiFails})
+			w.Agents.Observe(a, observeAPI, []string{apiFails})
 		}
 	default:
-		return w.Command(name, args)
+		return kindtest.Interpreter{World: w.World}.Execute(name, args)
 	}
 	return nil, nil
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// fakeKubectl knows one node, which cannot be drained while there is a file "budget",
-// and answers an eviction as an API server does.
+// fakeKubectl knows one node, "here". If the file "budget" exists, the node cannot be
+// drained, and a dry run of the eviction fails with the API server's message.
 const fakeKubectl = `#!/bin/sh
 cd "$(dirname "$0")"
 case "$*" in
@@ -29,7 +29,7 @@ case "$*" in
 esac
 `
 
-// TestDrainScript: what keeps a pod is the last word, since that is what is shown first.
+// The reason why a pod was not evicted must be printed last, because users see the last line.
 func TestDrainScript(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
@@ -46,12 +46,12 @@ func TestDrainScript(t *testing.T) {
 	}
 	for _, node := range []string{"here", "unknown"} {
 		if out, err := drain(node); err != nil {
-			t.Errorf("%s: %v: %s", node, err, out)
+			t.Errorf("draining node %s: %v: %s", node, err, out)
 		}
 	}
 	write("budget", "")
 	const says = "pod shop/web-1 stays: The disruption budget web needs 2 healthy pods and has 2 currently"
 	if out, err := drain("here"); err == nil || !strings.HasSuffix(out, says) {
-		t.Errorf("%v: %s", err, out)
+		t.Errorf("got error %v and output %q, want an error and output that ends with %q", err, out, says)
 	}
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// tokenTTL ends the bootstrap token of workers that never join; otherwise it is
-// removed when they have. One that is made again for others is good for longer,
-// and made anew each day.
+// tokenTTL is the lifetime of the first bootstrap token. It matters only if some workers
+// never join, because the token is removed after all have joined. A later token is valid
+// for up to two days and is renewed daily.
 const tokenTTL = 24 * time.Hour
 
-// tokenGroup is the group that kubeadm init lets ask for kubelets' certificates.
+// tokenGroup is the group that kubeadm init allows to request certificates for kubelets.
 const tokenGroup = "system:bootstrappers:kubeadm:default-node-token"
 
-// tokenSecret is how Kubernetes keeps a bootstrap token.
+// tokenSecret is the Secret in which Kubernetes stores a bootstrap token.
 type tokenSecret struct {
 	typeMeta
 	Metadata objectMeta        `json:"metadata"`
@@ -28,13 +28,14 @@ type objectMeta struct {
 	Namespace string `json:"namespace"`
 }
 
-// tokenObject names the Secret of a token, whose first part is public.
+// tokenObject splits a token and returns the name of its Secret, which contains the token's
+// public id.
 func tokenObject(token string) (name, id, secret string) {
 	id, secret, _ = strings.Cut(token, ".")
 	return "bootstrap-token-" + id, id, secret
 }
 
-// makeToken makes the token known to the cluster until it expires.
+// makeToken returns the step that creates the token in the cluster.
 func makeToken(token string, expires time.Time) *plan.Step {
 	name, id, secret := tokenObject(token)
 	return &plan.Step{ID: stepToken, Title: "Let new workers join",
@@ -57,7 +58,7 @@ func makeToken(token string, expires time.Time) *plan.Step {
 		}}
 }
 
-// removeToken ends the token.
+// removeToken returns the step that deletes the token.
 func removeToken(token string) *plan.Step {
 	name, _, _ := tokenObject(token)
 	return &plan.Step{ID: stepToken, Title: "Remove the bootstrap token",

@@ -7,32 +7,31 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// nodeBits is the prefix length of the range of pod addresses of one node.
+// nodeBits is the prefix length of a node's range of pod addresses.
 const nodeBits = 24
 
-// Bounds of the prefix lengths of the cluster's ranges. A pod range may be at
-// most 16 bits larger than a node's share of it, says the controller manager.
+// Limits of the prefix lengths of the cluster's ranges. The controller manager requires
+// that the prefix of the pod range is at most 16 bits shorter than a node's.
 const (
 	minPodBits     = nodeBits - 16
 	minServiceBits = 12
 	maxServiceBits = 24
 )
 
-// Validate refuses a spec that cannot be built, naming field and limit. That the
-// ranges stay clear of the nodes' subnet, which a kind does not choose, is checked
-// by who does.
+// Validate returns an error if the cluster cannot be built as specified. The caller checks
+// that the ranges do not overlap with the nodes' subnet.
 func (k Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	if err := validateCounts(c); err != nil {
 		return err
 	}
-	if err := member.ValidateGroups(c, RoleMaster); err != nil {
+	if err := nodespec.ValidateGroups(c, RoleMaster); err != nil {
 		return err
 	}
-	if err := member.ValidateImage(c, image, model.Kubernetes); err != nil {
+	if err := nodespec.ValidateImage(c, image, model.Kubernetes); err != nil {
 		return err
 	}
 	if _, err := newImages(image); err != nil {
@@ -41,29 +40,29 @@ func (k Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	return validateRanges(c)
 }
 
-// ValidateChange refuses what Kubernetes does not support, more than one minor
-// version at once (https://kubernetes.io/releases/version-skew-policy/), and images
-// that do not call alike what add-ons run on the nodes of both.
+// ValidateChange refuses changes by more than one minor version, which Kubernetes does not support
+// (https://kubernetes.io/releases/version-skew-policy/), and images that use different names for
+// the add-ons' container images, because add-ons run on nodes of both images during the change.
 func (k Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
-	if err := member.ValidateChange(c, from, to); err != nil {
+	if err := nodespec.ValidateChange(c, from, to); err != nil {
 		return err
 	}
 	was, err1 := parseMinor(from.Version)
 	is, err2 := parseMinor(to.Version)
 	if err1 != nil || err2 != nil || is > was+1 || semver.Major(from.Version) != semver.Major(to.Version) {
-		return model.Errorf(model.CodeInvalidEntity, "cluster %s has version %s, which cannot be changed to %s at once: Kubernetes is changed by one minor version at a time",
-			c.Name, from.Version, to.Version).WithAction("change it to a version in between first")
+		return model.Errorf(model.CodeInvalidEntity, "cluster %s cannot be changed from version %s to %s directly: Kubernetes supports only one minor version at a time",
+			c.Name, from.Version, to.Version).WithAction("change to a version in between first")
 	}
 	for _, name := range []string{"kube-proxy", "coredns", "flannel"} {
 		if a, b := from.ContainerImages[name], to.ContainerImages[name]; a != b {
-			return model.Errorf(model.CodeInvalidImageState, "the image calls its container image %s %q, the nodes' calls it %q: nodes of both could not run side by side", name, b, a).
+			return model.Errorf(model.CodeInvalidImageState, "container image %s is named %q in the image and %q in the nodes' image, so nodes of both cannot run in one cluster", name, b, a).
 				WithAction("build both node images with this version of pleiad, and create a new cluster")
 		}
 	}
 	return nil
 }
 
-// parseMinor is the minor number of a version such as v1.37.1.
+// parseMinor returns the minor number of a version such as v1.37.1.
 func parseMinor(version string) (int, error) {
 	_, minor, _ := strings.Cut(semver.MajorMinor(version), ".")
 	return strconv.Atoi(minor)
@@ -74,19 +73,19 @@ func validateCounts(c *model.Cluster) error {
 	case n == 1 || n == 3 || n == 5:
 	case !hasEtcdNodes(c):
 		return model.Errorf(model.CodeInvalidEntity,
-			"the control plane must have 1, 3 or 5 nodes (was %d): an even number of etcd members bears no more failures than one less", n)
+			"the control plane must have 1, 3 or 5 nodes (was %d): an even number of etcd members tolerates no more failures than one member less", n)
 	case n != 2 && n != 4:
 		return model.Errorf(model.CodeInvalidEntity, "the control plane must have 1 to 5 nodes (was %d)", n)
 	}
-	switch n := c.Etcd.Count; {
+	switch n := c.Service.Count; {
 	case n != 0 && n != 1 && n != 3 && n != 5:
 		return model.Errorf(model.CodeInvalidEntity,
-			"etcdCount must be 1, 3 or 5 (was %d): an even number of etcd members bears no more failures than one less", n)
-	case n > 0 && c.EtcdClusterID != "":
-		return model.Errorf(model.CodeInvalidEntity, "etcdCount and etcdClusterId cannot be given at once").
-			WithAction("leave one of them out")
+			"etcdCount must be 1, 3 or 5 (was %d): an even number of etcd members tolerates no more failures than one member less", n)
+	case n > 0 && c.ProviderID != "":
+		return model.Errorf(model.CodeInvalidEntity, "etcdCount and etcdClusterId cannot be used together").
+			WithAction("omit one of them")
 	}
-	return member.ValidateWorkers(c)
+	return nodespec.ValidateWorkers(c)
 }
 
 func validateRanges(c *model.Cluster) error {
@@ -100,13 +99,13 @@ func validateRanges(c *model.Cluster) error {
 	}
 	if pod.Bits() < minPodBits || pod.Bits() > nodeBits {
 		return model.Errorf(model.CodeInvalidNetworkConfig,
-			"podCidr %s must have a prefix of /%d to /%d: each node takes a /%d of it", pod, minPodBits, nodeBits, nodeBits)
+			"podCidr %s must have a prefix of /%d to /%d: each node uses a /%d of it", pod, minPodBits, nodeBits, nodeBits)
 	}
-	// A node's successor joins before it leaves.
+	// A node's replacement joins before the node leaves.
 	nodes := c.ControlPlane.Count + c.WorkerCount
 	if room := 1 << (nodeBits - pod.Bits()); nodes+1 > room {
 		return model.Errorf(model.CodeInvalidNetworkConfig,
-			"podCidr %s has room for %d nodes of a /%d each, the cluster has %d, and needs room for one to be replaced", pod, room, nodeBits, nodes)
+			"podCidr %s has room for %d nodes with a /%d each, but the cluster has %d nodes and needs room for one replacement", pod, room, nodeBits, nodes)
 	}
 	if service.Bits() < minServiceBits || service.Bits() > maxServiceBits {
 		return model.Errorf(model.CodeInvalidNetworkConfig,
@@ -121,17 +120,17 @@ func parseRange(field, s string) (netip.Prefix, error) {
 		return p, model.Errorf(model.CodeInvalidNetworkConfig, "%s must be a range of IPv4 addresses such as 10.0.0.0/16 (was %q)", field, s)
 	}
 	if p != p.Masked() {
-		return p, model.Errorf(model.CodeInvalidNetworkConfig, "%s %s has bits behind its prefix; did you mean %s?", field, s, p.Masked())
+		return p, model.Errorf(model.CodeInvalidNetworkConfig, "%s %s has bits set after its prefix; did you mean %s?", field, s, p.Masked())
 	}
 	return p, nil
 }
 
-// overlap refuses two ranges that have addresses in common: kube-proxy and the
-// pod network would send packets for one into the other.
+// overlap returns an error if the ranges have addresses in common, because kube-proxy and
+// the pod network would deliver packets to the wrong one.
 func overlap(nameA string, a netip.Prefix, nameB string, b netip.Prefix) error {
 	if !a.Overlaps(b) {
 		return nil
 	}
 	return model.Errorf(model.CodeInvalidNetworkConfig, "%s %s and %s %s overlap", nameA, a, nameB, b).
-		WithAction("choose ranges that have no address in common")
+		WithAction("choose ranges that do not overlap")
 }

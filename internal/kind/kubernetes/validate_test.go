@@ -16,9 +16,9 @@ func TestValidate(t *testing.T) {
 		code   model.Code
 		says   string
 	}{
-		{name: "as it is"},
+		{name: "default spec"},
 		{name: "no workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 0) }},
-		{name: "as many workers as there may be", change: func(c *model.Cluster, _ *model.NodeImage) {
+		{name: "maximum number of workers", change: func(c *model.Cluster, _ *model.NodeImage) {
 			workers(c, 1000)
 			c.PodCIDR = "10.240.0.0/14"
 		}},
@@ -30,7 +30,7 @@ func TestValidate(t *testing.T) {
 		{name: "five masters", change: control(5)},
 		{name: "1,001 workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 1001) },
 			code: model.CodeInvalidEntity, says: "workerCount must be 0 to 1000 (was 1001)"},
-		{name: "fewer than none", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, -1) },
+		{name: "negative number of workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, -1) },
 			code: model.CodeInvalidEntity, says: "count of pool workers must be 0 or more (was -1)"},
 		{name: "count and pools differ", change: func(c *model.Cluster, _ *model.NodeImage) { c.WorkerCount = 5 },
 			code: model.CodeInvalidEntity, says: "workerCount is 5, but the pools have 2"},
@@ -39,29 +39,29 @@ func TestValidate(t *testing.T) {
 		{name: "long pool", change: func(c *model.Cluster, _ *model.NodeImage) { c.Pools[0].Name = strings.Repeat("p", 21) },
 			code: model.CodeInvalidEntity, says: "1 to 20"},
 		{name: "pool with the name of a role", change: func(c *model.Cluster, _ *model.NodeImage) { c.Pools[0].Name = "master" },
-			code: model.CodeInvalidEntity, says: "taken by a role"},
+			code: model.CodeInvalidEntity, says: "which is a role"},
 		{name: "same pool twice", change: func(c *model.Cluster, _ *model.NodeImage) {
 			c.Pools = append(c.Pools, c.Pools[0])
 			c.WorkerCount = 4
 		}, code: model.CodeInvalidEntity, says: "two pools"},
 		{name: "another version", change: func(c *model.Cluster, _ *model.NodeImage) { c.Version = "v1.0.0" },
-			code: model.CodeInvalidEntity, says: `version "v1.0.0" is not in the image, which carries v9.8.7`},
+			code: model.CodeInvalidEntity, says: `version "v1.0.0" is not in the image, which has v9.8.7`},
 		{name: "another kind's image", change: func(_ *model.Cluster, i *model.NodeImage) { i.ClusterType = "SWARM" },
 			code: model.CodeInvalidImageState, says: "not a node image for KUBERNETES"},
 		{name: "image without DNS", change: func(_ *model.Cluster, i *model.NodeImage) { delete(i.ContainerImages, "coredns") },
 			code: model.CodeInvalidImageState, says: "no container image coredns"},
-		{name: "image with strange tags", change: func(_ *model.Cluster, i *model.NodeImage) { i.ContainerImages["kube-scheduler"] = "x:1" },
-			code: model.CodeInvalidImageState, says: `kube-scheduler "x:1"`},
-		{name: "image of another version inside", change: func(_ *model.Cluster, i *model.NodeImage) { i.Version, i.ClusterType = "v2", "KUBERNETES" },
+		{name: "image with unexpected names", change: func(_ *model.Cluster, i *model.NodeImage) { i.ContainerImages["kube-scheduler"] = "x:1" },
+			code: model.CodeInvalidImageState, says: `kube-scheduler in the node image is named "x:1"`},
+		{name: "image that contains another version", change: func(_ *model.Cluster, i *model.NodeImage) { i.Version, i.ClusterType = "v2", "KUBERNETES" },
 			code: model.CodeInvalidEntity, says: "version"},
 		{name: "no pod range", change: func(c *model.Cluster, _ *model.NodeImage) { c.PodCIDR = "ten" },
 			code: model.CodeInvalidNetworkConfig, says: `podCidr must be a range of IPv4 addresses such as 10.0.0.0/16 (was "ten")`},
 		{name: "IPv6", change: func(c *model.Cluster, _ *model.NodeImage) { c.ServiceCIDR = "fd00::/108" },
 			code: model.CodeInvalidNetworkConfig, says: "serviceCidr must be a range of IPv4"},
-		{name: "bits behind the prefix", change: func(c *model.Cluster, _ *model.NodeImage) { c.PodCIDR = "10.244.1.0/16" },
+		{name: "bits after the prefix", change: func(c *model.Cluster, _ *model.NodeImage) { c.PodCIDR = "10.244.1.0/16" },
 			code: model.CodeInvalidNetworkConfig, says: "did you mean 10.244.0.0/16?"},
 		{name: "pod range too small", change: func(c *model.Cluster, _ *model.NodeImage) { c.PodCIDR = "10.244.0.0/23" },
-			code: model.CodeInvalidNetworkConfig, says: "room for 2 nodes of a /24 each, the cluster has 3"},
+			code: model.CodeInvalidNetworkConfig, says: "room for 2 nodes with a /24 each, but the cluster has 3"},
 		{name: "pod range far too small", change: func(c *model.Cluster, _ *model.NodeImage) { c.PodCIDR = "10.244.0.0/25" },
 			code: model.CodeInvalidNetworkConfig, says: "/8 to /24"},
 		{name: "pod range too large", change: func(c *model.Cluster, _ *model.NodeImage) { c.PodCIDR = "0.0.0.0/7" },
@@ -92,7 +92,7 @@ func TestValidate(t *testing.T) {
 		})
 	}
 	if err := (Kind{}).Validate(newWorld(&model.Cluster{}).View.Cluster, nil); !errors.Is(err, model.ErrorOf(model.CodeInvalidImageState)) {
-		t.Errorf("without an image: %v", err)
+		t.Errorf("without an image: got %v, want InvalidImageState", err)
 	}
 }
 
@@ -106,22 +106,22 @@ func TestDefault(t *testing.T) {
 	c := &model.Cluster{WorkerCount: 3, ExtendedProperties: map[string]string{"container_network": "10.2.0.0/16"}}
 	Kind{}.Default(c)
 	if !reflect.DeepEqual(c.ControlPlane, (model.NodeGroup{Count: 1, Flavor: "cluster-master-vm", DiskFlavor: "cluster-vm-disk"})) {
-		t.Errorf("control plane %+v", c.ControlPlane)
+		t.Errorf("got control plane %+v", c.ControlPlane)
 	}
 	want := model.Pool{Name: "workers", NodeGroup: model.NodeGroup{Count: 3, Flavor: "cluster-other-vm", DiskFlavor: "cluster-vm-disk"}}
 	if len(c.Pools) != 1 || !reflect.DeepEqual(c.Pools[0], want) {
-		t.Errorf("pools %+v", c.Pools)
+		t.Errorf("got pools %+v, want %+v", c.Pools, want)
 	}
 	if c.PodCIDR != "10.2.0.0/16" || c.ServiceCIDR != "10.96.0.0/12" {
-		t.Errorf("ranges %s and %s", c.PodCIDR, c.ServiceCIDR)
+		t.Errorf("got ranges %s and %s", c.PodCIDR, c.ServiceCIDR)
 	}
 
-	// What was asked for stays, and the sum of the pools is the count of workers.
+	// Default must not change specified fields. WorkerCount is the sum of the pools.
 	c = &model.Cluster{PodCIDR: "10.3.0.0/16", Pools: []model.Pool{
 		{NodeGroup: model.NodeGroup{Count: 1, Flavor: "big"}}, {Name: "gpu", NodeGroup: model.NodeGroup{Count: 2}},
 	}}
 	Kind{}.Default(c)
 	if c.WorkerCount != 3 || c.Pools[0].Name != "workers" || c.Pools[0].Flavor != "big" || c.Pools[1].Flavor != "cluster-other-vm" || c.PodCIDR != "10.3.0.0/16" {
-		t.Errorf("spec %+v", c)
+		t.Errorf("got spec %+v", c)
 	}
 }

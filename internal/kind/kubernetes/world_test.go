@@ -10,20 +10,19 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// world is a cluster, and what the steps that its nodes ran in a random history
-// left behind.
+// world is a simulated cluster, with the effects that steps have outside of their nodes in
+// a random history.
 type world struct {
 	*kindtest.World
-	// token says whether the bootstrap token is in the cluster, etcd who is a member
-	// of it, by VM id.
+	// token is set while the bootstrap token exists. etcd has the members of etcd by VM id.
 	token bool
 	etcd  map[string]bool
-	// founder is the VM that founded the cluster.
+	// founder is the VM that created the cluster.
 	founder string
 }
 
@@ -31,11 +30,11 @@ func newWorld(c *model.Cluster) *world {
 	return &world{World: kindtest.New(Kind{}, c, testImage())}
 }
 
-// share has the cluster use another's etcd nodes.
+// share makes the cluster use another one's etcd nodes.
 func (w *world) share(of *world) {
 	w.View.Cluster.ID = "cluster-of-" + w.View.Cluster.Name
-	w.View.Etcd = &of.View
-	of.View.EtcdUsers = append(slices.Clone(of.View.EtcdUsers), w.View.Cluster.ID)
+	w.View.Provider = &of.View
+	of.View.Users = append(slices.Clone(of.View.Users), w.View.Cluster.ID)
 	w.View.Addresses[kind.EndpointAddress] = netip.MustParseAddr("100.64.10.8")
 	for i := range w.View.Nodes {
 		w.View.Nodes[i].VM.Networks[0].IPAddress = fmt.Sprintf("100.64.10.%d", 120+i)
@@ -59,15 +58,15 @@ func testImage() *model.NodeImage {
 	}
 }
 
-// disturb prepares for a random history.
-func (w *world) disturb(t *testing.T) {
-	w.Happens = func(n *kind.Node, s plan.Step) bool { return w.happens(t, n, s) }
-	w.Bears = w.bears
+// trackEffects starts to track the effects of steps, for a random history.
+func (w *world) trackEffects(t *testing.T) {
+	w.Agents.Effect = func(n *kind.Node, s plan.Step) bool { return w.effect(t, n, s) }
+	w.Tolerates = w.tolerates
 }
 
-// bears reports whether etcd bears the loss of a node.
-func (w *world) bears(n *kind.Node) bool {
-	if n.VM.Role != RoleEtcd && (n.VM.Role != RoleMaster || w.View.Cluster.Etcd.Count > 0) {
+// tolerates reports whether etcd keeps its quorum without the node.
+func (w *world) tolerates(n *kind.Node) bool {
+	if n.VM.Role != RoleEtcd && (n.VM.Role != RoleMaster || w.View.Cluster.Service.Count > 0) {
 		return true
 	}
 	alive := 0
@@ -79,7 +78,7 @@ func (w *world) bears(n *kind.Node) bool {
 	return alive > len(w.etcd)/2 && w.dead() == 0
 }
 
-// dead is how many members of etcd do not run.
+// dead returns the number of etcd members that are down.
 func (w *world) dead() int {
 	dead := 0
 	for id := range w.etcd {
@@ -90,10 +89,10 @@ func (w *world) dead() int {
 	return dead
 }
 
-// happens is what a step does to the world outside of its node. It reports whether
-// the step succeeds: etcd refuses what would cost it its quorum, and a kubelet that
-// has no token tries and tries.
-func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
+// effect simulates the effect of a step outside of its node, and reports whether the step
+// succeeds. Etcd refuses changes that would cost the quorum, and a kubelet cannot join
+// without a token.
+func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 	t.Helper()
 	etcd := map[string]bool{}
 	maps.Copy(etcd, w.etcd)
@@ -104,29 +103,29 @@ func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
 	case s.ID == stepInit:
 		w.token = true
 		if w.founder == n.VM.ID {
-			return true // it may be run again
+			return true // the step can be repeated
 		}
 		if w.View.Cluster.Endpoint != "" {
-			t.Fatalf("%s founds a cluster that is there", n.VM.Name)
+			t.Fatalf("%s creates a cluster that already exists", n.VM.Name)
 		}
 		w.founder = n.VM.ID
-		if w.View.Cluster.Etcd.Count == 0 {
+		if w.View.Cluster.Service.Count == 0 {
 			etcd = map[string]bool{n.VM.ID: true}
 		}
-	case s.ID == stepServe && member.HasStep(*n.Plan, stepFound):
+	case s.ID == stepServe && nodestate.HasStep(*n.Plan, stepFound):
 		if w.founder != "" && !etcd[n.VM.ID] {
-			t.Fatalf("%s begins etcd anew", n.VM.Name)
+			t.Fatalf("%s creates a second etcd", n.VM.Name)
 		}
 		etcd[n.VM.ID] = true
 		w.etcd = etcd
 		return true
 	case s.ID == stepServe && !etcd[n.VM.ID]:
-		t.Fatalf("%s starts etcd, and is no member", n.VM.Name)
+		t.Fatalf("%s starts etcd, but is not a member", n.VM.Name)
 	case s.ID == stepToken:
 		w.token = s.Command.Stdin != nil
 	case s.ID == stepEtcd, s.ID == stepAdd:
 		if w.dead() > 0 && !etcd[n.VM.ID] {
-			t.Fatalf("%s joins etcd while a member is dead", n.VM.Name)
+			t.Fatalf("%s joins etcd while another member does not run", n.VM.Name)
 		}
 		etcd[n.VM.ID] = true
 	case leaves:

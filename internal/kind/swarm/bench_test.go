@@ -8,7 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// BenchmarkDecide is what one look at a cluster costs when nothing is to be done.
+// BenchmarkDecide measures a decision when there is nothing to do.
 func BenchmarkDecide(b *testing.B) {
 	for _, workers := range []int{2, 1000} {
 		b.Run(fmt.Sprintf("%d workers", workers), func(b *testing.B) {
@@ -21,7 +21,7 @@ func BenchmarkDecide(b *testing.B) {
 				w.Decide()
 			}
 			if !kindtest.Idle(w.Last) {
-				b.Errorf("%v", w.Describe(w.Last))
+				b.Errorf("got a decision to do something: %v", w.Describe(w.Last))
 			}
 		})
 	}

@@ -6,18 +6,18 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/egress"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// How nodes reach what is outside. The Engine restarts to trust another certificate,
-// or to go by another proxy, and with it the node's tasks: so one node does after the
-// other, and a manager only where the swarm has its quorum without it.
+// The Engine must restart to use new certificates or another proxy, and that restarts the
+// node's tasks. So nodes restart it one after the other, and managers only if the swarm
+// keeps its quorum meanwhile.
 
-// backScript succeeds when a node is back in the swarm, if it was in one, and a
-// manager has a quorum behind it.
-const backScript = `[ -e ` + daemonConfig + ` ] || exit 0
+// rejoinedScript succeeds when a node has rejoined its swarm, if it has one, and a manager has
+// a quorum.
+const rejoinedScript = `[ -e ` + daemonConfig + ` ] || exit 0
 state=$(docker info --format '{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}') || exit 1
 case $state in
   "inactive "*|"active false") exit 0 ;;
@@ -26,42 +26,38 @@ esac
 echo "the node is $state" >&2
 exit 1`
 
-// rollOut has the nodes that are to stay reach what is outside as it is set.
-func (s *situation) rollOut() {
-	var members []*member.Member
-	managers := map[*member.Member]*node{}
-	for _, m := range s.all() {
-		if len(m.Plan.Steps) == 0 || m.Planned(stepLeave) {
+// rollOut adds the settings for outbound access to the plans of the nodes.
+func (p *planner) rollOut() []model.Condition {
+	var nodes []*nodestate.State
+	managers := map[*nodestate.State]*node{}
+	for _, n := range p.nodes.all {
+		if len(n.Plan.Steps) == 0 || n.Planned(stepLeave) {
 			continue
 		}
-		members = append(members, &m.Member)
-		if m.Spec.Role == RoleManager {
-			managers[&m.Member] = m
+		nodes = append(nodes, &n.State)
+		if n.Spec.Role == RoleManager {
+			managers[&n.State] = n
 		}
 	}
-	runtime := egress.Runtime{Unit: engineUnit, Back: backScript, AtOnce: 1}
-	s.egress = egress.RollOut(s.view, runtime, members, func(m *member.Member) bool {
-		if !s.serves() || !s.leader.Heard() { // tasks that stopped are not started again but by a leader
+	runtime := egress.Runtime{Unit: engineUnit, ReadyScript: rejoinedScript, MaxRestarts: 1}
+	return egress.RollOut(*p.view, runtime, nodes, func(n *nodestate.State) bool {
+		if !p.control.responsive() { // only a leader can restart stopped tasks
 			return false
 		}
-		manager := managers[m]
-		if manager == nil {
-			return true
-		}
-		voters, serving := s.others(manager)
-		return voters == 0 || serving > voters/2
+		manager := managers[n]
+		return manager == nil || p.quorum.mayRestart(manager)
 	})
 }
 
-// dockerHub is the one registry of which the Engine knows mirrors.
+// dockerHub is the only registry for which the Engine supports mirrors.
 const dockerHub = "docker.io"
 
-// mirrors are those that the Engine can be told of. The deployment may have others,
-// for other kinds.
+// mirrors returns the mirrors that the Engine supports. The deployment may have others for
+// other cluster types.
 func mirrors(e model.Egress) []string {
-	for _, m := range e.RegistryMirrors {
-		if m.Registry == dockerHub {
-			return slices.DeleteFunc(slices.Clone(m.Endpoints), hasPath)
+	for _, r := range e.RegistryMirrors {
+		if r.Registry == dockerHub {
+			return slices.DeleteFunc(slices.Clone(r.Endpoints), hasPath)
 		}
 	}
 	return nil
@@ -72,22 +68,22 @@ func hasPath(endpoint string) bool {
 	return err != nil || strings.Trim(u.Path, "/") != ""
 }
 
-// mirrorsStep has an Engine that runs read its mirrors anew, which stops nothing.
+// mirrorsStep makes a running Engine reload its mirrors, which does not interrupt anything.
 func mirrorsStep(endpoints []string) plan.Step {
-	return plan.Step{ID: egress.StepMirrors, Title: "Have the Engine know its mirrors", LogUnits: engineUnits,
+	return plan.Step{ID: egress.StepMirrors, Title: "Reload the Engine's registry mirrors", LogUnits: engineUnits,
 		Command: &plan.Command{Argv: []string{"systemctl", "reload", engineUnit}, Env: []string{"MIRRORS=" + strings.Join(endpoints, " ")}}}
 }
 
-// validateEgress refuses what an Engine cannot do.
+// validateEgress returns an error for mirrors that the Engine does not support.
 func validateEgress(e model.Egress) error {
-	for _, m := range e.RegistryMirrors {
-		if m.Registry != dockerHub {
-			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors: the Docker Engine has mirrors of %s alone, not of %s", dockerHub, m.Registry).
-				WithAction("leave it out, and name the mirror in the names of images")
+	for _, r := range e.RegistryMirrors {
+		if r.Registry != dockerHub {
+			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors: the Docker Engine supports mirrors only for %s, not for %s", dockerHub, r.Registry).
+				WithAction("omit it, and use the mirror's name in image names")
 		}
-		if slices.ContainsFunc(m.Endpoints, hasPath) {
-			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors of %s: the Docker Engine has no mirrors at paths", dockerHub).
-				WithAction("give the mirror a host or a port of its own")
+		if slices.ContainsFunc(r.Endpoints, hasPath) {
+			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors of %s: the Docker Engine does not support mirrors with a path", dockerHub).
+				WithAction("use a separate host or port for the mirror")
 		}
 	}
 	return nil

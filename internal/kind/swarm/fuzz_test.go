@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// FuzzSpec fills in and checks any cluster whatever.
+// FuzzSpec checks Default and Validate with arbitrary specs.
 func FuzzSpec(f *testing.F) {
 	for _, c := range []*model.Cluster{
 		{Meta: model.Meta{Name: "demo"}, WorkerCount: 2, Version: testImage().Version},
@@ -30,10 +30,9 @@ func FuzzSpec(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) { kindtest.CheckSpec(t, Kind{}, testImage(), raw) })
 }
 
-// FuzzDecide leads a cluster through any history. What every decision is checked for
-// besides is checked's to know.
+// FuzzDecide checks the decisions in arbitrary histories of a cluster; see also checked.
 func FuzzDecide(f *testing.F) {
-	// All of it in order, as the controller does it: a cluster comes up, grows, and shrinks.
+	// In the usual order of events, a cluster is created, grows, and shrinks.
 	round := []byte{3, 0, 0, 0, 4, 0, 4, 1, 4, 2, 4, 3}
 	smooth := append([]byte{2, 1}, bytes.Repeat(round, 6)...)
 	gone := append(slices.Clone(round), 9, 1)
@@ -52,6 +51,6 @@ func FuzzDecide(f *testing.F) {
 		if (Kind{}).Validate(w.View.Cluster, testImage()) != nil {
 			return
 		}
-		w.Lead(t, script, []string{member.RoleWorker, RoleManager, ""})
+		kindtest.CheckHistory(t, w.World, script, []string{nodespec.RoleWorker, RoleManager, ""})
 	})
 }

@@ -4,12 +4,13 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestConverges leads clusters through random histories. On the way no node joins
-// with a token that was made worthless, nobody begins a second swarm, and no manager
-// is made to go whose going would cost the swarm its quorum.
+// TestConverges runs clusters through random histories. No node may join with a token that
+// has been rotated, there must be only one swarm, and no manager may be removed that the
+// swarm needs for its quorum.
 func TestConverges(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -17,29 +18,29 @@ func TestConverges(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, run))
 		w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: r.IntN(4),
 			ControlPlane: model.NodeGroup{Count: 1 + 2*r.IntN(3)}})
-		w.disturb(t)
-		w.Converges(t, r)
+		w.trackEffects(t)
+		kindtest.CheckConvergence(t, w.World, r)
 	}
 }
 
-// TestRefusesToDecideOnNonsense: without its image a cluster fails; nothing panics.
-func TestRefusesToDecideOnNonsense(t *testing.T) {
+// A missing image must cause an error and not a panic.
+func TestDecideFailsOnInvalidView(t *testing.T) {
 	w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}})
 	w.View.Image = nil
 	if d := w.Decide(); d.Failed == nil || d.Failed.Code != model.CodeImageNotFound {
-		t.Errorf("without an image: %v", d.Failed)
+		t.Errorf("without an image: got %v, want ImageNotFound", d.Failed)
 	}
 }
 
-// TestManyLeave: a plan has no room for all steps at once.
+// A plan has no room for the steps of all nodes, so they must leave in several groups.
 func TestManyLeave(t *testing.T) {
 	w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: 150})
 	w.Settle(t, 4)
 	w.Resize("workers", 0)
-	if err := w.Works(); err != nil {
+	if err := w.RunAll(); err != nil {
 		t.Fatal(err)
 	}
 	if w.Decide(); !w.Last.Ready || len(w.View.Nodes) != 1 {
-		t.Errorf("%d nodes: %v", len(w.View.Nodes), w.Describe(w.Last))
+		t.Errorf("got %d nodes, want 1 and a ready cluster: %v", len(w.View.Nodes), w.Describe(w.Last))
 	}
 }

@@ -5,126 +5,127 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// Nodes that are to go are drained by the leader, managers made workers; then they
-// leave by themselves, the leader removes what the swarm knows of them, and their VMs
-// are deleted. Of those that are gone the leader takes leave alone.
+// This file contains the removal of surplus nodes. The leader drains them and demotes
+// managers. Then they leave the swarm, the leader removes their entries, and their VMs are
+// deleted. Nodes that are gone only have their entries removed.
 
-// steps about one node, by its name.
+// Ids of the leader's steps for a surplus node.
 func stepDrain(name string) string  { return "drain/" + name }
 func stepDemote(name string) string { return "demote/" + name }
 func stepRemove(name string) string { return "remove/" + name }
 func stepReturn(name string) string { return "return/" + name }
 
-// takesLeave reports whether a step is one of these.
-func takesLeave(step string) bool {
+// isRemovalStep reports whether a step removes a node.
+func isRemovalStep(step string) bool {
 	return slices.ContainsFunc([]func(string) string{stepDrain, stepDemote, stepRemove, stepReturn},
 		func(id func(string) string) bool { return strings.HasPrefix(step, id("")) })
 }
 
-// entered reports whether the swarm may know a node.
-func (s *situation) entered(m *node) bool {
-	return m.ToldTo(stepInit) || m.ToldTo(stepJoin) || m.ToldTo(stepLeave)
+// removal decides when surplus nodes are powered off, removed from the swarm, and deleted.
+type removal struct {
+	cluster *model.Cluster
+	nodes   *nodeSet
+	control *controlPlane
+	quorum  *quorum
 }
 
-// leaving are the nodes to take out of the swarm now, those that are gone first. One
-// that is silent is powered off before; where that would cost the swarm its quorum,
-// it is made a worker first.
-func (s *situation) leaving() []*node {
-	var gone, alive []*node
+// leaving returns the nodes to remove from the swarm now, first those that are gone. A
+// silent node is powered off first, unless the swarm needs it for its quorum.
+func (r *removal) leaving() nodeList {
+	var gone, alive nodeList
 	managers := 0
-	for i := range s.surplus {
-		m := &s.surplus[i]
+	for _, n := range r.nodes.surplus {
 		switch {
-		case m.Node.VM.Deleting || !s.entered(m) || m == s.leader:
-		case m.Spec.Role == RoleManager && (managers > 0 || !m.ToldTo(stepLeave) && !s.quorumWithout(m)):
-		case m.Gone():
-			gone = append(gone, m)
-		case m.Node.VM.PowerOff, m.LongSilent() && s.mayStop(m): // until it is powered off
-		case m.Moves() != "" && m.joined() && !m.LongSilent() && s.count((*node).joined) < len(s.members): // until another is there
+		case n.Node.VM.Deleting || !n.mayBeKnown() || n == r.control.leader:
+		case n.Spec.Role == RoleManager && (managers > 0 || !n.ToldTo(stepLeave) && !r.quorum.holdsWithout(n)):
+		case n.Health.Gone():
+			gone = append(gone, n)
+		case n.Node.VM.PowerOff, n.Health.LongSilent() && r.quorum.mayStop(n): // wait until it is powered off
+		case n.Health.MoveReason() != "" && n.joined() && !n.Health.LongSilent() && !r.nodes.allJoined(): // wait for its replacement
 		default:
-			alive = append(alive, m)
+			alive = append(alive, n)
 		}
-		if m.Spec.Role == RoleManager && len(gone)+len(alive) > 0 {
+		if n.Spec.Role == RoleManager && len(gone)+len(alive) > 0 {
 			managers++
 		}
 	}
 	out := append(gone, alive...)
-	return out[:min(len(out), member.MaxLeaving)]
+	return out[:min(len(out), nodestate.MaxLeaving)]
 }
 
-// takeLeave are the leader's steps about nodes that are to go, and about those that
-// were to go and are wanted again.
-func (s *situation) takeLeave() []plan.Step {
+// steps returns the leader's steps to remove nodes, and to reactivate nodes that are
+// wanted again.
+func (r *removal) steps() []plan.Step {
 	var steps []plan.Step
-	for i := range s.members {
-		m, n := &s.members[i], s.members[i].Spec.Name
-		if s.leader.ToldTo(stepDrain(n)) || s.leader.ToldTo(stepReturn(n)) {
+	for _, n := range r.nodes.wanted {
+		name := n.Spec.Name
+		if r.control.leader.ToldTo(stepDrain(name)) || r.control.leader.ToldTo(stepReturn(name)) {
 			wait := 0
-			if m.joined() { // once more, if it had left
+			if n.joined() { // it may have to join again
 				wait = drainSeconds
 			}
-			steps = append(steps, script(stepReturn(n), "Give "+n+" tasks again", returnScript, n, s.availability(m), fmt.Sprint(wait)))
+			steps = append(steps, script(stepReturn(name), "Allow tasks on "+name+" again", returnScript, name, availability(r.cluster, n), fmt.Sprint(wait)))
 		}
 	}
-	for _, m := range s.leaving() {
-		n := m.Spec.Name
-		this := func(step plan.Step) plan.Step { // another VM of that name is another node
-			step.Command.Env = []string{"PLEIAD_VM=" + m.Node.VM.ID}
+	for _, n := range r.leaving() {
+		name := n.Spec.Name
+		forVM := func(step plan.Step) plan.Step { // a new VM with the same name is another node
+			step.Command.Env = []string{"PLEIAD_VM=" + n.Node.VM.ID}
 			return step
 		}
 		wait := drainSeconds
-		if s.view.Cluster.ForceDrain {
+		if r.cluster.ForceDrain {
 			wait = 0
 		}
-		if !m.Gone() { // else its tasks run elsewhere already
-			steps = append(steps, this(script(stepDrain(n), "Drain "+n, drainScript, n, fmt.Sprint(wait))))
+		if !n.Health.Gone() { // tasks of a lost node already run elsewhere
+			steps = append(steps, forVM(script(stepDrain(name), "Drain "+name, drainScript, name, fmt.Sprint(wait))))
 		}
-		if m.Spec.Role == RoleManager {
-			steps = append(steps, this(script(stepDemote(n), "Make "+n+" a worker", demoteScript, n)))
+		if n.Spec.Role == RoleManager {
+			steps = append(steps, forVM(script(stepDemote(name), "Demote "+name+" to a worker", demoteScript, name)))
 		}
-		if m.Gone() || m.did(stepLeave) {
-			steps = append(steps, this(script(stepRemove(n), "Remove "+n+" from the swarm", removeScript, n)))
+		if n.Health.Gone() || n.did(stepLeave) {
+			steps = append(steps, forVM(script(stepRemove(name), "Remove "+name+" from the swarm", removeScript, name)))
 		}
 	}
 	return steps
 }
 
-// mayLeave reports whether a node has been drained, and is a worker if it was a
-// manager: all that is left to do is to leave.
-func (s *situation) mayLeave(m *node) bool {
-	if m.wanted || m.Gone() {
+// mayLeave reports whether the node has been drained and, if it was a manager, demoted, so
+// that it can leave.
+func (r *removal) mayLeave(n *node) bool {
+	if n.wanted || n.Health.Gone() {
 		return false
 	}
-	last := stepDrain(m.Spec.Name)
-	if m.Spec.Role == RoleManager {
-		last = stepDemote(m.Spec.Name)
+	last := stepDrain(n.Spec.Name)
+	if n.Spec.Role == RoleManager {
+		last = stepDemote(n.Spec.Name)
 	}
-	return m.ToldTo(stepLeave) || (s.leader != nil && s.leader.Done(last))
+	return n.ToldTo(stepLeave) || (r.control.leader != nil && r.control.leader.Done(last))
 }
 
-// stoppable are the nodes to power off: those that are to go and are not heard of.
-func (s *situation) stoppable() []string {
+// stoppable returns the ids of surplus nodes to power off because they are silent.
+func (r *removal) stoppable() []string {
 	var ids []string
-	for i := range s.surplus {
-		m := &s.surplus[i]
-		if s.entered(m) && m.Stoppable() && s.mayStop(m) {
-			ids = append(ids, m.Node.VM.ID)
+	for _, n := range r.nodes.surplus {
+		if n.mayBeKnown() && n.Health.Stoppable() && r.quorum.mayStop(n) {
+			ids = append(ids, n.Node.VM.ID)
 		}
 	}
 	return ids
 }
 
-// removable are the ids of the nodes that the swarm has let go, or never had.
-func (s *situation) removable() []string {
+// removable returns the ids of the nodes that have been removed from the swarm, or were
+// never part of it.
+func (r *removal) removable() []string {
 	var ids []string
-	for i := range s.surplus {
-		m := &s.surplus[i]
-		if !m.Node.VM.Deleting && (!s.entered(m) || (s.serves() && s.leader.Done(stepRemove(m.Spec.Name)))) {
-			ids = append(ids, m.Node.VM.ID)
+	for _, n := range r.nodes.surplus {
+		if !n.Node.VM.Deleting && (!n.mayBeKnown() || (r.control.apiUp() && r.control.leader.Done(stepRemove(n.Spec.Name)))) {
+			ids = append(ids, n.Node.VM.ID)
 		}
 	}
 	return ids

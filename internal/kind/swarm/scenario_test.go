@@ -13,18 +13,18 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var update = flag.Bool("update", false, "write what the scenarios print into testdata")
+var update = flag.Bool("update", false, "write the output of the scenarios to testdata")
 
-// TestScenarios runs the scripts in testdata. Beside what kindtest.World.Command has,
-// they say:
+// TestScenarios runs the scripts in testdata. In addition to the commands of
+// kindtest.Interpreter, they use:
 //
-//	cluster NAME workers=N managers=N   begins with a spec, and its VMs
-//	managers N               there are to be N managers
-//	recall NODE              a node that was to go is wanted again
-//	force                    drains are not to wait
-//	down NODE...             the swarm calls these nodes down
-//	kernel FEATURE...        the nodes' kernel has these
-//	tokens                   prints who was told which tokens
+//	cluster NAME workers=N managers=N   creates a cluster and its VMs
+//	managers N               changes the number of managers
+//	recall NODE              a surplus node is wanted again
+//	force                    drains do not wait for tasks
+//	down NODE...             the swarm reports these nodes as down
+//	kernel FEATURE...        the features of the nodes' kernel
+//	tokens                   prints which nodes were told which tokens
 //	script NODE STEP         prints the arguments of a step's script, and its environment
 func TestScenarios(t *testing.T) {
 	kindtest.Play(t, *update, func() kindtest.Command {
@@ -57,7 +57,9 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 	case "force":
 		w.View.Cluster.ForceDrain = true
 	case "down":
-		w.Observes(newSituation(Kind{}.Nodes(w.View.Cluster), w.View).leader.Spec.Name, observeDown, args)
+		control := newControlPlane(&w.View, newNodeSet(&w.View))
+		control.findLeader()
+		w.Agents.Observe(control.leader.Spec.Name, observeDown, args)
 	case "kernel":
 		for i := range w.View.Nodes {
 			r := *w.View.Nodes[i].Report
@@ -82,11 +84,11 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 	case "script":
 		c := w.plans()[args[0]+" "+args[1]].Command
 		if c == nil {
-			return nil, fmt.Errorf("there is no such step")
+			return nil, fmt.Errorf("step %s of node %s does not exist", args[1], args[0])
 		}
 		return []string{strings.Join(append(c.Argv[min(4, len(c.Argv)):], c.Env...), " ")}, nil
 	default:
-		return w.Command(name, args)
+		return kindtest.Interpreter{World: w.World}.Execute(name, args)
 	}
 	return nil, nil
 }

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// fakeDocker answers from the files in its folder, and logs what changes something.
-// In nodes there is a node a line: its id, name and status; in tasks-ID its tasks: state,
-// name. "docker swarm leave" needs the file may-leave, which a demotion makes. After
-// a number of sleeps, the file "after" is run.
+// fakeDocker answers from the files in its directory, and logs commands that change something. The
+// file nodes has a line for each node: id, name, status. tasks-ID has the node's tasks: state,
+// name. "docker swarm leave" succeeds only if the file may-leave exists, which a demotion creates.
+// fakeSleep runs the file "after" when it is called for the third time.
 const fakeDocker = `#!/bin/sh
 cd "$(dirname "$0")"
 case "$*" in
@@ -43,7 +43,7 @@ echo >>slept
 [ "$(wc -l <slept)" != 3 ] || [ ! -e after ] || sh after
 `
 
-// fakeCurl has the Engine begin to join, which it may have done after a while.
+// fakeCurl makes the Engine start to join. It has joined after some calls of sleep.
 const fakeCurl = `#!/bin/sh
 cd "$(dirname "$0")"
 echo "join $(cat)" >>log
@@ -51,7 +51,7 @@ echo "echo active >state" >after
 echo pending >state
 `
 
-// TestScripts runs the scripts, with docker and the time that passes in files.
+// TestScripts runs the scripts with simulated programs.
 func TestScripts(t *testing.T) {
 	tests := []struct {
 		name, script string
@@ -59,65 +59,65 @@ func TestScripts(t *testing.T) {
 		stdin        string
 		files        map[string]string
 		fails        bool
-		out          string // what it prints, or of one that fails, a part of it
+		out          string // the output or, if the script fails, a part of it
 		log          string
 	}{
-		{name: "a swarm begins", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "drain"},
+		{name: "create a swarm", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "drain"},
 			files: map[string]string{"state": "inactive", "control": "false"},
 			log:   "swarm init --advertise-addr 10.0.0.1 --listen-addr 10.0.0.1 --data-path-addr 10.0.0.1 --default-addr-pool 10.1.0.0/16 --default-addr-pool-mask-length 24 --availability drain"},
-		{name: "a swarm that began", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "drain"},
+		{name: "create a swarm again", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "drain"},
 			files: map[string]string{"state": "active", "control": "true"}},
-		{name: "a swarm that cannot be asked how it is", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "drain"}, fails: true, out: "state"},
-		{name: "a swarm that did not begin", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "active"}, files: map[string]string{"state": "error"},
+		{name: "create a swarm, state unknown", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "drain"}, fails: true, out: "state"},
+		{name: "create a swarm after a failure", script: initScript, args: []string{"10.0.0.1", "10.1.0.0/16", "24", "active"}, files: map[string]string{"state": "error"},
 			log: "swarm leave --force\nswarm init --advertise-addr 10.0.0.1 --listen-addr 10.0.0.1 --data-path-addr 10.0.0.1 --default-addr-pool 10.1.0.0/16 --default-addr-pool-mask-length 24 --availability active"},
-		{name: "the tokens", script: tokensScript, files: map[string]string{"token-manager": "M\n", "token-worker": "W\n"}, out: "M\nW"},
-		{name: "the tokens, and a manager that fails after the first", script: tokensScript, files: map[string]string{"token-manager": "M\n"}, fails: true, out: "token-worker"},
-		{name: "to join", script: joinScript, stdin: `{"JoinToken":"x"}`, files: map[string]string{"state": "inactive"}, log: `join {"JoinToken":"x"}`},
-		{name: "to join once more", script: joinScript, files: map[string]string{"state": "active"}},
-		{name: "to join, and the Engine cannot be asked", script: joinScript, fails: true, out: "state"},
-		{name: "to join, after it failed", script: joinScript, stdin: `{"JoinToken":"x"}`, files: map[string]string{"state": "error"}, log: "swarm leave --force\njoin {\"JoinToken\":\"x\"}"},
-		{name: "to join, cut off in the middle", script: joinScript, files: map[string]string{"state": "pending", "after": "echo active >state"}},
-		{name: "to join, in vain", script: joinScript, files: map[string]string{"state": "pending"}, fails: true, out: "no such manager"},
-		{name: "all are Ready", script: nodesScript, args: []string{"a", "b"}, files: map[string]string{"nodes": "1 a Ready\n2 b Down\n3 b Ready\n"}},
-		{name: "one is not", script: nodesScript, args: []string{"a", "b"}, files: map[string]string{"nodes": "1 a Ready\n2 ab Ready\n3 b Down\n"}, fails: true, out: "b is not Ready"},
-		{name: "who is down", script: downScript, out: "b\nd",
+		{name: "read tokens", script: tokensScript, files: map[string]string{"token-manager": "M\n", "token-worker": "W\n"}, out: "M\nW"},
+		{name: "read tokens, failure after the first", script: tokensScript, files: map[string]string{"token-manager": "M\n"}, fails: true, out: "token-worker"},
+		{name: "join", script: joinScript, stdin: `{"JoinToken":"x"}`, files: map[string]string{"state": "inactive"}, log: `join {"JoinToken":"x"}`},
+		{name: "join again", script: joinScript, files: map[string]string{"state": "active"}},
+		{name: "join, state unknown", script: joinScript, fails: true, out: "state"},
+		{name: "join after a failure", script: joinScript, stdin: `{"JoinToken":"x"}`, files: map[string]string{"state": "error"}, log: "swarm leave --force\njoin {\"JoinToken\":\"x\"}"},
+		{name: "join after an interruption", script: joinScript, files: map[string]string{"state": "pending", "after": "echo active >state"}},
+		{name: "join fails", script: joinScript, files: map[string]string{"state": "pending"}, fails: true, out: "no such manager"},
+		{name: "all nodes are Ready", script: nodesScript, args: []string{"a", "b"}, files: map[string]string{"nodes": "1 a Ready\n2 b Down\n3 b Ready\n"}},
+		{name: "one node is not Ready", script: nodesScript, args: []string{"a", "b"}, files: map[string]string{"nodes": "1 a Ready\n2 ab Ready\n3 b Down\n"}, fails: true, out: "b is not Ready"},
+		{name: "list nodes that are down", script: downScript, out: "b\nd",
 			files: map[string]string{"nodes": "1 a Ready\n2 d Unknown\n3 b Down\n4 c Down\n5 c Ready\n"}},
-		{name: "drained", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 a Ready\n2 aa Ready\n",
+		{name: "drain", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 a Ready\n2 aa Ready\n",
 			"tasks-1": "Running 5 minutes ago web.1\nShutdown 5 minutes ago web.2\n", "after": "echo 'Shutdown 1 second ago web.1' >tasks-1"},
 			log: "node update --availability drain 1"},
-		{name: "not to be drained", script: drainScript, args: []string{"a", "3"}, files: map[string]string{"nodes": "1 a Ready\n",
+		{name: "drain fails", script: drainScript, args: []string{"a", "3"}, files: map[string]string{"nodes": "1 a Ready\n",
 			"tasks-1": "Shutdown 5 minutes ago web.1\nRunning 5 minutes ago \\_ web.1\n"}, fails: true, out: "still running: web.1",
 			log: "node update --availability drain 1"},
-		{name: "drained by force", script: drainScript, args: []string{"a", "0"}, files: map[string]string{"nodes": "1 a Ready\n", "tasks-1": "Running 5 minutes ago web.1\n"},
+		{name: "drain without waiting", script: drainScript, args: []string{"a", "0"}, files: map[string]string{"nodes": "1 a Ready\n", "tasks-1": "Running 5 minutes ago web.1\n"},
 			log: "node update --availability drain 1"},
-		{name: "drained though it has left", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 a Down\n", "tasks-1": "Running 5 minutes ago web.1\n"},
+		{name: "drain a node that has left", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 a Down\n", "tasks-1": "Running 5 minutes ago web.1\n"},
 			log: "node update --availability drain 1"},
-		{name: "drained of nothing", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 b Ready\n"}},
-		{name: "a swarm that cannot be asked", script: drainScript, args: []string{"a", "60"}, fails: true, out: "nodes"},
-		{name: "a worker from now on", script: demoteScript, args: []string{"a"}, files: map[string]string{"nodes": "1 a Ready\n2 b Ready\n"}, log: "node demote 1"},
-		{name: "removed, all of that name", script: removeScript, args: []string{"a"}, files: map[string]string{"nodes": "1 a Down\n2 b Ready\n3 a Down\n"},
+		{name: "drain an unknown node", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 b Ready\n"}},
+		{name: "drain, swarm does not answer", script: drainScript, args: []string{"a", "60"}, fails: true, out: "nodes"},
+		{name: "demote", script: demoteScript, args: []string{"a"}, files: map[string]string{"nodes": "1 a Ready\n2 b Ready\n"}, log: "node demote 1"},
+		{name: "remove all nodes with a name", script: removeScript, args: []string{"a"}, files: map[string]string{"nodes": "1 a Down\n2 b Ready\n3 a Down\n"},
 			log: "node rm --force 1\nnode rm --force 3"},
-		{name: "wanted again, and never gone", script: returnScript, args: []string{"a", "active", "60"}, files: map[string]string{"nodes": "1 a Ready\n2 b Down\n"},
+		{name: "return before leaving", script: returnScript, args: []string{"a", "active", "60"}, files: map[string]string{"nodes": "1 a Ready\n2 b Down\n"},
 			log: "node update --availability active 1"},
-		{name: "wanted again, and just starting", script: returnScript, args: []string{"a", "active", "60"},
+		{name: "return while starting", script: returnScript, args: []string{"a", "active", "60"},
 			files: map[string]string{"nodes": "1 a Down\n", "after": "echo 1 a Ready >nodes"}, log: "node update --availability active 1"},
-		{name: "wanted again, and joined once more", script: returnScript, args: []string{"a", "active", "60"}, files: map[string]string{"nodes": "1 a Down\n2 a Ready\n"},
+		{name: "return after joining again", script: returnScript, args: []string{"a", "active", "60"}, files: map[string]string{"nodes": "1 a Down\n2 a Ready\n"},
 			log: "node rm --force 1\nnode update --availability active 2"},
-		{name: "wanted again, and the swarm has not noticed that it left", script: returnScript, args: []string{"a", "active", "60"},
+		{name: "return before the swarm has noticed that the node left", script: returnScript, args: []string{"a", "active", "60"},
 			files: map[string]string{"nodes": "1 a Ready\n2 a Ready\n", "after": "echo 1 a Down >nodes; echo 2 a Ready >>nodes"},
 			log:   "node rm --force 1\nnode update --availability active 2"},
-		{name: "wanted again, and to join once more", script: returnScript, args: []string{"a", "active", "0"}, files: map[string]string{"nodes": "1 a Down\n"},
+		{name: "return, node has to join again", script: returnScript, args: []string{"a", "active", "0"}, files: map[string]string{"nodes": "1 a Down\n"},
 			log: "node update --availability active 1"},
-		{name: "back, and never configured", script: backScript, files: map[string]string{"state": "error"}},
-		{name: "back, in no swarm yet", script: backScript, files: map[string]string{"daemon.json": "", "state": "inactive", "control": "false"}},
-		{name: "a worker is back", script: backScript, files: map[string]string{"daemon.json": "", "state": "active", "control": "false"}},
-		{name: "a manager is back", script: backScript, files: map[string]string{"daemon.json": "", "state": "active", "control": "true", "nodes": "1 a Ready\n"}},
-		{name: "a manager without a quorum", script: backScript, files: map[string]string{"daemon.json": "", "state": "active", "control": "true"}, fails: true, out: "nodes"},
-		{name: "not back yet", script: backScript, files: map[string]string{"daemon.json": "", "state": "pending", "control": "false"}, fails: true, out: "the node is pending"},
-		{name: "an Engine that does not answer", script: backScript, files: map[string]string{"daemon.json": ""}, fails: true, out: "state"},
-		{name: "to leave", script: leaveScript, files: map[string]string{"state": "active", "control": "false", "may-leave": ""}, log: "swarm leave"},
-		{name: "to leave once more", script: leaveScript, files: map[string]string{"state": "inactive", "control": "false"}, log: "swarm leave"},
-		{name: "to leave, and it became a manager meanwhile", script: leaveScript, files: map[string]string{"state": "active", "control": "true"},
+		{name: "node has never been configured", script: rejoinedScript, files: map[string]string{"state": "error"}},
+		{name: "node has not joined yet", script: rejoinedScript, files: map[string]string{"daemon.json": "", "state": "inactive", "control": "false"}},
+		{name: "a worker is back", script: rejoinedScript, files: map[string]string{"daemon.json": "", "state": "active", "control": "false"}},
+		{name: "a manager is back", script: rejoinedScript, files: map[string]string{"daemon.json": "", "state": "active", "control": "true", "nodes": "1 a Ready\n"}},
+		{name: "a manager without a quorum", script: rejoinedScript, files: map[string]string{"daemon.json": "", "state": "active", "control": "true"}, fails: true, out: "nodes"},
+		{name: "node has not rejoined yet", script: rejoinedScript, files: map[string]string{"daemon.json": "", "state": "pending", "control": "false"}, fails: true, out: "the node is pending"},
+		{name: "the Engine does not answer", script: rejoinedScript, files: map[string]string{"daemon.json": ""}, fails: true, out: "state"},
+		{name: "leave", script: leaveScript, files: map[string]string{"state": "active", "control": "false", "may-leave": ""}, log: "swarm leave"},
+		{name: "leave again", script: leaveScript, files: map[string]string{"state": "inactive", "control": "false"}, log: "swarm leave"},
+		{name: "leave after being promoted", script: leaveScript, files: map[string]string{"state": "active", "control": "true"},
 			log: "swarm leave\nnode demote own\nswarm leave"},
 	}
 	for _, tt := range tests {
@@ -140,17 +140,17 @@ func TestScripts(t *testing.T) {
 			var out bytes.Buffer
 			cmd.Stdout, cmd.Stderr = &out, &out
 			if err := cmd.Run(); (err != nil) != tt.fails {
-				t.Errorf("%v: %s", err, &out)
+				t.Errorf("got error %v, want error %t; output: %s", err, tt.fails, &out)
 			}
 			if tt.fails && !strings.Contains(out.String(), tt.out) || !tt.fails && strings.TrimSpace(out.String()) != tt.out {
-				t.Errorf("printed %q", &out)
+				t.Errorf("got output %q, want %q", &out, tt.out)
 			}
 			if tt.fails && tt.script == tokensScript && strings.Contains(out.String(), "M\n") {
-				t.Error("a token is among what explains a failure")
+				t.Error("the output of the failed script contains a token")
 			}
 			log, _ := os.ReadFile(filepath.Join(dir, "log"))
 			if strings.TrimSpace(string(log)) != tt.log {
-				t.Errorf("it did\n%s, want\n%s", log, tt.log)
+				t.Errorf("got commands\n%s\nwant\n%s", log, tt.log)
 			}
 		})
 	}

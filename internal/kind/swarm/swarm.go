@@ -1,60 +1,59 @@
-// Package swarm is the cluster kind SWARM: Docker Engines in swarm mode, made from
-// a node image that carries one.
+// Package swarm implements the cluster type SWARM: Docker Engines in swarm mode. The node
+// image contains the Engine.
 //
-//   - The Engine of each manager serves Docker's API over mutual TLS, with a CA of
-//     the cluster's own: whoever has a client's certificate may do anything. That
-//     of a worker listens nowhere but on its own socket. The API has a floating
-//     address, so that it outlives any manager.
-//   - The founder begins the swarm. The swarm makes the tokens to join with, which
-//     its leader reads out: they travel to the other nodes in their plans, on the
-//     standard input of a request, and are made anew when all have joined. So no
-//     token that was ever told to a node lets another in.
-//   - Managers join one after the other, since each joins the swarm's Raft, and
-//     workers as soon as there is a manager.
-//   - Nodes that are to go are drained, managers made workers, and then they leave;
-//     those that are lost are removed, and others take their place.
+//   - The Engine of each manager serves Docker's API over mutual TLS with the cluster's
+//     own CA. A client certificate gives full access. The Engine of a worker listens only
+//     on its local socket. The API has a floating address, so it remains available when a
+//     manager fails.
+//   - The founder creates the swarm. The leader reads the swarm's join tokens, and the
+//     controller passes them to the other nodes in their plans, on the standard input of a
+//     command. When all nodes have joined, the tokens are rotated. So no token that was
+//     ever sent to a node remains valid.
+//   - Managers join one after the other, since each joins the swarm's Raft group. Workers
+//     join as soon as there is a manager.
+//   - Surplus nodes are drained, managers are demoted, and then the nodes leave. Lost
+//     nodes are removed and replaced.
 //
-// A cluster is READY when the swarm calls every node Ready, and each manager
-// answers over TLS, with a quorum behind it.
+// A cluster is READY when the swarm reports every node as Ready, and each manager answers
+// over TLS and has a quorum.
 //
-// The routing mesh, and the virtual addresses of services, are IP_VS: where the
-// nodes' kernel has none, a condition says so, and what to do instead.
+// The routing mesh and the virtual addresses of services require IP_VS. If the nodes'
+// kernel does not have it, a condition says so, and what to use instead.
 //
-// The package is pure: no I/O, no clock, no goroutines. All of it may be used by
-// many goroutines at once.
+// The package is pure: no I/O, no clock, no goroutines. It is safe for concurrent use.
 package swarm
 
 import (
 	"net/netip"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// RoleManager is the role of the nodes of the control plane.
+// RoleManager is the role of the control plane nodes.
 const RoleManager = "manager"
 
-// DefaultPool is the range that overlay networks get theirs from, 24 bits each.
+// DefaultPool is the default address range for overlay networks. Each uses a /24 of it.
 const DefaultPool = "10.244.0.0/16"
 
-// networkBits is the prefix length of one overlay network, poolBits that of the
-// largest range for them all.
+// networkBits is the prefix length of an overlay network, poolBits that of the largest
+// range for all of them.
 const (
 	networkBits = 24
 	poolBits    = 8
 )
 
-// propertyVersion is the published version's key: Photon's.
+// propertyVersion is the key of the published version, as in Photon.
 const propertyVersion = "cluster_version"
 
-// Ports that the Engine listens on: Docker's API, and what managers tell nodes.
+// Ports of the Engine: Docker's API, and the communication between nodes.
 const (
 	apiPort   = 2376
 	swarmPort = 2377
 )
 
-// Operations of the task that makes a cluster. All but the last are Photon's.
+// Operations of the task that creates a cluster. All but the last are Photon's.
 const (
 	opInitiate = "CREATE_SWARM_CLUSTER_INITIATE"
 	opManagers = "CREATE_SWARM_CLUSTER_SETUP_MASTER"
@@ -67,40 +66,37 @@ type Kind struct{}
 
 var _ kind.Kind = Kind{}
 
-// Type is SWARM.
+// Type returns SWARM.
 func (Kind) Type() model.ClusterType { return model.Swarm }
 
-// Flavors are those that Default names.
-func (Kind) Flavors() []model.FlavorCreateSpec { return member.Flavors() }
+// Flavors returns the flavors that Default uses.
+func (Kind) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
 
-// Default fills what the spec leaves open.
+// Default fills in omitted fields.
 func (Kind) Default(c *model.Cluster) {
-	member.Default(c)
+	nodespec.Default(c)
 	if c.PodCIDR == "" {
 		c.PodCIDR = DefaultPool
 	}
 }
 
-// Validate refuses a spec that cannot be built.
+// Validate returns an error if the cluster cannot be built as specified.
 func (Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	switch n := c.ControlPlane.Count; {
 	case n != 1 && n != 3 && n != 5:
 		return model.Errorf(model.CodeInvalidEntity,
-			"the control plane must have 1, 3 or 5 managers (was %d): an even number bears no more failures than one less", n)
-	case c.Etcd.Count > 0 || c.EtcdClusterID != "":
-		return model.Errorf(model.CodeUnsupported, "etcdCount and etcdClusterId: a swarm keeps its state on its managers").
-			WithAction("leave them out")
+			"the control plane must have 1, 3 or 5 managers (was %d): an even number tolerates no more failures than one manager less", n)
 	case c.ServiceCIDR != "":
-		return model.Errorf(model.CodeUnsupported, "serviceCidr: services of a swarm have addresses of the networks they are on").
-			WithAction("leave it out; podCidr is the range that overlay networks are made of")
+		return model.Errorf(model.CodeUnsupported, "serviceCidr is not supported: services of a swarm have addresses of their networks").
+			WithAction("omit it; podCidr is the range for overlay networks")
 	}
-	if err := member.ValidateWorkers(c); err != nil {
+	if err := nodespec.ValidateWorkers(c); err != nil {
 		return err
 	}
-	if err := member.ValidateGroups(c, RoleManager); err != nil {
+	if err := nodespec.ValidateGroups(c, RoleManager); err != nil {
 		return err
 	}
-	if err := member.ValidateImage(c, image, model.Swarm); err != nil {
+	if err := nodespec.ValidateImage(c, image, model.Swarm); err != nil {
 		return err
 	}
 	if err := validateEgress(c.Egress); err != nil {
@@ -109,7 +105,7 @@ func (Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	p, err := netip.ParsePrefix(c.PodCIDR)
 	if err != nil || !p.Addr().Is4() || p != p.Masked() || p.Bits() < poolBits || p.Bits() > networkBits {
 		return model.Errorf(model.CodeInvalidNetworkConfig,
-			"podCidr must be a range of IPv4 addresses such as %s, of /%d to /%d: each overlay network takes a /%d of it (was %q)",
+			"podCidr must be a range of IPv4 addresses such as %s, of /%d to /%d: each overlay network uses a /%d of it (was %q)",
 			DefaultPool, poolBits, networkBits, networkBits, c.PodCIDR)
 	}
 	return nil
@@ -117,20 +113,19 @@ func (Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 
 // ValidateChange refuses an earlier release of the Engine.
 func (Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
-	return member.ValidateChange(c, from, to)
+	return nodespec.ValidateChange(c, from, to)
 }
 
-// Nodes are the managers, and then the workers.
+// Nodes returns the managers and the workers.
 func (Kind) Nodes(c *model.Cluster) []kind.NodeSpec {
-	managers := member.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleManager, Role: RoleManager, SpreadBy: RoleManager})
-	return append(managers, member.Workers(c)...)
+	managers := nodespec.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleManager, Role: RoleManager, SpreadBy: RoleManager})
+	return append(managers, nodespec.Workers(c)...)
 }
 
-// Addresses is that of Docker's API: it goes to another manager when the one that
-// has it fails.
+// Addresses returns the floating address of Docker's API.
 func (Kind) Addresses(*model.Cluster) []string { return []string{kind.EndpointAddress} }
 
-// Steps are the operations of the task that makes a cluster, or changes it.
+// Steps returns the operations of the task that creates or changes a cluster.
 func (Kind) Steps(c *model.Cluster) []string {
 	if c.State == model.ClusterResizing {
 		return []string{opManagers, opWorkers}
@@ -138,10 +133,10 @@ func (Kind) Steps(c *model.Cluster) []string {
 	return []string{opInitiate, opManagers, opWorkers}
 }
 
-// Removal is the draining of the nodes that are to go, until their VMs are gone.
+// Removal returns the operation that drains and deletes nodes.
 func (Kind) Removal(*model.Cluster) []string { return []string{opRemove} }
 
-// Access returns what a docker client needs, under the names it looks for.
+// Access returns the files for a docker client, under the names that it expects.
 func (Kind) Access(v kind.View) (map[string][]byte, error) {
 	ca, client := v.Secrets[secretCA], v.Secrets[secretClient]
 	if v.Cluster.Endpoint == "" || len(ca.Certificate) == 0 || len(client.Key) == 0 {
@@ -151,5 +146,5 @@ func (Kind) Access(v kind.View) (map[string][]byte, error) {
 	return map[string][]byte{"ca.pem": ca.Certificate, "cert.pem": client.Certificate, "key.pem": client.Key}, nil
 }
 
-// endpointURL is where Docker's API answers at an address, as docker writes it.
+// endpointURL returns the URL of Docker's API at an address, in the form that docker expects.
 func endpointURL(a netip.Addr) string { return "tcp://" + netip.AddrPortFrom(a, apiPort).String() }

@@ -19,9 +19,9 @@ func TestValidate(t *testing.T) {
 		code   model.Code
 		says   string
 	}{
-		{name: "as it is"},
+		{name: "default spec"},
 		{name: "no workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 0) }},
-		{name: "as many workers as there may be", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 1000) }},
+		{name: "maximum number of workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 1000) }},
 		{name: "no managers", change: managers(0), code: model.CodeInvalidEntity, says: "must have 1, 3 or 5 managers (was 0)"},
 		{name: "two managers", change: managers(2), code: model.CodeInvalidEntity, says: "even number"},
 		{name: "seven managers", change: managers(7), code: model.CodeInvalidEntity, says: "was 7"},
@@ -30,25 +30,21 @@ func TestValidate(t *testing.T) {
 		{name: "1,001 workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 1001) },
 			code: model.CodeInvalidEntity, says: "workerCount must be 0 to 1000 (was 1001)"},
 		{name: "pool with the name of a role", change: func(c *model.Cluster, _ *model.NodeImage) { c.Pools[0].Name = "manager" },
-			code: model.CodeInvalidEntity, says: `a pool cannot be called "manager"`},
+			code: model.CodeInvalidEntity, says: `a pool cannot be named "manager"`},
 		{name: "numbers of managers", change: func(c *model.Cluster, _ *model.NodeImage) { c.ControlPlane.Numbers = []int{3, 4} },
 			code: model.CodeInvalidEntity, says: "numbers of the control plane"},
-		{name: "etcd nodes", change: func(c *model.Cluster, _ *model.NodeImage) { c.Etcd.Count = 3 },
-			code: model.CodeUnsupported, says: "a swarm keeps its state on its managers"},
-		{name: "another's etcd nodes", change: func(c *model.Cluster, _ *model.NodeImage) { c.EtcdClusterID = "other" },
-			code: model.CodeUnsupported, says: "etcdClusterId"},
 		{name: "a range of services", change: func(c *model.Cluster, _ *model.NodeImage) { c.ServiceCIDR = "10.96.0.0/12" },
 			code: model.CodeUnsupported, says: "serviceCidr"},
 		{name: "another version", change: func(c *model.Cluster, _ *model.NodeImage) { c.Version = "v1.0.0" },
-			code: model.CodeInvalidEntity, says: `version "v1.0.0" is not in the image, which carries v9.8.7`},
+			code: model.CodeInvalidEntity, says: `version "v1.0.0" is not in the image, which has v9.8.7`},
 		{name: "another kind's image", change: func(_ *model.Cluster, i *model.NodeImage) { i.ClusterType = "KUBERNETES" },
 			code: model.CodeInvalidImageState, says: "not a node image for SWARM"},
-		{name: "no range", change: pool("ten"), code: model.CodeInvalidNetworkConfig, says: `such as 10.244.0.0/16, of /8 to /24: each overlay network takes a /24 of it (was "ten")`},
+		{name: "no range", change: pool("ten"), code: model.CodeInvalidNetworkConfig, says: `such as 10.244.0.0/16, of /8 to /24: each overlay network uses a /24 of it (was "ten")`},
 		{name: "IPv6", change: pool("fd00::/16"), code: model.CodeInvalidNetworkConfig, says: "IPv4"},
-		{name: "bits behind the prefix", change: pool("10.244.1.0/16"), code: model.CodeInvalidNetworkConfig, says: "10.244.1.0/16"},
+		{name: "bits after the prefix", change: pool("10.244.1.0/16"), code: model.CodeInvalidNetworkConfig, says: "10.244.1.0/16"},
 		{name: "range too small", change: pool("10.244.0.0/25"), code: model.CodeInvalidNetworkConfig, says: "/24"},
 		{name: "the smallest range", change: pool("10.244.0.0/24")},
-		{name: "all there is", change: pool("0.0.0.0/0"), code: model.CodeInvalidNetworkConfig, says: "/8 to /24"},
+		{name: "the whole address space", change: pool("0.0.0.0/0"), code: model.CodeInvalidNetworkConfig, says: "/8 to /24"},
 		{name: "the largest range", change: pool("10.0.0.0/8")},
 	}
 	for _, tt := range tests {
@@ -70,7 +66,7 @@ func TestValidate(t *testing.T) {
 		})
 	}
 	if err := (Kind{}).Validate(newWorld(t, &model.Cluster{}).View.Cluster, nil); !errors.Is(err, model.ErrorOf(model.CodeInvalidImageState)) {
-		t.Errorf("without an image: %v", err)
+		t.Errorf("without an image: got %v, want InvalidImageState", err)
 	}
 }
 
@@ -89,22 +85,22 @@ func TestDefault(t *testing.T) {
 	Kind{}.Default(c)
 	if c.ControlPlane.Count != 1 || c.ControlPlane.Flavor != "cluster-master-vm" || c.Pools[0].Flavor != "cluster-other-vm" ||
 		c.PodCIDR != "10.244.0.0/16" || c.ServiceCIDR != "" {
-		t.Errorf("spec %+v", c)
+		t.Errorf("got spec %+v", c)
 	}
 	var names []string
 	for _, n := range (Kind{}).Nodes(c) {
 		names = append(names, n.Name+" "+n.Role)
 	}
 	if want := []string{"demo-manager-0 manager", "demo-worker-0 worker", "demo-worker-1 worker"}; !reflect.DeepEqual(names, want) {
-		t.Errorf("nodes %v", names)
+		t.Errorf("got nodes %v, want %v", names, want)
 	}
 	if a := (Kind{}).Addresses(c); len(a) != 1 || a[0] != kind.EndpointAddress {
-		t.Errorf("addresses %v", a)
+		t.Errorf("got addresses %v", a)
 	}
-	// What was asked for stays.
+	// Default must not change specified fields.
 	c = &model.Cluster{PodCIDR: "10.3.0.0/16", ControlPlane: model.NodeGroup{Count: 3, Flavor: "big"}}
 	if (Kind{}).Default(c); c.PodCIDR != "10.3.0.0/16" || c.ControlPlane.Count != 3 || c.ControlPlane.Flavor != "big" {
-		t.Errorf("spec %+v", c)
+		t.Errorf("got spec %+v", c)
 	}
 }
 
@@ -112,38 +108,38 @@ func TestSteps(t *testing.T) {
 	c := &model.Cluster{State: model.ClusterCreating}
 	for _, op := range append((Kind{}).Steps(c), (Kind{}).Removal(c)...) {
 		if d := newWorld(t, &model.Cluster{}).Decide(); d.Progress[op].State == "" {
-			t.Errorf("no decision tells of %s", op)
+			t.Errorf("a decision has no progress for %s", op)
 		}
 	}
 	if c.State = model.ClusterResizing; len((Kind{}).Steps(c)) != 2 {
-		t.Error("a resize makes another swarm")
+		t.Error("a resize must have 2 steps and not create the swarm again")
 	}
 }
 
-// What docker looks for under DOCKER_CERT_PATH.
+// Access returns the files that docker expects in DOCKER_CERT_PATH.
 func TestAccess(t *testing.T) {
 	w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}})
 	if _, err := (Kind{}).Access(w.View); !errors.Is(err, model.ErrorOf(model.CodeStateError)) {
-		t.Errorf("certificates for a swarm that is not there: %v", err)
+		t.Errorf("without an endpoint: got %v, want StateError", err)
 	}
 	w.Settle(t, 3)
 	files, err := Kind{}.Access(w.View)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[string][]byte{"ca.pem": kindtest.Word("cert", "ca"), "cert.pem": kindtest.Word("cert", "client"), "key.pem": kindtest.Word("key", "client")}
+	want := map[string][]byte{"ca.pem": kindtest.SecretText("cert", "ca"), "cert.pem": kindtest.SecretText("cert", "client"), "key.pem": kindtest.SecretText("key", "client")}
 	if !reflect.DeepEqual(files, want) {
-		t.Errorf("files %s", files)
+		t.Errorf("got files %s, want %s", files, want)
 	}
 	if w.View.Cluster.Endpoint != "tcp://100.64.10.9:2376" {
-		t.Errorf("endpoint %s", w.View.Cluster.Endpoint)
+		t.Errorf("got endpoint %s", w.View.Cluster.Endpoint)
 	}
 }
 
-// TestSecretsAreHandledAsSuch: no key in arguments, which any process of the node can
-// see, none in a file that others can read, that of the CA and the users' nowhere, and
-// workers have none at all. Tokens are looked for in every decision of every test.
-func TestSecretsAreHandledAsSuch(t *testing.T) {
+// Arguments must not contain keys, because every process on the node can see them. Files with keys
+// must not be readable by other users. The keys of the CA and of users must not be on any node, and
+// workers must have none at all. Tokens are checked in every decision, see checked.
+func TestSecretsAreProtected(t *testing.T) {
 	w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: 1, ControlPlane: model.NodeGroup{Count: 3}})
 	w.Settle(t, 12)
 	if !w.Last.Ready {
@@ -160,13 +156,13 @@ func TestSecretsAreHandledAsSuch(t *testing.T) {
 		}
 		s.Files = nil
 		if c := s.Command; c != nil && strings.Contains(strings.Join(append(c.Argv, c.Env...), " ")+string(c.Stdin), "<key ") {
-			t.Errorf("%s shows a key", at)
+			t.Errorf("%s exposes a key", at)
 		}
 	}
 	if keys != 3 {
-		t.Errorf("%d keys were looked at", keys)
+		t.Errorf("found %d keys, want 3", keys)
 	}
 	if w.rotations != 1 {
-		t.Errorf("the tokens were made anew %d times", w.rotations)
+		t.Errorf("the tokens were rotated %d times, want 1", w.rotations)
 	}
 }

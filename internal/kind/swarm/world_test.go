@@ -12,23 +12,24 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
-	"github.com/pleiad/pleiad/internal/kind/member"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// world is a cluster, and what the steps that its nodes ran left behind.
+// world is a simulated cluster, with the effects that steps have outside of their nodes.
 type world struct {
 	*kindtest.World
-	// rotations is how often the tokens were made anew.
+	// rotations is the number of times that the join tokens were rotated.
 	rotations int
-	// In random histories: who is in the swarm, and in its Raft, by VM id.
+	// joined and raft have the nodes of the swarm and of its Raft group by VM id, in random
+	// histories.
 	joined, raft map[string]bool
 }
 
 func newWorld(t testing.TB, c *model.Cluster) *world {
 	w := &world{World: kindtest.New(checked{t: t}, c, testImage())}
-	w.Prints, w.Recalls = w.prints, true
+	w.Agents.Output, w.ReusesWorkers = w.output, true
 	return w
 }
 
@@ -40,7 +41,7 @@ func tokenOf(role string, rotation int) string {
 	return fmt.Sprintf("SWMTKN-1-%050d-%s", rotation, strings.Repeat(role[:1], 25))
 }
 
-func (w *world) prints(s plan.Step) string {
+func (w *world) output(s plan.Step) string {
 	switch s.ID {
 	case stepTokens:
 		return tokenOf("manager", w.rotations) + "\n" + tokenOf("worker", w.rotations) + "\n"
@@ -50,16 +51,16 @@ func (w *world) prints(s plan.Step) string {
 	return ""
 }
 
-// disturb prepares for a random history.
-func (w *world) disturb(t *testing.T) {
+// trackEffects starts to track the effects of steps, for a random history.
+func (w *world) trackEffects(t *testing.T) {
 	w.joined, w.raft = map[string]bool{}, map[string]bool{}
-	w.Happens = func(n *kind.Node, s plan.Step) bool { return w.happens(t, n, s) }
-	w.Bears = func(n *kind.Node) bool {
+	w.Agents.Effect = func(n *kind.Node, s plan.Step) bool { return w.effect(t, n, s) }
+	w.Tolerates = func(n *kind.Node) bool {
 		return !w.raft[n.VM.ID] || w.alive(n.VM.ID) > len(w.raft)/2 && w.alive("") == len(w.raft)
 	}
 }
 
-// alive is how many managers run, but for one.
+// alive returns the number of managers that are running, other than except.
 func (w *world) alive(except string) int {
 	alive := 0
 	for id := range w.raft {
@@ -70,9 +71,9 @@ func (w *world) alive(except string) int {
 	return alive
 }
 
-// happens is what a step does to the swarm. It reports whether the step succeeds: a
-// swarm does nothing without a quorum, and nothing that would cost it that.
-func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
+// effect simulates the effect of a step on the swarm, and reports whether the step
+// succeeds. A swarm does nothing without a quorum, and refuses changes that would cost it.
+func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 	t.Helper()
 	id := n.VM.ID
 	quorum := w.alive("") > len(w.raft)/2
@@ -86,7 +87,7 @@ func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
 	switch s.ID {
 	case stepInit:
 		if len(w.raft) > 0 && !w.raft[id] {
-			t.Fatalf("%s begins another swarm", n.VM.Name)
+			t.Fatalf("%s creates a second swarm", n.VM.Name)
 		}
 		w.raft[id], w.joined[id] = true, true
 		return true
@@ -106,7 +107,7 @@ func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
 			w.raft[id] = true
 		}
 		return true
-	case stepLeave: // one that joined after it was made a worker makes itself one
+	case stepLeave: // a manager demotes itself first
 		if w.raft[id] && (!quorum || w.alive(id) <= (len(w.raft)-1)/2) {
 			return false
 		}
@@ -123,7 +124,7 @@ func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
 		}
 		return quorum && w.raft[id]
 	}
-	if !takesLeave(s.ID) {
+	if !isRemovalStep(s.ID) {
 		return true
 	}
 	if !quorum || !w.raft[id] {
@@ -142,7 +143,7 @@ func (w *world) happens(t *testing.T, n *kind.Node, s plan.Step) bool {
 	return true
 }
 
-// checked is the kind, and checks each of its decisions.
+// checked is the Kind, with checks of each decision.
 type checked struct {
 	Kind
 	t testing.TB
@@ -151,14 +152,14 @@ type checked struct {
 func (k checked) Decide(v kind.View) kind.Decision {
 	d := k.Kind.Decide(v)
 	if again := k.Kind.Decide(v); !reflect.DeepEqual(d, again) {
-		k.t.Fatalf("two decisions on one view: %+v and %+v", d, again)
+		k.t.Fatalf("the same view gives different decisions: %+v and %+v", d, again)
 	}
 	for id, p := range d.Apply {
 		if err := p.Validate(); err != nil || p.NodeID != id {
 			k.t.Fatalf("plan of %s for %s: %v", p.NodeID, id, err)
 		}
 		if at := showsToken(p); at != "" {
-			k.t.Fatalf("step %s of %s shows a token", at, id)
+			k.t.Fatalf("step %s of %s exposes a token", at, id)
 		}
 	}
 	wanted := map[string]bool{}
@@ -167,31 +168,31 @@ func (k checked) Decide(v kind.View) kind.Decision {
 	}
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
-		demote := func(p *plan.Plan) bool { return p != nil && member.HasStep(*p, stepDemote(n.VM.Name)) }
+		demote := func(p *plan.Plan) bool { return p != nil && nodestate.HasStep(*p, stepDemote(n.VM.Name)) }
 		stops, goes := slices.Contains(d.Stop, n.VM.ID), false
 		for _, o := range v.Nodes {
 			p := d.Apply[o.VM.ID]
 			goes = goes || (demote(&p) && !demote(o.Plan) && !told(n, stepLeave))
 		}
 		if (stops || goes || slices.Contains(d.Remove, n.VM.ID)) && wanted[n.VM.Name] {
-			k.t.Fatalf("%s is wanted, and is to go", n.VM.Name)
+			k.t.Fatalf("%s is removed although the spec asks for it", n.VM.Name)
 		}
 		goes = goes || slices.ContainsFunc(d.Replace, func(r kind.Replacement) bool {
 			return r.NodeID == n.VM.ID && served(n) && !n.VM.Leaving && n.VM.SourceImageID == v.Cluster.ImageID
 		})
-		voters, serving := othersThan(v, n)
+		voters, serving := otherManagers(v, n)
 		if goes && n.VM.Role == RoleManager && serving <= voters/2 {
-			k.t.Fatalf("%s is to go, and the swarm has no quorum without it", n.VM.Name)
+			k.t.Fatalf("%s is removed although the swarm needs it for its quorum", n.VM.Name)
 		}
 		if stops && n.VM.Role == RoleManager && !n.Missing && !n.HostSilent && !told(n, stepLeave) && serving <= (voters+1)/2 {
-			k.t.Fatalf("%s is to be stopped, and the swarm has no quorum while it knows of it", n.VM.Name)
+			k.t.Fatalf("%s is powered off although the swarm would lose its quorum", n.VM.Name)
 		}
 	}
 	return d
 }
 
-// showsToken is the step in which a token can be seen by other processes of the
-// node, or by people; empty if there is none.
+// showsToken returns the id of a step that exposes a token to other processes of the node
+// or to users, or "".
 func showsToken(p plan.Plan) string {
 	for _, o := range p.Observe {
 		if strings.Contains(fmt.Sprint(o), "SWMTKN") {
@@ -200,7 +201,7 @@ func showsToken(p plan.Plan) string {
 	}
 	for _, s := range p.Steps {
 		at := s.ID
-		if s.Command != nil { // the one place where it may be
+		if s.Command != nil { // the only place where a token may be
 			c := *s.Command
 			c.Stdin = nil
 			s.Command = &c
@@ -212,7 +213,7 @@ func showsToken(p plan.Plan) string {
 	return ""
 }
 
-func told(n *kind.Node, step string) bool { return n.Plan != nil && member.HasStep(*n.Plan, step) }
+func told(n *kind.Node, step string) bool { return n.Plan != nil && nodestate.HasStep(*n.Plan, step) }
 
 func did(n *kind.Node, step string) bool {
 	return n.Plan != nil && slices.ContainsFunc(n.Plan.Steps, func(s plan.Step) bool { return s.ID == step && n.Report.Done(s) })
@@ -220,12 +221,12 @@ func did(n *kind.Node, step string) bool {
 
 func served(n *kind.Node) bool { return did(n, stepServe) }
 
-// othersThan works out from a view alone how many managers there may be beside one,
-// and how many of them serve.
-func othersThan(v kind.View, than *kind.Node) (voters, serving int) {
+// otherManagers calculates from the view how many other managers there may be, and how many of
+// them work.
+func otherManagers(v kind.View, except *kind.Node) (voters, serving int) {
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
-		if n == than || n.VM.Role != RoleManager || n.VM.Deleting {
+		if n == except || n.VM.Role != RoleManager || n.VM.Deleting {
 			continue
 		}
 		if (told(n, stepInit) || told(n, stepJoin) || told(n, stepLeave)) && !did(n, stepLeave) {
@@ -239,7 +240,7 @@ func othersThan(v kind.View, than *kind.Node) (voters, serving int) {
 	return voters, serving
 }
 
-// plans are all steps that nodes were told, by node and step.
+// plans returns all steps of the nodes' plans, by node and step.
 func (w *world) plans() map[string]plan.Step {
 	out := map[string]plan.Step{}
 	for _, n := range w.View.Nodes {

@@ -1,12 +1,11 @@
-// Package bootstrap is the first thing a node is told: who it is, how its
-// network is set, where its controllers are, how to know them, and the
-// one-time token to register with.
+// Package bootstrap defines the document that a node gets before its first boot: its
+// identity, its network settings, its controllers and how to verify them, and a one-time
+// token to register.
 //
-// The controller renders a Bootstrap into cloud-init user data (UserData); the
-// agent reads it back, from that user data or from the file that cloud-init
-// makes of it. The package is pure and imports nothing outside the standard
-// library and model, since both sides share it. A Bootstrap carries a secret,
-// the token: it is never logged whole.
+// The controller renders a Bootstrap as cloud-init user data (UserData). The agent reads it
+// from the user data, or from the file that cloud-init writes. The package does no I/O and
+// imports only the standard library and model, because both sides use it. The token is
+// secret: never log a whole document.
 package bootstrap
 
 import (
@@ -20,45 +19,44 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Path is where the document lies on a node once cloud-init has run.
+// Path is the location of the document on a node after cloud-init has run.
 const Path = "/etc/pleiad/node.json"
 
-// MaxSize bounds a document and the user data it is rendered into, in bytes.
+// MaxSize is the maximum size in bytes, of a document and of its user data.
 const MaxSize = 64 << 10
 
-// ErrNotOurs is returned by ParseUserData for user data that holds no
-// Bootstrap, e.g. that of a plain VM.
-var ErrNotOurs = errors.New("user data holds no Pleiad node document")
+// ErrNotOurs means that user data contains no Bootstrap, e.g. because it belongs to a plain VM.
+var ErrNotOurs = errors.New("the user data contains no Pleiad node document")
 
-// Bootstrap is what a node must know before it can ask.
+// Bootstrap is what a node must know before it can contact a controller.
 type Bootstrap struct {
 	// NodeID is the id of the node's VM.
 	NodeID   string `json:"nodeId"`
 	Hostname string `json:"hostname"`
-	// ControllerURLs are tried in turn, e.g. https://100.64.10.1:9443.
+	// ControllerURLs are tried in order, e.g. https://100.64.10.1:9443.
 	ControllerURLs []string `json:"controllerUrls"`
-	// CAFingerprint is the SHA-256 of the controllers' CA certificate (DER), in
-	// hexadecimal. It or CA is required; if both are there they must agree.
+	// CAFingerprint is the SHA-256 of the controllers' CA certificate in DER, in hexadecimal. It
+	// or CA is required. If both are set, they must match.
 	CAFingerprint string `json:"caFingerprint,omitempty"`
-	// CA is the controllers' CA certificate, PEM.
+	// CA is the controllers' CA certificate in PEM.
 	CA string `json:"ca,omitempty"`
-	// Token is a JWT, good for one registration of this node.
+	// Token is a JWT for a single registration of this node.
 	Token string `json:"token"`
-	// Network are the node's interfaces, found by MAC address. One without an
-	// address uses DHCP. None at all leaves the network to the image.
+	// Network contains the node's interfaces, identified by MAC address. An interface without an IP
+	// address uses DHCP. If the list is empty, the image configures the network.
 	Network []model.VMNetwork `json:"network,omitempty"`
 }
 
-// LogValue keeps the token out of logs.
+// LogValue omits the token from logs.
 func (b Bootstrap) LogValue() slog.Value {
 	return slog.GroupValue(slog.String("nodeId", b.NodeID), slog.String("hostname", b.Hostname),
 		slog.Any("controllers", b.ControllerURLs))
 }
 
-// cloudConfig is the part of cloud-init's document that we write and read.
+// cloudConfig is the part of a cloud-config document that we use.
 type cloudConfig struct {
-	// PreserveHostname: the agent sets the host name; cloud-init must not set
-	// another one later, from the hypervisor's name of the VM.
+	// PreserveHostname stops cloud-init from overwriting the agent's host name with the
+	// hypervisor's name for the VM.
 	PreserveHostname bool        `json:"preserve_hostname"`
 	WriteFiles       []writeFile `json:"write_files"`
 }
@@ -73,9 +71,8 @@ type writeFile struct {
 
 var header = []byte("#cloud-config\n")
 
-// UserData renders a valid Bootstrap as a cloud-config document that writes it
-// to Path with mode 0600. The YAML is of the flow kind, that is, JSON: both
-// cloud-init and ParseUserData read it without surprises of quoting.
+// UserData renders a Bootstrap as a cloud-config document that writes it to Path with mode 0600. It
+// is JSON, which is valid YAML and avoids quoting problems in cloud-init and ParseUserData.
 func UserData(b Bootstrap) ([]byte, error) {
 	if err := b.Validate(); err != nil {
 		return nil, err
@@ -96,16 +93,16 @@ func UserData(b Bootstrap) ([]byte, error) {
 	}
 	out := append(append(bytes.Clone(header), body...), '\n')
 	if len(out) > MaxSize {
-		return nil, fmt.Errorf("user data is %d bytes, at most %d are allowed", len(out), MaxSize)
+		return nil, fmt.Errorf("user data has %d bytes, at most %d are allowed", len(out), MaxSize)
 	}
 	return out, nil
 }
 
-// ParseUserData finds and checks the Bootstrap in user data made by UserData.
-// It returns ErrNotOurs for other user data.
+// ParseUserData extracts and validates the Bootstrap in user data. It returns ErrNotOurs if
+// there is none.
 func ParseUserData(data []byte) (Bootstrap, error) {
 	if len(data) > MaxSize {
-		return Bootstrap{}, fmt.Errorf("user data is over %d bytes", MaxSize)
+		return Bootstrap{}, fmt.Errorf("user data is larger than %d bytes", MaxSize)
 	}
 	body, ok := bytes.CutPrefix(data, header)
 	if !ok {
@@ -113,7 +110,7 @@ func ParseUserData(data []byte) (Bootstrap, error) {
 	}
 	var c cloudConfig
 	if err := json.Unmarshal(body, &c); err != nil {
-		// Any other cloud-config is YAML, which is most often not JSON.
+		// Other cloud-config documents are YAML, but usually not JSON.
 		return Bootstrap{}, ErrNotOurs
 	}
 	for _, f := range c.WriteFiles {
@@ -121,7 +118,7 @@ func ParseUserData(data []byte) (Bootstrap, error) {
 			continue
 		}
 		if f.Encoding != "b64" {
-			return Bootstrap{}, fmt.Errorf("user data: %s has encoding %q, not b64", Path, f.Encoding)
+			return Bootstrap{}, fmt.Errorf("user data: %s has encoding %q, must be b64", Path, f.Encoding)
 		}
 		doc, err := base64.StdEncoding.DecodeString(f.Content)
 		if err != nil {
@@ -132,11 +129,11 @@ func ParseUserData(data []byte) (Bootstrap, error) {
 	return Bootstrap{}, ErrNotOurs
 }
 
-// Parse reads and checks a document as it lies at Path. Fields it does not know
-// are ignored: a node image may be older than its controller.
+// Parse parses and validates the document stored at Path. It ignores unknown fields,
+// because the node image may be older than the controller.
 func Parse(data []byte) (Bootstrap, error) {
 	if len(data) > MaxSize {
-		return Bootstrap{}, fmt.Errorf("node document is over %d bytes", MaxSize)
+		return Bootstrap{}, fmt.Errorf("node document is larger than %d bytes", MaxSize)
 	}
 	var b Bootstrap
 	if err := json.Unmarshal(data, &b); err != nil {

@@ -27,7 +27,7 @@ func valid() Bootstrap {
 	}
 }
 
-func TestUserDataComesBack(t *testing.T) {
+func TestUserData(t *testing.T) {
 	b := valid()
 	data, err := UserData(b)
 	if err != nil {
@@ -35,18 +35,18 @@ func TestUserDataComesBack(t *testing.T) {
 	}
 	got, err := ParseUserData(data)
 	if err != nil || !reflect.DeepEqual(got, b) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, error %v; want %+v", got, err, b)
 	}
 }
 
-// cloud-init reads YAML: what it makes of the document must be the file.
+// cloud-init parses the document as YAML, and must get the right file.
 func TestUserDataIsCloudConfig(t *testing.T) {
 	data, err := UserData(valid())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.HasPrefix(data, []byte("#cloud-config\n")) {
-		t.Errorf("header: %.40q", data)
+		t.Errorf("got header %.40q", data)
 	}
 	var doc struct {
 		PreserveHostname bool `json:"preserve_hostname"`
@@ -60,39 +60,39 @@ func TestUserDataIsCloudConfig(t *testing.T) {
 	}
 	f := doc.WriteFiles[0]
 	if !doc.PreserveHostname || f.Path != "/etc/pleiad/node.json" || f.Owner != "root:root" || f.Permissions != "0600" || f.Encoding != "b64" {
-		t.Errorf("%+v", f)
+		t.Errorf("got file %+v", f)
 	}
 	content, err := base64.StdEncoding.DecodeString(f.Content)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got, err := Parse(content); err != nil || !reflect.DeepEqual(got, valid()) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, error %v; want %+v", got, err, valid())
 	}
 }
 
-func TestOtherUserDataIsNotOurs(t *testing.T) {
+func TestOtherUserData(t *testing.T) {
 	for _, data := range []string{
 		"", "#cloud-config\n", "#cloud-config\nruncmd:\n- ls\n", "#!/bin/sh\n", "#cloud-config\n{}",
 		"#cloud-config\n" + `{"write_files":[{"path":"/etc/motd","content":"hi"}]}`,
 	} {
 		if _, err := ParseUserData([]byte(data)); !errors.Is(err, ErrNotOurs) {
-			t.Errorf("%q: %v", data, err)
+			t.Errorf("%q: got error %v, want ErrNotOurs", data, err)
 		}
 	}
 	for data, want := range map[string]string{
 		`{"write_files":[{"path":"/etc/pleiad/node.json","content":"{}"}]}`:                    "encoding",
 		`{"write_files":[{"path":"/etc/pleiad/node.json","encoding":"b64","content":"!"}]}`:    "base64",
 		`{"write_files":[{"path":"/etc/pleiad/node.json","encoding":"b64","content":"e30="}]}`: "nodeId",
-		strings.Repeat(" ", MaxSize): "over",
+		strings.Repeat(" ", MaxSize): "larger than",
 	} {
 		if _, err := ParseUserData([]byte("#cloud-config\n" + data)); err == nil || errors.Is(err, ErrNotOurs) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%.80s: %v", data, err)
+			t.Errorf("%.80s: got error %v, want %q", data, err, want)
 		}
 	}
 }
 
-func TestValidateNamesTheField(t *testing.T) {
+func TestValidate(t *testing.T) {
 	const ca = `-----BEGIN CERTIFICATE-----
 AAAA
 -----END CERTIFICATE-----
@@ -103,18 +103,18 @@ AAAA
 		"hostname \"a\\nb\"":         func(b *Bootstrap) { b.Hostname = "a\nb" },
 		"0 entries":                  func(b *Bootstrap) { b.ControllerURLs = nil },
 		"17 entries":                 func(b *Bootstrap) { b.ControllerURLs = make([]string, 17) },
-		`"http://c" is not`:          func(b *Bootstrap) { b.ControllerURLs[1] = "http://c" },
-		`"https://u:p@c" is not`:     func(b *Bootstrap) { b.ControllerURLs[1] = "https://u:p@c" },
-		`"https://c/x" is not`:       func(b *Bootstrap) { b.ControllerURLs[1] = "https://c/x" },
-		`"https://:1" is not`:        func(b *Bootstrap) { b.ControllerURLs[1] = "https://:1" },
+		`"http://c" must have`:       func(b *Bootstrap) { b.ControllerURLs[1] = "http://c" },
+		`"https://u:p@c" must have`:  func(b *Bootstrap) { b.ControllerURLs[1] = "https://u:p@c" },
+		`"https://c/x" must have`:    func(b *Bootstrap) { b.ControllerURLs[1] = "https://c/x" },
+		`"https://:1" must have`:     func(b *Bootstrap) { b.ControllerURLs[1] = "https://:1" },
 		"caFingerprint or ca":        func(b *Bootstrap) { b.CAFingerprint = "" },
-		`caFingerprint "00" is not`:  func(b *Bootstrap) { b.CAFingerprint = "00" },
-		"not one PEM":                func(b *Bootstrap) { b.CA = "x" },
+		`caFingerprint "00" must`:    func(b *Bootstrap) { b.CAFingerprint = "00" },
+		"ca must be a single":        func(b *Bootstrap) { b.CA = "x" },
 		"ca: x509":                   func(b *Bootstrap) { b.CA = ca },
-		"not one PEM certificate":    func(b *Bootstrap) { b.CA = ca + ca },
+		"a single PEM certificate":   func(b *Bootstrap) { b.CA = ca + ca },
 		"token is missing":           func(b *Bootstrap) { b.Token = "" },
 		"network has 17":             func(b *Bootstrap) { b.Network = make([]model.VMNetwork, 17) },
-		`macAddress "" is not`:       func(b *Bootstrap) { b.Network[1].MACAddress = "" },
+		`macAddress "" must`:         func(b *Bootstrap) { b.Network[1].MACAddress = "" },
 		`macAddress "00-16-3e`:       func(b *Bootstrap) { b.Network[1].MACAddress = "00-16-3e-00-00-01" },
 		"macAddress \"00:16\\n":      func(b *Bootstrap) { b.Network[1].MACAddress = "00:16\n[Network]" },
 		`ipAddress "100.64.10.300"`:  func(b *Bootstrap) { b.Network[0].IPAddress = "100.64.10.300" },
@@ -131,26 +131,26 @@ AAAA
 		change(&b)
 		err := b.Validate()
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("want %s: %v", want, err)
+			t.Errorf("got error %v, want %s", err, want)
 		} else if strings.Contains(err.Error(), "s3cret") {
-			t.Errorf("the error tells the token: %v", err)
+			t.Errorf("the error contains the token: %v", err)
 		}
 		if _, err := UserData(b); err == nil {
-			t.Errorf("%s: rendered all the same", want)
+			t.Errorf("%s: UserData succeeded, want an error", want)
 		}
 	}
 	one := valid()
 	one.Network = []model.VMNetwork{{}}
 	if err := one.Validate(); err != nil {
-		t.Errorf("one interface without a MAC address: %v", err)
+		t.Errorf("a single interface without a MAC address: %v", err)
 	}
 }
 
-func TestATokenIsNotLogged(t *testing.T) {
+func TestLogValue(t *testing.T) {
 	var out strings.Builder
 	slog.New(slog.NewTextHandler(&out, nil)).Info("x", "bootstrap", valid())
 	if s := out.String(); strings.Contains(s, "s3cret") || !strings.Contains(s, "vm-0c1a") {
-		t.Error(s)
+		t.Errorf("got log %s, want the node's id without the token", s)
 	}
 }
 
@@ -182,26 +182,26 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		roundTrip(t, b)
-		// What is written into configuration files must stay on its line.
+		// Values must not break out of their line in configuration files.
 		text := b.Hostname
 		for _, n := range b.Network {
 			text += n.MACAddress + n.IPAddress + n.Gateway + strings.Join(n.DNS, "")
 		}
 		if strings.ContainsAny(text, "\n\r[]= ") {
-			t.Errorf("%q would not stay on its line", text)
+			t.Errorf("accepted a value with special characters: %q", text)
 		}
 	})
 }
 
-// roundTrip checks that what was accepted can be rendered and is the same again.
+// roundTrip checks that an accepted document can be rendered and parsed without changes.
 func roundTrip(t *testing.T, b Bootstrap) {
 	t.Helper()
 	data, err := UserData(b)
 	if err != nil {
-		if strings.Contains(err.Error(), "at most") { // base64 made it too long
+		if strings.Contains(err.Error(), "at most") { // base64 exceeds the limit
 			return
 		}
-		t.Fatalf("cannot be rendered: %v", err)
+		t.Fatalf("an accepted document cannot be rendered: %v", err)
 	}
 	again, err := ParseUserData(data)
 	if err != nil {
@@ -209,7 +209,7 @@ func roundTrip(t *testing.T, b Bootstrap) {
 	}
 	x, y := must(t, b), must(t, again)
 	if x != y {
-		t.Fatalf("%s\n%s", x, y)
+		t.Fatalf("got %s, want %s", y, x)
 	}
 }
 

@@ -15,20 +15,20 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// Limits of a document.
+// Maximum numbers of entries in a document.
 const (
 	maxControllers = 16
 	maxNetworks    = 16
 )
 
-// Validate checks every field; its error names the first that is wrong, never
-// the token's value.
+// Validate checks all fields. The error names the first invalid field, but never contains
+// the token.
 func (b Bootstrap) Validate() error {
 	if !isID(b.NodeID) {
-		return fmt.Errorf("nodeId %q is not 1 to 128 letters, digits, '.', '_' or '-'", b.NodeID)
+		return fmt.Errorf("nodeId %q must have 1 to 128 letters, digits, '.', '_' or '-'", b.NodeID)
 	}
 	if !isHostname(b.Hostname) {
-		return fmt.Errorf("hostname %q is not a host name (RFC 1123, at most 63 characters)", b.Hostname)
+		return fmt.Errorf("hostname %q is not a valid host name (RFC 1123, at most 63 characters)", b.Hostname)
 	}
 	if n := len(b.ControllerURLs); n == 0 || n > maxControllers {
 		return fmt.Errorf("controllerUrls has %d entries, 1 to %d are allowed", n, maxControllers)
@@ -37,7 +37,7 @@ func (b Bootstrap) Validate() error {
 		u, err := url.Parse(s)
 		if err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil ||
 			(u.Path != "" && u.Path != "/") || u.RawQuery != "" || u.Fragment != "" {
-			return fmt.Errorf("controllerUrls: %q is not like https://host:port", s)
+			return fmt.Errorf("controllerUrls: %q must have the form https://host:port", s)
 		}
 	}
 	if err := b.validateTrust(); err != nil {
@@ -59,11 +59,11 @@ func (b Bootstrap) Validate() error {
 
 func (b Bootstrap) validateTrust() error {
 	if b.CAFingerprint == "" && b.CA == "" {
-		return errors.New("caFingerprint or ca is required: without one the node cannot know its controller")
+		return errors.New("caFingerprint or ca is required: the node needs one of them to verify its controllers")
 	}
 	if b.CAFingerprint != "" {
 		if sum, err := hex.DecodeString(b.CAFingerprint); err != nil || len(sum) != sha256.Size {
-			return fmt.Errorf("caFingerprint %q is not a SHA-256 of 64 hexadecimal digits", b.CAFingerprint)
+			return fmt.Errorf("caFingerprint %q must have 64 hexadecimal digits (SHA-256)", b.CAFingerprint)
 		}
 	}
 	if b.CA == "" {
@@ -71,34 +71,34 @@ func (b Bootstrap) validateTrust() error {
 	}
 	block, rest := pem.Decode([]byte(b.CA))
 	if block == nil || block.Type != "CERTIFICATE" || len(strings.TrimSpace(string(rest))) != 0 {
-		return errors.New("ca is not one PEM certificate")
+		return errors.New("ca must be a single PEM certificate")
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		return fmt.Errorf("ca: %w", err)
 	}
 	if !cert.IsCA {
-		return errors.New("ca is not the certificate of a CA")
+		return errors.New("ca is not the certificate of a certificate authority")
 	}
 	if sum := Fingerprint(cert); b.CAFingerprint != "" && !strings.EqualFold(b.CAFingerprint, sum) {
-		return fmt.Errorf("caFingerprint %s is not that of ca, %s", b.CAFingerprint, sum)
+		return fmt.Errorf("caFingerprint %s does not match ca, which has %s", b.CAFingerprint, sum)
 	}
 	return nil
 }
 
-// Fingerprint is the SHA-256 of a certificate's DER, in lower-case hexadecimal.
+// Fingerprint returns the SHA-256 of a certificate's DER form in lower-case hexadecimal.
 func Fingerprint(cert *x509.Certificate) string {
 	sum := sha256.Sum256(cert.Raw)
 	return hex.EncodeToString(sum[:])
 }
 
-// validateNetwork checks one interface. Only the only one may be without a MAC
-// address: two could not be told apart.
+// validateNetwork checks one interface. The MAC address may be empty only if there is a single
+// interface; otherwise the node could not tell them apart.
 func validateNetwork(n model.VMNetwork, only bool) error {
 	if n.MACAddress != "" || !only {
-		// In the one spelling by which the interface is looked for.
+		// Accept only the colon form, because the agent compares it with the interface's address.
 		if hw, err := net.ParseMAC(n.MACAddress); err != nil || len(hw) != 6 || !strings.EqualFold(hw.String(), n.MACAddress) {
-			return fmt.Errorf("macAddress %q is not like 00:16:3e:12:34:56", n.MACAddress)
+			return fmt.Errorf("macAddress %q must have the form 00:16:3e:12:34:56", n.MACAddress)
 		}
 	}
 	for _, s := range n.DNS {
@@ -108,7 +108,7 @@ func validateNetwork(n model.VMNetwork, only bool) error {
 	}
 	if n.IPAddress == "" {
 		if n.Prefix != 0 || n.Gateway != "" {
-			return errors.New("prefix and gateway need an ipAddress")
+			return errors.New("prefix and gateway require an ipAddress")
 		}
 		return nil
 	}
@@ -117,7 +117,7 @@ func validateNetwork(n model.VMNetwork, only bool) error {
 		return fmt.Errorf("ipAddress %q is not a unicast IP address", n.IPAddress)
 	}
 	if n.Prefix < 1 || n.Prefix > addr.BitLen() {
-		return fmt.Errorf("prefix %d is not 1 to %d", n.Prefix, addr.BitLen())
+		return fmt.Errorf("prefix %d must be between 1 and %d", n.Prefix, addr.BitLen())
 	}
 	if n.Gateway == "" {
 		return nil
@@ -125,12 +125,12 @@ func validateNetwork(n model.VMNetwork, only bool) error {
 	subnet := netip.PrefixFrom(addr, n.Prefix).Masked()
 	gateway, err := parseAddr(n.Gateway)
 	if err != nil || !subnet.Contains(gateway) || gateway == addr {
-		return fmt.Errorf("gateway %q is not another address in %s", n.Gateway, subnet)
+		return fmt.Errorf("gateway %q must be another address in %s", n.Gateway, subnet)
 	}
 	return nil
 }
 
-// parseAddr parses an IP address; one with a zone means nothing in another machine's configuration.
+// parseAddr parses an IP address. It refuses zones, which are only valid on one machine.
 func parseAddr(s string) (netip.Addr, error) {
 	a, err := netip.ParseAddr(s)
 	if err == nil && a.Zone() != "" {

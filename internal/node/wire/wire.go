@@ -1,75 +1,74 @@
-// Package wire is what a node's agent and the controller say to each other:
-// the paths, the documents and their limits. The plan and the report, which
-// travel the same way, are in package plan.
+// Package wire defines the requests between a node's agent and the controllers: paths,
+// documents and size limits. Plans and reports are defined in package plan.
 //
-// A node speaks HTTPS, outbound only. Register is authorised by the one-time
-// token in its body; every other path by the client certificate that
-// registration gave out. Errors are answered as model.Error, with the status
-// of its code.
+// Nodes send requests over HTTPS; controllers never connect to nodes. A registration is
+// authorised by the one-time token in its body, all other requests by the client
+// certificate that the registration returned. Errors are returned as model.Error, with the
+// HTTP status of their code.
 //
-// The package is pure: plain data, safe to copy.
+// The package contains only plain data.
 package wire
 
-// Paths under a controller's URL.
+// Paths below a controller's URL.
 const (
-	PathRegister  = "/node/v1/register"  // POST RegisterRequest, answers Credentials
-	PathRenew     = "/node/v1/renew"     // POST RenewRequest, answers Credentials
-	PathPlan      = "/node/v1/plan"      // GET with QueryHash and QueryWait, answers 200 plan.Plan or 204
-	PathReport    = "/node/v1/report"    // POST plan.Report, answers Answer
-	PathHeartbeat = "/node/v1/heartbeat" // POST Heartbeat, answers Answer
+	PathRegister  = "/node/v1/register"  // POST RegisterRequest; returns Credentials
+	PathRenew     = "/node/v1/renew"     // POST RenewRequest; returns Credentials
+	PathPlan      = "/node/v1/plan"      // GET with QueryHash and QueryWait; returns 200 and a plan.Plan, or 204
+	PathReport    = "/node/v1/report"    // POST plan.Report; returns Answer
+	PathHeartbeat = "/node/v1/heartbeat" // POST Heartbeat; returns Answer
 )
 
 // Query parameters of PathPlan.
 const (
-	// QueryHash is the hash of the plan the node has; empty while it has none.
+	// QueryHash is the hash of the node's current plan, or empty.
 	QueryHash = "hash"
-	// QueryWait is how long the controller may hold the request while there is
-	// no other plan, as a Go duration, e.g. 30s. It may answer 204 sooner.
+	// QueryWait is how long the controller may hold the request while the plan is unchanged, as a
+	// Go duration such as 30s. The controller may return 204 earlier.
 	QueryWait = "wait"
 )
 
-// Limits of bodies, in bytes. A plan's is plan.MaxPlan.
+// Maximum sizes of bodies in bytes. For plans, see plan.MaxPlan.
 const (
-	MaxRequest = 64 << 10 // register, renew, heartbeat
-	MaxReport  = 8 << 20  // a report, with outputs and log tails
-	MaxAnswer  = 1 << 20  // any answer but a plan, errors included
+	MaxRequest = 64 << 10 // register, renew and heartbeat
+	MaxReport  = 8 << 20  // reports, which contain outputs and logs
+	MaxAnswer  = 1 << 20  // all answers except plans, including errors
 )
 
-// RegisterRequest asks for a node's first certificate. Repeating it with the
-// same key is safe; with another key it is refused.
+// RegisterRequest requests a node's first certificate. It can be repeated with the same
+// key, but not with another one.
 type RegisterRequest struct {
 	Token string `json:"token"`
-	// CSR is a PEM certificate request; its common name is the node's id.
+	// CSR is a PEM certificate request. Its common name is the node's id.
 	CSR string `json:"csr"`
 }
 
-// RenewRequest asks for the next certificate. The client certificate says whose.
+// RenewRequest requests a new certificate for the node that the client certificate identifies.
 type RenewRequest struct {
 	CSR string `json:"csr"`
 }
 
-// Credentials are a node's client certificate and what it verifies controllers
-// by, both PEM. The CA that the node was told to trust must be among CA.
+// Credentials are a node's client certificate and the CAs to verify controllers with, both
+// in PEM. CA must include the CA from the node's bootstrap document.
 type Credentials struct {
 	Certificate string `json:"certificate"`
 	CA          string `json:"ca"`
 }
 
-// Heartbeat says that a node lives.
+// Heartbeat tells a controller that a node is alive.
 type Heartbeat struct {
 	NodeID   string `json:"nodeId"`
 	PlanHash string `json:"planHash,omitempty"`
-	// Uptime of the node, in seconds.
+	// Uptime is the node's uptime in seconds.
 	Uptime int64 `json:"uptime"`
 	// Load is the load average over one minute.
 	Load float64 `json:"load"`
 }
 
-// Answer to a report or a heartbeat.
+// Answer is the response to a report or a heartbeat.
 type Answer struct {
-	// HeartbeatSeconds is how often to send heartbeats from now on; 0 changes nothing.
+	// HeartbeatSeconds is the new interval between heartbeats; 0 means no change.
 	HeartbeatSeconds int `json:"heartbeatSeconds,omitempty"`
-	// Controllers are the URLs of all controllers there are now, the one that the
-	// node should prefer first; none changes nothing.
+	// Controllers are the URLs of all current controllers, starting with the one that the node
+	// should prefer. An empty list means no change.
 	Controllers []string `json:"controllers,omitempty"`
 }

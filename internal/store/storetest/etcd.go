@@ -12,8 +12,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// Etcd runs a cluster of n members on loopback, in this process, until the test
-// ends, and returns their client URLs. Their limits are etcd's own.
+// Etcd starts an etcd cluster of n members on the loopback interface, in this process and with
+// etcd's default limits. It returns the client URLs. The cluster runs until the test ends.
 func Etcd(t testing.TB, n int) (endpoints []string) {
 	t.Helper()
 	configs := make([]*embed.Config, n)
@@ -37,7 +37,7 @@ func Etcd(t testing.TB, n int) (endpoints []string) {
 	})
 	for _, cfg := range configs {
 		cfg.InitialCluster = strings.Join(cluster, ",")
-		m, err := embed.StartEtcd(cfg) // does not wait for the others
+		m, err := embed.StartEtcd(cfg) // does not wait for the other members
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +47,7 @@ func Etcd(t testing.TB, n int) (endpoints []string) {
 		select {
 		case <-m.Server.ReadyNotify():
 		case <-time.After(30 * time.Second):
-			t.Fatal("etcd did not start")
+			t.Fatal("timed out after 30s waiting for an etcd member to start")
 		}
 	}
 	return endpoints

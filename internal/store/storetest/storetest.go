@@ -1,5 +1,5 @@
-// Package storetest opens stores for the tests of other packages: the real
-// engine in a temporary directory, without fsync. It starts in a tenth of a second.
+// Package storetest opens stores for the tests of other packages: with a real embedded etcd in
+// a temporary directory, but without fsync. Starting one takes 0.1 seconds.
 package storetest
 
 import (
@@ -9,8 +9,8 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Options returns options for a store of the test's own. Opened again with
-// them, it has kept its data.
+// Options returns options for a new store in a temporary directory. To open the same store
+// again, reuse them.
 func Options(t testing.TB) store.Options {
 	t.Helper()
 	dir := t.TempDir()
@@ -21,7 +21,7 @@ func Options(t testing.TB) store.Options {
 	return store.Options{DataDir: dir, Sealer: sealer, UnsafeNoFsync: true, MinFree: 1}
 }
 
-// Open opens an empty store that is closed at the end of the test.
+// Open opens an empty store and closes it at the end of the test.
 func Open(t testing.TB) *store.Store {
 	t.Helper()
 	s, err := store.Open(t.Context(), Options(t))

@@ -1,5 +1,5 @@
-// Package archivetest makes node images for the tests of other packages: archives
-// that are right in all but what their root file system is.
+// Package archivetest builds small node image archives for tests. They are valid,
+// but the root file system is whatever the test passes.
 package archivetest
 
 import (
@@ -12,14 +12,14 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// Version is that of the software in the images made here.
+// Version is the version that Kubernetes puts in the manifest.
 const Version = "v9.8.7"
 
-// Kubernetes returns a node image for clusters of type KUBERNETES, for hosts with
-// LXD, with this root file system.
+// Kubernetes returns a node image for Kubernetes clusters on LXD hosts with the
+// given root file system.
 func Kubernetes(t testing.TB, rootfs []byte) []byte { return KubernetesOf(t, Version, rootfs) }
 
-// KubernetesOf is Kubernetes of a version.
+// KubernetesOf is like Kubernetes, with the given version.
 func KubernetesOf(t testing.TB, version string, rootfs []byte) []byte {
 	t.Helper()
 	const name = "lxd/rootfs.squashfs"

@@ -1,12 +1,10 @@
-// Command simserver is a Pleiad server whose hosts are simulated: what `make
-// bench` measures at sizes no test machine carries. It is package server with
-// the sim driver and one kind of cluster, and prints what `pleiad server` prints.
+// Command simserver is a Pleiad server with simulated hosts, which lets `make bench` measure
+// sizes that no test machine could run. It prints the same start-up lines as `pleiad server`.
 //
-// The kind is Kubernetes, whose records (VMs, keys and certificates, plans) it
-// makes. With -agents another process runs the agents of the VMs, and is told of
-// each that starts or stops. Without, no agent runs in a simulated VM: a cluster
-// counts as ready when its VMs are started and told their plans. The hosts live
-// in this process and forget their VMs with it.
+// It supports only Kubernetes, and stores real records for it: VMs, keys, certificates and
+// plans. With -agents, another process runs the agents and is notified when a VM starts or
+// stops. Without agents, a cluster is ready once its VMs have started and have plans. Unless
+// -remote-hosts is set, the hosts lose their VMs when this process exits.
 package main
 
 import (
@@ -35,13 +33,13 @@ import (
 )
 
 func main() {
-	dir := flag.String("data-dir", "", "`DIR` that holds everything the server keeps")
-	hosts := flag.Int("hosts", 0, "how many hosts there are, called sim-0, sim-1, …")
-	agents := flag.String("agents", "", "`SOCKET` of the process that runs the agents of VMs, which is told of them, a JSON document each")
+	dir := flag.String("data-dir", "", "`DIR` for the server's data")
+	hosts := flag.Int("hosts", 0, "number of hosts, named sim-0, sim-1, …")
+	agents := flag.String("agents", "", "`SOCKET` of the process that runs the agents; it receives a JSON event when a VM starts or stops")
 	etcd := flag.String("etcd", "", "`URLS` of an etcd that several servers share, comma separated")
-	sealKey := flag.String("seal-key", "", "`FILE` of the key that they share, too")
-	remote := flag.String("remote-hosts", "", "`URL` of hosts that live in another process")
-	role := flag.String("etcd-member", "", "be this member of an etcd cluster, a `JSON` document, and nothing else")
+	sealKey := flag.String("seal-key", "", "`FILE` of the sealing key that the servers share")
+	remote := flag.String("remote-hosts", "", "`URL` of simulated hosts in another process")
+	role := flag.String("etcd-member", "", "run only the etcd member that this `JSON` document describes")
 	profile := flag.String("profile", "", "`FILE` for a CPU profile")
 	flag.Parse()
 	if *role != "" {
@@ -64,12 +62,12 @@ func main() {
 	}
 	var k kind.Kind = agentless{}
 	if *agents != "" {
-		tell, err := teller(*agents)
+		notify, err := newNotifier(*agents)
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "simserver:", err)
 			os.Exit(1)
 		}
-		fleet.Agent, k = tell, kubernetes.Kind{}
+		fleet.Agent, k = notify, kubernetes.Kind{}
 	}
 	connectors, endpoints := hypervisor.Connectors{"sim": fleet}, []string(nil)
 	if *remote != "" {
@@ -97,28 +95,29 @@ func main() {
 	}
 }
 
-// teller returns what tells the process at a socket of VMs that start, with their
-// user data, and that stop.
-func teller(socket string) (func(context.Context, string, hypervisor.VMSpec), error) {
+// newNotifier returns a sim agent that notifies the process at socket when a VM starts or
+// stops.
+func newNotifier(socket string) (func(context.Context, string, hypervisor.VMSpec), error) {
 	conn, err := net.Dial("unix", socket)
 	if err != nil {
 		return nil, err
 	}
 	var mu sync.Mutex
 	out := json.NewEncoder(conn)
-	say := func(id string, userData []byte) {
+	send := func(id string, userData []byte) {
 		mu.Lock()
 		defer mu.Unlock()
-		_ = out.Encode(map[string]any{"id": id, "userData": userData}) // who does not listen any more is ending
+		_ = out.Encode(map[string]any{"id": id, "userData": userData}) // fails only if the listener is exiting
 	}
 	return func(ctx context.Context, _ string, vm hypervisor.VMSpec) {
-		say(vm.ID, vm.UserData)
+		send(vm.ID, vm.UserData)
 		<-ctx.Done()
-		say(vm.ID, nil)
+		send(vm.ID, nil)
 	}, nil
 }
 
-// startProfile profiles the process into a file, if there is to be one, until stop.
+// startProfile writes a CPU profile to file until stop is called. It does nothing if file is
+// empty.
 func startProfile(file string) (stop func() error, err error) {
 	if file == "" {
 		return func() error { return nil }, nil
@@ -136,10 +135,10 @@ func startProfile(file string) (stop func() error, err error) {
 	}, nil
 }
 
-// agentless is Kubernetes for VMs nothing runs in.
+// agentless is the Kubernetes kind for VMs without agents.
 type agentless struct{ kubernetes.Kind }
 
-// Decide does all that Kubernetes does up to the point where nodes would report.
+// Decide decides like the Kubernetes kind, but does not wait for reports from nodes.
 func (k agentless) Decide(v kind.View) kind.Decision {
 	d := k.Kind.Decide(v)
 	d.Ready = len(d.Issue) == 0 && d.Failed == nil

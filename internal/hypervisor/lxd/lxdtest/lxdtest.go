@@ -1,8 +1,7 @@
-// Package lxdtest gives tests a real LXD and an image that boots in a moment.
+// Package lxdtest gives tests a real LXD daemon and an image that boots within a second.
 //
-// Both need root and Debian's lxd, squashfs-tools and nftables. They are real
-// prerequisites of the tests that use them: where they lack, the test fails;
-// only -short skips it.
+// Both need root and the Debian packages lxd, squashfs-tools and nftables. Tests that use
+// them fail if these are missing. Only -short skips them.
 package lxdtest
 
 import (
@@ -24,10 +23,10 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 )
 
-// Image is a LXD image in its two parts.
+// Image is an LXD image in two parts.
 type Image struct {
 	Metadata, Squashfs []byte
-	// SHA256 of both, hexadecimal.
+	// SHA256 is the checksum of both parts, hexadecimal.
 	SHA256 string
 }
 
@@ -63,7 +62,7 @@ func BuildImage(t testing.TB) Image {
 func metadata(t testing.TB) []byte {
 	t.Helper()
 	machine := map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH]
-	// Two tests that run at once must not share an image by chance: the name makes it theirs.
+	// The test's name makes the content unique, so that tests that run in parallel do not share an image.
 	content := fmt.Sprintf("architecture: %s\ncreation_date: 1\nproperties:\n  description: %s\n", machine, t.Name())
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
@@ -79,15 +78,15 @@ func metadata(t testing.TB) []byte {
 	return out.Bytes()
 }
 
-// Host is a daemon started for a test.
+// Host is a daemon that runs for one test.
 type Host struct {
 	*lxdhost.Daemon
 	Config lxdhost.Config
 }
 
-// StartHost starts a daemon with a bridge of its own and takes it down when the
-// test ends. bridge is the network's address, e.g. 100.64.210.1/24; tests that can
-// run at once use different ones.
+// StartHost starts a daemon with its own bridge, and removes both when the test ends.
+// bridge is the address of the bridge, such as 100.64.210.1/24. Tests that can run in
+// parallel must use different networks.
 func StartHost(t testing.TB, bridge string) Host {
 	t.Helper()
 	prefix := netip.MustParsePrefix(bridge)
@@ -95,7 +94,7 @@ func StartHost(t testing.TB, bridge string) Host {
 	return start(t, lxdhost.Config{Bridge: fmt.Sprintf("pltest%d", a[2]), CreateBridge: true, Address: prefix})
 }
 
-// StartSecond starts a daemon that joins the bridge of another.
+// StartSecond starts a daemon on the bridge of another one.
 func StartSecond(t testing.TB, first Host) Host {
 	t.Helper()
 	return start(t, lxdhost.Config{Bridge: first.Config.Bridge})
@@ -106,19 +105,19 @@ func start(t testing.TB, c lxdhost.Config) Host {
 	if testing.Short() {
 		t.Skip("needs LXD")
 	}
-	// Not t.TempDir: its paths are too long for sockets.
-	dir, err := os.MkdirTemp(place(), "pllxd")
+	// The paths of t.TempDir are too long for sockets.
+	dir, err := os.MkdirTemp(parentDir(), "pllxd")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Dir, c.HTTPSAddress, c.PoolSize = dir, FreeAddress(t), 2<<30
 	t.Cleanup(func() {
 		if t.Failed() {
-			logs(t, dir)
+			showLogs(t, dir)
 		}
-		// The test's own context has ended by now.
+		// The test's context has already ended.
 		if err := lxdhost.Down(context.Background(), dir, nil); err != nil {
-			t.Errorf("take the LXD of the test down: %v", err)
+			t.Errorf("remove the test's LXD: %v", err)
 		}
 		if err := os.RemoveAll(dir); err != nil {
 			t.Error(err)
@@ -131,10 +130,10 @@ func start(t testing.TB, c lxdhost.Config) Host {
 	return Host{Daemon: d, Config: c}
 }
 
-// place is the directory for a daemon's files: in memory, if there is enough. LXD gives up
-// the start of a VM when a commit to its database takes half a minute, as on a disk that
-// other tests keep busy.
-func place() string {
+// parentDir returns where to create a daemon's directory: in memory if there is enough.
+// LXD cannot start a VM if a commit to its database takes half a minute, which happens
+// on a disk that other tests keep busy.
+func parentDir() string {
 	const memory, enough = "/dev/shm", 8 << 30
 	var fs syscall.Statfs_t
 	if err := syscall.Statfs(memory, &fs); err != nil || int64(fs.Bavail)*fs.Bsize < enough {
@@ -143,8 +142,8 @@ func place() string {
 	return memory
 }
 
-// logs prints the ends of what a daemon has logged, which is gone with it.
-func logs(t testing.TB, dir string) {
+// showLogs copies the ends of a daemon's log files to the test's log before they are deleted.
+func showLogs(t testing.TB, dir string) {
 	files, err := filepath.Glob(filepath.Join(dir, "lxd", "logs", "*", "lxc.log"))
 	if err != nil {
 		t.Error(err)
@@ -158,7 +157,7 @@ func logs(t testing.TB, dir string) {
 	}
 }
 
-// FreeAddress returns a loopback address with a port that nobody uses.
+// FreeAddress returns a loopback address with an unused port.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

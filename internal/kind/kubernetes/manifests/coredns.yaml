@@ -121,8 +121,8 @@ spec:
         operator: Exists
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
-      # Required: the second is to wait for a second node, not to share the first,
-      # which is the only one there is when both are made.
+      # Required, so that the second replica waits for a second node. Otherwise it would share
+      # the first node, the only one when both replicas are created.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -136,7 +136,7 @@ spec:
         imagePullPolicy: IfNotPresent
         args: [-conf, /etc/coredns/Corefile]
         env:
-        # The API itself, not its service: DNS need not wait for kube-proxy.
+        # The API's own address, not its service, so that DNS does not wait for kube-proxy.
         - name: KUBERNETES_SERVICE_HOST
           value: "{{.EndpointHost}}"
         - name: KUBERNETES_SERVICE_PORT

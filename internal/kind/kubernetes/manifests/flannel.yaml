@@ -79,6 +79,8 @@ spec:
         - --ip-masq
         - --kube-subnet-mgr
         - --iface=$(HOST_IP)
+        # Like kube-proxy. The default of 5 seconds causes a tenth of an idle node's CPU load.
+        - --iptables-resync=30
         env:
         - name: NODE_NAME
           valueFrom:
@@ -88,7 +90,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.hostIP
-        # The API itself, not its service: flannel need not wait for kube-proxy.
+        # The API's own address, not its service, so that flannel does not wait for kube-proxy.
         - name: KUBERNETES_SERVICE_HOST
           value: "{{.EndpointHost}}"
         - name: KUBERNETES_SERVICE_PORT

@@ -25,8 +25,8 @@ metadata:
   labels:
     app: kube-proxy
 data:
-  # The zeros leave the kernel's connection tracking as it is: in a system
-  # container it is the host's. IPVS and nftables need what some hosts lack.
+  # The zeros leave the kernel's connection tracking unchanged, because a system container
+  # shares it with the host. Some hosts do not support IPVS and nftables.
   config.conf: |
     apiVersion: kubeproxy.config.k8s.io/v1alpha1
     kind: KubeProxyConfiguration

@@ -14,8 +14,8 @@ import (
 	"unsafe"
 )
 
-// configure brings an interface up with the address that DHCP offers it, unless it
-// has one. A lease is not requested: the driver's reservations are what is tested.
+// configure brings an interface up and, unless it has an address, gives it the one that DHCP
+// offers. It requests no lease, because tests only check the driver's reservations.
 func configure(name string) (netip.Addr, error) {
 	if err := setFlagsUp(name); err != nil {
 		return netip.Addr{}, fmt.Errorf("%s up: %w", name, err)
@@ -24,10 +24,10 @@ func configure(name string) (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, err
 	}
-	if has, err := ifi.Addrs(); err != nil {
+	if addrs, err := ifi.Addrs(); err != nil {
 		return netip.Addr{}, err
-	} else if len(has) > 0 && has[0].(*net.IPNet).IP.To4() != nil {
-		addr, _ := netip.AddrFromSlice(has[0].(*net.IPNet).IP.To4())
+	} else if len(addrs) > 0 && addrs[0].(*net.IPNet).IP.To4() != nil {
+		addr, _ := netip.AddrFromSlice(addrs[0].(*net.IPNet).IP.To4())
 		return addr, nil
 	}
 	addr, err := discover(ifi)
@@ -39,16 +39,16 @@ func configure(name string) (netip.Addr, error) {
 
 const magicCookie = 0x63825363
 
-// discover broadcasts DHCPDISCOVER until an offer comes.
+// discover broadcasts DHCPDISCOVER until a server offers an address.
 func discover(ifi *net.Interface) (netip.Addr, error) {
 	lc := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
-		var failed error
+		var optErr error
 		err := c.Control(func(fd uintptr) {
-			failed = errors.Join(
+			optErr = errors.Join(
 				syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_BROADCAST, 1),
 				syscall.BindToDevice(int(fd), ifi.Name))
 		})
-		return errors.Join(err, failed)
+		return errors.Join(err, optErr)
 	}}
 	conn, err := lc.ListenPacket(context.Background(), "udp4", ":68")
 	if err != nil {
@@ -58,7 +58,7 @@ func discover(ifi *net.Interface) (netip.Addr, error) {
 	request := make([]byte, 240, 300)
 	copy(request, []byte{1, 1, 6, 0})       // BOOTREQUEST over Ethernet
 	copy(request[4:], ifi.HardwareAddr[2:]) // transaction
-	request[10] = 0x80                      // answer by broadcast: we have no address
+	request[10] = 0x80                      // ask for a broadcast answer: we have no address
 	copy(request[28:], ifi.HardwareAddr)    // client
 	binary.BigEndian.PutUint32(request[236:], magicCookie)
 	request = append(request, 53, 1, 1, 255) // DHCPDISCOVER
@@ -85,10 +85,10 @@ func discover(ifi *net.Interface) (netip.Addr, error) {
 			}
 		}
 	}
-	return netip.Addr{}, errors.New("no DHCP server answers")
+	return netip.Addr{}, errors.New("no DHCP server answered")
 }
 
-// ifreq is the kernel's struct ifreq, with room for its largest member.
+// ifreq is the kernel's struct ifreq. data has the size of its largest member.
 type ifreq struct {
 	name [syscall.IFNAMSIZ]byte
 	data [24]byte

@@ -1,7 +1,7 @@
-// Command tinyinit is the whole of the image that driver tests boot: the first
-// process of a container. It prints its user data on the console, and GREETING of its
-// environment, says how often the disks in /mnt were there before, takes the address
-// DHCP offers, and ends, as an init does, when the hypervisor asks for a shutdown.
+// Command tinyinit is the only program in the image that driver tests boot, and runs as the
+// container's first process. It prints to the console its user data, GREETING from its
+// environment, and how many earlier boots each disk in /mnt has seen. It uses the address
+// that DHCP offers, and exits when the hypervisor requests a shutdown.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 
 func main() {
 	powerOff := make(chan os.Signal, 1)
-	// LXC sends SIGRTMIN+3, as to systemd, to a first process that catches it, and Go catches all.
+	// LXC sends SIGRTMIN+3 to a first process that handles it, such as systemd. Go programs handle all signals.
 	const sigrtmin3 = syscall.Signal(37)
 	signal.Notify(powerOff, syscall.SIGPWR, sigrtmin3)
 	hostname, _ := os.Hostname()
@@ -48,7 +48,7 @@ func main() {
 	fmt.Println("tinyinit: powering off")
 }
 
-// visit adds a byte to a file, and returns how many there were.
+// visit appends a byte to a file, and returns how many bytes it had before.
 func visit(name string) (before int, err error) {
 	b, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -57,7 +57,7 @@ func visit(name string) (before int, err error) {
 	return len(b), os.WriteFile(name, append(b, '.'), 0o600)
 }
 
-// userData reads it where the node agent does: from the socket the hypervisor puts into the container.
+// userData reads the user data like the node agent, from the socket that LXD provides in the container.
 func userData() ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

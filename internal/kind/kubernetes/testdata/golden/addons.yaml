@@ -79,6 +79,8 @@ spec:
         - --ip-masq
         - --kube-subnet-mgr
         - --iface=$(HOST_IP)
+        # Like kube-proxy. The default of 5 seconds causes a tenth of an idle node's CPU load.
+        - --iptables-resync=30
         env:
         - name: NODE_NAME
           valueFrom:
@@ -88,7 +90,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.hostIP
-        # The API itself, not its service: flannel need not wait for kube-proxy.
+        # The API's own address, not its service, so that flannel does not wait for kube-proxy.
         - name: KUBERNETES_SERVICE_HOST
           value: "100.64.10.9"
         - name: KUBERNETES_SERVICE_PORT
@@ -147,8 +149,8 @@ metadata:
   labels:
     app: kube-proxy
 data:
-  # The zeros leave the kernel's connection tracking as it is: in a system
-  # container it is the host's. IPVS and nftables need what some hosts lack.
+  # The zeros leave the kernel's connection tracking unchanged, because a system container
+  # shares it with the host. Some hosts do not support IPVS and nftables.
   config.conf: |
     apiVersion: kubeproxy.config.k8s.io/v1alpha1
     kind: KubeProxyConfiguration
@@ -362,8 +364,8 @@ spec:
         operator: Exists
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
-      # Required: the second is to wait for a second node, not to share the first,
-      # which is the only one there is when both are made.
+      # Required, so that the second replica waits for a second node. Otherwise it would share
+      # the first node, the only one when both replicas are created.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -377,7 +379,7 @@ spec:
         imagePullPolicy: IfNotPresent
         args: [-conf, /etc/coredns/Corefile]
         env:
-        # The API itself, not its service: DNS need not wait for kube-proxy.
+        # The API's own address, not its service, so that DNS does not wait for kube-proxy.
         - name: KUBERNETES_SERVICE_HOST
           value: "100.64.10.9"
         - name: KUBERNETES_SERVICE_PORT

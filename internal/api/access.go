@@ -1,0 +1,102 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Roles is the service that manages role bindings.
+type Roles interface {
+	// SetRoles replaces the role bindings of a tenant, a project or an image with the result of
+	// change. noun is Photon's word for the type of the object.
+	SetRoles(ctx context.Context, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error)
+}
+
+// quotaRoutes serve the quota of a noun as Photon 1.2 does. name is part of the
+// operations' ids.
+func quotaRoutes[T any](s *server, name string, n *noun[T], quota func(T) *model.Quota,
+	set func(context.Context, string, func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)) {
+	path := n.path + "/{id}/quota"
+	huma.Register(s.huma, n.op("get"+name+"Quota", "GET "+path, reader, "Show limits and usage by key"),
+		func(ctx context.Context, in *byID) (*answer[model.Quota], error) {
+			found, err := n.find(ctx, s.objects, in.ID)
+			if q := quota(found); q != nil {
+				return answered(ctx, s, *q, err)
+			}
+			return answered(ctx, s, *model.QuotaOf(nil, nil), err)
+		})
+	update := func(id, method, summary string, merge func(before, given []model.QuotaLineItem) []model.QuotaLineItem) {
+		change(s, n.op(id+name+"Quota", method+" "+path, administrator, summary), n,
+			func(ctx context.Context, id string, given map[string]model.QuotaStatus) (*model.Task, error) {
+				return set(ctx, id, func(before []model.QuotaLineItem) []model.QuotaLineItem {
+					return merge(before, model.LimitLines(given))
+				})
+			})
+	}
+	update("set", http.MethodPut, "Replace all limits", func(_, given []model.QuotaLineItem) []model.QuotaLineItem { return given })
+	update("update", http.MethodPatch, "Change some limits", func(before, given []model.QuotaLineItem) []model.QuotaLineItem {
+		return append(withoutKeys(before, given), given...)
+	})
+	update("exclude", http.MethodDelete, "Remove limits", withoutKeys)
+}
+
+// withoutKeys returns the lines whose keys do not occur in others.
+func withoutKeys(lines, others []model.QuotaLineItem) []model.QuotaLineItem {
+	return slices.DeleteFunc(slices.Clone(lines), func(l model.QuotaLineItem) bool {
+		return slices.ContainsFunc(others, func(o model.QuotaLineItem) bool { return o.Key == l.Key })
+	})
+}
+
+// roleRoutes serve the role bindings of a noun as Photon 1.2 does. name is part of the
+// operations' ids.
+func roleRoutes[T any](s *server, name string, n *noun[T], bindings func(T) []model.RoleBinding) {
+	path := n.path + "/{id}/iam"
+	huma.Register(s.huma, n.op("get"+name+"Iam", "GET "+path, reader, "List role bindings"),
+		func(ctx context.Context, in *byID) (*answer[[]model.RoleBinding], error) {
+			found, err := n.find(ctx, s.objects, in.ID)
+			list := bindings(found)
+			orEmpty(&list)
+			return answered(ctx, s, list, err)
+		})
+	change(s, n.op("set"+name+"Iam", "POST "+path, administrator, "Replace all role bindings"), n,
+		func(ctx context.Context, id string, given []model.RoleBinding) (*model.Task, error) {
+			return s.Roles.SetRoles(ctx, n.kind, id, func([]model.RoleBinding) []model.RoleBinding { return given })
+		})
+	change(s, n.op("modify"+name+"Iam", "PATCH "+path, administrator, "Add or remove a role"), n,
+		func(ctx context.Context, id string, d model.RoleBindingDelta) (*model.Task, error) {
+			return s.Roles.SetRoles(ctx, n.kind, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) })
+		})
+}
+
+// inheritGroups puts the groups of the deployment and of the parent before an object's
+// own groups.
+func inheritGroups(ctx context.Context, from objects, own *[]model.SecurityGroup, parents []model.SecurityGroup) error {
+	d, err := theDeployment(ctx, from)
+	if err != nil {
+		return err
+	}
+	all := []model.SecurityGroup{}
+	add := func(name string, inherited bool) {
+		if !slices.ContainsFunc(all, func(g model.SecurityGroup) bool { return g.Name == name }) {
+			all = append(all, model.SecurityGroup{Name: name, Inherited: inherited})
+		}
+	}
+	if d != nil {
+		for _, name := range d.Auth.SecurityGroups {
+			add(name, true)
+		}
+	}
+	for _, g := range parents {
+		add(g.Name, true)
+	}
+	for _, g := range *own {
+		add(g.Name, false)
+	}
+	*own = all
+	return nil
+}

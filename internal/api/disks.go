@@ -1,0 +1,36 @@
+package api
+
+import (
+	"context"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Disks is the service that manages persistent disks.
+type Disks interface {
+	CreateDisk(ctx context.Context, projectID string, spec model.DiskCreateSpec) (*model.Task, error)
+	DeleteDisk(ctx context.Context, id string) (*model.Task, error)
+}
+
+var disks = &noun[model.Disk]{
+	description: description{tag: "disks", kind: "persistent-disk", path: "/v1/disks", notFound: model.CodeDiskNotFound},
+	source:      stored(store.Disks, "projectId"),
+	head:        func(v *model.Disk) head { return headOf(&v.Meta) },
+	filters: map[string]func(*model.Disk) []string{
+		"name":      value(func(v *model.Disk) string { return v.Name }),
+		"projectId": value(func(v *model.Disk) string { return v.ProjectID }),
+	},
+	complete: func(v *model.Disk) {
+		orEmpty(&v.Cost)
+		orEmpty(&v.VMs)
+	},
+}
+
+func diskRoutes(s *server) {
+	listIn(s, disks.op("listDisks", "GET /v1/projects/{id}/disks", reader, "List the persistent disks of a project"), projects, "projectId", disks, "name")
+	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", administrator, "Create a persistent disk"), projects, s.Disks.CreateDisk)
+	get(s, disks.op("getDisk", "GET /v1/disks/{id}", reader, "Show a persistent disk"), disks)
+	act(s, disks.op("deleteDisk", "DELETE /v1/disks/{id}", administrator, "Delete a persistent disk that is not attached to a VM"), disks, s.Disks.DeleteDisk)
+	listIn(s, disks.op("listDiskTasks", "GET /v1/disks/{id}/tasks", reader, "List the tasks of a persistent disk"), disks, "entityId", tasks, "state")
+}

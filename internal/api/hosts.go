@@ -1,0 +1,49 @@
+package api
+
+import (
+	"context"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Hosts is the service that manages hosts.
+type Hosts interface {
+	CreateHost(ctx context.Context, spec model.HostCreateSpec) (*model.Task, error)
+	UpdateHost(ctx context.Context, id string, spec model.HostUpdateSpec) (*model.Task, error)
+	DeleteHost(ctx context.Context, id string) (*model.Task, error)
+	SuspendHost(ctx context.Context, id string) (*model.Task, error)
+	ResumeHost(ctx context.Context, id string) (*model.Task, error)
+	EnterMaintenance(ctx context.Context, hostID string) (*model.Task, error)
+	ExitMaintenance(ctx context.Context, hostID string) (*model.Task, error)
+	SetHostZone(ctx context.Context, hostID string, op model.HostSetAvailabilityZoneOperation) (*model.Task, error)
+	// SyncHost refreshes the state of a host, SyncHosts that of all hosts.
+	SyncHost(ctx context.Context, id string) (*model.Task, error)
+	SyncHosts(ctx context.Context) (*model.Task, error)
+}
+
+var hosts = &noun[model.Host]{
+	description: description{tag: "hosts", kind: "host", path: "/v1/hosts", notFound: model.CodeHostNotFound},
+	source:      stored(store.Hosts),
+	head:        func(v *model.Host) head { return headOf(&v.Meta) },
+	complete:    func(v *model.Host) { orEmpty(&v.UsageTags) },
+}
+
+func hostRoutes(s *server) {
+	d := deployments // hosts are created and listed under their deployment
+	listIn(s, d.op("listHosts", "GET /v1/deployments/{id}/hosts", administrator, "List hosts"), d, "", hosts)
+	change(s, d.op("createHost", "POST /v1/deployments/{id}/hosts", administrator, "Register a host"), d, inDeployment(s, s.Hosts.CreateHost))
+	act(s, d.op("syncHosts", "POST /v1/deployments/{id}/sync_hosts_config", administrator, "Refresh the state of all hosts"), d, onDeployment(s, s.Hosts.SyncHosts))
+
+	get(s, hosts.op("getHost", "GET /v1/hosts/{id}", administrator, "Show a host"), hosts)
+	change(s, hosts.op("updateHost", "PATCH /v1/hosts/{id}", administrator, "Change the credentials or the trusted certificate of a host"), hosts, s.Hosts.UpdateHost)
+	act(s, hosts.op("deleteHost", "DELETE /v1/hosts/{id}", administrator, "Remove a host"), hosts, s.Hosts.DeleteHost)
+	act(s, hosts.op("suspendHost", "POST /v1/hosts/{id}/suspend", administrator, "Stop placing VMs on a host"), hosts, s.Hosts.SuspendHost)
+	act(s, hosts.op("resumeHost", "POST /v1/hosts/{id}/resume", administrator, "Resume placing VMs on a suspended host"), hosts, s.Hosts.ResumeHost)
+	act(s, hosts.op("enterMaintenance", "POST /v1/hosts/{id}/enter_maintenance", administrator, "Evacuate a host"), hosts, s.Hosts.EnterMaintenance)
+	act(s, hosts.op("exitMaintenance", "POST /v1/hosts/{id}/exit_maintenance", administrator, "End the maintenance of a host"), hosts, s.Hosts.ExitMaintenance)
+	act(s, hosts.op("provisionHost", "POST /v1/hosts/{id}/provision", administrator, "Refresh the state of a host"), hosts, s.Hosts.SyncHost)
+	change(s, hosts.op("setHostZone", "POST /v1/hosts/{id}/set_availability_zone", administrator, "Assign an availability zone to a host that has none"), hosts, s.Hosts.SetHostZone)
+	listIn(s, hosts.op("listHostVMs", "GET /v1/hosts/{id}/vms", administrator, "List the VMs on a host"), hosts, "hostId", vms)
+	listIn(s, hosts.op("listHostTasks", "GET /v1/hosts/{id}/tasks", administrator, "List the tasks of a host"), hosts, "entityId", tasks, "state")
+}

@@ -1,0 +1,60 @@
+package api
+
+import (
+	"context"
+	"errors"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Projects is the service that manages projects.
+type Projects interface {
+	CreateProject(ctx context.Context, tenantID string, spec model.ProjectCreateSpec) (*model.Task, error)
+	UpdateProject(ctx context.Context, id string, spec model.LimitsSpec) (*model.Task, error)
+	DeleteProject(ctx context.Context, id string) (*model.Task, error)
+	SetProjectGroups(ctx context.Context, id string, groups []string) (*model.Task, error)
+	// SetProjectQuota replaces the limits of a project with the result of change.
+	SetProjectQuota(ctx context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)
+}
+
+var projects = &noun[model.Project]{
+	description: description{tag: "tenants", kind: "project", path: "/v1/projects", notFound: model.CodeProjectNotFound},
+	source:      stored(store.Projects, "tenantId"),
+	head:        func(v *model.Project) head { return headOf(&v.Meta) },
+	filters: map[string]func(*model.Project) []string{
+		"name":     value(func(v *model.Project) string { return v.Name }),
+		"tenantId": value(func(v *model.Project) string { return v.TenantID }),
+	},
+	complete: func(v *model.Project) {
+		orEmpty(&v.ResourceTicket.Limits)
+		orEmpty(&v.ResourceTicket.Usage)
+	},
+	relate: relateProject,
+}
+
+func projectRoutes(s *server) {
+	n := projects
+	listIn(s, n.op("listProjects", "GET /v1/tenants/{id}/projects", reader, "List the projects of a tenant"), tenants, "tenantId", n, "name")
+	change(s, n.op("createProject", "POST /v1/tenants/{id}/projects", administrator, "Create a project with a share of a resource ticket"), tenants, s.Projects.CreateProject)
+	get(s, n.op("getProject", "GET /v1/projects/{id}", reader, "Show a project"), n)
+	change(s, n.op("updateProject", "PATCH /v1/projects/{id}", administrator, "Change a project's share of its resource ticket"), n, s.Projects.UpdateProject)
+	act(s, n.op("deleteProject", "DELETE /v1/projects/{id}", administrator, "Delete an empty project and return its quota"), n, s.Projects.DeleteProject)
+	change(s, n.op("setProjectSecurityGroups", "POST /v1/projects/{id}/set_security_groups", administrator, "Replace the security groups of a project"), n, names(s.Projects.SetProjectGroups))
+	quotaRoutes(s, "Project", n, func(p model.Project) *model.Quota { return p.Quota }, s.Projects.SetProjectQuota)
+	roleRoutes(s, "Project", n, func(p model.Project) []model.RoleBinding { return p.RoleBindings })
+	listIn(s, n.op("listProjectTasks", "GET /v1/projects/{id}/tasks", reader, "List the tasks of a project"), n, "projectId", tasks, "state", "kind")
+}
+
+// relateProject adds the quota and the inherited groups of a project.
+func relateProject(ctx context.Context, from objects, p *model.Project) error {
+	p.Quota = model.QuotaOf(p.ResourceTicket.Limits, p.ResourceTicket.Usage)
+	tenant, err := tenants.source(from).Get(ctx, p.TenantID)
+	if errors.Is(err, ErrNotFound) { // should not happen, but must not break the list of projects
+		tenant, err = &model.Tenant{}, nil
+	}
+	if err != nil {
+		return err
+	}
+	return inheritGroups(ctx, from, &p.SecurityGroups, tenant.SecurityGroups)
+}

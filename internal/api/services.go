@@ -1,0 +1,66 @@
+package api
+
+import "github.com/pleiad/pleiad/internal/control"
+
+// nouns lists everything the API serves. See docs/adding-a-noun.md.
+var nouns = []entry{
+	{tenants, tenantRoutes},
+	{resourceTickets, resourceTicketRoutes},
+	{projects, projectRoutes},
+	{flavors, flavorRoutes},
+	{images, imageRoutes},
+	{zones, zoneRoutes},
+	{hosts, hostRoutes},
+	{datastores, datastoreRoutes},
+	{orphans, orphanRoutes},
+	{portGroups, portGroupRoutes},
+	{subnets, subnetRoutes},
+	{deployments, deploymentRoutes},
+	{clusters, clusterRoutes},
+	{vms, vmRoutes},
+	{disks, diskRoutes},
+	{tasks, taskRoutes},
+	{replicas, replicaRoutes},
+}
+
+// Services carry out what users ask for. Their methods return the task that records the
+// operation. An error that users can act on is a *model.Error. The API validates the shape
+// of each spec; the service validates its meaning.
+type Services struct {
+	Tenants         Tenants
+	ResourceTickets ResourceTickets
+	Projects        Projects
+	Roles           Roles
+	Flavors         Flavors
+	Images          Images
+	Zones           Zones
+	Hosts           Hosts
+	Orphans         Orphans
+	Subnets         Subnets
+	Deployments     Deployments
+	Clusters        Clusters
+	VMs             VMs
+	Disks           Disks
+	Tasks           Tasks
+}
+
+// ServicesOf returns the services of a controller.
+func ServicesOf(c *control.Controller) Services {
+	return Services{
+		Tenants:         c.Tenancy,
+		ResourceTickets: c.Tenancy,
+		Projects:        c.Tenancy,
+		Roles:           c.Tenancy,
+		Flavors:         c.Tenancy,
+		Images:          c.Images,
+		Zones:           c.Hosts,
+		Hosts:           c.Hosts,
+		Orphans:         c.Orphans,
+		Subnets:         c.Subnets,
+		Deployments:     c.Deployment,
+		Clusters:        c.Clusters,
+		VMs:             c.VMs,
+		Disks:           c.Disks,
+		Tasks:           c,
+	}
+}

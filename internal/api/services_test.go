@@ -1,0 +1,330 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// calls is shared by the fakes of all services. They record the calls they get, and
+// return fail if it is set.
+type calls struct {
+	mu   sync.Mutex
+	list []string
+	fail error
+	// image is what CreateImage read, and imageErr the read error.
+	image    bytes.Buffer
+	imageErr error
+	// stopAfter makes CreateImage fail after this number of bytes, unless it is 0.
+	stopAfter int64
+	// watch replaces WatchTask.
+	watch func(context.Context, func(model.Task) error) error
+}
+
+// record records a call and returns its task.
+func (c *calls) record(call string) (*model.Task, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.list = append(c.list, call)
+	if c.fail != nil {
+		return nil, c.fail
+	}
+	return &model.Task{ID: "task-1", Operation: "TEST", State: model.TaskQueued}, nil
+}
+
+func (c *calls) all() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.list)
+}
+
+// last returns the last call.
+func (c *calls) last() string {
+	all := c.all()
+	if len(all) == 0 {
+		return ""
+	}
+	return all[len(all)-1]
+}
+
+// One fake per service.
+type (
+	fakeTenants     struct{ *calls }
+	fakeTickets     struct{ *calls }
+	fakeProjects    struct{ *calls }
+	fakeRoles       struct{ *calls }
+	fakeFlavors     struct{ *calls }
+	fakeImages      struct{ *calls }
+	fakeZones       struct{ *calls }
+	fakeHosts       struct{ *calls }
+	fakeOrphans     struct{ *calls }
+	fakeSubnets     struct{ *calls }
+	fakeDeployments struct{ *calls }
+	fakeClusters    struct{ *calls }
+	fakeVMs         struct{ *calls }
+	fakeDisks       struct{ *calls }
+	fakeTasks       struct{ *calls }
+)
+
+// quotaBefore is the quota before a change.
+var quotaBefore = []model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}, {Key: "vm.cpu", Value: 2, Unit: model.UnitCount}}
+
+func (f fakeTenants) CreateTenant(_ context.Context, s model.TenantCreateSpec) (*model.Task, error) {
+	if s.Name == "panic" {
+		panic("boom")
+	}
+	return f.record("CreateTenant " + s.Name)
+}
+func (f fakeTenants) DeleteTenant(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteTenant " + id)
+}
+func (f fakeTenants) SetTenantGroups(_ context.Context, id string, groups []string) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetTenantGroups ", id, " ", groups))
+}
+func (f fakeTenants) SetTenantQuota(_ context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetTenantQuota ", id, " ", change(quotaBefore)))
+}
+
+func (f fakeTickets) CreateResourceTicket(_ context.Context, id string, s model.ResourceTicketCreateSpec) (*model.Task, error) {
+	return f.record("CreateResourceTicket " + id + " " + s.Name)
+}
+func (f fakeTickets) UpdateResourceTicket(_ context.Context, id string, s model.LimitsSpec) (*model.Task, error) {
+	return f.record(fmt.Sprint("UpdateResourceTicket ", id, " ", s.Limits[0].Value))
+}
+func (f fakeTickets) DeleteResourceTicket(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteResourceTicket " + id)
+}
+
+func (f fakeProjects) CreateProject(_ context.Context, id string, s model.ProjectCreateSpec) (*model.Task, error) {
+	return f.record("CreateProject " + id + " " + s.Name)
+}
+func (f fakeProjects) UpdateProject(_ context.Context, id string, s model.LimitsSpec) (*model.Task, error) {
+	return f.record(fmt.Sprint("UpdateProject ", id, " ", s.Limits[0].Value))
+}
+func (f fakeProjects) DeleteProject(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteProject " + id)
+}
+func (f fakeProjects) SetProjectGroups(_ context.Context, id string, groups []string) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetProjectGroups ", id, " ", groups))
+}
+func (f fakeProjects) SetProjectQuota(_ context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetProjectQuota ", id, " ", change(quotaBefore)))
+}
+
+func (f fakeRoles) SetRoles(_ context.Context, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
+	before := []model.RoleBinding{{Principal: "ada", Roles: []model.Role{model.RoleOwner}}}
+	return f.record(fmt.Sprint("SetRoles ", noun, " ", id, " ", change(before)))
+}
+
+func (f fakeFlavors) CreateFlavor(_ context.Context, s model.FlavorCreateSpec) (*model.Task, error) {
+	return f.record("CreateFlavor " + s.Name)
+}
+func (f fakeFlavors) DeleteFlavor(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteFlavor " + id)
+}
+
+func (f fakeImages) CreateImage(_ context.Context, name, replication string, body io.Reader) (*model.Task, error) {
+	if f.stopAfter > 0 {
+		_, err := io.CopyN(io.Discard, body, f.stopAfter)
+		return nil, errors.Join(f.fail, err)
+	}
+	_, err := f.image.ReadFrom(body)
+	f.imageErr = err
+	if err != nil {
+		f.image.Reset()
+		return nil, err
+	}
+	return f.record("CreateImage " + name + " " + replication)
+}
+func (f fakeImages) DeleteImage(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteImage " + id)
+}
+
+func (f fakeZones) CreateZone(_ context.Context, s model.ZoneCreateSpec) (*model.Task, error) {
+	return f.record("CreateZone " + s.Name)
+}
+func (f fakeZones) DeleteZone(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteZone " + id)
+}
+
+func (f fakeHosts) CreateHost(_ context.Context, s model.HostCreateSpec) (*model.Task, error) {
+	return f.record("CreateHost " + s.Address)
+}
+func (f fakeHosts) UpdateHost(_ context.Context, id string, spec model.HostUpdateSpec) (*model.Task, error) {
+	return f.record("UpdateHost " + id + " " + spec.Username)
+}
+func (f fakeHosts) DeleteHost(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteHost " + id)
+}
+func (f fakeHosts) SuspendHost(_ context.Context, id string) (*model.Task, error) {
+	return f.record("SuspendHost " + id)
+}
+func (f fakeHosts) ResumeHost(_ context.Context, id string) (*model.Task, error) {
+	return f.record("ResumeHost " + id)
+}
+func (f fakeHosts) EnterMaintenance(_ context.Context, id string) (*model.Task, error) {
+	return f.record("EnterMaintenance " + id)
+}
+func (f fakeHosts) ExitMaintenance(_ context.Context, id string) (*model.Task, error) {
+	return f.record("ExitMaintenance " + id)
+}
+func (f fakeHosts) SetHostZone(_ context.Context, id string, op model.HostSetAvailabilityZoneOperation) (*model.Task, error) {
+	return f.record("SetHostZone " + id + " " + op.AvailabilityZoneID)
+}
+func (f fakeHosts) SyncHost(_ context.Context, id string) (*model.Task, error) {
+	return f.record("SyncHost " + id)
+}
+func (f fakeHosts) SyncHosts(context.Context) (*model.Task, error) { return f.record("SyncHosts") }
+
+func (f fakeOrphans) RemoveOrphan(_ context.Context, id string) (*model.Task, error) {
+	return f.record("RemoveOrphan " + id)
+}
+
+func (f fakeSubnets) CreateSubnet(_ context.Context, s model.SubnetCreateSpec) (*model.Task, error) {
+	return f.record("CreateSubnet " + s.Name)
+}
+func (f fakeSubnets) UpdateSubnet(_ context.Context, id string, s model.SubnetUpdateSpec) (*model.Task, error) {
+	return f.record("UpdateSubnet " + id + " " + s.Name)
+}
+func (f fakeSubnets) DeleteSubnet(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteSubnet " + id)
+}
+func (f fakeSubnets) SetDefaultSubnet(_ context.Context, id string) (*model.Task, error) {
+	return f.record("SetDefaultSubnet " + id)
+}
+func (f fakeSubnets) SetPortGroups(_ context.Context, id string, groups []string) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetPortGroups ", id, " ", groups))
+}
+
+func (f fakeDeployments) UpdateDeployment(_ context.Context, s model.DeploymentUpdateSpec) (*model.Task, error) {
+	if s.Egress.TrustBundle == nil {
+		return f.record("UpdateDeployment")
+	}
+	return f.record("UpdateDeployment " + *s.Egress.TrustBundle)
+}
+func (f fakeClusters) EnableClusterType(_ context.Context, s model.ClusterConfigurationSpec) (*model.Task, error) {
+	return f.record("EnableClusterType " + s.Type + " " + s.ImageID)
+}
+func (f fakeClusters) DisableClusterType(_ context.Context, s model.ClusterConfigurationSpec) (*model.Task, error) {
+	return f.record("DisableClusterType " + s.Type)
+}
+func (f fakeDeployments) SetDeploymentGroups(_ context.Context, groups []string) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetDeploymentGroups ", groups))
+}
+func (f fakeDeployments) SetImageDatastores(_ context.Context, names []string) (*model.Task, error) {
+	return f.record(fmt.Sprint("SetImageDatastores ", names))
+}
+func (f fakeDeployments) PauseSystem(context.Context) (*model.Task, error) {
+	return f.record("PauseSystem")
+}
+func (f fakeDeployments) PauseBackgroundTasks(context.Context) (*model.Task, error) {
+	return f.record("PauseBackgroundTasks")
+}
+func (f fakeDeployments) ResumeSystem(context.Context) (*model.Task, error) {
+	return f.record("ResumeSystem")
+}
+
+func (f fakeClusters) CreateCluster(_ context.Context, id string, s model.ClusterCreateSpec) (*model.Task, error) {
+	return f.record("CreateCluster " + id + " " + s.Name)
+}
+func (f fakeClusters) UpdateCluster(_ context.Context, id string, s model.ClusterUpdateSpec) (*model.Task, error) {
+	if s.Egress.Proxy == nil {
+		return f.record("UpdateCluster " + id)
+	}
+	return f.record("UpdateCluster " + id + " " + s.Egress.Proxy.HTTPProxy)
+}
+func (f fakeClusters) ResizeCluster(_ context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error) {
+	if op.NewWorkerCount == nil {
+		return nil, model.Errorf(model.CodeInvalidEntity, "newWorkerCount is missing")
+	}
+	return f.record(fmt.Sprintf("ResizeCluster %s %d", id, *op.NewWorkerCount))
+}
+func (f fakeClusters) ChangeClusterVersion(_ context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error) {
+	return f.record("ChangeClusterVersion " + id + " " + op.NewImageID)
+}
+func (f fakeClusters) ResumeCluster(_ context.Context, id string) (*model.Task, error) {
+	return f.record("ResumeCluster " + id)
+}
+func (f fakeClusters) TriggerMaintenance(_ context.Context, id string) (*model.Task, error) {
+	return f.record("TriggerMaintenance " + id)
+}
+func (f fakeClusters) DeleteCluster(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteCluster " + id)
+}
+func (f fakeClusters) Access(_ context.Context, id, file string) ([]byte, error) {
+	_, err := f.record("Access " + id + " " + file)
+	return []byte("apiVersion: v1\n"), err
+}
+
+func (f fakeVMs) CreateVM(_ context.Context, id string, s model.VMCreateSpec) (*model.Task, error) {
+	return f.record("CreateVM " + id + " " + s.Name)
+}
+func (f fakeVMs) StartVM(_ context.Context, id string) (*model.Task, error) {
+	return f.record("StartVM " + id)
+}
+func (f fakeVMs) StopVM(_ context.Context, id string) (*model.Task, error) {
+	return f.record("StopVM " + id)
+}
+func (f fakeVMs) RestartVM(_ context.Context, id string) (*model.Task, error) {
+	return f.record("RestartVM " + id)
+}
+func (f fakeVMs) SuspendVM(_ context.Context, id string) (*model.Task, error) {
+	return f.record("SuspendVM " + id)
+}
+func (f fakeVMs) ResumeVM(_ context.Context, id string) (*model.Task, error) {
+	return f.record("ResumeVM " + id)
+}
+func (f fakeVMs) ResizeVM(_ context.Context, id string, op model.VMResizeOperation) (*model.Task, error) {
+	return f.record("ResizeVM " + id + " " + op.Flavor)
+}
+func (f fakeVMs) DeleteVM(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteVM " + id)
+}
+func (f fakeVMs) AttachDisk(_ context.Context, id string, s model.VMDiskOperation) (*model.Task, error) {
+	return f.record("AttachDisk " + id + " " + s.DiskID)
+}
+func (f fakeVMs) DetachDisk(_ context.Context, id string, s model.VMDiskOperation) (*model.Task, error) {
+	return f.record("DetachDisk " + id + " " + s.DiskID)
+}
+func (f fakeVMs) AttachISO(_ context.Context, id, name string, body io.Reader) (*model.Task, error) {
+	b, err := io.ReadAll(body)
+	if err != nil {
+		return nil, err
+	}
+	return f.record("AttachISO " + id + " " + name + " " + string(b))
+}
+func (f fakeVMs) DetachISO(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DetachISO " + id)
+}
+func (f fakeVMs) SetMetadata(_ context.Context, id string, s model.VMMetadata) (*model.Task, error) {
+	return f.record("SetMetadata " + id + " " + fmt.Sprint(s.Metadata))
+}
+func (f fakeVMs) AddTag(_ context.Context, id string, s model.Tag) (*model.Task, error) {
+	return f.record("AddTag " + id + " " + s.Value)
+}
+func (f fakeVMs) ImageOfVM(_ context.Context, id string, s model.ImageCreateSpec) (*model.Task, error) {
+	return f.record("ImageOfVM " + id + " " + s.Name)
+}
+func (f fakeVMs) ConsoleTicket(_ context.Context, id string) (*model.Task, error) {
+	return f.record("ConsoleTicket " + id)
+}
+func (f fakeVMs) VMNetworks(_ context.Context, id string) (*model.Task, error) {
+	return f.record("VMNetworks " + id)
+}
+
+func (f fakeDisks) CreateDisk(_ context.Context, id string, s model.DiskCreateSpec) (*model.Task, error) {
+	return f.record("CreateDisk " + id + " " + s.Name)
+}
+func (f fakeDisks) DeleteDisk(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteDisk " + id)
+}
+
+func (f fakeTasks) WatchTask(ctx context.Context, _ string, changed func(model.Task) error) error {
+	return f.watch(ctx, changed)
+}

@@ -1,0 +1,151 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"reflect"
+	"sync"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Tasks is the service that manages tasks.
+type Tasks interface {
+	// WatchTask calls changed with the current task, and again after each change, from
+	// one goroutine. It returns nil when the task has ended, or the error of changed or ctx.
+	WatchTask(ctx context.Context, id string, changed func(model.Task) error) error
+}
+
+var tasks = &noun[model.Task]{
+	description: description{tag: "tasks", kind: "task", path: "/v1/tasks", notFound: model.CodeTaskNotFound},
+	source:      stored(store.Tasks, "entityId", "state", "projectId", "tenantId"),
+	head:        func(v *model.Task) head { return head{&v.ID, &v.Kind, &v.SelfLink} },
+	filters: map[string]func(*model.Task) []string{
+		"state":    value(func(v *model.Task) string { return string(v.State) }),
+		"kind":     value(func(v *model.Task) string { return v.Entity.Kind }), // Photon's name for entityKind in lists of a project
+		"entityId": value(func(v *model.Task) string { return v.Entity.ID }),
+		"entityKind": func(v *model.Task) []string {
+			if v.Entity.Kind == "cluster" {
+				return []string{v.Entity.Kind, "service"} // Photon 1.2 calls clusters services
+			}
+			return []string{v.Entity.Kind}
+		},
+		"projectId": value(func(v *model.Task) string { return v.ProjectID }),
+		"tenantId":  value(func(v *model.Task) string { return v.TenantID }),
+	},
+	complete: func(v *model.Task) {
+		orEmpty(&v.Steps)
+		if v.Operation == model.GetMKSTicket && time.Since(time.UnixMilli(v.EndTime)) > model.TicketLife {
+			v.ResourceProperties = nil // the ticket has expired
+		}
+	},
+}
+
+func taskRoutes(s *server) {
+	list(s, tasks.op("listTasks", "GET /v1/tasks", reader, "List tasks"), tasks, "entityId", "entityKind", "state")
+	get(s, tasks.op("getTask", "GET /v1/tasks/{id}", reader, "Show a task"), tasks)
+	eventsRoute(s, tasks.op("followTask", "GET /v1/tasks/{id}/events", reader, "Follow a task"))
+}
+
+// stream is the output of an operation that writes its own answer.
+type stream struct{ Body func(huma.Context) }
+
+// keepAlive is the interval between the comments that keep a silent event stream open.
+const keepAlive = 15 * time.Second
+
+func eventsRoute(s *server, o huma.Operation) {
+	o.Description = "Server-sent events named task. The first contains the current task, the others the task after each change. " +
+		"The stream ends when the task ends or the server stops. In the second case, follow the task again."
+	taskSchema := s.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[model.Task](), true, "Task")
+	o.Responses = map[string]*huma.Response{"200": {
+		Description: "The task after each change.",
+		Content:     map[string]*huma.MediaType{"text/event-stream": {Schema: taskSchema}},
+	}}
+	o = withRoute(o, func(rt *route) { rt.stream = true })
+	huma.Register(s.huma, o, func(ctx context.Context, in *byID) (*stream, error) {
+		if _, err := tasks.find(ctx, s.objects, in.ID); err != nil {
+			return nil, httpError{s.userError(ctx, err)}
+		}
+		return &stream{func(c huma.Context) {
+			_, w := humago.Unwrap(c)
+			follow(ctx, s, w, in.ID)
+		}}, nil
+	})
+}
+
+// follow writes the changes of a task until the task ends, the client disconnects or the
+// server stops.
+func follow(ctx context.Context, s *server, w http.ResponseWriter, id string) {
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	ctx, release := s.untilStopping(ctx)
+	defer release()
+	changes := make(chan model.Task)
+	watch.Go(func() {
+		defer close(changes)
+		err := s.Tasks.WatchTask(ctx, id, func(t model.Task) error {
+			select {
+			case changes <- t:
+				return nil
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		})
+		if err != nil && ctx.Err() == nil {
+			s.log.Error("cannot follow a task", "request", requestID(ctx), "task", id, "error", err)
+		}
+	})
+
+	w.Header().Set("Content-Type", "text/event-stream")
+	w.WriteHeader(http.StatusOK)
+	events := eventWriter{w, http.NewResponseController(w)}
+	beat := time.NewTicker(keepAlive)
+	defer beat.Stop()
+	err := events.send(": following")
+	for err == nil {
+		select {
+		case t, more := <-changes:
+			if !more {
+				return
+			}
+			err = events.task(&t)
+		case <-beat.C:
+			err = events.send(": keep-alive")
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// eventWriter writes server-sent events. It returns an error if the client has
+// disconnected or stopped reading.
+type eventWriter struct {
+	w    http.ResponseWriter
+	conn *http.ResponseController
+}
+
+func (e eventWriter) task(t *model.Task) error {
+	b, err := json.Marshal(tasks.present(t))
+	if err != nil {
+		return err
+	}
+	return e.send("event: task\ndata: " + string(b))
+}
+
+func (e eventWriter) send(event string) error {
+	if err := e.conn.SetWriteDeadline(time.Now().Add(stallTimeout)); err != nil && !errors.Is(err, http.ErrNotSupported) {
+		return err
+	}
+	if _, err := io.WriteString(e.w, event+"\n\n"); err != nil {
+		return err
+	}
+	return e.conn.Flush()
+}

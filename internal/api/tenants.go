@@ -1,0 +1,54 @@
+package api
+
+import (
+	"context"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Tenants is the service that manages tenants.
+type Tenants interface {
+	CreateTenant(ctx context.Context, spec model.TenantCreateSpec) (*model.Task, error)
+	DeleteTenant(ctx context.Context, id string) (*model.Task, error)
+	SetTenantGroups(ctx context.Context, id string, groups []string) (*model.Task, error)
+	// SetTenantQuota replaces the limits of a tenant with the result of change.
+	SetTenantQuota(ctx context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)
+}
+
+var tenants = &noun[model.Tenant]{
+	description: description{tag: "tenants", kind: "tenant", path: "/v1/tenants", notFound: model.CodeTenantNotFound},
+	source:      stored(store.Tenants),
+	head:        func(v *model.Tenant) head { return headOf(&v.Meta) },
+	filters: map[string]func(*model.Tenant) []string{
+		"name": value(func(v *model.Tenant) string { return v.Name }),
+	},
+	relate: relateTenant,
+}
+
+func tenantRoutes(s *server) {
+	list(s, tenants.op("listTenants", "GET /v1/tenants", reader, "List tenants"), tenants, "name")
+	create(s, tenants.op("createTenant", "POST /v1/tenants", administrator, "Create a tenant"), s.Tenants.CreateTenant)
+	get(s, tenants.op("getTenant", "GET /v1/tenants/{id}", reader, "Show a tenant"), tenants)
+	act(s, tenants.op("deleteTenant", "DELETE /v1/tenants/{id}", administrator, "Delete a tenant that has no projects or resource tickets"), tenants, s.Tenants.DeleteTenant)
+	change(s, tenants.op("setTenantSecurityGroups", "POST /v1/tenants/{id}/set_security_groups", administrator, "Replace the security groups of a tenant"), tenants, names(s.Tenants.SetTenantGroups))
+	quotaRoutes(s, "Tenant", tenants, func(t model.Tenant) *model.Quota { return t.Quota }, s.Tenants.SetTenantQuota)
+	roleRoutes(s, "Tenant", tenants, func(t model.Tenant) []model.RoleBinding { return t.RoleBindings })
+	listIn(s, tenants.op("listTenantTasks", "GET /v1/tenants/{id}/tasks", reader, "List the tasks of a tenant"), tenants, "tenantId", tasks, "state")
+}
+
+// relateTenant adds the resource tickets, the quota and the inherited groups of a tenant.
+func relateTenant(ctx context.Context, from objects, t *model.Tenant) error {
+	found, err := resourceTickets.matching(ctx, from, map[string]string{"tenantId": t.ID}, "", scanSize)
+	if err != nil {
+		return err
+	}
+	t.ResourceTickets = []model.ResourceTicket{}
+	for _, ticket := range found {
+		t.ResourceTickets = append(t.ResourceTickets, resourceTickets.present(ticket))
+		if ticket.Name == model.QuotaTicket {
+			t.Quota = model.QuotaOf(ticket.Limits, ticket.Usage)
+		}
+	}
+	return inheritGroups(ctx, from, &t.SecurityGroups, nil)
+}

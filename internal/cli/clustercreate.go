@@ -1,0 +1,171 @@
+package cli
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// clusterFlags are the flags of "cluster create" that need parsing.
+type clusterFlags struct {
+	workers, controlPlane int
+	converged             bool
+	subnet, image, etcdOf string
+	properties            map[string]*string // by name of the property
+	egress                egressFlags
+	noWait                bool
+}
+
+// propertyFlags are flags of Photon's that set extended properties. They are hidden:
+// Pleiad uses master_ip and container_network, and only stores the others.
+var propertyFlags = []struct{ flag, property string }{
+	{"dns", "dns"}, {"gateway", "gateway"}, {"netmask", "netmask"},
+	{"master-ip", "master_ip"}, {"master-ip2", "master_ip2"}, {"container-network", "container_network"},
+	{"zookeeper1", "zookeeper_ip1"}, {"zookeeper2", "zookeeper_ip2"}, {"zookeeper3", "zookeeper_ip3"},
+	{"etcd1", "etcd_ip1"}, {"etcd2", "etcd_ip2"}, {"etcd3", "etcd_ip3"},
+}
+
+func clusterCreate(s *session) *cobra.Command {
+	var spec model.ClusterCreateSpec
+	flags := clusterFlags{properties: map[string]*string{}}
+	c := &cobra.Command{
+		Use: "create", Short: "Create a cluster", Args: args(0, 0),
+		Long: "Create a cluster and wait until it is ready.",
+		Example: `  pleiad cluster create --name demo --type KUBERNETES --worker-count 2
+  pleiad cluster create --name prod --type KUBERNETES --worker-count 5 --control-plane 3 --anti-affinity strict`,
+	}
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+		project, err := s.scope.project(ctx)
+		if err != nil {
+			return err
+		}
+		if err := flags.fill(ctx, s, c, &spec); err != nil {
+			return err
+		}
+		task, err := api.Clusters.Create(ctx, project.ID, spec)
+		if err != nil {
+			return err
+		}
+		return s.clusterTask(ctx, task, "Creating", spec.Name, flags.noWait)
+	})
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
+		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the cluster")
+		f.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster, such as KUBERNETES or SWARM")
+		f.IntVarP(&flags.workers, "worker-count", "c", 1, "`NUMBER` of workers")
+		f.IntVar(&flags.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
+	})
+	noWaitFlag(c, &flags.noWait)
+	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {
+		f.StringVarP(&spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
+		f.StringVarP(&spec.ControlPlaneFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes (default: --vm-flavor)")
+		f.StringVarP(&spec.WorkerFlavor, "worker-vm-flavor", "W", "", "`FLAVOR` of the workers (default: --vm-flavor)")
+		f.StringVarP(&spec.DiskFlavor, "disk-flavor", "d", "", "`FLAVOR` of the nodes' disks")
+		f.StringVarP(&flags.image, "image-id", "i", "", "`ID|NAME` of the node image (default: the one that the cluster type is enabled with)")
+		f.StringVar(&spec.Version, "version", "", "required `VERSION` of the cluster software (default: the version of the image)")
+		f.StringVar(&spec.AntiAffinity, "anti-affinity", "", "`MODE`: strict never places two nodes of a role on the same host; preferred avoids it (default preferred)")
+		f.BoolVar(&flags.converged, "converged", false, "run workloads on the control plane nodes, too")
+		f.IntVar(&spec.WorkerBatchExpansionSize, "batchSize", 0, "`NUMBER` of workers to add at a time")
+	})
+	flagGroup(c, "Network", func(f *pflag.FlagSet) {
+		f.StringVarP(&flags.subnet, "subnet-id", "w", "", "`ID|NAME` of the nodes' subnet (default: the default subnet)")
+		f.StringVar(&spec.EndpointIP, "endpoint-ip", "", "`ADDRESS` of the cluster's API (default: a free address of the subnet)")
+		f.StringVar(&spec.PodCIDR, "pod-cidr", "", "`CIDR` of the pod network")
+		f.StringVar(&spec.ServiceCIDR, "service-cidr", "", "`CIDR` of the service network")
+	})
+	flagGroup(c, "Separate etcd", func(f *pflag.FlagSet) {
+		f.IntVar(&spec.EtcdCount, "etcd", 0, "`NUMBER` of separate etcd nodes: 1, 3 or 5 (default: run etcd on the control plane)")
+		f.StringVar(&spec.EtcdFlavor, "etcd-vm-flavor", "", "`FLAVOR` of the etcd nodes")
+		f.StringVar(&flags.etcdOf, "etcd-of", "", "`ID|NAME` of a cluster whose etcd nodes to share")
+	})
+	flags.egress.add(c, "Outbound access")
+	s.scope.addFlags(c, inProject)
+
+	must(c.RegisterFlagCompletionFunc("type", clusterTypes(s)))
+	must(c.RegisterFlagCompletionFunc("anti-affinity", cobra.FixedCompletions([]string{"strict", "preferred"}, cobra.ShellCompDirectiveNoFileComp)))
+	subnets.completeFlag(s, c, "subnet-id")
+	images.completeFlag(s, c, "image-id")
+	clusters.completeFlag(s, c, "etcd-of")
+	for _, flavor := range []string{"vm-flavor", "disk-flavor", "master-vm-flavor", "worker-vm-flavor", "etcd-vm-flavor"} {
+		flavors.completeFlag(s, c, flavor)
+	}
+	addPhotonFlags(c, flags.properties)
+	return c
+}
+
+// addPhotonFlags adds the flags that "cluster create" has only for compatibility with Photon.
+func addPhotonFlags(c *cobra.Command, properties map[string]*string) {
+	alias(c, "worker-count", "slave-count/s")
+	alias(c, "control-plane", "number-of-masters")
+	alias(c, "etcd", "number-of-etcds")
+	alias(c, "subnet-id", "network-id")
+	alias(c, "endpoint-ip", "load-balancer-ip")
+	for _, p := range propertyFlags {
+		properties[p.property] = c.Flags().String(p.flag, "", "extended property "+p.property)
+		must(c.Flags().MarkHidden(p.flag))
+	}
+	refuse(c, "Nodes run no SSH server; an agent manages them", "ssh-key")
+	refuse(c, "Only Harbor needs it, which Pleiad does not offer", "admin-password")
+}
+
+// fill asks for missing values, parses the flags into a spec, and replaces names with ids.
+func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, spec *model.ClusterCreateSpec) error {
+	if c.Flags().Changed("wait-for-ready") && c.Flags().Changed("no-wait") {
+		return usagef("--wait-for-ready and --no-wait exclude each other")
+	}
+	err := s.prompt.ask(
+		question{flag: "name", prompt: "Cluster name", value: &spec.Name},
+		question{flag: "type", prompt: "Cluster type", value: &spec.Type, fallback: string(model.Kubernetes)})
+	if err != nil {
+		return err
+	}
+	if !c.Flags().Changed("worker-count") {
+		var answer string
+		if err := s.prompt.ask(question{flag: "worker-count", prompt: "Worker count", value: &answer, fallback: "1"}); err != nil {
+			return err
+		}
+		if f.workers, err = strconv.Atoi(answer); err != nil {
+			return usagef("--worker-count must be a number (was %q)", answer)
+		}
+	}
+	spec.Type = strings.ToUpper(spec.Type)
+	spec.WorkerCount, spec.ControlPlaneCount = &f.workers, &f.controlPlane
+	if c.Flags().Changed("converged") {
+		spec.Converged = &f.converged
+	}
+	egress, err := f.egress.update(c, model.Egress{})
+	if err != nil {
+		return err
+	}
+	if spec.Egress, err = egress.Of(model.Egress{}); err != nil {
+		return err
+	}
+	for _, named := range []struct {
+		value   string
+		resolve func(context.Context, *session, string) (ref, error)
+		id      *string
+	}{
+		{f.subnet, subnets.resolve, &spec.SubnetID}, {f.image, images.resolve, &spec.ImageID}, {f.etcdOf, clusters.resolve, &spec.EtcdClusterID},
+	} {
+		if named.value == "" {
+			continue
+		}
+		found, err := named.resolve(ctx, s, named.value)
+		if err != nil {
+			return err
+		}
+		*named.id = found.ID
+	}
+	spec.ExtendedProperties = map[string]string{}
+	for property, value := range f.properties {
+		if *value != "" {
+			spec.ExtendedProperties[property] = *value
+		}
+	}
+	return nil
+}

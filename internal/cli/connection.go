@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
+)
+
+// connection provides the API client for the target, and probes other servers.
+type connection struct {
+	config  *contextFile
+	log     *commandLog
+	version string         // for the User-Agent header
+	client  *client.Client // nil until first used
+}
+
+var errNoTarget = errors.New("no target is set; set one with \"pleiad target set URL\"")
+
+// api returns the client for the target.
+func (cn *connection) api() (*client.Client, error) {
+	if cn.client != nil {
+		return cn.client, nil
+	}
+	c, err := cn.config.load()
+	if err != nil {
+		return nil, err
+	}
+	if c.Target == "" {
+		return nil, errNoTarget
+	}
+	cn.client, err = cn.newClient(*c)
+	return cn.client, err
+}
+
+// newClient returns a client for the server in a context.
+func (cn *connection) newClient(c config) (*client.Client, error) {
+	return client.New(client.Options{
+		Endpoints:     append([]string{c.Target}, c.Others...),
+		Token:         c.Token,
+		CAFingerprint: c.Fingerprint,
+		UserAgent:     "pleiad-cli/" + cn.version,
+	})
+}
+
+func (cn *connection) close() {
+	if cn.client != nil {
+		cn.client.Close()
+	}
+}
+
+// checkToken checks that the server accepts the token.
+func (cn *connection) checkToken(ctx context.Context, c config) error {
+	if c.Target == "" {
+		return errNoTarget
+	}
+	api, err := cn.newClient(c)
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	if _, err := api.System.Version(ctx); err != nil {
+		return fmt.Errorf("log in: %w", err)
+	}
+	return nil
+}
+
+// checkSameInstallation checks that another server belongs to the same installation as the
+// target: it must show the same CA. Servers that this machine trusts need no check.
+func (cn *connection) checkSameInstallation(ctx context.Context, target, other, pin string) error {
+	if pin == "" {
+		api, err := cn.newClient(config{Target: other})
+		if err != nil {
+			return err
+		}
+		defer api.Close()
+		return api.System.Available(ctx)
+	}
+	shown, err := client.FetchCertificate(ctx, other)
+	if err != nil {
+		return err
+	}
+	if shown.Fingerprint != pin {
+		return fmt.Errorf("the servers at %s and %s have different CAs, so they do not belong to the same installation; the target was not changed\n  %s: %s\n  %s: %s",
+			other, target, other, pki.FormatFingerprint(shown.Fingerprint), target, pki.FormatFingerprint(pin))
+	}
+	return nil
+}
+
+// probeTimeout is how long another server may take to show its certificate.
+const probeTimeout = 3 * time.Second
+
+// discoverServers returns the URLs of the installation's other servers that can be
+// reached from here. The target works without them, so errors are only logged.
+func (cn *connection) discoverServers(ctx context.Context, c config) []string {
+	if c.Fingerprint == "" {
+		return c.Others // without a pinned CA we cannot check that a server belongs to the installation
+	}
+	api, err := cn.newClient(c)
+	if err != nil {
+		return c.Others
+	}
+	defer api.Close()
+	all, err := api.Replicas.List(ctx)
+	if err != nil {
+		cn.log.logger().Warn("cannot list the other servers", "error", err)
+		return c.Others
+	}
+	all = slices.DeleteFunc(all, func(r model.Replica) bool { return r.State != model.ReplicaReady })
+	others := slices.Clone(c.Others)
+	for _, r := range all {
+		if len(all) == 1 || slices.ContainsFunc(r.Endpoints, func(u string) bool { return slices.Contains(c.servers(), u) }) {
+			continue
+		}
+		for _, u := range r.Endpoints {
+			ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+			shown, err := client.FetchCertificate(ctx, u)
+			cancel()
+			if err == nil && shown.Fingerprint == c.Fingerprint && len(others) < maxTargets-1 {
+				others = append(others, u)
+				break // one URL for each server is enough
+			}
+		}
+	}
+	return others
+}

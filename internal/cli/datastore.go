@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var datastores = resource[model.Datastore, client.Datastores]{
+	noun: "datastore", short: "Show the storage of hosts", example: "default",
+	client: func(c *client.Client) client.Datastores { return c.Datastores },
+	ref:    func(d model.Datastore) ref { return ref{d.ID, d.Name} },
+	columns: []column[model.Datastore]{
+		{"ID", func(d model.Datastore) string { return d.ID }},
+		{"Name", func(d model.Datastore) string { return d.Name }},
+		{"Type", func(d model.Datastore) string { return d.Type }},
+		{"Tags", func(d model.Datastore) string { return strings.Join(d.Tags, ",") }},
+		{"Host ID", func(d model.Datastore) string { return d.HostID }},
+		{"Capacity", func(d model.Datastore) string { return bytesText(d.Capacity) }},
+	},
+	list: all(client.Datastores.List),
+	get:  client.Datastores.Get,
+}
+
+func init() { register(forOperators, datastoreCommand) }
+
+func datastoreCommand(s *session) *cobra.Command { return datastores.command(s) }

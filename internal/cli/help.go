@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Headings of flags in the help of every command. A command's additional headings come between the first two.
+const (
+	ownFlags    = "Flags"
+	scopeFlags  = "Tenant and project"
+	globalFlags = "Global flags"
+)
+
+// helpWidth is where the descriptions of flags wrap.
+const helpWidth = 100
+
+// helpTopics returns the topics of "pleiad help" that are not about a command.
+func helpTopics() []*cobra.Command {
+	return []*cobra.Command{{
+		Use: "exit-codes", Short: "What the exit codes mean",
+		Long: `pleiad ends with one of these exit codes:
+
+  0  The command succeeded, or you answered "no" to its question.
+  1  The command failed: the server refused it, its task failed, or the server
+     could not be reached.
+  2  The command line is wrong or incomplete, or a confirmation is missing.
+     Nothing was changed.
+  3  The command does not exist.
+
+The error is on standard error. With "-o json" it is a JSON object with the fields
+code, message, data and action.`,
+	}, {
+		Use: "environment", Short: "Environment variables that pleiad reads",
+		Long: `pleiad reads these environment variables:
+
+  PLEIAD_CONFIG       Path of the context file, which stores the target, the access
+                      token, and the current tenant and project
+                      (default ~/.config/pleiad/config.json)
+  PLEIAD_TARGET       URL of the server, instead of the one in the context file
+  PLEIAD_FINGERPRINT  SHA-256 of the CA of that server
+  PLEIAD_TOKEN        Access token, instead of the one in the context file`,
+	}}
+}
+
+// addDefaultExamples gives a default example, the bare command line, to each command under
+// parent that has none and takes no arguments.
+func addDefaultExamples(parent *cobra.Command) {
+	for _, c := range parent.Commands() {
+		if c.HasSubCommands() {
+			addDefaultExamples(c)
+		} else if c.Example == "" && c.ValidateArgs(nil) == nil {
+			c.Example = "  " + c.CommandPath()
+		}
+	}
+}
+
+// flagSection is a part of the help: flags under a heading.
+type flagSection struct {
+	heading string
+	flags   *pflag.FlagSet
+}
+
+// flagSections returns the visible flags of a command by heading.
+func flagSections(c *cobra.Command) []flagSection {
+	var sections []flagSection
+	add := func(heading string, f *pflag.Flag) {
+		i := slices.IndexFunc(sections, func(s flagSection) bool { return s.heading == heading })
+		if i < 0 {
+			i = len(sections)
+			sections = append(sections, flagSection{heading, pflag.NewFlagSet(heading, pflag.ContinueOnError)})
+			sections[i].flags.SortFlags = false
+		}
+		if sections[i].flags.Lookup(f.Name) == nil {
+			sections[i].flags.AddFlag(f)
+		}
+	}
+	inherited := c.InheritedFlags()
+	addOwn := func(f *pflag.Flag) {
+		switch heading := f.Annotations[headingAnnotation]; {
+		case f.Hidden:
+		case !c.HasParent(), f.Name == "help", inherited.Lookup(f.Name) == f:
+			add(globalFlags, f)
+		case heading != nil:
+			add(heading[0], f)
+		default:
+			add(ownFlags, f)
+		}
+	}
+	for _, set := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags(), inherited} {
+		set.SortFlags = false
+		set.VisitAll(addOwn)
+	}
+	order := map[string]int{ownFlags: -1, scopeFlags: 1, globalFlags: 2}
+	slices.SortStableFunc(sections, func(a, b flagSection) int { return cmp.Compare(order[a.heading], order[b.heading]) })
+	return sections
+}
+
+// printUsage prints everything in a command's help but its description.
+func printUsage(c *cobra.Command) error {
+	var b strings.Builder
+	if c.HasAvailableSubCommands() {
+		fmt.Fprintf(&b, "Usage:\n  %s COMMAND\n", c.CommandPath())
+	} else {
+		fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
+	}
+	if c.Example != "" {
+		fmt.Fprintf(&b, "\nExamples:\n%s\n", c.Example)
+	}
+	list := func(title string, keep func(*cobra.Command) bool) {
+		for _, child := range c.Commands() {
+			if !keep(child) {
+				continue
+			}
+			if title != "" {
+				fmt.Fprintf(&b, "\n%s\n", title)
+				title = ""
+			}
+			fmt.Fprintf(&b, "  %-*s  %s\n", c.Commands()[0].NamePadding(), child.Name(), child.Short)
+		}
+	}
+	for _, g := range c.Groups() {
+		list(g.Title, func(child *cobra.Command) bool { return child.GroupID == g.ID && child.IsAvailableCommand() })
+	}
+	list("Commands:", func(child *cobra.Command) bool { return child.GroupID == "" && child.IsAvailableCommand() })
+	list("Help topics:", (*cobra.Command).IsAdditionalHelpTopicCommand)
+	for _, s := range flagSections(c) {
+		fmt.Fprintf(&b, "\n%s:\n%s", s.heading, s.flags.FlagUsagesWrapped(helpWidth))
+	}
+	if c.HasAvailableSubCommands() {
+		fmt.Fprintf(&b, "\nUse \"%s COMMAND --help\" for more information about a command.\n", c.CommandPath())
+	}
+	_, err := fmt.Fprint(c.OutOrStderr(), b.String())
+	return err
+}

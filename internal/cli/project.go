@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/quota"
+)
+
+var projects = resource[model.Project, client.Projects]{
+	noun: "project", short: "Manage a tenant's projects", example: "web", scope: inTenant,
+	client: func(c *client.Client) client.Projects { return c.Projects },
+	ref:    func(p model.Project) ref { return ref{p.ID, p.Name} },
+	columns: []column[model.Project]{
+		{"ID", func(p model.Project) string { return p.ID }},
+		{"Name", func(p model.Project) string { return p.Name }},
+		{"Limits", func(p model.Project) string { return quotaText(p.ResourceTicket.Limits) }},
+		{"Usage", func(p model.Project) string { return quotaText(p.ResourceTicket.Usage) }},
+	},
+	details: []column[model.Project]{
+		{"ID", func(p model.Project) string { return p.ID }},
+		{"Name", func(p model.Project) string { return p.Name }},
+		{"Tenant ID", func(p model.Project) string { return p.TenantID }},
+		{"Resource ticket", func(p model.Project) string { return p.ResourceTicket.TenantTicketName }},
+		{"Security groups", func(p model.Project) string { return groupsText(p.SecurityGroups) }},
+		{"Used", func(p model.Project) string { return usageText(p.ResourceTicket.Limits, p.ResourceTicket.Usage) }},
+	},
+	list:   client.Projects.List,
+	get:    client.Projects.Get,
+	remove: client.Projects.Delete,
+	tasks:  client.Projects.Tasks,
+}
+
+func init() { register(forTenants, projectCommand) }
+
+func projectCommand(s *session) *cobra.Command {
+	return projects.command(s, projectCreate(s), projectUpdate(s), projectSet(s), currentCommand(s, "project", func(c *config) *ref { return c.Project }),
+		securityGroupsCommand(s, projects), quotaCommand(s, projects), iamCommand(s, projects))
+}
+
+func projectCreate(s *session) *cobra.Command {
+	var name, ticket, groups string
+	var r reservation
+	c := &cobra.Command{
+		Use: "create [NAME]", Short: "Create a project", Args: args(0, 1),
+		Long:    "Create a project. It reserves a part of one of the tenant's resource tickets.",
+		Example: "  pleiad project create web --resource-ticket gold --percent 50",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if len(args) == 1 {
+				name = args[0]
+			}
+			tenant, err := s.scope.tenant(ctx)
+			if err != nil {
+				return err
+			}
+			err = s.prompt.ask(
+				question{flag: "name", prompt: "Project name", value: &name},
+				question{flag: "resource-ticket", prompt: "Resource ticket name", value: &ticket, fallback: model.QuotaTicket})
+			if err != nil {
+				return err
+			}
+			lines, err := r.lines(s)
+			if err != nil {
+				return err
+			}
+			task, err := api.Projects.Create(ctx, tenant.ID, model.ProjectCreateSpec{
+				Name:           name,
+				ResourceTicket: model.ResourceTicketReservation{Name: ticket, Limits: lines},
+				SecurityGroups: splitList(groups),
+			})
+			if err != nil {
+				return err
+			}
+			return projects.finish(ctx, s, task, name)
+		}),
+	}
+	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the project")
+	c.Flags().StringVarP(&ticket, "resource-ticket", "r", "", "`NAME` of the resource ticket to reserve from (default "+model.QuotaTicket+")")
+	r.addFlags(c)
+	c.Flags().StringVarP(&groups, "security-groups", "g", "", securityGroupsUsage)
+	refuse(c, "Pleiad has no routers", "default-router-private-ip-cidr/c")
+	s.scope.addFlags(c, inTenant)
+	return c
+}
+
+func projectUpdate(s *session) *cobra.Command {
+	var r reservation
+	c := projects.objectCommand(s, "update", "Change the limits of a project", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := projects.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		lines, err := r.lines(s)
+		if err != nil {
+			return err
+		}
+		task, err := api.Projects.Update(ctx, found.ID, model.LimitsSpec{Limits: lines})
+		if err != nil {
+			return err
+		}
+		return projects.finish(ctx, s, task, found.Name)
+	})
+	c.Long = `Change how much of its resource ticket a project reserves. --limits replaces all limits. No
+limit can be lower than what the project uses.`
+	c.Example += " --percent 60"
+	r.addFlags(c)
+	return c
+}
+
+// reservation is the part of a resource ticket that a project reserves: limits or a percentage.
+type reservation struct {
+	limits  string
+	percent float64
+}
+
+func (r *reservation) addFlags(c *cobra.Command) {
+	c.Flags().StringVarP(&r.limits, "limits", "l", "", limitsUsage)
+	c.Flags().Float64VarP(&r.percent, "percent", "p", 0, "`PERCENT` of the resource ticket, instead of limits")
+}
+
+// lines returns the reservation. It prompts for one if no flags were given.
+func (r *reservation) lines(s *session) ([]model.QuotaLineItem, error) {
+	switch {
+	case r.limits != "" && r.percent != 0:
+		return nil, usagef("--limits and --percent exclude each other")
+	case r.percent != 0:
+		return []model.QuotaLineItem{{Key: quota.KeyPercent, Value: r.percent, Unit: model.UnitCount}}, nil
+	}
+	if err := s.prompt.ask(limitsQuestion(&r.limits)); err != nil {
+		return nil, err
+	}
+	return parseLines("limits", r.limits)
+}
+
+func projectSet(s *session) *cobra.Command {
+	c := projects.objectCommand(s, "set", "Set the current project", func(ctx context.Context, api *client.Client, args []string) error {
+		p, err := projects.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		tenant, err := api.Tenants.Get(ctx, p.TenantID)
+		if err != nil {
+			return err
+		}
+		err = s.config.remember(func(c *config) {
+			c.Tenant, c.Project = &ref{tenant.ID, tenant.Name}, &ref{p.ID, p.Name}
+		})
+		if err == nil {
+			s.out.say("Project set to '%s'", p.Name)
+		}
+		return err
+	})
+	c.Long = "Set the current project and its tenant. Commands use them unless you give --project or --tenant."
+	return c
+}

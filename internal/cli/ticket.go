@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/quota"
+)
+
+var tickets = resource[model.ResourceTicket, client.ResourceTickets]{
+	noun: "resource-ticket", short: "Manage the resources that tenants may use", example: "gold", scope: inTenant,
+	client: func(c *client.Client) client.ResourceTickets { return c.ResourceTickets },
+	ref:    func(t model.ResourceTicket) ref { return ref{t.ID, t.Name} },
+	columns: []column[model.ResourceTicket]{
+		{"ID", func(t model.ResourceTicket) string { return t.ID }},
+		{"Name", func(t model.ResourceTicket) string { return t.Name }},
+		{"Limits", func(t model.ResourceTicket) string { return quotaText(t.Limits) }},
+	},
+	details: []column[model.ResourceTicket]{
+		{"ID", func(t model.ResourceTicket) string { return t.ID }},
+		{"Name", func(t model.ResourceTicket) string { return t.Name }},
+		{"Tenant ID", func(t model.ResourceTicket) string { return t.TenantID }},
+		{"Used", func(t model.ResourceTicket) string { return usageText(t.Limits, t.Usage) }},
+	},
+	list:   client.ResourceTickets.List,
+	get:    client.ResourceTickets.Get,
+	remove: client.ResourceTickets.Delete,
+	tasks:  client.ResourceTickets.Tasks,
+}
+
+func init() { register(forOperators, ticketCommand) }
+
+func ticketCommand(s *session) *cobra.Command {
+	return tickets.command(s, ticketCreate(s), ticketUpdate(s))
+}
+
+func ticketCreate(s *session) *cobra.Command {
+	var name, limits string
+	c := &cobra.Command{
+		Use: "create", Short: "Grant resources to a tenant", Args: args(0, 0),
+		Example: "  pleiad resource-ticket create --name gold --limits " + exampleLimits + " --tenant acme",
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			tenant, err := s.scope.tenant(ctx)
+			if err != nil {
+				return err
+			}
+			if err := s.prompt.ask(question{flag: "name", prompt: "Resource ticket name", value: &name}, limitsQuestion(&limits)); err != nil {
+				return err
+			}
+			lines, err := parseLines("limits", limits)
+			if err != nil {
+				return err
+			}
+			task, err := api.ResourceTickets.Create(ctx, tenant.ID, model.ResourceTicketCreateSpec{Name: name, Limits: lines})
+			if err != nil {
+				return err
+			}
+			return tickets.finish(ctx, s, task, name)
+		}),
+	}
+	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the resource ticket")
+	c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage)
+	s.scope.addFlags(c, inTenant)
+	return c
+}
+
+func ticketUpdate(s *session) *cobra.Command {
+	var limits string
+	c := tickets.objectCommand(s, "update", "Change the limits of a resource ticket", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := tickets.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.ask(limitsQuestion(&limits)); err != nil {
+			return err
+		}
+		lines, err := parseLines("limits", limits)
+		if err != nil {
+			return err
+		}
+		task, err := api.ResourceTickets.Update(ctx, found.ID, model.LimitsSpec{Limits: lines})
+		if err != nil {
+			return err
+		}
+		return tickets.finish(ctx, s, task, found.Name)
+	})
+	c.Long = `Change the limits of a resource ticket. --limits replaces all limits. No limit can be lower
+than what projects have reserved.`
+	c.Example += " --limits " + exampleLimits
+	c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage)
+	return c
+}
+
+// parseLines parses --limits or --cost.
+func parseLines(flag, text string) ([]model.QuotaLineItem, error) {
+	lines, err := quota.ParseTriples("--"+flag, text)
+	if err != nil {
+		return nil, usageError{errors.New(model.AsError(err).Message)}
+	}
+	return lines, nil
+}

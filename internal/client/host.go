@@ -1,0 +1,80 @@
+package client
+
+import (
+	"context"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Hosts is the client for hosts.
+type Hosts struct {
+	objects[model.Host]
+	c *Client
+}
+
+// List lists the hosts of a deployment.
+func (h Hosts) List(ctx context.Context, deploymentID string) ([]model.Host, error) {
+	return all[model.Host](ctx, h.c, at("deployments", deploymentID, "hosts"))
+}
+
+// All lists the hosts of all deployments.
+func (h Hosts) All(ctx context.Context) ([]model.Host, error) {
+	deployments, err := h.c.Deployments.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	hosts := []model.Host{}
+	for _, d := range deployments {
+		some, err := h.List(ctx, d.ID)
+		if err != nil {
+			return nil, err
+		}
+		hosts = append(hosts, some...)
+	}
+	return hosts, nil
+}
+
+// Create registers a host with a deployment.
+func (h Hosts) Create(ctx context.Context, deploymentID string, spec model.HostCreateSpec) (*model.Task, error) {
+	return h.c.create(ctx, at("deployments", deploymentID, "hosts"), spec)
+}
+
+// Update changes how the server reaches a host.
+func (h Hosts) Update(ctx context.Context, id string, spec model.HostUpdateSpec) (*model.Task, error) {
+	return h.c.update(ctx, at("hosts", id), spec)
+}
+
+// SetZone adds a host without an availability zone to one.
+func (h Hosts) SetZone(ctx context.Context, id string, op model.HostSetAvailabilityZoneOperation) (*model.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "set_availability_zone"), op)
+}
+
+// Provision refreshes the state of a host.
+func (h Hosts) Provision(ctx context.Context, id string) (*model.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "provision"), nil)
+}
+
+// Suspend stops the placement of VMs on a host.
+func (h Hosts) Suspend(ctx context.Context, id string) (*model.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "suspend"), nil)
+}
+
+// Resume allows the placement of VMs on a suspended host again.
+func (h Hosts) Resume(ctx context.Context, id string) (*model.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "resume"), nil)
+}
+
+// EnterMaintenance evacuates a host.
+func (h Hosts) EnterMaintenance(ctx context.Context, id string) (*model.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "enter_maintenance"), nil)
+}
+
+// ExitMaintenance ends the maintenance of a host.
+func (h Hosts) ExitMaintenance(ctx context.Context, id string) (*model.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "exit_maintenance"), nil)
+}
+
+// VMs lists the VMs on a host.
+func (h Hosts) VMs(ctx context.Context, id string) ([]model.VM, error) {
+	return all[model.VM](ctx, h.c, at("hosts", id, "vms"))
+}

@@ -1,0 +1,95 @@
+package client
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Client is a client of one installation, with a small client for each noun.
+type Client struct {
+	// The nouns are in the same order as in package api.
+	Tenants         Tenants
+	ResourceTickets ResourceTickets
+	Projects        Projects
+	Flavors         Flavors
+	Images          Images
+	Zones           Zones
+	Hosts           Hosts
+	Datastores      Datastores
+	Orphans         Orphans
+	PortGroups      PortGroups
+	Subnets         Subnets
+	Deployments     Deployments
+	Clusters        Clusters
+	VMs             VMs
+	Disks           Disks
+	Tasks           Tasks
+	Replicas        Replicas
+
+	Auth   Auth
+	System System
+
+	endpoints []*endpoint
+	current   atomic.Int32 // index of the endpoint that answered last
+	token     string
+	userAgent string
+	timeout   time.Duration
+	firstByte time.Duration // firstByteTimeout, shorter in tests
+}
+
+// newNouns sets the noun clients of c.
+func (c *Client) newNouns() {
+	at := func(path string) noun { return noun{c, path} }
+	c.Tenants = Tenants{newObjects[model.Tenant](at("tenants")), securityGroups(at("tenants")), quotas(at("tenants")), roles(at("tenants")), c}
+	c.ResourceTickets = ResourceTickets{newObjects[model.ResourceTicket](at("resource-tickets")), c}
+	c.Projects = Projects{newObjects[model.Project](at("projects")), securityGroups(at("projects")), quotas(at("projects")), roles(at("projects")), c}
+	c.Flavors = Flavors{newObjects[model.Flavor](at("flavors")), c}
+	c.Images = Images{newObjects[model.Image](at("images")), roles(at("images")), c}
+	c.Zones = Zones{newObjects[model.Zone](at("availabilityzones")), c}
+	c.Hosts = Hosts{newObjects[model.Host](at("hosts")), c}
+	c.Datastores = Datastores{reader[model.Datastore](at("datastores")), c}
+	c.Orphans = Orphans{reader[model.Orphan](at("orphans")), c}
+	c.PortGroups = PortGroups{reader[model.PortGroup](at("portgroups")), c}
+	c.Subnets = Subnets{reader[model.Subnet](at("subnets")), c}
+	c.Deployments = Deployments{reader[model.Deployment](at("deployments")), securityGroups(at("deployments")), c}
+	c.Clusters = Clusters{newObjects[model.Cluster](at("clusters")), c}
+	c.VMs = VMs{newObjects[model.VM](at("vms")), c}
+	c.Disks = Disks{newObjects[model.Disk](at("disks")), c}
+	c.Tasks = Tasks{reader[model.Task](at("tasks")), c}
+	c.Replicas = Replicas{reader[model.Replica](at("replicas")), c}
+	c.Auth = Auth{c}
+	c.System = System{c}
+}
+
+// noun is the path under which the API serves the objects of one noun. The noun clients are
+// built from the types below, depending on which operations the API offers.
+type noun struct {
+	c    *Client
+	path string
+}
+
+// reader reads single objects.
+type reader[T any] noun
+
+// Get returns the object with the given id.
+func (r reader[T]) Get(ctx context.Context, id string) (*T, error) {
+	return get[T](ctx, r.c, at(r.path, id))
+}
+
+// objects reads and deletes objects, and lists their tasks.
+type objects[T any] struct{ reader[T] }
+
+func newObjects[T any](n noun) objects[T] { return objects[T]{reader[T](n)} }
+
+// Delete deletes an object that is no longer in use.
+func (o objects[T]) Delete(ctx context.Context, id string) (*model.Task, error) {
+	return o.c.remove(ctx, at(o.path, id))
+}
+
+// Tasks lists the tasks of an object.
+func (o objects[T]) Tasks(ctx context.Context, id string, filters ...Filter) ([]model.Task, error) {
+	return all[model.Task](ctx, o.c, at(o.path, id, "tasks"), filters...)
+}

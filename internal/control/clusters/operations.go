@@ -1,0 +1,243 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/tenancy"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// EnableClusterType allows tenants to create clusters of a type from an image. It creates the
+// default flavors of such clusters unless they already exist.
+func (s *Service) EnableClusterType(ctx context.Context, spec model.ClusterConfigurationSpec) (*model.Task, error) {
+	return s.configure(ctx, "CONFIGURE_CLUSTER", spec.Type, func(tx *store.Tx, k kind.Kind, dep *model.Deployment) error {
+		img, err := nodeImage(tx, spec.ImageID, k.Type())
+		if err != nil {
+			return err
+		}
+		for _, f := range k.Flavors() {
+			if _, err := store.Flavors.Find(tx, "name", store.Key(f.Kind, f.Name)); err == nil {
+				continue
+			} else if !errors.Is(err, store.ErrNotFound) {
+				return err
+			}
+			if err := store.Flavors.Put(tx, tenancy.NewFlavor(f, s.Now())); err != nil {
+				return err
+			}
+		}
+		for i, conf := range dep.ClusterConfigurations {
+			if conf.Type == k.Type() && conf.ImageID == img.ID {
+				return model.Errorf(model.CodeClusterTypeAlreadyEnabled, "cluster type %s is already enabled with this image", k.Type()).
+					With("type", string(k.Type()))
+			} else if conf.Type == k.Type() {
+				dep.ClusterConfigurations[i].ImageID = img.ID // for new clusters only
+				return nil
+			}
+		}
+		dep.ClusterConfigurations = append(dep.ClusterConfigurations, model.ClusterConfiguration{
+			Meta: s.NewMeta("clusterConfig", ""), Type: k.Type(), ImageID: img.ID,
+		})
+		return nil
+	})
+}
+
+// DisableClusterType refuses new clusters of a type. Existing ones stay.
+func (s *Service) DisableClusterType(ctx context.Context, spec model.ClusterConfigurationSpec) (*model.Task, error) {
+	return s.configure(ctx, "DELETE_CLUSTER_CONFIGURATION", spec.Type, func(_ *store.Tx, k kind.Kind, dep *model.Deployment) error {
+		kept := []model.ClusterConfiguration{}
+		for _, conf := range dep.ClusterConfigurations {
+			if conf.Type != k.Type() {
+				kept = append(kept, conf)
+			}
+		}
+		if len(kept) == len(dep.ClusterConfigurations) {
+			return notEnabled(k.Type())
+		}
+		dep.ClusterConfigurations = kept
+		return nil
+	})
+}
+
+// configure changes the deployment's enabled cluster types.
+func (s *Service) configure(ctx context.Context, operation, clusterType string, change func(*store.Tx, kind.Kind, *model.Deployment) error) (*model.Task, error) {
+	k, err := s.kindNamed(clusterType)
+	if err != nil {
+		return nil, err
+	}
+	task := s.CompletedTask(operation, model.Entity{ID: deployment.ID, Kind: "deployment"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		dep, err := store.Lookup(tx, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
+		if err != nil {
+			return err
+		}
+		if err := change(tx, k, dep); err != nil {
+			return err
+		}
+		return errors.Join(store.Deployments.Put(tx, dep), store.Tasks.Put(tx, task))
+	})
+}
+
+func notEnabled(t model.ClusterType) error {
+	return model.Errorf(model.CodeClusterTypeNotConfigured, "cluster type %s is not enabled", t).
+		With("type", string(t)).WithAction("ask an operator to enable it with 'deployment enable-cluster-type'")
+}
+
+// nodeImage returns an image after checking that it is a usable node image for the cluster type.
+func nodeImage(r store.Reader, id string, t model.ClusterType) (*model.Image, error) {
+	img, err := store.Lookup(r, store.Images, id, model.CodeImageNotFound)
+	if err != nil {
+		return nil, err
+	}
+	return img, checkNodeImage(img, t)
+}
+
+func checkNodeImage(img *model.Image, t model.ClusterType) error {
+	switch {
+	case img.State == model.StatePendingDelete:
+		return model.Errorf(model.CodeInvalidImageState, "image %s is being deleted", img.Name).With("id", img.ID)
+	case img.Node == nil || !strings.EqualFold(img.Node.ClusterType, string(t)):
+		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
+			With("id", img.ID).WithAction("build one with 'pleiad image build'")
+	}
+	return nil
+}
+
+// CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and
+// reserves all of it in one transaction before any VM is created.
+func (s *Service) CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error) {
+	if err := model.ValidateName("name", spec.Name); err != nil {
+		return nil, err
+	}
+	k, err := s.kindNamed(spec.Type)
+	if err != nil {
+		return nil, err
+	}
+	p, err := store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound)
+	if err != nil {
+		return nil, err
+	}
+	r := &request{Core: s.Core, kind: k, project: p}
+	if err := r.plan(spec); err != nil {
+		return nil, err
+	}
+	if err := r.check(); err != nil {
+		return nil, err
+	}
+	cl := r.cluster
+	cl.Reserved = r.cost.Lines()
+	task := s.NewTask(opCreate, model.Entity{ID: cl.ID, Kind: "cluster"},
+		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
+	task.ProjectID, task.TenantID = projectID, p.TenantID
+	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.cost.String(), nil, s.Now())
+	cl.TaskID = task.ID
+	return task, r.place(ctx, func(places []placement.Placement) error {
+		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
+			return errors.Join(checkProvider(tx, cl), r.reserve(tx, places, k.Addresses(cl)...), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+		})
+	})
+}
+
+// UpdateCluster changes a cluster's settings. The cluster does not have to be ready, because it
+// may need the new settings to become ready.
+func (s *Service) UpdateCluster(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error) {
+	task := s.CompletedTask(opUpdate, model.Entity{ID: id, Kind: "cluster"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if cl.State == model.ClusterPendingDelete {
+			return stateError(cl, opUpdate, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+		}
+		if cl.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
+			return err
+		}
+		img, err := store.Lookup(tx, store.Images, cl.ImageID, model.CodeImageNotFound)
+		if err != nil {
+			return err
+		}
+		if err := s.Kinds[cl.Type].Validate(cl, img.Node); err != nil {
+			return err
+		}
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// stateError returns the error for an operation that a cluster's state does not allow.
+func stateError(cl *model.Cluster, operation, format string, args ...any) *model.Error {
+	return model.Errorf(model.CodeStateError, format, args...).
+		With("id", cl.ID).With("kind", "cluster").With("operation", operation).With("state", string(cl.State))
+}
+
+// TriggerMaintenance reconciles a cluster now. The time of the request is recorded in the
+// cluster, which wakes the replica that owns it.
+func (s *Service) TriggerMaintenance(ctx context.Context, id string) (*model.Task, error) {
+	task := s.CompletedTask("TRIGGER_CLUSTER_MAINTENANCE", model.Entity{ID: id, Kind: "cluster"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		task.ProjectID, cl.MaintenanceTime = cl.ProjectID, s.Now()
+		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// DeleteCluster starts deleting a cluster, whatever state it is in.
+func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, error) {
+	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "cluster"}, stepDeleteVMs, stepForget)
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if cl.State == model.ClusterPendingDelete {
+			return stateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+		}
+		users, err := serviceUsers(tx, id)
+		if err != nil {
+			return err
+		}
+		if len(users) > 0 {
+			return model.Errorf(model.CodeContainerNotEmpty, "other clusters use nodes of cluster %s: %s", cl.Name, strings.Join(users, ", ")).
+				With("id", id).With("kind", "cluster").WithAction("delete them first")
+		}
+		// Cancel any operation in progress.
+		for _, op := range []string{opCreate, opResize, opResume, opChangeVersion} {
+			if err := s.EndOpen(tx, id, op, model.Errorf(model.CodeConcurrentTask, "the cluster is being deleted").With("task", task.ID)); err != nil {
+				return err
+			}
+		}
+		cl.State, cl.TaskID = model.ClusterPendingDelete, task.ID
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// Access returns a file that gives users access to a cluster, such as its kubeconfig.
+func (s *Service) Access(_ context.Context, clusterID, file string) ([]byte, error) {
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+	view, err := s.View(cl)
+	if err != nil {
+		return nil, err
+	}
+	files, err := s.Kinds[cl.Type].Access(view)
+	if err != nil {
+		return nil, err
+	}
+	b, ok := files[file]
+	if !ok {
+		return nil, model.Errorf(model.CodeNotFound, "a cluster of type %s has no file %q", cl.Type, model.Clip(file))
+	}
+	return b, nil
+}

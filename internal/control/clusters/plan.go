@@ -1,0 +1,250 @@
+package clusters
+
+import (
+	"cmp"
+	"errors"
+	"net/netip"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/subnets"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Extended properties of Photon's clients.
+const (
+	// propertyPassword is an administrator password, which no kind uses. It is discarded, because
+	// anyone who can see a cluster can see its properties.
+	propertyPassword = "admin_password"
+	// propertyMasterIP requests a specific address for the cluster's API.
+	propertyMasterIP = "master_ip"
+	// propertyRegistryCA is the certificate of a registry.
+	propertyRegistryCA = "registry_ca_cert"
+)
+
+// addressProperties must be IPv4 addresses. Most are stored but ignored, because nodes get
+// their network settings from the subnet.
+var addressProperties = []string{"dns", "gateway", "netmask", propertyMasterIP, "master_ip2", "load_balancer_ip",
+	"etcd_ip1", "etcd_ip2", "etcd_ip3", "zookeeper_ip1", "zookeeper_ip2", "zookeeper_ip3"}
+
+func checkProperties(properties map[string]string) error {
+	for _, name := range addressProperties {
+		if v := properties[name]; v != "" {
+			if a, err := netip.ParseAddr(v); err != nil || !a.Is4() {
+				return model.Errorf(model.CodeInvalidEntity, "extendedProperties.%s must be an IPv4 address (was %q)", name, model.Clip(v))
+			}
+		}
+	}
+	return nil
+}
+
+// plan validates a spec and builds the new cluster and its nodes from it.
+func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
+	if r.image, err = r.chooseImage(spec); err != nil {
+		return err
+	}
+	cl := &model.Cluster{
+		Meta: r.NewMeta("cluster", spec.Name), Type: r.kind.Type(), State: model.ClusterCreating, ProjectID: r.project.ID,
+		ImageID: r.image.ID, Version: cmp.Or(spec.Version, r.image.Node.Version), PodCIDR: spec.PodCIDR, ServiceCIDR: spec.ServiceCIDR,
+		ControlPlane:       model.NodeGroup{Count: 1, Flavor: cmp.Or(spec.ControlPlaneFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor},
+		WorkerCount:        1,
+		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity,
+	}
+	r.cluster = cl
+	if err := checkProperties(cl.ExtendedProperties); err != nil {
+		return err
+	}
+	if cl.ExtendedProperties == nil {
+		cl.ExtendedProperties = map[string]string{}
+	}
+	delete(cl.ExtendedProperties, propertyPassword)
+	if n := spec.ControlPlaneCount; n != nil {
+		if *n < 1 { // a kind cannot tell 0 from a missing value
+			return model.Errorf(model.CodeInvalidEntity, "controlPlaneCount must be 1 or more (was %d)", *n)
+		}
+		cl.ControlPlane.Count = *n
+	}
+	if err := r.chooseService(spec); err != nil {
+		return err
+	}
+	if err := r.chooseEgress(spec); err != nil {
+		return err
+	}
+	for _, n := range []*int{spec.SlaveCount, spec.WorkerCount} {
+		if n != nil {
+			cl.WorkerCount = *n
+		}
+	}
+	if cl.WorkerCount < 0 || cl.WorkerCount > model.MaxWorkers {
+		return model.Errorf(model.CodeInvalidEntity, "workerCount must be 0 to %d (was %d)", model.MaxWorkers, cl.WorkerCount)
+	}
+	cl.Converged = cl.WorkerCount == 0
+	if spec.Converged != nil {
+		cl.Converged = *spec.Converged
+	}
+	cl.Pools = []model.Pool{{Name: "workers", NodeGroup: model.NodeGroup{
+		Count: cl.WorkerCount, Flavor: cmp.Or(spec.WorkerFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}}}
+	r.kind.Default(cl)
+	if err := r.kind.Validate(cl, r.image.Node); err != nil {
+		return err
+	}
+	r.nodes = r.kind.Nodes(cl)
+	if err := r.chooseSubnet(spec.SubnetID); err != nil {
+		return err
+	}
+	return r.chooseEndpoint(cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)]))
+}
+
+// chooseImage returns the image that was requested, one of the requested version, or the one
+// that the cluster type is enabled with.
+func (r *request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error) {
+	dep, err := store.Lookup(r.Store, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
+	if err != nil {
+		return nil, err
+	}
+	id := ""
+	for _, conf := range dep.ClusterConfigurations {
+		if conf.Type == r.kind.Type() {
+			id = conf.ImageID
+		}
+	}
+	if id == "" {
+		return nil, notEnabled(r.kind.Type())
+	}
+	switch {
+	case spec.ImageID != "":
+		id = spec.ImageID
+	case spec.Version != "":
+		images, _, err := store.Images.List(r.Store, store.Query{})
+		if err != nil {
+			return nil, err
+		}
+		for _, img := range images {
+			if checkNodeImage(img, r.kind.Type()) == nil && img.Node.Version == spec.Version {
+				id = img.ID
+			}
+		}
+	}
+	return nodeImage(r.Store, id, r.kind.Type())
+}
+
+// chooseService decides which nodes run the service of the cluster's kind. The only service
+// that the API can name so far is etcd.
+func (r *request) chooseService(spec model.ClusterCreateSpec) error {
+	if p, ok := r.kind.(kind.ServiceProvider); (!ok || p.Service() != "etcd") && (spec.EtcdCount > 0 || spec.EtcdClusterID != "") {
+		return model.Errorf(model.CodeUnsupported, "clusters of type %s have no etcd: etcdCount and etcdClusterId are not supported", r.kind.Type()).
+			WithAction("omit them")
+	}
+	if spec.EtcdCount > 0 {
+		r.cluster.Service = model.NodeGroup{Count: spec.EtcdCount, Flavor: cmp.Or(spec.EtcdFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}
+	} else if spec.EtcdFlavor != "" {
+		return model.Errorf(model.CodeInvalidEntity, "etcdVmFlavor requires etcdCount").WithAction("set the number of etcd nodes, too")
+	}
+	r.cluster.ProviderID = spec.EtcdClusterID
+	return checkProvider(r.Store, r.cluster)
+}
+
+// checkProvider verifies that the cluster named as provider has service nodes, has been ready,
+// and is not being deleted.
+func checkProvider(r store.Reader, cl *model.Cluster) error {
+	if cl.ProviderID == "" {
+		return nil
+	}
+	other, err := store.Lookup(r, store.Clusters, cl.ProviderID, model.CodeClusterNotFound)
+	switch {
+	case err == nil && other.ProjectID != cl.ProjectID, errors.Is(err, model.ErrorOf(model.CodeClusterNotFound)):
+		return model.Errorf(model.CodeClusterNotFound, "etcdClusterId: the project has no cluster %s", model.Clip(cl.ProviderID)).
+			With("id", model.Clip(cl.ProviderID))
+	case err != nil:
+		return err
+	case other.Type != cl.Type || other.Service.Count == 0:
+		return model.Errorf(model.CodeInvalidEntity, "etcdClusterId: cluster %s has no etcd nodes of its own", other.Name).
+			WithAction("name a cluster that was created with etcd nodes")
+	case other.State == model.ClusterPendingDelete || other.Endpoint == "":
+		return stateError(other, opCreate, "etcdClusterId: cluster %s is %s; it must have been READY", other.Name, other.State).
+			WithAction("wait until it is READY")
+	}
+	return nil
+}
+
+// chooseEgress sets the cluster's own settings for outbound access.
+func (r *request) chooseEgress(spec model.ClusterCreateSpec) (err error) {
+	own := spec.Egress
+	if ca := r.cluster.ExtendedProperties[propertyRegistryCA]; ca != "" {
+		own.TrustBundle += "\n" + ca
+		delete(r.cluster.ExtendedProperties, propertyRegistryCA) // it is shown as part of the trust bundle
+	}
+	r.cluster.Egress, err = own.Checked()
+	return err
+}
+
+func (r *request) chooseSubnet(id string) (err error) {
+	if id != "" {
+		r.subnet, err = store.Lookup(r.Store, store.Subnets, id, model.CodeNetworkNotFound)
+	} else {
+		r.subnet, err = subnets.Default(r.Store, "vmNetworkId")
+	}
+	if err != nil {
+		return err
+	}
+	if r.subnet.CIDR == "" {
+		return model.Errorf(model.CodeInvalidNetworkConfig, "subnet %s has no range of addresses, which cluster nodes need", r.subnet.Name).
+			WithAction("set one with 'pleiad subnet update %s --cidr CIDR', or name another subnet", r.subnet.Name)
+	}
+	r.cluster.SubnetID = r.subnet.ID
+	return checkRanges(r.cluster, r.subnet)
+}
+
+// checkRanges refuses overlapping ranges of nodes, pods and services: packets would go to the
+// wrong place.
+func checkRanges(cl *model.Cluster, s *model.Subnet) error {
+	ranges := []struct{ field, cidr string }{
+		{"the subnet's privateIpCidr", s.CIDR}, {"podCidr", cl.PodCIDR}, {"serviceCidr", cl.ServiceCIDR},
+	}
+	for i, a := range ranges {
+		for _, b := range ranges[i+1:] {
+			if a.cidr == "" || b.cidr == "" {
+				continue
+			}
+			pa, err := netip.ParsePrefix(a.cidr)
+			if err != nil {
+				return model.Errorf(model.CodeInvalidEntity, "%s must be a network like 10.244.0.0/16 (was %q)", a.field, model.Clip(a.cidr))
+			}
+			pb, err := netip.ParsePrefix(b.cidr)
+			if err != nil {
+				return model.Errorf(model.CodeInvalidEntity, "%s must be a network like 10.244.0.0/16 (was %q)", b.field, model.Clip(b.cidr))
+			}
+			if pa.Overlaps(pb) {
+				return model.Errorf(model.CodeInvalidNetworkConfig, "%s (%s) and %s (%s) overlap", a.field, pa, b.field, pb).
+					WithAction("choose another podCidr or serviceCidr")
+			}
+		}
+	}
+	return nil
+}
+
+// chooseEndpoint validates the address that the user chose for the cluster's API. The
+// reservation later checks that it is free.
+func (r *request) chooseEndpoint(given string) error {
+	if given == "" {
+		return nil
+	}
+	if !slices.Contains(r.kind.Addresses(r.cluster), kind.EndpointAddress) {
+		return model.Errorf(model.CodeUnsupported, "endpointIp: clusters of type %s have no floating address", r.cluster.Type).
+			WithAction("leave it out")
+	}
+	a, err := netip.ParseAddr(given)
+	if err != nil {
+		return model.Errorf(model.CodeInvalidEntity, "endpointIp must be an IP address (was %q)", model.Clip(given))
+	}
+	p := netip.MustParsePrefix(r.subnet.CIDR)
+	if !p.Contains(a) || a == p.Addr() || a == subnets.Broadcast(p) || a.String() == r.subnet.Gateway || slices.Contains(r.subnet.DNS, a.String()) {
+		return model.Errorf(model.CodeInvalidNetworkConfig, "endpointIp: %s cannot be the address of a node in subnet %s (%s, gateway %s)",
+			a, r.subnet.Name, p, r.subnet.Gateway).WithAction("choose a free address of the subnet")
+	}
+	r.given = map[string]string{kind.EndpointAddress: a.String()}
+	r.cluster.ExtendedProperties[addressProperty(kind.EndpointAddress)] = a.String()
+	return nil
+}

@@ -1,0 +1,149 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/reconcile"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// replaceNodes replaces the nodes that a kind has given up on. If a replacement does not fit,
+// the next reconciliation retries it.
+func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
+	for _, l := range lost {
+		from, to, err := r.replaceNode(ctx, w, cl.ID, l)
+		cause := model.AsError(err)
+		switch {
+		case err == nil:
+			r.Log.Warn("replacing a node", "cluster", cl.ID, "node", l.NodeID, "by", to, "why", l.Why)
+			continue
+		case cause.Code == model.CodeInternalError || cause.Code == model.CodeConcurrentTask:
+			return err
+		}
+		cond := model.Condition{Type: model.ConditionNodesReplaced, Status: "False", Reason: string(cause.Code), Time: r.Now(),
+			Message: fmt.Sprintf("%s cannot be replaced: %s", from, cause.Error())}
+		err = w.Update(ctx, func(tx *store.Tx) error {
+			cl, err := store.Clusters.Get(tx, cl.ID)
+			if err != nil {
+				return store.IgnoreNotFound(err)
+			}
+			if was := model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced); was.Status == cond.Status && was.Message == cond.Message {
+				return nil
+			}
+			cl.Conditions = model.SetCondition(cl.Conditions, cond)
+			return store.Clusters.Put(tx, cl)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replaceNode creates a replacement that inherits a lost node's quota, and returns both names.
+// The kind then removes the lost node. The error is ConcurrentTask if the cluster changed in
+// the meantime.
+func (c *Core) replaceNode(ctx context.Context, w tasks.Writer, clusterID string, lost kind.Replacement) (from, to string, err error) {
+	before, k, p, err := c.lookup(clusterID, func(*model.Cluster) error { return nil })
+	if err != nil {
+		return "", "", err
+	}
+	here, err := c.nodesOf(clusterID)
+	if err != nil {
+		return "", "", err
+	}
+	i := slices.IndexFunc(k.Nodes(before), func(n kind.NodeSpec) bool { return here[n.Name] != nil && here[n.Name].ID == lost.NodeID })
+	if i < 0 {
+		return "", "", concurrentChange(before)
+	}
+	old := k.Nodes(before)[i]
+	after := before.Clone()
+	group := after.Group(old.Pool)
+	*group = group.Without(old.Number)
+	orphans, err := c.orphansOf(clusterID)
+	if err != nil {
+		return old.Name, "", err
+	}
+	addNodes(group, old.Pool, 1, here, orphans, "")
+	r := &request{Core: c, kind: k, project: p, cluster: after}
+	if err := r.extend(here); err != nil {
+		return old.Name, "", err
+	}
+	if len(r.nodes) != 1 { // other missing nodes are not replaced here
+		r.nodes = slices.DeleteFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Pool != old.Pool || before.Group(n.Pool).Has(n.Number) })
+	}
+	if err := r.sumCosts().err(); err != nil {
+		return old.Name, "", err
+	}
+	r.cost = nil // the new node inherits the lost node's quota
+	err = r.Ledger.Place(ctx, r.placement(), func(places []placement.Placement) error {
+		return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
+			now, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
+			if err != nil {
+				return err
+			}
+			if now.State == model.ClusterPendingDelete || !now.SameNodes(before) {
+				return concurrentChange(now)
+			}
+			v, err := store.Lookup(tx, store.VMs, lost.NodeID, model.CodeVMNotFound)
+			if err != nil {
+				return err
+			}
+			v.Cost = []model.QuotaLineItem{}
+			now.SetNodes(after)
+			now.Conditions = model.SetCondition(now.Conditions, model.Condition{Type: model.ConditionNodesReplaced, Status: "True", Reason: "Replaced",
+				Message: fmt.Sprintf("%s replaces %s: %s", r.nodes[0].Name, old.Name, lost.Why), Time: c.Now()})
+			return errors.Join(store.VMs.Put(tx, v), r.reserve(tx, places), store.Clusters.Put(tx, now))
+		})
+	})
+	return old.Name, r.nodes[0].Name, err
+}
+
+func concurrentChange(cl *model.Cluster) error {
+	return model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", cl.Name).
+		With("id", cl.ID).WithAction("check the cluster, and try again")
+}
+
+// orphansOf returns a cluster's orphaned nodes. They may still be running, so their names
+// cannot be reused.
+func (c *Core) orphansOf(clusterID string) ([]*model.Orphan, error) {
+	orphans, _, err := store.Orphans.List(c.Store, store.Query{Index: "clusterId", Value: clusterID})
+	return orphans, err
+}
+
+// addNodes adds nodes to a group. It first takes back healthy nodes that were being removed and
+// use stayImage. New nodes get the lowest numbers that no node or orphan uses.
+func addNodes(group *model.NodeGroup, pool string, more int, here map[string]*model.VM, orphans []*model.Orphan, stayImage string) {
+	taken := map[int]bool{}
+	for _, o := range orphans {
+		taken[o.VM.Number] = taken[o.VM.Number] || o.VM.Pool == pool
+	}
+	var back []int
+	for _, v := range here {
+		if v.Pool != pool {
+			continue
+		}
+		taken[v.Number] = true
+		if v.SourceImageID == stayImage && len(v.Cost) > 0 && v.State == model.VMStarted && !v.Deleting && !v.PowerOff && !v.Leaving && !group.Has(v.Number) {
+			back = append(back, v.Number)
+		}
+	}
+	slices.Sort(back)
+	for _, n := range back[:min(more, len(back))] {
+		*group = group.With(n)
+		more--
+	}
+	for n := 0; more > 0; n++ {
+		if !taken[n] && !group.Has(n) {
+			*group = group.With(n)
+			more--
+		}
+	}
+}

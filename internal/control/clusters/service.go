@@ -1,0 +1,84 @@
+package clusters
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/vms"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// noun is the name under which clusters are reconciled.
+const noun = "cluster"
+
+// Operations and steps of the tasks of clusters. The kinds add steps of their own.
+const (
+	opCreate        = "CREATE_CLUSTER"
+	opResize        = "RESIZE_CLUSTER"
+	opResume        = "RESUME_CLUSTER"
+	opDelete        = "DELETE_CLUSTER"
+	opUpdate        = "UPDATE_CLUSTER"
+	opChangeVersion = "CHANGE_CLUSTER_VERSION"
+
+	stepReserve      = "RESERVE_RESOURCE"
+	stepCreateVMs    = "CREATE_VM"
+	stepReplaceNodes = "CHANGE_CLUSTER_VERSION_REPLACE_NODES"
+	stepDeleteVMs    = "DELETE_CLUSTER_DELETE_VMS"
+	stepForget       = "DELETE_CLUSTER_DOCUMENT"
+)
+
+// Core holds the dependencies that Service and Reconciler share. It has no writer.
+type Core struct {
+	tasks.Base
+	Kinds   kind.Registry
+	Ledger  *ledger.Ledger
+	Tracker *nodes.Tracker
+	VMs     *vms.Reconciler
+}
+
+// Service carries out operations on clusters.
+type Service struct {
+	*Core
+	tasks.Writer
+}
+
+// Reconciler carries out the decisions of the kinds.
+type Reconciler struct {
+	*Core
+	Sessions            *hosts.Sessions
+	CertificateValidity time.Duration
+}
+
+func (c *Core) kindNamed(name string) (kind.Kind, error) {
+	k := c.Kinds[model.ClusterType(strings.ToUpper(name))]
+	if k == nil {
+		known := fmt.Sprint(slices.Sorted(maps.Keys(c.Kinds)))
+		return nil, model.Errorf(model.CodeInvalidEntity, "type must be one of %s (was %q)", strings.Trim(known, "[]"), model.Clip(name))
+	}
+	return k, nil
+}
+
+// nodesOf returns the VMs of a cluster by name.
+func (c *Core) nodesOf(clusterID string) (map[string]*model.VM, error) {
+	all, _, err := store.VMs.List(c.Store, store.Query{Index: "clusterId", Value: clusterID})
+	if err != nil {
+		return nil, err
+	}
+	byName := make(map[string]*model.VM, len(all))
+	for _, v := range all {
+		byName[v.Name] = v
+	}
+	return byName, nil
+}
+
+// addressProperty returns the extended property that holds a floating address of a kind.
+func addressProperty(name string) string { return name + "_ip" }

@@ -1,0 +1,142 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// ChangeClusterVersion moves a cluster to another compatible node image while it stays
+// available. Nodes are replaced one at a time, control plane first. Each new node is ready
+// before the old one is removed, so the cluster needs room for one extra node.
+//
+// A new change cancels the one in progress, and may go back to the previous image.
+func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error) {
+	cl, k, p, err := s.lookup(id, func(cl *model.Cluster) error { return changeable(s.Store, cl) })
+	if err != nil {
+		return nil, err
+	}
+	here, err := s.nodesOf(id)
+	if err != nil {
+		return nil, err
+	}
+	task := s.NewTask(opChangeVersion, model.Entity{ID: id, Kind: "cluster"}, stepReplaceNodes)
+	task.ProjectID, task.TenantID = p.ID, p.TenantID
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		now, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if err := changeable(tx, now); err != nil {
+			return err
+		}
+		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
+			return concurrentChange(now)
+		}
+		img, err := nodeImage(tx, op.NewImageID, k.Type())
+		if err != nil {
+			return err
+		}
+		if err := checkChange(tx, k, now, here, img); err != nil {
+			return err
+		}
+		err = s.EndOpen(tx, id, opChangeVersion, model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID))
+		now.ImageID, now.Version = img.ID, img.Node.Version
+		now.State, now.ErrorReason, now.TaskID, now.ForceDrain = model.ClusterResizing, "", task.ID, false
+		return errors.Join(err, store.Clusters.Put(tx, now), store.Tasks.Put(tx, task))
+	})
+}
+
+// changeable refuses to change a cluster that has another task or never became ready.
+func changeable(r store.Reader, cl *model.Cluster) error {
+	if cl.State == model.ClusterResizing {
+		if t, err := store.Tasks.Get(r, cl.TaskID); err == nil && t.Operation == opChangeVersion {
+			return nil
+		}
+	}
+	return settled(cl, opChangeVersion, "changed to another version")
+}
+
+// checkChange verifies that every registered node can move from its current image to the new
+// one.
+func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*model.VM, to *model.Image) error {
+	if cl.ImageID == to.ID && !outdated(here, to.ID) {
+		return model.Errorf(model.CodeInvalidEntity, "newImageId: all nodes of cluster %s already have image %s", cl.Name, to.Name).
+			With("id", to.ID).WithAction("name another image, see 'image list'")
+	}
+	after := cl.Clone()
+	after.ImageID, after.Version = to.ID, to.Node.Version
+	if err := k.Validate(after, to.Node); err != nil {
+		return err
+	}
+	checked := map[string]bool{}
+	for _, v := range here {
+		if checked[v.SourceImageID] {
+			continue
+		}
+		if _, err := nodes.Enrollments.Get(tx, v.ID); errors.Is(err, store.ErrNotFound) {
+			continue
+		}
+		checked[v.SourceImageID] = true
+		from, err := store.Lookup(tx, store.Images, v.SourceImageID, model.CodeImageNotFound)
+		if err != nil {
+			return err
+		}
+		if err := k.ValidateChange(cl, from.Node, to.Node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// outdated reports whether any VM uses an image other than imageID.
+func outdated(vms map[string]*model.VM, imageID string) bool {
+	for _, v := range vms {
+		if v.SourceImageID != imageID {
+			return true
+		}
+	}
+	return false
+}
+
+// recordChange shows in a task how many nodes have the new image.
+func (r *Reconciler) recordChange(task *model.Task, cl *model.Cluster, d kind.Decision) error {
+	if !tasks.HasOpenStep(task, stepReplaceNodes) {
+		return nil
+	}
+	here, err := r.nodesOf(cl.ID)
+	if err != nil {
+		return err
+	}
+	img, err := store.Images.Get(r.Store, cl.ImageID)
+	if err != nil {
+		return err
+	}
+	k := r.Kinds[cl.Type]
+	wanted := k.Nodes(cl)
+	changed := 0
+	for _, n := range wanted {
+		if v := here[n.Name]; v != nil && v.SourceImageID == cl.ImageID && v.State == model.VMStarted {
+			changed++
+		}
+	}
+	progress := fmt.Sprintf("%d of %d nodes have image %s", changed, len(wanted), img.Name)
+	if cond := model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced); cond.Status == "False" {
+		progress += "; " + cond.Message
+	} else {
+		for _, op := range append(k.Steps(cl), k.Removal(cl)...) {
+			if p := d.Progress[op]; p.State == model.TaskStarted && p.Message != "" {
+				progress += "; " + p.Message
+				break
+			}
+		}
+	}
+	tasks.SetStep(task, stepReplaceNodes, model.TaskStarted, progress, nil, r.Now()) // it is completed with the task
+	return nil
+}

@@ -1,0 +1,459 @@
+// Package controltest runs controllers against a real store and simulated hosts and nodes.
+package controltest
+
+import (
+	"bytes"
+	"context"
+	"crypto/cipher"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Dump returns the stored objects as JSON, keyed by collection and ID. It omits tasks and the fields
+// that change in the background: host measurements and the replicas that hold an image.
+func (w *World) Dump() map[string]string {
+	w.T.Helper()
+	all := map[string]string{}
+	add(w, all, "tenants", store.Tenants, func(v *model.Tenant) string { return v.ID })
+	add(w, all, "tickets", store.ResourceTickets, func(v *model.ResourceTicket) string { return v.ID })
+	add(w, all, "projects", store.Projects, func(v *model.Project) string { return v.ID })
+	add(w, all, "flavors", store.Flavors, func(v *model.Flavor) string { return v.ID })
+	add(w, all, "images", store.Images, func(v *model.Image) string { return v.ID })
+	add(w, all, "zones", store.Zones, func(v *model.Zone) string { return v.ID })
+	add(w, all, "hosts", store.Hosts, func(v *model.Host) string { return v.ID })
+	add(w, all, "datastores", store.Datastores, func(v *model.Datastore) string { return v.ID })
+	add(w, all, "subnets", store.Subnets, func(v *model.Subnet) string { return v.ID })
+	add(w, all, "vms", store.VMs, func(v *model.VM) string { return v.ID })
+	add(w, all, "disks", store.Disks, func(v *model.Disk) string { return v.ID })
+	add(w, all, "orphans", store.Orphans, func(v *model.Orphan) string { return v.ID })
+	add(w, all, "clusters", store.Clusters, func(v *model.Cluster) string { return v.ID })
+	add(w, all, "deployments", store.Deployments, func(v *model.Deployment) string { return v.ID })
+	add(w, all, "secrets", store.Secrets, func(v *model.Secret) string { return v.ID })
+	add(w, all, "leases", ledger.Leases, (*model.Lease).Key)
+	add(w, all, "host-usages", ledger.HostUsages, func(v *model.HostUsage) string { return v.HostID })
+	addRecords(w, all)
+	return all
+}
+
+func add[T any](w *World, all map[string]string, name string, c *store.Collection[T], id func(*T) string) {
+	w.T.Helper()
+	items, _, err := c.List(w.Store, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	for _, v := range items {
+		switch o := any(v).(type) {
+		case *model.Host:
+			v = any(withoutMeasurements(o)).(*T)
+		case *model.Image:
+			stripped := *o
+			stripped.Replicas = nil
+			v = any(&stripped).(*T)
+		}
+		b, err := json.Marshal(v)
+		if err != nil {
+			w.T.Fatal(err)
+		}
+		all[name+"/"+id(v)] = string(b)
+	}
+}
+
+func withoutMeasurements(h *model.Host) *model.Host {
+	out := *h
+	out.Conditions = slices.Clone(h.Conditions)
+	for i := range out.Conditions {
+		out.Conditions[i].Time = 0
+	}
+	out.Facts.Datastores = slices.Clone(h.Facts.Datastores)
+	for i := range out.Facts.Datastores {
+		out.Facts.Datastores[i].Free = 0
+	}
+	return &out
+}
+
+// Same checks that two dumps are equal.
+func Same(t testing.TB, before, after map[string]string) {
+	t.Helper()
+	if diff := cmp.Diff(before, after); diff != "" {
+		t.Errorf("the store changed (-before +after):\n%s", diff)
+	}
+}
+
+// Audit checks, at a single revision, that every ledger matches the existing objects and that deleted
+// objects left no records.
+func (w *World) Audit() {
+	w.T.Helper()
+	if err := w.AuditWithin(context.Background()); err != nil {
+		w.T.Fatal(err)
+	}
+}
+
+// AuditWithin is like Audit, but returns an error if ctx ends first. Under heavy writes, the audit's
+// transaction can conflict on every attempt.
+func (w *World) AuditWithin(ctx context.Context) error {
+	w.T.Helper()
+	var problems []string
+	_, err := w.Store.Update(ctx, "", func(tx *store.Tx) error {
+		problems = nil
+		clusters := MustList(w, tx, store.Clusters)
+		vms := MustList(w, tx, store.VMs)
+		disks := MustList(w, tx, store.Disks)
+		var want, has []string
+
+		// A project's usage is the total cost of its clusters, VMs and disks.
+		used := map[string]quota.Set{}
+		for _, p := range MustList(w, tx, store.Projects) {
+			used[p.ID] = Parse(w, p.ResourceTicket.Limits).Zero()
+		}
+		take := func(projectID string, lines []model.QuotaLineItem) {
+			sum, err := used[projectID].Add(Parse(w, lines))
+			if err != nil {
+				w.T.Error(err)
+			}
+			used[projectID] = sum
+		}
+		for _, c := range clusters {
+			take(c.ProjectID, c.Reserved)
+		}
+		for _, v := range vms {
+			if !v.IsNode() {
+				take(v.ProjectID, v.Cost)
+			}
+		}
+		for _, d := range disks {
+			take(d.ProjectID, d.Cost)
+		}
+		for _, p := range MustList(w, tx, store.Projects) {
+			if got := Parse(w, p.ResourceTicket.Usage); !Equal(got, used[p.ID]) {
+				problems = append(problems, "project: got usage "+got.String()+", want "+used[p.ID].String())
+			}
+		}
+
+		// A ticket's usage is the sum of its projects' limits.
+		taken := map[string]quota.Set{}
+		for _, t := range MustList(w, tx, store.ResourceTickets) {
+			taken[t.ID] = Parse(w, t.Limits).Zero()
+		}
+		for _, p := range MustList(w, tx, store.Projects) {
+			sum, err := taken[p.ResourceTicket.TenantTicketID].Add(Parse(w, p.ResourceTicket.Limits))
+			if err != nil {
+				return err
+			}
+			taken[p.ResourceTicket.TenantTicketID] = sum
+		}
+		for _, t := range MustList(w, tx, store.ResourceTickets) {
+			if got := Parse(w, t.Usage); !Equal(got, taken[t.ID]) {
+				problems = append(problems, "ticket "+t.Name+": got usage "+got.String()+", want "+taken[t.ID].String())
+			}
+		}
+
+		// Orphans keep their resources until they are removed.
+		holders, held := slices.Clone(vms), slices.Clone(disks)
+		var floating []model.Lease
+		for _, o := range MustList(w, tx, store.Orphans) {
+			floating = append(floating, o.Leases...)
+			if o.VM != nil {
+				holders = append(holders, o.VM)
+			}
+			if o.Disk != nil {
+				held = append(held, o.Disk)
+			}
+		}
+
+		// A host's usage is the sum of the reservations of its VMs and disks.
+		ledgers := map[string]*model.HostUsage{}
+		for _, u := range MustList(w, tx, ledger.HostUsages) {
+			ledgers[u.HostID] = u
+		}
+		for _, h := range MustList(w, tx, store.Hosts) {
+			sum := &model.HostUsage{HostID: h.ID, Closed: h.State != model.HostReady}
+			for _, v := range holders {
+				if v.HostID == h.ID {
+					sum.Used, sum.Nodes = sum.Used.Add(v.Reserved), sum.Nodes+1
+					if sum.Datastores == nil {
+						sum.Datastores = map[string]int64{}
+					}
+					if v.Datastore != "" { // a held orphan has no datastore
+						sum.Datastores[v.Datastore] += v.Reserved.Disk
+					}
+				}
+			}
+			for _, d := range held {
+				place := d.Place()
+				for _, other := range []*model.DiskPlace{d.Moving, d.Left} { // a moving disk uses space on both hosts
+					if other != nil && other.HostID == h.ID {
+						place = *other
+					}
+				}
+				if place.HostID == h.ID {
+					sum.Used = sum.Used.Add(d.Reserved())
+					if sum.Datastores == nil {
+						sum.Datastores = map[string]int64{}
+					}
+					sum.Datastores[place.Datastore] += d.Reserved().Disk
+				}
+			}
+			u := ledgers[h.ID]
+			if u != nil && len(u.Datastores) == 0 {
+				u.Datastores = nil
+			}
+			if len(sum.Datastores) == 0 {
+				sum.Datastores = nil
+			}
+			if h.IsRegistered() && !cmp.Equal(sum, u) {
+				problems = append(problems, "ledger of host "+h.Address+" (-want +got): "+cmp.Diff(sum, u))
+			}
+			if u != nil && u.Used.Memory > h.Facts.Capacity.Memory {
+				problems = append(problems, "host "+h.Address+" is oversubscribed")
+			}
+		}
+
+		// Every VM address and cluster endpoint has exactly one lease.
+		for _, c := range clusters {
+			if a := c.ExtendedProperties[kind.EndpointAddress+"_ip"]; a != "" {
+				want = append(want, c.SubnetID+","+a+" "+c.ID)
+			}
+		}
+		for _, l := range floating {
+			want = append(want, l.Key()+" "+l.OwnerID)
+		}
+		for _, v := range holders {
+			for _, n := range v.Networks {
+				if n.IPAddress == "" {
+					continue
+				}
+				want = append(want, n.SubnetID+","+n.IPAddress+" "+v.ID)
+			}
+		}
+		for _, l := range MustList(w, tx, ledger.Leases) {
+			has = append(has, l.Key()+" "+l.OwnerID)
+		}
+		if diff := cmp.Diff(Sorted(want), Sorted(has)); diff != "" {
+			problems = append(problems, "leases (-want +got): "+diff)
+		}
+		problems = append(problems, staleRecords(w, tx, vms, clusters)...)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, s := range problems {
+		w.T.Error(s)
+	}
+	return nil
+}
+
+// AuditHosts runs Audit and checks that the hosts have exactly the VMs and disks in the store.
+func (w *World) AuditHosts() {
+	w.T.Helper()
+	w.Audit()
+	want, has := []string{}, []string{}
+	vms, _, err := store.VMs.List(w.Store, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	for _, v := range vms {
+		want = append(want, v.Host+" "+v.ID)
+	}
+	hosts, _, err := store.Hosts.List(w.Store, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	for _, h := range hosts {
+		for _, spec := range w.Fleet.Host(h.Address).Specs() {
+			has = append(has, h.Address+" "+spec.ID)
+		}
+	}
+	disks, _, err := store.Disks.List(w.Store, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	for _, d := range disks {
+		want = append(want, d.Host+" disk "+d.Volume)
+	}
+	for _, h := range hosts {
+		for _, id := range w.Fleet.Host(h.Address).DiskIDs() {
+			has = append(has, h.Address+" disk "+id)
+		}
+	}
+	if diff := cmp.Diff(Sorted(want), Sorted(has)); diff != "" {
+		w.T.Errorf("VMs and disks on hosts (-store +hosts): %s", diff)
+	}
+}
+
+// Sorted sorts s in place and returns it.
+func Sorted(s []string) []string { slices.Sort(s); return s }
+
+// MustList returns all objects of a collection.
+func MustList[T any](w *World, tx *store.Tx, c *store.Collection[T]) []*T {
+	items, _, err := c.List(tx, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	return items
+}
+
+// Parse parses quota line items and fails the test if they are invalid.
+func Parse(w *World, lines []model.QuotaLineItem) quota.Set {
+	s, err := quota.Parse("lines", lines)
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	return s
+}
+
+// Equal reports whether two sets hold the same amounts, regardless of units.
+func Equal(a, b quota.Set) bool {
+	_, less := a.Sub(b)
+	_, more := b.Sub(a)
+	return less == nil && more == nil
+}
+
+func addRecords(w *World, all map[string]string) {
+	for name, keys := range Records(w, w.Store) {
+		for _, k := range keys {
+			all[name+"/"+k] = ""
+		}
+	}
+}
+
+// Records returns the IDs in each internal collection, which the API does not expose.
+func Records(w *World, r store.Reader) map[string][]string {
+	out := map[string][]string{}
+	p, _, err1 := nodes.Plans.List(r, store.Query{})
+	for _, v := range p {
+		out["plans"] = append(out["plans"], v.NodeID)
+	}
+	rep, _, err2 := nodes.Reports.List(r, store.Query{})
+	for _, v := range rep {
+		out["reports"] = append(out["reports"], v.NodeID)
+	}
+	e, _, err3 := nodes.Enrollments.List(r, store.Query{})
+	for _, v := range e {
+		out["enrollments"] = append(out["enrollments"], v.NodeID)
+	}
+	s, _, err4 := clusters.Secrets.List(r, store.Query{})
+	for _, v := range s {
+		out["cluster-secrets"] = append(out["cluster-secrets"], v.ClusterID)
+	}
+	for _, err := range []error{err1, err2, err3, err4} {
+		if err != nil {
+			w.T.Fatal(err)
+		}
+	}
+	return out
+}
+
+// staleRecords describes the records left behind by deleted VMs and clusters.
+func staleRecords(w *World, tx *store.Tx, vms []*model.VM, clusters []*model.Cluster) (problems []string) {
+	known := map[string]bool{}
+	for _, v := range vms {
+		known[v.ID] = true
+	}
+	for _, c := range clusters {
+		known[c.ID] = true
+	}
+	all := Records(w, tx)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		for _, id := range all[name] {
+			if !known[id] {
+				problems = append(problems, name+" has a record of "+id+", which no longer exists")
+			}
+		}
+	}
+	return problems
+}
+
+// Unfinished returns the operations of all unfinished tasks, separated by commas.
+func (w *World) Unfinished() string {
+	tasks, _, err := store.Tasks.List(w.Store, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	var open []string
+	for _, t := range tasks {
+		if !t.State.Finished() {
+			open = append(open, t.Operation)
+		}
+	}
+	return strings.Join(open, ", ")
+}
+
+// witness is a Sealer that lets a test observe every version of every object. A watch may merge
+// versions, but the store's cache decrypts each one, in revision order.
+type witness struct {
+	store.Sealer
+	OnValue atomic.Pointer[func(key string, plain []byte)]
+	gate    atomic.Pointer[gate]
+}
+
+func (s *witness) Opening(id store.KeyID) (cipher.AEAD, error) {
+	aead, err := s.Sealer.Opening(id)
+	return &witnessed{aead, s}, err
+}
+
+type witnessed struct {
+	cipher.AEAD
+	by *witness
+}
+
+// Open decrypts a value and passes it to the witness. The header ends with the value's key.
+func (a *witnessed) Open(dst, nonce, sealed, header []byte) ([]byte, error) {
+	plain, err := a.AEAD.Open(dst, nonce, sealed, header)
+	i := bytes.Index(header, []byte("o/"))
+	if i < 0 || err != nil {
+		return plain, err
+	}
+	if onValue := a.by.OnValue.Load(); onValue != nil {
+		(*onValue)(string(header[i:]), plain)
+	}
+	if g := a.by.gate.Load(); g != nil {
+		g.pass(string(header[i:]), plain)
+	}
+	return plain, nil
+}
+
+// gate keeps the next change to a task, VM, disk, cluster or plan out of the store's cache. The writer
+// waits to see its own write, so it is blocked until the gate opens.
+type gate struct{ Held, open chan struct{} }
+
+// Hold installs a gate. Its Held channel receives a value when it blocks a change.
+func (s *witness) Hold() *gate {
+	g := &gate{Held: make(chan struct{}, 1), open: make(chan struct{})}
+	s.gate.Store(g)
+	return g
+}
+
+// Release opens the gate, if there is one.
+func (s *witness) Release() {
+	if g := s.gate.Swap(nil); g != nil {
+		close(g.open)
+	}
+}
+
+func (g *gate) pass(key string, plain []byte) {
+	noun, _, _ := strings.Cut(strings.TrimPrefix(key, "o/"), "/")
+	if !slices.Contains([]string{"tasks", "vms", "disks", "clusters", "plans"}, noun) {
+		return
+	}
+	var disk model.Disk
+	if noun == "disks" && json.Unmarshal(plain, &disk) == nil && disk.Moving != nil && disk.Moving.Volume != "" {
+		return // every new controller restarts the copy, so the move would never finish
+	}
+	g.Held <- struct{}{} // never blocks: changes arrive one at a time
+	<-g.open
+}

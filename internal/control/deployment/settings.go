@@ -1,0 +1,114 @@
+package deployment
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/tenancy"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// ID is the id of the one deployment.
+const ID = "default"
+
+// Service changes the settings of the deployment.
+type Service struct {
+	tasks.Base
+	tasks.Writer
+}
+
+// PauseSystem makes the API refuse changes. Tasks that are running continue, and clusters
+// are still repaired.
+func (s *Service) PauseSystem(ctx context.Context) (*model.Task, error) {
+	return s.change(ctx, "PAUSE_SYSTEM", func(d *model.Deployment) error {
+		d.State = model.StatePaused
+		return nil
+	})
+}
+
+// PauseBackgroundTasks stops pruning tasks and removing orphans.
+func (s *Service) PauseBackgroundTasks(ctx context.Context) (*model.Task, error) {
+	return s.change(ctx, "PAUSE_BACKGROUND_TASKS", func(d *model.Deployment) error {
+		if d.State != model.StatePaused { // a full pause already covers background tasks
+			d.State = model.StateBackgroundPaused
+		}
+		return nil
+	})
+}
+
+// ResumeSystem ends either pause.
+func (s *Service) ResumeSystem(ctx context.Context) (*model.Task, error) {
+	return s.change(ctx, "RESUME_SYSTEM", func(d *model.Deployment) error {
+		d.State = model.StateReady
+		return nil
+	})
+}
+
+// BackgroundPaused reports whether the system is paused in either way: old tasks are not
+// pruned then, and orphans are not removed.
+func BackgroundPaused(r store.Reader) (bool, error) {
+	d, err := store.Deployments.Get(r, ID)
+	if err != nil {
+		return false, store.IgnoreNotFound(err)
+	}
+	return d.State == model.StatePaused || d.State == model.StateBackgroundPaused, nil
+}
+
+// UpdateDeployment changes settings that apply to the nodes of all clusters. The clusters
+// apply them on their own; their conditions show the progress.
+func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpdateSpec) (*model.Task, error) {
+	return s.change(ctx, "UPDATE_DEPLOYMENT", func(d *model.Deployment) (err error) {
+		d.Egress, err = spec.Egress.Of(d.Egress)
+		return err
+	})
+}
+
+// SetDeploymentGroups replaces the security groups of the deployment, which tenants and
+// projects inherit.
+func (s *Service) SetDeploymentGroups(ctx context.Context, names []string) (*model.Task, error) {
+	if _, err := tenancy.SecurityGroups(names); err != nil {
+		return nil, err
+	}
+	return s.change(ctx, "UPDATE_DEPLOYMENT_SECURITY_GROUPS", func(d *model.Deployment) error {
+		d.Auth.SecurityGroups = names
+		return nil
+	})
+}
+
+// SetImageDatastores records which datastores should hold images.
+func (s *Service) SetImageDatastores(ctx context.Context, names []string) (*model.Task, error) {
+	if len(names) == 0 {
+		return nil, model.Errorf(model.CodeInvalidEntity, "items must name at least one datastore")
+	}
+	return s.change(ctx, "UPDATE_IMAGE_DATASTORES", func(d *model.Deployment) error {
+		known, _, err := store.Datastores.List(s.Store, store.Query{})
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			if !slices.ContainsFunc(known, func(k *model.Datastore) bool { return k.Name == name || k.ID == name }) {
+				return model.Errorf(model.CodeDatastoreNotFound, "no host has a datastore %q", model.Clip(name)).With("id", model.Clip(name)).
+					WithAction("choose one that 'datastore list' shows")
+			}
+		}
+		d.ImageDatastores = names
+		return nil
+	})
+}
+
+func (s *Service) change(ctx context.Context, operation string, change func(*model.Deployment) error) (*model.Task, error) {
+	task := s.CompletedTask(operation, model.Entity{ID: ID, Kind: "deployment"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		d, err := store.Lookup(tx, store.Deployments, ID, model.CodeDeploymentNotFound)
+		if err != nil {
+			return err
+		}
+		if err := change(d); err != nil {
+			return err
+		}
+		return errors.Join(store.Deployments.Put(tx, d), store.Tasks.Put(tx, task))
+	})
+}

@@ -1,0 +1,48 @@
+package control_test
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/disks"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/images"
+	"github.com/pleiad/pleiad/internal/control/orphans"
+	"github.com/pleiad/pleiad/internal/control/reconcile"
+	"github.com/pleiad/pleiad/internal/control/vms"
+)
+
+// A reconciler must have no way to write other than the fenced writer passed to Reconcile.
+func TestReconcilersHoldNoWriter(t *testing.T) {
+	seen := map[reflect.Type]bool{}
+	var check func(path string, typ reflect.Type)
+	check = func(path string, typ reflect.Type) {
+		if seen[typ] {
+			return
+		}
+		seen[typ] = true
+		if _, ok := typ.MethodByName("Update"); ok {
+			t.Errorf("%s: got %s, want a type without an Update method", path, typ)
+			return
+		}
+		switch typ.Kind() {
+		case reflect.Pointer, reflect.Slice, reflect.Map:
+			check(path, typ.Elem())
+		case reflect.Struct:
+			for _, f := range reflect.VisibleFields(typ) {
+				// Nouns cannot reach the private fields of a Waker.
+				if f.IsExported() || typ != reflect.TypeFor[reconcile.Waker]() {
+					check(path+"."+f.Name, f.Type)
+				}
+			}
+		default:
+		}
+	}
+	for _, r := range []any{
+		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{},
+		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
+	} {
+		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))
+	}
+}

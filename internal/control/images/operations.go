@@ -1,0 +1,131 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/nodeimage/archive"
+)
+
+// ValidateSpec validates the name and the replication type of a new image.
+func ValidateSpec(name, replication string) error {
+	if err := model.ValidateImageName(name); err != nil {
+		return err
+	}
+	if replication != "EAGER" && replication != "ON_DEMAND" {
+		return model.Errorf(model.CodeInvalidEntity, "ImageReplication must be EAGER or ON_DEMAND (was %q)", model.Clip(replication))
+	}
+	return nil
+}
+
+// CreateImage stores an image that it reads from body, and starts copying it to the hosts.
+// Nothing is recorded before the whole upload has been checked.
+func (s *Service) CreateImage(ctx context.Context, name, replication string, body io.Reader) (*model.Task, error) {
+	if err := ValidateSpec(name, replication); err != nil {
+		return nil, err
+	}
+	img := s.Files.newImage(tasks.NewID(), name, replication)
+	task := s.NewTask(opCreate, model.Entity{ID: img.ID, Kind: "image"}, stepUpload, stepReplicate)
+	tasks.SetStep(task, stepUpload, model.TaskStarted, "", nil, s.Now())
+	f, err := s.Files.local.Save(ctx, img.ID, body)
+	if err != nil {
+		return nil, err
+	}
+	lost, err := s.Files.findLost(name, f)
+	if err != nil {
+		return nil, errors.Join(err, s.Files.local.Delete(img.ID))
+	}
+	if lost != nil {
+		return s.restoreFile(ctx, lost, img.ID)
+	}
+	describe(img, f)
+	if m := f.Manifest; m.Kind != archive.Plain {
+		img.Node = &model.NodeImage{
+			ClusterType: m.Kind, Version: m.Version, Architecture: kernelArchitecture(m.Architecture),
+			Components: m.Components, ContainerImages: m.Images,
+		}
+	}
+	tasks.SetStep(task, stepUpload, model.TaskCompleted, fmt.Sprintf("%d MB", f.Size>>20), nil, s.Now())
+	err = s.Update(ctx, func(tx *store.Tx) error {
+		return errors.Join(store.Images.Put(tx, img), store.Tasks.Put(tx, task))
+	})
+	if err != nil && !errors.Is(err, store.ErrUnknownOutcome) {
+		return nil, errors.Join(err, s.Files.local.Delete(img.ID))
+	}
+	return task, err
+}
+
+// restoreFile replaces an image's lost file with one that was just uploaded under another id.
+func (s *Service) restoreFile(ctx context.Context, img *model.Image, uploaded string) (*model.Task, error) {
+	if err := s.Files.local.Rename(uploaded, img.ID); err != nil {
+		return nil, errors.Join(err, s.Files.local.Delete(uploaded))
+	}
+	task := s.CompletedTask(opCreate, model.Entity{ID: img.ID, Kind: "image"})
+	return task, errors.Join(s.Update(ctx, func(tx *store.Tx) error { return store.Tasks.Put(tx, task) }), s.Files.record(ctx, s.Writer, img.ID, true))
+}
+
+// describe records what an image's file contains.
+func describe(img *model.Image, f *imagefile.File) {
+	img.Size, img.SHA256 = f.Size, f.SHA256
+	for _, p := range f.Manifest.Payloads {
+		img.Formats = append(img.Formats, string(p.Format))
+	}
+}
+
+// kernelArchitecture translates the name that Go and Debian use for an architecture into
+// the kernel's, which hypervisors use.
+func kernelArchitecture(name string) string {
+	switch name {
+	case "amd64":
+		return "x86_64"
+	case "arm64":
+		return "aarch64"
+	}
+	return name
+}
+
+// DeleteImage deletes an image that no cluster or VM uses. The reconciler then removes it from
+// the hosts.
+func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, error) {
+	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "image"}, opDelete)
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		img, err := store.Lookup(tx, store.Images, id, model.CodeImageNotFound)
+		if err != nil {
+			return err
+		}
+		if img.State == model.StatePendingDelete {
+			return model.Errorf(model.CodeInvalidImageState, "image %s is already being deleted", img.Name).With("id", id)
+		}
+		dep, err := store.Deployments.Get(tx, deployment.ID)
+		if err != nil {
+			return err
+		}
+		for _, conf := range dep.ClusterConfigurations {
+			if conf.ImageID == id {
+				return model.Errorf(model.CodeInvalidImageState, "cluster type %s is enabled with image %s", conf.Type, img.Name).
+					With("id", id).WithAction("disable the cluster type first")
+			}
+		}
+		in := store.Query{Index: "image", Value: id}
+		clusters, err1 := store.Clusters.Count(tx, in)
+		vms, err2 := store.VMs.Count(tx, in)
+		if err := errors.Join(err1, err2); err != nil {
+			return err
+		}
+		if clusters+vms > 0 {
+			return tasks.NotEmpty("image", id, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
+		}
+		img.State = model.StatePendingDelete
+		err = s.ChangeOpen(tx, id, opCreate, func(t *model.Task) {
+			tasks.Fail(t, stepReplicate, model.Errorf(model.CodeConcurrentTask, "the image is being deleted").With("task", task.ID), s.Now())
+		})
+		return errors.Join(err, store.Images.Put(tx, img), store.Tasks.Put(tx, task))
+	})
+}

@@ -1,0 +1,111 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	// InotifyLimit is the kernel limit that bounds how many cluster nodes a host can run.
+	InotifyLimit = "fs.inotify.max_user_instances"
+	// InotifyPerNode is how many inotify instances a cluster node takes: measured on system
+	// containers with systemd, containerd and kubelet, where the sixth node on a host with
+	// the default limit of 128 fails.
+	InotifyPerNode = 24
+)
+
+// Run keeps the placement fleet in line with the store until ctx ends.
+func (l *Ledger) Run(ctx context.Context) {
+	present := store.WatchOptions{Present: true}
+	hosts := store.Hosts.Watch(ctx, l.Store, present)
+	usages := HostUsages.Watch(ctx, l.Store, present)
+	images := store.Images.Watch(ctx, l.Store, present)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for e := range hosts {
+			l.readHost(e.ID)
+		}
+	})
+	wg.Go(func() {
+		for e := range usages {
+			l.readHost(e.ID)
+		}
+	})
+	wg.Go(func() {
+		for e := range images {
+			for _, img := range []*model.Image{e.Old, e.New} {
+				if img == nil {
+					continue
+				}
+				for id := range img.Hosts {
+					if !e.Old.IsOn(id) || !e.New.IsOn(id) { // otherwise nothing changed on that host
+						l.readHost(id)
+					}
+				}
+			}
+		}
+	})
+	wg.Wait()
+}
+
+// Refresh reads all hosts from the store at once.
+func (l *Ledger) Refresh() error {
+	hosts, _, err := store.Hosts.List(l.Store, store.Query{})
+	if err != nil {
+		return err
+	}
+	for _, h := range hosts {
+		l.readHost(h.ID)
+	}
+	return nil
+}
+
+// readHost updates a host in the fleet, or removes it if it is gone.
+func (l *Ledger) readHost(id string) {
+	l.fleetMu.Lock() // older data must not replace newer data
+	defer l.fleetMu.Unlock()
+	h, err := store.Hosts.Get(l.Store, id)
+	if err != nil {
+		l.fleet.Remove(id)
+		return
+	}
+	u, err := HostUsages.Get(l.Store, id)
+	if err != nil {
+		return // not registered yet
+	}
+	p := placement.Host{
+		ID: id, Zone: h.AvailabilityZone, Tags: h.UsageTags, State: h.State,
+		Architecture: h.Facts.Architecture, Networks: h.Facts.Networks,
+		Capacity: h.Facts.Capacity, Used: u.Used, VMs: u.Nodes,
+		Silent: h.Unreachable() != nil,
+	}
+	if d := l.drivers[h.Driver]; d != nil {
+		p.Formats = d.Describe().ImageFormats
+	}
+	for _, d := range h.Facts.Datastores {
+		// Other data also fills a datastore, so reservations are capped by its free space. Space that
+		// our disks already occupy counts twice, which errs on the safe side.
+		used := u.Datastores[d.Name]
+		p.Datastores = append(p.Datastores, placement.Datastore{
+			Name: d.Name, Capacity: min(d.Capacity, used+d.Free), Used: used,
+		})
+	}
+	if limit, ok := h.Facts.Limits[InotifyLimit]; ok {
+		p.MaxVMs, p.Limit = max(1, int(limit/InotifyPerNode)), InotifyLimit
+	}
+	images, _, err := store.Images.List(l.Store, store.Query{})
+	if err == nil {
+		for _, img := range images {
+			if img.IsOn(id) {
+				p.Images = append(p.Images, img.ID)
+			}
+		}
+	}
+	slices.Sort(p.Images)
+	l.fleet.Set(p)
+}

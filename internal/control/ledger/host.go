@@ -1,0 +1,133 @@
+package ledger
+
+import (
+	"errors"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// TakeCapacity reserves the resources of each placement on its host.
+func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error {
+	for _, p := range places {
+		h, ok := l.fleet.Host(p.HostID)
+		if !ok {
+			return errHostFull
+		}
+		u, err := HostUsages.Get(tx, p.HostID)
+		if errors.Is(err, store.ErrNotFound) {
+			return errHostFull // the host was deleted
+		} else if err != nil {
+			return err
+		}
+		if u.Closed {
+			return errHostFull
+		}
+		u.Used = u.Used.Add(p.Resources)
+		if p.IsVM() {
+			u.Nodes++
+		}
+		if p.Datastore != "" {
+			if u.Datastores == nil {
+				u.Datastores = map[string]int64{}
+			}
+			u.Datastores[p.Datastore] += p.Resources.Disk
+		}
+		if !fits(h, u) {
+			return errHostFull
+		}
+		if err := HostUsages.Put(tx, u); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fits reports whether a usage is within a host's capacity.
+func fits(h placement.Host, u *model.HostUsage) bool {
+	cpu := int64(float64(h.Capacity.MilliCPU) * placement.DefaultPolicy.CPUOvercommit)
+	if u.Used.MilliCPU > cpu || u.Used.Memory > h.Capacity.Memory || (h.MaxVMs > 0 && u.Nodes > h.MaxVMs) {
+		return false
+	}
+	for _, d := range h.Datastores {
+		if u.Datastores[d.Name] > d.Capacity {
+			return false
+		}
+	}
+	return true
+}
+
+// Resize changes what a VM reserves on its host, if the host has room.
+func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
+	full := model.Errorf(model.CodeInsufficientCapacity, "host %s has no room for a larger VM %s", v.Host, v.Name).
+		With("id", v.ID).WithAction("choose a smaller flavor, or create another VM and attach the disks to it")
+	h, known := l.fleet.Host(v.HostID)
+	u, err := HostUsages.Get(tx, v.HostID)
+	if errors.Is(err, store.ErrNotFound) || err == nil && !known {
+		return full
+	} else if err != nil {
+		return err
+	}
+	u.Used = u.Used.Sub(v.Reserved).Add(to)
+	if !fits(h, u) {
+		return full
+	}
+	return HostUsages.Put(tx, u)
+}
+
+// OpenHost creates the ledger of a new host.
+func OpenHost(tx *store.Tx, hostID string) error {
+	return HostUsages.Put(tx, &model.HostUsage{HostID: hostID})
+}
+
+// CloseHost forbids or allows placing VMs on a host. It writes the host's ledger, so it is
+// serialized with concurrent placements.
+func CloseHost(tx *store.Tx, hostID string, closed bool) error {
+	u, err := HostUsages.Get(tx, hostID)
+	if err != nil {
+		return err
+	}
+	u.Closed = closed
+	return HostUsages.Put(tx, u)
+}
+
+// changeUsage changes a host's ledger. A host that is gone has none.
+func changeUsage(tx *store.Tx, hostID string, change func(*model.HostUsage)) error {
+	u, err := HostUsages.Get(tx, hostID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	change(u)
+	return HostUsages.Put(tx, u)
+}
+
+// ReturnDisk releases the space that a persistent disk reserves at a location.
+func ReturnDisk(tx *store.Tx, d *model.Disk, at model.DiskPlace) error {
+	return changeUsage(tx, at.HostID, func(u *model.HostUsage) { subtract(u, at.Datastore, d.Reserved()) })
+}
+
+// ReleaseVM releases a VM's addresses and host capacity.
+func ReleaseVM(tx *store.Tx, v *model.VM) error {
+	for _, n := range v.Networks {
+		l := model.Lease{SubnetID: n.SubnetID, Address: n.IPAddress}
+		if err := store.IgnoreNotFound(Leases.Delete(tx, l.Key())); err != nil {
+			return err
+		}
+	}
+	return changeUsage(tx, v.HostID, func(u *model.HostUsage) {
+		u.Nodes--
+		subtract(u, v.Datastore, v.Reserved)
+	})
+}
+
+func subtract(u *model.HostUsage, datastore string, c model.Capacity) {
+	u.Used = u.Used.Sub(c)
+	if datastore == "" || u.Datastores == nil {
+		return
+	}
+	u.Datastores[datastore] -= c.Disk
+	if u.Datastores[datastore] == 0 {
+		delete(u.Datastores, datastore)
+	}
+}

@@ -1,0 +1,104 @@
+package ledger
+
+import (
+	"errors"
+	"net/netip"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// ForgetOrphan deletes the record of an orphan that is gone from its host, and releases its
+// resources.
+func ForgetOrphan(tx *store.Tx, id string) error {
+	o, err := store.Orphans.Get(tx, id)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	if o.VM != nil {
+		if err := ReleaseVM(tx, o.VM); err != nil {
+			return err
+		}
+	}
+	if o.Disk != nil {
+		if err := ReturnDisk(tx, o.Disk, o.Disk.Place()); err != nil {
+			return err
+		}
+	}
+	if err := store.Orphans.Delete(tx, id); err != nil || o.VM == nil {
+		return err
+	}
+	return ReturnFloating(tx, o.VM.ClusterID, o.Leases)
+}
+
+// ReturnFloating releases the floating addresses of a deleted cluster. If a control plane node
+// was orphaned, it may still use the addresses, so it keeps them until it is removed.
+func ReturnFloating(tx *store.Tx, clusterID string, floating []model.Lease) error {
+	if len(floating) == 0 {
+		return nil
+	}
+	orphans, _, err := store.Orphans.List(tx, store.Query{Index: "clusterId", Value: clusterID})
+	if err != nil {
+		return err
+	}
+	for _, o := range orphans {
+		if o.VM.Pool == "" {
+			o.Leases = floating
+			return store.Orphans.Put(tx, o)
+		}
+	}
+	for _, l := range floating {
+		if err := store.IgnoreNotFound(Leases.Delete(tx, l.Key())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HoldVM reserves a slot on the host for a VM that is missing from the store, and leases the
+// VM's addresses if they are free and in our ranges. Its memory and disk usage are unknown.
+// Pass the result to ReleaseVM to undo the reservation.
+func (l *Ledger) HoldVM(tx *store.Tx, h *model.Host, id, name string, addresses []string) (*model.VM, error) {
+	v := &model.VM{Meta: model.Meta{ID: id, Kind: "vm", Name: name}, HostID: h.ID, Host: h.Title()}
+	u, err := HostUsages.Get(tx, h.ID)
+	if err != nil {
+		return nil, err
+	}
+	u.Nodes++
+	if err := HostUsages.Put(tx, u); err != nil {
+		return nil, err
+	}
+	subnets, _, err := store.Subnets.List(l.Store, store.Query{})
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range subnets {
+		for _, a := range addresses {
+			if !inRange(s, a) {
+				continue
+			}
+			lease := &model.Lease{SubnetID: s.ID, Address: a, OwnerID: id}
+			taken, err := Leases.Get(tx, lease.Key())
+			switch {
+			case err == nil:
+				l.Log.Warn("a held VM has the same address as another", "vm", id, "address", a, "other", taken.OwnerID)
+				continue
+			case !errors.Is(err, store.ErrNotFound):
+				return nil, err
+			}
+			if err := Leases.Put(tx, lease); err != nil {
+				return nil, err
+			}
+			v.Networks = append(v.Networks, model.VMNetwork{SubnetID: s.ID, IPAddress: a})
+		}
+	}
+	return v, nil
+}
+
+// inRange reports whether an address is in a subnet's static range.
+func inRange(s *model.Subnet, address string) bool {
+	a, err := netip.ParseAddr(address)
+	start, err1 := netip.ParseAddr(s.RangeStart)
+	end, err2 := netip.ParseAddr(s.RangeEnd)
+	return err == nil && err1 == nil && err2 == nil && !a.Less(start) && !end.Less(a)
+}

@@ -1,0 +1,110 @@
+package nodes
+
+import (
+	"slices"
+	"sync"
+)
+
+// Tracker records each node's last heartbeat, and which nodes are waiting for a plan.
+//
+// It lives in memory, because committing every heartbeat of thousands of nodes would be too
+// costly. Replicas exchange heartbeats periodically. After a restart, silence is measured from
+// the start time.
+type Tracker struct {
+	urgent chan struct{} // signals that heartbeats should be published immediately
+
+	mu      sync.Mutex
+	started int64
+	heard   map[string]int64         // last contact with this replica
+	remote  map[string]int64         // last contact according to other replicas or the store
+	waiting map[string]chan struct{} // closed when the node's plan changes
+}
+
+// NewTracker returns an empty Tracker.
+func NewTracker(now int64) *Tracker {
+	return &Tracker{
+		urgent: make(chan struct{}, 1), started: now,
+		heard: map[string]int64{}, remote: map[string]int64{}, waiting: map[string]chan struct{}{},
+	}
+}
+
+// restart resets the silence of all nodes.
+func (t *Tracker) restart(now int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.started = now
+}
+
+// Heard records a heartbeat of a node on this replica.
+func (t *Tracker) Heard(id string, now int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.heard[id] = now
+}
+
+// ResetSilence is like Heard, but notifies the other replicas immediately.
+func (t *Tracker) ResetSilence(id string, now int64) {
+	t.Heard(id, now)
+	select {
+	case t.urgent <- struct{}{}:
+	default:
+	}
+}
+
+// HeardElsewhere records a heartbeat that another replica received.
+func (t *Tracker) HeardElsewhere(id string, at int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.remote[id] = max(t.remote[id], at)
+}
+
+func (t *Tracker) forget(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.heard, id)
+	delete(t.remote, id)
+}
+
+// Silent returns the milliseconds since a node's last heartbeat.
+func (t *Tracker) Silent(id string, now int64) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return max(0, now-max(t.heard[id], t.remote[id], t.started))
+}
+
+// changed returns a channel that is closed when the node's plan changes next.
+func (t *Tracker) changed(id string) <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	ch := t.waiting[id]
+	if ch == nil {
+		ch = make(chan struct{})
+		t.waiting[id] = ch
+	}
+	return ch
+}
+
+func (t *Tracker) notify(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if ch := t.waiting[id]; ch != nil {
+		close(ch)
+		delete(t.waiting, id)
+	}
+}
+
+// heardSince returns the nodes that have contacted this replica since the given time, and the
+// age of each one's last heartbeat.
+func (t *Tracker) heardSince(since, now int64) (ids []string, ages map[string]int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	ages = map[string]int64{}
+	for id, at := range t.heard {
+		if at >= since {
+			ids = append(ids, id)
+			ages[id] = max(0, now-at)
+		}
+	}
+	slices.Sort(ids)
+	return ids, ages
+}

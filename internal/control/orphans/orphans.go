@@ -1,0 +1,299 @@
+package orphans
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/disks"
+	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/reconcile"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/vms"
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	// Grace is how long an unknown VM or disk is kept, in case an operator is restoring a backup.
+	Grace = 10 * time.Minute
+	// sweepTimeout bounds one sweep of a host.
+	sweepTimeout = 2 * time.Minute
+)
+
+// Service carries out operations on orphans.
+type Service struct {
+	tasks.Base
+	tasks.Writer
+}
+
+// RemoveOrphan allows removing an orphan, even one that is held. The next sweep of its host
+// removes it.
+func (s *Service) RemoveOrphan(ctx context.Context, id string) (*model.Task, error) {
+	task := s.CompletedTask("RELEASE_ORPHAN", model.Entity{ID: id, Kind: "orphan"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		o, err := store.Lookup(tx, store.Orphans, id, model.CodeOrphanNotFound)
+		if err != nil {
+			return err
+		}
+		o.Held, o.RemoveAfter = false, min(o.RemoveAfter, s.Now())
+		return errors.Join(store.Orphans.Put(tx, o), store.Tasks.Put(tx, task))
+	})
+}
+
+// Sweeper sweeps hosts after their health checks.
+type Sweeper struct {
+	tasks.Base
+	Ledger   *ledger.Ledger
+	Sessions *hosts.Sessions
+	VMs      *vms.Reconciler
+	Disks    *disks.Reconciler
+	Owner    string // id of this installation
+}
+
+// sweep is one sweep of a host.
+type sweep struct {
+	*Sweeper
+	w      *reconcile.Writer
+	host   *model.Host
+	driver hypervisor.Driver
+}
+
+// Sweep compares the VMs and disks on a host with the store. It records new orphans, removes
+// expired ones, and restarts VMs that stopped unexpectedly, for example in a host reboot.
+func (r *Sweeper) Sweep(ctx context.Context, w *reconcile.Writer, hostID string) error {
+	h, err := store.Hosts.Get(r.Store, hostID)
+	if err != nil || !h.Answers() {
+		return store.IgnoreNotFound(err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
+	d, err := r.Sessions.Driver(ctx, h)
+	if err != nil {
+		return err
+	}
+	s := &sweep{Sweeper: r, w: w, host: h, driver: d}
+	here, err := s.vms(ctx)
+	if here == nil {
+		return err
+	}
+	found, derr := s.disks(ctx) // after the VMs, since an orphan may still have disks
+	err = errors.Join(err, derr)
+	if found == nil {
+		return err
+	}
+	maps.Copy(here, found)
+	orphans, _, lerr := store.Orphans.List(r.Store, store.Query{Index: "hostId", Value: hostID})
+	err = errors.Join(err, lerr)
+	for _, o := range orphans {
+		if !here[o.ID] {
+			err = errors.Join(err, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return ledger.ForgetOrphan(tx, o.ID) }))
+		}
+	}
+	return err
+}
+
+// vms sweeps the host's VMs. It returns the ids of those that this installation owns, or nil if
+// listing fails.
+func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
+	// Read the store first, so that a VM created in between is not reported as missing.
+	known, _, err := store.VMs.List(s.Store, store.Query{Index: "hostId", Value: s.host.ID})
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.driver.VMs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	here = map[string]bool{}
+	for _, vm := range found {
+		if vm.Owner != s.Owner {
+			continue
+		}
+		here[vm.ID] = true
+		v, err := store.VMs.Get(s.Store, vm.ID) // read again, so that a new VM is not mistaken for an orphan
+		switch {
+		case errors.Is(err, store.ErrNotFound):
+			errs = append(errs, s.orphan(ctx, "VM", vm, func() error { return vms.Remove(ctx, s.driver, vm.ID) }))
+		case err != nil:
+			errs = append(errs, err)
+		case v.HostID == s.host.ID && v.State == model.VMStarted && !v.Deleting && !v.PowerOff && v.TaskID == "" && vm.Power == hypervisor.Stopped:
+			s.Log.Info("starting a VM that should run but is stopped", "vm", v.ID, "host", s.host.Title())
+			errs = append(errs, s.VMs.Restart(ctx, s.w, s.driver, v))
+		case v.HostID == s.host.ID && v.State == model.VMSuspended && v.TaskID == "" && vm.Power == hypervisor.Stopped:
+			// Its memory was lost when the host lost power.
+			errs = append(errs, vms.Change(ctx, s.w, v.ID, func(v *model.VM) {
+				if v.State == model.VMSuspended && v.TaskID == "" {
+					v.State = model.VMStopped
+				}
+			}))
+		}
+	}
+	return here, errors.Join(append(errs, s.setPresent(ctx, known, here))...)
+}
+
+// setPresent records whether each started VM is present on its host.
+func (s *sweep) setPresent(ctx context.Context, known []*model.VM, here map[string]bool) error {
+	for _, v := range known {
+		present := model.Condition{Type: vms.ConditionPresent, Status: "True", Time: s.Now()}
+		if !here[v.ID] {
+			present.Status, present.Reason, present.Message = "False", "NotOnHost", "the host has no such VM"
+		}
+		was := model.ConditionOf(v.Conditions, vms.ConditionPresent).Status
+		if v.State != model.VMStarted || v.Deleting || was == present.Status || (was == "" && here[v.ID]) {
+			continue
+		}
+		s.Log.Warn("a VM disappeared from its host, or is back", "vm", v.ID, "name", v.Name, "host", v.Host, "present", present.Status)
+		err := vms.Change(ctx, s.w, v.ID, func(v *model.VM) { v.Conditions = model.SetCondition(v.Conditions, present) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// disks sweeps the host's disks. It returns the ids of those that this installation owns, or
+// nil if listing fails.
+func (s *sweep) disks(ctx context.Context) (map[string]bool, error) {
+	found, err := s.driver.Disks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// Ephemeral disks are recorded only in their VMs. Read the VMs after listing the disks, so
+	// that a new disk is not mistaken for an orphan.
+	on := store.Query{Index: "hostId", Value: s.host.ID}
+	all, _, err1 := store.VMs.List(s.Store, on)
+	orphans, _, err2 := store.Orphans.List(s.Store, on)
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+	for _, o := range orphans {
+		if o.VM != nil {
+			all = append(all, o.VM)
+		}
+	}
+	here, ephemeral := map[string]bool{}, map[string]bool{}
+	for _, v := range all {
+		for _, d := range v.AttachedDisks {
+			ephemeral[d.ID] = d.Kind == model.FlavorEphemeralDisk
+		}
+	}
+	var errs []error
+	for _, d := range found {
+		if d.Owner != s.Owner {
+			continue
+		}
+		here[d.ID] = true
+		if !ephemeral[d.ID] {
+			errs = append(errs, s.disk(ctx, d))
+		}
+	}
+	left, _, err := store.Disks.List(s.Store, store.Query{Index: "left", Value: s.host.ID})
+	errs = append(errs, err)
+	for _, d := range left {
+		if !here[d.Left.Volume] {
+			errs = append(errs, s.Disks.ForgetLeft(ctx, s.w, d))
+		}
+	}
+	return here, errors.Join(errs...)
+}
+
+// disk sweeps one persistent disk, or a copy of one.
+func (s *sweep) disk(ctx context.Context, found hypervisor.Disk) error {
+	known, _, err := store.Disks.List(s.Store, store.Query{Index: "volume", Value: found.ID})
+	if err != nil {
+		return err
+	}
+	if len(known) == 0 {
+		return s.orphan(ctx, "disk", hypervisor.VM{ID: found.ID}, func() error {
+			for _, vm := range found.VMs {
+				if err := s.driver.DetachDisk(ctx, vm, found.ID); err != nil {
+					return err
+				}
+			}
+			return s.driver.DeleteDisk(ctx, found.ID)
+		})
+	}
+	d := known[0]
+	switch {
+	case d.Left != nil && d.Left.Volume == found.ID:
+		if err := s.driver.DeleteDisk(ctx, found.ID); err != nil {
+			return err
+		}
+		return s.Disks.ForgetLeft(ctx, s.w, d)
+	case d.Volume != found.ID: // it is being copied
+		return nil
+	}
+	// After a lost response, a disk may be attached on the host but not in the store.
+	var errs []error
+	for _, vm := range found.VMs {
+		v, err := store.VMs.Get(s.Store, vm)
+		if err == nil && v.TaskID == "" && !slices.Contains(d.VMs, vm) {
+			s.Log.Warn("detaching a disk from a VM that should not have it", "vm", vm, "disk", d.ID, "host", s.host.Title())
+			errs = append(errs, s.driver.DetachDisk(ctx, vm, found.ID))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// orphan records an unknown VM or disk, or removes it once its grace period has ended.
+func (s *sweep) orphan(ctx context.Context, what string, vm hypervisor.VM, remove func() error) error {
+	o, err := store.Orphans.Get(s.Store, vm.ID)
+	if errors.Is(err, store.ErrNotFound) {
+		return s.w.UpdateLedgers(ctx, func(tx *store.Tx) error { return s.record(tx, what, vm) })
+	}
+	if err != nil || o.Held || s.Now() < o.RemoveAfter {
+		return err
+	}
+	if paused, err := deployment.BackgroundPaused(s.Store); err != nil || paused {
+		return err
+	}
+	if err := remove(); err != nil {
+		cause := model.AsError(err)
+		return errors.Join(err, s.w.Update(ctx, func(tx *store.Tx) error {
+			o, err := store.Orphans.Get(tx, vm.ID)
+			if err != nil {
+				return store.IgnoreNotFound(err)
+			}
+			o.Error = cause
+			return store.Orphans.Put(tx, o)
+		}))
+	}
+	s.Log.Info("removed an orphan", "what", what, "id", vm.ID, "name", vm.Name, "host", s.host.Title())
+	return s.w.UpdateLedgers(ctx, func(tx *store.Tx) error { return ledger.ForgetOrphan(tx, vm.ID) })
+}
+
+// record stores a new orphan. An orphan created between a backup and its restore may still be
+// in use, so it is held, along with its addresses, until an operator releases it.
+func (s *sweep) record(tx *store.Tx, what string, vm hypervisor.VM) error {
+	if _, err := store.VMs.Get(tx, vm.ID); !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	if known, err := store.Disks.Count(tx, store.Query{Index: "volume", Value: vm.ID}); known > 0 || err != nil {
+		return err
+	}
+	o := &model.Orphan{
+		Meta:   model.Meta{ID: vm.ID, Kind: "orphan", Name: vm.Name, CreatedTime: s.Now()},
+		HostID: s.host.ID, Host: s.host.Title(), Cause: model.OrphanUnknown, Since: s.Now(),
+		RemoveAfter: s.Now() + Grace.Milliseconds(),
+	}
+	restores, _, err := store.Restores.List(tx, store.Query{})
+	if err != nil {
+		return err
+	}
+	o.Held = slices.ContainsFunc(restores, func(r *model.Restore) bool { return r.MayHaveForgotten(vm.ID) })
+	if o.Held && what == "VM" {
+		if o.VM, err = s.Ledger.HoldVM(tx, s.host, vm.ID, vm.Name, vm.Addresses); err != nil {
+			return err
+		}
+	}
+	s.Log.Warn("found an orphan that is not in the store; it will be removed unless it is held",
+		"what", what, "id", vm.ID, "name", vm.Name, "host", s.host.Title(), "after", Grace, "held", o.Held)
+	return store.Orphans.Put(tx, o)
+}

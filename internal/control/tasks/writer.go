@@ -1,0 +1,68 @@
+package tasks
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Writer commits transactions.
+type Writer interface {
+	// Update commits what fn writes.
+	Update(ctx context.Context, fn func(tx *store.Tx) error) error
+	// UpdateLedgers is like Update, but batches the commit with other updates of quota and host
+	// capacity. They contend for the same few records, so separate retries would be slow.
+	UpdateLedgers(ctx context.Context, fn func(tx *store.Tx) error) error
+}
+
+// Ledgers is the group in which updates of quotas and hosts are committed together.
+const Ledgers = "ledger"
+
+// userWriter commits the changes that users request.
+type userWriter struct{ store *store.Store }
+
+// NewUserWriter returns the writer for operations of users. It is not fenced: any
+// replica may serve a user. Reconcilers get a reconcile.Writer instead.
+func NewUserWriter(s *store.Store) Writer { return userWriter{s} }
+
+func (w userWriter) Update(ctx context.Context, fn func(tx *store.Tx) error) error {
+	return w.update(ctx, "", fn)
+}
+
+func (w userWriter) UpdateLedgers(ctx context.Context, fn func(tx *store.Tx) error) error {
+	return w.update(ctx, Ledgers, fn)
+}
+
+func (w userWriter) update(ctx context.Context, group string, fn func(tx *store.Tx) error) error {
+	_, err := w.store.Update(ctx, group, fn)
+	if taken, ok := errors.AsType[*store.TakenError](err); ok {
+		return model.Errorf(model.CodeNameTaken, "the name is taken by %s in %s", taken.Holder, taken.Collection).
+			With("id", taken.Holder).With("name", taken.Key).
+			WithAction("choose another name, or delete the object that has it")
+	}
+	return err
+}
+
+// BatchSize is the most objects that a bulk change writes in one transaction. Each takes a few
+// operations, and an external etcd may allow only 128.
+const BatchSize = 16
+
+// InBatches splits a slice into batches of up to BatchSize elements and calls do for each.
+func InBatches[T any](all []T, do func(batch []T) error) error {
+	for batch := range slices.Chunk(all, BatchSize) {
+		if err := do(batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// NotEmpty returns the error for deleting an object that still contains others.
+func NotEmpty(kind, id, has string) *model.Error {
+	return model.Errorf(model.CodeContainerNotEmpty, "%s %s still has %s", kind, id, has).
+		With("kind", kind).With("id", id).With("message", has).
+		WithAction("delete them first")
+}

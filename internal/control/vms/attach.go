@@ -1,0 +1,159 @@
+package vms
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/disks"
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// AttachDisk attaches a persistent disk to a VM. A disk on another host moves to the VM's host.
+func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOperation) (task *model.Task, err error) {
+	attach := func(places []placement.Placement) error {
+		task, err = s.begin(ctx, id, opAttachDisk, func(tx *store.Tx, v *model.VM) error { return s.prepareAttach(tx, v, op, places) })
+		return err
+	}
+	v, verr := store.VMs.Get(s.Store, id)
+	d, derr := store.Disks.Get(s.Store, op.DiskID)
+	if verr != nil || derr != nil || v.HostID == d.HostID || v.IsNode() || d.ProjectID != v.ProjectID {
+		err = attach(nil)
+		return task, err
+	}
+	node := placement.Node{Name: d.Name, Resources: d.Reserved(), Hosts: []string{v.HostID}}
+	err = s.Ledger.Place(ctx, placement.Request{Nodes: []placement.Node{node}}, attach)
+	return task, err
+}
+
+// prepareAttach checks that a disk can be attached to a VM, and reserves it for the VM.
+// places is where the disk moves to, if it has to.
+func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperation, places []placement.Placement) error {
+	d, err := store.Lookup(tx, store.Disks, op.DiskID, model.CodeDiskNotFound)
+	switch {
+	case err != nil:
+		return err
+	case d.ProjectID != v.ProjectID:
+		return model.Errorf(model.CodeDiskNotFound, "the project has no disk %s", model.Clip(op.DiskID)).With("id", model.Clip(op.DiskID))
+	case d.State != model.DiskDetached || len(d.VMs) > 0 || d.Deleting:
+		return disks.StateError(d, opAttachDisk, "it must be "+string(model.DiskDetached))
+	}
+	at := model.AttachedDisk{ID: d.ID, Name: d.Name, Kind: model.FlavorPersistentDisk, Flavor: d.Flavor,
+		State: model.DiskDetached, CapacityGB: d.CapacityGB, Path: defaultPath(d.Name)}
+	if p := op.Arguments["path"]; p != "" {
+		if !diskPath.MatchString(p) || path.Clean(p) != p || len(p) > 255 {
+			return model.Errorf(model.CodeInvalidEntity, "arguments.path must be an absolute path of letters, digits, dots, hyphens and underscores, like /var/lib/data (was %q)", model.Clip(p))
+		}
+		at.Path = p
+	}
+	for _, other := range v.AttachedDisks {
+		if other.Path == at.Path {
+			return model.Errorf(model.CodeInvalidEntity, "arguments.path: disk %s is already mounted at %s", other.Name, at.Path).
+				WithAction("choose another path")
+		}
+	}
+	if d.HostID != v.HostID {
+		if places == nil {
+			return model.Errorf(model.CodeConcurrentTask, "disk %s was moved in the meantime", d.Name).With("id", d.ID).WithAction("try again")
+		}
+		err := disks.PrepareMove(tx, d, v, func() (string, error) { return places[0].Datastore, s.Ledger.TakeCapacity(tx, places) })
+		if err != nil {
+			return err
+		}
+	}
+	v.AttachedDisks = append(v.AttachedDisks, at)
+	d.VMs = []string{v.ID}
+	return store.Disks.Put(tx, d)
+}
+
+// DetachDisk detaches a persistent disk from a VM.
+func (s *Service) DetachDisk(ctx context.Context, id string, op model.VMDiskOperation) (*model.Task, error) {
+	return s.begin(ctx, id, opDetachDisk, func(tx *store.Tx, v *model.VM) error {
+		if _, err := store.Lookup(tx, store.Disks, op.DiskID, model.CodeDiskNotFound); err != nil {
+			return err
+		}
+		at := v.Persistent(op.DiskID)
+		if at == nil {
+			return model.Errorf(model.CodeInvalidEntity, "diskId: disk %s is not attached to VM %s", model.Clip(op.DiskID), v.Name).With("id", model.Clip(op.DiskID))
+		}
+		at.State = model.DiskDetached
+		return nil
+	})
+}
+
+// changingDisks returns the persistent disks that a VM's task attaches or detaches.
+func changingDisks(v *model.VM) []*model.AttachedDisk {
+	var out []*model.AttachedDisk
+	for i := range v.AttachedDisks {
+		if d := &v.AttachedDisks[i]; d.Kind == model.FlavorPersistentDisk && d.State == model.DiskDetached {
+			out = append(out, d)
+		}
+	}
+	return out
+}
+
+func attachDisks(ctx context.Context, j *job) error {
+	for _, at := range changingDisks(j.vm) {
+		disk, err := store.Disks.Get(j.Store, at.ID)
+		if err != nil {
+			return err
+		}
+		attach := func(volume string) error {
+			return j.host.AttachDisk(ctx, j.vm.ID, hypervisor.DiskAt{DiskSpec: hypervisor.DiskSpec{ID: volume, Name: at.Name}, Path: at.Path})
+		}
+		if disk.Moving != nil {
+			err = j.Disks.Move(ctx, j.w, j.host, j.vm, disk, func(progress string) error { return j.report(ctx, progress) }, attach)
+		} else {
+			err = attach(disk.Volume)
+		}
+		if err != nil {
+			return err
+		}
+		j.Disks.RemoveLeft(ctx, j.w, at.ID)
+	}
+	return nil
+}
+
+func detachDisks(ctx context.Context, j *job) error {
+	for _, at := range changingDisks(j.vm) {
+		disk, err := store.Disks.Get(j.Store, at.ID)
+		if err != nil {
+			return err
+		}
+		if err := j.host.DetachDisk(ctx, j.vm.ID, disk.Volume); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func endAttach(tx *store.Tx, v *model.VM, cause *model.Error) error {
+	return endDiskChange(tx, v, cause == nil)
+}
+
+func endDetach(tx *store.Tx, v *model.VM, cause *model.Error) error {
+	return endDiskChange(tx, v, cause != nil)
+}
+
+// endDiskChange records whether the disks that a task attached or detached are attached now.
+func endDiskChange(tx *store.Tx, v *model.VM, attached bool) error {
+	to := ""
+	if attached {
+		to = v.ID
+	}
+	for _, at := range changingDisks(v) {
+		if err := disks.SetAttached(tx, at.ID, to); err != nil {
+			return err
+		}
+		if attached {
+			at.State = model.DiskAttached
+		}
+	}
+	v.AttachedDisks = slices.DeleteFunc(v.AttachedDisks, func(d model.AttachedDisk) bool {
+		return !attached && d.Kind == model.FlavorPersistentDisk && d.State == model.DiskDetached
+	})
+	return nil
+}

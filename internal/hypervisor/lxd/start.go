@@ -1,0 +1,59 @@
+package lxd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// StartVM implements hypervisor.Driver.
+func (d *Driver) StartVM(ctx context.Context, id string) error {
+	action := "start VM " + id
+	return d.call(ctx, action, changeTimeout, func(ctx context.Context) error {
+		err := change(ctx, d.api, id, once, func(inst *lxdapi.Instance) error {
+			switch inst.StatusCode {
+			case lxdapi.Running:
+				return nil
+			case lxdapi.Frozen:
+				return setState(ctx, d.api, inst, "unfreeze", false, -1)
+			default:
+				return setState(ctx, d.api, inst, "start", false, -1)
+			}
+		})
+		if err == nil || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
+			return err
+		}
+		log, logErr := readText(ctx, d.api, lxdapi.Path("instances", instanceName(id), "logs", "lxc.log"))
+		if logErr != nil || log == "" {
+			return startError(err, "")
+		}
+		return model.AsError(d.explain(action, startError(err, log))).With("log", last(log, 2000))
+	})
+}
+
+// logError matches an error in LXC's log. The reason follows the time, the module and the
+// place in LXC's source.
+var logError = regexp.MustCompile(`(?m)^lxc \S+ \S+ ERROR +\S+ - \S+ - (.+)$`)
+
+// startError returns the reason of a failed start. LXD starts containers with a program of
+// its own, and its error has only that program's command line; LXC's log has the reason.
+func startError(err error, log string) error {
+	if !strings.Contains(err.Error(), " forkstart ") {
+		return err
+	}
+	if strings.Contains(log, "lxc.hook.pre-start") {
+		// LXD's own hook waits for LXD's database, and gives up after half a minute.
+		return errors.New("LXD's start hook failed, probably because the host's disk is busy")
+	}
+	reason := logError.FindStringSubmatch(log)
+	if reason == nil {
+		return errors.New("LXC failed and logged no reason")
+	}
+	return fmt.Errorf("LXC reports: %s", reason[1])
+}

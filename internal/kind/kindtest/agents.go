@@ -1,0 +1,99 @@
+package kindtest
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// Agents simulates the agents of a cluster's nodes, which run plans and report the results.
+type Agents struct {
+	// Output returns the output of a step that a node has just done. It may be nil.
+	Output func(s plan.Step) string
+	// Effect simulates the effects of a step outside of its node in a random history, and
+	// reports whether the step succeeds. It may be nil.
+	Effect func(n *kind.Node, s plan.Step) bool
+
+	view *kind.View
+}
+
+// Run runs a node's plan up to the given step, or to the end.
+func (a *Agents) Run(name, until string) error { return a.run(name, until, nil) }
+
+// Fail runs a node's plan up to the given step, and fails that step.
+func (a *Agents) Fail(name, step string, attempts int, text string) error {
+	return a.run(name, step, &plan.StepResult{State: plan.StepFailed, Attempts: attempts, Error: text, LogTail: "the node's log"})
+}
+
+func (a *Agents) run(name, until string, failed *plan.StepResult) error {
+	n := a.view.NodeNamed(name)
+	if n == nil || n.Plan == nil {
+		return fmt.Errorf("%s has no plan", name)
+	}
+	was, now := n.Report, &plan.Report{NodeID: n.VM.ID, PlanHash: n.Plan.Hash()}
+	reached := false
+	for _, s := range n.Plan.Steps {
+		last := s.ID == until
+		switch {
+		case last && failed != nil:
+			r := *failed
+			r.ID, r.Hash = s.ID, s.Hash()
+			now.Results = append(now.Results, r)
+		case was.Done(s): // results of an earlier plan stay valid
+			now.Results = append(now.Results, *was.Result(s.ID))
+		case !reached:
+			now.Results = append(now.Results, a.done(s))
+		}
+		reached = reached || last
+	}
+	if until != "all" && !reached {
+		return fmt.Errorf("%s has no step %s", name, until)
+	}
+	n.Report = now
+	return nil
+}
+
+// RunSteps runs the next few steps of a node's plan.
+func (a *Agents) RunSteps(n *kind.Node, steps int) {
+	if n.Plan == nil {
+		return
+	}
+	was, now := n.Report, &plan.Report{NodeID: n.VM.ID, PlanHash: n.Plan.Hash()}
+	for i, s := range n.Plan.Steps {
+		if was.Done(s) {
+			now.Results = append(now.Results, *was.Result(s.ID))
+			continue
+		}
+		if n.Image != nil && n.Image.Version == badVersion && i >= 2+3*n.VM.Number {
+			break
+		}
+		if steps <= 0 {
+			continue // keep the results of later steps
+		}
+		if steps--; a.Effect != nil && !a.Effect(n, s) {
+			steps = 0
+			continue
+		}
+		now.Results = append(now.Results, a.done(s))
+	}
+	n.Report = now
+}
+
+// done returns the result of a step that succeeded.
+func (a *Agents) done(s plan.Step) plan.StepResult {
+	r := plan.StepResult{ID: s.ID, Hash: s.Hash(), State: plan.StepDone, Attempts: 1}
+	if a.Output != nil {
+		r.Output = a.Output(s)
+	}
+	return r
+}
+
+// Observe sets the output of a node's observation.
+func (a *Agents) Observe(name, id string, lines []string) {
+	n := a.view.NodeNamed(name)
+	r := *n.Report
+	r.Observed = []plan.Observed{{ID: id, Output: strings.Join(lines, "\n")}}
+	n.Report = &r
+}

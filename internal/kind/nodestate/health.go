@@ -1,0 +1,149 @@
+package nodestate
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Timeouts for silent nodes.
+const (
+	// SuspectAfter is the time after which the rest of the cluster is asked about a silent node.
+	SuspectAfter = 30 * time.Second
+	// leaderSilence is how long a leader may be silent before another node takes over.
+	leaderSilence = 45 * time.Second
+	// missingAfter is how long a node with a missing VM may be silent before it counts as lost.
+	missingAfter = time.Minute
+	// maxSilence is how long a started node with an unfinished plan may be silent before it counts as failed.
+	maxSilence = 5 * time.Minute
+	// lostAfter is the time after which a silent node is lost if the cluster reports it as
+	// failed. It is also when Kubernetes evicts its pods.
+	lostAfter = maxSilence
+	// brokenAfter is how long to wait before replacing a node that could not be created. It limits
+	// the rate of attempts that keep failing.
+	brokenAfter = time.Minute
+	// maxAttempts is the number of attempts for a step. The agent waits longer after each.
+	maxAttempts = 5
+)
+
+// Health uses a node's VM and the time of its last report to determine whether the node is
+// alive, and whether it must be replaced. All methods but Outdated require that the node
+// exists.
+type Health struct {
+	node *kind.Node
+	view *kind.View
+}
+
+// Silence returns the time since the node was last heard from, capped at its age.
+func (h Health) Silence() time.Duration {
+	return min(time.Duration(h.node.Silent)*time.Millisecond, h.age())
+}
+
+// age returns the time since the node was created.
+func (h Health) age() time.Duration {
+	return time.Duration(h.view.Now-h.node.VM.CreatedTime) * time.Millisecond
+}
+
+// Responsive reports whether the node was heard from recently, so that it can do work for the
+// whole cluster.
+func (h Health) Responsive() bool { return h.Silence() < leaderSilence }
+
+// LongSilent reports whether the node has been silent long enough to be lost. A node that
+// must be removed anyway is then treated as lost.
+func (h Health) LongSilent() bool {
+	silence := h.Silence()
+	return silence >= lostAfter || (h.node.Missing && silence >= missingAfter)
+}
+
+// Stoppable reports whether a node that must be removed has to be powered off first, so
+// that its workloads do not run twice.
+func (h Health) Stoppable() bool {
+	vm := h.node.VM
+	return !vm.Deleting && !vm.PowerOff && vm.State == model.VMStarted && h.LongSilent()
+}
+
+// ReportSilence updates a condition about nodes if this one has been silent for a while, and
+// reports whether it did. lost returns why the node is lost, or "".
+func (h Health) ReportSilence(nodes *model.Condition, lost func() string) bool {
+	silence := h.Silence()
+	if silence < 2*SuspectAfter {
+		return false
+	}
+	nodes.Status, nodes.Reason = "Unknown", "NodeSilent"
+	nodes.Message = fmt.Sprintf("node %s has not reported for %s", h.node.VM.Name, FormatMinutes(silence))
+	if why := lost(); why != "" {
+		nodes.Status, nodes.Reason = "False", "NodeLost"
+		nodes.Message = fmt.Sprintf("node %s is lost: %s", h.node.VM.Name, why)
+	}
+	return true
+}
+
+// Gone reports whether the node has stopped, or is marked for power-off on an unresponsive
+// host. Such a node can be removed without draining.
+func (h Health) Gone() bool {
+	vm := h.node.VM
+	return (h.node.Missing && h.Silence() >= missingAfter) || vm.State == model.VMStopped ||
+		vm.State == model.VMError || (vm.PowerOff && h.node.HostSilent)
+}
+
+// Inactive reports whether the node certainly does nothing for the cluster: its VM does not
+// exist, or has never registered.
+func (h Health) Inactive() bool {
+	return h.node.Missing || h.node.VM.State == model.VMError || h.node.Report == nil
+}
+
+// LostReason returns why a node that was part of the cluster is lost, or "". Two sources must
+// agree: the node is silent, and either its host or the rest of the cluster reports it as
+// failed. problem is what the cluster reports, or "" if it finds the node healthy or cannot be
+// asked.
+func (h Health) LostReason(problem string) string {
+	if h.node.VM.State != model.VMStarted {
+		return ""
+	}
+	switch silence := h.Silence(); {
+	case h.node.Missing && silence >= missingAfter:
+		return fmt.Sprintf("VM %s does not exist on host %s, and the node has not reported for %s", h.node.VM.ID, h.node.VM.Host, FormatMinutes(silence))
+	case problem != "" && silence >= lostAfter:
+		return fmt.Sprintf("it has not reported for %s, and %s", FormatMinutes(silence), problem)
+	}
+	return ""
+}
+
+// BrokenReason returns why a node that has never been part of the cluster must be replaced, or
+// "". While a task runs, the task fails instead, unless the node has an outdated image: the
+// new image may fix the problem.
+func (h Health) BrokenReason() string {
+	switch silence := h.Silence(); {
+	case h.node.VM.Deleting:
+	case h.Outdated():
+		return h.MoveReason()
+	case h.view.Cluster.TaskID != "":
+	case h.node.VM.State == model.VMError && h.age() >= brokenAfter:
+		return "it could not be created"
+	case h.node.VM.State == model.VMStarted && silence >= maxSilence:
+		return "it has not reported for " + FormatMinutes(silence)
+	}
+	return ""
+}
+
+// Outdated reports whether the node was created from an image that the cluster no longer uses.
+func (h Health) Outdated() bool {
+	return h.node != nil && h.node.VM.SourceImageID != h.view.Cluster.ImageID
+}
+
+// MoveReason returns why a healthy node must be replaced, or "" if it can stay. It keeps running
+// until its replacement is ready.
+func (h Health) MoveReason() string {
+	switch vm := h.node.VM; {
+	case vm.Leaving:
+		return "it must leave host " + vm.Host
+	case !h.Outdated():
+		return ""
+	case h.node.Image != nil && h.node.Image.Version != h.view.Cluster.Version:
+		return fmt.Sprintf("it has version %s, the cluster needs %s", h.node.Image.Version, h.view.Cluster.Version)
+	default:
+		return "the cluster uses another image of version " + h.view.Cluster.Version
+	}
+}

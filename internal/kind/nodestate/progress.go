@@ -1,0 +1,108 @@
+package nodestate
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// Activity describes what the node is doing. idle is the description after all its steps are
+// done, e.g. "is done".
+func (s *State) Activity(idle string) string {
+	name := s.Spec.Name
+	switch {
+	case s.Node == nil:
+		return name + " has not been created yet"
+	case s.Node.VM.State != model.VMStarted:
+		return name + " is starting"
+	case s.Node.Report == nil:
+		return name + " has not reported yet"
+	case len(s.Plan.Steps) == 0:
+		return name + " is waiting for its plan"
+	}
+	i := s.FirstPending()
+	if i < 0 {
+		return name + " " + idle
+	}
+	at := name + ": " + s.Plan.Steps[i].Title
+	switch r := s.result(i); {
+	case r != nil && r.State == plan.StepFailed:
+		return fmt.Sprintf("%s: attempt %d failed: %s", at, r.Attempts, r.Error)
+	case r != nil && r.Attempts > 1 && r.Error != "":
+		return fmt.Sprintf("%s: attempt %d after a failure: %s", at, r.Attempts, r.Error)
+	default:
+		return at
+	}
+}
+
+// Progress returns the progress of an operation that is first queued, then started, then
+// completed. A queued operation has no message.
+func Progress(started, done bool, message string) kind.Progress {
+	switch {
+	case done:
+		return kind.Progress{State: model.TaskCompleted, Message: message}
+	case started:
+		return kind.Progress{State: model.TaskStarted, Message: message}
+	default:
+		return kind.Progress{State: model.TaskQueued}
+	}
+}
+
+// CountCondition returns a condition that is true if n equals total. what completes the message
+// "2 of 3 …", e.g. "nodes are Ready".
+func CountCondition(condition string, n, total int, what string) model.Condition {
+	c := model.Condition{Type: condition, Status: "False", Reason: "Waiting", Message: fmt.Sprintf("%d of %d %s", n, total, what)}
+	if n == total {
+		c.Status, c.Reason = "True", "AllNodes"
+	}
+	return c
+}
+
+// FormatMinutes formats a duration in minutes.
+func FormatMinutes(d time.Duration) string {
+	if n := int(d.Minutes()); n != 1 {
+		return fmt.Sprintf("%d minutes", n)
+	}
+	return "1 minute"
+}
+
+// Failure returns why the node cannot finish its plan without help, or nil. If replaceable is
+// set, silence is not a failure because the node will be replaced. next is what to do after
+// fixing a failed step, e.g. "resume the cluster".
+func (s *State) Failure(replaceable bool, next string) *model.Error {
+	name, vm := s.Spec.Name, s.Node.VM
+	if vm.State == model.VMError {
+		cause := vm.Error
+		if cause == nil {
+			cause = model.Errorf(model.CodeHypervisorError, "the hypervisor gave no reason")
+		}
+		err := *cause
+		err.Message = fmt.Sprintf("node %s: %s", name, cause.Message)
+		return &err
+	}
+	if silence := s.Health.Silence(); vm.State == model.VMStarted && silence >= maxSilence && !replaceable {
+		what := "has not reported for"
+		if s.Node.Report == nil {
+			what = "has started, but has not reported for"
+		}
+		return model.Errorf(model.CodeNodeNotReporting, "node %s %s %s", name, what, FormatMinutes(silence)).
+			With("node", name).
+			WithAction("check on the console of VM %s on host %s whether it can reach this server's advertised address", vm.ID, vm.Host)
+	}
+	res := s.FailedStep()
+	if res == nil || res.Attempts < maxAttempts || s.retried() {
+		return nil
+	}
+	return s.Node.Report.Failure(name, s.Plan).
+		WithAction("%d attempts failed; fix the cause shown in the log, then %s", res.Attempts, next)
+}
+
+// retried reports whether the attempts have been reset, but the node's report does not show
+// this yet.
+func (s *State) retried() bool {
+	told := s.Node.Plan
+	return told == nil || told.Retry != s.Plan.Retry || s.Node.Report.PlanHash != told.Hash()
+}

@@ -1,0 +1,37 @@
+package server
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/pleiad/pleiad/internal/hypervisor/sim"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+func TestHostNamesAreUnique(t *testing.T) {
+	t.Parallel()
+	fleet := sim.New()
+	t.Cleanup(fleet.Close)
+	for _, address := range []string{"a", "b", "c"} {
+		fleet.AddHost(address, sim.DefaultFacts(1, 1<<30, 1<<30))
+	}
+	c := startWith(t, fleet, Options{}).client(t)
+	for _, tc := range []struct {
+		name, address string
+		want          model.Code // empty for success
+	}{
+		{"rack1", "a", ""},
+		{"rack1", "b", model.CodeNameTaken},
+		{"rack2", "a", model.CodeDuplicateHost},
+		{"rack 2", "b", model.CodeInvalidEntity},
+		{"", "b", ""},
+		{"", "c", ""},
+	} {
+		_, err := c.Hosts.Create(t.Context(), "default", model.HostCreateSpec{
+			Name: tc.name, Address: tc.address, Driver: "sim", UsageTags: []string{model.UsageCloud},
+		})
+		if tc.want == "" && err != nil || tc.want != "" && !errors.Is(err, model.ErrorOf(tc.want)) {
+			t.Errorf("host %q at %s: got %v, want code %q", tc.name, tc.address, err, tc.want)
+		}
+	}
+}

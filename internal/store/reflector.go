@@ -1,0 +1,206 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// reflector keeps a cache up to date: it loads all objects from etcd and then watches them.
+type reflector struct {
+	log    *slog.Logger
+	life   *lifecycle
+	etcd   *backend
+	sealer Sealer
+	cache  *cache
+}
+
+// watched returns the range of keys that the cache follows: all objects, and the check value.
+func (r *reflector) watched() (from, to string) {
+	return r.etcd.prefix + "o/", r.etcd.prefix + sealKey + "\x00"
+}
+
+// decoded is a decoded key-value pair. Both fields are zero for an object of an unknown
+// collection, which a newer version of Pleiad may have written.
+type decoded struct {
+	change change // change.sch is nil if the key is not an object's
+	seals  inUse  // seals.rev is 0 if the key is not the check value's
+}
+
+func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err error) {
+	key := strings.TrimPrefix(string(kv.Key), r.etcd.prefix)
+	if key == sealKey {
+		if deleted {
+			return d, fmt.Errorf("%w: %s was deleted", ErrCorrupt, kv.Key)
+		}
+		if err := checkSealed(r.sealer, kv.Value); err != nil {
+			return d, fmt.Errorf("store: %s: %w", key, err)
+		}
+		d.seals.rev = kv.ModRevision
+		d.seals.id, err = sealedWith(kv.Value)
+		return d, err
+	}
+	rest, ok := strings.CutPrefix(key, "o/")
+	if !ok {
+		return d, nil
+	}
+	name, id, _ := strings.Cut(rest, "/")
+	sch := registry[name]
+	if sch == nil {
+		r.log.Warn("ignoring an object of an unknown collection", "key", key)
+		return d, nil
+	}
+	d.change = change{sch: sch, id: id, mod: kv.ModRevision}
+	if !deleted {
+		if d.change.val, err = sch.open(r.sealer, key, kv.Value); err != nil {
+			return d, fmt.Errorf("store: %s: %w", key, err)
+		}
+	}
+	return d, nil
+}
+
+// load reads all objects at one revision.
+func (r *reflector) load(ctx context.Context) (l loaded, err error) {
+	l.tables = newTables()
+	from, to := r.watched()
+	l.rev, err = r.etcd.scan(ctx, 0, from, to, func(kv *mvccpb.KeyValue) error {
+		d, err := r.decode(kv, false)
+		if err != nil {
+			return &undecodable{err}
+		}
+		if d.change.sch != nil {
+			l.tables[d.change.sch].apply(d.change)
+		}
+		if d.seals.rev != 0 {
+			l.seals = d.seals
+		}
+		return nil
+	})
+	if err == nil && l.seals.rev == 0 {
+		err = &undecodable{fmt.Errorf("%w: %s is missing", ErrCorrupt, r.etcd.prefix+sealKey)}
+	}
+	return l, err
+}
+
+// undecodable marks an error that a retry cannot fix.
+type undecodable struct{ error }
+
+func (u *undecodable) Unwrap() error { return u.error }
+
+// run keeps the cache up to date until the store ends.
+func (r *reflector) run() {
+	for attempt := 0; r.life.ctx.Err() == nil; attempt++ {
+		rev := r.cache.revision()
+		err := r.watch(int64(rev) + 1)
+		if errors.Is(err, rpctypes.ErrCompacted) {
+			// The changes since rev are no longer available, so load everything again.
+			var l loaded
+			if l, err = r.load(r.life.ctx); err == nil {
+				r.cache.replace(l)
+				continue
+			}
+		}
+		if _, ok := errors.AsType[*undecodable](err); ok {
+			r.life.fail(err)
+			return
+		}
+		if r.life.ctx.Err() != nil {
+			return
+		}
+		if r.cache.revision() > rev {
+			attempt = 0
+		}
+		r.log.Warn("the store's watch ended; restarting it", "error", err)
+		pause(r.life.ctx, backoff(attempt, 50*time.Millisecond, 2*time.Second))
+	}
+}
+
+// watch applies changes, starting at the given revision, until the watch ends.
+func (r *reflector) watch(from int64) error {
+	ctx, cancel := context.WithCancel(r.watchContext())
+	defer cancel()
+	first, end := r.watched()
+	events := r.etcd.client.Watch(ctx, first, clientv3.WithRange(end), clientv3.WithRev(from), clientv3.WithProgressNotify())
+	for {
+		var resp clientv3.WatchResponse
+		var ok bool
+		select {
+		case resp, ok = <-events:
+			if !ok {
+				return errors.New("watch closed")
+			}
+		case <-ctx.Done(): // an embedded etcd that died of a disk error does not close events
+			return ctx.Err()
+		}
+		if err := resp.Err(); err != nil {
+			return err
+		}
+		// The header's revision may be ahead of the events, except in a progress notification.
+		rev := resp.Header.Revision
+		if !resp.IsProgressNotify() {
+			rev = from - 1
+		}
+		changes := make([]change, 0, len(resp.Events))
+		var seals inUse
+		for _, e := range resp.Events {
+			d, err := r.decode(e.Kv, e.Type == clientv3.EventTypeDelete)
+			if err != nil {
+				return &undecodable{err}
+			}
+			rev = max(rev, e.Kv.ModRevision)
+			if d.change.sch != nil {
+				changes = append(changes, d.change)
+			}
+			if d.seals.rev != 0 {
+				seals = d.seals
+			}
+		}
+		r.cache.advance(changes, seals, rev)
+	}
+}
+
+// watchContext makes an external etcd end the watch if the member it runs on loses contact
+// with its cluster; otherwise the watch would stay silent. Progress requests need the same
+// context, because the client finds the watch's stream by its metadata.
+func (r *reflector) watchContext() context.Context { return clientv3.WithRequireLeader(r.life.ctx) }
+
+func (r *reflector) requestProgress() {
+	ctx, cancel := context.WithTimeout(r.watchContext(), requestTimeout)
+	defer cancel()
+	if err := r.etcd.client.RequestProgress(ctx); err != nil && r.life.ctx.Err() == nil {
+		r.log.Debug("cannot request the watch's progress", "error", err)
+	}
+}
+
+// waitFor implements Store.WaitFor.
+func (r *reflector) waitFor(ctx context.Context, rev Revision) error {
+	reached := r.cache.reached(int64(rev))
+	defer r.cache.forget(reached)
+	// Our watch does not see writes of other users of the same etcd. If waiting takes
+	// long, ask etcd for the watch's progress.
+	ask := time.NewTimer(20 * time.Millisecond)
+	defer ask.Stop()
+	for asked := false; ; asked = true {
+		select {
+		case <-reached:
+			return nil
+		case <-ask.C:
+			if !asked && r.etcd.notReached(ctx, rev) {
+				return nil
+			}
+			r.requestProgress()
+			ask.Reset(200 * time.Millisecond)
+		case <-ctx.Done():
+			return fmt.Errorf("store: waiting for revision %d: %w", rev, ctx.Err())
+		case <-r.life.ctx.Done():
+			return context.Cause(r.life.ctx)
+		}
+	}
+}
