@@ -1,13 +1,13 @@
-# What goes into Kubernetes node images: the single source of versions, from
-# which build flags, container image tags and the manifest are made. Go modules
-# and their checksums are in modules/; a test keeps the two in agreement.
+# The content of Kubernetes node images. This file is the only source of versions:
+# build flags, container image tags and the manifest are derived from it. The Go
+# modules and their checksums are in modules/; a test compares their versions.
 format: 1
 
-# The Debian release under every node, and what is installed from it.
+# The Debian release of the nodes, and the packages to install.
 base:
   suite: bookworm
   packages:
-    - busybox # also the content of the busybox image, used by tests
+    - busybox # also for the busybox image, which tests use
     - ca-certificates
     - conntrack
     - dbus
@@ -26,23 +26,24 @@ base:
     - udev
     - util-linux
 
-# Units of systemd: those that every node starts, and those that Debian's packages
-# would have it start, and a node's plan does.
+# systemd units that every node starts at boot. Debian also enables those in
+# `disabled`, but the agent starts them when the node needs them.
 units: [containerd.service, kubelet.service, pleiad-agent.service]
 disabled: [keepalived.service, nftables.service]
 
-# Directories that others put files in.
+# Empty directories for files that are written later.
 directories: [etc/cni/net.d, etc/containerd/certs.d, etc/kubernetes/manifests, etc/keepalived, var/lib/kubelet]
 
-# What is compiled. `module` is a folder under modules/; `requires` is the
-# module path that must be required there at exactly `version` (a component
-# without it is our own source). In ldflags ${version}, ${major}, ${minor} and
-# ${date} stand for the component's own. A binary with `node` is installed at
-# that path in the node; others go into container images only.
+# Components are compiled from source. `module` is a folder in modules/, which must
+# require the Go module `requires` at exactly `version`. A component without
+# `requires` is our own source. The variables ${version}, ${major}, ${minor} and
+# ${date} in ldflags are those of the component. A binary is compiled from `package`,
+# or is a link to another binary. `node` is its path in the node; binaries without it
+# are only used in container images.
 components:
   - name: kubernetes
     version: v1.37.1
-    date: "2026-09-23T17:06:22Z" # when the module was published
+    date: "2026-09-23T17:06:22Z" # publication of the module
     module: kubernetes-v1.37
     requires: k8s.io/kubernetes
     tags: [selinux, notest, grpcnotrace]
@@ -60,11 +61,11 @@ components:
     binaries:
       - {name: kubeadm, package: k8s.io/kubernetes/cmd/kubeadm, node: usr/bin/kubeadm}
       - {name: kubectl, package: k8s.io/kubernetes/cmd/kubectl, node: usr/bin/kubectl}
-      - {name: kubelet, package: k8s.io/kubernetes/cmd/kubelet, node: usr/bin/kubelet}
-      - {name: kube-apiserver, package: k8s.io/kubernetes/cmd/kube-apiserver}
-      - {name: kube-controller-manager, package: k8s.io/kubernetes/cmd/kube-controller-manager}
-      - {name: kube-scheduler, package: k8s.io/kubernetes/cmd/kube-scheduler}
-      - {name: kube-proxy, package: k8s.io/kubernetes/cmd/kube-proxy}
+      - {name: kubelet, package: ., node: usr/bin/kubelet}
+      - {name: kube-apiserver, link: kubelet}
+      - {name: kube-controller-manager, link: kubelet}
+      - {name: kube-scheduler, link: kubelet}
+      - {name: kube-proxy, link: kubelet}
 
   - name: kubernetes
     version: v1.36.3
@@ -86,11 +87,11 @@ components:
     binaries:
       - {name: kubeadm, package: k8s.io/kubernetes/cmd/kubeadm, node: usr/bin/kubeadm}
       - {name: kubectl, package: k8s.io/kubernetes/cmd/kubectl, node: usr/bin/kubectl}
-      - {name: kubelet, package: k8s.io/kubernetes/cmd/kubelet, node: usr/bin/kubelet}
-      - {name: kube-apiserver, package: k8s.io/kubernetes/cmd/kube-apiserver}
-      - {name: kube-controller-manager, package: k8s.io/kubernetes/cmd/kube-controller-manager}
-      - {name: kube-scheduler, package: k8s.io/kubernetes/cmd/kube-scheduler}
-      - {name: kube-proxy, package: k8s.io/kubernetes/cmd/kube-proxy}
+      - {name: kubelet, package: ., node: usr/bin/kubelet}
+      - {name: kube-apiserver, link: kubelet}
+      - {name: kube-controller-manager, link: kubelet}
+      - {name: kube-scheduler, link: kubelet}
+      - {name: kube-proxy, link: kubelet}
 
   - name: etcd
     version: v3.7.3
@@ -107,8 +108,8 @@ components:
     binaries:
       - {name: coredns, package: .}
 
-  # Static with cgo, which its udp backend needs. netgo and osusergo keep libc
-  # out of the rest, and let it share the compiler's cache with kubernetes.
+  # The udp backend needs cgo. With netgo and osusergo no other package uses it, so
+  # that most compiled packages can be shared with kubernetes.
   - name: flannel
     version: v0.28.4
     module: flannel
@@ -121,7 +122,7 @@ components:
     binaries:
       - {name: flanneld, package: github.com/flannel-io/flannel}
 
-  # Flannel's own CNI plugin is not published as a module.
+  # Our own source, because flannel's CNI plugin is not published as a Go module.
   - name: flannel-cni
     version: v1.0.0
     module: flannel-cni
@@ -178,8 +179,8 @@ components:
     binaries:
       - {name: pause, package: .}
 
-# The container images that a node carries. `files` puts binaries of the
-# components at paths; `layers` adds content of the base system, below.
+# The container images in a node. `files` maps paths to binaries of the components;
+# `layers` adds files of the base system, see below.
 images:
   - name: kube-apiserver
     files: {usr/local/bin/kube-apiserver: kube-apiserver}
@@ -201,7 +202,7 @@ images:
     files: {coredns: coredns}
     entrypoint: [/coredns]
   - name: pause
-    bare: true # not even directories: the binary is all it is
+    bare: true # only the binary, no directories
     files: {pause: pause}
     entrypoint: [/pause]
     user: "65535:65535"
@@ -213,8 +214,8 @@ images:
     layers: [busybox]
     cmd: [sh]
 
-# Content taken from the base system. Of each program the shared libraries come
-# along, by what the program itself says it needs.
+# Files of the base system for container images. The shared libraries that a program
+# needs are added automatically.
 layers:
   - name: netfilter
     programs: [usr/sbin/xtables-nft-multi, usr/sbin/nft, usr/sbin/conntrack]
@@ -225,17 +226,18 @@ layers:
   - name: busybox
     programs: [usr/bin/busybox]
     files: [etc/protocols, etc/services]
-    # One link for each command that busybox says it has.
+    # Adds a link for each command in the output of "busybox --list".
     applets: usr/bin/busybox
 
-# The releases that can be built, the default first. Tags are those that this
-# release's kubeadm asks for, also where what is inside is a later patch. What add-ons
-# run on every node has no version in its tag: nodes of two releases are side by side
-# in a cluster that is changed from one to the other, each with its own.
+# The available releases, the default first. The tags of the control plane, etcd and
+# pause are those that the release's kubeadm uses, even if the content is a newer
+# patch version. Add-ons that run on all nodes have the tag "node" instead: during an
+# upgrade a cluster has nodes of two releases, and each must find its own version.
+# Components are compiled in this order. The last three reuse packages of the first.
 registry: pleiad.local
 releases:
   - version: v1.37.1
-    components: [kubernetes@v1.37.1, etcd@v3.7.3, coredns@v1.14.6, flannel@v0.28.4, flannel-cni@v1.0.0, cni-plugins@v1.9.1, containerd@v2.4.2, runc@v1.5.2, cri-tools@v1.36.0, pause@v3.10.2]
+    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.37.1
       kube-controller-manager: v1.37.1
@@ -247,7 +249,7 @@ releases:
       flannel: node
       busybox: 1.35.0
   - version: v1.36.3
-    components: [kubernetes@v1.36.3, etcd@v3.7.3, coredns@v1.14.6, flannel@v0.28.4, flannel-cni@v1.0.0, cni-plugins@v1.9.1, containerd@v2.4.2, runc@v1.5.2, cri-tools@v1.36.0, pause@v3.10.2]
+    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.36.3
       kube-controller-manager: v1.36.3

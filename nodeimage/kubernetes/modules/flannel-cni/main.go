@@ -1,10 +1,9 @@
-// Command flannel is the CNI plugin of flannel's network. It reads the subnet
-// that flanneld leased for this node and delegates to the bridge plugin with
-// host-local addresses out of it.
+// Command flannel is the CNI plugin for flannel networks. It reads the subnet that
+// flanneld leased for this node and runs the bridge plugin with addresses from that
+// subnet.
 //
-// What was delegated at ADD is kept in a file by container and interface, so
-// that DEL and CHECK speak to the same plugin with the same configuration even
-// after the lease has changed.
+// ADD saves the configuration of the bridge plugin in a file for each container and
+// interface. DEL and CHECK use it again, even if the lease has changed since.
 package main
 
 import (
@@ -37,7 +36,7 @@ const (
 	codeNotReady    = 50
 )
 
-// cniError is what the specification wants printed on failure.
+// cniError is the error object that the CNI specification defines.
 type cniError struct {
 	CNIVersion string `json:"cniVersion,omitempty"`
 	Code       int    `json:"code"`
@@ -50,12 +49,12 @@ func fail(code int, format string, args ...any) error {
 	return &cniError{Code: code, Msg: "flannel: " + fmt.Sprintf(format, args...)}
 }
 
-// errDelegate says that the delegate failed and has printed its own error.
+// errDelegate means that the delegate failed and has already printed its error.
 var errDelegate = errors.New("flannel: the delegated plugin failed")
 
 type object = map[string]any
 
-// config is the part of the network configuration that this plugin reads.
+// config has the fields of the network configuration that this plugin uses.
 type config struct {
 	CNIVersion    string            `json:"cniVersion"`
 	Name          string            `json:"name"`
@@ -114,20 +113,20 @@ func run(getenv func(string) string, stdin io.Reader, stdout io.Writer) error {
 	if command == "ADD" {
 		return p.add()
 	}
-	return p.again(command)
+	return p.repeat(command)
 }
 
 type plugin struct {
 	conf   config
-	path   string // where plugins are, as $PATH
-	saved  string // file with this attachment's delegated configuration
+	path   string // directories with plugins, separated as in $PATH
+	saved  string // file with the delegate's configuration for this attachment
 	stdout io.Writer
 }
 
 func (p *plugin) add() error {
 	sub, err := readSubnet(p.conf.SubnetFile)
 	if err != nil {
-		// The runtime tries a pod's sandbox again: flanneld will be there soon.
+		// flanneld may still be starting; the runtime retries.
 		return fail(codeTryAgain, "flanneld has not leased a subnet yet: %v", err)
 	}
 	del, err := delegate(&p.conf, sub)
@@ -147,11 +146,11 @@ func (p *plugin) add() error {
 	return p.exec(del)
 }
 
-// again repeats to the delegate a command about an attachment that was added.
-func (p *plugin) again(command string) error {
+// repeat runs the delegate for an existing attachment with the saved configuration.
+func (p *plugin) repeat(command string) error {
 	data, err := os.ReadFile(p.saved)
 	if errors.Is(err, fs.ErrNotExist) && command == "DEL" {
-		return nil // never added, or deleted already: DEL may come any number of times
+		return nil // never added or already deleted: DEL must be idempotent
 	}
 	if err != nil {
 		return err
@@ -169,8 +168,8 @@ func (p *plugin) again(command string) error {
 	return os.Remove(p.saved)
 }
 
-// collect passes on the runtime's list of living attachments, by which the
-// delegate frees addresses that no pod holds any more.
+// collect passes the runtime's list of valid attachments to the delegate, which then
+// frees the addresses of all others.
 func (p *plugin) collect() error {
 	sub, err := readSubnet(p.conf.SubnetFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -187,18 +186,18 @@ func (p *plugin) collect() error {
 	return p.exec(del)
 }
 
-// exec runs the delegate with this process's environment; its output is ours.
+// exec runs the delegate with the environment and the output of this process.
 func (p *plugin) exec(del object) error {
-	kind, _ := del["type"].(string)
-	if kind == "" || strings.ContainsRune(kind, '/') {
-		return fail(codeConfig, "delegate type %q", kind)
+	program, _ := del["type"].(string)
+	if program == "" || strings.ContainsRune(program, '/') {
+		return fail(codeConfig, "invalid delegate type %q", program)
 	}
 	input, err := json.Marshal(del)
 	if err != nil {
 		return err
 	}
 	for _, dir := range filepath.SplitList(p.path) {
-		name := filepath.Join(dir, kind)
+		name := filepath.Join(dir, program)
 		if _, err := os.Stat(name); err != nil {
 			continue
 		}
@@ -212,14 +211,14 @@ func (p *plugin) exec(del object) error {
 		}
 		return nil
 	}
-	return fail(codeConfig, "plugin %q is not in CNI_PATH %q", kind, p.path)
+	return fail(codeConfig, "plugin %q not found in CNI_PATH %q", program, p.path)
 }
 
-// subnet is what flanneld wrote about this node.
+// subnet is the content of the file that flanneld writes for this node.
 type subnet struct {
 	network, lease netip.Prefix // lease is this node's part of network
 	mtu            int
-	masquerade     bool // whether flanneld itself masquerades
+	masquerade     bool // flanneld masquerades, so the bridge plugin must not
 }
 
 func readSubnet(file string) (subnet, error) {
@@ -231,7 +230,7 @@ func readSubnet(file string) (subnet, error) {
 	prefix := func(value string) netip.Prefix {
 		p, perr := netip.ParsePrefix(value)
 		err = errors.Join(err, perr)
-		// flanneld writes the bridge's own address; the others mean the range.
+		// flanneld writes the address of the bridge; we need the range.
 		return p.Masked()
 	}
 	for line := range strings.Lines(string(data)) {
@@ -260,8 +259,8 @@ func readSubnet(file string) (subnet, error) {
 	return s, nil
 }
 
-// delegate completes the delegate's configuration with the node's subnet. What
-// the configuration says explicitly stays.
+// delegate returns the delegate's configuration for the node's subnet. Values in
+// conf.Delegate take precedence over the defaults.
 func delegate(conf *config, s subnet) (object, error) {
 	del := object{"type": "bridge", "mtu": s.mtu, "ipMasq": !s.masquerade}
 	for k, v := range conf.Delegate {
@@ -273,7 +272,7 @@ func delegate(conf *config, s subnet) (object, error) {
 		}
 	}
 	if _, ok := del["ipam"]; ok {
-		return nil, fail(codeConfig, "delegate.ipam is flannel's to set")
+		return nil, fail(codeConfig, "delegate.ipam must not be set")
 	}
 	del["name"], del["cniVersion"] = conf.Name, conf.CNIVersion
 	del["ipam"] = object{

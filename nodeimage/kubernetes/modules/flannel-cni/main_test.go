@@ -12,8 +12,8 @@ import (
 
 const lease = "FLANNEL_NETWORK=10.244.0.0/16\nFLANNEL_SUBNET=10.244.3.1/24\nFLANNEL_MTU=1450\nFLANNEL_IPMASQ=true\n"
 
-// bench is a plugin directory whose "bridge" records its input, and the rest
-// of what the plugin works on.
+// bench is a directory for CNI plugins with a fake bridge plugin, which appends its
+// input to the file calls.
 type bench struct {
 	dir, subnets, calls string
 }
@@ -57,21 +57,21 @@ func TestAddAndDelete(t *testing.T) {
 	b := newBench(t)
 	out, err := b.run("ADD", `,"delegate":{"hairpinMode":true},"runtimeConfig":{"x":1}`)
 	if err != nil || !strings.Contains(out, "cniVersion") {
-		t.Fatalf("ADD: %q, %v", out, err)
+		t.Fatalf("ADD: got %q, %v", out, err)
 	}
 	got := b.lastCall(t)
 	want := map[string]any{"type": "bridge", "name": "cbr0", "cniVersion": "1.0.0", "mtu": 1450.0, "ipMasq": false, "isGateway": true, "hairpinMode": true}
 	for k, v := range want {
 		if got[k] != v {
-			t.Errorf("delegated %s = %v, want %v", k, got[k], v)
+			t.Errorf("ADD passed %s: got %v, want %v", k, got[k], v)
 		}
 	}
 	ipam, _ := json.Marshal(got["ipam"])
 	if string(ipam) != `{"ranges":[[{"subnet":"10.244.3.0/24"}]],"routes":[{"dst":"10.244.0.0/16"}],"type":"host-local"}` {
-		t.Errorf("ipam = %s", ipam)
+		t.Errorf("got ipam %s", ipam)
 	}
 
-	// The lease goes away; DEL still knows what was added.
+	// DEL uses the saved configuration, even without a lease.
 	if err := os.Remove(b.subnets); err != nil {
 		t.Fatal(err)
 	}
@@ -79,16 +79,16 @@ func TestAddAndDelete(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := b.lastCall(t); got["hairpinMode"] != true || got["prevResult"] == nil {
-		t.Errorf("DEL delegated %v", got)
+		t.Errorf("DEL passed %v, want the configuration from ADD", got)
 	}
 	if err := os.Remove(b.calls); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := b.run("DEL", ""); err != nil {
-		t.Errorf("second DEL: %v", err)
+		t.Errorf("second DEL: got error %v", err)
 	}
 	if _, err := os.Stat(b.calls); err == nil {
-		t.Error("the second DEL reached the delegate")
+		t.Error("the second DEL ran the delegate")
 	}
 }
 
@@ -104,7 +104,7 @@ func TestErrors(t *testing.T) {
 	check := func(name string, err error, want int) {
 		t.Helper()
 		if code(err) != want {
-			t.Errorf("%s: error %v with code %d, want %d", name, err, code(err), want)
+			t.Errorf("%s: got error %v with code %d, want code %d", name, err, code(err), want)
 		}
 	}
 	_, err := b.run("DANCE", "")
@@ -121,10 +121,10 @@ func TestErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out, err := b.run("ADD", ""); !errors.Is(err, errDelegate) || !strings.Contains(out, `"code":1`) {
-		t.Errorf("delegate's failure: %q, %v", out, err)
+		t.Errorf("failed delegate: got %q, %v, want its own error", out, err)
 	}
 	if _, err := b.run("STATUS", ""); err != nil {
-		t.Errorf("STATUS with a lease: %v", err)
+		t.Errorf("STATUS with a lease: got error %v", err)
 	}
 	if err := os.WriteFile(b.subnets, []byte("FLANNEL_NETWORK=10.244.0.0/16\n"), 0o644); err != nil {
 		t.Fatal(err)

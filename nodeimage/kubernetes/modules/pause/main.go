@@ -1,6 +1,6 @@
-// Command pause is the first process of every pod's sandbox. It holds the
-// pod's namespaces open, buries the orphans of containers that share its
-// process namespace, and ends when it is told to.
+// Command pause is the first process of every pod. It keeps the pod's namespaces
+// open, reaps zombie processes if containers share its process namespace, and exits
+// on SIGINT or SIGTERM.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 )
 
 func main() {
-	// As process 1 it is sent a signal only if it has a handler for it.
+	// The kernel only delivers signals to process 1 if it has a handler for them.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGCHLD)
 	for s := range signals {
@@ -21,8 +21,7 @@ func main() {
 	}
 }
 
-// reap waits for all children that have ended: several deaths may have been
-// announced by one signal.
+// reap waits for all children that have exited. One signal can stand for several.
 func reap() {
 	for {
 		pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
