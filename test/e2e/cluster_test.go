@@ -12,8 +12,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestCluster is the life of several clusters on two hosts: what takes minutes of
-// waiting for one goes on beside the others.
+// TestCluster runs several clusters on two hosts. One of them waits minutes for a frozen node
+// to be replaced and for its certificates to expire; the other tests run in the meantime.
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	b := newBox(t, 0)
@@ -22,43 +22,42 @@ func TestCluster(t *testing.T) {
 		before := get[[]model.Task](t, b, "task", "list")
 		b.up(t)
 		if after := get[[]model.Task](t, b, "task", "list"); len(after) != len(before) {
-			t.Errorf("there were %d tasks and now are %d", len(before), len(after))
+			t.Errorf("got %d tasks, want %d as before", len(after), len(before))
 		}
 	})
-	t.Run("refusals", func(t *testing.T) { refusals(t, b) })
-	b.run(t, time.Minute, "flavor", "create", "-n", "small", "-k", "vm", "-c", "vm.cpu 0.5 COUNT, vm.memory 1.5 GB")
-	b.run(t, time.Minute, "flavor", "create", "-n", "tiny", "-k", "vm", "-c", "vm.cpu 0.25 COUNT, vm.memory 1.5 GB")
-	made := time.Now()
-	killed(t, b, "hung")      // the server, while it works
-	hung, since := hang(t, b) // minutes pass before a node that hangs is given up
+	t.Run("refusals", func(t *testing.T) { testRefusals(t, b) })
+	company, ca := newCompany(t, b), newCompanyCA(t, "own")
+	created := time.Now()
+	testServerKills(t, b, "hung", "--trust-bundle", ca.file, "--registry-mirror", company.mirror())
+	t.Run("new nodes use the company's registry", func(t *testing.T) { testFirstPulls(t, b, company, ca, "hung") })
+	hung, since := freezeWorker(t, b)
 
-	t.Run("at once", func(t *testing.T) {
-		for name, test := range map[string]func(*testing.T, *box){
-			"a cluster in use": used, "a swarm": swarm, "etcd on nodes of its own, shared": sharedEtcd,
-		} {
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				test(t, b)
-			})
-		}
+	t.Run("shared etcd nodes", func(t *testing.T) { testSharedEtcd(t, b) })
+	t.Run("in parallel", func(t *testing.T) {
+		t.Run("VMs and disks", func(t *testing.T) {
+			t.Parallel()
+			testVMs(t, b)
+		})
+		t.Run("a swarm", func(t *testing.T) {
+			t.Parallel()
+			testSwarm(t, b)
+		})
 	})
 	t.Run("a node that hangs is replaced", func(t *testing.T) {
-		b.whole(t, "hung", 2, hung.ID)
+		b.awaitHealthy(t, "hung", 2, hung.ID)
 		t.Logf("the node that hung was replaced after %.0f s at most", time.Since(since).Seconds())
 	})
-	t.Run("certificates are renewed", func(t *testing.T) { renewed(t, b, "hung", made) })
+	t.Run("outbound access", func(t *testing.T) { testEgress(t, b, company, "hung") })
+	t.Run("certificates are renewed", func(t *testing.T) { testRenewal(t, b, "hung", created) })
 	b.run(t, 5*time.Minute, "cluster", "delete", "hung")
-	t.Run("nothing is left", func(t *testing.T) { gone(t, b) })
-	t.Run("a control plane of several nodes", func(t *testing.T) { controlPlane(t, b) })
-	gone(t, b)
+	b.run(t, time.Minute, "deployment", "update", "--trust-bundle", "", "--registry-mirror", "")
+	t.Run("nothing is left", func(t *testing.T) { checkNothingLeft(t, b) })
 }
 
-// used is a cluster's life: made across two hosts, used while it grows and shrinks,
-// deleted, and its name and quota free again. After it plain VMs have its place.
-func used(t *testing.T, b *box) {
-	b.run(t, 5*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2")
+// testClusterInUse runs a service on the new cluster "demo" and resizes the cluster under it.
+func testClusterInUse(t *testing.T, b *box) {
 	if c := get[model.Cluster](t, b, "cluster", "show", "demo"); c.State != model.ClusterReady || c.WorkerCount != 2 {
-		t.Fatalf("cluster is %s with %d workers", c.State, c.WorkerCount)
+		t.Fatalf("got a %s cluster with %d workers, want READY with 2", c.State, c.WorkerCount)
 	}
 	vms := get[[]model.VM](t, b, "cluster", "list-vms", "demo")
 	t.Run("its nodes are spread over the hosts", func(t *testing.T) {
@@ -67,35 +66,40 @@ func used(t *testing.T, b *box) {
 			perHost[v.HostID]++
 		}
 		if len(vms) != 3 || len(perHost) != 2 {
-			t.Errorf("%d nodes on %d hosts: %v", len(vms), len(perHost), perHost)
+			t.Errorf("got %d nodes on %d hosts (%v), want 3 on 2", len(vms), len(perHost), perHost)
 		}
 	})
 	t.Run("kubectl sees all nodes ready", func(t *testing.T) {
 		out := b.kube(t, "demo", "get", "nodes", "-o",
 			`jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}`)
 		if strings.Count(out, " True\n") != 3 {
-			t.Errorf("nodes:\n%s", out)
+			t.Errorf("got nodes\n%swant 3 that are Ready", out)
 		}
 	})
-	t.Run("its etcd keeps its fsync", func(t *testing.T) {
+	t.Run("etcd syncs to disk", func(t *testing.T) {
 		out := b.kube(t, "demo", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].spec.containers[*].command}")
 		if !strings.Contains(out, "--data-dir") || strings.Contains(out, "fsync") {
-			t.Errorf("etcd is run as %s", out)
+			t.Errorf("got etcd command %s, want a data directory and no fsync option", out)
 		}
 	})
-	t.Run("a service on two nodes is reached", func(t *testing.T) { service(t, b, vms) })
-	t.Run("it grows and shrinks while it is used", func(t *testing.T) { resized(t, b) })
+	t.Run("a lone master's keepalived logs no errors", func(t *testing.T) {
+		host, instance := b.instanceOf(t, b.node(t, "demo", "demo-master-0"))
+		log := b.lxc(t, host, "exec", instance, "--", "journalctl", "--unit", "keepalived", "--output", "cat")
+		if _, since, ok := strings.Cut(log, "Entering MASTER STATE\n"); !ok || strings.Count(since, "\n") > 2 {
+			t.Errorf("got log\n%s\nwant it to end when the node becomes master", log)
+		}
+	})
+	t.Run("a service on two nodes is reachable", func(t *testing.T) { testService(t, b, vms) })
+	t.Run("it grows and shrinks while it is used", func(t *testing.T) { testResize(t, b) })
 	b.refuse(t, "ContainerNotEmpty", "project", "delete", get[[]model.Project](t, b, "project", "list")[0].ID)
-	b.run(t, 5*time.Minute, "cluster", "delete", "demo")
-	t.Run("VMs and disks", func(t *testing.T) { plainVMs(t, b) })
+	b.kube(t, "demo", "delete", "deployment/web", "service/web")
 }
 
-// renewed waits until the certificates that a cluster was made with have ended, and
-// uses it by all that has one: the API's, those by which it reaches kubelets and etcd,
-// and those of who schedules pods and makes them.
-func renewed(t *testing.T, b *box, cluster string, made time.Time) {
+// testRenewal waits until a cluster's first certificates have expired. It then exercises the
+// API server, etcd, the kubelet, the scheduler and the controller manager.
+func testRenewal(t *testing.T, b *box, cluster string, created time.Time) {
 	select {
-	case <-time.After(time.Until(made.Add(certificates + time.Minute))):
+	case <-time.After(time.Until(created.Add(certificateValidity + time.Minute))):
 	case <-t.Context().Done():
 	}
 	if out, err := b.tryKube(t, cluster, fmt.Sprintf(web, b.busybox(t)), "apply", "-f", "-"); err != nil {
@@ -104,7 +108,7 @@ func renewed(t *testing.T, b *box, cluster string, made time.Time) {
 	b.kube(t, cluster, "scale", "deployment/web", "--replicas", "1")
 	b.kube(t, cluster, "rollout", "status", "deployment/web", "--timeout=100s")
 	if out := b.kube(t, cluster, "exec", "deployment/web", "--", "hostname"); !strings.HasPrefix(out, "web-") {
-		t.Errorf("inside a pod: %q", out)
+		t.Errorf("got host name %q in the pod, want web-*", out)
 	}
 }
 
@@ -118,6 +122,7 @@ spec:
   template:
     metadata: {labels: {app: web}}
     spec:
+      terminationGracePeriodSeconds: 1 # httpd ignores SIGTERM
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: web}}}
       containers:
@@ -135,9 +140,9 @@ spec:
   ports: [{port: 80, targetPort: 8080, nodePort: 30080}]
 `
 
-// service runs two replicas on two nodes and reaches them from outside by every
-// node's port, and each from the other's node, by name.
-func service(t *testing.T, b *box, vms []model.VM) {
+// testService runs two replicas on two nodes. It reaches them through every node's port, and
+// from each other by address and by DNS name.
+func testService(t *testing.T, b *box, vms []model.VM) {
 	image := b.busybox(t)
 	if out, err := b.tryKube(t, "demo", fmt.Sprintf(web, image), "apply", "-f", "-"); err != nil {
 		t.Fatalf("apply: %v\n%s", err, out)
@@ -146,7 +151,7 @@ func service(t *testing.T, b *box, vms []model.VM) {
 	pods := strings.Fields(b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o",
 		`jsonpath={range .items[*]}{.metadata.name}/{.spec.nodeName}/{.status.podIP} {end}`))
 	if len(pods) != 2 {
-		t.Fatalf("pods: %v", pods)
+		t.Fatalf("got pods %v, want 2", pods)
 	}
 	var names, nodes, ips []string
 	for _, p := range pods {
@@ -154,7 +159,7 @@ func service(t *testing.T, b *box, vms []model.VM) {
 		names, nodes, ips = append(names, f[0]), append(nodes, f[1]), append(ips, f[2])
 	}
 	if nodes[0] == nodes[1] {
-		t.Errorf("both replicas are on %s", nodes[0])
+		t.Errorf("both replicas are on %s, want different nodes", nodes[0])
 	}
 	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, v := range vms {
@@ -177,28 +182,28 @@ func service(t *testing.T, b *box, vms []model.VM) {
 	for i, name := range names {
 		other := ips[1-i]
 		if out := b.kube(t, "demo", "exec", name, "--", "wget", "-q", "-O", "-", "http://"+other+":8080/"); strings.TrimSpace(out) != names[1-i] {
-			t.Errorf("%s at %s says %q, not %s", name, other, out, names[1-i])
+			t.Errorf("request from %s to %s: got %q, want %s", name, other, out, names[1-i])
 		}
 		if out := b.kube(t, "demo", "exec", name, "--", "wget", "-q", "-O", "-", "http://web.default.svc.cluster.local/"); !slices.Contains(names, strings.TrimSpace(out)) {
-			t.Errorf("by its DNS name the service says %q", out)
+			t.Errorf("request by DNS name: got %q, want one of %v", out, names)
 		}
 	}
 }
 
-// resized has a worker join, and then takes one away that pods run on: they go on elsewhere.
-func resized(t *testing.T, b *box) {
+// testResize adds a worker, and then removes one whose pods must move to another node.
+func testResize(t *testing.T, b *box) {
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "3")
 	nodes := func() []string {
 		return strings.Fields(b.kube(t, "demo", "get", "nodes", "-o",
 			`jsonpath={range .items[?(@.status.conditions[-1].status=="True")]}{.metadata.name} {end}`))
 	}
 	if got := nodes(); !slices.Equal(got, []string{"demo-master-0", "demo-worker-0", "demo-worker-1", "demo-worker-2"}) {
-		t.Fatalf("ready nodes after growing: %v", got)
+		t.Fatalf("got ready nodes %v, want the master and 3 workers", got)
 	}
 	left := b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[0].spec.nodeName}")
 	b.kube(t, "demo", "create", "poddisruptionbudget", "web", "--selector", "app=web", "--min-available", "2")
 	b.run(t, time.Minute, "cluster", "resize", "demo", "2", "--node", left, "--no-wait")
-	eventually(t, "the task says which pod stays, and for which budget", 3*time.Minute, func() (bool, string) {
+	eventually(t, "the task names the pod and the budget that block the drain", 3*time.Minute, func() (bool, string) {
 		at := get[model.Task](t, b, "task", "show", get[model.Cluster](t, b, "cluster", "show", "demo").TaskID).Steps[0].Progress
 		return strings.Contains(at, "pod default/web-") && strings.Contains(at, "The disruption budget web needs 2 healthy pods"), at
 	})
@@ -208,20 +213,20 @@ func resized(t *testing.T, b *box) {
 		return c.State == model.ClusterReady, string(c.State)
 	})
 	if got := nodes(); len(got) != 3 || slices.Contains(got, left) {
-		t.Errorf("ready nodes without %s: %v", left, got)
+		t.Errorf("got ready nodes %v, want 3 without %s", got, left)
 	}
 	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", "demo") {
 		if v.Name == left {
-			t.Errorf("the VM of %s is still there", left)
+			t.Errorf("the VM of %s still exists", left)
 		}
 	}
 	b.kube(t, "demo", "rollout", "status", "deployment/web", "--timeout=100s")
 	if on := b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].spec.nodeName}"); strings.Contains(on, left) {
-		t.Errorf("pods run on %s", on)
+		t.Errorf("got pods on %s, want none on %s", on, left)
 	}
 }
 
-// busybox is the reference of the image that node images carry for tests.
+// busybox returns the reference of the container image that nodes have for tests.
 func (b *box) busybox(t *testing.T) string {
 	t.Helper()
 	for _, img := range get[[]model.Image](t, b, "image", "list") {
@@ -233,8 +238,8 @@ func (b *box) busybox(t *testing.T) string {
 	return ""
 }
 
-// gone checks that no cluster, VM or use of quota is left.
-func gone(t *testing.T, b *box) {
+// checkNothingLeft checks that no cluster or VM exists and that all quota is free.
+func checkNothingLeft(t *testing.T, b *box) {
 	t.Helper()
 	if c := get[[]model.Cluster](t, b, "cluster", "list"); len(c) != 0 {
 		t.Errorf("clusters left: %v", c)

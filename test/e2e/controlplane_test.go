@@ -14,26 +14,31 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// controlPlane is the life of a cluster that grows from one master to three, and takes
-// blows: nodes are stopped, the master that has the API's address is deleted behind
-// Pleiad's back, a host is evacuated, the control plane shrinks to one node, and all
-// nodes are changed to another image. Its API goes on.
-func controlPlane(t *testing.T, b *box) {
-	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "1", "-v", "small")
+// TestControlPlane checks that a cluster's API survives all of this: the control plane grows
+// to three nodes, nodes lose power, the node with the API's address is deleted on its host, a
+// host is evacuated, the control plane shrinks, and all nodes move to another image.
+func TestControlPlane(t *testing.T) {
+	t.Parallel()
+	b := newBox(t, 1)
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
+	t.Run("a cluster in use", func(t *testing.T) { testClusterInUse(t, b) })
+	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "1")
+	worker := b.kube(t, "demo", "get", "nodes", "-l", "!node-role.kubernetes.io/control-plane", "-o", "jsonpath={.items[0].metadata.name}")
+
 	cluster := get[model.Cluster](t, b, "cluster", "show", "demo")
 	watch := watchAPI(t, cluster.Endpoint)
 	b.run(t, 8*time.Minute, "cluster", "resize", "demo", "--control-plane", "3")
-	t.Logf("while the control plane grew the API's longest silence was %.1f s", watch().Seconds())
+	t.Logf("while the control plane grew the longest API outage was %.1f s", watch().Seconds())
 	masters := func() []string {
 		return strings.Fields(b.kube(t, "demo", "get", "nodes", "-l", "node-role.kubernetes.io/control-plane", "-o",
 			`jsonpath={range .items[?(@.status.conditions[-1].status=="True")]}{.metadata.name} {end}`))
 	}
 	if got := masters(); len(got) != 3 {
-		t.Fatalf("masters %v", got)
+		t.Fatalf("got masters %v, want 3", got)
 	}
-	stopped(t, b, "demo", "demo-master-1", "demo-worker-0")
+	testPowerLoss(t, b, "demo", "demo-master-1", worker)
 
-	holder := b.holder(t, cluster.Endpoint)
+	holder := b.addressHolder(t, cluster.Endpoint)
 	began := time.Now()
 	watch = watchAPI(t, cluster.Endpoint)
 	b.destroy(t, holder)
@@ -43,49 +48,48 @@ func controlPlane(t *testing.T, b *box) {
 			return err == nil || strings.Contains(out, "AlreadyExists"), out
 		})
 	}
-	t.Logf("the API wrote again %.1f s after the node that had its address was gone; its longest silence was %.1f s",
+	t.Logf("the API accepted writes %.1f s after the node with its address was deleted; its longest outage was %.1f s",
 		time.Since(began).Seconds(), watch().Seconds())
-	b.whole(t, "demo", 4, holder.ID)
+	b.awaitHealthy(t, "demo", 4, holder.ID)
 	t.Logf("the master was replaced after %.0f s", time.Since(began).Seconds())
 	if got := masters(); len(got) != 3 || slices.Contains(got, holder.Name) {
-		t.Errorf("masters %v; %s was deleted", got, holder.Name)
+		t.Errorf("got masters %v, want 3 without %s", got, holder.Name)
 	}
-	eventually(t, "Kubernetes forgets the pods of the node that is gone", 3*time.Minute, func() (bool, string) {
+	eventually(t, "Kubernetes removes the pods of the deleted node", 3*time.Minute, func() (bool, string) {
 		members := b.kube(t, "demo", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].metadata.name}")
 		return len(strings.Fields(members)) == 3, members
 	})
 
-	hosts := get[[]model.Host](t, b, "host", "list")
-	second := hosts[slices.IndexFunc(hosts, func(h model.Host) bool { return !strings.HasPrefix(h.Address, "unix:") })].ID // the first is reached by its socket
+	const second = "host-1"
 	watch = watchAPI(t, cluster.Endpoint)
 	b.run(t, 10*time.Minute, "host", "enter-maintenance", second)
-	t.Logf("during the evacuation the API's longest silence was %.1f s", watch().Seconds())
+	t.Logf("during the evacuation the longest API outage was %.1f s", watch().Seconds())
 	if left := b.instances(t, 1); left != "" {
 		t.Errorf("instances left on the evacuated host: %s", left)
 	}
-	b.whole(t, "demo", 4)
+	b.awaitHealthy(t, "demo", 4)
 	if h := get[model.Host](t, b, "host", "show", second); h.State != model.HostMaintenance {
-		t.Errorf("the evacuated host is %s", h.State)
+		t.Errorf("the evacuated host is %s, want MAINTENANCE", h.State)
 	}
 	b.run(t, time.Minute, "host", "exit-maintenance", second)
 
 	watch = watchAPI(t, cluster.Endpoint)
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "--control-plane", "1")
-	t.Logf("while the control plane shrank the API's longest silence was %.1f s", watch().Seconds())
+	t.Logf("while the control plane shrank the longest API outage was %.1f s", watch().Seconds())
 	if got := masters(); len(got) != 1 {
-		t.Errorf("masters %v", got)
+		t.Errorf("got masters %v, want 1", got)
 	}
 	watch = watchAPI(t, cluster.Endpoint)
-	changed(t, b, "demo", b.image)
-	t.Logf("while the nodes were changed to another image the API's longest silence was %.1f s", watch().Seconds())
+	testImageChange(t, b, "demo", b.image)
+	t.Logf("while the nodes were changed to another image the longest API outage was %.1f s", watch().Seconds())
 	b.kube(t, "demo", "get", "namespace", "after")
 	b.run(t, 5*time.Minute, "cluster", "delete", "demo")
 	b.run(t, time.Minute, "image", "delete", "again")
+	checkNothingLeft(t, b)
 }
 
-// stopped powers nodes off, as when their hosts lose power: they come back, the same,
-// with their addresses, and none is replaced.
-func stopped(t *testing.T, b *box, cluster string, names ...string) {
+// testPowerLoss powers nodes off. They must come back with their addresses and not be replaced.
+func testPowerLoss(t *testing.T, b *box, cluster string, names ...string) {
 	before := get[[]model.VM](t, b, "cluster", "list-vms", cluster)
 	for _, v := range before {
 		if slices.Contains(names, v.Name) {
@@ -95,7 +99,7 @@ func stopped(t *testing.T, b *box, cluster string, names ...string) {
 	}
 	off := time.Now()
 	for _, h := range get[[]model.Host](t, b, "host", "list") {
-		b.run(t, time.Minute, "host", "provision", h.ID) // looks at it now, rather than within a minute
+		b.run(t, time.Minute, "host", "provision", h.ID) // do not wait for the next health check
 	}
 	for _, v := range before { // Kubernetes may not have noticed that they were gone
 		if !slices.Contains(names, v.Name) {
@@ -117,14 +121,14 @@ func stopped(t *testing.T, b *box, cluster string, names ...string) {
 	after := get[[]model.VM](t, b, "cluster", "list-vms", cluster)
 	for i, v := range before {
 		if len(after) != len(before) || after[i].ID != v.ID || after[i].Networks[0].IPAddress != v.Networks[0].IPAddress {
-			t.Fatalf("there were nodes %v, and now are %v", before, after)
+			t.Fatalf("got nodes %v, want %v as before", after, before)
 		}
 	}
 }
 
-// holder is the node that has a cluster's floating address now: the one whose MAC
-// address the bridge's neighbours know it by.
-func (b *box) holder(t *testing.T, endpoint string) model.VM {
+// addressHolder returns the node that holds a cluster's floating address, according to the
+// neighbor table of the bridge.
+func (b *box) addressHolder(t *testing.T, endpoint string) model.VM {
 	t.Helper()
 	u, err := url.Parse(endpoint)
 	if err != nil {
@@ -143,14 +147,14 @@ func (b *box) holder(t *testing.T, endpoint string) model.VM {
 	return model.VM{}
 }
 
-// destroy deletes a VM on its host, as somebody might who knows nothing of Pleiad.
+// destroy deletes a VM directly on its host, without telling Pleiad.
 func (b *box) destroy(t *testing.T, v model.VM) {
 	t.Helper()
 	host, name := b.instanceOf(t, v)
 	b.lxc(t, host, "delete", "--force", name)
 }
 
-// instanceOf is where a VM is, and what it is called there.
+// instanceOf returns the host of a VM and the name of its LXD instance.
 func (b *box) instanceOf(t *testing.T, v model.VM) (host int, name string) {
 	t.Helper()
 	for i := range 2 {
@@ -164,25 +168,26 @@ func (b *box) instanceOf(t *testing.T, v model.VM) (host int, name string) {
 	return 0, ""
 }
 
-// whole waits until a cluster says that all its nodes are of use, none of them one of some.
-func (b *box) whole(t *testing.T, cluster string, nodes int, without ...string) {
+// awaitHealthy waits until a cluster is healthy and has the given number of nodes, none of
+// which has an id in without.
+func (b *box) awaitHealthy(t *testing.T, cluster string, nodes int, without ...string) {
 	t.Helper()
-	eventually(t, "cluster "+cluster+" is whole", 8*time.Minute, func() (bool, string) {
+	eventually(t, "cluster "+cluster+" is healthy", 8*time.Minute, func() (bool, string) {
 		c := get[model.Cluster](t, b, "cluster", "show", cluster)
 		vms := get[[]model.VM](t, b, "cluster", "list-vms", cluster)
 		ok := len(vms) == nodes && c.State == model.ClusterReady &&
 			!slices.ContainsFunc(vms, func(v model.VM) bool { return slices.Contains(without, v.ID) })
 		state := string(c.State)
 		for _, cond := range c.Conditions {
-			ok = ok && (cond.Status == "True" || cond.Type == "RoutingMesh") // the kernel may lack what that needs
+			ok = ok && (cond.Status == "True" || cond.Type == "RoutingMesh") // the mesh needs IP_VS in the kernel
 			state += "; " + cond.Type + "=" + cond.Status + " " + cond.Message
 		}
 		return ok, state
 	})
 }
 
-// watchAPI asks an API all the time whether it is ready, and returns what ends
-// that and tells for how long it gave no answer, at the longest.
+// watchAPI polls an API server for readiness. The returned function stops it and returns the
+// longest outage.
 func watchAPI(t *testing.T, endpoint string) (longest func() time.Duration) {
 	ctx, cancel := context.WithCancel(t.Context())
 	result := make(chan time.Duration, 1)

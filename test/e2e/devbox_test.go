@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// box is a devbox of the tests' own, beside any other on the machine.
+// box is a devbox for one test. It does not disturb other devboxes on the machine.
 type box struct {
 	dir, pleiad, image, swarmImage string
 
@@ -25,11 +25,10 @@ type box struct {
 	port    int
 }
 
-// certificates are how long those of the tests' clusters are good, so that they are
-// renewed while the tests go on: after two thirds of it.
-const certificates = 8 * time.Minute
+// certificateValidity is so short that cluster certificates expire during the tests.
+const certificateValidity = 8 * time.Minute
 
-// env reads what `make e2e` built; without it there is nothing to test.
+// env returns a variable that `make e2e` sets.
 func env(t *testing.T, name string) string {
 	t.Helper()
 	v := os.Getenv(name)
@@ -39,11 +38,11 @@ func env(t *testing.T, name string) string {
 	return v
 }
 
-// newBox brings up two hosts and a server with all an operator sets up, and no cluster.
-// Boxes of other numbers may be there at the same time.
+// newBox starts a server with two hosts, an image, a subnet and a project. Boxes with
+// different numbers can run at the same time.
 func newBox(t *testing.T, number int) *box {
 	t.Helper()
-	dir, err := os.MkdirTemp("/var/tmp", "pl") // short: LXD's sockets are below it
+	dir, err := os.MkdirTemp("/var/tmp", "pl") // the paths of LXD's sockets must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,6 +59,9 @@ func newBox(t *testing.T, number int) *box {
 		b.down(t)
 	})
 	b.up(t)
+	// LXD pins a VM with at most one CPU to a core, and our daemons would all pick the same one.
+	b.run(t, time.Minute, "flavor", "create", "-n", "small", "-k", "vm", "-c", "vm.cpu 1.25 COUNT, vm.memory 1.5 GB")
+	b.run(t, time.Minute, "flavor", "create", "-n", "tiny", "-k", "vm", "-c", "vm.cpu 0.75 COUNT, vm.memory 1.5 GB")
 	return b
 }
 
@@ -67,7 +69,7 @@ func (b *box) up(t *testing.T) string {
 	t.Helper()
 	return b.run(t, 10*time.Minute, "devbox", "up", "--dir", b.dir, "--hosts", "2", "--bridge", b.bridge,
 		"--address", b.address.String(), "--port", strconv.Itoa(b.port), "--image", b.image, "--cluster", "",
-		"--", "--certificate-validity", certificates.String())
+		"--", "--certificate-validity", certificateValidity.String())
 }
 
 func (b *box) down(t *testing.T) {
@@ -81,7 +83,7 @@ func (b *box) down(t *testing.T) {
 	}
 }
 
-// try runs a command of ours and returns what it printed.
+// try runs a pleiad command and returns its output.
 func (b *box) try(t *testing.T, timeout time.Duration, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
@@ -91,7 +93,7 @@ func (b *box) try(t *testing.T, timeout time.Duration, args ...string) (stdout, 
 	defer cancel()
 	asked := args
 	if args[0] != "devbox" && !slices.Contains(args, "-o") {
-		asked = append([]string{"-n"}, args...) // nobody is there to answer questions
+		asked = append([]string{"-n"}, args...) // the output for scripts
 	}
 	cmd := exec.CommandContext(ctx, b.pleiad, asked...)
 	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+filepath.Join(b.dir, "config.json"))
@@ -99,7 +101,7 @@ func (b *box) try(t *testing.T, timeout time.Duration, args ...string) (stdout, 
 	cmd.Stdout, cmd.Stderr = &out, &errOut
 	began := time.Now()
 	err = cmd.Run()
-	if took := time.Since(began); took > time.Second/2 { // else it is a look, of which there are many
+	if took := time.Since(began); took > 2*time.Second { // do not log the many quick reads
 		t.Logf("pleiad %s: %.1f s", strings.Join(args, " "), took.Seconds())
 	}
 	return out.String(), errOut.String(), err
@@ -114,14 +116,14 @@ func (b *box) run(t *testing.T, timeout time.Duration, args ...string) string {
 	return stdout
 }
 
-// refuse runs a command that must fail and say why.
-func (b *box) refuse(t *testing.T, says string, args ...string) {
+// refuse runs a command that must fail with an error that contains want.
+func (b *box) refuse(t *testing.T, want string, args ...string) {
 	t.Helper()
 	stdout, stderr, err := b.try(t, 2*time.Minute, args...)
 	if err == nil {
-		t.Errorf("pleiad %s succeeded:\n%s", strings.Join(args, " "), stdout)
-	} else if !strings.Contains(stderr, says) {
-		t.Errorf("pleiad %s says:\n%s\nwant %q in it", strings.Join(args, " "), stderr, says)
+		t.Errorf("pleiad %s succeeded, want an error:\n%s", strings.Join(args, " "), stdout)
+	} else if !strings.Contains(stderr, want) {
+		t.Errorf("pleiad %s: got\n%s\nwant %q in it", strings.Join(args, " "), stderr, want)
 	}
 }
 
@@ -146,7 +148,7 @@ func (b *box) kube(t *testing.T, cluster string, args ...string) string {
 	return out
 }
 
-// tryKube gets the kubeconfig each time: the certificate in it is a short one.
+// tryKube runs kubectl. It fetches the kubeconfig each time, because its certificate expires soon.
 func (b *box) tryKube(t *testing.T, cluster, stdin string, args ...string) (string, error) {
 	t.Helper()
 	config := filepath.Join(t.TempDir(), "kubeconfig")
@@ -161,7 +163,7 @@ func (b *box) tryKube(t *testing.T, cluster, stdin string, args ...string) (stri
 	return string(out), err
 }
 
-// instances lists what runs on a host, as the host has it.
+// instances returns the names of the instances that LXD lists on a host.
 func (b *box) instances(t *testing.T, host int) string {
 	t.Helper()
 	return strings.TrimSpace(b.lxc(t, host, "list", "--format", "csv", "-c", "n"))
@@ -179,27 +181,26 @@ func (b *box) lxc(t *testing.T, host int, args ...string) string {
 	return string(out)
 }
 
-// hostDir is where a host's LXD keeps what it has; its socket is in it.
+// hostDir returns the directory of a host's LXD daemon, which contains its socket.
 func (b *box) hostDir(host int) string {
 	return filepath.Join(b.dir, fmt.Sprintf("h%d", host), "lxd")
 }
 
-// eventually asks again until ok says yes; what it waits for has no event to await from outside.
+// eventually polls until ok reports true, for states that offer no event to wait for. Each
+// poll starts processes that compete with the clusters for CPU, so it slows down over time.
 func eventually(t *testing.T, what string, timeout time.Duration, ok func() (bool, string)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	for pause := 200 * time.Millisecond; ; pause = min(pause*5/4, 2*time.Second) {
 		done, state := ok()
 		if done {
 			return
 		}
 		select {
-		case <-tick.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
-			t.Fatalf("%s: not within %s; at last: %s", what, timeout, state)
+			t.Fatalf("timed out after %s waiting until %s; last state: %s", timeout, what, state)
 		}
 	}
 }

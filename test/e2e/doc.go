@@ -1,4 +1,6 @@
-// Package e2e tests the whole of Pleiad on real parts: the program itself, run
-// as its users run it, two real LXD daemons as hosts, and real clusters of
-// Kubernetes and Docker Swarm on them. It needs root and what `make e2e` installs and builds.
+// Package e2e tests Pleiad as its users run it: the real program, LXD daemons as hosts,
+// and Kubernetes and Docker Swarm clusters on them. Run it as root with `make e2e`.
+//
+// An idle Kubernetes node takes a tenth of a core, so tests share clusters, and few of them
+// run at a time. On two cores, more parallel tests make the run slower.
 package e2e

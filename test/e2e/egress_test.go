@@ -30,78 +30,77 @@ import (
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-// registryName is what the company's registry is called; nobody but its proxy knows
-// where that is.
+// registryName is the name of the company's registry. Only the proxy can resolve it.
 const registryName = "registry.company.test"
 
-// TestEgress has clusters in a company that signs its own certificates, lets nothing
-// out but by a proxy, and has a registry that is also a mirror.
-func TestEgress(t *testing.T) {
-	t.Parallel()
-	b := newBox(t, 1)
-	c := newCompany(t, b)
-	b.run(t, time.Minute, "flavor", "create", "-n", "tiny", "-k", "vm", "-c", "vm.cpu 0.25 COUNT, vm.memory 1.5 GB")
-	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", "swarm", "-i", "EAGER")
-	images := get[[]model.Image](t, b, "image", "list")
-	image := images[slices.IndexFunc(images, func(i model.Image) bool { return i.Name == "swarm" })]
-	b.run(t, time.Minute, "deployment", "enable-cluster-type", "-k", "SWARM", "-i", image.ID)
-
-	first, second := newCompanyCA(t, "first"), newCompanyCA(t, "second")
-	c.serveWith(t, first)
-	b.run(t, time.Minute, "deployment", "update", "--trust-bundle", first.file, "--registry-mirror", "docker.io=https://"+c.address)
-	b.refuse(t, "private key", "deployment", "update", "--trust-bundle", first.keyFile)
-
-	t.Run("a swarm", func(t *testing.T) {
-		b.run(t, 5*time.Minute, "cluster", "create", "-n", "company", "-k", "Swarm", "-s", "1", "-v", "tiny")
-		nodes := c.nodes(t, b, "company", "docker pull --quiet ")
-		d := newDocker(t, b, get[model.Cluster](t, b, "cluster", "show", "company").ID)
-		c.push(t, "app:1", "app:2", "app:3", "app:4", "app:5")
-		nodes.pulls(t, c.address+"/library/app:1")
-		nodes.pulls(t, "library/app:2") // of the hub, by its name, and the mirror alone has it
-		d.run(t, "service", "create", "--detach", "--name", "app", "--mode", "global", c.address+"/library/app:1")
-		nodes.rotated(t, c, first, second)
-		eventually(t, "the service runs again", time.Minute, func() (bool, string) {
-			out, err := d.try(t, "service", "ls", "--format", "{{.Replicas}}")
-			return err == nil && strings.TrimSpace(out) == "1/1", out
-		})
-		nodes.proxied(t, c)
-		b.run(t, 5*time.Minute, "cluster", "delete", "company")
-	})
-
-	t.Run("a Kubernetes cluster", func(t *testing.T) {
-		c.serveWith(t, first)
-		b.run(t, time.Minute, "deployment", "update", "--trust-bundle", first.file)
-		b.run(t, 5*time.Minute, "cluster", "create", "-n", "company", "-k", "KUBERNETES", "-c", "1")
-		nodes := c.nodes(t, b, "company", "crictl pull ")
-		nodes.pulls(t, c.address+"/library/app:1")
-		nodes.pulls(t, "library/app:2")
-		nodes.rotated(t, c, first, second)
-		nodes.proxied(t, c)
-		for line := range strings.Lines(b.kube(t, "company", "get", "pods", "-A", "-o",
-			`jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{"\n"}{end}`)) {
-			if pod := strings.Fields(line); slices.ContainsFunc(pod[1:], func(restarts string) bool { return restarts != "0" }) {
-				t.Errorf("containers were started again: %s", line)
-			}
-		}
-		b.run(t, 5*time.Minute, "cluster", "delete", "company")
-	})
-	b.run(t, time.Minute, "deployment", "update", "--trust-bundle", "", "--registry-mirror", "")
+// testFirstPulls fills the registry, and checks that a Kubernetes cluster that was created with
+// the registry's CA and mirror can use it.
+func testFirstPulls(t *testing.T, b *box, c *company, ca companyCA, cluster string) {
+	nodes := &companyNodes{b: b}
+	nodes.add(t, cluster, "crictl pull")
+	c.layer = []byte(nodes.on[cluster+"-master-0"](packBusybox))
+	c.push(t, "app:1", "app:2", "app:3", "app:4", "app:5")
+	c.serveWith(t, ca)
+	nodes.checkRegistry(t, c)
 }
 
-// company is a registry and a proxy on the host's address on the nodes' bridge.
+// testEgress runs a new swarm and an existing Kubernetes cluster in a company network that has
+// its own CA, a mandatory proxy, and a registry that also serves as a mirror.
+func testEgress(t *testing.T, b *box, c *company, cluster string) {
+	restarts := func() map[string]string {
+		counts := map[string]string{}
+		for line := range strings.Lines(b.kube(t, cluster, "get", "pods", "-A", "-o",
+			`jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[*].restartCount}{"\n"}{end}`)) {
+			pod, count, _ := strings.Cut(strings.TrimSpace(line), " ")
+			if strings.Trim(count, "0 ") != "" {
+				counts[pod] = count
+			}
+		}
+		return counts
+	}
+	before := restarts()
+	first, second := newCompanyCA(t, "first"), newCompanyCA(t, "second")
+	c.serveWith(t, first)
+	b.run(t, time.Minute, "deployment", "update", "--trust-bundle", first.file, "--registry-mirror", c.mirror())
+	b.refuse(t, "private key", "deployment", "update", "--trust-bundle", first.keyFile)
+
+	b.run(t, 5*time.Minute, "cluster", "create", "-n", "company", "-k", "Swarm", "-s", "1", "-v", "small")
+	nodes := &companyNodes{b: b}
+	nodes.add(t, "company", "docker pull --quiet")
+	nodes.checkRegistry(t, c)
+	d := newDocker(t, b, "company")
+	d.run(t, "service", "create", "--detach", "--name", "app", "--mode", "global", c.address+"/library/app:1")
+
+	nodes.add(t, cluster, "crictl pull")
+	nodes.awaitSettings(t)
+	nodes.testCARotation(t, c, first, second)
+	eventually(t, "the service runs again", time.Minute, func() (bool, string) {
+		out, err := d.try(t, "service", "ls", "--format", "{{.Replicas}}")
+		return err == nil && strings.TrimSpace(out) == "1/1", out
+	})
+	nodes.testProxy(t, c)
+	for pod, count := range restarts() {
+		if count != before[pod] {
+			t.Errorf("pod %s: got restart counts %s, want no new restarts", pod, count)
+		}
+	}
+	b.run(t, 5*time.Minute, "cluster", "delete", "company")
+}
+
+// company is a registry and a proxy that listen on the nodes' bridge.
 type company struct {
-	address string // of the registry, by TLS
-	plain   string // of the same, without, for the test itself
+	address string // the registry's TLS address
+	plain   string // the registry's plain HTTP address, for uploads
 	proxy   string // URL
 	cert    atomic.Pointer[tls.Certificate]
 	host    netip.Addr
-	layer   []byte // of the images: something that runs
+	layer   []byte // the only layer of the images, with busybox
 
 	mu   sync.Mutex
-	seen []string // what the proxy was asked for
+	seen []string // requests that the proxy received
 }
 
-// companyCA is a CA, and its certificate in a file; the key of something is in another.
+// companyCA is a CA with its certificate in file. keyFile holds an unrelated private key.
 type companyCA struct {
 	*pki.Authority
 	file, keyFile string
@@ -145,14 +144,17 @@ func newCompany(t *testing.T, b *box) *company {
 	}
 	secure := &http.Server{Handler: images, ErrorLog: quiet, TLSConfig: &tls.Config{
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.cert.Load(), nil }}}
-	secure.SetKeepAlivesEnabled(false) // each request sees the certificate of the moment
+	secure.SetKeepAlivesEnabled(false) // each request sees the current certificate
 	c.address = listen(secure, func(l net.Listener) error { return secure.ServeTLS(l, "", "") })
 	proxy := &http.Server{Handler: http.HandlerFunc(c.connect), ErrorLog: quiet}
 	c.proxy = "http://" + listen(proxy, proxy.Serve)
 	return c
 }
 
-// connect is the proxy: it knows where the registry is, and nothing else.
+// mirror returns the value of --registry-mirror that makes the registry a mirror of Docker Hub.
+func (c *company) mirror() string { return "docker.io=https://" + c.address }
+
+// connect implements the proxy, which allows connections only to the registry.
 func (c *company) connect(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	c.seen = append(c.seen, r.Method+" "+r.Host)
@@ -177,7 +179,7 @@ func (c *company) connect(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(from, to)
 }
 
-// serveWith gives the registry a certificate of another CA.
+// serveWith gives the registry a certificate signed by ca.
 func (c *company) serveWith(t *testing.T, ca companyCA) {
 	t.Helper()
 	pair, err := ca.Issue(pki.Leaf{CommonName: registryName, DNSNames: []string{registryName}, IPs: []netip.Addr{c.host}, Server: true}, time.Now(), rand.Reader)
@@ -191,7 +193,7 @@ func (c *company) serveWith(t *testing.T, ca companyCA) {
 	c.cert.Store(&certificate)
 }
 
-// push puts images into the registry, each with something of its own in it.
+// push uploads an image for each tag. The images have different digests.
 func (c *company) push(t *testing.T, tags ...string) {
 	t.Helper()
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(c.layer)), nil })
@@ -242,98 +244,110 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// companyNodes are a cluster's, by name, and what pulls an image there.
+// companyNodes runs shell scripts on the nodes of some clusters.
 type companyNodes struct {
-	b       *box
-	cluster string
-	pull    string
-	on      map[string]func(script string) string
+	b        *box
+	clusters []string
+	on       map[string]func(script string) string // by node name
 }
 
-func (c *company) nodes(t *testing.T, b *box, cluster, pull string) *companyNodes {
+// add adds the nodes of a cluster. Scripts find the command that pulls an image in $PULL.
+func (n *companyNodes) add(t *testing.T, cluster, pull string) {
 	t.Helper()
-	n := &companyNodes{b, cluster, pull, map[string]func(string) string{}}
-	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", cluster) {
-		host, instance := b.instanceOf(t, v)
-		n.on[v.Name] = func(script string) string { return b.lxc(t, host, "exec", instance, "--", "sh", "-c", script) }
-		if c.layer == nil {
-			c.layer = []byte(n.on[v.Name](`cd / && tar -ch $(ldd usr/bin/busybox | grep -o '/lib[^ ]*' | cut -c2-) usr/bin/busybox`))
+	if n.on == nil {
+		n.on = map[string]func(string) string{}
+	}
+	n.clusters = append(n.clusters, cluster)
+	for _, v := range get[[]model.VM](t, n.b, "cluster", "list-vms", cluster) {
+		host, instance := n.b.instanceOf(t, v)
+		n.on[v.Name] = func(script string) string {
+			return n.b.lxc(t, host, "exec", "--env", "PULL="+pull, instance, "--", "sh", "-c", script)
 		}
 	}
-	return n
 }
 
-// pulls has every node pull an image.
-func (n *companyNodes) pulls(t *testing.T, image string) {
+// checkRegistry checks that every node can use the registry, both directly and as a mirror.
+func (n *companyNodes) checkRegistry(t *testing.T, c *company) {
+	t.Helper()
+	n.checkPull(t, c.address+"/library/app:1")
+	n.checkPull(t, "library/app:2") // a Docker Hub name that only the mirror has
+}
+
+// checkPull checks that every node can pull an image.
+func (n *companyNodes) checkPull(t *testing.T, image string) {
 	t.Helper()
 	for node, run := range n.on {
-		if out := run(n.pull + image + " 2>&1 || echo FAILED"); strings.Contains(out, "FAILED") {
+		if out := run("$PULL " + image + " 2>&1 || echo FAILED"); strings.Contains(out, "FAILED") {
 			t.Errorf("%s on %s: %s", image, node, out)
 		}
 	}
 }
 
-// current waits until all nodes have what is set, and looks at the cluster meanwhile:
-// it is to stay READY.
-func (n *companyNodes) current(t *testing.T) {
+// awaitSettings waits until all nodes have applied the outbound access settings. The cluster
+// must stay READY meanwhile.
+func (n *companyNodes) awaitSettings(t *testing.T) {
 	t.Helper()
 	began := time.Now()
-	eventually(t, "the nodes have what is set", 3*time.Minute, func() (bool, string) {
-		cl := get[model.Cluster](t, n.b, "cluster", "show", n.cluster)
-		if cl.State != model.ClusterReady {
-			t.Errorf("the cluster is %s", cl.State)
-		}
-		c := model.ConditionOf(cl.Conditions, "EgressCurrent")
-		return c.Status == "True" && time.Since(began) > time.Second, c.Message
-	})
-	t.Logf("all nodes had what is set after %.1f s", time.Since(began).Seconds())
+	for _, cluster := range n.clusters {
+		eventually(t, "the nodes have applied the settings", 3*time.Minute, func() (bool, string) {
+			cl := get[model.Cluster](t, n.b, "cluster", "show", cluster)
+			if cl.State != model.ClusterReady {
+				t.Errorf("the cluster is %s, want READY", cl.State)
+			}
+			c := model.ConditionOf(cl.Conditions, "EgressCurrent")
+			return c.Status == "True" && time.Since(began) > time.Second, c.Message
+		})
+	}
+	t.Logf("all nodes applied the settings after %.1f s", time.Since(began).Seconds())
 }
 
-// rotated replaces the company's CA, first beside the old one, then alone.
-func (n *companyNodes) rotated(t *testing.T, c *company, first, second companyCA) {
+// testCARotation adds a second CA to the trust bundle, and then removes the first.
+func (n *companyNodes) testCARotation(t *testing.T, c *company, first, second companyCA) {
 	t.Helper()
 	both := filepath.Join(t.TempDir(), "both.pem")
 	if err := os.WriteFile(both, append(first.Certificate(), second.Certificate()...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n.b.run(t, time.Minute, "deployment", "update", "--trust-bundle", both)
-	n.current(t)
+	n.awaitSettings(t)
 	c.serveWith(t, second)
-	n.pulls(t, c.address+"/library/app:3")
+	n.checkPull(t, c.address+"/library/app:3")
 	n.b.run(t, time.Minute, "deployment", "update", "--trust-bundle", second.file)
-	n.current(t)
-	n.pulls(t, c.address+"/library/app:4")
+	n.awaitSettings(t)
+	n.checkPull(t, c.address+"/library/app:4")
 	c.serveWith(t, first)
 	for node, run := range n.on {
-		if out := run(n.pull + c.address + "/library/app:5 2>&1 || true"); !strings.Contains(out, "certificate signed by unknown authority") {
-			t.Errorf("%s goes on to trust the old CA: %s", node, out)
+		if out := run("$PULL " + c.address + "/library/app:5 2>&1 || true"); !strings.Contains(out, "certificate signed by unknown authority") {
+			t.Errorf("%s still trusts the old CA: %s", node, out)
 		}
-		// The system's trust is what other programs go by.
+		// Other programs use the system's trust store.
 		if out := run(`openssl s_client -verify_return_error -connect ` + c.address + ` </dev/null >/dev/null 2>&1; echo $?`); out != "1\n" {
-			t.Errorf("openssl of %s ended with %s", node, out)
+			t.Errorf("openssl on %s: got exit status %s, want 1", node, out)
 		}
 	}
 	c.serveWith(t, second)
 	for node, run := range n.on {
 		if out := run(`openssl s_client -verify_return_error -connect ` + c.address + ` </dev/null >/dev/null 2>&1; echo $?`); out != "0\n" {
-			t.Errorf("openssl of %s ended with %s", node, out)
+			t.Errorf("openssl on %s: got exit status %s, want 0", node, out)
 		}
 	}
 }
 
-// proxied has the nodes pull what but the proxy can reach.
-func (n *companyNodes) proxied(t *testing.T, c *company) {
+// testProxy pulls an image that nodes can reach only through the proxy.
+func (n *companyNodes) testProxy(t *testing.T, c *company) {
 	t.Helper()
-	n.b.run(t, time.Minute, "cluster", "update", n.cluster, "--https-proxy", c.proxy)
-	n.current(t)
+	for _, cluster := range n.clusters {
+		n.b.run(t, time.Minute, "cluster", "update", cluster, "--https-proxy", c.proxy)
+	}
+	n.awaitSettings(t)
 	c.mu.Lock()
 	c.seen = nil
 	c.mu.Unlock()
-	n.pulls(t, registryName+"/library/app:5")
-	n.pulls(t, c.address+"/library/app:5") // in the subnet: not by the proxy
+	n.checkPull(t, registryName+"/library/app:5")
+	n.checkPull(t, c.address+"/library/app:5") // addresses in the subnet bypass the proxy
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.seen) < len(n.on) || slices.ContainsFunc(c.seen, func(s string) bool { return s != "CONNECT "+registryName+":443" }) {
-		t.Errorf("the proxy was asked for %v", c.seen)
+		t.Errorf("the proxy got %v, want only CONNECTs to the registry, from every node", c.seen)
 	}
 }

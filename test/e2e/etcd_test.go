@@ -11,14 +11,14 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// killed makes a cluster, and has it grow and shrink, while the server is killed again
-// and again. Nothing is lost or doubled, and no task fails.
-func killed(t *testing.T, b *box, name string) {
+// testServerKills creates, grows and shrinks a cluster while it kills the server repeatedly.
+// No VM may be lost or duplicated, and no task may fail.
+func testServerKills(t *testing.T, b *box, name string, createFlags ...string) {
 	for _, step := range []struct {
 		nodes, kills int
 		args         []string
 	}{
-		{2, 4, []string{"create", "-n", name, "-k", "KUBERNETES", "-c", "1", "-v", "tiny"}},
+		{2, 4, append([]string{"create", "-n", name, "-k", "KUBERNETES", "-c", "1", "-v", "small"}, createFlags...)},
 		{3, 2, []string{"resize", name, "2"}},
 		{2, 2, []string{"resize", name, "1"}},
 	} {
@@ -30,42 +30,41 @@ func killed(t *testing.T, b *box, name string) {
 			c := get[model.Cluster](t, b, "cluster", "show", name)
 			return c.TaskID == "", string(c.State)
 		})
-		b.whole(t, name, step.nodes)
+		b.awaitHealthy(t, name, step.nodes)
 		there := len(strings.Fields(b.instances(t, 0))) + len(strings.Fields(b.instances(t, 1)))
 		if orphans := get[[]model.Orphan](t, b, "orphans", "list"); there != step.nodes || len(orphans) > 0 {
-			t.Errorf("after %v there are %d instances on the hosts, and orphans %v", step.args, there, orphans)
+			t.Errorf("after %v: got %d instances and orphans %v, want %d and no orphans", step.args, there, orphans, step.nodes)
 		}
 	}
 	for _, task := range get[[]model.Task](t, b, "task", "list") {
 		if (task.Operation == "CREATE_CLUSTER" || task.Operation == "RESIZE_CLUSTER") && task.State != model.TaskCompleted {
-			t.Errorf("task %s is %s", task.Operation, task.State)
+			t.Errorf("task %s is %s, want COMPLETED", task.Operation, task.State)
 		}
 	}
 }
 
-// hang has a cluster's worker hang from then on: its VM runs, as far as its host can tell.
-func hang(t *testing.T, b *box) (worker model.VM, since time.Time) {
+// freezeWorker freezes the worker of cluster "hung". Its host still reports the VM.
+func freezeWorker(t *testing.T, b *box) (worker model.VM, since time.Time) {
 	worker = b.node(t, "hung", "hung-worker-0")
 	host, instance := b.instanceOf(t, worker)
 	b.lxc(t, host, "pause", instance)
 	return worker, time.Now()
 }
 
-// sharedEtcd is the life of two clusters on the etcd nodes of one. An etcd node and
-// the other cluster's only master are deleted behind Pleiad's back: both are
-// replaced, and nothing is lost.
-func sharedEtcd(t *testing.T, b *box) {
+// testSharedEtcd runs two clusters on the etcd nodes of one. It deletes an etcd node and the
+// other cluster's only master on their hosts. Both must be replaced without loss of data.
+func testSharedEtcd(t *testing.T, b *box) {
 	b.run(t, 5*time.Minute, "cluster", "create", "-n", "lender", "-k", "KUBERNETES", "-c", "1", "--etcd", "3", "--etcd-vm-flavor", "tiny", "-v", "small")
 	b.run(t, 5*time.Minute, "cluster", "create", "-n", "borrower", "-k", "KUBERNETES", "-c", "0", "--etcd-of", "lender", "-v", "small")
 	lender, borrower := get[model.Cluster](t, b, "cluster", "show", "lender"), get[model.Cluster](t, b, "cluster", "show", "borrower")
 	for _, name := range []string{"lender", "borrower"} {
 		b.kube(t, name, "create", "namespace", "of-"+name)
 	}
-	// The borrower has no workers: its control plane node works, too.
+	// The borrower has no workers, so its control plane node runs pods.
 	b.kube(t, "borrower", "run", "work", "--image", b.busybox(t), "--command", "--", "sleep", "1000")
 	b.kube(t, "borrower", "wait", "--for=condition=Ready", "pod/work", "--timeout=60s")
 	b.refuse(t, borrower.ID, "cluster", "delete", "lender")
-	t.Run("a cluster sees its own keys only", func(t *testing.T) { ownKeysOnly(t, b, borrower.ID) })
+	t.Run("a cluster sees its own keys only", func(t *testing.T) { testEtcdPermissions(t, b, borrower.ID) })
 
 	began := time.Now()
 	gone := []model.VM{b.node(t, "lender", "lender-etcd-1"), b.node(t, "borrower", "borrower-master-0")}
@@ -73,7 +72,7 @@ func sharedEtcd(t *testing.T, b *box) {
 	for _, v := range gone {
 		b.destroy(t, v)
 	}
-	b.whole(t, "borrower", 1, gone[1].ID)
+	b.awaitHealthy(t, "borrower", 1, gone[1].ID)
 	t.Logf("a lone master was replaced after %.0f s", time.Since(began).Seconds())
 	b.kube(t, "borrower", "get", "namespace", "of-borrower")
 	eventually(t, "the etcd node is replaced", 5*time.Minute, func() (bool, string) {
@@ -82,31 +81,30 @@ func sharedEtcd(t *testing.T, b *box) {
 		at := model.ConditionOf(c.Conditions, "EtcdReady")
 		return !slices.ContainsFunc(vms, func(v model.VM) bool { return v.ID == gone[0].ID }) && at.Status == "True", at.Message
 	})
-	t.Logf("the etcd node was replaced after %.0f s; the API's longest silence was %.1f s", time.Since(began).Seconds(), watch().Seconds())
+	t.Logf("the etcd node was replaced after %.0f s; the longest API outage was %.1f s", time.Since(began).Seconds(), watch().Seconds())
 
-	// What the borrower had in etcd goes with it.
+	// Deleting the borrower deletes its keys in etcd.
 	keys := func() string {
 		h, name := b.instanceOf(t, b.node(t, "lender", "lender-etcd-0"))
 		return b.lxc(t, h, "exec", name, "--", "env", "ETCDCTL_CACERT=/etc/etcd/ca.crt", "ETCDCTL_CERT=/etc/etcd/admin.crt",
 			"ETCDCTL_KEY=/etc/etcd/admin.key", "etcdctl", "get", "--prefix", "--keys-only", "/clusters/")
 	}
 	if all := keys(); !strings.Contains(all, "/clusters/"+borrower.ID+"/namespaces/of-borrower") || !strings.Contains(all, "/clusters/"+lender.ID+"/") {
-		t.Errorf("etcd has %d keys, and not those of both clusters", strings.Count(all, "\n"))
+		t.Errorf("got %d keys in etcd, want keys of both clusters among them", strings.Count(all, "\n"))
 	}
 	b.run(t, 5*time.Minute, "cluster", "delete", "borrower")
 	eventually(t, "the borrower's keys are gone", time.Minute, func() (bool, string) {
 		return !strings.Contains(keys(), borrower.ID), ""
 	})
 
-	b.whole(t, "lender", 5)
+	b.awaitHealthy(t, "lender", 5)
 	b.run(t, 5*time.Minute, "cluster", "resize", "lender", "--etcd", "1")
 	b.kube(t, "lender", "get", "namespace", "of-lender")
 	b.run(t, 5*time.Minute, "cluster", "delete", "lender")
 }
 
-// ownKeysOnly tries what may be done with the certificate that a control plane node
-// has for etcd.
-func ownKeysOnly(t *testing.T, b *box, id string) {
+// testEtcdPermissions checks that a cluster's etcd certificate gives access only to its own keys.
+func testEtcdPermissions(t *testing.T, b *box, id string) {
 	host, name := b.instanceOf(t, b.node(t, "borrower", "borrower-master-0"))
 	try := func(args ...string) (string, error) {
 		pki := "/etc/kubernetes/pki/"
@@ -119,19 +117,19 @@ func ownKeysOnly(t *testing.T, b *box, id string) {
 	}
 	own := "/clusters/" + id + "/"
 	if out, err := try("get", "--prefix", "--keys-only", own); err != nil || !strings.Contains(out, own) {
-		t.Errorf("its own keys: %v: %s", err, tail([]byte(out), 500))
+		t.Errorf("read its own keys: got %v, %s; want the keys", err, tail([]byte(out), 500))
 	}
 	for _, args := range [][]string{
 		{"get", "--prefix", "/"}, {"get", "--from-key", own}, {"watch", own, "/clusters0"}, {"watch", "--prefix", "/clusters/"},
 		{"put", "/clusters/other", "x"}, {"user", "list"}, {"compact", "1"},
 	} {
 		if out, _ := try(args...); !strings.Contains(out, "permission denied") {
-			t.Errorf("etcdctl %v: %s", args, tail([]byte(out), 500))
+			t.Errorf("etcdctl %v: got %s, want permission denied", args, tail([]byte(out), 500))
 		}
 	}
 }
 
-// node is a cluster's VM of that name.
+// node returns the cluster's VM with the given name.
 func (b *box) node(t *testing.T, cluster, name string) model.VM {
 	t.Helper()
 	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", cluster) {

@@ -14,8 +14,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// refusals asks for what cannot be had; each is refused at once, says why, and leaves nothing.
-func refusals(t *testing.T, b *box) {
+// testRefusals sends invalid requests. Each must fail at once, say why, and leave nothing behind.
+func testRefusals(t *testing.T, b *box) {
 	notImage := filepath.Join(t.TempDir(), "not-an-image")
 	if err := os.WriteFile(notImage, []byte(strings.Repeat("not an image ", 1000)), 0o600); err != nil {
 		t.Fatal(err)
@@ -40,10 +40,10 @@ func refusals(t *testing.T, b *box) {
 		return append([]string{"cluster", "create", "-n", "refused", "-k", "KUBERNETES"}, args...)
 	}
 	for name, tc := range map[string]struct {
-		says string
+		want string
 		args []string
 	}{
-		"no control plane":                   {"control plane", create("--control-plane", "0")},
+		"no control plane":                   {"controlPlaneCount must be 1 or more", create("--control-plane", "0")},
 		"even control plane":                 {"must have 1, 3 or 5 nodes", create("--control-plane", "2")},
 		"too many workers":                   {"1000", create("-c", "1001")},
 		"unknown type":                       {"type must be one of", []string{"cluster", "create", "-n", "refused", "-k", "MAINFRAME"}},
@@ -51,27 +51,27 @@ func refusals(t *testing.T, b *box) {
 		"pods overlap services":              {"overlap", create("--pod-cidr", "10.96.0.0/16")},
 		"pods overlap the subnet":            {"overlap", create("--pod-cidr", "100.64.0.0/16")},
 		"bad name":                           {"must be 1 to 63 characters", []string{"cluster", "create", "-n", "9lives", "-k", "KUBERNETES"}},
-		"quota by one MB":                    {"short of 1 MB", create("-c", "2", "-p", "small")},
+		"quota by one MB":                    {"vm.memory needs 6 GB, limit is 6143 MB", create("-c", "2", "-p", "small")},
 		"fits no host":                       {"memory", create("-c", "1", "-p", "vast", "--worker-vm-flavor", "huge")},
 		"unknown flavor":                     {"no flavor", create("--vm_flavor", "nonsuch")},
 		"more addresses than the subnet has": {"2 free addresses of 2", create("-c", "2", "-w", "narrow")},
 		"not an image":                       {"not a Pleiad node image", []string{"image", "create", notImage, "-n", "bad", "-i", "EAGER"}},
 		"truncated image":                    {"truncated", []string{"image", "create", truncated, "-n", "bad", "-i", "EAGER"}},
 		"host refuses":                       {"HostUnreachable", []string{"host", "create", "--address", "127.0.0.1:1", "--tag", "CLOUD"}},
-		"host is no LXD":                     {"HostDriver", []string{"host", "create", "--address", strings.TrimPrefix(b.url(t), "https://"), "--tag", "CLOUD"}},
+		"host does not run LXD":              {"HostDriver", []string{"host", "create", "--address", strings.TrimPrefix(b.url(t), "https://"), "--tag", "CLOUD"}},
 		"unknown cluster":                    {"nonsuch", []string{"cluster", "show", "nonsuch"}},
-		"host with no name":                  {"address", []string{"host", "create", "--address", "no such host", "--tag", "CLOUD"}},
+		"invalid host address":               {"address", []string{"host", "create", "--address", "no such host", "--tag", "CLOUD"}},
 	} {
-		t.Run(name, func(t *testing.T) { b.refuse(t, tc.says, tc.args...) })
+		t.Run(name, func(t *testing.T) { b.refuse(t, tc.want, tc.args...) })
 	}
 	if c := get[[]model.Cluster](t, b, "cluster", "list"); len(c) != 0 {
-		t.Errorf("refused clusters were made: %v", c)
+		t.Errorf("refused clusters were created: %v", c)
 	}
 	if h := get[[]model.Host](t, b, "host", "list"); len(h) != 2 {
-		t.Errorf("there are %d hosts, want 2", len(h))
+		t.Errorf("got %d hosts, want 2", len(h))
 	}
 	if i := get[[]model.Image](t, b, "image", "list"); len(i) != 1 {
-		t.Errorf("there are %d images, want 1", len(i))
+		t.Errorf("got %d images, want 1", len(i))
 	}
 	if left, err := filepath.Glob(filepath.Join(b.dir, "server", "images", ".partial-*")); err != nil || len(left) != 0 {
 		t.Errorf("uploads left behind: %v %v", left, err)
@@ -81,12 +81,12 @@ func refusals(t *testing.T, b *box) {
 		cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+filepath.Join(b.dir, "config.json"), "PLEIAD_TOKEN=eyJhbGciOiJub25lIn0.e30.")
 		out, err := cmd.CombinedOutput()
 		if err == nil || !strings.Contains(string(out), "InvalidAuthToken") {
-			t.Errorf("a wrong token: %v\n%s", err, out)
+			t.Errorf("got %v, %s; want InvalidAuthToken", err, out)
 		}
 	})
 }
 
-// url is where the box's server answers.
+// url returns the URL of the box's server.
 func (b *box) url(t *testing.T) string {
 	t.Helper()
 	return b.state(t).URL
@@ -109,7 +109,7 @@ func (b *box) state(t *testing.T) (st boxState) {
 	return st
 }
 
-// restartServer kills the server without a word, and has it started again.
+// restartServer kills the server with SIGKILL and starts it again.
 func (b *box) restartServer(t *testing.T) {
 	t.Helper()
 	if err := b.state(t).Server.Stop(t.Context(), syscall.SIGKILL, time.Minute); err != nil {

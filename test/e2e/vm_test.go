@@ -11,13 +11,13 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// plainVMs is the life of a service that keeps what it knows on a persistent disk: on
-// one VM, and then on another, on another host.
-func plainVMs(t *testing.T, b *box) {
+// testVMs runs a service with its data on a persistent disk: first on one VM, then on a VM on
+// the other host.
+func testVMs(t *testing.T, b *box) {
 	b.run(t, time.Minute, "flavor", "create", "-n", "ssd", "-k", "persistent-disk", "-c", "persistent-disk.cost 1 COUNT")
 	hosts := get[[]model.Host](t, b, "host", "list")
 	image := get[[]model.Image](t, b, "image", "list")[0]
-	near := func(h model.Host) string { return "host:" + h.ID }
+	near := func(h model.Host) string { return "host:" + h.Name }
 	b.run(t, time.Minute, "disk", "create", "-n", "data", "-f", "ssd", "-c", "1", "-a", near(hosts[0]))
 	disk := get[model.Disk](t, b, "disk", "show", "data")
 	create := func(name, affinity string) model.VM {
@@ -26,13 +26,13 @@ func plainVMs(t *testing.T, b *box) {
 		b.run(t, time.Minute, "vm", "start", name)
 		return get[model.VM](t, b, "vm", "show", name)
 	}
-	inside := func(v model.VM, script string) string {
+	runIn := func(v model.VM, script string) string {
 		t.Helper()
 		host, name := b.instanceOf(t, v)
 		return b.lxc(t, host, "exec", name, "--", "sh", "-c", script)
 	}
 	const serve = "busybox httpd -h /srv/data"
-	answers := func(v model.VM) (string, error) {
+	fetch := func(v model.VM) (string, error) {
 		client := &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 		resp, err := client.Get("http://" + v.Networks[0].IPAddress + "/")
 		if err != nil {
@@ -42,11 +42,11 @@ func plainVMs(t *testing.T, b *box) {
 		body, err := io.ReadAll(resp.Body)
 		return strings.TrimSpace(string(body)), err
 	}
-	served := func(v model.VM) {
+	awaitService := func(v model.VM) {
 		t.Helper()
-		eventually(t, "the service is reached", 30*time.Second, func() (bool, string) {
-			got, err := answers(v)
-			return err == nil && got == "what the service knows", fmt.Sprint(got, err)
+		eventually(t, "the service answers", 30*time.Second, func() (bool, string) {
+			got, err := fetch(v)
+			return err == nil && got == "persistent data", fmt.Sprint(got, err)
 		})
 	}
 
@@ -54,20 +54,20 @@ func plainVMs(t *testing.T, b *box) {
 	if first.HostID != hosts[0].ID {
 		t.Errorf("the VM is on host %s, its disk on %s", first.HostID, hosts[0].ID)
 	}
-	if out := inside(first, "echo $GREETING; stat -c %d / /mnt/scratch | sort -u | wc -l"); strings.Fields(out)[0] != "hello" || strings.Fields(out)[1] != "2" {
-		t.Errorf("inside: %q", out)
+	if out := runIn(first, "echo $GREETING; stat -c %d / /mnt/scratch | sort -u | wc -l"); strings.Fields(out)[0] != "hello" || strings.Fields(out)[1] != "2" {
+		t.Errorf("got %q, want the greeting and 2 file systems", out)
 	}
 	b.run(t, time.Minute, "vm", "attach-disk", "first", "-d", "data", "--path", "/srv/data")
-	inside(first, "echo what the service knows >/srv/data/index.html && "+serve)
-	served(first)
+	runIn(first, "echo persistent data >/srv/data/index.html && "+serve)
+	awaitService(first)
 	b.run(t, time.Minute, "vm", "suspend", "first")
-	if got, err := answers(first); err == nil {
-		t.Errorf("a VM that stands still answers %q", got)
+	if got, err := fetch(first); err == nil {
+		t.Errorf("got %q from a suspended VM, want no answer", got)
 	}
 	b.run(t, time.Minute, "vm", "resume", "first")
-	served(first)
+	awaitService(first)
 	b.refuse(t, "PersistentDiskAttached", "vm", "delete", "first")
-	inside(first, "pkill busybox")
+	runIn(first, "pkill busybox")
 	b.run(t, time.Minute, "vm", "detach-disk", "first", "-d", "data")
 	b.refuse(t, "InvalidVmState", "vm", "delete", "first")
 	b.run(t, time.Minute, "vm", "stop", "first")
@@ -76,22 +76,22 @@ func plainVMs(t *testing.T, b *box) {
 	second := create("second", near(hosts[1]))
 	b.run(t, 2*time.Minute, "vm", "attach-disk", "second", "-d", "data", "--path", "/srv/data")
 	if d := get[model.Disk](t, b, "disk", "show", "data"); d.HostID != hosts[1].ID || d.State != model.DiskAttached {
-		t.Errorf("the disk is %s on host %s", d.State, d.HostID)
+		t.Errorf("the disk is %s on host %s, want ATTACHED on %s", d.State, d.HostID, hosts[1].ID)
 	}
-	inside(second, serve)
-	served(second)
+	runIn(second, serve)
+	awaitService(second)
 	b.run(t, 2*time.Minute, "vm", "restart", "second")
-	inside(second, serve)
-	served(second)
+	runIn(second, serve)
+	awaitService(second)
 
 	host, name := b.instanceOf(t, second)
-	b.lxc(t, host, "stop", "--force", name) // as when its host loses its power
+	b.lxc(t, host, "stop", "--force", name) // like a power failure of its host
 	eventually(t, "the VM is started again", 90*time.Second, func() (bool, string) {
 		out := b.lxc(t, host, "list", "--format", "csv", "-c", "s4", name)
 		return strings.HasPrefix(out, "RUNNING,"+second.Networks[0].IPAddress), out
 	})
-	inside(second, serve)
-	served(second)
+	runIn(second, serve)
+	awaitService(second)
 
 	b.run(t, time.Minute, "vm", "stop", "second")
 	b.run(t, time.Minute, "vm", "detach-disk", "second", "-d", "data")
