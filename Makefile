@@ -1,10 +1,14 @@
-# The two commands: `make devbox` brings up a whole Pleiad on this machine, down
-# to a running cluster; `make test` passes the tests. Both install what they
-# need, as root on Debian 12. `make help` lists the rest.
+# `make devbox` starts Pleiad and a cluster on this machine. `make test` runs all tests.
+# As root on Debian 12, both install what they need. `make help` lists the other targets.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 export PATH := $(PATH):/usr/local/go/bin
+
+# The program, the linters, the tests and the image builder use the same compiler settings,
+# so that they share Go's build cache. None of them needs debug information.
+export CGO_ENABLED := 0
+export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  := $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
@@ -14,18 +18,18 @@ KUBERNETES := v1.37.1
 IMAGE := dist/kubernetes-$(KUBERNETES).tar
 SWARM := v20.10.24
 SWARM_IMAGE := dist/swarm-$(SWARM).tar
-# The builder's cache is addressed by content: it never hides a change. Point
-# it elsewhere, or remove it, to build from nothing.
+# The image builder's cache is keyed by content, so it never hides a change. Remove it to
+# build from scratch.
 CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pleiad/nodeimage
 
 .PHONY: help
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
+	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
 
 .PHONY: build
 build: ## build the program: bin/pleiad
 	@hack/install go
-	CGO_ENABLED=0 go build -trimpath -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
+	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
 
 .PHONY: image
 image: build ## build the Kubernetes node image
@@ -40,54 +44,65 @@ swarm-image: build ## build the Docker Swarm node image
 	bin/pleiad image build swarm --version $(SWARM) --file $(SWARM_IMAGE) --cache-dir $(CACHE)
 
 .PHONY: devbox
-devbox: image ## bring up a whole Pleiad with a cluster on this machine
+devbox: image ## start Pleiad and a cluster on this machine
 	@hack/install run
 	bin/pleiad devbox up --image $(IMAGE)
 
 .PHONY: devbox-down
-devbox-down: ## remove all of the devbox
+devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
 .PHONY: test
-test: lint unit fuzz-short conformance faults e2e ## pass all tests: style, unit, fuzzing, conformance, several servers, a real cluster
+test: ## run all tests, and print how long each part took
+	@hack/timed packages build lint unit fuzz-short conformance faults image swarm-image e2e
+
+.PHONY: packages
+packages: ## install all Debian packages that building and testing need
+	@hack/install go test run image
 
 .PHONY: lint
-lint: ## gofmt, go vet, staticcheck, checksums of the modules
+lint: ## run gofmt, go vet and staticcheck, and verify the modules
 	@hack/install go
 	hack/lint
 
-# What is tested against real daemons: LXD, and etcd clusters of several members.
+# lint has already run vet, and GOGC trades memory for CPU time. Without the GORACE option,
+# each program would sleep for a second before it exits.
+TEST := GOGC=400 go test -vet=off
+RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
+
+# These packages are tested against real daemons: LXD, and etcd clusters.
 CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/devbox/...
 
-# What starts no goroutine, which test/house sees to, has no use for the race detector,
-# and takes a tenth of the time without.
-PURE := ./internal/model/... ./internal/quota/... ./internal/placement/... ./internal/plan/... ./internal/kind/...
+# These packages start no goroutines, and run ten times faster without the race detector.
+PURE := ./internal/model/... ./internal/quota/... ./internal/placement/... ./internal/plan/... ./internal/kind/... ./test/house/...
+
+# The target faults runs all tests of this package with the race detector.
+CONTROL := ./internal/control
 
 .PHONY: unit
-unit: ## unit tests, with the race detector where there can be races
+unit: ## run the unit tests
 	@hack/install go test image
-	go test -short $(PURE)
-	go test -run Release ./internal/store
-	CGO_ENABLED=1 go test -race -short $$(go list ./cmd/... ./internal/... ./nodeimage/... ./test/house/... ./test/bench/... | \
-	  grep -vxF "$$(go list $(PURE) $(CONFORMANCE))")
+	$(TEST) -short -parallel 8 $(CONTROL) $(PURE)
+	$(TEST) -run Release ./internal/store
+	$(RACE) -short $$(go list ./cmd/... ./internal/... ./nodeimage/... ./test/bench/... | \
+	  grep -vxF "$$(go list $(CONTROL) $(PURE) $(CONFORMANCE))")
 
 .PHONY: conformance
-conformance: ## the store's and the hypervisors' suites, on real etcds and LXD daemons
+conformance: ## test the store and the drivers against real etcd and LXD daemons
 	@hack/install go test run image
-	CGO_ENABLED=1 go test -race $(CONFORMANCE)
+	$(RACE) -count=1 $(CONFORMANCE)
 
 .PHONY: faults
-faults: ## controllers killed at every step, and three servers that lose one part after the other
+faults: ## kill controllers at every step, and parts of a three-server installation
 	@hack/install go test
-	go test -run Quorum ./internal/kind/kubernetes
-	CGO_ENABLED=1 go test -race -timeout 20m ./internal/control
-	CGO_ENABLED=1 go test -race -count=1 -timeout 20m -v ./test/faults/...
+	$(RACE) -count=1 -parallel 4 -timeout 20m $(CONTROL)
+	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
 .PHONY: e2e
-e2e: image swarm-image ## real clusters on two real LXD daemons
+e2e: image swarm-image ## test real clusters on real LXD daemons
 	@hack/install run test
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-	  go test -count=1 -timeout 30m -v ./test/e2e/...
+	  go test -vet=off -count=1 -parallel 3 -timeout 30m -v ./test/e2e/...
 
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10s)
@@ -99,12 +114,14 @@ fuzz-short: ## run every fuzz target for a second
 	UNGUIDED=1 hack/fuzz 1s
 
 .PHONY: soak
-soak: ## disturb simulated hosts and controllers for SOAK (1h): see CONTRIBUTING.md
+soak: export PLEIAD_SOAK = $(or $(SOAK),1h)
+soak: ## inject random faults for SOAK (1h); see CONTRIBUTING.md
 	@hack/install go test
-	CGO_ENABLED=1 PLEIAD_SOAK=$(or $(SOAK),1h) go test -race -count=1 -timeout 0 -v -run 'TestSoak|TestContention' ./internal/control
+	$(TEST) -count=1 -timeout 0 -run TestQuorum ./internal/kind/kubernetes
+	$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL)
 
 .PHONY: bench
-bench: image swarm-image ## measure, and print what it compares to
+bench: image swarm-image ## run the benchmarks and compare them with their baselines
 	@hack/install run test
 	hack/bench
 
