@@ -43,7 +43,9 @@ func createNetworks(t *testing.T) {
 	for _, n := range []network{toUsers, toEtcd, toHosts} {
 		remove := func() { _ = exec.Command("ip", "link", "delete", n.bridge).Run() }
 		remove()
-		run(t, "ip", "link", "add", n.bridge, "type", "bridge")
+		// Without a fixed MAC address, a bridge changes it as ports are added. Servers that
+		// have cached the old one then cannot reach the bridge for seconds.
+		run(t, "ip", "link", "add", n.bridge, "address", "02:00:00:00:00:01", "type", "bridge")
 		t.Cleanup(remove)
 		run(t, "ip", "address", "add", n.address+"/24", "dev", n.bridge)
 		run(t, "ip", "link", "set", n.bridge, "up")
