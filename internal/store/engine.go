@@ -35,6 +35,11 @@ const (
 	embeddedTxnBytes = 8 << 20
 	externalTxnBytes = 1 << 20
 	quotaBytes       = 8 << 30
+	// snapshotEntries is the number of raft entries between snapshots on disk. After a restart,
+	// etcd replays the entries since the last snapshot. If there are more than 100, it may
+	// compact some of them before raft has marked them as applied, and raft panics if its
+	// election timer fires at that moment.
+	snapshotEntries = 100
 )
 
 // engine is an etcd server in this process. It opens no sockets.
@@ -70,6 +75,7 @@ func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool,
 	cfg.QuotaBackendBytes = quotaBytes
 	// Old revisions are needed only briefly, for example to resume an interrupted watch.
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModePeriodic, "10m"
+	cfg.SnapshotCount = snapshotEntries
 	cfg.UnsafeNoFsync = o.UnsafeNoFsync
 	e := &engine{lock: lock}
 	core := &etcdLog{log: o.Logger.With("component", "etcd"), ready: ready, died: func(err error) {
