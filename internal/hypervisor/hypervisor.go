@@ -18,6 +18,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -110,6 +111,8 @@ type Image struct {
 	Name string
 	// SHA256 is the checksum of the uploaded file, hexadecimal.
 	SHA256 string
+	// Node marks a node image, which must contain the agent.
+	Node bool
 }
 
 // Payload has the parts of an image, such as the metadata tarball and the squashfs for LXD.
@@ -149,6 +152,16 @@ type VMSpec struct {
 	Environment map[string]string
 	// Disks are created and deleted with the VM.
 	Disks []DiskAt
+	// Tenant, Project and Cluster are the names under which the host's operator finds the VM.
+	// Any of them may be empty.
+	Tenant, Project, Cluster string
+	// Apart names a group of VMs that should run on different machines, if the host has several.
+	Apart string
+	// Task is the reference that an earlier attempt passed to RecordTask. The driver waits for
+	// that task instead of starting another.
+	Task string
+	// RecordTask stores the reference of a long task of the hypervisor. It may be nil.
+	RecordTask func(ctx context.Context, ref string) error
 }
 
 // DiskSpec describes a disk to create.
@@ -187,7 +200,7 @@ const (
 	Running   PowerState = "running"
 	Suspended PowerState = "suspended"
 	Stopped   PowerState = "stopped"
-	Other     PowerState = "other" // starting, failed
+	Other     PowerState = "other" // starting, failed, or on a disconnected machine
 )
 
 // VM is the state of a VM on the host.
@@ -198,6 +211,8 @@ type VM struct {
 	Power PowerState
 	// Addresses are the VM's addresses that the host knows, except loopback and link-local ones.
 	Addresses []string
+	// Booted is when the VM was last powered on, or zero if the host does not know.
+	Booted time.Time
 }
 
 // Target has the address and the credentials of a host.
@@ -206,8 +221,9 @@ type Target struct {
 	Name string
 	// Address is a name or IP address with optional port, or unix:PATH.
 	Address string
-	// Fingerprint is the expected SHA-256 of the host's certificate. If it is empty, Connect
-	// accepts any certificate and returns its fingerprint.
+	// Fingerprint is the expected SHA-256 of the host's certificate or SSH key. Without it, a
+	// driver sends no password to a host that it cannot verify in another way. It returns a
+	// HostCertificate error instead, whose data has the "fingerprint" that it saw.
 	Fingerprint string
 	// Certificate and Key are our client certificate, PEM.
 	Certificate, Key []byte
@@ -228,6 +244,11 @@ type Description struct {
 	OneTimePassword bool
 	// Default selects this driver for hosts that are registered without naming one.
 	Default bool
+	// Settings are the keys of Target.Metadata that the driver understands.
+	Settings []model.HostSetting
+	// CheckAddress validates Target.Address. If it is nil, an address is a name or an IP
+	// address with an optional port, or unix:PATH.
+	CheckAddress func(address string) error
 }
 
 // Connector connects to the hosts of one hypervisor.
@@ -237,6 +258,13 @@ type Connector interface {
 	// Connect opens an authenticated session. It uses Target.Password if the host does not
 	// trust our certificate yet. It returns the fingerprint of the host's certificate.
 	Connect(ctx context.Context, t Target) (d Driver, fingerprint string, err error)
+}
+
+// Inspector is implemented by Connectors that can examine a host before it is used.
+type Inspector interface {
+	// Inspect reports what would keep Pleiad from using the host, and changes nothing. It
+	// returns an error only if it cannot sign in. Missing and wrong settings are findings.
+	Inspect(ctx context.Context, t Target) (model.HostReport, error)
 }
 
 // Connectors has the available drivers by name, such as "lxd".

@@ -155,7 +155,25 @@ type HostFacts struct {
 	// Limits are kernel limits that restrict the number of nodes, by sysctl name, e.g.
 	// fs.inotify.max_user_instances.
 	Limits map[string]int64 `json:"limits,omitempty"`
+	// Identity is the same for every address and spelling that leads to this host.
+	Identity  string    `json:"identity,omitempty"`
+	Isolation Isolation `json:"isolation,omitempty" enum:"container,vm" doc:"Whether VMs share the host's kernel or have their own."`
+	// ImageFormats narrows the payload formats of the host's driver, if it is set.
+	ImageFormats []string `json:"imageFormats,omitempty"`
+	Machines     int      `json:"machines,omitempty" doc:"Number of physical machines over which the hypervisor spreads VMs, if it has several."`
+	LargestVM    Capacity `json:"largestVm,omitzero" doc:"CPUs and memory of the largest VM that the host can run. Zero means no limit but its capacity."`
+	RestartsVMs  bool     `json:"restartsVms,omitempty" doc:"Whether the hypervisor restarts the VMs of a failed machine on another one."`
+	Notes        []string `json:"notes,omitempty" doc:"Limitations that the operator should know about."`
 }
+
+// Isolation is what separates a VM from its host.
+type Isolation string
+
+// Values of Isolation.
+const (
+	IsolationContainer Isolation = "container"
+	IsolationVM        Isolation = "vm"
+)
 
 // HostDatastore is a datastore as one host sees it.
 type HostDatastore struct {
@@ -163,6 +181,8 @@ type HostDatastore struct {
 	Type     string `json:"type" example:"btrfs"`
 	Capacity int64  `json:"capacity" doc:"Bytes."`
 	Free     int64  `json:"free" doc:"Bytes."`
+	// SharedID is the same on all hosts that have this storage, and empty for local storage.
+	SharedID string `json:"sharedId,omitempty"`
 }
 
 // Datastore is storage on one host.

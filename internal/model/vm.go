@@ -45,6 +45,8 @@ type VM struct {
 	Leaving bool `json:"leaving,omitempty"`
 	// PowerOff is set when a node must not run any more because another one replaces it.
 	PowerOff bool `json:"powerOff,omitempty"`
+	// HostTask is the hypervisor's reference to the task that is creating the VM.
+	HostTask string `json:"hostTask,omitempty"`
 	// TaskID is the running task, if any.
 	TaskID     string      `json:"taskId,omitempty"`
 	Error      *Error      `json:"error,omitempty"`

@@ -61,6 +61,12 @@ const (
 	LXDUnified Format = "lxd-unified"
 	// QCOW2 is a bootable disk for libvirt/KVM.
 	QCOW2 Format = "qcow2"
+	// OVA is a virtual appliance for vSphere.
+	OVA Format = "ova"
+	// VMDK is a bootable, stream-optimized disk for vSphere.
+	VMDK Format = "vmdk"
+	// Template is the name or inventory path of a template that vCenter already has.
+	Template Format = "vsphere-template"
 )
 
 // Plain is the Kind of images that are not for cluster nodes. Unknown is the value

@@ -46,7 +46,7 @@ var rooms = [][]string{
 	{"internal/hypervisor"},
 	{"internal/devbox/process"},
 	{"internal/devbox/lxdhost"}, // the LXD driver's tests run a real daemon
-	{"internal/hypervisor/lxd", "internal/hypervisor/sim"},
+	{"internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
 	{"internal/node/bootstrap"},
 	{"internal/node"},

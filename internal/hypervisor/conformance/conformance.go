@@ -42,6 +42,8 @@ type Fixture struct {
 	Foreign func(t *testing.T) (unchanged func(t *testing.T))
 	// Images returns the number of all images on the host.
 	Images func(t *testing.T) int
+	// ExportFormat is the payload format that ExportVM writes. The default is "lxd-unified".
+	ExportFormat string
 }
 
 const (

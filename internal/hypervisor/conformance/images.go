@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -144,7 +145,7 @@ func imageOfVM(s *suite) {
 	image := hypervisor.Image{ID: uuid.NewString(), Name: "copy", SHA256: strings.Repeat("ba", 32)}
 	part := func(size int) func() (hypervisor.Payload, error) {
 		return func() (hypervisor.Payload, error) {
-			return hypervisor.Payload{Parts: map[string]hypervisor.Part{"lxd-unified": {Reader: bytes.NewReader(file.Bytes()), Size: int64(size)}}}, nil
+			return hypervisor.Payload{Parts: map[string]hypervisor.Part{cmp.Or(s.ExportFormat, "lxd-unified"): {Reader: bytes.NewReader(file.Bytes()), Size: int64(size)}}}, nil
 		}
 	}
 	s.code(s.Driver.EnsureImage(s.ctx, image, part(file.Len()+1)), model.CodeImageUploadError, "an image with one byte missing")

@@ -1,0 +1,53 @@
+package model
+
+// HostSetting is a key of a host's metadata that its driver understands.
+type HostSetting struct {
+	Key  string `json:"key" example:"datacenter"`
+	Help string `json:"help"`
+	// Identifies is set if hosts with the same address differ in this setting.
+	Identifies bool `json:"identifies,omitempty"`
+	List       bool `json:"list,omitempty" doc:"Whether the value can be several names, separated by semicolons."`
+}
+
+// HostReport is the result of checking a host. The check changes nothing on the host.
+type HostReport struct {
+	Findings []Finding `json:"findings"`
+	// Choices are in the order in which to ask for them. A later one may appear only after
+	// an earlier one is set.
+	Choices []HostChoice `json:"choices,omitempty" doc:"Values that the host offers for settings that are not set."`
+	// Role is set if the account is missing privileges.
+	Role *HostRole `json:"role,omitempty"`
+	// Time is the host's clock in milliseconds since the Unix epoch, or 0 if it is unknown.
+	Time int64 `json:"time,omitempty"`
+}
+
+// Finding is the result of one check.
+type Finding struct {
+	Check    string   `json:"check" example:"privileges"`
+	Severity Severity `json:"severity" enum:"OK,WARNING,ERROR"`
+	Message  string   `json:"message"`
+	Action   string   `json:"action,omitempty" doc:"What to do next."`
+}
+
+// Severity says how serious a finding is.
+type Severity string
+
+// Values of Severity. A host with an error cannot be registered.
+const (
+	SeverityOK      Severity = "OK"
+	SeverityWarning Severity = "WARNING"
+	SeverityError   Severity = "ERROR"
+)
+
+// HostChoice lists the possible values of a setting.
+type HostChoice struct {
+	HostSetting
+	Values   []string `json:"values"`
+	Required bool     `json:"required,omitempty"`
+}
+
+// HostRole is a role of the hypervisor with all the privileges that Pleiad needs.
+type HostRole struct {
+	Privileges []string `json:"privileges"`
+	Command    string   `json:"command" doc:"Command that creates the role."`
+}
