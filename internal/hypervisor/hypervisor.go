@@ -142,8 +142,10 @@ type VMSpec struct {
 	Networks  []model.VMNetwork
 	// UserData is a cloud-config document.
 	UserData []byte
-	// Node marks a cluster node, which needs the permissions to run containers.
+	// Node marks a cluster node, whose agent configures the network.
 	Node bool
+	// Workload is what a node runs. Nodes stored by earlier versions have none, and run pods.
+	Workload model.Workload
 	// Owner is the ID of our installation, which identifies its orphaned VMs.
 	Owner string
 	// Tags are shown to the host's operator, such as the cluster and the role.

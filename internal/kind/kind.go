@@ -89,6 +89,8 @@ type NodeSpec struct {
 	DiskFlavor string
 	// SpreadBy is a label. Nodes with the same label are spread over hosts, then over zones.
 	SpreadBy string
+	// Workload is what the node runs.
+	Workload model.Workload
 }
 
 // View is the state of a cluster that a kind bases its decision on.

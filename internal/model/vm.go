@@ -39,6 +39,7 @@ type VM struct {
 	Role      string   `json:"role,omitempty" doc:"Role of a node in its cluster."`
 	Pool      string   `json:"pool,omitempty" doc:"Pool of a worker node; 'etcd' for a dedicated etcd node."`
 	Number    int      `json:"number,omitempty" doc:"Number of a node in its group."`
+	Workload  Workload `json:"workload,omitempty" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Leaving is set when a node must be replaced by another one on another host.
@@ -52,6 +53,17 @@ type VM struct {
 	Error      *Error      `json:"error,omitempty"`
 	Conditions []Condition `json:"conditions,omitempty"`
 }
+
+// Workload is what a node runs. A host that shares its kernel with the node grants only
+// the privileges that the workload needs.
+type Workload string
+
+// Values of Workload. Each includes the ones before it.
+const (
+	WorkloadPrograms   Workload = "programs"
+	WorkloadContainers Workload = "containers"
+	WorkloadPods       Workload = "pods"
+)
 
 // VMNetwork is a VM's connection to a subnet.
 type VMNetwork struct {

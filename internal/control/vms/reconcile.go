@@ -183,6 +183,7 @@ func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	}
 	if v.IsNode() {
 		spec.Tags["cluster"], spec.Tags["role"] = v.ClusterID, v.Role
+		spec.Workload = v.Workload
 	}
 	for _, disk := range v.AttachedDisks {
 		if disk.BootDisk || disk.Kind != model.FlavorEphemeralDisk {
