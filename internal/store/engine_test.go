@@ -248,3 +248,28 @@ func TestStuckEngine(t *testing.T) {
 		t.Fatalf("got error %v, want DeadlineExceeded", err)
 	}
 }
+
+// TestRestartFromSnapshot checks that a restart replays few entries; see snapshotEntries.
+func TestRestartFromSnapshot(t *testing.T) {
+	o := embedded(t)
+	s, err := Open(testContext(t), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range 150 {
+		if _, err := s.etcd.client.Put(testContext(t), "filler", fmt.Sprint(i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	snapshots, err := filepath.Glob(filepath.Join(o.DataDir, "etcd/member/snap/*.snap"))
+	if err != nil || len(snapshots) == 0 {
+		t.Fatalf("got snapshots %v and error %v after 150 writes, want a snapshot", snapshots, err)
+	}
+	got, err := open(t, o).etcd.client.Get(testContext(t), "filler")
+	if err != nil || len(got.Kvs) != 1 || string(got.Kvs[0].Value) != "149" {
+		t.Fatalf("got %v and error %v after the restart, want the last value, 149", got, err)
+	}
+}
