@@ -1,20 +1,14 @@
 package lxd
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"crypto/tls"
-	"encoding/hex"
-	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -34,21 +28,23 @@ func (Connector) Describe() hypervisor.Description {
 // Connect implements hypervisor.Connector. A unix socket needs neither a certificate nor
 // trust, and the fingerprint is empty.
 func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
-	d := &Driver{name: cmp.Or(t.Name, t.Address), address: t.Address, uploads: newKeyedMutex(), creations: newKeyedMutex(), consoles: map[string]string{}}
-	var seen *pin
+	d := &Driver{host: driverkit.HostOf(t), consoles: map[string]string{}}
+	pin := &driverkit.Pin{}
 	if path, ok := strings.CutPrefix(t.Address, "unix:"); ok {
 		d.local = true
 		d.api = lxdapi.Unix(path)
 	} else {
+		// A token names the daemon that issued it. No other daemon may see it.
+		token, _ := lxdapi.ParseTrustToken(t.Password)
 		var err error
-		if seen, err = newPin(t); err != nil {
+		if pin, err = driverkit.NewPin(t.Fingerprint, token.Fingerprint); err != nil {
 			return nil, "", err
 		}
-		config, err := tlsConfig(t, seen)
+		config, err := pin.TLSConfig(t.Certificate, t.Key)
 		if err != nil {
 			return nil, "", err
 		}
-		address := withPort(t.Address)
+		address := driverkit.WithPort(t.Address, defaultPort)
 		d.local = isLocalAddress(address)
 		d.api = lxdapi.HTTPS(address, config)
 	}
@@ -56,24 +52,7 @@ func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.D
 		d.api.Close()
 		return nil, "", err
 	}
-	return d, seen.fingerprint(), nil
-}
-
-func tlsConfig(t hypervisor.Target, p *pin) (*tls.Config, error) {
-	config := &tls.Config{
-		MinVersion: tls.VersionTLS12,
-		// Daemons have self-signed certificates. The pin decides whether it is the right one.
-		InsecureSkipVerify: true,
-		VerifyConnection:   p.verify,
-	}
-	if len(t.Certificate) > 0 {
-		pair, err := tls.X509KeyPair(t.Certificate, t.Key)
-		if err != nil {
-			return nil, fmt.Errorf("load our client certificate: %w", err)
-		}
-		config.Certificates = []tls.Certificate{pair}
-	}
-	return config, nil
+	return d, pin.Fingerprint(), nil
 }
 
 // login makes sure that an LXD or Incus daemon answers and trusts us.
@@ -117,8 +96,8 @@ func (d *Driver) login(ctx context.Context, t hypervisor.Target) error {
 }
 
 func (d *Driver) unauthorized(why string) error {
-	return model.Errorf(model.CodeHostUnauthorized, "host %s denies access: %s", d.name, why).
-		With("address", d.address).WithAction("create a token on the host (lxc config trust add --name pleiad, or incus config trust add pleiad) and pass it as the host's password; for a registered host with 'pleiad host update ID --password-file FILE'")
+	return model.Errorf(model.CodeHostUnauthorized, "host %s denies access: %s", d.host.Name, why).
+		With("address", d.host.Address).WithAction("create a token on the host (lxc config trust add --name pleiad, or incus config trust add pleiad) and pass it as the host's password; for a registered host with 'pleiad host update ID --password-file FILE'")
 }
 
 // trusted checks that the server is LXD or Incus and asks whether it trusts us.
@@ -143,76 +122,8 @@ func (d *Driver) trusted(ctx context.Context) (bool, error) {
 }
 
 func (d *Driver) notLXD() error {
-	return model.Errorf(model.CodeHostDriver, "the server at %s is neither LXD nor Incus", d.address).
-		With("address", d.address).WithAction("check the address and port, or set the host's driver")
-}
-
-// pin holds the expected and actual fingerprints of the host's certificate.
-type pin struct {
-	want []string
-
-	mu   sync.Mutex
-	seen string
-}
-
-// pinError means that the host's certificate has the wrong fingerprint.
-type pinError struct{ want, got string }
-
-func (e *pinError) Error() string {
-	return fmt.Sprintf("certificate has SHA-256 %s, want %s", e.got, e.want)
-}
-
-func newPin(t hypervisor.Target) (*pin, error) {
-	p := &pin{}
-	if t.Fingerprint != "" {
-		f := strings.ToLower(strings.ReplaceAll(t.Fingerprint, ":", ""))
-		if b, err := hex.DecodeString(f); err != nil || len(b) != sha256.Size {
-			return nil, model.Errorf(model.CodeHostCertificate, "fingerprint %q is not a SHA-256: it must have 64 hexadecimal digits", t.Fingerprint)
-		}
-		p.want = append(p.want, f)
-	}
-	// A token names the daemon that issued it. No other daemon may see it.
-	if token, ok := lxdapi.ParseTrustToken(t.Password); ok && token.Fingerprint != "" {
-		p.want = append(p.want, strings.ToLower(token.Fingerprint))
-	}
-	return p, nil
-}
-
-func (p *pin) verify(cs tls.ConnectionState) error {
-	if len(cs.PeerCertificates) == 0 {
-		return errors.New("the host presented no certificate")
-	}
-	sum := sha256.Sum256(cs.PeerCertificates[0].Raw)
-	got := hex.EncodeToString(sum[:])
-	for _, want := range p.want {
-		if got != want {
-			return &pinError{want: want, got: got}
-		}
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	// Every connection of a session must see the same certificate.
-	if p.seen != "" && p.seen != got {
-		return &pinError{want: p.seen, got: got}
-	}
-	p.seen = got
-	return nil
-}
-
-func (p *pin) fingerprint() string {
-	if p == nil {
-		return ""
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.seen
-}
-
-func withPort(address string) string {
-	if _, _, err := net.SplitHostPort(address); err == nil {
-		return address
-	}
-	return net.JoinHostPort(strings.Trim(address, "[]"), defaultPort)
+	return model.Errorf(model.CodeHostDriver, "the server at %s is neither LXD nor Incus", d.host.Address).
+		With("address", d.host.Address).WithAction("check the address and port, or set the host's driver")
 }
 
 // isLocalAddress reports whether an address belongs to this machine.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
@@ -206,7 +207,7 @@ func (d *Driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 		}
 		name := volumeName(spec.ID)
 		_, err = d.api.Upload(ctx, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType),
-			http.Header{"X-LXD-name": {name}, "X-Incus-name": {name}}, source{r})
+			http.Header{"X-LXD-name": {name}, "X-Incus-name": {name}}, driverkit.Source(r))
 		if err != nil {
 			return err
 		}

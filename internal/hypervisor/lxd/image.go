@@ -3,11 +3,11 @@ package lxd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
@@ -38,7 +38,7 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 		return err
 	}
 	return d.call(ctx, "store image "+image.ID, uploadTimeout, func(ctx context.Context) error {
-		unlock, err := d.uploads.lock(ctx, image.ID)
+		unlock, err := d.uploads.Lock(ctx, image.ID)
 		if err != nil {
 			return err
 		}
@@ -52,14 +52,10 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 			return err
 		}
 		if fingerprint == "" {
-			payload, err := open()
-			if err != nil {
-				return &sourceError{fmt.Errorf("open image %s: %w", image.ID, err)}
-			}
-			fingerprint, err = upload(ctx, d.api, image, payload)
-			if payload.Close != nil {
-				err = errors.Join(err, payload.Close())
-			}
+			err := driverkit.WithPayload(image, open, func(payload hypervisor.Payload) (err error) {
+				fingerprint, err = upload(ctx, d.api, image, payload)
+				return err
+			})
 			if err != nil {
 				return err
 			}
@@ -96,7 +92,7 @@ func (d *Driver) DeleteImage(ctx context.Context, imageID string) error {
 		return err
 	}
 	return d.call(ctx, "delete image "+imageID, changeTimeout, func(ctx context.Context) error {
-		unlock, err := d.uploads.lock(ctx, imageID)
+		unlock, err := d.uploads.Lock(ctx, imageID)
 		if err != nil {
 			return err
 		}

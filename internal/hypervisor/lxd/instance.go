@@ -24,7 +24,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 	}
 	var vm hypervisor.VM
 	err := d.call(ctx, "create VM "+spec.Name, createTimeout, func(ctx context.Context) error {
-		unlock, err := d.creations.lock(ctx, spec.ID)
+		unlock, err := d.creations.Lock(ctx, spec.ID)
 		if err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 				return err
 			}
 			if owner := inst.Config[keyOwner]; owner != spec.Owner {
-				return model.Errorf(model.CodeHypervisorError, "VM %s already exists on host %s and belongs to installation %q", spec.ID, d.name, owner)
+				return model.Errorf(model.CodeHypervisorError, "VM %s already exists on host %s and belongs to installation %q", spec.ID, d.host.Name, owner)
 			}
 			if inst.Config[keyMade] != "" || inst.StatusCode != lxdapi.Stopped {
 				vm = view(*inst)

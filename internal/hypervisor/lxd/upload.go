@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"mime/multipart"
@@ -13,6 +12,7 @@ import (
 	"net/url"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -49,10 +49,10 @@ func upload(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, paylo
 // uploadUnified streams an image that is a single file.
 func uploadUnified(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, file hypervisor.Part) (string, error) {
 	sum := sha256.New()
-	body := &sizedReader{r: io.TeeReader(source{file.Reader}, sum), left: file.Size, name: partUnified}
-	fingerprint, err := postImage(ctx, c, image, "application/octet-stream", body)
-	if err != nil && body.err != nil {
-		return "", body.err
+	body := driverkit.ReadPart(partUnified, file)
+	fingerprint, err := postImage(ctx, c, image, "application/octet-stream", io.TeeReader(body, sum))
+	if err != nil && body.Err() != nil {
+		return "", body.Err()
 	}
 	return existingImage(ctx, c, fingerprint, sum, err)
 }
@@ -87,48 +87,7 @@ func postImage(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, co
 	return fingerprint, nil
 }
 
-// sizedReader fails unless it reads exactly the expected number of bytes.
-type sizedReader struct {
-	r    io.Reader
-	left int64
-	name string
-	err  error
-}
-
-func (s *sizedReader) Read(p []byte) (int, error) {
-	n, err := s.r.Read(p)
-	s.left -= int64(n)
-	if s.left < 0 || errors.Is(err, io.EOF) && s.left > 0 {
-		err = errWrongSize(s.name)
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		s.err = err
-	}
-	return n, err
-}
-
-func errWrongSize(part string) error {
-	return model.Errorf(model.CodeImageUploadError, "the image's part %s has the wrong size: it is incomplete or damaged", part).
-		WithAction("upload the image again")
-}
-
 var errUploadOver = errors.New("the host ended the upload")
-
-// sourceError is an error of the image's source, not of the host.
-type sourceError struct{ err error }
-
-func (e *sourceError) Error() string { return e.err.Error() }
-
-// source marks read errors, so that they can be distinguished from connection errors.
-type source struct{ io.Reader }
-
-func (s source) Read(p []byte) (int, error) {
-	n, err := s.Reader.Read(p)
-	if err != nil && err != io.EOF {
-		err = &sourceError{fmt.Errorf("read the image: %w", err)}
-	}
-	return n, err
-}
 
 func sendParts(form *multipart.Writer, payload hypervisor.Payload, sum hash.Hash) error {
 	for _, p := range []struct{ field, name string }{{"metadata", partMetadata}, {"rootfs", partSquashfs}} {
@@ -137,13 +96,8 @@ func sendParts(form *multipart.Writer, payload hypervisor.Payload, sum hash.Hash
 		if err != nil {
 			return err
 		}
-		// One more byte than expected reveals a part that is too long.
-		n, err := io.Copy(io.MultiWriter(w, sum), io.LimitReader(source{part.Reader}, part.Size+1))
-		if err != nil {
+		if _, err := io.Copy(io.MultiWriter(w, sum), driverkit.ReadPart(p.name, part)); err != nil {
 			return err
-		}
-		if n != part.Size {
-			return errWrongSize(p.name)
 		}
 	}
 	return form.Close()
