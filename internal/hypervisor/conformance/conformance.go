@@ -7,6 +7,7 @@
 package conformance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,13 +45,17 @@ type Fixture struct {
 	Images func(t *testing.T) int
 	// ExportFormat is the payload format that ExportVM writes. The default is "lxd-unified".
 	ExportFormat string
+	// Memory is the memory of each VM. The default is 64 MiB.
+	Memory int64
+	// Machines is set if the VMs have their own kernel.
+	Machines *Machines
 }
 
 const (
 	owner   = "installation-a"
 	another = "installation-b"
 	// caseTimeout limits each case, so that a driver that hangs fails before the timeout of go test.
-	caseTimeout = 90 * time.Second
+	caseTimeout = 3 * time.Minute
 )
 
 // suite is the fixture together with the state of one case.
@@ -91,6 +96,9 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"a cluster node boots", node},
 		{"lists have the VMs of all installations and no others", lists},
 		{"a VM has its user data, address and console", inside},
+		{"the root disk has the requested size, or at least the image's", rootDiskGrows},
+		{"a VM has several network interfaces", severalNetworks},
+		{"large user data reaches the VM", largeUserData},
 		{"a VM can be exported as an image", imageOfVM},
 		{"a resized VM keeps its disks", resize},
 		{"a VM can be suspended and resumed", suspend},
@@ -161,7 +169,7 @@ func (s *suite) ensureImage() {
 func (s *suite) spec(name string) hypervisor.VMSpec {
 	return hypervisor.VMSpec{
 		ID: uuid.NewString(), Name: name, ImageID: s.image.ID, Owner: owner,
-		Resources: model.Capacity{MilliCPU: 500, Memory: 64 << 20, Disk: 256 << 20},
+		Resources: model.Capacity{MilliCPU: 500, Memory: cmp.Or(s.Memory, 64<<20), Disk: 256 << 20},
 		Datastore: s.Datastore,
 		Networks:  []model.VMNetwork{s.Network(0)},
 		UserData:  []byte("#cloud-config\n# of " + name + "\n"),

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -64,6 +65,16 @@ func (s *suite) prints(id, text string) {
 	})
 }
 
+// sees waits until a VM reports how many earlier boots have written to a disk.
+func (s *suite) sees(id string, disk hypervisor.DiskSpec, boots int) {
+	s.Helper()
+	name := diskAt(disk).Path
+	if s.Machines != nil {
+		name = s.Machines.Device(disk.ID)
+	}
+	s.prints(id, fmt.Sprintf("disk %s seen %d times before", name, boots))
+}
+
 func suspend(s *suite) {
 	spec := s.spec("still")
 	s.create(spec)
@@ -93,10 +104,9 @@ func disksOutlive(s *suite) {
 	s.ok(s.Other.AttachDisk(s.ctx, first.ID, diskAt(k)), "attach again")
 	s.attachedTo(k.ID, first.ID)
 	s.ok(s.Driver.StartVM(s.ctx, first.ID), "start")
-	s.prints(first.ID, "disk /mnt/data seen 0 times before")
+	s.sees(first.ID, k, 0)
 	s.code(s.Driver.DeleteDisk(s.ctx, k.ID), model.CodeHypervisorError, "delete an attached disk")
-	s.ok(s.Driver.StopVM(s.ctx, first.ID, 0), "stop")
-	s.ok(s.Driver.DeleteVM(s.ctx, first.ID), "delete the VM")
+	s.ok(s.Driver.DeleteVM(s.ctx, first.ID), "delete the running VM")
 	s.attachedTo(k.ID)
 	s.create(second)
 	s.ok(s.Driver.AttachDisk(s.ctx, second.ID, diskAt(k)), "attach to another VM")
@@ -105,7 +115,7 @@ func disksOutlive(s *suite) {
 	s.create(third)
 	s.code(s.Driver.AttachDisk(s.ctx, third.ID, diskAt(k)), model.CodeHypervisorError, "attach a disk of another VM")
 	s.ok(s.Driver.StartVM(s.ctx, second.ID), "start the other VM")
-	s.prints(second.ID, "disk /mnt/data seen 1 times before")
+	s.sees(second.ID, k, 1)
 	s.ok(s.Driver.StopVM(s.ctx, second.ID, 0), "stop the other VM")
 	s.ok(s.Driver.DetachDisk(s.ctx, second.ID, k.ID), "detach")
 	s.ok(s.Driver.DetachDisk(s.ctx, second.ID, k.ID), "detach again")
@@ -118,7 +128,7 @@ func disksMove(s *suite) {
 	s.create(spec)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach")
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
-	s.prints(spec.ID, "disk /mnt/moved seen 0 times before")
+	s.sees(spec.ID, k, 0)
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
 	s.ok(s.Driver.DetachDisk(s.ctx, spec.ID, k.ID), "detach")
 	var content bytes.Buffer
@@ -150,7 +160,7 @@ func disksMove(s *suite) {
 	s.attachedTo(copied.ID)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(copied)), "attach the copy")
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start with the copy")
-	s.prints(spec.ID, "disk /mnt/moved seen 1 times before")
+	s.sees(spec.ID, copied, 1)
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
 }
 
@@ -168,7 +178,7 @@ func disksWhileRunning(s *suite) {
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach once more")
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start with the disk")
-	s.prints(spec.ID, "disk /mnt/hot seen 0 times before")
+	s.sees(spec.ID, k, 0)
 }
 
 func disksOfVM(s *suite) {
@@ -179,8 +189,8 @@ func disksOfVM(s *suite) {
 	s.create(spec)
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.prints(spec.ID, "GREETING good morning")
-	s.prints(spec.ID, "disk /mnt/scratch seen 0 times before")
-	s.prints(spec.ID, "disk /mnt/more seen 0 times before")
+	s.sees(spec.ID, spec.Disks[0].DiskSpec, 0)
+	s.sees(spec.ID, spec.Disks[1].DiskSpec, 0)
 	kept := s.createDisk("kept")
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(kept)), "attach")
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")

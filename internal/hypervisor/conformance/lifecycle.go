@@ -222,7 +222,7 @@ func resize(s *suite) {
 	}
 	s.attachedTo(k.ID, spec.ID)
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
-	s.prints(spec.ID, "disk /mnt/kept seen 0 times before")
+	s.sees(spec.ID, k, 0)
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
 	s.ok(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize back")
 }
