@@ -109,12 +109,13 @@ func hostUpdate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if passwordFile != "" || spec == (model.HostUpdateSpec{}) && s.prompt.interactive {
+		unchanged := spec.Username == "" && spec.Fingerprint == ""
+		if passwordFile != "" || unchanged && s.prompt.interactive {
 			if spec.Password, err = s.prompt.readSecret(passwordFile, "password-file", hostSecretPrompt); err != nil {
 				return err
 			}
 		}
-		if spec == (model.HostUpdateSpec{}) {
+		if unchanged && spec.Password == "" {
 			return usagef("nothing to change: use --password-file, --username or --fingerprint")
 		}
 		task, err := api.Hosts.Update(ctx, found.ID, spec)

@@ -136,6 +136,8 @@ type Node struct {
 	// HostSilent is true if the VM's host does not answer, or has failed for some time to
 	// power off the VM.
 	HostSilent bool
+	// HostRestarts is true if the hypervisor restarts the VM after its machine has failed.
+	HostRestarts bool
 }
 
 // Address returns the node's first address, or the zero Addr if it has none.

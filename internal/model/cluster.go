@@ -66,6 +66,8 @@ type Cluster struct {
 	PodCIDR            string            `json:"podCidr,omitempty"`
 	ServiceCIDR        string            `json:"serviceCidr,omitempty"`
 	ExtendedProperties map[string]string `json:"extendedProperties"`
+	// AdditionalSubnetIDs are the subnets of the nodes' further interfaces.
+	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty"`
 	// Egress holds the cluster's own settings, in addition to the deployment's.
 	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
 	// Endpoint is the URL of the cluster's API, e.g. https://100.64.10.20:6443.

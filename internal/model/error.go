@@ -86,6 +86,7 @@ const (
 	CodeHostCertificate   Code = "HostCertificate"   // the host's certificate is not the expected one
 	CodeHostUnauthorized  Code = "HostUnauthorized"  // the host refused our credentials
 	CodeHostDriver        Code = "HostDriver"        // the service that answered is not the expected hypervisor
+	CodeHostCheckFailed   Code = "HostCheckFailed"   // the inspection of the host found errors
 	CodeHostLimits        Code = "HostLimits"        // a kernel limit of the host is too low for the request
 	CodeNodeNotReporting  Code = "NodeNotReporting"  // a node's agent did not report in time
 	CodeNodeStepFailed    Code = "NodeStepFailed"    // a step of a node's plan failed

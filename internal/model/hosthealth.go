@@ -2,10 +2,13 @@ package model
 
 import "slices"
 
-// Title returns the host's display name: its name, or its address if it has none.
+// Title returns the host's display name: its name, or its address and scope if it has none.
 func (h *Host) Title() string {
 	if h.Name != "" {
 		return h.Name
+	}
+	if h.Scope != "" {
+		return h.Address + " (" + h.Scope + ")"
 	}
 	return h.Address
 }

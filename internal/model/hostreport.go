@@ -51,3 +51,10 @@ type HostRole struct {
 	Privileges []string `json:"privileges"`
 	Command    string   `json:"command" doc:"Command that creates the role."`
 }
+
+// HostCredentials are the public parts of the key with which Pleiad authenticates to hosts.
+type HostCredentials struct {
+	Certificate string `json:"certificate" doc:"Client certificate, PEM."`
+	CA          string `json:"ca" doc:"Certificate of the CA that issued the client certificate, PEM."`
+	SSHKey      string `json:"sshKey" doc:"Public key as a line for authorized_keys."`
+}

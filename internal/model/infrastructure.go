@@ -1,5 +1,7 @@
 package model
 
+import "slices"
+
 // Values of Flavor.Kind.
 const (
 	FlavorVM             = "vm"
@@ -110,13 +112,15 @@ const (
 // Host is a hypervisor that runs VMs. Its credentials are in a Secret.
 type Host struct {
 	Meta
-	Address string `json:"address" doc:"Host name or IP address with optional port, or unix:PATH."`
+	Address string `json:"address" doc:"Host name or IP address with optional port, unix:PATH, or a URI that the driver understands."`
 	// Driver is the name of the hypervisor driver, e.g. lxd.
-	Driver           string            `json:"driver" doc:"Type of hypervisor, e.g. lxd."`
-	Username         string            `json:"username,omitempty"`
-	AvailabilityZone string            `json:"availabilityZone,omitempty"`
-	UsageTags        []string          `json:"usageTags"`
-	Metadata         map[string]string `json:"metadata,omitempty"`
+	Driver               string            `json:"driver" doc:"Type of hypervisor, e.g. lxd."`
+	Username             string            `json:"username,omitempty"`
+	AvailabilityZone     string            `json:"availabilityZone,omitempty"`
+	UsageTags            []string          `json:"usageTags"`
+	Metadata             map[string]string `json:"metadata,omitempty"`
+	Scope                string            `json:"scope,omitempty" doc:"Settings that distinguish the host from others with the same address."`
+	PresentedFingerprint string            `json:"presentedFingerprint,omitempty" doc:"SHA-256 of the certificate that the host presents, if it is not the trusted one."`
 	// Fingerprint is the SHA-256 of the host's certificate, in hexadecimal. It is pinned
 	// when the host is created.
 	Fingerprint string      `json:"fingerprint,omitempty"`
@@ -185,12 +189,34 @@ type HostDatastore struct {
 	SharedID string `json:"sharedId,omitempty"`
 }
 
-// Datastore is storage on one host.
+// Datastore is storage on one host, or storage that hosts share.
 type Datastore struct {
 	Meta
 	Type     string `json:"type"`
 	HostID   string `json:"hostId,omitempty"`
 	Capacity int64  `json:"capacity,omitempty" doc:"Bytes."`
+	// A shared datastore has SharedID and Mounts instead of HostID.
+	SharedID string  `json:"sharedId,omitempty"`
+	Mounts   []Mount `json:"mounts,omitempty" doc:"Hosts that share the datastore."`
+}
+
+// Mount is the name of a datastore on one host.
+type Mount struct {
+	HostID string `json:"hostId"`
+	Name   string `json:"name"`
+}
+
+// HostIDs returns the ids of the hosts that have the datastore, sorted.
+func (d *Datastore) HostIDs() []string {
+	if d.SharedID == "" {
+		return []string{d.HostID}
+	}
+	var ids []string
+	for _, m := range d.Mounts {
+		ids = append(ids, m.HostID)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // PortGroups are networks on the hosts, in the form of Photon 1.2.

@@ -51,7 +51,7 @@ type ZoneCreateSpec struct {
 // HostCreateSpec registers a host.
 type HostCreateSpec struct {
 	Name             string            `json:"name,omitempty" maxLength:"63" doc:"Unique name of the host. A host without a name is shown by its address."`
-	Address          string            `json:"address" minLength:"1" maxLength:"255" doc:"Host name or IP address with optional port, or unix:PATH."`
+	Address          string            `json:"address" minLength:"1" maxLength:"255" doc:"Host name or IP address with optional port, unix:PATH, or a URI that the driver understands."`
 	Username         string            `json:"username,omitempty" maxLength:"255"`
 	Password         string            `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token issued by the host. Never returned."`
 	AvailabilityZone string            `json:"availabilityZone,omitempty"`
@@ -61,12 +61,13 @@ type HostCreateSpec struct {
 	Fingerprint      string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate."`
 }
 
-// HostUpdateSpec changes the credentials for a host, and the certificate expected from it.
+// HostUpdateSpec changes the credentials, the expected certificate and the settings of a host.
 // Omitted fields stay unchanged.
 type HostUpdateSpec struct {
-	Username    string `json:"username,omitempty" maxLength:"255" doc:"Unchanged if omitted."`
-	Password    string `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token issued by the host. Unchanged if omitted. Never returned."`
-	Fingerprint string `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate. Unchanged if omitted."`
+	Username    string            `json:"username,omitempty" maxLength:"255" doc:"Unchanged if omitted."`
+	Password    string            `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token issued by the host. Unchanged if omitted. Never returned."`
+	Fingerprint string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate. Unchanged if omitted."`
+	Metadata    map[string]string `json:"metadata,omitempty" doc:"Entries to change. An empty value removes the entry. Settings that identify the host cannot change."`
 }
 
 // SubnetCreateSpec creates a subnet.
@@ -131,6 +132,8 @@ type ClusterCreateSpec struct {
 	PodCIDR            string `json:"podCidr,omitempty" example:"10.244.0.0/16"`
 	ServiceCIDR        string `json:"serviceCidr,omitempty" example:"10.96.0.0/12"`
 	Egress             Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+
+	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty" maxItems:"7" doc:"Subnets in which each node gets a further interface, without a default route."`
 }
 
 // ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.
@@ -179,6 +182,8 @@ type Info struct {
 	NetworkType   string   `json:"networkType" enum:"PHYSICAL,SOFTWARE_DEFINED,NOT_AVAILABLE"`
 	Drivers       []string `json:"drivers,omitempty" doc:"Hypervisor drivers that the server supports."`
 	ClusterTypes  []string `json:"clusterTypes,omitempty" doc:"Cluster types that the server supports."`
+
+	DriverSettings map[string][]HostSetting `json:"driverSettings,omitempty" doc:"Keys of a host's metadata that each driver understands."`
 }
 
 // SystemStatus is the status of the system and its components.

@@ -48,6 +48,8 @@ type VM struct {
 	PowerOff bool `json:"powerOff,omitempty"`
 	// HostTask is the hypervisor's reference to the task that is creating the VM.
 	HostTask string `json:"hostTask,omitempty"`
+	// RestartedTime is when the hypervisor last restarted the node while it was silent.
+	RestartedTime int64 `json:"restartedTime,omitempty"`
 	// TaskID is the running task, if any.
 	TaskID     string      `json:"taskId,omitempty"`
 	Error      *Error      `json:"error,omitempty"`

@@ -62,26 +62,39 @@ var (
 		Unique: map[string]func(*model.Zone) string{"name": func(z *model.Zone) string { return Key(z.Name) }},
 	})
 
-	// Hosts have unique addresses and names.
+	// Hosts have unique names. Hosts with the same address differ in their scope.
 	Hosts = NewCollection("hosts", Schema[model.Host]{
 		ID: func(h *model.Host) string { return h.ID },
 		Unique: map[string]func(*model.Host) string{
-			"address": func(h *model.Host) string { return Key(h.Address) },
-			"name":    func(h *model.Host) string { return Key(h.Name) },
+			"address": func(h *model.Host) string {
+				if h.Scope == "" {
+					return Key(h.Address)
+				}
+				return Key(h.Address, h.Scope)
+			},
+			"name": func(h *model.Host) string { return Key(h.Name) },
 		},
 		Index: map[string]func(*model.Host) []string{
-			"zone": func(h *model.Host) []string { return []string{h.AvailabilityZone} },
+			"zone":     func(h *model.Host) []string { return []string{h.AvailabilityZone} },
+			"identity": func(h *model.Host) []string { return []string{h.Facts.Identity} },
 		},
 	})
 
-	// Datastores have unique names on their host: Key(host id, name).
+	// Datastores have unique names on their host: Key(host id, name). Shared ones have a unique
+	// SharedID instead.
 	Datastores = NewCollection("datastores", Schema[model.Datastore]{
 		ID: func(d *model.Datastore) string { return d.ID },
 		Unique: map[string]func(*model.Datastore) string{
-			"name": func(d *model.Datastore) string { return Key(d.HostID, d.Name) },
+			"name": func(d *model.Datastore) string {
+				if d.HostID == "" {
+					return ""
+				}
+				return Key(d.HostID, d.Name)
+			},
+			"shared": func(d *model.Datastore) string { return Key(d.SharedID) },
 		},
 		Index: map[string]func(*model.Datastore) []string{
-			"hostId": func(d *model.Datastore) []string { return []string{d.HostID} },
+			"hostId": (*model.Datastore).HostIDs,
 		},
 	})
 
@@ -111,6 +124,14 @@ var (
 			"hostId":    func(v *model.VM) []string { return []string{v.HostID} },
 			"image":     func(v *model.VM) []string { return []string{v.SourceImageID} },
 			"flavor":    func(v *model.VM) []string { return []string{v.Flavor} },
+			"disk": func(v *model.VM) (ids []string) { // ids of the ephemeral disks other than the boot disk
+				for _, d := range v.AttachedDisks {
+					if d.Kind == model.FlavorEphemeralDisk && !d.BootDisk {
+						ids = append(ids, d.ID)
+					}
+				}
+				return ids
+			},
 			"diskFlavor": func(v *model.VM) (flavors []string) { // flavors of the ephemeral disks
 				for _, d := range v.AttachedDisks {
 					if d.Kind == model.FlavorEphemeralDisk {
@@ -185,7 +206,7 @@ var (
 		Index: map[string]func(*model.Cluster) []string{
 			"projectId": func(c *model.Cluster) []string { return []string{c.ProjectID} },
 			"image":     func(c *model.Cluster) []string { return []string{c.ImageID} },
-			"subnet":    func(c *model.Cluster) []string { return []string{c.SubnetID} },
+			"subnet":    func(c *model.Cluster) []string { return append([]string{c.SubnetID}, c.AdditionalSubnetIDs...) },
 			"etcd":      func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
 			"flavor": func(c *model.Cluster) []string {
 				names := []string{c.ControlPlane.Flavor, c.ControlPlane.DiskFlavor, c.Service.Flavor, c.Service.DiskFlavor}
