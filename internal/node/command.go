@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -28,11 +29,13 @@ type Cmd struct {
 	// Env is added to the agent's environment.
 	Env   []string
 	Stdin []byte
+	// MaxStdout limits Output.Stdout, in bytes; 0 means plan.MaxOutput.
+	MaxStdout int
 }
 
 // Output is what a program printed.
 type Output struct {
-	// Stdout is the start of the standard output, at most plan.MaxOutput bytes.
+	// Stdout is the start of the standard output.
 	Stdout string
 	// Tail is the end of the combined standard output and standard error, at most
 	// plan.MaxLogTail bytes.
@@ -55,7 +58,7 @@ func (processes) Run(ctx context.Context, c Cmd) (Output, error) {
 	if err := ctx.Err(); err != nil {
 		return Output{}, err
 	}
-	stdout := &head{limit: plan.MaxOutput}
+	stdout := &head{limit: cmp.Or(c.MaxStdout, plan.MaxOutput)}
 	all := &tail{limit: plan.MaxLogTail}
 	cmd := exec.Command(c.Argv[0], c.Argv[1:]...)
 	cmd.Env = append(os.Environ(), c.Env...)

@@ -5,7 +5,7 @@
 // [Run] is the whole agent. Its parts, in the order in which a node needs them:
 //
 //   - source.go reads the bootstrap document from the hypervisor, without waiting for
-//     cloud-init.
+//     cloud-init. guest.go and instance.go do so in VMs: from guestinfo or a NoCloud seed.
 //   - network.go sets the host name and the addresses.
 //   - identity.go registers the node and renews its certificate.
 //   - client.go sends requests to the controllers over mutual TLS. The node accepts no

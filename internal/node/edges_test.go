@@ -167,7 +167,7 @@ func TestSources(t *testing.T) {
 				}
 				devLXD(t, root, c.socket, c.lxd, c.status)
 			}
-			b, _, err := ask(t.Context(), sources(root))
+			b, _, err := ask(t.Context(), sources(root, &programs{}))
 			if b.NodeID != c.want || !strings.Contains(errText(err), c.err) || (err == nil) != (c.err == "") {
 				t.Errorf("got node %q, error %v; want %q, %q", b.NodeID, err, c.want, c.err)
 			}
@@ -187,7 +187,7 @@ func TestConfigureNetwork(t *testing.T) {
 	b := bootstrap.Bootstrap{Hostname: "n1", Network: []model.VMNetwork{
 		{MACAddress: "00:16:3E:00:00:02", IPAddress: "100.64.10.5", Prefix: 24, Gateway: "100.64.10.1", DNS: []string{"9.9.9.9", "1.1.1.1"}},
 		{MACAddress: "00:16:3e:00:00:01"},
-		{MACAddress: "00:16:3e:00:00:03", IPAddress: "fd00::5", Prefix: 64},
+		{MACAddress: "00:16:3e:00:00:03", IPAddress: "fd00::5", Prefix: 64, Gateway: "fd00::1"},
 	}}
 	for round, want := range []bool{true, false} {
 		reload, err := n.configure(t.Context(), b)
@@ -207,7 +207,7 @@ func TestConfigureNetwork(t *testing.T) {
 		"/proc/sys/kernel/hostname":                "n1\n",
 		"/etc/hosts":                               "127.0.0.1 localhost\n::1 ip6-localhost\n100.64.10.5 n1 # pleiad\n",
 		"/etc/systemd/network/05-pleiad-0.network": "[Match]\nMACAddress=00:16:3E:00:00:02\nKind=!bridge vlan bond macvlan ipvlan\n\n[Network]\nAddress=100.64.10.5/24\nGateway=100.64.10.1\nIPv6AcceptRA=no\nDNS=9.9.9.9\nDNS=1.1.1.1\n",
-		"/etc/systemd/network/05-pleiad-1.network": "[Network]\nDHCP=ipv4\n\n[DHCPv4]\nClientIdentifier=mac\nUseHostname=no\n",
+		"/etc/systemd/network/05-pleiad-1.network": "[Network]\nDHCP=ipv4\n\n[DHCPv4]\nClientIdentifier=mac\nUseHostname=no\nUseGateway=no\n",
 		"/etc/systemd/network/05-pleiad-2.network": "Address=fd00::5/64\nIPv6AcceptRA=no\n",
 	} {
 		got := string(must(os.ReadFile(filepath.Join(root, path)))(t))
@@ -215,7 +215,7 @@ func TestConfigureNetwork(t *testing.T) {
 			t.Errorf("%s: got\n%s\nwant the end\n%s", path, got, want)
 		}
 	}
-	if got := networkFile(model.VMNetwork{}); !strings.Contains(got, "Name=eth* en*\n") {
+	if got := networkFile(model.VMNetwork{}, true); !strings.Contains(got, "Name=eth* en*\n") {
 		t.Errorf("without a MAC address: got\n%s\nwant a match by name", got)
 	}
 	if got := hostsFile("", bootstrap.Bootstrap{Hostname: "n2"}); got != "127.0.0.1 localhost\n127.0.1.1 n2 # pleiad\n" {

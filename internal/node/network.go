@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -28,6 +29,9 @@ const (
 	// reloadTries is the number of attempts, one every half second, to reach systemd-networkd. On
 	// a slow machine it may still be starting.
 	reloadTries = 120
+	// linkTimeout limits the wait for network cards. systemd-networkd configures those that
+	// appear even later.
+	linkTimeout = 30 * time.Second
 )
 
 // network sets the machine's host name and addresses. The configuration files make them
@@ -48,9 +52,13 @@ func (n *network) configure(ctx context.Context, b bootstrap.Bootstrap) (reload 
 	if err := n.setHostname(b); err != nil {
 		return false, err
 	}
+	routed := defaultRoute(b.Network)
 	for i, w := range b.Network {
+		if i != routed {
+			w.Gateway = ""
+		}
 		path := filepath.Join(n.root, networkDir, networkPrefix+strconv.Itoa(i)+".network")
-		changed, err := writeFile(path, []byte(networkFile(w)), 0o644)
+		changed, err := writeFile(path, []byte(networkFile(w, i == routed)), 0o644)
 		if err != nil {
 			return false, err
 		}
@@ -63,6 +71,42 @@ func (n *network) configure(ctx context.Context, b bootstrap.Bootstrap) (reload 
 	}
 	n.log.Info("configured the network", "took", time.Since(start).Round(time.Millisecond))
 	return reload, nil
+}
+
+// defaultRoute returns the index of the interface that gets the default route: the first with a
+// gateway, or else the first that uses DHCP. It returns -1 if there is none.
+func defaultRoute(nics []model.VMNetwork) int {
+	if i := slices.IndexFunc(nics, func(w model.VMNetwork) bool { return w.Gateway != "" }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(nics, func(w model.VMNetwork) bool { return w.IPAddress == "" })
+}
+
+// awaitLinks waits for the network cards, whose drivers a VM may load after the agent has started.
+func (n *network) awaitLinks(ctx context.Context, nics []model.VMNetwork) {
+	ctx, cancel := context.WithTimeout(ctx, linkTimeout)
+	defer cancel()
+	for _, w := range nics {
+		for _, err := n.nic(w); err != nil; _, err = n.nic(w) {
+			if !pause(ctx, 100*time.Millisecond) {
+				return
+			}
+		}
+	}
+}
+
+// configurePlain configures a VM that is not a node, unless it has cloud-init to do that.
+func (n *network) configurePlain(ctx context.Context, machine bootstrap.Bootstrap) error {
+	n.log.Info("this VM is not a cluster node", "hostname", machine.Hostname)
+	if _, err := os.Stat(filepath.Join(n.root, "/usr/bin/cloud-init")); err == nil {
+		return nil
+	}
+	n.awaitLinks(ctx, machine.Network)
+	reload, err := n.configure(ctx, machine)
+	if reload {
+		n.reload(ctx)
+	}
+	return err
 }
 
 // reload makes systemd-networkd reload its files. It retries, because the service may still
@@ -127,8 +171,9 @@ func (n *network) nic(w model.VMNetwork) (string, error) {
 	return "", fmt.Errorf("no interface has MAC address %q", w.MACAddress)
 }
 
-// networkFile returns systemd-networkd's configuration for an interface.
-func networkFile(w model.VMNetwork) string {
+// networkFile returns systemd-networkd's configuration for an interface. Only a routed one
+// accepts a default route from DHCP.
+func networkFile(w model.VMNetwork, routed bool) string {
 	var b strings.Builder
 	b.WriteString("# Written by pleiad from the node's bootstrap document.\n[Match]\n")
 	if w.MACAddress != "" {
@@ -155,6 +200,9 @@ func networkFile(w model.VMNetwork) string {
 	if w.IPAddress == "" {
 		// Identify by MAC address, so that a copy of the machine gets its own lease.
 		b.WriteString("\n[DHCPv4]\nClientIdentifier=mac\nUseHostname=no\n")
+		if !routed {
+			b.WriteString("UseGateway=no\n")
+		}
 	}
 	return b.String()
 }

@@ -55,12 +55,13 @@ func Run(ctx context.Context, o Options) (err error) {
 }
 
 func run(ctx context.Context, o Options, st *state) error {
-	boot, err := findBootstrap(ctx, st, sources(o.Root), o.Log)
+	net := &network{root: o.Root, runner: o.Runner, links: o.links, log: o.Log}
+	boot, err := findBootstrap(ctx, st, sources(o.Root, o.Runner), net, o.Log)
 	if err != nil {
 		return err
 	}
 
-	net := &network{root: o.Root, runner: o.Runner, links: o.links, log: o.Log}
+	net.awaitLinks(ctx, boot.Network)
 	reload, err := net.configure(ctx, boot)
 	if err != nil {
 		return fmt.Errorf("network: %w", err)

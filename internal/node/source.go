@@ -30,7 +30,7 @@ type source struct {
 }
 
 // sources returns all sources in the order in which they are read.
-func sources(root string) []source {
+func sources(root string, runner Runner) []source {
 	out := []source{{bootstrap.Path, func(context.Context) (bootstrap.Bootstrap, error) {
 		return readDocument(filepath.Join(root, bootstrap.Path))
 	}}}
@@ -39,23 +39,35 @@ func sources(root string) []source {
 			return readDevLXD(ctx, filepath.Join(root, s))
 		}})
 	}
+	g := guest{root: root, runner: runner}
+	out = append(out, source{"guestinfo", g.readGuestinfo})
+	for _, device := range seedDevices {
+		out = append(out, source{device, func(ctx context.Context) (bootstrap.Bootstrap, error) {
+			return g.readSeed(ctx, device)
+		}})
+	}
 	return out
 }
 
 func readDocument(path string) (bootstrap.Bootstrap, error) {
-	f, err := os.Open(path)
+	raw, err := readLimited(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return bootstrap.Bootstrap{}, errAbsent
 	}
 	if err != nil {
 		return bootstrap.Bootstrap{}, err
 	}
-	defer func() { _ = f.Close() }()
-	raw, err := io.ReadAll(io.LimitReader(f, bootstrap.MaxSize+1))
-	if err != nil {
-		return bootstrap.Bootstrap{}, err
-	}
 	return bootstrap.Parse(raw)
+}
+
+// readLimited reads just enough of a file for a parser to notice that it is too large.
+func readLimited(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	return io.ReadAll(io.LimitReader(f, bootstrap.MaxSize+1))
 }
 
 // readDevLXD reads the document from the instance's user data.
@@ -111,8 +123,10 @@ func getDevLXD(ctx context.Context, client *http.Client, url string) ([]byte, er
 // findBootstrap returns the bootstrap document from the first source that has one, or else
 // the saved one. It retries until it finds a document or ctx ends. If the saved document
 // belongs to another node, the disk is a copy, and findBootstrap deletes all saved state.
-func findBootstrap(ctx context.Context, s *state, from []source, log *slog.Logger) (bootstrap.Bootstrap, error) {
+// In a VM that is not a node, it configures the network from the meta-data.
+func findBootstrap(ctx context.Context, s *state, from []source, nics *network, log *slog.Logger) (bootstrap.Bootstrap, error) {
 	out := outage{log: log, what: "search for the bootstrap document"}
+	configured := false
 	for wait := newBackoff(); ; {
 		saved, have, err := s.bootstrap()
 		if err != nil {
@@ -139,7 +153,15 @@ func findBootstrap(ctx context.Context, s *state, from []source, log *slog.Logge
 		if ctx.Err() != nil {
 			return bootstrap.Bootstrap{}, ctx.Err()
 		}
-		out.failed(err)
+		if plain, ok := errors.AsType[*plainVMError](err); !ok {
+			out.failed(err)
+		} else if !configured {
+			if err := nics.configurePlain(ctx, plain.machine); err != nil {
+				return bootstrap.Bootstrap{}, fmt.Errorf("network: %w", err)
+			}
+			// Keep searching, but rarely: vmware-rpctool reports a failure like a missing value.
+			configured, wait = true, &backoff{base: 10 * time.Second, max: 24 * time.Hour}
+		}
 		if !pause(ctx, wait.next()) {
 			return bootstrap.Bootstrap{}, ctx.Err()
 		}

@@ -27,9 +27,6 @@ func (b Bootstrap) Validate() error {
 	if !isID(b.NodeID) {
 		return fmt.Errorf("nodeId %q must have 1 to 128 letters, digits, '.', '_' or '-'", b.NodeID)
 	}
-	if !isHostname(b.Hostname) {
-		return fmt.Errorf("hostname %q is not a valid host name (RFC 1123, at most 63 characters)", b.Hostname)
-	}
 	if n := len(b.ControllerURLs); n == 0 || n > maxControllers {
 		return fmt.Errorf("controllerUrls has %d entries, 1 to %d are allowed", n, maxControllers)
 	}
@@ -45,6 +42,14 @@ func (b Bootstrap) Validate() error {
 	}
 	if b.Token == "" {
 		return errors.New("token is missing")
+	}
+	return b.ValidateMachine()
+}
+
+// ValidateMachine checks only the host name and the network settings.
+func (b Bootstrap) ValidateMachine() error {
+	if !isHostname(b.Hostname) {
+		return fmt.Errorf("hostname %q is not a valid host name (RFC 1123, at most 63 characters)", b.Hostname)
 	}
 	if len(b.Network) > maxNetworks {
 		return fmt.Errorf("network has %d entries, at most %d are allowed", len(b.Network), maxNetworks)
