@@ -2,8 +2,8 @@ package nodeimage
 
 import (
 	"context"
+	"crypto/rand"
 	"embed"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,7 +20,7 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-//go:embed common kubernetes swarm
+//go:embed common kubernetes machine swarm
 var embedded embed.FS
 
 // Kinds of clusters that have a recipe for node images.
@@ -43,7 +43,9 @@ type Options struct {
 	Kind string
 	// Version is one of the recipe's releases. The default is the first.
 	Version string
-	// Output is the path of the archive. The default is DefaultOutput in the working
+	// Formats are the formats to build. The default is LXD.
+	Formats []string
+	// Output is the path of the archive or package. The default is a file in the working
 	// directory. An existing file is replaced once the new one is complete.
 	Output string
 	// Mirror is the URL of a Debian mirror, optionally followed by a space and the
@@ -56,7 +58,7 @@ type Options struct {
 	// AgentPath is the statically linked pleiad binary for the image. The default is
 	// the running program.
 	AgentPath string
-	// Refresh rebuilds the Debian base with the current packages.
+	// Refresh rebuilds the Debian base and the disk with the current packages.
 	Refresh bool
 	// Progress receives the events of the build, one at a time. It must not block.
 	Progress func(Event)
@@ -72,9 +74,12 @@ type Result struct {
 	Elapsed   time.Duration
 }
 
-// DefaultOutput returns the default file name of the archive for a kind and version.
-func DefaultOutput(kind, version string) string {
-	return fmt.Sprintf("pleiad-%s-%s-%s.tar", strings.ToLower(kind), version, runtime.GOARCH)
+func defaultOutput(o Options, version string) string {
+	extension := "tar"
+	if slices.Contains(o.Formats, Deb) {
+		extension = Deb
+	}
+	return fmt.Sprintf("pleiad-%s-%s-%s.%s", strings.ToLower(o.Kind), version, runtime.GOARCH, extension)
 }
 
 func findRecipe(kind string) (*recipe, string, error) {
@@ -100,6 +105,7 @@ type builder struct {
 	release   *release
 	arch      string
 	goVersion string
+	agentSum  string
 	cache     *cache
 	report    *reporter
 }
@@ -135,10 +141,13 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	if lxdArchitectures[b.arch] == "" {
 		return nil, fmt.Errorf("architecture %s is not supported", b.arch)
 	}
+	if o.Formats, err = chooseFormats(o.Formats, b.arch); err != nil {
+		return nil, err
+	}
 	if os.Geteuid() != 0 {
 		return nil, errors.New("must be root to set file owners and mount file systems: run as root or with sudo")
 	}
-	if err := checkTools(); err != nil {
+	if err := checkTools(anyBootable(o.Formats)); err != nil {
 		return nil, err
 	}
 	if o.AgentPath == "" {
@@ -154,7 +163,7 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		o.CacheDir = filepath.Join(dir, "pleiad", "nodeimage")
 	}
 	if o.Output == "" {
-		o.Output = DefaultOutput(o.Kind, b.release.version)
+		o.Output = defaultOutput(o, b.release.version)
 	}
 	if o.Output, err = filepath.Abs(o.Output); err != nil {
 		return nil, err
@@ -162,6 +171,12 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	// Check now what would otherwise fail at the end of a long build.
 	if err := checkAgent(o.AgentPath, b.arch); err != nil {
 		return nil, err
+	}
+	if o.AgentPath, err = filepath.Abs(o.AgentPath); err != nil {
+		return nil, err
+	}
+	if b.agentSum, err = fileSum(o.AgentPath); err != nil {
+		return nil, fmt.Errorf("agent binary: %w", err)
 	}
 	if info, err := os.Stat(filepath.Dir(o.Output)); err != nil {
 		return nil, fmt.Errorf("output: %w", err)
@@ -216,48 +231,68 @@ func (b *builder) build(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	payloads, err := b.payloads(ctx, node)
-	if err != nil {
-		return Result{}, err
+	if slices.Contains(b.options.Formats, Deb) {
+		return b.writeDeb(ctx, node)
 	}
-	return b.write(payloads)
+	return b.writeArchive(ctx, node)
 }
 
-// write writes the archive, unless the output file is up to date.
-func (b *builder) write(payloads entry) (_ Result, err error) {
-	res := Result{Path: b.options.Output}
-	data, err := os.ReadFile(payloads.path(manifestFile))
+func (b *builder) stageName(name string) string { return name + "-" + b.release.version }
+
+// stage returns the cached result for the inputs, or builds it in dir. The result is not
+// reproducible, so each build gets a new ID.
+func (b *builder) stage(name, detail string, inputs []any, build func(dir string, step *step) error) (entry, error) {
+	k, err := key(inputs...)
 	if err != nil {
-		return Result{}, err
+		return entry{}, err
 	}
-	if err := json.Unmarshal(data, &res.Manifest); err != nil {
-		return Result{}, err
+	step := b.report.start(name, detail)
+	e, cached := b.cache.find(b.stageName(name), k)
+	if !cached {
+		e, err = b.cache.make(b.stageName(name), k, func(dir string) (string, error) { return rand.Text(), build(dir, step) })
 	}
+	step.end(e, cached, err)
+	return e, err
+}
+
+// writeArchive builds the payloads and writes the archive, unless the output file is up to date.
+func (b *builder) writeArchive(ctx context.Context, node entry) (res Result, err error) {
+	dir, err := b.cache.temp("archive-")
+	if err != nil {
+		return res, err
+	}
+	defer func() { err = errors.Join(err, removeTree(dir)) }()
+	if res.Manifest, err = b.payloads(ctx, node, dir); err != nil {
+		return res, err
+	}
+	res.Path = b.options.Output
 	step := b.report.start("archive", res.Path)
-	defer func() { step.end(entry{Size: res.Size}, res.Unchanged, err) }()
-	if res.Size, res.Unchanged = sameArchive(res.Path, &res.Manifest); res.Unchanged {
-		return res, nil
+	if res.Size, res.Unchanged = sameArchive(res.Path, &res.Manifest); !res.Unchanged {
+		res.Size, err = replaceFile(res.Path, func(f *os.File) error { return archive.Write(f, &res.Manifest, dir) })
 	}
-	f, err := os.CreateTemp(filepath.Dir(res.Path), "."+filepath.Base(res.Path)+"-")
+	step.end(entry{Size: res.Size}, res.Unchanged, err)
+	return res, err
+}
+
+// replaceFile replaces a file once write has filled the new one, and returns its size.
+func replaceFile(name string, write func(*os.File) error) (_ int64, err error) {
+	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+"-")
 	if err != nil {
-		return Result{}, err
+		return 0, err
 	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, os.Remove(f.Name()))
 		}
 	}()
-	err = archive.Write(f, &res.Manifest, payloads.dir)
-	if err == nil {
-		err = f.Chmod(0o644)
+	if err := errors.Join(write(f), f.Chmod(0o644), f.Close()); err != nil {
+		return 0, err
 	}
-	if info, serr := f.Stat(); serr == nil {
-		res.Size = info.Size()
+	info, err := os.Stat(f.Name())
+	if err != nil {
+		return 0, err
 	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return Result{}, err
-	}
-	return res, os.Rename(f.Name(), res.Path)
+	return info.Size(), os.Rename(f.Name(), name)
 }
 
 // sameArchive reports whether the file is a complete archive with this manifest,

@@ -148,7 +148,7 @@ func (c *cache) make(stage, key string, build func(dir string) (string, error)) 
 		return entry{}, err
 	}
 	// Drop the old result first: a root file system has more than a gigabyte.
-	if err := removeTree(filepath.Dir(e.dir)); err != nil {
+	if err := c.drop(stage); err != nil {
 		return entry{}, err
 	}
 	if err := os.MkdirAll(filepath.Dir(e.dir), 0o755); err != nil {
@@ -156,6 +156,9 @@ func (c *cache) make(stage, key string, build func(dir string) (string, error)) 
 	}
 	return e, os.Rename(tmp, e.dir)
 }
+
+// drop removes the result of a stage.
+func (c *cache) drop(stage string) error { return removeTree(filepath.Join(c.dir, stage)) }
 
 // treeSize returns the disk space that the files under dir use, in bytes.
 func treeSize(dir string) (int64, error) {

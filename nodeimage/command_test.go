@@ -102,10 +102,3 @@ broken
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
-
-func TestPackages(t *testing.T) {
-	got := Packages()
-	if !slices.IsSorted(got) || !slices.Contains(got, "mmdebstrap") || len(slices.Compact(slices.Clone(got))) != len(got) {
-		t.Errorf("got packages %v, want a sorted list without duplicates", got)
-	}
-}

@@ -8,14 +8,15 @@
 // package archive describes. It needs a Debian mirror, by default the apt sources of
 // this machine, and the Go module proxy from "go env". The image records neither.
 //
-// A build has four stages: the Debian base, the components (in parallel with the
-// base), the node (base, binaries, files and unpacked container images), and the
-// payloads, which add the agent. The cache stores the result of each stage under a
+// A build has five stages: the Debian base, the components (in parallel with the
+// base), the node (base, binaries, files and unpacked container images), the machine
+// (a disk that boots the node, only for VMs), and the payloads of each format, which
+// add the agent. The cache stores the result of each stage under a
 // hash of its inputs: its part of the recipe, the version of Go, and the results of
 // the stages before. If a stage is rebuilt with the same result, the later ones are
 // not. The Debian base keeps the package versions of the day it was built until
 // Options.Refresh rebuilds it. The cache has one result per stage and release, about
-// 2 GB in total, and Go's own build cache grows by 3 GB.
+// 2 GB, or 4 GB with disks, and Go's own build cache grows by 3 GB.
 //
 // Building requires root, to set file owners and to mount file systems. A cache
 // serves one build at a time; others wait. Build terminates all processes that it

@@ -21,7 +21,7 @@ const (
 
 // Event reports the progress of one step of a build.
 type Event struct {
-	// Step is the name of the step: "base", "component etcd", "node", "image".
+	// Step is the name of the step: "base", "component etcd", "node", "qcow2".
 	Step  string
 	State State
 	// Elapsed is the time since the step started. In a Cached event it is the

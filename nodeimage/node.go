@@ -112,15 +112,11 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 	}
 	references := strings.NewReplacer(pairs...)
 	for name, content := range files {
-		mode := fs.FileMode(0o644)
-		if strings.HasPrefix(content, "#!") {
-			mode = 0o755
-		}
 		content = references.Replace(content)
 		if strings.Contains(content, "@IMAGE_") {
 			return fmt.Errorf("%s refers to an image that is not in the release", name)
 		}
-		if err := writeAt(root, name, []byte(content), mode); err != nil {
+		if err := writeAt(root, name, []byte(content), modeOf(content)); err != nil {
 			return err
 		}
 	}
@@ -151,6 +147,24 @@ func upstream(version string) string {
 		return version[:i]
 	}
 	return version
+}
+
+// modeOf returns the mode of an embedded file, which has none: scripts are executable.
+func modeOf(content string) fs.FileMode {
+	if strings.HasPrefix(content, "#!") {
+		return 0o755
+	}
+	return 0o644
+}
+
+// writeFiles writes files under root, by path.
+func writeFiles(root string, files map[string]string) error {
+	for name, content := range files {
+		if err := writeAt(root, name, []byte(content), modeOf(content)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writeAt writes a file under root with exactly the given mode.

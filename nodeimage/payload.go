@@ -1,9 +1,6 @@
 package nodeimage
 
 import (
-	"archive/tar"
-	"bytes"
-	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"debug/elf"
@@ -11,158 +8,159 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
-	"regexp"
-	"strconv"
+	"slices"
+	"strings"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-// payloadStage is part of the payloads' cache key. Raise it when a change to this
-// file changes the payloads.
-const payloadStage = 1
+// payloadStage is part of the payloads' cache keys. Raise it when a change to a format's
+// write function or to node.ovf changes the payloads.
+const payloadStage = 2
 
 // agentPath is the path of the agent's binary in a node.
 const agentPath = "usr/local/bin/pleiad"
 
-// squashLevel is zstd's compression level.
-const squashLevel = 3
+// Formats of node images.
+const (
+	LXD   = "lxd"
+	QCOW2 = "qcow2"
+	OVA   = "ova"
+	// Deb is a Debian package that turns another system into a node image. It is a file of its
+	// own, while the other formats share an archive.
+	Deb = "deb"
+)
 
-const manifestFile = "manifest.json"
+// Formats lists all formats.
+var Formats = []string{LXD, QCOW2, OVA, Deb}
 
-// payloads builds the payload files of the archive and its manifest. This stage
-// adds the agent to the root file system.
-func (b *builder) payloads(ctx context.Context, node entry) (_ entry, err error) {
-	agent, err := fileSum(b.options.AgentPath)
-	if err != nil {
-		return entry{}, fmt.Errorf("agent binary: %w", err)
-	}
-	k, err := key("payloads", payloadStage, node.ID, agent, b.options.Kind)
-	if err != nil {
-		return entry{}, err
-	}
-	step := b.report.start("image", "squashfs")
-	e, cached := b.cache.find("payloads-"+b.release.version, k)
-	defer func() { step.end(e, cached, err) }()
-	if cached {
-		return e, nil
-	}
-	if err := checkAgent(b.options.AgentPath, b.arch); err != nil {
-		return entry{}, err
-	}
-	e, err = b.cache.make("payloads-"+b.release.version, k, func(dir string) (string, error) {
-		return k, b.squash(ctx, node, dir, agent, step)
-	})
-	return e, err
+const (
+	metadataFile = "metadata.tar.gz"
+	squashfsFile = "rootfs.squashfs"
+	qcow2File    = "node.qcow2"
+	ovaFile      = "node.ova"
+	// partFile is the cached part of the manifest that describes one format.
+	partFile = "part.json"
+)
+
+// format says how to build the payloads for one type of host.
+type format struct {
+	detail string
+	// bootable formats start from the machine's disk instead of the node's root file system.
+	bootable bool
+	write    func(b *builder, ctx context.Context, from entry, dir string, step *step) error
+	files    map[string]archive.Format
 }
 
-// packed matches the progress bar of mksquashfs: "[====/   ] 200/1240  16%".
-var packed = regexp.MustCompile(`\] +([0-9]+)/([0-9]+) +([0-9]+%)$`)
+var formats = map[string]format{
+	LXD:   {"image for LXD", false, (*builder).writeLXD, map[string]archive.Format{metadataFile: archive.LXDMetadata, squashfsFile: archive.LXDSquashfs}},
+	QCOW2: {"disk for KVM", true, (*builder).writeQCOW2, map[string]archive.Format{qcow2File: archive.QCOW2}},
+	OVA:   {"appliance for vSphere", true, (*builder).writeOVA, map[string]archive.Format{ovaFile: archive.OVA}},
+}
 
-func (b *builder) squash(ctx context.Context, node entry, dir, agent string, step *step) error {
-	m := archive.Manifest{
-		FormatVersion: archive.FormatVersion,
-		Kind:          b.options.Kind, Version: b.release.version, Architecture: b.arch,
-		Created:    time.Now().UTC().Truncate(time.Second),
-		Components: map[string]string{"debian": b.release.recipe.Base.Suite},
-		Images:     b.release.references(),
+func anyBootable(names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return formats[name].bootable })
+}
+
+// chooseFormats validates the requested formats, and returns them in the order of Formats.
+func chooseFormats(names []string, arch string) ([]string, error) {
+	for _, name := range names {
+		if !slices.Contains(Formats, name) {
+			return nil, fmt.Errorf("unknown format %q, available: %s", name, strings.Join(Formats, ", "))
+		}
 	}
-	for _, c := range b.release.components {
-		m.Components[c.Name] = c.Version
+	chosen := slices.DeleteFunc(slices.Clone(Formats), func(name string) bool { return !slices.Contains(names, name) })
+	switch {
+	case len(chosen) == 0:
+		return []string{LXD}, nil
+	case len(chosen) > 1 && slices.Contains(chosen, Deb):
+		return nil, errors.New("format deb is a file of its own: build it separately")
+	case anyBootable(chosen) && arch != "amd64":
+		return nil, fmt.Errorf("formats qcow2 and ova need an amd64 machine, this one is %s", arch)
 	}
-	for name, version := range b.release.packages {
-		m.Components[name] = version
-	}
-	if err := os.Mkdir(filepath.Join(dir, "lxd"), 0o755); err != nil {
-		return err
-	}
-	metadata, err := lxdMetadata(&m)
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(dir, "lxd/metadata.tar.gz"), metadata, 0o644); err != nil {
-		return err
-	}
-	rootfs := filepath.Join(dir, "lxd/rootfs.squashfs")
-	// mksquashfs adds the agent from the output of a command, so that the cached
-	// root file system does not change. The variable protects its path from the shell.
-	err = command{
-		name: "mksquashfs",
-		args: []string{
-			node.path("rootfs"), rootfs, "-noappend", "-comp", "zstd",
-			"-Xcompression-level", strconv.Itoa(squashLevel), "-p", agentPath + ` f 0755 0 0 cat "$PLEIAD_AGENT"`,
-		},
-		env: []string{"PLEIAD_AGENT=" + b.options.AgentPath},
-		line: func(line string) {
-			if m := packed.FindStringSubmatch(line); m != nil {
-				step.progress(fmt.Sprintf("packed %s of %s blocks, %s", m[1], m[2], m[3]))
+	return chosen, nil
+}
+
+// payloads builds all formats in parallel, links them into dir, and returns their manifest.
+func (b *builder) payloads(ctx context.Context, node entry, dir string) (archive.Manifest, error) {
+	group, ctx := errgroup.WithContext(ctx)
+	machine := sync.OnceValues(func() (entry, error) { return b.machine(ctx, node) })
+	parts := make([]archive.Manifest, len(b.options.Formats))
+	for i, name := range b.options.Formats {
+		group.Go(func() (err error) {
+			from := node
+			if formats[name].bootable {
+				if from, err = machine(); err != nil {
+					return err
+				}
 			}
-		},
-	}.run(ctx)
-	if err != nil {
-		return err
+			e, err := b.payload(ctx, name, from)
+			if err != nil {
+				return err
+			}
+			data, err := os.ReadFile(e.path(partFile))
+			if err != nil {
+				return err
+			}
+			return errors.Join(json.Unmarshal(data, &parts[i]), os.Symlink(e.dir, filepath.Join(dir, name)))
+		})
 	}
-	// mksquashfs succeeds even if the command fails, so check the result.
-	sum := sha256.New()
-	if err := (command{name: "unsquashfs", args: []string{"-cat", rootfs, agentPath}, stdout: sum}).run(ctx); err != nil {
-		return err
+	if err := group.Wait(); err != nil {
+		return archive.Manifest{}, err
 	}
-	if got := hex.EncodeToString(sum.Sum(nil)); got != agent {
-		return fmt.Errorf("the agent in the image has SHA-256 %s, want %s: %s changed during the build", got, agent, b.options.AgentPath)
+	m := b.release.manifest(b.options.Kind, b.arch)
+	for _, part := range parts {
+		m.Payloads = append(m.Payloads, part.Payloads...)
+		if part.Created.After(m.Created) {
+			m.Created = part.Created
+		}
 	}
-	for _, p := range []struct {
-		path   string
-		format archive.Format
-	}{{"lxd/metadata.tar.gz", archive.LXDMetadata}, {"lxd/rootfs.squashfs", archive.LXDSquashfs}} {
-		payload, err := archive.Describe(filepath.Join(dir, p.path), p.path, p.format)
+	return m, nil
+}
+
+// payload builds the files of one format. This stage adds the agent.
+func (b *builder) payload(ctx context.Context, name string, from entry) (entry, error) {
+	f := formats[name]
+	return b.stage(name, f.detail, []any{payloadStage, from.ID, b.agentSum, b.options.Kind}, func(dir string, step *step) error {
+		if err := f.write(b, ctx, from, dir, step); err != nil {
+			return err
+		}
+		part := archive.Manifest{Created: time.Now().UTC().Truncate(time.Second)}
+		for _, file := range slices.Sorted(maps.Keys(f.files)) {
+			p, err := archive.Describe(filepath.Join(dir, file), path.Join(name, file), f.files[file])
+			if err != nil {
+				return err
+			}
+			part.Payloads = append(part.Payloads, p)
+		}
+		data, err := json.Marshal(part)
 		if err != nil {
 			return err
 		}
-		m.Payloads = append(m.Payloads, payload)
-	}
-	data, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, manifestFile), data, 0o644)
+		return os.WriteFile(filepath.Join(dir, partFile), data, 0o644)
+	})
 }
 
-// lxdArchitectures maps Go's names of architectures to LXD's.
-var lxdArchitectures = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
-
-// lxdMetadata returns the metadata tarball of an LXD image in two files.
-func lxdMetadata(m *archive.Manifest) ([]byte, error) {
-	// LXD expects YAML; JSON is a subset of it.
-	data, err := json.Marshal(map[string]any{
-		"architecture":  lxdArchitectures[m.Architecture],
-		"creation_date": m.Created.Unix(),
-		"properties": map[string]string{
-			"description":    fmt.Sprintf("Pleiad node: %s %s", m.Kind, m.Version),
-			"os":             "Debian",
-			"release":        m.Components["debian"],
-			"pleiad.kind":    m.Kind,
-			"pleiad.version": m.Version,
-		},
-	})
-	if err != nil {
-		return nil, err
+// verifyAgent runs a command that prints the agent in an image, and compares the checksum.
+// mksquashfs and debugfs succeed even if they could not add it.
+func (b *builder) verifyAgent(ctx context.Context, cat command) error {
+	sum := sha256.New()
+	cat.stdout = sum
+	if err := cat.run(ctx); err != nil {
+		return err
 	}
-	var buf bytes.Buffer
-	zw := gzip.NewWriter(&buf)
-	tw := tar.NewWriter(zw)
-	h := &tar.Header{Typeflag: tar.TypeReg, Name: "metadata.yaml", Mode: 0o644, Size: int64(len(data)), ModTime: m.Created}
-	if err := tw.WriteHeader(h); err != nil {
-		return nil, err
+	if got := hex.EncodeToString(sum.Sum(nil)); got != b.agentSum {
+		return fmt.Errorf("the agent in the image has SHA-256 %s, want %s: the disk is full, or %s changed during the build", got, b.agentSum, b.options.AgentPath)
 	}
-	if _, err := tw.Write(data); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(tw.Close(), zw.Close()); err != nil {
-		return nil, err
-	}
-	return buf.Bytes(), nil
+	return nil
 }
 
 // checkAgent returns an error if the binary cannot run in a node.

@@ -17,6 +17,9 @@ import (
 // startTimeout limits how long containerd may take to start.
 const startTimeout = time.Minute
 
+// containerdStore is where a node keeps its container images.
+const containerdStore = "var/lib/containerd"
+
 // importConfig configures containerd for the build. It disables everything that
 // importing images does not need.
 const importConfig = `version = 3
@@ -60,7 +63,7 @@ func (b *builder) preload(ctx context.Context, base, root string, binaries map[s
 		return err
 	}
 	defer func() { err = errors.Join(err, removeTree(run)) }()
-	store := filepath.Join(root, "var/lib/containerd")
+	store := filepath.Join(root, containerdStore)
 	socket := filepath.Join(run, "containerd.sock")
 	stop, err := startContainerd(ctx, binaries, run, store, socket)
 	if err != nil {

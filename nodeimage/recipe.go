@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -11,6 +12,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
 // recipe is the content of a versions.yaml. The comments there explain the fields.
@@ -158,6 +161,19 @@ func (rel *release) references() map[string]string {
 		all[img.Name] = rel.reference(img.Name)
 	}
 	return all
+}
+
+// manifest describes the release's software. It has no payloads and no time.
+func (rel *release) manifest(kind, arch string) archive.Manifest {
+	m := archive.Manifest{
+		FormatVersion: archive.FormatVersion, Kind: kind, Version: rel.version, Architecture: arch,
+		Components: map[string]string{"debian": rel.recipe.Base.Suite}, Images: rel.references(),
+	}
+	for _, c := range rel.components {
+		m.Components[c.Name] = c.Version
+	}
+	maps.Copy(m.Components, rel.packages)
+	return m
 }
 
 // expand replaces variables such as ${version} in one of the component's linker flags.

@@ -27,22 +27,25 @@ var tools = []tool{
 	{file: "/usr/share/keyrings/debian-archive-keyring.gpg", debian: "debian-archive-keyring"},
 }
 
-// Packages returns the Debian packages that the builder needs, sorted. Go is not
-// one of them, because the version in Debian 12 is too old.
-func Packages() []string {
-	var names []string
-	for _, t := range tools {
-		names = append(names, t.debian)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
+// diskTools are needed only for bootable disks.
+var diskTools = []tool{
+	{program: "debugfs", debian: "e2fsprogs"},
+	{program: "mke2fs", debian: "e2fsprogs"},
+	{program: "mkfs.fat", debian: "dosfstools"},
+	{program: "mcopy", debian: "mtools"},
+	{program: "qemu-img", debian: "qemu-utils"},
+	{program: "sfdisk", debian: "fdisk"},
 }
 
 // checkTools returns an error that lists all missing tools and how to install them.
-func checkTools() error {
+func checkTools(disks bool) error {
+	needed := tools
+	if disks {
+		needed = slices.Concat(tools, diskTools)
+	}
 	var missing []string
 	var errs []error
-	for _, t := range tools {
+	for _, t := range needed {
 		var err error
 		if t.program != "" {
 			_, err = exec.LookPath(t.program)

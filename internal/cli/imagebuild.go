@@ -19,10 +19,13 @@ import (
 func imageBuild(s *session) *cobra.Command {
 	var options nodeimage.Options
 	c := &cobra.Command{
-		Example: "  pleiad image build kubernetes --file kubernetes.tar",
+		Example: "  pleiad image build kubernetes --format lxd,qcow2,ova --file kubernetes.tar",
 		Use:     "build [KIND]", Short: "Build a node image on this machine", Args: args(0, 1),
 		Long: `Build a node image on this machine. A node image is the root file system from which
 the nodes of a cluster start, with all programs and container images included.
+
+One file can hold the formats lxd (system containers), qcow2 (KVM) and ova (vSphere).
+The format deb is a Debian package that turns your own template into a node image.
 
 The command must run as root. It uses the machine's apt sources and the Go module
 proxy from "go env". The first build takes about a quarter of an hour; later ones
@@ -50,11 +53,13 @@ reuse its results.`,
 	}
 	f := c.Flags()
 	f.StringVar(&options.Version, "version", "", "`VERSION` to build (default: the newest)")
+	f.StringSliceVar(&options.Formats, "format", nil, "`FORMATS` to build: any of lxd, qcow2 and ova, or deb (default lxd)")
+	must(c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(nodeimage.Formats, cobra.ShellCompDirectiveNoFileComp)))
 	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write (default: named after kind and version)")
 	f.StringVar(&options.Mirror, "mirror", "", "`URL` of a Debian mirror (default: the apt sources of this machine)")
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
 	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` for the image (default: this program)")
-	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian base with the current packages")
+	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
 }
 
