@@ -254,6 +254,7 @@ func TestFacts(t *testing.T) {
 		"/proc/sys/kernel/hostname":                "n1\n",
 		"/proc/sys/kernel/osrelease":               "6.1.0\n",
 		"/proc/meminfo":                            "MemTotal:        2048 kB\nMemFree: 1 kB\n",
+		"/proc/self/uid_map":                       "0 100000 65536\n",
 		"/proc/uptime":                             "123.45 99.0\n",
 		"/proc/loadavg":                            "0.75 0.5 0.2 1/100 4242\n",
 		"/proc/filesystems":                        "nodev\tsysfs\nnodev\toverlay\n\tbtrfs\n",
@@ -275,7 +276,7 @@ func TestFacts(t *testing.T) {
 	f := s.facts()
 	if f.BootID != "b00t" || f.Hostname != "n1" || f.Kernel != "6.1.0" || f.Memory != 2<<20 || f.AgentVersion != "v1" ||
 		!slices.Equal(f.Addresses, []string{"100.64.10.5"}) ||
-		!slices.Equal(f.Features, []string{"btrfs", "cgroup2", "fuse", "ip_vs", "overlay", "vxlan"}) {
+		!slices.Equal(f.Features, []string{"btrfs", "cgroup2", "fuse", "ip_vs", "overlay", "userns", "vxlan"}) {
 		t.Errorf("got facts %+v", f)
 	}
 	if up, load := s.uptime(); up != 123 || load != 0.75 {

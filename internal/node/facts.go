@@ -155,6 +155,9 @@ func (s *surveyor) features() []string {
 			found[name] = true
 		}
 	}
+	// Only the host's user namespace maps all IDs.
+	ids := s.line("/proc/self/uid_map")
+	found["userns"] = ids != "" && !strings.HasSuffix(ids, " 4294967295")
 	var out []string
 	for name, ok := range found {
 		if ok {
