@@ -24,6 +24,7 @@ type attempt struct {
 	placed  int
 	changes map[*entry]*change
 	groups  map[string]*group
+	shared  map[string]int64 // bytes that the nodes use on shared datastores
 }
 
 // change is what the nodes of an attempt use on a host.
@@ -86,7 +87,7 @@ func alike(nodes []Node) bool {
 }
 
 func (f *Fleet) attempt(r Request, source rand.Source, tight bool) ([]Placement, error) {
-	at := attempt{fleet: f, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}}
+	at := attempt{fleet: f, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}, shared: map[string]int64{}}
 	if source != nil {
 		at.random = rand.New(source)
 	}
@@ -163,6 +164,9 @@ func (at *attempt) place(n *Node) (Placement, error) {
 	if best.store >= 0 {
 		p.Datastore = e.Datastores[best.store].Name
 		c.stores[best.store] += n.Resources.Disk
+		if id := e.Datastores[best.store].SharedID; id != "" {
+			at.shared[id] += n.Resources.Disk
+		}
 	}
 	if p.CopyImage {
 		c.images = append(c.images, n.Image.ID)
@@ -176,21 +180,24 @@ func (at *attempt) place(n *Node) (Placement, error) {
 
 // candidate is a host that fits. The zero value means that no host fits.
 type candidate struct {
-	host   *entry
-	store  int
-	onHost int // nodes of the group on this host
-	inZone int
-	score  float64
+	host      *entry
+	store     int
+	onMachine int // nodes of the group on the host's machine that has the fewest
+	onHost    int
+	inZone    int
+	score     float64
 }
 
 func (c candidate) better(than candidate) bool {
 	switch {
 	case than.host == nil:
 		return true
-	case c.onHost != than.onHost:
-		return c.onHost < than.onHost
+	case c.onMachine != than.onMachine:
+		return c.onMachine < than.onMachine
 	case c.inZone != than.inZone:
 		return c.inZone < than.inZone
+	case c.onHost != than.onHost:
+		return c.onHost < than.onHost
 	}
 	return c.score > than.score
 }

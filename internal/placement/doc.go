@@ -2,7 +2,7 @@
 //
 // Filters exclude hosts by state, requested hosts, zones and tags, datastore, network, image,
 // capacity and kernel limits. Of the remaining hosts, the package prefers those with the fewest
-// nodes of the same spread label, then those in the zone with the fewest such nodes. Of these it
+// nodes of the same spread label on one machine, then in the zone, then on the host. Among those it
 // takes the host with the highest score: the smallest free share of memory, CPU and storage after
 // placing the VM, minus a penalty if the image must be copied first.
 //

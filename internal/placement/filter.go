@@ -41,23 +41,20 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 		return otherZone, candidate{}
 	case !containsAll(e.Tags, n.Tags):
 		return noTag, candidate{}
-	case n.Datastore != "" && !slices.ContainsFunc(e.Datastores, func(s Datastore) bool { return s.Name == n.Datastore }):
+	case n.Datastore != "" && !slices.ContainsFunc(e.Datastores, n.allows):
 		return noDatastore, candidate{}
 	case slices.ContainsFunc(n.Networks, func(one []string) bool { return !overlap(e.Networks, one) }):
 		return noNetwork, candidate{}
-	case n.Image.Architecture != "" && e.Architecture != "" && n.Image.Architecture != e.Architecture,
-		len(n.Image.Formats) > 0 && len(e.Formats) > 0 && !overlap(e.Formats, n.Image.Formats):
+	case !n.Image.RunsOn(e.Architecture, e.Formats):
 		return otherImage, candidate{}
 	}
 
 	free := at.free(e)
-	memory := free.Memory - n.Resources.Memory
-	if memory < 0 {
+	largest := e.Cap(free)
+	if n.Resources.Memory > largest.Memory {
 		return lackMemory, candidate{}
 	}
-	cpu := free.MilliCPU - n.Resources.MilliCPU
-	// A VM cannot use more CPUs in parallel than its host has.
-	if cpu < 0 || n.Resources.MilliCPU > e.Capacity.MilliCPU {
+	if n.Resources.MilliCPU > largest.MilliCPU {
 		return lackCPU, candidate{}
 	}
 	store, storeShare := at.datastore(n, e)
@@ -68,8 +65,11 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 		return lackLimit, candidate{}
 	}
 	c := candidate{host: e, store: store}
-	c.score = min(share(memory, e.Capacity.Memory), share(cpu, e.milliCPU), storeShare)
-	if n.Apart && g.on(e) > 0 {
+	rest := free.Sub(n.Resources)
+	c.score = min(share(rest.Memory, e.Capacity.Memory), share(rest.MilliCPU, e.milliCPU), storeShare)
+	onHost := g.on(e)
+	onMachine := onHost / max(e.Machines, 1)
+	if n.Apart && onMachine > 0 {
 		return notApart, candidate{}
 	}
 	if at.tight {
@@ -79,7 +79,7 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	if !at.hasImage(e, n.Image.ID) {
 		c.score -= at.fleet.policy.ImagePrice
 	}
-	c.onHost, c.inZone = g.on(e), g.in(e.zone)
+	c.onMachine, c.onHost, c.inZone = onMachine, onHost, g.in(e.zone)
 	return fits, c
 }
 
@@ -100,7 +100,7 @@ func (at *attempt) datastore(n *Node, e *entry) (index int, freeShare float64) {
 	for i := range e.Datastores {
 		s := &e.Datastores[i]
 		rest := at.storeFree(e, i) - n.Resources.Disk
-		if rest < 0 || n.Datastore != "" && s.Name != n.Datastore {
+		if rest < 0 || !n.allows(*s) {
 			continue
 		}
 		if f := share(rest, s.Capacity); index < 0 || f > freeShare {
@@ -113,6 +113,9 @@ func (at *attempt) datastore(n *Node, e *entry) (index int, freeShare float64) {
 // storeFree returns the unreserved bytes of a datastore.
 func (at *attempt) storeFree(e *entry, index int) int64 {
 	s := &e.Datastores[index]
+	if s.SharedID != "" {
+		return s.Capacity - at.fleet.shared[s.SharedID] - at.shared[s.SharedID]
+	}
 	free := s.Capacity - s.Used
 	if c := at.changes[e]; c != nil {
 		free -= c.stores[index]

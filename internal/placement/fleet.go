@@ -14,9 +14,10 @@ import (
 type Fleet struct {
 	policy Policy
 
-	mu    sync.RWMutex
-	byID  map[string]*entry
-	zones []*zone // sorted by name
+	mu     sync.RWMutex
+	byID   map[string]*entry
+	zones  []*zone          // sorted by name
+	shared map[string]int64 // reserved bytes of shared datastores, by SharedID
 }
 
 // entry is a host of the fleet. The fleet owns its slices.
@@ -37,7 +38,7 @@ type zone struct {
 // NewFleet returns an empty fleet. A CPUOvercommit below 1 means 1.
 func NewFleet(policy Policy) *Fleet {
 	policy.CPUOvercommit = max(policy.CPUOvercommit, 1)
-	return &Fleet{policy: policy, byID: map[string]*entry{}}
+	return &Fleet{policy: policy, byID: map[string]*entry{}, shared: map[string]int64{}}
 }
 
 // Set adds a host, or replaces everything known about it, including its usage.
@@ -62,6 +63,11 @@ func (f *Fleet) Set(h Host) {
 		f.byID[h.ID] = e
 	}
 	e.Host = h
+	for _, s := range h.Datastores {
+		if s.SharedID != "" {
+			f.shared[s.SharedID] = s.Used
+		}
+	}
 	e.milliCPU = int64(float64(h.Capacity.MilliCPU) * f.policy.CPUOvercommit)
 }
 
@@ -139,7 +145,7 @@ func (f *Fleet) Place(r Request, source rand.Source) ([]Placement, error) {
 		return nil, err
 	}
 	for _, p := range places {
-		f.byID[p.HostID].take(p, 1)
+		f.take(f.byID[p.HostID], p, 1)
 	}
 	return places, nil
 }
@@ -158,7 +164,7 @@ func (f *Fleet) Reserve(p Placement) error {
 	if why, _ := at.fits(&n, e, nil); why != fits {
 		return at.refuse(&n, []*entry{e})
 	}
-	e.take(p, 1)
+	f.take(e, p, 1)
 	return nil
 }
 
@@ -168,12 +174,12 @@ func (f *Fleet) Release(p Placement) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if e := f.byID[p.HostID]; e != nil {
-		e.take(p, -1)
+		f.take(e, p, -1)
 	}
 }
 
 // take adds the placement's resources to the host's usage, multiplied by sign.
-func (e *entry) take(p Placement, sign int64) {
+func (f *Fleet) take(e *entry, p Placement, sign int64) {
 	e.Used = model.Capacity{
 		MilliCPU: max(0, e.Used.MilliCPU+sign*p.Resources.MilliCPU),
 		Memory:   max(0, e.Used.Memory+sign*p.Resources.Memory),
@@ -185,6 +191,9 @@ func (e *entry) take(p Placement, sign int64) {
 	for i := range e.Datastores {
 		if s := &e.Datastores[i]; s.Name == p.Datastore {
 			s.Used = max(0, s.Used+sign*p.Resources.Disk)
+			if s.SharedID != "" {
+				f.shared[s.SharedID] = max(0, f.shared[s.SharedID]+sign*p.Resources.Disk)
+			}
 		}
 	}
 }

@@ -31,12 +31,12 @@ func (at *attempt) refuse(n *Node, hosts []*entry) *model.Error {
 		case notReady:
 			t.states[string(e.State)]++
 		case lackMemory:
-			t.memory = max(t.memory, at.free(e).Memory)
+			t.memory = max(t.memory, e.Cap(at.free(e)).Memory)
 		case lackCPU:
-			t.milliCPU = max(t.milliCPU, min(at.free(e).MilliCPU, e.Capacity.MilliCPU))
+			t.milliCPU = max(t.milliCPU, e.Cap(at.free(e)).MilliCPU)
 		case lackStorage:
 			for i := range e.Datastores {
-				if n.Datastore == "" || n.Datastore == e.Datastores[i].Name {
+				if n.allows(e.Datastores[i]) {
 					t.disk = max(t.disk, at.storeFree(e, i))
 				}
 			}
@@ -74,7 +74,7 @@ func phrases(n *Node, t *tally) [reasons]phrase {
 		noTag:       {does, "not have the tag " + strings.Join(n.Tags, " and ")},
 		noDatastore: {has, "no datastore " + n.Datastore},
 		noNetwork:   {has, "no network " + networkText(n.Networks)},
-		otherImage:  {does, "not support the image (" + imageNeeds(n.Image) + ")"},
+		otherImage:  {does, "not support the image (" + n.Image.String() + ")"},
 		lackMemory:  {does, "not have enough memory (at most " + down(t.memory) + " free)"},
 		lackCPU:     {does, "not have enough CPU (at most " + cpus(t.milliCPU) + " free for one VM)"},
 		lackStorage: {does, "not have enough storage (at most " + down(t.disk) + " free in one datastore)"},
@@ -173,7 +173,8 @@ func size(c model.Capacity) string {
 	return strings.Join(parts, ", ")
 }
 
-func imageNeeds(i Image) string {
+// String describes what the image needs, e.g. "for x86_64, as qcow2".
+func (i Image) String() string {
 	var parts []string
 	if i.Architecture != "" {
 		parts = append(parts, "for "+i.Architecture)

@@ -1,6 +1,10 @@
 package placement
 
-import "github.com/pleiad/pleiad/internal/model"
+import (
+	"cmp"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
 
 // Request asks for places for nodes that are created together, e.g. those of a cluster.
 // Either all nodes get a place or none.
@@ -25,11 +29,11 @@ type Node struct {
 	Hosts, NotHosts []string
 	// Tags must all be present on the host.
 	Tags []string
-	// Datastore is the required datastore, if any.
+	// Datastore is the name or the SharedID of the required datastore, if any.
 	Datastore string
 	// SpreadBy is a label. Nodes with the same label are spread over hosts, then over zones.
 	SpreadBy string
-	// Apart forbids two nodes with the same label on one host. Otherwise spreading is only
+	// Apart forbids two nodes with the same label on one machine. Otherwise spreading is only
 	// preferred.
 	Apart bool
 }
@@ -41,6 +45,24 @@ type Image struct {
 	Architecture string
 	// Formats are the image's payload formats. The host must support one of them.
 	Formats []string
+}
+
+// RunsOn reports whether a host with an architecture and these formats can run the image. Empty
+// values match anything.
+func (i Image) RunsOn(architecture string, formats []string) bool {
+	return (i.Architecture == "" || architecture == "" || kernelName(i.Architecture) == kernelName(architecture)) &&
+		(len(i.Formats) == 0 || len(formats) == 0 || overlap(formats, i.Formats))
+}
+
+// kernelName translates Go's and Debian's names of architectures to those of Linux.
+func kernelName(architecture string) string {
+	switch architecture {
+	case "amd64":
+		return "x86_64"
+	case "arm64":
+		return "aarch64"
+	}
+	return architecture
 }
 
 // Peer is a node that already has a place.
@@ -90,6 +112,17 @@ type Host struct {
 	Limit  string
 	// VMs is the number of VMs on the host.
 	VMs int
+	// Machines is the number of physical machines that the host consists of; 0 means 1.
+	Machines int
+	// LargestVM limits the CPUs and the memory of one VM, unless they are 0.
+	LargestVM model.Capacity
+}
+
+// Cap reduces CPUs and memory to what a single VM can have on the host.
+func (h *Host) Cap(c model.Capacity) model.Capacity {
+	c.MilliCPU = min(c.MilliCPU, cmp.Or(h.LargestVM.MilliCPU, h.Capacity.MilliCPU), h.Capacity.MilliCPU)
+	c.Memory = min(c.Memory, cmp.Or(h.LargestVM.Memory, h.Capacity.Memory))
+	return c
 }
 
 // Datastore is storage of a host, in bytes.
@@ -97,6 +130,13 @@ type Datastore struct {
 	Name string
 	// Capacity is the total, Used the reserved part.
 	Capacity, Used int64
+	// SharedID is the same on all hosts that share the datastore. Used then counts all of them.
+	SharedID string
+}
+
+// allows reports whether the node may use a datastore.
+func (n *Node) allows(s Datastore) bool {
+	return n.Datastore == "" || n.Datastore == s.Name || n.Datastore == s.SharedID
 }
 
 // Policy controls how hosts are used.

@@ -20,8 +20,9 @@ var update = flag.Bool("update", false, "write the decisions to the scripts")
 // "=>", and the expected decision:
 //
 //	policy cpu=1 image=0
-//	host NAME [zone=Z] [cpu=N] [memory=N] [used=CPU,MEMORY] [disk=STORE:SIZE[:USED],…] [net=a,b]
+//	host NAME [zone=Z] [cpu=N] [memory=N] [used=CPU,MEMORY] [disk=STORE[@SHARED]:SIZE[:USED],…] [net=a,b]
 //	          [images=a,b] [formats=a,b] [arch=A] [tags=a,b] [state=S] [silent=yes] [vms=N/MAX/LIMIT]
+//	          [machines=N] [largest=CPU,MEMORY]
 //	peer LABEL HOST
 //	node NAME cpu=N memory=N [disk=N] [net=a,b;c] [image=I] [formats=a,b] [arch=A] [zones=a,b] [not-zones=a,b]
 //	          [hosts=a,b] [not-hosts=a,b] [tags=a,b] [store=S] [spread=LABEL] [apart=LABEL]
@@ -123,7 +124,8 @@ func parseHost(t *testing.T, id string, options map[string]string) Host {
 		case "disk":
 			for _, s := range list {
 				part := strings.Split(s+":0", ":")
-				h.Datastores = append(h.Datastores, Datastore{Name: part[0], Capacity: gigabytes(t, part[1]), Used: gigabytes(t, part[2])})
+				name, shared, _ := strings.Cut(part[0], "@")
+				h.Datastores = append(h.Datastores, Datastore{Name: name, SharedID: shared, Capacity: gigabytes(t, part[1]), Used: gigabytes(t, part[2])})
 			}
 		case "net":
 			h.Networks = list
@@ -137,6 +139,10 @@ func parseHost(t *testing.T, id string, options map[string]string) Host {
 			h.Tags = list
 		case "state":
 			h.State = model.HostState(v)
+		case "machines":
+			h.Machines = int(decimal(t, v))
+		case "largest":
+			h.LargestVM = model.Capacity{MilliCPU: int64(decimal(t, list[0]) * 1000), Memory: gigabytes(t, list[1])}
 		case "silent":
 			h.Silent = v == "yes"
 		case "vms":
