@@ -119,7 +119,7 @@ func (r *repair) reportedProblem(n *node) string {
 // are not Ready, the cause is probably not the node, so none is replaced.
 func (r *repair) unreadyReason(n *node) string {
 	others := slices.ContainsFunc(r.nodes.wanted, func(o *node) bool { return o != n && r.unready.has(o) })
-	if others || r.unready[n.Spec.Name] < replaceUnreadyAfter || !n.established() || !n.Health.Responsive() {
+	if others || !n.established() || !n.Health.Responsive() || n.Health.Unexcused(r.unready[n.Spec.Name]) < replaceUnreadyAfter {
 		return ""
 	}
 	return "Kubernetes has reported it as not Ready for " + nodestate.FormatMinutes(r.unready[n.Spec.Name])

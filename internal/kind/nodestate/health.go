@@ -21,6 +21,9 @@ const (
 	// lostAfter is the time after which a silent node is lost if the cluster reports it as
 	// failed. It is also when Kubernetes evicts its pods.
 	lostAfter = maxSilence
+	// restartGrace replaces lostAfter if the hypervisor restarts the VMs of a failed machine. It
+	// has to detect the failure first, and restarts the VMs a few at a time.
+	restartGrace = 15 * time.Minute
 	// brokenAfter is how long to wait before replacing a node that could not be created. It limits
 	// the rate of attempts that keep failing.
 	brokenAfter = time.Minute
@@ -105,10 +108,30 @@ func (h Health) LostReason(problem string) string {
 	switch silence := h.Silence(); {
 	case h.node.Missing && silence >= missingAfter:
 		return fmt.Sprintf("VM %s does not exist on host %s, and the node has not reported for %s", h.node.VM.ID, h.node.VM.Host, FormatMinutes(silence))
-	case problem != "" && silence >= lostAfter:
+	case problem != "" && silence >= h.grace():
 		return fmt.Sprintf("it has not reported for %s, and %s", FormatMinutes(silence), problem)
 	}
 	return ""
+}
+
+// grace returns how long a node whose VM still exists may be silent before it is replaced.
+func (h Health) grace() time.Duration {
+	if h.node.HostRestarts {
+		return restartGrace
+	}
+	return lostAfter
+}
+
+// Unexcused returns the part of a node's ongoing outage that a restart by the hypervisor does not
+// explain.
+func (h Health) Unexcused(outage time.Duration) time.Duration {
+	if h.node.HostRestarts {
+		outage -= restartGrace
+	}
+	if at := h.node.VM.RestartedTime; at != 0 {
+		outage = min(outage, time.Duration(h.view.Now-at)*time.Millisecond)
+	}
+	return max(outage, 0)
 }
 
 // BrokenReason returns why a node that has never been part of the cluster must be replaced, or
