@@ -104,7 +104,7 @@ func New(cfg Config) *Controller {
 		Replica: cfg.Replica, ReplicaName: cfg.ReplicaName, Version: cfg.Version,
 	})
 	ledger := ledger.New(base, cfg.Connectors)
-	sessions := hosts.NewSessions(cfg.Store, cfg.Connectors, cfg.Identity.HostCertificate, cfg.Identity.HostKey)
+	sessions := hosts.NewSessions(base, cfg.Connectors, cfg.Identity.HostCertificate, cfg.Identity.HostKey)
 	files := images.NewFiles(base, cfg.Images, cfg.Peers, cfg.Replica, runner)
 	copies := images.Copies{Store: cfg.Store}
 	nodes := &nodes.Service{
@@ -119,6 +119,9 @@ func New(cfg Config) *Controller {
 		Nodes: nodes, Tracker: nodes.Tracker, Owner: cfg.Identity.ID,
 	}
 	sweeper := &orphans.Sweeper{Base: base, Ledger: ledger, Sessions: sessions, VMs: vmReconciler, Disks: diskReconciler, Owner: cfg.Identity.ID}
+	hostService := &hosts.Service{
+		Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Ledger: ledger, CA: cfg.Identity.CA.Certificate(),
+	}
 	hostReconciler := &hosts.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep}
 	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
 
@@ -131,7 +134,7 @@ func New(cfg Config) *Controller {
 	return &Controller{
 		Tenancy:    &tenancy.Service{Base: base, Writer: users, Ledger: ledger},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
-		Hosts:      &hosts.Service{Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies},
+		Hosts:      hostService,
 		Images:     &images.Service{Base: base, Writer: users, Files: files},
 		VMs:        &vms.Service{Base: base, Writer: users, Ledger: ledger, Sessions: sessions},
 		Disks:      &disks.Service{Base: base, Writer: users, Ledger: ledger},

@@ -66,13 +66,8 @@ var (
 	Hosts = NewCollection("hosts", Schema[model.Host]{
 		ID: func(h *model.Host) string { return h.ID },
 		Unique: map[string]func(*model.Host) string{
-			"address": func(h *model.Host) string {
-				if h.Scope == "" {
-					return Key(h.Address)
-				}
-				return Key(h.Address, h.Scope)
-			},
-			"name": func(h *model.Host) string { return Key(h.Name) },
+			"address": HostAddress,
+			"name":    func(h *model.Host) string { return Key(h.Name) },
 		},
 		Index: map[string]func(*model.Host) []string{
 			"zone":     func(h *model.Host) []string { return []string{h.AvailabilityZone} },
@@ -124,14 +119,7 @@ var (
 			"hostId":    func(v *model.VM) []string { return []string{v.HostID} },
 			"image":     func(v *model.VM) []string { return []string{v.SourceImageID} },
 			"flavor":    func(v *model.VM) []string { return []string{v.Flavor} },
-			"disk": func(v *model.VM) (ids []string) { // ids of the ephemeral disks other than the boot disk
-				for _, d := range v.AttachedDisks {
-					if d.Kind == model.FlavorEphemeralDisk && !d.BootDisk {
-						ids = append(ids, d.ID)
-					}
-				}
-				return ids
-			},
+			"disk":      dataDisks,
 			"diskFlavor": func(v *model.VM) (flavors []string) { // flavors of the ephemeral disks
 				for _, d := range v.AttachedDisks {
 					if d.Kind == model.FlavorEphemeralDisk {
@@ -179,6 +167,7 @@ var (
 		ID: func(o *model.Orphan) string { return o.ID },
 		Index: map[string]func(*model.Orphan) []string{
 			"hostId": func(o *model.Orphan) []string { return []string{o.HostID} },
+			"disk":   func(o *model.Orphan) []string { return dataDisks(o.VM) },
 			"clusterId": func(o *model.Orphan) []string {
 				if o.VM == nil {
 					return nil
@@ -256,6 +245,27 @@ var (
 		ID: func(r *model.Restore) string { return r.ID },
 	})
 )
+
+// HostAddress returns the unique key "address" of a host.
+func HostAddress(h *model.Host) string {
+	if h.Scope == "" {
+		return Key(h.Address)
+	}
+	return Key(h.Address, h.Scope)
+}
+
+// dataDisks returns the ids of a VM's disks, except the boot disk. v may be nil.
+func dataDisks(v *model.VM) (ids []string) {
+	if v == nil {
+		return nil
+	}
+	for _, d := range v.AttachedDisks {
+		if !d.BootDisk {
+			ids = append(ids, d.ID)
+		}
+	}
+	return ids
+}
 
 // namesOfPortGroups upgrades a subnet from schema version 1, where portGroups was a list of
 // names, to an object with that list in its "names" field.

@@ -94,6 +94,10 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := r.chooseSubnet(spec.SubnetID); err != nil {
 		return err
 	}
+	cl.AdditionalSubnetIDs = spec.AdditionalSubnetIDs
+	if err := r.findAdditional(); err != nil {
+		return err
+	}
 	return r.chooseEndpoint(cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)]))
 }
 
@@ -189,17 +193,40 @@ func (r *request) chooseSubnet(id string) (err error) {
 	if err != nil {
 		return err
 	}
-	if r.subnet.CIDR == "" {
-		return model.Errorf(model.CodeInvalidNetworkConfig, "subnet %s has no range of addresses, which cluster nodes need", r.subnet.Name).
-			WithAction("set one with 'pleiad subnet update %s --cidr CIDR', or name another subnet", r.subnet.Name)
-	}
 	r.cluster.SubnetID = r.subnet.ID
 	return checkRanges(r.cluster, r.subnet)
 }
 
-// checkRanges refuses overlapping ranges of nodes, pods and services: packets would go to the
-// wrong place.
+// findAdditional looks up and validates the cluster's additional subnets.
+func (r *request) findAdditional() error {
+	all := []*model.Subnet{r.subnet}
+	for _, id := range r.cluster.AdditionalSubnetIDs {
+		s, err := store.Lookup(r.Store, store.Subnets, id, model.CodeNetworkNotFound)
+		if err != nil {
+			return err
+		}
+		if err := checkRanges(r.cluster, s); err != nil {
+			return err
+		}
+		for _, other := range all {
+			if netip.MustParsePrefix(s.CIDR).Overlaps(netip.MustParsePrefix(other.CIDR)) {
+				return model.Errorf(model.CodeInvalidNetworkConfig, "additionalSubnetIds: subnets %s (%s) and %s (%s) overlap", other.Name, other.CIDR, s.Name, s.CIDR).
+					WithAction("name each subnet once, and only subnets with separate ranges")
+			}
+		}
+		all = append(all, s)
+	}
+	r.additional = all[1:]
+	return nil
+}
+
+// checkRanges refuses a subnet without a range, and overlapping ranges of nodes, pods and
+// services: packets would go to the wrong place.
 func checkRanges(cl *model.Cluster, s *model.Subnet) error {
+	if s.CIDR == "" {
+		return model.Errorf(model.CodeInvalidNetworkConfig, "subnet %s has no range of addresses, which cluster nodes need", s.Name).
+			WithAction("set one with 'pleiad subnet update %s --cidr CIDR', or name another subnet", s.Name)
+	}
 	ranges := []struct{ field, cidr string }{
 		{"the subnet's privateIpCidr", s.CIDR}, {"podCidr", cl.PodCIDR}, {"serviceCidr", cl.ServiceCIDR},
 	}

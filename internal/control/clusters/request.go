@@ -25,15 +25,16 @@ type request struct {
 	kind    kind.Kind
 	project *model.Project
 
-	cluster *model.Cluster
-	image   *model.Image
-	subnet  *model.Subnet
-	given   map[string]string // user-chosen addresses, by name
-	nodes   []kind.NodeSpec
-	peers   []placement.Peer         // the cluster's existing nodes
-	flavors map[string]*model.Flavor // by kind and name
-	costs   []quota.Set              // cost per node
-	cost    quota.Set                // total cost
+	cluster    *model.Cluster
+	image      *model.Image
+	subnet     *model.Subnet
+	additional []*model.Subnet   // of the nodes' further interfaces
+	given      map[string]string // user-chosen addresses, by name
+	nodes      []kind.NodeSpec
+	peers      []placement.Peer         // the cluster's existing nodes
+	flavors    map[string]*model.Flavor // by kind and name
+	costs      []quota.Set              // cost per node
+	cost       quota.Set                // total cost
 }
 
 // check returns one error that lists every unmet requirement, so that the user can fix them all
@@ -124,9 +125,14 @@ func (s shortages) err() error {
 	return &out
 }
 
-// checkAddresses returns an error if the subnet has too few free addresses.
+// checkAddresses returns an error if a subnet has too few free addresses.
 func (r *request) checkAddresses() error {
 	needed := len(r.nodes)
+	for _, s := range r.additional {
+		if err := r.Ledger.CheckAddresses(s, needed); err != nil {
+			return err
+		}
+	}
 	if r.cluster.State == model.ClusterCreating {
 		for _, name := range r.kind.Addresses(r.cluster) {
 			if r.given[name] == "" {
@@ -194,6 +200,9 @@ func (r *request) placement() placement.Request {
 			Image: placement.Image{ID: r.image.ID, Architecture: r.image.Node.Architecture, Formats: r.image.Formats},
 			Tags:  []string{model.UsageCloud},
 		}
+		for _, s := range r.additional {
+			node.Networks = append(node.Networks, s.PortGroups.Names)
+		}
 		if n.SpreadBy != "" {
 			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity
 		}
@@ -236,6 +245,9 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...s
 	for _, v := range created {
 		owners = append(owners, v.ID)
 	}
+	if err := r.leaseAdditional(tx, created, owners); err != nil {
+		return err
+	}
 	var free []string // names of addresses that the user did not choose
 	for _, name := range names {
 		// Do not read the address from the cluster: it may be left over from an earlier attempt of
@@ -263,6 +275,24 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...s
 	return store.Projects.Put(tx, p)
 }
 
+// leaseAdditional gives the VMs, whose ids are in owners, their addresses in the additional subnets.
+func (r *request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []string) error {
+	for i, s := range r.additional {
+		if _, err := store.Lookup(tx, store.Subnets, s.ID, model.CodeNetworkNotFound); err != nil {
+			return err
+		}
+		addresses, err := r.Ledger.Lease(tx, s, owners)
+		if err != nil {
+			return err
+		}
+		for j, a := range addresses {
+			n := &created[j].Networks[1+i]
+			n.IPAddress, n.MACAddress = a.String(), ledger.MAC(a)
+		}
+	}
+	return nil
+}
+
 // newVMs returns the VM records of the placed nodes, without addresses.
 func (r *request) newVMs(places []placement.Placement) []*model.VM {
 	prefix := netip.MustParsePrefix(r.subnet.CIDR)
@@ -288,6 +318,11 @@ func (r *request) newVMs(places []placement.Placement) []*model.VM {
 			SubnetID: r.subnet.ID, Network: ledger.SharedNetwork(r.subnet.PortGroups.Names, host.Facts.Networks),
 			Prefix: prefix.Bits(), Gateway: r.subnet.Gateway, DNS: r.subnet.DNS,
 		}}
+		for _, s := range r.additional { // without a gateway: the cluster's traffic uses the first interface
+			v.Networks = append(v.Networks, model.VMNetwork{
+				SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, host.Facts.Networks), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
+			})
+		}
 		out[i] = v
 	}
 	return out
@@ -312,6 +347,9 @@ func (r *request) extend(here map[string]*model.VM) (err error) {
 		return err
 	}
 	if r.subnet, err = store.Lookup(r.Store, store.Subnets, cl.SubnetID, model.CodeNetworkNotFound); err != nil {
+		return err
+	}
+	if err := r.findAdditional(); err != nil {
 		return err
 	}
 	for _, n := range r.kind.Nodes(cl) {

@@ -111,7 +111,7 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 // node returns what is known about one node of a cluster.
 func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, error) {
 	n := kind.Node{
-		VM: vm, Image: v.Image, Silent: c.Tracker.Silent(vm.ID, v.Now),
+		VM: vm, Image: v.Image, Silent: min(c.Tracker.Silent(vm.ID, v.Now), max(v.Now-vm.RestartedTime, 0)),
 		Missing: model.ConditionOf(vm.Conditions, vms.ConditionPresent).Status == "False",
 	}
 	if vm.SourceImageID != cl.ImageID {
@@ -122,10 +122,9 @@ func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, er
 		n.Image = img.Node
 	}
 	off := model.ConditionOf(vm.Conditions, vms.ConditionPoweredOff)
-	if h, err := store.Hosts.Get(c.Store, vm.HostID); err != nil || !h.Answers() ||
-		(off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds()) {
-		n.HostSilent = true
-	}
+	h, err := store.Hosts.Get(c.Store, vm.HostID)
+	n.HostRestarts = err == nil && h.Facts.RestartsVMs
+	n.HostSilent = err != nil || !h.Answers() || (off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds())
 	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil {
 		n.Plan = p
 	}

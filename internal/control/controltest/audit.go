@@ -193,13 +193,10 @@ func (w *World) AuditWithin(ctx context.Context) error {
 				}
 			}
 			for _, d := range held {
-				place := d.Place()
-				for _, other := range []*model.DiskPlace{d.Moving, d.Left} { // a moving disk uses space on both hosts
-					if other != nil && other.HostID == h.ID {
-						place = *other
+				for _, place := range []*model.DiskPlace{new(d.Place()), d.Moving, d.Left} { // each copy uses space
+					if place == nil || place.HostID != h.ID {
+						continue
 					}
-				}
-				if place.HostID == h.ID {
 					sum.Used = sum.Used.Add(d.Reserved())
 					if sum.Datastores == nil {
 						sum.Datastores = map[string]int64{}
@@ -219,6 +216,21 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			}
 			if u != nil && u.Used.Memory > h.Facts.Capacity.Memory {
 				problems = append(problems, "host "+h.Address+" is oversubscribed")
+			}
+		}
+
+		// All hosts together reserve no more than a shared datastore has.
+		for _, d := range MustList(w, tx, store.Datastores) {
+			var reserved int64
+			for _, m := range d.Mounts {
+				if u := ledgers[m.HostID]; u != nil {
+					reserved += u.Datastores[m.Name]
+				} else {
+					problems = append(problems, "datastore "+d.Name+" lists a host that no longer exists")
+				}
+			}
+			if reserved > d.Capacity {
+				problems = append(problems, "datastore "+d.Name+" is oversubscribed")
 			}
 		}
 
@@ -283,11 +295,13 @@ func (w *World) AuditHosts() {
 		w.T.Fatal(err)
 	}
 	for _, d := range disks {
-		want = append(want, d.Host+" disk "+d.Volume)
+		for _, id := range ledger.HostsOf(w.Store, d) {
+			want = append(want, id+" disk "+d.Volume)
+		}
 	}
 	for _, h := range hosts {
 		for _, id := range w.Fleet.Host(h.Address).DiskIDs() {
-			has = append(has, h.Address+" disk "+id)
+			has = append(has, h.ID+" disk "+id)
 		}
 	}
 	if diff := cmp.Diff(Sorted(want), Sorted(has)); diff != "" {

@@ -47,6 +47,7 @@ type World struct {
 	Files   *imagefile.Store
 	ID      *control.Identity
 	Fleet   *sim.Fleet
+	Manager *sim.Manager // the driver "managed"
 	Nodes   *simnode.Nodes
 	Clock   *clock
 	// Repaired lets a test turn off a fault that it injected.
@@ -75,6 +76,7 @@ func New(t testing.TB, change func(*World)) *World {
 	w := &World{T: t, Opts: storetest.Options(t), Fleet: sim.New(), Nodes: &simnode.Nodes{}, Clock: &clock{}, changed: make(chan struct{})}
 	w.Witness = &witness{Sealer: w.Opts.Sealer}
 	w.Opts.Sealer = w.Witness
+	w.Manager = &sim.Manager{Fleet: w.Fleet}
 	w.Nodes.Dial = w.Dial
 	w.Fleet.Agent = w.Nodes.Run
 	w.Fleet.Hook = func(ctx context.Context, c sim.Call, m sim.Moment) error {
@@ -160,7 +162,7 @@ func (w *World) Config(replica string) control.Config {
 		log = slog.New(slog.NewTextHandler(os.Stderr, nil))
 	}
 	return control.Config{
-		Store: w.Store, Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": w.Fleet},
+		Store: w.Store, Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": w.Fleet, "managed": w.Manager},
 		Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: replica, ReplicaName: "server " + replica, Logger: log, Clock: w.Clock.Now,
 	}

@@ -1,9 +1,9 @@
 package hosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/ledger"
@@ -27,7 +27,10 @@ func (r *Reconciler) IDs() ([]string, error) {
 // Watch implements reconcile.Noun.
 func (r *Reconciler) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.Hosts, func(e store.Event[model.Host]) {
-		if e.New == nil || e.Old == nil || e.Old.State != e.New.State || CheckRequested(e.New) {
+		if e.New.Answers() && e.Old != nil && !e.Old.Answers() {
+			r.Sessions.rejections.forget(e.New.Address) // a login has succeeded, perhaps on another replica
+		}
+		if e.New == nil || e.Old == nil || e.Old.State != e.New.State || e.Old.Fingerprint != e.New.Fingerprint || CheckRequested(e.New) {
 			w.Wake(e.ID)
 		}
 		if e.New == nil || e.Old.Answers() && !e.New.Answers() && !w.Owns(e.ID) {
@@ -77,7 +80,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 }
 
 func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model.Host) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
 	err := w.Update(ctx, func(tx *store.Tx) error {
 		return r.ChangeOpen(tx, h.ID, "CREATE_HOST", func(t *model.Task) {
@@ -87,28 +90,26 @@ func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model
 	if err != nil {
 		return err
 	}
-	fingerprint, facts, err := r.Sessions.connect(ctx, h)
+	fingerprint, facts, err := r.Sessions.firstContact(ctx, h.ID)
 	if err != nil {
 		if errors.Is(ctx.Err(), context.Canceled) {
 			return err // the server is stopping; the next owner continues
 		}
-		cause := explain(h, err)
 		r.Log.Warn("cannot register host", "host", h.ID, "address", h.Address, "error", err)
-		return w.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
-			if err := forget(tx, r.Images, h.ID); err != nil {
-				return store.IgnoreNotFound(err)
-			}
-			return r.EndOpen(tx, h.ID, "CREATE_HOST", cause)
-		})
+		return w.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return r.refuse(tx, h, err) })
 	}
 	return w.Update(ctx, func(tx *store.Tx) error {
 		h, err := store.Hosts.Get(tx, h.ID)
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
+		h.Facts = facts
+		if err := cmp.Or(checkUnique(tx, h), checkIsolation(h)); err != nil {
+			return r.refuse(tx, h, err)
+		}
 		h.State, h.Fingerprint = model.HostReady, fingerprint
 		h.Conditions = model.SetCondition(h.Conditions, model.Condition{Type: model.ConditionReachable, Status: "True", Time: r.Now()})
-		if err := r.setFacts(tx, h, facts); err != nil {
+		if err := setFacts(r.Base, tx, h, facts); err != nil {
 			return err
 		}
 		secret, err := store.Secrets.Get(tx, h.ID)
@@ -125,11 +126,20 @@ func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model
 	})
 }
 
+// refuse fails the registration of a host and removes its records.
+func (r *Reconciler) refuse(tx *store.Tx, h *model.Host, cause error) error {
+	if err := forget(tx, r.Images, h.ID); err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	return r.EndOpen(tx, h.ID, "CREATE_HOST", explain(h, cause))
+}
+
 // check asks a host for its facts and records what changed. A host that does not answer
 // keeps its facts and gets a condition. check returns when to ask again.
 func (r *Reconciler) check(ctx context.Context, w *reconcile.Writer, h *model.Host) (again time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
+	used, _ := r.Sessions.storedLogin(r.Store, h.ID) // Driver returns the same error
 	d, err := r.Sessions.Driver(ctx, h)
 	var facts model.HostFacts
 	if err == nil {
@@ -155,11 +165,14 @@ func (r *Reconciler) check(ctx context.Context, w *reconcile.Writer, h *model.Ho
 		if gerr != nil {
 			return store.IgnoreNotFound(gerr)
 		}
-		h.Conditions = model.SetCondition(h.Conditions, reachable)
+		if now, err := r.Sessions.storedLogin(tx, h.ID); err == nil && !now.equal(used) {
+			return nil // the host was updated during the check, so the result is stale
+		}
+		h.Conditions, h.PresentedFingerprint = model.SetCondition(h.Conditions, reachable), presented(err)
 		if err != nil {
 			return store.Hosts.Put(tx, h)
 		}
-		return r.setFacts(tx, h, facts)
+		return setFacts(r.Base, tx, h, facts)
 	})
 }
 
@@ -177,31 +190,4 @@ func RequestCheck(ctx context.Context, w tasks.Writer, id string, now int64) err
 		})
 		return store.Hosts.Put(tx, h)
 	})
-}
-
-// setFacts records a host's facts and its datastores.
-func (r *Reconciler) setFacts(tx *store.Tx, h *model.Host, facts model.HostFacts) error {
-	// Free space changes all the time. Rounded down to a gigabyte, it never promises too
-	// much and does not cause a new revision every minute.
-	for i := range facts.Datastores {
-		facts.Datastores[i].Free = facts.Datastores[i].Free >> 30 << 30
-	}
-	h.Facts, h.EsxVersion = facts, facts.Hypervisor
-	known, _, err := store.Datastores.List(tx, store.Query{Index: "hostId", Value: h.ID})
-	if err != nil {
-		return err
-	}
-	for _, d := range facts.Datastores {
-		i := slices.IndexFunc(known, func(k *model.Datastore) bool { return k.Name == d.Name })
-		ds := &model.Datastore{HostID: h.ID, Type: d.Type, Capacity: d.Capacity}
-		if i >= 0 {
-			ds.Meta = known[i].Meta
-		} else {
-			ds.Meta = r.NewMeta("datastore", d.Name)
-		}
-		if err := store.Datastores.Put(tx, ds); err != nil {
-			return err
-		}
-	}
-	return store.Hosts.Put(tx, h)
 }

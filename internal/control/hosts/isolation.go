@@ -154,7 +154,7 @@ func (r *Reconciler) probe(ctx context.Context) bool {
 	defer cancel()
 	for _, h := range candidates {
 		wg.Go(func() {
-			d, _, err := r.Sessions.dial(ctx, h)
+			d, err := r.Sessions.dial(ctx, h)
 			if err == nil {
 				_, err = d.Facts(ctx)
 				_ = d.Close() // best effort

@@ -136,6 +136,9 @@ func (r *Reconciler) evacuate(ctx context.Context, w *reconcile.Writer, id strin
 	if err := setLeaving(ctx, r.Store, w, id, evacuating); err != nil || !evacuating {
 		return evacuating, err
 	}
+	if err := handOverDisks(ctx, r.Store, w, id); err != nil {
+		return true, err
+	}
 	on := store.Query{Index: "hostId", Value: id}
 	vms, _, err1 := store.VMs.List(r.Store, on)
 	disks, _, err2 := store.Disks.List(r.Store, on)

@@ -5,11 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
-	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -21,34 +16,16 @@ import (
 // CreateHost registers a host. Its task connects to the host; if that fails, the task fails
 // and the host's records are removed.
 func (s *Service) CreateHost(ctx context.Context, spec model.HostCreateSpec) (*model.Task, error) {
-	if spec.Driver == "" {
-		spec.Driver = s.Connectors.Default()
-	}
-	if s.Connectors[spec.Driver] == nil {
-		return nil, model.Errorf(model.CodeHostDriver, "this server has no driver %q", model.Clip(spec.Driver)).
-			With("driver", model.Clip(spec.Driver)).WithAction("use one of: %s", strings.Join(s.Connectors.Names(), ", "))
-	}
-	if err := checkAddress(spec.Address); err != nil {
+	h, err := s.newHost(spec)
+	if err != nil {
 		return nil, err
-	}
-	if spec.Name != "" {
-		if err := model.ValidateName("name", spec.Name); err != nil {
-			return nil, err
-		}
-	}
-	for i, t := range spec.UsageTags {
-		if !slices.Contains([]string{model.UsageCloud, model.UsageMgmt, model.UsageImage}, t) {
-			return nil, model.Errorf(model.CodeInvalidEntity, "usageTags[%d] must be CLOUD, MGMT or IMAGE (was %q)", i, model.Clip(t))
-		}
-	}
-	h := &model.Host{
-		Meta: s.NewMeta("host", spec.Name), Address: spec.Address, Driver: spec.Driver, Username: spec.Username,
-		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata,
-		Fingerprint: normalizeFingerprint(spec.Fingerprint), State: model.HostCreating,
 	}
 	secret := &model.Secret{ID: h.ID, Values: map[string][]byte{"password": []byte(spec.Password)}}
 	task := s.NewTask("CREATE_HOST", model.Entity{ID: h.ID, Kind: "host"}, stepProvision)
-	err := s.Update(ctx, func(tx *store.Tx) error {
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		if err := checkUnique(tx, h); err != nil {
+			return err
+		}
 		if h.AvailabilityZone != "" {
 			if _, err := store.Lookup(tx, store.Zones, h.AvailabilityZone, model.CodeAvailabilityZoneNotFound); err != nil {
 				return err
@@ -56,84 +33,6 @@ func (s *Service) CreateHost(ctx context.Context, spec model.HostCreateSpec) (*m
 		}
 		return errors.Join(store.Hosts.Put(tx, h), store.Secrets.Put(tx, secret), store.Tasks.Put(tx, task))
 	})
-	if errors.Is(err, model.ErrorOf(model.CodeNameTaken)) && model.AsError(err).Data["name"] == store.Key(spec.Address) {
-		err = model.Errorf(model.CodeDuplicateHost, "a host with the address %s already exists", spec.Address).
-			With("address", spec.Address).WithAction("change it with 'pleiad host update', or delete it first")
-	}
-	return task, err
-}
-
-// normalizeFingerprint converts a SHA-256 fingerprint to lower case without colons.
-func normalizeFingerprint(s string) string { return strings.ToLower(strings.ReplaceAll(s, ":", "")) }
-
-// checkAddress requires a host name or IP address with an optional port, or unix:PATH.
-func checkAddress(address string) error {
-	if path, ok := strings.CutPrefix(address, "unix:"); ok {
-		if !strings.HasPrefix(path, "/") || strings.ContainsRune(path, 0) {
-			return model.Errorf(model.CodeInvalidEntity, "address unix:PATH must have an absolute path (was %q)", model.Clip(address))
-		}
-		return nil
-	}
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		host = address
-	} else if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return model.Errorf(model.CodeInvalidEntity, "address must have a port from 1 to 65535, or none (was %q)", model.Clip(address))
-	}
-	if a, err := netip.ParseAddr(host); err == nil {
-		if host = a.Zone(); host == "" {
-			return nil
-		} // the zone is the name of an interface
-	}
-	if host == "" || len(host) > 253 || strings.ContainsFunc(host, func(r rune) bool {
-		return r != '.' && r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
-	}) {
-		return model.Errorf(model.CodeInvalidEntity, "address must be a host name or an IP address, with an optional port, or unix:PATH (was %q)", model.Clip(address))
-	}
-	return nil
-}
-
-// UpdateHost changes the credentials or the pinned certificate of a host. It stores them only
-// after a test connection succeeds.
-func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpdateSpec) (*model.Task, error) {
-	task := s.CompletedTask("UPDATE_HOST", model.Entity{ID: id, Kind: "host"})
-	h, err := store.Lookup(s.Store, store.Hosts, id, model.CodeHostNotFound)
-	if err != nil {
-		return nil, err
-	}
-	if !h.IsRegistered() {
-		return nil, model.Errorf(model.CodeStateError, "host %s is %s", h.Title(), h.State).With("id", id).
-			WithAction("wait until it is registered, or delete it")
-	}
-	after := *h
-	after.Username, after.Fingerprint = cmp.Or(spec.Username, h.Username), normalizeFingerprint(cmp.Or(spec.Fingerprint, h.Fingerprint))
-	secret, err := store.Secrets.Get(s.Store, id)
-	if err != nil {
-		return nil, err
-	}
-	password := cmp.Or(spec.Password, string(secret.Values["password"]))
-	try, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	d, fingerprint, err := s.Sessions.dialWith(try, &after, password)
-	if err != nil {
-		return nil, explain(h, err)
-	}
-	defer func() { _ = d.Close() }() // best effort
-	if _, err := d.Facts(try); err != nil {
-		return nil, explain(h, err)
-	}
-	err = s.Update(ctx, func(tx *store.Tx) error {
-		h, err := store.Lookup(tx, store.Hosts, id, model.CodeHostNotFound)
-		if err != nil {
-			return err
-		}
-		h.Username, h.Fingerprint = after.Username, fingerprint
-		// Marking the host reachable wakes everything that waits for it.
-		h.Conditions = model.SetCondition(h.Conditions, model.Condition{Type: model.ConditionReachable, Status: "True", Time: s.Now()})
-		return errors.Join(store.Hosts.Put(tx, h), store.Secrets.Put(tx, secretToStore(s.Connectors, h, password)), store.Tasks.Put(tx, task))
-	})
-	s.Sessions.Drop(id)
-	return task, err
 }
 
 // secretToStore returns the secret to store after a host accepted a password. It omits a
@@ -146,13 +45,29 @@ func secretToStore(connectors hypervisor.Connectors, h *model.Host, password str
 	return secret
 }
 
-// explain converts the error of a call limited by Timeout into an error for users.
+// explain converts the error of a call to a host into an error for users.
 func explain(h *model.Host, err error) *model.Error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return model.Errorf(model.CodeHostUnreachable, "%s did not answer within %s", h.Address, Timeout).
+		return model.Errorf(model.CodeHostUnreachable, "%s did not answer in time", h.Address).
 			WithAction("check the address, and that the hypervisor's API listens there")
 	}
-	return model.AsError(err)
+	cause := *model.AsError(err)
+	switch seen := presented(err); {
+	case seen == "":
+	case h.IsRegistered():
+		cause.WithAction("if the host's certificate was renewed, accept it with 'pleiad host update %s --fingerprint %s'", cmp.Or(h.Name, h.ID), seen)
+	case h.Fingerprint == "" && cause.Data["expected"] == "":
+		cause.WithAction("verify the fingerprint on the host, and pass it with --fingerprint %s", seen)
+	}
+	return &cause
+}
+
+// presented returns the fingerprint of the untrusted certificate that caused an error, or "".
+func presented(err error) string {
+	if cause := model.AsError(err); cause.Code == model.CodeHostCertificate {
+		return cause.Data["fingerprint"]
+	}
+	return ""
 }
 
 // SetHostZone assigns an availability zone to a host that has none. As in Photon, the zone
@@ -259,13 +174,17 @@ func (s *Service) DeleteHost(ctx context.Context, id string) (*model.Task, error
 	if d != nil {
 		defer func() { _ = d.Close() }() // best effort
 	}
-	if err := checkEmpty(s.Store, id); err != nil {
+	err := checkEmpty(s.Store, id)
+	if errors.Is(err, model.ErrorOf(model.CodeContainerNotEmpty)) { // only disks are left
+		err = cmp.Or(handOverDisks(ctx, s.Store, s.Writer, id), checkEmpty(s.Store, id))
+	}
+	if err != nil {
 		return nil, err
 	}
 	if err := s.forgetInBatches(ctx, id); err != nil {
 		return nil, err
 	}
-	err := s.UpdateLedgers(ctx, func(tx *store.Tx) error {
+	err = s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		if err := checkEmpty(tx, id); err != nil {
 			return err
 		}
@@ -322,7 +241,7 @@ func (s *Service) copiesOn(ctx context.Context, id string) ([]*model.Image, hype
 	if err != nil || len(images) == 0 {
 		return nil, nil
 	}
-	d, _, err := s.Sessions.dial(ctx, h)
+	d, err := s.Sessions.dial(ctx, h)
 	if err != nil {
 		s.Log.Warn("cannot remove images from a host that is being deleted", "host", id, "images", len(images), "error", err)
 		return nil, nil
@@ -371,14 +290,8 @@ func forget(tx *store.Tx, images Images, id string) error {
 	if err := images.ForgetCopies(tx, copies, id); err != nil {
 		return err
 	}
-	datastores, _, err := store.Datastores.List(tx, store.Query{Index: "hostId", Value: id})
-	if err != nil {
+	if err := unmount(tx, id, func(*model.Datastore, string) bool { return true }); err != nil {
 		return err
-	}
-	for _, d := range datastores {
-		if err := store.Datastores.Delete(tx, d.ID); err != nil {
-			return err
-		}
 	}
 	orphans, _, err := store.Orphans.List(tx, store.Query{Index: "hostId", Value: id})
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 const (
 	// OperationTimeout bounds one attempt to create or delete a VM or disk, including the
 	// copy of its image.
-	OperationTimeout = 10 * time.Minute
+	OperationTimeout = time.Hour
 	// CreateDeadline is how long creating a VM or disk is retried before it fails with the last
 	// error.
 	CreateDeadline = 15 * time.Minute

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -21,10 +22,15 @@ const (
 	// retryInterval is the time between health checks of a host that is unreachable or being
 	// evacuated.
 	retryInterval = 5 * time.Second
-	// Timeout bounds the first contact with a host, so that a wrong address is reported soon.
-	Timeout = 15 * time.Second
+	// LoginInterval is the time between logins with a password that the host has rejected.
+	LoginInterval = 15 * time.Minute
+	// Timeout bounds a health check, and a test connection that a user waits for. It is below the
+	// API's limit for a request. Drivers report an address that does not answer sooner.
+	Timeout = 50 * time.Second
+	// registerTimeout bounds the first contact with a host, which includes its inspection.
+	registerTimeout = 2 * time.Minute
 	// CleanTimeout bounds how long removing our images may delay the deletion of a host.
-	CleanTimeout = 5 * time.Second
+	CleanTimeout = 30 * time.Second
 	// reasonRequested, as the reason of the Reachable condition, requests an immediate health
 	// check.
 	reasonRequested = "LookAskedFor"
@@ -45,6 +51,8 @@ type Service struct {
 	Sessions   *Sessions
 	Connectors hypervisor.Connectors
 	Images     Images
+	Ledger     *ledger.Ledger
+	CA         []byte // issuer of our client certificate, PEM
 }
 
 // Reconciler registers hosts and checks their health.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -17,14 +19,19 @@ type Sessions struct {
 	connectors hypervisor.Connectors
 	// certificate and key are the client credentials for hypervisors, in PEM.
 	certificate, key []byte
+	clock            func() time.Time
+	rejections       rejections
 
 	mu       sync.Mutex
 	sessions map[string]*session
 }
 
 // NewSessions returns Sessions that connect with the given client certificate.
-func NewSessions(s store.Reader, connectors hypervisor.Connectors, certificate, key []byte) *Sessions {
-	return &Sessions{store: s, connectors: connectors, certificate: certificate, key: key, sessions: map[string]*session{}}
+func NewSessions(base tasks.Base, connectors hypervisor.Connectors, certificate, key []byte) *Sessions {
+	return &Sessions{
+		store: base.Store, clock: base.Clock, connectors: connectors, certificate: certificate, key: key,
+		sessions: map[string]*session{}, rejections: rejections{last: map[account]rejection{}},
+	}
 }
 
 // session ends when its host is dropped, which also cancels an attempt to connect.
@@ -33,6 +40,7 @@ type session struct {
 	end    context.CancelFunc
 	lock   chan struct{} // holds one token, taken while driver is set or being connected
 	driver hypervisor.Driver
+	login  login // that driver was opened with
 }
 
 // connecting takes the session's lock. It returns a context that ends with ctx or the
@@ -51,7 +59,8 @@ func (s *session) connecting(ctx context.Context) (context.Context, func(), erro
 // Failed reports whether an error means that the whole host is unavailable. The caller should
 // then trigger a health check.
 func Failed(err error) bool {
-	return errors.Is(err, model.ErrorOf(model.CodeHostUnreachable)) || errors.Is(err, model.ErrorOf(model.CodeHostUnauthorized))
+	return errors.Is(err, model.ErrorOf(model.CodeHostUnreachable)) || errors.Is(err, model.ErrorOf(model.CodeHostUnauthorized)) ||
+		errors.Is(err, model.ErrorOf(model.CodeHostCertificate))
 }
 
 // Reach returns the session with a host. If the host is marked unreachable, Reach fails
@@ -76,7 +85,8 @@ func (p *Sessions) Do(ctx context.Context, hostID string, do func(hypervisor.Dri
 	return do(d)
 }
 
-// Driver returns the session with a host, and connects if there is none.
+// Driver returns the session with a host. It connects if there is none, or if any replica has
+// changed the host's login since.
 func (p *Sessions) Driver(ctx context.Context, h *model.Host) (hypervisor.Driver, error) {
 	s := p.session(h.ID)
 	ctx, done, err := s.connecting(ctx)
@@ -84,55 +94,56 @@ func (p *Sessions) Driver(ctx context.Context, h *model.Host) (hypervisor.Driver
 		return nil, err
 	}
 	defer done()
-	if s.driver != nil {
-		return s.driver, nil
-	}
-	d, _, err := p.dial(ctx, h)
+	l, err := p.storedLogin(p.store, h.ID)
 	if err != nil {
 		return nil, err
 	}
-	s.driver = d
+	if s.driver != nil && s.login.equal(l) {
+		return s.driver, nil
+	}
+	s.disconnect()
+	d, err := p.open(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	s.driver, s.login = d, l
 	return d, nil
 }
 
-// connect opens a new session with a host and asks for its facts.
-func (p *Sessions) connect(ctx context.Context, h *model.Host) (fingerprint string, facts model.HostFacts, err error) {
-	s := p.session(h.ID)
-	ctx, done, err := s.connecting(ctx)
+// firstContact inspects a new host and asks for its facts. Dropping the host cancels it.
+func (p *Sessions) firstContact(ctx context.Context, id string) (fingerprint string, facts model.HostFacts, err error) {
+	ctx, done, err := p.session(id).connecting(ctx)
 	if err != nil {
 		return "", facts, err
 	}
 	defer done()
-	d, fingerprint, err := p.dial(ctx, h)
+	l, err := p.storedLogin(p.store, id)
 	if err != nil {
 		return "", facts, err
 	}
-	facts, err = d.Facts(ctx)
-	if err != nil {
-		_ = d.Close() // err is the cause; the session is useless
+	if err := l.admit(ctx, p.clock); err != nil {
 		return "", facts, err
 	}
-	s.driver = d
-	return fingerprint, facts, nil
+	return l.facts(ctx)
 }
 
-func (p *Sessions) dial(ctx context.Context, h *model.Host) (hypervisor.Driver, string, error) {
-	secret, err := store.Secrets.Get(p.store, h.ID)
+// dial opens a session that the caller must close.
+func (p *Sessions) dial(ctx context.Context, h *model.Host) (hypervisor.Driver, error) {
+	l, err := p.storedLogin(p.store, h.ID)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
-	return p.dialWith(ctx, h, string(secret.Values["password"]))
+	return p.open(ctx, l)
 }
 
-func (p *Sessions) dialWith(ctx context.Context, h *model.Host, password string) (hypervisor.Driver, string, error) {
-	connector := p.connectors[h.Driver]
-	if connector == nil {
-		return nil, "", model.Errorf(model.CodeHostDriver, "this server has no driver %q", h.Driver)
+// open connects to a host, unless it has recently rejected the password.
+func (p *Sessions) open(ctx context.Context, l login) (hypervisor.Driver, error) {
+	if err := p.rejections.check(l.account(), p.clock()); err != nil {
+		return nil, err
 	}
-	return connector.Connect(ctx, hypervisor.Target{
-		Name: h.Name, Address: h.Address, Fingerprint: h.Fingerprint, Username: h.Username, Metadata: h.Metadata,
-		Certificate: p.certificate, Key: p.key, Password: password,
-	})
+	d, _, err := l.connector.Connect(ctx, l.Target)
+	p.rejections.record(l.account(), err, p.clock())
+	return d, err
 }
 
 func (p *Sessions) session(id string) *session {
@@ -174,6 +185,11 @@ func (s *session) close() {
 	s.end() // cancels an attempt to connect
 	<-s.lock
 	defer func() { s.lock <- struct{}{} }()
+	s.disconnect()
+}
+
+// disconnect must be called with the lock held.
+func (s *session) disconnect() {
 	if s.driver != nil {
 		_ = s.driver.Close() // best effort
 		s.driver = nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
@@ -82,18 +83,8 @@ func (l *Ledger) readHost(id string) {
 		ID: id, Zone: h.AvailabilityZone, Tags: h.UsageTags, State: h.State,
 		Architecture: h.Facts.Architecture, Networks: h.Facts.Networks,
 		Capacity: h.Facts.Capacity, Used: u.Used, VMs: u.Nodes,
-		Silent: h.Unreachable() != nil,
-	}
-	if d := l.drivers[h.Driver]; d != nil {
-		p.Formats = d.Describe().ImageFormats
-	}
-	for _, d := range h.Facts.Datastores {
-		// Other data also fills a datastore, so reservations are capped by its free space. Space that
-		// our disks already occupy counts twice, which errs on the safe side.
-		used := u.Datastores[d.Name]
-		p.Datastores = append(p.Datastores, placement.Datastore{
-			Name: d.Name, Capacity: min(d.Capacity, used+d.Free), Used: used,
-		})
+		Silent: h.Unreachable() != nil, Formats: ImageFormats(l.drivers, h), Datastores: l.Datastores(h),
+		Machines: h.Facts.Machines, LargestVM: h.Facts.LargestVM,
 	}
 	if limit, ok := h.Facts.Limits[InotifyLimit]; ok {
 		p.MaxVMs, p.Limit = max(1, int(limit/InotifyPerNode)), InotifyLimit
@@ -108,4 +99,29 @@ func (l *Ledger) readHost(id string) {
 	}
 	slices.Sort(p.Images)
 	l.fleet.Set(p)
+}
+
+// Datastores returns the capacity and the reserved space of a host's datastores.
+func (l *Ledger) Datastores(h *model.Host) []placement.Datastore {
+	var all []placement.Datastore
+	for _, d := range h.Facts.Datastores {
+		var used int64
+		if d.SharedID != "" {
+			used = sharedUsage(l.Store, d.SharedID)
+		} else if u, err := HostUsages.Get(l.Store, h.ID); err == nil {
+			used = u.Datastores[d.Name]
+		}
+		// Other data also fills a datastore, so reservations are capped by its free space. Space that
+		// our disks already occupy counts twice, which errs on the safe side.
+		all = append(all, placement.Datastore{Name: d.Name, SharedID: d.SharedID, Capacity: min(d.Capacity, used+d.Free), Used: used})
+	}
+	return all
+}
+
+// ImageFormats returns the payload formats that a host accepts. Nil means any format.
+func ImageFormats(drivers hypervisor.Connectors, h *model.Host) []string {
+	if d := drivers[h.Driver]; d != nil && len(h.Facts.ImageFormats) == 0 {
+		return d.Describe().ImageFormats
+	}
+	return h.Facts.ImageFormats
 }

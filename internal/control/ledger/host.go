@@ -10,6 +10,7 @@ import (
 
 // TakeCapacity reserves the resources of each placement on its host.
 func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error {
+	shared := map[string]int64{} // capacity of the shared datastores that are used
 	for _, p := range places {
 		h, ok := l.fleet.Host(p.HostID)
 		if !ok {
@@ -24,21 +25,25 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 		if u.Closed {
 			return errHostFull
 		}
-		u.Used = u.Used.Add(p.Resources)
+		add(u, p.Datastore, p.Resources)
 		if p.IsVM() {
 			u.Nodes++
-		}
-		if p.Datastore != "" {
-			if u.Datastores == nil {
-				u.Datastores = map[string]int64{}
-			}
-			u.Datastores[p.Datastore] += p.Resources.Disk
 		}
 		if !fits(h, u) {
 			return errHostFull
 		}
 		if err := HostUsages.Put(tx, u); err != nil {
 			return err
+		}
+		for _, d := range h.Datastores {
+			if d.Name == p.Datastore && d.SharedID != "" {
+				shared[d.SharedID] = max(shared[d.SharedID], d.Capacity)
+			}
+		}
+	}
+	for id, capacity := range shared {
+		if sharedUsage(tx, id) > capacity {
+			return errHostFull
 		}
 	}
 	return nil
@@ -70,7 +75,7 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return err
 	}
 	u.Used = u.Used.Sub(v.Reserved).Add(to)
-	if !fits(h, u) {
+	if !fits(h, u) || h.Cap(to) != to {
 		return full
 	}
 	return HostUsages.Put(tx, u)
@@ -119,6 +124,17 @@ func ReleaseVM(tx *store.Tx, v *model.VM) error {
 		u.Nodes--
 		subtract(u, v.Datastore, v.Reserved)
 	})
+}
+
+func add(u *model.HostUsage, datastore string, c model.Capacity) {
+	u.Used = u.Used.Add(c)
+	if datastore == "" {
+		return
+	}
+	if u.Datastores == nil {
+		u.Datastores = map[string]int64{}
+	}
+	u.Datastores[datastore] += c.Disk
 }
 
 func subtract(u *model.HostUsage, datastore string, c model.Capacity) {

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,11 +46,14 @@ func (l Locality) near(s model.LocalitySpec, field string) error {
 		l.Node.Zones = []string{s.ID}
 		return nil
 	}
-	host, datastore, err := l.find(s)
+	hosts, datastore, err := l.find(s)
 	if err != nil {
 		return err
 	}
-	if len(l.Node.Hosts) > 0 && l.Node.Hosts[0] != host || datastore != "" && l.Node.Datastore != "" && l.Node.Datastore != datastore {
+	if len(l.Node.Hosts) > 0 {
+		hosts = slices.DeleteFunc(hosts, func(id string) bool { return !slices.Contains(l.Node.Hosts, id) })
+	}
+	if len(hosts) == 0 || datastore != "" && l.Node.Datastore != "" && l.Node.Datastore != datastore {
 		code := map[string]model.Code{"host": model.CodeMoreThanOneHostAffinity, "disk": model.CodeUnfulfillableDisks}[s.Kind]
 		if code == "" {
 			code = model.CodeUnfulfillableAffinities
@@ -57,15 +61,15 @@ func (l Locality) near(s model.LocalitySpec, field string) error {
 		return model.Errorf(code, "%s: %s %s conflicts with an earlier affinity", field, s.Kind, model.Clip(s.ID)).
 			WithAction("use affinities that refer to the same host and datastore")
 	}
-	l.Node.Hosts = []string{host}
+	l.Node.Hosts = hosts
 	if datastore != "" {
 		l.Node.Datastore = datastore
 	}
 	return nil
 }
 
-// find returns the host of an affinity's target, and its datastore if that matters.
-func (l Locality) find(s model.LocalitySpec) (host, datastore string, err error) {
+// find returns the hosts of an affinity's target, and its datastore if that matters.
+func (l Locality) find(s model.LocalitySpec) (hosts []string, datastore string, err error) {
 	switch s.Kind {
 	case "disk":
 		d, err := store.Lookup(l.Store, store.Disks, s.ID, model.CodeDiskNotFound)
@@ -73,24 +77,27 @@ func (l Locality) find(s model.LocalitySpec) (host, datastore string, err error)
 			err = model.Errorf(model.CodeDiskNotFound, "the project has no disk %s", model.Clip(s.ID)).With("id", model.Clip(s.ID))
 		}
 		if err != nil {
-			return "", "", err
+			return nil, "", err
 		}
-		return d.HostID, "", nil
+		return HostsOf(l.Store, d), "", nil
 	case "vm":
 		v, err := store.Lookup(l.Store, store.VMs, s.ID, model.CodeVMNotFound)
 		if err == nil && v.ProjectID != l.ProjectID {
 			err = model.Errorf(model.CodeVMNotFound, "the project has no VM %s", model.Clip(s.ID)).With("id", model.Clip(s.ID))
 		}
 		if err != nil {
-			return "", "", err
+			return nil, "", err
 		}
-		return v.HostID, v.Datastore, nil
+		if shared := SharedDatastore(l.Store, v.HostID, v.Datastore); shared != nil {
+			return []string{v.HostID}, shared.SharedID, nil
+		}
+		return []string{v.HostID}, v.Datastore, nil
 	case "datastore":
 		d, err := store.Lookup(l.Store, store.Datastores, s.ID, model.CodeDatastoreNotFound)
 		if err != nil {
-			return "", "", err
+			return nil, "", err
 		}
-		return d.HostID, d.Name, nil
+		return d.HostIDs(), cmp.Or(d.SharedID, d.Name), nil
 	default: // a host, by address (as in Photon), name or id
 		h, err := store.Hosts.Find(l.Store, "address", store.Key(s.ID))
 		if err != nil {
@@ -100,9 +107,9 @@ func (l Locality) find(s model.LocalitySpec) (host, datastore string, err error)
 			h, err = store.Lookup(l.Store, store.Hosts, s.ID, model.CodeHostNotFound)
 		}
 		if err != nil {
-			return "", "", err
+			return nil, "", err
 		}
-		return h.ID, "", nil
+		return []string{h.ID}, "", nil
 	}
 }
 
@@ -128,11 +135,11 @@ func (l Locality) Far(specs []model.LocalitySpec) error {
 			}
 			l.Node.NotZones = append(l.Node.NotZones, s.ID)
 		case "vm", "host":
-			host, _, err := l.find(s)
+			hosts, _, err := l.find(s)
 			if err != nil {
 				return err
 			}
-			l.Node.NotHosts = append(l.Node.NotHosts, host)
+			l.Node.NotHosts = append(l.Node.NotHosts, hosts...)
 		default:
 			return model.Errorf(model.CodeInvalidEntity, "antiAffinities[%d].kind must be one of vm, host, availabilityZone (was %q)", i, model.Clip(s.Kind))
 		}

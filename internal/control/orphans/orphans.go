@@ -123,10 +123,14 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 			errs = append(errs, s.orphan(ctx, "VM", vm, func() error { return vms.Remove(ctx, s.driver, vm.ID) }))
 		case err != nil:
 			errs = append(errs, err)
-		case v.HostID == s.host.ID && v.State == model.VMStarted && !v.Deleting && !v.PowerOff && v.TaskID == "" && vm.Power == hypervisor.Stopped:
+		case v.HostID != s.host.ID:
+			s.Log.Warn("a VM was moved to another host; move it back so that Pleiad can manage it", "vm", v.ID, "from", v.Host, "to", s.host.Title())
+		case v.IsNode() && v.State == model.VMStarted && vm.Power == hypervisor.Running:
+			errs = append(errs, s.noteRestart(ctx, v, vm.Booted.UnixMilli()))
+		case v.State == model.VMStarted && !v.Deleting && !v.PowerOff && v.TaskID == "" && vm.Power == hypervisor.Stopped:
 			s.Log.Info("starting a VM that should run but is stopped", "vm", v.ID, "host", s.host.Title())
 			errs = append(errs, s.VMs.Restart(ctx, s.w, s.driver, v))
-		case v.HostID == s.host.ID && v.State == model.VMSuspended && v.TaskID == "" && vm.Power == hypervisor.Stopped:
+		case v.State == model.VMSuspended && v.TaskID == "" && vm.Power == hypervisor.Stopped:
 			// Its memory was lost when the host lost power.
 			errs = append(errs, vms.Change(ctx, s.w, v.ID, func(v *model.VM) {
 				if v.State == model.VMSuspended && v.TaskID == "" {
@@ -136,6 +140,17 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		}
 	}
 	return here, errors.Join(append(errs, s.setPresent(ctx, known, here))...)
+}
+
+// noteRestart records that the hypervisor has restarted a silent node, which gives the node time
+// to boot. Only the first restart counts, so that a node that keeps crashing is still replaced.
+func (s *sweep) noteRestart(ctx context.Context, v *model.VM, booted int64) error {
+	now := s.Now()
+	heard := now - s.VMs.Tracker.Silent(v.ID, now)
+	if booted <= heard || booted > now || v.RestartedTime > heard {
+		return nil
+	}
+	return vms.Change(ctx, s.w, v.ID, func(v *model.VM) { v.RestartedTime = booted })
 }
 
 // setPresent records whether each started VM is present on its host.
@@ -165,34 +180,14 @@ func (s *sweep) disks(ctx context.Context) (map[string]bool, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Ephemeral disks are recorded only in their VMs. Read the VMs after listing the disks, so
-	// that a new disk is not mistaken for an orphan.
-	on := store.Query{Index: "hostId", Value: s.host.ID}
-	all, _, err1 := store.VMs.List(s.Store, on)
-	orphans, _, err2 := store.Orphans.List(s.Store, on)
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, err
-	}
-	for _, o := range orphans {
-		if o.VM != nil {
-			all = append(all, o.VM)
-		}
-	}
-	here, ephemeral := map[string]bool{}, map[string]bool{}
-	for _, v := range all {
-		for _, d := range v.AttachedDisks {
-			ephemeral[d.ID] = d.Kind == model.FlavorEphemeralDisk
-		}
-	}
+	here := map[string]bool{}
 	var errs []error
 	for _, d := range found {
 		if d.Owner != s.Owner {
 			continue
 		}
 		here[d.ID] = true
-		if !ephemeral[d.ID] {
-			errs = append(errs, s.disk(ctx, d))
-		}
+		errs = append(errs, s.disk(ctx, d))
 	}
 	left, _, err := store.Disks.List(s.Store, store.Query{Index: "left", Value: s.host.ID})
 	errs = append(errs, err)
@@ -204,8 +199,18 @@ func (s *sweep) disks(ctx context.Context) (map[string]bool, error) {
 	return here, errors.Join(errs...)
 }
 
-// disk sweeps one persistent disk, or a copy of one.
+// isEphemeral reports whether a disk was created with a VM, which has its only record.
+func isEphemeral(r store.Reader, id string) (bool, error) {
+	holders, err := ledger.Holders(r, id)
+	return slices.ContainsFunc(holders, func(v *model.VM) bool { return v.Persistent(id) == nil }), err
+}
+
+// disk sweeps one disk, or a copy of one. A disk on a shared datastore can be recorded under any
+// host, so no lookup may be limited to this one.
 func (s *sweep) disk(ctx context.Context, found hypervisor.Disk) error {
+	if ephemeral, err := isEphemeral(s.Store, found.ID); ephemeral || err != nil {
+		return err
+	}
 	known, _, err := store.Disks.List(s.Store, store.Query{Index: "volume", Value: found.ID})
 	if err != nil {
 		return err
@@ -230,11 +235,12 @@ func (s *sweep) disk(ctx context.Context, found hypervisor.Disk) error {
 	case d.Volume != found.ID: // it is being copied
 		return nil
 	}
-	// After a lost response, a disk may be attached on the host but not in the store.
+	// After a lost response, a disk may be attached on the host but not in the store. Only the
+	// owner of the VM's host can tell, because other replicas may not have seen the request yet.
 	var errs []error
 	for _, vm := range found.VMs {
 		v, err := store.VMs.Get(s.Store, vm)
-		if err == nil && v.TaskID == "" && !slices.Contains(d.VMs, vm) {
+		if err == nil && v.HostID == s.host.ID && v.TaskID == "" && v.Persistent(d.ID) == nil && !slices.Contains(d.VMs, vm) {
 			s.Log.Warn("detaching a disk from a VM that should not have it", "vm", vm, "disk", d.ID, "host", s.host.Title())
 			errs = append(errs, s.driver.DetachDisk(ctx, vm, found.ID))
 		}
@@ -242,13 +248,14 @@ func (s *sweep) disk(ctx context.Context, found hypervisor.Disk) error {
 	return errors.Join(errs...)
 }
 
-// orphan records an unknown VM or disk, or removes it once its grace period has ended.
+// orphan records an unknown VM or disk, or removes it once its grace period has ended. If
+// several hosts see it, the first one that records it removes it.
 func (s *sweep) orphan(ctx context.Context, what string, vm hypervisor.VM, remove func() error) error {
 	o, err := store.Orphans.Get(s.Store, vm.ID)
 	if errors.Is(err, store.ErrNotFound) {
 		return s.w.UpdateLedgers(ctx, func(tx *store.Tx) error { return s.record(tx, what, vm) })
 	}
-	if err != nil || o.Held || s.Now() < o.RemoveAfter {
+	if err != nil || o.HostID != s.host.ID || o.Held || s.Now() < o.RemoveAfter {
 		return err
 	}
 	if paused, err := deployment.BackgroundPaused(s.Store); err != nil || paused {
@@ -276,6 +283,12 @@ func (s *sweep) record(tx *store.Tx, what string, vm hypervisor.VM) error {
 		return err
 	}
 	if known, err := store.Disks.Count(tx, store.Query{Index: "volume", Value: vm.ID}); known > 0 || err != nil {
+		return err
+	}
+	if ephemeral, err := isEphemeral(tx, vm.ID); ephemeral || err != nil {
+		return err
+	}
+	if _, err := store.Orphans.Get(tx, vm.ID); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
 	o := &model.Orphan{

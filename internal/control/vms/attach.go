@@ -6,13 +6,15 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/disks"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// AttachDisk attaches a persistent disk to a VM. A disk on another host moves to the VM's host.
+// AttachDisk attaches a persistent disk to a VM. A disk on another host is copied to the VM's host,
+// unless both hosts share its datastore.
 func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOperation) (task *model.Task, err error) {
 	attach := func(places []placement.Placement) error {
 		task, err = s.begin(ctx, id, opAttachDisk, func(tx *store.Tx, v *model.VM) error { return s.prepareAttach(tx, v, op, places) })
@@ -20,7 +22,7 @@ func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOper
 	}
 	v, verr := store.VMs.Get(s.Store, id)
 	d, derr := store.Disks.Get(s.Store, op.DiskID)
-	if verr != nil || derr != nil || v.HostID == d.HostID || v.IsNode() || d.ProjectID != v.ProjectID {
+	if verr != nil || derr != nil || slices.Contains(ledger.HostsOf(s.Store, d), v.HostID) || v.IsNode() || d.ProjectID != v.ProjectID {
 		err = attach(nil)
 		return task, err
 	}
@@ -55,6 +57,12 @@ func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperat
 				WithAction("choose another path")
 		}
 	}
+	if err := checkReleased(tx, d, v); err != nil {
+		return err
+	}
+	if err := ledger.HandOver(tx, d, v.HostID); err != nil {
+		return err
+	}
 	if d.HostID != v.HostID {
 		if places == nil {
 			return model.Errorf(model.CodeConcurrentTask, "disk %s was moved in the meantime", d.Name).With("id", d.ID).WithAction("try again")
@@ -67,6 +75,22 @@ func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperat
 	v.AttachedDisks = append(v.AttachedDisks, at)
 	d.VMs = []string{v.ID}
 	return store.Disks.Put(tx, d)
+}
+
+// checkReleased refuses a shared disk while a deleted VM on another host may still write to it.
+// The host of v cannot always see that VM, and two writers would corrupt the disk.
+func checkReleased(tx *store.Tx, d *model.Disk, v *model.VM) error {
+	if ledger.SharedDatastore(tx, d.HostID, d.Datastore) == nil {
+		return nil
+	}
+	holders, err := ledger.Holders(tx, d.ID)
+	for _, other := range holders {
+		if other.HostID != v.HostID {
+			return disks.StateError(d, opAttachDisk, "the deleted VM "+other.Name+" may still be using it").
+				WithAction("wait until host %s has removed that VM; if the host is off for good, ask an administrator to delete the host", other.Host)
+		}
+	}
+	return err
 }
 
 // DetachDisk detaches a persistent disk from a VM.

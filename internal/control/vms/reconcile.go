@@ -1,6 +1,7 @@
 package vms
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ const (
 	// stopGrace is the shutdown grace period, in seconds, of a VM that is being deleted. Such a VM
 	// has nothing to save.
 	stopGrace = 0
+	// conditionCreated is False while attempts to create a VM fail.
+	conditionCreated = "Created"
 	// ConditionPresent is False while the host of a started VM says that it has no such VM.
 	ConditionPresent = "Present"
 	// ConditionPoweredOff is False while a VM that must not run cannot be powered off.
@@ -123,10 +126,10 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 	case err != nil:
 	case v.IsNode():
 		r.Tracker.Heard(v.ID, r.Now()) // measure its silence from now
-		return Change(ctx, w, v.ID, func(v *model.VM) { v.State, v.Error, v.Conditions = model.VMStarted, nil, nil })
+		return Change(ctx, w, v.ID, func(v *model.VM) { v.State, v.Error, v.Conditions, v.HostTask = model.VMStarted, nil, nil, "" })
 	default:
 		return r.endTask(ctx, w, v, nil, func(_ *store.Tx, v *model.VM) error {
-			v.State, v.Conditions = model.VMStopped, nil
+			v.State, v.Conditions, v.HostTask = model.VMStopped, nil, ""
 			return nil
 		})
 	}
@@ -134,9 +137,11 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 		return err
 	}
 	cause := model.AsError(err)
-	if hosts.IsFinal(cause.Code) || r.Now()-v.CreatedTime > hosts.CreateDeadline.Milliseconds() {
+	// Count from the first failure, because a slow image copy or clone is not one.
+	failing := cmp.Or(model.ConditionOf(v.Conditions, conditionCreated).Time, r.Now())
+	if hosts.IsFinal(cause.Code) || r.Now()-failing > hosts.CreateDeadline.Milliseconds() {
 		r.Log.Error("cannot create VM", "vm", v.ID, "host", v.Host, "error", err)
-		failed := func(v *model.VM) { v.State, v.Error = model.VMError, cause }
+		failed := func(v *model.VM) { v.State, v.Error, v.HostTask = model.VMError, cause, "" }
 		if v.IsNode() {
 			return Change(context.WithoutCancel(ctx), w, v.ID, failed)
 		}
@@ -146,7 +151,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 		})
 	}
 	// The error may be temporary. Show it in a condition and retry.
-	return errors.Join(err, r.setCondition(ctx, w, v.ID, "Created", cause))
+	return errors.Join(err, r.setCondition(ctx, w, v.ID, conditionCreated, cause))
 }
 
 // createOnHost creates a VM on its host, and starts it if it is a node. Every step can be repeated.
@@ -163,6 +168,13 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 		return err
 	}
 	spec := r.spec(v)
+	if err := r.setGroups(&spec, v); err != nil {
+		return err
+	}
+	spec.Task = v.HostTask
+	spec.RecordTask = func(ctx context.Context, ref string) error {
+		return Change(ctx, w, v.ID, func(v *model.VM) { v.HostTask = ref })
+	}
 	if v.IsNode() {
 		if spec.UserData, err = r.Nodes.UserData(v); err != nil {
 			return err
@@ -197,14 +209,40 @@ func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	return spec
 }
 
+// setGroups sets the names under which a host files a VM, and the VM's anti-affinity group.
+func (r *Reconciler) setGroups(spec *hypervisor.VMSpec, v *model.VM) error {
+	project, err := store.Projects.Get(r.Store, v.ProjectID)
+	if err != nil {
+		return err
+	}
+	tenant, err := store.Tenants.Get(r.Store, project.TenantID)
+	if err != nil {
+		return err
+	}
+	spec.Tenant, spec.Project = tenant.Name, project.Name
+	if !v.IsNode() {
+		return nil
+	}
+	cl, err := store.Clusters.Get(r.Store, v.ClusterID)
+	if err != nil {
+		return err
+	}
+	spec.Cluster = cl.Name
+	if v.Pool == "" || v.Pool == model.ServiceGroup || cl.AntiAffinity == model.StrictAntiAffinity {
+		spec.Apart = cl.ID + "-" + v.Role
+	}
+	return nil
+}
+
 // IsStranded reports whether a VM is waiting to be created on a host that has been unreachable
-// for StrandedAfter. The VM may already exist there, so it must still be deleted.
+// for StrandedAfter. The VM may already exist there, so it must still be deleted. A host with a
+// renewed certificate is not down, so its VMs wait for the operator.
 func (r *Reconciler) IsStranded(v *model.VM) bool {
 	if v.State != model.VMCreating || v.Deleting {
 		return false
 	}
 	h, err := store.Hosts.Get(r.Store, v.HostID)
-	return err == nil && h.Unreachable() != nil &&
+	return err == nil && h.Unreachable() != nil && h.PresentedFingerprint == "" &&
 		r.Now()-model.ConditionOf(h.Conditions, model.ConditionReachable).Time >= StrandedAfter.Milliseconds()
 }
 

@@ -15,7 +15,7 @@ import (
 func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
 	return d.call(ctx, "CreateDisk", spec.ID, func() error {
 		h := d.host
-		if known, ok := h.disks[spec.ID]; ok {
+		if known, ok := h.visibleDisks()[spec.ID]; ok {
 			if known.spec.Owner != spec.Owner {
 				return d.errorf("disk %s belongs to installation %q", spec.ID, known.spec.Owner)
 			}
@@ -26,6 +26,12 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		}
 		if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
 			return d.errorf("datastore %s not found", spec.Datastore)
+		}
+		for _, s := range h.facts.Datastores {
+			if s.Name == spec.Datastore && s.SharedID != "" {
+				h.fleet.shared[spec.ID] = &disk{spec: spec, at: map[string]string{}, sharedID: s.SharedID}
+				return nil
+			}
 		}
 		if after := h.used.Disk + spec.Size; after > h.facts.Capacity.Disk {
 			return model.Errorf(model.CodeInsufficientCapacity, "host %s does not have enough space for disk %s", h.Name, spec.ID)
@@ -42,7 +48,7 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 func (d *driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 	var list []hypervisor.Disk
 	err := d.call(ctx, "Disks", "", func() error {
-		for id, k := range d.host.disks {
+		for id, k := range d.host.visibleDisks() {
 			list = append(list, hypervisor.Disk{ID: id, Owner: k.spec.Owner, VMs: slices.Sorted(maps.Keys(k.at))})
 		}
 		return nil
@@ -52,7 +58,7 @@ func (d *driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 
 func (d *driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.DiskAt) error {
 	return d.call(ctx, "AttachDisk", at.ID, func() error {
-		k := d.host.disks[at.ID]
+		k := d.host.visibleDisks()[at.ID]
 		if k == nil || d.host.vms[vmID] == nil {
 			return hypervisor.ErrNotFound
 		}
@@ -66,7 +72,7 @@ func (d *driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 
 func (d *driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
 	return d.call(ctx, "DetachDisk", diskID, func() error {
-		if k := d.host.disks[diskID]; k != nil {
+		if k := d.host.visibleDisks()[diskID]; k != nil {
 			delete(k.at, vmID)
 		}
 		return nil
@@ -75,15 +81,14 @@ func (d *driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
 
 func (d *driver) DeleteDisk(ctx context.Context, id string) error {
 	return d.call(ctx, "DeleteDisk", id, func() error {
-		k := d.host.disks[id]
+		k := d.host.visibleDisks()[id]
 		if k == nil {
 			return nil
 		}
 		if len(k.at) > 0 {
 			return d.errorf("disk %s is attached to %d VMs", id, len(k.at))
 		}
-		d.host.used.Disk -= k.spec.Size
-		delete(d.host.disks, id)
+		d.host.removeDisk(k)
 		return nil
 	})
 }
@@ -93,7 +98,7 @@ func (h *Host) mountDisks(v *vm) (text string) {
 	for _, at := range v.spec.Disks {
 		text += fmt.Sprintf("sim: disk %s seen 0 times before\n", at.Path)
 	}
-	for _, k := range h.disks {
+	for _, k := range h.visibleDisks() {
 		if path, attached := k.at[v.spec.ID]; attached {
 			text += fmt.Sprintf("sim: disk %s seen %d times before\n", path, k.seen)
 			k.seen++
@@ -104,7 +109,7 @@ func (h *Host) mountDisks(v *vm) (text string) {
 
 func (d *driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 	return d.call(ctx, "ExportDisk", id, func() error {
-		k := d.host.disks[id]
+		k := d.host.visibleDisks()[id]
 		if k == nil {
 			return hypervisor.ErrNotFound
 		}
@@ -127,7 +132,7 @@ func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 		return err
 	}
 	return d.call(ctx, "ImportDisk", spec.ID, func() error {
-		d.host.disks[spec.ID].seen = e.Seen
+		d.host.visibleDisks()[spec.ID].seen = e.Seen
 		return nil
 	})
 }
@@ -137,7 +142,7 @@ func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 func (h *Host) DiskSeen(id string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if k := h.disks[id]; k != nil {
+	if k := h.visibleDisks()[id]; k != nil {
 		return k.seen
 	}
 	return -1
@@ -147,8 +152,30 @@ func (h *Host) DiskSeen(id string) int {
 func (h *Host) RemoveDisk(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if k := h.disks[id]; k != nil {
-		h.used.Disk -= k.spec.Size
-		delete(h.disks, id)
+	if k := h.visibleDisks()[id]; k != nil {
+		h.removeDisk(k)
 	}
+}
+
+// removeDisk must be called with the lock held.
+func (h *Host) removeDisk(k *disk) {
+	if k.sharedID != "" {
+		delete(h.fleet.shared, k.spec.ID)
+		return
+	}
+	h.used.Disk -= k.spec.Size
+	delete(h.disks, k.spec.ID)
+}
+
+// visibleDisks returns the disks on all datastores of the host. It must be called with the lock held.
+func (h *Host) visibleDisks() map[string]*disk {
+	if h.mu != &h.fleet.sharedMu {
+		return h.disks
+	}
+	all := maps.Clone(h.fleet.shared)
+	maps.DeleteFunc(all, func(_ string, k *disk) bool {
+		return !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.SharedID == k.sharedID })
+	})
+	maps.Copy(all, h.disks)
+	return all
 }

@@ -132,7 +132,7 @@ func read(open func() (hypervisor.Payload, error)) (err error) {
 	}
 	known := 0
 	for name, part := range payload.Parts {
-		if !slices.Contains([]string{"sim", "lxd-metadata", "lxd-squashfs", "lxd-unified", "qcow2", "vmdk"}, name) {
+		if !slices.Contains([]string{"sim", "lxd-metadata", "lxd-squashfs", "lxd-unified", "qcow2", "vmdk", "ova", "vsphere-template"}, name) {
 			continue
 		}
 		known++
@@ -161,6 +161,12 @@ var idPattern = regexp.MustCompile(`^[a-zA-Z0-9-]+$`)
 
 func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervisor.VM, error) {
 	var view hypervisor.VM
+	if d.host.fleet.LongTasks && spec.Task == "" && spec.RecordTask != nil {
+		if err := spec.RecordTask(ctx, "create-"+spec.ID); err != nil {
+			return view, err
+		}
+	}
+	spec.RecordTask = nil // it would keep a stopped controller in memory
 	err := d.call(ctx, "CreateVM", spec.ID, func() error {
 		h := d.host
 		if v, ok := h.vms[spec.ID]; ok {

@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
@@ -54,16 +55,21 @@ type Fleet struct {
 	// Agent runs in a separate goroutine for each started VM unless it is nil. It must return
 	// when its context ends, which happens when the VM stops.
 	Agent func(ctx context.Context, host string, spec hypervisor.VMSpec)
+	// LongTasks makes CreateVM record the task "create-ID" before it runs the hook.
+	LongTasks bool
 
 	mu     sync.RWMutex
 	hosts  map[string]*Host
 	agents sync.WaitGroup
+
+	sharedMu sync.Mutex
+	shared   map[string]*disk // the disks on shared datastores
 }
 
 var _ hypervisor.Connector = (*Fleet)(nil)
 
 // New returns an empty fleet.
-func New() *Fleet { return &Fleet{hosts: map[string]*Host{}} }
+func New() *Fleet { return &Fleet{hosts: map[string]*Host{}, shared: map[string]*disk{}} }
 
 // Close stops all agents and waits for them. It does not change the VMs. No VM may be started afterwards.
 func (f *Fleet) Close() {
@@ -79,9 +85,13 @@ func (f *Fleet) Close() {
 	f.agents.Wait()
 }
 
-// AddHost adds a host with the address sim:NAME. It replaces a host with the same name.
+// AddHost adds a host with the address sim:NAME. It replaces a host with the same name. Hosts
+// see each other's persistent disks on datastores with the same SharedID.
 func (f *Fleet) AddHost(name string, facts model.HostFacts) *Host {
-	h := &Host{Name: name, fleet: f, facts: facts}
+	h := &Host{Name: name, fleet: f, facts: facts, mu: new(sync.Mutex)}
+	if slices.ContainsFunc(facts.Datastores, func(d model.HostDatastore) bool { return d.SharedID != "" }) {
+		h.mu = &f.sharedMu
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hosts[name] = h
@@ -149,7 +159,7 @@ type Host struct {
 	Name  string
 	fleet *Fleet
 
-	mu        sync.Mutex
+	mu        *sync.Mutex // the same for all hosts with shared datastores
 	facts     model.HostFacts
 	password  string
 	down      bool
@@ -157,13 +167,14 @@ type Host struct {
 	images    map[string]bool
 	uploading map[string]chan struct{}
 	vms       map[string]*vm
-	disks     map[string]*disk
+	disks     map[string]*disk // on local datastores
 	foreign   []string
 }
 
 type vm struct {
 	spec    hypervisor.VMSpec
 	power   hypervisor.PowerState
+	booted  time.Time
 	console string
 	disc    string             // the disc in its drive
 	cancel  context.CancelFunc // stops the agent; nil if none is running
@@ -172,9 +183,10 @@ type vm struct {
 
 // disk is a persistent disk.
 type disk struct {
-	spec hypervisor.DiskSpec
-	at   map[string]string // the path in each VM, by VM ID
-	seen int               // how many times a VM has started with it
+	spec     hypervisor.DiskSpec
+	at       map[string]string // the path in each VM, by VM ID
+	sharedID string            // of its datastore
+	seen     int               // how many times a VM has started with it
 }
 
 // SetPassword makes the host require a password for new sessions.
@@ -212,6 +224,13 @@ func (h *Host) PowerOff(id string) bool {
 	return ok
 }
 
+// SetPower changes what the host reports about a VM, without starting or stopping its agent.
+func (h *Host) SetPower(id string, power hypervisor.PowerState, booted time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.vms[id].power, h.vms[id].booted = power, booted
+}
+
 // Remove deletes a VM, and reports whether the VM existed.
 func (h *Host) Remove(id string) bool {
 	h.mu.Lock()
@@ -243,7 +262,7 @@ func (h *Host) Specs() []hypervisor.VMSpec {
 func (h *Host) DiskIDs() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Sorted(maps.Keys(h.disks))
+	return slices.Sorted(maps.Keys(h.visibleDisks()))
 }
 
 // Used returns the capacity that VMs and disks use.
@@ -297,7 +316,7 @@ func (h *Host) remove(id string) {
 	v.powerOff()
 	h.used = h.used.Sub(sizeOf(v.spec))
 	delete(h.vms, id)
-	for _, d := range h.disks {
+	for _, d := range h.visibleDisks() {
 		delete(d.at, id)
 	}
 }
@@ -334,7 +353,7 @@ func (v *vm) print(text string) {
 }
 
 func (v *vm) view() hypervisor.VM {
-	view := hypervisor.VM{ID: v.spec.ID, Name: v.spec.Name, Owner: v.spec.Owner, Power: v.power}
+	view := hypervisor.VM{ID: v.spec.ID, Name: v.spec.Name, Owner: v.spec.Owner, Power: v.power, Booted: v.booted}
 	for _, n := range v.spec.Networks {
 		if n.IPAddress != "" {
 			view.Addresses = append(view.Addresses, n.IPAddress)

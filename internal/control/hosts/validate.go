@@ -1,0 +1,180 @@
+package hosts
+
+import (
+	"encoding/hex"
+	"errors"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// newHost validates a spec and returns the host that it describes.
+func (s *Service) newHost(spec model.HostCreateSpec) (*model.Host, error) {
+	if spec.Driver == "" {
+		spec.Driver = s.Connectors.Default()
+	}
+	if s.Connectors[spec.Driver] == nil {
+		return nil, model.Errorf(model.CodeHostDriver, "this server has no driver %q", model.Clip(spec.Driver)).
+			With("driver", model.Clip(spec.Driver)).WithAction("use one of: %s", strings.Join(s.Connectors.Names(), ", "))
+	}
+	driver := s.Connectors[spec.Driver].Describe()
+	if driver.CheckAddress == nil {
+		driver.CheckAddress = checkAddress
+	}
+	if err := driver.CheckAddress(spec.Address); err != nil {
+		if _, ok := errors.AsType[*model.Error](err); !ok {
+			err = model.Errorf(model.CodeInvalidEntity, "address: %v", err)
+		}
+		return nil, err
+	}
+	if err := checkSpelling(driver.Settings, spec.Metadata); err != nil {
+		return nil, err
+	}
+	if spec.Name != "" {
+		if err := model.ValidateName("name", spec.Name); err != nil {
+			return nil, err
+		}
+	}
+	for i, t := range spec.UsageTags {
+		if !slices.Contains([]string{model.UsageCloud, model.UsageMgmt, model.UsageImage}, t) {
+			return nil, model.Errorf(model.CodeInvalidEntity, "usageTags[%d] must be CLOUD, MGMT or IMAGE (was %q)", i, model.Clip(t))
+		}
+	}
+	return &model.Host{
+		Meta: s.NewMeta("host", spec.Name), Address: spec.Address, Driver: spec.Driver, Username: spec.Username,
+		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata,
+		Fingerprint: normalizeFingerprint(spec.Fingerprint), State: model.HostCreating, Scope: scopeOf(driver.Settings, spec.Metadata),
+	}, nil
+}
+
+// normalizeFingerprint converts a hexadecimal fingerprint to lower case without colons. It leaves
+// other notations, such as OpenSSH's, to the driver.
+func normalizeFingerprint(s string) string {
+	if sum, err := hex.DecodeString(strings.ReplaceAll(s, ":", "")); err == nil && len(sum) > 0 {
+		return hex.EncodeToString(sum)
+	}
+	return s
+}
+
+// checkAddress requires a host name or IP address with an optional port, or unix:PATH.
+func checkAddress(address string) error {
+	if path, ok := strings.CutPrefix(address, "unix:"); ok {
+		if !strings.HasPrefix(path, "/") || strings.ContainsRune(path, 0) {
+			return model.Errorf(model.CodeInvalidEntity, "address unix:PATH must have an absolute path (was %q)", model.Clip(address))
+		}
+		return nil
+	}
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		host = address
+	} else if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
+		return model.Errorf(model.CodeInvalidEntity, "address must have a port from 1 to 65535, or none (was %q)", model.Clip(address))
+	}
+	if a, err := netip.ParseAddr(host); err == nil {
+		if host = a.Zone(); host == "" {
+			return nil
+		} // the zone is the name of an interface
+	}
+	if host == "" || len(host) > 253 || strings.ContainsFunc(host, func(r rune) bool {
+		return r != '.' && r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+	}) {
+		return model.Errorf(model.CodeInvalidEntity, "address must be a host name or an IP address, with an optional port, or unix:PATH (was %q)", model.Clip(address))
+	}
+	return nil
+}
+
+// scopeOf returns the settings that distinguish a host from others with the same address.
+func scopeOf(settings []model.HostSetting, metadata map[string]string) string {
+	var pairs []string
+	for _, s := range settings {
+		if value := metadata[s.Key]; s.Identifies && value != "" {
+			pairs = append(pairs, s.Key+"="+value)
+		}
+	}
+	slices.Sort(pairs)
+	return strings.Join(pairs, ",")
+}
+
+// checkUnique refuses a host that is already registered, even under another address.
+func checkUnique(r store.Reader, h *model.Host) error {
+	var same []*model.Host
+	if other, err := store.Hosts.Find(r, "address", store.HostAddress(h)); err == nil {
+		same = append(same, other)
+	} else if !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	if h.Facts.Identity != "" {
+		others, _, err := store.Hosts.List(r, store.Query{Index: "identity", Value: h.Facts.Identity})
+		if err != nil {
+			return err
+		}
+		same = append(same, others...)
+	}
+	for _, other := range same {
+		if other.ID != h.ID {
+			return model.Errorf(model.CodeDuplicateHost, "the host at %s is already registered as %s", h.Address, other.Title()).
+				With("address", h.Address).With("id", other.ID).WithAction("change it with 'pleiad host update', or delete it first")
+		}
+	}
+	return nil
+}
+
+// isolationKey is a setting that is valid for every driver.
+const isolationKey = "isolation"
+
+// checkIsolation refuses a host whose driver ignored the isolation that the operator asked for.
+func checkIsolation(h *model.Host) error {
+	if want := model.Isolation(h.Metadata[isolationKey]); want != "" && want != h.Facts.Isolation {
+		return model.Errorf(model.CodeUnsupported, "host %s does not support isolation %q", h.Title(), model.Clip(string(want))).
+			WithAction("omit --isolation")
+	}
+	return nil
+}
+
+// unknownKeys returns the keys of metadata that are not settings, sorted. It omits Photon's own
+// keys, which are in upper case.
+func unknownKeys(settings []model.HostSetting, metadata map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(metadata)), func(key string) bool {
+		return metadata[key] == "" || key == strings.ToUpper(key) ||
+			slices.ContainsFunc(settings, func(s model.HostSetting) bool { return s.Key == key })
+	})
+}
+
+// checkSpelling refuses a key that looks like a mistyped setting, because the driver would
+// silently use its default. Other unknown keys are the operator's own labels.
+func checkSpelling(settings []model.HostSetting, metadata map[string]string) error {
+	for _, key := range unknownKeys(settings, metadata) {
+		for _, s := range settings {
+			if withinEdits(strings.ToLower(key), s.Key, min(len(s.Key)/3, 2)) {
+				return model.Errorf(model.CodeInvalidEntity, "metadata: the driver has no setting %q; did you mean %q?", key, s.Key).
+					WithAction("use one of: %s", keysOf(settings))
+			}
+		}
+	}
+	return nil
+}
+
+// withinEdits reports whether at most n insertions, deletions and substitutions turn a into b.
+func withinEdits(a, b string, n int) bool {
+	switch {
+	case a == "" || b == "":
+		return len(a)+len(b) <= n
+	case a[0] == b[0]:
+		return withinEdits(a[1:], b[1:], n)
+	}
+	return n > 0 && (withinEdits(a[1:], b, n-1) || withinEdits(a, b[1:], n-1) || withinEdits(a[1:], b[1:], n-1))
+}
+
+func keysOf(settings []model.HostSetting) string {
+	keys := make([]string, len(settings))
+	for i, s := range settings {
+		keys[i] = s.Key
+	}
+	return strings.Join(keys, ", ")
+}
