@@ -2,6 +2,9 @@ package api
 
 import (
 	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -17,6 +20,9 @@ type Hosts interface {
 	EnterMaintenance(ctx context.Context, hostID string) (*model.Task, error)
 	ExitMaintenance(ctx context.Context, hostID string) (*model.Task, error)
 	SetHostZone(ctx context.Context, hostID string, op model.HostSetAvailabilityZoneOperation) (*model.Task, error)
+	CheckHost(ctx context.Context, id string) (model.HostReport, error)
+	CheckNewHost(ctx context.Context, spec model.HostCreateSpec) (model.HostReport, error)
+	HostCredentials(ctx context.Context) (model.HostCredentials, error)
 	// SyncHost refreshes the state of a host, SyncHosts that of all hosts.
 	SyncHost(ctx context.Context, id string) (*model.Task, error)
 	SyncHosts(ctx context.Context) (*model.Task, error)
@@ -36,7 +42,7 @@ func hostRoutes(s *server) {
 	act(s, d.op("syncHosts", "POST /v1/deployments/{id}/sync_hosts_config", administrator, "Refresh the state of all hosts"), d, onDeployment(s, s.Hosts.SyncHosts))
 
 	get(s, hosts.op("getHost", "GET /v1/hosts/{id}", administrator, "Show a host"), hosts)
-	change(s, hosts.op("updateHost", "PATCH /v1/hosts/{id}", administrator, "Change the credentials or the trusted certificate of a host"), hosts, s.Hosts.UpdateHost)
+	change(s, hosts.op("updateHost", "PATCH /v1/hosts/{id}", administrator, "Change the credentials, the trusted certificate or the settings of a host"), hosts, s.Hosts.UpdateHost)
 	act(s, hosts.op("deleteHost", "DELETE /v1/hosts/{id}", administrator, "Remove a host"), hosts, s.Hosts.DeleteHost)
 	act(s, hosts.op("suspendHost", "POST /v1/hosts/{id}/suspend", administrator, "Stop placing VMs on a host"), hosts, s.Hosts.SuspendHost)
 	act(s, hosts.op("resumeHost", "POST /v1/hosts/{id}/resume", administrator, "Resume placing VMs on a suspended host"), hosts, s.Hosts.ResumeHost)
@@ -46,4 +52,23 @@ func hostRoutes(s *server) {
 	change(s, hosts.op("setHostZone", "POST /v1/hosts/{id}/set_availability_zone", administrator, "Assign an availability zone to a host that has none"), hosts, s.Hosts.SetHostZone)
 	listIn(s, hosts.op("listHostVMs", "GET /v1/hosts/{id}/vms", administrator, "List the VMs on a host"), hosts, "hostId", vms)
 	listIn(s, hosts.op("listHostTasks", "GET /v1/hosts/{id}/tasks", administrator, "List the tasks of a host"), hosts, "entityId", tasks, "state")
+
+	read(s, hosts.op("getHostCredentials", "GET /v1/host-credentials", administrator, "Show the certificate and the SSH key that hosts must trust"), s.Hosts.HostCredentials)
+
+	o := hosts.op("checkHost", "POST /v1/hosts/{id}/check", administrator, "Check a registered host")
+	o.DefaultStatus = http.StatusCreated
+	huma.Register(s.huma, o, func(ctx context.Context, in *byID) (*answer[model.HostReport], error) {
+		if !validID(in.ID) {
+			return answered(ctx, s, model.HostReport{}, hosts.missing(in.ID))
+		}
+		report, err := s.Hosts.CheckHost(ctx, in.ID)
+		return answered(ctx, s, report, err)
+	})
+
+	o = withBody(hosts.op("checkNewHost", "POST /v1/host-checks", administrator, "Check a host before registering it"))
+	o.DefaultStatus = http.StatusCreated
+	huma.Register(s.huma, o, func(ctx context.Context, in *withSpec[model.HostCreateSpec]) (*answer[model.HostReport], error) {
+		report, err := s.Hosts.CheckNewHost(ctx, in.Body)
+		return answered(ctx, s, report, err)
+	})
 }

@@ -150,6 +150,9 @@ var table = []struct {
 	{"GET /v1/images/{id}/iam", reader, "/v1/images/image/iam", ""},
 	{"POST /v1/images/{id}/iam", administrator, "/v1/images/image/iam", `[{"principal":"bob","roles":["viewer"]}]`},
 	{"PATCH /v1/images/{id}/iam", administrator, "/v1/images/image/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"POST /v1/hosts/{id}/check", administrator, "/v1/hosts/host/check", ""},
+	{"POST /v1/host-checks", administrator, "", `{"address":"h","usageTags":["CLOUD"]}`},
+	{"GET /v1/host-credentials", administrator, "", ""},
 	{"POST /v1/hosts/{id}/provision", administrator, "/v1/hosts/host/provision", ""},
 	{"POST /v1/hosts/{id}/set_availability_zone", administrator, "/v1/hosts/host/set_availability_zone", `{"availabilityZoneId":"z"}`},
 	{"PATCH /v1/subnets/{id}", administrator, "/v1/subnets/subnet", `{"name":"b"}`},
@@ -349,7 +352,7 @@ func TestServiceCalls(t *testing.T) {
 	}
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || path == "/v1/auth/tokens" {
+		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || path == "/v1/auth/tokens" || strings.Contains(path, "check") {
 			continue
 		}
 		if row.path != "" {

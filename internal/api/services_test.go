@@ -177,6 +177,16 @@ func (f fakeHosts) ExitMaintenance(_ context.Context, id string) (*model.Task, e
 func (f fakeHosts) SetHostZone(_ context.Context, id string, op model.HostSetAvailabilityZoneOperation) (*model.Task, error) {
 	return f.record("SetHostZone " + id + " " + op.AvailabilityZoneID)
 }
+func (f fakeHosts) CheckHost(_ context.Context, id string) (model.HostReport, error) {
+	_, err := f.record("CheckHost " + id)
+	return model.HostReport{Findings: []model.Finding{}}, err
+}
+func (f fakeHosts) CheckNewHost(ctx context.Context, spec model.HostCreateSpec) (model.HostReport, error) {
+	return f.CheckHost(ctx, spec.Address)
+}
+func (f fakeHosts) HostCredentials(context.Context) (model.HostCredentials, error) {
+	return model.HostCredentials{}, nil
+}
 func (f fakeHosts) SyncHost(_ context.Context, id string) (*model.Task, error) {
 	return f.record("SyncHost " + id)
 }

@@ -142,6 +142,7 @@ func TestClusterCreateFlags(t *testing.T) {
 
 func TestHostAndSubnetCreateFlags(t *testing.T) {
 	server := newTestServer(t)
+	server.zones.put(model.Zone{Meta: meta("rack-1", "first")})
 	c := loggedIn(t, server)
 	secret := writeFile(t, filepath.Join(c.home, "secret"), "trust me\n")
 	c.mustRun("", "-n", "host", "create", "--name", "rack1-a", "-i", "100.64.1.2:8443", "-t", "cloud,mgmt", "-z", "rack-1", "-u", "root",

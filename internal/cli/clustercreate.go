@@ -17,6 +17,7 @@ type clusterFlags struct {
 	workers, controlPlane int
 	converged             bool
 	subnet, image, etcdOf string
+	additionalSubnets     string
 	properties            map[string]*string // by name of the property
 	egress                egressFlags
 	noWait                bool
@@ -74,6 +75,7 @@ func clusterCreate(s *session) *cobra.Command {
 	})
 	flagGroup(c, "Network", func(f *pflag.FlagSet) {
 		f.StringVarP(&flags.subnet, "subnet-id", "w", "", "`ID|NAME` of the nodes' subnet (default: the default subnet)")
+		f.StringVar(&flags.additionalSubnets, "additional-subnets", "", "`SUBNETS` for further interfaces of the nodes, comma separated")
 		f.StringVar(&spec.EndpointIP, "endpoint-ip", "", "`ADDRESS` of the cluster's API (default: a free address of the subnet)")
 		f.StringVar(&spec.PodCIDR, "pod-cidr", "", "`CIDR` of the pod network")
 		f.StringVar(&spec.ServiceCIDR, "service-cidr", "", "`CIDR` of the service network")
@@ -89,6 +91,7 @@ func clusterCreate(s *session) *cobra.Command {
 	must(c.RegisterFlagCompletionFunc("type", clusterTypes(s)))
 	must(c.RegisterFlagCompletionFunc("anti-affinity", cobra.FixedCompletions([]string{"strict", "preferred"}, cobra.ShellCompDirectiveNoFileComp)))
 	subnets.completeFlag(s, c, "subnet-id")
+	subnets.completeFlag(s, c, "additional-subnets")
 	images.completeFlag(s, c, "image-id")
 	clusters.completeFlag(s, c, "etcd-of")
 	for _, flavor := range []string{"vm-flavor", "disk-flavor", "master-vm-flavor", "worker-vm-flavor", "etcd-vm-flavor"} {
@@ -144,6 +147,13 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	}
 	if spec.Egress, err = egress.Of(model.Egress{}); err != nil {
 		return err
+	}
+	for _, name := range splitList(f.additionalSubnets) {
+		subnet, err := subnets.resolve(ctx, s, name)
+		if err != nil {
+			return err
+		}
+		spec.AdditionalSubnetIDs = append(spec.AdditionalSubnetIDs, subnet.ID)
 	}
 	for _, named := range []struct {
 		value   string

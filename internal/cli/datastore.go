@@ -18,7 +18,7 @@ var datastores = resource[model.Datastore, client.Datastores]{
 		{"Name", func(d model.Datastore) string { return d.Name }},
 		{"Type", func(d model.Datastore) string { return d.Type }},
 		{"Tags", func(d model.Datastore) string { return strings.Join(d.Tags, ",") }},
-		{"Host ID", func(d model.Datastore) string { return d.HostID }},
+		{"Host ID", func(d model.Datastore) string { return strings.Join(d.HostIDs(), ",") }},
 		{"Capacity", func(d model.Datastore) string { return bytesText(d.Capacity) }},
 	},
 	list: all(client.Datastores.List),

@@ -138,7 +138,7 @@ func writeError(w io.Writer, code model.Code, message, action string) {
 		fmt.Fprintf(w, "Error: %s (%s)\n", oneLine(message), code)
 	}
 	if action != "" {
-		fmt.Fprintf(w, "Next: %s\n", oneLine(action))
+		fmt.Fprintf(w, "Next: %s\n", printable(strings.TrimSpace(action))) // it may end with a certificate to copy
 	}
 }
 

@@ -47,7 +47,41 @@ func (f *fakeHosts) CreateHost(_ context.Context, spec model.HostCreateSpec) (*m
 }
 
 func (f *fakeHosts) UpdateHost(_ context.Context, _ string, spec model.HostUpdateSpec) (*model.Task, error) {
+	f.requests.record(spec)
 	return doneTask("UPDATE_HOST "+spec.Username, "host", f.ids.next()), nil
+}
+
+func (f *fakeHosts) CheckHost(context.Context, string) (model.HostReport, error) {
+	return model.HostReport{
+		Findings: []model.Finding{
+			{Check: "clock", Severity: model.SeverityOK, Message: "the clocks agree"},
+			{Check: "privileges", Severity: model.SeverityError, Message: "the account is missing VM.Create", Action: "give it the role below"},
+		},
+		Role: &model.HostRole{Privileges: []string{"VM.Create"}, Command: "role create pleiad VM.Create"},
+	}, nil
+}
+
+// CheckNewHost requires a fingerprint from hosts of the mainframe driver, and offers their settings.
+func (f *fakeHosts) CheckNewHost(_ context.Context, spec model.HostCreateSpec) (model.HostReport, error) {
+	report := model.HostReport{Findings: []model.Finding{{Check: "space", Severity: model.SeverityWarning, Message: "datastore a is full"}}}
+	switch {
+	case spec.Driver != "mainframe":
+	case spec.Fingerprint != "abcd":
+		return report, model.Errorf(model.CodeHostCertificate, "cannot verify the certificate").With("fingerprint", "abcd")
+	case spec.Metadata["cluster"] == "":
+		report.Choices = []model.HostChoice{{HostSetting: mainframeSettings[0], Values: []string{"east", "west"}, Required: true}}
+	case spec.Metadata["networks"] == "":
+		report.Choices = []model.HostChoice{{HostSetting: mainframeSettings[1], Values: []string{"front", "back", "storage"}}}
+	}
+	return report, nil
+}
+
+var mainframeSettings = []model.HostSetting{
+	{Key: "cluster", Help: "where VMs run", Identifies: true}, {Key: "networks", Help: "networks for VMs", List: true},
+}
+
+func (f *fakeHosts) HostCredentials(context.Context) (model.HostCredentials, error) {
+	return model.HostCredentials{CA: "the CA\n", Certificate: "the certificate\n", SSHKey: "the SSH key\n"}, nil
 }
 
 func (f *fakeHosts) DeleteHost(_ context.Context, id string) (*model.Task, error) {

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
 	"strconv"
 	"strings"
 
@@ -44,6 +47,30 @@ var hosts = resource[model.Host, client.Hosts]{
 		{"Disk", func(h model.Host) string { return bytesText(h.Facts.Capacity.Disk) }},
 		{"Networks", func(h model.Host) string { return strings.Join(h.Facts.Networks, ",") }},
 		{"Conditions", func(h model.Host) string { return conditionsText(h.Conditions) }},
+		{"New certificate", func(h model.Host) string {
+			if h.PresentedFingerprint == "" {
+				return ""
+			}
+			return fmt.Sprintf("%s\nverify it, then run: pleiad host update %s --fingerprint %[1]s", h.PresentedFingerprint, cmp.Or(h.Name, h.ID))
+		}},
+		{"Datastores", func(h model.Host) string {
+			var lines []string
+			for _, d := range h.Facts.Datastores {
+				lines = append(lines, fmt.Sprintf("%s (%s of %s free)", d.Name, bytesText(d.Free), bytesText(d.Capacity)))
+			}
+			return strings.Join(lines, "\n")
+		}},
+		{"Isolation", func(h model.Host) string { return string(h.Facts.Isolation) }},
+		{"Machines", func(h model.Host) string {
+			switch {
+			case h.Facts.Machines == 0:
+				return ""
+			case h.Facts.RestartsVMs:
+				return fmt.Sprintf("%d, with automatic restart of VMs", h.Facts.Machines)
+			}
+			return strconv.Itoa(h.Facts.Machines)
+		}},
+		{"Notes", func(h model.Host) string { return strings.Join(h.Facts.Notes, "\n") }},
 	},
 	list:   all(client.Hosts.All),
 	get:    client.Hosts.Get,
@@ -54,7 +81,7 @@ var hosts = resource[model.Host, client.Hosts]{
 func init() { register(forOperators, hostCommand) }
 
 func hostCommand(s *session) *cobra.Command {
-	return hosts.command(s, hostCreate(s), hostUpdate(s), hostZone(s), vmsOf(s, hosts, client.Hosts.VMs), hostEvacuate(s),
+	return hosts.command(s, hostCreate(s), hostCheck(s), hostCredentials(s), hostUpdate(s), hostZone(s), vmsOf(s, hosts, client.Hosts.VMs), hostEvacuate(s),
 		hosts.action(s, "exit-maintenance", "End the maintenance of a host", client.Hosts.ExitMaintenance),
 		hosts.action(s, "suspend", "Stop placing VMs on a host", client.Hosts.Suspend),
 		hosts.action(s, "resume", "Resume placing VMs on a host", client.Hosts.Resume),
@@ -77,8 +104,8 @@ func hostEvacuate(s *session) *cobra.Command {
 		return s.tasks.finish(ctx, task, found.Name)
 	})
 	c.Long = `Evacuate a host and wait until it is empty. Its cluster nodes are drained and replaced
-on other hosts, one by one. VMs that belong to no cluster, and persistent disks, stay until
-their owners delete them.`
+on other hosts, one by one. Other hosts take over its detached disks on shared datastores.
+VMs that belong to no cluster, and all other disks, stay until their owners delete them.`
 	return c
 }
 
@@ -104,19 +131,23 @@ const hostSecretPrompt = "Host password or trust token"
 func hostUpdate(s *session) *cobra.Command {
 	var spec model.HostUpdateSpec
 	var passwordFile string
-	c := hosts.objectCommand(s, "update", "Change the credentials of a host", func(ctx context.Context, api *client.Client, args []string) error {
+	var metadata metadataFlag
+	c := hosts.objectCommand(s, "update", "Change the credentials or settings of a host", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := hosts.find(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
-		unchanged := spec.Username == "" && spec.Fingerprint == ""
+		if spec.Metadata, err = metadata.parse(); err != nil {
+			return err
+		}
+		unchanged := spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
 		if passwordFile != "" || unchanged && s.prompt.interactive {
 			if spec.Password, err = s.prompt.readSecret(passwordFile, "password-file", hostSecretPrompt); err != nil {
 				return err
 			}
 		}
 		if unchanged && spec.Password == "" {
-			return usagef("nothing to change: use --password-file, --username or --fingerprint")
+			return usagef("nothing to change: use --password-file, --username, --fingerprint or --metadata")
 		}
 		task, err := api.Hosts.Update(ctx, found.ID, spec)
 		if err != nil {
@@ -124,91 +155,109 @@ func hostUpdate(s *session) *cobra.Command {
 		}
 		return hosts.finish(ctx, s, task, hosts.ref(*found).Name)
 	})
-	c.Long = `Change the password, trust token or user that the server uses to log in to a host, or the
-certificate that it expects. The server tries them first and stores only what works.`
+	c.Long = `Change the password, trust token or user that the server uses to log in to a host, the
+certificate that it expects, or the driver's settings. The server tries them first and stores
+only what works. Other hosts at the same address get a new certificate or password too, if
+they had the same old one.`
 	c.Example += " --password-file token"
 	f := c.Flags()
 	f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as")
 	f.StringVar(&passwordFile, "password-file", "", "`FILE` with the password or trust token")
 	f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate")
+	metadata.add(f, "`KEY=VALUE` settings to change, comma separated; an empty value removes one")
+	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))
 	return c
 }
 
-func hostCreate(s *session) *cobra.Command {
-	var spec model.HostCreateSpec
-	var tags, metadata, passwordFile, deployment string
-	c := &cobra.Command{
-		Use: "create", Short: "Register a host", Args: args(0, 0),
-		Long: `Register a host.
-
-The password, or the trust token that an LXD or Incus host issued, is read from
---password-file or asked for. --password works as in Photon, but other users of this
-machine can see its value while the command runs.`,
-		Example: `  pleiad host create --name rack1-a --address 10.0.0.11:8443 --password-file token
-  pleiad host create --name local --address unix:/var/lib/lxd/unix.socket`,
-		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			err := s.prompt.ask(
-				question{flag: "address", prompt: "Host address", value: &spec.Address},
-				question{flag: "tag", prompt: "Host usage tags (CLOUD, MGMT, IMAGE; comma separated)", value: &tags, fallback: model.UsageCloud})
-			if err != nil {
-				return err
-			}
-			spec.UsageTags = splitList(strings.ToUpper(tags))
-			if spec.Metadata, err = parseMetadata(metadata); err != nil {
-				return err
-			}
-			local := strings.HasPrefix(spec.Address, "unix:")
-			if spec.Password == "" && (passwordFile != "" || !local && s.prompt.interactive) {
-				if spec.Password, err = s.prompt.readSecret(passwordFile, "password-file", hostSecretPrompt); err != nil {
-					return err
-				}
-			}
-			if deployment == "" {
-				d, err := theDeployment(ctx, api)
-				if err != nil {
-					return err
-				}
-				deployment = d.ID
-			}
-			task, err := api.Hosts.Create(ctx, deployment, spec)
-			if err != nil {
-				return err
-			}
-			return hosts.finish(ctx, s, task, cmp.Or(spec.Name, spec.Address))
-		}),
-	}
-	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
-		f.StringVar(&spec.Name, "name", "", "`NAME` of the host in lists and messages (default: show its address)")
-		f.StringVarP(&spec.Address, "address", "i", "", "`ADDRESS`: a name or IP address with an optional port, or unix:PATH")
-		f.StringVar(&passwordFile, "password-file", "", "`FILE` with the password or trust token")
-		f.StringVarP(&spec.AvailabilityZone, "availability-zone", "z", "", "`ID` of the host's availability zone")
-		f.StringVarP(&tags, "tag", "t", "", "usage `TAGS`, comma separated: CLOUD, MGMT or IMAGE (default CLOUD)")
-		f.StringVar(&spec.Driver, "driver", "", "`DRIVER` of the hypervisor (default: the server's default driver)")
-	})
-	flagGroup(c, "More flags", func(f *pflag.FlagSet) {
-		f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate (default: trust the one that it shows now)")
-		f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as, if the hypervisor has users")
-		f.StringVarP(&spec.Password, "password", "p", "", "`PASSWORD` or trust token; --password-file is safer")
-		f.StringVarP(&metadata, "metadata", "m", "", "metadata as a `JSON` object of strings")
-		f.StringVarP(&deployment, "deployment-id", "d", "", "`ID` of the deployment, of which there is only one")
-	})
-	must(c.Flags().MarkHidden("deployment-id"))
-	must(c.RegisterFlagCompletionFunc("driver", completeSupported(s, func(i *model.Info) []string { return i.Drivers })))
-	must(c.RegisterFlagCompletionFunc("tag", cobra.FixedCompletions([]string{model.UsageCloud, model.UsageMgmt, model.UsageImage}, cobra.ShellCompDirectiveNoFileComp)))
-	return c
-}
-
-// parseMetadata parses a JSON object of strings. Photon's prompt shows it with single quotes, so they work too.
+// parseMetadata parses KEY=VALUE pairs or a JSON object of strings. Photon's prompt shows JSON
+// with single quotes, so they work too.
 func parseMetadata(text string) (map[string]string, error) {
 	if text == "" {
 		return nil, nil
 	}
+	m := map[string]string{}
+	if !strings.HasPrefix(strings.TrimSpace(text), "{") {
+		for _, pair := range splitList(text) {
+			key, value, ok := strings.Cut(pair, "=")
+			if !ok || key == "" {
+				return nil, usagef("--metadata must be KEY=VALUE,KEY=VALUE or a JSON object; a list in a value uses semicolons (was %q)", pair)
+			}
+			m[strings.TrimSpace(key)] = strings.TrimSpace(value)
+		}
+		return m, nil
+	}
 	if !strings.Contains(text, `"`) {
 		text = strings.ReplaceAll(text, "'", `"`)
 	}
-	var m map[string]string
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
 		return nil, usagef("--metadata must be a JSON object of strings, such as '{\"key\": \"value\"}': %v", err)
 	}
 	return m, nil
+}
+
+// metadataFlag collects the entries of all --metadata flags of a command.
+type metadataFlag []string
+
+func (m *metadataFlag) add(f *pflag.FlagSet, usage string) {
+	f.StringArrayVarP((*[]string)(m), "metadata", "m", nil, usage)
+}
+
+func (m *metadataFlag) parse() (map[string]string, error) {
+	all := map[string]string{}
+	for _, text := range *m {
+		some, err := parseMetadata(text)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, some)
+	}
+	return all, nil
+}
+
+// completeSettings completes the last key of --metadata with the settings of the chosen driver,
+// or of all drivers.
+func completeSettings(s *session) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		chosen, _ := c.Flags().GetString("driver") // empty if the command has no such flag
+		typed := word[:strings.LastIndex(word, ",")+1]
+		words, directive := completeSupported(s, func(info *model.Info) (keys []string) {
+			for _, driver := range info.Drivers {
+				for _, setting := range info.DriverSettings[driver] {
+					if chosen == "" || chosen == driver {
+						keys = append(keys, cobra.CompletionWithDesc(typed+setting.Key+"=", setting.Help))
+					}
+				}
+			}
+			return keys
+		})(c, args, word)
+		return words, directive | cobra.ShellCompDirectiveNoSpace
+	}
+}
+
+func hostCredentials(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "credentials ca|certificate|ssh-key", Short: "Print a public credential that hosts must trust", Args: args(1, 1),
+		ValidArgs: []string{"ca", "certificate", "ssh-key"},
+		Long: `Print the client certificate with which the server logs in to hosts, the CA that issued it,
+or its key in the format of SSH. None of them is secret.
+
+The CA also issues the certificates of nodes. A host that trusts the CA must therefore
+accept only the subject CN=pleiad.`,
+		Example: "  pleiad host credentials ssh-key >> authorized_keys",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			all, err := api.Hosts.Credentials(ctx)
+			if err != nil {
+				return err
+			}
+			text, ok := map[string]string{"ca": all.CA, "certificate": all.Certificate, "ssh-key": all.SSHKey}[args[0]]
+			if !ok {
+				return usagef("the credential must be ca, certificate or ssh-key (was %q)", args[0])
+			}
+			if s.out.format.structured() {
+				return s.out.printDocument(text)
+			}
+			_, err = io.WriteString(s.out.w, text)
+			return err
+		}),
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"os"
 	"slices"
@@ -101,7 +102,7 @@ func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
 			}
 		}
 		for _, a := range addresses {
-			if slices.ContainsFunc(specs, func(s model.HostCreateSpec) bool { return s.Address == a }) {
+			if slices.ContainsFunc(specs, func(s model.HostCreateSpec) bool { return s.Address == a && maps.Equal(s.Metadata, e.Metadata) }) {
 				return nil, fmt.Errorf("%s: hosts[%d]: duplicate address %s", path, i, a)
 			}
 			specs = append(specs, model.HostCreateSpec{Name: e.Name, Address: a, Username: e.Username, Password: e.Password,
@@ -203,6 +204,10 @@ func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSp
 	if err != nil {
 		return nil, err
 	}
+	info, err := im.api.System.Version(ctx)
+	if err != nil {
+		return nil, err
+	}
 	zone, err := im.zoneResolver(ctx)
 	if err != nil {
 		return nil, err
@@ -210,7 +215,7 @@ func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSp
 	added, tasks := make([]addedHost, len(specs)), make([]*model.Task, len(specs))
 	for i, spec := range specs {
 		added[i] = addedHost{Address: spec.Address, Outcome: "registered"}
-		if n := slices.IndexFunc(existing, func(h model.Host) bool { return h.Address == spec.Address }); n >= 0 {
+		if n := slices.IndexFunc(existing, func(h model.Host) bool { return describes(spec, h, info.DriverSettings[h.Driver]) }); n >= 0 {
 			added[i].ID, added[i].Outcome = existing[n].ID, "already there"
 			continue
 		}
@@ -235,6 +240,13 @@ func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSp
 		}
 	}
 	return added, nil
+}
+
+// describes reports whether a spec has the address and the identifying settings of a host.
+func describes(spec model.HostCreateSpec, h model.Host, settings []model.HostSetting) bool {
+	return h.Address == spec.Address && !slices.ContainsFunc(settings, func(s model.HostSetting) bool {
+		return s.Identifies && h.Metadata[s.Key] != spec.Metadata[s.Key]
+	})
 }
 
 // zoneResolver returns a function that returns the id of the availability zone with

@@ -1,17 +1,22 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"golang.org/x/term"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // prompter asks the user for missing values, secrets and confirmations.
@@ -74,6 +79,61 @@ func (q question) text() string {
 	}
 }
 
+// piped reports whether standard input is a pipe or a file.
+func (p *prompter) piped() bool {
+	f, isFile := p.in.(*os.File)
+	return isFile && !term.IsTerminal(int(f.Fd()))
+}
+
+// attended reports whether a person answers. A script cannot answer questions that depend on
+// what the server finds.
+func (p *prompter) attended() bool { return p.interactive && !p.piped() }
+
+// choose offers the values of a setting, and returns "" if the user picks none.
+func (p *prompter) choose(c model.HostChoice) (string, error) {
+	if len(c.Values) == 0 {
+		return "", nil
+	}
+	fmt.Fprintf(p.out, "%s: %s\n", c.Key, c.Help)
+	for i, value := range c.Values {
+		fmt.Fprintf(p.out, "  %d) %s\n", i+1, oneLine(value))
+	}
+	q := question{prompt: "Number or name", optional: !c.Required}
+	if c.List {
+		q.prompt = "Numbers or names, comma separated"
+	}
+	if c.Required && len(c.Values) == 1 {
+		q.fallback = "1"
+	}
+	for {
+		answer, err := p.readLine(q.text())
+		if answer = cmp.Or(answer, q.fallback); errors.Is(err, errNoAnswer) || err == nil && answer == "" && q.optional {
+			return "", nil
+		} else if err != nil {
+			return "", err
+		}
+		if value := pickValues(c, answer); value != "" {
+			return value, nil
+		}
+	}
+}
+
+// pickValues returns the values that an answer names, or "" if it names one that is not offered.
+func pickValues(c model.HostChoice, answer string) string {
+	picked := []string{answer}
+	if c.List {
+		picked = splitList(answer)
+	}
+	for i, word := range picked {
+		if n, err := strconv.Atoi(word); err == nil && n >= 1 && n <= len(c.Values) {
+			picked[i] = c.Values[n-1]
+		} else if !slices.Contains(c.Values, word) {
+			return ""
+		}
+	}
+	return strings.Join(picked, ";")
+}
+
 // confirm asks before data is lost. action says what will happen, e.g. "delete
 // cluster demo". As in Photon, --non-interactive and JSON output imply a "yes".
 func (p *prompter) confirm(action string) error {
@@ -124,7 +184,7 @@ func (p *prompter) readLineUntil(prompt string, timeout <-chan time.Time) (strin
 	if p.stdinClosed {
 		return "", errNoAnswer
 	}
-	if f, isFile := p.in.(*os.File); !isFile || term.IsTerminal(int(f.Fd())) {
+	if !p.piped() {
 		fmt.Fprint(p.out, prompt)
 		answer, err := p.scanLine()
 		if errors.Is(err, errNoAnswer) {

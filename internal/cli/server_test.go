@@ -97,6 +97,7 @@ type testServer struct {
 	url, fingerprint string
 	tenants          *memSource[model.Tenant]
 	hosts            *memSource[model.Host]
+	zones            *memSource[model.Zone]
 	flavors          *memSource[model.Flavor]
 	clusters         *memSource[model.Cluster]
 	tasks            *memSource[model.Task]
@@ -121,6 +122,7 @@ func newTestServer(t *testing.T) *testServer {
 		tenants:     newMemSource(func(v *model.Tenant) string { return v.ID }, model.Tenant{Meta: meta(tenantID, "acme")}),
 		hosts: newMemSource(func(v *model.Host) string { return v.ID }, model.Host{
 			Meta: meta(hostID, ""), Address: "unix:/run/lxd.socket", Driver: "lxd", UsageTags: []string{"CLOUD"}, State: model.HostReady}),
+		zones:   newMemSource(func(v *model.Zone) string { return v.ID }),
 		flavors: newMemSource(func(v *model.Flavor) string { return v.ID }),
 		clusters: newMemSource(func(v *model.Cluster) string { return v.ID }, model.Cluster{
 			Meta: meta(clusterID, "demo"), Type: model.Kubernetes, State: model.ClusterReady, ProjectID: projectID,
@@ -185,6 +187,7 @@ func (s *testServer) config() api.Config {
 		Info: model.Info{
 			BaseVersion: "0.1", FullVersion: "0.1.0", GitCommitHash: "abc", NetworkType: "PHYSICAL",
 			Drivers: []string{"lxd", "mainframe"}, ClusterTypes: []string{"BATCH", "KUBERNETES"},
+			DriverSettings: map[string][]model.HostSetting{"mainframe": mainframeSettings},
 		},
 		Auth: model.AuthInfo{Enabled: true},
 	}
@@ -209,7 +212,7 @@ func (s *testServer) sources() []api.Override {
 		api.ReadFrom(newMemSource(func(v *model.Image) string { return v.ID }, model.Image{
 			Meta: meta(imageID, "kubernetes-v1.37.1"), State: model.StateReady, Size: 1 << 20, ReplicationType: "EAGER", ReplicationProgress: "100%",
 			Node: &model.NodeImage{ClusterType: "KUBERNETES", Version: "v1.37.1", Architecture: "amd64"}})),
-		api.ReadFrom(newMemSource(func(v *model.Zone) string { return v.ID })),
+		api.ReadFrom(s.zones),
 		api.ReadFrom(s.hosts),
 		api.ReadFrom(newMemSource(func(v *model.Datastore) string { return v.ID })),
 		api.ReadFrom(newMemSource(func(v *model.Orphan) string { return v.ID }, model.Orphan{

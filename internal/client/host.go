@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -42,6 +43,23 @@ func (h Hosts) Create(ctx context.Context, deploymentID string, spec model.HostC
 // Update changes how the server reaches a host.
 func (h Hosts) Update(ctx context.Context, id string, spec model.HostUpdateSpec) (*model.Task, error) {
 	return h.c.update(ctx, at("hosts", id), spec)
+}
+
+// Check reports what keeps the server from using a registered host.
+func (h Hosts) Check(ctx context.Context, id string) (report model.HostReport, err error) {
+	err = h.c.call(ctx, http.MethodPost, at("hosts", id, "check"), nil, &report)
+	return report, err
+}
+
+// CheckNew is like Check for a host that is not registered.
+func (h Hosts) CheckNew(ctx context.Context, spec model.HostCreateSpec) (report model.HostReport, err error) {
+	err = h.c.call(ctx, http.MethodPost, at("host-checks"), spec, &report)
+	return report, err
+}
+
+// Credentials returns the certificate and the SSH key that hosts must trust.
+func (h Hosts) Credentials(ctx context.Context) (*model.HostCredentials, error) {
+	return get[model.HostCredentials](ctx, h.c, at("host-credentials"))
 }
 
 // SetZone adds a host without an availability zone to one.

@@ -18,6 +18,12 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registerCounts(registry, st)
+	settings := map[string][]model.HostSetting{}
+	for name, connector := range o.Connectors {
+		if own := connector.Describe().Settings; len(own) > 0 {
+			settings[name] = own
+		}
+	}
 	return api.Config{
 		Services: api.ServicesOf(c),
 		Store:    st, Status: c.Status, Backups: backups{st, id.id, o.Version, time.Now},
@@ -26,7 +32,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 		ReplicaCertificate: isReplica, Peers: c.Images.Files, Current: c.Replicas.Current,
 		Info: model.Info{
 			BaseVersion: o.Version, FullVersion: o.Version + "+" + o.Commit, GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
-			Drivers: o.Connectors.Names(), ClusterTypes: o.Kinds.Types(),
+			Drivers: o.Connectors.Names(), DriverSettings: settings, ClusterTypes: o.Kinds.Types(),
 		},
 		Auth:     model.AuthInfo{Enabled: true},
 		Logger:   o.Logger,

@@ -1,8 +1,13 @@
 package server
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
+	"strings"
 	"testing"
+
+	"golang.org/x/crypto/ssh"
 
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
@@ -33,5 +38,27 @@ func TestHostNamesAreUnique(t *testing.T) {
 		if tc.want == "" && err != nil || tc.want != "" && !errors.Is(err, model.ErrorOf(tc.want)) {
 			t.Errorf("host %q at %s: got %v, want code %q", tc.name, tc.address, err, tc.want)
 		}
+	}
+}
+
+func TestHostCredentials(t *testing.T) {
+	t.Parallel()
+	got, err := startWith(t, sim.New(), Options{}).client(t).Hosts.Credentials(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	block, _ := pem.Decode([]byte(got.Certificate))
+	certificate, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(got.CA))
+	if _, err := certificate.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
+		t.Errorf("got %v, want a client certificate from the CA", err)
+	}
+	key, err := ssh.NewPublicKey(certificate.PublicKey)
+	if err != nil || !strings.HasPrefix(got.SSHKey, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))) {
+		t.Errorf("got SSH key %q, %v; want the certificate's key", got.SSHKey, err)
 	}
 }

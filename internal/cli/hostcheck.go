@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+func hostCheck(s *session) *cobra.Command {
+	var h hostFlags
+	c := &cobra.Command{
+		Use: "check [ID|NAME]", Short: "Check whether Pleiad can use a host", Args: args(0, 1), ValidArgsFunction: hosts.complete(s),
+		Long: `Check a host's privileges, clock, networks, datastores and images. Name a registered host, or
+describe a new one with the flags of "host create". The exit code is 1 if the check finds errors.
+
+The check creates no VMs, disks or images. If you pass a trust token, the host trusts the
+server from then on.`,
+		Example: `  pleiad host check rack1-a
+  pleiad host check --driver vsphere --address vcenter.example -m datacenter=east,cluster=prod`,
+	}
+	check := func(ctx context.Context, api *client.Client, args []string) (none model.HostReport, err error) {
+		described := false
+		c.LocalFlags().VisitAll(func(f *pflag.Flag) { described = described || f.Changed && f.Annotations[headingAnnotation] != nil })
+		switch {
+		case len(args) == 1 && !described:
+			found, err := hosts.resolve(ctx, s, args[0])
+			if err != nil {
+				return none, err
+			}
+			return api.Hosts.Check(ctx, found.ID)
+		case len(args) == 1 || h.spec.Address == "":
+			return none, usagef("either name a registered host, or describe a new one with --address and other flags")
+		}
+		if err := h.complete(s.prompt); err != nil {
+			return none, err
+		}
+		return h.check(ctx, s.prompt, api)
+	}
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		report, err := check(ctx, api, args)
+		if err != nil {
+			return err
+		}
+		if err := printReport(s.out, report); err != nil {
+			return err
+		}
+		failed := slices.DeleteFunc(report.Findings, func(f model.Finding) bool { return f.Severity != model.SeverityError })
+		if len(failed) > 0 {
+			return model.Errorf(model.CodeHostCheckFailed, "the check found %s", model.Count(len(failed), "error"))
+		}
+		return nil
+	})
+	h.add(s, c)
+	return c
+}
+
+var findingColumns = []column[model.Finding]{
+	{"Result", func(f model.Finding) string { return string(f.Severity) }},
+	{"Check", func(f model.Finding) string { return f.Check }},
+	{"Details", func(f model.Finding) string { return f.Message }},
+}
+
+func printReport(p *printer, report model.HostReport) error {
+	switch {
+	case p.format.structured():
+		return p.printDocument(report)
+	case p.format == formatBare:
+		action := column[model.Finding]{"Next", func(f model.Finding) string { return f.Action }}
+		return printList(p, append(slices.Clone(findingColumns), action), report.Findings, nil)
+	}
+	var rows []model.Finding
+	for _, f := range report.Findings {
+		rows = append(rows, f)
+		if f.Action == "" {
+			continue
+		}
+		for line := range strings.Lines("Next: " + f.Action) {
+			rows = append(rows, model.Finding{Message: line})
+		}
+	}
+	if err := printTable(p.w, findingColumns, rows); err != nil {
+		return err
+	}
+	if len(report.Choices) > 0 {
+		p.say("\nValues for --metadata:")
+	}
+	for _, choice := range report.Choices {
+		p.say("  %s: %s", choice.Key, oneLine(strings.Join(choice.Values, ", ")))
+	}
+	if report.Role != nil {
+		p.say("\nThis command creates a role with all the privileges that Pleiad needs:\n\n%s", printable(report.Role.Command))
+	}
+	return nil
+}

@@ -1,0 +1,199 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// hostFlags describe a host that is not registered. "host create" and "host check" share them.
+type hostFlags struct {
+	spec                          model.HostCreateSpec
+	metadata                      metadataFlag
+	tags, isolation, passwordFile string
+}
+
+func (h *hostFlags) add(s *session, c *cobra.Command) {
+	spec := &h.spec
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
+		f.StringVar(&spec.Name, "name", "", "`NAME` of the host in lists and messages (default: show its address)")
+		f.StringVar(&spec.Driver, "driver", "", "`DRIVER` of the hypervisor (default: the server's default driver)")
+		f.StringVarP(&spec.Address, "address", "i", "", "`ADDRESS`: a name or IP address with an optional port, unix:PATH, or a URI")
+		f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as, if the hypervisor has users")
+		f.StringVar(&h.passwordFile, "password-file", "", "`FILE` with the password or trust token")
+		h.metadata.add(f, "`KEY=VALUE` settings of the driver, comma separated, or a JSON object")
+		f.StringVarP(&spec.AvailabilityZone, "availability-zone", "z", "", "`ID|NAME` of the host's availability zone")
+	})
+	flagGroup(c, "More flags", func(f *pflag.FlagSet) {
+		f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate or SSH key (default: ask if necessary)")
+		f.StringVar(&h.isolation, "isolation", "", "`TYPE` of the host's VMs, if it offers both: container or vm")
+		f.StringVarP(&h.tags, "tag", "t", "", "usage `TAGS`, comma separated: CLOUD, MGMT or IMAGE (default CLOUD)")
+		f.StringVarP(&spec.Password, "password", "p", "", "`PASSWORD` or trust token; --password-file is safer")
+	})
+	zones.completeFlag(s, c, "availability-zone")
+	must(c.RegisterFlagCompletionFunc("driver", completeSupported(s, func(i *model.Info) []string { return i.Drivers })))
+	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))
+	must(c.RegisterFlagCompletionFunc("isolation", cobra.FixedCompletions([]string{string(model.IsolationContainer), string(model.IsolationVM)}, cobra.ShellCompDirectiveNoFileComp)))
+	must(c.RegisterFlagCompletionFunc("tag", cobra.FixedCompletions([]string{model.UsageCloud, model.UsageMgmt, model.UsageImage}, cobra.ShellCompDirectiveNoFileComp)))
+}
+
+// complete fills the spec from the flags, and asks for missing credentials.
+func (h *hostFlags) complete(p *prompter) (err error) {
+	spec := &h.spec
+	spec.UsageTags = splitList(strings.ToUpper(cmp.Or(h.tags, model.UsageCloud)))
+	if spec.Metadata, err = h.metadata.parse(); err != nil {
+		return err
+	}
+	if h.isolation != "" {
+		spec.Metadata["isolation"] = h.isolation
+	}
+	if spec.Password != "" {
+		return nil
+	}
+	// Sockets need no password, and the transports that URIs name use our key.
+	needed := !strings.HasPrefix(spec.Address, "unix:") && (!strings.Contains(spec.Address, "://") || spec.Username != "")
+	if needed && h.passwordFile == "" && spec.Driver != "" && p.attended() {
+		if err := p.ask(question{prompt: "User name", value: &spec.Username, optional: true}); err != nil {
+			return err
+		}
+	}
+	if h.passwordFile != "" || needed && p.interactive {
+		spec.Password, err = p.readSecret(h.passwordFile, "password-file", hostSecretPrompt)
+	}
+	return err
+}
+
+// check checks the host. If the server cannot verify the host's certificate, check asks the user
+// to confirm it. It never offers to override a fingerprint that was expected.
+func (h *hostFlags) check(ctx context.Context, p *prompter, api *client.Client) (model.HostReport, error) {
+	report, err := api.Hosts.CheckNew(ctx, h.spec)
+	cause := model.AsError(err)
+	seen := cause.Data["fingerprint"]
+	if cause.Code != model.CodeHostCertificate || seen == "" || h.spec.Fingerprint != "" || cause.Data["expected"] != "" || !p.attended() {
+		return report, err
+	}
+	const again = "Is this the host's fingerprint [y/n]? "
+	yes, unanswered := p.yesNo(fmt.Sprintf("The server cannot verify the identity of %s.\nSHA-256: %s\n%s", h.spec.Address, oneLine(seen), again), again)
+	if unanswered != nil || !yes {
+		return report, err
+	}
+	h.spec.Fingerprint = seen
+	return api.Hosts.CheckNew(ctx, h.spec)
+}
+
+// guide offers the host's choices one at a time, and then the zones. A user who gave --metadata
+// is asked only for required settings.
+func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) error {
+	askAll := len(h.metadata) == 0 && !p.assumeYes
+	asked := map[string]bool{}
+	for changed := true; changed; {
+		report, err := h.check(ctx, p, api)
+		if err != nil {
+			return err
+		}
+		changed = false
+		for _, choice := range report.Choices {
+			if asked[choice.Key] || !choice.Required && !askAll {
+				continue
+			}
+			asked[choice.Key] = true
+			value, err := p.choose(choice)
+			if err != nil {
+				return err
+			}
+			if changed = value != ""; changed {
+				h.spec.Metadata[choice.Key] = value
+				break // the remaining choices depend on this one
+			}
+		}
+	}
+	if !askAll || h.spec.AvailabilityZone != "" {
+		return nil
+	}
+	all, err := api.Zones.List(ctx)
+	if err != nil {
+		return err
+	}
+	choice := model.HostChoice{HostSetting: model.HostSetting{Key: "availability-zone", Help: "hosts that may fail together"}}
+	for _, z := range all {
+		choice.Values = append(choice.Values, z.Name)
+	}
+	h.spec.AvailabilityZone, err = p.choose(choice)
+	return err
+}
+
+// ask completes the spec of a host that will be registered.
+func (h *hostFlags) ask(ctx context.Context, p *prompter, api *client.Client) error {
+	if h.spec.Address == "" && h.spec.Driver == "" && p.attended() {
+		info, err := api.System.Version(ctx)
+		if err != nil {
+			return err
+		}
+		h.spec.Driver, err = p.choose(model.HostChoice{HostSetting: model.HostSetting{Key: "driver", Help: "type of hypervisor"}, Values: info.Drivers, Required: true})
+		if err != nil {
+			return err
+		}
+	}
+	err := p.ask(
+		question{flag: "address", prompt: "Host address", value: &h.spec.Address},
+		question{flag: "tag", prompt: "Host usage tags (CLOUD, MGMT, IMAGE; comma separated)", value: &h.tags, fallback: model.UsageCloud})
+	if err != nil {
+		return err
+	}
+	if err := h.complete(p); err != nil || !p.attended() {
+		return err
+	}
+	return h.guide(ctx, p, api)
+}
+
+func hostCreate(s *session) *cobra.Command {
+	var h hostFlags
+	var deployment string
+	c := &cobra.Command{
+		Use: "create", Short: "Register a host", Args: args(0, 0),
+		Long: `Register a host. On a terminal, the command asks you to confirm an unknown certificate and
+offers the values that the host has for each setting. Scripts pass --fingerprint and --metadata.
+
+The password, or the trust token that an LXD or Incus host issued, is read from
+--password-file or asked for. --password works as in Photon, but other users of this
+machine can see its value while the command runs.`,
+		Example: `  pleiad host create --name rack1-a --address 10.0.0.11:8443 --password-file token
+  pleiad host create --driver vsphere --address vcenter.example -m datacenter=east,cluster=prod
+  pleiad host create --driver libvirt --address qemu+ssh://pleiad@kvm1.example/system`,
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			if err := h.ask(ctx, s.prompt, api); err != nil {
+				return err
+			}
+			if h.spec.AvailabilityZone != "" {
+				zone, err := zones.resolve(ctx, s, h.spec.AvailabilityZone)
+				if err != nil {
+					return err
+				}
+				h.spec.AvailabilityZone = zone.ID
+			}
+			if deployment == "" {
+				d, err := theDeployment(ctx, api)
+				if err != nil {
+					return err
+				}
+				deployment = d.ID
+			}
+			task, err := api.Hosts.Create(ctx, deployment, h.spec)
+			if err != nil {
+				return err
+			}
+			return hosts.finish(ctx, s, task, cmp.Or(h.spec.Name, h.spec.Address))
+		}),
+	}
+	h.add(s, c)
+	c.Flags().StringVarP(&deployment, "deployment-id", "d", "", "`ID` of the deployment, of which there is only one")
+	must(c.Flags().MarkHidden("deployment-id"))
+	return c
+}
