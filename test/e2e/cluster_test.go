@@ -76,6 +76,7 @@ func testClusterInUse(t *testing.T, b *box) {
 			t.Errorf("got nodes\n%swant 3 that are Ready", out)
 		}
 	})
+	t.Run("nodes are unprivileged", func(t *testing.T) { testUnprivileged(t, b, "demo") })
 	t.Run("etcd syncs to disk", func(t *testing.T) {
 		out := b.kube(t, "demo", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].spec.containers[*].command}")
 		if !strings.Contains(out, "--data-dir") || strings.Contains(out, "fsync") {
@@ -93,6 +94,24 @@ func testClusterInUse(t *testing.T, b *box) {
 	t.Run("it grows and shrinks while it is used", func(t *testing.T) { testResize(t, b) })
 	b.refuse(t, "ContainerNotEmpty", "project", "delete", get[[]model.Project](t, b, "project", "list")[0].ID)
 	b.kube(t, "demo", "delete", "deployment/web", "service/web")
+}
+
+// escapeScript prints everything that root in a node can do, but should not.
+const escapeScript = `grep -q '^ *0 *0 ' /proc/self/uid_map && echo "is root on the host"
+for disk in $(cat /sys/block/*/dev); do
+  mknod "/dev/host-$disk" b "${disk%:*}" "${disk#*:}" && head -c 0 "/dev/host-$disk" && echo "opens block device $disk"
+done
+true >>/proc/sys/kernel/core_pattern && echo "changes the host's kernel"
+true`
+
+// testUnprivileged checks that root in a node, and thus a privileged pod, cannot reach the host.
+func testUnprivileged(t *testing.T, b *box, cluster string) {
+	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", cluster) {
+		host, instance := b.instanceOf(t, v)
+		if got := b.lxc(t, host, "exec", instance, "--", "sh", "-c", escapeScript); got != "" {
+			t.Errorf("root in %s\n%swant none of this", v.Name, got)
+		}
+	}
 }
 
 // testRenewal waits until a cluster's first certificates have expired. It then exercises the

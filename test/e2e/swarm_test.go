@@ -39,6 +39,7 @@ func testSwarm(t *testing.T, b *box) {
 	d := newDocker(t, b, id)
 	d.awaitNodes(t, "swarm2-manager-0", "swarm2-worker-0", "swarm2-worker-1")
 	t.Run("clients need a certificate", func(t *testing.T) { testAnonymousAccess(t, d.host) })
+	t.Run("nodes are unprivileged", func(t *testing.T) { testUnprivileged(t, b, id) })
 	t.Run("nothing else listens", func(t *testing.T) { testOpenPorts(t, b, id) })
 
 	d.importBusybox(t, id)

@@ -29,8 +29,10 @@ type Config struct {
 	// backs the pool is sparse.
 	PoolSize int64
 	// InotifyInstances is the minimum for fs.inotify.max_user_instances, which the host
-	// shares with its privileged containers. 0 keeps the current value.
+	// shares with its containers. 0 keeps the current value.
 	InotifyInstances int64
+	// VirtualMachines lets the daemon use QEMU, if the machine supports it.
+	VirtualMachines bool
 }
 
 const (
@@ -104,6 +106,16 @@ func (c Config) Ranges() (staticFirst, staticLast, dhcpFirst, dhcpLast netip.Add
 		staticFirst = at(2)
 	}
 	return staticFirst, at(size - size/4 - 1), at(size - size/4), at(size - 2)
+}
+
+// environment returns the daemon's environment variables.
+func (c Config) environment() []string {
+	env := []string{"LXD_DIR=" + c.lxdDir()}
+	if !c.VirtualMachines {
+		// LXD probes QEMU when it starts, which can take seconds. Without firmware, QEMU exits at once.
+		env = append(env, "LXD_OVMF_PATH="+filepath.Join(c.Dir, "no-firmware"))
+	}
+	return env
 }
 
 func (c Config) lxdDir() string    { return filepath.Join(c.Dir, "lxd") }

@@ -93,7 +93,7 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	if !st.Daemon.Alive() {
 		progress("starting LXD in " + c.Dir)
 		// The path of the log file in the arguments lets processesOf find the process.
-		st.Daemon, err = process.Start(c.log(), []string{"LXD_DIR=" + c.lxdDir()},
+		st.Daemon, err = process.Start(c.log(), c.environment(),
 			"lxd", "--group", "root", "--logfile", filepath.Join(c.lxdDir(), "daemon.log"))
 		if err != nil {
 			return nil, fmt.Errorf("start LXD: %w", err)

@@ -2,6 +2,7 @@ package lxd
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"strings"
@@ -21,14 +22,29 @@ type Connector struct{}
 // Describe implements hypervisor.Connector. The daemon trusts our certificate after the first
 // login with a trust token or password.
 func (Connector) Describe() hypervisor.Description {
-	return hypervisor.Description{ImageFormats: []string{partSquashfs, partUnified}, OneTimePassword: true,
-		Default: true}
+	d := hypervisor.Description{ImageFormats: []string{partSquashfs, partUnified, partQCOW2}, OneTimePassword: true, Default: true}
+	for _, c := range choices {
+		d.Settings = append(d.Settings, c.HostSetting)
+	}
+	return d
 }
 
 // Connect implements hypervisor.Connector. A unix socket needs neither a certificate nor
 // trust, and the fingerprint is empty.
 func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
-	d := &Driver{host: driverkit.HostOf(t), consoles: map[string]string{}}
+	s, err := parseSettings(t.Metadata)
+	if err != nil {
+		return nil, "", err
+	}
+	d, fingerprint, err := connect(ctx, t, s)
+	if err != nil {
+		return nil, "", err
+	}
+	return d, fingerprint, nil
+}
+
+func connect(ctx context.Context, t hypervisor.Target, s settings) (*Driver, string, error) {
+	d := &Driver{host: driverkit.HostOf(t), settings: s, consoles: map[string]string{}}
 	pin := &driverkit.Pin{}
 	if path, ok := strings.CutPrefix(t.Address, "unix:"); ok {
 		d.local = true
@@ -43,6 +59,12 @@ func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.D
 		config, err := pin.TLSConfig(t.Certificate, t.Key)
 		if err != nil {
 			return nil, "", err
+		}
+		if t.Password != "" && pin.Fingerprint() == "" {
+			// Anybody could be listening at this address, waiting for the password.
+			config.VerifyConnection = func(cs tls.ConnectionState) error {
+				return driverkit.Unconfirmed("certificate", cs.PeerCertificates[0].Raw)
+			}
 		}
 		address := driverkit.WithPort(t.Address, defaultPort)
 		d.local = isLocalAddress(address)

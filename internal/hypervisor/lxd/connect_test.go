@@ -16,6 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // connectFails connects to a target, expects an error with a code, and returns the error.
@@ -92,6 +93,19 @@ func TestConnectToOtherServer(t *testing.T) {
 	t.Run("an invalid fingerprint", func(t *testing.T) {
 		connectFails(t, hypervisor.Target{Address: "127.0.0.1:1", Fingerprint: "abc"}, model.CodeHostCertificate)
 	})
+}
+
+func TestPasswordNeedsFingerprint(t *testing.T) {
+	impostor := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		t.Errorf("got request %s %s, want none before the certificate is confirmed", r.Method, r.URL)
+	}))
+	defer impostor.Close()
+	for _, password := range []string{"hunter2", lxdapi.TrustToken{Secret: "without a fingerprint"}.String()} {
+		e := connectFails(t, hypervisor.Target{Address: impostor.Listener.Addr().String(), Password: password}, model.CodeHostCertificate)
+		if want := pki.Fingerprint(impostor.Certificate().Raw); e.Data["fingerprint"] != want {
+			t.Errorf("got fingerprint %q in the error, want %q", e.Data["fingerprint"], want)
+		}
+	}
 }
 
 func TestConnectAndTrust(t *testing.T) {

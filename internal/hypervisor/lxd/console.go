@@ -8,10 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-const (
-	consoleKept = 64 << 10 // bytes kept per console
-	consoleMax  = 4 << 20  // maximum bytes read per response
-)
+const consoleKept = 64 << 10 // bytes kept per console
 
 // ConsoleTail implements hypervisor.Driver. LXD returns only what a running container has
 // written since the last request, so the driver remembers the output. Until the VM stops,
@@ -21,6 +18,11 @@ func (d *Driver) ConsoleTail(ctx context.Context, id string, limit int) (string,
 	err := d.call(ctx, "show the console of VM "+id, queryTimeout, func(ctx context.Context) error {
 		inst, err := ours(ctx, d.api, id)
 		if err != nil {
+			return err
+		}
+		if inst.Type == typeMachine {
+			text, err := readText(ctx, d.api, machineConsole(inst))
+			tail = last(text, limit)
 			return err
 		}
 		text, err := readText(ctx, d.api, lxdapi.Path("instances", inst.Name, "console"))
@@ -40,6 +42,15 @@ func (d *Driver) ConsoleTail(ctx context.Context, id string, limit int) (string,
 	return tail, err
 }
 
+// machineConsole returns the path of a virtual machine's console output. Only Incus records
+// it by itself.
+func machineConsole(inst *lxdapi.Instance) string {
+	if inst.Config[keyQEMU] == consoleToQEMULog {
+		return lxdapi.Path("instances", inst.Name, "logs", "qemu.log")
+	}
+	return lxdapi.Path("instances", inst.Name, "console")
+}
+
 // forgetConsole drops the remembered output of a deleted VM.
 func (d *Driver) forgetConsole(id string) {
 	d.mu.Lock()
@@ -47,7 +58,7 @@ func (d *Driver) forgetConsole(id string) {
 	delete(d.consoles, id)
 }
 
-// readText reads a text file; it is empty if the host has none.
+// readText reads the end of a text file; it is empty if the host has none.
 func readText(ctx context.Context, c *lxdapi.Client, path string) (string, error) {
 	file, err := c.Open(ctx, path)
 	if lxdapi.HasStatus(err, http.StatusInternalServerError, http.StatusNotFound) {
@@ -57,8 +68,13 @@ func readText(ctx context.Context, c *lxdapi.Client, path string) (string, error
 		return "", err
 	}
 	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, consoleMax))
-	return string(data), err
+	for text := ""; ; {
+		more, err := io.ReadAll(io.LimitReader(file, consoleKept))
+		if err != nil || len(more) == 0 {
+			return text, err
+		}
+		text = last(text+string(more), consoleKept)
+	}
 }
 
 func last(s string, n int) string { return s[max(0, len(s)-max(n, 0)):] }

@@ -9,17 +9,17 @@ import (
 	"net/http"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
-// A disk is a custom storage volume with a file system. A container sees it as a
-// directory. The key user.pleiad.disks of an instance lists the disks that it was created
+// A disk is a custom storage volume: a directory in a container, and a SCSI disk in a virtual
+// machine. The key user.pleiad.disks of an instance lists the disks that it was created
 // with, so that every attempt to delete the instance finds them.
 const (
 	volumeType = "custom"
@@ -28,7 +28,8 @@ const (
 
 func volumeName(id string) string { return "pleiad-" + id }
 
-func diskDevice(id string) string { return "disk-" + id }
+// contentTypes has the content type of volumes for each type of instance.
+var contentTypes = map[string]string{typeContainer: "filesystem", typeMachine: "block"}
 
 func volumePath(pool, name string, more ...string) string {
 	return lxdapi.Path(append([]string{"storage-pools", pool, "volumes", volumeType, name}, more...)...)
@@ -37,11 +38,11 @@ func volumePath(pool, name string, more ...string) string {
 // CreateDisk implements hypervisor.Driver.
 func (d *Driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
 	return d.call(ctx, "create disk "+spec.Name, changeTimeout, func(ctx context.Context) error {
-		return createVolume(ctx, d.api, spec)
+		return createVolume(ctx, d.api, d.settings.instanceType(), spec)
 	})
 }
 
-func createVolume(ctx context.Context, c *lxdapi.Client, spec hypervisor.DiskSpec) error {
+func createVolume(ctx context.Context, c *lxdapi.Client, instanceType string, spec hypervisor.DiskSpec) error {
 	if err := checkID(spec.ID); err != nil {
 		return err
 	}
@@ -61,22 +62,22 @@ func createVolume(ctx context.Context, c *lxdapi.Client, spec hypervisor.DiskSpe
 	if !lxdapi.HasStatus(err, http.StatusNotFound) {
 		return err
 	}
-	post := lxdapi.Volume{Name: name, Type: volumeType, ContentType: "filesystem"}
-	post.Description, post.Config = spec.Name, volumeConfig(spec, pool)
+	post := lxdapi.Volume{Name: name, Type: volumeType, ContentType: contentTypes[instanceType]}
+	post.Description, post.Config = spec.Name, volumeConfig(spec, instanceType, pool)
 	_, err = c.Do(ctx, http.MethodPost, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType), post)
 	return err
 }
 
 // volumeConfig returns the configuration that identifies a volume as the disk.
-func volumeConfig(spec hypervisor.DiskSpec, pool *lxdapi.StoragePool) map[string]string {
+func volumeConfig(spec hypervisor.DiskSpec, instanceType string, pool *lxdapi.StoragePool) map[string]string {
 	config := map[string]string{keyID: spec.ID, keyName: spec.Name, keyOwner: spec.Owner}
-	if hasSizeLimits(pool) {
-		config["size"] = strconv.FormatInt(spec.Size, 10) + "B"
+	if instanceType == typeMachine || hasSizeLimits(pool) {
+		config["size"] = byteSize(spec.Size)
 	}
 	return config
 }
 
-// hasSizeLimits reports whether a pool can limit the size of its volumes. A pool in a plain
+// hasSizeLimits reports whether a pool can limit the size of file systems. A pool in a plain
 // directory needs project quotas for that, which are rarely enabled.
 func hasSizeLimits(pool *lxdapi.StoragePool) bool { return pool.Driver != "dir" }
 
@@ -127,9 +128,18 @@ func (d *Driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 		if others := slices.DeleteFunc(vmsOf(vol), func(id string) bool { return id == vmID }); len(others) > 0 {
 			return errAttached(others[0])
 		}
+		inst, err := ours(ctx, d.api, vmID)
+		if err != nil {
+			return err
+		}
+		if vol.ContentType != contentTypes[inst.Type] {
+			return d.host.Errorf(model.CodeUnsupported, "cannot attach disk %s: a %s cannot use a %s volume", at.Name, inst.Type, vol.ContentType).
+				WithAction("attach it to a VM with the same isolation as the host on which the disk was created")
+		}
+		name, want := diskDevice(inst.Type, pool, at)
 		return updateInstance(ctx, d.api, vmID, func(put *lxdapi.InstancePut) bool {
-			before, want := put.Devices[diskDevice(at.ID)], diskDeviceAt(pool, at)
-			put.Devices[diskDevice(at.ID)] = want
+			before := put.Devices[name]
+			put.Devices[name] = want
 			return !maps.Equal(before, want)
 		})
 	})
@@ -137,17 +147,23 @@ func (d *Driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 
 func errAttached(vmID string) error { return fmt.Errorf("the disk is attached to VM %s", vmID) }
 
-func diskDeviceAt(pool string, at hypervisor.DiskAt) map[string]string {
-	return map[string]string{"type": "disk", "pool": pool, "source": volumeName(at.ID), "path": at.Path}
+func diskDevice(instanceType, pool string, at hypervisor.DiskAt) (name string, device map[string]string) {
+	device = map[string]string{"type": "disk", "pool": pool, "source": volumeName(at.ID)}
+	if instanceType == typeMachine {
+		// The name becomes part of a serial number of 20 characters. IDs differ most at their end.
+		return last(at.ID, 12), device
+	}
+	device["path"] = at.Path
+	return "disk-" + at.ID, device
 }
 
 // DetachDisk implements hypervisor.Driver.
 func (d *Driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
 	return d.call(ctx, "detach disk "+diskID, changeTimeout, func(ctx context.Context) error {
 		err := updateInstance(ctx, d.api, vmID, func(put *lxdapi.InstancePut) bool {
-			_, attached := put.Devices[diskDevice(diskID)]
-			delete(put.Devices, diskDevice(diskID))
-			return attached
+			before := len(put.Devices)
+			maps.DeleteFunc(put.Devices, func(_ string, device map[string]string) bool { return device["source"] == volumeName(diskID) })
+			return len(put.Devices) < before
 		})
 		if errors.Is(err, hypervisor.ErrNotFound) {
 			return nil
@@ -213,7 +229,7 @@ func (d *Driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 		}
 		return lxdapi.Update(ctx, d.api, volumePath(pool.Name, name), func(put *lxdapi.VolumePut) bool {
 			put.Description = spec.Name
-			maps.Copy(put.Config, volumeConfig(spec, pool))
+			maps.Copy(put.Config, volumeConfig(spec, d.settings.instanceType(), pool))
 			return true
 		})
 	})
@@ -247,11 +263,12 @@ func createDisks(ctx context.Context, c *lxdapi.Client, post *lxdapi.NewInstance
 	var created []string
 	for _, at := range disks {
 		at.Datastore = pool
-		if err := createVolume(ctx, c, at.DiskSpec); err != nil {
+		if err := createVolume(ctx, c, post.Type, at.DiskSpec); err != nil {
 			return errors.Join(err, deleteDisks(ctx, c, strings.Join(created, " ")))
 		}
 		created = append(created, pool+"/"+volumeName(at.ID))
-		post.Devices[diskDevice(at.ID)] = diskDeviceAt(pool, at)
+		name, device := diskDevice(post.Type, pool, at)
+		post.Devices[name] = device
 	}
 	if len(created) > 0 {
 		post.Config[keyDisks] = strings.Join(created, " ")

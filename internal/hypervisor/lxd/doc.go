@@ -1,4 +1,5 @@
-// Package lxd is the hypervisor driver for LXD and Incus. VMs are system containers.
+// Package lxd is the hypervisor driver for LXD and Incus. VMs are system containers, or
+// virtual machines if the host has the setting isolation=vm.
 //
 // A driver talks to one daemon, over its unix socket or over HTTPS with a client
 // certificate. It pins the daemon's certificate by its SHA-256. A trust token or a
@@ -12,9 +13,10 @@
 //     image that we uploaded also has the property pleiad.image;
 //   - custom storage volumes named pleiad-ID with the key user.pleiad.owner.
 //
-// User data is in the key cloud-init.user-data. Programs in the VM read it without any
+// User data is in the key cloud-init.user-data. Programs in a container read it without any
 // network from the socket /dev/lxd/sock (Incus: /dev/incus/sock) with
-// GET /1.0/config/cloud-init.user-data. cloud-init's LXD datasource finds it as well.
+// GET /1.0/config/cloud-init.user-data. cloud-init's LXD datasource finds it as well. A
+// virtual machine gets a NoCloud seed disc instead.
 //
 // Instances use no profiles, only the settings that the driver gives them.
 //

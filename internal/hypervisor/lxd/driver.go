@@ -25,9 +25,10 @@ const (
 
 // Driver talks to one daemon.
 type Driver struct {
-	api   *lxdapi.Client
-	host  driverkit.Host
-	local bool // the daemon may run on this machine
+	api      *lxdapi.Client
+	host     driverkit.Host
+	settings settings
+	local    bool // the daemon may run on this machine
 
 	uploads   driverkit.Locks // by image ID
 	creations driverkit.Locks // by VM ID

@@ -20,43 +20,55 @@ var localLimits = []string{"fs.inotify.max_user_instances", "fs.inotify.max_user
 func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	var facts model.HostFacts
 	err := d.call(ctx, "report its capacity", queryTimeout, func(ctx context.Context) error {
-		var server lxdapi.Server
-		if err := d.api.Get(ctx, lxdapi.Path(), &server); err != nil {
-			return err
-		}
-		env := server.Environment
-		facts = model.HostFacts{
-			Hypervisor:   env.Server + " " + env.ServerVersion,
-			Architecture: env.KernelArchitecture,
-			Kernel:       env.KernelVersion,
-		}
-		var resources lxdapi.Resources
-		if err := d.api.Get(ctx, lxdapi.Path("resources"), &resources); err != nil {
-			return err
-		}
-		facts.Capacity.MilliCPU = int64(resources.CPU.Total) * 1000
-		facts.Capacity.Memory = int64(resources.Memory.Total)
-		var err error
-		if facts.Datastores, err = datastores(ctx, d.api); err != nil {
-			return err
-		}
-		for _, ds := range facts.Datastores {
-			facts.Capacity.Disk += ds.Capacity
-		}
-		networks, err := lxdapi.List[lxdapi.Network](ctx, d.api, lxdapi.Path("networks"))
+		p, err := readPlatform(ctx, d.api)
 		if err != nil {
 			return err
 		}
-		for _, n := range networks {
-			if n.Managed || n.Type == "bridge" {
-				facts.Networks = append(facts.Networks, n.Name)
+		if facts, err = readResources(ctx, d.api); err != nil {
+			return err
+		}
+		facts.Hypervisor, facts.Identity = p.Server+" "+p.ServerVersion, p.CertificateFingerprint
+		facts.Architecture, facts.Kernel = p.KernelArchitecture, p.KernelVersion
+		facts.Isolation, facts.ImageFormats = d.settings.isolation, d.settings.imageFormats()
+		for _, f := range p.findings(d.settings) {
+			switch f.Severity {
+			case model.SeverityError:
+				return d.host.Errorf(model.CodeUnsupported, "does not support its settings: %s", f.Message).WithAction("%s", f.Action)
+			case model.SeverityWarning:
+				facts.Notes = append(facts.Notes, f.Message)
 			}
 		}
-		if d.local && onThisMachine(env) {
+		if facts.Isolation == model.IsolationVM {
+			// LXD gives a virtual machine no more CPUs than the host has.
+			facts.LargestVM = model.Capacity{MilliCPU: facts.Capacity.MilliCPU, Memory: facts.Capacity.Memory}
+		} else if d.local && onThisMachine(p.Environment) {
 			facts.Limits, err = readLimits()
 		}
 		return err
 	})
+	return facts, err
+}
+
+// readResources returns the host's capacity, datastores and networks.
+func readResources(ctx context.Context, c *lxdapi.Client) (facts model.HostFacts, err error) {
+	var resources lxdapi.Resources
+	if err := c.Get(ctx, lxdapi.Path("resources"), &resources); err != nil {
+		return facts, err
+	}
+	facts.Capacity.MilliCPU = int64(resources.CPU.Total) * 1000
+	facts.Capacity.Memory = int64(resources.Memory.Total)
+	if facts.Datastores, err = datastores(ctx, c); err != nil {
+		return facts, err
+	}
+	for _, ds := range facts.Datastores {
+		facts.Capacity.Disk += ds.Capacity
+	}
+	networks, err := lxdapi.List[lxdapi.Network](ctx, c, lxdapi.Path("networks"))
+	for _, n := range networks {
+		if n.Managed || n.Type == "bridge" {
+			facts.Networks = append(facts.Networks, n.Name)
+		}
+	}
 	return facts, err
 }
 

@@ -92,13 +92,18 @@ func TestOnTheHost(t *testing.T) {
 	t.Run("a node can run containers", func(t *testing.T) {
 		spec := create(t, "first", func(s *hypervisor.VMSpec) { s.Node = true; s.Resources.MilliCPU = 2000 })
 		inst := instance(t, first, spec.ID)
-		if inst.Config["security.privileged"] != "true" || inst.Config["security.nesting"] != "true" ||
-			!strings.Contains(inst.Config["raw.lxc"], "cgroup:rw:force") || inst.Devices["kmsg"]["source"] != "/dev/kmsg" {
-			t.Errorf("got config %v and devices %v, want a privileged container with /dev/kmsg", inst.Config, inst.Devices)
+		if inst.Config["security.privileged"] != "" || inst.Config["security.nesting"] != "true" || len(inst.Devices) != 2 {
+			t.Errorf("got config %v and devices %v, want an unprivileged container with nesting, root and eth0", inst.Config, inst.Devices)
 		}
 		if inst.Config["limits.cpu"] != "2" || inst.Config["limits.cpu.allowance"] != "" {
 			t.Errorf("got config %v, want limits.cpu 2 and no allowance", inst.Config)
 		}
+	})
+
+	t.Run("the host can be checked", func(t *testing.T) { testInspect(t, first) })
+
+	t.Run("images and disks for virtual machines", func(t *testing.T) {
+		testWithoutQEMU(t, first, image, create(t, "first", func(*hypervisor.VMSpec) {}).ID)
 	})
 
 	t.Run("a second host on the same bridge", func(t *testing.T) {

@@ -16,6 +16,7 @@ const (
 	partMetadata = "lxd-metadata"
 	partSquashfs = "lxd-squashfs"
 	partUnified  = "lxd-unified"
+	partQCOW2    = "qcow2"
 )
 
 const (
@@ -43,25 +44,32 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 			return err
 		}
 		defer unlock()
-		err = d.api.Get(ctx, lxdapi.Path("images", "aliases", imageAlias(image.ID)), &lxdapi.ImageAlias{})
-		if err == nil || !lxdapi.HasStatus(err, http.StatusNotFound) {
+		imageType, aliasPath := d.settings.instanceType(), lxdapi.Path("images", "aliases", imageAlias(image.ID))
+		var existing lxdapi.ImageAlias
+		if err = d.api.Get(ctx, aliasPath, &existing); err == nil {
+			if existing.Type == imageType {
+				return nil
+			}
+			err = deleteObject(ctx, d.api, aliasPath) // the host's isolation has changed
+		}
+		if err != nil && !lxdapi.HasStatus(err, http.StatusNotFound) {
 			return err
 		}
-		fingerprint, err := findUpload(ctx, d.api, image)
+		fingerprint, err := findUpload(ctx, d.api, imageType, image)
 		if err != nil {
 			return err
 		}
 		if fingerprint == "" {
 			err := driverkit.WithPayload(image, open, func(payload hypervisor.Payload) (err error) {
-				fingerprint, err = upload(ctx, d.api, image, payload)
+				fingerprint, err = upload(ctx, d.api, imageType, image, payload)
 				return err
 			})
 			if err != nil {
 				return err
 			}
-			unpack(ctx, d.api, image.ID, fingerprint)
+			unpack(ctx, d.api, imageType, image.ID, fingerprint)
 		}
-		alias := lxdapi.ImageAlias{Name: imageAlias(image.ID), Target: fingerprint, Type: "container", Description: image.Name}
+		alias := lxdapi.ImageAlias{Name: imageAlias(image.ID), Target: fingerprint, Type: imageType, Description: image.Name}
 		_, err = d.api.Do(ctx, http.MethodPost, lxdapi.Path("images", "aliases"), alias)
 		return err
 	})
@@ -69,7 +77,7 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 
 // findUpload finds content that was uploaded from the same file. It has no alias yet if its
 // upload was interrupted, or it may have another image's alias.
-func findUpload(ctx context.Context, c *lxdapi.Client, image hypervisor.Image) (fingerprint string, err error) {
+func findUpload(ctx context.Context, c *lxdapi.Client, imageType string, image hypervisor.Image) (fingerprint string, err error) {
 	if image.SHA256 == "" {
 		return "", nil
 	}
@@ -78,7 +86,7 @@ func findUpload(ctx context.Context, c *lxdapi.Client, image hypervisor.Image) (
 		return "", err
 	}
 	for _, i := range images {
-		if i.Properties[propertySHA256] == image.SHA256 {
+		if i.Type == imageType && i.Properties[propertySHA256] == image.SHA256 {
 			return i.Fingerprint, nil
 		}
 	}
@@ -144,9 +152,13 @@ func (d *Driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
 		if err := deleteExports(ctx, d.api, id); err != nil { // left by an interrupted call
 			return err
 		}
+		compression, download := "gzip", copyFile
+		if inst.Type == typeMachine {
+			compression, download = "none", copyDisk
+		}
 		result, err := d.api.Do(ctx, http.MethodPost, lxdapi.Path("images"), map[string]any{
 			"source":                map[string]string{"type": "instance", "name": inst.Name},
-			"compression_algorithm": "gzip",
+			"compression_algorithm": compression,
 			"properties":            map[string]string{propertyExport: id},
 		})
 		if err != nil {
@@ -158,7 +170,7 @@ func (d *Driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
 			err = errors.Join(err, deleteExports(cleanup, d.api, id))
 		}()
 		fingerprint, _ := result["fingerprint"].(string)
-		return copyFile(ctx, d.api, lxdapi.Path("images", fingerprint, "export"), w)
+		return download(ctx, d.api, lxdapi.Path("images", fingerprint, "export"), w)
 	})
 }
 

@@ -33,7 +33,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 		for range tries {
 			inst, err := ours(ctx, d.api, spec.ID)
 			if errors.Is(err, hypervisor.ErrNotFound) {
-				if inst, err = create(ctx, d.api, spec); inst == nil && err == nil {
+				if inst, err = create(ctx, d.api, d.settings, spec); inst == nil && err == nil {
 					continue // another request created it
 				}
 			}
@@ -62,7 +62,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 
 // create creates the instance and marks it as complete. It returns nil if another request
 // created the instance first, such as an interrupted one that continued in the daemon.
-func create(ctx context.Context, c *lxdapi.Client, spec hypervisor.VMSpec) (*lxdapi.Instance, error) {
+func create(ctx context.Context, c *lxdapi.Client, s settings, spec hypervisor.VMSpec) (*lxdapi.Instance, error) {
 	name := instanceName(spec.ID)
 	// The name alone does not prove that an instance is ours.
 	var existing lxdapi.Instance
@@ -74,7 +74,7 @@ func create(ctx context.Context, c *lxdapi.Client, spec hypervisor.VMSpec) (*lxd
 	} else if !lxdapi.HasStatus(err, http.StatusNotFound) {
 		return nil, err
 	}
-	post, err := instanceOf(ctx, c, spec)
+	post, err := instanceOf(ctx, c, s, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,8 @@ func (d *Driver) VM(ctx context.Context, id string) (hypervisor.VM, error) {
 			return err
 		}
 		vm = view(*inst)
-		if inst.StatusCode == lxdapi.Stopped {
+		// Without its agent, LXD can only guess a virtual machine's addresses from leases and ARP.
+		if inst.StatusCode == lxdapi.Stopped || inst.Type == typeMachine && len(vm.Addresses) > 0 {
 			return nil
 		}
 		var state lxdapi.InstanceState
@@ -185,12 +186,16 @@ func addresses(inst lxdapi.Instance, state lxdapi.InstanceState) []string {
 // ResizeVM implements hypervisor.Driver.
 func (d *Driver) ResizeVM(ctx context.Context, id string, resources model.Capacity) error {
 	return d.call(ctx, "resize VM "+id, changeTimeout, func(ctx context.Context) error {
+		inst, err := ours(ctx, d.api, id)
+		if err != nil {
+			return err
+		}
 		return updateInstance(ctx, d.api, id, func(put *lxdapi.InstancePut) bool {
 			before := maps.Clone(put.Config)
 			for _, limit := range []string{limitCPU, limitAllowance, limitMemory} {
 				delete(put.Config, limit)
 			}
-			setLimits(put.Config, resources)
+			setLimits(put.Config, inst.Type, resources)
 			return !maps.Equal(before, put.Config)
 		})
 	})

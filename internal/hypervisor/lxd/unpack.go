@@ -16,7 +16,7 @@ var unpackingPools = []string{"btrfs", "ceph", "lvm", "zfs"}
 // creates the first instance, and a user who waits for a cluster would wait seconds
 // longer. LXD has no request for it, so unpack creates an instance and deletes it. It
 // ignores errors: the first VM will unpack the image, or report why it cannot.
-func unpack(ctx context.Context, c *lxdapi.Client, imageID, fingerprint string) {
+func unpack(ctx context.Context, c *lxdapi.Client, imageType, imageID, fingerprint string) {
 	pools, err := storagePools(ctx, c)
 	if err != nil {
 		return
@@ -28,7 +28,7 @@ func unpack(ctx context.Context, c *lxdapi.Client, imageID, fingerprint string) 
 			continue
 		}
 		_, _ = c.Do(ctx, http.MethodDelete, path, nil) // left by an interrupted call
-		post := lxdapi.NewInstance{Name: name, Type: "container"}
+		post := lxdapi.NewInstance{Name: name, Type: imageType}
 		post.Source = lxdapi.InstanceSource{Type: "image", Fingerprint: fingerprint}
 		post.Profiles = []string{}
 		post.Description = "temporary, unpacks an image"

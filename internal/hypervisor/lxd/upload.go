@@ -18,7 +18,10 @@ import (
 )
 
 // upload streams an image to the host and returns its fingerprint there.
-func upload(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, payload hypervisor.Payload) (string, error) {
+func upload(ctx context.Context, c *lxdapi.Client, imageType string, image hypervisor.Image, payload hypervisor.Payload) (string, error) {
+	if imageType == typeMachine {
+		return uploadQCOW2(ctx, c, image, payload.Parts[partQCOW2])
+	}
 	if unified := payload.Parts[partUnified]; unified.Reader != nil {
 		return uploadUnified(ctx, c, image, unified)
 	}
@@ -27,12 +30,24 @@ func upload(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, paylo
 			return "", model.Errorf(model.CodeUnsupported, "image %s has no part %s: it was not built for LXD", image.ID, name)
 		}
 	}
+	return uploadSplit(ctx, c, image,
+		formFile{"metadata", driverkit.ReadPart(partMetadata, payload.Parts[partMetadata])},
+		formFile{"rootfs", driverkit.ReadPart(partSquashfs, payload.Parts[partSquashfs])})
+}
+
+type formFile struct {
+	name    string
+	content io.Reader
+}
+
+// uploadSplit streams an image that consists of several files.
+func uploadSplit(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, files ...formFile) (string, error) {
 	read, write := io.Pipe()
 	form := multipart.NewWriter(write)
 	sum := sha256.New()
 	sent := make(chan error, 1)
 	go func() {
-		err := sendParts(form, payload, sum)
+		err := sendFiles(form, files, sum)
 		write.CloseWithError(err) // nil ends the upload normally
 		sent <- err
 	}()
@@ -89,14 +104,13 @@ func postImage(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, co
 
 var errUploadOver = errors.New("the host ended the upload")
 
-func sendParts(form *multipart.Writer, payload hypervisor.Payload, sum hash.Hash) error {
-	for _, p := range []struct{ field, name string }{{"metadata", partMetadata}, {"rootfs", partSquashfs}} {
-		part := payload.Parts[p.name]
-		w, err := form.CreateFormFile(p.field, p.name)
+func sendFiles(form *multipart.Writer, files []formFile, sum hash.Hash) error {
+	for _, f := range files {
+		w, err := form.CreateFormFile(f.name, f.name)
 		if err != nil {
 			return err
 		}
-		if _, err := io.Copy(io.MultiWriter(w, sum), driverkit.ReadPart(p.name, part)); err != nil {
+		if _, err := io.Copy(io.MultiWriter(w, sum), f.content); err != nil {
 			return err
 		}
 	}

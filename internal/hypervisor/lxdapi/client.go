@@ -109,6 +109,16 @@ func (c *Client) get(ctx context.Context, path string, result any) (etag string,
 	return resp.Header.Get("ETag"), nil
 }
 
+// Clock returns the daemon's time, rounded down to a second.
+func (c *Client) Clock(ctx context.Context) (time.Time, error) {
+	resp, err := c.send(ctx, http.MethodGet, "/", nil, nil)
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer resp.Body.Close()
+	return http.ParseTime(resp.Header.Get("Date"))
+}
+
 // List reads all objects of a collection.
 func List[T any](ctx context.Context, c *Client, path string) ([]T, error) {
 	var list []T

@@ -44,9 +44,17 @@ type Environment struct {
 	Server                 string `json:"server"` // lxd or incus
 	ServerVersion          string `json:"server_version"`
 	ServerPID              int    `json:"server_pid"`
+	Driver                 string `json:"driver"` // such as "lxc | qemu"
 	KernelArchitecture     string `json:"kernel_architecture"`
 	KernelVersion          string `json:"kernel_version"`
 	CertificateFingerprint string `json:"certificate_fingerprint"`
+}
+
+// Warning is a problem that a daemon has found on its host.
+type Warning struct {
+	Type        string `json:"type"`
+	Status      string `json:"status"` // new, acknowledged or resolved
+	LastMessage string `json:"last_message"`
 }
 
 // Resources are the CPUs and the memory of a host.
@@ -107,11 +115,12 @@ type InstancePut struct {
 type Instance struct {
 	InstancePut
 	Name            string     `json:"name"`
+	Type            string     `json:"type"` // container or virtual-machine
 	StatusCode      StatusCode `json:"status_code"`
 	ExpandedDevices Devices    `json:"expanded_devices"` // with those of its profiles
 }
 
-// NewInstance is a container to create. It has the default profile if Profiles is nil.
+// NewInstance is an instance to create. It has the default profile if Profiles is nil.
 type NewInstance struct {
 	InstancePut
 	Name   string         `json:"name"`
@@ -145,6 +154,7 @@ type StateChange struct {
 // Image is an image in a daemon's store.
 type Image struct {
 	Fingerprint string            `json:"fingerprint"`
+	Type        string            `json:"type"` // container or virtual-machine
 	Properties  map[string]string `json:"properties"`
 	Aliases     []ImageAlias      `json:"aliases"`
 }

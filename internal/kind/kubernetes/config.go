@@ -147,6 +147,7 @@ type kubeletConfiguration struct {
 	EvictionHard                map[string]string     `json:"evictionHard"`
 	FailCgroupV1                bool                  `json:"failCgroupV1"`
 	FailSwapOn                  bool                  `json:"failSwapOn"`
+	FeatureGates                map[string]bool       `json:"featureGates"`
 	HealthzBindAddress          string                `json:"healthzBindAddress"`
 	HealthzPort                 int                   `json:"healthzPort"`
 	ImageGCHighThresholdPercent int                   `json:"imageGCHighThresholdPercent"`
@@ -186,6 +187,7 @@ func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 		ClusterDomain:               clusterDomain,
 		ContainerRuntimeEndpoint:    criSocket,
 		EvictionHard:                map[string]string{"memory.available": "50Mi", "nodefs.available": "1%", "imagefs.available": "1%"},
+		FeatureGates:                map[string]bool{"KubeletInUserNamespace": true}, // the default since v1.37
 		HealthzBindAddress:          "127.0.0.1",
 		HealthzPort:                 10248,
 		ImageGCHighThresholdPercent: 100,

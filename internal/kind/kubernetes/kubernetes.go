@@ -113,9 +113,9 @@ func (Kind) Default(c *model.Cluster) {
 // node is also its host name and its name in Kubernetes.
 func (Kind) Nodes(c *model.Cluster) []kind.NodeSpec {
 	return slices.Concat(
-		nodespec.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleMaster, Role: RoleMaster, SpreadBy: RoleMaster}),
-		nodespec.Group(c, c.Service, kind.NodeSpec{Name: RoleEtcd, Role: RoleEtcd, Pool: model.ServiceGroup, SpreadBy: RoleEtcd}),
-		nodespec.Workers(c))
+		nodespec.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleMaster, Role: RoleMaster, SpreadBy: RoleMaster, Workload: model.WorkloadPods}),
+		nodespec.Group(c, c.Service, kind.NodeSpec{Name: RoleEtcd, Role: RoleEtcd, Pool: model.ServiceGroup, SpreadBy: RoleEtcd, Workload: model.WorkloadPrograms}),
+		nodespec.Workers(c, model.WorkloadPods))
 }
 
 // Addresses returns the floating address of the API. Clusters with one master have one too,

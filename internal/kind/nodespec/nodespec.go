@@ -99,7 +99,7 @@ func Group(c *model.Cluster, g model.NodeGroup, like kind.NodeSpec) []kind.NodeS
 
 // Workers lists the nodes of all pools. Nodes of the default pool are named "worker", as in
 // Photon, others after their pool.
-func Workers(c *model.Cluster) []kind.NodeSpec {
+func Workers(c *model.Cluster, workload model.Workload) []kind.NodeSpec {
 	var nodes []kind.NodeSpec
 	for _, p := range c.Pools {
 		name := p.Name
@@ -107,7 +107,7 @@ func Workers(c *model.Cluster) []kind.NodeSpec {
 			name = RoleWorker
 		}
 		nodes = append(nodes, Group(c, p.NodeGroup,
-			kind.NodeSpec{Name: name, Role: RoleWorker, Pool: p.Name, SpreadBy: RoleWorker + "/" + p.Name})...)
+			kind.NodeSpec{Name: name, Role: RoleWorker, Pool: p.Name, SpreadBy: RoleWorker + "/" + p.Name, Workload: workload})...)
 	}
 	return nodes
 }

@@ -16,7 +16,7 @@ func TestNodeNames(t *testing.T) {
 		c := &model.Cluster{Meta: model.Meta{Name: name}, ControlPlane: model.NodeGroup{Count: 1, Flavor: "big"},
 			Pools: []model.Pool{{Name: DefaultPool, NodeGroup: model.NodeGroup{Count: 2, Numbers: []int{0, 3}}},
 				{Name: strings.Repeat("p", maxPoolName), NodeGroup: model.NodeGroup{Count: 1000}}}}
-		return slices.Concat(Group(c, c.ControlPlane, kind.NodeSpec{Name: "boss", Role: "boss", SpreadBy: "boss"}), Workers(c))
+		return slices.Concat(Group(c, c.ControlPlane, kind.NodeSpec{Name: "boss", Role: "boss", SpreadBy: "boss"}), Workers(c, model.WorkloadPods))
 	}
 	seen := map[string]bool{}
 	for _, n := range nodes(long) {
@@ -35,7 +35,7 @@ func TestNodeNames(t *testing.T) {
 	if got, want := nodes("demo")[0], (kind.NodeSpec{Name: "demo-boss-0", Role: "boss", Flavor: "big", SpreadBy: "boss"}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if got, want := nodes("demo")[2], (kind.NodeSpec{Name: "demo-worker-3", Role: RoleWorker, Pool: DefaultPool, Number: 3, SpreadBy: "worker/workers"}); got != want {
+	if got, want := nodes("demo")[2], (kind.NodeSpec{Name: "demo-worker-3", Role: RoleWorker, Pool: DefaultPool, Number: 3, SpreadBy: "worker/workers", Workload: model.WorkloadPods}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	if clusterPart(long) == clusterPart(long[1:]) || clusterPart(strings.Repeat("y", 36)) != strings.Repeat("y", 36) {

@@ -162,6 +162,8 @@ func (s *status) removalStatus() string {
 // meshFeature is the kernel feature that the routing mesh requires.
 const meshFeature = "ip_vs"
 
+const withoutMesh = "publish ports with mode=host, and create services with --endpoint-mode dnsrr"
+
 // conditions returns the observed conditions of the cluster.
 func (s *status) conditions() []model.Condition {
 	control := model.Condition{Type: "ControlPlaneReady", Status: "False", Reason: "Starting", Message: s.controlPlaneStatus()}
@@ -194,11 +196,14 @@ func (s *status) conditions() []model.Condition {
 		}
 		switch {
 		case mesh.Status == "False":
+		case slices.Contains(n.Node.Report.Facts.Features, "userns"):
+			mesh.Status, mesh.Reason = "False", "NodeIsUnprivileged"
+			mesh.Message = "node " + n.Spec.Name + " is an unprivileged container and cannot use IP_VS: " + withoutMesh
 		case slices.Contains(n.Node.Report.Facts.Features, meshFeature):
 			mesh.Status, mesh.Reason, mesh.Message = "True", "KernelHasIPVS", "published ports of services are open on every node"
 		default:
 			mesh.Status, mesh.Reason = "False", "KernelLacksIPVS"
-			mesh.Message = "the kernel of node " + n.Spec.Name + " has no IP_VS: publish ports with mode=host, and create services with --endpoint-mode dnsrr"
+			mesh.Message = "the kernel of node " + n.Spec.Name + " has no IP_VS: " + withoutMesh
 		}
 	}
 	if len(s.nodes.surplus) > 0 && nodes.Status == "True" {

@@ -118,8 +118,8 @@ func (Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
 
 // Nodes returns the managers and the workers.
 func (Kind) Nodes(c *model.Cluster) []kind.NodeSpec {
-	managers := nodespec.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleManager, Role: RoleManager, SpreadBy: RoleManager})
-	return append(managers, nodespec.Workers(c)...)
+	managers := nodespec.Group(c, c.ControlPlane, kind.NodeSpec{Name: RoleManager, Role: RoleManager, SpreadBy: RoleManager, Workload: model.WorkloadContainers})
+	return append(managers, nodespec.Workers(c, model.WorkloadContainers)...)
 }
 
 // Addresses returns the floating address of Docker's API.

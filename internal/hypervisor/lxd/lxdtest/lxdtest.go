@@ -7,6 +7,7 @@ package lxdtest
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -89,28 +90,32 @@ type Host struct {
 // parallel must use different networks.
 func StartHost(t testing.TB, bridge string) Host {
 	t.Helper()
+	return start(t, withBridge(bridge), parentDir())
+}
+
+func withBridge(bridge string) lxdhost.Config {
 	prefix := netip.MustParsePrefix(bridge)
 	a := prefix.Addr().As4()
-	return start(t, lxdhost.Config{Bridge: fmt.Sprintf("pltest%d", a[2]), CreateBridge: true, Address: prefix})
+	return lxdhost.Config{Bridge: fmt.Sprintf("pltest%d", a[2]), CreateBridge: true, Address: prefix}
 }
 
 // StartSecond starts a daemon on the bridge of another one.
 func StartSecond(t testing.TB, first Host) Host {
 	t.Helper()
-	return start(t, lxdhost.Config{Bridge: first.Config.Bridge})
+	return start(t, lxdhost.Config{Bridge: first.Config.Bridge}, parentDir())
 }
 
-func start(t testing.TB, c lxdhost.Config) Host {
+func start(t testing.TB, c lxdhost.Config, parent string) Host {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("needs LXD")
 	}
 	// The paths of t.TempDir are too long for sockets.
-	dir, err := os.MkdirTemp(parentDir(), "pllxd")
+	dir, err := os.MkdirTemp(parent, "pllxd")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Dir, c.HTTPSAddress, c.PoolSize = dir, FreeAddress(t), 2<<30
+	c.Dir, c.HTTPSAddress, c.PoolSize = dir, FreeAddress(t), cmp.Or(c.PoolSize, 2<<30)
 	t.Cleanup(func() {
 		if t.Failed() {
 			showLogs(t, dir)

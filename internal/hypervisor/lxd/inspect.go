@@ -1,0 +1,85 @@
+package lxd
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var _ hypervisor.Inspector = Connector{}
+
+// Inspect implements hypervisor.Inspector. The only way to sign in with a trust token or
+// password is to add our certificate, so the daemon keeps trusting us afterwards.
+func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostReport, error) {
+	var report model.HostReport
+	s, err := parseSettings(t.Metadata)
+	if err != nil {
+		e := model.AsError(err)
+		report.Findings = []model.Finding{failed("settings", e.Message, e.Action)}
+		return report, nil
+	}
+	d, _, err := connect(ctx, t, s)
+	if err != nil {
+		return report, err
+	}
+	defer d.Close()
+	err = d.call(ctx, "report its configuration", queryTimeout, func(ctx context.Context) error {
+		p, err := readPlatform(ctx, d.api)
+		if err != nil {
+			return err
+		}
+		facts, err := readResources(ctx, d.api)
+		if err != nil {
+			return err
+		}
+		report.Findings = append(p.findings(s), checkDatastores(facts.Datastores), checkNetworks(facts.Networks))
+		if s.isolation == model.IsolationContainer && d.local && onThisMachine(p.Environment) {
+			report.Findings = append(report.Findings, checkLocalModules())
+		}
+		now, err := d.api.Clock(ctx)
+		report.Time = now.UnixMilli()
+		return err
+	})
+	return report, err
+}
+
+func checkDatastores(datastores []model.HostDatastore) model.Finding {
+	if len(datastores) == 0 {
+		return failed("datastores", "the host has no storage pool", "create one with 'lxc storage create default btrfs'")
+	}
+	var names []string
+	for _, d := range datastores {
+		names = append(names, d.Name+" ("+d.Type+")")
+	}
+	return passed("datastores", strings.Join(names, ", "))
+}
+
+func checkNetworks(names []string) model.Finding {
+	if len(names) == 0 {
+		return failed("networks", "the host has no managed network and no bridge", "create one with 'lxc network create lxdbr0'")
+	}
+	return passed("networks", strings.Join(names, ", "))
+}
+
+// checkLocalModules looks for the one module that the kernel does not load on demand.
+func checkLocalModules() model.Finding {
+	if _, err := os.Stat("/proc/sys/net/bridge"); err != nil {
+		return warning("kernel modules", "br_netfilter is not loaded, and Kubernetes nodes cannot load it", "run 'modprobe br_netfilter' on the host")
+	}
+	return passed("kernel modules", "br_netfilter is loaded")
+}
+
+func passed(check, message string) model.Finding {
+	return model.Finding{Check: check, Severity: model.SeverityOK, Message: message}
+}
+
+func warning(check, message, action string) model.Finding {
+	return model.Finding{Check: check, Severity: model.SeverityWarning, Message: message, Action: action}
+}
+
+func failed(check, message, action string) model.Finding {
+	return model.Finding{Check: check, Severity: model.SeverityError, Message: message, Action: action}
+}

@@ -1,0 +1,45 @@
+package lxdtest
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// emulation has scripts that run in place of programs, whose path they find in $real. They
+// make LXD use QEMU's emulation, although it insists on KVM and vhost_vsock.
+var emulation = map[string]string{
+	"modprobe": `[ "$*" = "-b vhost_vsock" ] || exec "$real" "$@"`,
+	"qemu-system-x86_64": `for arg; do
+  shift
+  case $arg in
+    host | host,*) arg=qemu64 ;;
+    */qemu.conf) sed -i -e 's/^accel = "kvm"/accel = "tcg"/' -e '/^\[device "qemu_vsock"\]/,/^$/d' "$arg" ;;
+  esac
+  set -- "$@" "$arg"
+done
+exec "$real" "$@"`,
+}
+
+// StartEmulatedHost is like StartHost, but the daemon can run virtual machines. /dev/kvm and
+// /dev/vsock must exist, but need not work. The test must not be parallel.
+func StartEmulatedHost(t testing.TB, bridge string) Host {
+	t.Helper()
+	dir := t.TempDir()
+	for name, script := range emulation {
+		program, err := exec.LookPath(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), fmt.Appendf(nil, "#!/bin/sh\nreal=%q\n%s\n", program, script), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("LXD_SECURITY_APPARMOR", "false") // QEMU's profile does not allow scripts
+	c := withBridge(bridge)
+	c.VirtualMachines, c.PoolSize = true, 30<<30
+	return start(t, c, "/var/tmp")
+}
