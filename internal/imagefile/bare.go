@@ -2,8 +2,8 @@ package imagefile
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
-	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,10 +11,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -27,20 +28,28 @@ var magics = []struct {
 	{"\x1f\x8b", archive.LXDUnified},         // gzip
 	{"\xfd7zXZ\x00", archive.LXDUnified},     // xz
 	{"\x28\xb5\x2f\xfd", archive.LXDUnified}, // zstd
-	{"QFI\xfb", archive.QCOW2},
+	{qcow2Magic, archive.QCOW2},
+	{vmdkMagic, archive.VMDK},
+	{"# Disk DescriptorFile", archive.VMDK}, // recognized only to explain why it is refused
+	{"COWD", archive.VMDK},                  // likewise
 }
 
-const longestMagic = 6
-
-// bareFormat returns the format of a hypervisor's image by its first bytes, or ""
-// for other files.
-func bareFormat(head []byte) archive.Format {
+// BareFormat returns the format of a hypervisor's image by its first bytes, or "" for other
+// files. It consumes nothing.
+func BareFormat(r *bufio.Reader) (archive.Format, error) {
+	head, err := r.Peek(r.Size())
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", err
+	}
 	for _, m := range magics {
 		if bytes.HasPrefix(head, []byte(m.bytes)) {
-			return m.format
+			return m.format, nil
 		}
 	}
-	return ""
+	if h, err := tar.NewReader(bytes.NewReader(head)).Next(); err == nil && slices.Contains(ovaExtensions, path.Ext(h.Name)) {
+		return archive.OVA, nil
+	}
+	return "", nil
 }
 
 // saveBare stores a hypervisor's image as an archive with a single payload.
@@ -56,55 +65,22 @@ func (s *Store) saveBare(ctx context.Context, id string, format archive.Format, 
 		}
 	}()
 	in := &meter{r: r, sum: sha256.New()}
-	file, err := os.OpenFile(filepath.Join(tmp, name), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := os.OpenFile(filepath.Join(tmp, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, storageError("store the image", err)
 	}
 	_, err = io.Copy(file, contextReader{ctx, in})
-	if err == nil {
-		err = check(file, format)
-	}
 	if err = errors.Join(err, file.Close()); err != nil {
 		return nil, uploadError(err)
 	}
 	sum := hex.EncodeToString(in.sum.Sum(nil))
-	f := &File{Size: in.n, SHA256: sum, Manifest: &archive.Manifest{
-		FormatVersion: archive.FormatVersion, Kind: archive.Plain, Version: archive.Unknown, Architecture: archive.Unknown, Created: time.Now().UTC(),
-		Payloads: []archive.Payload{{Path: name, Format: format, Size: in.n, SHA256: sum}},
-	}}
+	m := archive.PlainManifest()
+	m.Created, m.Payloads = time.Now().UTC(), []archive.Payload{{Path: name, Format: format, Size: in.n, SHA256: sum}}
+	if err := checkPayloads(tmp, &m); err != nil {
+		return nil, err
+	}
+	f := &File{Size: in.n, SHA256: sum, Manifest: &m}
 	return f, s.keep(tmp, id, f)
-}
-
-// check looks for the metadata of an LXD image, to reject other compressed files. It can only
-// read gzip; other formats are left for the host to validate.
-func check(file io.ReadSeeker, format archive.Format) error {
-	if _, err := file.Seek(0, io.SeekStart); err != nil || format != archive.LXDUnified {
-		return err
-	}
-	unpacked, err := gzip.NewReader(file)
-	if errors.Is(err, gzip.ErrHeader) {
-		return nil
-	}
-	if err != nil {
-		return notLXD(err)
-	}
-	const first = 16 // metadata.yaml is one of the first entries
-	entries := tar.NewReader(unpacked)
-	for range first {
-		h, err := entries.Next()
-		if err != nil {
-			return notLXD(err)
-		}
-		if h.Name == "metadata.yaml" {
-			return nil
-		}
-	}
-	return notLXD(errors.New("metadata.yaml not found"))
-}
-
-func notLXD(err error) error {
-	return model.Errorf(model.CodeUnsupportedImageFileType, "the file is compressed with gzip, but is not an LXD image: %v", err).
-		WithAction("upload a file written by 'lxc image export' or 'pleiad image build'")
 }
 
 // contextReader returns an error when its context is done.

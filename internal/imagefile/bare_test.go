@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
+	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
 // compressedTar returns a tar with empty files of the given names, compressed with gzip.
@@ -39,7 +40,9 @@ func TestSaveBare(t *testing.T) {
 	}{
 		"lxd":    {compressedTar(t, "rootfs", "metadata.yaml"), archive.LXDUnified},
 		"lxd xz": {append([]byte("\xfd7zXZ\x00"), make([]byte, 100)...), archive.LXDUnified},
-		"qcow2":  {append([]byte("QFI\xfb"), make([]byte, 100)...), archive.QCOW2},
+		"qcow2":  {archivetest.QCOW2(), archive.QCOW2},
+		"ova":    {tarOf(t, "vm.ovf", descriptorWith(""), "disk.vmdk", streamedDisk), archive.OVA},
+		"vmdk":   {[]byte(streamedDisk), archive.VMDK},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, err := from.Save(t.Context(), name, bytes.NewReader(tt.file))

@@ -95,18 +95,17 @@ func (s *Store) Prune(known func(id string) bool) (pruned []string, err error) {
 }
 
 // Save stores the image read from r under id. The image can be a node image archive
-// or a file that a hypervisor accepts as it is (see bareFormat). If the file or the
+// or a file that a hypervisor accepts as it is (see BareFormat). If the file or the
 // disk is the cause of a failure, the error is a *model.Error with code
 // UnsupportedImageFileType, ImageUploadError or StorageFull. After success, the image
 // is synced to disk.
 func (s *Store) Save(ctx context.Context, id string, r io.Reader) (*File, error) {
 	head := bufio.NewReader(r)
-	magic, err := head.Peek(longestMagic)
-	if format := bareFormat(magic); format != "" {
-		return s.saveBare(ctx, id, format, head)
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
+	switch format, err := BareFormat(head); {
+	case err != nil:
 		return nil, uploadError(err)
+	case format != "":
+		return s.saveBare(ctx, id, format, head)
 	}
 	return s.save(ctx, id, head, nil)
 }
@@ -158,6 +157,8 @@ func (s *Store) save(ctx context.Context, id string, r io.Reader, uploaded *File
 		// The exported archive can differ from the user's upload, for example in its
 		// padding. Extract has verified the payloads.
 		f.Size, f.SHA256 = uploaded.Size, uploaded.SHA256
+	} else if err := checkPayloads(tmp, f.Manifest); err != nil {
+		return nil, err
 	}
 	return f, s.keep(tmp, id, f)
 }
@@ -302,7 +303,7 @@ func uploadError(err error) error {
 		return storageError("receive the image", err)
 	case errors.Is(err, archive.ErrNotImage), errors.Is(err, archive.ErrUnsupported):
 		return model.Errorf(model.CodeUnsupportedImageFileType, "%v", err).
-			WithAction("upload a file made by 'pleiad image build', an LXD image in one file (a tar compressed with gzip, xz or zstd), or a QCOW2 disk")
+			WithAction("upload a file made by 'pleiad image build', an LXD image in one file (a tar compressed with gzip, xz or zstd), a qcow2 disk, an OVA or a stream-optimized VMDK")
 	case errors.Is(err, archive.ErrTruncated), errors.Is(err, archive.ErrChecksum), errors.Is(err, archive.ErrInvalid):
 		return model.Errorf(model.CodeImageUploadError, "%v", err).
 			WithAction("upload the file again; if that fails too, build it again")

@@ -89,7 +89,7 @@ func TestExtension(t *testing.T) {
 	if !errors.Is(err, model.ErrorOf(model.CodeUnsupported)) {
 		t.Errorf("cluster with etcd nodes: got %v, want Unsupported", err)
 	}
-	foreign := finish(c.Images.Create(ctx, "foreign", "ON_DEMAND", batchImage(t, archive.QCOW2)))
+	foreign := finish(c.Images.Create(ctx, "foreign", "ON_DEMAND", batchImage(t, archive.LXDSquashfs)))
 	_, err = c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: "nightly", Type: "BATCH", ImageID: foreign})
 	if !errors.Is(err, model.ErrorOf(model.CodeNoSuchResource)) {
 		t.Errorf("cluster from an image in another format: got %v, want NoSuchResource", err)

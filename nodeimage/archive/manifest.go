@@ -76,6 +76,11 @@ const (
 	Unknown = "unknown"
 )
 
+// PlainManifest returns the manifest of an image that is not for cluster nodes, without payloads.
+func PlainManifest() Manifest {
+	return Manifest{FormatVersion: FormatVersion, Kind: Plain, Version: Unknown, Architecture: Unknown}
+}
+
 // Manifest describes an archive and the image in it.
 type Manifest struct {
 	FormatVersion int `json:"formatVersion"`

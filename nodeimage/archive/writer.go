@@ -2,9 +2,11 @@ package archive
 
 import (
 	"archive/tar"
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,8 +21,13 @@ func Describe(name, path string, format Format) (Payload, error) {
 		return Payload{}, err
 	}
 	defer f.Close()
+	return DescribeReader(f, path, format)
+}
+
+// DescribeReader is like Describe for the content of r.
+func DescribeReader(r io.Reader, path string, format Format) (Payload, error) {
 	sum := sha256.New()
-	n, err := io.CopyBuffer(sum, f, make([]byte, copyBuffer))
+	n, err := io.CopyBuffer(sum, r, make([]byte, copyBuffer))
 	if err != nil {
 		return Payload{}, err
 	}
@@ -31,6 +38,35 @@ func Describe(name, path string, format Format) (Payload, error) {
 // reads from their paths below dir. It fails if the size of a file differs from the
 // manifest, but does not verify checksums. The output is reproducible.
 func Write(w io.Writer, m *Manifest, dir string) error {
+	tw := tar.NewWriter(w)
+	if err := m.write(tw); err != nil {
+		return err
+	}
+	for _, p := range m.Payloads {
+		if err := m.writeHeader(tw, p.Path, p.Size); err != nil {
+			return err
+		}
+		if err := writeFile(tw, filepath.Join(dir, filepath.FromSlash(p.Path))); err != nil {
+			return fmt.Errorf("payload %s: %w", p.Path, err)
+		}
+	}
+	return tw.Close() // fails if the last payload is too short
+}
+
+// Wrap returns an archive whose only payload is p. It streams the content.
+func Wrap(m Manifest, p Payload, content io.Reader) (io.Reader, error) {
+	m.Payloads = []Payload{p}
+	var head bytes.Buffer
+	tw := tar.NewWriter(&head)
+	if err := errors.Join(m.write(tw), m.writeHeader(tw, p.Path, p.Size)); err != nil {
+		return nil, err
+	}
+	const block = 512 // a tar pads each entry to a block, and ends with two empty ones
+	end := make([]byte, (block-p.Size%block)%block+2*block)
+	return io.MultiReader(&head, content, bytes.NewReader(end)), nil
+}
+
+func (m *Manifest) write(tw *tar.Writer) error {
 	if err := m.Validate(); err != nil {
 		return err
 	}
@@ -42,25 +78,15 @@ func Write(w io.Writer, m *Manifest, dir string) error {
 	if len(data) > MaxManifestSize {
 		return fmt.Errorf("%w: manifest has %d bytes, limit is %d", ErrInvalid, len(data), MaxManifestSize)
 	}
-	tw := tar.NewWriter(w)
-	header := func(name string, size int64) error {
-		return tw.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o644, ModTime: m.Created.UTC()})
-	}
-	if err := header(ManifestName, int64(len(data))); err != nil {
+	if err := m.writeHeader(tw, ManifestName, int64(len(data))); err != nil {
 		return err
 	}
-	if _, err := tw.Write(data); err != nil {
-		return err
-	}
-	for _, p := range m.Payloads {
-		if err := header(p.Path, p.Size); err != nil {
-			return err
-		}
-		if err := writeFile(tw, filepath.Join(dir, filepath.FromSlash(p.Path))); err != nil {
-			return fmt.Errorf("payload %s: %w", p.Path, err)
-		}
-	}
-	return tw.Close() // fails if the last payload is too short
+	_, err = tw.Write(data)
+	return err
+}
+
+func (m *Manifest) writeHeader(tw *tar.Writer, name string, size int64) error {
+	return tw.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o644, ModTime: m.Created.UTC()})
 }
 
 func writeFile(w io.Writer, name string) error {

@@ -95,7 +95,7 @@ func (b *bench) smallImage() (io.Reader, error) {
 	if err := os.WriteFile(b.path(name), content, 0o600); err != nil {
 		return nil, err
 	}
-	payload, err := archive.Describe(b.path(name), name, archive.QCOW2)
+	payload, err := archive.Describe(b.path(name), name, archive.LXDSquashfs)
 	if err != nil {
 		return nil, err
 	}

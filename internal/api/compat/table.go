@@ -99,7 +99,7 @@ var endpoints = []endpoint{
 	{versions: all, pattern: "GET /flavors/{id}/tasks"},
 
 	{versions: all, pattern: "GET /images"},
-	{versions: all, pattern: "POST /images"},
+	{versions: all, pattern: "POST /images", note: imageFiles},
 	{versions: all, pattern: "GET /images/{id}"},
 	{versions: all, pattern: "DELETE /images/{id}", note: inUse},
 	{versions: all, pattern: "GET /images/{id}/tasks"},
@@ -262,6 +262,7 @@ const (
 	inUse            = "Fails while the object is in use, and names its users. Photon kept the object as PENDING_DELETE until then."
 	stored           = "The groups are stored, inherited and shown, but do not restrict access yet."
 	storedRoles      = "The role bindings are stored and shown, but do not restrict access yet."
+	imageFiles       = "Accepts OVAs and stream-optimized VMDKs, which run on vSphere hosts, and the other formats in [images.md](images.md). An invalid OVA or VMDK is refused as UnsupportedImageFileType. The settings of an image stay empty."
 	storedDatastores = "The names are stored and shown, but have no effect: the server keeps the images and copies them to the datastores of the VMs."
 	tenantQuota      = "The quota of a tenant is its resource ticket with the name quota. Projects use it unless they name another ticket."
 	deleteHost       = "Also deletes a READY host if it has no VMs."

@@ -4,8 +4,7 @@ package archivetest
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
+	"io"
 	"testing"
 	"time"
 
@@ -22,22 +21,22 @@ func Kubernetes(t testing.TB, rootfs []byte) []byte { return KubernetesOf(t, Ver
 // KubernetesOf is like Kubernetes, with the given version.
 func KubernetesOf(t testing.TB, version string, rootfs []byte) []byte {
 	t.Helper()
-	const name = "lxd/rootfs.squashfs"
-	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, filepath.Dir(name)), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, name), rootfs, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p, err := archive.Describe(filepath.Join(dir, name), name, archive.LXDSquashfs)
+	return KubernetesIn(t, version, archive.LXDSquashfs, rootfs)
+}
+
+// QCOW2 returns the header of an empty disk, which passes the checks of an upload.
+func QCOW2() []byte { return append([]byte("QFI\xfb\x00\x00\x00\x03"), make([]byte, 504)...) }
+
+// KubernetesIn is like KubernetesOf, with a payload in the given format.
+func KubernetesIn(t testing.TB, version string, format archive.Format, content []byte) []byte {
+	t.Helper()
+	p, err := archive.DescribeReader(bytes.NewReader(content), "payloads/"+string(format), format)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &archive.Manifest{
+	m := archive.Manifest{
 		FormatVersion: archive.FormatVersion, Kind: "KUBERNETES", Version: version, Architecture: "amd64",
 		Created: time.Unix(1_800_000_000, 0).UTC(), Components: map[string]string{}, Images: map[string]string{},
-		Payloads: []archive.Payload{p},
 	}
 	for _, c := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "pause"} {
 		m.Images[c] = "pleiad.local/" + c + ":" + version
@@ -45,9 +44,13 @@ func KubernetesOf(t testing.TB, version string, rootfs []byte) []byte {
 	for _, c := range []string{"kube-proxy", "coredns", "flannel"} {
 		m.Images[c] = "pleiad.local/" + c + ":node"
 	}
-	var out bytes.Buffer
-	if err := archive.Write(&out, m, dir); err != nil {
+	r, err := archive.Wrap(m, p, bytes.NewReader(content))
+	if err != nil {
 		t.Fatal(err)
 	}
-	return out.Bytes()
+	file, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
 }
