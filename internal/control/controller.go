@@ -112,7 +112,7 @@ func New(cfg Config) *Controller {
 		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica,
 	}
 
-	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Files: files}
+	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Files: files}
 	diskReconciler := &disks.Reconciler{Base: base, Sessions: sessions, Ledger: ledger, Owner: cfg.Identity.ID}
 	vmReconciler := &vms.Reconciler{
 		Base: base, Ledger: ledger, Sessions: sessions, Images: imageReconciler, Disks: diskReconciler,

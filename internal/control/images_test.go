@@ -13,9 +13,12 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/images"
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/nodeimage/archive"
+	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
 func imageOn(w *controltest.World, id string, hosts int, progress string) bool {
@@ -225,4 +228,58 @@ func TestImageDeletedWhileHostIsDown(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestImageSkipsHostsThatCannotRunIt(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1")
+	facts := sim.DefaultFacts(4, 8*controltest.GiB, 100*controltest.GiB)
+	facts.ImageFormats = []string{string(archive.QCOW2)}
+	kvm := w.Fleet.AddHost("kvm", facts)
+	w.Done(s.Hosts.CreateHost(t.Context(), controltest.HostSpec("kvm")))
+
+	container := w.Done(s.Images.CreateImage(t.Context(), "container", "EAGER", bytes.NewReader(controltest.NodeImage(t))))
+	disk := w.Done(s.Images.CreateImage(t.Context(), "disk", "EAGER", bytes.NewReader(archivetest.QCOW2())))
+	if got := kvm.Images(); !slices.Equal(got, []string{disk}) {
+		t.Errorf("got images %v on the host, want only %s", got, disk)
+	}
+	if !imageOn(w, container, 1, "100%") {
+		t.Error("want the container image complete with one copy")
+	}
+}
+
+func TestVanishedImageIsCopiedAgain(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1")
+	d, _, err := w.Fleet.Connect(t.Context(), hypervisor.Target{Address: controltest.HostSpec("h1").Address, Fingerprint: sim.Fingerprint("h1")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(d.DeleteImage(t.Context(), w.Image), d.Close()); err != nil {
+		t.Fatal(err)
+	}
+	w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w.AuditHosts()
+}
+
+// A template that all hosts refuse fails at once, even if it was meant to be copied on demand.
+func TestRefusedImage(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1", "h2")
+	w.SetHook(func(_ context.Context, call sim.Call, _ sim.Moment) error {
+		if call.Op == "EnsureImage" {
+			return model.Errorf(model.CodeUnsupported, "the template has no agent")
+		}
+		return nil
+	})
+	template := archivetest.KubernetesIn(t, archivetest.Version, archive.Template, []byte("golden"))
+	task := w.Finished(s.Images.CreateImage(t.Context(), "golden", "ON_DEMAND", bytes.NewReader(template)))
+	if text := controltest.Describe(task); task.State != model.TaskError || !strings.Contains(text, "has no agent") {
+		t.Errorf("got task\n%s\nwant ERROR with the hosts' reason", text)
+	}
+	spec := controltest.ClusterSpec("demo", 1)
+	spec.ImageID = task.Entity.ID
+	_, err := s.Clusters.CreateCluster(t.Context(), w.Project, spec)
+	controltest.Refused(t, err, model.CodeInvalidImageState)
+	w.Done(s.Images.DeleteImage(t.Context(), task.Entity.ID))
 }

@@ -102,6 +102,9 @@ func checkNodeImage(img *model.Image, t model.ClusterType) error {
 	switch {
 	case img.State == model.StatePendingDelete:
 		return model.Errorf(model.CodeInvalidImageState, "image %s is being deleted", img.Name).With("id", img.ID)
+	case img.State == model.StateError:
+		return model.Errorf(model.CodeInvalidImageState, "the hosts have refused image %s", img.Name).
+			With("id", img.ID).WithAction("see why with 'pleiad image show %s', then delete it and create it again", img.ID)
 	case img.Node == nil || !strings.EqualFold(img.Node.ClusterType, string(t)):
 		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
 			With("id", img.ID).WithAction("build one with 'pleiad image build'")

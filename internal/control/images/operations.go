@@ -46,6 +46,9 @@ func (s *Service) CreateImage(ctx context.Context, name, replication string, bod
 		return s.restoreFile(ctx, lost, img.ID)
 	}
 	describe(img, f)
+	if _, ok := f.Manifest.Payload(archive.Template); ok {
+		img.ReplicationType = "EAGER" // only the hosts can tell whether the template is usable
+	}
 	if m := f.Manifest; m.Kind != archive.Plain {
 		img.Node = &model.NodeImage{
 			ClusterType: m.Kind, Version: m.Version, Architecture: kernelArchitecture(m.Architecture),

@@ -5,16 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
@@ -24,7 +28,7 @@ const (
 	// compete for this server's bandwidth.
 	ParallelCopies = 4
 	// copyTimeout bounds the copy to one host.
-	copyTimeout = 10 * time.Minute
+	copyTimeout = 45 * time.Minute
 )
 
 // Name implements reconcile.Noun.
@@ -51,7 +55,8 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 	})
 	all := func() { reconcile.WakeAll(w, store.Images, func(i *model.Image) string { return i.ID }) }
 	reconcile.Follow(w, store.Hosts, func(e store.Event[model.Host]) {
-		if e.New == nil || e.Old == nil || e.Old.State != e.New.State || e.Old.Answers() != e.New.Answers() {
+		if e.New == nil || e.Old == nil || e.Old.State != e.New.State || e.Old.Answers() != e.New.Answers() ||
+			!slices.Equal(e.Old.Facts.ImageFormats, e.New.Facts.ImageFormats) {
 			all() // the host may need a copy
 		}
 	})
@@ -68,8 +73,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if err != nil {
 		return 0, store.IgnoreNotFound(err)
 	}
-	if img.State == model.StatePendingDelete {
+	switch img.State {
+	case model.StatePendingDelete:
 		return 0, r.remove(ctx, w, img)
+	case model.StateError:
+		return 0, nil
 	}
 	all, _, err := store.Hosts.List(r.Store, store.Query{})
 	if err != nil {
@@ -83,7 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 			continue
 		case img.IsOn(h.ID):
 			have++
-		case img.ReplicationType != "EAGER":
+		case img.ReplicationType != "EAGER" || !r.canRun(h, img):
 			continue
 		case h.Answers(): // for other hosts, the image is requeued when they return
 			missing = append(missing, h)
@@ -95,6 +103,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return 0, ctx.Err() // the server is stopping; the next owner continues
 	}
 	return 0, errors.Join(failed, r.recordProgress(ctx, w, id, have, want, failed))
+}
+
+// canRun reports whether a host supports an image's architecture and one of its formats.
+func (r *Reconciler) canRun(h *model.Host, img *model.Image) bool {
+	needs := placement.Image{Formats: img.Formats}
+	if img.Node != nil {
+		needs.Architecture = img.Node.Architecture
+	}
+	return needs.RunsOn(h.Facts.Architecture, ledger.ImageFormats(r.Connectors, h))
 }
 
 // copyToAll copies an image to hosts, a few at a time, trying each once. It returns the number
@@ -137,13 +154,35 @@ func (r *Reconciler) copyToAll(ctx context.Context, w *reconcile.Writer, id stri
 
 func onHosts(have, want int) string { return fmt.Sprintf("on %d of %d hosts", have, want) }
 
+// refusal returns the reason if all hosts that should get a new image say that it is unusable,
+// such as a template that does not exist or has no agent.
+func refusal(img *model.Image, want int) *model.Error {
+	if img.State != model.StateCreating || len(img.Hosts) < want {
+		return nil
+	}
+	var cause *model.Error
+	for _, id := range slices.Sorted(maps.Keys(img.Hosts)) {
+		cause = img.Hosts[id].Error
+		if cause == nil || cause.Code != model.CodeUnsupported && cause.Code != model.CodeNoSuchResource {
+			return nil
+		}
+	}
+	return cause
+}
+
 // recordProgress records how many hosts have the image, marks it READY and ends its task. It
 // does not wait for unreachable hosts, which get a copy later or on demand.
 func (r *Reconciler) recordProgress(ctx context.Context, w *reconcile.Writer, id string, have, want int, failed error) error {
 	return w.Update(ctx, func(tx *store.Tx) error {
 		img, err := store.Images.Get(tx, id)
-		if err != nil || img.State == model.StatePendingDelete {
+		if err != nil || img.State == model.StatePendingDelete || img.State == model.StateError {
 			return store.IgnoreNotFound(err)
+		}
+		if cause := refusal(img, want); cause != nil {
+			img.State = model.StateError
+			return errors.Join(store.Images.Put(tx, img), r.ChangeOpen(tx, id, opCreate, func(t *model.Task) {
+				tasks.Fail(t, stepReplicate, cause, r.Now())
+			}))
 		}
 		percent := "100%"
 		if want > 0 {
@@ -166,14 +205,20 @@ func (r *Reconciler) recordProgress(ctx context.Context, w *reconcile.Writer, id
 	})
 }
 
-// Copy makes sure that a host has an image, and records it.
+// Copy makes sure that a host has an image, unless the store says so already.
 func (r *Reconciler) Copy(ctx context.Context, w *reconcile.Writer, imageID string, h *model.Host) error {
+	img, err := store.Images.Get(r.Store, imageID)
+	if err != nil || img.IsOn(h.ID) {
+		return err
+	}
+	return r.Ensure(ctx, w, imageID, h)
+}
+
+// Ensure is like Copy, but always asks the host, and so replaces a copy that was deleted there.
+func (r *Reconciler) Ensure(ctx context.Context, w *reconcile.Writer, imageID string, h *model.Host) error {
 	img, err := store.Images.Get(r.Store, imageID)
 	if err != nil {
 		return err
-	}
-	if img.IsOn(h.ID) {
-		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
@@ -181,27 +226,36 @@ func (r *Reconciler) Copy(ctx context.Context, w *reconcile.Writer, imageID stri
 	if err != nil {
 		return err
 	}
-	err = d.EnsureImage(ctx, hypervisor.Image{ID: img.ID, Name: img.Name, SHA256: img.SHA256}, func() (hypervisor.Payload, error) {
+	image := hypervisor.Image{ID: img.ID, Name: img.Name, SHA256: img.SHA256, Node: img.Node != nil}
+	err = d.EnsureImage(ctx, image, func() (hypervisor.Payload, error) {
 		if err := r.Files.Await(ctx, img.ID); err != nil {
 			return hypervisor.Payload{}, err
 		}
 		return r.Files.payload(img)
 	})
-	if err != nil {
-		return err
+	switch {
+	case err == nil:
+		return recordCopy(ctx, w, img.ID, h.ID, model.ImageCopy{State: model.StateReady})
+	case hosts.IsRefused(err) && !img.IsOn(h.ID):
+		return errors.Join(err, recordCopy(ctx, w, img.ID, h.ID, model.ImageCopy{State: model.StateError, Error: model.AsError(err)}))
 	}
+	return err
+}
+
+// recordCopy records the outcome of a copy, unless another attempt has succeeded.
+func recordCopy(ctx context.Context, w *reconcile.Writer, imageID, hostID string, outcome model.ImageCopy) error {
 	return w.Update(ctx, func(tx *store.Tx) error {
-		if _, err := store.Hosts.Get(tx, h.ID); err != nil {
+		if _, err := store.Hosts.Get(tx, hostID); err != nil {
 			return store.IgnoreNotFound(err) // the host was deleted in the meantime, and its copies with it
 		}
 		img, err := store.Images.Get(tx, imageID)
-		if err != nil {
+		if err != nil || img.IsOn(hostID) {
 			return err
 		}
 		if img.Hosts == nil {
 			img.Hosts = map[string]model.ImageCopy{}
 		}
-		img.Hosts[h.ID] = model.ImageCopy{State: model.StateReady}
+		img.Hosts[hostID] = outcome
 		return store.Images.Put(tx, img)
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -34,8 +35,9 @@ func (s *Service) Run(ctx context.Context) { s.Files.run(ctx, s.Writer) }
 // Reconciler copies images to hosts, and removes them.
 type Reconciler struct {
 	tasks.Base
-	Sessions *hosts.Sessions
-	Files    *Files
+	Sessions   *hosts.Sessions
+	Connectors hypervisor.Connectors
+	Files      *Files
 }
 
 // Copies reads and updates the records of which hosts have which images.

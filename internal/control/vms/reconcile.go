@@ -180,7 +180,12 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 			return err
 		}
 	}
-	if _, err := d.CreateVM(ctx, spec); err != nil || !v.IsNode() {
+	_, err = d.CreateVM(ctx, spec)
+	if err != nil && !hosts.Failed(err) && !hosts.IsFinal(model.AsError(err).Code) {
+		// Someone may have deleted the host's copy of the image. Restore it for the next attempt.
+		return errors.Join(r.Images.Ensure(ctx, w, v.SourceImageID, h), err)
+	}
+	if err != nil || !v.IsNode() {
 		return err
 	}
 	return d.StartVM(ctx, v.ID)
