@@ -99,6 +99,22 @@ func findRecipe(kind string) (*recipe, string, error) {
 	return r, kind, err
 }
 
+// Manifest describes an amd64 system that has the Debian package of a kind and version. It has
+// no payloads.
+func Manifest(kind, version string) (archive.Manifest, error) {
+	r, kind, err := findRecipe(kind)
+	if err != nil {
+		return archive.Manifest{}, err
+	}
+	rel, err := r.release(version)
+	if err != nil {
+		return archive.Manifest{}, err
+	}
+	m := rel.manifest(kind, "amd64")
+	delete(m.Components, "debian")
+	return m, nil
+}
+
 // builder is a running build.
 type builder struct {
 	options   Options

@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -44,12 +47,24 @@ var images = resource[model.Image, client.Images]{
 			return fmt.Sprintf("%s %s, %s", i.Node.ClusterType, i.Node.Version, i.Node.Architecture)
 		}},
 		{"File on servers", func(i model.Image) string { return strings.Join(i.Replicas, " ") }},
+		{"Failed copies", failedCopies},
 		{"Conditions", func(i model.Image) string { return conditionsText(i.Conditions) }},
 	},
 	list:   all(client.Images.List),
 	get:    client.Images.Get,
 	remove: client.Images.Delete,
 	tasks:  client.Images.Tasks,
+}
+
+// failedCopies says why hosts did not accept an image.
+func failedCopies(i model.Image) string {
+	var failures []string
+	for _, id := range slices.Sorted(maps.Keys(i.Hosts)) {
+		if err := i.Hosts[id].Error; err != nil {
+			failures = append(failures, fmt.Sprintf("host %s: %s", id, err.Message))
+		}
+	}
+	return strings.Join(failures, "; ")
 }
 
 func init() { register(forOperators, imageCommand) }
@@ -60,17 +75,30 @@ func imageCommand(s *session) *cobra.Command {
 
 func imageCreate(s *session) *cobra.Command {
 	var name, replication string
+	var from imageSource
 	c := &cobra.Command{
-		Use: "create FILE", Short: "Upload an image", Args: args(1, 1),
-		Example: "  pleiad image create kubernetes-v1.37.1.tar --name kubernetes-v1.37.1 --image-replication EAGER",
+		Use: "create [FILE]", Short: "Upload an image, or register a vSphere template", Args: args(0, 1),
+		Long: `Upload an image, or register a template that vCenter already has.
+
+FILE is an archive from "pleiad image build", an LXD image, a qcow2 disk, an OVA or a
+stream-optimized VMDK. To use your own disk, OVA or template for cluster nodes, install the
+package from "pleiad image build --format deb" in it, and give its type and version here.`,
+		Example: `  pleiad image create kubernetes-v1.37.1.tar --name kubernetes-v1.37.1 --image-replication EAGER
+  pleiad image create --template /DC/vm/golden --cluster-type kubernetes --version v1.37.1`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if len(args) == 1 {
+				from.file = args[0]
+			}
+			if err := from.validate(); err != nil {
+				return err
+			}
 			err := s.prompt.ask(
-				question{flag: "name", prompt: "Image name", value: &name, fallback: filepath.Base(args[0])},
+				question{flag: "name", prompt: "Image name", value: &name, fallback: filepath.Base(cmp.Or(from.file, from.template))},
 				question{flag: "image-replication", prompt: "Image replication type (EAGER or ON_DEMAND)", value: &replication, fallback: "EAGER"})
 			if err != nil {
 				return err
 			}
-			task, err := s.upload(args[0], func(body io.Reader) (*model.Task, error) {
+			task, err := from.upload(s, func(body io.Reader) (*model.Task, error) {
 				return api.Images.Create(ctx, name, replication, body)
 			})
 			if err != nil {
@@ -79,8 +107,11 @@ func imageCreate(s *session) *cobra.Command {
 			return images.finish(ctx, s, task, name)
 		}),
 	}
-	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the image (default: name of the file)")
+	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the image (default: name of the file or template)")
 	addReplicationFlag(c, &replication)
+	c.Flags().StringVar(&from.template, "template", "", "name or inventory `PATH` of a vCenter template, instead of a file")
+	c.Flags().StringVar(&from.clusterType, "cluster-type", "", "`TYPE` of cluster whose package your own image has: kubernetes or swarm")
+	c.Flags().StringVar(&from.version, "version", "", "`VERSION` of that package")
 	refuse(c, "All projects share the same images", "scope/s", "project/p")
 	return c
 }
