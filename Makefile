@@ -16,6 +16,8 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
 KUBERNETES := v1.37.1
 IMAGE := dist/kubernetes-$(KUBERNETES).tar
+# The same image with disks for VMs. It is four times as large, so LXD's tests do not use it.
+MACHINE_IMAGE := dist/kubernetes-$(KUBERNETES)-all.tar
 SWARM := v20.10.24
 SWARM_IMAGE := dist/swarm-$(SWARM).tar
 # The image builder's cache is keyed by content, so it never hides a change. Remove it to
@@ -37,6 +39,12 @@ image: build ## build the Kubernetes node image
 	@mkdir -p $(dir $(IMAGE))
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --file $(IMAGE) --cache-dir $(CACHE)
 
+.PHONY: machine-image
+machine-image: build ## build the Kubernetes node image for LXD, KVM and vSphere
+	@hack/install image disk
+	@mkdir -p $(dir $(MACHINE_IMAGE))
+	bin/pleiad image build kubernetes --version $(KUBERNETES) --format lxd,qcow2,ova --file $(MACHINE_IMAGE) --cache-dir $(CACHE)
+
 .PHONY: swarm-image
 swarm-image: build ## build the Docker Swarm node image
 	@hack/install image
@@ -54,11 +62,11 @@ devbox-down: ## remove the devbox
 
 .PHONY: test
 test: ## run all tests, and print how long each part took
-	@hack/timed packages build lint unit fuzz-short conformance faults image swarm-image e2e
+	@hack/timed packages build lint unit fuzz-short conformance faults machine-image image swarm-image e2e
 
 .PHONY: packages
 packages: ## install all Debian packages that building and testing need
-	@hack/install go test run image
+	@hack/install go test run image disk
 
 .PHONY: lint
 lint: ## run gofmt, go vet and staticcheck, and verify the modules
@@ -99,8 +107,10 @@ faults: ## kill controllers at every step, and parts of a three-server installat
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
 .PHONY: e2e
-e2e: image swarm-image ## test real clusters on real LXD daemons
+e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
 	@hack/install run test
+	$(TEST) -count=1 -short ./test/ova
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
 	  go test -vet=off -count=1 -parallel 3 -timeout 30m -v ./test/e2e/...
 

@@ -78,8 +78,8 @@ func (b *builder) machine(ctx context.Context, node entry) (entry, error) {
 	})
 }
 
-// convert adds the agent to a copy of the machine's disk, and converts it with qemu-img.
-func (b *builder) convert(ctx context.Context, machine entry, dir string, args ...string) error {
+// convert adds the agent to a copy of the machine's disk, extends it, and converts it with qemu-img.
+func (b *builder) convert(ctx context.Context, machine entry, dir string, sizeMiB int64, args ...string) error {
 	raw, agent := filepath.Join(dir, rawDisk), filepath.Join(dir, "agent")
 	// debugfs cannot quote every path, so it gets relative ones.
 	if err := os.Symlink(b.options.AgentPath, agent); err != nil {
@@ -98,11 +98,14 @@ func (b *builder) convert(ctx context.Context, machine entry, dir string, args .
 	if err := b.verifyAgent(ctx, command{name: "debugfs", args: []string{"-R", "cat /" + agentPath, root}, dir: dir}); err != nil {
 		return err
 	}
+	if err := os.Truncate(raw, sizeMiB<<20); err != nil {
+		return err
+	}
 	err := command{name: "qemu-img", args: append([]string{"convert", "-f", "raw", rawDisk}, args...), dir: dir}.run(ctx)
 	return errors.Join(err, os.Remove(raw), os.Remove(agent))
 }
 
 // writeQCOW2 compresses with zstd, because VMs decompress their backing file as they read it.
 func (b *builder) writeQCOW2(ctx context.Context, machine entry, dir string, _ *step) error {
-	return b.convert(ctx, machine, dir, "-O", "qcow2", "-c", "-o", "compression_type=zstd", qcow2File)
+	return b.convert(ctx, machine, dir, diskMiB, "-O", "qcow2", "-c", "-o", "compression_type=zstd", qcow2File)
 }

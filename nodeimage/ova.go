@@ -19,9 +19,13 @@ const (
 	ovaDisk       = "node-disk1.vmdk"
 )
 
+// ovaDiskMiB is the size of a node's root disk. vSphere cannot grow a linked clone, so with a
+// smaller disk every node would need a full copy.
+const ovaDiskMiB = 8192
+
 func (b *builder) writeOVA(ctx context.Context, machine entry, dir string, _ *step) error {
 	// VMDK has no adapter type for pvscsi; vSphere itself writes lsilogic.
-	if err := b.convert(ctx, machine, dir, "-O", "vmdk", "-o", "subformat=streamOptimized,adapter_type=lsilogic,compat6", ovaDisk); err != nil {
+	if err := b.convert(ctx, machine, dir, ovaDiskMiB, "-O", "vmdk", "-o", "subformat=streamOptimized,adapter_type=lsilogic,compat6", ovaDisk); err != nil {
 		return err
 	}
 	disk, err1 := archive.Describe(filepath.Join(dir, ovaDisk), ovaDisk, archive.VMDK)
@@ -34,7 +38,7 @@ func (b *builder) writeOVA(ctx context.Context, machine entry, dir string, _ *st
 		"${version}", b.release.version,
 		"${disk}", ovaDisk,
 		"${size}", strconv.FormatInt(disk.Size, 10),
-		"${capacity}", strconv.Itoa(diskMiB),
+		"${capacity}", strconv.Itoa(ovaDiskMiB),
 	).Replace(string(template))
 	manifest := fmt.Sprintf("SHA256(%s)= %x\nSHA256(%s)= %s\n", ovaDescriptor, sha256.Sum256([]byte(descriptor)), ovaDisk, disk.SHA256)
 	if err := writeFiles(dir, map[string]string{ovaDescriptor: descriptor, ovaManifest: manifest}); err != nil {
