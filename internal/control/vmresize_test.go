@@ -64,3 +64,11 @@ func TestResizeVM(t *testing.T) {
 	_, err := resize("small")
 	controltest.Refused(t, err, model.CodeStateError)
 }
+
+// A server accepts requests before its watch has loaded the hosts.
+func TestResizeVMRightAfterStart(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1")
+	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w.Done(w.Controller("new").VMs.ResizeVM(t.Context(), id, model.VMResizeOperation{Flavor: "cluster-master-vm"}))
+}

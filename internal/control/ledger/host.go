@@ -68,6 +68,10 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 	full := model.Errorf(model.CodeInsufficientCapacity, "host %s has no room for a larger VM %s", v.Host, v.Name).
 		With("id", v.ID).WithAction("choose a smaller flavor, or create another VM and attach the disks to it")
 	h, known := l.fleet.Host(v.HostID)
+	if !known { // the server has just started
+		l.readHost(v.HostID)
+		h, known = l.fleet.Host(v.HostID)
+	}
 	u, err := HostUsages.Get(tx, v.HostID)
 	if errors.Is(err, store.ErrNotFound) || err == nil && !known {
 		return full
