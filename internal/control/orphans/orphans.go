@@ -113,6 +113,9 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 	var errs []error
 	here = map[string]bool{}
 	for _, vm := range found {
+		if vm.Owner == "" && vm.Power == hypervisor.Other {
+			here[vm.ID] = true // it exists, but its host cannot read its tags
+		}
 		if vm.Owner != s.Owner {
 			continue
 		}

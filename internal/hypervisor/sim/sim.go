@@ -354,6 +354,9 @@ func (v *vm) print(text string) {
 
 func (v *vm) view() hypervisor.VM {
 	view := hypervisor.VM{ID: v.spec.ID, Name: v.spec.Name, Owner: v.spec.Owner, Power: v.power, Booted: v.booted}
+	if v.power == hypervisor.Other {
+		view.Owner = "" // the tags of an inaccessible VM cannot be read
+	}
 	for _, n := range v.spec.Networks {
 		if n.IPAddress != "" {
 			view.Addresses = append(view.Addresses, n.IPAddress)
