@@ -12,6 +12,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
+	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/kind/swarm"
@@ -22,7 +23,7 @@ import (
 func serverCommand() *cobra.Command {
 	o := server.Options{
 		Kinds:      kind.NewRegistry(kubernetes.Kind{}, swarm.Kind{}),
-		Connectors: hypervisor.Connectors{"lxd": lxd.Connector{}},
+		Connectors: hypervisor.Connectors{"lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}},
 	}
 	var readyFile, level string
 	c := &cobra.Command{

@@ -1,0 +1,163 @@
+package vsphere
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/vmware/govmomi/object"
+	"github.com/vmware/govmomi/vim25/methods"
+	"github.com/vmware/govmomi/vim25/mo"
+	"github.com/vmware/govmomi/vim25/types"
+)
+
+// files works with the files on a host's datastores. Paths have the form "[datastore] dir/name".
+type files struct{ *host }
+
+func joinPath(ds mo.Datastore, name string) string {
+	return (&object.DatastorePath{Datastore: ds.Name, Path: name}).String()
+}
+
+func splitPath(text string) (p object.DatastorePath) {
+	p.FromString(text)
+	return p
+}
+
+// ownDir returns the directory of a VM or of an image's copy on ESXi.
+func (f files) ownDir(ds mo.Datastore, id string) string {
+	return joinPath(ds, "pleiad-"+f.key()+"-"+id)
+}
+
+// removeOwnDir removes ownDir from all datastores.
+func (f files) removeOwnDir(ctx context.Context, id string) error {
+	r, err := f.recent(ctx)
+	if err != nil {
+		return err
+	}
+	for _, ds := range r.datastores {
+		if ds.Summary.Accessible {
+			err = cmp.Or(err, f.remove(ctx, f.ownDir(ds, id)))
+		}
+	}
+	return err
+}
+
+// search returns the paths of the matching files in a directory, which need not exist.
+func (f files) search(ctx context.Context, dir string, patterns ...string) ([]string, error) {
+	r, err := f.recent(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ds, err := r.datastore(splitPath(dir).Datastore)
+	if err != nil {
+		return nil, err
+	}
+	result, err := f.result(ctx, func(ctx context.Context) (*object.Task, error) {
+		return object.NewHostDatastoreBrowser(f.vim, ds.Browser).SearchDatastore(ctx, dir, &types.HostDatastoreBrowserSearchSpec{MatchPattern: patterns})
+	})
+	found, _ := result.(types.HostDatastoreBrowserSearchResults)
+	var paths []string
+	for _, file := range found.File {
+		paths = append(paths, dir+"/"+file.GetFileInfo().Path)
+	}
+	return paths, ignore[*types.FileNotFound](err)
+}
+
+// remove deletes a file, or a directory with its content.
+func (f files) remove(ctx context.Context, name string) error {
+	return ignore[*types.FileNotFound](f.run(ctx, func(ctx context.Context) (*object.Task, error) {
+		return object.NewFileManager(f.vim).DeleteDatastoreFile(ctx, name, f.datacenter)
+	}))
+}
+
+// removeExisting looks first, because deleting a missing file shows up as a failed task in
+// vCenter. If it cannot look, it tries all names.
+func (f files) removeExisting(ctx context.Context, dir string, names ...string) error {
+	found, unknown := f.search(ctx, dir, names...)
+	for _, name := range names {
+		if file := dir + "/" + name; unknown != nil || slices.Contains(found, file) {
+			if err := f.remove(ctx, file); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (f files) makeDir(ctx context.Context, dir string) error {
+	return ignore[*types.FileAlreadyExists](object.NewFileManager(f.vim).MakeDirectory(ctx, dir, f.datacenter, true))
+}
+
+// thinFormat describes new disk files. The adapter type is required, but any controller works.
+var thinFormat = types.VirtualDiskSpec{DiskType: string(types.VirtualDiskTypeThin), AdapterType: string(types.VirtualDiskAdapterTypeLsiLogic)}
+
+func (f files) createDisk(ctx context.Context, name string, size int64) error {
+	if err := f.makeDir(ctx, path.Dir(name)); err != nil {
+		return err
+	}
+	return ignore[*types.FileAlreadyExists](f.run(ctx, func(ctx context.Context) (*object.Task, error) {
+		spec := &types.FileBackedVirtualDiskSpec{VirtualDiskSpec: thinFormat, CapacityKb: kibibytes(size)}
+		return object.NewVirtualDiskManager(f.vim).CreateVirtualDisk(ctx, name, f.datacenter, spec)
+	}))
+}
+
+// copyDisk merges a disk and its parents into a new one, and replaces an earlier copy.
+func (f files) copyDisk(from, to string) starter {
+	return func(ctx context.Context) (*object.Task, error) {
+		return object.NewVirtualDiskManager(f.vim).CopyVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, &thinFormat, true)
+	}
+}
+
+func (f files) moveDisk(ctx context.Context, from, to string) error {
+	if err := f.makeDir(ctx, path.Dir(to)); err != nil {
+		return err
+	}
+	return f.run(ctx, func(ctx context.Context) (*object.Task, error) {
+		return object.NewVirtualDiskManager(f.vim).MoveVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, false)
+	})
+}
+
+func (f files) extendDisk(ctx context.Context, name string, size int64) error {
+	return f.run(ctx, func(ctx context.Context) (*object.Task, error) {
+		return object.NewVirtualDiskManager(f.vim).ExtendVirtualDisk(ctx, name, f.datacenter, kibibytes(size), new(false))
+	})
+}
+
+func (f files) removeDisk(ctx context.Context, name string) error {
+	return ignore[*types.FileNotFound](f.run(ctx, func(ctx context.Context) (*object.Task, error) {
+		return object.NewVirtualDiskManager(f.vim).DeleteVirtualDisk(ctx, name, f.datacenter)
+	}))
+}
+
+// endpoint returns where the session can read and write a file.
+func (f files) endpoint(name string) endpoint {
+	p := splitPath(name)
+	dc := strings.TrimPrefix(f.datacenter.InventoryPath, "/")
+	return endpoint{client: &f.vim.Client.Client, url: object.NewDatastoreURL(*f.vim.URL(), dc, p.Datastore, p.Path), header: http.Header{}}
+}
+
+// endpointOn returns where one request can read a file on a particular machine.
+func (f files) endpointOn(ctx context.Context, machine reference, name string) (endpoint, error) {
+	var m mo.HostSystem
+	if err := f.get(ctx, machine, &m, "name"); err != nil {
+		return endpoint{}, err
+	}
+	p := splitPath(name)
+	u := &url.URL{Scheme: "https", Host: m.Name, Path: "/folder/" + p.Path, RawQuery: url.Values{"dsName": {p.Datastore}}.Encode()}
+	res, err := methods.AcquireGenericServiceTicket(ctx, f.vim, &types.AcquireGenericServiceTicket{
+		This: *f.vim.ServiceContent.SessionManager,
+		Spec: &types.SessionManagerHttpServiceRequestSpec{Method: string(types.SessionManagerHttpServiceRequestSpecMethodHttpGet), Url: u.String()},
+	})
+	if err != nil {
+		return endpoint{}, err
+	}
+	ticket := res.Returnval
+	u.Host = cmp.Or(ticket.HostName, u.Host)
+	e := machineEndpoint(u, ticket.SslThumbprint, ticket.SslCertificate)
+	e.header.Set("Cookie", "vmware_cgi_ticket="+ticket.Id)
+	return e, nil
+}

@@ -1,0 +1,135 @@
+package vsphere
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/vmware/govmomi/object"
+	"github.com/vmware/govmomi/vim25/mo"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// grants lists the privileges that the driver needs, by the objects that it needs them on.
+var grants = []struct {
+	on         func(*host, *resources) entities
+	privileges []string
+	vCenter    bool   // ESXi does not need them
+	onlyFor    string // the feature that fails without them, if Pleiad can do without it
+}{
+	{on: onFolder, privileges: []string{
+		"VApp.Export",
+		"VApp.Import",
+		"VirtualMachine.Config.AddExistingDisk",
+		"VirtualMachine.Config.AddNewDisk",
+		"VirtualMachine.Config.AddRemoveDevice",
+		"VirtualMachine.Config.AdvancedConfig",
+		"VirtualMachine.Config.Annotation",
+		"VirtualMachine.Config.CPUCount",
+		"VirtualMachine.Config.DiskExtend",
+		"VirtualMachine.Config.EditDevice",
+		"VirtualMachine.Config.Memory",
+		"VirtualMachine.Config.RemoveDisk",
+		"VirtualMachine.Config.Rename",
+		"VirtualMachine.Config.Settings",
+		"VirtualMachine.Interact.ConsoleInteract",
+		"VirtualMachine.Interact.DeviceConnection",
+		"VirtualMachine.Interact.PowerOff",
+		"VirtualMachine.Interact.PowerOn",
+		"VirtualMachine.Interact.SetCDMedia",
+		"VirtualMachine.Interact.Suspend",
+		"VirtualMachine.Inventory.Create",
+		"VirtualMachine.Inventory.Delete",
+		"VirtualMachine.Inventory.Unregister",
+		"VirtualMachine.State.CreateSnapshot",
+		"VirtualMachine.State.RemoveSnapshot",
+	}},
+	{on: onFolder, vCenter: true, privileges: []string{
+		"Folder.Create",
+		"Folder.Delete",
+		"VApp.ApplicationConfig",
+		"VirtualMachine.Inventory.CreateFromExisting",
+		"VirtualMachine.Provisioning.DeployTemplate",
+		"VirtualMachine.Provisioning.MarkAsTemplate",
+	}},
+	{on: onPool, privileges: []string{"Resource.AssignVMToPool", "VApp.Import", "VirtualMachine.Config.AddNewDisk"}},
+	{on: onDRSCluster, vCenter: true, privileges: []string{"Host.Inventory.EditCluster"}},
+	{on: onDatastores, privileges: []string{"Datastore.AllocateSpace", "Datastore.Browse", "Datastore.DeleteFile", "Datastore.FileManagement"}},
+	{on: onNetworks, privileges: []string{"Network.Assign"}},
+	{on: onRoot, vCenter: true, onlyFor: "storage policies", privileges: []string{"StorageProfile.View"}},
+	{on: onFolder, vCenter: true, onlyFor: "tags", privileges: []string{"InventoryService.Tagging.ObjectAttachable"}},
+	{on: onRoot, vCenter: true, onlyFor: "tags", privileges: []string{
+		"InventoryService.Tagging.AttachTag",
+		"InventoryService.Tagging.CreateCategory",
+		"InventoryService.Tagging.CreateTag",
+		"InventoryService.Tagging.DeleteCategory",
+		"InventoryService.Tagging.DeleteTag",
+	}},
+}
+
+func onRoot(h *host, _ *resources) entities       { return entities{{h.vim.ServiceContent.RootFolder, "/"}} }
+func onFolder(h *host, _ *resources) entities     { return entities{h.folder} }
+func onPool(h *host, _ *resources) entities       { return entities{h.pool} }
+func onDatastores(_ *host, r *resources) entities { return datastoreEntities(r.datastores) }
+func onNetworks(_ *host, r *resources) entities   { return r.networks }
+
+func onDRSCluster(h *host, r *resources) entities {
+	if !r.hasDRS() {
+		return nil
+	}
+	return entities{h.compute}
+}
+
+// Role returns a role with all privileges that the driver needs in vCenter or on ESXi.
+func Role(vCenter bool) *model.HostRole {
+	var all []string
+	for _, g := range grants {
+		if vCenter || !g.vCenter {
+			all = append(all, g.privileges...)
+		}
+	}
+	slices.Sort(all)
+	all = slices.Compact(all)
+	return &model.HostRole{Privileges: all, Command: "govc role.create Pleiad " + strings.Join(all, " ")}
+}
+
+// checkPrivileges asks about the session and not the user, which includes the user's groups
+// and needs no privilege itself.
+func (h *host) checkPrivileges(ctx context.Context, r *resources) (found []model.Finding, err error) {
+	var sessions mo.SessionManager
+	if err := h.get(ctx, *h.vim.ServiceContent.SessionManager, &sessions, "currentSession"); err != nil {
+		return nil, err
+	}
+	if sessions.CurrentSession == nil {
+		return nil, errors.New("the session ended during the check")
+	}
+	for _, g := range grants {
+		if g.vCenter && !h.vim.IsVC() {
+			continue
+		}
+		for _, e := range g.on(h, r) {
+			granted, err := object.NewAuthorizationManager(h.vim).HasPrivilegeOnEntity(ctx, e.ref, sessions.CurrentSession.Key, g.privileges)
+			if err != nil {
+				return nil, err
+			}
+			var missing []string
+			for i, name := range g.privileges {
+				if i >= len(granted) || !granted[i] {
+					missing = append(missing, name)
+				}
+			}
+			if len(missing) == 0 {
+				continue
+			}
+			f := finding(model.SeverityError, "give the account the role Pleiad on that object, and propagate it to the children",
+				"missing on %s %s: %s", e.ref.Type, unescape(e.path), strings.Join(missing, ", "))
+			if g.onlyFor != "" {
+				f.Severity, f.Action = model.SeverityWarning, "to use "+g.onlyFor+", grant these privileges in a global permission"
+			}
+			found = append(found, f)
+		}
+	}
+	return found, nil
+}
