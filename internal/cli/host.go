@@ -243,7 +243,7 @@ or its key in the format of SSH. None of them is secret.
 
 The CA also issues the certificates of nodes. A host that trusts the CA must therefore
 accept only the subject CN=pleiad.`,
-		Example: "  pleiad host credentials ssh-key >> authorized_keys",
+		Example: "  pleiad host credentials ssh-key",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			all, err := api.Hosts.Credentials(ctx)
 			if err != nil {
