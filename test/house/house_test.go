@@ -29,7 +29,7 @@ const (
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
 	{"internal/model"},
-	{"internal/quota"},
+	{"internal/quota", "internal/policy", "internal/throttle"},
 	{"internal/placement"},
 	{"internal/plan"},
 	{"internal/kind"},
@@ -38,6 +38,7 @@ var rooms = [][]string{
 	{"internal/kind/kubernetes", "internal/kind/swarm"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
+	{"internal/idp"},
 	{"internal/atomicfile"},
 	{"nodeimage/archive"},
 	{"internal/store"},
@@ -52,9 +53,9 @@ var rooms = [][]string{
 	{"internal/node"},
 	{"internal/control/simnode"},
 	{"internal/control/tasks"},
-	{"internal/control/reconcile", "internal/control/ledger"},
+	{"internal/control/reconcile", "internal/control/ledger", "internal/control/audit"},
 	{"internal/control/tenancy", "internal/control/subnets", "internal/control/hosts", "internal/control/nodes"},
-	{"internal/control/deployment", "internal/control/disks"},
+	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts"},
 	{"internal/control/images"},
 	{"internal/control/vms"},
 	{"internal/control/orphans", "internal/control/clusters"},
@@ -71,7 +72,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/model", "internal/quota", "internal/placement", "internal/plan", "internal/kind"}
+var pure = []string{"internal/model", "internal/quota", "internal/policy", "internal/placement", "internal/plan", "internal/kind"}
 
 // readsScripts is exempt from purity, because it reads the scenario files for tests.
 const readsScripts = "internal/kind/kindtest"
