@@ -15,7 +15,7 @@ import (
 // imperative verb and its object: "Suspend a VM".
 var verbs = strings.Fields(`Add Attach Back Build Change Check Choose Configure Create Delete Detach Disable Eject Enable End
 	Evacuate Follow Get Grant Insert List Log Manage Pause Print Refresh Refuse Register Remove Rename Replace Restart
-	Restore Resume Run Set Show Shut Start Stop Suspend Upgrade Upload Write`)
+	Restore Resume Revoke Run Set Show Shut Start Stop Suspend Upgrade Upload Write`)
 
 // TestHelp checks the help of every command: the form of its description, that it
 // has an example if it takes more than one argument or flag, that its examples

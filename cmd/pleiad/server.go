@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
@@ -63,6 +64,9 @@ another place than your backups.`,
 	f.StringVar(&readyFile, "ready-file", "", "`FILE` to write the SHA-256 of the CA to once the server is ready")
 	f.DurationVar(&o.CertificateValidity, "certificate-validity", pki.LeafValidity, "`LIFETIME` of cluster certificates; they are renewed after two thirds of it")
 	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store, the same for all servers of an etcd (default: seal.key in the data directory)")
+	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see docs/security.md")
+	f.StringVar(&o.AuditLog, "audit-log", "", "`FILE` to append audit entries to as JSON lines, or syslog[:SOCKET]")
+	f.DurationVar(&o.AuditRetention, "audit-retention", audit.DefaultRetention, "`DURATION` for which the store keeps audit entries")
 	etcdFlags(f, &o)
 	return c
 }

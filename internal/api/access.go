@@ -12,17 +12,17 @@ import (
 
 // Roles is the service that manages role bindings.
 type Roles interface {
-	// SetRoles replaces the role bindings of a tenant, a project or an image with the result of
-	// change. noun is Photon's word for the type of the object.
-	SetRoles(ctx context.Context, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error)
+	// SetRoles replaces the role bindings of an object with the result of change.
+	// noun is Photon's word for the type of the object.
+	SetRoles(ctx context.Context, operation, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error)
 }
 
 // quotaRoutes serve the quota of a noun as Photon 1.2 does. name is part of the
 // operations' ids.
 func quotaRoutes[T any](s *server, name string, n *noun[T], quota func(T) *model.Quota,
-	set func(context.Context, string, func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)) {
+	set func(context.Context, string, string, func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)) {
 	path := n.path + "/{id}/quota"
-	huma.Register(s.huma, n.op("get"+name+"Quota", "GET "+path, reader, "Show limits and usage by key"),
+	huma.Register(s.huma, n.op("get"+name+"Quota", "GET "+path, "Show limits and usage by key"),
 		func(ctx context.Context, in *byID) (*answer[model.Quota], error) {
 			found, err := n.find(ctx, s.objects, in.ID)
 			if q := quota(found); q != nil {
@@ -30,19 +30,19 @@ func quotaRoutes[T any](s *server, name string, n *noun[T], quota func(T) *model
 			}
 			return answered(ctx, s, *model.QuotaOf(nil, nil), err)
 		})
-	update := func(id, method, summary string, merge func(before, given []model.QuotaLineItem) []model.QuotaLineItem) {
-		change(s, n.op(id+name+"Quota", method+" "+path, administrator, summary), n,
+	update := func(id, method, operation, summary string, merge func(before, given []model.QuotaLineItem) []model.QuotaLineItem) {
+		change(s, n.op(id+name+"Quota", method+" "+path, summary), n,
 			func(ctx context.Context, id string, given map[string]model.QuotaStatus) (*model.Task, error) {
-				return set(ctx, id, func(before []model.QuotaLineItem) []model.QuotaLineItem {
+				return set(ctx, operation, id, func(before []model.QuotaLineItem) []model.QuotaLineItem {
 					return merge(before, model.LimitLines(given))
 				})
 			})
 	}
-	update("set", http.MethodPut, "Replace all limits", func(_, given []model.QuotaLineItem) []model.QuotaLineItem { return given })
-	update("update", http.MethodPatch, "Change some limits", func(before, given []model.QuotaLineItem) []model.QuotaLineItem {
+	update("set", http.MethodPut, "SET_QUOTA", "Replace all limits", func(_, given []model.QuotaLineItem) []model.QuotaLineItem { return given })
+	update("update", http.MethodPatch, "UPDATE_QUOTA", "Change some limits", func(before, given []model.QuotaLineItem) []model.QuotaLineItem {
 		return append(withoutKeys(before, given), given...)
 	})
-	update("exclude", http.MethodDelete, "Remove limits", withoutKeys)
+	update("exclude", http.MethodDelete, "DELETE_QUOTA", "Remove limits", withoutKeys)
 }
 
 // withoutKeys returns the lines whose keys do not occur in others.
@@ -56,20 +56,20 @@ func withoutKeys(lines, others []model.QuotaLineItem) []model.QuotaLineItem {
 // operations' ids.
 func roleRoutes[T any](s *server, name string, n *noun[T], bindings func(T) []model.RoleBinding) {
 	path := n.path + "/{id}/iam"
-	huma.Register(s.huma, n.op("get"+name+"Iam", "GET "+path, reader, "List role bindings"),
+	huma.Register(s.huma, n.op("get"+name+"Iam", "GET "+path, "List role bindings"),
 		func(ctx context.Context, in *byID) (*answer[[]model.RoleBinding], error) {
 			found, err := n.find(ctx, s.objects, in.ID)
 			list := bindings(found)
 			orEmpty(&list)
 			return answered(ctx, s, list, err)
 		})
-	change(s, n.op("set"+name+"Iam", "POST "+path, administrator, "Replace all role bindings"), n,
+	change(s, n.op("set"+name+"Iam", "POST "+path, "Replace all role bindings"), n,
 		func(ctx context.Context, id string, given []model.RoleBinding) (*model.Task, error) {
-			return s.Roles.SetRoles(ctx, n.kind, id, func([]model.RoleBinding) []model.RoleBinding { return given })
+			return s.Roles.SetRoles(ctx, "SET_IAM_POLICY", n.kind, id, func([]model.RoleBinding) []model.RoleBinding { return given })
 		})
-	change(s, n.op("modify"+name+"Iam", "PATCH "+path, administrator, "Add or remove a role"), n,
+	change(s, whilePaused(n.op("modify"+name+"Iam", "PATCH "+path, "Add or remove a role")), n,
 		func(ctx context.Context, id string, d model.RoleBindingDelta) (*model.Task, error) {
-			return s.Roles.SetRoles(ctx, n.kind, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) })
+			return s.Roles.SetRoles(ctx, "MODIFY_IAM_POLICY", n.kind, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) })
 		})
 }
 

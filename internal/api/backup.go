@@ -11,8 +11,8 @@ import (
 )
 
 func backupRoutes(s *server) {
-	backupRoute(s, operation("getBackup", "GET /v1/system/backup", administrator, systemTag, "Download a backup"))
-	read(s, operation("getSealKeys", "GET /v1/system/seal-keys", administrator, systemTag, "List the keys that encrypt the store"),
+	backupRoute(s, operation("getBackup", "GET /v1/system/backup", systemTag, "Download a backup"))
+	read(s, operation("getSealKeys", "GET /v1/system/seal-keys", systemTag, "List the keys that encrypt the store"),
 		func(ctx context.Context) (model.SealKeys, error) {
 			keys, err := s.Backups.SealKeys(ctx)
 			orEmpty(&keys.Pending)
@@ -34,7 +34,7 @@ func backupRoute(s *server, o huma.Operation) {
 			Content: map[string]*huma.MediaType{"application/json": {Schema: failure}}},
 	}
 	s.huma.OpenAPI().AddOperation(&o)
-	s.handle(o.Method+" "+o.Path, route{permission: administrator, stream: true},
+	s.handle(o.Method+" "+o.Path, route{operation: o.OperationID, stream: true},
 		func(w http.ResponseWriter, r *http.Request) { backup(s, w, r) })
 }
 

@@ -6,7 +6,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // Clusters is the service that manages clusters.
@@ -27,8 +26,9 @@ type Clusters interface {
 
 var clusters = &noun[model.Cluster]{
 	description: description{tag: "clusters", kind: "cluster", path: "/v1/clusters", notFound: model.CodeClusterNotFound},
-	source:      stored(store.Clusters, "projectId"),
+	source:      clusterSource,
 	head:        func(v *model.Cluster) head { return headOf(&v.Meta) },
+	place:       func(v *model.Cluster) place { return place{clusterID: v.ID} },
 	filters: map[string]func(*model.Cluster) []string{
 		"name":      value(func(v *model.Cluster) string { return v.Name }),
 		"projectId": value(func(v *model.Cluster) string { return v.ProjectID }),
@@ -43,19 +43,20 @@ var clusters = &noun[model.Cluster]{
 
 func clusterRoutes(s *server) {
 	n := clusters
-	listIn(s, n.op("listClusters", "GET /v1/projects/{id}/clusters", reader, "List the clusters of a project"), projects, "projectId", n, "name")
-	change(s, n.op("createCluster", "POST /v1/projects/{id}/clusters", administrator, "Create a cluster"), projects, s.Clusters.CreateCluster)
-	get(s, n.op("getCluster", "GET /v1/clusters/{id}", reader, "Show a cluster"), n)
-	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", administrator, "Change settings of a cluster (omitted settings keep their value)"), n, s.Clusters.UpdateCluster)
-	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", administrator, "Change the number of worker, control plane or etcd nodes of a cluster"), n, s.Clusters.ResizeCluster)
-	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", administrator, "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
-	act(s, n.op("resumeCluster", "POST /v1/clusters/{id}/resume", administrator, "Resume a failed cluster from the step that failed"), n, s.Clusters.ResumeCluster)
-	act(s, n.op("triggerMaintenance", "POST /v1/clusters/{id}/trigger_maintenance", administrator, "Check a cluster now and repair it if necessary"), n, s.Clusters.TriggerMaintenance)
-	act(s, n.op("deleteCluster", "DELETE /v1/clusters/{id}", administrator, "Delete a cluster in any state"), n, s.Clusters.DeleteCluster)
-	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", reader, "List the nodes of a cluster"), n, "clusterId", vms)
-	listIn(s, n.op("listClusterTasks", "GET /v1/clusters/{id}/tasks", reader, "List the tasks of a cluster"), n, "entityId", tasks, "state")
-	accessRoutes(s, n.op("getKubeconfig", "GET /v1/clusters/{id}/kubeconfig", administrator, "Download the kubeconfig file of a cluster"),
-		n.op("getAccessFile", "GET /v1/clusters/{id}/access/{file}", administrator,
+	listIn(s, n.op("listClusters", "GET /v1/projects/{id}/clusters", "List the clusters of a project"), projects, "projectId", n, "name")
+	change(s, n.op("createCluster", "POST /v1/projects/{id}/clusters", "Create a cluster"), projects, s.Clusters.CreateCluster)
+	get(s, n.op("getCluster", "GET /v1/clusters/{id}", "Show a cluster"), n)
+	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change settings of a cluster (omitted settings keep their value)"), n, s.Clusters.UpdateCluster)
+	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of worker, control plane or etcd nodes of a cluster"), n, s.Clusters.ResizeCluster)
+	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
+	act(s, n.op("resumeCluster", "POST /v1/clusters/{id}/resume", "Resume a failed cluster from the step that failed"), n, s.Clusters.ResumeCluster)
+	act(s, n.op("triggerMaintenance", "POST /v1/clusters/{id}/trigger_maintenance", "Check a cluster now and repair it if necessary"), n, s.Clusters.TriggerMaintenance)
+	act(s, n.op("deleteCluster", "DELETE /v1/clusters/{id}", "Delete a cluster in any state"), n, s.Clusters.DeleteCluster)
+	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", "List the nodes of a cluster"), n, "clusterId", vms)
+	listIn(s, n.op("listClusterTasks", "GET /v1/clusters/{id}/tasks", "List the tasks of a cluster"), n, "entityId", tasks, "state")
+	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
+	accessRoutes(s, n.op("getKubeconfig", "GET /v1/clusters/{id}/kubeconfig", "Download the kubeconfig file of a cluster"),
+		n.op("getAccessFile", "GET /v1/clusters/{id}/access/{file}",
 			"Download a file that clients need to connect to a cluster (ca.pem, cert.pem or key.pem of a swarm)"))
 }
 
@@ -82,6 +83,7 @@ func accessRoutes(s *server, kubeconfig, anyFile huma.Operation) {
 		if _, err := clusters.find(ctx, s.objects, id); err != nil {
 			return nil, httpError{s.userError(ctx, err)}
 		}
+		noteOf(ctx).entry.Detail = name
 		content, err := s.Clusters.Access(ctx, id, name)
 		if err != nil {
 			return nil, httpError{s.userError(ctx, err)}

@@ -36,6 +36,8 @@ type Config struct {
 	Info model.Info
 	// Auth is the answer of /v1/auth.
 	Auth model.AuthInfo
+	// CA is the certificate of the installation's CA, as PEM.
+	CA []byte
 
 	// ReplicaCertificate reports whether a client certificate belongs to another
 	// replica. The listener has verified its chain. If nil, no replica has access.
@@ -45,6 +47,8 @@ type Config struct {
 	// Current returns once reads show everything that any replica committed before the
 	// call, or a *model.Error with CodeStoreUnavailable. If nil, reads are always current.
 	Current func(context.Context) error
+	// Audit records a request that changes something or hands out credentials.
+	Audit func(context.Context, model.AuditEntry)
 	// Logger gets one line per request, and the causes of internal errors.
 	Logger *slog.Logger
 	// Metrics is the registry that /metrics shows and that the API adds its own metrics to.
@@ -64,25 +68,4 @@ type Backups interface {
 	Backup(ctx context.Context, w io.Writer) error
 	// SealKeys lists the keys that encrypt the stored values.
 	SealKeys(ctx context.Context) (model.SealKeys, error)
-}
-
-// Principal is the user who sent a request.
-type Principal struct {
-	// Subject is the user's name.
-	Subject string
-	// Admin reports whether the user is an administrator.
-	Admin bool
-	// Expires is when the token of the request expires.
-	Expires time.Time
-}
-
-// Authenticator verifies and issues access tokens.
-type Authenticator interface {
-	// Authenticate returns the owner of a token. For an invalid token it returns a
-	// *model.Error with code InvalidAuthToken or ExpiredAuthToken.
-	Authenticate(ctx context.Context, token string) (Principal, error)
-	// IssueToken issues an access token for spec.Subject, which is never empty. The API
-	// has checked that the caller may have it. A token for the caller's own subject
-	// expires no later than caller.Expires.
-	IssueToken(ctx context.Context, caller Principal, spec model.TokenCreateSpec) (model.Token, error)
 }

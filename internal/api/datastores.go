@@ -15,6 +15,6 @@ var datastores = &noun[model.Datastore]{
 }
 
 func datastoreRoutes(s *server) {
-	list(s, datastores.op("listDatastores", "GET /v1/datastores", administrator, "List datastores"), datastores, "tag")
-	get(s, datastores.op("getDatastore", "GET /v1/datastores/{id}", administrator, "Show a datastore"), datastores)
+	list(s, datastores.op("listDatastores", "GET /v1/datastores", "List datastores"), datastores, "tag")
+	get(s, datastores.op("getDatastore", "GET /v1/datastores/{id}", "Show a datastore"), datastores)
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // Deployments is the service that manages the deployment. There is exactly one: the system itself.
@@ -21,7 +20,7 @@ type Deployments interface {
 
 var deployments = &noun[model.Deployment]{
 	description: description{tag: "deployments", kind: "deployment", path: "/v1/deployments", notFound: model.CodeDeploymentNotFound},
-	source:      stored(store.Deployments),
+	source:      deploymentSource,
 	head:        func(v *model.Deployment) head { return headOf(&v.Meta) },
 	complete: func(v *model.Deployment) {
 		orEmpty(&v.ImageDatastores)
@@ -36,32 +35,33 @@ var deployments = &noun[model.Deployment]{
 
 func deploymentRoutes(s *server) {
 	d := deployments
-	list(s, d.op("listDeployments", "GET /v1/deployments", administrator, "List deployments (there is always one, the system itself)"), d)
-	get(s, d.op("getDeployment", "GET /v1/deployments/{id}", administrator, "Show the deployment"), d)
-	change(s, d.op("updateDeployment", "PATCH /v1/deployments/{id}", administrator, "Change settings of the deployment (omitted settings keep their value)"), d,
+	list(s, d.op("listDeployments", "GET /v1/deployments", "List deployments (there is always one, the system itself)"), d)
+	get(s, d.op("getDeployment", "GET /v1/deployments/{id}", "Show the deployment"), d)
+	change(s, d.op("updateDeployment", "PATCH /v1/deployments/{id}", "Change settings of the deployment (omitted settings keep their value)"), d,
 		inDeployment(s, s.Deployments.UpdateDeployment))
-	huma.Register(s.huma, d.op("getDeploymentSize", "GET /v1/deployments/{id}/size", administrator, "Count the objects of the deployment"),
+	huma.Register(s.huma, d.op("getDeploymentSize", "GET /v1/deployments/{id}/size", "Count the objects of the deployment"),
 		func(ctx context.Context, in *byID) (*answer[model.DeploymentSize], error) {
 			size, err := deploymentSize(ctx, s.objects, in.ID)
 			return answered(ctx, s, size, err)
 		})
-	listIn(s, d.op("listDeploymentVMs", "GET /v1/deployments/{id}/vms", administrator, "List all VMs"), d, "", vms)
-	change(s, d.op("enableClusterType", "POST /v1/deployments/{id}/enable_cluster_type", administrator, "Enable a cluster type with a node image"), d,
+	roleRoutes(s, "Deployment", d, func(d model.Deployment) []model.RoleBinding { return d.RoleBindings })
+	listIn(s, d.op("listDeploymentVMs", "GET /v1/deployments/{id}/vms", "List all VMs"), d, "", vms)
+	change(s, d.op("enableClusterType", "POST /v1/deployments/{id}/enable_cluster_type", "Enable a cluster type with a node image"), d,
 		inDeployment(s, s.Clusters.EnableClusterType))
-	change(s, d.op("disableClusterType", "POST /v1/deployments/{id}/disable_cluster_type", administrator, "Disable a cluster type"), d,
+	change(s, d.op("disableClusterType", "POST /v1/deployments/{id}/disable_cluster_type", "Disable a cluster type"), d,
 		inDeployment(s, s.Clusters.DisableClusterType))
-	change(s, d.op("setDeploymentSecurityGroups", "POST /v1/deployments/{id}/set_security_groups", administrator, "Replace the security groups of the deployment"), d,
+	change(s, withStatusOK(d.op("setDeploymentSecurityGroups", "POST /v1/deployments/{id}/set_security_groups", "Replace the security groups of the deployment")), d,
 		inDeployment(s, func(ctx context.Context, names model.ResourceList[string]) (*model.Task, error) {
 			return s.Deployments.SetDeploymentGroups(ctx, names.Items)
 		}))
-	change(s, d.op("setImageDatastores", "POST /v1/deployments/{id}/set_image_datastores", administrator, "Replace the list of datastores for images"), d,
+	change(s, d.op("setImageDatastores", "POST /v1/deployments/{id}/set_image_datastores", "Replace the list of datastores for images"), d,
 		inDeployment(s, func(ctx context.Context, names model.ResourceList[string]) (*model.Task, error) {
 			return s.Deployments.SetImageDatastores(ctx, names.Items)
 		}))
-	act(s, d.op("pauseSystem", "POST /v1/deployments/{id}/pause_system", administrator, "Pause the system: refuse all changes"), d, onDeployment(s, s.Deployments.PauseSystem))
-	act(s, whilePaused(d.op("pauseBackgroundTasks", "POST /v1/deployments/{id}/pause_background_tasks", administrator, "Stop deleting old tasks and removing orphans")), d,
+	act(s, d.op("pauseSystem", "POST /v1/deployments/{id}/pause_system", "Pause the system: refuse all changes"), d, onDeployment(s, s.Deployments.PauseSystem))
+	act(s, whilePaused(d.op("pauseBackgroundTasks", "POST /v1/deployments/{id}/pause_background_tasks", "Stop deleting old tasks and removing orphans")), d,
 		onDeployment(s, s.Deployments.PauseBackgroundTasks))
-	act(s, whilePaused(d.op("resumeSystem", "POST /v1/deployments/{id}/resume_system", administrator, "Resume a paused system")), d, onDeployment(s, s.Deployments.ResumeSystem))
+	act(s, whilePaused(d.op("resumeSystem", "POST /v1/deployments/{id}/resume_system", "Resume a paused system")), d, onDeployment(s, s.Deployments.ResumeSystem))
 }
 
 // inDeployment returns an operation that first checks the deployment's id in the path.
@@ -83,7 +83,7 @@ func onDeployment(s *server, do func(context.Context) (*model.Task, error)) func
 
 // theDeployment returns the only deployment, or nil before the first start has created it.
 func theDeployment(ctx context.Context, from objects) (*model.Deployment, error) {
-	all, err := deployments.source(from).List(ctx, Query{Limit: 1})
+	all, err := deploymentSource(from).List(ctx, Query{Limit: 1})
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}

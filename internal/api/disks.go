@@ -17,6 +17,7 @@ var disks = &noun[model.Disk]{
 	description: description{tag: "disks", kind: "persistent-disk", path: "/v1/disks", notFound: model.CodeDiskNotFound},
 	source:      stored(store.Disks, "projectId"),
 	head:        func(v *model.Disk) head { return headOf(&v.Meta) },
+	place:       func(v *model.Disk) place { return place{projectID: v.ProjectID} },
 	filters: map[string]func(*model.Disk) []string{
 		"name":      value(func(v *model.Disk) string { return v.Name }),
 		"projectId": value(func(v *model.Disk) string { return v.ProjectID }),
@@ -28,9 +29,9 @@ var disks = &noun[model.Disk]{
 }
 
 func diskRoutes(s *server) {
-	listIn(s, disks.op("listDisks", "GET /v1/projects/{id}/disks", reader, "List the persistent disks of a project"), projects, "projectId", disks, "name")
-	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", administrator, "Create a persistent disk"), projects, s.Disks.CreateDisk)
-	get(s, disks.op("getDisk", "GET /v1/disks/{id}", reader, "Show a persistent disk"), disks)
-	act(s, disks.op("deleteDisk", "DELETE /v1/disks/{id}", administrator, "Delete a persistent disk that is not attached to a VM"), disks, s.Disks.DeleteDisk)
-	listIn(s, disks.op("listDiskTasks", "GET /v1/disks/{id}/tasks", reader, "List the tasks of a persistent disk"), disks, "entityId", tasks, "state")
+	listIn(s, disks.op("listDisks", "GET /v1/projects/{id}/disks", "List the persistent disks of a project"), projects, "projectId", disks, "name")
+	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", "Create a persistent disk"), projects, s.Disks.CreateDisk)
+	get(s, disks.op("getDisk", "GET /v1/disks/{id}", "Show a persistent disk"), disks)
+	act(s, disks.op("deleteDisk", "DELETE /v1/disks/{id}", "Delete a persistent disk that is not attached to a VM"), disks, s.Disks.DeleteDisk)
+	listIn(s, disks.op("listDiskTasks", "GET /v1/disks/{id}/tasks", "List the tasks of a persistent disk"), disks, "entityId", tasks, "state")
 }

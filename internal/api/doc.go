@@ -7,8 +7,8 @@
 //
 // Each type of object, such as hosts or clusters, is a noun with a file of its own. The file
 // declares the service that carries out operations, a descriptor that says how the objects are
-// read and shown, and the routes with their permissions. The list of nouns is in noun.go, the
-// table of permissions in permission.go.
+// read and shown, and the routes. The list of nouns is in services.go. The table in rules.go
+// says which permission each route needs on which object.
 //
 // # Steps of a request
 //

@@ -83,7 +83,10 @@ func refusal(status int, message string, causes []error) *model.Error {
 }
 
 // secretFields lists the fields whose values never appear in errors.
-var secretFields = map[string]bool{"password": true, "token": true}
+var secretFields = map[string]bool{
+	"password": true, "token": true,
+	"newPassword": true, "refreshToken": true, "code": true, "codeVerifier": true, "deviceCode": true,
+}
 
 // violation formats an error as "<path> <rule> (was <value>)". It omits lists and
 // objects, since they can be long or contain a secret.
@@ -130,6 +133,9 @@ func writeError(w http.ResponseWriter, err *model.Error) {
 	status := err.Code.Status()
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")
+	}
+	if seconds := err.Data["retryAfter"]; seconds != "" {
+		w.Header().Set("Retry-After", seconds)
 	}
 	writeJSON(w, status, err)
 }

@@ -25,23 +25,23 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// fakeTokens is an Authenticator that accepts two fixed tokens.
-type fakeTokens struct{}
+// fakeTokens is an Authenticator that accepts two fixed tokens. The user is an auditor.
+type fakeTokens struct{ *calls }
 
-func (fakeTokens) Authenticate(_ context.Context, token string) (Principal, error) {
+func (fakeTokens) Authenticate(_ context.Context, token string) (model.Caller, error) {
 	switch token {
 	case "admin":
-		return Principal{Subject: "administrator", Admin: true}, nil
+		return model.Caller{Subject: "administrator", Admin: true}, nil
 	case "user":
-		return Principal{Subject: "ada"}, nil
+		return model.Caller{Subject: "ada"}, nil
 	case "expired":
-		return Principal{}, model.Errorf(model.CodeExpiredAuthToken, "the token has expired")
+		return model.Caller{}, model.Errorf(model.CodeExpiredAuthToken, "the token has expired")
 	default:
-		return Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is invalid")
+		return model.Caller{}, model.Errorf(model.CodeInvalidAuthToken, "the token is invalid")
 	}
 }
 
-func (fakeTokens) IssueToken(_ context.Context, _ Principal, s model.TokenCreateSpec) (model.Token, error) {
+func (fakeTokens) IssueToken(_ context.Context, _ model.Caller, s model.TokenCreateSpec) (model.Token, error) {
 	if s.Subject == "" {
 		return model.Token{}, errors.New("no subject")
 	}
@@ -124,11 +124,11 @@ func newConfig(c *calls, nodes *fakeNodes, log io.Writer, stop chan struct{}) Co
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c},
 			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, VMs: fakeVMs{c},
-			Disks: fakeDisks{c}, Tasks: fakeTasks{c},
+			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c},
 		},
 		Overrides: testObjects(),
 		Status:    func(context.Context) (model.SystemStatus, error) { return model.SystemStatus{Status: "READY"}, nil },
-		Backups:   &fakeBackups{text: "a backup\n"}, Authenticator: fakeTokens{}, Nodes: nodes,
+		Backups:   &fakeBackups{text: "a backup\n"}, Authenticator: fakeTokens{c}, Nodes: nodes,
 		NodeFromCertificate: func(c *x509.Certificate) (string, error) {
 			if id, ok := strings.CutPrefix(c.Subject.CommonName, "node-"); ok {
 				return id, nil

@@ -16,7 +16,8 @@ type Flavors interface {
 var flavors = &noun[model.Flavor]{
 	description: description{tag: "flavors", kind: "flavor", path: "/v1/flavors", notFound: model.CodeFlavorNotFound},
 	source:      stored(store.Flavors, "kind"),
-	head:        func(v *model.Flavor) head { return head{&v.ID, nil, &v.SelfLink} },
+	head:        func(v *model.Flavor) head { return head{&v.ID, nil, &v.SelfLink, v.Name} },
+	place:       sharedPlace[model.Flavor],
 	filters: map[string]func(*model.Flavor) []string{
 		"name": value(func(v *model.Flavor) string { return v.Name }),
 		"kind": value(func(v *model.Flavor) string { return v.Kind }),
@@ -25,9 +26,9 @@ var flavors = &noun[model.Flavor]{
 }
 
 func flavorRoutes(s *server) {
-	list(s, flavors.op("listFlavors", "GET /v1/flavors", reader, "List flavors"), flavors, "name", "kind")
-	create(s, flavors.op("createFlavor", "POST /v1/flavors", administrator, "Create a flavor"), s.Flavors.CreateFlavor)
-	get(s, flavors.op("getFlavor", "GET /v1/flavors/{id}", reader, "Show a flavor"), flavors)
-	act(s, flavors.op("deleteFlavor", "DELETE /v1/flavors/{id}", administrator, "Delete a flavor"), flavors, s.Flavors.DeleteFlavor)
-	listIn(s, flavors.op("listFlavorTasks", "GET /v1/flavors/{id}/tasks", reader, "List the tasks of a flavor"), flavors, "entityId", tasks, "state")
+	list(s, flavors.op("listFlavors", "GET /v1/flavors", "List flavors"), flavors, "name", "kind")
+	create(s, flavors.op("createFlavor", "POST /v1/flavors", "Create a flavor"), s.Flavors.CreateFlavor)
+	get(s, flavors.op("getFlavor", "GET /v1/flavors/{id}", "Show a flavor"), flavors)
+	act(s, flavors.op("deleteFlavor", "DELETE /v1/flavors/{id}", "Delete a flavor"), flavors, s.Flavors.DeleteFlavor)
+	listIn(s, flavors.op("listFlavorTasks", "GET /v1/flavors/{id}/tasks", "List the tasks of a flavor"), flavors, "entityId", tasks, "state")
 }

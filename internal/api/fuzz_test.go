@@ -38,7 +38,7 @@ func FuzzNodeBodies(f *testing.F) {
 		f.Add(i, []byte(`{"NODEID":"2","nodeId":"1"} {}`))
 	}
 	node := &fakeNodes{}
-	handler := New(newConfig(&calls{}, node, &strings.Builder{}, nil))
+	handler := unlimited(newConfig(&calls{}, node, &strings.Builder{}, nil))
 	connection := &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{{Subject: pkix.Name{CommonName: "node-1"}}}}}
 	f.Fuzz(func(t *testing.T, target int, body []byte) {
 		if target < 0 || target >= len(paths) {
@@ -73,7 +73,7 @@ func FuzzStrangers(f *testing.F) {
 	handler := api.handler()
 	isPublic, routes := map[string]bool{}, http.NewServeMux()
 	for _, rt := range api.routes {
-		isPublic[rt.pattern] = rt.permission == public
+		isPublic[rt.pattern] = rt.audience == public || rt.audience == login
 		routes.Handle(rt.pattern, http.NotFoundHandler())
 	}
 	// Photon's paths are public if they lead to a public route.

@@ -29,8 +29,9 @@ const (
 
 // route says how the API guards a route.
 type route struct {
-	pattern    string // set by handle
-	permission permission
+	pattern   string // set by handle
+	rule             // set by handle
+	operation string // id in the OpenAPI document
 	// maxBody is the maximum size of a JSON body in bytes; 0 for a route without one.
 	maxBody int64
 	// stream exempts the route from deadlines. Its handler extends them as data moves.
@@ -46,10 +47,10 @@ type route struct {
 
 // handle registers a guarded route.
 func (s *server) handle(pattern string, rt route, h http.HandlerFunc) {
-	rt.pattern = pattern
+	rt.pattern, rt.rule = pattern, ruleOf(pattern)
 	s.routes = append(s.routes, rt)
 	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		noteOf(r).route = rt
+		noteOf(r.Context()).route = rt
 		r, err := s.admit(rt, w, r)
 		if err != nil {
 			s.refuse(w, r, err)
@@ -69,27 +70,11 @@ func (s *server) admit(rt route, w http.ResponseWriter, r *http.Request) (*http.
 	if rt.stream {
 		setDeadlines(w, time.Time{}, time.Time{})
 	}
-	required, ok := permissions[rt.permission]
-	if !ok {
-		return r, fmt.Errorf("route %s has no permission", rt.pattern)
-	}
-	ctx, caller, err := required.check(s, r)
+	ctx, err := s.identify(rt, r)
 	if err != nil {
 		return r, err
 	}
-	noteOf(r).caller = caller
 	r = r.WithContext(ctx)
-	if required.forUsers {
-		// Check before the operation starts, so that the client can safely retry on another server.
-		if s.Current != nil && !rt.stale {
-			if err := s.Current(ctx); err != nil {
-				return r, err
-			}
-		}
-		if err := s.refusePaused(rt, r); err != nil {
-			return r, err
-		}
-	}
 	if rt.maxBody > 0 {
 		body, err := readJSON(w, r, rt.maxBody)
 		if err != nil {
@@ -108,7 +93,7 @@ func (s *server) admit(rt route, w http.ResponseWriter, r *http.Request) (*http.
 
 // refusePaused refuses changes while the system is paused.
 func (s *server) refusePaused(rt route, r *http.Request) error {
-	if rt.whilePaused || r.Method == http.MethodGet || r.Method == http.MethodHead {
+	if rt.whilePaused || isRead(r) {
 		return nil
 	}
 	d, err := theDeployment(r.Context(), s.objects)
@@ -154,7 +139,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, erro
 		}
 		return nil, e
 	}
-	return body, nil
+	return body, checkComplexity(body)
 }
 
 // unmarshal is like json.Unmarshal, but returns readable errors. The body is valid JSON,
@@ -180,8 +165,8 @@ func (s *server) refuse(w http.ResponseWriter, r *http.Request, err error) {
 // decline answers a request that only Photon supports. Callers without a valid token do
 // not learn the reason.
 func (s *server) decline(w http.ResponseWriter, r *http.Request, e *model.Error) {
-	rt := route{pattern: r.Pattern, permission: reader}
-	noteOf(r).route = rt
+	rt := route{pattern: r.Pattern, rule: anyUser}
+	noteOf(r.Context()).route = rt
 	if _, err := s.admit(rt, w, r); err != nil {
 		s.refuse(w, r, err)
 		return
@@ -191,6 +176,7 @@ func (s *server) decline(w http.ResponseWriter, r *http.Request, e *model.Error)
 
 // userError returns the error to show to a user.
 func (s *server) userError(ctx context.Context, err error) *model.Error {
+	noteOf(ctx).entry.Error = model.AsError(err).Code
 	var e *model.Error
 	if errors.As(err, &e) {
 		if e.Data == nil {

@@ -37,25 +37,25 @@ var hosts = &noun[model.Host]{
 
 func hostRoutes(s *server) {
 	d := deployments // hosts are created and listed under their deployment
-	listIn(s, d.op("listHosts", "GET /v1/deployments/{id}/hosts", administrator, "List hosts"), d, "", hosts)
-	change(s, d.op("createHost", "POST /v1/deployments/{id}/hosts", administrator, "Register a host"), d, inDeployment(s, s.Hosts.CreateHost))
-	act(s, d.op("syncHosts", "POST /v1/deployments/{id}/sync_hosts_config", administrator, "Refresh the state of all hosts"), d, onDeployment(s, s.Hosts.SyncHosts))
+	listIn(s, d.op("listHosts", "GET /v1/deployments/{id}/hosts", "List hosts"), d, "", hosts)
+	change(s, d.op("createHost", "POST /v1/deployments/{id}/hosts", "Register a host"), d, inDeployment(s, s.Hosts.CreateHost))
+	act(s, d.op("syncHosts", "POST /v1/deployments/{id}/sync_hosts_config", "Refresh the state of all hosts"), d, onDeployment(s, s.Hosts.SyncHosts))
 
-	get(s, hosts.op("getHost", "GET /v1/hosts/{id}", administrator, "Show a host"), hosts)
-	change(s, hosts.op("updateHost", "PATCH /v1/hosts/{id}", administrator, "Change the credentials, the trusted certificate or the settings of a host"), hosts, s.Hosts.UpdateHost)
-	act(s, hosts.op("deleteHost", "DELETE /v1/hosts/{id}", administrator, "Remove a host"), hosts, s.Hosts.DeleteHost)
-	act(s, hosts.op("suspendHost", "POST /v1/hosts/{id}/suspend", administrator, "Stop placing VMs on a host"), hosts, s.Hosts.SuspendHost)
-	act(s, hosts.op("resumeHost", "POST /v1/hosts/{id}/resume", administrator, "Resume placing VMs on a suspended host"), hosts, s.Hosts.ResumeHost)
-	act(s, hosts.op("enterMaintenance", "POST /v1/hosts/{id}/enter_maintenance", administrator, "Evacuate a host"), hosts, s.Hosts.EnterMaintenance)
-	act(s, hosts.op("exitMaintenance", "POST /v1/hosts/{id}/exit_maintenance", administrator, "End the maintenance of a host"), hosts, s.Hosts.ExitMaintenance)
-	act(s, hosts.op("provisionHost", "POST /v1/hosts/{id}/provision", administrator, "Refresh the state of a host"), hosts, s.Hosts.SyncHost)
-	change(s, hosts.op("setHostZone", "POST /v1/hosts/{id}/set_availability_zone", administrator, "Assign an availability zone to a host that has none"), hosts, s.Hosts.SetHostZone)
-	listIn(s, hosts.op("listHostVMs", "GET /v1/hosts/{id}/vms", administrator, "List the VMs on a host"), hosts, "hostId", vms)
-	listIn(s, hosts.op("listHostTasks", "GET /v1/hosts/{id}/tasks", administrator, "List the tasks of a host"), hosts, "entityId", tasks, "state")
+	get(s, hosts.op("getHost", "GET /v1/hosts/{id}", "Show a host"), hosts)
+	change(s, hosts.op("updateHost", "PATCH /v1/hosts/{id}", "Change the credentials, the trusted certificate or the settings of a host"), hosts, s.Hosts.UpdateHost)
+	act(s, hosts.op("deleteHost", "DELETE /v1/hosts/{id}", "Remove a host"), hosts, s.Hosts.DeleteHost)
+	act(s, hosts.op("suspendHost", "POST /v1/hosts/{id}/suspend", "Stop placing VMs on a host"), hosts, s.Hosts.SuspendHost)
+	act(s, hosts.op("resumeHost", "POST /v1/hosts/{id}/resume", "Resume placing VMs on a suspended host"), hosts, s.Hosts.ResumeHost)
+	act(s, hosts.op("enterMaintenance", "POST /v1/hosts/{id}/enter_maintenance", "Evacuate a host"), hosts, s.Hosts.EnterMaintenance)
+	act(s, hosts.op("exitMaintenance", "POST /v1/hosts/{id}/exit_maintenance", "End the maintenance of a host"), hosts, s.Hosts.ExitMaintenance)
+	act(s, hosts.op("provisionHost", "POST /v1/hosts/{id}/provision", "Refresh the state of a host"), hosts, s.Hosts.SyncHost)
+	change(s, hosts.op("setHostZone", "POST /v1/hosts/{id}/set_availability_zone", "Assign an availability zone to a host that has none"), hosts, s.Hosts.SetHostZone)
+	listIn(s, hosts.op("listHostVMs", "GET /v1/hosts/{id}/vms", "List the VMs on a host"), hosts, "hostId", vms)
+	listIn(s, hosts.op("listHostTasks", "GET /v1/hosts/{id}/tasks", "List the tasks of a host"), hosts, "entityId", tasks, "state")
 
-	read(s, hosts.op("getHostCredentials", "GET /v1/host-credentials", administrator, "Show the certificate and the SSH key that hosts must trust"), s.Hosts.HostCredentials)
+	read(s, hosts.op("getHostCredentials", "GET /v1/host-credentials", "Show the certificate and the SSH key that hosts must trust"), s.Hosts.HostCredentials)
 
-	o := hosts.op("checkHost", "POST /v1/hosts/{id}/check", administrator, "Check a registered host")
+	o := hosts.op("checkHost", "POST /v1/hosts/{id}/check", "Check a registered host")
 	o.DefaultStatus = http.StatusCreated
 	huma.Register(s.huma, o, func(ctx context.Context, in *byID) (*answer[model.HostReport], error) {
 		if !validID(in.ID) {
@@ -65,7 +65,7 @@ func hostRoutes(s *server) {
 		return answered(ctx, s, report, err)
 	})
 
-	o = withBody(hosts.op("checkNewHost", "POST /v1/host-checks", administrator, "Check a host before registering it"))
+	o = withBody(hosts.op("checkNewHost", "POST /v1/host-checks", "Check a host before registering it"))
 	o.DefaultStatus = http.StatusCreated
 	huma.Register(s.huma, o, func(ctx context.Context, in *withSpec[model.HostCreateSpec]) (*answer[model.HostReport], error) {
 		report, err := s.Hosts.CheckNewHost(ctx, in.Body)

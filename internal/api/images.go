@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -23,19 +24,33 @@ var images = &noun[model.Image]{
 	description: description{tag: "images", kind: "image", path: "/v1/images", notFound: model.CodeImageNotFound},
 	source:      stored(store.Images),
 	head:        func(v *model.Image) head { return headOf(&v.Meta) },
+	place:       imagePlace,
 	filters: map[string]func(*model.Image) []string{
 		"name": value(func(v *model.Image) string { return v.Name }),
 	},
 	complete: func(v *model.Image) { orEmpty(&v.Settings) },
+	relate: func(ctx context.Context, _ objects, v *model.Image) error {
+		if r := rightsOf(ctx); !r.onSystem(policy.View) {
+			v.Hosts, v.Replicas = nil, nil
+			if at := imagePlace(v); at.shared && !r.allows(ctx, policy.Grant, at) {
+				v.RoleBindings = nil // they may name users of other tenants
+			}
+		}
+		return nil
+	},
+}
+
+func imagePlace(v *model.Image) place {
+	return place{projectID: v.ProjectID, shared: v.ProjectID == "", bindings: v.RoleBindings}
 }
 
 func imageRoutes(s *server) {
-	list(s, images.op("listImages", "GET /v1/images", reader, "List images"), images, "name")
-	uploadImageRoute(s, images.op("createImage", "POST /v1/images", administrator, "Upload an image"))
-	get(s, images.op("getImage", "GET /v1/images/{id}", reader, "Show an image"), images)
-	act(s, images.op("deleteImage", "DELETE /v1/images/{id}", administrator, "Delete an image"), images, s.Images.DeleteImage)
+	list(s, images.op("listImages", "GET /v1/images", "List images"), images, "name")
+	uploadImageRoute(s, images.op("createImage", "POST /v1/images", "Upload an image"))
+	get(s, images.op("getImage", "GET /v1/images/{id}", "Show an image"), images)
+	act(s, images.op("deleteImage", "DELETE /v1/images/{id}", "Delete an image"), images, s.Images.DeleteImage)
 	roleRoutes(s, "Image", images, func(i model.Image) []model.RoleBinding { return i.RoleBindings })
-	listIn(s, images.op("listImageTasks", "GET /v1/images/{id}/tasks", reader, "List the tasks of an image"), images, "entityId", tasks, "state")
+	listIn(s, images.op("listImageTasks", "GET /v1/images/{id}/tasks", "List the tasks of an image"), images, "entityId", tasks, "state")
 }
 
 func uploadImageRoute(s *server, o huma.Operation) {

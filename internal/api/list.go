@@ -8,8 +8,10 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 const (
@@ -48,7 +50,14 @@ func parsePage(path string, query url.Values, filters []string) (cursor, error) 
 		}
 	}
 	for _, name := range filters {
-		if value := query.Get(name); value != "" {
+		switch value := query.Get(name); {
+		case value == "" && (name != "name" || !query.Has(name)):
+		// An empty name does filter: a client that deletes what it finds must not find everything.
+		case name == "state":
+			c.Filter[name] = strings.ToUpper(value)
+		case name == "kind" || name == "entityKind":
+			c.Filter[name] = strings.ToLower(value)
+		default:
 			c.Filter[name] = value
 		}
 	}
@@ -115,6 +124,7 @@ func (n *noun[T]) page(ctx context.Context, from objects, c cursor, parent map[s
 var indexOrder = []string{"entityId", "name", "clusterId", "hostId", "projectId", "tenantId", "tag", "entityKind", "kind", "state"}
 
 // matching returns up to limit objects that match filter and have an id greater than after.
+// It omits those that the caller may not find.
 func (n *noun[T]) matching(ctx context.Context, from objects, filter map[string]string, after string, limit int) ([]*T, error) {
 	source := n.source(from)
 	q := Query{After: after, Limit: limit}
@@ -125,7 +135,8 @@ func (n *noun[T]) matching(ctx context.Context, from objects, filter map[string]
 			break
 		}
 	}
-	if len(filter) > 0 {
+	caller := rightsOf(ctx)
+	if len(filter) > 0 || !caller.all {
 		q.Limit = scanSize
 	}
 	var found []*T
@@ -135,7 +146,7 @@ func (n *noun[T]) matching(ctx context.Context, from objects, filter map[string]
 			return nil, err
 		}
 		for _, object := range scanned {
-			if n.matches(object, filter) {
+			if n.matches(object, filter) && caller.allows(ctx, policy.Find, n.placeOf(object)) {
 				found = append(found, object)
 			}
 			if len(found) == limit {

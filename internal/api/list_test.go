@@ -50,7 +50,7 @@ func TestPages(t *testing.T) {
 		{"/v1/flavors?name=rare", []string{"1240"}, 1}, // has no index
 		{"/v1/flavors?name=rare&kind=vm", nil, 1},      // no match
 		{"/v1/flavors?name=small&kind=vm&pageSize=99", vmKind, 3},
-		{"/v1/flavors?name=&kind=", everything, 3}, // empty filters are ignored
+		{"/v1/flavors?kind=", everything, 3}, // empty filters are ignored, except name
 		{"/v1/flavors/?kind=ephemeral-disk&name=rare", []string{"1240"}, 1},
 	} {
 		ids, pages := walk(f, c.path)

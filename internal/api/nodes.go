@@ -38,11 +38,11 @@ type agents struct{ s *server }
 // image can be newer than its controller.
 func agentRoutes(s *server) {
 	a := agents{s}
-	s.handle("POST "+wire.PathRegister, route{permission: public, maxBody: wire.MaxRequest}, a.register)
-	s.handle("POST "+wire.PathRenew, route{permission: node, maxBody: wire.MaxRequest}, a.renew)
-	s.handle("GET "+wire.PathPlan, route{permission: node, stream: true, quiet: true}, a.plan)
-	s.handle("POST "+wire.PathReport, route{permission: node, maxBody: wire.MaxReport, quiet: true}, a.report)
-	s.handle("POST "+wire.PathHeartbeat, route{permission: node, maxBody: wire.MaxRequest, quiet: true}, a.heartbeat)
+	s.handle("POST "+wire.PathRegister, route{maxBody: wire.MaxRequest}, a.register)
+	s.handle("POST "+wire.PathRenew, route{maxBody: wire.MaxRequest}, a.renew)
+	s.handle("GET "+wire.PathPlan, route{stream: true, quiet: true}, a.plan)
+	s.handle("POST "+wire.PathReport, route{maxBody: wire.MaxReport, quiet: true}, a.report)
+	s.handle("POST "+wire.PathHeartbeat, route{maxBody: wire.MaxRequest, quiet: true}, a.heartbeat)
 }
 
 // decodeNode decodes a body that is known to be valid JSON.

@@ -7,11 +7,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // entry is a noun with the function that registers its routes.
 type entry struct {
-	noun   interface{ describe() description }
+	noun   locator
 	routes func(*server)
 }
 
@@ -22,6 +23,11 @@ type noun[T any] struct {
 	source func(objects) Source[T]
 	// head returns the fields that all nouns have.
 	head func(*T) head
+	// place says whose an object is. If it is nil, the objects belong to the system.
+	place func(*T) place
+	// outline returns what a caller sees who may find an object but not view it. Only nouns
+	// that contain others need it.
+	outline func(*T) *T
 	// filters are the fields that lists can be filtered by, with their values.
 	filters map[string]func(*T) []string
 	// complete prepares a copy of a stored object for the answer: missing lists become
@@ -43,8 +49,8 @@ type description struct {
 func (d description) describe() description { return d }
 
 // op describes an operation that the OpenAPI document lists under this noun.
-func (d description) op(id, pattern string, p permission, summary string) huma.Operation {
-	return operation(id, pattern, p, d.tag, summary)
+func (d description) op(id, pattern string, summary string) huma.Operation {
+	return operation(id, pattern, d.tag, summary)
 }
 
 // missing returns the error for an unknown id.
@@ -55,9 +61,12 @@ func (d description) missing(id string) *model.Error {
 
 // head points to the fields that all nouns have. kind is nil for flavors, whose Kind field
 // instead says what the flavor is for.
-type head struct{ id, kind, selfLink *string }
+type head struct {
+	id, kind, selfLink *string
+	name               string
+}
 
-func headOf(m *model.Meta) head { return head{&m.ID, &m.Kind, &m.SelfLink} }
+func headOf(m *model.Meta) head { return head{&m.ID, &m.Kind, &m.SelfLink, m.Name} }
 
 func (n *noun[T]) id(v *T) string { return *n.head(v).id }
 
@@ -77,6 +86,9 @@ func (n *noun[T]) present(v *T) T {
 
 // presentRelated is like present, and adds information from other objects.
 func (n *noun[T]) presentRelated(ctx context.Context, from objects, v *T) (T, error) {
+	if n.outline != nil && !rightsOf(ctx).allows(ctx, policy.View, n.placeOf(v)) {
+		return n.present(n.outline(v)), nil
+	}
 	out := n.present(v)
 	if n.relate == nil {
 		return out, nil
@@ -86,18 +98,40 @@ func (n *noun[T]) presentRelated(ctx context.Context, from objects, v *T) (T, er
 
 // find returns the object with an id as it is shown to users.
 func (n *noun[T]) find(ctx context.Context, from objects, id string) (T, error) {
-	var none T
+	found, err := n.get(ctx, from, id)
+	if err != nil {
+		return *new(T), err
+	}
+	return n.presentRelated(ctx, from, found)
+}
+
+// get returns the object with an id as it is stored.
+func (n *noun[T]) get(ctx context.Context, from objects, id string) (*T, error) {
 	if !validID(id) {
-		return none, n.missing(id)
+		return nil, n.missing(id)
 	}
 	found, err := n.source(from).Get(ctx, id)
 	if errors.Is(err, ErrNotFound) {
-		return none, n.missing(id)
+		return nil, n.missing(id)
 	}
+	return found, err
+}
+
+func (n *noun[T]) locate(ctx context.Context, from objects, id string) (place, error) {
+	found, err := n.get(ctx, from, id)
 	if err != nil {
-		return none, err
+		return place{}, err
 	}
-	return n.presentRelated(ctx, from, found)
+	return n.placeOf(found), nil
+}
+
+func (n *noun[T]) placeOf(v *T) (at place) {
+	if n.place != nil {
+		at = n.place(v)
+	}
+	h := n.head(v)
+	at.noun, at.id, at.name = n.kind, *h.id, h.name
+	return at
 }
 
 // value adapts the getter of a single-valued field for use as a filter.

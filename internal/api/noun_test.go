@@ -63,17 +63,6 @@ func TestNounsAreComplete(t *testing.T) {
 	}
 }
 
-func TestEveryRouteHasAPermission(t *testing.T) {
-	for _, rt := range newFixture(t).api.routes {
-		if _, ok := permissions[rt.permission]; !ok {
-			t.Errorf("%s has the permission %q, which is not in the table of permissions", rt.pattern, rt.permission)
-		}
-	}
-	if _, ok := permissions[route{}.permission]; ok {
-		t.Error("a route without a permission would be accepted")
-	}
-}
-
 // TestNounFiles checks the source code: each descriptor is in the list of nouns and alone
 // in its file, and no service has 20 methods or more.
 func TestNounFiles(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // memory is a Source of a fixed list.
@@ -79,7 +80,11 @@ func testObjects() []Override {
 		one(orphans, model.Orphan{HostID: "host", VM: &model.VM{UserData: "password: hunter2"}}),
 		one(replicas, model.Replica{State: model.ReplicaReady}),
 		one(subnets, model.Subnet{}),
-		one(deployments, model.Deployment{ClusterConfigurations: []model.ClusterConfiguration{{}}}),
+		one(deployments, model.Deployment{RoleBindings: []model.RoleBinding{policy.Bind("ada", model.RoleAuditor)}, ClusterConfigurations: []model.ClusterConfiguration{{}}}),
+		one(users, model.User{Password: model.PasswordHash{Passes: 1}}),
+		one(serviceAccounts, model.ServiceAccount{ProjectID: "project"}),
+		one(tokens, model.TokenRecord{ProjectID: "project", Subject: "ci", Hash: []byte("x"), Upstream: "hunter2"}),
+		one(auditEntries, model.AuditEntry{}),
 		one(disks, model.Disk{ProjectID: "project"}),
 		one(clusters, model.Cluster{ProjectID: "project"}),
 		one(tasks, model.Task{State: model.TaskStarted, TenantID: "tenant", Entity: model.Entity{ID: "cluster", Kind: "cluster"}}),
@@ -87,6 +92,6 @@ func testObjects() []Override {
 }
 
 // itemsOf returns the objects of a noun in a test's configuration.
-func itemsOf[T any](c Config, n *noun[T]) []*T {
-	return n.source(objects{overrides: c.Overrides}).(memory[T]).items
+func itemsOf[T any](c Config, _ *noun[T]) []*T {
+	return stored[T](nil)(objects{overrides: c.Overrides}).(memory[T]).items
 }

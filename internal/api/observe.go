@@ -6,6 +6,8 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"net/netip"
+	"net/url"
 	"path"
 	"runtime/debug"
 	"strconv"
@@ -17,17 +19,23 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// note collects what the log line of a request needs. Only the goroutine of the request
-// uses it.
+// note collects what the log line and the audit entry of a request need. Only the goroutine
+// of the request uses it.
 type note struct {
 	id     string
 	route  route
 	caller string
+	source netip.Addr
+	// entry is recorded if audited is set.
+	entry   model.AuditEntry
+	audited bool
+	// release returns the request's slot in the caller's limits.
+	release func()
 }
 
 type noteKey struct{}
 
-func noteOf(r *http.Request) *note { return r.Context().Value(noteKey{}).(*note) }
+func noteOf(ctx context.Context) *note { return ctx.Value(noteKey{}).(*note) }
 
 // requestID returns the id of the request that a context belongs to.
 func requestID(ctx context.Context) string {
@@ -42,12 +50,13 @@ func requestID(ctx context.Context) string {
 func (s *server) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
-		n := &note{id: r.Header.Get("REQUEST-ID")}
+		remote, _ := netip.ParseAddrPort(r.RemoteAddr)
+		n := &note{id: r.Header.Get("REQUEST-ID"), source: remote.Addr().Unmap(), release: func() {}}
 		if !validID(n.id) {
 			n.id = rand.Text()
 		}
 		r = r.WithContext(context.WithValue(r.Context(), noteKey{}, n))
-		out := &recorder{ResponseWriter: w}
+		out := &recorder{ResponseWriter: w, answering: func(status int) { s.audit(r.Context(), status) }}
 		// The connection may still have the deadlines of an earlier request.
 		setDeadlines(out, start.Add(bodyTimeout), start.Add(answerTimeout))
 		out.Header().Set("REQUEST-ID", n.id)
@@ -56,6 +65,7 @@ func (s *server) handler() http.Handler {
 		out.Header().Set("Cache-Control", "no-store")
 		defer func() {
 			cause := recover()
+			n.release()
 			if cause != nil && !isAbort(cause) {
 				s.log.Error("panic while serving a request", "request", n.id, "route", n.route.pattern,
 					"panic", cause, "stack", string(debug.Stack()))
@@ -95,6 +105,9 @@ func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
 		u := *r.URL
 		u.Path, u.RawPath = trimmed, strings.TrimRight(u.RawPath, "/")
 		r.URL = &u // r is a copy
+	}
+	if rest, ok := strings.CutPrefix(r.URL.Path, "/resource-tickets//"); ok { // a quirk of Photon's Go client
+		r.URL = &url.URL{Path: "/resource-tickets/" + rest, RawQuery: r.URL.RawQuery}
 	}
 	shown := clip(r.URL.Path)
 	// The mux would redirect to the clean path, and clients follow with a GET even if this is a POST.
@@ -164,18 +177,21 @@ type recorder struct {
 	http.ResponseWriter
 	status int
 	bytes  int64
+	// answering is called once, before anything is sent.
+	answering func(status int)
 }
 
 func (w *recorder) WriteHeader(status int) {
 	if w.status == 0 && status >= http.StatusOK {
 		w.status = status
+		w.answering(status)
 	}
 	w.ResponseWriter.WriteHeader(status)
 }
 
 func (w *recorder) Write(p []byte) (int, error) {
 	if w.status == 0 {
-		w.status = http.StatusOK
+		w.WriteHeader(http.StatusOK)
 	}
 	n, err := w.ResponseWriter.Write(p)
 	w.bytes += int64(n)

@@ -96,7 +96,7 @@ func FuzzBodies(f *testing.F) {
 	var targets []string
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if row.body == "" || method != http.MethodPost || row.permission == node {
+		if row.body == "" || method != http.MethodPost || row.allowed == nodesOnly {
 			continue
 		}
 		if row.path != "" {
@@ -108,7 +108,7 @@ func FuzzBodies(f *testing.F) {
 	f.Add(0, []byte(`{"name":1e999}`))
 	f.Add(0, []byte("{\"name\":\"\xff\"}"))
 	f.Add(1, []byte(`{"name":"a","limits":[[[[{}]]]]}`))
-	handler := New(newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil))
+	handler := unlimited(newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil))
 	f.Fuzz(func(t *testing.T, target int, body []byte) {
 		if target < 0 || target >= len(targets) {
 			return

@@ -3,10 +3,10 @@ package api
 import (
 	"encoding/json"
 	"flag"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -81,7 +81,7 @@ func TestOpenAPIIsComplete(t *testing.T) {
 			continue
 		}
 		ids[o.OperationID] = true
-		if secured := len(o.Security) > 0; secured != (row.permission != public) {
+		if secured := len(o.Security) > 0; secured != (row.allowed != anyone) {
 			t.Errorf("%s: got security %v", row.pattern, o.Security)
 		}
 		if hasBody := len(o.RequestBody) > 0; hasBody != (row.body != "" || uploads(row.pattern)) {
@@ -90,10 +90,7 @@ func TestOpenAPIIsComplete(t *testing.T) {
 		if hasID := strings.Contains(string(mustJSON(t, o.Parameters)), `"Name":"id"`); hasID != strings.Contains(path, "{id}") {
 			t.Errorf("%s: got parameters %v", row.pattern, o.Parameters)
 		}
-		success := "200"
-		if method != http.MethodGet {
-			success = "201"
-		}
+		success := strconv.Itoa(successOf(row.pattern))
 		if len(o.Responses[success].Content) != 1 {
 			t.Errorf("%s: got responses %v", row.pattern, o.Responses)
 		}

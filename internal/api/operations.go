@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -17,16 +18,16 @@ const (
 )
 
 // operation describes an operation for huma. pattern is "METHOD /path".
-func operation(id, pattern string, p permission, tag, summary string) huma.Operation {
+func operation(id, pattern, tag, summary string) huma.Operation {
 	method, path, _ := strings.Cut(pattern, " ")
 	o := huma.Operation{
 		OperationID: id, Method: method, Path: path, Summary: summary, Tags: []string{tag},
-		Description: permissions[p].note,
+		Description: ruleOf(pattern).note(),
 		// The API reads, limits and parses bodies before huma sees them.
 		MaxBodyBytes: -1,
-		Metadata:     map[string]any{routeKey: route{permission: p}},
+		Metadata:     map[string]any{routeKey: route{operation: id}},
 	}
-	if permissions[p].forUsers {
+	if ruleOf(pattern).audience == user {
 		o.Security = []map[string][]string{{securityScheme: {}}}
 	}
 	return o
@@ -46,6 +47,18 @@ func withBody(o huma.Operation) huma.Operation {
 
 func whilePaused(o huma.Operation) huma.Operation {
 	return withRoute(o, func(rt *route) { rt.whilePaused = true })
+}
+
+// withStatusOK makes a change answer 200 instead of 201, as Photon does for a few.
+func withStatusOK(o huma.Operation) huma.Operation {
+	o.DefaultStatus = http.StatusOK
+	return o
+}
+
+// admitBody notes the body of a change for the audit log, and checks the objects that it names.
+func admitBody(ctx context.Context, body any) error {
+	auditBody(ctx, body)
+	return rightsOf(ctx).requireReferences(ctx, body)
 }
 
 // answer is the output of an operation whose body is JSON.
@@ -84,16 +97,22 @@ func get[T any](s *server, o huma.Operation, n *noun[T]) {
 func create[S any](s *server, o huma.Operation, do func(context.Context, S) (*model.Task, error)) {
 	o.DefaultStatus = http.StatusCreated
 	huma.Register(s.huma, withBody(o), func(ctx context.Context, in *withSpec[S]) (*answer[model.Task], error) {
+		if err := admitBody(ctx, in.Body); err != nil {
+			return answerTask(ctx, s)(nil, err)
+		}
 		return answerTask(ctx, s)(do(ctx, in.Body))
 	})
 }
 
 // change serves an operation on an object that needs a spec.
 func change[T, S any](s *server, o huma.Operation, n *noun[T], do func(context.Context, string, S) (*model.Task, error)) {
-	o.DefaultStatus = http.StatusCreated
+	o.DefaultStatus = cmp.Or(o.DefaultStatus, http.StatusCreated)
 	huma.Register(s.huma, withBody(o), func(ctx context.Context, in *byIDWithSpec[S]) (*answer[model.Task], error) {
 		if !validID(in.ID) {
 			return answerTask(ctx, s)(nil, n.missing(in.ID))
+		}
+		if err := admitBody(ctx, in.Body); err != nil {
+			return answerTask(ctx, s)(nil, err)
 		}
 		return answerTask(ctx, s)(do(ctx, in.ID, in.Body))
 	})
@@ -133,6 +152,7 @@ func answerTask(ctx context.Context, s *server) func(*model.Task, error) (*answe
 		if err != nil {
 			return answered(ctx, s, model.Task{}, err)
 		}
+		auditTask(ctx, s, t)
 		return answered(ctx, s, tasks.present(t), nil)
 	}
 }

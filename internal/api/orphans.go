@@ -30,7 +30,7 @@ var orphans = &noun[model.Orphan]{
 }
 
 func orphanRoutes(s *server) {
-	list(s, orphans.op("listOrphans", "GET /v1/orphans", administrator, "List VMs that were left behind on hosts"), orphans, "hostId")
-	get(s, orphans.op("getOrphan", "GET /v1/orphans/{id}", administrator, "Show an orphan"), orphans)
-	act(s, orphans.op("removeOrphan", "DELETE /v1/orphans/{id}", administrator, "Remove an orphan from its host"), orphans, s.Orphans.RemoveOrphan)
+	list(s, orphans.op("listOrphans", "GET /v1/orphans", "List VMs that were left behind on hosts"), orphans, "hostId")
+	get(s, orphans.op("getOrphan", "GET /v1/orphans/{id}", "Show an orphan"), orphans)
+	act(s, orphans.op("removeOrphan", "DELETE /v1/orphans/{id}", "Remove an orphan from its host"), orphans, s.Orphans.RemoveOrphan)
 }

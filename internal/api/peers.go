@@ -22,7 +22,7 @@ type Peers interface {
 
 // peerRoutes serve the other replicas of this installation.
 func peerRoutes(s *server) {
-	s.handle("GET "+PathReplicaImage+"{id}", route{permission: replica, stream: true, quiet: true},
+	s.handle("GET "+PathReplicaImage+"{id}", route{stream: true, quiet: true},
 		func(w http.ResponseWriter, r *http.Request) { exportImage(s, w, r) })
 }
 

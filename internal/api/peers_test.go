@@ -82,7 +82,7 @@ func TestStaleServer(t *testing.T) {
 	f.refused(f.do("GET", "/v1/tenants", "admin", nil), http.StatusServiceUnavailable, model.CodeStoreUnavailable)
 	f.refused(f.do("POST", "/v1/tenants", "admin", `{"name":"a"}`), http.StatusServiceUnavailable, model.CodeStoreUnavailable)
 	f.refused(f.do("GET", "/v1/tasks/task/events", "admin", nil), http.StatusServiceUnavailable, model.CodeStoreUnavailable)
-	f.refused(f.do("GET", "/v1/tenants", "bad", nil), http.StatusUnauthorized, model.CodeInvalidAuthToken)
+	f.refused(f.do("GET", "/v1/tenants", "bad", nil), http.StatusServiceUnavailable, model.CodeStoreUnavailable) // it may be new
 	if calls := f.ops.all(); len(calls) > 0 {
 		t.Errorf("got calls %v, want none", calls)
 	}

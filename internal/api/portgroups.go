@@ -20,8 +20,8 @@ var portGroups = &noun[model.PortGroup]{
 }
 
 func portGroupRoutes(s *server) {
-	list(s, portGroups.op("listPortGroups", "GET /v1/portgroups", administrator, "List the networks of all hosts"), portGroups, "name", "usageTag")
-	get(s, portGroups.op("getPortGroup", "GET /v1/portgroups/{id}", administrator, "Show a network of the hosts"), portGroups)
+	list(s, portGroups.op("listPortGroups", "GET /v1/portgroups", "List the networks of all hosts"), portGroups, "name", "usageTag")
+	get(s, portGroups.op("getPortGroup", "GET /v1/portgroups/{id}", "Show a network of the hosts"), portGroups)
 }
 
 // hostNetworks presents the networks of all hosts as Photon's port groups. Networks with

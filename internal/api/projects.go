@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // Projects is the service that manages projects.
@@ -15,13 +14,14 @@ type Projects interface {
 	DeleteProject(ctx context.Context, id string) (*model.Task, error)
 	SetProjectGroups(ctx context.Context, id string, groups []string) (*model.Task, error)
 	// SetProjectQuota replaces the limits of a project with the result of change.
-	SetProjectQuota(ctx context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)
+	SetProjectQuota(ctx context.Context, operation, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)
 }
 
 var projects = &noun[model.Project]{
 	description: description{tag: "tenants", kind: "project", path: "/v1/projects", notFound: model.CodeProjectNotFound},
-	source:      stored(store.Projects, "tenantId"),
+	source:      projectSource,
 	head:        func(v *model.Project) head { return headOf(&v.Meta) },
+	place:       func(v *model.Project) place { return place{projectID: v.ID} },
 	filters: map[string]func(*model.Project) []string{
 		"name":     value(func(v *model.Project) string { return v.Name }),
 		"tenantId": value(func(v *model.Project) string { return v.TenantID }),
@@ -31,19 +31,22 @@ var projects = &noun[model.Project]{
 		orEmpty(&v.ResourceTicket.Usage)
 	},
 	relate: relateProject,
+	outline: func(v *model.Project) *model.Project {
+		return &model.Project{Meta: model.Meta{ID: v.ID, Name: v.Name}, TenantID: v.TenantID}
+	},
 }
 
 func projectRoutes(s *server) {
 	n := projects
-	listIn(s, n.op("listProjects", "GET /v1/tenants/{id}/projects", reader, "List the projects of a tenant"), tenants, "tenantId", n, "name")
-	change(s, n.op("createProject", "POST /v1/tenants/{id}/projects", administrator, "Create a project with a share of a resource ticket"), tenants, s.Projects.CreateProject)
-	get(s, n.op("getProject", "GET /v1/projects/{id}", reader, "Show a project"), n)
-	change(s, n.op("updateProject", "PATCH /v1/projects/{id}", administrator, "Change a project's share of its resource ticket"), n, s.Projects.UpdateProject)
-	act(s, n.op("deleteProject", "DELETE /v1/projects/{id}", administrator, "Delete an empty project and return its quota"), n, s.Projects.DeleteProject)
-	change(s, n.op("setProjectSecurityGroups", "POST /v1/projects/{id}/set_security_groups", administrator, "Replace the security groups of a project"), n, names(s.Projects.SetProjectGroups))
+	listIn(s, n.op("listProjects", "GET /v1/tenants/{id}/projects", "List the projects of a tenant"), tenants, "tenantId", n, "name")
+	change(s, n.op("createProject", "POST /v1/tenants/{id}/projects", "Create a project with a share of a resource ticket"), tenants, s.Projects.CreateProject)
+	get(s, n.op("getProject", "GET /v1/projects/{id}", "Show a project"), n)
+	change(s, n.op("updateProject", "PATCH /v1/projects/{id}", "Change a project's share of its resource ticket"), n, s.Projects.UpdateProject)
+	act(s, n.op("deleteProject", "DELETE /v1/projects/{id}", "Delete an empty project and return its quota"), n, s.Projects.DeleteProject)
+	change(s, withStatusOK(n.op("setProjectSecurityGroups", "POST /v1/projects/{id}/set_security_groups", "Replace the security groups of a project")), n, names(s.Projects.SetProjectGroups))
 	quotaRoutes(s, "Project", n, func(p model.Project) *model.Quota { return p.Quota }, s.Projects.SetProjectQuota)
 	roleRoutes(s, "Project", n, func(p model.Project) []model.RoleBinding { return p.RoleBindings })
-	listIn(s, n.op("listProjectTasks", "GET /v1/projects/{id}/tasks", reader, "List the tasks of a project"), n, "projectId", tasks, "state", "kind")
+	listIn(s, n.op("listProjectTasks", "GET /v1/projects/{id}/tasks", "List the tasks of a project"), n, "projectId", tasks, "state", "kind")
 }
 
 // relateProject adds the quota and the inherited groups of a project.

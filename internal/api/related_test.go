@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -9,8 +10,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// A paused system allows reads, and the changes that end the pause. The token is checked
-// first.
+// A paused system allows reads, and the changes that end the pause or someone's access.
+// The token is checked first.
 func TestPausedSystem(t *testing.T) {
 	f := newFixture(t)
 	stored := itemsOf(f.api.Config, deployments)[0]
@@ -20,7 +21,7 @@ func TestPausedSystem(t *testing.T) {
 		if row.path != "" {
 			path = row.path
 		}
-		if row.permission == node || row.permission == replica || row.permission == public || uploads(row.pattern) {
+		if row.allowed == nodesOnly || row.allowed == replicasOnly || row.allowed == anyone || uploads(row.pattern) {
 			continue
 		}
 		stored.State = model.StatePaused
@@ -30,7 +31,8 @@ func TestPausedSystem(t *testing.T) {
 		}
 		f.refused(f.do(method, path, "bad", body), http.StatusUnauthorized, model.CodeInvalidAuthToken)
 		r := f.do(method, path, "admin", body)
-		allowed := method == http.MethodGet || strings.HasSuffix(path, "/resume_system") || strings.HasSuffix(path, "/pause_background_tasks") || path == "/v1/auth/tokens"
+		allowed := method == http.MethodGet || strings.HasSuffix(path, "/resume_system") || strings.HasSuffix(path, "/pause_background_tasks") ||
+			strings.HasPrefix(path, "/v1/auth/") || method == http.MethodPatch && (strings.HasSuffix(path, "/iam") || path == "/v1/users/user")
 		if !allowed {
 			f.refused(r, http.StatusForbidden, model.CodeSystemPaused)
 		} else if r.StatusCode >= 400 {
@@ -107,7 +109,7 @@ func TestPortGroups(t *testing.T) {
 		c.Size = 1
 		var names []string
 		for more := true; more; {
-			page, err := portGroups.page(t.Context(), s.objects, c, nil)
+			page, err := portGroups.page(context.WithValue(t.Context(), rightsKey{}, &rights{all: true}), s.objects, c, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

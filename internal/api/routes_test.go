@@ -1,6 +1,7 @@
 package api
 
 import (
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,176 +10,209 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// table lists every route with its permission, and the path and body of a valid request.
+// table lists every route with who may use it (see rights_test.go), and the path and body of a valid request.
 var table = []struct {
-	pattern    string
-	permission permission
-	path       string // if it differs from the pattern
-	body       string
+	pattern string
+	allowed string
+	path    string // if it differs from the pattern
+	body    string
 }{
-	{"GET /v1/auth", public, "", ""},
-	{"GET /v1/available", public, "", ""},
-	{"GET /v1/info", reader, "", ""},
-	{"GET /v1/status", reader, "", ""},
-	{"GET /v1/system/backup", administrator, "", ""},
-	{"GET /v1/system/seal-keys", administrator, "", ""},
-	{"POST /v1/auth/tokens", reader, "", `{}`},
-	{"GET /healthz", public, "", ""},
-	{"GET /metrics", reader, "", ""},
-	{"GET /v1/openapi.json", public, "", ""},
-	{"GET /v1/openapi.yaml", public, "", ""},
+	{"GET /v1/auth", anyone, "", ""},
+	{"GET /v1/available", anyone, "", ""},
+	{"GET /v1/info", allUsers, "", ""},
+	{"GET /v1/status", staff, "", ""},
+	{"GET /v1/system/backup", admins, "", ""},
+	{"GET /v1/system/seal-keys", admins, "", ""},
+	{"POST /v1/auth/tokens", allUsers, "", `{}`},
+	{"GET /healthz", anyone, "", ""},
+	{"GET /metrics", staff, "", ""},
+	{"GET /v1/openapi.json", anyone, "", ""},
+	{"GET /v1/openapi.yaml", anyone, "", ""},
 
-	{"GET /v1/tenants", reader, "", ""},
-	{"POST /v1/tenants", administrator, "", `{"name":"a"}`},
-	{"GET /v1/tenants/{id}", reader, "/v1/tenants/tenant", ""},
-	{"DELETE /v1/tenants/{id}", administrator, "/v1/tenants/tenant", ""},
-	{"GET /v1/tenants/{id}/tasks", reader, "/v1/tenants/tenant/tasks", ""},
-	{"GET /v1/tenants/{id}/resource-tickets", reader, "/v1/tenants/tenant/resource-tickets", ""},
-	{"POST /v1/tenants/{id}/resource-tickets", administrator, "/v1/tenants/tenant/resource-tickets", `{"name":"a","limits":[{"key":"vm","value":1,"unit":"COUNT"}]}`},
-	{"GET /v1/resource-tickets/{id}", reader, "/v1/resource-tickets/resource-ticket", ""},
-	{"PATCH /v1/resource-tickets/{id}", administrator, "/v1/resource-tickets/resource-ticket", `{"limits":[{"key":"vm","value":7,"unit":"COUNT"}]}`},
-	{"PATCH /v1/projects/{id}", administrator, "/v1/projects/project", `{"limits":[{"key":"vm","value":7,"unit":"COUNT"}]}`},
-	{"DELETE /v1/resource-tickets/{id}", administrator, "/v1/resource-tickets/resource-ticket", ""},
-	{"GET /v1/resource-tickets/{id}/tasks", reader, "/v1/resource-tickets/resource-ticket/tasks", ""},
-	{"GET /v1/tenants/{id}/projects", reader, "/v1/tenants/tenant/projects", ""},
-	{"POST /v1/tenants/{id}/projects", administrator, "/v1/tenants/tenant/projects", `{"name":"a","resourceTicket":{"name":"t","limits":[{"key":"vm","value":1,"unit":"COUNT"}]}}`},
-	{"GET /v1/projects/{id}", reader, "/v1/projects/project", ""},
-	{"DELETE /v1/projects/{id}", administrator, "/v1/projects/project", ""},
-	{"GET /v1/projects/{id}/tasks", reader, "/v1/projects/project/tasks", ""},
+	{"GET /v1/tenants", allUsers, "", ""},
+	{"POST /v1/tenants", admins, "", `{"name":"a"}`},
+	{"GET /v1/tenants/{id}", vmReaders + " sibling-owner", "/v1/tenants/tenant", ""},
+	{"DELETE /v1/tenants/{id}", admins, "/v1/tenants/tenant", ""},
+	{"GET /v1/tenants/{id}/tasks", tenantReaders, "/v1/tenants/tenant/tasks", ""},
+	{"GET /v1/tenants/{id}/resource-tickets", tenantReaders, "/v1/tenants/tenant/resource-tickets", ""},
+	{"POST /v1/tenants/{id}/resource-tickets", admins, "/v1/tenants/tenant/resource-tickets", `{"name":"a","limits":[{"key":"vm","value":1,"unit":"COUNT"}]}`},
+	{"GET /v1/resource-tickets/{id}", tenantReaders, "/v1/resource-tickets/resource-ticket", ""},
+	{"PATCH /v1/resource-tickets/{id}", admins, "/v1/resource-tickets/resource-ticket", `{"limits":[{"key":"vm","value":7,"unit":"COUNT"}]}`},
+	{"PATCH /v1/projects/{id}", tenantOwners, "/v1/projects/project", `{"limits":[{"key":"vm","value":7,"unit":"COUNT"}]}`},
+	{"DELETE /v1/resource-tickets/{id}", admins, "/v1/resource-tickets/resource-ticket", ""},
+	{"GET /v1/resource-tickets/{id}/tasks", tenantReaders, "/v1/resource-tickets/resource-ticket/tasks", ""},
+	{"GET /v1/tenants/{id}/projects", vmReaders + " sibling-owner", "/v1/tenants/tenant/projects", ""},
+	{"POST /v1/tenants/{id}/projects", tenantOwners, "/v1/tenants/tenant/projects", `{"name":"a","resourceTicket":{"name":"t","limits":[{"key":"vm","value":1,"unit":"COUNT"}]}}`},
+	{"GET /v1/projects/{id}", vmReaders, "/v1/projects/project", ""},
+	{"DELETE /v1/projects/{id}", tenantOwners, "/v1/projects/project", ""},
+	{"GET /v1/projects/{id}/tasks", projectReaders, "/v1/projects/project/tasks", ""},
 
-	{"GET /v1/flavors", reader, "", ""},
-	{"POST /v1/flavors", administrator, "", `{"name":"a","kind":"vm","cost":[{"key":"vm.cpu","value":1,"unit":"COUNT"}]}`},
-	{"GET /v1/flavors/{id}", reader, "/v1/flavors/1000", ""},
-	{"DELETE /v1/flavors/{id}", administrator, "/v1/flavors/1000", ""},
-	{"GET /v1/flavors/{id}/tasks", reader, "/v1/flavors/1000/tasks", ""},
-	{"GET /v1/images", reader, "", ""},
-	{"POST /v1/images", administrator, "", ""},
-	{"GET /v1/images/{id}", reader, "/v1/images/image", ""},
-	{"DELETE /v1/images/{id}", administrator, "/v1/images/image", ""},
-	{"GET /v1/images/{id}/tasks", reader, "/v1/images/image/tasks", ""},
-	{"GET /v1/availabilityzones", reader, "", ""},
-	{"POST /v1/availabilityzones", administrator, "", `{"name":"a"}`},
-	{"GET /v1/availabilityzones/{id}", reader, "/v1/availabilityzones/availability-zone", ""},
-	{"DELETE /v1/availabilityzones/{id}", administrator, "/v1/availabilityzones/availability-zone", ""},
-	{"GET /v1/availabilityzones/{id}/tasks", reader, "/v1/availabilityzones/availability-zone/tasks", ""},
-	{"GET /v1/hosts/{id}", administrator, "/v1/hosts/host", ""},
-	{"PATCH /v1/hosts/{id}", administrator, "/v1/hosts/host", `{"username":"root"}`},
-	{"DELETE /v1/hosts/{id}", administrator, "/v1/hosts/host", ""},
-	{"POST /v1/hosts/{id}/suspend", administrator, "/v1/hosts/host/suspend", ""},
-	{"POST /v1/hosts/{id}/resume", administrator, "/v1/hosts/host/resume", ""},
-	{"POST /v1/hosts/{id}/enter_maintenance", administrator, "/v1/hosts/host/enter_maintenance", ""},
-	{"POST /v1/hosts/{id}/exit_maintenance", administrator, "/v1/hosts/host/exit_maintenance", ""},
-	{"GET /v1/hosts/{id}/vms", administrator, "/v1/hosts/host/vms", ""},
-	{"GET /v1/hosts/{id}/tasks", administrator, "/v1/hosts/host/tasks", ""},
-	{"GET /v1/datastores", administrator, "", ""},
-	{"GET /v1/datastores/{id}", administrator, "/v1/datastores/datastore", ""},
-	{"GET /v1/replicas", reader, "", ""},
-	{"GET /v1/replicas/{id}", reader, "/v1/replicas/replica", ""},
-	{"GET /v1/orphans", administrator, "", ""},
-	{"GET /v1/orphans/{id}", administrator, "/v1/orphans/orphan", ""},
-	{"DELETE /v1/orphans/{id}", administrator, "/v1/orphans/orphan", ""},
-	{"GET /v1/subnets", reader, "", ""},
-	{"POST /v1/subnets", administrator, "", `{"name":"a","portGroups":{"names":["br0"]}}`},
-	{"GET /v1/subnets/{id}", reader, "/v1/subnets/subnet", ""},
-	{"DELETE /v1/subnets/{id}", administrator, "/v1/subnets/subnet", ""},
-	{"POST /v1/subnets/{id}/set_default", administrator, "/v1/subnets/subnet/set_default", ""},
+	{"GET /v1/flavors", allUsers, "", ""},
+	{"POST /v1/flavors", operators, "", `{"name":"a","kind":"vm","cost":[{"key":"vm.cpu","value":1,"unit":"COUNT"}]}`},
+	{"GET /v1/flavors/{id}", allUsers, "/v1/flavors/1000", ""},
+	{"DELETE /v1/flavors/{id}", operators, "/v1/flavors/1000", ""},
+	{"GET /v1/flavors/{id}/tasks", allUsers, "/v1/flavors/1000/tasks", ""},
+	{"GET /v1/images", allUsers, "", ""},
+	{"POST /v1/images", operators, "", ""},
+	{"GET /v1/images/{id}", allUsers, "/v1/images/image", ""},
+	{"DELETE /v1/images/{id}", operators, "/v1/images/image", ""},
+	{"GET /v1/images/{id}/tasks", allUsers, "/v1/images/image/tasks", ""},
+	{"GET /v1/availabilityzones", allUsers, "", ""},
+	{"POST /v1/availabilityzones", operators, "", `{"name":"a"}`},
+	{"GET /v1/availabilityzones/{id}", allUsers, "/v1/availabilityzones/availability-zone", ""},
+	{"DELETE /v1/availabilityzones/{id}", operators, "/v1/availabilityzones/availability-zone", ""},
+	{"GET /v1/availabilityzones/{id}/tasks", allUsers, "/v1/availabilityzones/availability-zone/tasks", ""},
+	{"GET /v1/hosts/{id}", staff, "/v1/hosts/host", ""},
+	{"PATCH /v1/hosts/{id}", operators, "/v1/hosts/host", `{"username":"root"}`},
+	{"DELETE /v1/hosts/{id}", operators, "/v1/hosts/host", ""},
+	{"POST /v1/hosts/{id}/suspend", operators, "/v1/hosts/host/suspend", ""},
+	{"POST /v1/hosts/{id}/resume", operators, "/v1/hosts/host/resume", ""},
+	{"POST /v1/hosts/{id}/enter_maintenance", operators, "/v1/hosts/host/enter_maintenance", ""},
+	{"POST /v1/hosts/{id}/exit_maintenance", operators, "/v1/hosts/host/exit_maintenance", ""},
+	{"GET /v1/hosts/{id}/vms", staff, "/v1/hosts/host/vms", ""},
+	{"GET /v1/hosts/{id}/tasks", staff, "/v1/hosts/host/tasks", ""},
+	{"GET /v1/datastores", staff, "", ""},
+	{"GET /v1/datastores/{id}", staff, "/v1/datastores/datastore", ""},
+	{"GET /v1/replicas", allUsers, "", ""},
+	{"GET /v1/replicas/{id}", allUsers, "/v1/replicas/replica", ""},
+	{"GET /v1/orphans", staff, "", ""},
+	{"GET /v1/orphans/{id}", staff, "/v1/orphans/orphan", ""},
+	{"DELETE /v1/orphans/{id}", operators, "/v1/orphans/orphan", ""},
+	{"GET /v1/subnets", allUsers, "", ""},
+	{"POST /v1/subnets", operators, "", `{"name":"a","portGroups":{"names":["br0"]}}`},
+	{"GET /v1/subnets/{id}", allUsers, "/v1/subnets/subnet", ""},
+	{"DELETE /v1/subnets/{id}", operators, "/v1/subnets/subnet", ""},
+	{"POST /v1/subnets/{id}/set_default", operators, "/v1/subnets/subnet/set_default", ""},
 
-	{"GET /v1/deployments", administrator, "", ""},
-	{"GET /v1/deployments/{id}", administrator, "/v1/deployments/deployment", ""},
-	{"PATCH /v1/deployments/{id}", administrator, "/v1/deployments/deployment", `{"egress":{"trustBundle":"pem"}}`},
-	{"GET /v1/deployments/{id}/size", administrator, "/v1/deployments/deployment/size", ""},
-	{"GET /v1/deployments/{id}/hosts", administrator, "/v1/deployments/deployment/hosts", ""},
-	{"POST /v1/deployments/{id}/hosts", administrator, "/v1/deployments/deployment/hosts", `{"address":"unix:/run/lxd","usageTags":["CLOUD"]}`},
-	{"GET /v1/deployments/{id}/vms", administrator, "/v1/deployments/deployment/vms", ""},
-	{"POST /v1/deployments/{id}/enable_cluster_type", administrator, "/v1/deployments/deployment/enable_cluster_type", `{"type":"KUBERNETES","imageId":"image"}`},
-	{"POST /v1/deployments/{id}/disable_cluster_type", administrator, "/v1/deployments/deployment/disable_cluster_type", `{"type":"KUBERNETES"}`},
+	{"GET /v1/deployments", staff, "", ""},
+	{"GET /v1/deployments/{id}", staff, "/v1/deployments/deployment", ""},
+	{"PATCH /v1/deployments/{id}", operators, "/v1/deployments/deployment", `{"egress":{"trustBundle":"pem"}}`},
+	{"GET /v1/deployments/{id}/size", staff, "/v1/deployments/deployment/size", ""},
+	{"GET /v1/deployments/{id}/hosts", staff, "/v1/deployments/deployment/hosts", ""},
+	{"POST /v1/deployments/{id}/hosts", operators, "/v1/deployments/deployment/hosts", `{"address":"unix:/run/lxd","usageTags":["CLOUD"]}`},
+	{"GET /v1/deployments/{id}/vms", staff, "/v1/deployments/deployment/vms", ""},
+	{"POST /v1/deployments/{id}/enable_cluster_type", operators, "/v1/deployments/deployment/enable_cluster_type", `{"type":"KUBERNETES","imageId":"image"}`},
+	{"POST /v1/deployments/{id}/disable_cluster_type", operators, "/v1/deployments/deployment/disable_cluster_type", `{"type":"KUBERNETES"}`},
 
-	{"GET /v1/projects/{id}/clusters", reader, "/v1/projects/project/clusters", ""},
-	{"POST /v1/projects/{id}/clusters", administrator, "/v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES"}`},
-	{"GET /v1/clusters/{id}", reader, "/v1/clusters/cluster", ""},
-	{"PATCH /v1/clusters/{id}", administrator, "/v1/clusters/cluster", `{"egress":{"proxy":{"httpProxy":"http://proxy"}}}`},
-	{"POST /v1/clusters/{id}/resize", administrator, "/v1/clusters/cluster/resize", `{"newWorkerCount":3}`},
-	{"POST /v1/clusters/{id}/change_version", administrator, "/v1/clusters/cluster/change_version", `{"newImageId":"image"}`},
-	{"POST /v1/clusters/{id}/resume", administrator, "/v1/clusters/cluster/resume", ""},
-	{"DELETE /v1/clusters/{id}", administrator, "/v1/clusters/cluster", ""},
-	{"GET /v1/clusters/{id}/vms", reader, "/v1/clusters/cluster/vms", ""},
-	{"GET /v1/clusters/{id}/tasks", reader, "/v1/clusters/cluster/tasks", ""},
-	{"GET /v1/clusters/{id}/kubeconfig", administrator, "/v1/clusters/cluster/kubeconfig", ""},
-	{"GET /v1/clusters/{id}/access/{file}", administrator, "/v1/clusters/cluster/access/ca.pem", ""},
-	{"GET /v1/projects/{id}/vms", reader, "/v1/projects/project/vms", ""},
-	{"GET /v1/vms/{id}", reader, "/v1/vms/vm", ""},
-	{"GET /v1/vms/{id}/tasks", reader, "/v1/vms/vm/tasks", ""},
-	{"POST /v1/projects/{id}/vms", administrator, "/v1/projects/project/vms", `{"name":"a","flavor":"f","sourceImageId":"image","attachedDisks":[{"name":"d","kind":"ephemeral-disk","flavor":"f","bootDisk":true}]}`},
-	{"DELETE /v1/vms/{id}", administrator, "/v1/vms/vm", ""},
-	{"POST /v1/vms/{id}/start", administrator, "/v1/vms/vm/start", ""},
-	{"POST /v1/vms/{id}/stop", administrator, "/v1/vms/vm/stop", ""},
-	{"POST /v1/vms/{id}/restart", administrator, "/v1/vms/vm/restart", ""},
-	{"POST /v1/vms/{id}/resize", administrator, "/v1/vms/vm/resize", `{"flavor":"large"}`},
-	{"POST /v1/vms/{id}/suspend", administrator, "/v1/vms/vm/suspend", ""},
-	{"POST /v1/vms/{id}/resume", administrator, "/v1/vms/vm/resume", ""},
-	{"POST /v1/vms/{id}/attach_disk", administrator, "/v1/vms/vm/attach_disk", `{"diskId":"d"}`},
-	{"POST /v1/vms/{id}/detach_disk", administrator, "/v1/vms/vm/detach_disk", `{"diskId":"d"}`},
-	{"POST /v1/vms/{id}/set_metadata", administrator, "/v1/vms/vm/set_metadata", `{"metadata":{"a":"b"}}`},
-	{"POST /v1/vms/{id}/tags", administrator, "/v1/vms/vm/tags", `{"value":"t"}`},
-	{"POST /v1/vms/{id}/attach_iso", administrator, "/v1/vms/vm/attach_iso", ""},
-	{"POST /v1/vms/{id}/detach_iso", administrator, "/v1/vms/vm/detach_iso", ""},
-	{"GET /v1/vms/{id}/mks_ticket", administrator, "/v1/vms/vm/mks_ticket", ""},
-	{"POST /v1/vms/{id}/create_image", administrator, "/v1/vms/vm/create_image", `{"name":"i","replicationType":"EAGER"}`},
-	{"GET /v1/vms/{id}/subnets", reader, "/v1/vms/vm/subnets", ""},
-	{"GET /v1/projects/{id}/disks", reader, "/v1/projects/project/disks", ""},
-	{"POST /v1/projects/{id}/disks", administrator, "/v1/projects/project/disks", `{"name":"a","kind":"persistent-disk","flavor":"f","capacityGb":1}`},
-	{"GET /v1/disks/{id}", reader, "/v1/disks/persistent-disk", ""},
-	{"DELETE /v1/disks/{id}", administrator, "/v1/disks/persistent-disk", ""},
-	{"GET /v1/disks/{id}/tasks", reader, "/v1/disks/persistent-disk/tasks", ""},
+	{"GET /v1/projects/{id}/clusters", vmReaders, "/v1/projects/project/clusters", ""},
+	{"POST /v1/projects/{id}/clusters", projectWriters, "/v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES"}`},
+	{"GET /v1/clusters/{id}", clusterReaders, "/v1/clusters/cluster", ""},
+	{"PATCH /v1/clusters/{id}", clusterWriters, "/v1/clusters/cluster", `{"egress":{"proxy":{"httpProxy":"http://proxy"}}}`},
+	{"POST /v1/clusters/{id}/resize", clusterWriters, "/v1/clusters/cluster/resize", `{"newWorkerCount":3}`},
+	{"POST /v1/clusters/{id}/change_version", clusterWriters, "/v1/clusters/cluster/change_version", `{"newImageId":"image"}`},
+	{"POST /v1/clusters/{id}/resume", clusterWriters, "/v1/clusters/cluster/resume", ""},
+	{"DELETE /v1/clusters/{id}", clusterWriters, "/v1/clusters/cluster", ""},
+	{"GET /v1/clusters/{id}/vms", clusterReaders, "/v1/clusters/cluster/vms", ""},
+	{"GET /v1/clusters/{id}/tasks", clusterReaders, "/v1/clusters/cluster/tasks", ""},
+	{"GET /v1/clusters/{id}/kubeconfig", clusterWriters, "/v1/clusters/cluster/kubeconfig", ""},
+	{"GET /v1/clusters/{id}/access/{file}", clusterWriters, "/v1/clusters/cluster/access/ca.pem", ""},
+	{"GET /v1/projects/{id}/vms", vmReaders, "/v1/projects/project/vms", ""},
+	{"GET /v1/vms/{id}", vmReaders, "/v1/vms/vm", ""},
+	{"GET /v1/vms/{id}/tasks", vmReaders, "/v1/vms/vm/tasks", ""},
+	{"POST /v1/projects/{id}/vms", projectWriters, "/v1/projects/project/vms", `{"name":"a","flavor":"f","sourceImageId":"image","attachedDisks":[{"name":"d","kind":"ephemeral-disk","flavor":"f","bootDisk":true}]}`},
+	{"DELETE /v1/vms/{id}", vmWriters, "/v1/vms/vm", ""},
+	{"POST /v1/vms/{id}/start", vmWriters, "/v1/vms/vm/start", ""},
+	{"POST /v1/vms/{id}/stop", vmWriters, "/v1/vms/vm/stop", ""},
+	{"POST /v1/vms/{id}/restart", vmWriters, "/v1/vms/vm/restart", ""},
+	{"POST /v1/vms/{id}/resize", vmWriters, "/v1/vms/vm/resize", `{"flavor":"large"}`},
+	{"POST /v1/vms/{id}/suspend", vmWriters, "/v1/vms/vm/suspend", ""},
+	{"POST /v1/vms/{id}/resume", vmWriters, "/v1/vms/vm/resume", ""},
+	{"POST /v1/vms/{id}/attach_disk", projectWriters, "/v1/vms/vm/attach_disk", `{"diskId":"persistent-disk"}`},
+	{"POST /v1/vms/{id}/detach_disk", projectWriters, "/v1/vms/vm/detach_disk", `{"diskId":"persistent-disk"}`},
+	{"POST /v1/vms/{id}/set_metadata", vmWriters, "/v1/vms/vm/set_metadata", `{"metadata":{"a":"b"}}`},
+	{"POST /v1/vms/{id}/tags", vmWriters, "/v1/vms/vm/tags", `{"value":"t"}`},
+	{"POST /v1/vms/{id}/attach_iso", vmWriters, "/v1/vms/vm/attach_iso", ""},
+	{"POST /v1/vms/{id}/detach_iso", vmWriters, "/v1/vms/vm/detach_iso", ""},
+	{"GET /v1/vms/{id}/mks_ticket", vmWriters, "/v1/vms/vm/mks_ticket", ""},
+	{"POST /v1/vms/{id}/create_image", vmWriters, "/v1/vms/vm/create_image", `{"name":"i","replicationType":"EAGER"}`},
+	{"GET /v1/vms/{id}/subnets", vmReaders, "/v1/vms/vm/subnets", ""},
+	{"GET /v1/projects/{id}/disks", projectReaders, "/v1/projects/project/disks", ""},
+	{"POST /v1/projects/{id}/disks", projectWriters, "/v1/projects/project/disks", `{"name":"a","kind":"persistent-disk","flavor":"f","capacityGb":1}`},
+	{"GET /v1/disks/{id}", projectReaders, "/v1/disks/persistent-disk", ""},
+	{"DELETE /v1/disks/{id}", projectWriters, "/v1/disks/persistent-disk", ""},
+	{"GET /v1/disks/{id}/tasks", projectReaders, "/v1/disks/persistent-disk/tasks", ""},
 
-	{"POST /v1/tenants/{id}/set_security_groups", administrator, "/v1/tenants/tenant/set_security_groups", `{"items":["a"]}`},
-	{"GET /v1/tenants/{id}/quota", reader, "/v1/tenants/tenant/quota", ""},
-	{"PUT /v1/tenants/{id}/quota", administrator, "/v1/tenants/tenant/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
-	{"PATCH /v1/tenants/{id}/quota", administrator, "/v1/tenants/tenant/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
-	{"DELETE /v1/tenants/{id}/quota", administrator, "/v1/tenants/tenant/quota", `{"vm":{}}`},
-	{"POST /v1/projects/{id}/set_security_groups", administrator, "/v1/projects/project/set_security_groups", `{"items":["a"]}`},
-	{"GET /v1/projects/{id}/quota", reader, "/v1/projects/project/quota", ""},
-	{"PUT /v1/projects/{id}/quota", administrator, "/v1/projects/project/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
-	{"PATCH /v1/projects/{id}/quota", administrator, "/v1/projects/project/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
-	{"DELETE /v1/projects/{id}/quota", administrator, "/v1/projects/project/quota", `{"vm":{}}`},
-	{"GET /v1/tenants/{id}/iam", reader, "/v1/tenants/tenant/iam", ""},
-	{"POST /v1/tenants/{id}/iam", administrator, "/v1/tenants/tenant/iam", `[{"principal":"bob","roles":["viewer"]}]`},
-	{"PATCH /v1/tenants/{id}/iam", administrator, "/v1/tenants/tenant/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
-	{"GET /v1/projects/{id}/iam", reader, "/v1/projects/project/iam", ""},
-	{"POST /v1/projects/{id}/iam", administrator, "/v1/projects/project/iam", `[{"principal":"bob","roles":["viewer"]}]`},
-	{"PATCH /v1/projects/{id}/iam", administrator, "/v1/projects/project/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
-	{"GET /v1/images/{id}/iam", reader, "/v1/images/image/iam", ""},
-	{"POST /v1/images/{id}/iam", administrator, "/v1/images/image/iam", `[{"principal":"bob","roles":["viewer"]}]`},
-	{"PATCH /v1/images/{id}/iam", administrator, "/v1/images/image/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
-	{"POST /v1/hosts/{id}/check", administrator, "/v1/hosts/host/check", ""},
-	{"POST /v1/host-checks", administrator, "", `{"address":"h","usageTags":["CLOUD"]}`},
-	{"GET /v1/host-credentials", administrator, "", ""},
-	{"POST /v1/hosts/{id}/provision", administrator, "/v1/hosts/host/provision", ""},
-	{"POST /v1/hosts/{id}/set_availability_zone", administrator, "/v1/hosts/host/set_availability_zone", `{"availabilityZoneId":"z"}`},
-	{"PATCH /v1/subnets/{id}", administrator, "/v1/subnets/subnet", `{"name":"b"}`},
-	{"POST /v1/subnets/{id}/set_portgroups", administrator, "/v1/subnets/subnet/set_portgroups", `{"items":["a"]}`},
-	{"GET /v1/portgroups", administrator, "", ""},
-	{"GET /v1/portgroups/{id}", administrator, "/v1/portgroups/br0", ""},
-	{"POST /v1/clusters/{id}/trigger_maintenance", administrator, "/v1/clusters/cluster/trigger_maintenance", ""},
-	{"POST /v1/deployments/{id}/set_security_groups", administrator, "/v1/deployments/deployment/set_security_groups", `{"items":["a"]}`},
-	{"POST /v1/deployments/{id}/set_image_datastores", administrator, "/v1/deployments/deployment/set_image_datastores", `{"items":["a"]}`},
-	{"POST /v1/deployments/{id}/sync_hosts_config", administrator, "/v1/deployments/deployment/sync_hosts_config", ""},
-	{"POST /v1/deployments/{id}/pause_system", administrator, "/v1/deployments/deployment/pause_system", ""},
-	{"POST /v1/deployments/{id}/pause_background_tasks", administrator, "/v1/deployments/deployment/pause_background_tasks", ""},
-	{"POST /v1/deployments/{id}/resume_system", administrator, "/v1/deployments/deployment/resume_system", ""},
-	{"GET /v1/system/info", administrator, "", ""},
+	{"POST /v1/tenants/{id}/set_security_groups", tenantOwners, "/v1/tenants/tenant/set_security_groups", `{"items":["a"]}`},
+	{"GET /v1/tenants/{id}/quota", tenantReaders, "/v1/tenants/tenant/quota", ""},
+	{"PUT /v1/tenants/{id}/quota", admins, "/v1/tenants/tenant/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
+	{"PATCH /v1/tenants/{id}/quota", admins, "/v1/tenants/tenant/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
+	{"DELETE /v1/tenants/{id}/quota", admins, "/v1/tenants/tenant/quota", `{"vm":{}}`},
+	{"POST /v1/projects/{id}/set_security_groups", projectOwners, "/v1/projects/project/set_security_groups", `{"items":["a"]}`},
+	{"GET /v1/projects/{id}/quota", projectReaders, "/v1/projects/project/quota", ""},
+	{"PUT /v1/projects/{id}/quota", tenantOwners, "/v1/projects/project/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
+	{"PATCH /v1/projects/{id}/quota", tenantOwners, "/v1/projects/project/quota", `{"vm":{"limit":3,"unit":"COUNT"}}`},
+	{"DELETE /v1/projects/{id}/quota", tenantOwners, "/v1/projects/project/quota", `{"vm":{}}`},
+	{"GET /v1/tenants/{id}/iam", tenantReaders, "/v1/tenants/tenant/iam", ""},
+	{"POST /v1/tenants/{id}/iam", tenantOwners, "/v1/tenants/tenant/iam", `[{"principal":"bob","roles":["viewer"]}]`},
+	{"PATCH /v1/tenants/{id}/iam", tenantOwners, "/v1/tenants/tenant/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"GET /v1/projects/{id}/iam", projectReaders, "/v1/projects/project/iam", ""},
+	{"POST /v1/projects/{id}/iam", projectOwners, "/v1/projects/project/iam", `[{"principal":"bob","roles":["viewer"]}]`},
+	{"PATCH /v1/projects/{id}/iam", projectOwners, "/v1/projects/project/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"GET /v1/images/{id}/iam", allUsers, "/v1/images/image/iam", ""},
+	{"POST /v1/images/{id}/iam", admins, "/v1/images/image/iam", `[{"principal":"bob","roles":["viewer"]}]`},
+	{"PATCH /v1/images/{id}/iam", admins, "/v1/images/image/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"POST /v1/hosts/{id}/check", operators, "/v1/hosts/host/check", ""},
+	{"POST /v1/host-checks", operators, "", `{"address":"h","usageTags":["CLOUD"]}`},
+	{"GET /v1/host-credentials", staff, "", ""},
+	{"POST /v1/hosts/{id}/provision", operators, "/v1/hosts/host/provision", ""},
+	{"POST /v1/hosts/{id}/set_availability_zone", operators, "/v1/hosts/host/set_availability_zone", `{"availabilityZoneId":"z"}`},
+	{"PATCH /v1/subnets/{id}", operators, "/v1/subnets/subnet", `{"name":"b"}`},
+	{"POST /v1/subnets/{id}/set_portgroups", operators, "/v1/subnets/subnet/set_portgroups", `{"items":["a"]}`},
+	{"GET /v1/portgroups", staff, "", ""},
+	{"GET /v1/portgroups/{id}", staff, "/v1/portgroups/br0", ""},
+	{"POST /v1/clusters/{id}/trigger_maintenance", clusterWriters, "/v1/clusters/cluster/trigger_maintenance", ""},
+	{"POST /v1/deployments/{id}/set_security_groups", admins, "/v1/deployments/deployment/set_security_groups", `{"items":["a"]}`},
+	{"POST /v1/deployments/{id}/set_image_datastores", operators, "/v1/deployments/deployment/set_image_datastores", `{"items":["a"]}`},
+	{"POST /v1/deployments/{id}/sync_hosts_config", operators, "/v1/deployments/deployment/sync_hosts_config", ""},
+	{"POST /v1/deployments/{id}/pause_system", operators, "/v1/deployments/deployment/pause_system", ""},
+	{"POST /v1/deployments/{id}/pause_background_tasks", operators, "/v1/deployments/deployment/pause_background_tasks", ""},
+	{"POST /v1/deployments/{id}/resume_system", operators, "/v1/deployments/deployment/resume_system", ""},
+	{"GET /v1/system/info", staff, "", ""},
 
-	{"GET /v1/tasks", reader, "", ""},
-	{"GET /v1/tasks/{id}", reader, "/v1/tasks/task", ""},
-	{"GET /v1/tasks/{id}/events", reader, "/v1/tasks/task/events", ""},
+	{"GET /v1/tasks", allUsers, "", ""},
+	{"GET /v1/tasks/{id}", clusterReaders, "/v1/tasks/task", ""},
+	{"GET /v1/tasks/{id}/events", clusterReaders, "/v1/tasks/task/events", ""},
 
-	{"POST /node/v1/register", public, "", `{"token":"once","csr":"csr"}`},
-	{"POST /node/v1/renew", node, "", `{"csr":"csr"}`},
-	{"GET /node/v1/plan", node, "", ""},
-	{"POST /node/v1/report", node, "", `{"nodeId":"1"}`},
-	{"POST /node/v1/heartbeat", node, "", `{"nodeId":"1"}`},
+	{"GET /afd/vecs/ssl", anyone, "", ""},
+	{"POST /openidconnect/token", anyone, "", `grant_type=password`},
+	{"POST /v1/auth/login", anyone, "", `{}`},
+	{"POST /v1/auth/login/start", anyone, "", `{"provider":"a"}`},
+	{"GET /v1/auth/whoami", allUsers, "", ""},
+	{"GET /v1/auth/can-i", allUsers, "/v1/auth/can-i?permission=view", ""},
+	{"POST /v1/auth/password", allUsers, "", `{"password":"a","newPassword":"b"}`},
+	{"POST /v1/auth/rotate_signing_key", admins, "", ""},
+	{"GET /v1/auth/tokens", allUsers, "", ""},
+	{"GET /v1/auth/tokens/{id}", projectOwners + auditors, "/v1/auth/tokens/token", ""},
+	{"DELETE /v1/auth/tokens/{id}", projectOwners, "/v1/auth/tokens/token", ""},
+	{"GET /v1/users", auditors, "", ""},
+	{"POST /v1/users", admins, "", `{"name":"a","password":"b"}`},
+	{"GET /v1/users/{id}", auditors, "/v1/users/user", ""},
+	{"PATCH /v1/users/{id}", admins, "/v1/users/user", `{"disabled":true}`},
+	{"DELETE /v1/users/{id}", admins, "/v1/users/user", ""},
+	{"GET /v1/audit", auditors, "", ""},
+	{"GET /v1/audit/{id}", auditors, "/v1/audit/audit-entry", ""},
+	{"GET /v1/projects/{id}/service-accounts", projectReaders, "/v1/projects/project/service-accounts", ""},
+	{"POST /v1/projects/{id}/service-accounts", projectOwners, "/v1/projects/project/service-accounts", `{"name":"a"}`},
+	{"GET /v1/service-accounts/{id}", projectReaders, "/v1/service-accounts/service-account", ""},
+	{"DELETE /v1/service-accounts/{id}", projectOwners, "/v1/service-accounts/service-account", ""},
+	{"POST /v1/service-accounts/{id}/tokens", projectOwners, "/v1/service-accounts/service-account/tokens", `{}`},
+	{"GET /v1/deployments/{id}/iam", staff, "/v1/deployments/deployment/iam", ""},
+	{"POST /v1/deployments/{id}/iam", admins, "/v1/deployments/deployment/iam", `[{"principal":"bob","roles":["viewer"]}]`},
+	{"PATCH /v1/deployments/{id}/iam", admins, "/v1/deployments/deployment/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"GET /v1/clusters/{id}/iam", clusterReaders, "/v1/clusters/cluster/iam", ""},
+	{"POST /v1/clusters/{id}/iam", clusterOwners, "/v1/clusters/cluster/iam", `[{"principal":"bob","roles":["viewer"]}]`},
+	{"PATCH /v1/clusters/{id}/iam", clusterOwners, "/v1/clusters/cluster/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"GET /v1/vms/{id}/iam", vmReaders, "/v1/vms/vm/iam", ""},
+	{"POST /v1/vms/{id}/iam", vmOwners, "/v1/vms/vm/iam", `[{"principal":"bob","roles":["viewer"]}]`},
+	{"PATCH /v1/vms/{id}/iam", vmOwners, "/v1/vms/vm/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
 
-	{"GET /replica/v1/images/{id}", replica, "/replica/v1/images/image", ""},
+	{"POST /node/v1/register", anyone, "", `{"token":"once","csr":"csr"}`},
+	{"POST /node/v1/renew", nodesOnly, "", `{"csr":"csr"}`},
+	{"GET /node/v1/plan", nodesOnly, "", ""},
+	{"POST /node/v1/report", nodesOnly, "", `{"nodeId":"1"}`},
+	{"POST /node/v1/heartbeat", nodesOnly, "", `{"nodeId":"1"}`},
+
+	{"GET /replica/v1/images/{id}", replicasOnly, "/replica/v1/images/image", ""},
 }
 
 func TestEveryRouteIsInTheTable(t *testing.T) {
@@ -192,11 +226,9 @@ func TestEveryRouteIsInTheTable(t *testing.T) {
 		i := slices.IndexFunc(f.api.routes, func(rt route) bool { return rt.pattern == row.pattern })
 		if i < 0 {
 			t.Errorf("%s is not registered", row.pattern)
-		} else if f.api.routes[i].permission != row.permission {
-			t.Errorf("%s has permission %q, want %q", row.pattern, f.api.routes[i].permission, row.permission)
 		}
 	}
-	for _, pattern := range registered {
+	for _, pattern := range slices.AppendSeq(registered, maps.Keys(rules)) {
 		if !slices.Contains(listed, pattern) {
 			t.Errorf("%s is missing in the table", pattern)
 		}
@@ -208,60 +240,12 @@ func uploads(pattern string) bool {
 	return pattern == "POST /v1/images" || pattern == "POST /v1/vms/{id}/attach_iso"
 }
 
-// Each route accepts only callers with its permission.
-func TestPermissions(t *testing.T) {
-	f := newFixture(t)
-	f.ops.watch = completedTask
-	for _, row := range table {
-		method, path, _ := strings.Cut(row.pattern, " ")
-		if row.path != "" {
-			path = row.path
-		}
-		send := func(token string) reply {
-			if uploads(row.pattern) {
-				body, contentType := imageForm("", "i", "content")
-				return f.do(method, path, token, body, "Content-Type", contentType)
-			}
-			if row.body == "" {
-				return f.do(method, path, token, nil)
-			}
-			return f.do(method, path, token, row.body)
-		}
-		success := http.StatusOK
-		if method != http.MethodGet && strings.HasPrefix(path, "/v1") {
-			success = http.StatusCreated
-		}
-		t.Run(row.pattern, func(t *testing.T) {
-			f.t = t
-			switch row.permission {
-			case public:
-				checkStatus(f, send(""), success)
-				checkStatus(f, send("bad"), success)
-				return
-			case node: // not even an administrator's token gives access
-				f.refused(send(""), http.StatusUnauthorized, model.CodeMissingAuthToken)
-				f.refused(send("admin"), http.StatusUnauthorized, model.CodeMissingAuthToken)
-				return
-			case replica:
-				f.refused(send(""), http.StatusForbidden, model.CodeAccessForbidden)
-				f.refused(send("admin"), http.StatusForbidden, model.CodeAccessForbidden)
-				return
-			}
-			f.refused(send(""), http.StatusUnauthorized, model.CodeMissingAuthToken)
-			f.refused(send("bad"), http.StatusUnauthorized, model.CodeInvalidAuthToken)
-			f.refused(send("expired"), http.StatusUnauthorized, model.CodeExpiredAuthToken)
-			before := len(f.ops.all())
-			if row.permission == administrator {
-				f.refused(send("user"), http.StatusForbidden, model.CodeAccessForbidden)
-				if len(f.ops.all()) != before {
-					t.Error("the service was called although the caller has no permission")
-				}
-			} else {
-				checkStatus(f, send("user"), success)
-			}
-			checkStatus(f, send("admin"), success)
-		})
+// successOf returns the status with which a route answers a valid request.
+func successOf(pattern string) int {
+	if strings.HasPrefix(pattern, "GET") || !strings.Contains(pattern, " /v1") || strings.HasSuffix(pattern, "/set_security_groups") {
+		return http.StatusOK
 	}
+	return http.StatusCreated
 }
 
 func checkStatus(f *fixture, r reply, status int) {
@@ -275,6 +259,20 @@ func checkStatus(f *fixture, r reply, status int) {
 func TestServiceCalls(t *testing.T) {
 	f := newFixture(t)
 	want := map[string]string{
+		"POST /v1/auth/password":                           "ChangePassword administrator",
+		"POST /v1/auth/rotate_signing_key":                 "RotateSigningKey",
+		"DELETE /v1/auth/tokens/{id}":                      "RevokeToken token",
+		"POST /v1/users":                                   "CreateUser a",
+		"PATCH /v1/users/{id}":                             "UpdateUser user",
+		"DELETE /v1/users/{id}":                            "DeleteUser user",
+		"POST /v1/projects/{id}/service-accounts":          "CreateServiceAccount project a",
+		"DELETE /v1/service-accounts/{id}":                 "DeleteServiceAccount service-account",
+		"POST /v1/deployments/{id}/iam":                    "SetRoles deployment deployment [{bob [viewer]}]",
+		"PATCH /v1/deployments/{id}/iam":                   "SetRoles deployment deployment [{ada [owner viewer]}]",
+		"POST /v1/clusters/{id}/iam":                       "SetRoles cluster cluster [{bob [viewer]}]",
+		"PATCH /v1/clusters/{id}/iam":                      "SetRoles cluster cluster [{ada [owner viewer]}]",
+		"POST /v1/vms/{id}/iam":                            "SetRoles vm vm [{bob [viewer]}]",
+		"PATCH /v1/vms/{id}/iam":                           "SetRoles vm vm [{ada [owner viewer]}]",
 		"POST /v1/tenants/{id}/set_security_groups":        "SetTenantGroups tenant [a]",
 		"PUT /v1/tenants/{id}/quota":                       "SetTenantQuota tenant [{vm 3 COUNT}]",
 		"PATCH /v1/tenants/{id}/quota":                     "SetTenantQuota tenant [{vm.cpu 2 COUNT} {vm 3 COUNT}]",
@@ -339,8 +337,8 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/vms/{id}/resize":                         "ResizeVM vm large",
 		"POST /v1/vms/{id}/suspend":                        "SuspendVM vm",
 		"POST /v1/vms/{id}/resume":                         "ResumeVM vm",
-		"POST /v1/vms/{id}/attach_disk":                    "AttachDisk vm d",
-		"POST /v1/vms/{id}/detach_disk":                    "DetachDisk vm d",
+		"POST /v1/vms/{id}/attach_disk":                    "AttachDisk vm persistent-disk",
+		"POST /v1/vms/{id}/detach_disk":                    "DetachDisk vm persistent-disk",
 		"POST /v1/vms/{id}/set_metadata":                   "SetMetadata vm map[a:b]",
 		"POST /v1/vms/{id}/tags":                           "AddTag vm t",
 		"POST /v1/projects/{id}/disks":                     "CreateDisk project a",
@@ -352,7 +350,7 @@ func TestServiceCalls(t *testing.T) {
 	}
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || path == "/v1/auth/tokens" || strings.Contains(path, "check") {
+		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || row.allowed == anyone || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
 			continue
 		}
 		if row.path != "" {
@@ -362,7 +360,7 @@ func TestServiceCalls(t *testing.T) {
 		if row.body != "" {
 			body = row.body
 		}
-		task := parse[model.Task](f, f.do(method, path, "admin", body), http.StatusCreated)
+		task := parse[model.Task](f, f.do(method, path, "admin", body), successOf(row.pattern))
 		if task.Kind != "task" || task.SelfLink != "/v1/tasks/task-1" {
 			t.Errorf("%s: got task %+v, want kind task and its link", row.pattern, task)
 		}
@@ -384,13 +382,14 @@ func TestUnknownIDs(t *testing.T) {
 		"tenants": model.CodeTenantNotFound, "resource-tickets": model.CodeResourceTicketNotFound, "projects": model.CodeProjectNotFound,
 		"flavors": model.CodeFlavorNotFound, "images": model.CodeImageNotFound, "availabilityzones": model.CodeAvailabilityZoneNotFound,
 		"hosts": model.CodeHostNotFound, "datastores": model.CodeDatastoreNotFound, "orphans": model.CodeOrphanNotFound, "replicas": model.CodeReplicaNotFound, "subnets": model.CodeNetworkNotFound,
+		"auth": model.CodeTokenNotFound, "users": model.CodeUserNotFound, "audit": model.CodeAuditEntryNotFound, "service-accounts": model.CodeServiceAccountNotFound,
 		"portgroups":  model.CodePortGroupNotFound,
 		"deployments": model.CodeDeploymentNotFound, "clusters": model.CodeClusterNotFound, "vms": model.CodeVMNotFound, "disks": model.CodeDiskNotFound, "tasks": model.CodeTaskNotFound,
 	}
 	for _, row := range table {
 		method, pattern, _ := strings.Cut(row.pattern, " ")
 		noun := strings.Split(strings.TrimPrefix(pattern, "/v1/"), "/")[0]
-		if !strings.Contains(pattern, "{id}") || row.permission == replica {
+		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly {
 			continue
 		}
 		for _, id := range []string{"nothing", "no%2Fthing", "a%00b", strings.Repeat("x", 65), "%2e%2e%2fvms"} {

@@ -29,6 +29,9 @@ type server struct {
 	metrics *metrics
 	objects objects
 	routes  []route
+	limits  *limits
+	// locators has the nouns by kind.
+	locators map[string]locator
 }
 
 // New returns the handler for all of the server's routes.
@@ -56,7 +59,7 @@ func newServer(cfg Config) *server {
 	if cfg.Metrics == nil {
 		cfg.Metrics = prometheus.NewRegistry()
 	}
-	s := &server{Config: cfg, log: cfg.Logger, mux: http.NewServeMux()}
+	s := &server{Config: cfg, log: cfg.Logger, mux: http.NewServeMux(), limits: newLimits(), locators: map[string]locator{}}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -65,8 +68,10 @@ func newServer(cfg Config) *server {
 	s.huma = huma.NewAPI(s.humaConfig(), adapter{s})
 	for _, n := range nouns {
 		n.routes(s)
+		s.locators[n.noun.describe().kind] = n.noun
 	}
 	systemRoutes(s)
+	authRoutes(s)
 	backupRoutes(s)
 	agentRoutes(s)
 	peerRoutes(s)
@@ -106,7 +111,7 @@ func (s *server) humaConfig() huma.Config {
 	config.Formats = map[string]huma.Format{"application/json": {Marshal: huma.DefaultJSONFormat.Marshal, Unmarshal: unmarshal}}
 	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[httpError](), reflect.TypeFor[model.Error]())
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
-		securityScheme: {Type: "http", Scheme: "bearer", BearerFormat: "JWT"},
+		securityScheme: {Type: "http", Scheme: "bearer"},
 	}
 	return config
 }
@@ -114,9 +119,9 @@ func (s *server) humaConfig() huma.Config {
 // documentRoutes serve the OpenAPI document, which is generated on the first request.
 func documentRoutes(s *server) {
 	document := s.huma.OpenAPI()
-	s.handle("GET /v1/openapi.json", route{permission: public}, serveDocument("application/openapi+json",
+	s.handle("GET /v1/openapi.json", route{}, serveDocument("application/openapi+json",
 		func() ([]byte, error) { return json.MarshalIndent(document, "", "  ") }))
-	s.handle("GET /v1/openapi.yaml", route{permission: public}, serveDocument("application/openapi+yaml", document.YAML))
+	s.handle("GET /v1/openapi.yaml", route{}, serveDocument("application/openapi+yaml", document.YAML))
 }
 
 func serveDocument(contentType string, encode func() ([]byte, error)) http.HandlerFunc {

@@ -21,6 +21,10 @@ var nouns = []entry{
 	{disks, diskRoutes},
 	{tasks, taskRoutes},
 	{replicas, replicaRoutes},
+	{users, userRoutes},
+	{serviceAccounts, serviceAccountRoutes},
+	{tokens, tokenRoutes},
+	{auditEntries, auditRoutes},
 }
 
 // Services carry out what users ask for. Their methods return the task that records the
@@ -42,6 +46,7 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	Tasks           Tasks
+	Accounts        Accounts
 }
 
 // ServicesOf returns the services of a controller.
@@ -62,5 +67,6 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		Tasks:           c,
+		Accounts:        c.Accounts,
 	}
 }

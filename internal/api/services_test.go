@@ -69,6 +69,7 @@ type (
 	fakeClusters    struct{ *calls }
 	fakeVMs         struct{ *calls }
 	fakeDisks       struct{ *calls }
+	fakeAccounts    struct{ *calls }
 	fakeTasks       struct{ *calls }
 )
 
@@ -87,7 +88,7 @@ func (f fakeTenants) DeleteTenant(_ context.Context, id string) (*model.Task, er
 func (f fakeTenants) SetTenantGroups(_ context.Context, id string, groups []string) (*model.Task, error) {
 	return f.record(fmt.Sprint("SetTenantGroups ", id, " ", groups))
 }
-func (f fakeTenants) SetTenantQuota(_ context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+func (f fakeTenants) SetTenantQuota(_ context.Context, _, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
 	return f.record(fmt.Sprint("SetTenantQuota ", id, " ", change(quotaBefore)))
 }
 
@@ -113,11 +114,11 @@ func (f fakeProjects) DeleteProject(_ context.Context, id string) (*model.Task, 
 func (f fakeProjects) SetProjectGroups(_ context.Context, id string, groups []string) (*model.Task, error) {
 	return f.record(fmt.Sprint("SetProjectGroups ", id, " ", groups))
 }
-func (f fakeProjects) SetProjectQuota(_ context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+func (f fakeProjects) SetProjectQuota(_ context.Context, _, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
 	return f.record(fmt.Sprint("SetProjectQuota ", id, " ", change(quotaBefore)))
 }
 
-func (f fakeRoles) SetRoles(_ context.Context, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
+func (f fakeRoles) SetRoles(_ context.Context, _, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
 	before := []model.RoleBinding{{Principal: "ada", Roles: []model.Role{model.RoleOwner}}}
 	return f.record(fmt.Sprint("SetRoles ", noun, " ", id, " ", change(before)))
 }
@@ -337,4 +338,40 @@ func (f fakeDisks) DeleteDisk(_ context.Context, id string) (*model.Task, error)
 
 func (f fakeTasks) WatchTask(ctx context.Context, _ string, changed func(model.Task) error) error {
 	return f.watch(ctx, changed)
+}
+
+func (f fakeAccounts) CreateUser(_ context.Context, s model.UserCreateSpec) (*model.Task, error) {
+	return f.record("CreateUser " + s.Name)
+}
+func (f fakeAccounts) UpdateUser(_ context.Context, id string, _ model.UserUpdateSpec) (*model.Task, error) {
+	return f.record("UpdateUser " + id)
+}
+func (f fakeAccounts) DeleteUser(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteUser " + id)
+}
+func (f fakeAccounts) ChangePassword(_ context.Context, name, _ string, _ model.PasswordChangeSpec) (*model.Task, error) {
+	return f.record("ChangePassword " + name)
+}
+func (f fakeAccounts) CreateServiceAccount(_ context.Context, id string, s model.ServiceAccountCreateSpec) (*model.Task, error) {
+	return f.record("CreateServiceAccount " + id + " " + s.Name)
+}
+func (f fakeAccounts) DeleteServiceAccount(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteServiceAccount " + id)
+}
+func (f fakeAccounts) IssueServiceToken(_ context.Context, _ model.Caller, id string, _ model.TokenSpec) (model.Token, error) {
+	_, err := f.record("IssueServiceToken " + id)
+	return model.Token{}, err
+}
+
+func (f fakeTokens) RevokeToken(_ context.Context, id string) (*model.Task, error) {
+	return f.record("RevokeToken " + id)
+}
+func (f fakeTokens) RotateSigningKey(_ context.Context) (*model.Task, error) {
+	return f.record("RotateSigningKey")
+}
+func (fakeTokens) StartLogin(context.Context, model.LoginStartSpec) (model.LoginPrompt, error) {
+	return model.LoginPrompt{}, nil
+}
+func (fakeTokens) Login(context.Context, string, model.LoginSpec) (model.Token, error) {
+	return model.Token{}, nil
 }

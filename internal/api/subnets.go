@@ -20,6 +20,7 @@ var subnets = &noun[model.Subnet]{
 	description: description{tag: "subnets", kind: "subnet", path: "/v1/subnets", notFound: model.CodeNetworkNotFound},
 	source:      stored(store.Subnets),
 	head:        func(v *model.Subnet) head { return headOf(&v.Meta) },
+	place:       sharedPlace[model.Subnet],
 	filters: map[string]func(*model.Subnet) []string{
 		"name": value(func(v *model.Subnet) string { return v.Name }),
 	},
@@ -27,11 +28,11 @@ var subnets = &noun[model.Subnet]{
 }
 
 func subnetRoutes(s *server) {
-	list(s, subnets.op("listSubnets", "GET /v1/subnets", reader, "List subnets"), subnets, "name")
-	create(s, subnets.op("createSubnet", "POST /v1/subnets", administrator, "Create a subnet"), s.Subnets.CreateSubnet)
-	get(s, subnets.op("getSubnet", "GET /v1/subnets/{id}", reader, "Show a subnet"), subnets)
-	act(s, subnets.op("deleteSubnet", "DELETE /v1/subnets/{id}", administrator, "Delete a subnet"), subnets, s.Subnets.DeleteSubnet)
-	change(s, subnets.op("updateSubnet", "PATCH /v1/subnets/{id}", administrator, "Rename a subnet, or set the address range of a subnet that has none"), subnets, s.Subnets.UpdateSubnet)
-	change(s, subnets.op("setPortGroups", "POST /v1/subnets/{id}/set_portgroups", administrator, "Replace the host networks of a subnet"), subnets, names(s.Subnets.SetPortGroups))
-	act(s, subnets.op("setDefaultSubnet", "POST /v1/subnets/{id}/set_default", administrator, "Make a subnet the default"), subnets, s.Subnets.SetDefaultSubnet)
+	list(s, subnets.op("listSubnets", "GET /v1/subnets", "List subnets"), subnets, "name")
+	create(s, subnets.op("createSubnet", "POST /v1/subnets", "Create a subnet"), s.Subnets.CreateSubnet)
+	get(s, subnets.op("getSubnet", "GET /v1/subnets/{id}", "Show a subnet"), subnets)
+	act(s, subnets.op("deleteSubnet", "DELETE /v1/subnets/{id}", "Delete a subnet"), subnets, s.Subnets.DeleteSubnet)
+	change(s, subnets.op("updateSubnet", "PATCH /v1/subnets/{id}", "Rename a subnet, or set the address range of a subnet that has none"), subnets, s.Subnets.UpdateSubnet)
+	change(s, subnets.op("setPortGroups", "POST /v1/subnets/{id}/set_portgroups", "Replace the host networks of a subnet"), subnets, names(s.Subnets.SetPortGroups))
+	act(s, subnets.op("setDefaultSubnet", "POST /v1/subnets/{id}/set_default", "Make a subnet the default"), subnets, s.Subnets.SetDefaultSubnet)
 }

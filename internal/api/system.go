@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/danielgtaylor/huma/v2"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -18,32 +17,24 @@ const systemTag = "system"
 type Available struct{}
 
 func systemRoutes(s *server) {
-	read(s, operation("getAuth", "GET /v1/auth", public, systemTag, "Show how to authenticate"),
+	read(s, operation("getAuth", "GET /v1/auth", systemTag, "Show how to authenticate"),
 		func(context.Context) (model.AuthInfo, error) { return s.Auth, nil })
-	read(s, operation("getAvailable", "GET /v1/available", public, systemTag, "Check that the API is available"),
+	read(s, operation("getAvailable", "GET /v1/available", systemTag, "Check that the API is available"),
 		func(context.Context) (Available, error) { return Available{}, nil })
-	read(s, operation("getInfo", "GET /v1/info", reader, systemTag, "Show the version of the server"),
+	read(s, operation("getInfo", "GET /v1/info", systemTag, "Show the version of the server"),
 		func(context.Context) (model.Info, error) { return s.Info, nil })
-	read(s, operation("getStatus", "GET /v1/status", reader, systemTag, "Show the state of the system's components"),
+	read(s, operation("getStatus", "GET /v1/status", systemTag, "Show the state of the system's components"),
 		func(ctx context.Context) (model.SystemStatus, error) {
 			status, err := s.Status(ctx)
 			orEmpty(&status.Components)
 			return status, err
 		})
 
-	read(s, operation("getSystemInfo", "GET /v1/system/info", administrator, systemTag, "Show the settings of the deployment and the version of the server"),
+	read(s, operation("getSystemInfo", "GET /v1/system/info", systemTag, "Show the settings of the deployment and the version of the server"),
 		func(ctx context.Context) (model.SystemInfo, error) { return systemInfo(ctx, s) })
 
-	o := withBody(whilePaused(operation("createToken", "POST /v1/auth/tokens", reader, systemTag, "Create an access token")))
-	o.Description = "Only administrators can create tokens for other users."
-	o.DefaultStatus = http.StatusCreated
-	huma.Register(s.huma, o, func(ctx context.Context, in *withSpec[model.TokenCreateSpec]) (*answer[model.Token], error) {
-		token, err := createToken(ctx, s, in.Body)
-		return answered(ctx, s, token, err)
-	})
-
-	s.handle("GET /healthz", route{permission: public, quiet: true}, func(w http.ResponseWriter, r *http.Request) { healthz(s, w, r) })
-	s.handle("GET /metrics", route{permission: reader, quiet: true, stale: true},
+	s.handle("GET /healthz", route{quiet: true}, func(w http.ResponseWriter, r *http.Request) { healthz(s, w, r) })
+	s.handle("GET /metrics", route{quiet: true, stale: true},
 		promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{Registry: s.Metrics}).ServeHTTP)
 }
 
@@ -60,18 +51,6 @@ func systemInfo(ctx context.Context, s *server) (model.SystemInfo, error) {
 		Kind: "system", State: shown.State, ImageDatastores: shown.ImageDatastores, Auth: shown.Auth,
 		ServiceConfigurations: shown.ClusterConfigurations, Info: s.Info,
 	}, nil
-}
-
-func createToken(ctx context.Context, s *server, spec model.TokenCreateSpec) (model.Token, error) {
-	caller := principalOf(ctx)
-	if spec.Subject == "" {
-		spec.Subject = caller.Subject
-	}
-	if spec.Subject != caller.Subject && !caller.Admin {
-		return model.Token{}, model.Errorf(model.CodeAccessForbidden, "%s may not create tokens for other users", caller.Subject).
-			WithAction("ask an administrator to do it")
-	}
-	return s.Authenticator.IssueToken(ctx, caller, spec)
 }
 
 // health is the answer of /healthz.

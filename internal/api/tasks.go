@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -26,8 +28,11 @@ type Tasks interface {
 
 var tasks = &noun[model.Task]{
 	description: description{tag: "tasks", kind: "task", path: "/v1/tasks", notFound: model.CodeTaskNotFound},
-	source:      stored(store.Tasks, "entityId", "state", "projectId", "tenantId"),
-	head:        func(v *model.Task) head { return head{&v.ID, &v.Kind, &v.SelfLink} },
+	source: func(from objects) Source[model.Task] {
+		return withQueries{stored(store.Tasks, "entityId", "state", "projectId", "tenantId")(from), vmSource(from)}
+	},
+	head:  func(v *model.Task) head { return head{&v.ID, &v.Kind, &v.SelfLink, ""} },
+	place: taskPlace,
 	filters: map[string]func(*model.Task) []string{
 		"state":    value(func(v *model.Task) string { return string(v.State) }),
 		"kind":     value(func(v *model.Task) string { return v.Entity.Kind }), // Photon's name for entityKind in lists of a project
@@ -49,10 +54,56 @@ var tasks = &noun[model.Task]{
 	},
 }
 
+// resultTime is how long users can read a finished task just because they asked for it. They
+// need that after deleting the object that gave them their role.
+const resultTime = 5 * time.Minute
+
+func taskPlace(t *model.Task) place {
+	at := place{tenantID: t.TenantID, projectID: t.ProjectID, personal: t.Operation == model.GetMKSTicket}
+	switch t.Entity.Kind {
+	case "cluster":
+		at.clusterID = t.Entity.ID
+	case "vm":
+		at.vmID = t.Entity.ID
+	}
+	if t.RequestedBy != "" && (!t.State.Finished() || time.Since(time.UnixMilli(t.EndTime)) < resultTime) {
+		at.bindings = []model.RoleBinding{policy.Bind(t.RequestedBy, model.RoleViewer)}
+	}
+	return at
+}
+
+// withQueries adds the tasks that are not stored, with just enough fields to check permissions.
+type withQueries struct {
+	Source[model.Task]
+	vms Source[model.VM]
+}
+
+func (s withQueries) Get(ctx context.Context, id string) (*model.Task, error) {
+	vm, isQuery := strings.CutPrefix(id, model.NetworksTaskPrefix)
+	if !isQuery {
+		return s.Source.Get(ctx, id)
+	}
+	if _, err := s.vms.Get(ctx, vm); err != nil {
+		return nil, err
+	}
+	return &model.Task{ID: id, Entity: model.Entity{ID: vm, Kind: "vm"}}, nil
+}
+
+// currentTask returns a stored task, or repeats the query of one that is not stored.
+func currentTask(ctx context.Context, s *server, id string) (*model.Task, error) {
+	t, err := tasks.get(ctx, s.objects, id)
+	if err == nil && strings.HasPrefix(id, model.NetworksTaskPrefix) {
+		return s.VMs.VMNetworks(ctx, t.Entity.ID)
+	}
+	return t, err
+}
+
 func taskRoutes(s *server) {
-	list(s, tasks.op("listTasks", "GET /v1/tasks", reader, "List tasks"), tasks, "entityId", "entityKind", "state")
-	get(s, tasks.op("getTask", "GET /v1/tasks/{id}", reader, "Show a task"), tasks)
-	eventsRoute(s, tasks.op("followTask", "GET /v1/tasks/{id}/events", reader, "Follow a task"))
+	list(s, tasks.op("listTasks", "GET /v1/tasks", "List tasks"), tasks, "entityId", "entityKind", "state")
+	huma.Register(s.huma, tasks.op("getTask", "GET /v1/tasks/{id}", "Show a task"), func(ctx context.Context, in *byID) (*answer[model.Task], error) {
+		return answerTask(ctx, s)(currentTask(ctx, s, in.ID))
+	})
+	eventsRoute(s, tasks.op("followTask", "GET /v1/tasks/{id}/events", "Follow a task"))
 }
 
 // stream is the output of an operation that writes its own answer.
@@ -63,7 +114,7 @@ const keepAlive = 15 * time.Second
 
 func eventsRoute(s *server, o huma.Operation) {
 	o.Description = "Server-sent events named task. The first contains the current task, the others the task after each change. " +
-		"The stream ends when the task ends or the server stops. In the second case, follow the task again."
+		"The stream ends when the task ends. If it ends earlier, because the server stops or the token expires, follow the task again."
 	taskSchema := s.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[model.Task](), true, "Task")
 	o.Responses = map[string]*huma.Response{"200": {
 		Description: "The task after each change.",
@@ -71,19 +122,26 @@ func eventsRoute(s *server, o huma.Operation) {
 	}}
 	o = withRoute(o, func(rt *route) { rt.stream = true })
 	huma.Register(s.huma, o, func(ctx context.Context, in *byID) (*stream, error) {
-		if _, err := tasks.find(ctx, s.objects, in.ID); err != nil {
+		t, err := currentTask(ctx, s, in.ID)
+		if err != nil {
 			return nil, httpError{s.userError(ctx, err)}
 		}
 		return &stream{func(c huma.Context) {
-			_, w := humago.Unwrap(c)
-			follow(ctx, s, w, in.ID)
+			r, w := humago.Unwrap(c)
+			follow(ctx, s, w, t, func() bool {
+				rt := noteOf(ctx).route
+				rt.stale = true // the events come from the same cache
+				caller, err := s.authenticate(rt, r)
+				return err == nil && caller.require(ctx, rt.rule, in.ID) == nil
+			})
 		}}, nil
 	})
 }
 
-// follow writes the changes of a task until the task ends, the client disconnects or the
-// server stops.
-func follow(ctx context.Context, s *server, w http.ResponseWriter, id string) {
+// follow writes the changes of a task until the task ends, the client disconnects or is no
+// longer allowed to see it, or the server stops.
+func follow(ctx context.Context, s *server, w http.ResponseWriter, first *model.Task, allowed func() bool) {
+	id := first.ID
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	ctx, release := s.untilStopping(ctx)
@@ -91,15 +149,19 @@ func follow(ctx context.Context, s *server, w http.ResponseWriter, id string) {
 	changes := make(chan model.Task)
 	watch.Go(func() {
 		defer close(changes)
-		err := s.Tasks.WatchTask(ctx, id, func(t model.Task) error {
+		send := func(t model.Task) error {
 			select {
 			case changes <- t:
 				return nil
 			case <-ctx.Done():
 				return ctx.Err()
 			}
-		})
-		if err != nil && ctx.Err() == nil {
+		}
+		if strings.HasPrefix(id, model.NetworksTaskPrefix) {
+			_ = send(*first) // an error means that the stream has ended
+			return
+		}
+		if err := s.Tasks.WatchTask(ctx, id, send); err != nil && ctx.Err() == nil {
 			s.log.Error("cannot follow a task", "request", requestID(ctx), "task", id, "error", err)
 		}
 	})
@@ -113,11 +175,14 @@ func follow(ctx context.Context, s *server, w http.ResponseWriter, id string) {
 	for err == nil {
 		select {
 		case t, more := <-changes:
-			if !more {
+			if !more || !allowed() {
 				return
 			}
 			err = events.task(&t)
 		case <-beat.C:
+			if !allowed() {
+				return
+			}
 			err = events.send(": keep-alive")
 		case <-ctx.Done():
 			return

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // Tenants is the service that manages tenants.
@@ -13,28 +12,32 @@ type Tenants interface {
 	DeleteTenant(ctx context.Context, id string) (*model.Task, error)
 	SetTenantGroups(ctx context.Context, id string, groups []string) (*model.Task, error)
 	// SetTenantQuota replaces the limits of a tenant with the result of change.
-	SetTenantQuota(ctx context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)
+	SetTenantQuota(ctx context.Context, operation, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error)
 }
 
 var tenants = &noun[model.Tenant]{
 	description: description{tag: "tenants", kind: "tenant", path: "/v1/tenants", notFound: model.CodeTenantNotFound},
-	source:      stored(store.Tenants),
+	source:      tenantSource,
 	head:        func(v *model.Tenant) head { return headOf(&v.Meta) },
+	place:       func(v *model.Tenant) place { return place{tenantID: v.ID} },
 	filters: map[string]func(*model.Tenant) []string{
 		"name": value(func(v *model.Tenant) string { return v.Name }),
 	},
 	relate: relateTenant,
+	outline: func(v *model.Tenant) *model.Tenant {
+		return &model.Tenant{Meta: model.Meta{ID: v.ID, Name: v.Name}, ResourceTickets: []model.ResourceTicket{}}
+	},
 }
 
 func tenantRoutes(s *server) {
-	list(s, tenants.op("listTenants", "GET /v1/tenants", reader, "List tenants"), tenants, "name")
-	create(s, tenants.op("createTenant", "POST /v1/tenants", administrator, "Create a tenant"), s.Tenants.CreateTenant)
-	get(s, tenants.op("getTenant", "GET /v1/tenants/{id}", reader, "Show a tenant"), tenants)
-	act(s, tenants.op("deleteTenant", "DELETE /v1/tenants/{id}", administrator, "Delete a tenant that has no projects or resource tickets"), tenants, s.Tenants.DeleteTenant)
-	change(s, tenants.op("setTenantSecurityGroups", "POST /v1/tenants/{id}/set_security_groups", administrator, "Replace the security groups of a tenant"), tenants, names(s.Tenants.SetTenantGroups))
+	list(s, tenants.op("listTenants", "GET /v1/tenants", "List tenants"), tenants, "name")
+	create(s, tenants.op("createTenant", "POST /v1/tenants", "Create a tenant"), s.Tenants.CreateTenant)
+	get(s, tenants.op("getTenant", "GET /v1/tenants/{id}", "Show a tenant"), tenants)
+	act(s, tenants.op("deleteTenant", "DELETE /v1/tenants/{id}", "Delete a tenant that has no projects or resource tickets"), tenants, s.Tenants.DeleteTenant)
+	change(s, withStatusOK(tenants.op("setTenantSecurityGroups", "POST /v1/tenants/{id}/set_security_groups", "Replace the security groups of a tenant")), tenants, names(s.Tenants.SetTenantGroups))
 	quotaRoutes(s, "Tenant", tenants, func(t model.Tenant) *model.Quota { return t.Quota }, s.Tenants.SetTenantQuota)
 	roleRoutes(s, "Tenant", tenants, func(t model.Tenant) []model.RoleBinding { return t.RoleBindings })
-	listIn(s, tenants.op("listTenantTasks", "GET /v1/tenants/{id}/tasks", reader, "List the tasks of a tenant"), tenants, "tenantId", tasks, "state")
+	listIn(s, tenants.op("listTenantTasks", "GET /v1/tenants/{id}/tasks", "List the tasks of a tenant"), tenants, "tenantId", tasks, "state")
 }
 
 // relateTenant adds the resource tickets, the quota and the inherited groups of a tenant.

@@ -68,9 +68,14 @@ func filePart(in *upload, readers map[string]func(*multipart.Part) error) (*mult
 		if err != nil {
 			return nil, interrupted(err)
 		}
-		read := readers[part.FormName()]
+		var read func(*multipart.Part) error
+		for name, reader := range readers {
+			if strings.EqualFold(name, part.FormName()) {
+				read = reader
+			}
+		}
 		switch {
-		case part.FormName() == "file":
+		case strings.EqualFold(part.FormName(), "file"):
 			if part.FileName() == "" {
 				return nil, model.Errorf(model.CodeImageUploadError, "the part named file has no file name; the uploaded object would have no name")
 			}

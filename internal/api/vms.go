@@ -7,7 +7,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // VMs is the service that manages VMs.
@@ -37,8 +36,9 @@ type VMs interface {
 
 var vms = &noun[model.VM]{
 	description: description{tag: "vms", kind: "vm", path: "/v1/vms", notFound: model.CodeVMNotFound},
-	source:      stored(store.VMs, "projectId", "clusterId", "hostId"),
+	source:      vmSource,
 	head:        func(v *model.VM) head { return headOf(&v.Meta) },
+	place:       func(v *model.VM) place { return place{vmID: v.ID} },
 	filters: map[string]func(*model.VM) []string{
 		"name":      value(func(v *model.VM) string { return v.Name }),
 		"projectId": value(func(v *model.VM) string { return v.ProjectID }),
@@ -53,26 +53,27 @@ var vms = &noun[model.VM]{
 }
 
 func vmRoutes(s *server) {
-	listIn(s, vms.op("listVMs", "GET /v1/projects/{id}/vms", reader, "List the VMs of a project"), projects, "projectId", vms, "name")
-	change(s, vms.op("createVM", "POST /v1/projects/{id}/vms", administrator, "Create a VM"), projects, s.VMs.CreateVM)
-	get(s, vms.op("getVM", "GET /v1/vms/{id}", reader, "Show a VM"), vms)
-	act(s, vms.op("deleteVM", "DELETE /v1/vms/{id}", administrator, "Delete a VM that is powered off"), vms, s.VMs.DeleteVM)
-	listIn(s, vms.op("listVMTasks", "GET /v1/vms/{id}/tasks", reader, "List the tasks of a VM"), vms, "entityId", tasks, "state")
-	act(s, vms.op("startVM", "POST /v1/vms/{id}/start", administrator, "Start a VM"), vms, s.VMs.StartVM)
-	act(s, vms.op("stopVM", "POST /v1/vms/{id}/stop", administrator, "Shut down a VM, by force if necessary"), vms, s.VMs.StopVM)
-	act(s, vms.op("restartVM", "POST /v1/vms/{id}/restart", administrator, "Restart a VM"), vms, s.VMs.RestartVM)
-	change(s, vms.op("resizeVM", "POST /v1/vms/{id}/resize", administrator, "Change the flavor of a stopped VM"), vms, s.VMs.ResizeVM)
-	act(s, vms.op("suspendVM", "POST /v1/vms/{id}/suspend", administrator, "Suspend a VM"), vms, s.VMs.SuspendVM)
-	act(s, vms.op("resumeVM", "POST /v1/vms/{id}/resume", administrator, "Resume a suspended VM"), vms, s.VMs.ResumeVM)
-	change(s, vms.op("attachDisk", "POST /v1/vms/{id}/attach_disk", administrator, "Attach a persistent disk to a VM"), vms, s.VMs.AttachDisk)
-	change(s, vms.op("detachDisk", "POST /v1/vms/{id}/detach_disk", administrator, "Detach a persistent disk from a VM"), vms, s.VMs.DetachDisk)
-	change(s, vms.op("setVMMetadata", "POST /v1/vms/{id}/set_metadata", administrator, "Replace the metadata of a VM"), vms, s.VMs.SetMetadata)
-	change(s, vms.op("addVMTag", "POST /v1/vms/{id}/tags", administrator, "Add a tag to a VM"), vms, s.VMs.AddTag)
-	change(s, vms.op("createVMImage", "POST /v1/vms/{id}/create_image", administrator, "Create an image from a stopped VM"), vms, s.VMs.ImageOfVM)
-	attachISORoute(s, vms.op("attachISO", "POST /v1/vms/{id}/attach_iso", administrator, "Insert a disc image into the drive of a VM"))
-	act(s, vms.op("detachISO", "POST /v1/vms/{id}/detach_iso", administrator, "Eject the disc image from the drive of a VM"), vms, s.VMs.DetachISO)
-	getTask(s, vms.op("getMKSTicket", "GET /v1/vms/{id}/mks_ticket", administrator, "Create a ticket for the console of a VM (it is in the properties of the returned task)"), s.VMs.ConsoleTicket)
-	getTask(s, vms.op("getVMNetworks", "GET /v1/vms/{id}/subnets", reader, "List the network connections of a VM (they are in the properties of the returned task)"), s.VMs.VMNetworks)
+	listIn(s, vms.op("listVMs", "GET /v1/projects/{id}/vms", "List the VMs of a project"), projects, "projectId", vms, "name")
+	change(s, vms.op("createVM", "POST /v1/projects/{id}/vms", "Create a VM"), projects, s.VMs.CreateVM)
+	get(s, vms.op("getVM", "GET /v1/vms/{id}", "Show a VM"), vms)
+	act(s, vms.op("deleteVM", "DELETE /v1/vms/{id}", "Delete a VM that is powered off"), vms, s.VMs.DeleteVM)
+	listIn(s, vms.op("listVMTasks", "GET /v1/vms/{id}/tasks", "List the tasks of a VM"), vms, "entityId", tasks, "state")
+	act(s, vms.op("startVM", "POST /v1/vms/{id}/start", "Start a VM"), vms, s.VMs.StartVM)
+	act(s, vms.op("stopVM", "POST /v1/vms/{id}/stop", "Shut down a VM, by force if necessary"), vms, s.VMs.StopVM)
+	act(s, vms.op("restartVM", "POST /v1/vms/{id}/restart", "Restart a VM"), vms, s.VMs.RestartVM)
+	change(s, vms.op("resizeVM", "POST /v1/vms/{id}/resize", "Change the flavor of a stopped VM"), vms, s.VMs.ResizeVM)
+	act(s, vms.op("suspendVM", "POST /v1/vms/{id}/suspend", "Suspend a VM"), vms, s.VMs.SuspendVM)
+	act(s, vms.op("resumeVM", "POST /v1/vms/{id}/resume", "Resume a suspended VM"), vms, s.VMs.ResumeVM)
+	change(s, vms.op("attachDisk", "POST /v1/vms/{id}/attach_disk", "Attach a persistent disk to a VM"), vms, s.VMs.AttachDisk)
+	change(s, vms.op("detachDisk", "POST /v1/vms/{id}/detach_disk", "Detach a persistent disk from a VM"), vms, s.VMs.DetachDisk)
+	change(s, vms.op("setVMMetadata", "POST /v1/vms/{id}/set_metadata", "Replace the metadata of a VM"), vms, s.VMs.SetMetadata)
+	change(s, vms.op("addVMTag", "POST /v1/vms/{id}/tags", "Add a tag to a VM"), vms, s.VMs.AddTag)
+	change(s, vms.op("createVMImage", "POST /v1/vms/{id}/create_image", "Create an image from a stopped VM"), vms, s.VMs.ImageOfVM)
+	attachISORoute(s, vms.op("attachISO", "POST /v1/vms/{id}/attach_iso", "Insert a disc image into the drive of a VM"))
+	act(s, vms.op("detachISO", "POST /v1/vms/{id}/detach_iso", "Eject the disc image from the drive of a VM"), vms, s.VMs.DetachISO)
+	roleRoutes(s, "VM", vms, func(v model.VM) []model.RoleBinding { return v.RoleBindings })
+	getTask(s, vms.op("getMKSTicket", "GET /v1/vms/{id}/mks_ticket", "Create a ticket for the console of a VM (it is in the properties of the returned task)"), s.VMs.ConsoleTicket)
+	getTask(s, vms.op("getVMNetworks", "GET /v1/vms/{id}/subnets", "List the network connections of a VM (they are in the properties of the returned task)"), s.VMs.VMNetworks)
 }
 
 // getTask serves a GET on a VM whose answer is a task.

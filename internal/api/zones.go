@@ -17,15 +17,16 @@ var zones = &noun[model.Zone]{
 	description: description{tag: "availability zones", kind: "availability-zone", path: "/v1/availabilityzones", notFound: model.CodeAvailabilityZoneNotFound},
 	source:      stored(store.Zones),
 	head:        func(v *model.Zone) head { return headOf(&v.Meta) },
+	place:       sharedPlace[model.Zone],
 	filters: map[string]func(*model.Zone) []string{
 		"name": value(func(v *model.Zone) string { return v.Name }),
 	},
 }
 
 func zoneRoutes(s *server) {
-	list(s, zones.op("listZones", "GET /v1/availabilityzones", reader, "List availability zones"), zones, "name")
-	create(s, zones.op("createZone", "POST /v1/availabilityzones", administrator, "Create an availability zone"), s.Zones.CreateZone)
-	get(s, zones.op("getZone", "GET /v1/availabilityzones/{id}", reader, "Show an availability zone"), zones)
-	act(s, zones.op("deleteZone", "DELETE /v1/availabilityzones/{id}", administrator, "Delete an availability zone"), zones, s.Zones.DeleteZone)
-	listIn(s, zones.op("listZoneTasks", "GET /v1/availabilityzones/{id}/tasks", reader, "List the tasks of an availability zone"), zones, "entityId", tasks, "state")
+	list(s, zones.op("listZones", "GET /v1/availabilityzones", "List availability zones"), zones, "name")
+	create(s, zones.op("createZone", "POST /v1/availabilityzones", "Create an availability zone"), s.Zones.CreateZone)
+	get(s, zones.op("getZone", "GET /v1/availabilityzones/{id}", "Show an availability zone"), zones)
+	act(s, zones.op("deleteZone", "DELETE /v1/availabilityzones/{id}", "Delete an availability zone"), zones, s.Zones.DeleteZone)
+	listIn(s, zones.op("listZoneTasks", "GET /v1/availabilityzones/{id}/tasks", "List the tasks of an availability zone"), zones, "entityId", tasks, "state")
 }

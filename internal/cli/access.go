@@ -107,16 +107,7 @@ func iamCommand[T any, C bound](s *session, r resource[T, C]) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printList(s.out, []column[model.RoleBinding]{
-			{"Principal", func(b model.RoleBinding) string { return b.Principal }},
-			{"Roles", func(b model.RoleBinding) string {
-				names := make([]string, len(b.Roles))
-				for i, role := range b.Roles {
-					names[i] = string(role)
-				}
-				return strings.Join(names, ",")
-			}},
-		}, bindings, nil)
+		return printList(s.out, bindingColumns, bindings, nil)
 	})
 	show.Example = "  pleiad " + r.noun + " iam show " + r.example
 	change := func(name, short, action string) *cobra.Command {
@@ -142,7 +133,7 @@ func iamCommand[T any, C bound](s *session, r resource[T, C]) *cobra.Command {
 	iam := groupCommand("iam", "Manage the role bindings of "+r.one(), show,
 		change("add", "Add a role on", "ADD"),
 		change("remove", "Remove a role on", "REMOVE"))
-	iam.Long = "Manage the role bindings of " + r.one() + ". They do not restrict access yet."
+	iam.Long = "Manage the role bindings of " + r.one() + ". See also \"pleiad access\"."
 	return iam
 }
 
@@ -154,7 +145,7 @@ type grouped interface {
 }
 
 // securityGroupsUsage describes flags that set security groups.
-const securityGroupsUsage = "security `GROUPS`, comma separated; they do not restrict access yet"
+const securityGroupsUsage = "security `GROUPS`, comma separated; they own a tenant, or contribute to a project"
 
 // securityGroupsCommand returns the command that sets the security groups of an object.
 func securityGroupsCommand[T any, C grouped](s *session, r resource[T, C]) *cobra.Command {
@@ -164,7 +155,8 @@ func securityGroupsCommand[T any, C grouped](s *session, r resource[T, C]) *cobr
 		})
 	})
 	c.Use, c.Args, c.Aliases = "set-security-groups ID|NAME GROUPS", args(2, 2), []string{"set_security_groups"}
-	c.Long = "Set the security groups of " + r.one() + ", comma separated. They do not restrict access yet."
+	c.Long = "Set the security groups of " + r.one() + ", comma separated.\n" +
+		"They are owners of a tenant, and contributors to a project."
 	c.Example += " admins,developers"
 	return c
 }

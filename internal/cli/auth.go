@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
-	"time"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,24 +31,33 @@ func authCommand(s *session) *cobra.Command {
 					}
 					return strconv.Itoa(a.Port)
 				}},
+				{"Providers", func(a model.AuthInfo) string {
+					return joined(a.Providers, ", ", func(p model.IdentityProvider) string { return p.Name + " (" + p.Type + ")" })
+				}},
 			}, *auth)
 		}),
 	}
 	return groupCommand("auth", "Manage authentication", show, authShowLoginToken(s),
-		groupCommand("token", "Manage access tokens", tokenCreate(s)))
+		authWhoAmI(s), authCanI(s),
+		authChangePassword(s), authRotateKey(s), tokenCommand(s))
 }
 
 func authShowLoginToken(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "show-login-token", Short: "Show your own access token", Args: args(0, 0),
 		Long: "Show the access token that you are logged in with, for programs that call the API on your behalf.",
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := s.config.load()
 			if err != nil {
 				return err
 			}
 			if c.Token == "" {
 				return errors.New("you are not logged in; log in with \"pleiad target login\"")
+			}
+			if c.RefreshToken != "" { // renews the token if it has expired
+				if err := s.conn.checkToken(cmd.Context(), *c); err != nil {
+					return err
+				}
 			}
 			return printObject(s.out, []column[model.Token]{
 				{"Access token", func(t model.Token) string { return t.AccessToken }},
@@ -57,33 +66,34 @@ func authShowLoginToken(s *session) *cobra.Command {
 	}
 }
 
-func tokenCreate(s *session) *cobra.Command {
-	var subject string
-	var ttl time.Duration
-	c := &cobra.Command{
-		Use: "create", Short: "Create an access token", Args: args(0, 0),
-		Long:    "Create an access token. It is shown only once.",
-		Example: "  pleiad auth token create --subject ada --ttl 8h",
+func authWhoAmI(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "whoami", Short: "Show your principal and your groups", Args: args(0, 0),
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			if ttl < time.Second {
-				return usagef("--ttl must be at least one second (was %s)", ttl)
-			}
-			token, err := api.Auth.CreateToken(ctx, model.TokenCreateSpec{Subject: subject, TTLSeconds: int64(ttl / time.Second)})
+			caller, err := api.Auth.WhoAmI(ctx)
 			if err != nil {
 				return err
 			}
-			accessToken := column[model.Token]{"Access token", func(t model.Token) string { return t.AccessToken }}
-			if s.out.format == formatBare {
-				return printRow(s.out.w, []column[model.Token]{accessToken}, *token)
-			}
-			return printObject(s.out, []column[model.Token]{
-				accessToken,
-				{"Subject", func(t model.Token) string { return t.Subject }},
-				{"Expires", func(t model.Token) string { return timeText(t.ExpiresTime) }},
-			}, *token)
+			return printObject(s.out, []column[model.Caller]{
+				{"Principal", func(c model.Caller) string { return c.Subject }},
+				{"Groups", func(c model.Caller) string { return strings.Join(c.Groups, "\n") }},
+				{"Token ID", func(c model.Caller) string { return c.TokenID }},
+			}, *caller)
 		}),
 	}
-	c.Flags().StringVar(&subject, "subject", "", "`NAME` of the user that the token is for (default: yourself)")
-	c.Flags().DurationVar(&ttl, "ttl", 24*time.Hour, "`DURATION` until the token expires, such as 8h or 90m")
-	return c
+}
+
+func authRotateKey(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "rotate-signing-key", Short: "Replace the key that signs access tokens", Args: args(0, 0),
+		Long: `Replace the key that signs the access tokens of sessions. Nobody has to log in again.
+Tokens that do not start with pleiad_ and were issued by an earlier version end in five minutes.`,
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			task, err := api.Auth.RotateSigningKey(ctx)
+			if err != nil {
+				return err
+			}
+			return s.tasks.finish(ctx, task, "signing key")
+		}),
+	}
 }

@@ -32,6 +32,8 @@ type config struct {
 	// Fingerprint is the SHA-256 of the server's CA. If it is empty, the root certificates of the machine apply.
 	Fingerprint string `json:"caFingerprint,omitempty"`
 	Token       string `json:"token,omitempty"`
+	// RefreshToken renews Token. It is empty if the user logged in with a token.
+	RefreshToken string `json:"refreshToken,omitempty"`
 	// Tenant and Project are the current ones; nil if none is set.
 	Tenant  *ref `json:"tenant,omitempty"`
 	Project *ref `json:"project,omitempty"`
@@ -143,7 +145,7 @@ func (cf *contextFile) load() (*config, error) {
 		c.Fingerprint = fingerprint
 	}
 	if token := cf.getenv("PLEIAD_TOKEN"); token != "" {
-		c.Token = token
+		c.Token, c.RefreshToken = token, ""
 	}
 	cf.path, cf.loaded = path, &c
 	return cf.loaded, nil

@@ -43,9 +43,24 @@ func (cn *connection) newClient(c config) (*client.Client, error) {
 	return client.New(client.Options{
 		Endpoints:     append([]string{c.Target}, c.Others...),
 		Token:         c.Token,
+		RefreshToken:  c.RefreshToken,
+		Refreshed:     cn.keep,
 		CAFingerprint: c.Fingerprint,
 		UserAgent:     "pleiad-cli/" + cn.version,
 	})
+}
+
+// keep saves a renewed token. If that fails, the next command renews it again.
+func (cn *connection) keep(t model.Token) {
+	cn.config.loaded.Token = t.AccessToken
+	err := cn.config.remember(func(c *config) {
+		if c.RefreshToken == t.RefreshToken { // otherwise the user has logged out in the meantime
+			c.Token = t.AccessToken
+		}
+	})
+	if err != nil {
+		cn.log.logger().Warn("cannot save the renewed token", "error", err)
+	}
 }
 
 func (cn *connection) close() {

@@ -206,7 +206,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 func deploymentSettings(s *session) []*cobra.Command {
 	groups := &cobra.Command{
 		Use: "set-security-groups GROUPS", Short: "Set the security groups that tenants and projects inherit", Args: args(1, 1),
-		Long:    "Set the security groups, comma separated, that tenants and projects inherit. They do not restrict access yet.",
+		Long:    "Set the security groups, comma separated. Their members are system administrators.",
 		Example: "  pleiad deployment set-security-groups admins,developers",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			return s.changeDeployment(ctx, api, nil, func(d client.Deployments, ctx context.Context, id string) (*model.Task, error) {

@@ -10,17 +10,24 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-type fakeAuthenticator struct{}
+type fakeAuthenticator struct{ api.Authenticator }
 
-func (f *fakeAuthenticator) Authenticate(_ context.Context, token string) (api.Principal, error) {
+func (f *fakeAuthenticator) Authenticate(_ context.Context, token string) (model.Caller, error) {
 	if token != testToken {
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the access token is not valid").WithAction("log in with \"pleiad target login\"")
+		return model.Caller{}, model.Errorf(model.CodeInvalidAuthToken, "the access token is not valid").WithAction("log in with \"pleiad target login\"")
 	}
-	return api.Principal{Subject: "admin", Admin: true}, nil
+	return model.Caller{Subject: "admin", Admin: true}, nil
 }
 
-func (f *fakeAuthenticator) IssueToken(_ context.Context, _ api.Principal, spec model.TokenCreateSpec) (model.Token, error) {
+func (f *fakeAuthenticator) IssueToken(_ context.Context, _ model.Caller, spec model.TokenCreateSpec) (model.Token, error) {
 	return model.Token{AccessToken: fmt.Sprintf("token-for-%s-%ds", spec.Subject, spec.TTLSeconds), Subject: spec.Subject, ExpiresTime: 1_800_000_000_000}, nil
+}
+
+func (f *fakeAuthenticator) Login(_ context.Context, _ string, spec model.LoginSpec) (model.Token, error) {
+	if spec.Password != "secret" {
+		return model.Token{}, model.Errorf(model.CodeLoginFailed, "the user name or the password is wrong")
+	}
+	return model.Token{AccessToken: testToken}, nil
 }
 
 type fakeBackups struct {

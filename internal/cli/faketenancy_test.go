@@ -31,7 +31,7 @@ func (f *fakeTenants) SetTenantGroups(_ context.Context, _ string, groups []stri
 	return doneTask("SET_TENANT_SECURITY_GROUPS "+strings.Join(groups, " "), "tenant", f.ids.next()), nil
 }
 
-func (f *fakeTenants) SetTenantQuota(_ context.Context, _ string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+func (f *fakeTenants) SetTenantQuota(_ context.Context, _, _ string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
 	return doneTask("SET_TENANT_QUOTA "+quotaText(change([]model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}})), "tenant", f.ids.next()), nil
 }
 
@@ -76,7 +76,7 @@ type fakeRoles struct {
 	ids *idSequence
 }
 
-func (f *fakeRoles) SetRoles(_ context.Context, noun, _ string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
+func (f *fakeRoles) SetRoles(_ context.Context, _, noun, _ string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
 	return doneTask(fmt.Sprint("SET_IAM ", change([]model.RoleBinding{{Principal: "ada", Roles: []model.Role{model.RoleOwner}}})), noun, f.ids.next()), nil
 }
 

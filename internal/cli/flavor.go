@@ -19,6 +19,9 @@ var flavors = resource[model.Flavor, client.Flavors]{
 		{"Kind", func(f model.Flavor) string { return f.Kind }},
 		{"Cost", func(f model.Flavor) string { return quotaText(f.Cost) }},
 	},
+	scripted: map[string]func(model.Flavor) string{
+		"Cost": func(v model.Flavor) string { return scriptedQuota(v.Cost) },
+	},
 	list:   all(client.Flavors.List),
 	get:    client.Flavors.Get,
 	remove: client.Flavors.Delete,

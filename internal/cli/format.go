@@ -128,3 +128,12 @@ func splitList(text string) []string {
 	}
 	return items
 }
+
+// joined formats each item and joins the results.
+func joined[T any](items []T, separator string, text func(T) string) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = text(item)
+	}
+	return strings.Join(texts, separator)
+}

@@ -62,7 +62,7 @@ func TestAddHostsSendsName(t *testing.T) {
 func TestRefusedFlags(t *testing.T) {
 	c := loggedIn(t, newTestServer(t))
 	for _, line := range []string{
-		"target login -u ec-admin@photon.local -p hunter2",
+		"target login -u ec-admin@photon.local -p hunter2 -w",
 		"cluster create -n Harbor -k HARBOR --admin-password hunter2",
 		"network create -n virtual --routingType ROUTED --size 16 --staticIpSize 4 --projectId hunter2",
 	} {

@@ -74,7 +74,7 @@ func imageCommand(s *session) *cobra.Command {
 }
 
 func imageCreate(s *session) *cobra.Command {
-	var name, replication string
+	var name, replication, scope string
 	var from imageSource
 	c := &cobra.Command{
 		Use: "create [FILE]", Short: "Upload an image, or register a vSphere template", Args: args(0, 1),
@@ -86,6 +86,9 @@ package from "pleiad image build --format deb" in it, and give its type and vers
 		Example: `  pleiad image create kubernetes-v1.37.1.tar --name kubernetes-v1.37.1 --image-replication EAGER
   pleiad image create --template /DC/vm/golden --cluster-type kubernetes --version v1.37.1`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if scope != "infrastructure" {
+				return usagef("--scope must be infrastructure: all projects share uploaded images")
+			}
 			if len(args) == 1 {
 				from.file = args[0]
 			}
@@ -112,7 +115,9 @@ package from "pleiad image build --format deb" in it, and give its type and vers
 	c.Flags().StringVar(&from.template, "template", "", "name or inventory `PATH` of a vCenter template, instead of a file")
 	c.Flags().StringVar(&from.clusterType, "cluster-type", "", "`TYPE` of cluster whose package your own image has: kubernetes or swarm")
 	c.Flags().StringVar(&from.version, "version", "", "`VERSION` of that package")
-	refuse(c, "All projects share the same images", "scope/s", "project/p")
+	c.Flags().StringVarP(&scope, "scope", "s", "infrastructure", "`SCOPE` of the image, as in Photon")
+	must(c.Flags().MarkHidden("scope"))
+	refuse(c, "All projects share uploaded images", "project/p")
 	return c
 }
 

@@ -28,6 +28,10 @@ var projects = resource[model.Project, client.Projects]{
 		{"Security groups", func(p model.Project) string { return groupsText(p.SecurityGroups) }},
 		{"Used", func(p model.Project) string { return usageText(p.ResourceTicket.Limits, p.ResourceTicket.Usage) }},
 	},
+	scripted: map[string]func(model.Project) string{
+		"Limits": func(v model.Project) string { return scriptedQuota(v.ResourceTicket.Limits) },
+		"Usage":  func(v model.Project) string { return scriptedQuota(v.ResourceTicket.Usage) },
+	},
 	list:   client.Projects.List,
 	get:    client.Projects.Get,
 	remove: client.Projects.Delete,

@@ -30,6 +30,8 @@ type resource[T, C any] struct {
 	otherNames func(T) []string
 	// columns are shown in lists, details for a single object. details defaults to columns.
 	columns, details []column[T]
+	// scripted replaces the values of some columns, by title, in the output for scripts.
+	scripted map[string]func(T) string
 	// name is inserted as the second column, but only in human-readable output, because scripts
 	// rely on column positions.
 	name *column[T]
@@ -59,7 +61,7 @@ func (r resource[T, C]) text() string {
 
 // one returns the noun with its article.
 func (r resource[T, C]) one() string {
-	if strings.ContainsAny(r.noun[:1], "aeiou") {
+	if strings.ContainsAny(r.noun[:1], "aeio") {
 		return "an " + r.text()
 	}
 	return "a " + r.text()
@@ -138,19 +140,28 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 
 // printAll prints a list of objects.
 func (r resource[T, C]) printAll(p *printer, items []T) error {
-	return printList(p, r.withName(p, r.columns, items...), items, r.state)
+	return printList(p, r.forOutput(p, r.columns, items...), items, r.state)
 }
 
 // print prints the details of an object.
 func (r resource[T, C]) print(p *printer, v T) error {
 	if r.details == nil {
-		return printObject(p, r.withName(p, r.columns, v), v)
+		return printObject(p, r.forOutput(p, r.columns, v), v)
 	}
-	return printObject(p, r.withName(p, r.details, v), v)
+	return printObject(p, r.forOutput(p, r.details, v), v)
 }
 
-// withName inserts the name column, unless it is empty for all items.
-func (r resource[T, C]) withName(p *printer, columns []column[T], items ...T) []column[T] {
+// forOutput adapts columns to the output format. People get the name column, unless it is
+// empty for all items.
+func (r resource[T, C]) forOutput(p *printer, columns []column[T], items ...T) []column[T] {
+	if p.format == formatBare {
+		columns = slices.Clone(columns)
+		for i, c := range columns {
+			if value := r.scripted[c.title]; value != nil {
+				columns[i].value = value
+			}
+		}
+	}
 	if r.name == nil || p.format != formatTable || !slices.ContainsFunc(items, func(v T) bool { return r.name.value(v) != "" }) {
 		return columns
 	}

@@ -178,6 +178,7 @@ func (s *testServer) config() api.Config {
 			VMs:             &fakeVMs{ids: ids, requests: s.requests},
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
+			Accounts:        struct{ api.Accounts }{},
 		},
 		Authenticator: &fakeAuthenticator{},
 		Backups:       s.backups,

@@ -193,62 +193,6 @@ type contextView struct {
 	LoggedIn    bool     `json:"loggedIn"`
 }
 
-func targetLogin(s *session) *cobra.Command {
-	var token, file string
-	c := &cobra.Command{
-		Use: "login [TOKEN]", Short: "Log in with an access token", Args: args(0, 1),
-		Long: `Log in with an access token. The server writes the administrator's token to the file
-admin.token when it starts for the first time. "pleiad auth token create" creates others.
-
-The token is read from --token-file or asked for. It also works as an argument, as in
-Photon, but other users of this machine can see it while the command runs.`,
-		Example: "  pleiad target login --token-file admin.token",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := s.config.load()
-			if err != nil {
-				return err
-			}
-			if len(args) == 1 {
-				token = args[0]
-			}
-			if token == "" {
-				if token, err = s.prompt.readSecret(file, "token-file", "Access token"); err != nil {
-					return err
-				}
-			}
-			tried := *c
-			tried.Token = token
-			if err := s.conn.checkToken(cmd.Context(), tried); err != nil {
-				return err
-			}
-			others := s.conn.discoverServers(cmd.Context(), tried)
-			if err := s.config.remember(func(c *config) { c.Token, c.Others = token, others }); err != nil {
-				return err
-			}
-			s.out.say("Login successful")
-			return nil
-		},
-	}
-	c.Flags().StringVar(&file, "token-file", "", "`FILE` with the access token")
-	c.Flags().StringVarP(&token, "access-token", "t", "", "access `TOKEN`; --token-file is safer")
-	must(c.MarkFlagFilename("token-file"))
-	refuse(c, noLightwave, "username/u", "password/p", "windows/w")
-	c.Flags().Lookup("windows").NoOptDefVal = "true" // takes no value
-	return c
-}
-
-// noLightwave explains why there are no passwords.
-const noLightwave = "Pleiad uses access tokens instead of passwords: see \"pleiad auth token create\""
-
-func targetLogout(s *session) *cobra.Command {
-	return &cobra.Command{
-		Use: "logout", Short: "Delete the access token from the context file", Args: args(0, 0),
-		RunE: func(*cobra.Command, []string) error {
-			return s.config.remember(func(c *config) { c.Token = "" })
-		},
-	}
-}
-
 func targetInfo(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "info", Short: "Show the server's version", Args: args(0, 0),

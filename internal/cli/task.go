@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -20,9 +21,14 @@ var tasks = resource[model.Task, client.Tasks]{
 		{"Start Time", func(t model.Task) string { return timeText(t.StartedTime) }},
 		{"Duration", func(t model.Task) string { return spanText(t.StartedTime, t.EndTime) }},
 	},
+	name:  &column[model.Task]{"Requested by", func(t model.Task) string { return t.RequestedBy }},
 	state: func(t model.Task) string { return string(t.State) },
-	list:  func(c client.Tasks, ctx context.Context, _ string) ([]model.Task, error) { return c.List(ctx) },
-	get:   client.Tasks.Get,
+	scripted: map[string]func(model.Task) string{
+		"Start Time": func(v model.Task) string { return fmt.Sprint(v.StartedTime) },
+		"Duration":   func(v model.Task) string { return fmt.Sprint(max(v.EndTime-v.StartedTime, 0)) },
+	},
+	list: func(c client.Tasks, ctx context.Context, _ string) ([]model.Task, error) { return c.List(ctx) },
+	get:  client.Tasks.Get,
 }
 
 var stepColumns = []column[model.Step]{
@@ -82,11 +88,14 @@ func taskShow(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if s.out.format != formatTable {
-				return printObject(s.out, tasks.columns, *t)
+			if s.out.format == formatBare {
+				return printScriptedTask(s.out.w, t)
+			}
+			if s.out.format.structured() {
+				return s.out.printDocument(t)
 			}
 			entity := column[model.Task]{"Entity", func(t model.Task) string { return t.Entity.Kind + " " + t.Entity.ID }}
-			if err := printObject(s.out, append([]column[model.Task]{entity}, tasks.columns...), *t); err != nil {
+			if err := printObject(s.out, append([]column[model.Task]{entity, *tasks.name}, tasks.columns...), *t); err != nil {
 				return err
 			}
 			s.out.say("")

@@ -26,6 +26,9 @@ var tickets = resource[model.ResourceTicket, client.ResourceTickets]{
 		{"Tenant ID", func(t model.ResourceTicket) string { return t.TenantID }},
 		{"Used", func(t model.ResourceTicket) string { return usageText(t.Limits, t.Usage) }},
 	},
+	scripted: map[string]func(model.ResourceTicket) string{
+		"Limits": func(v model.ResourceTicket) string { return scriptedQuota(v.Limits) },
+	},
 	list:   client.ResourceTickets.List,
 	get:    client.ResourceTickets.Get,
 	remove: client.ResourceTickets.Delete,

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -68,7 +69,7 @@ func vmCommand(s *session) *cobra.Command {
 	stop.Long = "Shut down a VM. If it is still running after 30 seconds, it is switched off."
 	suspend := vms.action(s, "suspend", "Suspend a VM", client.VMs.Suspend)
 	suspend.Long = "Suspend a VM. It keeps its memory until it is resumed."
-	return vms.command(s, vmCreate(s), vmNetworks(s), vmSetMetadata(s), vmSetTag(s), vmCreateImage(s), vmAttachISO(s), vmTicket(s),
+	return vms.command(s, vmCreate(s), vmShow(s), vmNetworks(s), vmSetMetadata(s), vmSetTag(s), vmCreateImage(s), vmAttachISO(s), vmTicket(s),
 		vms.action(s, "detach-iso", "Eject the ISO image from a VM's drive", client.VMs.DetachISO),
 		vms.action(s, "start", "Start a VM", client.VMs.Start), stop,
 		vms.action(s, "restart", "Restart a VM", client.VMs.Restart), suspend,
@@ -231,19 +232,36 @@ func vmNetworks(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		task, err := api.VMs.Networks(ctx, vm.ID)
+		return printConnections(ctx, s, api, vm)
+	})
+}
+
+func printConnections(ctx context.Context, s *session, api *client.Client, vm ref) error {
+	task, err := api.VMs.Networks(ctx, vm.ID)
+	if err != nil {
+		return err
+	}
+	done, err := s.tasks.follow(ctx, *task, vm.Name)
+	if err != nil {
+		return err
+	}
+	var networks model.VMNetworks
+	if err := decodeResult(&done, &networks); err != nil {
+		return err
+	}
+	return printList(s.out, connectionColumns, networks.NetworkConnections, nil)
+}
+
+func vmShow(s *session) *cobra.Command {
+	return vms.objectCommand(s, "show", "Show a VM", func(ctx context.Context, api *client.Client, args []string) error {
+		v, err := vms.find(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
-		done, err := s.tasks.follow(ctx, *task, vm.Name)
-		if err != nil {
-			return err
+		if s.out.format != formatBare {
+			return vms.print(s.out, *v)
 		}
-		var networks model.VMNetworks
-		if err := decodeResult(&done, &networks); err != nil {
-			return err
-		}
-		return printList(s.out, connectionColumns, networks.NetworkConnections, nil)
+		return errors.Join(printScriptedVM(s.out.w, v), printConnections(ctx, s, api, vms.ref(*v)))
 	})
 }
 

@@ -24,6 +24,10 @@ type Options struct {
 	Endpoints []string
 	// Token is the access token. If it is empty, requests carry none.
 	Token string
+	// RefreshToken lets the client renew Token when it has expired. Refreshed is then called
+	// with the new token. Both are optional.
+	RefreshToken string
+	Refreshed    func(model.Token)
 	// RootCAs verify the server; nil means the root certificates of the machine.
 	RootCAs *x509.CertPool
 	// CAFingerprint is the SHA-256 of the server's CA certificate in hexadecimal,
@@ -60,7 +64,9 @@ func New(o Options) (*Client, error) {
 	if len(o.Endpoints) == 0 {
 		return nil, errors.New("at least one endpoint is required")
 	}
-	c := &Client{token: o.Token, userAgent: o.UserAgent, timeout: o.Timeout, firstByte: firstByteTimeout}
+	c := &Client{userAgent: o.UserAgent, timeout: o.Timeout, firstByte: firstByteTimeout}
+	c.session.refreshToken, c.session.refreshed = o.RefreshToken, o.Refreshed
+	c.session.token.Store(&o.Token)
 	c.newNouns()
 	if c.userAgent == "" {
 		c.userAgent = "pleiad"
@@ -140,9 +146,9 @@ type request struct {
 	rewind func() io.Reader
 }
 
-// open sends a request to the endpoint that answered last. If that one cannot be
+// failOver sends a request to the endpoint that answered last. If that one cannot be
 // reached or cannot serve, it tries the next. The caller closes the response's body.
-func (c *Client) open(ctx context.Context, r request) (*http.Response, error) {
+func (c *Client) failOver(ctx context.Context, r request) (*http.Response, error) {
 	first := int(c.current.Load())
 	var failures []error
 	for i := range c.endpoints {
@@ -183,8 +189,8 @@ func (c *Client) send(ctx context.Context, e *endpoint, r request) (*http.Respon
 		q.Header[name] = values
 	}
 	q.Header.Set("User-Agent", c.userAgent)
-	if c.token != "" {
-		q.Header.Set("Authorization", "Bearer "+c.token)
+	if token := *c.session.token.Load(); token != "" {
+		q.Header.Set("Authorization", "Bearer "+token)
 	}
 	return e.http.Do(q)
 }

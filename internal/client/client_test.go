@@ -69,6 +69,30 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.System.Version(ctx); return err },
 		func() error { _, err := c.System.Status(ctx); return err },
 		func() error { _, err := c.Auth.CreateToken(ctx, model.TokenCreateSpec{}); return err },
+		func() error { _, err := c.Auth.StartLogin(ctx, model.LoginStartSpec{}); return err },
+		func() error { _, err := c.Auth.Login(ctx, model.LoginSpec{}); return err },
+		func() error { _, err := c.Auth.WhoAmI(ctx); return err },
+		func() error { _, err := c.Auth.CanI(ctx, "view", model.Entity{}); return err },
+		func() error { _, err := c.Auth.ChangePassword(ctx, model.PasswordChangeSpec{}); return err },
+		func() error { _, err := c.Auth.RotateSigningKey(ctx); return err },
+		func() error { _, err := c.Users.List(ctx); return err },
+		func() error { _, err := c.Users.Get(ctx, id); return err },
+		func() error { _, err := c.Users.Create(ctx, model.UserCreateSpec{}); return err },
+		func() error { _, err := c.Users.Update(ctx, id, model.UserUpdateSpec{}); return err },
+		func() error { _, err := c.Users.Delete(ctx, id); return err },
+		func() error { _, err := c.ServiceAccounts.List(ctx, id); return err },
+		func() error { _, err := c.ServiceAccounts.Get(ctx, id); return err },
+		func() error {
+			_, err := c.ServiceAccounts.Create(ctx, id, model.ServiceAccountCreateSpec{})
+			return err
+		},
+		func() error { _, err := c.ServiceAccounts.CreateToken(ctx, id, model.TokenSpec{}); return err },
+		func() error { _, err := c.ServiceAccounts.Delete(ctx, id); return err },
+		func() error { _, err := c.Tokens.List(ctx); return err },
+		func() error { _, err := c.Tokens.Get(ctx, id); return err },
+		func() error { _, err := c.Tokens.Revoke(ctx, id); return err },
+		func() error { _, err := c.Audit.List(ctx); return err },
+		func() error { _, err := c.Audit.Get(ctx, id); return err },
 		func() error { _, err := c.Tenants.List(ctx); return err },
 		func() error { _, err := c.Tenants.Get(ctx, id); return err },
 		func() error { _, err := c.Tenants.Create(ctx, model.TenantCreateSpec{}); return err },
@@ -211,7 +235,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, r := range []roles{c.Tenants.roles, c.Projects.roles, c.Images.roles} {
+	for _, r := range []roles{c.Tenants.roles, c.Projects.roles, c.Images.roles, c.Deployments.roles, c.Clusters.roles, c.VMs.roles} {
 		if _, err := r.RoleBindings(ctx, id); err == nil {
 			t.Errorf("%s: an object was accepted as a list", r.path) // this server answers only objects
 		}

@@ -10,6 +10,7 @@ import (
 // Clusters is the client for clusters.
 type Clusters struct {
 	objects[model.Cluster]
+	roles
 	c *Client
 }
 

@@ -10,6 +10,7 @@ import (
 type Deployments struct {
 	reader[model.Deployment]
 	securityGroups
+	roles
 	c *Client
 }
 

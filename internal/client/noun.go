@@ -28,13 +28,17 @@ type Client struct {
 	Disks           Disks
 	Tasks           Tasks
 	Replicas        Replicas
+	Users           Users
+	ServiceAccounts ServiceAccounts
+	Tokens          Tokens
+	Audit           Audit
 
 	Auth   Auth
 	System System
 
 	endpoints []*endpoint
 	current   atomic.Int32 // index of the endpoint that answered last
-	token     string
+	session   session
 	userAgent string
 	timeout   time.Duration
 	firstByte time.Duration // firstByteTimeout, shorter in tests
@@ -54,12 +58,16 @@ func (c *Client) newNouns() {
 	c.Orphans = Orphans{reader[model.Orphan](at("orphans")), c}
 	c.PortGroups = PortGroups{reader[model.PortGroup](at("portgroups")), c}
 	c.Subnets = Subnets{reader[model.Subnet](at("subnets")), c}
-	c.Deployments = Deployments{reader[model.Deployment](at("deployments")), securityGroups(at("deployments")), c}
-	c.Clusters = Clusters{newObjects[model.Cluster](at("clusters")), c}
-	c.VMs = VMs{newObjects[model.VM](at("vms")), c}
+	c.Deployments = Deployments{reader[model.Deployment](at("deployments")), securityGroups(at("deployments")), roles(at("deployments")), c}
+	c.Clusters = Clusters{newObjects[model.Cluster](at("clusters")), roles(at("clusters")), c}
+	c.VMs = VMs{newObjects[model.VM](at("vms")), roles(at("vms")), c}
 	c.Disks = Disks{newObjects[model.Disk](at("disks")), c}
 	c.Tasks = Tasks{reader[model.Task](at("tasks")), c}
 	c.Replicas = Replicas{reader[model.Replica](at("replicas")), c}
+	c.Users = Users{reader[model.User](at("users")), c}
+	c.ServiceAccounts = ServiceAccounts{reader[model.ServiceAccount](at("service-accounts")), c}
+	c.Tokens = Tokens{c}
+	c.Audit = Audit{reader[model.AuditEntry](at("audit")), c}
 	c.Auth = Auth{c}
 	c.System = System{c}
 }

@@ -34,6 +34,7 @@ type operations struct {
 	api.VMs
 	api.Disks
 	api.Tasks
+	api.Accounts
 
 	image    bytes.Buffer
 	imageErr chan error
@@ -72,11 +73,11 @@ func (o *operations) WatchTask(ctx context.Context, _ string, changed func(model
 
 type anyToken struct{ api.Authenticator }
 
-func (anyToken) Authenticate(_ context.Context, token string) (api.Principal, error) {
+func (anyToken) Authenticate(_ context.Context, token string) (model.Caller, error) {
 	if token != "admin" {
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "unknown token")
+		return model.Caller{}, model.Errorf(model.CodeInvalidAuthToken, "unknown token")
 	}
-	return api.Principal{Subject: "admin", Admin: true}, nil
+	return model.Caller{Subject: "admin", Admin: true}, nil
 }
 
 // realServer serves the real API from a real store and returns a client for it.
@@ -89,7 +90,7 @@ func realServer(t *testing.T) (*Client, *operations, *store.Store, *authority, s
 	server := ca.serve(api.New(api.Config{
 		Services: api.Services{
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
-			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops,
+			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
 		},
 		Store: st, Authenticator: anyToken{},
 	}))

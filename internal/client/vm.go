@@ -10,6 +10,7 @@ import (
 // VMs is the client for VMs, including the nodes of clusters.
 type VMs struct {
 	objects[model.VM]
+	roles
 	c *Client
 }
 

@@ -21,7 +21,7 @@ func TestGroupsAndRoles(t *testing.T) {
 	controltest.Refused(t, err, model.CodeInvalidEntity)
 	for noun, id := range map[string]string{"tenant": w.Tenant, "project": w.Project, "image": w.Image} {
 		changeRole := func(d model.RoleBindingDelta) {
-			w.Done(s.Tenancy.SetRoles(t.Context(), noun, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) }))
+			w.Done(s.Tenancy.SetRoles(t.Context(), "MODIFY_IAM_POLICY", noun, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) }))
 		}
 		changeRole(model.RoleBindingDelta{Principal: "ada", Action: "ADD", Role: model.RoleOwner})
 		changeRole(model.RoleBindingDelta{Principal: "bob", Action: "ADD", Role: model.RoleViewer})
@@ -65,11 +65,11 @@ func TestTenantQuota(t *testing.T) {
 	to := func(gb float64) func([]model.QuotaLineItem) []model.QuotaLineItem {
 		return func([]model.QuotaLineItem) []model.QuotaLineItem { return controltest.Memory(gb) }
 	}
-	_, err = c.Tenancy.SetTenantQuota(t.Context(), tenant, to(5))
+	_, err = c.Tenancy.SetTenantQuota(t.Context(), "SET_QUOTA", tenant, to(5))
 	controltest.Refused(t, err, model.CodeQuotaError)
-	w.Done(c.Tenancy.SetProjectQuota(t.Context(), project, to(4)))
-	w.Done(c.Tenancy.SetTenantQuota(t.Context(), tenant, to(5)))
-	_, err = c.Tenancy.SetProjectQuota(t.Context(), project, to(6))
+	w.Done(c.Tenancy.SetProjectQuota(t.Context(), "SET_QUOTA", project, to(4)))
+	w.Done(c.Tenancy.SetTenantQuota(t.Context(), "SET_QUOTA", tenant, to(5)))
+	_, err = c.Tenancy.SetProjectQuota(t.Context(), "SET_QUOTA", project, to(6))
 	controltest.Refused(t, err, model.CodeQuotaError)
 	tickets, _, err := store.ResourceTickets.List(w.Store, store.Query{Index: "tenantId", Value: tenant})
 	if err != nil || len(tickets) != 1 || tickets[0].Name != model.QuotaTicket || tickets[0].Limits[0].Value != 5 || tickets[0].Usage[0].Value != 4 {
@@ -81,14 +81,14 @@ func TestTenantQuota(t *testing.T) {
 	controltest.Refused(t, err, model.CodeInvalidEntity)
 	nothing := func([]model.QuotaLineItem) []model.QuotaLineItem { return nil }
 	for _, id := range []string{tenant, other} { // an empty quota would be unlimited
-		_, err = c.Tenancy.SetTenantQuota(t.Context(), id, nothing)
+		_, err = c.Tenancy.SetTenantQuota(t.Context(), "SET_QUOTA", id, nothing)
 		controltest.Refused(t, err, model.CodeInvalidEntity)
 	}
 	_, err = c.Tenancy.CreateTenant(t.Context(), model.TenantCreateSpec{Name: "third", Quota: &model.Quota{}})
 	controltest.Refused(t, err, model.CodeInvalidEntity)
 	_, err = c.Tenancy.CreateProject(t.Context(), tenant, model.ProjectCreateSpec{Name: "third", Quota: &model.Quota{}})
 	controltest.Refused(t, err, model.CodeInvalidEntity)
-	w.Done(c.Tenancy.SetTenantQuota(t.Context(), other, to(1)))
-	_, err = c.Tenancy.SetTenantQuota(t.Context(), "nobody", to(1))
+	w.Done(c.Tenancy.SetTenantQuota(t.Context(), "SET_QUOTA", other, to(1)))
+	_, err = c.Tenancy.SetTenantQuota(t.Context(), "SET_QUOTA", "nobody", to(1))
 	controltest.Refused(t, err, model.CodeTenantNotFound)
 }

@@ -1,11 +1,15 @@
 package control
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/accounts"
+	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/disks"
@@ -20,6 +24,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -48,6 +53,12 @@ type Config struct {
 	CertificateValidity time.Duration
 	// Workers is how many objects of each noun are reconciled at once; 0 means 32.
 	Workers int
+	// Providers are the identity providers that users can log in with.
+	Providers idp.Providers
+	// AuditRetention is how long the store keeps audit entries; 0 means audit.DefaultRetention.
+	AuditRetention time.Duration
+	// AuditExport gets this replica's audit entries. It is optional.
+	AuditExport io.Writer
 }
 
 // Identity holds the keys of the installation, which all replicas share.
@@ -73,6 +84,8 @@ type Controller struct {
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	Deployment *deployment.Service
+	Accounts   *accounts.Service
+	Audit      *audit.Recorder
 	// Nodes serves the agents of cluster nodes.
 	Nodes *nodes.Service
 	// Replicas tracks the servers that share the store, and runs the reconcilers.
@@ -127,12 +140,16 @@ func New(cfg Config) *Controller {
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
 		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
-	runner.Register(deployment.Housekeeping(base)...)
+	runner.Register(deployment.Housekeeping(base, cmp.Or(cfg.AuditRetention, audit.DefaultRetention))...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
 
+	tenancy := &tenancy.Service{Base: base, Writer: users, Ledger: ledger}
+	auth := accounts.NewAuthenticator(base, users, cfg.Identity.Tokens, cfg.Providers)
 	return &Controller{
-		Tenancy:    &tenancy.Service{Base: base, Writer: users, Ledger: ledger},
+		Tenancy:    tenancy,
+		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth},
+		Audit:      &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
 		Images:     &images.Service{Base: base, Writer: users, Files: files},

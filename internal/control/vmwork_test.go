@@ -2,6 +2,8 @@ package control_test
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -101,7 +103,13 @@ func TestVM(t *testing.T) {
 	if v := getVM(w, id); v.Metadata["k"] != "v" || !slices.Equal(v.Tags, []string{"blue", "green"}) {
 		t.Errorf("got metadata %v and tags %v, want k=v and [blue green]", v.Metadata, v.Tags)
 	}
-	task := w.Finished(s.VMs.VMNetworks(ctx, id))
+	task, failure := s.VMs.VMNetworks(ctx, id)
+	if failure != nil {
+		t.Fatal(failure)
+	}
+	if _, err := store.Tasks.Get(w.Store, task.ID); err == nil {
+		t.Error("got a stored task for a read, want none")
+	}
 	if n := connections(t, task)[0]; n["ipAddress"] != v.Networks[0].IPAddress || n["netmask"] != "255.255.192.0" || n["isConnected"] != "True" || n["network"] != w.Subnet {
 		t.Errorf("got connection %v, want it connected to the subnet at %s/18", n, v.Networks[0].IPAddress)
 	}
@@ -129,7 +137,11 @@ func TestVM(t *testing.T) {
 // connections returns the network connections in a stored task's result.
 func connections(t *testing.T, task *model.Task) []map[string]any {
 	t.Helper()
-	properties, _ := task.ResourceProperties.(map[string]any)
+	var properties map[string]any
+	text, err := json.Marshal(task.ResourceProperties)
+	if err := errors.Join(err, json.Unmarshal(text, &properties)); err != nil {
+		t.Fatal(err)
+	}
 	list, _ := properties["networkConnections"].([]any)
 	var out []map[string]any
 	for _, c := range list {

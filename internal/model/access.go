@@ -10,19 +10,24 @@ const (
 	RoleOwner       Role = "owner"
 	RoleContributor Role = "contributor"
 	RoleViewer      Role = "viewer"
+
+	// Roles on the system.
+	RoleAdministrator Role = "administrator"
+	RoleOperator      Role = "operator"
+	RoleAuditor       Role = "auditor"
 )
 
 // RoleBinding gives a user or a group roles on an object.
 type RoleBinding struct {
-	Principal string `json:"principal" minLength:"1" maxLength:"255" doc:"Name of a user or a group."`
-	Roles     []Role `json:"roles" minItems:"1" maxItems:"3" enum:"owner,contributor,viewer"`
+	Principal string `json:"principal" minLength:"1" maxLength:"255" doc:"NAME of a local user, PROVIDER:USER, PROVIDER\\GROUP, or the principal of a service account."`
+	Roles     []Role `json:"roles" minItems:"1" maxItems:"3" enum:"owner,contributor,viewer,administrator,operator,auditor"`
 }
 
 // RoleBindingDelta adds a role to a user or group, or removes it.
 type RoleBindingDelta struct {
 	Principal string `json:"principal" minLength:"1" maxLength:"255"`
 	Action    string `json:"action" enum:"ADD,REMOVE"`
-	Role      Role   `json:"role" enum:"owner,contributor,viewer"`
+	Role      Role   `json:"role" enum:"owner,contributor,viewer,administrator,operator,auditor"`
 }
 
 // ChangeRoles returns a copy of the bindings with the change applied.

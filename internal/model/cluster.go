@@ -83,7 +83,8 @@ type Cluster struct {
 	// TaskID is the running task, if any.
 	TaskID string `json:"taskId,omitempty"`
 	// MaintenanceTime is when a user last requested a refresh of the cluster.
-	MaintenanceTime int64 `json:"maintenanceTime,omitempty" doc:"When a refresh of the cluster was last requested, in milliseconds since the Unix epoch."`
+	MaintenanceTime int64         `json:"maintenanceTime,omitempty" doc:"When a refresh of the cluster was last requested, in milliseconds since the Unix epoch."`
+	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
 }
 
 // ServiceGroup is the name of the group of service nodes. No pool may have this name.

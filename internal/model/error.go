@@ -162,7 +162,7 @@ func (c Code) Status() int {
 		return 404
 	}
 	switch c {
-	case CodeMissingAuthToken, CodeInvalidAuthToken, CodeExpiredAuthToken:
+	case CodeMissingAuthToken, CodeInvalidAuthToken, CodeExpiredAuthToken, CodeLoginFailed:
 		return 401
 	case CodeAccessForbidden, CodeSystemPaused:
 		return 403
@@ -172,7 +172,7 @@ func (c Code) Status() int {
 		return 429
 	case CodeRequestTooLarge:
 		return 413
-	case CodeStoreUnavailable:
+	case CodeStoreUnavailable, CodeProviderUnavailable:
 		return 503
 	case CodeStorageFull:
 		return 507

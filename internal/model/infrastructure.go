@@ -60,6 +60,7 @@ type Image struct {
 	Replicas     []string      `json:"replicas,omitempty"`
 	Conditions   []Condition   `json:"conditions,omitempty"`
 	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
+	ProjectID    string        `json:"projectId,omitempty" doc:"Project of the VM that the image was made from. All users share the images without one."`
 }
 
 // ImageCopy is the state of an image on one host.
@@ -297,7 +298,8 @@ type Deployment struct {
 	Auth                  AuthInfo               `json:"auth"`
 	ClusterConfigurations []ClusterConfiguration `json:"clusterConfigurations"`
 	// Egress applies to the nodes of all clusters.
-	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
+	Egress       Egress        `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
+	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
 }
 
 // AuthInfo tells clients how to authenticate.
@@ -306,7 +308,8 @@ type AuthInfo struct {
 	Endpoint string `json:"endpoint,omitempty"`
 	Port     int    `json:"port,omitempty"`
 	// SecurityGroups apply to the whole deployment.
-	SecurityGroups []string `json:"securityGroups,omitempty"`
+	SecurityGroups []string           `json:"securityGroups,omitempty"`
+	Providers      []IdentityProvider `json:"providers,omitempty"`
 }
 
 // ClusterConfiguration enables a cluster type, and sets its default node image.

@@ -154,19 +154,6 @@ type ClusterResizeOperation struct {
 	Force bool     `json:"force,omitempty" doc:"Ignore disruption budgets, and delete pods that no controller would recreate."`
 }
 
-// TokenCreateSpec requests an access token.
-type TokenCreateSpec struct {
-	Subject    string `json:"subject,omitempty" doc:"User that the token is for. Default: the caller."`
-	TTLSeconds int64  `json:"ttlSeconds,omitempty" minimum:"1" maximum:"31622400" doc:"Lifetime. Default: one day."`
-}
-
-// Token is an access token. It is returned once and not stored.
-type Token struct {
-	AccessToken string `json:"accessToken"`
-	Subject     string `json:"subject"`
-	ExpiresTime int64  `json:"expiresTime" doc:"Milliseconds since the Unix epoch."`
-}
-
 // ResourceList is one page of a list.
 type ResourceList[T any] struct {
 	Items            []T    `json:"items"`

@@ -38,8 +38,9 @@ type Task struct {
 	// ResourceProperties is the result of some tasks, e.g. a VM's networks.
 	ResourceProperties any `json:"resourceProperties,omitempty"`
 	// ProjectID and TenantID are the owners, used to filter lists.
-	ProjectID string `json:"projectId,omitempty"`
-	TenantID  string `json:"tenantId,omitempty"`
+	ProjectID   string `json:"projectId,omitempty"`
+	TenantID    string `json:"tenantId,omitempty"`
+	RequestedBy string `json:"requestedBy,omitempty" doc:"Principal who asked for the task. Empty if Pleiad started it."`
 }
 
 // Step is a part of a task.

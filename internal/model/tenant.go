@@ -34,7 +34,7 @@ type Tenant struct {
 // tickets, see as the tenant's quota.
 const QuotaTicket = "quota"
 
-// SecurityGroup names a group of users that may use an object. It is not enforced yet.
+// SecurityGroup names a group of users who own a tenant or contribute to a project.
 type SecurityGroup struct {
 	Name      string `json:"name"`
 	Inherited bool   `json:"inherited"`

@@ -51,9 +51,10 @@ type VM struct {
 	// RestartedTime is when the hypervisor last restarted the node while it was silent.
 	RestartedTime int64 `json:"restartedTime,omitempty"`
 	// TaskID is the running task, if any.
-	TaskID     string      `json:"taskId,omitempty"`
-	Error      *Error      `json:"error,omitempty"`
-	Conditions []Condition `json:"conditions,omitempty"`
+	TaskID       string        `json:"taskId,omitempty"`
+	Error        *Error        `json:"error,omitempty"`
+	Conditions   []Condition   `json:"conditions,omitempty"`
+	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
 }
 
 // Workload is what a node runs. A host that shares its kernel with the node grants only
@@ -196,6 +197,10 @@ type ConsoleTicket struct {
 	Port   int    `json:"port"`
 	Ticket string `json:"ticket"`
 }
+
+// NetworksTaskPrefix and the id of a VM form the id of its GET_NETWORKS task. The task is not
+// stored; the server answers the question again when a client polls it.
+const NetworksTaskPrefix = "networks-"
 
 // VMNetworks is the result of a GET_NETWORKS task.
 type VMNetworks struct {

@@ -11,7 +11,9 @@ import (
 
 // Audiences of tokens. A token is valid for one audience only.
 const (
-	// AudienceUser is for users of the API.
+	// AudienceSession is for users who have logged in.
+	AudienceSession = "pleiad-session"
+	// AudienceUser is for the users' tokens that earlier versions issued.
 	AudienceUser = "pleiad"
 	// AudienceNode is for the single request that registers a node.
 	AudienceNode = "pleiad-node"

@@ -9,12 +9,13 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 // apiConfig connects the API to the services of the controller.
-func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c *control.Controller) api.Config {
+func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c *control.Controller, providers idp.Providers) api.Config {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registerCounts(registry, st)
@@ -27,14 +28,14 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 	return api.Config{
 		Services: api.ServicesOf(c),
 		Store:    st, Status: c.Status, Backups: backups{st, id.id, o.Version, time.Now},
-		Authenticator: id,
-		Nodes:         c.Nodes, NodeFromCertificate: nodeFromCertificate,
+		Authenticator: c.Accounts.Auth, Audit: c.Audit.Record, CA: id.ca.Certificate(),
+		Nodes: c.Nodes, NodeFromCertificate: nodeFromCertificate,
 		ReplicaCertificate: isReplica, Peers: c.Images.Files, Current: c.Replicas.Current,
 		Info: model.Info{
 			BaseVersion: o.Version, FullVersion: o.Version + "+" + o.Commit, GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
 			Drivers: o.Connectors.Names(), DriverSettings: settings, ClusterTypes: o.Kinds.Types(),
 		},
-		Auth:     model.AuthInfo{Enabled: true},
+		Auth:     model.AuthInfo{Enabled: true, Providers: providers.List()},
 		Logger:   o.Logger,
 		Metrics:  registry,
 		Healthy:  (&health{life: ctx, probe: probeStore(st), clock: time.Now}).check,

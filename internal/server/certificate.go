@@ -3,6 +3,7 @@ package server
 import (
 	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -10,14 +11,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-// servingCertificate holds the certificate of the HTTPS listener. Each start issues a new
-// one with the current addresses of the machine. It is renewed after two thirds of its
-// lifetime. servingCertificate is safe for concurrent use.
+// servingCertificate holds the certificate of the HTTPS listener. It is kept in a file, because
+// Photon's clients pin it. It is replaced at a start if the machine has a new address, and
+// after two thirds of its lifetime. servingCertificate is safe for concurrent use.
 type servingCertificate struct {
 	identity *identity
+	file     string
 	names    func() ([]string, error)
 	log      *slog.Logger
 
@@ -26,10 +29,30 @@ type servingCertificate struct {
 	renewAt time.Time
 }
 
-// newServingCertificate issues the first certificate.
-func newServingCertificate(i *identity, names func() ([]string, error), log *slog.Logger) (*servingCertificate, error) {
-	s := &servingCertificate{identity: i, names: names, log: log}
+// newServingCertificate loads or issues the first certificate.
+func newServingCertificate(i *identity, file string, names func() ([]string, error), log *slog.Logger) (*servingCertificate, error) {
+	s := &servingCertificate{identity: i, file: file, names: names, log: log}
+	if s.load() {
+		return s, nil
+	}
 	return s, s.issue(i.clock())
+}
+
+// load reports whether the file has a certificate of this installation for all current names.
+func (s *servingCertificate) load() bool {
+	cert, err := tls.LoadX509KeyPair(s.file, s.file)
+	if err != nil {
+		return false
+	}
+	names, err := s.names()
+	if err != nil || slices.ContainsFunc(names, func(n string) bool { return cert.Leaf.VerifyHostname(n) != nil }) {
+		return false
+	}
+	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: s.identity.ca.Pool(), CurrentTime: s.identity.clock()}); err != nil {
+		return false
+	}
+	s.current, s.renewAt = &cert, cert.Leaf.NotAfter.Add(-pki.LeafValidity/3)
+	return true
 }
 
 // get returns the certificate for a connection, and renews it if necessary. If that fails,
@@ -66,11 +89,15 @@ func (s *servingCertificate) issue(now time.Time) error {
 		return fmt.Errorf("certificate of the HTTPS listener: %w", err)
 	}
 	// Clients that pin the fingerprint of the CA need the CA in the chain.
-	cert, err := tls.X509KeyPair(slices.Concat(pair.Certificate, s.identity.ca.Certificate()), pair.Key)
+	bundle := slices.Concat(pair.Certificate, s.identity.ca.Certificate(), pair.Key)
+	cert, err := tls.X509KeyPair(bundle, bundle)
 	if err != nil {
 		return fmt.Errorf("certificate of the HTTPS listener: %w", err)
 	}
 	s.current, s.renewAt = &cert, now.Add(cert.Leaf.NotAfter.Sub(now)*2/3)
+	if err := atomicfile.Write(s.file, bundle, 0o600); err != nil {
+		s.log.Warn("cannot keep the certificate of the HTTPS listener for the next start", "error", err)
+	}
 	return nil
 }
 

@@ -2,9 +2,11 @@ package server
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -18,7 +20,7 @@ func TestServingCertificate(t *testing.T) {
 	now := wholeSeconds()
 	id := installation(t, &now)
 	names, failure := []string{"one.example", "127.0.0.1", "127.0.0.1"}, error(nil)
-	s, err := newServingCertificate(id, func() ([]string, error) { return names, failure }, slog.New(slog.DiscardHandler))
+	s, err := newServingCertificate(id, filepath.Join(t.TempDir(), "server.pem"), func() ([]string, error) { return names, failure }, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,4 +59,20 @@ func TestServingCertificate(t *testing.T) {
 	}
 	now = issued.Add(pki.LeafValidity * 5)
 	current() // no connection for years
+}
+
+func TestCertificateSurvivesRestarts(t *testing.T) {
+	now, file := wholeSeconds(), filepath.Join(t.TempDir(), "server.pem")
+	start := func(id *identity, name string) *x509.Certificate {
+		s, err := newServingCertificate(id, file, func() ([]string, error) { return []string{name, "::1"}, nil }, slog.New(slog.DiscardHandler))
+		check(t, err)
+		c, err := s.get(nil)
+		check(t, err)
+		return c.Leaf
+	}
+	id := installation(t, &now)
+	first, same, renamed, foreign := start(id, "one"), start(id, "one"), start(id, "two"), start(installation(t, &now), "two")
+	if !same.Equal(first) || renamed.Equal(first) || foreign.Equal(renamed) {
+		t.Error("want a new certificate if, and only if, the name or the CA has changed")
+	}
 }

@@ -5,8 +5,8 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -14,7 +14,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/deployment"
@@ -27,12 +26,7 @@ import (
 // identityID is the id of the secret with the keys of the installation.
 const identityID = "installation"
 
-const (
-	adminTokenTTL   = 365 * 24 * time.Hour
-	defaultTokenTTL = 24 * time.Hour
-	// adminSubject is the name of the administrator.
-	adminSubject = "admin"
-)
+const adminTokenTTL = 365 * 24 * time.Hour
 
 // identity holds the keys of the installation. They are in the store, so that all replicas
 // have the same.
@@ -120,68 +114,26 @@ func nodeFromCertificate(c *x509.Certificate) (string, error) {
 	return c.Subject.CommonName, nil
 }
 
-// writeAdminToken makes sure that the file at path contains a valid token of the
-// administrator. It replaces the file if the token is missing, expired or from another
-// installation.
-func (i *identity) writeAdminToken(path string, log *slog.Logger) error {
+// writeAdminToken writes a token of the first administrator to a file, unless the file holds
+// a valid one. Once such a token has been revoked, it writes only a file that is missing: that is
+// the way back in after a lockout.
+func writeAdminToken(ctx context.Context, c *control.Controller, path, replica string, log *slog.Logger) error {
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("administrator's token: %w", err)
+		return err
 	}
-	if claims, err := i.tokens.Verify(strings.TrimSpace(string(old)), pki.AudienceUser); err == nil && claims.Subject == adminSubject {
+	auth := c.Accounts.Auth
+	if caller, err := auth.Authenticate(ctx, strings.TrimSpace(string(old))); err == nil && caller.Admin {
 		return nil
 	}
-	token, err := i.tokens.Sign(pki.Claims{
-		Subject: adminSubject, Audience: pki.AudienceUser, ID: uuid.NewString(), Expires: i.clock().Add(adminTokenTTL),
-	})
+	if revoked, err := auth.FirstTokenRevoked(); err != nil || revoked && len(old) > 0 {
+		return err
+	}
+	token, err := auth.IssueFirstToken(ctx, model.TokenSpec{Name: "admin.token of " + replica, TTLSeconds: int64(adminTokenTTL.Seconds())})
 	if err != nil {
-		return fmt.Errorf("administrator's token: %w", err)
+		return err
 	}
-	if err := atomicfile.Write(path, []byte(token+"\n"), 0o600); err != nil {
-		return fmt.Errorf("administrator's token: %w", err)
-	}
-	log.Info("wrote the administrator's token", "file", path)
-	return nil
-}
-
-// Authenticate implements api.Authenticator.
-func (i *identity) Authenticate(_ context.Context, token string) (api.Principal, error) {
-	claims, err := i.tokens.Verify(token, pki.AudienceUser)
-	switch {
-	case errors.Is(err, pki.ErrTokenExpired):
-		return api.Principal{}, model.Errorf(model.CodeExpiredAuthToken, "the token has expired").
-			WithAction("ask an administrator for a new token and pass it to 'pleiad target login'; " +
-				"a restart of the server renews the administrator's own token in the file admin.token")
-	case errors.Is(err, pki.ErrTokenMalformed):
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is malformed").
-			WithAction("pass a valid token to 'pleiad target login'")
-	case err != nil:
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is not valid for this installation: %v", err).
-			WithAction("pass a token of this installation to 'pleiad target login'")
-	}
-	return api.Principal{Subject: claims.Subject, Admin: claims.Subject == adminSubject, Expires: claims.Expires}, nil
-}
-
-// IssueToken implements api.Authenticator. A token for the caller's own subject expires no
-// later than the caller's current token. Otherwise, users could extend their access
-// forever.
-func (i *identity) IssueToken(_ context.Context, caller api.Principal, spec model.TokenCreateSpec) (model.Token, error) {
-	if spec.Subject != caller.Subject && !caller.Admin {
-		return model.Token{}, model.Errorf(model.CodeAccessForbidden, "only administrators can create tokens for other users")
-	}
-	ttl := defaultTokenTTL
-	if spec.TTLSeconds > 0 {
-		ttl = time.Duration(spec.TTLSeconds) * time.Second
-	}
-	expires := i.clock().Add(ttl)
-	if spec.Subject == caller.Subject && expires.After(caller.Expires) {
-		expires = caller.Expires
-	}
-	token, err := i.tokens.Sign(pki.Claims{
-		Subject: spec.Subject, Audience: pki.AudienceUser, ID: uuid.NewString(), Expires: expires,
-	})
-	if err != nil {
-		return model.Token{}, err
-	}
-	return model.Token{AccessToken: token, Subject: spec.Subject, ExpiresTime: expires.UnixMilli()}, nil
+	c.Audit.Record(ctx, model.AuditEntry{User: token.Subject, TokenID: token.ID, Operation: "writeAdminToken", Detail: path, Status: http.StatusCreated})
+	log.Info("writing the administrator's token", "file", path)
+	return atomicfile.Write(path, []byte(token.AccessToken+"\n"), 0o600)
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -45,6 +46,12 @@ type Options struct {
 	// CertificateValidity is the lifetime of cluster certificates; 0 means one year. The
 	// controller renews them before they expire.
 	CertificateValidity time.Duration
+	// IdentityProviders is the YAML file that configures OpenID Connect and LDAP. It is optional.
+	IdentityProviders string
+	// AuditLog is where audit entries are exported to; see audit.Exporter. It is optional.
+	AuditLog string
+	// AuditRetention is how long the store keeps audit entries; 0 means 90 days.
+	AuditRetention time.Duration
 	// DrainTimeout is how long the server waits for open requests when it stops; 0 means
 	// 10 seconds.
 	DrainTimeout time.Duration
@@ -79,6 +86,17 @@ func (o *Options) storeOptions() (store.Options, error) {
 		DataDir: filepath.Join(o.DataDir, "store"), Endpoints: o.EtcdEndpoints, TLS: etcdTLS,
 		Sealer: sealer, Logger: o.Logger, UnsafeNoFsync: o.UnsafeNoFsync,
 	}, nil
+}
+
+func (o *Options) providers() (idp.Providers, error) {
+	if o.IdentityProviders == "" {
+		return idp.Providers{}, nil
+	}
+	text, err := os.ReadFile(o.IdentityProviders)
+	if err != nil {
+		return idp.Providers{}, err
+	}
+	return idp.Parse(text)
 }
 
 // etcdTLS returns the TLS configuration for an external etcd, or nil without TLS.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -36,6 +38,16 @@ func Run(ctx context.Context, o Options) (err error) {
 	if o.DrainTimeout == 0 {
 		o.DrainTimeout = defaultDrainTimeout
 	}
+	providers, err := o.providers()
+	if err != nil {
+		return fmt.Errorf("identity providers: %w", err)
+	}
+	var export io.Writer
+	if o.AuditLog != "" {
+		if export, err = audit.Exporter(o.AuditLog); err != nil {
+			return fmt.Errorf("audit log: %w", err)
+		}
+	}
 	at, err := o.storeOptions()
 	if err != nil {
 		return err
@@ -49,9 +61,6 @@ func Run(ctx context.Context, o Options) (err error) {
 	identity, err := loadIdentity(ctx, st, time.Now)
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)
-	}
-	if err := identity.writeAdminToken(filepath.Join(o.DataDir, "admin.token"), o.Logger); err != nil {
-		return err
 	}
 	images, err := openImages(filepath.Join(o.DataDir, "images"), st, o.Logger)
 	if err != nil {
@@ -68,16 +77,21 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	hostname, _ := os.Hostname() // only for display: replicas are identified by id
+	name := fmt.Sprintf("%s:%d", hostname, port)
 	controller := control.New(control.Config{
 		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
-		NodeEndpoints: endpoints, Replica: id, ReplicaName: fmt.Sprintf("%s:%d", hostname, port), Version: o.Version,
+		NodeEndpoints: endpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, Peers: peers{identity, id}, Logger: o.Logger,
+		Providers: providers, AuditRetention: o.AuditRetention, AuditExport: export,
 	})
+	if err := writeAdminToken(ctx, controller, filepath.Join(o.DataDir, "admin.token"), name, o.Logger); err != nil {
+		return fmt.Errorf("administrator's token: %w", err)
+	}
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	handler := api.New(apiConfig(ctx, o, st, identity, controller))
-	certificate, err := newServingCertificate(identity, o.names, o.Logger)
+	handler := api.New(apiConfig(ctx, o, st, identity, controller, providers))
+	certificate, err := newServingCertificate(identity, filepath.Join(o.DataDir, "server.pem"), o.names, o.Logger)
 	if err != nil {
 		return err
 	}

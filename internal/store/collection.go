@@ -26,6 +26,8 @@ type Schema[T any] struct {
 	// They have no unique keys and no indexes, and a Tx must not rely on a list of them:
 	// etcd does not update these when a lease ends.
 	Leased bool
+	// Author records in a new object on whose behalf it is created. It is optional.
+	Author func(v *T, user string)
 	// Upgrade converts the JSON of an older version to the current one. A replica stops when
 	// it reads a newer version than it knows.
 	Upgrade func(version int, raw []byte) ([]byte, error)
@@ -33,8 +35,9 @@ type Schema[T any] struct {
 
 // Collection contains all objects of one type. Declare it as a package-level variable.
 type Collection[T any] struct {
-	sch *schema
-	id  func(*T) string
+	sch    *schema
+	id     func(*T) string
+	author func(*T, string)
 }
 
 // schema is a Schema without its type parameter, for the cache and transactions.
@@ -98,7 +101,7 @@ func NewCollection[T any](name string, s Schema[T]) *Collection[T] {
 		return keys
 	}
 	registry[name] = sch
-	return &Collection[T]{sch: sch, id: s.ID}
+	return &Collection[T]{sch: sch, id: s.ID, author: s.Author}
 }
 
 // Key composes a unique key from parts that may contain any characters; different parts
@@ -218,6 +221,15 @@ func (c *Collection[T]) Put(tx *Tx, v *T) error {
 	id := c.id(v)
 	if id == "" {
 		return fmt.Errorf("store: %s: object without an id", c.sch.name)
+	}
+	if c.author != nil && tx.author != "" {
+		old, err := tx.current(c.sch, id)
+		if err != nil {
+			return err
+		}
+		if old == nil {
+			c.author(v, tx.author)
+		}
 	}
 	raw, err := json.Marshal(v)
 	if err != nil {

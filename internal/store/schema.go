@@ -52,8 +52,11 @@ var (
 
 	// Images may share a name.
 	Images = NewCollection("images", Schema[model.Image]{
-		ID:    func(i *model.Image) string { return i.ID },
-		Index: map[string]func(*model.Image) []string{"name": func(i *model.Image) []string { return []string{i.Name} }},
+		ID: func(i *model.Image) string { return i.ID },
+		Index: map[string]func(*model.Image) []string{
+			"name":      func(i *model.Image) []string { return []string{i.Name} },
+			"projectId": func(i *model.Image) []string { return []string{i.ProjectID} },
+		},
 	})
 
 	// Zones have unique names.
@@ -116,6 +119,7 @@ var (
 		Index: map[string]func(*model.VM) []string{
 			"projectId": func(v *model.VM) []string { return []string{v.ProjectID} },
 			"clusterId": func(v *model.VM) []string { return []string{v.ClusterID} },
+			"bound":     func(v *model.VM) []string { return bound(v.RoleBindings) },
 			"hostId":    func(v *model.VM) []string { return []string{v.HostID} },
 			"image":     func(v *model.VM) []string { return []string{v.SourceImageID} },
 			"flavor":    func(v *model.VM) []string { return []string{v.Flavor} },
@@ -195,6 +199,7 @@ var (
 		Index: map[string]func(*model.Cluster) []string{
 			"projectId": func(c *model.Cluster) []string { return []string{c.ProjectID} },
 			"image":     func(c *model.Cluster) []string { return []string{c.ImageID} },
+			"bound":     func(c *model.Cluster) []string { return bound(c.RoleBindings) },
 			"subnet":    func(c *model.Cluster) []string { return append([]string{c.SubnetID}, c.AdditionalSubnetIDs...) },
 			"etcd":      func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
 			"flavor": func(c *model.Cluster) []string {
@@ -210,7 +215,8 @@ var (
 	// Tasks have an index "entityId" with the id of the object they work on. Index "open" is
 	// the same for unfinished tasks only.
 	Tasks = NewCollection("tasks", Schema[model.Task]{
-		ID: func(t *model.Task) string { return t.ID },
+		ID:     func(t *model.Task) string { return t.ID },
+		Author: func(t *model.Task, user string) { t.RequestedBy = user },
 		Index: map[string]func(*model.Task) []string{
 			"entityId": func(t *model.Task) []string { return []string{t.Entity.ID} },
 			"open": func(t *model.Task) []string {
@@ -233,6 +239,36 @@ var (
 	// Replicas are the servers that use this store now or did so recently.
 	Replicas = NewCollection("replicas", Schema[model.Replica]{
 		ID: func(r *model.Replica) string { return r.ID },
+	})
+
+	// Users have unique names.
+	Users = NewCollection("users", Schema[model.User]{
+		ID:     func(u *model.User) string { return u.ID },
+		Unique: map[string]func(*model.User) string{"name": func(u *model.User) string { return Key(u.Name) }},
+	})
+
+	// ServiceAccounts have unique names in their project: Key(project id, name).
+	ServiceAccounts = NewCollection("service-accounts", Schema[model.ServiceAccount]{
+		ID: func(a *model.ServiceAccount) string { return a.ID },
+		Unique: map[string]func(*model.ServiceAccount) string{
+			"name": func(a *model.ServiceAccount) string { return Key(a.ProjectID, a.Name) },
+		},
+		Index: map[string]func(*model.ServiceAccount) []string{
+			"projectId": func(a *model.ServiceAccount) []string { return []string{a.ProjectID} },
+		},
+	})
+
+	// Tokens are the records of access tokens and sessions.
+	Tokens = NewCollection("tokens", Schema[model.TokenRecord]{
+		ID: func(t *model.TokenRecord) string { return t.ID },
+		Index: map[string]func(*model.TokenRecord) []string{
+			"subject": func(t *model.TokenRecord) []string { return []string{t.Subject} },
+		},
+	})
+
+	// AuditEntries are in order of time.
+	AuditEntries = NewCollection("audit", Schema[model.AuditEntry]{
+		ID: func(e *model.AuditEntry) string { return e.ID },
 	})
 
 	// Secrets have the same id as the object they belong to.
@@ -265,6 +301,14 @@ func dataDisks(v *model.VM) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// bound lists the objects that have role bindings under the value "true".
+func bound(bindings []model.RoleBinding) []string {
+	if len(bindings) == 0 {
+		return nil
+	}
+	return []string{"true"}
 }
 
 // namesOfPortGroups upgrades a subnet from schema version 1, where portGroups was a list of

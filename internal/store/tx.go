@@ -16,14 +16,18 @@ import (
 // those of earlier transactions in the same commit. It must not be used after the
 // function it was passed to has returned.
 type Tx struct {
-	cache *cache
-	batch *layer // earlier transactions in the same commit
-	own   *layer
-	lease clientv3.LeaseID // for objects in leased collections; 0 means none
+	cache  *cache
+	batch  *layer // earlier transactions in the same commit
+	own    *layer
+	lease  clientv3.LeaseID // for objects in leased collections; 0 means none
+	author string
 }
 
 // Under attaches the objects that the transaction puts in leased collections to a session.
 func (t *Tx) Under(x *Session) { t.lease = x.lease.Lease() }
+
+// OnBehalfOf names the user that the transaction works for; see Schema.Author.
+func (t *Tx) OnBehalfOf(user string) { t.author = user }
 
 // state is an object as a transaction sees it. A nil *state means that there is no object.
 type state struct {

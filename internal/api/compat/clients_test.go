@@ -53,7 +53,7 @@ func TestClients(t *testing.T) {
 	})
 	t.Run("roles of a cluster's VMs", func(t *testing.T) {
 		r := w.send("GET", "/clusters/"+w.cluster+"/vms", nil)
-		for _, role := range []string{"Master", "Worker"} {
+		for _, role := range []string{"Master", "WorkerSlave"} {
 			if !strings.Contains(r.text, `"cluster:`+w.cluster+`:Kubernetes`+role+`"`) {
 				t.Errorf("no VM has a tag for the role %s: %s", role, r.text)
 			}
@@ -80,6 +80,44 @@ func TestClients(t *testing.T) {
 		r := w.send("GET", "/vms/"+vm+"/mks_ticket", nil)
 		if r = w.send("GET", r.body["selfLink"].(string), nil); r.body["resourceProperties"] == nil {
 			t.Error("the task has no resourceProperties, want the ticket")
+		}
+	})
+	t.Run("blank tag and type of subnet", func(*testing.T) {
+		w.done("POST", "/projects/"+w.project+"/disks", strings.Replace(w.diskSpec(), "{", `{"tags":[""],`, 1))
+		w.done("POST", "/v1/subnets", `{"name":"typed","type":"PORT_GROUP","portGroups":{"names":["other"]}}`)
+	})
+	t.Run("answers", func(t *testing.T) {
+		const limit, none = `{"vm.cpu":{"limit":4,"unit":"COUNT"}}`, `"items":[]`
+		tenant := "/v1/tenants/" + w.newTenant()
+		for _, c := range [][4]string{
+			{"GET", "/auth", "", `"endpoint":"127.0.0.1","port":` + strings.TrimPrefix(w.server.URL, "http://127.0.0.1:")},
+			{"GET", "/v1/system/auth", "", `"endpoint":"127.0.0.1"`},
+			{"GET", "/tasks?state=completed&entityKind=VM", "", w.vm},
+			{"GET", "/subnets?name=", "", none},
+			{"GET", "/deployments/default/vms", "", none},
+			{"GET", "/v1/system/vms", "", none},
+			{"GET", "/resource-tickets//" + w.ticket, "", `"limits"`},
+			{"GET", "/vms/" + w.vm + "/networks", "", "/tasks/networks-" + w.vm},
+			{"GET", "/tasks/networks-" + w.vm, "", "macAddress"},
+			{"GET", "/v1/tasks/networks-" + w.vm + "/events", "", "macAddress"},
+			{"POST", "/availabilityzones", `{"name":"old"}`, `"CREATE_AVAILABILITYZONE"`},
+			{"POST", "/v1/zones", `{"name":"new"}`, `"CREATE_ZONE"`},
+			{"DELETE", "/v1/zones/" + w.newZone(), "", `"DELETE_ZONE"`},
+			{"PUT", tenant + "/quota", `{"vm":{"limit":4,"unit":"COUNT"}}`, `"SET_QUOTA"`},
+			{"PATCH", tenant + "/quota", limit, `"UPDATE_QUOTA"`},
+			{"DELETE", tenant + "/quota", limit, `"DELETE_QUOTA"`},
+			{"POST", tenant + "/iam", `[]`, `"SET_IAM_POLICY"`},
+			{"PATCH", tenant + "/iam", `{"principal":"a","action":"ADD","role":"owner"}`, `"MODIFY_IAM_POLICY"`},
+		} {
+			if r := w.send(c[0], c[1], c[2]); r.status >= 300 || !strings.Contains(r.text, c[3]) {
+				t.Errorf("%s %s: got %d %s, want %s", c[0], c[1], r.status, r.text, c[3])
+			}
+		}
+	})
+	t.Run("image of a VM", func(t *testing.T) {
+		id := w.done("POST", "/vms/"+w.vm+"/create_image", `{"name":"mine","replicationType":"ON_DEMAND"}`)
+		if got := w.send("GET", "/images/"+id, nil).body["projectId"]; got != w.project {
+			t.Errorf("got project %v, want that of the VM", got)
 		}
 	})
 	t.Run("tag with its kind", func(t *testing.T) {

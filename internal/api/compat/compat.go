@@ -46,8 +46,15 @@ func (e endpoint) handler(d *dialect, path string, next http.Handler, refuse fun
 		if isJSON(r.Header) && r.Body != nil && r.Body != http.NoBody {
 			r.Body, r.ContentLength = &editedBody{ReadCloser: r.Body, edit: e.request}, -1
 		}
-		out := &answer{ResponseWriter: w, edit: func(o object) object { return d.translate(o, asked, e.response) }}
+		response := e.response
+		if e.addsAddress {
+			response = withAddress(r.Host)
+		}
+		out := &answer{ResponseWriter: w, edit: func(o object) object { return d.translate(o, asked, response) }}
 		next.ServeHTTP(out, r)
+		if out.status == http.StatusOK && e.status != 0 {
+			out.status = e.status
+		}
 		out.end()
 	})
 }

@@ -2,6 +2,8 @@ package compat
 
 import (
 	"encoding/json"
+	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,6 +27,8 @@ var unprefixed = dialect{
 		"deployments": oldDeployment,
 		"hosts":       orEmptyList("usageTags"),
 		"subnets":     oldSubnet,
+		"tasks":       oldTask,
+		"vms":         oldNodeTags,
 	},
 	// 1.1.1 has no specific codes for these errors.
 	codes: map[string]string{"TenantNotFound": "NotFound", "ProjectNotFound": "NotFound", "TaskNotFound": "NotFound"},
@@ -286,6 +290,57 @@ func withoutBlanks(o object) {
 	for _, name := range []string{"type", "description", "privateIpCidr"} {
 		if o[name] == "" {
 			delete(o, name)
+		}
+	}
+}
+
+// withoutPortGroupType removes the only type of subnet that Pleiad has.
+func withoutPortGroupType(o object) {
+	if o["type"] == "PORT_GROUP" {
+		delete(o, "type")
+	}
+}
+
+// withoutBlankTags removes the empty tag that Photon's CLI sends if the user gave none.
+func withoutBlankTags(o object) {
+	if tags, ok := o["tags"].([]any); ok {
+		o["tags"] = slices.DeleteFunc(tags, func(tag any) bool { return tag == "" })
+	}
+}
+
+// withAddress tells a client to log in at the server that it is talking to.
+func withAddress(host string) func(object) object {
+	return func(o object) object {
+		u := url.URL{Host: host}
+		port, err := strconv.Atoi(u.Port())
+		if err != nil {
+			port = 443
+		}
+		o["endpoint"], o["port"] = strings.TrimSuffix(host, ":"+u.Port()), port
+		return o
+	}
+}
+
+// oldTask renames the operations on zones in a task and its steps.
+func oldTask(o object) {
+	if name, _ := o["operation"].(string); name == "CREATE_ZONE" || name == "DELETE_ZONE" {
+		o["operation"] = strings.Replace(name, "ZONE", "AVAILABILITYZONE", 1)
+	}
+	steps, _ := o["steps"].([]any)
+	for _, step := range steps {
+		if step, ok := step.(object); ok {
+			oldTask(step)
+		}
+	}
+}
+
+// oldNodeTags makes the tag of a worker suit both 0.9.1 and 1.1.1. Their clients take a node
+// for a master if its tag does not contain "slave" or "worker" respectively.
+func oldNodeTags(o object) {
+	tags, _ := o["tags"].([]any)
+	for i, tag := range tags {
+		if s, _ := tag.(string); strings.HasPrefix(s, "cluster:") && strings.HasSuffix(s, "Worker") {
+			tags[i] = s + "Slave"
 		}
 	}
 }

@@ -85,7 +85,7 @@ func answerFault(w *world, c contract, path string, r reply) string {
 	}
 	isTask := c.answers == "Task" || c.method != http.MethodGet
 	status := http.StatusOK
-	if isTask && c.method != http.MethodGet {
+	if c.method != http.MethodGet && !strings.Contains(c.path, "security") || c.path == "/vms/{id}/networks" {
 		status = http.StatusCreated
 	}
 	switch {

@@ -1,6 +1,10 @@
 package compat
 
-import "github.com/pleiad/pleiad/internal/model"
+import (
+	"net/http"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
 
 // version is a set of versions of Photon Controller's API.
 type version int
@@ -25,6 +29,10 @@ type endpoint struct {
 	// the dialect does. Both are optional.
 	request  func(object)
 	response func(object) object
+	// status replaces the status 200 of the route. It is optional.
+	status int
+	// addsAddress adds the host and port that the client has used to the answer.
+	addsAddress bool
 	// refusal says why Pleiad does not support the endpoint. It is empty for endpoints that
 	// work. code is the error code of the refusal, by default InvalidOperation.
 	refusal string
@@ -40,7 +48,7 @@ const (
 	noDeploy    = "the deployment is the server itself, so the API cannot create or remove it"
 	noRouters   = "Pleiad has no routers: subnets use the networks of the hosts and their routing"
 	noFloating  = "Pleiad has no floating IPs for VMs: use the addresses that a VM has in its subnets"
-	noProjectOf = "projects have no images of their own: upload images to /images"
+	noProjectOf = "only operators upload images, to /images: a project's own images are made from its VMs"
 
 	containers = "Fails with Unsupported for system containers (LXD), which have neither a drive nor a console."
 
@@ -48,8 +56,8 @@ const (
 )
 
 var endpoints = []endpoint{
-	{versions: old, pattern: "GET /auth"},
-	{versions: v12, pattern: "GET /system/auth", route: "/v1/auth"},
+	{versions: old, pattern: "GET /auth", addsAddress: true, note: lightwave},
+	{versions: v12, pattern: "GET /system/auth", route: "/v1/auth", addsAddress: true, note: lightwave},
 	{versions: old, pattern: "GET /available"},
 	{versions: v11 | v12, pattern: "GET /info"},
 	{versions: old, pattern: "GET /status", response: asInstances},
@@ -63,7 +71,7 @@ var endpoints = []endpoint{
 	{versions: all, pattern: "GET /tenants/{id}"},
 	{versions: all, pattern: "DELETE /tenants/{id}"},
 	{versions: all, pattern: "GET /tenants/{id}/tasks"},
-	{versions: all, pattern: "POST /tenants/{id}/set_security_groups", note: stored},
+	{versions: all, pattern: "POST /tenants/{id}/set_security_groups", note: groupRoles},
 	{versions: all, pattern: "GET /tenants/{id}/projects"},
 	{versions: old, pattern: "POST /tenants/{id}/projects"},
 	{versions: v12, pattern: "POST /tenants/{id}/projects", request: each(without("defaultRouterPrivateIpCidr"), withoutEmptyQuota), note: "defaultRouterPrivateIpCidr is ignored, since there are no routers. A project without a quota gets the rest of the tenant's quota, so the tenant must have one."},
@@ -75,21 +83,21 @@ var endpoints = []endpoint{
 	{versions: v12, pattern: "PUT /tenants/{id}/quota", note: tenantQuota},
 	{versions: v12, pattern: "PATCH /tenants/{id}/quota", note: tenantQuota},
 	{versions: v12, pattern: "DELETE /tenants/{id}/quota", note: tenantQuota},
-	{versions: v12, pattern: "GET /tenants/{id}/iam", note: storedRoles},
-	{versions: v12, pattern: "POST /tenants/{id}/iam", note: storedRoles},
-	{versions: v12, pattern: "PATCH /tenants/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "GET /tenants/{id}/iam"},
+	{versions: v12, pattern: "POST /tenants/{id}/iam"},
+	{versions: v12, pattern: "PATCH /tenants/{id}/iam"},
 
 	{versions: all, pattern: "GET /projects/{id}"},
 	{versions: all, pattern: "DELETE /projects/{id}"},
 	{versions: all, pattern: "GET /projects/{id}/tasks"},
-	{versions: all, pattern: "POST /projects/{id}/set_security_groups", note: stored},
+	{versions: all, pattern: "POST /projects/{id}/set_security_groups", note: groupRoles},
 	{versions: v12, pattern: "GET /projects/{id}/quota"},
 	{versions: v12, pattern: "PUT /projects/{id}/quota"},
 	{versions: v12, pattern: "PATCH /projects/{id}/quota"},
 	{versions: v12, pattern: "DELETE /projects/{id}/quota"},
-	{versions: v12, pattern: "GET /projects/{id}/iam", note: storedRoles},
-	{versions: v12, pattern: "POST /projects/{id}/iam", note: storedRoles},
-	{versions: v12, pattern: "PATCH /projects/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "GET /projects/{id}/iam"},
+	{versions: v12, pattern: "POST /projects/{id}/iam"},
+	{versions: v12, pattern: "PATCH /projects/{id}/iam"},
 	{versions: v12, pattern: "POST /projects/{id}/images", refusal: noProjectOf},
 
 	{versions: all, pattern: "GET /flavors"},
@@ -103,9 +111,9 @@ var endpoints = []endpoint{
 	{versions: all, pattern: "GET /images/{id}"},
 	{versions: all, pattern: "DELETE /images/{id}", note: inUse},
 	{versions: all, pattern: "GET /images/{id}/tasks"},
-	{versions: v12, pattern: "GET /images/{id}/iam", note: storedRoles},
-	{versions: v12, pattern: "POST /images/{id}/iam", note: storedRoles},
-	{versions: v12, pattern: "PATCH /images/{id}/iam", note: storedRoles},
+	{versions: v12, pattern: "GET /images/{id}/iam"},
+	{versions: v12, pattern: "POST /images/{id}/iam"},
+	{versions: v12, pattern: "PATCH /images/{id}/iam"},
 
 	{versions: old, pattern: "GET /availabilityzones"},
 	{versions: old, pattern: "POST /availabilityzones", note: namedOnce},
@@ -157,7 +165,7 @@ var endpoints = []endpoint{
 	{versions: v11, pattern: "POST /networks/{id}/set_default", route: "/v1/subnets/{id}/set_default"},
 	{versions: v11 | v12, pattern: "GET /subnets"},
 	{versions: v11, pattern: "POST /subnets", request: listedPortGroups, note: namedOnce},
-	{versions: v12, pattern: "POST /subnets", request: withoutBlanks, note: namedOnce},
+	{versions: v12, pattern: "POST /subnets", request: each(withoutBlanks, withoutPortGroupType), note: namedOnce},
 	{versions: v11 | v12, pattern: "GET /subnets/{id}"},
 	{versions: v12, pattern: "PATCH /subnets/{id}"},
 	{versions: v11 | v12, pattern: "DELETE /subnets/{id}", note: inUse},
@@ -198,13 +206,13 @@ var endpoints = []endpoint{
 	{versions: v12, pattern: "POST /system/pause-background-tasks", route: deployment + "/pause_background_tasks", note: pausedBackground},
 	{versions: v12, pattern: "POST /system/resume", route: deployment + "/resume_system"},
 	{versions: old, pattern: "POST /deployments/{id}/set_image_datastores", note: storedDatastores},
-	{versions: old, pattern: "POST /deployments/{id}/set_security_groups", note: stored},
-	{versions: v12, pattern: "POST /system/set-security-groups", route: deployment + "/set_security_groups", note: stored},
+	{versions: old, pattern: "POST /deployments/{id}/set_security_groups", note: groupRoles},
+	{versions: v12, pattern: "POST /system/set-security-groups", route: deployment + "/set_security_groups", note: groupRoles},
 	{versions: v11, pattern: "GET /deployments/{id}/size"},
 	{versions: v12, pattern: "GET /system/usage", route: deployment + "/size", response: services},
 	{versions: v11, pattern: "POST /deployments/{id}/sync_hosts_config"},
-	{versions: old, pattern: "GET /deployments/{id}/vms"},
-	{versions: v12, pattern: "GET /system/vms", route: deployment + "/vms"},
+	{versions: old, pattern: "GET /deployments/{id}/vms", route: "/v1/deployments/{id}", response: emptyList, note: noManagement},
+	{versions: v12, pattern: "GET /system/vms", route: deployment, response: emptyList, note: noManagement},
 
 	{versions: old, pattern: "GET /projects/{id}/clusters"},
 	{versions: old, pattern: "POST /projects/{id}/clusters", request: oneOf("slaveCount", "workerCount"), note: "slaveCount and slaveBatchExpansionSize are other names of workerCount and workerBatchExpansionSize."},
@@ -224,7 +232,7 @@ var endpoints = []endpoint{
 	{versions: v12, pattern: "GET /services/{id}/vms", route: "/v1/clusters/{id}/vms"},
 
 	{versions: all, pattern: "GET /projects/{id}/disks"},
-	{versions: all, pattern: "POST /projects/{id}/disks"},
+	{versions: all, pattern: "POST /projects/{id}/disks", request: withoutBlankTags},
 	{versions: all, pattern: "GET /disks/{id}"},
 	{versions: all, pattern: "DELETE /disks/{id}"},
 	{versions: all, pattern: "GET /disks/{id}/tasks"},
@@ -241,7 +249,7 @@ var endpoints = []endpoint{
 	{versions: all, pattern: "POST /vms/{id}/detach_iso", note: containers},
 	{versions: all, pattern: "POST /vms/{id}/create_image"},
 	{versions: all, pattern: "GET /vms/{id}/mks_ticket", note: containers},
-	{versions: old, pattern: "GET /vms/{id}/networks", route: "/v1/vms/{id}/subnets"},
+	{versions: old, pattern: "GET /vms/{id}/networks", route: "/v1/vms/{id}/subnets", status: http.StatusCreated},
 	{versions: v11 | v12, pattern: "GET /vms/{id}/subnets"},
 	{versions: all, pattern: "POST /vms/{id}/restart"},
 	{versions: all, pattern: "POST /vms/{id}/resume"},
@@ -260,8 +268,9 @@ var endpoints = []endpoint{
 // Notes that several endpoints share.
 const (
 	inUse            = "Fails while the object is in use, and names its users. Photon kept the object as PENDING_DELETE until then."
-	stored           = "The groups are stored, inherited and shown, but do not restrict access yet."
-	storedRoles      = "The role bindings are stored and shown, but do not restrict access yet."
+	groupRoles       = "The groups are administrators of the deployment, owners of a tenant, or contributors to a project."
+	lightwave        = "Names this server, which also serves Lightwave's /afd/vecs/ssl and /openidconnect/token."
+	noManagement     = "Always empty, since Pleiad has no management VMs."
 	imageFiles       = "Accepts OVAs and stream-optimized VMDKs, which run on vSphere hosts, and the other formats in [images.md](images.md). An invalid OVA or VMDK is refused as UnsupportedImageFileType. The settings of an image stay empty."
 	storedDatastores = "The names are stored and shown, but have no effect: the server keeps the images and copies them to the datastores of the VMs."
 	tenantQuota      = "The quota of a tenant is its resource ticket with the name quota. Projects use it unless they name another ticket."

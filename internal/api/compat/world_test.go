@@ -51,11 +51,11 @@ type world struct {
 // admin accepts one token.
 type admin struct{ api.Authenticator }
 
-func (admin) Authenticate(_ context.Context, token string) (api.Principal, error) {
+func (admin) Authenticate(_ context.Context, token string) (model.Caller, error) {
 	if token != "admin" {
-		return api.Principal{}, model.Errorf(model.CodeInvalidAuthToken, "the token is invalid")
+		return model.Caller{}, model.Errorf(model.CodeInvalidAuthToken, "the token is invalid")
 	}
-	return api.Principal{Subject: "administrator", Admin: true}, nil
+	return model.Caller{Subject: "administrator", Admin: true}, nil
 }
 
 func newWorld(t testing.TB) *world {
@@ -181,7 +181,7 @@ func (f form) encoded(t testing.TB) (body io.Reader, contentType string) {
 	m := multipart.NewWriter(&out)
 	var err error
 	if !f.disc {
-		err = m.WriteField("ImageReplication", "EAGER")
+		err = m.WriteField("imageReplication", "EAGER")
 	}
 	if err == nil {
 		var part io.Writer
@@ -200,8 +200,8 @@ func (f form) encoded(t testing.TB) (body io.Reader, contentType string) {
 func (w *world) done(method, path string, body any) string {
 	w.t.Helper()
 	r := w.send(method, path, body)
-	if r.status != http.StatusCreated {
-		w.t.Fatalf("%s %s: got %d %s, want 201", method, path, r.status, r.text)
+	if r.body["kind"] != "task" {
+		w.t.Fatalf("%s %s: got %d %s, want a task", method, path, r.status, r.text)
 	}
 	return w.finished(r)
 }

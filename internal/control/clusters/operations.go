@@ -189,7 +189,7 @@ func (s *Service) TriggerMaintenance(ctx context.Context, id string) (*model.Tas
 			return err
 		}
 		task.ProjectID, cl.MaintenanceTime = cl.ProjectID, s.Now()
-		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
 }
 

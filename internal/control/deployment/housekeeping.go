@@ -2,8 +2,10 @@ package deployment
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
@@ -13,7 +15,9 @@ import (
 const (
 	// TaskRetention is how long a finished task can be looked up.
 	TaskRetention = 7 * 24 * time.Hour
-	pruneInterval = time.Hour
+	// tokenRetention is how long an expired or revoked token is still listed.
+	tokenRetention = 24 * time.Hour
+	pruneInterval  = time.Hour
 
 	// rotateInterval is the time between checks for a new sealing key.
 	rotateInterval = 10 * time.Second
@@ -36,11 +40,11 @@ const (
 	Reseal     = "seal"
 )
 
-// Housekeeping returns the periodic jobs that prune old tasks and reseal the store.
-func Housekeeping(base tasks.Base) []reconcile.Noun {
+// Housekeeping returns the periodic jobs that prune old records and reseal the store.
+func Housekeeping(base tasks.Base, auditRetention time.Duration) []reconcile.Noun {
 	return []reconcile.Noun{
 		job{PruneTasks, func(ctx context.Context, w *reconcile.Writer) (time.Duration, error) {
-			return pruneInterval, prune(ctx, base, w)
+			return pruneInterval, prune(ctx, base, w, auditRetention)
 		}},
 		job{Reseal, func(ctx context.Context, w *reconcile.Writer) (time.Duration, error) {
 			more, err := w.Reseal(ctx, resealBatch)
@@ -69,26 +73,56 @@ func (j job) Reconcile(ctx context.Context, w *reconcile.Writer, _ string) (time
 	return j.do(ctx, w)
 }
 
-// prune deletes the tasks that finished long ago, so that the store does not grow forever.
-func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer) error {
+// prune deletes old tasks, tokens and audit entries, so that the store does not grow forever.
+func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditRetention time.Duration) error {
 	if paused, err := BackgroundPaused(base.Store); err != nil || paused {
 		return err
 	}
-	all, _, err := store.Tasks.List(base.Store, store.Query{})
+	now := base.Now()
+	return errors.Join(
+		deleteSelected(ctx, base, w, store.Tasks, func(all []*model.Task) (ids []string) {
+			for _, t := range all {
+				if t.State.Finished() && t.EndTime < now-TaskRetention.Milliseconds() {
+					ids = append(ids, t.ID)
+				}
+			}
+			return ids
+		}),
+		deleteSelected(ctx, base, w, store.Tokens, func(all []*model.TokenRecord) (ids []string) {
+			for _, t := range all {
+				if obsoleteToken(t, now-tokenRetention.Milliseconds()) {
+					ids = append(ids, t.ID)
+				}
+			}
+			return ids
+		}),
+		deleteSelected(ctx, base, w, store.AuditEntries, func(all []*model.AuditEntry) []string {
+			return audit.Obsolete(all, now-auditRetention.Milliseconds(), audit.MaxEntries)
+		}))
+}
+
+// obsoleteToken reports whether a token ended before a time and its record has no other use.
+func obsoleteToken(t *model.TokenRecord, before int64) bool {
+	switch {
+	case t.RevokedTime == 0:
+		return t.ExpiresTime < before
+	case t.Subject == model.FirstAdministrator && t.ParentID == "":
+		return false // without the record, a server would write a new admin.token
+	case len(t.Hash) == 0:
+		return t.ExpiresTime < before // a token of an earlier version is valid without a record
+	}
+	return t.RevokedTime < before
+}
+
+func deleteSelected[T any](ctx context.Context, base tasks.Base, w *reconcile.Writer, c *store.Collection[T], selected func([]*T) []string) error {
+	all, _, err := c.List(base.Store, store.Query{})
 	if err != nil {
 		return err
 	}
-	before := base.Now() - TaskRetention.Milliseconds()
-	var old []*model.Task
-	for _, t := range all {
-		if t.State.Finished() && t.EndTime < before {
-			old = append(old, t)
-		}
-	}
-	return tasks.InBatches(old, func(batch []*model.Task) error {
+	return tasks.InBatches(selected(all), func(ids []string) error {
 		return w.Update(ctx, func(tx *store.Tx) error {
-			for _, t := range batch {
-				if err := store.IgnoreNotFound(store.Tasks.Delete(tx, t.ID)); err != nil {
+			for _, id := range ids {
+				if err := store.IgnoreNotFound(c.Delete(tx, id)); err != nil {
 					return err
 				}
 			}

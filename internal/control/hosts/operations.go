@@ -143,7 +143,7 @@ func (s *Service) CreateZone(ctx context.Context, spec model.ZoneCreateSpec) (*m
 		return nil, err
 	}
 	z := &model.Zone{Meta: s.NewMeta("availability-zone", spec.Name), State: model.StateReady}
-	task := s.CompletedTask("CREATE_AVAILABILITYZONE", model.Entity{ID: z.ID, Kind: z.Kind})
+	task := s.CompletedTask("CREATE_ZONE", model.Entity{ID: z.ID, Kind: z.Kind})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		return errors.Join(store.Zones.Put(tx, z), store.Tasks.Put(tx, task))
 	})
@@ -151,7 +151,7 @@ func (s *Service) CreateZone(ctx context.Context, spec model.ZoneCreateSpec) (*m
 
 // DeleteZone deletes an availability zone without hosts.
 func (s *Service) DeleteZone(ctx context.Context, id string) (*model.Task, error) {
-	task := s.CompletedTask("DELETE_AVAILABILITYZONE", model.Entity{ID: id, Kind: "availability-zone"})
+	task := s.CompletedTask("DELETE_ZONE", model.Entity{ID: id, Kind: "availability-zone"})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		if _, err := store.Lookup(tx, store.Zones, id, model.CodeAvailabilityZoneNotFound); err != nil {
 			return err

@@ -71,7 +71,7 @@ func (f *Files) newImage(id, name, replication string) *model.Image {
 
 // Create creates an image with the given id from the stream that save provides, unless the
 // image exists. It is safe to retry after an interruption.
-func (f *Files) Create(ctx context.Context, w *reconcile.Writer, id, name, replication string, save func(func(io.Reader) error) error) error {
+func (f *Files) Create(ctx context.Context, w *reconcile.Writer, id, projectID, name, replication string, save func(func(io.Reader) error) error) error {
 	if _, err := store.Images.Get(f.Store, id); err == nil {
 		return nil
 	}
@@ -87,6 +87,7 @@ func (f *Files) Create(ctx context.Context, w *reconcile.Writer, id, name, repli
 		return err
 	}
 	img := f.newImage(id, name, replication)
+	img.ProjectID = projectID
 	describe(img, file)
 	err = w.Update(ctx, func(tx *store.Tx) error { return store.Images.Put(tx, img) })
 	if err != nil && !errors.Is(err, store.ErrUnknownOutcome) {

@@ -21,6 +21,13 @@ type Writer interface {
 // Ledgers is the group in which updates of quotas and hosts are committed together.
 const Ledgers = "ledger"
 
+type userKey struct{}
+
+// RequestedBy returns a context whose operations record a user in the tasks that they create.
+func RequestedBy(ctx context.Context, user string) context.Context {
+	return context.WithValue(ctx, userKey{}, user)
+}
+
 // userWriter commits the changes that users request.
 type userWriter struct{ store *store.Store }
 
@@ -37,7 +44,11 @@ func (w userWriter) UpdateLedgers(ctx context.Context, fn func(tx *store.Tx) err
 }
 
 func (w userWriter) update(ctx context.Context, group string, fn func(tx *store.Tx) error) error {
-	_, err := w.store.Update(ctx, group, fn)
+	user, _ := ctx.Value(userKey{}).(string)
+	_, err := w.store.Update(ctx, group, func(tx *store.Tx) error {
+		tx.OnBehalfOf(user)
+		return fn(tx)
+	})
 	if taken, ok := errors.AsType[*store.TakenError](err); ok {
 		return model.Errorf(model.CodeNameTaken, "the name is taken by %s in %s", taken.Holder, taken.Collection).
 			With("id", taken.Holder).With("name", taken.Key).

@@ -97,15 +97,11 @@ func reserveFromTicket(t *model.ResourceTicket, lines []model.QuotaLineItem) (qu
 // UpdateProject changes what a project reserves from its ticket. It cannot be less than
 // what the project uses.
 func (s *Service) UpdateProject(ctx context.Context, id string, spec model.LimitsSpec) (*model.Task, error) {
-	return s.setProjectLimits(ctx, "UPDATE_PROJECT", id, func([]model.QuotaLineItem) []model.QuotaLineItem { return spec.Limits })
+	return s.SetProjectQuota(ctx, "UPDATE_PROJECT", id, func([]model.QuotaLineItem) []model.QuotaLineItem { return spec.Limits })
 }
 
 // SetProjectQuota changes the limits that a project has reserved from its ticket.
-func (s *Service) SetProjectQuota(ctx context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
-	return s.setProjectLimits(ctx, "SET_PROJECT_QUOTA", id, change)
-}
-
-func (s *Service) setProjectLimits(ctx context.Context, operation, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+func (s *Service) SetProjectQuota(ctx context.Context, operation, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
 	task := s.CompletedTask(operation, model.Entity{ID: id, Kind: "project"})
 	task.ProjectID = id
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
@@ -172,11 +168,16 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		clusters, err1 := store.Clusters.Count(tx, in)
 		vms, err2 := store.VMs.Count(tx, in)
 		disks, err3 := store.Disks.Count(tx, in)
-		if err := errors.Join(err1, err2, err3); err != nil {
+		images, err4 := store.Images.Count(tx, in)
+		accounts, err5 := store.ServiceAccounts.Count(tx, in)
+		if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
 			return err
 		}
 		if clusters+vms+disks > 0 {
 			return tasks.NotEmpty("project", id, fmt.Sprintf("%s, %s and %s", model.Count(clusters, "cluster"), model.Count(vms, "VM"), model.Count(disks, "disk")))
+		}
+		if images+accounts > 0 {
+			return tasks.NotEmpty("project", id, model.Count(images, "image")+" and "+model.Count(accounts, "service account"))
 		}
 		ticket, err := store.ResourceTickets.Get(tx, p.ResourceTicket.TenantTicketID)
 		if err != nil {

@@ -3,10 +3,10 @@ package tenancy
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -67,8 +67,8 @@ func (s *Service) DeleteTenant(ctx context.Context, id string) (*model.Task, err
 
 // SetTenantQuota changes the limits of the resource ticket that holds the tenant's quota.
 // It creates the ticket if there is none.
-func (s *Service) SetTenantQuota(ctx context.Context, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
-	task := s.CompletedTask("SET_TENANT_QUOTA", model.Entity{ID: id, Kind: "tenant"})
+func (s *Service) SetTenantQuota(ctx context.Context, operation, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
+	task := s.CompletedTask(operation, model.Entity{ID: id, Kind: "tenant"})
 	task.TenantID = id
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		if _, err := store.Lookup(tx, store.Tenants, id, model.CodeTenantNotFound); err != nil {
@@ -106,6 +106,9 @@ func (s *Service) SetTenantGroups(ctx context.Context, id string, names []string
 
 // SecurityGroups validates the names of security groups.
 func SecurityGroups(names []string) ([]model.SecurityGroup, error) {
+	if len(names) > policy.MaxBindings {
+		return nil, model.Errorf(model.CodeInvalidEntity, "securityGroups must have at most %d items", policy.MaxBindings)
+	}
 	var groups []model.SecurityGroup
 	for i, n := range names {
 		if n == "" || len(n) > 255 {
@@ -114,25 +117,6 @@ func SecurityGroups(names []string) ([]model.SecurityGroup, error) {
 		groups = append(groups, model.SecurityGroup{Name: n})
 	}
 	return groups, nil
-}
-
-// SetRoles changes the role bindings of a tenant, project or image.
-func (s *Service) SetRoles(ctx context.Context, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
-	switch noun {
-	case "tenant":
-		return s.changeTenant(ctx, "SET_TENANT_IAM", id, func(t *model.Tenant) { t.RoleBindings = change(slices.Clone(t.RoleBindings)) })
-	case "project":
-		return s.changeProject(ctx, "SET_PROJECT_IAM", id, func(p *model.Project) { p.RoleBindings = change(slices.Clone(p.RoleBindings)) })
-	}
-	task := s.CompletedTask("SET_IMAGE_IAM", model.Entity{ID: id, Kind: "image"})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		img, err := store.Lookup(tx, store.Images, id, model.CodeImageNotFound)
-		if err != nil {
-			return err
-		}
-		img.RoleBindings = change(slices.Clone(img.RoleBindings))
-		return errors.Join(store.Images.Put(tx, img), store.Tasks.Put(tx, task))
-	})
 }
 
 func (s *Service) changeTenant(ctx context.Context, operation, id string, change func(*model.Tenant)) (*model.Task, error) {

@@ -91,7 +91,11 @@ func (s *Service) ConsoleTicket(ctx context.Context, vmID string) (*model.Task, 
 	if err != nil {
 		return nil, err
 	}
-	return s.answer(ctx, v, model.GetMKSTicket, ticket)
+	task := s.CompletedTask(model.GetMKSTicket, model.Entity{ID: v.ID, Kind: "vm"})
+	task.ResourceProperties = ticket
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		return errors.Join(tasks.SetProject(tx, task, v.ProjectID), store.Tasks.Put(tx, task))
+	})
 }
 
 // device returns a VM and its host's driver as the optional interface T. If the driver does not
@@ -140,7 +144,7 @@ func (s *Service) ImageOfVM(ctx context.Context, vmID string, spec model.ImageCr
 
 func createImage(ctx context.Context, j *job) error {
 	options := j.task.Steps[0].Options
-	return j.Images.Files.Create(ctx, j.w, j.task.Entity.ID, options[optionName], options[optionReplication], func(save func(io.Reader) error) error {
+	return j.Images.Files.Create(ctx, j.w, j.task.Entity.ID, j.vm.ProjectID, options[optionName], options[optionReplication], func(save func(io.Reader) error) error {
 		return disks.Pipe(func(w io.Writer) error { return j.host.ExportVM(ctx, j.vm.ID, w) }, save)
 	})
 }

@@ -238,7 +238,7 @@ func (s *Service) change(ctx context.Context, id, operation string, change func(
 const queryTimeout = 10 * time.Second
 
 // VMNetworks returns a completed task with the network connections of a VM. Addresses that
-// were assigned by DHCP are read from the host.
+// were assigned by DHCP are read from the host. The task is not stored.
 func (s *Service) VMNetworks(ctx context.Context, id string) (*model.Task, error) {
 	v, err := store.Lookup(s.Store, store.VMs, id, model.CodeVMNotFound)
 	if err != nil {
@@ -259,16 +259,9 @@ func (s *Service) VMNetworks(ctx context.Context, id string) (*model.Task, error
 		}
 		out.NetworkConnections = append(out.NetworkConnections, conn)
 	}
-	return s.answer(ctx, v, "GET_NETWORKS", out)
-}
-
-// answer records a completed task that carries the result of a query about a VM.
-func (s *Service) answer(ctx context.Context, v *model.VM, operation string, answer any) (*model.Task, error) {
-	task := s.CompletedTask(operation, model.Entity{ID: v.ID, Kind: "vm"})
-	task.ResourceProperties = answer
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		return errors.Join(tasks.SetProject(tx, task, v.ProjectID), store.Tasks.Put(tx, task))
-	})
+	task := s.CompletedTask("GET_NETWORKS", model.Entity{ID: id, Kind: "vm"})
+	task.ID, task.ResourceProperties = model.NetworksTaskPrefix+id, out
+	return task, tasks.SetProject(s.Store, task, v.ProjectID)
 }
 
 // dhcpAddress returns the address that the host reports for a VM, "" if it reports none.

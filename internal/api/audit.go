@@ -1,0 +1,121 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+var auditEntries = &noun[model.AuditEntry]{
+	description: description{tag: accessTag, kind: "audit-entry", path: "/v1/audit", notFound: model.CodeAuditEntryNotFound},
+	source:      stored(store.AuditEntries),
+	head:        func(v *model.AuditEntry) head { return headOf(&v.Meta) },
+	filters: map[string]func(*model.AuditEntry) []string{
+		"user":      value(func(v *model.AuditEntry) string { return v.User }),
+		"operation": value(func(v *model.AuditEntry) string { return v.Operation }),
+		"object":    func(v *model.AuditEntry) []string { return []string{v.Object.ID, v.ObjectName} },
+	},
+}
+
+func auditRoutes(s *server) {
+	n, filters := auditEntries, []string{"user", "operation", "object"}
+	get(s, n.op("getAuditEntry", "GET /v1/audit/{id}", "Show an entry of the audit log"), n)
+	o := n.op("listAuditEntries", "GET /v1/audit", "List the audit log, the oldest entry first")
+	documentList(&o, filters)
+	o.Parameters = append(o.Parameters, &huma.Param{Name: "since", In: "query", Description: "Return only entries from this time on.",
+		Schema: &huma.Schema{Type: huma.TypeString, Format: "date-time"}})
+	filters = append(filters, "since")
+	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[model.ResourceList[model.AuditEntry]], error) {
+		var page model.ResourceList[model.AuditEntry]
+		c, err := parsePage(in.path, in.query, filters)
+		if err == nil {
+			err = seek(&c)
+		}
+		if err == nil {
+			page, err = n.page(ctx, s.objects, c, nil)
+		}
+		return answered(ctx, s, page, err)
+	})
+}
+
+// seek turns the filter "since" into a position in the list. An id starts with its time.
+func seek(c *cursor) error {
+	text, ok := c.Filter["since"]
+	if !ok {
+		return nil
+	}
+	delete(c.Filter, "since")
+	since, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return model.Errorf(model.CodeInvalidQueryParams, "since must be a time like 2027-01-31T08:00:00Z (was %q)", clip(text))
+	}
+	ms := max(since.UnixMilli(), 0)
+	c.After = fmt.Sprintf("%08x-%04x", ms>>16, ms&0xffff)
+	return nil
+}
+
+// beginAudit marks a user's request for the audit log. id is the one in the path.
+func beginAudit(ctx context.Context, caller *rights, id string) {
+	n := noteOf(ctx)
+	n.audited, n.entry.TokenID = true, caller.TokenID
+	if on := n.route.on; on != nil {
+		at, _ := on.locate(ctx, caller.from, id) // an unknown object has no name
+		n.entry.Object, n.entry.ObjectName = model.Entity{Kind: on.describe().kind, ID: clip(id)}, at.name
+	}
+}
+
+// auditBody records the parts of a body that decide who has access, and never a secret.
+func auditBody(ctx context.Context, body any) {
+	n := noteOf(ctx)
+	switch b := body.(type) {
+	case model.TenantCreateSpec, model.ProjectCreateSpec:
+	case model.UserUpdateSpec:
+		body = map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
+	default:
+		if n.route.permission != policy.Grant {
+			return
+		}
+	}
+	const limit = 4 << 10
+	text, _ := json.Marshal(body) // it was decoded from JSON
+	if n.entry.Detail = string(text); len(text) > limit {
+		n.entry.Detail = string(text[:limit]) + "…"
+	}
+}
+
+// auditTask records the task of a request. If that creates an object, the entry is about it.
+func auditTask(ctx context.Context, s *server, t *model.Task) {
+	n := noteOf(ctx)
+	n.entry.TaskID = t.ID
+	if e := &n.entry; n.audited && e.Object.ID != t.Entity.ID {
+		if e.Object.ID != "" {
+			e.Detail = strings.TrimSpace(fmt.Sprintf("%s %s (%s) %s", e.Object.Kind, e.ObjectName, e.Object.ID, e.Detail))
+		}
+		e.Object, e.ObjectName = t.Entity, ""
+		if on := s.locators[t.Entity.Kind]; on != nil {
+			at, _ := on.locate(ctx, s.objects, t.Entity.ID)
+			e.ObjectName = at.name
+		}
+	}
+}
+
+// audit records a marked request. It runs before the first byte of the answer is sent.
+func (s *server) audit(ctx context.Context, status int) {
+	n := noteOf(ctx)
+	if !n.audited || s.Audit == nil {
+		return
+	}
+	e := n.entry
+	e.User, e.Source, e.RequestID, e.Status = n.caller, n.source.String(), n.id, status
+	e.Operation = cmp.Or(e.Operation, n.route.operation, n.route.pattern)
+	s.Audit(ctx, e)
+}

@@ -1,0 +1,140 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
+)
+
+// accessTag is the heading of users, tokens and the audit log in the OpenAPI document.
+const accessTag = "access"
+
+// maxLoginBody limits what a stranger can make the server read.
+const maxLoginBody = 16 << 10
+
+// Authenticator verifies, issues and revokes tokens.
+type Authenticator interface {
+	// Authenticate returns the holder of a token. For an invalid token it returns a
+	// *model.Error with code InvalidAuthToken or ExpiredAuthToken.
+	Authenticate(ctx context.Context, token string) (model.Caller, error)
+	// IssueToken issues a token for spec.Subject, which is never empty. The API has checked
+	// that the caller may have it.
+	IssueToken(ctx context.Context, caller model.Caller, spec model.TokenCreateSpec) (model.Token, error)
+	RevokeToken(ctx context.Context, id string) (*model.Task, error)
+	RotateSigningKey(ctx context.Context) (*model.Task, error)
+	StartLogin(ctx context.Context, spec model.LoginStartSpec) (model.LoginPrompt, error)
+	// Login counts a wrong password against source, the network of the caller.
+	Login(ctx context.Context, source string, spec model.LoginSpec) (model.Token, error)
+}
+
+// question is the input of can-i.
+type question struct {
+	Permission policy.Permission `query:"permission" required:"true" enum:"find,view,use,create,change,delete,grant,audit,administer"`
+	Kind       string            `query:"kind" default:"deployment" doc:"Kind of the object. The deployment is the system."`
+	ID         string            `query:"object" doc:"Id of the object."`
+}
+
+func authRoutes(s *server) {
+	post := func(id, pattern, summary string, maxBody int64) huma.Operation {
+		o := whilePaused(operation(id, pattern, accessTag, summary))
+		o.DefaultStatus = http.StatusCreated
+		return withRoute(o, func(rt *route) { rt.maxBody = maxBody })
+	}
+	huma.Register(s.huma, post("startLogin", "POST /v1/auth/login/start", "Start a login with an OpenID Connect provider", maxLoginBody),
+		func(ctx context.Context, in *withSpec[model.LoginStartSpec]) (*answer[model.LoginPrompt], error) {
+			prompt, err := s.Authenticator.StartLogin(ctx, in.Body)
+			return answered(ctx, s, prompt, err)
+		})
+	huma.Register(s.huma, post("login", "POST /v1/auth/login", "Start or renew a session", maxLoginBody),
+		func(ctx context.Context, in *withSpec[model.LoginSpec]) (*answer[model.Token], error) {
+			token, err := logIn(ctx, s, in.Body)
+			return answered(ctx, s, token, err)
+		})
+	huma.Register(s.huma, post("rotateSigningKey", "POST /v1/auth/rotate_signing_key", "Replace the key that signs access tokens", 0),
+		func(ctx context.Context, _ *struct{}) (*answer[model.Task], error) {
+			return answerTask(ctx, s)(s.Authenticator.RotateSigningKey(ctx))
+		})
+	read(s, operation("whoAmI", "GET /v1/auth/whoami", accessTag, "Show your principal and your groups"),
+		func(ctx context.Context) (model.Caller, error) { return rightsOf(ctx).Caller, nil })
+	huma.Register(s.huma, operation("canI", "GET /v1/auth/can-i", accessTag, "Check whether you have a permission"),
+		func(ctx context.Context, in *question) (*answer[model.Decision], error) {
+			decision, err := decide(ctx, s, in)
+			return answered(ctx, s, decision, err)
+		})
+
+	// Photon's clients log in at these endpoints of Lightwave.
+	s.handle("GET /afd/vecs/ssl", route{}, func(w http.ResponseWriter, _ *http.Request) {
+		writeJSON(w, http.StatusOK, []map[string]string{{"encoded": string(s.CA)}})
+	})
+	s.handle("POST /openidconnect/token", route{}, func(w http.ResponseWriter, r *http.Request) { lightwaveToken(s, w, r) })
+}
+
+// logIn starts or renews a session, and marks the attempt for the audit log.
+func logIn(ctx context.Context, s *server, spec model.LoginSpec) (model.Token, error) {
+	n := noteOf(ctx)
+	token, err := s.Authenticator.Login(ctx, n.network(), spec)
+	n.audited = !errors.Is(err, model.ErrorOf(model.CodeLoginPending)) && !errors.Is(err, model.ErrorOf(model.CodeTooManyRequests))
+	n.caller, n.entry = token.Subject, model.AuditEntry{Operation: "renewSession", TokenID: token.ID}
+	if spec.RefreshToken == "" {
+		n.entry.Operation, n.entry.Detail = "login", clip(cmp.Or(spec.Provider, spec.Username))
+	}
+	return token, err
+}
+
+func decide(ctx context.Context, s *server, q *question) (model.Decision, error) {
+	needed := onSystem(q.Permission)
+	if q.Kind != policy.System {
+		if needed.on = s.locators[q.Kind]; needed.on == nil {
+			return model.Decision{}, model.Errorf(model.CodeInvalidQueryParams, "kind must be one of %s (was %q)",
+				strings.Join(slices.Sorted(maps.Keys(s.locators)), ", "), clip(q.Kind))
+		}
+	}
+	err := rightsOf(ctx).require(ctx, needed, q.ID)
+	if errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) {
+		return model.Decision{Refusal: model.AsError(err)}, nil
+	}
+	return model.Decision{Allowed: err == nil}, err
+}
+
+// lightwaveToken serves the password and refresh grants of OAuth 2.0.
+func lightwaveToken(s *server, w http.ResponseWriter, r *http.Request) {
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
+	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBody)
+	refuse := func(name string, err error) {
+		e := s.userError(r.Context(), err)
+		writeJSON(w, e.Code.Status(), struct {
+			*model.Error
+			Name        string `json:"error"`
+			Description string `json:"error_description"`
+		}{e, name, e.Message})
+	}
+	var spec model.LoginSpec
+	switch r.PostFormValue("grant_type") {
+	case "password":
+		spec.Username, spec.Password = r.PostFormValue("username"), r.PostFormValue("password")
+	case "refresh_token":
+		spec.RefreshToken = r.PostFormValue("refresh_token")
+	default:
+		refuse("unsupported_grant_type", model.Errorf(model.CodeInvalidEntity, "grant_type must be password or refresh_token"))
+		return
+	}
+	token, err := logIn(r.Context(), s, spec)
+	if err != nil {
+		refuse("invalid_grant", err)
+		return
+	}
+	writeJSON(w, http.StatusOK, map[string]any{
+		"token_type": "Bearer", "access_token": token.AccessToken, "id_token": token.AccessToken, "refresh_token": token.RefreshToken,
+		"expires_in": int(time.Until(time.UnixMilli(token.ExpiresTime)).Seconds()),
+	})
+}

@@ -1,0 +1,129 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
+)
+
+import controltasks "github.com/pleiad/pleiad/internal/control/tasks"
+
+// audience is the type of caller that a route serves.
+type audience string
+
+const (
+	public  audience = "public"  // anyone
+	login   audience = "login"   // anyone, within the limits of their address
+	user    audience = "user"    // a user or a service account with a token
+	node    audience = "node"    // an agent with the client certificate of its node
+	replica audience = "replica" // another replica with its client certificate
+)
+
+// identify authenticates the caller, applies their limits, and returns a context that holds them.
+func (s *server) identify(rt route, r *http.Request) (context.Context, error) {
+	switch rt.audience {
+	case public:
+		return r.Context(), nil
+	case login:
+		if err := s.limits.admitLogin(noteOf(r.Context())); err != nil {
+			return nil, err
+		}
+		return r.Context(), s.catchUp(r.Context(), rt)
+	case user:
+		return checkUser(s, rt, r)
+	case node:
+		return checkNode(s, r)
+	case replica:
+		return r.Context(), checkReplica(s, r)
+	}
+	return nil, fmt.Errorf("route %s has no audience", rt.pattern)
+}
+
+// catchUp waits until this replica knows of all changes, including revocations. If it fails,
+// nothing has happened yet, and the client can safely retry on another server.
+func (s *server) catchUp(ctx context.Context, rt route) error {
+	if s.Current == nil || rt.stale {
+		return nil
+	}
+	return s.Current(ctx)
+}
+
+// authenticate returns the current rights of the user who sent a request.
+func (s *server) authenticate(rt route, r *http.Request) (*rights, error) {
+	header := r.Header.Get("Authorization")
+	if header == "" {
+		return nil, model.Errorf(model.CodeMissingAuthToken, "the request has no access token").
+			WithAction("send one in the header Authorization: Bearer TOKEN")
+	}
+	scheme, token, _ := strings.Cut(header, " ")
+	token = strings.TrimSpace(token)
+	if !strings.EqualFold(scheme, "Bearer") || token == "" {
+		return nil, model.Errorf(model.CodeMalformedAuthToken, "the Authorization header has no bearer token").
+			WithAction("send Authorization: Bearer TOKEN")
+	}
+	if err := s.catchUp(r.Context(), rt); err != nil {
+		return nil, err
+	}
+	caller, err := s.Authenticator.Authenticate(r.Context(), token)
+	if err != nil {
+		return nil, err
+	}
+	return newRights(r.Context(), s.objects, caller)
+}
+
+func checkUser(s *server, rt route, r *http.Request) (context.Context, error) {
+	caller, err := s.authenticate(rt, r)
+	if err != nil {
+		return nil, err
+	}
+	ctx := controltasks.RequestedBy(context.WithValue(r.Context(), rightsKey{}, caller), caller.Subject)
+	n, id := noteOf(ctx), r.PathValue("id")
+	n.caller = caller.Subject
+	audited := !isRead(r) || rt.permission == policy.Use || rt.permission == policy.Administer
+	if !caller.all {
+		if err := s.limits.admitUser(n, audited); err != nil {
+			return nil, err
+		}
+	}
+	if audited {
+		beginAudit(ctx, caller, id)
+	}
+	if err := caller.require(ctx, rt.rule, id); err != nil {
+		return nil, err
+	}
+	return ctx, s.refusePaused(rt, r)
+}
+
+func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
+
+type nodeKey struct{}
+
+// nodeOf returns the id of the node that sent a request.
+func nodeOf(r *http.Request) string { return r.Context().Value(nodeKey{}).(string) }
+
+func checkNode(s *server, r *http.Request) (context.Context, error) {
+	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
+		return nil, model.Errorf(model.CodeMissingAuthToken, "the connection has no client certificate of a node").
+			WithAction("register first")
+	}
+	id, err := s.NodeFromCertificate(r.TLS.VerifiedChains[0][0])
+	if err != nil {
+		return nil, model.Errorf(model.CodeInvalidAuthToken, "the client certificate does not belong to a node")
+	}
+	n := noteOf(r.Context())
+	n.caller = "node:" + id
+	return context.WithValue(r.Context(), nodeKey{}, id), s.limits.admitNode(n, r.ContentLength)
+}
+
+func checkReplica(s *server, r *http.Request) error {
+	if s.ReplicaCertificate == nil || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 ||
+		!s.ReplicaCertificate(r.TLS.VerifiedChains[0][0]) {
+		return model.Errorf(model.CodeAccessForbidden, "the connection has no client certificate of a server of this installation")
+	}
+	noteOf(r.Context()).caller = "replica"
+	return nil
+}

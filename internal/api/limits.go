@@ -1,0 +1,91 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/netip"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/throttle"
+)
+
+// limits keep one caller from using up a replica's memory, CPU or store. docs/security.md lists them.
+type limits struct {
+	now func() time.Time
+
+	reads, changes, logins, nodeKiB throttle.Rate
+	open, openOfNode                throttle.Slots
+}
+
+func newLimits() *limits {
+	return &limits{
+		now:        time.Now,
+		reads:      throttle.Rate{Burst: 1000, Interval: 10 * time.Millisecond},
+		changes:    throttle.Rate{Burst: 200, Interval: time.Second},
+		logins:     throttle.Rate{Burst: 100, Interval: 200 * time.Millisecond},
+		nodeKiB:    throttle.Rate{Burst: 10 << 10, Interval: 4 * time.Millisecond},
+		open:       throttle.Slots{Max: 64},
+		openOfNode: throttle.Slots{Max: 8},
+	}
+}
+
+func (l *limits) admitUser(n *note, change bool) error {
+	rate := &l.reads
+	if change {
+		rate = &l.changes
+	}
+	return l.admit(n, "user "+policy.Party(n.caller), &l.open, rate, 1)
+}
+
+func (l *limits) admitLogin(n *note) error {
+	return l.admit(n, "address "+n.network(), &l.open, &l.logins, 1)
+}
+
+// admitNode charges a node for a body before it is read. Each route has its own allowance,
+// so that large reports cannot suppress heartbeats.
+func (l *limits) admitNode(n *note, length int64) error {
+	if length < 0 || length > n.route.maxBody {
+		length = n.route.maxBody
+	}
+	const leastKiB = 8
+	return l.admit(n, n.caller+" to "+n.route.pattern, &l.openOfNode, &l.nodeKiB, max(length>>10, leastKiB))
+}
+
+func (l *limits) admit(n *note, key string, open *throttle.Slots, rate *throttle.Rate, cost int64) error {
+	if !open.Acquire(key) {
+		return throttle.Refusal("concurrent requests from "+key, time.Second)
+	}
+	n.release = func() { open.Release(key) }
+	return throttle.Refusal("requests from "+key, rate.Take(key, cost, l.now()))
+}
+
+// network returns the caller's IPv4 address or IPv6 /64, all of which one machine can use.
+func (n *note) network() string {
+	if n.source.Is6() {
+		return netip.PrefixFrom(n.source, 64).Masked().String()
+	}
+	return n.source.String()
+}
+
+// maxTokens limits the names, values and brackets in a body. Decoding "{}," takes forty times
+// its size, so a limit on bytes alone would not protect the server's memory.
+const maxTokens = 50_000
+
+// checkComplexity refuses a valid JSON document with too many tokens.
+func checkComplexity(body []byte) error {
+	if len(body) <= maxTokens {
+		return nil
+	}
+	d := json.NewDecoder(bytes.NewReader(body))
+	d.UseNumber() // a number that is out of range must not end the count
+	for range maxTokens {
+		if _, err := d.Token(); errors.Is(err, io.EOF) {
+			return nil
+		}
+	}
+	return model.Errorf(model.CodeRequestTooLarge, "the body has more than %d JSON tokens", maxTokens)
+}

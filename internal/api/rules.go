@@ -1,0 +1,303 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
+)
+
+// rule says who may call a route.
+type rule struct {
+	audience audience
+	// Users need permission on the object that {id} names, or on the system if on is nil.
+	permission policy.Permission
+	on         locator
+}
+
+func need(p policy.Permission, on locator) rule { return rule{user, p, on} }
+
+func onSystem(p policy.Permission) rule { return need(p, nil) }
+
+// anyUser is for routes that show only what belongs to the caller, or to everyone.
+var anyUser = onSystem(policy.Find)
+
+// rules has an entry for every route; the server does not start otherwise. Two more checks
+// apply to all routes: lists contain only objects that the caller may find, and the caller
+// needs a permission on each object that the body refers to (see referencesOf).
+var rules = map[string]rule{
+	"GET /healthz":                {audience: public},
+	"GET /v1/auth":                {audience: public},
+	"GET /v1/available":           {audience: public},
+	"GET /v1/openapi.json":        {audience: public},
+	"GET /v1/openapi.yaml":        {audience: public},
+	"GET /afd/vecs/ssl":           {audience: public},
+	"POST /node/v1/register":      {audience: public},
+	"POST /v1/auth/login/start":   {audience: login},
+	"POST /v1/auth/login":         {audience: login},
+	"POST /openidconnect/token":   {audience: login},
+	"POST /node/v1/renew":         {audience: node},
+	"GET /node/v1/plan":           {audience: node},
+	"POST /node/v1/report":        {audience: node},
+	"POST /node/v1/heartbeat":     {audience: node},
+	"GET /replica/v1/images/{id}": {audience: replica},
+
+	"GET /v1/info":                     anyUser,
+	"GET /v1/auth/whoami":              anyUser,
+	"GET /v1/auth/can-i":               anyUser,
+	"POST /v1/auth/password":           anyUser,
+	"GET /v1/status":                   onSystem(policy.View),
+	"GET /v1/system/info":              onSystem(policy.View),
+	"GET /metrics":                     onSystem(policy.View),
+	"GET /v1/system/backup":            onSystem(policy.Administer),
+	"GET /v1/system/seal-keys":         onSystem(policy.Administer),
+	"POST /v1/auth/rotate_signing_key": onSystem(policy.Administer),
+
+	"GET /v1/auth/tokens":         anyUser,
+	"POST /v1/auth/tokens":        anyUser,
+	"GET /v1/auth/tokens/{id}":    need(policy.View, tokens),
+	"DELETE /v1/auth/tokens/{id}": need(policy.Delete, tokens),
+
+	"GET /v1/users":         onSystem(policy.Audit),
+	"POST /v1/users":        onSystem(policy.Administer),
+	"GET /v1/users/{id}":    need(policy.View, users),
+	"PATCH /v1/users/{id}":  need(policy.Change, users),
+	"DELETE /v1/users/{id}": need(policy.Delete, users),
+
+	"GET /v1/audit":      onSystem(policy.Audit),
+	"GET /v1/audit/{id}": need(policy.View, auditEntries),
+
+	"GET /v1/deployments":                              onSystem(policy.View),
+	"GET /v1/deployments/{id}":                         onSystem(policy.View),
+	"GET /v1/deployments/{id}/size":                    onSystem(policy.View),
+	"GET /v1/deployments/{id}/vms":                     onSystem(policy.View),
+	"GET /v1/deployments/{id}/hosts":                   onSystem(policy.View),
+	"GET /v1/deployments/{id}/iam":                     onSystem(policy.View),
+	"POST /v1/deployments/{id}/hosts":                  onSystem(policy.Create),
+	"PATCH /v1/deployments/{id}":                       onSystem(policy.Change),
+	"POST /v1/deployments/{id}/sync_hosts_config":      onSystem(policy.Change),
+	"POST /v1/deployments/{id}/enable_cluster_type":    onSystem(policy.Change),
+	"POST /v1/deployments/{id}/disable_cluster_type":   onSystem(policy.Change),
+	"POST /v1/deployments/{id}/set_image_datastores":   onSystem(policy.Change),
+	"POST /v1/deployments/{id}/pause_system":           onSystem(policy.Change),
+	"POST /v1/deployments/{id}/pause_background_tasks": onSystem(policy.Change),
+	"POST /v1/deployments/{id}/resume_system":          onSystem(policy.Change),
+	"POST /v1/deployments/{id}/set_security_groups":    onSystem(policy.Grant),
+	"POST /v1/deployments/{id}/iam":                    onSystem(policy.Grant),
+	"PATCH /v1/deployments/{id}/iam":                   onSystem(policy.Grant),
+
+	"GET /v1/host-credentials":                  onSystem(policy.View),
+	"POST /v1/host-checks":                      onSystem(policy.Create),
+	"GET /v1/hosts/{id}":                        need(policy.View, hosts),
+	"GET /v1/hosts/{id}/vms":                    need(policy.View, hosts),
+	"GET /v1/hosts/{id}/tasks":                  need(policy.View, hosts),
+	"PATCH /v1/hosts/{id}":                      need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/suspend":               need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/resume":                need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/enter_maintenance":     need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/exit_maintenance":      need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/provision":             need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/set_availability_zone": need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/check":                 need(policy.Change, hosts),
+	"DELETE /v1/hosts/{id}":                     need(policy.Delete, hosts),
+
+	"GET /v1/datastores":      onSystem(policy.View),
+	"GET /v1/datastores/{id}": need(policy.View, datastores),
+
+	"GET /v1/portgroups":      onSystem(policy.View),
+	"GET /v1/portgroups/{id}": need(policy.View, portGroups),
+
+	"GET /v1/orphans":         onSystem(policy.View),
+	"GET /v1/orphans/{id}":    need(policy.View, orphans),
+	"DELETE /v1/orphans/{id}": need(policy.Delete, orphans),
+
+	"GET /v1/replicas":      anyUser,
+	"GET /v1/replicas/{id}": need(policy.View, replicas),
+
+	"GET /v1/flavors":            anyUser,
+	"POST /v1/flavors":           onSystem(policy.Create),
+	"GET /v1/flavors/{id}":       need(policy.View, flavors),
+	"GET /v1/flavors/{id}/tasks": need(policy.View, flavors),
+	"DELETE /v1/flavors/{id}":    need(policy.Delete, flavors),
+
+	"GET /v1/availabilityzones":            anyUser,
+	"POST /v1/availabilityzones":           onSystem(policy.Create),
+	"GET /v1/availabilityzones/{id}":       need(policy.View, zones),
+	"GET /v1/availabilityzones/{id}/tasks": need(policy.View, zones),
+	"DELETE /v1/availabilityzones/{id}":    need(policy.Delete, zones),
+
+	"GET /v1/subnets":                      anyUser,
+	"POST /v1/subnets":                     onSystem(policy.Create),
+	"GET /v1/subnets/{id}":                 need(policy.View, subnets),
+	"PATCH /v1/subnets/{id}":               need(policy.Change, subnets),
+	"POST /v1/subnets/{id}/set_portgroups": need(policy.Change, subnets),
+	"POST /v1/subnets/{id}/set_default":    need(policy.Change, subnets),
+	"DELETE /v1/subnets/{id}":              need(policy.Delete, subnets),
+
+	"GET /v1/images":            anyUser,
+	"POST /v1/images":           onSystem(policy.Create),
+	"GET /v1/images/{id}":       need(policy.View, images),
+	"GET /v1/images/{id}/tasks": need(policy.View, images),
+	"GET /v1/images/{id}/iam":   need(policy.View, images),
+	"POST /v1/images/{id}/iam":  need(policy.Grant, images),
+	"PATCH /v1/images/{id}/iam": need(policy.Grant, images),
+	"DELETE /v1/images/{id}":    need(policy.Delete, images),
+
+	"GET /v1/tenants":                           anyUser,
+	"POST /v1/tenants":                          onSystem(policy.Administer),
+	"GET /v1/tenants/{id}":                      need(policy.Find, tenants),
+	"GET /v1/tenants/{id}/projects":             need(policy.Find, tenants),
+	"GET /v1/tenants/{id}/tasks":                need(policy.View, tenants),
+	"GET /v1/tenants/{id}/resource-tickets":     need(policy.View, tenants),
+	"GET /v1/tenants/{id}/quota":                need(policy.View, tenants),
+	"GET /v1/tenants/{id}/iam":                  need(policy.View, tenants),
+	"POST /v1/tenants/{id}/projects":            need(policy.Create, tenants),
+	"POST /v1/tenants/{id}/resource-tickets":    need(policy.Change, tenants),
+	"PUT /v1/tenants/{id}/quota":                need(policy.Change, tenants),
+	"PATCH /v1/tenants/{id}/quota":              need(policy.Change, tenants),
+	"DELETE /v1/tenants/{id}/quota":             need(policy.Change, tenants),
+	"POST /v1/tenants/{id}/set_security_groups": need(policy.Grant, tenants),
+	"POST /v1/tenants/{id}/iam":                 need(policy.Grant, tenants),
+	"PATCH /v1/tenants/{id}/iam":                need(policy.Grant, tenants),
+	"DELETE /v1/tenants/{id}":                   need(policy.Delete, tenants),
+
+	"GET /v1/resource-tickets/{id}":       need(policy.View, resourceTickets),
+	"GET /v1/resource-tickets/{id}/tasks": need(policy.View, resourceTickets),
+	"PATCH /v1/resource-tickets/{id}":     need(policy.Change, resourceTickets),
+	"DELETE /v1/resource-tickets/{id}":    need(policy.Delete, resourceTickets),
+
+	"GET /v1/projects/{id}":                      need(policy.Find, projects),
+	"GET /v1/projects/{id}/clusters":             need(policy.Find, projects),
+	"GET /v1/projects/{id}/vms":                  need(policy.Find, projects),
+	"GET /v1/projects/{id}/disks":                need(policy.View, projects),
+	"GET /v1/projects/{id}/service-accounts":     need(policy.View, projects),
+	"GET /v1/projects/{id}/tasks":                need(policy.View, projects),
+	"GET /v1/projects/{id}/quota":                need(policy.View, projects),
+	"GET /v1/projects/{id}/iam":                  need(policy.View, projects),
+	"POST /v1/projects/{id}/clusters":            need(policy.Create, projects),
+	"POST /v1/projects/{id}/vms":                 need(policy.Create, projects),
+	"POST /v1/projects/{id}/disks":               need(policy.Create, projects),
+	"PATCH /v1/projects/{id}":                    need(policy.Change, projects),
+	"PUT /v1/projects/{id}/quota":                need(policy.Change, projects),
+	"PATCH /v1/projects/{id}/quota":              need(policy.Change, projects),
+	"DELETE /v1/projects/{id}/quota":             need(policy.Change, projects),
+	"POST /v1/projects/{id}/service-accounts":    need(policy.Grant, projects),
+	"POST /v1/projects/{id}/set_security_groups": need(policy.Grant, projects),
+	"POST /v1/projects/{id}/iam":                 need(policy.Grant, projects),
+	"PATCH /v1/projects/{id}/iam":                need(policy.Grant, projects),
+	"DELETE /v1/projects/{id}":                   need(policy.Delete, projects),
+
+	"GET /v1/service-accounts/{id}":         need(policy.View, serviceAccounts),
+	"POST /v1/service-accounts/{id}/tokens": need(policy.Use, serviceAccounts),
+	"DELETE /v1/service-accounts/{id}":      need(policy.Delete, serviceAccounts),
+
+	"GET /v1/clusters/{id}":                      need(policy.View, clusters),
+	"GET /v1/clusters/{id}/vms":                  need(policy.View, clusters),
+	"GET /v1/clusters/{id}/tasks":                need(policy.View, clusters),
+	"GET /v1/clusters/{id}/iam":                  need(policy.View, clusters),
+	"GET /v1/clusters/{id}/kubeconfig":           need(policy.Use, clusters),
+	"GET /v1/clusters/{id}/access/{file}":        need(policy.Use, clusters),
+	"PATCH /v1/clusters/{id}":                    need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/resize":              need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/change_version":      need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/resume":              need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/trigger_maintenance": need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/iam":                 need(policy.Grant, clusters),
+	"PATCH /v1/clusters/{id}/iam":                need(policy.Grant, clusters),
+	"DELETE /v1/clusters/{id}":                   need(policy.Delete, clusters),
+
+	"GET /v1/vms/{id}":               need(policy.View, vms),
+	"GET /v1/vms/{id}/subnets":       need(policy.View, vms),
+	"GET /v1/vms/{id}/tasks":         need(policy.View, vms),
+	"GET /v1/vms/{id}/iam":           need(policy.View, vms),
+	"GET /v1/vms/{id}/mks_ticket":    need(policy.Use, vms),
+	"POST /v1/vms/{id}/create_image": need(policy.Use, vms),
+	"POST /v1/vms/{id}/start":        need(policy.Change, vms),
+	"POST /v1/vms/{id}/stop":         need(policy.Change, vms),
+	"POST /v1/vms/{id}/restart":      need(policy.Change, vms),
+	"POST /v1/vms/{id}/resize":       need(policy.Change, vms),
+	"POST /v1/vms/{id}/suspend":      need(policy.Change, vms),
+	"POST /v1/vms/{id}/resume":       need(policy.Change, vms),
+	"POST /v1/vms/{id}/attach_disk":  need(policy.Change, vms),
+	"POST /v1/vms/{id}/detach_disk":  need(policy.Change, vms),
+	"POST /v1/vms/{id}/attach_iso":   need(policy.Change, vms),
+	"POST /v1/vms/{id}/detach_iso":   need(policy.Change, vms),
+	"POST /v1/vms/{id}/set_metadata": need(policy.Change, vms),
+	"POST /v1/vms/{id}/tags":         need(policy.Change, vms),
+	"POST /v1/vms/{id}/iam":          need(policy.Grant, vms),
+	"PATCH /v1/vms/{id}/iam":         need(policy.Grant, vms),
+	"DELETE /v1/vms/{id}":            need(policy.Delete, vms),
+
+	"GET /v1/disks/{id}":       need(policy.View, disks),
+	"GET /v1/disks/{id}/tasks": need(policy.View, disks),
+	"DELETE /v1/disks/{id}":    need(policy.Delete, disks),
+
+	"GET /v1/tasks":             anyUser,
+	"GET /v1/tasks/{id}":        need(policy.View, tasks),
+	"GET /v1/tasks/{id}/events": need(policy.View, tasks),
+}
+
+// ruleOf returns the rule of a route that is being registered.
+func ruleOf(pattern string) rule {
+	r, ok := rules[pattern]
+	if !ok {
+		panic("api: route " + pattern + " is missing in the table of rules")
+	}
+	return r
+}
+
+// note describes the rule in the OpenAPI document.
+func (r rule) note() string {
+	switch {
+	case r.audience != user || r == anyUser:
+		return ""
+	case r.on == nil:
+		return fmt.Sprintf("Needs the permission %q on the system.", r.permission)
+	}
+	return fmt.Sprintf("Needs the permission %q on the %s.", r.permission, r.on.describe().kind)
+}
+
+// reference is an object that the body of a request names.
+type reference struct {
+	rule
+	id string
+}
+
+// referencesOf lists the references in a body, except those to nouns that all users share.
+func referencesOf(body any) (all []reference) {
+	add := func(r rule, id string) {
+		if id != "" {
+			all = append(all, reference{r, id})
+		}
+	}
+	var localities []model.LocalitySpec
+	switch b := body.(type) {
+	case model.ClusterConfigurationSpec:
+		add(need(policy.Use, images), b.ImageID)
+	case model.ClusterCreateSpec:
+		add(need(policy.Use, images), b.ImageID)
+		add(need(policy.Use, clusters), b.EtcdClusterID)
+	case model.ClusterChangeVersionOperation:
+		add(need(policy.Use, images), b.NewImageID)
+	case model.VMCreateSpec:
+		add(need(policy.Use, images), b.SourceImageID)
+		localities = slices.Concat(b.Affinities, b.AntiAffinities)
+	case model.VMDiskOperation:
+		add(need(policy.Use, disks), b.DiskID)
+	case model.DiskCreateSpec:
+		localities = b.Affinities
+	}
+	for _, l := range localities {
+		switch l.Kind {
+		case "availabilityZone", "portGroup":
+		case "vm":
+			add(need(policy.View, vms), l.ID)
+		case "disk":
+			add(need(policy.View, disks), l.ID)
+		default: // tenants must not choose their neighbors
+			add(onSystem(policy.View), l.ID)
+		}
+	}
+	return all
+}

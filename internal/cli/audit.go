@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var auditColumns = []column[model.AuditEntry]{
+	{"Time", func(e model.AuditEntry) string { return timeText(e.CreatedTime) }},
+	{"User", func(e model.AuditEntry) string { return e.User }},
+	{"Source", func(e model.AuditEntry) string { return e.Source }},
+	{"Operation", func(e model.AuditEntry) string { return e.Operation }},
+	{"Object", func(e model.AuditEntry) string {
+		return strings.Trim(e.Object.Kind+"/"+cmp.Or(e.ObjectName, e.Object.ID), "/")
+	}},
+	{"Result", func(e model.AuditEntry) string { return cmp.Or(string(e.Error), strconv.Itoa(e.Status)) }},
+	{"Detail", func(e model.AuditEntry) string { return e.Detail }},
+}
+
+func init() { register(forOperators, auditCommand) }
+
+func auditCommand(s *session) *cobra.Command {
+	var user, operation, object, since string
+	list := &cobra.Command{
+		Use: "list", Short: "List changes, logins and downloads of credentials", Args: args(0, 0),
+		Long:    "List changes, logins and downloads of credentials. --output json adds the ids of the token,\nthe request, the task and the replica.",
+		Example: "  pleiad audit list --user ada --since 24h",
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			if age, err := time.ParseDuration(since); err == nil {
+				since = time.Now().Add(-age).Format(time.RFC3339)
+			}
+			all, err := api.Audit.List(ctx, client.Filter{Field: "user", Value: user}, client.Filter{Field: "since", Value: since},
+				client.Filter{Field: "operation", Value: operation}, client.Filter{Field: "object", Value: object})
+			if err != nil {
+				return err
+			}
+			return printList(s.out, auditColumns, all, nil)
+		}),
+	}
+	f := list.Flags()
+	f.StringVarP(&user, "user", "u", "", "list only requests of this `PRINCIPAL`")
+	f.StringVar(&since, "since", "", "list only entries since this `TIME`, such as 24h or 2027-01-31T08:00:00Z")
+	f.StringVar(&operation, "operation", "", "list only this `OPERATION`, such as getKubeconfig")
+	f.StringVar(&object, "object", "", "list only requests about the object with this id or `NAME`")
+	return groupCommand("audit", "Show the audit log", list)
+}

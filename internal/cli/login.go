@@ -1,0 +1,243 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/oauth2"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// loginTimeout is how long the user has to log in at an identity provider.
+const loginTimeout = 10 * time.Minute
+
+// login holds the flags of "target login".
+type login struct {
+	*session
+	token, tokenFile                 string
+	username, password, passwordFile string
+	provider                         string
+	deviceCode                       bool
+	port                             uint16
+}
+
+func targetLogin(s *session) *cobra.Command {
+	l := &login{session: s}
+	c := &cobra.Command{
+		Use: "login [TOKEN]", Short: "Log in to the server", Args: args(0, 1),
+		Long: `Log in to the server. If it has an OpenID Connect provider, this opens your browser, or shows
+a code if there is no browser. Local users log in with --username NAME, users of a directory
+with --username NAME@PROVIDER. A session renews itself and lasts 12 hours.
+
+Programs log in with a token. The server writes the first administrator's token to the file
+admin.token. A token also works as an argument, as in Photon, but other users of this machine
+can see it while the command runs.`,
+		Example: "  pleiad target login\n  pleiad target login --username ada\n  pleiad target login --token-file admin.token",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if len(args) == 1 {
+				l.token = args[0]
+			}
+			t, err := l.getToken(ctx, api)
+			if err != nil {
+				return err
+			}
+			c, err := s.config.load()
+			if err != nil {
+				return err
+			}
+			tried := *c
+			tried.Token, tried.RefreshToken = t.AccessToken, ""
+			if err := s.conn.checkToken(ctx, tried); err != nil {
+				return err
+			}
+			others := s.conn.discoverServers(ctx, tried)
+			if err := s.config.remember(func(c *config) { c.Token, c.RefreshToken, c.Others = t.AccessToken, t.RefreshToken, others }); err != nil {
+				return err
+			}
+			s.out.say("Login successful")
+			return nil
+		}),
+	}
+	f := c.Flags()
+	f.StringVarP(&l.username, "username", "u", "", "`NAME` of a local user, or NAME@PROVIDER")
+	passwordFileFlag(c, &l.passwordFile)
+	f.StringVarP(&l.password, "password", "p", "", "`PASSWORD`; --password-file is safer")
+	f.StringVar(&l.provider, "provider", "", "`NAME` of the OpenID Connect provider (default: the first one)")
+	f.BoolVar(&l.deviceCode, "device-code", false, "show a code to enter on another device instead of opening a browser")
+	f.Uint16Var(&l.port, "callback-port", 0, "local `PORT` that the browser returns to (default: a free one)")
+	f.StringVar(&l.tokenFile, "token-file", "", "`FILE` with the access token")
+	f.StringVarP(&l.token, "access-token", "t", "", "access `TOKEN`; --token-file is safer")
+	must(c.MarkFlagFilename("token-file"))
+	refuse(c, "Log in to Active Directory with --username NAME@PROVIDER", "windows/w")
+	f.Lookup("windows").NoOptDefVal = "true" // takes no value
+	return c
+}
+
+// getToken logs in the way that the flags and the server suggest.
+func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Token, err error) {
+	switch {
+	case l.token != "":
+		return &model.Token{AccessToken: l.token}, nil
+	case l.username != "":
+		if l.password == "" {
+			if l.password, err = l.prompt.readSecret(l.passwordFile, "password-file", "Password"); err != nil {
+				return nil, err
+			}
+		}
+		return api.Auth.Login(ctx, model.LoginSpec{Username: l.username, Password: l.password})
+	case l.tokenFile == "" && l.provider == "" && (l.prompt.interactive || l.deviceCode):
+		info, err := api.Auth.Info(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(info.Providers, func(p model.IdentityProvider) bool { return p.Type == "oidc" }); i >= 0 {
+			l.provider = info.Providers[i].Name
+		}
+	}
+	if l.provider == "" {
+		token, err := l.prompt.readSecret(l.tokenFile, "token-file", "Access token")
+		return &model.Token{AccessToken: token}, err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, loginTimeout, errors.New("the login was not completed in time"))
+	defer cancel()
+	if browser := l.browser(); browser != "" && !l.deviceCode {
+		return l.withBrowser(ctx, api, browser)
+	}
+	return l.withDeviceCode(ctx, api)
+}
+
+// browser returns the program that opens a URL, or "" if there is no desktop.
+func (l *login) browser() string {
+	switch getenv := l.env.Getenv; {
+	case getenv("BROWSER") != "":
+		return getenv("BROWSER")
+	case runtime.GOOS == "darwin":
+		return "open"
+	case getenv("DISPLAY") != "" || getenv("WAYLAND_DISPLAY") != "":
+		return "xdg-open"
+	}
+	return ""
+}
+
+// withBrowser runs the authorization code flow with PKCE, as RFC 8252 describes it.
+func (l *login) withBrowser(ctx context.Context, api *client.Client, browser string) (*model.Token, error) {
+	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", l.port))
+	if err != nil {
+		return nil, err
+	}
+	defer listener.Close()
+	verifier, state, redirect := oauth2.GenerateVerifier(), rand.Text(), "http://"+listener.Addr().String()+"/callback"
+	prompt, err := api.Auth.StartLogin(ctx, model.LoginStartSpec{
+		Provider: l.provider, RedirectURI: redirect, State: state, CodeChallenge: oauth2.S256ChallengeFromVerifier(verifier),
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !strings.HasPrefix(prompt.URL, "https://") { // other schemes can start any program
+		return nil, fmt.Errorf("the provider's login page %q is not an https URL", prompt.URL)
+	}
+	fmt.Fprintf(l.env.Stderr, "Log in with your browser at %s\n", oneLine(prompt.URL))
+	// The browser may outlive this command. If it does not start, the user has the URL.
+	if cmd := exec.Command(browser, prompt.URL); cmd.Start() == nil {
+		_ = cmd.Process.Release()
+	}
+	code, err := awaitCode(ctx, listener, state)
+	if err != nil {
+		return nil, err
+	}
+	return api.Auth.Login(ctx, model.LoginSpec{Provider: l.provider, Code: code, CodeVerifier: verifier, RedirectURI: redirect})
+}
+
+// awaitCode waits until the browser returns from the login with the given state.
+func awaitCode(ctx context.Context, listener net.Listener, state string) (string, error) {
+	returned := make(chan url.Values, 1)
+	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("state") != state {
+			http.NotFound(w, r)
+			return
+		}
+		const page = "You can close this window and return to the terminal.\n"
+		w.Header().Set("Content-Length", strconv.Itoa(len(page)))
+		fmt.Fprint(w, page)
+		_ = http.NewResponseController(w).Flush() // the server is about to close
+		select {
+		case returned <- r.URL.Query():
+		default:
+		}
+	})}
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(listener) })
+	defer serving.Wait()
+	defer server.Close()
+	select {
+	case query := <-returned:
+		if !query.Has("code") {
+			return "", fmt.Errorf("the identity provider refused the login: %q", cmp.Or(query.Get("error_description"), query.Get("error")))
+		}
+		return query.Get("code"), nil
+	case <-ctx.Done():
+		return "", context.Cause(ctx)
+	}
+}
+
+// withDeviceCode runs the device flow of RFC 8628.
+func (l *login) withDeviceCode(ctx context.Context, api *client.Client) (*model.Token, error) {
+	prompt, err := api.Auth.StartLogin(ctx, model.LoginStartSpec{Provider: l.provider})
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(l.env.Stderr, "Open %s and enter the code %s\n", oneLine(prompt.URL), oneLine(prompt.UserCode))
+	for interval := time.Duration(max(prompt.IntervalSeconds, 1)) * time.Second; ; {
+		select {
+		case <-time.After(interval):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		t, err := api.Auth.Login(ctx, model.LoginSpec{Provider: l.provider, DeviceCode: prompt.DeviceCode})
+		if errors.Is(err, model.ErrorOf(model.CodeTooManyRequests)) {
+			interval += 5 * time.Second
+		} else if !errors.Is(err, model.ErrorOf(model.CodeLoginPending)) {
+			return t, err
+		}
+	}
+}
+
+func targetLogout(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "logout", Short: "End your session and delete the token from the context file", Args: args(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := s.config.load()
+			if err == nil && c.RefreshToken != "" {
+				err = s.run(endSession)(cmd, nil)
+			}
+			return errors.Join(err, s.config.remember(func(c *config) { c.Token, c.RefreshToken = "", "" }))
+		},
+	}
+}
+
+func endSession(ctx context.Context, api *client.Client, _ []string) error {
+	caller, err := api.Auth.WhoAmI(ctx)
+	if err == nil {
+		_, err = api.Tokens.Revoke(ctx, caller.TokenID)
+	}
+	if err == nil || model.AsError(err).Code.Status() == http.StatusUnauthorized { // it has already ended
+		return nil
+	}
+	return fmt.Errorf("the session could not be ended on the server: %w", err)
+}

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var tokens = resource[model.TokenRecord, client.Tokens]{
+	noun: "auth token", example: "deploy",
+	client: func(c *client.Client) client.Tokens { return c.Tokens },
+	ref:    func(t model.TokenRecord) ref { return ref{t.ID, t.Name} },
+	columns: []column[model.TokenRecord]{
+		{"ID", func(t model.TokenRecord) string { return t.ID }},
+		{"Subject", func(t model.TokenRecord) string { return t.Subject }},
+		{"Name", func(t model.TokenRecord) string { return t.Name }},
+		{"Expires", func(t model.TokenRecord) string { return timeText(t.ExpiresTime) }},
+		{"Last used", func(t model.TokenRecord) string { return timeText(t.LastUsedTime) }},
+		{"Revoked", func(t model.TokenRecord) string { return timeText(t.RevokedTime) }},
+	},
+	list: func(c client.Tokens, ctx context.Context, _ string) ([]model.TokenRecord, error) { return c.List(ctx) },
+}
+
+func tokenCommand(s *session) *cobra.Command {
+	var subject string
+	var flags tokenFlags
+	create := &cobra.Command{
+		Use: "create", Short: "Create an access token", Args: args(0, 0),
+		Long: `Create an access token. It is shown only once. A token for yourself ends with the one that
+you use now, so give programs a service account instead.`,
+		Example: "  pleiad auth token create --subject ada --ttl 8h",
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			return flags.create(s, func(spec model.TokenSpec) (*model.Token, error) {
+				return api.Auth.CreateToken(ctx, model.TokenCreateSpec{TokenSpec: spec, Subject: subject})
+			})
+		}),
+	}
+	create.Flags().StringVar(&subject, "subject", "", "`NAME` of the user that the token is for (default: yourself)")
+	flags.add(create)
+	list := &cobra.Command{
+		Use: "list", Short: "List tokens and sessions", Args: args(0, 0),
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			all, err := api.Tokens.List(ctx, client.Filter{Field: "subject", Value: subject})
+			if err != nil {
+				return err
+			}
+			return tokens.printAll(s.out, all)
+		}),
+	}
+	list.Flags().StringVar(&subject, "subject", "", "list only the tokens of this `PRINCIPAL`")
+	return groupCommand("token", "Manage access tokens", create, list, tokens.action(s, "revoke", "Revoke a token or a session", client.Tokens.Revoke))
+}
+
+// tokenFlags are the flags of commands that create a token.
+type tokenFlags struct {
+	name string
+	ttl  time.Duration
+}
+
+func (f *tokenFlags) add(c *cobra.Command) {
+	c.Flags().StringVarP(&f.name, "name", "n", "", "`NAME` that says what the token is for")
+	c.Flags().DurationVar(&f.ttl, "ttl", 24*time.Hour, "`DURATION` until the token expires, such as 8h or 90m")
+}
+
+// create requests a token and prints it.
+func (f *tokenFlags) create(s *session, request func(model.TokenSpec) (*model.Token, error)) error {
+	if f.ttl < time.Second {
+		return usagef("--ttl must be at least one second (was %s)", f.ttl)
+	}
+	token, err := request(model.TokenSpec{Name: f.name, TTLSeconds: int64(f.ttl / time.Second)})
+	if err != nil {
+		return err
+	}
+	columns := []column[model.Token]{
+		{"Access token", func(t model.Token) string { return t.AccessToken }},
+		{"ID", func(t model.Token) string { return t.ID }},
+		{"Subject", func(t model.Token) string { return t.Subject }},
+		{"Expires", func(t model.Token) string { return timeText(t.ExpiresTime) }},
+	}
+	if s.out.format == formatBare {
+		columns = columns[:1]
+	}
+	return printObject(s.out, columns, *token)
+}

@@ -1,0 +1,186 @@
+package accounts
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/idp"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/throttle"
+)
+
+const (
+	// AccessLifetime is how long Pleiad relies on what an identity provider said about a user.
+	AccessLifetime = 5 * time.Minute
+	// SessionLifetime is the time after which a user must log in again.
+	SessionLifetime = 12 * time.Hour
+	// confirmInterval is the shortest time between two questions to a provider about a session.
+	confirmInterval = time.Minute
+)
+
+// loopbackRedirect keeps authorization codes on the user's own machine.
+var loopbackRedirect = regexp.MustCompile(`^http://127\.0\.0\.1:[0-9]{1,5}/callback$`)
+
+func (a *Authenticator) oidc(name, redirectURI string) (*idp.OIDC, error) {
+	if redirectURI != "" && !loopbackRedirect.MatchString(redirectURI) {
+		return nil, model.Errorf(model.CodeInvalidEntity, "redirectUri must have the form http://127.0.0.1:PORT/callback")
+	}
+	if p := a.providers.OIDC[name]; p != nil {
+		return p, nil
+	}
+	return nil, model.Errorf(model.CodeInvalidEntity, "there is no OpenID Connect provider %q", model.Clip(name)).
+		WithAction("choose one that 'pleiad auth show' lists")
+}
+
+// StartLogin starts a login with an OpenID Connect provider. It stores nothing.
+func (a *Authenticator) StartLogin(ctx context.Context, spec model.LoginStartSpec) (model.LoginPrompt, error) {
+	p, err := a.oidc(spec.Provider, spec.RedirectURI)
+	if err != nil {
+		return model.LoginPrompt{}, err
+	}
+	prompt, err := p.Start(ctx, spec)
+	return prompt, a.providerError(spec.Provider, err)
+}
+
+// Login starts or renews a session. source is the network that the request came from.
+func (a *Authenticator) Login(ctx context.Context, source string, spec model.LoginSpec) (model.Token, error) {
+	switch {
+	case spec.RefreshToken != "":
+		return a.renew(ctx, spec.RefreshToken)
+	case spec.Provider != "":
+		p, err := a.oidc(spec.Provider, spec.RedirectURI)
+		if err != nil {
+			return model.Token{}, err
+		}
+		id, err := p.Redeem(ctx, spec)
+		if err != nil {
+			return model.Token{}, a.providerError(spec.Provider, err)
+		}
+		return a.startSession(ctx, sessionOf(spec.Provider, id), nil)
+	}
+	name := strings.ToLower(spec.Username)
+	if at := strings.LastIndexByte(name, '@'); at >= 0 && a.providers.LDAP[name[at+1:]] != nil {
+		return a.loginToDirectory(ctx, name[at+1:], name[:at], spec.Password, source)
+	}
+	u, err := a.checkPassword(ctx, name, spec.Password, source)
+	if err != nil {
+		return model.Token{}, err
+	}
+	return a.startSession(ctx, &model.TokenRecord{Subject: u.Name}, u)
+}
+
+func (a *Authenticator) loginToDirectory(ctx context.Context, provider, name, password, source string) (model.Token, error) {
+	var id idp.Identity
+	err := a.guess(name+"@"+provider, source, func() (err error) {
+		if id, err = a.providers.LDAP[provider].Login(ctx, name, password); errors.Is(err, idp.ErrRefused) {
+			a.Log.Info("login refused", "provider", provider, "cause", err)
+			return wrongPassword() // the cause would reveal which users exist
+		}
+		return a.providerError(provider, err)
+	})
+	if err != nil {
+		return model.Token{}, err
+	}
+	return a.startSession(ctx, sessionOf(provider, id), nil)
+}
+
+func sessionOf(provider string, id idp.Identity) *model.TokenRecord {
+	r := &model.TokenRecord{Subject: policy.User(provider, id.Name), Upstream: id.Upstream}
+	for _, g := range id.Groups {
+		r.Groups = append(r.Groups, policy.Group(provider, g))
+	}
+	slices.Sort(r.Groups)
+	return r
+}
+
+// providerError converts a provider's error, which may be nil, for a caller who has not logged in.
+func (a *Authenticator) providerError(provider string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, idp.ErrPending):
+		return model.Errorf(model.CodeLoginPending, "%v", err)
+	case errors.Is(err, idp.ErrSlowDown):
+		return throttle.Refusal("requests to the identity provider", 5*time.Second)
+	case errors.Is(err, idp.ErrRefused):
+		return model.Errorf(model.CodeLoginFailed, "%v", err).WithAction("log in again")
+	}
+	a.Log.Error("cannot use an identity provider", "provider", provider, "error", err)
+	return model.Errorf(model.CodeProviderUnavailable, "identity provider %s is not available", provider).
+		WithAction("try again later; the server's log has the cause")
+}
+
+// startSession completes and stores the record of a session. local is nil for a provider's user.
+func (a *Authenticator) startSession(ctx context.Context, r *model.TokenRecord, local *model.User) (model.Token, error) {
+	r.Meta, r.Session = a.NewMeta("token", "login"), true
+	r.ConfirmedTime, r.ExpiresTime = a.Now(), a.Clock().Add(SessionLifetime).UnixMilli()
+	refreshToken := newSecret(r)
+	err := a.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		if local != nil { // the password may have been changed while it was being checked
+			if u, err := store.Users.Get(tx, local.ID); err != nil || u.Disabled || !bytes.Equal(u.Password.Salt, local.Password.Salt) {
+				return wrongPassword()
+			}
+		}
+		return store.Tokens.Put(tx, r)
+	})
+	if err != nil {
+		return model.Token{}, err
+	}
+	return a.accessToken(r.ID, refreshToken)
+}
+
+func (a *Authenticator) accessToken(session, refreshToken string) (model.Token, error) {
+	r, err := store.Tokens.Get(a.Store, session)
+	if err != nil {
+		return model.Token{}, err
+	}
+	expires := time.UnixMilli(min(r.ConfirmedTime+AccessLifetime.Milliseconds(), r.ExpiresTime)).Truncate(time.Second)
+	signed, err := a.keys.sign(pki.Claims{Subject: r.Subject, Audience: pki.AudienceSession, ID: r.ID, Expires: expires})
+	return model.Token{ID: r.ID, AccessToken: signed, RefreshToken: refreshToken, Subject: r.Subject, ExpiresTime: expires.UnixMilli()}, err
+}
+
+func (a *Authenticator) renew(ctx context.Context, refreshToken string) (model.Token, error) {
+	r := a.findSecret(refreshToken)
+	if r == nil || !r.Session {
+		return model.Token{}, invalidToken()
+	}
+	if err := a.check(r); err != nil {
+		return model.Token{}, err
+	}
+	// A provider's refresh token may work only once, so its successor must not get lost.
+	_, err, _ := a.renewals.Do(r.ID, func() (any, error) { return nil, a.confirm(context.WithoutCancel(ctx), r.ID) })
+	if err != nil {
+		return model.Token{}, err
+	}
+	return a.accessToken(r.ID, refreshToken)
+}
+
+// confirm checks that the user of a session still exists, and updates their groups.
+func (a *Authenticator) confirm(ctx context.Context, session string) error {
+	latest, err := store.Tokens.Get(a.Store, session)
+	if err != nil || a.Now()-latest.ConfirmedTime < confirmInterval.Milliseconds() {
+		return err
+	}
+	asked := a.Now()
+	if provider, name, external := strings.Cut(latest.Subject, ":"); external {
+		id, err := a.providers.Confirm(ctx, provider, idp.Identity{Name: name, Upstream: latest.Upstream})
+		if err != nil {
+			return a.providerError(provider, err)
+		}
+		latest = sessionOf(provider, id)
+	}
+	return a.Update(ctx, func(tx *store.Tx) error {
+		return editToken(tx, session, func(r *model.TokenRecord) {
+			r.Groups, r.Upstream, r.ConfirmedTime = latest.Groups, latest.Upstream, asked
+		})
+	})
+}

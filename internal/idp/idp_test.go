@@ -1,0 +1,48 @@
+package idp
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// The tests of packages control and server log in at real providers.
+
+const (
+	someOIDC = "oidc: {corp: {issuer: 'https://id.example', clientId: a}}\n"
+	someLDAP = "ldap: {corp: {url: 'ldaps://id.example', bindDn: a, bindPassword: b, userBase: c, groupBase: d}}\n"
+)
+
+func TestParse(t *testing.T) {
+	for text, want := range map[string]string{
+		someOIDC:            "<nil>",
+		someLDAP:            "<nil>",
+		someOIDC + someLDAP: "two providers",
+		"oidc: {corp: }":    "missing",
+		strings.Replace(someOIDC, "https", "http", 1):          "https URL",
+		strings.Replace(someOIDC, "corp", "serviceaccount", 1): "reserved",
+		strings.Replace(someOIDC, "corp", "'a:b'", 1):          "lower-case",
+		strings.Replace(someLDAP, "bindDn", "bind", 1):         "unknown field",
+		strings.Replace(someLDAP, "url", "ca: x, url", 1):      "no PEM",
+	} {
+		if _, err := Parse([]byte(text)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}
+
+func FuzzClaims(f *testing.F) {
+	f.Add(`{"email":"a@b","email_verified":true,"groups":["x",1]}`)
+	f.Add(`{"email":"a@b","email_verified":"false","groups":"x"}`)
+	f.Add(`{"email":"a@b"}`)
+	f.Add(`{"email_verified":true}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		var claims map[string]any
+		_ = json.Unmarshal([]byte(text), &claims)
+		id, err := (&OIDC{UsernameClaim: "email", GroupsClaim: "groups"}).identityIn(claims)
+		if err == nil && (id.Name == "" || claims["email_verified"] != any(true)) {
+			t.Errorf("got %+v, want a refusal without a verified address", id)
+		}
+	})
+}

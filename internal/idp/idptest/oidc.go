@@ -1,0 +1,94 @@
+// Package idptest runs real identity providers for tests: the OpenID provider of
+// zitadel/oidc, and OpenLDAP.
+package idptest
+
+import (
+	"context"
+	"encoding/pem"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/zitadel/oidc/v3/example/server/storage"
+	"github.com/zitadel/oidc/v3/pkg/oidc"
+	"github.com/zitadel/oidc/v3/pkg/op"
+)
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// OIDC is a provider with one user, ada@example.com, who is always logged in.
+type OIDC struct {
+	// Config configures the provider under the name sso.
+	Config string
+	// Browser trusts the provider.
+	Browser *http.Client
+
+	users *users
+}
+
+// users adds groups to the storage of the provider's example.
+type users struct {
+	*storage.Storage
+	groups atomic.Pointer[[]string]
+}
+
+func (u *users) SetUserinfoFromRequest(_ context.Context, info *oidc.UserInfo, r op.IDTokenRequest, _ []string) error {
+	info.Subject, info.Email, info.EmailVerified = r.GetSubject(), "ada@example.com", true
+	info.AppendClaims("groups", u.groups.Load())
+	return nil
+}
+
+func (u *users) GetClientByClientID(ctx context.Context, id string) (op.Client, error) {
+	c, err := u.Storage.GetClientByClientID(ctx, id)
+	return deviceClient{c}, err
+}
+
+type deviceClient struct{ op.Client }
+
+func (c deviceClient) GrantTypes() []oidc.GrantType {
+	return append(c.Client.GrantTypes(), oidc.GrantTypeDeviceCode)
+}
+
+// StartOIDC runs a provider until the test ends.
+func StartOIDC(t testing.TB) *OIDC {
+	mux := http.NewServeMux()
+	server := httptest.NewTLSServer(mux)
+	t.Cleanup(server.Close)
+	u := &users{Storage: storage.NewStorageWithClients(storage.NewUserStore(server.URL),
+		map[string]*storage.Client{"pleiad": storage.NativeClient("pleiad", "http://127.0.0.1/callback")})}
+	provider, err := op.NewProvider(&op.Config{
+		CodeMethodS256: true, GrantTypeRefreshToken: true,
+		DeviceAuthorization: op.DeviceAuthorizationConfig{Lifetime: time.Hour, PollInterval: time.Second, UserFormPath: "/device", UserCode: op.UserCodeBase20},
+	}, u, op.StaticIssuer(server.URL), op.WithLogger(slog.New(slog.DiscardHandler)))
+	check(t, err)
+	mux.Handle("/", provider)
+	mux.HandleFunc("/login/username", func(w http.ResponseWriter, r *http.Request) {
+		id := r.FormValue("authRequestID")
+		if err := u.CheckUsernamePassword("test-user2", "verysecure", id); err != nil {
+			t.Error(err)
+		}
+		http.Redirect(w, r, "/authorize/callback?id="+id, http.StatusFound)
+	})
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	return &OIDC{fmt.Sprintf("oidc: {sso: {issuer: %q, clientId: pleiad, ca: %q}}\n", server.URL, ca), server.Client(), u}
+}
+
+// SetGroups replaces the user's groups.
+func (o *OIDC) SetGroups(groups ...string) { o.users.groups.Store(&groups) }
+
+// EnterCode confirms a login with a device code.
+func (o *OIDC) EnterCode(t testing.TB, userCode string) {
+	check(t, o.users.CompleteDeviceAuthorization(t.Context(), userCode, "id2"))
+}
+
+// LogOut ends the user's sessions at the provider.
+func (o *OIDC) LogOut(t testing.TB) { check(t, o.users.TerminateSession(t.Context(), "id2", "pleiad")) }

@@ -1,0 +1,110 @@
+package policy
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// A principal is one of:
+//
+//	ada                          a local user
+//	corp:ada                     a user of the identity provider corp
+//	corp\developers              a group of that provider, spelled as in Photon
+//	serviceaccount:acme/web/ci   a service account
+//
+// The names of local users and of providers contain neither separator. The first separator
+// therefore decides what a principal is, whatever names a provider reports.
+
+const serviceAccounts = "serviceaccount"
+
+// User returns the principal of a provider's user.
+func User(provider, name string) string { return provider + ":" + name }
+
+// Group returns the principal of a provider's group.
+func Group(provider, name string) string { return provider + `\` + name }
+
+// ServiceAccount returns the principal of a service account.
+func ServiceAccount(tenant, project, name string) string {
+	return User(serviceAccounts, tenant+"/"+project+"/"+name)
+}
+
+// Party returns whom a principal's use of shared resources counts against. All service accounts
+// of a tenant are one party, because its owners can create any number of them.
+func Party(principal string) string {
+	if strings.HasPrefix(principal, User(serviceAccounts, "")) {
+		principal, _, _ = strings.Cut(principal, "/")
+	}
+	return principal
+}
+
+// IsLocal reports whether a principal is a local user.
+func IsLocal(principal string) bool { return !strings.ContainsAny(principal, `:\`) }
+
+var namePattern = regexp.MustCompile(`^[a-z][a-z0-9._-]{0,62}$`)
+
+// ValidateName checks the name of a new local user or of an identity provider.
+func ValidateName(field, name string) error {
+	if !namePattern.MatchString(name) {
+		return model.Errorf(model.CodeInvalidEntity, "%s must be 1 to 63 characters, start with a letter and contain only "+
+			"lower-case letters, digits, dots, underscores and hyphens (was %q)", field, model.Clip(name))
+	}
+	if name == model.FirstAdministrator || name == serviceAccounts {
+		return model.Errorf(model.CodeInvalidEntity, "%s %q is reserved", field, name).WithAction("choose another name")
+	}
+	return nil
+}
+
+// MaxBindings is the largest number of role bindings, and of security groups, on one object.
+const MaxBindings = 200
+
+// ValidateBindings checks the role bindings of an object.
+func ValidateBindings(noun string, bindings []model.RoleBinding) error {
+	if len(bindings) > MaxBindings {
+		return model.Errorf(model.CodeInvalidEntity, "an object can have at most %d role bindings", MaxBindings).
+			WithAction("grant roles to groups instead of users")
+	}
+	valid := Roles(noun)
+	for _, b := range bindings {
+		for _, r := range b.Roles {
+			if !slices.Contains(valid, r) {
+				return model.Errorf(model.CodeInvalidEntity, "the role on this %s must be %s, %s or %s (was %q)", noun, valid[0], valid[1], valid[2], r)
+			}
+		}
+	}
+	return nil
+}
+
+// SystemScope returns the scope of the system. As in Photon, its security groups are administrators.
+func SystemScope(d *model.Deployment) Scope {
+	s := Scope{Noun: System, Bindings: slices.Clip(d.RoleBindings)}
+	for _, name := range d.Auth.SecurityGroups {
+		s.Bindings = append(s.Bindings, Bind(name, model.RoleAdministrator))
+	}
+	return s
+}
+
+// TenantScope returns the scope of a tenant. Its security groups are owners.
+func TenantScope(t *model.Tenant) Scope {
+	return Scope{"tenant", t.Name, withGroups(t.RoleBindings, t.SecurityGroups, model.RoleOwner)}
+}
+
+// ProjectScope returns the scope of a project. Its security groups are contributors.
+func ProjectScope(p *model.Project) Scope {
+	return Scope{"project", p.Name, withGroups(p.RoleBindings, p.SecurityGroups, model.RoleContributor)}
+}
+
+func withGroups(bindings []model.RoleBinding, groups []model.SecurityGroup, role model.Role) []model.RoleBinding {
+	bindings = slices.Clip(bindings)
+	for _, g := range groups {
+		bindings = append(bindings, Bind(g.Name, role))
+	}
+	return bindings
+}
+
+// Bind returns a binding with one role.
+func Bind(principal string, role model.Role) model.RoleBinding {
+	return model.RoleBinding{Principal: principal, Roles: []model.Role{role}}
+}
