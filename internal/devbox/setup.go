@@ -29,10 +29,16 @@ func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon
 	if err := o.tenant(ctx); err != nil {
 		return err
 	}
+	if err := o.user(ctx); err != nil {
+		return err
+	}
 	if o.Cluster == "" {
 		return nil
 	}
-	return o.cluster(ctx)
+	if err := o.cluster(ctx); err != nil {
+		return err
+	}
+	return o.showUser(ctx, st)
 }
 
 // login selects the server and logs in, unless the stored token is still valid. Selecting

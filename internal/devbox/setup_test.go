@@ -338,6 +338,10 @@ func TestSetUp(t *testing.T) {
 		t.Errorf("got kubectl calls\n%s\nwant two waits, and then get nodes", calls)
 	}
 
+	if !s.out.shows(`ada does not have the permission "view" on the system`) || !s.out.shows("audit list") {
+		t.Error("setUp did not show the tenant's and the administrator's side")
+	}
+
 	missing := func(name string, undo func()) {
 		t.Run(name, func(t *testing.T) {
 			s.t = t
