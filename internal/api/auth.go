@@ -45,25 +45,23 @@ type question struct {
 }
 
 func authRoutes(s *server) {
-	post := func(id, pattern, summary string, maxBody int64) huma.Operation {
-		o := whilePaused(operation(id, pattern, accessTag, summary))
+	post := func(id, pattern, summary string) huma.Operation {
+		o := operation(id, pattern, accessTag, summary)
 		o.DefaultStatus = http.StatusCreated
-		return withRoute(o, func(rt *route) { rt.maxBody = maxBody })
+		return withRoute(o, func(rt *route) { rt.maxBody = maxLoginBody })
 	}
-	huma.Register(s.huma, post("startLogin", "POST /v1/auth/login/start", "Start a login with an OpenID Connect provider", maxLoginBody),
+	huma.Register(s.huma, post("startLogin", "POST /v1/auth/login/start", "Start a login with an OpenID Connect provider"),
 		func(ctx context.Context, in *withSpec[model.LoginStartSpec]) (*answer[model.LoginPrompt], error) {
 			prompt, err := s.Authenticator.StartLogin(ctx, in.Body)
 			return answered(ctx, s, prompt, err)
 		})
-	huma.Register(s.huma, post("login", "POST /v1/auth/login", "Start or renew a session", maxLoginBody),
+	huma.Register(s.huma, post("login", "POST /v1/auth/login", "Start or renew a session"),
 		func(ctx context.Context, in *withSpec[model.LoginSpec]) (*answer[model.Token], error) {
 			token, err := logIn(ctx, s, in.Body)
 			return answered(ctx, s, token, err)
 		})
-	huma.Register(s.huma, post("rotateSigningKey", "POST /v1/auth/rotate_signing_key", "Replace the key that signs access tokens", 0),
-		func(ctx context.Context, _ *struct{}) (*answer[model.Task], error) {
-			return answerTask(ctx, s)(s.Authenticator.RotateSigningKey(ctx))
-		})
+	trigger(s, whilePaused(operation("rotateSigningKey", "POST /v1/auth/rotate_signing_key", accessTag, "Replace the key that signs access tokens")),
+		s.Authenticator.RotateSigningKey)
 	read(s, operation("whoAmI", "GET /v1/auth/whoami", accessTag, "Show your principal and your groups"),
 		func(ctx context.Context) (model.Caller, error) { return rightsOf(ctx).Caller, nil })
 	huma.Register(s.huma, operation("canI", "GET /v1/auth/can-i", accessTag, "Check whether you have a permission"),
@@ -72,10 +70,7 @@ func authRoutes(s *server) {
 			return answered(ctx, s, decision, err)
 		})
 
-	// Photon's clients log in at these endpoints of Lightwave.
-	s.handle("GET /afd/vecs/ssl", route{}, func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, http.StatusOK, []map[string]string{{"encoded": string(s.CA)}})
-	})
+	// Photon's clients log in at this endpoint of Lightwave.
 	s.handle("POST /openidconnect/token", route{}, func(w http.ResponseWriter, r *http.Request) { lightwaveToken(s, w, r) })
 }
 

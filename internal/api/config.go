@@ -36,8 +36,6 @@ type Config struct {
 	Info model.Info
 	// Auth is the answer of /v1/auth.
 	Auth model.AuthInfo
-	// CA is the certificate of the installation's CA, as PEM.
-	CA []byte
 
 	// ReplicaCertificate reports whether a client certificate belongs to another
 	// replica. The listener has verified its chain. If nil, no replica has access.

@@ -124,7 +124,7 @@ func newConfig(c *calls, nodes *fakeNodes, log io.Writer, stop chan struct{}) Co
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c},
 			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, VMs: fakeVMs{c},
-			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c},
+			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c}, Authority: fakeAuthority{c},
 		},
 		Overrides: testObjects(),
 		Status:    func(context.Context) (model.SystemStatus, error) { return model.SystemStatus{Status: "READY"}, nil },

@@ -143,11 +143,15 @@ func (a agents) heartbeat(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = a.s.Nodes.Heartbeat(r.Context(), in.NodeID)
 	}
+	if err == nil {
+		err = a.s.Authority.Confirm(r.Context(), in.NodeID, in.CAs)
+	}
 	a.answer(w, r, a.guidance(r), err)
 }
 
 func (a agents) guidance(r *http.Request) wire.Answer {
-	return wire.Answer{HeartbeatSeconds: int(a.s.HeartbeatInterval.Seconds()), Controllers: a.s.Nodes.ControllerURLs(nodeOf(r))}
+	trust, _ := a.s.Authority.Trust() // without CAs in the answer, the node keeps its own
+	return wire.Answer{HeartbeatSeconds: int(a.s.HeartbeatInterval.Seconds()), Controllers: a.s.Nodes.ControllerURLs(nodeOf(r)), CAs: trust.Fingerprints()}
 }
 
 func (a agents) answer(w http.ResponseWriter, r *http.Request, v any, err error) {

@@ -104,6 +104,14 @@ func create[S any](s *server, o huma.Operation, do func(context.Context, S) (*mo
 	})
 }
 
+// trigger serves a POST that has neither an object nor a spec.
+func trigger(s *server, o huma.Operation, do func(context.Context) (*model.Task, error)) {
+	o.DefaultStatus = http.StatusCreated
+	huma.Register(s.huma, o, func(ctx context.Context, _ *struct{}) (*answer[model.Task], error) {
+		return answerTask(ctx, s)(do(ctx))
+	})
+}
+
 // change serves an operation on an object that needs a spec.
 func change[T, S any](s *server, o huma.Operation, n *noun[T], do func(context.Context, string, S) (*model.Task, error)) {
 	o.DefaultStatus = cmp.Or(o.DefaultStatus, http.StatusCreated)

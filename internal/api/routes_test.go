@@ -24,6 +24,9 @@ var table = []struct {
 	{"GET /v1/system/backup", admins, "", ""},
 	{"GET /v1/system/seal-keys", admins, "", ""},
 	{"POST /v1/auth/tokens", allUsers, "", `{}`},
+	{"GET /v1/system/ca", staff, "", ""},
+	{"POST /v1/system/ca/start_rotation", admins, "", ""},
+	{"POST /v1/system/ca/finish_rotation", admins, "", `{"force":true}`},
 	{"GET /healthz", anyone, "", ""},
 	{"GET /metrics", staff, "", ""},
 	{"GET /v1/openapi.json", anyone, "", ""},
@@ -259,6 +262,8 @@ func checkStatus(f *fixture, r reply, status int) {
 func TestServiceCalls(t *testing.T) {
 	f := newFixture(t)
 	want := map[string]string{
+		"POST /v1/system/ca/start_rotation":                "StartRotation",
+		"POST /v1/system/ca/finish_rotation":               "FinishRotation true",
 		"POST /v1/auth/password":                           "ChangePassword administrator",
 		"POST /v1/auth/rotate_signing_key":                 "RotateSigningKey",
 		"DELETE /v1/auth/tokens/{id}":                      "RevokeToken token",

@@ -54,6 +54,10 @@ var rules = map[string]rule{
 	"GET /v1/system/seal-keys":         onSystem(policy.Administer),
 	"POST /v1/auth/rotate_signing_key": onSystem(policy.Administer),
 
+	"GET /v1/system/ca":                  onSystem(policy.View),
+	"POST /v1/system/ca/start_rotation":  onSystem(policy.Administer),
+	"POST /v1/system/ca/finish_rotation": onSystem(policy.Administer),
+
 	"GET /v1/auth/tokens":         anyUser,
 	"POST /v1/auth/tokens":        anyUser,
 	"GET /v1/auth/tokens/{id}":    need(policy.View, tokens),

@@ -72,6 +72,7 @@ func newServer(cfg Config) *server {
 	}
 	systemRoutes(s)
 	authRoutes(s)
+	caRoutes(s)
 	backupRoutes(s)
 	agentRoutes(s)
 	peerRoutes(s)

@@ -47,6 +47,7 @@ type Services struct {
 	Disks           Disks
 	Tasks           Tasks
 	Accounts        Accounts
+	Authority       Authority
 }
 
 // ServicesOf returns the services of a controller.
@@ -68,5 +69,6 @@ func ServicesOf(c *control.Controller) Services {
 		Disks:           c.Disks,
 		Tasks:           c,
 		Accounts:        c.Accounts,
+		Authority:       c.Authority,
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // calls is shared by the fakes of all services. They record the calls they get, and
@@ -374,4 +375,16 @@ func (fakeTokens) StartLogin(context.Context, model.LoginStartSpec) (model.Login
 }
 func (fakeTokens) Login(context.Context, string, model.LoginSpec) (model.Token, error) {
 	return model.Token{}, nil
+}
+
+type fakeAuthority struct{ *calls }
+
+func (fakeAuthority) Trust() (pki.Trust, error)                       { return nil, nil }
+func (fakeAuthority) Status(context.Context) (model.CAStatus, error)  { return model.CAStatus{}, nil }
+func (fakeAuthority) Confirm(context.Context, string, []string) error { return nil }
+func (f fakeAuthority) StartRotation(context.Context) (*model.Task, error) {
+	return f.record("StartRotation")
+}
+func (f fakeAuthority) FinishRotation(_ context.Context, op model.CAFinishOperation) (*model.Task, error) {
+	return f.record(fmt.Sprint("FinishRotation ", op.Force))
 }

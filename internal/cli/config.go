@@ -31,7 +31,9 @@ type config struct {
 	Others []string `json:"others,omitempty"`
 	// Fingerprint is the SHA-256 of the server's CA. If it is empty, the root certificates of the machine apply.
 	Fingerprint string `json:"caFingerprint,omitempty"`
-	Token       string `json:"token,omitempty"`
+	// NextFingerprint is that of the CA that the server has announced as its next one.
+	NextFingerprint string `json:"nextCaFingerprint,omitempty"`
+	Token           string `json:"token,omitempty"`
 	// RefreshToken renews Token. It is empty if the user logged in with a token.
 	RefreshToken string `json:"refreshToken,omitempty"`
 	// Tenant and Project are the current ones; nil if none is set.
@@ -142,7 +144,7 @@ func (cf *contextFile) load() (*config, error) {
 		}
 	}
 	if fingerprint := cf.getenv("PLEIAD_FINGERPRINT"); fingerprint != "" {
-		c.Fingerprint = fingerprint
+		c.Fingerprint, c.NextFingerprint = fingerprint, ""
 	}
 	if token := cf.getenv("PLEIAD_TOKEN"); token != "" {
 		c.Token, c.RefreshToken = token, ""

@@ -41,13 +41,27 @@ func (cn *connection) api() (*client.Client, error) {
 // newClient returns a client for the server in a context.
 func (cn *connection) newClient(c config) (*client.Client, error) {
 	return client.New(client.Options{
-		Endpoints:     append([]string{c.Target}, c.Others...),
-		Token:         c.Token,
-		RefreshToken:  c.RefreshToken,
-		Refreshed:     cn.keep,
-		CAFingerprint: c.Fingerprint,
-		UserAgent:     "pleiad-cli/" + cn.version,
+		Endpoints:         append([]string{c.Target}, c.Others...),
+		Token:             c.Token,
+		RefreshToken:      c.RefreshToken,
+		Refreshed:         cn.keep,
+		CAFingerprint:     c.Fingerprint,
+		NextCAFingerprint: c.NextFingerprint,
+		CAChanged:         cn.keepCAs,
+		UserAgent:         "pleiad-cli/" + cn.version,
 	})
+}
+
+// keepCAs saves the CAs that the server announces during a rotation.
+func (cn *connection) keepCAs(current, next string) {
+	err := cn.config.remember(func(c *config) {
+		if current == c.Fingerprint || current == c.NextFingerprint { // otherwise the environment has overridden the CA
+			c.Fingerprint, c.NextFingerprint = current, next
+		}
+	})
+	if err != nil {
+		cn.log.logger().Warn("cannot save the server's next CA", "error", err)
+	}
 }
 
 // keep saves a renewed token. If that fails, the next command renews it again.

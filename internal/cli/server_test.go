@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/control/authority"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )
@@ -179,6 +180,7 @@ func (s *testServer) config() api.Config {
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
 			Accounts:        struct{ api.Accounts }{},
+			Authority:       struct{ api.Authority }{},
 		},
 		Authenticator: &fakeAuthenticator{},
 		Backups:       s.backups,

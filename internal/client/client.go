@@ -33,6 +33,10 @@ type Options struct {
 	// CAFingerprint is the SHA-256 of the server's CA certificate in hexadecimal,
 	// with or without colons. If it is set, RootCAs are ignored.
 	CAFingerprint string
+	// The client follows a rotation of that CA. To keep that over restarts, save the arguments
+	// of CAChanged, and pass them as CAFingerprint and NextCAFingerprint. Both are optional.
+	NextCAFingerprint string
+	CAChanged         func(current, next string)
 	// UserAgent is sent with each request; empty means "pleiad".
 	UserAgent string
 	// Timeout of a call; 0 means 90 seconds, which is longer than the server's own timeout.
@@ -64,7 +68,11 @@ func New(o Options) (*Client, error) {
 	if len(o.Endpoints) == 0 {
 		return nil, errors.New("at least one endpoint is required")
 	}
-	c := &Client{userAgent: o.UserAgent, timeout: o.Timeout, firstByte: firstByteTimeout}
+	pins, err := newPins(o)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{pins: pins, userAgent: o.UserAgent, timeout: o.Timeout, firstByte: firstByteTimeout}
 	c.session.refreshToken, c.session.refreshed = o.RefreshToken, o.Refreshed
 	c.session.token.Store(&o.Token)
 	c.newNouns()
@@ -79,14 +87,10 @@ func New(o Options) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		config, err := tlsConfig(o, u.Hostname())
-		if err != nil {
-			return nil, err
-		}
 		transport := &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
 			DialContext:           (&net.Dialer{Timeout: connectTimeout, KeepAlive: 30 * time.Second}).DialContext,
-			TLSClientConfig:       config,
+			TLSClientConfig:       pins.tlsConfig(o.RootCAs, u.Hostname()),
 			TLSHandshakeTimeout:   connectTimeout,
 			ExpectContinueTimeout: 2 * time.Second,
 			IdleConnTimeout:       90 * time.Second,
@@ -155,6 +159,7 @@ func (c *Client) failOver(ctx context.Context, r request) (*http.Response, error
 		n := (first + i) % len(c.endpoints)
 		response, err := c.send(ctx, c.endpoints[n], r)
 		if err == nil {
+			c.pins.follow(response.Header)
 			if err = responseError(response); !errors.Is(err, model.ErrorOf(model.CodeStoreUnavailable)) {
 				c.current.Store(int32(n))
 				return response, err

@@ -39,6 +39,7 @@ type Client struct {
 	endpoints []*endpoint
 	current   atomic.Int32 // index of the endpoint that answered last
 	session   session
+	pins      *pins
 	userAgent string
 	timeout   time.Duration
 	firstByte time.Duration // firstByteTimeout, shorter in tests

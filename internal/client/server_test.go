@@ -91,6 +91,7 @@ func realServer(t *testing.T) (*Client, *operations, *store.Store, *authority, s
 		Services: api.Services{
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
 			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
+			Authority: struct{ api.Authority }{},
 		},
 		Store: st, Authenticator: anyToken{},
 	}))

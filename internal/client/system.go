@@ -46,3 +46,18 @@ func (s System) Backup(ctx context.Context) (io.ReadCloser, error) {
 func (s System) SealKeys(ctx context.Context) (*model.SealKeys, error) {
 	return get[model.SealKeys](ctx, s.c, at("system", "seal-keys"))
 }
+
+// CA returns the installation's CA and the progress of its rotation.
+func (s System) CA(ctx context.Context) (*model.CAStatus, error) {
+	return get[model.CAStatus](ctx, s.c, at("system", "ca"))
+}
+
+// StartCARotation creates the next CA, and announces it to nodes and clients.
+func (s System) StartCARotation(ctx context.Context) (*model.Task, error) {
+	return s.c.create(ctx, at("system", "ca", "start_rotation"), nil)
+}
+
+// FinishCARotation replaces the CA with the next one.
+func (s System) FinishCARotation(ctx context.Context, op model.CAFinishOperation) (*model.Task, error) {
+	return s.c.create(ctx, at("system", "ca", "finish_rotation"), op)
+}

@@ -10,7 +10,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
+	"sync"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // ErrFingerprint means that the server's certificate chain does not contain the pinned CA.
@@ -22,29 +26,63 @@ func Fingerprint(certificate *x509.Certificate) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// tlsConfig returns the configuration that verifies the server at host.
-func tlsConfig(o Options, host string) (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: o.RootCAs}
-	if o.CAFingerprint == "" {
-		return config, nil
-	}
+// pins holds the fingerprints of the trusted CA and of its successor. Both can be empty.
+type pins struct {
+	changed func(current, next string)
+
+	mu            sync.Mutex
+	current, next string
+}
+
+func newPins(o Options) (*pins, error) {
 	pin := strings.ToLower(strings.ReplaceAll(o.CAFingerprint, ":", ""))
-	if sum, err := hex.DecodeString(pin); err != nil || len(sum) != sha256.Size {
+	if sum, err := hex.DecodeString(pin); o.CAFingerprint != "" && (err != nil || len(sum) != sha256.Size) {
 		return nil, fmt.Errorf("CA fingerprint %q must have 64 hexadecimal digits", o.CAFingerprint)
+	}
+	return &pins{changed: o.CAChanged, current: pin, next: o.NextCAFingerprint}, nil
+}
+
+func (p *pins) get() (current, next string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.current, p.next
+}
+
+// follow adopts the CAs that a verified server announces. It ignores a server whose CA it
+// does not know, which means that a proxy terminates TLS.
+func (p *pins) follow(h http.Header) {
+	current, next, _ := strings.Cut(h.Get(model.CAHeader), ",")
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	started, finished := current == p.current && next != "" && next != p.next, current == p.next
+	if current == "" || !started && !finished {
+		return
+	}
+	if p.current, p.next = current, next; p.changed != nil {
+		p.changed(current, next)
+	}
+}
+
+// tlsConfig returns the configuration that verifies the server at host.
+func (p *pins) tlsConfig(roots *x509.CertPool, host string) *tls.Config {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
+	if pin, _ := p.get(); pin == "" {
+		return config
 	}
 	// The standard verification needs the CA certificate, and we know only its
 	// fingerprint. VerifyConnection takes the CA from the chain and then verifies as
 	// usual. Unlike VerifyPeerCertificate, it also runs for resumed sessions.
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(state tls.ConnectionState) error {
+		pin, next := p.get()
 		for _, certificate := range state.PeerCertificates {
-			if Fingerprint(certificate) == pin {
+			if sum := Fingerprint(certificate); sum == pin || sum == next {
 				return verify(state.PeerCertificates, certificate, host)
 			}
 		}
 		return fmt.Errorf("%w: no certificate with SHA-256 %s", ErrFingerprint, pin)
 	}
-	return config, nil
+	return config
 }
 
 // verify checks that the first certificate of a chain is valid for host and that root is its CA.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/accounts"
 	"github.com/pleiad/pleiad/internal/control/audit"
+	"github.com/pleiad/pleiad/internal/control/authority"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/disks"
@@ -65,7 +66,8 @@ type Config struct {
 type Identity struct {
 	// ID of the installation. Everything it creates on hosts is tagged with it.
 	ID string
-	// CA signs the certificates of servers and nodes.
+	// CA signs the certificates of servers and nodes until it is rotated. It remains the
+	// issuer of HostCertificate.
 	CA *pki.Authority
 	// HostCertificate and HostKey are the client certificate for hypervisors, PEM.
 	HostCertificate, HostKey []byte
@@ -86,6 +88,7 @@ type Controller struct {
 	Deployment *deployment.Service
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
+	Authority  *authority.Service
 	// Nodes serves the agents of cluster nodes.
 	Nodes *nodes.Service
 	// Replicas tracks the servers that share the store, and runs the reconcilers.
@@ -120,8 +123,9 @@ func New(cfg Config) *Controller {
 	sessions := hosts.NewSessions(base, cfg.Connectors, cfg.Identity.HostCertificate, cfg.Identity.HostKey)
 	files := images.NewFiles(base, cfg.Images, cfg.Peers, cfg.Replica, runner)
 	copies := images.Copies{Store: cfg.Store}
+	cas := &authority.Source{Store: cfg.Store, First: cfg.Identity.CA}
 	nodes := &nodes.Service{
-		Base: base, Writer: users, CA: cfg.Identity.CA, Tokens: cfg.Identity.Tokens,
+		Base: base, Writer: users, Trust: cas.Trust, Tokens: cfg.Identity.Tokens,
 		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica,
 	}
 
@@ -150,6 +154,7 @@ func New(cfg Config) *Controller {
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth},
 		Audit:      &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport},
+		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
 		Images:     &images.Service{Base: base, Writer: users, Files: files},

@@ -171,3 +171,19 @@ type AuditEntry struct {
 	Error      Code   `json:"error,omitempty"`
 	TaskID     string `json:"taskId,omitempty"`
 }
+
+// CAHeader is in every answer. It has the fingerprint of the installation's CA and, during a
+// rotation, a comma and that of the next one.
+const CAHeader = "Pleiad-Ca"
+
+// CAStatus describes the installation's CA and the progress of its rotation.
+type CAStatus struct {
+	Fingerprint     string   `json:"fingerprint"`
+	NextFingerprint string   `json:"nextFingerprint,omitempty" doc:"Set during a rotation."`
+	PendingNodes    []string `json:"pendingNodes,omitempty" doc:"Nodes that have not saved the next CA yet."`
+}
+
+// CAFinishOperation finishes the rotation of the CA.
+type CAFinishOperation struct {
+	Force bool `json:"force,omitempty" doc:"Finish although the pending nodes will lose contact."`
+}

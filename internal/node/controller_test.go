@@ -158,6 +158,10 @@ func (l *memoryListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127,
 type controller struct {
 	t  *testing.T
 	ca *authority
+	// next is accepted for client certificates, so that a test can make it ca. formerCA is
+	// added to the CAs of a renewal.
+	next     *authority
+	formerCA string
 	// certLife is the lifetime of the certificates it issues.
 	certLife time.Duration
 
@@ -181,7 +185,7 @@ type controller struct {
 
 func newController(t *testing.T) *controller {
 	return &controller{
-		t: t, ca: newAuthority(t), certLife: 365 * 24 * time.Hour,
+		t: t, ca: newAuthority(t), next: newAuthority(t), certLife: 365 * 24 * time.Hour,
 		tokens: map[string]time.Time{}, node: map[string]string{}, enrolled: map[string]plan.Enrollment{},
 		planChanged: make(chan struct{}), reported: make(chan struct{}), serials: map[string]bool{},
 	}
@@ -192,6 +196,7 @@ func (c *controller) serve(l net.Listener, cert tls.Certificate) *httptest.Serve
 	s := &httptest.Server{Listener: l, Config: &http.Server{Handler: c, ErrorLog: log.New(io.Discard, "", 0)}}
 	pool := x509.NewCertPool()
 	pool.AddCert(c.ca.cert)
+	pool.AddCert(c.next.cert)
 	s.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.VerifyClientCertIfGiven, ClientCAs: pool}
 	s.StartTLS()
 	return s
@@ -272,7 +277,7 @@ func (c *controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		var req wire.RenewRequest
 		decode(c.t, r, &req)
 		csr := parseCSR(c.t, req.CSR)
-		answerJSON(w, wire.Credentials{Certificate: certPEM(c.ca.issue(c.t, node, csr.PublicKey, c.certLife).Raw), CA: c.ca.pem()})
+		answerJSON(w, wire.Credentials{Certificate: certPEM(c.ca.issue(c.t, node, csr.PublicKey, c.certLife).Raw), CA: c.formerCA + c.ca.pem()})
 	case wire.PathPlan:
 		c.plan(w, r)
 	case wire.PathReport:

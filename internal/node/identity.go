@@ -13,7 +13,9 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
@@ -33,11 +35,15 @@ type identity struct {
 	csr string
 	// leaf is the certificate in use; nil before registration.
 	leaf *x509.Certificate
+	// saved has the fingerprints of the CAs on disk. outdated triggers a renewal.
+	saved    atomic.Pointer[[]string]
+	outdated chan struct{}
 }
 
 // openIdentity loads the node's key, or creates it.
 func openIdentity(s *state, b bootstrap.Bootstrap, c *Client, log *slog.Logger) (*identity, error) {
-	id := &identity{state: s, boot: b, client: c, log: log}
+	id := &identity{state: s, boot: b, client: c, log: log, outdated: make(chan struct{}, 1)}
+	id.saved.Store(new([]string))
 	raw, err := s.read(fileKey)
 	if err != nil {
 		return nil, err
@@ -105,6 +111,7 @@ func (id *identity) resume() (bool, error) {
 		id.log.Warn("cannot use the saved certificate; registering again", "error", err)
 		return false, nil
 	}
+	id.noteSaved(string(ca))
 	return true, nil
 }
 
@@ -131,14 +138,18 @@ func (id *identity) register(ctx context.Context) {
 	}
 }
 
-// keepRenewed renews the certificate after two thirds of its lifetime, until ctx ends.
+// keepRenewed renews the certificate after two thirds of its lifetime and when the CAs
+// change, until ctx ends.
 func (id *identity) keepRenewed(ctx context.Context) {
 	out := outage{log: id.log, what: "renewal of the node's certificate"}
 	// The old certificate remains valid for a long time, so retry slowly.
 	wait := &backoff{base: time.Second, max: 5 * time.Minute}
 	for {
 		life := id.leaf.NotAfter.Sub(id.leaf.NotBefore)
-		if !pause(ctx, time.Until(id.leaf.NotBefore.Add(life/3*2))) {
+		select {
+		case <-time.After(time.Until(id.leaf.NotBefore.Add(life / 3 * 2))):
+		case <-id.outdated:
+		case <-ctx.Done():
 			return
 		}
 		cred, err := id.client.Renew(ctx, wire.RenewRequest{CSR: id.csr})
@@ -166,21 +177,53 @@ func (id *identity) keepRenewed(ctx context.Context) {
 // take validates credentials, uses them and saves them. It saves the certificate last, because that
 // file marks the registration as complete.
 func (id *identity) take(cred wire.Credentials) error {
+	if id.leaf == nil {
+		if err := id.requireBootstrapCA(cred.CA); err != nil {
+			return fmt.Errorf("the controller's answer: %w", err)
+		}
+	}
 	if err := id.use(cred); err != nil {
 		return fmt.Errorf("the controller's answer: %w", err)
 	}
 	if err := id.state.write(fileCA, []byte(cred.CA)); err != nil {
 		return err
 	}
-	return id.state.write(fileCert, []byte(cred.Certificate))
+	if err := id.state.write(fileCert, []byte(cred.Certificate)); err != nil {
+		return err
+	}
+	id.noteSaved(cred.CA)
+	return nil
+}
+
+// noteSaved records the CAs on disk, up to the issuer of the node's certificate. A crash can
+// leave a later CA without a certificate, and the controllers must not rely on that one.
+func (id *identity) noteSaved(bundle string) {
+	var sums []string
+	cas, _ := parseCertificates(bundle) // use has accepted it
+	for _, ca := range cas {
+		if sums = append(sums, bootstrap.Fingerprint(ca)); id.leaf.CheckSignatureFrom(ca) == nil {
+			break
+		}
+	}
+	id.saved.Store(&sums)
+}
+
+// follow triggers a renewal if the controllers name other CAs than the saved ones.
+func (id *identity) follow(cas []string) {
+	if len(cas) > 0 && !slices.Equal(cas, *id.saved.Load()) {
+		select {
+		case id.outdated <- struct{}{}:
+		default:
+		}
+	}
 }
 
 // use checks that the certificate is valid, for this key and node, and issued by a trusted CA. Then
 // the client uses it for its requests.
 func (id *identity) use(cred wire.Credentials) error {
-	roots, err := id.trusted(cred.CA)
-	if err != nil {
-		return err
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM([]byte(cred.CA)) {
+		return errors.New("CA: no PEM certificate")
 	}
 	certs, err := parseCertificates(cred.Certificate)
 	if err != nil {
@@ -209,30 +252,25 @@ func (id *identity) use(cred wire.Credentials) error {
 	return nil
 }
 
-// trusted parses a bundle of CA certificates. It must contain the CA from the bootstrap
-// document; it may also contain the CA that will replace it.
-func (id *identity) trusted(bundle string) (*x509.CertPool, error) {
+// requireBootstrapCA checks that the first bundle contains the CA from the bootstrap document.
+// Later ones may drop it.
+func (id *identity) requireBootstrapCA(bundle string) error {
 	certs, err := parseCertificates(bundle)
 	if err != nil {
-		return nil, fmt.Errorf("CA: %w", err)
+		return fmt.Errorf("CA: %w", err)
 	}
 	want := id.boot.CAFingerprint
 	if want == "" {
 		pinned, err := parseCertificates(id.boot.CA)
 		if err != nil {
-			return nil, fmt.Errorf("CA in the bootstrap document: %w", err)
+			return fmt.Errorf("CA in the bootstrap document: %w", err)
 		}
 		want = bootstrap.Fingerprint(pinned[0])
 	}
-	pool, found := x509.NewCertPool(), false
-	for _, c := range certs {
-		pool.AddCert(c)
-		found = found || strings.EqualFold(bootstrap.Fingerprint(c), want)
+	if !slices.ContainsFunc(certs, func(c *x509.Certificate) bool { return strings.EqualFold(bootstrap.Fingerprint(c), want) }) {
+		return fmt.Errorf("CA: the answer does not contain the CA from the bootstrap document, %s", want)
 	}
-	if !found {
-		return nil, fmt.Errorf("CA: the answer does not contain the CA from the bootstrap document, %s", want)
-	}
-	return pool, nil
+	return nil
 }
 
 func parseCertificates(text string) ([]*x509.Certificate, error) {

@@ -71,6 +71,7 @@ type reporter struct {
 	client   *Client
 	engine   *engine
 	observer *observer
+	identity *identity
 	log      *slog.Logger
 	wake     chan struct{} // holds one element if there is a change to report
 
@@ -148,7 +149,7 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 			return
 		}
 		r.setFacts(s.facts())
-		h := wire.Heartbeat{NodeID: r.engine.nodeID, PlanHash: r.engine.planHash()}
+		h := wire.Heartbeat{NodeID: r.engine.nodeID, PlanHash: r.engine.planHash(), CAs: *r.identity.saved.Load()}
 		h.Uptime, h.Load = s.uptime()
 		answer, err := r.client.Heartbeat(ctx, h)
 		if err != nil {
@@ -165,6 +166,7 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 
 // apply applies the settings in a controller's answer.
 func (r *reporter) apply(a wire.Answer) {
+	r.identity.follow(a.CAs)
 	if len(a.Controllers) > 0 && r.client.SetControllers(a.Controllers) {
 		r.log.Info("the list of controllers has changed", "urls", a.Controllers)
 		if err := r.state.saveControllers(a.Controllers); err != nil {

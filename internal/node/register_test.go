@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -312,4 +313,34 @@ func TestBackoff(t *testing.T) {
 	if got := fmt.Sprint(doubled(time.Second, 30*time.Second, 1), doubled(time.Second, 30*time.Second, 5), doubled(time.Second, 30*time.Second, 1<<30)); got != "1s 16s 30s" {
 		t.Errorf("doubled: got %s, want 1s 16s 30s", got)
 	}
+}
+
+func TestAgentFollowsARotationOfTheCA(t *testing.T) {
+	inWorld(t, func(w *world) {
+		c, old, next := w.ctl, w.ctl.ca, w.ctl.next
+		second := c.serve(w.net.listen("controller-2"), next.serverCertificate(w.t, next))
+		w.t.Cleanup(second.Close)
+		w.boot.ControllerURLs = append(w.boot.ControllerURLs, "https://controller-2:9443")
+		both := []string{bootstrap.Fingerprint(old.cert), bootstrap.Fingerprint(next.cert)}
+		announce := func(former string, cas []string) {
+			w.t.Helper()
+			c.do(func() { c.ca, c.formerCA, c.answer.CAs, c.beats = next, former, cas, nil })
+			<-time.After(time.Minute)
+			c.do(func() {
+				if n := len(c.beats); n == 0 || !slices.Equal(c.beats[n-1].CAs, cas) {
+					w.t.Errorf("got heartbeats %+v, want the last to confirm %v", c.beats, cas)
+				}
+			})
+		}
+		stop := w.start()
+		c.await(anyReport)
+		announce(old.pem(), both)
+		announce("", both[1:])
+		stop()
+		w.start() // its bootstrap document still names the old CA
+		announce("", both[1:])
+		if n := strings.Count(w.log.String(), "registered the node"); n != 1 {
+			w.t.Errorf("got %d registrations, want 1", n)
+		}
+	})
 }

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync"
+
+	"github.com/pleiad/pleiad/internal/client"
 )
 
 // Options configure an agent. The zero value is right for a real node.
@@ -92,7 +94,7 @@ func run(ctx context.Context, o Options, st *state) error {
 	x := &executor{root: o.Root, runner: o.Runner}
 	eng := newEngine(boot.NodeID, st, x, newApplier(saved, results), o.Log, rep.changed)
 	obs := newObserver(x, rep.changed)
-	rep.state, rep.client, rep.engine, rep.observer = st, client, eng, obs
+	rep.state, rep.client, rep.engine, rep.observer, rep.identity = st, client, eng, obs, id
 	if saved != nil {
 		obs.follow(ctx, saved.Observe)
 	}

@@ -95,6 +95,8 @@ type Enrollment struct {
 	KeyHash     string `json:"keyHash"`
 	Certificate []byte `json:"certificate"`
 	Time        int64  `json:"time"`
+	// ConfirmedCA is the fingerprint of the CA that the node saved during the last rotation.
+	ConfirmedCA string `json:"confirmedCa,omitempty"`
 }
 
 // Done reports whether the node has completed the current version of the step.

@@ -16,8 +16,9 @@ import (
 )
 
 // servingCertificate holds the certificate of the HTTPS listener. It is kept in a file, because
-// Photon's clients pin it. It is replaced at a start if the machine has a new address, and
-// after two thirds of its lifetime. servingCertificate is safe for concurrent use.
+// Photon's clients pin it. It is replaced at a start if the machine has a new address,
+// after two thirds of its lifetime, and when the CA changes.
+// servingCertificate is safe for concurrent use.
 type servingCertificate struct {
 	identity *identity
 	file     string
@@ -32,14 +33,18 @@ type servingCertificate struct {
 // newServingCertificate loads or issues the first certificate.
 func newServingCertificate(i *identity, file string, names func() ([]string, error), log *slog.Logger) (*servingCertificate, error) {
 	s := &servingCertificate{identity: i, file: file, names: names, log: log}
-	if s.load() {
+	trust, err := i.cas.Trust()
+	if err != nil {
+		return nil, err
+	}
+	if s.load(trust.Current()) {
 		return s, nil
 	}
-	return s, s.issue(i.clock())
+	return s, s.issue(trust.Current(), i.clock())
 }
 
 // load reports whether the file has a certificate of this installation for all current names.
-func (s *servingCertificate) load() bool {
+func (s *servingCertificate) load(ca *pki.Authority) bool {
 	cert, err := tls.LoadX509KeyPair(s.file, s.file)
 	if err != nil {
 		return false
@@ -48,7 +53,7 @@ func (s *servingCertificate) load() bool {
 	if err != nil || slices.ContainsFunc(names, func(n string) bool { return cert.Leaf.VerifyHostname(n) != nil }) {
 		return false
 	}
-	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: s.identity.ca.Pool(), CurrentTime: s.identity.clock()}); err != nil {
+	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: ca.Pool(), CurrentTime: s.identity.clock()}); err != nil {
 		return false
 	}
 	s.current, s.renewAt = &cert, cert.Leaf.NotAfter.Add(-pki.LeafValidity/3)
@@ -60,16 +65,26 @@ func (s *servingCertificate) load() bool {
 func (s *servingCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now := s.identity.clock(); !now.Before(s.renewAt) {
-		if err := s.issue(now); err != nil {
+	trust, err := s.identity.cas.Trust()
+	if err != nil {
+		return nil, err
+	}
+	if now := s.identity.clock(); !now.Before(s.renewAt) || s.issuer() != trust.Current().Fingerprint() {
+		if err := s.issue(trust.Current(), now); err != nil {
 			s.log.Error("cannot renew the certificate of the HTTPS listener", "expires", s.current.Leaf.NotAfter, "error", err)
 		}
 	}
 	return s.current, nil
 }
 
+// issuer returns the fingerprint of the certificate's CA. The caller must hold s.mu, unless s
+// is not shared yet.
+func (s *servingCertificate) issuer() string {
+	return pki.Fingerprint(s.current.Certificate[len(s.current.Certificate)-1])
+}
+
 // issue replaces the certificate. The caller must hold s.mu, unless s is not shared yet.
-func (s *servingCertificate) issue(now time.Time) error {
+func (s *servingCertificate) issue(ca *pki.Authority, now time.Time) error {
 	names, err := s.names()
 	if err != nil {
 		return err
@@ -84,12 +99,12 @@ func (s *servingCertificate) issue(now time.Time) error {
 			leaf.DNSNames = append(leaf.DNSNames, n)
 		}
 	}
-	pair, err := s.identity.ca.Issue(leaf, now, rand.Reader)
+	pair, err := ca.Issue(leaf, now, rand.Reader)
 	if err != nil {
 		return fmt.Errorf("certificate of the HTTPS listener: %w", err)
 	}
 	// Clients that pin the fingerprint of the CA need the CA in the chain.
-	bundle := slices.Concat(pair.Certificate, s.identity.ca.Certificate(), pair.Key)
+	bundle := slices.Concat(pair.Certificate, ca.Certificate(), pair.Key)
 	cert, err := tls.X509KeyPair(bundle, bundle)
 	if err != nil {
 		return fmt.Errorf("certificate of the HTTPS listener: %w", err)
@@ -104,11 +119,20 @@ func (s *servingCertificate) issue(now time.Time) error {
 // tlsConfig returns the configuration of the HTTPS listener. It verifies client
 // certificates of nodes and replicas.
 func (s *servingCertificate) tlsConfig() *tls.Config {
-	return &tls.Config{
+	base := &tls.Config{
 		MinVersion:     tls.VersionTLS12,
 		GetCertificate: s.get,
 		ClientAuth:     tls.VerifyClientCertIfGiven,
-		ClientCAs:      s.identity.ca.Pool(),
 		NextProtos:     []string{"h2", "http/1.1"},
+		// A resumed session would skip the certificates, and so outlive their CA.
+		SessionTicketsDisabled: true,
 	}
+	config := base.Clone()
+	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		trust, err := s.identity.cas.Trust()
+		current := base.Clone()
+		current.ClientCAs = trust.Pool()
+		return current, err
+	}
+	return config
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/authority"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/model"
@@ -32,7 +33,7 @@ const adminTokenTTL = 365 * 24 * time.Hour
 // have the same.
 type identity struct {
 	id     string
-	ca     *pki.Authority
+	cas    *authority.Source
 	host   pki.Pair
 	tokens *pki.Tokens
 	clock  func() time.Time
@@ -72,7 +73,7 @@ func loadIdentity(ctx context.Context, st *store.Store, clock func() time.Time) 
 		return nil, err
 	}
 	return &identity{
-		id: string(v["id"]), ca: ca, tokens: tokens, clock: clock,
+		id: string(v["id"]), cas: &authority.Source{Store: st, First: ca}, tokens: tokens, clock: clock,
 		host: pki.Pair{Certificate: v["host.crt"], Key: v["host.key"]},
 	}, nil
 }
@@ -101,10 +102,25 @@ func newIdentity(now time.Time) (*model.Secret, error) {
 }
 
 func (i *identity) control() *control.Identity {
-	return &control.Identity{ID: i.id, CA: i.ca, HostCertificate: i.host.Certificate, HostKey: i.host.Key, Tokens: i.tokens}
+	return &control.Identity{ID: i.id, CA: i.cas.First, HostCertificate: i.host.Certificate, HostKey: i.host.Key, Tokens: i.tokens}
 }
 
-func (i *identity) fingerprint() string { return i.ca.Fingerprint() }
+// withCurrentCAs announces the CAs in each answer. It also disregards the client certificate
+// of a connection that has outlived its CA.
+func (i *identity) withCurrentCAs(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		trust, _ := i.cas.Trust() // after an error, no CA is trusted
+		sums := trust.Fingerprints()
+		w.Header().Set(model.CAHeader, strings.Join(sums, ","))
+		if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
+			if chain := r.TLS.VerifiedChains[0]; !slices.Contains(sums, pki.Fingerprint(chain[len(chain)-1].Raw)) {
+				r = r.WithContext(r.Context())
+				r.TLS = nil
+			}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
 
 // nodeFromCertificate returns the id of the node that a certificate belongs to.
 func nodeFromCertificate(c *x509.Certificate) (string, error) {

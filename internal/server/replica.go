@@ -23,6 +23,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )
@@ -82,7 +83,11 @@ type peers struct {
 
 // ImageFile implements images.Peers.
 func (p peers) ImageFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error) {
-	pair, err := p.identity.ca.Issue(pki.Leaf{
+	trust, err := p.identity.cas.Trust()
+	if err != nil {
+		return nil, err
+	}
+	pair, err := trust.Current().Issue(pki.Leaf{
 		CommonName: p.id, Organization: []string{replicaOrganization}, Client: true, Validity: replicaCertificateTTL,
 	}, p.identity.clock(), rand.Reader)
 	if err != nil {
@@ -95,7 +100,7 @@ func (p peers) ImageFile(ctx context.Context, endpoints []string, id string) (io
 	transport := &http.Transport{
 		// Replicas are in the same network, so there is no proxy.
 		DialContext:           (&net.Dialer{Timeout: replicaAnswerTimeout, KeepAlive: 15 * time.Second}).DialContext,
-		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: p.identity.ca.Pool(), Certificates: []tls.Certificate{certificate}},
+		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: trust.Pool(), Certificates: []tls.Certificate{certificate}},
 		TLSHandshakeTimeout:   replicaAnswerTimeout,
 		ResponseHeaderTimeout: replicaAnswerTimeout,
 		DisableKeepAlives:     true,

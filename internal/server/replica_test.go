@@ -94,7 +94,7 @@ func TestImageDownload(t *testing.T) {
 	}
 
 	// The certificate of a node is valid, but does not allow downloads.
-	pair, err := ours.ca.Issue(pki.Leaf{CommonName: "node", Organization: []string{nodes.Organization}, Client: true}, time.Now(), rand.Reader)
+	pair, err := ours.cas.First.Issue(pki.Leaf{CommonName: "node", Organization: []string{nodes.Organization}, Client: true}, time.Now(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func TestImageDownload(t *testing.T) {
 		t.Fatal(err)
 	}
 	node := &http.Client{Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: ours.ca.Pool(), Certificates: []tls.Certificate{certificate}},
+		TLSClientConfig: &tls.Config{RootCAs: ours.cas.First.Pool(), Certificates: []tls.Certificate{certificate}},
 	}}
 	defer node.CloseIdleConnections()
 	response, err := node.Get(r.url + api.PathReplicaImage + task.Entity.ID)

@@ -95,9 +95,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	tlsConfig := certificate.tlsConfig()
+	tlsConfig, fingerprint := certificate.tlsConfig(), certificate.issuer()
 	var open sync.WaitGroup // requests
-	srv := api.NewHTTPServer(counted(&open, handler), tlsConfig, o.Logger)
+	srv := api.NewHTTPServer(counted(&open, identity.withCurrentCAs(handler)), tlsConfig, o.Logger)
 	requests, cancelRequests := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelRequests()
 	srv.BaseContext = func(net.Listener) context.Context { return requests }
@@ -120,9 +120,9 @@ func Run(ctx context.Context, o Options) (err error) {
 		case <-ctx.Done():
 		}
 	})
-	o.Logger.Info("serving", "address", listener.Addr().String(), "caSha256", identity.fingerprint(), "nodes", endpoints)
+	o.Logger.Info("serving", "address", listener.Addr().String(), "caSha256", fingerprint, "nodes", endpoints)
 	if o.Ready != nil {
-		o.Ready(listener.Addr().String(), identity.fingerprint())
+		o.Ready(listener.Addr().String(), fingerprint)
 	}
 	<-ctx.Done()
 	cause := context.Cause(ctx)

@@ -55,7 +55,7 @@ var rooms = [][]string{
 	{"internal/control/tasks"},
 	{"internal/control/reconcile", "internal/control/ledger", "internal/control/audit"},
 	{"internal/control/tenancy", "internal/control/subnets", "internal/control/hosts", "internal/control/nodes"},
-	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts"},
+	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts", "internal/control/authority"},
 	{"internal/control/images"},
 	{"internal/control/vms"},
 	{"internal/control/orphans", "internal/control/clusters"},

@@ -45,7 +45,8 @@ const (
 type Service struct {
 	tasks.Base
 	tasks.Writer
-	CA       *pki.Authority
+	// Trust returns the CAs of the installation.
+	Trust    func() (pki.Trust, error)
 	Tokens   *pki.Tokens
 	Tracker  *Tracker
 	Replicas *reconcile.Runner
@@ -64,7 +65,7 @@ func (s *Service) Register(ctx context.Context, token string, csrPEM []byte) (ce
 		return nil, nil, model.Errorf(model.CodeInvalidAuthToken, "the node's token is invalid: %v", err)
 	}
 	id := claims.Subject
-	signed, keyHash, err := s.sign(csrPEM, id)
+	signed, ca, keyHash, err := s.sign(csrPEM, id)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,28 +94,35 @@ func (s *Service) Register(ctx context.Context, token string, csrPEM []byte) (ce
 	}
 	s.Tracker.Heard(id, s.Now())
 	s.Log.Info("node registered", "node", id)
-	return signed, s.CA.Certificate(), nil
+	return signed, ca, nil
 }
 
-// sign issues a certificate for a node id, and also returns the hash of its public key.
-func (s *Service) sign(csrPEM []byte, id string) (certificate []byte, keyHash string, err error) {
-	signed, err := s.CA.SignRequest(csrPEM, pki.Leaf{
+// sign issues a certificate for a node id, and also returns the CAs and the hash of its public key.
+func (s *Service) sign(csrPEM []byte, id string) (certificate, ca []byte, keyHash string, err error) {
+	trust, err := s.Trust()
+	if err != nil {
+		return nil, nil, "", err
+	}
+	signed, err := trust.Newest().SignRequest(csrPEM, pki.Leaf{
 		CommonName: id, Organization: []string{Organization}, Client: true,
 	}, s.Clock(), rand.Reader)
 	if err != nil {
-		return nil, "", model.Errorf(model.CodeInvalidEntity, "csr: %v", err)
+		return nil, nil, "", model.Errorf(model.CodeInvalidEntity, "csr: %v", err)
 	}
 	parsed, err := pki.ParseCertificate(signed)
 	if err != nil {
-		return nil, "", err
+		return nil, nil, "", err
 	}
-	return signed, pki.Fingerprint(parsed.RawSubjectPublicKeyInfo), nil
+	return signed, trust.Bundle(), pki.Fingerprint(parsed.RawSubjectPublicKeyInfo), nil
 }
 
 // Renew issues a new certificate to a node that authenticated with its current one. It
 // recreates the enrollment if a restore from backup lost it.
 func (s *Service) Renew(ctx context.Context, id string, csrPEM []byte) (certificate, ca []byte, err error) {
-	signed, keyHash, err := s.sign(csrPEM, id)
+	if err := s.Replicas.Current(ctx); err != nil { // stale CAs would undo the node's part of a rotation
+		return nil, nil, err
+	}
+	signed, ca, keyHash, err := s.sign(csrPEM, id)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -130,7 +138,7 @@ func (s *Service) Renew(ctx context.Context, id string, csrPEM []byte) (certific
 	if err != nil {
 		return nil, nil, err
 	}
-	return signed, s.CA.Certificate(), nil
+	return signed, ca, nil
 }
 
 // Plan returns the node's plan as soon as its hash differs from the given one, or nil if
@@ -225,9 +233,13 @@ func (s *Service) UserData(v *model.VM) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("token for node %s: %w", v.ID, err)
 	}
+	trust, err := s.Trust()
+	if err != nil {
+		return nil, err
+	}
 	return bootstrap.UserData(bootstrap.Bootstrap{
 		NodeID: v.ID, Hostname: v.Name, ControllerURLs: s.ControllerURLs(v.ID),
-		CA: string(s.CA.Certificate()), Token: token, Network: v.Networks,
+		CA: string(trust.Current().Certificate()), Token: token, Network: v.Networks,
 	})
 }
 

@@ -48,7 +48,8 @@ type RenewRequest struct {
 }
 
 // Credentials are a node's client certificate and the CAs to verify controllers with, both
-// in PEM. CA must include the CA from the node's bootstrap document.
+// in PEM. The last CA has issued the certificate. At the registration, CA must include the one
+// from the node's bootstrap document.
 type Credentials struct {
 	Certificate string `json:"certificate"`
 	CA          string `json:"ca"`
@@ -62,6 +63,8 @@ type Heartbeat struct {
 	Uptime int64 `json:"uptime"`
 	// Load is the load average over one minute.
 	Load float64 `json:"load"`
+	// CAs are the fingerprints of the CAs that the node has saved, with a certificate of the last.
+	CAs []string `json:"cas,omitempty"`
 }
 
 // Answer is the response to a report or a heartbeat.
@@ -71,4 +74,6 @@ type Answer struct {
 	// Controllers are the URLs of all current controllers, starting with the one that the node
 	// should prefer. An empty list means no change.
 	Controllers []string `json:"controllers,omitempty"`
+	// CAs are the fingerprints of the current CAs. A node that has others renews its credentials.
+	CAs []string `json:"cas,omitempty"`
 }
