@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -83,6 +84,26 @@ func (b *bench) store(ctx context.Context) error {
 		return err
 	}
 	b.table.add(row{"store: VMs created by 32 writers, ungrouped", rate(ungrouped), "one writer " + rate(1e9/serial), ratio(ungrouped*serial, 1e9), ""})
+	return nil
+}
+
+// vsphere compares the driver with a loop that makes the same calls with govmomi alone.
+func (b *bench) vsphere(ctx context.Context) error {
+	r, err := b.goBench(ctx, "./internal/hypervisor/vsphere", "^BenchmarkCreate$")
+	if err != nil {
+		return err
+	}
+	get := func(unit string) float64 {
+		v, missing := r.get("BenchmarkCreate", unit)
+		err = cmp.Or(err, missing)
+		return v
+	}
+	driver, plain, calls, plainCalls := get("VMs/s"), get("plain-VMs/s"), get("calls/VM"), get("plain-calls/VM")
+	if err != nil {
+		return err
+	}
+	b.table.add(row{"vSphere simulator: VMs created and started", rate(driver), "plain govmomi " + rate(plain), ratio(driver, plain), "0.9"})
+	b.table.add(row{"  calls per VM", fmt.Sprintf("%.1f", calls), fmt.Sprintf("plain govmomi %.1f", plainCalls), ratio(calls, plainCalls), ""})
 	return nil
 }
 

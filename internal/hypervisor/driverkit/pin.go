@@ -99,5 +99,5 @@ func (e *pinError) explain(h Host) error {
 	}
 	return h.Errorf(model.CodeHostCertificate, "presented an unexpected %s: its SHA-256 is %s, want %s", e.noun, e.got, e.want).
 		With("fingerprint", e.got).With("expected", e.want).
-		WithAction("if the host's %s was renewed, accept it with 'pleiad host update ID --fingerprint SHA256'; if not, somebody may be intercepting the connection", e.noun)
+		WithAction("if the host's %s was renewed, accept it with 'pleiad host update ID --fingerprint %s'; if not, somebody may be intercepting the connection", e.noun, e.got)
 }

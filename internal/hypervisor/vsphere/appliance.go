@@ -39,15 +39,17 @@ type appliance struct {
 
 // readVMDK reads the header of a disk.
 func readVMDK(r io.Reader, size int64) (appliance, error) {
-	var head bytes.Buffer
-	info, err := vmdk.Seek(io.TeeReader(r, &head))
+	head := make([]byte, vmdk.SectorSize)
+	_, readErr := io.ReadFull(r, head)
+	info, err := vmdk.Seek(bytes.NewReader(head))
+	err = cmp.Or(readErr, err)
 	if err != nil {
 		return appliance{}, fmt.Errorf("read the disk: %w", err)
 	}
 	if sectors := info.Header.Capacity; sectors <= 0 || sectors > maxCapacity/vmdk.SectorSize {
 		return appliance{}, fmt.Errorf("the disk has an invalid capacity of %d sectors", sectors)
 	}
-	return appliance{disk: io.MultiReader(&head, r), size: size, capacity: info.Capacity}, nil
+	return appliance{disk: io.MultiReader(bytes.NewReader(head), r), size: size, capacity: info.Capacity}, nil
 }
 
 // readOVA reads an OVA up to the header of its disk.

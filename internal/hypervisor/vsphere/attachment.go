@@ -49,7 +49,7 @@ func (v *instance) save(ctx context.Context, changes ...types.BaseVirtualDeviceC
 }
 
 func (v *instance) attach(ctx context.Context, home string) error {
-	id, err := object.NewVirtualDiskManager(v.host.vim).QueryVirtualDiskUuid(ctx, home, v.host.datacenter)
+	id, err := files{v.host}.diskUUID(ctx, home)
 	if err != nil {
 		return err
 	}
@@ -88,9 +88,12 @@ func (v *instance) sendHome(ctx context.Context, a attachment, disk *types.Virtu
 		}
 	}
 	if a.Stray != "" {
-		// If the file is missing, an earlier attempt has moved it.
-		if err := ignore[*types.FileNotFound](files{v.host}.moveDisk(ctx, a.Stray, a.Home)); err != nil {
-			return err
+		files := files{v.host}
+		if err := files.moveDisk(ctx, a.Stray, a.Home); err != nil {
+			// If the file is gone, this or an earlier attempt has moved it.
+			if _, gone := files.diskUUID(ctx, a.Stray); !is[*types.FileNotFound](gone) {
+				return err
+			}
 		}
 	}
 	v.mark.Disks = others
@@ -116,7 +119,8 @@ func (v *instance) releaseDisks(ctx context.Context) error {
 	}
 	var foreign []types.BaseVirtualDeviceConfigSpec
 	for _, disk := range disksOf(v.devices()) {
-		if disk.VDiskId != nil || path.Dir(fileOf(disk)) != v.dir() {
+		// Storage DRS moves a VM's own disk to a directory with the same name on another datastore.
+		if disk.VDiskId != nil || path.Dir(splitPath(fileOf(disk)).Path) != splitPath(v.dir()).Path {
 			foreign = append(foreign, removal(disk))
 		}
 	}

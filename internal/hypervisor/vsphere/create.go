@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"path"
-	"slices"
 
 	"github.com/vmware/govmomi/object"
 	"github.com/vmware/govmomi/vim25/mo"
@@ -132,8 +131,7 @@ func (c *creation) canLink() bool {
 		return true
 	}
 	// vSAN and vVols keep a chain of disks within one datastore.
-	plain := []string{"VMFS", "NFS", "NFS41"}
-	return err == nil && slices.Contains(plain, parent.Summary.Type) && slices.Contains(plain, c.datastore.Summary.Type) &&
+	return err == nil && hasPlainFiles(parent) && hasPlainFiles(c.datastore) &&
 		len(having(c.resources.machines, parent.Self)) == len(c.resources.machines)
 }
 
@@ -203,7 +201,7 @@ func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 		spec.Location.DiskMoveType = string(types.VirtualMachineRelocateDiskMoveOptionsCreateNewChildDiskBacking)
 	}
 	err = c.folders.use(ctx, c.folder, m.Folders, func(folder *object.Folder) error {
-		v, err = c.build(ctx, c.recorded(func(ctx context.Context) (*object.Task, error) {
+		v, err = c.build(ctx, m, c.recorded(func(ctx context.Context) (*object.Task, error) {
 			return c.image.api.Clone(ctx, folder, uniqueName(m.Name, m.ID), spec)
 		}))
 		return err
@@ -246,7 +244,7 @@ func (c *creation) createEmpty(ctx context.Context, m mark) (*instance, error) {
 	}
 	config.Firmware = c.image.state.Config.Firmware
 	config.Files.VmPathName = files{c.host}.ownDir(c.datastore, m.ID) + "/vm.vmx"
-	return c.build(ctx, c.recorded(func(ctx context.Context) (*object.Task, error) {
+	return c.build(ctx, m, c.recorded(func(ctx context.Context) (*object.Task, error) {
 		return object.NewFolder(c.vim, c.folder.ref).CreateVM(ctx, config, object.NewResourcePool(c.vim, c.pool.ref), nil)
 	}))
 }

@@ -218,7 +218,7 @@ func (d *Driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 			if err != nil {
 				return err
 			}
-			v, err := d.build(ctx, func(ctx context.Context) (*object.Task, error) {
+			v, err := d.build(ctx, helper(id), func(ctx context.Context) (*object.Task, error) {
 				return at.folder.CreateVM(ctx, config, at.pool, at.machine)
 			})
 			if err != nil {

@@ -29,4 +29,5 @@
 // Persistent disks are files in the directory pleiad-disks of a datastore. They are attached
 // as independent disks, which snapshots and Storage DRS leave alone. Before the driver destroys
 // a VM, it detaches them and all other disks outside the VM's directory, such as CSI volumes.
+// A guest sees a disk at the first free SCSI unit. Its serial number is not its ID in Pleiad.
 package vsphere

@@ -2,6 +2,7 @@ package vsphere
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -39,15 +40,15 @@ func ignore[F types.BaseMethodFault](err error) error {
 func isFault(err error) bool { return is[types.BaseMethodFault](err) }
 
 func isConnectionError(err error) bool {
-	_, ok := errors.AsType[net.Error](err)
-	return ok || errors.Is(err, io.ErrUnexpectedEOF)
+	_, request := errors.AsType[*url.Error](err)
+	_, socket := errors.AsType[*net.OpError](err)
+	return request || socket || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // explain turns an error of govmomi into one that a user can act on.
 func (h *host) explain(action string, err error) error {
 	if denied, ok := as[*types.NoPermission](err); ok {
-		return h.Failed(action, fmt.Errorf("the account needs the privilege %s", missingPrivileges(denied))).
-			WithAction("run 'pleiad host check' to see all missing privileges and a role that has them")
+		return h.Failed(action, fmt.Errorf("the account needs the privilege %s", missingPrivileges(denied))).WithAction(actionCheck)
 	}
 	if taken, ok := as[*types.DuplicateName](err); ok {
 		return h.Failed(action, fmt.Errorf("the name %s is taken by %s", taken.Name, taken.Object)).
@@ -67,6 +68,11 @@ func (h *host) explain(action string, err error) error {
 	case errors.Is(err, errRejected):
 		return h.Errorf(model.CodeHostUnauthorized, "rejected the user name or password; Pleiad retries only every %.0f minutes, to avoid locking the account", loginPause.Minutes()).
 			WithAction("check the password and that the account is not locked; for a registered host, use 'pleiad host update ID --password-file FILE'")
+	case errors.Is(err, errNoRole):
+		return h.Errorf(model.CodeHostUnauthorized, "accepted the password, but the account has no permissions").
+			WithAction("give the account a role; on ESXi, also check the lockdown mode")
+	case errors.Is(err, statusError(http.StatusUnauthorized)), errors.Is(err, statusError(http.StatusForbidden)):
+		return h.Failed(action, err).WithAction(actionCheck)
 	case notTLS, errors.Is(err, errNotVSphere), errors.Is(err, http.ErrSchemeMismatch):
 		return h.Errorf(model.CodeHostDriver, "is neither vCenter nor ESXi").WithAction("check the address and port, or set the host's driver")
 	case is[*types.RestrictedVersion](err):
@@ -83,7 +89,10 @@ func (h *host) explain(action string, err error) error {
 	return h.Failed(action, withDetails(err)).WithAction("see the recent tasks and events in the vSphere Client")
 }
 
-const actionReconnect = "reconnect the machine and its datastores, or remove it from vCenter if it is gone for good"
+const (
+	actionCheck     = "run 'pleiad host check' to see all missing privileges and a role that has them"
+	actionReconnect = "reconnect the machine and its datastores, or remove it from vCenter if it is gone for good"
+)
 
 func missingPrivileges(denied *types.NoPermission) string {
 	var names []string

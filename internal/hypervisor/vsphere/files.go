@@ -32,27 +32,51 @@ func (f files) ownDir(ds mo.Datastore, id string) string {
 	return joinPath(ds, "pleiad-"+f.key()+"-"+id)
 }
 
-// removeOwnDir removes ownDir from all datastores.
-func (f files) removeOwnDir(ctx context.Context, id string) error {
+// removeRemains removes the directories of a VM or an image that no longer exists.
+func (f files) removeRemains(ctx context.Context, id string) error {
 	r, err := f.recent(ctx)
 	if err != nil {
 		return err
 	}
 	for _, ds := range r.datastores {
-		if ds.Summary.Accessible {
+		switch {
+		case !ds.Summary.Accessible:
+		case f.vim.IsVC():
+			err = cmp.Or(err, f.removeAbandoned(ctx, ds, id))
+		default:
 			err = cmp.Or(err, f.remove(ctx, f.ownDir(ds, id)))
 		}
 	}
 	return err
 }
 
-// search returns the paths of the matching files in a directory, which need not exist.
-func (f files) search(ctx context.Context, dir string, patterns ...string) ([]string, error) {
+// removeAbandoned removes the directory that vCenter leaves when an administrator deletes a VM.
+// Its name is only a hint, so it must contain nothing but the console and the disc.
+func (f files) removeAbandoned(ctx context.Context, ds mo.Datastore, id string) error {
+	dirs, err := f.search(ctx, joinPath(ds, ""), "*"+uniqueName("", id))
+	for _, dir := range dirs {
+		content, err := f.search(ctx, dir, "*")
+		inUse := slices.ContainsFunc(content, func(name string) bool { return path.Base(name) != consoleFile && path.Base(name) != discFile })
+		if err != nil {
+			return err
+		} else if len(content) > 0 && !inUse {
+			return f.remove(ctx, dir)
+		}
+	}
+	return err
+}
+
+func (f files) datastoreOf(ctx context.Context, name string) (mo.Datastore, error) {
 	r, err := f.recent(ctx)
 	if err != nil {
-		return nil, err
+		return mo.Datastore{}, err
 	}
-	ds, err := r.datastore(splitPath(dir).Datastore)
+	return r.datastore(splitPath(name).Datastore)
+}
+
+// search returns the paths of the matching files in a directory, which need not exist.
+func (f files) search(ctx context.Context, dir string, patterns ...string) ([]string, error) {
+	ds, err := f.datastoreOf(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +86,7 @@ func (f files) search(ctx context.Context, dir string, patterns ...string) ([]st
 	found, _ := result.(types.HostDatastoreBrowserSearchResults)
 	var paths []string
 	for _, file := range found.File {
-		paths = append(paths, dir+"/"+file.GetFileInfo().Path)
+		paths = append(paths, joinPath(ds, path.Join(splitPath(dir).Path, file.GetFileInfo().Path)))
 	}
 	return paths, ignore[*types.FileNotFound](err)
 }
@@ -88,8 +112,15 @@ func (f files) removeExisting(ctx context.Context, dir string, names ...string) 
 	return nil
 }
 
+// makeDir creates a top-level directory.
 func (f files) makeDir(ctx context.Context, dir string) error {
-	return ignore[*types.FileAlreadyExists](object.NewFileManager(f.vim).MakeDirectory(ctx, dir, f.datacenter, true))
+	err := object.NewFileManager(f.vim).MakeDirectory(ctx, dir, f.datacenter, true)
+	if is[*types.CannotCreateFile](err) {
+		if ds, unknown := f.datastoreOf(ctx, dir); unknown == nil && !hasPlainFiles(ds) {
+			_, err = object.NewDatastoreNamespaceManager(f.vim).CreateDirectory(ctx, object.NewDatastore(f.vim, ds.Self), splitPath(dir).Path, "")
+		}
+	}
+	return ignore[*types.FileAlreadyExists](err)
 }
 
 // thinFormat describes new disk files. The adapter type is required, but any controller works.
@@ -119,6 +150,10 @@ func (f files) moveDisk(ctx context.Context, from, to string) error {
 	return f.run(ctx, func(ctx context.Context) (*object.Task, error) {
 		return object.NewVirtualDiskManager(f.vim).MoveVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, false)
 	})
+}
+
+func (f files) diskUUID(ctx context.Context, name string) (string, error) {
+	return object.NewVirtualDiskManager(f.vim).QueryVirtualDiskUuid(ctx, name, f.datacenter)
 }
 
 func (f files) extendDisk(ctx context.Context, name string, size int64) error {

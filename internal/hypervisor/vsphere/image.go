@@ -70,7 +70,7 @@ func (d *Driver) DeleteImage(ctx context.Context, imageID string) error {
 			err = cmp.Or(err, d.discard(ctx, id))
 		}
 		if !d.vim.IsVC() {
-			return cmp.Or(err, files{d.host}.removeOwnDir(ctx, imageID))
+			return cmp.Or(err, files{d.host}.removeRemains(ctx, imageID))
 		}
 		return cmp.Or(err, d.folders.prune(ctx, d.folder, nil))
 	})
@@ -194,7 +194,7 @@ func (im images) copyTemplate(ctx context.Context, at site, m mark, image hyperv
 			spec.Config.DeviceChange = append(spec.Config.DeviceChange, removal(device))
 		}
 	}
-	return im.build(ctx, func(ctx context.Context) (*object.Task, error) {
+	return im.build(ctx, m, func(ctx context.Context) (*object.Task, error) {
 		return object.NewVirtualMachine(im.vim, ref).Clone(ctx, at.folder, uniqueName(m.Name, m.ID), spec)
 	})
 }
@@ -202,7 +202,7 @@ func (im images) copyTemplate(ctx context.Context, at site, m mark, image hyperv
 // findTemplate accepts neither VMs nor our own templates, which may belong to other tenants.
 func (im images) findTemplate(ctx context.Context, name string) (reference, error) {
 	root := im.vim.ServiceContent.RootFolder
-	all, err := im.inventory(ctx, root, "Datacenter", "VirtualMachine")
+	all, err := im.inventory(ctx, "Datacenter", "VirtualMachine")
 	if err != nil {
 		return reference{}, err
 	}

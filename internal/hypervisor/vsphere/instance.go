@@ -120,7 +120,7 @@ func (h *host) load(ctx context.Context, ref reference, properties []string) (*i
 }
 
 // build runs a task that creates a VM, and returns that VM.
-func (h *host) build(ctx context.Context, start starter) (*instance, error) {
+func (h *host) build(ctx context.Context, m mark, start starter) (*instance, error) {
 	result, err := h.result(ctx, start)
 	if err != nil {
 		return nil, err
@@ -128,6 +128,20 @@ func (h *host) build(ctx context.Context, start starter) (*instance, error) {
 	ref, ok := result.(reference)
 	if !ok {
 		return nil, errors.New("the task returned no VM")
+	}
+	return h.claim(ctx, ref, m)
+}
+
+// claim returns a VM that we just created. If vSphere dropped its mark or its UUID, which it
+// does not promise to keep in a clone or an import, claim sets them again.
+func (h *host) claim(ctx context.Context, ref reference, m mark) (*instance, error) {
+	v, err := h.load(ctx, ref, withConfig)
+	if !errors.Is(err, hypervisor.ErrNotFound) {
+		return v, err
+	}
+	v = &instance{host: h, api: object.NewVirtualMachine(h.vim, ref)}
+	if err := v.reconfigure(ctx, types.VirtualMachineConfigSpec{InstanceUuid: m.ID, ExtraConfig: m.options()}); err != nil {
+		return nil, err
 	}
 	return h.load(ctx, ref, withConfig)
 }

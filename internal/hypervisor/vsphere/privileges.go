@@ -33,6 +33,7 @@ var grants = []struct {
 		"VirtualMachine.Config.Memory",
 		"VirtualMachine.Config.RemoveDisk",
 		"VirtualMachine.Config.Rename",
+		"VirtualMachine.Config.Resource",
 		"VirtualMachine.Config.Settings",
 		"VirtualMachine.Interact.ConsoleInteract",
 		"VirtualMachine.Interact.DeviceConnection",
@@ -54,10 +55,13 @@ var grants = []struct {
 		"VirtualMachine.Provisioning.DeployTemplate",
 		"VirtualMachine.Provisioning.MarkAsTemplate",
 	}},
-	{on: onPool, privileges: []string{"Resource.AssignVMToPool", "VApp.Import", "VirtualMachine.Config.AddNewDisk"}},
+	{on: onPool, privileges: []string{"Resource.AssignVMToPool", "VApp.Import", "VirtualMachine.Config.AddNewDisk", "VirtualMachine.Config.AdvancedConfig"}},
 	{on: onDRSCluster, vCenter: true, privileges: []string{"Host.Inventory.EditCluster"}},
 	{on: onDatastores, privileges: []string{"Datastore.AllocateSpace", "Datastore.Browse", "Datastore.DeleteFile", "Datastore.FileManagement"}},
 	{on: onNetworks, privileges: []string{"Network.Assign"}},
+	{on: onObjectStores, vCenter: true, onlyFor: "persistent disks", privileges: []string{"Datastore.Config"}},
+	{on: onDatacenter, vCenter: true, onlyFor: "consoles and discs", privileges: []string{"Datastore.Browse", "Datastore.FileManagement"}},
+	{on: onCompute, onlyFor: "consoles and discs", privileges: []string{"Host.Config.SystemManagement"}},
 	{on: onRoot, vCenter: true, onlyFor: "storage policies", privileges: []string{"StorageProfile.View"}},
 	{on: onFolder, vCenter: true, onlyFor: "tags", privileges: []string{"InventoryService.Tagging.ObjectAttachable"}},
 	{on: onRoot, vCenter: true, onlyFor: "tags", privileges: []string{
@@ -71,9 +75,18 @@ var grants = []struct {
 
 func onRoot(h *host, _ *resources) entities       { return entities{{h.vim.ServiceContent.RootFolder, "/"}} }
 func onFolder(h *host, _ *resources) entities     { return entities{h.folder} }
+func onCompute(h *host, _ *resources) entities    { return entities{h.compute} }
 func onPool(h *host, _ *resources) entities       { return entities{h.pool} }
 func onDatastores(_ *host, r *resources) entities { return datastoreEntities(r.datastores) }
 func onNetworks(_ *host, r *resources) entities   { return r.networks }
+
+func onDatacenter(h *host, _ *resources) entities {
+	return entities{{h.datacenter.Reference(), h.datacenter.InventoryPath}}
+}
+
+func onObjectStores(_ *host, r *resources) entities {
+	return datastoreEntities(slices.DeleteFunc(slices.Clone(r.datastores), hasPlainFiles))
+}
 
 func onDRSCluster(h *host, r *resources) entities {
 	if !r.hasDRS() {
@@ -106,27 +119,36 @@ func (h *host) checkPrivileges(ctx context.Context, r *resources) (found []model
 		return nil, errors.New("the session ended during the check")
 	}
 	for _, g := range grants {
-		if g.vCenter && !h.vim.IsVC() {
+		req := types.HasPrivilegeOnEntities{This: *h.vim.ServiceContent.AuthorizationManager, SessionId: sessions.CurrentSession.Key, PrivId: g.privileges}
+		objects := g.on(h, r)
+		for _, e := range objects {
+			req.Entity = append(req.Entity, e.ref)
+		}
+		if len(objects) == 0 || g.vCenter && !h.vim.IsVC() {
 			continue
 		}
-		for _, e := range g.on(h, r) {
-			granted, err := object.NewAuthorizationManager(h.vim).HasPrivilegeOnEntity(ctx, e.ref, sessions.CurrentSession.Key, g.privileges)
-			if err != nil {
-				return nil, err
-			}
-			var missing []string
-			for i, name := range g.privileges {
-				if i >= len(granted) || !granted[i] {
-					missing = append(missing, name)
-				}
-			}
+		res, err := methods.HasPrivilegeOnEntities(ctx, h.vim, &req)
+		if err != nil {
+			return nil, err
+		}
+		granted := map[reference][]types.PrivilegeAvailability{}
+		for _, on := range res.Returnval {
+			granted[on.Entity] = on.PrivAvailability
+		}
+		for _, e := range objects {
+			missing := slices.DeleteFunc(slices.Clone(g.privileges), func(name string) bool {
+				return slices.Contains(granted[e.ref], types.PrivilegeAvailability{PrivId: name, IsGranted: true})
+			})
 			if len(missing) == 0 {
 				continue
 			}
 			f := finding(model.SeverityError, "give the account the role Pleiad on that object, and propagate it to the children",
 				"missing on %s %s: %s", e.ref.Type, unescape(e.path), strings.Join(missing, ", "))
+			if e.ref == h.vim.ServiceContent.RootFolder {
+				f.Action = "grant them in a global permission"
+			}
 			if g.onlyFor != "" {
-				f.Severity, f.Action = model.SeverityWarning, "to use "+g.onlyFor+", grant these privileges in a global permission"
+				f.Severity, f.Action = model.SeverityWarning, "to use "+g.onlyFor+", "+f.Action
 			}
 			found = append(found, f)
 		}

@@ -76,7 +76,7 @@ func (h *host) refresh(ctx context.Context) (*resources, error) {
 // selectDatastores returns the datastores that satisfy all storage settings.
 func (h *host) selectDatastores(ctx context.Context, s *selection, refs []reference, machines []mo.HostSystem) ([]mo.Datastore, error) {
 	var all []mo.Datastore
-	if err := h.collect(ctx, refs, nil, "Datastore", &all, "name", "parent", "summary", "browser"); err != nil {
+	if err := h.collect(ctx, refs, nil, "Datastore", &all, "name", "parent", "summary", "browser", "host"); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b mo.Datastore) int { return cmp.Compare(a.Name, b.Name) })
@@ -89,7 +89,7 @@ func (h *host) selectDatastores(ctx context.Context, s *selection, refs []refere
 			return !slices.Contains(picked, entity{ds.Self, ds.Name})
 		}
 		// A machine's local datastore would keep DRS and HA from moving VMs.
-		return len(having(machines, ds.Self)) < min(2, len(machines))
+		return len(having(machines, ds.Self)) < min(2, len(machines)) || isReadOnly(ds)
 	})
 	if h.policy == "" || len(all) == 0 {
 		return all, nil
@@ -141,6 +141,17 @@ func having(machines []mo.HostSystem, needs ...reference) []mo.HostSystem {
 			return !slices.Contains(m.Datastore, ref) && !slices.Contains(m.Network, ref)
 		})
 	})
+}
+
+func isReadOnly(ds mo.Datastore) bool {
+	return !slices.ContainsFunc(ds.Host, func(m types.DatastoreHostMount) bool {
+		return m.MountInfo.AccessMode == string(types.HostMountModeReadWrite)
+	})
+}
+
+// hasPlainFiles is false for vSAN and vVols, whose disks and top-level directories are objects.
+func hasPlainFiles(ds mo.Datastore) bool {
+	return slices.Contains([]string{"VMFS", "NFS", "NFS41"}, ds.Summary.Type)
 }
 
 // free returns the space that is available for new files.

@@ -28,6 +28,7 @@ const keepAliveInterval = 5 * time.Minute
 
 var (
 	errRejected   = errors.New("the login was rejected")
+	errNoRole     = errors.New("the account has no role")
 	errNotVSphere = errors.New("the server is neither vCenter nor ESXi")
 )
 
@@ -120,6 +121,8 @@ func (s *session) login(ctx context.Context, expired *cookiejar.Jar) error {
 		})
 		if err == nil {
 			s.jar.current.Store(jar)
+		} else if is[*types.NoPermission](err) {
+			return errNoRole
 		}
 		return err
 	})

@@ -162,7 +162,7 @@ func (s *selection) err() error {
 // resolve finds the objects that the settings name. Datastores and networks are resolved
 // with the resources instead, so that a host stays usable if one of them disappears.
 func (h *host) resolve(ctx context.Context, s *selection) error {
-	all, err := h.inventory(ctx, h.vim.ServiceContent.RootFolder, "Datacenter", "ComputeResource", "ResourcePool")
+	all, err := h.inventory(ctx, "Datacenter", "ComputeResource", "ResourcePool")
 	if err != nil {
 		return err
 	}
@@ -228,9 +228,9 @@ func (h *host) identify(ctx context.Context) error {
 	return nil
 }
 
-// inventory returns the folders and the entities of other types, sorted by their path from root.
-func (s *session) inventory(ctx context.Context, root reference, typeNames ...string) (entities, error) {
-	container, err := view.NewManager(s.vim).CreateContainerView(ctx, root, append(typeNames, "Folder"), true)
+// inventory returns the folders and the entities of other types, sorted by their path.
+func (s *session) inventory(ctx context.Context, typeNames ...string) (entities, error) {
+	container, err := view.NewManager(s.vim).CreateContainerView(ctx, s.vim.ServiceContent.RootFolder, append(typeNames, "Folder"), true)
 	if err != nil {
 		return nil, err
 	}

@@ -114,13 +114,17 @@ func (e endpoint) upload(ctx context.Context, method, contentType string, r io.R
 
 // transfer passes the first disk of a lease to f, and keeps the lease alive meanwhile. If f
 // fails, it aborts the lease, which deletes a VM that was being imported.
-func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(context.Context, endpoint) error) (err error) {
+func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(vm reference, disk endpoint) error) (err error) {
 	defer func() {
 		if err != nil {
 			cleanUp(ctx, func(ctx context.Context) error { return lease.Abort(ctx, nil) })
 		}
 	}()
-	disk, err := s.awaitLease(ctx, lease)
+	info, err := s.awaitLease(ctx, lease)
+	if err != nil {
+		return err
+	}
+	disk, err := s.firstDisk(info)
 	if err != nil {
 		return err
 	}
@@ -131,7 +135,7 @@ func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(context
 			_ = lease.Progress(active, 50) // the transfer fails if the lease is lost
 		}
 	})
-	err = f(ctx, disk)
+	err = f(info.Entity, disk)
 	stop()
 	renewing.Wait()
 	if err != nil {
@@ -140,7 +144,7 @@ func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(context
 	return lease.Complete(ctx)
 }
 
-func (s *session) awaitLease(ctx context.Context, lease *nfc.Lease) (endpoint, error) {
+func (s *session) awaitLease(ctx context.Context, lease *nfc.Lease) (*types.HttpNfcLeaseInfo, error) {
 	var state mo.HttpNfcLease
 	err := poll(ctx, func() (bool, error) {
 		err := s.get(ctx, lease.Reference(), &state, "state", "info", "error")
@@ -148,17 +152,21 @@ func (s *session) awaitLease(ctx context.Context, lease *nfc.Lease) (endpoint, e
 	})
 	switch {
 	case err != nil:
-		return endpoint{}, err
+		return nil, err
 	case state.Error != nil:
-		return endpoint{}, task.Error{LocalizedMethodFault: state.Error}
+		return nil, task.Error{LocalizedMethodFault: state.Error}
 	case state.Info == nil:
-		return endpoint{}, fmt.Errorf("the transfer is in state %s", state.State)
+		return nil, fmt.Errorf("the transfer is in state %s", state.State)
 	}
-	i := slices.IndexFunc(state.Info.DeviceUrl, func(d types.HttpNfcLeaseDeviceUrl) bool { return isTrue(d.Disk) })
+	return state.Info, nil
+}
+
+func (s *session) firstDisk(info *types.HttpNfcLeaseInfo) (endpoint, error) {
+	i := slices.IndexFunc(info.DeviceUrl, func(d types.HttpNfcLeaseDeviceUrl) bool { return isTrue(d.Disk) })
 	if i < 0 {
 		return endpoint{}, errors.New("the VM has no disk")
 	}
-	disk := state.Info.DeviceUrl[i]
+	disk := info.DeviceUrl[i]
 	u, err := s.vim.ParseURL(disk.Url)
 	if err != nil {
 		return endpoint{}, err
@@ -175,7 +183,7 @@ func (v *instance) export(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return v.host.transfer(ctx, lease, func(ctx context.Context, disk endpoint) error {
+	return v.host.transfer(ctx, lease, func(_ reference, disk endpoint) error {
 		res, err := disk.do(ctx, http.MethodGet, nil, 0)
 		if err != nil {
 			return err
@@ -226,11 +234,13 @@ func (h *host) importVM(ctx context.Context, at site, m mark, a appliance) (*ins
 	if err != nil {
 		return nil, err
 	}
-	err = h.transfer(ctx, lease, func(ctx context.Context, disk endpoint) error {
+	var imported reference
+	err = h.transfer(ctx, lease, func(vm reference, disk endpoint) error {
+		imported = vm
 		return disk.upload(ctx, http.MethodPost, "application/x-vnd.vmware-streamVmdk", a.disk, a.size)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return h.find(ctx, m.ID, withConfig)
+	return h.claim(ctx, imported, m)
 }

@@ -121,8 +121,8 @@ func (d *Driver) DeleteVM(ctx context.Context, id string) error {
 
 // sweep removes what remains of a VM that an administrator or an interrupted call deleted.
 func (d *Driver) sweep(ctx context.Context, id string) error {
-	if !d.vim.IsVC() {
-		return files{d.host}.removeOwnDir(ctx, id)
+	if err := (files{d.host}).removeRemains(ctx, id); err != nil || !d.vim.IsVC() {
+		return err
 	}
 	return cmp.Or(d.syncRules(ctx), d.folders.sweep(ctx, d.folder))
 }

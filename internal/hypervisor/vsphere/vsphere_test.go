@@ -16,6 +16,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/vmware/govmomi/object"
+	"github.com/vmware/govmomi/simulator"
+	"github.com/vmware/govmomi/vim25/mo"
 	"github.com/vmware/govmomi/vim25/types"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -183,6 +185,89 @@ var tinyOVA = payload(partOVA, vspheretest.OVA(true))
 
 func network(i int) model.VMNetwork {
 	return model.VMNetwork{Network: vspheretest.Network, MACAddress: fmt.Sprintf("02:50:64:40:00:%02x", i+1), IPAddress: fmt.Sprintf("100.64.0.%d", i+1), Prefix: 24}
+}
+
+// ready returns a driver whose host has the image until the test ends.
+func (l *lab) ready(settings ...string) *Driver {
+	l.Helper()
+	d := l.connect(settings...)
+	l.ok(d.EnsureImage(l.ctx, l.image, tinyOVA))
+	l.Cleanup(func() { l.ok(d.DeleteImage(l.ctx, l.image.ID)) })
+	return d
+}
+
+func (l *lab) spec(name string) hypervisor.VMSpec {
+	return hypervisor.VMSpec{
+		ID: must(uuid.NewV7()).String(), Name: name, ImageID: l.image.ID, Owner: "us", Datastore: vspheretest.Datastore,
+		Resources: model.Capacity{MilliCPU: 1500, Memory: 1<<30 - 3<<20}, Networks: []model.VMNetwork{network(0)}, UserData: []byte("#cloud-config\n"),
+	}
+}
+
+// node returns a VM that needs folders and tags.
+func (l *lab) node(name string) hypervisor.VMSpec {
+	spec := l.spec(name)
+	spec.Tenant, spec.Project, spec.Cluster = "acme", "shop", "prod"
+	return spec
+}
+
+func (l *lab) tryCreate(d *Driver, spec hypervisor.VMSpec) error {
+	_, err := d.CreateVM(l.ctx, spec)
+	return err
+}
+
+// create creates a VM that exists until the test ends.
+func (l *lab) create(d *Driver, spec hypervisor.VMSpec) vspheretest.VM {
+	l.Helper()
+	l.Cleanup(func() { l.ok(d.DeleteVM(l.ctx, spec.ID)) })
+	l.ok(l.tryCreate(d, spec))
+	return must(l.Describe(spec.ID))
+}
+
+func newDisk() hypervisor.DiskSpec {
+	return hypervisor.DiskSpec{ID: uuid.NewString(), Size: 1 << 20, Datastore: vspheretest.Datastore, Owner: "us"}
+}
+
+// createDisk creates a disk that exists until the test ends.
+func (l *lab) createDisk(d *Driver) hypervisor.DiskAt {
+	l.Helper()
+	spec := newDisk()
+	l.ok(d.CreateDisk(l.ctx, spec))
+	l.Cleanup(func() { l.ok(d.DeleteDisk(l.ctx, spec.ID)) })
+	return hypervisor.DiskAt{DiskSpec: spec}
+}
+
+// count returns a function that counts the calls of a method from now on.
+func (l *lab) count(method string) func() int {
+	before := l.Calls(method)
+	return func() int { return l.Calls(method) - before }
+}
+
+func (l *lab) waitFor(what string, condition func() bool) {
+	l.Helper()
+	if poll(l.ctx, func() (bool, error) { return condition(), nil }) != nil {
+		l.Fatalf("timed out waiting for %s", what)
+	}
+}
+
+// set changes a field of the simulator's first object of a type until the test ends.
+func set[T mo.Reference, V any](l *lab, field func(T) *V, value V) {
+	l.Edit(func(objects *simulator.Registry) {
+		p := field(vspheretest.All[T](objects)[0])
+		old := *p
+		*p = value
+		l.Cleanup(func() { l.Edit(func(*simulator.Registry) { *p = old }) })
+	})
+}
+
+func (l *lab) turnOffDRS() {
+	set(l, func(c *simulator.ClusterComputeResource) *bool {
+		return c.ConfigurationEx.(*types.ClusterConfigInfoEx).DrsConfig.Enabled
+	}, false)
+}
+
+func (l *lab) fill(datastore string) (empty func()) {
+	l.SetFree(datastore, 0)
+	return func() { l.SetFree(datastore, 1<<40) }
 }
 
 // having returns the leftovers that match a regular expression.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -129,7 +128,6 @@ func (s *Server) Describe(id string) (described VM, err error) {
 }
 
 // DestroyVM deletes a VM as an administrator would, with all disks that are attached to it.
-// It also deletes the VM's directory.
 func (s *Server) DestroyVM(id string) error {
 	return s.onVM(id, func(vm realVM) types.BaseMethodFault {
 		if vm.Runtime.PowerState != poweredOff {
@@ -137,7 +135,7 @@ func (s *Server) DestroyVM(id string) error {
 				return failure
 			}
 		}
-		return cmp.Or(vm.destroy(), fileFault(os.RemoveAll(vm.dir())))
+		return vm.destroy()
 	})
 }
 

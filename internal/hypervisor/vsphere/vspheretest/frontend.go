@@ -105,7 +105,7 @@ var readMethods = regexp.MustCompile(`^(Retrieve|Continue|Find|Has|Query|Log|Cur
 // dispatch is called by the simulator before each method.
 func (s frontend) dispatch(ctx *simulator.Context, method *simulator.Method) (mo.Reference, types.BaseMethodFault) {
 	s.calls[method.Name]++
-	if ctx.Session == nil {
+	if ctx.Session == nil && method.Name != "Login" {
 		if query, ok := method.Body.(*types.RetrievePropertiesEx); ok && s.options.ESXi {
 			query.SpecSet = nil // ESXi returns nothing instead of a fault
 		}
@@ -133,7 +133,7 @@ func (s frontend) dispatch(ctx *simulator.Context, method *simulator.Method) (mo
 
 // refuse returns the faults that vSphere raises and the simulator does not.
 func (s frontend) refuse(ctx *simulator.Context, method *simulator.Method, target mo.Reference) types.BaseMethodFault {
-	if ctx.Session.UserName == ReadOnlyUsername && !readMethods.MatchString(method.Name) {
+	if ctx.Session != nil && ctx.Session.UserName == ReadOnlyUsername && !readMethods.MatchString(method.Name) {
 		return &types.NoPermission{Object: &method.This, PrivilegeId: method.This.Type + "." + method.Name}
 	}
 	if s.options.ESXi && slices.Contains([]string{"CloneVM_Task", "MarkAsTemplate", "CreateFolder"}, method.Name) {
@@ -155,13 +155,18 @@ func (s frontend) refuse(ctx *simulator.Context, method *simulator.Method, targe
 // serviceMethods adds privileges, clocks, tickets and storage policies.
 type serviceMethods struct{ override }
 
-func (m *serviceMethods) HasPrivilegeOnEntity(ctx *simulator.Context, req *types.HasPrivilegeOnEntity) soap.HasFault {
+func (m *serviceMethods) HasPrivilegeOnEntities(ctx *simulator.Context, req *types.HasPrivilegeOnEntities) soap.HasFault {
 	known := object.AuthorizationRoleList(ctx.Map.Get(req.This).(*simulator.AuthorizationManager).RoleList).ByName("Admin").Privilege
-	res := &types.HasPrivilegeOnEntityResponse{}
+	res := &types.HasPrivilegeOnEntitiesResponse{}
+	var held []types.PrivilegeAvailability
 	for _, id := range req.PrivId {
-		res.Returnval = append(res.Returnval, ctx.Session.UserName == Username && slices.Contains(known, id) && !slices.Contains(m.s.revoked, id))
+		granted := ctx.Session.UserName == Username && slices.Contains(known, id) && !slices.Contains(m.s.revoked, id)
+		held = append(held, types.PrivilegeAvailability{PrivId: id, IsGranted: granted})
 	}
-	return &methods.HasPrivilegeOnEntityBody{Res: res}
+	for _, ref := range req.Entity {
+		res.Returnval = append(res.Returnval, types.EntityPrivilege{Entity: ref, PrivAvailability: held})
+	}
+	return &methods.HasPrivilegeOnEntitiesBody{Res: res}
 }
 
 func (m *serviceMethods) QueryDateTime(*types.QueryDateTime) soap.HasFault {

@@ -102,7 +102,10 @@ type Server struct {
 // Start starts a server.
 func Start(o Options) (_ *Server, err error) {
 	o.Password = cmp.Or(o.Password, Password)
-	s := &Server{options: o, calls: map[string]int{}, faults: map[string]Fault{}, free: map[string]int64{}, leases: map[string]*lease{}, cloning: map[string]bool{}}
+	s := &Server{
+		options: o, calls: map[string]int{}, faults: map[string]Fault{}, free: map[string]int64{},
+		leases: map[string]*lease{}, cloning: map[string]bool{},
+	}
 	s.closing, s.cancel = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
