@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/vmware/govmomi/object"
+	"github.com/vmware/govmomi/pbm"
 	"github.com/vmware/govmomi/simulator"
 	"github.com/vmware/govmomi/vim25/types"
 
@@ -109,6 +110,27 @@ func TestSettings(t *testing.T) {
 		}
 		l.finds(l.target(first, "datastore=LocalDS_0"), "WARNING.*LocalDS_0 is missing on DC0_C0_H0$")
 		l.finds(l.target(first, "datastore=LocalDS_0", "datastore-cluster=gold"), "ERROR.*no datastore")
+	})
+
+	l.run("a read-only datastore is not used", func(l *lab) {
+		set(l, func(ds *simulator.Datastore) *[]types.DatastoreHostMount { return &ds.Host },
+			[]types.DatastoreHostMount{{MountInfo: types.HostMountInfo{AccessMode: "readOnly"}}})
+		l.equal("first datastore", must(admin.Facts(l.ctx)).Datastores[0].Name, "LocalDS_1")
+	})
+
+	l.run("clones are linked across datastores only on VMFS and NFS", func(l *lab) {
+		set(l, func(ds *simulator.Datastore) *string { return &ds.Summary.Type }, "OTHER")
+		l.ready(first, "datastore=LocalDS_0")
+		spec := l.spec("elsewhere")
+		spec.Datastore = "LocalDS_2"
+		l.equal("parent", l.create(l.connect(first), spec).Disks[0].Parent, "")
+	})
+
+	l.run("clones get the storage policy", func(l *lab) {
+		d, spec := l.ready(first, "storage-policy="+vspheretest.Policy), l.spec("gold")
+		spec.Datastore = "LocalDS_2"
+		want := must(must(pbm.NewClient(l.ctx, d.vim)).ProfileIDByName(l.ctx, vspheretest.Policy))
+		l.equal("policy", l.create(d, spec).Policy, want)
 	})
 
 	l.run("missing privileges are named", func(l *lab) {

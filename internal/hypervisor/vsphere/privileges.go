@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/vmware/govmomi/object"
+	"github.com/vmware/govmomi/vim25/methods"
 	"github.com/vmware/govmomi/vim25/mo"
+	"github.com/vmware/govmomi/vim25/types"
 
 	"github.com/pleiad/pleiad/internal/model"
 )

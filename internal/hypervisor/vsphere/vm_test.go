@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -142,6 +143,16 @@ func TestVCenter(t *testing.T) {
 		l.equal("facts", []any{facts.Machines, facts.Notes}, "[2 [disconnected or in maintenance: "+machine+"]]")
 		l.ok(d.EnsureImage(l.ctx, l.image, tinyOVA))
 		l.create(d, l.spec("successor"))
+	})
+
+	l.run("an orphaned VM can be deleted", func(l *lab) {
+		d := l.ready()
+		vm := l.create(d, l.spec("orphan"))
+		l.ok(os.RemoveAll(filepath.Dir(vm.Console)))
+		l.Edit(func(objects *simulator.Registry) {
+			vspheretest.All[*simulator.VirtualMachine](objects)[1].Runtime.ConnectionState = types.VirtualMachineConnectionStateOrphaned
+		})
+		l.ok(d.DeleteVM(l.ctx, vm.ID))
 	})
 
 	l.run("a rule keeps a group apart, and never keeps a VM from starting", func(l *lab) {

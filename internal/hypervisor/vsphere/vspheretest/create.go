@@ -86,6 +86,9 @@ func (m *vmMethods) clone(source realVM, req *types.CloneVM_Task) (types.AnyType
 	if failure != nil {
 		return nil, failure
 	}
+	for _, profile := range at.Profile {
+		m.s.policies[vm.Self] = profile.(*types.VirtualMachineDefinedProfileSpec).ProfileId
+	}
 	if len(changes.DeviceChange) > 0 {
 		failure = vm.reconfigure(types.VirtualMachineConfigSpec{DeviceChange: changes.DeviceChange})
 	}

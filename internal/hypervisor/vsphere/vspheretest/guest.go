@@ -33,9 +33,10 @@ type VM struct {
 	// ID is the InstanceUuid.
 	ID, Name string
 	// Machine is the name of the ESXi machine.
-	Machine  string
-	Firmware string
-	CPUs     int
+	Machine string
+	// Policy is the ID of the storage policy that a clone was created with.
+	Policy string
+	CPUs   int
 	// Memory is in bytes.
 	Memory int64
 	// GuestInfo has the raw values, by keys such as "guestinfo.userdata".
@@ -68,7 +69,7 @@ var diskID = regexp.MustCompile(`([0-9a-f-]{36})\.vmdk$`)
 func (vm realVM) describe() (VM, types.BaseMethodFault) {
 	c := vm.Config
 	d := VM{
-		ID: c.InstanceUuid, Name: vm.Name, Machine: vm.machine().Name, Firmware: c.Firmware,
+		ID: c.InstanceUuid, Name: vm.Name, Machine: vm.machine().Name, Policy: vm.s.policies[vm.Self],
 		CPUs: int(c.Hardware.NumCPU), Memory: int64(c.Hardware.MemoryMB) << 20,
 		GuestInfo: object.OptionValueList(c.ExtraConfig).StringMap(),
 	}

@@ -96,7 +96,8 @@ type Server struct {
 	skew      time.Duration
 	leases    map[string]*lease
 	tagging   tagging
-	cloning   map[string]bool // by folder and name
+	cloning   map[string]bool      // by folder and name
+	policies  map[reference]string // by VM
 }
 
 // Start starts a server.
@@ -104,7 +105,7 @@ func Start(o Options) (_ *Server, err error) {
 	o.Password = cmp.Or(o.Password, Password)
 	s := &Server{
 		options: o, calls: map[string]int{}, faults: map[string]Fault{}, free: map[string]int64{},
-		leases: map[string]*lease{}, cloning: map[string]bool{},
+		leases: map[string]*lease{}, cloning: map[string]bool{}, policies: map[reference]string{},
 	}
 	s.closing, s.cancel = context.WithCancel(context.Background())
 	defer func() {
