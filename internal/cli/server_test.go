@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
-	"github.com/pleiad/pleiad/internal/control/authority"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )

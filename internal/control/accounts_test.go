@@ -215,7 +215,7 @@ func TestLDAP(t *testing.T) {
 
 func TestOIDC(t *testing.T) {
 	t.Parallel()
-	sso := idptest.StartOIDC(t)
+	sso := idptest.StartOIDC(t, "s3cret")
 	sso.SetGroups("dev", "ops")
 	sso.Browser.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
 		if r.URL.Path == "/callback" {
@@ -259,6 +259,8 @@ func TestOIDC(t *testing.T) {
 	prompt, err := g.Auth.StartLogin(t.Context(), model.LoginStartSpec{Provider: "sso"})
 	g.ok(err)
 	g.loginFails("home", model.LoginSpec{Provider: "sso", DeviceCode: prompt.DeviceCode}, model.CodeLoginPending)
+	sso.EnterCode(t, prompt.UserCode)
+	g.is(g.login(model.LoginSpec{Provider: "sso", DeviceCode: prompt.DeviceCode}), `sso:ada@example.com sso\ops`)
 }
 
 func TestAuditFloodSparesOtherUsers(t *testing.T) {

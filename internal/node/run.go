@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync"
-
-	"github.com/pleiad/pleiad/internal/client"
 )
 
 // Options configure an agent. The zero value is right for a real node.

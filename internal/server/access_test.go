@@ -19,8 +19,10 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/pleiad/pleiad/internal/cli"
+	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
 func check(t *testing.T, err error) {
@@ -77,7 +79,7 @@ func (p *person) cannot(line, pattern string) {
 // A company sets up its teams on one replica, and they work on another.
 func TestCompany(t *testing.T) {
 	t.Parallel()
-	sso, dir := idptest.StartOIDC(t), t.TempDir()
+	sso, dir := idptest.StartOIDC(t, ""), t.TempDir()
 	endpoint, _ := startEtcd(t)
 	o := Options{EtcdEndpoints: []string{endpoint}, SealKey: filepath.Join(dir, "seal.key"),
 		IdentityProviders: filepath.Join(dir, "providers.yaml"), AuditLog: filepath.Join(dir, "audit.log"), Advertise: []string{"127.0.0.1"}}
@@ -196,4 +198,43 @@ func TestLightwave(t *testing.T) {
 	if answer.Body.Close(); answer.StatusCode != http.StatusOK {
 		t.Errorf("with a refreshed token: got %s, want 200", answer.Status)
 	}
+}
+
+// createCluster starts to create acme/web/demo with one node, and returns the administrator.
+func (r *running) createCluster(t *testing.T, fleet *sim.Fleet) *person {
+	fleet.AddHost("h", sim.DefaultFacts(64, 1<<40, 1<<50))
+	admin := r.person(t)
+	admin.does("target login --token-file "+filepath.Join(r.dir, "admin.token"), "")
+	image := filepath.Join(t.TempDir(), "node")
+	check(t, os.WriteFile(image, archivetest.Kubernetes(t, []byte("root")), 0o600))
+	for _, line := range []string{
+		"host create --address h --driver sim", "image create " + image, "deployment enable-cluster-type -k KUBERNETES -i node",
+		"subnet create -n net --portgroups vmnet --cidr 100.64.0.0/24 --gateway 100.64.0.1",
+		"tenant create acme", "tenant set acme", "resource-ticket create -n gold -l vm\t10\tCOUNT",
+		"project create -n web -r gold -p 50", "cluster create -p web -n demo -k KUBERNETES -c 0 --no-wait",
+	} {
+		admin.does("-n "+line, "")
+	}
+	return admin
+}
+
+func TestRolesOnOneCluster(t *testing.T) {
+	t.Parallel()
+	fleet := sim.New()
+	defer fleet.Close()
+	r := startWith(t, fleet, Options{Advertise: []string{"127.0.0.1"}})
+	admin, bob := r.createCluster(t, fleet), r.person(t)
+	bob.env["PLEIAD_TOKEN"] = admin.does("-n auth token create --subject bob", "")
+	bob.does("tenant list", "Total: 0")
+	admin.does("access grant bob viewer vm/demo-master-0 -p web", "")
+	bob.does("tenant set acme", "")
+	bob.does("project set web", "")
+	bob.does("-n vm show demo-master-0", "100.64.0.")
+	bob.does("cluster list", "Total: 0")
+	admin.does("access revoke bob viewer vm/demo-master-0 -p web", "")
+	admin.does("access grant bob contributor cluster/demo -p web", "")
+	bob.does("cluster show demo", "demo-master-0")
+	bob.cannot("-n cluster create -n more -k KUBERNETES", "role contributor on project web")
+	bob.does("-n cluster delete demo", "") // he follows the task although his role ends with the cluster
+	bob.does("tenant list", "Total: 0")
 }

@@ -23,7 +23,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/atomicfile"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )

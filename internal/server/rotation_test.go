@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -15,7 +13,6 @@ import (
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
 // The test sends a node's requests itself. Package node tests that the agent sends them.
@@ -23,7 +20,6 @@ func TestCARotation(t *testing.T) {
 	t.Parallel()
 	ctx, fleet, booted := t.Context(), sim.New(), make(chan bootstrap.Bootstrap, 1)
 	defer fleet.Close()
-	fleet.AddHost("h", sim.DefaultFacts(64, 1<<40, 1<<50))
 	fleet.Agent = func(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 		b, err := bootstrap.ParseUserData(spec.UserData)
 		if err != nil {
@@ -35,18 +31,7 @@ func TestCARotation(t *testing.T) {
 		}
 	}
 	r := startWith(t, fleet, Options{Advertise: []string{"127.0.0.1"}})
-	admin, active, absent := r.person(t), r.person(t), r.person(t)
-	admin.does("target login --token-file "+filepath.Join(r.dir, "admin.token"), "")
-	image := filepath.Join(t.TempDir(), "node")
-	check(t, os.WriteFile(image, archivetest.Kubernetes(t, []byte("root")), 0o600))
-	for _, line := range []string{
-		"host create --address h --driver sim", "image create " + image, "deployment enable-cluster-type -k KUBERNETES -i node",
-		"subnet create -n net --portgroups vmnet --cidr 100.64.0.0/24 --gateway 100.64.0.1",
-		"tenant create acme", "tenant set acme", "resource-ticket create -n gold -l vm\t10\tCOUNT",
-		"project create -n web -r gold -p 50", "cluster create -p web -n demo -k KUBERNETES -c 0 --no-wait",
-	} {
-		admin.does("-n "+line, "")
-	}
+	admin, active, absent := r.createCluster(t, fleet), r.person(t), r.person(t)
 	boot := <-booted
 	csr, key, err := pki.NewRequest()
 	check(t, err)

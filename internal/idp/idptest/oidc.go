@@ -58,13 +58,18 @@ func (c deviceClient) GrantTypes() []oidc.GrantType {
 	return append(c.Client.GrantTypes(), oidc.GrantTypeDeviceCode)
 }
 
-// StartOIDC runs a provider until the test ends.
-func StartOIDC(t testing.TB) *OIDC {
+// StartOIDC runs a provider until the test ends. Without a secret, Pleiad is a public client that
+// may use any port. With one, its redirect URI must have port 1.
+func StartOIDC(t testing.TB, secret string) *OIDC {
 	mux := http.NewServeMux()
 	server := httptest.NewTLSServer(mux)
 	t.Cleanup(server.Close)
+	client := storage.NativeClient("pleiad", "http://127.0.0.1/callback")
+	if secret != "" {
+		client = storage.WebClient("pleiad", secret, "http://127.0.0.1:1/callback")
+	}
 	u := &users{Storage: storage.NewStorageWithClients(storage.NewUserStore(server.URL),
-		map[string]*storage.Client{"pleiad": storage.NativeClient("pleiad", "http://127.0.0.1/callback")})}
+		map[string]*storage.Client{"pleiad": client})}
 	provider, err := op.NewProvider(&op.Config{
 		CodeMethodS256: true, GrantTypeRefreshToken: true,
 		DeviceAuthorization: op.DeviceAuthorizationConfig{Lifetime: time.Hour, PollInterval: time.Second, UserFormPath: "/device", UserCode: op.UserCodeBase20},
@@ -79,7 +84,7 @@ func StartOIDC(t testing.TB) *OIDC {
 		http.Redirect(w, r, "/authorize/callback?id="+id, http.StatusFound)
 	})
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	return &OIDC{fmt.Sprintf("oidc: {sso: {issuer: %q, clientId: pleiad, ca: %q}}\n", server.URL, ca), server.Client(), u}
+	return &OIDC{fmt.Sprintf("oidc: {sso: {issuer: %q, clientId: pleiad, clientSecret: %q, ca: %q}}\n", server.URL, secret, ca), server.Client(), u}
 }
 
 // SetGroups replaces the user's groups.
