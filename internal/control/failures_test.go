@@ -77,7 +77,8 @@ func TestNodeThatNeverReports(t *testing.T) {
 			}
 			p, err1 := nodes.Plans.Get(w.Store, v.ID)
 			r, err2 := nodes.Reports.Get(w.Store, v.ID)
-			if err1 == nil && err2 == nil && len(p.Steps) > 3 && r.AllDone(*p) {
+			// The master's plan is final once it deletes the token of the worker that has joined.
+			if err1 == nil && err2 == nil && r.AllDone(*p) && (r.Result("joined") != nil || r.Result("revoke") != nil) {
 				done++
 			}
 		}

@@ -58,11 +58,7 @@ type initConfiguration struct {
 }
 
 type bootstrapToken struct {
-	Token       string   `json:"token"`
-	Description string   `json:"description"`
-	TTL         string   `json:"ttl"`
-	Usages      []string `json:"usages"`
-	Groups      []string `json:"groups"`
+	TTL string `json:"ttl"`
 }
 
 type nodeRegistration struct {
@@ -200,18 +196,13 @@ func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 	return k
 }
 
-// initConfig returns the configuration file for kubeadm init, which contains the bootstrap
-// token. servers are the URLs of external etcd nodes, if any.
-func initConfig(c *model.Cluster, img images, node string, address, endpoint netip.Addr, token string, elects bool, servers []string) []byte {
+// initConfig returns the configuration file for kubeadm init. servers are the URLs of
+// external etcd nodes, if any.
+func initConfig(c *model.Cluster, img images, node string, address, endpoint netip.Addr, elects bool, servers []string) []byte {
 	init := initConfiguration{
 		typeMeta: typeMeta{"kubeadm.k8s.io/v1beta4", "InitConfiguration"},
-		BootstrapTokens: []bootstrapToken{{
-			Token:       token,
-			Description: "Lets the cluster's first workers join.",
-			TTL:         tokenTTL.String(),
-			Usages:      []string{"signing", "authentication"},
-			Groups:      []string{tokenGroup},
-		}},
+		// kubeadm always creates a token, but nobody uses this one.
+		BootstrapTokens: []bootstrapToken{{TTL: "1s"}},
 		NodeRegistration: nodeRegistration{
 			Name:             node,
 			CRISocket:        criSocket,

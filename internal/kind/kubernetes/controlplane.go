@@ -73,9 +73,9 @@ func (c *controlPlane) serving() int {
 	return c.masters.count(func(n *node) bool { return n.wanted && n.up && !n.unhealthy() })
 }
 
-// acceptsWorkers reports whether the API server works and the bootstrap token exists.
+// acceptsWorkers reports whether the API server works and the bootstrap tokens exist.
 func (c *controlPlane) acceptsWorkers() bool {
-	return c.apiUp() && (!c.leader.Planned(stepToken) || c.leader.Done(stepToken))
+	return c.apiUp() && c.leader.Done(stepToken)
 }
 
 // waitsForEtcd reports whether the founder must wait for etcd.

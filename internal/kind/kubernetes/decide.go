@@ -93,14 +93,16 @@ func newSituation(v *kind.View) *situation {
 // measured against its plan.
 func (s *situation) setPlans(img images) {
 	etcd := &etcdPlanner{view: s.view, nodes: s.nodes, etcd: s.etcd, removal: s.removal}
-	masters := &masterPlanner{view: s.view, images: img, nodes: s.nodes, store: s.store, control: s.control, quorum: s.quorum, removal: s.removal}
+	admission := newAdmission(s.view, s.nodes)
+	masters := &masterPlanner{view: s.view, images: img, nodes: s.nodes, store: s.store, control: s.control,
+		quorum: s.quorum, removal: s.removal, admission: admission}
 	workers := newWorkerPlanner(s.view, s.nodes, s.control.endpoint)
 
 	etcd.setPlans()
-	workers.setPlans(false) // the leader keeps the token until all workers have joined
+	workers.setPlans()
 	masters.setPlans()
 	if s.control.acceptsWorkers() {
-		workers.setPlans(true)
+		workers.admit(admission.joining)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/floating"
@@ -17,12 +16,13 @@ import (
 type masterPlanner struct {
 	view *kind.View
 	// images are the container images that the cluster should have.
-	images  images
-	nodes   *nodeSet
-	store   *datastore
-	control *controlPlane
-	quorum  *quorum
-	removal *removal
+	images    images
+	nodes     *nodeSet
+	store     *datastore
+	control   *controlPlane
+	quorum    *quorum
+	removal   *removal
+	admission *admission
 }
 
 func (p *masterPlanner) setPlans() {
@@ -62,6 +62,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.control.masters)))
 	}
 	if n == p.control.leader {
+		out.Steps = append(out.Steps, p.admission.createSteps()...)
 		out.Steps = append(out.Steps, addOnsStep(*p.view, p.images, p.control.endpoint))
 	}
 	if runsAPI {
@@ -102,13 +103,9 @@ func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
 	return append(steps, markStep())
 }
 
-// extendLeaderPlan adds the steps that manage the bootstrap token and remove nodes.
+// extendLeaderPlan adds the steps that delete bootstrap tokens and remove nodes.
 func (p *masterPlanner) extendLeaderPlan(leaving nodeList) {
-	var steps []plan.Step
-	if step := p.tokenStep(); step != nil {
-		steps = append(steps, *step)
-	}
-	steps = append(steps, p.removal.steps(leaving)...)
+	steps := append(p.admission.revokeSteps(), p.removal.steps(leaving)...)
 	// These steps come before the final checks, because the DNS server that the checks need
 	// may be on a node that is gone.
 	extended := p.control.leader.Plan
@@ -118,25 +115,6 @@ func (p *masterPlanner) extendLeaderPlan(leaving nodeList) {
 	}
 	extended.Steps = slices.Concat(extended.Steps[:checks], steps, extended.Steps[checks:])
 	p.control.leader.SetPlan(extended)
-}
-
-// tokenStep returns the leader's step for the bootstrap token. The token that kubeadm init
-// creates is removed when all workers have joined. After that there is always such a step:
-// it creates the token again when another worker has to join, and removes it afterwards.
-func (p *masterPlanner) tokenStep() *plan.Step {
-	waiting := p.nodes.kube.count(func(n *node) bool { return n.Spec.Role == RoleWorker && n.Address().IsValid() && !n.joined() })
-	token := p.view.Secrets[secretToken].Token
-	// The token from kubeadm init may have expired by the time a later task adds workers.
-	again := p.control.leader.ToldTo(stepToken) || !p.control.leader.founder || p.view.Cluster.State == model.ClusterResizing
-	switch {
-	case again && waiting > 0:
-		today := time.UnixMilli(p.view.Now).UTC().Truncate(24 * time.Hour)
-		return makeToken(token, today.Add(2*tokenTTL))
-	case again || p.nodes.kube.count((*node).joined) == p.nodes.workers:
-		return removeToken(token)
-	default:
-		return nil
-	}
 }
 
 // holdSteps returns the steps for a node that may hold the API's address.
@@ -258,7 +236,7 @@ func (p *masterPlanner) files(n *node) []plan.File {
 			kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert}).json()},
 		plan.File{Path: kubeletFirstCert, Mode: "0600", Content: append(append([]byte{}, kubelet.Certificate...), kubelet.Key...)},
 		plan.File{Path: initConfigFile, Mode: "0600",
-			Content: initConfig(v.Cluster, p.imagesOf(n), name, address, endpoint, v.Secrets[secretToken].Token, p.control.elects(n), servers)},
+			Content: initConfig(v.Cluster, p.imagesOf(n), name, address, endpoint, p.control.elects(n), servers)},
 	)
 	if n.founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
 		files = append(files, config("/etc/kubernetes/super-admin.conf", shared, "kubernetes-super-admin", secretSuperAdmin))

@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"net/netip"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -15,7 +16,7 @@ const (
 	secretEtcdAdmin         = "etcd-admin"   // only for dedicated etcd nodes
 	secretFrontProxyCA      = "front-proxy-ca"
 	secretServiceAccount    = "sa"
-	secretToken             = "bootstrap-token"
+	secretTokenKey          = "token-key" // never leaves the controller
 	secretKubeletClient     = "apiserver-kubelet-client"
 	secretEtcdClient        = "apiserver-etcd-client"
 	secretEtcdHealthcheck   = "etcd-healthcheck-client"
@@ -25,9 +26,6 @@ const (
 	secretControllerManager = "controller-manager"
 	secretScheduler         = "scheduler"
 )
-
-// tokenPattern is the form of a bootstrap token: a public id, a dot, and a secret.
-const tokenPattern = "xxxxxx.xxxxxxxxxxxxxxxx"
 
 // secretRequests returns the requests for all secrets that can be issued now.
 func secretRequests(c *model.Cluster, control *controlPlane, etcd *etcdCluster) []kind.Request {
@@ -78,7 +76,7 @@ func sharedSecrets(c *model.Cluster, etcdUsers []string) []kind.Request {
 		{Name: secretCA, CA: &kind.CARequest{CommonName: "kubernetes"}},
 		{Name: secretFrontProxyCA, CA: &kind.CARequest{CommonName: "front-proxy-ca"}},
 		{Name: secretServiceAccount, KeyPair: true},
-		{Name: secretToken, Token: tokenPattern},
+		{Name: secretTokenKey, Token: strings.Repeat("x", 50)},
 		client(secretKubeletClient, secretCA, "kube-apiserver-kubelet-client"),
 		client(secretFrontProxyClient, secretFrontProxyCA, "front-proxy-client"),
 		client(secretAdmin, secretCA, "kubernetes-admin", "kubeadm:cluster-admins"),

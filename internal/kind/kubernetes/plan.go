@@ -10,16 +10,18 @@ import (
 
 // Ids of the steps that decisions depend on.
 const (
-	stepInit    = "init"    // founder: run kubeadm init
-	stepElect   = "elect"   // founder: enable leader election
-	stepKubelet = "kubelet" // other nodes: start the kubelet
-	stepEtcd    = "etcd"    // control plane: join etcd
-	stepAPI     = "api"     // control plane: wait for the node's API server
-	stepJoined  = "joined"  // worker: wait until the cluster has signed its certificate
-	stepAddOns  = "addons"  // leader: install the add-ons
-	stepToken   = "token"   // leader: create or remove the bootstrap token
-	stepReady   = "ready"   // every node: wait until it is Ready in Kubernetes
-	stepDNS     = "dns"     // every node: wait until the cluster's DNS works there
+	stepInit        = "init"        // founder: run kubeadm init
+	stepElect       = "elect"       // founder: enable leader election
+	stepKubelet     = "kubelet"     // other nodes: start the kubelet
+	stepEtcd        = "etcd"        // control plane: join etcd
+	stepAPI         = "api"         // control plane: wait for the node's API server
+	stepCredentials = "credentials" // worker: write its bootstrap token
+	stepJoined      = "joined"      // worker: wait until the cluster has signed its certificate
+	stepAddOns      = "addons"      // leader: install the add-ons
+	stepToken       = "token"       // leader: create bootstrap tokens
+	stepRevoke      = "revoke"      // leader: delete bootstrap tokens
+	stepReady       = "ready"       // every node: wait until it is Ready in Kubernetes
+	stepDNS         = "dns"         // every node: wait until the cluster's DNS works there
 )
 
 // Paths on a node. They are kubeadm's, so that its other commands work there.
@@ -122,12 +124,15 @@ func markStep() plan.Step {
 // addOnsStep passes the manifests on standard input, so that it runs again when one changes.
 func addOnsStep(v kind.View, img images, endpoint netip.Addr) plan.Step {
 	return plan.Step{ID: stepAddOns, Title: "Install network, kube-proxy and DNS",
-		Command: &plan.Command{
-			Argv: []string{"kubectl", "--kubeconfig", adminConf, "apply", "--server-side", "--force-conflicts",
-				"--field-manager", "pleiad", "--validate=false", "--filename", "-"},
-			Stdin: renderAddOns(v, img, endpoint),
-		},
-		LogFiles: podLogs}
+		Command: applyCommand(renderAddOns(v, img, endpoint)), LogFiles: podLogs}
+}
+
+func applyCommand(manifests []byte) *plan.Command {
+	return &plan.Command{
+		Argv: []string{"kubectl", "--kubeconfig", adminConf, "apply", "--server-side", "--force-conflicts",
+			"--field-manager", "pleiad", "--validate=false", "--filename", "-"},
+		Stdin: manifests,
+	}
 }
 
 // kubeletSteps configure and start the kubelet of a node that joins.

@@ -90,7 +90,7 @@ func TestGolden(t *testing.T) {
 		"kubelet-config.json":    files(t, worker)[kubeletConfig].Content,
 		"10-flannel.conflist":    files(t, worker)[networkConfFile].Content,
 		"kubelet-flags.env":      files(t, worker)[kubeletFlags].Content,
-		"bootstrap-kubelet.conf": files(t, worker)[bootstrapConf].Content,
+		"bootstrap-kubelet.conf": files(t, joining(t, 1).Node("demo-worker-0"))[bootstrapConf].Content,
 		"kubeconfig.yaml":        access["kubeconfig"],
 	} {
 		path := filepath.Join("testdata", "golden", name)
@@ -125,9 +125,6 @@ func TestKubeadmConfigIsStrict(t *testing.T) {
 		if err := yaml.UnmarshalStrict(docs[i], into); err != nil {
 			t.Errorf("document %d: %v", i, err)
 		}
-	}
-	if got := init.BootstrapTokens[0].Token; got != w.View.Secrets[secretToken].Token {
-		t.Errorf("got bootstrap token %q, want that of the cluster", got)
 	}
 	if got, want := cluster.ControlPlaneEndpoint, "100.64.10.9:6443"; got != want {
 		t.Errorf("got controlPlaneEndpoint %q, want %q", got, want)
@@ -229,12 +226,12 @@ func TestManifests(t *testing.T) {
 // Arguments must not contain keys or tokens, because every process on the node can see
 // them. Files with secrets must not be readable by other users.
 func TestSecretsAreProtected(t *testing.T) {
-	t.Run("etcd on the control plane", func(t *testing.T) { checkSecretsAreProtected(t, settled(t, 2)) })
+	t.Run("etcd on the control plane", func(t *testing.T) { checkSecretsAreProtected(t, joining(t, 2)) })
 	t.Run("etcd on its own", func(t *testing.T) { checkSecretsAreProtected(t, settledEtcd(t)) })
 }
 
 func checkSecretsAreProtected(t *testing.T, w *world) {
-	_, _, tokenSecret := tokenObject(w.View.Secrets[secretToken].Token)
+	tokenSecret := tokenOf(&w.View, w.Node("demo-worker-0")).secret
 	isSecret := func(b []byte) bool {
 		return bytes.Contains(b, []byte("<key ")) || bytes.Contains(b, []byte(tokenSecret)) ||
 			bytes.Contains(b, []byte("client-key-data"))
@@ -311,7 +308,7 @@ func TestClustersHaveOnlyTheirOwnEtcdKey(t *testing.T) {
 	}
 }
 
-// Every issued secret must be used on some node.
+// Every certificate and key pair must be used on some node.
 func TestEverySecretIsUsed(t *testing.T) {
 	for _, w := range []*world{settled(t, 1), settledEtcd(t)} {
 		checkEverySecretIsUsed(t, w)
@@ -326,32 +323,11 @@ func checkEverySecretIsUsed(t *testing.T, w *world) {
 		}
 	}
 	for name, s := range w.View.Secrets {
-		for _, part := range [][]byte{s.Certificate, s.PublicKey, []byte(s.Token)} {
+		for _, part := range [][]byte{s.Certificate, s.PublicKey} {
 			if len(part) > 0 && !bytes.Contains(all.Bytes(), part) && !containsBase64(all.Bytes(), part) {
 				t.Errorf("%s is issued, but not given to any node", name)
 			}
 		}
-	}
-}
-
-func TestNewTokenExpires(t *testing.T) {
-	w := settled(t, 1)
-	n := w.Node("demo-worker-0")
-	n.Report, n.Plan, n.VM.CreatedTime = nil, nil, 86_400_000
-	w.Decide()
-	if err := w.CarryOut(); err != nil {
-		t.Fatal(err)
-	}
-	made := step(t, w.Node("demo-master-0"), stepToken)
-	var secret tokenSecret
-	if err := yaml.UnmarshalStrict(made.Command.Stdin, &secret); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := string(secret.Data["expiration"]), "1970-01-03T00:00:00Z"; got != want {
-		t.Errorf("the token expires at %s, want %s", got, want)
-	}
-	if got := string(secret.Data["token-id"]) + "." + string(secret.Data["token-secret"]); got != w.View.Secrets[secretToken].Token {
-		t.Errorf("got token %s, want that of the cluster", got)
 	}
 }
 

@@ -9,46 +9,53 @@ import (
 
 // workerPlanner sets the plans of the workers.
 type workerPlanner struct {
-	view  *kind.View
-	nodes *nodeSet
+	view     *kind.View
+	nodes    *nodeSet
+	endpoint netip.Addr
 	// The contents of the files that all workers have in common.
-	ca, bootstrapConf, networkConfig, kubeletConfig []byte
+	ca, networkConfig, kubeletConfig []byte
 }
 
 func newWorkerPlanner(v *kind.View, nodes *nodeSet, endpoint netip.Addr) *workerPlanner {
-	ca, token := v.Secrets[secretCA], v.Secrets[secretToken].Token
 	return &workerPlanner{
-		view:  v,
-		nodes: nodes,
-		ca:    ca.Certificate,
-		bootstrapConf: newKubeconfig(v.Cluster, endpointURL(endpoint), ca, "tls-bootstrap-token-user",
-			kubeconfigAuth{Token: token}).json(),
+		view:          v,
+		nodes:         nodes,
+		endpoint:      endpoint,
+		ca:            v.Secrets[secretCA].Certificate,
 		networkConfig: networkConfig(),
 		kubeletConfig: mustJSON(newKubeletConfiguration(v.Cluster)),
 	}
 }
 
-// setPlans sets the workers' plans. A plan includes the join steps if join is set or the
-// worker has already received them.
-func (p *workerPlanner) setPlans(join bool) {
-	for _, n := range p.nodes.kube {
-		if n.Spec.Role != RoleWorker || !n.Address().IsValid() || (join && n.Planned(stepKubelet)) {
-			continue
+// setPlans sets the workers' plans. A plan includes the join steps if the worker has already
+// received them.
+func (p *workerPlanner) setPlans() {
+	for _, n := range p.nodes.kube.withRole(RoleWorker) {
+		n.SetPlan(p.planOf(n, n.ToldTo(stepKubelet)))
+	}
+}
+
+// admit adds the join steps to the plans of workers whose tokens exist.
+func (p *workerPlanner) admit(workers nodeList) {
+	for _, n := range workers {
+		if !n.Planned(stepKubelet) {
+			n.SetPlan(p.planOf(n, true))
 		}
-		n.SetPlan(p.planOf(n, join || n.ToldTo(stepKubelet)))
 	}
 }
 
 // planOf returns the plan that prepares a worker and, if join is set, lets it join the cluster.
 func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 	steps := append([]plan.Step{
-		{ID: "files", Title: "Write the credentials for joining", Files: []plan.File{
+		{ID: "files", Title: "Write certificates and configuration", Files: []plan.File{
 			{Path: pkiDir + "/ca.crt", Mode: "0644", Content: p.ca},
-			{Path: bootstrapConf, Mode: "0600", Content: p.bootstrapConf},
 			{Path: networkConfFile, Mode: "0644", Content: p.networkConfig},
 		}},
 	}, runtimeSteps(*p.view, &n.State)...)
 	if join {
+		if !n.usedToken() {
+			steps = append(steps, p.credentialsStep(n))
+		}
 		steps = append(steps, kubeletSteps(p.kubeletConfig, *n.Node, nil)...)
 		steps = append(steps,
 			plan.Step{ID: stepJoined, Title: "Join the cluster",
@@ -60,4 +67,12 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 		steps = append(steps, verify(*p.view, n.Spec.Name)...)
 	}
 	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps}
+}
+
+func (p *workerPlanner) credentialsStep(n *node) plan.Step {
+	token := tokenOf(p.view, n.Node)
+	config := newKubeconfig(p.view.Cluster, endpointURL(p.endpoint), p.view.Secrets[secretCA], "tls-bootstrap-token-user",
+		kubeconfigAuth{Token: token.id + "." + token.secret})
+	return plan.Step{ID: stepCredentials, Title: "Write the credentials for joining",
+		Files: []plan.File{{Path: bootstrapConf, Mode: "0600", Content: config.json()}}}
 }

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -19,9 +20,9 @@ import (
 // a random history.
 type world struct {
 	*kindtest.World
-	// token is set while the bootstrap token exists. etcd has the members of etcd by VM id.
-	token bool
-	etcd  map[string]bool
+	// tokens has the bootstrap tokens that exist. etcd has the members of etcd by VM id.
+	tokens []tokenSecret
+	etcd   map[string]bool
 	// founder is the VM that created the cluster.
 	founder string
 }
@@ -99,9 +100,12 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 	left, leaves := strings.CutPrefix(s.ID, stepMember(""))
 	switch {
 	case s.ID == stepJoined:
-		return w.token
+		id, secret := plannedToken(t, n)
+		// A worker without a token already has its certificate.
+		return id == "" || slices.ContainsFunc(w.tokens, func(s tokenSecret) bool {
+			return s.StringData["token-id"] == id && s.StringData["token-secret"] == secret
+		})
 	case s.ID == stepInit:
-		w.token = true
 		if w.founder == n.VM.ID {
 			return true // the step can be repeated
 		}
@@ -122,7 +126,15 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 	case s.ID == stepServe && !etcd[n.VM.ID]:
 		t.Fatalf("%s starts etcd, but is not a member", n.VM.Name)
 	case s.ID == stepToken:
-		w.token = s.Command.Stdin != nil
+		var list tokenList
+		if err := json.Unmarshal(s.Command.Stdin, &list); err != nil {
+			t.Fatal(err)
+		}
+		w.tokens = append(w.tokens, list.Items...)
+	case s.ID == stepRevoke:
+		w.tokens = slices.DeleteFunc(w.tokens, func(token tokenSecret) bool {
+			return slices.Contains(s.Command.Argv, token.Metadata.Labels[tokenLabel])
+		})
 	case s.ID == stepEtcd, s.ID == stepAdd:
 		if w.dead() > 0 && !etcd[n.VM.ID] {
 			t.Fatalf("%s joins etcd while another member does not run", n.VM.Name)
