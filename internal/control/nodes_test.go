@@ -95,7 +95,9 @@ func TestRegister(t *testing.T) {
 	_, _, err = s.Register(ctx, boot.Token, newCSR(t))
 	controltest.Refused(t, err, model.CodeInvalidRegistered)
 
-	renewed, _, err := s.Nodes.Renew(ctx, boot.NodeID, newCSR(t))
+	_, _, err = s.Nodes.Renew(ctx, boot.NodeID, newCSR(t))
+	controltest.Refused(t, err, model.CodeInvalidRegistered)
+	renewed, _, err := s.Nodes.Renew(ctx, boot.NodeID, csr)
 	if err != nil || bytes.Equal(renewed, cert) {
 		t.Errorf("renewal: want a new certificate (error: %v)", err)
 	}

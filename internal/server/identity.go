@@ -116,6 +116,7 @@ func (i *identity) withCurrentCAs(next http.Handler) http.Handler {
 			if chain := r.TLS.VerifiedChains[0]; !slices.Contains(sums, pki.Fingerprint(chain[len(chain)-1].Raw)) {
 				r = r.WithContext(r.Context())
 				r.TLS = nil
+				w.Header().Set("Connection", "close")
 			}
 		}
 		next.ServeHTTP(w, r)

@@ -130,7 +130,11 @@ func (s *Service) Renew(ctx context.Context, id string, csrPEM []byte) (certific
 		if _, err := store.Lookup(tx, store.VMs, id, model.CodeVMNotFound); err != nil {
 			return err
 		}
-		if _, err := Enrollments.Get(tx, id); !errors.Is(err, store.ErrNotFound) {
+		known, err := Enrollments.Get(tx, id)
+		if err == nil && known.KeyHash != keyHash { // a forged certificate must not outlast the rotation of its CA
+			return model.Errorf(model.CodeInvalidRegistered, "node %s is registered with another key", id).With("id", id)
+		}
+		if !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
 		return Enrollments.Put(tx, &plan.Enrollment{NodeID: id, KeyHash: keyHash, Certificate: signed, Time: s.Now()})
