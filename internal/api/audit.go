@@ -74,7 +74,8 @@ func beginAudit(ctx context.Context, caller *rights, id string) {
 }
 
 // auditBody records the parts of a body that decide who has access, and never a secret.
-func auditBody(ctx context.Context, body any) {
+// It refuses a body that it cannot record in full, because padding could hide a grant.
+func auditBody(ctx context.Context, body any) error {
 	n := noteOf(ctx)
 	switch b := body.(type) {
 	case model.TenantCreateSpec, model.ProjectCreateSpec:
@@ -82,14 +83,17 @@ func auditBody(ctx context.Context, body any) {
 		body = map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
 	default:
 		if n.route.permission != policy.Grant {
-			return
+			return nil
 		}
 	}
-	const limit = 4 << 10
+	const limit = 16 << 10
 	text, _ := json.Marshal(body) // it was decoded from JSON
-	if n.entry.Detail = string(text); len(text) > limit {
-		n.entry.Detail = string(text[:limit]) + "…"
+	if len(text) > limit {
+		return model.Errorf(model.CodeRequestTooLarge, "a change of access must have at most %d bytes to fit into the audit log (was %d)", limit, len(text)).
+			WithAction("grant the roles one at a time")
 	}
+	n.entry.Detail = string(text)
+	return nil
 }
 
 // auditTask records the task of a request. If that creates an object, the entry is about it.

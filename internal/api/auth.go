@@ -33,7 +33,8 @@ type Authenticator interface {
 	RevokeToken(ctx context.Context, id string) (*model.Task, error)
 	RotateSigningKey(ctx context.Context) (*model.Task, error)
 	StartLogin(ctx context.Context, spec model.LoginStartSpec) (model.LoginPrompt, error)
-	// Login counts a wrong password against source, the network of the caller.
+	// Login counts a wrong password against source, the network of the caller. If it cannot
+	// renew a known session, it returns the session's id and subject with the error.
 	Login(ctx context.Context, source string, spec model.LoginSpec) (model.Token, error)
 }
 
@@ -52,6 +53,9 @@ func authRoutes(s *server) {
 	}
 	huma.Register(s.huma, post("startLogin", "POST /v1/auth/login/start", "Start a login with an OpenID Connect provider", maxLoginBody),
 		func(ctx context.Context, in *withSpec[model.LoginStartSpec]) (*answer[model.LoginPrompt], error) {
+			if err := s.limits.admitLogin(noteOf(ctx)); err != nil {
+				return answered(ctx, s, model.LoginPrompt{}, err)
+			}
 			prompt, err := s.Authenticator.StartLogin(ctx, in.Body)
 			return answered(ctx, s, prompt, err)
 		})
@@ -81,13 +85,19 @@ func authRoutes(s *server) {
 
 // logIn starts or renews a session, and marks the attempt for the audit log.
 func logIn(ctx context.Context, s *server, spec model.LoginSpec) (model.Token, error) {
-	n := noteOf(ctx)
-	token, err := s.Authenticator.Login(ctx, n.network(), spec)
-	n.audited = !errors.Is(err, model.ErrorOf(model.CodeLoginPending)) && !errors.Is(err, model.ErrorOf(model.CodeTooManyRequests))
-	n.caller, n.entry = token.Subject, model.AuditEntry{Operation: "renewSession", TokenID: token.ID}
-	if spec.RefreshToken == "" {
+	n, renewal := noteOf(ctx), spec.RefreshToken != ""
+	n.entry.Operation = "renewSession"
+	// Renewals are limited by user. Otherwise a stranger behind the same proxy could block all sessions.
+	if !renewal {
+		if err := s.limits.admitLogin(n); err != nil {
+			return model.Token{}, err
+		}
 		n.entry.Operation, n.entry.Detail = "login", clip(cmp.Or(spec.Provider, spec.Username))
 	}
+	token, err := s.Authenticator.Login(ctx, n.network(), spec)
+	n.caller, n.entry.TokenID = token.Subject, token.ID
+	undecided := errors.Is(err, model.ErrorOf(model.CodeLoginPending)) || errors.Is(err, model.ErrorOf(model.CodeTooManyRequests))
+	n.audited = !undecided && (!renewal || token.ID != "")
 	return token, err
 }
 
@@ -112,6 +122,7 @@ func lightwaveToken(s *server, w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBody)
 	refuse := func(name string, err error) {
 		e := s.userError(r.Context(), err)
+		maps.Copy(w.Header(), httpError{e}.GetHeaders())
 		writeJSON(w, e.Code.Status(), struct {
 			*model.Error
 			Name        string `json:"error"`

@@ -6,18 +6,17 @@ import (
 	"net/http"
 	"strings"
 
+	controltasks "github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 )
-
-import controltasks "github.com/pleiad/pleiad/internal/control/tasks"
 
 // audience is the type of caller that a route serves.
 type audience string
 
 const (
 	public  audience = "public"  // anyone
-	login   audience = "login"   // anyone, within the limits of their address
+	login   audience = "login"   // anyone; the handler applies the limits
 	user    audience = "user"    // a user or a service account with a token
 	node    audience = "node"    // an agent with the client certificate of its node
 	replica audience = "replica" // another replica with its client certificate
@@ -29,9 +28,6 @@ func (s *server) identify(rt route, r *http.Request) (context.Context, error) {
 	case public:
 		return r.Context(), nil
 	case login:
-		if err := s.limits.admitLogin(noteOf(r.Context())); err != nil {
-			return nil, err
-		}
 		return r.Context(), s.catchUp(r.Context(), rt)
 	case user:
 		return checkUser(s, rt, r)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -22,6 +23,18 @@ func (e httpError) Error() string                { return e.cause.Error() }
 func (e httpError) Unwrap() error                { return e.cause }
 func (e httpError) GetStatus() int               { return e.cause.Code.Status() }
 func (e httpError) MarshalJSON() ([]byte, error) { return json.Marshal(e.cause) }
+
+// GetHeaders implements huma.HeadersError.
+func (e httpError) GetHeaders() http.Header {
+	h := http.Header{}
+	if e.GetStatus() == http.StatusUnauthorized {
+		h.Set("WWW-Authenticate", "Bearer")
+	}
+	if seconds := e.cause.Data["retryAfter"]; seconds != "" {
+		h.Set("Retry-After", seconds)
+	}
+	return h
+}
 
 // Huma configures validation and errors with package variables, so this applies to the
 // whole program. Pleiad serves only one huma API.
@@ -130,14 +143,8 @@ func clip(s string) string {
 
 // writeError sends an error response. Call it only if nothing has been written yet.
 func writeError(w http.ResponseWriter, err *model.Error) {
-	status := err.Code.Status()
-	if status == http.StatusUnauthorized {
-		w.Header().Set("WWW-Authenticate", "Bearer")
-	}
-	if seconds := err.Data["retryAfter"]; seconds != "" {
-		w.Header().Set("Retry-After", seconds)
-	}
-	writeJSON(w, status, err)
+	maps.Copy(w.Header(), httpError{err}.GetHeaders())
+	writeJSON(w, err.Code.Status(), err)
 }
 
 // writeJSON answers with v. It ignores errors: they mean that the client has disconnected.

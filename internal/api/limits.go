@@ -56,10 +56,17 @@ func (l *limits) admitNode(n *note, length int64) error {
 }
 
 func (l *limits) admit(n *note, key string, open *throttle.Slots, rate *throttle.Rate, cost int64) error {
-	if !open.Acquire(key) {
+	slot := key
+	if n.route.stream { // streams last long, and must not keep their user from revoking a token
+		slot = "streams of " + key
+	}
+	if !open.Acquire(slot) {
 		return throttle.Refusal("concurrent requests from "+key, time.Second)
 	}
-	n.release = func() { open.Release(key) }
+	n.release = func() {
+		open.Release(slot)
+		rate.Charge(key, int64(n.scanned/scanSize), l.now())
+	}
 	return throttle.Refusal("requests from "+key, rate.Take(key, cost, l.now()))
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -45,7 +46,51 @@ func TestOpenStreamsCount(t *testing.T) {
 		return nil
 	}
 	events(t, f)
-	f.refused(f.do("GET", "/v1/info", "user", nil), http.StatusTooManyRequests, model.CodeTooManyRequests)
+	f.refused(f.do("GET", "/v1/tasks/task/events", "user", nil), http.StatusTooManyRequests, model.CodeTooManyRequests)
+	checkStatus(f, f.do("GET", "/v1/info", "user", nil), http.StatusOK)
+}
+
+func TestStrangersCannotBlockRenewals(t *testing.T) {
+	f := frozen(t)
+	f.api.limits.logins.Burst = 0
+	f.refused(f.do("POST", "/v1/auth/login/start", "", `{"provider":"sso"}`), http.StatusTooManyRequests, model.CodeTooManyRequests)
+	checkStatus(f, f.do("POST", "/v1/auth/login", "", `{"refreshToken":"x"}`), http.StatusCreated)
+}
+
+// A list that finds nothing for its caller still has to examine every object.
+func TestLongScansCount(t *testing.T) {
+	c, now := newConfig(&calls{}, &fakeNodes{}, io.Discard, nil), time.Now()
+	c.Authenticator = namedTokens{}
+	for i := range scanSize {
+		add(&c, tasks, fmt.Sprintf("z%04d", i), model.Task{})
+	}
+	api := newServer(c)
+	api.limits.reads.Burst, api.limits.now = 2, func() time.Time { return now }
+	s := society{handler: api.handler(), ops: &calls{}}
+	for _, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
+		if got, text := s.send("no-role", "GET /v1/tasks", ""); got != want {
+			t.Errorf("got %d %s, want %d", got, text, want)
+		}
+	}
+}
+
+func TestPaddingHidesNoGrant(t *testing.T) {
+	s := newSociety()
+	for padding, want := range map[int]int{50: http.StatusCreated, 100: http.StatusRequestEntityTooLarge} {
+		body := "[" + strings.Repeat(fmt.Sprintf(`{"principal":"%0200d","roles":["viewer"]},`, 0), padding) + `{"principal":"eve","roles":["owner"]}]`
+		got, _ := s.send("project-owner", "POST /v1/projects/project/iam", body)
+		if granted, recorded := len(s.ops.list) > 0, strings.Contains(s.audit[0].Detail, "eve"); got != want || granted != recorded {
+			t.Errorf("after %d bindings: got %d (granted: %t, recorded: %t), want %d", padding, got, granted, recorded, want)
+		}
+	}
+}
+
+// If the body were decoded for translation, its nulls would be gone before they are counted.
+func TestPhotonPathsLimitComplexity(t *testing.T) {
+	bomb := `{` + strings.Repeat(`"x":null,`, maxTokens) + `"name":"a"}`
+	if got, text := newSociety().send("admin", "POST /tenants", bomb); got != http.StatusRequestEntityTooLarge {
+		t.Errorf("got %d %s, want 413", got, text)
+	}
 }
 
 // unread is a body that the server must refuse without reading it.

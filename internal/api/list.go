@@ -135,7 +135,7 @@ func (n *noun[T]) matching(ctx context.Context, from objects, filter map[string]
 			break
 		}
 	}
-	caller := rightsOf(ctx)
+	caller, note := rightsOf(ctx), noteOf(ctx)
 	if len(filter) > 0 || !caller.all {
 		q.Limit = scanSize
 	}
@@ -146,6 +146,7 @@ func (n *noun[T]) matching(ctx context.Context, from objects, filter map[string]
 			return nil, err
 		}
 		for _, object := range scanned {
+			note.scanned++
 			if n.matches(object, filter) && caller.allows(ctx, policy.Find, n.placeOf(object)) {
 				found = append(found, object)
 			}

@@ -29,6 +29,8 @@ type note struct {
 	// entry is recorded if audited is set.
 	entry   model.AuditEntry
 	audited bool
+	// scanned counts the objects that lists have examined. The caller pays for them afterwards.
+	scanned int
 	// release returns the request's slot in the caller's limits.
 	release func()
 }

@@ -57,7 +57,9 @@ func withStatusOK(o huma.Operation) huma.Operation {
 
 // admitBody notes the body of a change for the audit log, and checks the objects that it names.
 func admitBody(ctx context.Context, body any) error {
-	auditBody(ctx, body)
+	if err := auditBody(ctx, body); err != nil {
+		return err
+	}
 	return rightsOf(ctx).requireReferences(ctx, body)
 }
 

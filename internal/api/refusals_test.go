@@ -103,15 +103,15 @@ func TestBodySize(t *testing.T) {
 		const frame = `{"name":""}`
 		return `{"name":"` + strings.Repeat("x", size-len(frame)) + `"}`
 	}
-	if r := f.do("POST", "/v1/tenants", "admin", pad(MaxBody)); r.StatusCode != http.StatusCreated {
+	if r := f.do("POST", "/v1/availabilityzones", "admin", pad(MaxBody)); r.StatusCode != http.StatusCreated {
 		t.Errorf("body of the maximum size: got %d %.200s, want 201", r.StatusCode, r.text)
 	}
-	e := f.refused(f.do("POST", "/v1/tenants", "admin", pad(MaxBody+1)), http.StatusRequestEntityTooLarge, model.CodeRequestTooLarge)
+	e := f.refused(f.do("POST", "/v1/availabilityzones", "admin", pad(MaxBody+1)), http.StatusRequestEntityTooLarge, model.CodeRequestTooLarge)
 	if e.Data["limit"] != "1048576" || !strings.Contains(e.Message, "1048576") {
 		t.Errorf("got %+v, want the limit in the message and the data", e)
 	}
 	// The token is checked before the size.
-	f.refused(f.do("POST", "/v1/tenants", "", pad(2*MaxBody)), http.StatusUnauthorized, model.CodeMissingAuthToken)
+	f.refused(f.do("POST", "/v1/availabilityzones", "", pad(2*MaxBody)), http.StatusUnauthorized, model.CodeMissingAuthToken)
 	if calls := f.ops.all(); len(calls) != 1 {
 		t.Errorf("got %d calls, want 1", len(calls))
 	}

@@ -109,7 +109,8 @@ func TestPortGroups(t *testing.T) {
 		c.Size = 1
 		var names []string
 		for more := true; more; {
-			page, err := portGroups.page(context.WithValue(t.Context(), rightsKey{}, &rights{all: true}), s.objects, c, nil)
+			ctx := context.WithValue(t.Context(), noteKey{}, &note{})
+			page, err := portGroups.page(context.WithValue(ctx, rightsKey{}, &rights{all: true}), s.objects, c, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -254,14 +254,26 @@ func (c *Client) call(ctx context.Context, method, path string, v, answer any) e
 		}
 		r.length = int64(len(body))
 		r.rewind = func() io.Reader { return bytes.NewReader(body) }
-		r.body = r.rewind()
 		r.header = http.Header{"Content-Type": {"application/json"}}
 	}
-	response, err := c.open(ctx, r)
-	if err != nil {
-		return err
+	for {
+		if r.rewind != nil {
+			r.body = r.rewind()
+		}
+		response, err := c.open(ctx, r)
+		if err == nil {
+			return decode(response, answer)
+		}
+		// A throttled request has had no effect. Longer waits are left to the caller.
+		if e := model.AsError(err); e.Code != model.CodeTooManyRequests || e.Data["retryAfter"] != "1" {
+			return err
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return err
+		}
 	}
-	return decode(response, answer)
 }
 
 // decode decodes a response and closes its body.

@@ -42,3 +42,23 @@ func TestSessionRenewsItself(t *testing.T) {
 		t.Errorf("got tokens %q, %v; want one for all requests and one before the upload", saved, err)
 	}
 }
+
+func TestThrottledClientWaits(t *testing.T) {
+	t.Parallel()
+	var posts atomic.Int32
+	ca := newAuthority(t)
+	c := ca.client(ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/events") || r.Method == http.MethodPost && posts.Add(1) == 1 {
+			w.WriteHeader(http.StatusTooManyRequests)
+			fmt.Fprint(w, `{"code":"TooManyRequests","data":{"retryAfter":"1"}}`)
+			return
+		}
+		fmt.Fprint(w, `{"id":"1","state":"COMPLETED"}`)
+	})).URL)
+	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+		t.Errorf("got %v, want a second attempt", err)
+	}
+	if _, err := c.Tasks.Wait(t.Context(), "1", nil); err != nil {
+		t.Errorf("got %v, want polling instead of the refused stream", err)
+	}
+}

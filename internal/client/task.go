@@ -102,7 +102,7 @@ func (k Tasks) Follow(ctx context.Context, id string, changed func(model.Task) e
 // refused reports whether the server refused the request, so that a retry is pointless.
 func refused(err error) bool {
 	var answer *ResponseError
-	return errors.As(err, &answer) && answer.Status < http.StatusInternalServerError
+	return errors.As(err, &answer) && answer.Status < http.StatusInternalServerError && answer.Status != http.StatusTooManyRequests
 }
 
 // follower calls changed for each update that differs from the one before.

@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -35,16 +36,31 @@ type gate struct {
 
 func newGate(t *testing.T, providers string) *gate {
 	g := &gate{t: t, w: controltest.New(t, nil), now: time.Now()}
-	parsed, err := idp.Parse([]byte(providers))
-	g.ok(err)
 	pair, err := pki.NewKeyPair()
 	g.ok(err)
 	g.Service = g.w.Controller("a").Accounts
 	g.Clock = func() time.Time { return g.now }
 	g.firstKey, err = pki.NewTokens(pair.Key, g.Clock)
 	g.ok(err)
-	g.Auth = accounts.NewAuthenticator(g.Base, g.Writer, g.firstKey, parsed)
+	g.Auth = g.replica(providers, g.Writer)
 	return g
+}
+
+func (g *gate) replica(providers string, w tasks.Writer) *accounts.Authenticator {
+	parsed, err := idp.Parse([]byte(providers))
+	g.ok(err)
+	return accounts.NewAuthenticator(g.Base, w, g.firstKey, parsed)
+}
+
+// overtakenWriter lets another request run before each update.
+type overtakenWriter struct {
+	tasks.Writer
+	other func()
+}
+
+func (w overtakenWriter) Update(ctx context.Context, fn func(*store.Tx) error) error {
+	w.other()
+	return w.Writer.Update(ctx, fn)
 }
 
 func (g *gate) ok(err error) {
@@ -126,7 +142,13 @@ func TestSessionsOfLocalUsers(t *testing.T) {
 	g.loginFails("home", withPassword("ada"), model.CodeLoginFailed)
 	g.w.Done(g.UpdateUser(ctx, id, model.UserUpdateSpec{Disabled: new(false)}))
 	g.is(session, "InvalidAuthToken")
-	g.loginFails("home", renewalOf(session), model.CodeInvalidAuthToken)
+	for range 100 {
+		if refused, err := g.Auth.Login(ctx, "home", renewalOf(session)); err == nil || refused != (model.Token{ID: session.ID, Subject: "ada"}) {
+			t.Fatalf("got %+v, %v; want an error with the session's id and subject", refused, err)
+		}
+	}
+	g.loginFails("home", renewalOf(session), model.CodeTooManyRequests)
+	g.login(renewalOf(g.login(withPassword("ada"))))
 }
 
 func TestTokensAndTheirRecords(t *testing.T) {
@@ -173,6 +195,20 @@ func TestTokensAndTheirRecords(t *testing.T) {
 	}
 	g.is(old, "InvalidAuthToken")
 
+	used, unused := signed("used", "grace", pki.AudienceUser), signed("unused", "grace", pki.AudienceUser)
+	g.is(used, "grace")
+	g.w.Done(g.CreateUser(ctx, model.UserCreateSpec{Name: "grace", Password: idptest.Password}))
+	g.is(used, "InvalidAuthToken")
+	g.is(unused, "InvalidAuthToken")
+
+	account := &model.ServiceAccount{Meta: g.NewMeta("service-account", "ci"), ProjectID: "web", Principal: "serviceaccount:ci"}
+	g.w.Update(func(tx *store.Tx) error { return store.ServiceAccounts.Put(tx, account) })
+	ci := g.is(g.issued(g.IssueServiceToken(ctx, admin, account.ID, model.TokenSpec{})), account.Principal)
+	derived := g.issued(g.Auth.IssueToken(ctx, ci, model.TokenCreateSpec{Subject: ci.Subject}))
+	if r, err := store.Tokens.Get(g.Store, derived.ID); err != nil || r.ProjectID != "web" {
+		t.Errorf("got %+v, %v; want a token that the project's owners see", r, err)
+	}
+
 	g.w.Done(g.Auth.RotateSigningKey(ctx))
 	g.is(signed("2", "admin", pki.AudienceUser), "admin")
 	g.advance(accounts.AccessLifetime)
@@ -207,6 +243,13 @@ func TestLDAP(t *testing.T) {
 	dir.Delete("ada")
 	g.advance(accounts.AccessLifetime)
 	g.loginFails("home", renewalOf(session), model.CodeLoginFailed)
+	dir.AddUser("ada")
+	g.loginFails("home", renewalOf(session), model.CodeInvalidAuthToken)
+
+	// The search for groups fails, but only users with the password get that far.
+	g.Auth = g.replica(strings.ReplaceAll(dir.Config, "groupBase: o=corp", "groupBase: o=none"), g.Writer)
+	g.loginFails("home", model.LoginSpec{Username: "ada@corp", Password: "wrong"}, model.CodeLoginFailed)
+	g.loginFails("home", withPassword("ada@corp"), model.CodeProviderUnavailable)
 
 	distrusting := newGate(t, regexp.MustCompile(`ca: "[^"]*",`).ReplaceAllString(dir.Config, ""))
 	distrusting.loginFails("home", withPassword("admin@corp"), model.CodeProviderUnavailable)
@@ -252,6 +295,17 @@ func TestOIDC(t *testing.T) {
 		g.advance(accounts.AccessLifetime)
 		g.is(g.login(renewalOf(session)), `sso:ada@example.com sso\`+group)
 	}
+	g.advance(accounts.AccessLifetime)
+	updates := 0
+	slow := g.replica(sso.Config, overtakenWriter{g.Writer, func() {
+		if updates++; updates == 2 { // the provider's token is spent, and its successor is not stored yet
+			g.loginFails("home", renewalOf(session), model.CodeTooManyRequests)
+		}
+	}})
+	if g.issued(slow.Login(t.Context(), "home", renewalOf(session))); updates != 2 {
+		t.Errorf("got %d updates, want one before and one after asking the provider", updates)
+	}
+	g.login(renewalOf(session))
 	sso.LogOut(t)
 	g.advance(accounts.AccessLifetime)
 	g.loginFails("home", renewalOf(session), model.CodeLoginFailed)
@@ -268,6 +322,31 @@ func TestAuditFloodSparesOtherUsers(t *testing.T) {
 	}
 	if got := strings.Join(audit.Obsolete(all, 1, 5), ""); got != "0345" {
 		t.Errorf("got obsolete entries %s, want 0345", got)
+	}
+}
+
+func TestAuditFloodSparesOwnTraces(t *testing.T) {
+	all := []*model.AuditEntry{{Operation: "deleteVM", Status: 201}, {Operation: "setVMIam", Status: 201}}
+	for range 3 {
+		all = append(all, &model.AuditEntry{Operation: "setVMIam", Status: 400, Detail: strings.Repeat("x", 1024)})
+	}
+	for i, e := range all {
+		e.ID = fmt.Sprint(i)
+	}
+	if got := strings.Join(audit.Obsolete(all, 0, 5), ""); got != "23" {
+		t.Errorf("got obsolete entries %s, want 23", got)
+	}
+}
+
+func TestTasksOfAUserAreLimited(t *testing.T) {
+	var all []*model.Task
+	for i, user := range []string{"", "", "ada", "eve", "eve", "eve", "eve"} {
+		all = append(all, &model.Task{ID: fmt.Sprint(i), State: model.TaskCompleted, RequestedBy: user})
+	}
+	now := (24 * time.Hour).Milliseconds()
+	all[3].State, all[4].EndTime = model.TaskStarted, now
+	if got := strings.Join(deployment.ObsoleteTasks(all, now, 1), ""); got != "5" {
+		t.Errorf("got obsolete tasks %s, want 5", got)
 	}
 }
 

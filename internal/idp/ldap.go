@@ -114,13 +114,25 @@ func (l *LDAP) lookUp(ctx context.Context, name, password string) (Identity, err
 		return Identity{}, fmt.Errorf("%w: no single entry has this name", ErrRefused)
 	}
 	id := Identity{Name: name, Upstream: users[0].DN}
-	if id.Groups, err = l.groups(conn, users[0].DN); err == nil && password != "" {
-		err = conn.Bind(users[0].DN, password)
+	if password != "" { // first, so that strangers cannot cause the expensive search for groups
+		if err := l.checkPassword(conn, users[0].DN, password); err != nil {
+			return Identity{}, err
+		}
 	}
-	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) {
-		return Identity{}, fmt.Errorf("%w: wrong password", ErrRefused)
-	}
+	id.Groups, err = l.groups(conn, users[0].DN)
 	return id, err
+}
+
+// checkPassword binds as a user, and then as Pleiad again.
+func (l *LDAP) checkPassword(conn *ldap.Conn, user, password string) error {
+	switch err := conn.Bind(user, password); {
+	// Some directories report locked and disabled accounts with the other two codes.
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform):
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	case err != nil:
+		return err
+	}
+	return conn.Bind(l.BindDN, l.BindPassword)
 }
 
 // groups follows memberships level by level, which works in any directory and tolerates cycles.

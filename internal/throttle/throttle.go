@@ -26,10 +26,26 @@ type Rate struct {
 func (r *Rate) Take(key string, n int64, now time.Time) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	debt := max(r.full[key].Sub(now), 0) + time.Duration(n)*r.Interval
-	if wait := debt - time.Duration(r.Burst)*r.Interval; wait > 0 {
+	if wait := r.debt(key, n-r.Burst, now); wait > 0 {
 		return wait
 	}
+	r.charge(key, n, now)
+	return 0
+}
+
+// Charge takes n tokens even if there are too few, for work whose cost is known only afterwards.
+func (r *Rate) Charge(key string, n int64, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.charge(key, n, now)
+}
+
+// debt returns how long a bucket would take to fill up if n tokens were taken.
+func (r *Rate) debt(key string, n int64, now time.Time) time.Duration {
+	return max(r.full[key].Sub(now), 0) + time.Duration(n)*r.Interval
+}
+
+func (r *Rate) charge(key string, n int64, now time.Time) {
 	if r.full == nil {
 		r.full = map[string]time.Time{}
 	}
@@ -37,8 +53,7 @@ func (r *Rate) Take(key string, n int64, now time.Time) time.Duration {
 		maps.DeleteFunc(r.full, func(_ string, full time.Time) bool { return !full.After(now) })
 		r.sweepAt = 2*len(r.full) + 64
 	}
-	r.full[key] = now.Add(debt)
-	return 0
+	r.full[key] = now.Add(r.debt(key, n, now))
 }
 
 // Reset fills a bucket.

@@ -15,6 +15,12 @@ type object = map[string]any
 // the route refuses them.
 const maxEdited = 1<<20 + 1
 
+// tooComplex estimates whether a body has more values than routes accept. Decoding such a body
+// takes forty times its size, so it passes unchanged.
+func tooComplex(body []byte) bool {
+	return bytes.Count(body, []byte(","))+bytes.Count(body, []byte("["))+bytes.Count(body, []byte("{")) > 50_000
+}
+
 // isJSON reports whether the Content-Type is JSON or missing.
 func isJSON(h http.Header) bool {
 	media, _, err := mime.ParseMediaType(h.Get("Content-Type"))
@@ -35,7 +41,7 @@ func (b *editedBody) Read(p []byte) (int, error) {
 		if err != nil {
 			// Pass the bytes read so far and then the error to the route, which reports it.
 			b.edited = io.MultiReader(bytes.NewReader(read), failing{err})
-		} else if len(read) == maxEdited {
+		} else if len(read) == maxEdited || tooComplex(read) {
 			b.edited = io.MultiReader(bytes.NewReader(read), b.ReadCloser)
 		} else {
 			b.edited = bytes.NewReader(edited(read, func(o object) object {

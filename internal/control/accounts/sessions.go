@@ -22,8 +22,6 @@ const (
 	AccessLifetime = 5 * time.Minute
 	// SessionLifetime is the time after which a user must log in again.
 	SessionLifetime = 12 * time.Hour
-	// confirmInterval is the shortest time between two questions to a provider about a session.
-	confirmInterval = time.Minute
 )
 
 // loopbackRedirect keeps authorization codes on the user's own machine.
@@ -50,7 +48,8 @@ func (a *Authenticator) StartLogin(ctx context.Context, spec model.LoginStartSpe
 	return prompt, a.providerError(spec.Provider, err)
 }
 
-// Login starts or renews a session. source is the network that the request came from.
+// Login starts or renews a session. source is the network that the request came from. If it
+// cannot renew a known session, it returns the session's id and subject with the error.
 func (a *Authenticator) Login(ctx context.Context, source string, spec model.LoginSpec) (model.Token, error) {
 	switch {
 	case spec.RefreshToken != "":
@@ -120,6 +119,9 @@ func (a *Authenticator) providerError(provider string, err error) error {
 
 // startSession completes and stores the record of a session. local is nil for a provider's user.
 func (a *Authenticator) startSession(ctx context.Context, r *model.TokenRecord, local *model.User) (model.Token, error) {
+	if err := throttle.Refusal("logins of "+r.Subject, a.sessions.Take(r.Subject, 1, a.Clock())); err != nil {
+		return model.Token{}, err
+	}
 	r.Meta, r.Session = a.NewMeta("token", "login"), true
 	r.ConfirmedTime, r.ExpiresTime = a.Now(), a.Clock().Add(SessionLifetime).UnixMilli()
 	refreshToken := newSecret(r)
@@ -146,41 +148,4 @@ func (a *Authenticator) accessToken(session, refreshToken string) (model.Token, 
 	expires := time.UnixMilli(min(r.ConfirmedTime+AccessLifetime.Milliseconds(), r.ExpiresTime)).Truncate(time.Second)
 	signed, err := a.keys.sign(pki.Claims{Subject: r.Subject, Audience: pki.AudienceSession, ID: r.ID, Expires: expires})
 	return model.Token{ID: r.ID, AccessToken: signed, RefreshToken: refreshToken, Subject: r.Subject, ExpiresTime: expires.UnixMilli()}, err
-}
-
-func (a *Authenticator) renew(ctx context.Context, refreshToken string) (model.Token, error) {
-	r := a.findSecret(refreshToken)
-	if r == nil || !r.Session {
-		return model.Token{}, invalidToken()
-	}
-	if err := a.check(r); err != nil {
-		return model.Token{}, err
-	}
-	// A provider's refresh token may work only once, so its successor must not get lost.
-	_, err, _ := a.renewals.Do(r.ID, func() (any, error) { return nil, a.confirm(context.WithoutCancel(ctx), r.ID) })
-	if err != nil {
-		return model.Token{}, err
-	}
-	return a.accessToken(r.ID, refreshToken)
-}
-
-// confirm checks that the user of a session still exists, and updates their groups.
-func (a *Authenticator) confirm(ctx context.Context, session string) error {
-	latest, err := store.Tokens.Get(a.Store, session)
-	if err != nil || a.Now()-latest.ConfirmedTime < confirmInterval.Milliseconds() {
-		return err
-	}
-	asked := a.Now()
-	if provider, name, external := strings.Cut(latest.Subject, ":"); external {
-		id, err := a.providers.Confirm(ctx, provider, idp.Identity{Name: name, Upstream: latest.Upstream})
-		if err != nil {
-			return a.providerError(provider, err)
-		}
-		latest = sessionOf(provider, id)
-	}
-	return a.Update(ctx, func(tx *store.Tx) error {
-		return editToken(tx, session, func(r *model.TokenRecord) {
-			r.Groups, r.Upstream, r.ConfirmedTime = latest.Groups, latest.Upstream, asked
-		})
-	})
 }

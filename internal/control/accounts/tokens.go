@@ -36,12 +36,12 @@ const (
 type Authenticator struct {
 	tasks.Base
 	tasks.Writer
-	providers idp.Providers
-	keys      keys
-	hasher    hasher
-	renewals  singleflight.Group
+	providers  idp.Providers
+	keys       keys
+	hasher     hasher
+	confirming singleflight.Group
 
-	guesses, guessesBySource, uses throttle.Rate
+	guesses, guessesBySource, sessions, renewals, uses throttle.Rate
 }
 
 // NewAuthenticator returns an Authenticator. firstKey signs until the first rotation.
@@ -50,6 +50,8 @@ func NewAuthenticator(base tasks.Base, w tasks.Writer, firstKey *pki.Tokens, pro
 		Base: base, Writer: w, providers: providers, keys: keys{base, firstKey}, hasher: make(hasher, 2),
 		guesses:         throttle.Rate{Burst: 50, Interval: 10 * time.Second},
 		guessesBySource: throttle.Rate{Burst: 5, Interval: time.Minute},
+		sessions:        throttle.Rate{Burst: 50, Interval: 10 * time.Second},
+		renewals:        throttle.Rate{Burst: 100, Interval: time.Second},
 		uses:            throttle.Rate{Burst: 1, Interval: time.Minute},
 	}
 }
@@ -108,6 +110,9 @@ func (a *Authenticator) adopt(ctx context.Context, c pki.Claims) (*model.TokenRe
 	r.ID = c.ID
 	err := a.Update(ctx, func(tx *store.Tx) error {
 		tx.Frees()
+		if _, err := store.Users.Find(tx, "name", store.Key(c.Subject)); err == nil {
+			a.revoke(r) // the token is older than the user, so it was issued to someone else
+		}
 		return store.Tokens.Create(tx, r)
 	})
 	if errors.Is(err, store.ErrExists) {
@@ -210,6 +215,11 @@ func (a *Authenticator) issue(ctx context.Context, caller model.Caller, spec mod
 	r.Meta, r.IssuedBy = a.NewMeta("token", spec.Name), caller.Subject
 	r.ExpiresTime = a.Clock().Add(cmp.Or(time.Duration(spec.TTLSeconds)*time.Second, defaultLifetime)).UnixMilli()
 	if r.Subject == caller.Subject {
+		parent, err := store.Tokens.Get(a.Store, caller.TokenID)
+		if err != nil {
+			return model.Token{}, err
+		}
+		r.ProjectID = parent.ProjectID // the owners of a service account must see all its tokens
 		r.ParentID, r.Groups, r.ExpiresTime = caller.TokenID, caller.Groups, min(r.ExpiresTime, caller.Expires.UnixMilli())
 	}
 	held, _, err := store.Tokens.List(a.Store, store.Query{Index: "subject", Value: r.Subject})

@@ -19,7 +19,7 @@ type Service struct {
 	Auth    *Authenticator
 }
 
-// CreateUser creates a local user without any roles.
+// CreateUser creates a local user, and revokes the tokens that were issued for the name before.
 func (s *Service) CreateUser(ctx context.Context, spec model.UserCreateSpec) (*model.Task, error) {
 	if err := policy.ValidateName("name", spec.Name); err != nil {
 		return nil, err
@@ -30,9 +30,13 @@ func (s *Service) CreateUser(ctx context.Context, spec model.UserCreateSpec) (*m
 	}
 	u := &model.User{Meta: s.NewMeta("user", spec.Name), Password: hash}
 	task := s.CompletedTask("CREATE_USER", model.Entity{ID: u.ID, Kind: u.Kind})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
+	err = s.Update(ctx, func(tx *store.Tx) error {
 		return errors.Join(store.Users.Put(tx, u), store.Tasks.Put(tx, task))
 	})
+	if err != nil {
+		return nil, err
+	}
+	return task, s.Auth.revokeAll(context.WithoutCancel(ctx), u.Name)
 }
 
 // UpdateUser changes a user. A new password and disabling both revoke all the user's tokens.

@@ -2,12 +2,15 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"maps"
+	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -21,6 +24,8 @@ const (
 	DefaultRetention = 90 * 24 * time.Hour
 	// MaxEntries limits the entries in the store, all of which every replica holds in memory.
 	MaxEntries = 100_000
+	// entrySize is the length of detail that counts as one more entry.
+	entrySize = 512
 
 	storeTimeout = 10 * time.Second
 )
@@ -50,23 +55,47 @@ func (r *Recorder) Record(ctx context.Context, e model.AuditEntry) {
 }
 
 // Obsolete returns the ids of the entries to delete: those created before a time, and any
-// beyond limit. The excess comes from the users with the most entries, so that nobody can
-// push out the entries of others. all must be in order of time.
+// beyond limit. The excess comes from the users with the most entries, and there from the most
+// frequent operation and result, so that a flood pushes out only entries like its own. all must be
+// in order of time.
 func Obsolete(all []*model.AuditEntry, before int64, limit int) (ids []string) {
-	byUser := map[string][]string{}
+	recent := slices.DeleteFunc(slices.Clone(all), func(e *model.AuditEntry) bool { return e.CreatedTime < before })
+	kept := map[string]bool{}
+	keep(kept, recent, limit,
+		func(e *model.AuditEntry) string { return policy.Party(e.User) },
+		func(e *model.AuditEntry) string {
+			return e.Operation + strconv.FormatBool(e.Status < http.StatusBadRequest)
+		})
 	for _, e := range all {
-		if e.CreatedTime < before {
+		if !kept[e.ID] {
 			ids = append(ids, e.ID)
-		} else {
-			user := policy.Party(e.User)
-			byUser[user] = append(byUser[user], e.ID)
 		}
-	}
-	users := slices.SortedFunc(maps.Values(byUser), func(a, b []string) int { return len(a) - len(b) })
-	for i, entries := range users {
-		keep := min(len(entries), limit/(len(users)-i))
-		ids = append(ids, entries[:len(entries)-keep]...)
-		limit -= keep
 	}
 	return ids
 }
+
+// keep marks the newest entries that fit into room, and returns how much they use. It divides
+// the room fairly among the values of each key in turn.
+func keep(kept map[string]bool, entries []*model.AuditEntry, room int, keys ...func(*model.AuditEntry) string) (used int) {
+	if len(keys) == 0 {
+		for _, e := range slices.Backward(entries) {
+			if used+weight(e) > room {
+				break
+			}
+			kept[e.ID], used = true, used+weight(e)
+		}
+		return used
+	}
+	groups, weights := map[string][]*model.AuditEntry{}, map[string]int{}
+	for _, e := range entries {
+		key := keys[0](e)
+		groups[key], weights[key] = append(groups[key], e), weights[key]+weight(e)
+	}
+	lightestFirst := func(a, b string) int { return cmp.Or(weights[a]-weights[b], cmp.Compare(a, b)) }
+	for i, key := range slices.SortedFunc(maps.Keys(groups), lightestFirst) {
+		used += keep(kept, groups[key], (room-used)/(len(groups)-i), keys[1:]...)
+	}
+	return used
+}
+
+func weight(e *model.AuditEntry) int { return 1 + len(e.Detail)/entrySize }

@@ -3,18 +3,22 @@ package deployment
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 const (
 	// TaskRetention is how long a finished task can be looked up.
 	TaskRetention = 7 * 24 * time.Hour
+	// maxTasks limits the finished tasks of one user, since every replica holds them in memory.
+	maxTasks = 10_000
 	// tokenRetention is how long an expired or revoked token is still listed.
 	tokenRetention = 24 * time.Hour
 	pruneInterval  = time.Hour
@@ -80,13 +84,8 @@ func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditReten
 	}
 	now := base.Now()
 	return errors.Join(
-		deleteSelected(ctx, base, w, store.Tasks, func(all []*model.Task) (ids []string) {
-			for _, t := range all {
-				if t.State.Finished() && t.EndTime < now-TaskRetention.Milliseconds() {
-					ids = append(ids, t.ID)
-				}
-			}
-			return ids
+		deleteSelected(ctx, base, w, store.Tasks, func(all []*model.Task) []string {
+			return ObsoleteTasks(all, now, maxTasks)
 		}),
 		deleteSelected(ctx, base, w, store.Tokens, func(all []*model.TokenRecord) (ids []string) {
 			for _, t := range all {
@@ -99,6 +98,22 @@ func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditReten
 		deleteSelected(ctx, base, w, store.AuditEntries, func(all []*model.AuditEntry) []string {
 			return audit.Obsolete(all, now-auditRetention.Milliseconds(), audit.MaxEntries)
 		}))
+}
+
+// ObsoleteTasks returns the ids of the finished tasks that are too old, or beyond the limit of
+// the user who asked for them. all must be in order of time.
+func ObsoleteTasks(all []*model.Task, now int64, limit int) (ids []string) {
+	counts := map[string]int{}
+	for _, t := range slices.Backward(all) {
+		party, retention := policy.Party(t.RequestedBy), TaskRetention
+		if counts[party]++; party != "" && counts[party] > limit {
+			retention = pruneInterval // the user may still be waiting for the result
+		}
+		if t.State.Finished() && t.EndTime < now-retention.Milliseconds() {
+			ids = append(ids, t.ID)
+		}
+	}
+	return ids
 }
 
 // obsoleteToken reports whether a token ended before a time and its record has no other use.

@@ -1,0 +1,102 @@
+package accounts
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/idp"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/throttle"
+)
+
+const (
+	// confirmInterval is how long renewals reuse a provider's answer about a session.
+	confirmInterval = time.Minute
+	confirmTimeout  = 30 * time.Second
+)
+
+// inquiry marks a session while a replica asks the provider about it. A provider that sees its
+// refresh token twice assumes that it was stolen, and ends the session.
+type inquiry struct {
+	Session string `json:"session"`
+	// ExpiresTime lets another replica take over after a crash.
+	ExpiresTime int64 `json:"expiresTime"`
+}
+
+var inquiries = store.NewCollection("inquiries", store.Schema[inquiry]{ID: func(i *inquiry) string { return i.Session }})
+
+func (a *Authenticator) renew(ctx context.Context, refreshToken string) (model.Token, error) {
+	r := a.findSecret(refreshToken)
+	if r == nil || !r.Session {
+		return model.Token{}, invalidToken()
+	}
+	key, err := r.Subject, a.check(r)
+	if err != nil {
+		key = "ended " + key // a revoked token must not use up the allowance of valid ones
+	}
+	if wait := a.renewals.Take(key, 1, a.Clock()); wait > 0 {
+		err = throttle.Refusal("renewals of sessions", wait)
+	}
+	if err == nil {
+		// A provider's refresh token may work only once, so its successor must not get lost.
+		_, err, _ = a.confirming.Do(r.ID, func() (any, error) { return nil, a.confirm(context.WithoutCancel(ctx), r.ID) })
+	}
+	if err != nil {
+		return model.Token{ID: r.ID, Subject: r.Subject}, err
+	}
+	return a.accessToken(r.ID, refreshToken)
+}
+
+// confirm updates the groups of a session's user, or ends the session if the provider refuses the user.
+func (a *Authenticator) confirm(ctx context.Context, session string) error {
+	due, err := a.beginInquiry(ctx, session)
+	if err != nil || due == nil {
+		return err
+	}
+	asked := a.Now()
+	latest, failure := a.ask(ctx, due)
+	err = a.Update(ctx, func(tx *store.Tx) error {
+		return errors.Join(store.IgnoreNotFound(inquiries.Delete(tx, session)), editToken(tx, session, func(r *model.TokenRecord) {
+			switch {
+			case errors.Is(failure, model.ErrorOf(model.CodeLoginFailed)):
+				a.revoke(r)
+			case failure == nil && r.RevokedTime == 0:
+				r.Groups, r.Upstream, r.ConfirmedTime = latest.Groups, latest.Upstream, asked
+			}
+		}))
+	})
+	return errors.Join(failure, err)
+}
+
+// beginInquiry marks a session and returns its record, or nil if it was confirmed recently.
+func (a *Authenticator) beginInquiry(ctx context.Context, session string) (due *model.TokenRecord, err error) {
+	err = a.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		due = nil
+		r, err := store.Tokens.Get(tx, session)
+		if err != nil || a.Now()-r.ConfirmedTime < confirmInterval.Milliseconds() {
+			return err
+		}
+		if other, err := inquiries.Get(tx, session); err == nil && other.ExpiresTime > a.Now() {
+			return throttle.Refusal("concurrent renewals of this session", time.Second)
+		}
+		due = r
+		return inquiries.Put(tx, &inquiry{Session: session, ExpiresTime: a.Clock().Add(2 * confirmTimeout).UnixMilli()})
+	})
+	return due, err
+}
+
+// ask returns what the provider, if there is one, now says about the user of a session.
+func (a *Authenticator) ask(ctx context.Context, r *model.TokenRecord) (*model.TokenRecord, error) {
+	provider, name, external := strings.Cut(r.Subject, ":")
+	if !external {
+		return r, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	id, err := a.providers.Confirm(ctx, provider, idp.Identity{Name: name, Upstream: r.Upstream})
+	return sessionOf(provider, id), a.providerError(provider, err)
+}
