@@ -21,12 +21,12 @@ const (
 // inquiry marks a session while a replica asks the provider about it. A provider that sees its
 // refresh token twice assumes that it was stolen, and ends the session.
 type inquiry struct {
-	Session string `json:"session"`
+	ID string `json:"id"` // of the session
 	// ExpiresTime lets another replica take over after a crash.
 	ExpiresTime int64 `json:"expiresTime"`
 }
 
-var inquiries = store.NewCollection("inquiries", store.Schema[inquiry]{ID: func(i *inquiry) string { return i.Session }})
+var inquiries = store.NewCollection("inquiries", store.Schema[inquiry]{ID: func(i *inquiry) string { return i.ID }})
 
 func (a *Authenticator) renew(ctx context.Context, refreshToken string) (model.Token, error) {
 	r := a.findSecret(refreshToken)
@@ -84,7 +84,7 @@ func (a *Authenticator) beginInquiry(ctx context.Context, session string) (due *
 			return throttle.Refusal("concurrent renewals of this session", time.Second)
 		}
 		due = r
-		return inquiries.Put(tx, &inquiry{Session: session, ExpiresTime: a.Clock().Add(2 * confirmTimeout).UnixMilli()})
+		return inquiries.Put(tx, &inquiry{ID: session, ExpiresTime: a.Clock().Add(2 * confirmTimeout).UnixMilli()})
 	})
 	return due, err
 }
