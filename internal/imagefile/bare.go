@@ -28,7 +28,7 @@ var magics = []struct {
 	{"\x1f\x8b", archive.LXDUnified},         // gzip
 	{"\xfd7zXZ\x00", archive.LXDUnified},     // xz
 	{"\x28\xb5\x2f\xfd", archive.LXDUnified}, // zstd
-	{qcow2Magic, archive.QCOW2},
+	{QCOW2Magic, archive.QCOW2},
 	{vmdkMagic, archive.VMDK},
 	{"# Disk DescriptorFile", archive.VMDK}, // recognized only to explain why it is refused
 	{"COWD", archive.VMDK},                  // likewise

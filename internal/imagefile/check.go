@@ -17,8 +17,7 @@ import (
 )
 
 const (
-	qcow2Magic = "QFI\xfb"
-	vmdkMagic  = "KDMV"
+	vmdkMagic = "KDMV"
 	// maxTemplate is the maximum length of a template's inventory path, in bytes.
 	maxTemplate = 1024
 )
@@ -63,30 +62,14 @@ func unsupported(format string, args ...any) *model.Error {
 }
 
 func checkQCOW2(r io.Reader) error {
-	var h struct {
-		Magic         [4]byte
-		Version       uint32
-		BackingOffset uint64
-		_             [16]byte
-		Encryption    uint32
-		_             [36]byte
-		Incompatible  uint64 // since version 3
+	header, err := io.ReadAll(io.LimitReader(r, QCOW2HeaderSize))
+	if err != nil {
+		return err
 	}
-	const externalData = 1 << 2
-	var problem string
-	switch err := binary.Read(r, binary.BigEndian, &h); {
-	case err != nil || string(h.Magic[:]) != qcow2Magic || h.Version < 2 || h.Version > 3:
-		problem = "has no valid header"
-	case h.BackingOffset != 0:
-		problem = "has a backing file"
-	case h.Version == 3 && h.Incompatible&externalData != 0:
-		problem = "has an external data file"
-	case h.Encryption != 0:
-		problem = "is encrypted"
-	default:
-		return nil
+	if _, err := QCOW2Size(header); err != nil {
+		return unsupported("cannot use the qcow2 disk: %v", err).WithAction("convert it with 'qemu-img convert -O qcow2 FILE NEW.qcow2'")
 	}
-	return unsupported("the qcow2 disk %s", problem).WithAction("convert it with 'qemu-img convert -O qcow2 FILE NEW.qcow2'")
+	return nil
 }
 
 var streamOptimized = regexp.MustCompile(`(?m)^createType\s*=\s*"streamOptimized"`)

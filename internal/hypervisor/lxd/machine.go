@@ -15,6 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/cloudinit"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -83,11 +84,11 @@ func uploadQCOW2(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, 
 			WithAction("build it with 'pleiad image build --format qcow2'")
 	}
 	disk := driverkit.ReadPart(partQCOW2, part)
-	header, err := io.ReadAll(io.LimitReader(disk, driverkit.QCOW2HeaderSize))
+	header, err := io.ReadAll(io.LimitReader(disk, imagefile.QCOW2HeaderSize))
 	if err != nil {
 		return "", err
 	}
-	size, err := driverkit.QCOW2Size(header)
+	size, err := imagefile.QCOW2Size(header)
 	if err != nil {
 		return "", model.Errorf(model.CodeUnsupported, "cannot use image %s: %v", image.ID, err).
 			WithAction("make a self-contained file with 'qemu-img convert -O qcow2', and upload that")

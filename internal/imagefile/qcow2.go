@@ -1,4 +1,4 @@
-package driverkit
+package imagefile
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ const (
 // others would let its uploader read any file of the host.
 func QCOW2Size(header []byte) (int64, error) {
 	if len(header) < QCOW2HeaderSize || !bytes.HasPrefix(header, []byte(QCOW2Magic)) {
-		return 0, errors.New("it is not a qcow2 file")
+		return 0, errors.New("it has no valid header")
 	}
 	const externalData = 1 << 2
 	var (
@@ -29,14 +29,14 @@ func QCOW2Size(header []byte) (int64, error) {
 	)
 	switch {
 	case version != 2 && version != 3:
-		return 0, fmt.Errorf("it has the unknown qcow2 version %d", version)
+		return 0, fmt.Errorf("it has no valid header: version %d is unknown", version)
 	case backing != 0:
 		return 0, errors.New("it has a backing file")
 	case version == 3 && features&externalData != 0:
 		return 0, errors.New("it has an external data file")
 	case encryption != 0:
 		return 0, errors.New("it is encrypted")
-	case size <= 0:
+	case size < 0:
 		return 0, errors.New("its size is invalid")
 	}
 	return size, nil
