@@ -238,11 +238,11 @@ func hostCredentials(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "credentials ca|certificate|ssh-key", Short: "Print a public credential that hosts must trust", Args: args(1, 1),
 		ValidArgs: []string{"ca", "certificate", "ssh-key"},
-		Long: `Print the client certificate with which the server logs in to hosts, the CA that issued it,
-or its key in the format of SSH. None of them is secret.
+		Long: `Print what a host must trust so that the server can log in. None of it is secret.
 
-The CA also issues the certificates of nodes. A host that trusts the CA must therefore
-accept only the subject CN=pleiad.`,
+  ca           for libvirt over TLS: a CA that has signed nothing but the server's client key
+  certificate  for LXD: the client certificate
+  ssh-key      for libvirt over SSH: a line for authorized_keys`,
 		Example: "  pleiad host credentials ssh-key",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			all, err := api.Hosts.Credentials(ctx)

@@ -120,7 +120,7 @@ func New(cfg Config) *Controller {
 	}
 	sweeper := &orphans.Sweeper{Base: base, Ledger: ledger, Sessions: sessions, VMs: vmReconciler, Disks: diskReconciler, Owner: cfg.Identity.ID}
 	hostService := &hosts.Service{
-		Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Ledger: ledger, CA: cfg.Identity.CA.Certificate(),
+		Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Ledger: ledger,
 	}
 	hostReconciler := &hosts.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep}
 	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}

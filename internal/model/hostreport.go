@@ -55,6 +55,6 @@ type HostRole struct {
 // HostCredentials are the public parts of the key with which Pleiad authenticates to hosts.
 type HostCredentials struct {
 	Certificate string `json:"certificate" doc:"Client certificate, PEM."`
-	CA          string `json:"ca" doc:"Certificate of the CA that issued the client certificate, PEM."`
+	CA          string `json:"ca" doc:"CA that libvirt must trust, PEM. It signs nothing but the client key."`
 	SSHKey      string `json:"sshKey" doc:"Public key as a line for authorized_keys."`
 }

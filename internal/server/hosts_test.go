@@ -52,10 +52,9 @@ func TestHostCredentials(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(got.CA))
-	if _, err := certificate.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
-		t.Errorf("got %v, want a client certificate from the CA", err)
+	block, _ = pem.Decode([]byte(got.CA))
+	if ca, err := x509.ParseCertificate(block.Bytes); err != nil || !ca.IsCA || certificate.CheckSignatureFrom(ca) == nil {
+		t.Errorf("got %q, %v; want another CA than the one that also signs the certificates of nodes", got.CA, err)
 	}
 	key, err := ssh.NewPublicKey(certificate.PublicKey)
 	if err != nil || !strings.HasPrefix(got.SSHKey, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -114,8 +115,12 @@ func (s *Service) HostCredentials(context.Context) (model.HostCredentials, error
 	if err != nil {
 		return model.HostCredentials{}, fmt.Errorf("parse the client key: %w", err)
 	}
+	_, authority, err := pki.HostAuthority(pki.Pair{Certificate: s.Sessions.certificate, Key: s.Sessions.key})
+	if err != nil {
+		return model.HostCredentials{}, fmt.Errorf("create the client's authority: %w", err)
+	}
 	return model.HostCredentials{
-		Certificate: string(s.Sessions.certificate), CA: string(s.CA),
+		Certificate: string(s.Sessions.certificate), CA: string(authority),
 		SSHKey: strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key.PublicKey()))) + " pleiad\n",
 	}, nil
 }

@@ -52,7 +52,6 @@ type Service struct {
 	Connectors hypervisor.Connectors
 	Images     Images
 	Ledger     *ledger.Ledger
-	CA         []byte // issuer of our client certificate, PEM
 }
 
 // Reconciler registers hosts and checks their health.
