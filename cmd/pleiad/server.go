@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/libvirt"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -23,7 +24,7 @@ import (
 func serverCommand() *cobra.Command {
 	o := server.Options{
 		Kinds:      kind.NewRegistry(kubernetes.Kind{}, swarm.Kind{}),
-		Connectors: hypervisor.Connectors{"lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}},
+		Connectors: hypervisor.Connectors{"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}},
 	}
 	var readyFile, level string
 	c := &cobra.Command{

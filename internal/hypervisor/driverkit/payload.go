@@ -28,6 +28,9 @@ type sourceError struct{ err error }
 
 func (e *sourceError) Error() string { return e.err.Error() }
 
+// Local marks an error that happened on our side, so that Host.Call returns it unchanged.
+func Local(err error) error { return &sourceError{err} }
+
 // Source marks the errors of r, so that Host.Call can tell them from connection errors.
 func Source(r io.Reader) io.Reader { return source{r} }
 
