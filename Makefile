@@ -62,11 +62,11 @@ devbox-down: ## remove the devbox
 
 .PHONY: test
 test: ## run all tests, and print how long each part took
-	@hack/timed packages build lint unit fuzz-short conformance faults machine-image image swarm-image e2e
+	@hack/timed packages build lint unit fuzz-short conformance faults machine-image image swarm-image kvm-short e2e
 
 .PHONY: packages
 packages: ## install all Debian packages that building and testing need
-	@hack/install go test run image disk
+	@hack/install go test run image disk kvm
 
 .PHONY: lint
 lint: ## run gofmt, go vet and staticcheck, and verify the modules
@@ -78,7 +78,7 @@ lint: ## run gofmt, go vet and staticcheck, and verify the modules
 TEST := GOGC=400 go test -vet=off
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 
-# These packages are tested against real daemons: LXD, and etcd clusters.
+# These packages are tested against real daemons: LXD, libvirt, and etcd clusters.
 CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/devbox/...
 
 # These packages start no goroutines, and run ten times faster without the race detector.
@@ -96,8 +96,8 @@ unit: ## run the unit tests
 	  grep -vxF "$$(go list $(CONTROL) $(PURE) $(CONFORMANCE))")
 
 .PHONY: conformance
-conformance: ## test the store and the drivers against real etcd and LXD daemons
-	@hack/install go test run image
+conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons
+	@hack/install go test run image kvm
 	$(RACE) -count=1 $(CONFORMANCE)
 
 .PHONY: faults
@@ -113,6 +113,19 @@ e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
 	$(TEST) -count=1 -short ./test/ova
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
 	  go test -vet=off -count=1 -parallel 3 -timeout 30m -v ./test/e2e/...
+
+kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
+kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+
+.PHONY: kvm-short
+kvm-short: machine-image ## boot the node image on libvirt until its agent registers
+	@hack/install run test kvm
+	$(TEST) -count=1 -timeout 20m -v -run TestNodeRegisters ./test/kvm
+
+.PHONY: test-kvm
+test-kvm: machine-image ## test real VMs, and a cluster on libvirt; not part of test
+	@hack/install run test kvm
+	$(TEST) -count=1 -p 1 -timeout 60m -v ./test/kvm ./test/ova
 
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10s)

@@ -1,0 +1,68 @@
+package kvm
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// TestNodeRegisters boots a node on a host that Pleiad reaches over TLS.
+func TestNodeRegisters(t *testing.T) {
+	in := install(t, 223)
+	address := in.host.Trust(t, in.shell(t, "pleiad host credentials ca"))
+	// Emulation behaves the same on every machine.
+	in.register(t, "--address", address, "--fingerprint", in.host.Fingerprint, "--metadata", "accelerator=emulation")
+	in.shell(t, `"$PLEIAD" host show kvm1 | grep 'software emulation'
+		pleiad cluster create -n demo -k KUBERNETES -c 0 -v small --no-wait`)
+	await(t, "the agent has registered", func() bool { return strings.Contains(in.shell(t, "cat server.log"), "node registered") })
+	in.shell(t, "pleiad cluster delete demo")
+	in.checkEmpty(t)
+}
+
+// TestCluster uses a host that Pleiad reaches over SSH, with KVM if that works.
+func TestCluster(t *testing.T) {
+	in := install(t, 224)
+	address, fingerprint := in.host.StartSSH(t, rand.Text(), in.shell(t, "pleiad host credentials ssh-key"))
+	in.register(t, "--address", address, "--fingerprint", fingerprint)
+	t.Run("a control plane node becomes Ready", func(t *testing.T) { testControlPlane(t, in) })
+	t.Run("a disk attaches to a running VM", func(t *testing.T) { testDisk(t, in) })
+	in.checkEmpty(t)
+}
+
+func testControlPlane(t *testing.T, in *installation) {
+	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES -c 0 -v small 2>&1`))
+	t.Logf("QEMU's CPU time and memory: %s KiB", in.host.Shell(t, "ps -o time=,rss= -u libvirt-qemu"))
+	capacity := in.shell(t, `tar xf "$PLEIAD_MACHINE_IMAGE" lxd/rootfs.squashfs
+		unsquashfs -d root lxd/rootfs.squashfs usr/bin/kubectl >&2
+		pleiad cluster kubeconfig demo >kubeconfig
+		kubectl="root/usr/bin/kubectl --kubeconfig kubeconfig --cache-dir cache"
+		$kubectl wait --for condition=Ready --timeout 5m nodes --all >&2
+		$kubectl get nodes -o 'jsonpath={.items[0].status.capacity.ephemeral-storage}'`)
+	image := in.host.Shell(t, `qemu-img info -U /var/lib/libvirt/images/pleiad-image-* | sed -n 's/^virtual size.*(\(.*\) bytes)/\1/p'`)
+	var rootKiB, imageBytes int64
+	if _, err := fmt.Sscanf(capacity+" "+image, "%dKi %d", &rootKiB, &imageBytes); err != nil || rootKiB<<10 <= imageBytes {
+		t.Errorf("got a root file system of %s, want more than the image's %s bytes", capacity, image)
+	}
+	in.shell(t, "pleiad cluster delete demo")
+}
+
+func testDisk(t *testing.T, in *installation) {
+	in.shell(t, `pleiad flavor create -n ssd -k persistent-disk -c 'persistent-disk.cost 1 COUNT'
+		pleiad disk create -n data -f ssd -c 1
+		pleiad vm create -n db -f small -i kubernetes -b cluster-vm-disk
+		pleiad vm start db`)
+	await(t, "the VM has booted", func() bool {
+		return strings.Contains(in.host.Shell(t, "cat /var/log/libvirt/qemu/pleiad/*/*"), "starting the agent")
+	})
+	in.shell(t, "pleiad vm attach-disk db -d data")
+	await(t, "the guest has read the disk", func() bool {
+		return !strings.Contains(in.host.Shell(t, "virsh domblkstat $(virsh list --name) sdb"), "rd_bytes 0")
+	})
+	in.shell(t, `pleiad vm detach-disk db -d data
+		pleiad vm stop db
+		pleiad vm create-image db -n copy
+		pleiad vm delete db`)
+	in.host.Shell(t, "qemu-img check /var/lib/libvirt/images/pleiad-disk-*")
+	in.shell(t, "pleiad disk delete data")
+}
