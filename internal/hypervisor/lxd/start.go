@@ -16,7 +16,11 @@ import (
 func (d *Driver) StartVM(ctx context.Context, id string) error {
 	action := "start VM " + id
 	return d.call(ctx, action, changeTimeout, func(ctx context.Context) error {
+		logFile := "lxc.log"
 		err := change(ctx, d.api, id, once, func(inst *lxdapi.Instance) error {
+			if inst.Type == typeMachine {
+				logFile = "qemu.log"
+			}
 			switch inst.StatusCode {
 			case lxdapi.Running:
 				return nil
@@ -29,7 +33,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 		if err == nil || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
 			return err
 		}
-		log, logErr := readText(ctx, d.api, lxdapi.Path("instances", instanceName(id), "logs", "lxc.log"))
+		log, logErr := readText(ctx, d.api, lxdapi.Path("instances", instanceName(id), "logs", logFile))
 		if logErr != nil || log == "" {
 			return startError(err, "")
 		}
@@ -41,9 +45,15 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 // place in LXC's source.
 var logError = regexp.MustCompile(`(?m)^lxc \S+ \S+ ERROR +\S+ - \S+ - (.+)$`)
 
+// qemuError matches the error for a virtual machine, in which the reason follows QEMU's command line.
+var qemuError = regexp.MustCompile(`Failed to run: forklimits .*?: (?:: )?(.+)`)
+
 // startError returns the reason of a failed start. LXD starts containers with a program of
 // its own, and its error has only that program's command line; LXC's log has the reason.
 func startError(err error, log string) error {
+	if reason := qemuError.FindStringSubmatch(err.Error()); reason != nil {
+		return fmt.Errorf("QEMU failed: %s", reason[1])
+	}
 	if !strings.Contains(err.Error(), " forkstart ") {
 		return err
 	}

@@ -25,6 +25,11 @@ lxc pleiad-1 20261224184802.832 ERROR    start - ../src/lxc/start.c:lxc_init:844
 `,
 			want: "LXD's start hook failed, probably because the host's disk is busy",
 		},
+		{
+			name: "a virtual machine",
+			err:  "Failed to run: forklimits limit=memlock:unlimited:unlimited -- qemu -serial chardev:console: Error: operation not permitted\n: Process exited with non-zero value 1",
+			want: "QEMU failed: Error: operation not permitted",
+		},
 		{name: "no error in the log", err: command, log: "lxc", want: "LXC failed and logged no reason"},
 		{name: "an error before LXC was started", err: "no space left", log: "lxc", want: "no space left"},
 	} {

@@ -9,13 +9,19 @@ import (
 )
 
 // emulation has scripts that run in place of programs, whose path they find in $real. They
-// make LXD use QEMU's emulation, although it insists on KVM and vhost_vsock.
+// make LXD use QEMU's emulation, although it insists on KVM, vhost_vsock and unlimited locked memory.
 var emulation = map[string]string{
 	"modprobe": `[ "$*" = "-b vhost_vsock" ] || exec "$real" "$@"`,
+	"lxd": `for arg; do
+  shift
+  [ "$arg" = limit=memlock:unlimited:unlimited ] || set -- "$@" "$arg"
+done
+exec "$real" "$@"`,
 	"qemu-system-x86_64": `for arg; do
   shift
   case $arg in
     host | host,*) arg=qemu64 ;;
+    -runas | nobody | lxd) continue ;; # some kernels let only root use LXD's tap devices
     */qemu.conf) sed -i -e 's/^accel = "kvm"/accel = "tcg"/' -e '/^\[device "qemu_vsock"\]/,/^$/d' "$arg" ;;
   esac
   set -- "$@" "$arg"
@@ -38,6 +44,7 @@ func StartEmulatedHost(t testing.TB, bridge string) Host {
 		}
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("LXD_EXEC_PATH", filepath.Join(dir, "lxd"))
 	t.Setenv("LXD_SECURITY_APPARMOR", "false") // QEMU's profile does not allow scripts
 	c := withBridge(bridge)
 	c.VirtualMachines, c.PoolSize = true, 30<<30
