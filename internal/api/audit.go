@@ -79,6 +79,8 @@ func auditBody(ctx context.Context, body any) error {
 	n := noteOf(ctx)
 	switch b := body.(type) {
 	case model.TenantCreateSpec, model.ProjectCreateSpec:
+	case model.ClusterUpdateSpec:
+		return nil // the URL of a proxy may contain a password
 	case model.UserUpdateSpec:
 		body = map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
 	default:

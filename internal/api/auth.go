@@ -40,7 +40,7 @@ type Authenticator interface {
 
 // question is the input of can-i.
 type question struct {
-	Permission policy.Permission `query:"permission" required:"true" enum:"find,view,use,create,change,delete,grant,audit,administer"`
+	Permission policy.Permission `query:"permission" required:"true" enum:"find,view,connect,use,create,change,delete,grant,audit,administer"`
 	Kind       string            `query:"kind" default:"deployment" doc:"Kind of the object. The deployment is the system."`
 	ID         string            `query:"object" doc:"Id of the object."`
 }

@@ -2,10 +2,14 @@ package api
 
 import (
 	"context"
+	"fmt"
+	"net/http"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // Clusters is the service that manages clusters.
@@ -19,9 +23,7 @@ type Clusters interface {
 	ResumeCluster(ctx context.Context, id string) (*model.Task, error)
 	TriggerMaintenance(ctx context.Context, clusterID string) (*model.Task, error)
 	DeleteCluster(ctx context.Context, id string) (*model.Task, error)
-	// Access returns a file that clients need to connect to a cluster, e.g. "kubeconfig".
-	// It fails until the cluster accepts connections.
-	Access(ctx context.Context, clusterID, file string) ([]byte, error)
+	IssueCredential(ctx context.Context, clusterID string, user model.ClusterUser) (model.ClusterCredential, error)
 }
 
 var clusters = &noun[model.Cluster]{
@@ -55,47 +57,42 @@ func clusterRoutes(s *server) {
 	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", "List the nodes of a cluster"), n, "clusterId", vms)
 	listIn(s, n.op("listClusterTasks", "GET /v1/clusters/{id}/tasks", "List the tasks of a cluster"), n, "entityId", tasks, "state")
 	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
-	accessRoutes(s, n.op("getKubeconfig", "GET /v1/clusters/{id}/kubeconfig", "Download the kubeconfig file of a cluster"),
-		n.op("getAccessFile", "GET /v1/clusters/{id}/access/{file}",
-			"Download a file that clients need to connect to a cluster (ca.pem, cert.pem or key.pem of a swarm)"))
+	credentialRoutes(s)
 }
 
-// file is the output of an operation that returns a file.
-type file struct {
-	ContentType string `header:"Content-Type"`
-	Body        []byte
-}
-
-type accessFile struct {
-	ID   string `path:"id"`
-	File string `path:"file" maxLength:"63"`
-}
-
-func accessRoutes(s *server, kubeconfig, anyFile huma.Operation) {
-	const yaml, pem = "application/yaml", "application/x-pem-file"
-	describe := func(o *huma.Operation, contentType string) {
-		o.Responses = map[string]*huma.Response{"200": {
-			Description: "The file.",
-			Content:     map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString}}},
-		}}
-	}
-	download := func(ctx context.Context, id, name, contentType string) (*file, error) {
-		if _, err := clusters.find(ctx, s.objects, id); err != nil {
-			return nil, httpError{s.userError(ctx, err)}
-		}
-		noteOf(ctx).entry.Detail = name
-		content, err := s.Clusters.Access(ctx, id, name)
-		if err != nil {
-			return nil, httpError{s.userError(ctx, err)}
-		}
-		return &file{contentType, content}, nil
-	}
-	describe(&kubeconfig, yaml)
-	huma.Register(s.huma, kubeconfig, func(ctx context.Context, in *byID) (*file, error) {
-		return download(ctx, in.ID, "kubeconfig", yaml)
+func credentialRoutes(s *server) {
+	own := whilePaused(clusters.op("createClusterCredential", "POST /v1/clusters/{id}/credentials", "Create a short-lived credential with the caller's rights in a cluster"))
+	emergency := whilePaused(clusters.op("breakGlass", "POST /v1/clusters/{id}/break_glass", "Create a certificate with full access to a cluster, for emergencies"))
+	own.DefaultStatus, emergency.DefaultStatus = http.StatusCreated, http.StatusCreated
+	huma.Register(s.huma, own, func(ctx context.Context, in *byID) (*answer[model.ClusterCredential], error) {
+		c, err := issueCredential(ctx, s, in.ID, nil)
+		return answered(ctx, s, c, err)
 	})
-	describe(&anyFile, pem)
-	huma.Register(s.huma, anyFile, func(ctx context.Context, in *accessFile) (*file, error) {
-		return download(ctx, in.ID, in.File, pem)
+	huma.Register(s.huma, withBody(emergency), func(ctx context.Context, in *byIDWithSpec[model.BreakGlassSpec]) (*answer[model.ClusterCredential], error) {
+		c, err := issueCredential(ctx, s, in.ID, &in.Body)
+		return answered(ctx, s, c, err)
 	})
+}
+
+// issueCredential issues a credential for the caller's role, and describes it in the audit log.
+func issueCredential(ctx context.Context, s *server, id string, glass *model.BreakGlassSpec) (c model.ClusterCredential, err error) {
+	at, err := clusters.locate(ctx, s.objects, id)
+	if err != nil {
+		return c, err
+	}
+	caller, role := rightsOf(ctx), model.RoleViewer
+	if caller.allows(ctx, policy.Grant, at) {
+		role = model.RoleOwner
+	} else if caller.allows(ctx, policy.Use, at) {
+		role = model.RoleContributor
+	}
+	if c, err = s.Clusters.IssueCredential(ctx, id, model.ClusterUser{Caller: caller.Caller, Role: role, BreakGlass: glass}); err != nil {
+		return c, err
+	}
+	entry := &noteOf(ctx).entry
+	entry.Detail = fmt.Sprintf("credential %s as %s until %s", c.ID, role, time.UnixMilli(c.ExpiresTime).UTC().Format(time.RFC3339))
+	if glass != nil {
+		entry.Detail += fmt.Sprintf(", reason %q", glass.Reason)
+	}
+	return c, nil
 }

@@ -140,10 +140,6 @@ func TestObjects(t *testing.T) {
 	if size != (model.DeploymentSize{NumberHosts: 1, NumberVMs: 1, NumberTenants: 1, NumberProjects: 1, NumberDatastores: 1, NumberClusters: 1}) {
 		t.Errorf("got size %+v, want 1 of each", size)
 	}
-	kubeconfig := f.do("GET", "/v1/clusters/cluster/kubeconfig", "admin", nil)
-	if kubeconfig.text != "apiVersion: v1\n" || kubeconfig.Header.Get("Content-Type") != "application/yaml" {
-		t.Errorf("got kubeconfig %q of type %s", kubeconfig.text, kubeconfig.Header.Get("Content-Type"))
-	}
 }
 
 // The environment and the user data of a VM can contain secrets, so no answer has them.

@@ -32,7 +32,8 @@ func TestPausedSystem(t *testing.T) {
 		f.refused(f.do(method, path, "bad", body), http.StatusUnauthorized, model.CodeInvalidAuthToken)
 		r := f.do(method, path, "admin", body)
 		allowed := method == http.MethodGet || strings.HasSuffix(path, "/resume_system") || strings.HasSuffix(path, "/pause_background_tasks") ||
-			strings.HasPrefix(path, "/v1/auth/") || strings.HasSuffix(path, "_rotation") || method == http.MethodPatch && (strings.HasSuffix(path, "/iam") || path == "/v1/users/user")
+			issuesCredential(path) || strings.HasPrefix(path, "/v1/auth/") || strings.HasSuffix(path, "_rotation") ||
+			method == http.MethodPatch && (strings.HasSuffix(path, "/iam") || path == "/v1/users/user")
 		if !allowed {
 			f.refused(r, http.StatusForbidden, model.CodeSystemPaused)
 		} else if r.StatusCode >= 400 {

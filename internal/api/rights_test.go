@@ -37,6 +37,7 @@ const (
 	projectReaders = tenantReaders + projectWriters + " project-viewer"
 	clusterOwners  = projectOwners + " cluster-owner"
 	clusterWriters = projectWriters + " cluster-owner cluster-contributor"
+	clusterUsers   = clusterWriters + " tenant-viewer project-viewer cluster-viewer"
 	clusterReaders = projectReaders + clusterWriters + " cluster-viewer"
 	vmOwners       = clusterOwners + " vm-owner" // the VM is a node of the cluster
 	vmWriters      = clusterWriters + " vm-owner vm-contributor"
@@ -181,7 +182,7 @@ func TestEveryRouteForEveryRole(t *testing.T) {
 	s.walk(t, "DELETE /v1/images/private", "", projectWriters, http.StatusCreated)
 	s.walk(t, "GET /v1/tasks/ticket", "", admins+" vm-owner", http.StatusOK)
 	s.walk(t, "GET /v1/tasks/networks-vm", "", vmReaders, http.StatusOK)
-	s.walk(t, "HEAD /v1/clusters/cluster/kubeconfig", "", clusterWriters, http.StatusOK)
+	s.walk(t, "HEAD /v1/clusters/cluster", "", clusterReaders, http.StatusOK)
 	s.walk(t, "POST /v1/auth/tokens", `{"subject":"bob"}`, admins, http.StatusCreated)
 }
 
@@ -307,7 +308,7 @@ func TestWhatAnswersReveal(t *testing.T) {
 
 // Changes and credentials are audited once, whether they are allowed or not. Other reads are not.
 func TestEveryChangeIsAudited(t *testing.T) {
-	s, credentials := newSociety(), regexp.MustCompile("kubeconfig|/access/|mks_ticket|backup|seal-keys")
+	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|backup|seal-keys")
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if row.allowed == anyone || row.allowed == nodesOnly {

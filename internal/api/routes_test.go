@@ -100,15 +100,15 @@ var table = []struct {
 	{"GET /v1/projects/{id}/clusters", vmReaders, "/v1/projects/project/clusters", ""},
 	{"POST /v1/projects/{id}/clusters", projectWriters, "/v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES"}`},
 	{"GET /v1/clusters/{id}", clusterReaders, "/v1/clusters/cluster", ""},
-	{"PATCH /v1/clusters/{id}", clusterWriters, "/v1/clusters/cluster", `{"egress":{"proxy":{"httpProxy":"http://proxy"}}}`},
+	{"PATCH /v1/clusters/{id}", clusterOwners, "/v1/clusters/cluster", `{"egress":{"proxy":{"httpProxy":"http://proxy"}}}`},
 	{"POST /v1/clusters/{id}/resize", clusterWriters, "/v1/clusters/cluster/resize", `{"newWorkerCount":3}`},
 	{"POST /v1/clusters/{id}/change_version", clusterWriters, "/v1/clusters/cluster/change_version", `{"newImageId":"image"}`},
 	{"POST /v1/clusters/{id}/resume", clusterWriters, "/v1/clusters/cluster/resume", ""},
 	{"DELETE /v1/clusters/{id}", clusterWriters, "/v1/clusters/cluster", ""},
 	{"GET /v1/clusters/{id}/vms", clusterReaders, "/v1/clusters/cluster/vms", ""},
 	{"GET /v1/clusters/{id}/tasks", clusterReaders, "/v1/clusters/cluster/tasks", ""},
-	{"GET /v1/clusters/{id}/kubeconfig", clusterWriters, "/v1/clusters/cluster/kubeconfig", ""},
-	{"GET /v1/clusters/{id}/access/{file}", clusterWriters, "/v1/clusters/cluster/access/ca.pem", ""},
+	{"POST /v1/clusters/{id}/credentials", clusterUsers, "/v1/clusters/cluster/credentials", ""},
+	{"POST /v1/clusters/{id}/break_glass", clusterOwners, "/v1/clusters/cluster/break_glass", `{"reason":"outage"}`},
 	{"GET /v1/projects/{id}/vms", vmReaders, "/v1/projects/project/vms", ""},
 	{"GET /v1/vms/{id}", vmReaders, "/v1/vms/vm", ""},
 	{"GET /v1/vms/{id}/tasks", vmReaders, "/v1/vms/vm/tasks", ""},
@@ -355,7 +355,8 @@ func TestServiceCalls(t *testing.T) {
 	}
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || row.allowed == anyone || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
+		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || row.allowed == anyone ||
+			issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
 			continue
 		}
 		if row.path != "" {

@@ -200,9 +200,9 @@ var rules = map[string]rule{
 	"GET /v1/clusters/{id}/vms":                  need(policy.View, clusters),
 	"GET /v1/clusters/{id}/tasks":                need(policy.View, clusters),
 	"GET /v1/clusters/{id}/iam":                  need(policy.View, clusters),
-	"GET /v1/clusters/{id}/kubeconfig":           need(policy.Use, clusters),
-	"GET /v1/clusters/{id}/access/{file}":        need(policy.Use, clusters),
-	"PATCH /v1/clusters/{id}":                    need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/credentials":         need(policy.Connect, clusters),
+	"POST /v1/clusters/{id}/break_glass":         need(policy.Grant, clusters),
+	"PATCH /v1/clusters/{id}":                    need(policy.Grant, clusters), // mirrors decide what privileged pods run
 	"POST /v1/clusters/{id}/resize":              need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/change_version":      need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/resume":              need(policy.Change, clusters),

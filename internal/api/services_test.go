@@ -269,9 +269,9 @@ func (f fakeClusters) TriggerMaintenance(_ context.Context, id string) (*model.T
 func (f fakeClusters) DeleteCluster(_ context.Context, id string) (*model.Task, error) {
 	return f.record("DeleteCluster " + id)
 }
-func (f fakeClusters) Access(_ context.Context, id, file string) ([]byte, error) {
-	_, err := f.record("Access " + id + " " + file)
-	return []byte("apiVersion: v1\n"), err
+func (f fakeClusters) IssueCredential(_ context.Context, id string, u model.ClusterUser) (model.ClusterCredential, error) {
+	_, err := f.record(fmt.Sprintf("IssueCredential %s %s %s %t", id, u.Subject, u.Role, u.BreakGlass != nil))
+	return model.ClusterCredential{ID: "c1", Token: "secret"}, err
 }
 
 func (f fakeVMs) CreateVM(_ context.Context, id string, s model.VMCreateSpec) (*model.Task, error) {

@@ -182,10 +182,10 @@ func TestKubeconfigFiles(t *testing.T) {
 	c := loggedIn(t, newTestServer(t))
 	path := filepath.Join(c.home, ".kube", "config")
 	writeFile(t, path, "apiVersion: v1\nkind: Config\npreferences: {colors: true}\ncurrent-context: other\n"+
-		"clusters: [{name: other, cluster: {server: 'https://other'}}, {name: demo, cluster: {server: 'https://old'}}]\n"+
+		"clusters: [{name: other, cluster: {server: 'https://other'}}, {name: break-glass@demo, cluster: {server: 'https://old'}}]\n"+
 		"users: [{name: kubernetes-admin, user: {token: other}}]\n"+
 		"contexts: [{name: other, context: {cluster: other, user: kubernetes-admin}}]\n")
-	c.mustRun("", "cluster", "kubeconfig", "demo", "--merge")
+	c.mustRun("", "cluster", "kubeconfig", "demo", "--merge", "--break-glass", "outage")
 	content, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -194,10 +194,10 @@ func TestKubeconfigFiles(t *testing.T) {
 	if err := yaml.Unmarshal(content, &got); err != nil {
 		t.Fatal(err)
 	}
-	if err := yaml.Unmarshal([]byte("apiVersion: v1\nkind: Config\npreferences: {colors: true}\ncurrent-context: kubernetes-admin@demo\n"+
-		"clusters: [{name: other, cluster: {server: 'https://other'}}, {name: demo, cluster: {server: 'https://100.64.10.20:6443'}}]\n"+
-		"users: [{name: kubernetes-admin, user: {token: other}}, {name: kubernetes-admin@demo, user: {token: secret}}]\n"+
-		"contexts: [{name: other, context: {cluster: other, user: kubernetes-admin}}, {name: kubernetes-admin@demo, context: {cluster: demo, user: kubernetes-admin@demo}}]\n"), &want); err != nil {
+	if err := yaml.Unmarshal([]byte("apiVersion: v1\nkind: Config\npreferences: {colors: true}\ncurrent-context: break-glass@demo\n"+
+		"clusters: [{name: other, cluster: {server: 'https://other'}}, {name: break-glass@demo, cluster: {server: 'https://100.64.10.20:6443', certificate-authority-data: Y2E=}}]\n"+
+		"users: [{name: kubernetes-admin, user: {token: other}}, {name: break-glass@demo, user: {client-certificate-data: Y3J0, client-key-data: a2V5}}]\n"+
+		"contexts: [{name: other, context: {cluster: other, user: kubernetes-admin}}, {name: break-glass@demo, context: {cluster: break-glass@demo, user: break-glass@demo}}]\n"), &want); err != nil {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(got, want) {

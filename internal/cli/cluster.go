@@ -54,7 +54,7 @@ func clusterCommand(s *session) *cobra.Command {
 	listVMs := vmsOf(s, clusters, client.Clusters.VMs)
 	listVMs.Aliases = []string{"list_vms"}
 	return clusters.command(s, clusterCreate(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterChangeVersion(s), clusterResume(s),
-		clusterKubeconfig(s), clusterDockerEnv(s), clusterCertToFile(s),
+		clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 
@@ -190,7 +190,7 @@ the cluster is ready. Workers are drained before they are removed.`
 }
 
 func clusterChangeVersion(s *session) *cobra.Command {
-	var noWait bool
+	var noWait, harden bool
 	var image string
 	c := clusters.objectCommand(s, "change-version", "Upgrade a cluster", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
@@ -212,7 +212,7 @@ func clusterChangeVersion(s *session) *cobra.Command {
 			found.Name, found.Version, version, to.Name)); err != nil {
 			return err
 		}
-		task, err := api.Clusters.ChangeVersion(ctx, found.ID, model.ClusterChangeVersionOperation{NewImageID: to.ID})
+		task, err := api.Clusters.ChangeVersion(ctx, found.ID, model.ClusterChangeVersionOperation{NewImageID: to.ID, Harden: harden})
 		if err != nil {
 			return err
 		}
@@ -227,6 +227,7 @@ The hosts need room for one additional node. The project's quota does not.`
 	c.Flags().StringVarP(&image, "image-id", "i", "", "`ID|NAME` of the new node image")
 	noWaitFlag(c, &noWait)
 	images.completeFlag(s, c, "image-id")
+	c.Flags().BoolVar(&harden, "harden", false, "turn on Pod Security, the audit log and the encryption of secrets in a cluster from an earlier version of Pleiad")
 	return c
 }
 

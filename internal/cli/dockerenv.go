@@ -20,6 +20,7 @@ type dockerEnv struct {
 
 func clusterDockerEnv(s *session) *cobra.Command {
 	var dir string
+	var emergency breakGlass
 	c := clusters.objectCommand(s, "docker-env", "Configure docker to use a swarm", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
 		if err != nil {
@@ -38,12 +39,13 @@ func clusterDockerEnv(s *session) *cobra.Command {
 		if dir, err = filepath.Abs(dir); err != nil {
 			return err
 		}
-		for _, name := range []string{"ca.pem", "cert.pem", "key.pem"} { // docker expects these names
-			content, err := api.Clusters.AccessFile(ctx, found.ID, name)
-			if err != nil {
-				return err
-			}
-			if err := writeSecret(filepath.Join(dir, name), content); err != nil {
+		credential, err := emergency.credential(ctx, api, found.ID)
+		if err != nil {
+			return err
+		}
+		// docker expects these names.
+		for name, content := range map[string]string{"ca.pem": credential.CA, "cert.pem": credential.Certificate, "key.pem": credential.Key} {
+			if err := writeSecret(filepath.Join(dir, name), []byte(content)); err != nil {
 				return err
 			}
 		}
@@ -58,9 +60,11 @@ func clusterDockerEnv(s *session) *cobra.Command {
 	c.Long = `Write the certificates for a swarm to files, and print the environment variables that make
 docker use the swarm.
 
+Your certificate is valid for one hour. Run this command again to renew it.
 The key is a secret: it gives full control of the swarm. Only you can read the files.`
 	c.Example = `  eval "$(pleiad cluster docker-env demo)"`
 	c.Flags().StringVar(&dir, "dir", "", "`DIRECTORY` for the certificates (default: next to the context file)")
+	emergency.addFlags(c)
 	return c
 }
 

@@ -2,9 +2,11 @@ package cli
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/hex"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/model"
@@ -72,8 +74,14 @@ func (f *fakeClusters) DeleteCluster(_ context.Context, id string) (*model.Task,
 	return doneTask("DELETE_CLUSTER", "cluster", id), nil
 }
 
-func (f *fakeClusters) Access(_ context.Context, _, _ string) ([]byte, error) {
-	return []byte(demoKubeconfig), nil
+func (f *fakeClusters) IssueCredential(_ context.Context, _ string, u model.ClusterUser) (model.ClusterCredential, error) {
+	c := model.ClusterCredential{Subject: u.Subject, Endpoint: "https://100.64.10.20:6443", CA: "ca", ExpiresTime: time.Now().Add(time.Hour).UnixMilli()}
+	if u.BreakGlass != nil {
+		c.Certificate, c.Key = "crt", "key"
+	} else {
+		c.Token = "token-" + rand.Text()
+	}
+	return c, nil
 }
 
 type fakeVMs struct {
@@ -209,17 +217,3 @@ func createTask(name string) []model.Task {
 	}
 	return []model.Task{task(model.TaskQueued, 0, reserve, queued), task(model.TaskStarted, 0, reserve, workers), task(model.TaskCompleted, 12240, reserve, ended)}
 }
-
-const demoKubeconfig = `apiVersion: v1
-kind: Config
-clusters:
-- name: demo
-  cluster: {server: "https://100.64.10.20:6443"}
-users:
-- name: kubernetes-admin
-  user: {token: secret}
-contexts:
-- name: kubernetes-admin@demo
-  context: {cluster: demo, user: kubernetes-admin}
-current-context: kubernetes-admin@demo
-`

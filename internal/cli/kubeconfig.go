@@ -12,17 +12,35 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 func clusterKubeconfig(s *session) *cobra.Command {
 	var file string
 	var merge bool
-	c := clusters.objectCommand(s, "kubeconfig", "Get the kubeconfig of a cluster", func(ctx context.Context, api *client.Client, args []string) error {
-		found, err := clusters.resolve(ctx, s, args[0])
+	var emergency breakGlass
+	c := clusters.objectCommand(s, "kubeconfig", "Get your kubeconfig for a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
-		content, err := api.Clusters.Kubeconfig(ctx, found.ID)
+		if found.Type != model.Kubernetes {
+			return usagef("cluster %s is of type %s; only clusters of type %s have a kubeconfig", found.Name, found.Type, model.Kubernetes)
+		}
+		credential, err := emergency.credential(ctx, api, found.ID)
+		if err != nil {
+			return err
+		}
+		name := "break-glass"
+		user := map[string]any{"client-certificate-data": []byte(credential.Certificate), "client-key-data": []byte(credential.Key)}
+		if emergency.reason == "" {
+			name = credential.Subject
+			if user, err = pluginUser(s.config, found.ID); err != nil {
+				return err
+			}
+			cacheFor(s, found.ID).save(credential) // so that a new role applies at once
+		}
+		content, err := renderKubeconfig(name+"@"+found.Name, credential, user)
 		if err != nil {
 			return err
 		}
@@ -50,15 +68,34 @@ func clusterKubeconfig(s *session) *cobra.Command {
 		s.out.say("Wrote %s", file)
 		return nil
 	})
-	c.Long = `Get the kubeconfig of a cluster. It is a secret: it gives full control of the cluster.
+	c.Long = `Get your kubeconfig for a cluster. It contains no secret: kubectl runs this program to get
+short-lived tokens with the rights of your role, as long as you are logged in.
+
+With --break-glass, it contains a secret certificate instead, which works without Pleiad.
 
 By default it is printed. --merge adds it to the file that kubectl uses: the first one in
-KUBECONFIG, or ~/.kube/config. Other clusters in that file are kept.`
+KUBECONFIG, or ~/.kube/config. It replaces only the entries named USER@CLUSTER.`
 	c.Example = `  pleiad cluster kubeconfig demo --merge
-  pleiad cluster kubeconfig demo --file demo.kubeconfig`
+  pleiad cluster kubeconfig demo --file demo.kubeconfig
+  pleiad cluster kubeconfig demo --break-glass 'incident 42' --file emergency.kubeconfig`
 	c.Flags().BoolVar(&merge, "merge", false, "add the kubeconfig to the file that kubectl uses, and make it the current context")
 	c.Flags().StringVarP(&file, "file", "f", "", "`FILE` to write, readable only by you")
+	emergency.addFlags(c)
 	return c
+}
+
+// renderKubeconfig gives the cluster, the user and the context the same name. A merge thus replaces
+// all three or none, and never pairs a credential with another cluster of the same name.
+func renderKubeconfig(name string, c *model.ClusterCredential, user map[string]any) ([]byte, error) {
+	type object = map[string]any
+	return yaml.Marshal(object{
+		"apiVersion":      "v1",
+		"kind":            "Config",
+		"clusters":        []object{{"name": name, "cluster": object{"server": c.Endpoint, "certificate-authority-data": []byte(c.CA)}}},
+		"users":           []object{{"name": name, "user": user}},
+		"contexts":        []object{{"name": name, "context": object{"cluster": name, "user": name}}},
+		"current-context": name,
+	})
 }
 
 // kubectlFile returns the file that kubectl writes to.
@@ -77,20 +114,18 @@ func kubectlFile(getenv func(string) string) (string, error) {
 
 // mergeKubeconfig adds the clusters, users and contexts of added to old and makes
 // added's context the current one. Entries of the same name are replaced, and
-// everything else in old is kept. Users are renamed after their contexts, because
-// the administrators of all clusters have the same name.
+// everything else in old is kept.
 func mergeKubeconfig(old, added []byte) ([]byte, error) {
 	into, from := map[string]any{}, map[string]any{}
 	if err := yaml.Unmarshal(old, &into); err != nil {
 		return nil, fmt.Errorf("not a kubeconfig: %w", err)
 	}
 	if err := yaml.Unmarshal(added, &from); err != nil {
-		return nil, fmt.Errorf("decode the server's kubeconfig: %w", err)
+		return nil, fmt.Errorf("decode the new kubeconfig: %w", err)
 	}
 	if into == nil { // an empty file
 		into = map[string]any{}
 	}
-	renameUsers(from)
 	for key, value := range from {
 		list, isList := value.([]any)
 		if !isList {
@@ -107,26 +142,6 @@ func mergeKubeconfig(old, added []byte) ([]byte, error) {
 		into[key] = append(kept, list...)
 	}
 	return yaml.Marshal(into)
-}
-
-// renameUsers renames the user of each context after the context.
-func renameUsers(kubeconfig map[string]any) {
-	names := map[string]string{}
-	contexts, _ := kubeconfig["contexts"].([]any)
-	for _, entry := range contexts {
-		m, _ := entry.(map[string]any)
-		inner, _ := m["context"].(map[string]any)
-		if user, _ := inner["user"].(string); user != "" {
-			names[user] = nameOf(entry)
-			inner["user"] = nameOf(entry)
-		}
-	}
-	users, _ := kubeconfig["users"].([]any)
-	for _, entry := range users {
-		if name, ok := names[nameOf(entry)]; ok {
-			entry.(map[string]any)["name"] = name
-		}
-	}
 }
 
 func nameOf(entry any) string {

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -223,10 +224,13 @@ func targetLogout(s *session) *cobra.Command {
 		Use: "logout", Short: "End your session and delete the token from the context file", Args: args(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := s.config.load()
-			if err == nil && c.RefreshToken != "" {
+			if err != nil {
+				return err
+			}
+			if c.RefreshToken != "" {
 				err = s.run(endSession)(cmd, nil)
 			}
-			return errors.Join(err, s.config.remember(func(c *config) { c.Token, c.RefreshToken = "", "" }))
+			return errors.Join(err, os.RemoveAll(s.config.credentialDir()), s.config.remember(func(c *config) { c.Token, c.RefreshToken = "", "" }))
 		},
 	}
 }

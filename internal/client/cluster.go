@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -54,23 +53,12 @@ func (k Clusters) VMs(ctx context.Context, id string) ([]model.VM, error) {
 	return all[model.VM](ctx, k.c, at("clusters", id, "vms"))
 }
 
-// Kubeconfig returns the kubeconfig of a cluster's administrator. It is a secret.
-func (k Clusters) Kubeconfig(ctx context.Context, id string) ([]byte, error) {
-	return k.file(ctx, at("clusters", id, "kubeconfig"))
+// Credential creates a short-lived credential with the caller's rights in a cluster.
+func (k Clusters) Credential(ctx context.Context, id string) (*model.ClusterCredential, error) {
+	return post[model.ClusterCredential](ctx, k.c, at("clusters", id, "credentials"), nil)
 }
 
-// AccessFile returns one of the files that a user needs to reach a cluster. For a
-// swarm these are ca.pem, cert.pem and key.pem. The file may be a secret.
-func (k Clusters) AccessFile(ctx context.Context, id, name string) ([]byte, error) {
-	return k.file(ctx, at("clusters", id, "access", name))
-}
-
-func (k Clusters) file(ctx context.Context, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, k.c.timeout)
-	defer cancel()
-	response, err := k.c.open(ctx, request{method: http.MethodGet, path: path})
-	if err != nil {
-		return nil, err
-	}
-	return readAnswer(response)
+// BreakGlass creates a certificate with full access to a cluster, for emergencies.
+func (k Clusters) BreakGlass(ctx context.Context, id string, spec model.BreakGlassSpec) (*model.ClusterCredential, error) {
+	return post[model.ClusterCredential](ctx, k.c, at("clusters", id, "break_glass"), spec)
 }

@@ -54,9 +54,6 @@ func TestClusterCreateAndDelete(t *testing.T) {
 	if workers["h1"] != 1 || workers["h2"] != 1 {
 		t.Errorf("got workers by host %v, want one on each", workers)
 	}
-	if file, err := s.Clusters.Access(ctx, cl.ID, "kubeconfig"); err != nil || !strings.Contains(string(file), cl.Endpoint) {
-		t.Errorf("got kubeconfig %q, %v; want endpoint %s", file, err, cl.Endpoint)
-	}
 	p, err := store.Projects.Get(w.Store, w.Project)
 	if err != nil || !controltest.Equal(controltest.Parse(w, p.ResourceTicket.Usage), controltest.Parse(w, cl.Reserved)) || controltest.Parse(w, cl.Reserved)["vm.memory"].String() != "4 GB" {
 		t.Errorf("got usage %v, reserved %v, %v; want them equal, with 4 GB of memory", p.ResourceTicket.Usage, cl.Reserved, err)

@@ -86,12 +86,10 @@ func (k agentless) Decide(v kind.View) kind.Decision {
 	for _, n := range v.Nodes {
 		d.Ready = d.Ready && n.VM.State == model.VMStarted
 	}
+	if d.Ready {
+		d.Endpoint = "https://127.0.0.1:6443"
+	}
 	return d
-}
-
-// Access returns a file for the test's kubectl.
-func (agentless) Access(kind.View) (map[string][]byte, error) {
-	return map[string][]byte{"kubeconfig": []byte("demo")}, nil
 }
 
 // site is a real server with a simulated host, in the directory of a devbox.

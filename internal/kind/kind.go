@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -59,9 +60,23 @@ type Kind interface {
 	// Decide returns what to do next.
 	Decide(v View) Decision
 
-	// Access returns the files that users need to connect to the cluster, by name, e.g.
-	// "kubeconfig". It returns an error until the cluster can be reached.
-	Access(v View) (map[string][]byte, error)
+	// Access describes the credential that a user gets for the cluster, or refuses the user.
+	// The cluster has an endpoint.
+	Access(v View, user model.ClusterUser) (Access, error)
+}
+
+// Access describes a user's credential, which the controller issues and does not store.
+type Access struct {
+	// CA names the secret that verifies the cluster's API, and signs client certificates.
+	CA string
+	// Name and Groups identify the user in the cluster.
+	Name   string
+	Groups []string
+	// Lifetime does not apply to emergency access, where the user chooses it.
+	Lifetime time.Duration
+	// SigningKey names the secret that signs a token from Issuer, whose audience is the cluster's
+	// id. If it is empty, the user gets a client certificate.
+	SigningKey, Issuer string
 }
 
 // ServiceProvider is a Kind whose clusters can have dedicated nodes for a service
@@ -217,10 +232,12 @@ type Progress struct {
 // the same, except that certificates are renewed before they expire (see View.Missing).
 type Request struct {
 	Name string
-	// Exactly one of CA, Certificate, KeyPair and Token is set.
+	// Exactly one of CA, Certificate, KeyPair, SigningKey and Token is set.
 	CA          *CARequest
 	Certificate *CertificateRequest
 	KeyPair     bool
+	// SigningKey asks for a key pair for users' tokens. Its PublicKey is a JSON Web Key Set.
+	SigningKey bool
 	// Token is a pattern for a random token: each 'x' is replaced by one of a-z0-9, all
 	// other characters stay.
 	Token string

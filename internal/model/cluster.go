@@ -55,6 +55,9 @@ type Cluster struct {
 	FormerUsers []string `json:"etcdDropped,omitempty"`
 	// Converged lets the control plane nodes run workloads.
 	Converged bool `json:"converged,omitempty"`
+	// Hardened is inherited by new nodes. Clusters from earlier versions of Pleiad must opt in,
+	// because their pods may violate Pod Security.
+	Hardened bool `json:"hardened,omitempty" doc:"Whether new control plane nodes enforce Pod Security, keep an audit log and encrypt secrets."`
 	// AntiAffinity is "strict" if nodes of one role must not share a host. Otherwise they
 	// are spread over as many hosts as are available.
 	AntiAffinity string `json:"antiAffinity,omitempty" enum:"strict,preferred"`

@@ -139,6 +139,7 @@ type ClusterCreateSpec struct {
 // ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.
 type ClusterChangeVersionOperation struct {
 	NewImageID string `json:"newImageId" minLength:"1" doc:"New node image."`
+	Harden     bool   `json:"harden,omitempty" doc:"Turn on Pod Security, the audit log and the encryption of secrets in a Kubernetes cluster from an earlier version of Pleiad."`
 }
 
 // ClusterResizeOperation changes the number of workers, of control plane nodes, or of etcd

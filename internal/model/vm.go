@@ -42,6 +42,8 @@ type VM struct {
 	Workload  Workload `json:"workload,omitempty" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
+	// Hardened is the value that Cluster.Hardened had when the node was created.
+	Hardened bool `json:"hardened,omitempty"`
 	// Leaving is set when a node must be replaced by another one on another host.
 	Leaving bool `json:"leaving,omitempty"`
 	// PowerOff is set when a node must not run any more because another one replaces it.

@@ -26,7 +26,7 @@ func Issue(r kind.Request, issued map[string]kind.Secret, validity time.Duration
 
 func fulfil(r kind.Request, issued map[string]kind.Secret, validity time.Duration, now time.Time, random io.Reader) (kind.Secret, error) {
 	set := 0
-	for _, one := range []bool{r.CA != nil, r.Certificate != nil, r.KeyPair, r.Token != ""} {
+	for _, one := range []bool{r.CA != nil, r.Certificate != nil, r.KeyPair, r.SigningKey, r.Token != ""} {
 		if one {
 			set++
 		}
@@ -64,6 +64,8 @@ func fulfil(r kind.Request, issued map[string]kind.Secret, validity time.Duratio
 			return kind.Secret{}, err
 		}
 		return kind.Secret{Certificate: p.Certificate, Key: p.Key, Renew: renew.UnixMilli()}, nil
+	case r.SigningKey:
+		return newSigningKey()
 	case r.KeyPair:
 		p, err := NewKeyPair()
 		if err != nil {

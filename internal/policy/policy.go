@@ -18,7 +18,8 @@ type Permission string
 const (
 	Find       Permission = "find"       // learn its name and id
 	View       Permission = "view"       // read it
-	Use        Permission = "use"        // get its credentials or reach the data in it
+	Connect    Permission = "connect"    // get a credential for a cluster, with the rights of the caller's role
+	Use        Permission = "use"        // reach and change the data in it
 	Create     Permission = "create"     // create objects in it
 	Change     Permission = "change"     // change it; for a tenant or project, its quota
 	Delete     Permission = "delete"     // delete it
@@ -28,7 +29,7 @@ const (
 )
 
 // Permissions lists all permissions.
-var Permissions = []Permission{Find, View, Use, Create, Change, Delete, Grant, Audit, Administer}
+var Permissions = []Permission{Find, View, Connect, Use, Create, Change, Delete, Grant, Audit, Administer}
 
 // System is the noun of the outermost scope.
 const System = "deployment"
@@ -71,7 +72,7 @@ const (
 type rule map[Permission]holders
 
 var (
-	workload       = rule{View: readers, Use: writers, Change: writers, Delete: writers, Grant: owner}
+	workload       = rule{View: readers, Connect: viewer | writers, Use: writers, Change: writers, Delete: writers, Grant: owner}
 	infrastructure = rule{View: staff, Change: operator, Delete: operator}
 	shared         = rule{View: everyone, Use: everyone, Change: operator, Delete: operator, Grant: owner}
 )

@@ -51,11 +51,14 @@ func (batch) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
 
 func (batch) Decide(v kind.View) kind.Decision {
 	starting := func(n kind.Node) bool { return n.VM.State != model.VMStarted }
-	return kind.Decision{Ready: len(v.Nodes) == v.Cluster.WorkerCount && !slices.ContainsFunc(v.Nodes, starting)}
+	return kind.Decision{
+		Issue: v.Missing([]kind.Request{{Name: "ca", CA: &kind.CARequest{CommonName: "batch"}}}), Endpoint: "queue://" + v.Cluster.Name,
+		Ready: len(v.Nodes) == v.Cluster.WorkerCount && !slices.ContainsFunc(v.Nodes, starting),
+	}
 }
 
-func (batch) Access(v kind.View) (map[string][]byte, error) {
-	return map[string][]byte{"queue": []byte(v.Cluster.Name)}, nil
+func (batch) Access(_ kind.View, user model.ClusterUser) (kind.Access, error) {
+	return kind.Access{CA: "ca", Name: user.Subject, Lifetime: time.Hour}, nil
 }
 
 // TestExtension proves that a driver and a kind each need only their own code and one line
@@ -103,8 +106,8 @@ func TestExtension(t *testing.T) {
 	if err != nil || len(vms) != 3 || vms[0].Host != "big-iron" || len(host.Specs()) != 3 {
 		t.Errorf("got VMs %+v, %v; want 3 on host big-iron", vms, err)
 	}
-	if file, err := c.Clusters.AccessFile(ctx, cluster, "queue"); err != nil || string(file) != "nightly" {
-		t.Errorf("access file: got %q, %v; want the cluster's name", file, err)
+	if got, err := c.Clusters.Credential(ctx, cluster); err != nil || got.Endpoint != "queue://nightly" || got.Certificate == "" {
+		t.Errorf("got credential %+v, %v; want a certificate for the queue", got, err)
 	}
 	finish(c.Clusters.Delete(ctx, cluster))
 	if left := host.Specs(); len(left) > 0 {

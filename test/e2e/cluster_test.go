@@ -16,7 +16,8 @@ import (
 // to be replaced and for its certificates to expire; the other tests run in the meantime.
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	b := newBox(t, 0)
+	directory, providers := startDirectory(t)
+	b := newBox(t, 0, "--identity-providers", providers)
 
 	t.Run("bringing it up again changes nothing", func(t *testing.T) {
 		before := get[[]model.Task](t, b, "task", "list")
@@ -30,6 +31,11 @@ func TestCluster(t *testing.T) {
 	created := time.Now()
 	testServerKills(t, b, "hung", "--trust-bundle", ca.file, "--registry-mirror", company.mirror())
 	t.Run("new nodes use the company's registry", func(t *testing.T) { testFirstPulls(t, b, company, ca, "hung") })
+	team := newTeam(t, b, "hung")
+	t.Run("roles apply in the cluster", team.testRoles)
+	t.Run("Pod Security", team.testPodSecurity)
+	t.Run("secrets are encrypted and their use is audited", team.testSecrets)
+	awaitLockout := team.dismiss(t, directory)
 	hung, since := freezeWorker(t, b)
 
 	t.Run("shared etcd nodes", func(t *testing.T) { testSharedEtcd(t, b) })
@@ -49,6 +55,7 @@ func TestCluster(t *testing.T) {
 	})
 	t.Run("outbound access", func(t *testing.T) { testEgress(t, b, company, "hung") })
 	t.Run("certificates are renewed", func(t *testing.T) { testRenewal(t, b, "hung", created) })
+	t.Run("a user who has left the group is locked out", awaitLockout)
 	b.run(t, 5*time.Minute, "cluster", "delete", "hung")
 	b.run(t, time.Minute, "deployment", "update", "--trust-bundle", "", "--registry-mirror", "")
 	t.Run("nothing is left", func(t *testing.T) { checkNothingLeft(t, b) })

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -23,6 +24,10 @@ type box struct {
 	bridge  string
 	address netip.Prefix // of the bridge
 	port    int
+
+	serverFlags []string
+	// config is the context file of a user. It is empty for the administrator.
+	config string
 }
 
 // certificateValidity is so short that cluster certificates expire during the tests.
@@ -40,7 +45,7 @@ func env(t *testing.T, name string) string {
 
 // newBox starts a server with two hosts, an image, a subnet and a project. Boxes with
 // different numbers can run at the same time.
-func newBox(t *testing.T, number int) *box {
+func newBox(t *testing.T, number int, serverFlags ...string) *box {
 	t.Helper()
 	dir, err := os.MkdirTemp("/var/tmp", "pl") // the paths of LXD's sockets must be short
 	if err != nil {
@@ -58,6 +63,7 @@ func newBox(t *testing.T, number int) *box {
 		}
 		b.down(t)
 	})
+	b.serverFlags = serverFlags
 	b.up(t)
 	// LXD pins a VM with at most one CPU to a core, and our daemons would all pick the same one.
 	b.run(t, time.Minute, "flavor", "create", "-n", "small", "-k", "vm", "-c", "vm.cpu 1.25 COUNT, vm.memory 1.5 GB")
@@ -67,9 +73,9 @@ func newBox(t *testing.T, number int) *box {
 
 func (b *box) up(t *testing.T) string {
 	t.Helper()
-	return b.run(t, 10*time.Minute, "devbox", "up", "--dir", b.dir, "--hosts", "2", "--bridge", b.bridge,
+	return b.run(t, 10*time.Minute, append([]string{"devbox", "up", "--dir", b.dir, "--hosts", "2", "--bridge", b.bridge,
 		"--address", b.address.String(), "--port", strconv.Itoa(b.port), "--image", b.image, "--cluster", "",
-		"--", "--certificate-validity", certificateValidity.String())
+		"--", "--certificate-validity", certificateValidity.String()}, b.serverFlags...)...)
 }
 
 func (b *box) down(t *testing.T) {
@@ -96,7 +102,7 @@ func (b *box) try(t *testing.T, timeout time.Duration, args ...string) (stdout, 
 		asked = append([]string{"-n"}, args...) // the output for scripts
 	}
 	cmd := exec.CommandContext(ctx, b.pleiad, asked...)
-	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+filepath.Join(b.dir, "config.json"))
+	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+cmp.Or(b.config, filepath.Join(b.dir, "config.json")))
 	var out, errOut bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errOut
 	began := time.Now()
@@ -148,13 +154,21 @@ func (b *box) kube(t *testing.T, cluster string, args ...string) string {
 	return out
 }
 
-// tryKube runs kubectl. It fetches the kubeconfig each time, because its certificate expires soon.
+// tryKube runs kubectl with a new kubeconfig.
 func (b *box) tryKube(t *testing.T, cluster, stdin string, args ...string) (string, error) {
 	t.Helper()
-	config := filepath.Join(t.TempDir(), "kubeconfig")
-	if err := os.WriteFile(config, []byte(b.run(t, time.Minute, "cluster", "kubeconfig", cluster)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	return b.kubectl(t, b.kubeconfig(t, cluster), stdin, args...)
+}
+
+// kubeconfig writes a kubeconfig and returns its path.
+func (b *box) kubeconfig(t *testing.T, cluster string, flags ...string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "kubeconfig")
+	b.run(t, time.Minute, append([]string{"cluster", "kubeconfig", cluster, "--file", path}, flags...)...)
+	return path
+}
+
+func (b *box) kubectl(t *testing.T, config, stdin string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(b.dir, "bin", "kubectl"), append([]string{"--kubeconfig", config}, args...)...)

@@ -65,6 +65,7 @@ func testSharedEtcd(t *testing.T, b *box) {
 	b.kube(t, "borrower", "wait", "--for=condition=Ready", "pod/work", "--timeout=60s")
 	b.refuse(t, borrower.ID, "cluster", "delete", "lender")
 	t.Run("nodes are unprivileged", func(t *testing.T) { testUnprivileged(t, b, "lender") })
+	t.Run("a token is for one cluster", func(t *testing.T) { testTokenScope(t, b, "lender", "borrower") })
 	t.Run("a cluster sees its own keys only", func(t *testing.T) { testEtcdPermissions(t, b, borrower.ID) })
 
 	began := time.Now()

@@ -223,24 +223,3 @@ func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, er
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
 }
-
-// Access returns a file that gives users access to a cluster, such as its kubeconfig.
-func (s *Service) Access(_ context.Context, clusterID, file string) ([]byte, error) {
-	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
-	if err != nil {
-		return nil, err
-	}
-	view, err := s.View(cl)
-	if err != nil {
-		return nil, err
-	}
-	files, err := s.Kinds[cl.Type].Access(view)
-	if err != nil {
-		return nil, err
-	}
-	b, ok := files[file]
-	if !ok {
-		return nil, model.Errorf(model.CodeNotFound, "a cluster of type %s has no file %q", cl.Type, model.Clip(file))
-	}
-	return b, nil
-}

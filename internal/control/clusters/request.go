@@ -307,7 +307,7 @@ func (r *request) newVMs(places []placement.Placement) []*model.VM {
 			Meta: r.NewMeta("vm", n.Name), State: model.VMCreating, Flavor: n.Flavor, Cost: r.costs[i].Lines(),
 			ProjectID: r.project.ID, SourceImageID: r.image.ID,
 			Host: host.Title(), HostID: p.HostID, Datastore: p.Datastore, Reserved: p.Resources,
-			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload,
+			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload, Hardened: r.cluster.Hardened,
 			AttachedDisks: []model.AttachedDisk{{
 				ID: tasks.NewID(), Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: n.DiskFlavor,
 				State: model.DiskAttached, CapacityGB: int(p.Resources.Disk >> 30), BootDisk: true,

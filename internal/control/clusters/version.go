@@ -43,6 +43,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err != nil {
 			return err
 		}
+		now.Hardened = now.Hardened || op.Harden
 		if err := checkChange(tx, k, now, here, img); err != nil {
 			return err
 		}

@@ -25,9 +25,6 @@ func CheckSpec(t *testing.T, k kind.Kind, image *model.NodeImage, raw []byte) {
 	k.Removal(c)
 	k.Addresses(c)
 	view := kind.View{Cluster: c, Image: image, Subnet: &model.Subnet{CIDR: "100.64.0.0/16"}}
-	if _, err := k.Access(view); err == nil {
-		t.Error("Access without secrets: got no error")
-	}
 	err := k.Validate(c, image)
 	if err != nil {
 		if e := model.AsError(err); e.Code == model.CodeInternalError || e.Message == "" {

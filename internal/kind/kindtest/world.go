@@ -66,7 +66,7 @@ func (w *World) create(spec kind.NodeSpec) {
 	w.created++
 	w.View.Nodes = append(w.View.Nodes, kind.Node{Image: w.View.Image, VM: &model.VM{
 		Meta: model.Meta{ID: "vm-" + spec.Name, Name: spec.Name}, State: model.VMCreating, SourceImageID: w.View.Cluster.ImageID,
-		Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1",
+		Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1", Hardened: w.View.Cluster.Hardened,
 		Networks: []model.VMNetwork{{IPAddress: address.String()}},
 	}})
 }
@@ -98,7 +98,7 @@ func SecretText(what, name string) []byte { return []byte("<" + what + " " + nam
 // Issue issues a secret. It returns an error if the issuer does not exist.
 func (w *World) Issue(r kind.Request) error {
 	switch {
-	case r.KeyPair:
+	case r.KeyPair, r.SigningKey:
 		w.View.Secrets[r.Name] = kind.Secret{Key: SecretText("key", r.Name), PublicKey: SecretText("public", r.Name)}
 	case r.Token != "":
 		w.View.Secrets[r.Name] = kind.Secret{Token: "abcdef.0123456789abcdef"}

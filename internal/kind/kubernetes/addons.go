@@ -17,7 +17,7 @@ var manifestFiles embed.FS
 var manifests = template.Must(template.New("").Option("missingkey=error").ParseFS(manifestFiles, "manifests/*.yaml"))
 
 // addOns are applied in this order: what a node needs to be Ready comes first.
-var addOns = []string{"flannel.yaml", "kube-proxy.yaml", "coredns.yaml"}
+var addOns = []string{"flannel.yaml", "kube-proxy.yaml", "coredns.yaml", "roles.yaml"}
 
 // addOnValues are the values for the templates in manifests.
 type addOnValues struct {
@@ -32,7 +32,7 @@ type addOnValues struct {
 	EndpointPort int
 }
 
-// renderAddOns returns the manifests of the network, kube-proxy and DNS in one YAML stream.
+// renderAddOns returns the manifests of the network, kube-proxy, DNS and users' roles in one YAML stream.
 func renderAddOns(v kind.View, img images, endpoint netip.Addr) []byte {
 	values := addOnValues{
 		images:       img,

@@ -36,6 +36,8 @@ func serviceAddress(c *model.Cluster, n int) netip.Addr {
 // The types below contain only the fields of kubeadm's and the kubelet's configuration that
 // are set here.
 
+type object = map[string]any
+
 type typeMeta struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -88,7 +90,7 @@ type clusterConfiguration struct {
 	ControlPlaneEndpoint string        `json:"controlPlaneEndpoint"`
 	EncryptionAlgorithm  string        `json:"encryptionAlgorithm"`
 	ImageRepository      string        `json:"imageRepository"`
-	APIServer            *component    `json:"apiServer,omitempty"`
+	APIServer            component     `json:"apiServer,omitzero"`
 	ControllerManager    component     `json:"controllerManager"`
 	Scheduler            component     `json:"scheduler"`
 	Etcd                 etcdConfig    `json:"etcd"`
@@ -99,7 +101,16 @@ type clusterConfiguration struct {
 
 // component configures a component of the control plane.
 type component struct {
-	ExtraArgs []argument `json:"extraArgs,omitempty"`
+	ExtraArgs    []argument `json:"extraArgs,omitempty"`
+	ExtraVolumes []volume   `json:"extraVolumes,omitempty"`
+}
+
+type volume struct {
+	Name      string `json:"name"`
+	HostPath  string `json:"hostPath"`
+	MountPath string `json:"mountPath"`
+	ReadOnly  bool   `json:"readOnly,omitempty"`
+	PathType  string `json:"pathType"`
 }
 
 // etcdConfig has either Local or External.
@@ -198,13 +209,13 @@ func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 
 // initConfig returns the configuration file for kubeadm init. servers are the URLs of
 // external etcd nodes, if any.
-func initConfig(c *model.Cluster, img images, node string, address, endpoint netip.Addr, elects bool, servers []string) []byte {
+func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint netip.Addr, elects bool, servers []string) []byte {
 	init := initConfiguration{
 		typeMeta: typeMeta{"kubeadm.k8s.io/v1beta4", "InitConfiguration"},
 		// kubeadm always creates a token, but nobody uses this one.
 		BootstrapTokens: []bootstrapToken{{TTL: "1s"}},
 		NodeRegistration: nodeRegistration{
-			Name:             node,
+			Name:             node.Name,
 			CRISocket:        criSocket,
 			ImagePullPolicy:  "Never",
 			KubeletExtraArgs: []argument{{"node-ip", address.String()}},
@@ -245,12 +256,16 @@ func initConfig(c *model.Cluster, img images, node string, address, endpoint net
 		cluster.ControllerManager.ExtraArgs = append(cluster.ControllerManager.ExtraArgs, alone)
 		cluster.Scheduler.ExtraArgs = append(cluster.Scheduler.ExtraArgs, alone)
 	}
+	if node.Hardened {
+		cluster.APIServer = hardenedAPIServer()
+	}
 	if hasEtcdNodes(c) {
 		cluster.Etcd.External = &externalEtcd{Endpoints: servers, CAFile: pkiDir + "/etcd/ca.crt",
 			CertFile: pkiDir + "/apiserver-etcd-client.crt", KeyFile: pkiDir + "/apiserver-etcd-client.key"}
 		// The cluster may only access its own prefix. Etcd removes old revisions itself,
 		// because that affects all clusters that use it.
-		cluster.APIServer = &component{ExtraArgs: []argument{{"etcd-prefix", "/clusters/" + c.ID}, {"etcd-compaction-interval", "0"}}}
+		cluster.APIServer.ExtraArgs = append(cluster.APIServer.ExtraArgs,
+			argument{"etcd-prefix", "/clusters/" + c.ID}, argument{"etcd-compaction-interval", "0"})
 	} else {
 		cluster.Etcd.Local = &localEtcd{DataDir: "/var/lib/etcd", ImageRepository: img.EtcdRepository, ImageTag: img.EtcdTag}
 	}
@@ -293,7 +308,6 @@ func joinConfig(node string, address netip.Addr) []byte {
 // before it has a subnet. So no node is Ready too early, not even after a reboot. A pod
 // that started too early would fail and be retried only after many seconds.
 func networkConfig() []byte {
-	type object = map[string]any
 	return mustJSON(object{
 		"cniVersion": "1.1.0",
 		"name":       "cbr0",

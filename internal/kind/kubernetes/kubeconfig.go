@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"sigs.k8s.io/yaml"
-
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -77,9 +75,6 @@ func clientConfig(c *model.Cluster, server string, ca kind.Secret, user string, 
 
 // json encodes the kubeconfig for programs on nodes.
 func (k kubeconfig) json() []byte { return mustJSON(k) }
-
-// yaml encodes the kubeconfig for users.
-func (k kubeconfig) yaml() ([]byte, error) { return yaml.Marshal(k) }
 
 // mustJSON encodes our own plain structs, which cannot fail. Programs that read YAML also
 // accept JSON, which is ten times faster to encode. That matters because each decision

@@ -27,6 +27,9 @@
 // cluster-wide steps, such as installing the network or removing a node. For lost nodes, see
 // repair.go.
 //
+// For users' credentials, see access.go. For Pod Security, the audit log and the encryption of
+// secrets, see hardening.go.
+//
 // A cluster is READY when every node is Ready and can use the cluster's DNS, which requires
 // kube-proxy and the pod network.
 //
@@ -35,7 +38,6 @@
 package kubernetes
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -98,6 +100,7 @@ func (Kind) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
 // Default fills in omitted fields. The caller has already set the version to that of the image.
 func (Kind) Default(c *model.Cluster) {
 	nodespec.Default(c)
+	c.Hardened = true
 	if c.PodCIDR == "" {
 		c.PodCIDR = c.ExtendedProperties[propertyContainerNetwork]
 	}
@@ -136,21 +139,6 @@ func (Kind) Steps(c *model.Cluster) []string {
 
 // Removal returns the operation that drains and deletes nodes.
 func (Kind) Removal(*model.Cluster) []string { return []string{opRemove} }
-
-// Access returns the administrator's kubeconfig.
-func (Kind) Access(v kind.View) (map[string][]byte, error) {
-	ca, haveCA := v.Secrets[secretCA]
-	admin, haveAdmin := v.Secrets[secretAdmin]
-	if v.Cluster.Endpoint == "" || !haveCA || !haveAdmin {
-		return nil, model.Errorf(model.CodeStateError, "the API of cluster %s is not up yet", v.Cluster.Name).
-			WithAction("wait for the cluster's task to complete")
-	}
-	file, err := clientConfig(v.Cluster, v.Cluster.Endpoint, ca, "kubernetes-admin", admin).yaml()
-	if err != nil {
-		return nil, fmt.Errorf("kubeconfig of cluster %s: %w", v.Cluster.Name, err)
-	}
-	return map[string][]byte{"kubeconfig": file}, nil
-}
 
 // endpointURL returns the URL of the API at an address.
 func endpointURL(a netip.Addr) string {

@@ -51,6 +51,9 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 		{ID: "certificate", Title: "Hand the kubelet its first certificate",
 			Command: &plan.Command{Argv: []string{"ln", "-s", kubeletFirstCert, kubeletCert}, Creates: kubeletCert}},
 	}, runtimeSteps(*p.view, &n.State)...)}
+	if n.Node.VM.Hardened {
+		out.Steps = append(out.Steps, keyServerSteps()...)
+	}
 	switch {
 	case n.founder:
 		out.Steps = append(out.Steps, p.founderSteps(n)...)
@@ -236,12 +239,15 @@ func (p *masterPlanner) files(n *node) []plan.File {
 			kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert}).json()},
 		plan.File{Path: kubeletFirstCert, Mode: "0600", Content: append(append([]byte{}, kubelet.Certificate...), kubelet.Key...)},
 		plan.File{Path: initConfigFile, Mode: "0600",
-			Content: initConfig(v.Cluster, p.imagesOf(n), name, address, endpoint, p.control.elects(n), servers)},
+			Content: initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, p.control.elects(n), servers)},
 	)
 	if n.founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
 		files = append(files, config("/etc/kubernetes/super-admin.conf", shared, "kubernetes-super-admin", secretSuperAdmin))
 	} else {
 		files = append(files, plan.File{Path: joinConfigFile, Mode: "0600", Content: joinConfig(name, address)})
+	}
+	if n.Node.VM.Hardened {
+		files = slices.Concat(files, authenticationFiles(v), hardeningFiles(v))
 	}
 	return files
 }

@@ -16,7 +16,10 @@ const (
 	secretEtcdAdmin         = "etcd-admin"   // only for dedicated etcd nodes
 	secretFrontProxyCA      = "front-proxy-ca"
 	secretServiceAccount    = "sa"
-	secretTokenKey          = "token-key" // never leaves the controller
+	secretTokenKey          = "token-key"   // never leaves the controller
+	secretUserTokens        = "user-tokens" // only its public key leaves the controller
+	secretKeyServer         = "key-server"
+	secretEncryption        = "encryption"
 	secretKubeletClient     = "apiserver-kubelet-client"
 	secretEtcdClient        = "apiserver-etcd-client"
 	secretEtcdHealthcheck   = "etcd-healthcheck-client"
@@ -77,6 +80,11 @@ func sharedSecrets(c *model.Cluster, etcdUsers []string) []kind.Request {
 		{Name: secretFrontProxyCA, CA: &kind.CARequest{CommonName: "front-proxy-ca"}},
 		{Name: secretServiceAccount, KeyPair: true},
 		{Name: secretTokenKey, Token: strings.Repeat("x", 50)},
+		{Name: secretEncryption, Token: strings.Repeat("x", 50)},
+		{Name: secretUserTokens, SigningKey: true},
+		{Name: secretKeyServer, Certificate: &kind.CertificateRequest{
+			Issuer: secretCA, CommonName: "pleiad-keys", IPs: []netip.Addr{netip.MustParseAddr(keyServerHost)}, Server: true, Lasting: true,
+		}},
 		client(secretKubeletClient, secretCA, "kube-apiserver-kubelet-client"),
 		client(secretFrontProxyClient, secretFrontProxyCA, "front-proxy-client"),
 		client(secretAdmin, secretCA, "kubernetes-admin", "kubeadm:cluster-admins"),

@@ -70,10 +70,6 @@ func step(t *testing.T, n *kind.Node, id string) plan.Step {
 func TestGolden(t *testing.T) {
 	w := settled(t, 2)
 	master, worker := w.Node("demo-master-0"), w.Node("demo-worker-0")
-	access, err := Kind{}.Access(w.View)
-	if err != nil {
-		t.Fatal(err)
-	}
 	joiner := settledWith(t, 3, 0).Node("demo-master-1")
 	dedicated := settledEtcd(t)
 	for name, got := range map[string][]byte{
@@ -91,7 +87,9 @@ func TestGolden(t *testing.T) {
 		"10-flannel.conflist":    files(t, worker)[networkConfFile].Content,
 		"kubelet-flags.env":      files(t, worker)[kubeletFlags].Content,
 		"bootstrap-kubelet.conf": files(t, joining(t, 1).Node("demo-worker-0"))[bootstrapConf].Content,
-		"kubeconfig.yaml":        access["kubeconfig"],
+		"kubeadm-older.conf":     files(t, older(t).Node("demo-master-0"))[initConfigFile].Content,
+		"authentication.json":    files(t, master)[authenticationFile].Content,
+		"encryption.json":        files(t, master)[encryptionFile].Content,
 	} {
 		path := filepath.Join("testdata", "golden", name)
 		if *update {
@@ -234,7 +232,7 @@ func checkSecretsAreProtected(t *testing.T, w *world) {
 	tokenSecret := tokenOf(&w.View, w.Node("demo-worker-0")).secret
 	isSecret := func(b []byte) bool {
 		return bytes.Contains(b, []byte("<key ")) || bytes.Contains(b, []byte(tokenSecret)) ||
-			bytes.Contains(b, []byte("client-key-data"))
+			bytes.Contains(b, []byte("client-key-data")) || bytes.Contains(b, []byte("secretbox"))
 	}
 	secrets := 0
 	for _, n := range w.View.Nodes {
@@ -261,12 +259,12 @@ func checkSecretsAreProtected(t *testing.T, w *world) {
 	}
 }
 
-// No CA key may be on a node, except the cluster's own on control plane nodes.
+// No CA key or signing key may be on a node, except the cluster's own on control plane nodes.
 func TestCAKeysAreNotOnNodes(t *testing.T) {
 	for _, w := range []*world{settled(t, 2), settledEtcd(t)} {
 		for _, n := range w.View.Nodes {
 			for path, f := range files(t, &n) {
-				for _, ca := range []string{secretCA, secretEtcdCA, secretEtcdPeerCA, secretFrontProxyCA} {
+				for _, ca := range []string{secretCA, secretEtcdCA, secretEtcdPeerCA, secretFrontProxyCA, secretUserTokens} {
 					if bytes.Contains(f.Content, kindtest.SecretText("key", ca)) && (path != pkiDir+"/ca.key" || n.VM.Role != RoleMaster || ca != secretCA) {
 						t.Errorf("%s: %s contains the key of %s", n.VM.Name, path, ca)
 					}
@@ -328,13 +326,6 @@ func checkEverySecretIsUsed(t *testing.T, w *world) {
 				t.Errorf("%s is issued, but not given to any node", name)
 			}
 		}
-	}
-}
-
-func TestAccessNeedsAnEndpoint(t *testing.T) {
-	w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}})
-	if _, err := (Kind{}).Access(w.View); err == nil {
-		t.Error("got a kubeconfig for a cluster without an endpoint, want an error")
 	}
 }
 

@@ -262,7 +262,7 @@ func (s *status) conditions() []model.Condition {
 		}
 		out = append(out, etcd)
 	}
-	out = append(out, s.egress...)
+	out = slices.Concat(out, s.egress, hardeningConditions(s.view))
 	for i := range out {
 		out[i].Time = s.view.Now
 	}

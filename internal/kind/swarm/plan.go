@@ -15,16 +15,14 @@ import (
 
 // Names of secrets. The name of a manager's certificate also contains the node's name.
 const (
-	secretCA     = "ca"
-	secretClient = "client"
-	ofManager    = "manager"
+	secretCA  = "ca"
+	ofManager = "manager"
 )
 
 // requests returns the requests for the secrets of the cluster.
 func requests(managers nodeList, endpoint netip.Addr) []kind.Request {
 	all := []kind.Request{
 		{Name: secretCA, CA: &kind.CARequest{CommonName: "docker"}},
-		{Name: secretClient, Certificate: &kind.CertificateRequest{Issuer: secretCA, CommonName: "client", Client: true}},
 	}
 	for _, n := range managers {
 		all = append(all, kind.Request{Name: certificateOf(n), Certificate: &kind.CertificateRequest{

@@ -25,6 +25,7 @@ package swarm
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
@@ -86,6 +87,8 @@ func (Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	case n != 1 && n != 3 && n != 5:
 		return model.Errorf(model.CodeInvalidEntity,
 			"the control plane must have 1, 3 or 5 managers (was %d): an even number tolerates no more failures than one manager less", n)
+	case c.Hardened:
+		return model.Errorf(model.CodeUnsupported, "harden is not supported: it applies only to Kubernetes").WithAction("omit it")
 	case c.ServiceCIDR != "":
 		return model.Errorf(model.CodeUnsupported, "serviceCidr is not supported: services of a swarm have addresses of their networks").
 			WithAction("omit it; podCidr is the range for overlay networks")
@@ -136,14 +139,14 @@ func (Kind) Steps(c *model.Cluster) []string {
 // Removal returns the operation that drains and deletes nodes.
 func (Kind) Removal(*model.Cluster) []string { return []string{opRemove} }
 
-// Access returns the files for a docker client, under the names that it expects.
-func (Kind) Access(v kind.View) (map[string][]byte, error) {
-	ca, client := v.Secrets[secretCA], v.Secrets[secretClient]
-	if v.Cluster.Endpoint == "" || len(ca.Certificate) == 0 || len(client.Key) == 0 {
-		return nil, model.Errorf(model.CodeStateError, "no manager of cluster %s answers yet", v.Cluster.Name).
-			WithAction("wait for the cluster's task to complete")
+// Access describes a client certificate in the user's name. It lasts an hour, because docker
+// cannot renew it.
+func (Kind) Access(v kind.View, user model.ClusterUser) (kind.Access, error) {
+	if user.Role == model.RoleViewer {
+		return kind.Access{}, model.Errorf(model.CodeAccessForbidden, "viewers cannot connect to swarm %s: Docker's API has no read-only access", v.Cluster.Name).
+			WithAction("ask an owner of the cluster for the role contributor")
 	}
-	return map[string][]byte{"ca.pem": ca.Certificate, "cert.pem": client.Certificate, "key.pem": client.Key}, nil
+	return kind.Access{CA: secretCA, Name: user.Subject, Lifetime: time.Hour}, nil
 }
 
 // endpointURL returns the URL of Docker's API at an address, in the form that docker expects.

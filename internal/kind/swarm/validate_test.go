@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -116,20 +116,17 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// Access returns the files that docker expects in DOCKER_CERT_PATH.
 func TestAccess(t *testing.T) {
 	w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}})
-	if _, err := (Kind{}).Access(w.View); !errors.Is(err, model.ErrorOf(model.CodeStateError)) {
-		t.Errorf("without an endpoint: got %v, want StateError", err)
-	}
 	w.Settle(t, 3)
-	files, err := Kind{}.Access(w.View)
-	if err != nil {
-		t.Fatal(err)
+	user := model.ClusterUser{Caller: model.Caller{Subject: "corp:ada"}, Role: model.RoleViewer}
+	if _, err := (Kind{}).Access(w.View, user); !errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) {
+		t.Errorf("a viewer got %v, want AccessForbidden", err)
 	}
-	want := map[string][]byte{"ca.pem": kindtest.SecretText("cert", "ca"), "cert.pem": kindtest.SecretText("cert", "client"), "key.pem": kindtest.SecretText("key", "client")}
-	if !reflect.DeepEqual(files, want) {
-		t.Errorf("got files %s, want %s", files, want)
+	user.Role = model.RoleContributor
+	want := kind.Access{CA: secretCA, Name: "corp:ada", Lifetime: time.Hour}
+	if got, err := (Kind{}).Access(w.View, user); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("a contributor got %+v, %v; want %+v", got, err, want)
 	}
 	if w.View.Cluster.Endpoint != "tcp://100.64.10.9:2376" {
 		t.Errorf("got endpoint %s", w.View.Cluster.Endpoint)

@@ -1,0 +1,41 @@
+package clusters
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// IssueCredential issues a user's credential for a cluster. It stores nothing and does not contact
+// the cluster.
+func (s *Service) IssueCredential(_ context.Context, clusterID string, user model.ClusterUser) (c model.ClusterCredential, err error) {
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return c, err
+	}
+	if cl.Endpoint == "" {
+		return c, model.Errorf(model.CodeStateError, "the API of cluster %s is not up yet", cl.Name).
+			WithAction("wait for the cluster's task to complete")
+	}
+	view, err := s.View(cl)
+	if err != nil {
+		return c, err
+	}
+	access, err := s.Kinds[cl.Type].Access(view, user)
+	if err != nil {
+		return c, err
+	}
+	if user.BreakGlass != nil {
+		access.Lifetime = cmp.Or(time.Duration(user.BreakGlass.TTLSeconds)*time.Second, time.Hour)
+	}
+	if c, err = pki.IssueCredential(view, access); err != nil {
+		return c, fmt.Errorf("issue a credential for cluster %s: %w", cl.Name, err)
+	}
+	c.Subject = user.Subject
+	return c, nil
+}
