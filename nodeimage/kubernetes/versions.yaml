@@ -28,7 +28,7 @@ base:
 
 # systemd units that every node starts at boot. Debian also enables those in
 # `disabled`, but the agent starts them when the node needs them.
-units: [containerd.service, kubelet.service, pleiad-agent.service]
+units: [containerd.service, kubelet.service, network-policy.service, pleiad-agent.service]
 disabled: [keepalived.service, nftables.service]
 
 # Empty directories for files that are written later.
@@ -128,6 +128,13 @@ components:
     module: flannel-cni
     binaries:
       - {name: flannel-cni, package: ., node: opt/cni/bin/flannel}
+
+  # Our own source; its package comment says why.
+  - name: network-policy
+    version: v1.0.0
+    module: network-policy
+    binaries:
+      - {name: network-policy, package: ., node: usr/local/sbin/network-policy}
 
   - name: cni-plugins
     version: v1.9.1
@@ -237,7 +244,7 @@ layers:
 registry: pleiad.local
 releases:
   - version: v1.37.1
-    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.37.1
       kube-controller-manager: v1.37.1
@@ -249,7 +256,7 @@ releases:
       flannel: node
       busybox: 1.35.0
   - version: v1.36.3
-    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.36.3
       kube-controller-manager: v1.36.3

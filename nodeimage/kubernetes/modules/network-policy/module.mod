@@ -1,0 +1,3 @@
+module pleiad.local/nodeimage/network-policy
+
+go 1.26.0
