@@ -61,6 +61,7 @@ another place than your backups.`,
 	f.StringVar(&o.DataDir, "data-dir", "/var/lib/pleiad/server", "`DIRECTORY` of the server's data")
 	f.StringVar(&o.Listen, "listen", fmt.Sprintf(":%d", server.DefaultPort), "`ADDRESS` to serve HTTPS on")
 	f.StringSliceVar(&o.Advertise, "advertise", nil, "`NAMES` and IP addresses that users and nodes use for this server, comma separated (default: those of the machine)")
+	f.BoolVar(&o.AllowLocalContainers, "allow-local-containers", false, "let tenants' system containers run on this machine, where an escape would expose the server's keys")
 	f.StringVar(&level, "log-level", "info", "`LEVEL` of the log: debug, info, warn or error")
 	f.StringVar(&readyFile, "ready-file", "", "`FILE` to write the SHA-256 of the CA to once the server is ready")
 	f.DurationVar(&o.CertificateValidity, "certificate-validity", pki.LeafValidity, "`LIFETIME` of cluster certificates; they are renewed after two thirds of it")

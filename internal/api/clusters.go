@@ -46,7 +46,11 @@ var clusters = &noun[model.Cluster]{
 func clusterRoutes(s *server) {
 	n := clusters
 	listIn(s, n.op("listClusters", "GET /v1/projects/{id}/clusters", "List the clusters of a project"), projects, "projectId", n, "name")
-	change(s, n.op("createCluster", "POST /v1/projects/{id}/clusters", "Create a cluster"), projects, s.Clusters.CreateCluster)
+	change(s, n.op("createCluster", "POST /v1/projects/{id}/clusters", "Create a cluster"), projects,
+		func(ctx context.Context, id string, spec model.ClusterCreateSpec) (*model.Task, error) {
+			spec.EndpointInRange = !rightsOf(ctx).onSystem(policy.Change)
+			return s.Clusters.CreateCluster(ctx, id, spec)
+		})
 	get(s, n.op("getCluster", "GET /v1/clusters/{id}", "Show a cluster"), n)
 	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change settings of a cluster (omitted settings keep their value)"), n, s.Clusters.UpdateCluster)
 	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of worker, control plane or etcd nodes of a cluster"), n, s.Clusters.ResizeCluster)

@@ -13,6 +13,7 @@ var replicas = &noun[model.Replica]{
 	complete: func(v *model.Replica) {
 		orEmpty(&v.Endpoints)
 		orEmpty(&v.Shards)
+		v.MachineIDs = nil
 	},
 }
 

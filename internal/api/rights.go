@@ -137,6 +137,9 @@ func (r *rights) object(ctx context.Context, at place) policy.Object {
 	if (at.noun == "tenant" || at.noun == "project") && !policy.Allows(r.Caller, policy.Find, o) {
 		o.RoleInside = r.hasRoleInside(ctx, at.id)
 	}
+	if at.noun == "subnet" && !policy.Allows(r.Caller, policy.Find, o) { // everything inside its owner shares it
+		o.Shared = r.hasRoleInside(ctx, cmp.Or(at.projectID, at.tenantID))
+	}
 	return o
 }
 

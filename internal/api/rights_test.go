@@ -105,6 +105,8 @@ func newSociety() *society {
 	tenant.Name, project.Name = "acme", "web"
 	itemsOf(c, clusters)[0].RoleBindings, itemsOf(c, vms)[0].RoleBindings = bind("cluster"), bind("vm")
 	add(&c, projects, "sibling", model.Project{TenantID: "tenant", RoleBindings: bind("sibling", model.RoleOwner)})
+	add(&c, subnets, "of-tenant", model.Subnet{TenantID: "tenant"})
+	add(&c, subnets, "of-project", model.Subnet{TenantID: "tenant", ProjectID: "project"})
 	add(&c, images, "private", model.Image{ProjectID: "project"})
 	add(&c, tasks, "ticket", model.Task{Operation: model.GetMKSTicket, ProjectID: "project", RequestedBy: "vm-owner"})
 
@@ -115,6 +117,7 @@ func newSociety() *society {
 	add(&c, projects, foreign, model.Project{TenantID: foreign, RoleBindings: bind(foreign + "-project")})
 	add(&c, clusters, foreign, model.Cluster{ProjectID: foreign, RoleBindings: bind(foreign + "-cluster")})
 	add(&c, vms, foreign, model.VM{ProjectID: foreign, RoleBindings: bind(foreign + "-vm")})
+	add(&c, subnets, foreign, model.Subnet{TenantID: foreign})
 	add(&c, disks, foreign, model.Disk{ProjectID: foreign})
 	add(&c, images, foreign, model.Image{ProjectID: foreign})
 	add(&c, tokens, foreign, model.TokenRecord{ProjectID: foreign, Subject: foreign})
@@ -261,10 +264,12 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 
 // A new field with an id must be checked by referencesOf, or be listed here as harmless.
 func TestIDsInBodiesAreChecked(t *testing.T) {
+	// The controller checks subnets against the project, and only operators name owners and hosts.
 	sharedNouns := []string{"SubnetID", "AdditionalSubnetIDs", "AvailabilityZoneID"}
+	ofOperators := []string{"HostCreateSpec", "HostUpdateSpec", "SubnetCreateSpec", "SubnetUpdateSpec"}
 	schemas, checked := newFixture(t).api.huma.OpenAPI().Components.Schemas, 0
 	for name := range schemas.Map() {
-		if !strings.HasSuffix(name, "Spec") && !strings.HasSuffix(name, "Operation") {
+		if !strings.HasSuffix(name, "Spec") && !strings.HasSuffix(name, "Operation") || slices.Contains(ofOperators, name) {
 			continue
 		}
 		spec := schemas.TypeFromRef("#/components/schemas/" + name)
@@ -292,6 +297,10 @@ func TestWhatAnswersReveal(t *testing.T) {
 		{"vm-viewer", "GET /v1/projects/project", "web", "project-owner"},
 		{"vm-viewer", "GET /v1/projects/project/clusters", `"items":[]`, "cluster"},
 		{"tenant-viewer", "GET /v1/tenants?pageSize=1", "tenant-owner", "nextPageLink"},
+		{"sibling-owner", "GET /v1/subnets", "of-tenant", "of-project"},
+		{"vm-viewer", "GET /v1/subnets", "of-project", "zforeign"},
+		{"no-role", "GET /v1/subnets", "/v1/subnets/subnet", "of-"},
+		{"project-owner", "DELETE /v1/subnets/of-project", "for the role operator", "task"},
 		{"project-viewer", "GET /v1/tasks", "/v1/tasks/task", "ticket"},
 		{"project-viewer", "POST /v1/projects/project/vms", "ask an owner of project web (project-owner) for the role contributor on project web", "tenant"},
 		{"project-owner", "DELETE /v1/projects/project", "for the role owner on tenant acme", "system"},
@@ -302,6 +311,16 @@ func TestWhatAnswersReveal(t *testing.T) {
 	} {
 		if _, text := s.send(c.caller, c.request, ""); !strings.Contains(text, c.want) || strings.Contains(text, c.hidden) {
 			t.Errorf("%s as %s: got %s, want %q and not %q", c.request, c.caller, text, c.want, c.hidden)
+		}
+	}
+}
+
+func TestOnlyOperatorsChooseAnyEndpoint(t *testing.T) {
+	s := newSociety()
+	for caller, want := range map[string]bool{"project-owner": true, "system-administrator": false} {
+		s.send(caller, "POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","endpointIp":"100.64.0.9"}`)
+		if got := slices.Contains(s.ops.list, "CreateCluster project a in range"); got != want {
+			t.Errorf("%s: got calls %q, want the restriction to be %t", caller, s.ops.list, want)
 		}
 	}
 }

@@ -268,7 +268,8 @@ type reference struct {
 	id string
 }
 
-// referencesOf lists the references in a body, except those to nouns that all users share.
+// referencesOf lists the references in a body, except those to nouns that all users share, and to
+// subnets, which the controller checks against the project.
 func referencesOf(body any) (all []reference) {
 	add := func(r rule, id string) {
 		if id != "" {

@@ -243,6 +243,9 @@ func (f fakeDeployments) ResumeSystem(context.Context) (*model.Task, error) {
 }
 
 func (f fakeClusters) CreateCluster(_ context.Context, id string, s model.ClusterCreateSpec) (*model.Task, error) {
+	if s.EndpointIP != "" && s.EndpointInRange {
+		s.Name += " in range"
+	}
 	return f.record("CreateCluster " + id + " " + s.Name)
 }
 func (f fakeClusters) UpdateCluster(_ context.Context, id string, s model.ClusterUpdateSpec) (*model.Task, error) {

@@ -20,7 +20,9 @@ var subnets = &noun[model.Subnet]{
 	description: description{tag: "subnets", kind: "subnet", path: "/v1/subnets", notFound: model.CodeNetworkNotFound},
 	source:      stored(store.Subnets),
 	head:        func(v *model.Subnet) head { return headOf(&v.Meta) },
-	place:       sharedPlace[model.Subnet],
+	place: func(v *model.Subnet) place {
+		return place{tenantID: v.TenantID, projectID: v.ProjectID, shared: v.TenantID == ""}
+	},
 	filters: map[string]func(*model.Subnet) []string{
 		"name": value(func(v *model.Subnet) string { return v.Name }),
 	},
@@ -32,7 +34,7 @@ func subnetRoutes(s *server) {
 	create(s, subnets.op("createSubnet", "POST /v1/subnets", "Create a subnet"), s.Subnets.CreateSubnet)
 	get(s, subnets.op("getSubnet", "GET /v1/subnets/{id}", "Show a subnet"), subnets)
 	act(s, subnets.op("deleteSubnet", "DELETE /v1/subnets/{id}", "Delete a subnet"), subnets, s.Subnets.DeleteSubnet)
-	change(s, subnets.op("updateSubnet", "PATCH /v1/subnets/{id}", "Rename a subnet, or set the address range of a subnet that has none"), subnets, s.Subnets.UpdateSubnet)
+	change(s, subnets.op("updateSubnet", "PATCH /v1/subnets/{id}", "Rename a subnet, move its gateway, or set the address range of a subnet that has none"), subnets, s.Subnets.UpdateSubnet)
 	change(s, subnets.op("setPortGroups", "POST /v1/subnets/{id}/set_portgroups", "Replace the host networks of a subnet"), subnets, names(s.Subnets.SetPortGroups))
-	act(s, subnets.op("setDefaultSubnet", "POST /v1/subnets/{id}/set_default", "Make a subnet the default"), subnets, s.Subnets.SetDefaultSubnet)
+	act(s, subnets.op("setDefaultSubnet", "POST /v1/subnets/{id}/set_default", "Make a subnet the default of its owner"), subnets, s.Subnets.SetDefaultSubnet)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,7 +29,7 @@ var deployments = resource[model.Deployment, client.Deployments]{
 			return strings.Join(types, ",")
 		}},
 	},
-	details: append([]column[model.Deployment]{
+	details: slices.Concat([]column[model.Deployment]{
 		{"ID", func(d model.Deployment) string { return d.ID }},
 		{"State", func(d model.Deployment) string { return string(d.State) }},
 		{"Auth enabled", func(d model.Deployment) string { return strconv.FormatBool(d.Auth.Enabled) }},
@@ -40,7 +41,9 @@ var deployments = resource[model.Deployment, client.Deployments]{
 			}
 			return strings.Join(types, "\n")
 		}},
-	}, egressColumns(func(d model.Deployment) model.Egress { return d.Egress })...),
+	}, egressColumns(func(d model.Deployment) model.Egress { return d.Egress }), []column[model.Deployment]{
+		{"Separate tenants", func(d model.Deployment) string { return strconv.FormatBool(d.SeparateTenants) }},
+	}),
 	list: all(client.Deployments.List),
 	get:  client.Deployments.Get,
 }
@@ -127,8 +130,9 @@ func deploymentVMs(s *session) *cobra.Command {
 
 func deploymentUpdate(s *session) *cobra.Command {
 	var flags egressFlags
+	var separate bool
 	c := &cobra.Command{
-		Use: "update [ID]", Short: "Change the outbound access of all clusters", Args: args(0, 1),
+		Use: "update [ID]", Short: "Change outbound access or the separation of tenants", Args: args(0, 1),
 		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
 registry mirrors. Settings without a flag stay as they are. An empty value removes a setting.`,
 		Example: `  pleiad deployment update --trust-bundle company.pem --https-proxy http://proxy.example:3128 --no-proxy .example,10.0.0.0/8
@@ -143,17 +147,22 @@ registry mirrors. Settings without a flag stay as they are. An empty value remov
 		if err != nil {
 			return err
 		}
-		update, err := flags.requiredUpdate(c, d.Egress)
-		if err != nil {
+		var spec model.DeploymentUpdateSpec
+		egress := flags.requiredUpdate
+		if c.Flags().Changed("separate-tenants") {
+			spec.SeparateTenants, egress = &separate, flags.update
+		}
+		if spec.Egress, err = egress(c, d.Egress); err != nil {
 			return err
 		}
-		task, err := api.Deployments.Update(ctx, id, model.DeploymentUpdateSpec{Egress: update})
+		task, err := api.Deployments.Update(ctx, id, spec)
 		if err != nil {
 			return err
 		}
 		return s.tasks.finish(ctx, task, id)
 	})
 	flags.add(c, ownFlags)
+	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	return c
 }
 

@@ -71,6 +71,7 @@ var hosts = resource[model.Host, client.Hosts]{
 			return strconv.Itoa(h.Facts.Machines)
 		}},
 		{"Notes", func(h model.Host) string { return strings.Join(h.Facts.Notes, "\n") }},
+		{"Dedicated to", func(h model.Host) string { return h.TenantID }},
 	},
 	list:   all(client.Hosts.All),
 	get:    client.Hosts.Get,
@@ -140,14 +141,19 @@ func hostUpdate(s *session) *cobra.Command {
 		if spec.Metadata, err = metadata.parse(); err != nil {
 			return err
 		}
-		unchanged := spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
+		if spec.TenantID != nil {
+			if *spec.TenantID, err = tenants.optionalID(ctx, s, *spec.TenantID); err != nil {
+				return err
+			}
+		}
+		unchanged := spec.TenantID == nil && spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
 		if passwordFile != "" || unchanged && s.prompt.interactive {
 			if spec.Password, err = s.prompt.readSecret(passwordFile, "password-file", hostSecretPrompt); err != nil {
 				return err
 			}
 		}
 		if unchanged && spec.Password == "" {
-			return usagef("nothing to change: use --password-file, --username, --fingerprint or --metadata")
+			return usagef("nothing to change: use --password-file, --username, --fingerprint, --metadata or --tenant")
 		}
 		task, err := api.Hosts.Update(ctx, found.ID, spec)
 		if err != nil {
@@ -164,6 +170,10 @@ they had the same old one.`
 	f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as")
 	f.StringVar(&passwordFile, "password-file", "", "`FILE` with the password or trust token")
 	f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate")
+	f.Func("tenant", "`ID|NAME` of the tenant to dedicate the host to; an empty value releases it", func(name string) error {
+		spec.TenantID = &name
+		return nil
+	})
 	metadata.add(f, "`KEY=VALUE` settings to change, comma separated; an empty value removes one")
 	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))
 	return c

@@ -155,7 +155,7 @@ func (h *hostFlags) ask(ctx context.Context, p *prompter, api *client.Client) er
 
 func hostCreate(s *session) *cobra.Command {
 	var h hostFlags
-	var deployment string
+	var deployment, tenant string
 	c := &cobra.Command{
 		Use: "create", Short: "Register a host", Args: args(0, 0),
 		Long: `Register a host. On a terminal, the command asks you to confirm an unknown certificate and
@@ -167,16 +167,15 @@ machine can see its value while the command runs.`,
 		Example: `  pleiad host create --name rack1-a --address 10.0.0.11:8443 --password-file token
   pleiad host create --driver vsphere --address vcenter.example -m datacenter=east,cluster=prod
   pleiad host create --driver libvirt --address qemu+ssh://pleiad@kvm1.example/system`,
-		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) (err error) {
+			if h.spec.TenantID, err = tenants.optionalID(ctx, s, tenant); err != nil {
+				return err
+			}
 			if err := h.ask(ctx, s.prompt, api); err != nil {
 				return err
 			}
-			if h.spec.AvailabilityZone != "" {
-				zone, err := zones.resolve(ctx, s, h.spec.AvailabilityZone)
-				if err != nil {
-					return err
-				}
-				h.spec.AvailabilityZone = zone.ID
+			if h.spec.AvailabilityZone, err = zones.optionalID(ctx, s, h.spec.AvailabilityZone); err != nil {
+				return err
 			}
 			if deployment == "" {
 				d, err := theDeployment(ctx, api)
@@ -193,6 +192,7 @@ machine can see its value while the command runs.`,
 		}),
 	}
 	h.add(s, c)
+	c.Flags().StringVar(&tenant, "tenant", "", "`ID|NAME` of the tenant to dedicate the host to")
 	c.Flags().StringVarP(&deployment, "deployment-id", "d", "", "`ID` of the deployment, of which there is only one")
 	must(c.Flags().MarkHidden("deployment-id"))
 	return c

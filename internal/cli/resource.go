@@ -383,3 +383,12 @@ func (r resource[T, C]) finish(ctx context.Context, s *session, task *model.Task
 	}
 	return s.out.printDocument(v)
 }
+
+// optionalID returns the id of the object that a flag names, or "" if the flag is empty.
+func (r resource[T, C]) optionalID(ctx context.Context, s *session, name string) (string, error) {
+	if name == "" {
+		return "", nil
+	}
+	found, err := r.resolve(ctx, s, name)
+	return found.ID, err
+}

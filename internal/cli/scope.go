@@ -86,3 +86,14 @@ func (r *scopeResolver) project(ctx context.Context) (ref, error) {
 	}
 	return projects.pick(r.projectName, all)
 }
+
+// owner returns the id of the project or else the tenant that the flags name, if any.
+func (r *scopeResolver) owner(ctx context.Context) (tenantID, projectID string, err error) {
+	var tenant, project ref
+	if r.projectName != "" {
+		project, err = r.project(ctx)
+	} else if r.tenantName != "" {
+		tenant, err = r.tenant(ctx)
+	}
+	return tenant.ID, project.ID, err
+}

@@ -42,6 +42,10 @@ var subnets = resource[model.Subnet, client.Subnets]{
 			}
 			return n.RangeStart + " to " + n.RangeEnd
 		}},
+		{"Tenant", func(n model.Subnet) string { return n.TenantID }},
+		{"Project", func(n model.Subnet) string { return n.ProjectID }},
+		{"Gateway host", func(n model.Subnet) string { return n.HostID }},
+		{"Filtered", func(n model.Subnet) string { return strconv.FormatBool(!n.Unfiltered) }},
 	},
 	list:   all(client.Subnets.List),
 	get:    client.Subnets.Get,
@@ -57,26 +61,34 @@ func subnetCommand(s *session) *cobra.Command {
 		subnets.action(s, "set-default", "Set the default subnet", client.Subnets.SetDefault))
 }
 
-// noVirtualNetworks explains why subnets have no router and belong to no project.
-const noVirtualNetworks = "Pleiad has no virtual networks: all projects use the networks of the hosts"
+// noVirtualNetworks explains why Photon's flags for NSX are refused.
+const noVirtualNetworks = "Pleiad has no virtual networks of NSX: give a project its own network with 'subnet create --project'"
 
 func subnetCreate(s *session) *cobra.Command {
 	var spec model.SubnetCreateSpec
 	var portGroups, dns, addresses string
 	c := &cobra.Command{
 		Use: "create", Short: "Create a subnet", Args: args(0, 0),
-		Long: `Create a subnet from networks of the hosts.
+		Long: `Create a subnet from networks of the hosts, or with --host on a network that Pleiad creates.
+All tenants share it unless you give --tenant or --project.
 
 With --cidr and --range, Pleiad assigns the addresses in the range to VMs. Clusters need
 that. Without them, VMs get their addresses by DHCP.`,
 		Example: `  pleiad subnet create --name nodes --portgroups br0 --cidr 10.0.0.0/24 \
-    --gateway 10.0.0.1 --range 10.0.0.100-10.0.0.199`,
+    --gateway 10.0.0.1 --range 10.0.0.100-10.0.0.199
+  pleiad subnet create --name web --tenant acme --project web --host lxd-1 --cidr 10.7.0.0/24`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 			err := s.prompt.ask(
 				question{flag: "name", prompt: "Subnet name", value: &spec.Name},
 				question{flag: "description", prompt: "Description of subnet", value: &spec.Description, optional: true},
-				question{flag: "portgroups", prompt: "PortGroups of subnet (comma separated)", value: &portGroups})
+				question{flag: "portgroups", prompt: "PortGroups of subnet (comma separated)", value: &portGroups, optional: spec.HostID != ""})
 			if err != nil {
+				return err
+			}
+			if spec.TenantID, spec.ProjectID, err = s.scope.owner(ctx); err != nil {
+				return err
+			}
+			if spec.HostID, err = hosts.optionalID(ctx, s, spec.HostID); err != nil {
 				return err
 			}
 			spec.PortGroups.Names, spec.DNS = splitList(portGroups), splitList(dns)
@@ -95,6 +107,13 @@ that. Without them, VMs get their addresses by DHCP.`,
 	f.StringVarP(&portGroups, "portgroups", "p", "", "`NAMES` of networks on the hosts, comma separated")
 	f.StringVarP(&spec.Description, "description", "d", "", "`TEXT` that describes the subnet")
 	addAddressFlags(c, &spec.CIDR, &spec.Gateway, &dns, &addresses)
+	flagGroup(c, "Isolation", func(f *pflag.FlagSet) {
+		f.StringVar(&s.scope.tenantName, "tenant", "", "`NAME` of the tenant that the subnet or its project belongs to")
+		f.StringVar(&s.scope.projectName, "project", "", "`NAME` of the project that the subnet belongs to")
+		f.StringVar(&spec.HostID, "host", "", "`ID|NAME` of the LXD host that creates the network and is its gateway")
+		f.BoolVar(&spec.Unfiltered, "unfiltered", false, "let VMs use any address, and give nodes no firewall")
+	})
+	hosts.completeFlag(s, c, "host")
 	alias(c, "cidr", "privateIpCidr/i")
 	alias(c, "dns", "dns-server-addresses/s")
 	refuse(c, noVirtualNetworks, "router/r", "type/t", "routingType", "size", "staticIpSize/f", "projectId")
@@ -129,7 +148,10 @@ func subnetUpdate(s *session) *cobra.Command {
 		if spec.RangeStart, spec.RangeEnd, err = parseRange(addresses); err != nil {
 			return err
 		}
-		if spec.CIDR == "" {
+		if spec.HostID, err = hosts.optionalID(ctx, s, spec.HostID); err != nil {
+			return err
+		}
+		if spec.CIDR == "" && spec.HostID == "" {
 			if err := s.prompt.ask(question{flag: "name", prompt: "Subnet name", value: &spec.Name}); err != nil {
 				return err
 			}
@@ -145,6 +167,8 @@ Photon's clients create subnets without them.`
 	c.Example = `  pleiad subnet update nodes --name pods
   pleiad subnet update nodes --cidr 10.0.0.0/24 --range 10.0.0.100-10.0.0.199`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "new `NAME` of the subnet")
+	c.Flags().StringVar(&spec.HostID, "host", "", "`ID|NAME` of the new gateway of a network that Pleiad has created")
+	hosts.completeFlag(s, c, "host")
 	addAddressFlags(c, &spec.CIDR, &spec.Gateway, &dns, &addresses)
 	return c
 }

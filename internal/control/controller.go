@@ -44,6 +44,8 @@ type Config struct {
 	// Replica identifies this process among those that share the store, and survives restarts.
 	// ReplicaName and Version are only displayed.
 	Replica, ReplicaName, Version string
+	// MachineIDs identify this machine. No replica places tenants' containers on a host that has one of them.
+	MachineIDs []string
 	// Peers downloads image files from other replicas; nil if there are none.
 	Peers  images.Peers
 	Logger *slog.Logger
@@ -117,7 +119,7 @@ func New(cfg Config) *Controller {
 	users := tasks.NewUserWriter(cfg.Store)
 	runner := reconcile.New(reconcile.Config{
 		Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Endpoints: cfg.NodeEndpoints, Workers: cfg.Workers,
-		Replica: cfg.Replica, ReplicaName: cfg.ReplicaName, Version: cfg.Version,
+		Replica: cfg.Replica, ReplicaName: cfg.ReplicaName, Version: cfg.Version, MachineIDs: cfg.MachineIDs,
 	})
 	ledger := ledger.New(base, cfg.Connectors)
 	sessions := hosts.NewSessions(base, cfg.Connectors, cfg.Identity.HostCertificate, cfg.Identity.HostKey)
@@ -139,7 +141,10 @@ func New(cfg Config) *Controller {
 	hostService := &hosts.Service{
 		Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Ledger: ledger,
 	}
-	hostReconciler := &hosts.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep}
+	networks := &subnets.Networks{Base: base, Hosts: sessions, Owner: cfg.Identity.ID}
+	hostReconciler := &hosts.Reconciler{
+		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
+	}
 	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,

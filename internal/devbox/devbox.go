@@ -166,7 +166,7 @@ func (o *Options) server(ctx context.Context, st *state) error {
 		return err
 	}
 	command := append([]string{o.Exe, "server", "--data-dir", o.path("server"), "--listen", listen,
-		"--advertise", o.Address.Addr().String(), "--ready-file", ready}, o.ServerFlags...)
+		"--advertise", o.Address.Addr().String(), "--ready-file", ready, "--allow-local-containers"}, o.ServerFlags...)
 	st.Server, err = process.Start(o.path("server.log"), nil, command...)
 	if err != nil {
 		return fmt.Errorf("start the server: %w", err)

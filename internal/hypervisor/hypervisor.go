@@ -17,6 +17,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -102,6 +103,31 @@ type Discs interface {
 type Screens interface {
 	// ConsoleTicket returns a ticket that gives access to the screen of a running VM.
 	ConsoleTicket(ctx context.Context, vmID string) (model.ConsoleTicket, error)
+}
+
+// Networks is implemented by Drivers whose facts say that they create networks.
+type Networks interface {
+	// EnsureNetwork creates a network or updates it.
+	EnsureNetwork(ctx context.Context, spec NetworkSpec) error
+	// PruneNetworks deletes the networks of an installation, except those named in keep and those
+	// that a VM uses. It returns the names of the deleted networks.
+	PruneNetworks(ctx context.Context, owner string, keep []string) (deleted []string, err error)
+}
+
+// NetworkSpec describes one host's part of a network that Pleiad creates.
+type NetworkSpec struct {
+	// Name has at most 11 characters.
+	Name string
+	// Owner is the ID of our installation.
+	Owner string
+	// Segment identifies the network in tunnels between hosts. It has 24 bits.
+	Segment uint32
+	// Gateway is set for the one host that routes, masquerades and resolves names for the network.
+	// GatewayMAC stays the same when another host takes over.
+	Gateway    netip.Prefix
+	GatewayMAC string
+	// The gateway refuses connections from DenyFrom and to DenyTo. Each entry is a CIDR or FIRST-LAST.
+	DenyFrom, DenyTo []string
 }
 
 // Image identifies an image for EnsureImage.

@@ -1,6 +1,9 @@
 package model
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Values of Flavor.Kind.
 const (
@@ -129,6 +132,7 @@ type Host struct {
 	State       HostState   `json:"state"`
 	Facts       HostFacts   `json:"facts,omitzero"`
 	Conditions  []Condition `json:"conditions,omitempty"`
+	TenantID    string      `json:"tenantId,omitempty" doc:"Tenant that the host is dedicated to."`
 }
 
 // Capacity is an amount of CPU, memory and storage.
@@ -169,6 +173,10 @@ type HostFacts struct {
 	LargestVM    Capacity `json:"largestVm,omitzero" doc:"CPUs and memory of the largest VM that the host can run. Zero means no limit but its capacity."`
 	RestartsVMs  bool     `json:"restartsVms,omitempty" doc:"Whether the hypervisor restarts the VMs of a failed machine on another one."`
 	Notes        []string `json:"notes,omitempty" doc:"Limitations that the operator should know about."`
+	// MachineIDs identify the machine whose kernel the VMs share. VMs with their own kernel have none.
+	MachineIDs      []string `json:"machineIds,omitempty"`
+	CreatesNetworks bool     `json:"createsNetworks,omitempty" doc:"Whether Pleiad can create the network of a subnet on the host."`
+	Tunnels         bool     `json:"tunnels,omitempty" doc:"Whether tunnels extend such networks between this host and others."`
 }
 
 // Isolation is what separates a VM from its host.
@@ -241,7 +249,18 @@ type Subnet struct {
 	// RangeStart and RangeEnd are the first and last address that Pleiad assigns.
 	RangeStart string `json:"lowIpStatic,omitempty"`
 	RangeEnd   string `json:"highIpStatic,omitempty"`
+
+	TenantID   string `json:"tenantId,omitempty" doc:"Tenant that the subnet or its project belongs to. Without one, all tenants share the subnet."`
+	ProjectID  string `json:"projectId,omitempty" doc:"The only project that can use the subnet."`
+	HostID     string `json:"hostId,omitempty" doc:"Host that is the gateway, if Pleiad has created the subnet's network."`
+	Unfiltered bool   `json:"unfiltered,omitempty" doc:"Whether VMs may use any address, and nodes have no firewall."`
 }
+
+// SystemOwner is the owner of the subnets that all tenants share.
+const SystemOwner = "system"
+
+// Owner returns the id of the project or tenant that the subnet belongs to, or SystemOwner.
+func (s *Subnet) Owner() string { return cmp.Or(s.ProjectID, s.TenantID, SystemOwner) }
 
 // Lease reserves an address of a subnet. Its key in the store consists of the subnet and
 // the address, so an address cannot be assigned twice.
@@ -265,6 +284,10 @@ type HostUsage struct {
 	// Closed is set while no VMs may be placed on the host. The transaction that closes the
 	// host sets it.
 	Closed bool `json:"closed,omitempty"`
+	// DedicatedTo is the host's TenantID.
+	DedicatedTo string `json:"dedicatedTo,omitempty"`
+	// Occupant is the tenant of all VMs on the host. It is empty if there may be several.
+	Occupant string `json:"occupant,omitempty"`
 }
 
 // ReplicaState is the state of a replica.
@@ -288,6 +311,8 @@ type Replica struct {
 	StartedTime int64 `json:"startedTime,omitempty"`
 	// LastSeenTime is when the replica was found to be gone, and 0 while it is READY.
 	LastSeenTime int64 `json:"lastSeenTime,omitempty"`
+	// MachineIDs identify the replica's machine, unless the operator allows tenants' containers there.
+	MachineIDs []string `json:"machineIds,omitempty" hidden:"true"`
 }
 
 // Deployment holds the settings of the whole system. There is one.
@@ -298,8 +323,10 @@ type Deployment struct {
 	Auth                  AuthInfo               `json:"auth"`
 	ClusterConfigurations []ClusterConfiguration `json:"clusterConfigurations"`
 	// Egress applies to the nodes of all clusters.
-	Egress       Egress        `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
-	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
+	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
+
+	SeparateTenants bool          `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time."`
+	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
 }
 
 // AuthInfo tells clients how to authenticate.

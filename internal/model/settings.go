@@ -5,7 +5,7 @@ type HostSetAvailabilityZoneOperation struct {
 	AvailabilityZoneID string `json:"availabilityZoneId" minLength:"1" maxLength:"64"`
 }
 
-// SubnetUpdateSpec renames a subnet, or adds an address range to a subnet that has none.
+// SubnetUpdateSpec renames a subnet, moves its gateway, or adds an address range to a subnet that has none.
 // Omitted fields stay unchanged.
 type SubnetUpdateSpec struct {
 	Name       string   `json:"name,omitempty"`
@@ -14,6 +14,7 @@ type SubnetUpdateSpec struct {
 	DNS        []string `json:"dnsServerAddresses,omitempty" maxItems:"8"`
 	RangeStart string   `json:"lowIpStatic,omitempty"`
 	RangeEnd   string   `json:"highIpStatic,omitempty"`
+	HostID     string   `json:"hostId,omitempty" maxLength:"64" doc:"New gateway of a network that Pleiad has created."`
 }
 
 // PortGroup is a network on the hosts. Its id is its name.

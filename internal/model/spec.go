@@ -59,6 +59,7 @@ type HostCreateSpec struct {
 	Metadata         map[string]string `json:"metadata,omitempty"`
 	Driver           string            `json:"driver,omitempty" maxLength:"64" doc:"One of the drivers that /v1/info lists. Default: the server's default driver."`
 	Fingerprint      string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate."`
+	TenantID         string            `json:"tenantId,omitempty" maxLength:"64" doc:"Dedicates the host to a tenant, whose new VMs then run only on its dedicated hosts."`
 }
 
 // HostUpdateSpec changes the credentials, the expected certificate and the settings of a host.
@@ -68,18 +69,24 @@ type HostUpdateSpec struct {
 	Password    string            `json:"password,omitempty" maxLength:"4096" doc:"Password, or a trust token issued by the host. Unchanged if omitted. Never returned."`
 	Fingerprint string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate. Unchanged if omitted."`
 	Metadata    map[string]string `json:"metadata,omitempty" doc:"Entries to change. An empty value removes the entry. Settings that identify the host cannot change."`
+	TenantID    *string           `json:"tenantId,omitempty" maxLength:"64" doc:"Tenant to dedicate the host to, or empty for none. Unchanged if omitted."`
 }
 
 // SubnetCreateSpec creates a subnet.
 type SubnetCreateSpec struct {
 	Name        string     `json:"name"`
 	Description string     `json:"description,omitempty" maxLength:"1024"`
-	PortGroups  PortGroups `json:"portGroups"`
+	PortGroups  PortGroups `json:"portGroups,omitzero" required:"false" doc:"Required without hostId."`
 	CIDR        string     `json:"privateIpCidr,omitempty" example:"100.64.10.0/24"`
 	Gateway     string     `json:"gateway,omitempty"`
 	DNS         []string   `json:"dnsServerAddresses,omitempty" maxItems:"8"`
 	RangeStart  string     `json:"lowIpStatic,omitempty"`
 	RangeEnd    string     `json:"highIpStatic,omitempty"`
+
+	TenantID   string `json:"tenantId,omitempty" maxLength:"64" doc:"Tenant that the subnet belongs to. Default: all tenants share it."`
+	ProjectID  string `json:"projectId,omitempty" maxLength:"64" doc:"Project that the subnet belongs to."`
+	HostID     string `json:"hostId,omitempty" maxLength:"64" doc:"Makes Pleiad create a network for the subnet, with this host as its gateway."`
+	Unfiltered bool   `json:"unfiltered,omitempty" doc:"Lets VMs use any address, and gives nodes no firewall."`
 }
 
 // ImageCreateSpec creates an image from a VM.
@@ -96,7 +103,8 @@ type ClusterConfigurationSpec struct {
 
 // DeploymentUpdateSpec changes settings of the deployment.
 type DeploymentUpdateSpec struct {
-	Egress EgressUpdate `json:"egress"`
+	Egress          EgressUpdate `json:"egress" required:"false"`
+	SeparateTenants *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
 }
 
 // ClusterUpdateSpec changes settings of a cluster.
@@ -134,6 +142,9 @@ type ClusterCreateSpec struct {
 	Egress             Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
 
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty" maxItems:"7" doc:"Subnets in which each node gets a further interface, without a default route."`
+
+	// EndpointInRange is set for callers who must not claim addresses outside a shared subnet's range.
+	EndpointInRange bool `json:"-"`
 }
 
 // ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.

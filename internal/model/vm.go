@@ -79,6 +79,8 @@ type VMNetwork struct {
 	Prefix     int      `json:"prefix,omitempty" doc:"Length of the network prefix."`
 	Gateway    string   `json:"gateway,omitempty"`
 	DNS        []string `json:"dns,omitempty"`
+	Filtered   bool     `json:"filtered,omitempty" doc:"Whether the host should drop packets from addresses that are not the VM's."`
+	Floating   []string `json:"floating,omitempty" doc:"Further addresses that pass the filter. They move between VMs."`
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

@@ -18,6 +18,7 @@ const sampleSize = 32
 // what the nodes use and does not change the fleet.
 type attempt struct {
 	fleet  *Fleet
+	tenant Tenant
 	random *rand.Rand // nil examines all hosts in order
 	// tight packs the nodes: it prefers the fullest host that fits, and ignores spreading.
 	tight   bool
@@ -87,7 +88,7 @@ func alike(nodes []Node) bool {
 }
 
 func (f *Fleet) attempt(r Request, source rand.Source, tight bool) ([]Placement, error) {
-	at := attempt{fleet: f, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}, shared: map[string]int64{}}
+	at := attempt{fleet: f, tenant: r.Tenant, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}, shared: map[string]int64{}}
 	if source != nil {
 		at.random = rand.New(source)
 	}
@@ -151,7 +152,7 @@ func (at *attempt) place(n *Node) (Placement, error) {
 		return Placement{}, at.refuse(n, at.fleet.all())
 	}
 	e := best.host
-	p := Placement{Node: n.Name, HostID: e.ID, Resources: n.Resources, CopyImage: !at.hasImage(e, n.Image.ID)}
+	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, Resources: n.Resources, CopyImage: !at.hasImage(e, n.Image.ID)}
 	c := at.changes[e]
 	if c == nil {
 		c = &change{stores: make([]int64, len(e.Datastores))}

@@ -10,7 +10,8 @@ import (
 type reason int
 
 const (
-	fits reason = iota
+	fits        reason = iota
+	unavailable        // first, so that a refusal says nothing else about the hosts of other tenants
 	notReady
 	silent
 	notAsked
@@ -31,6 +32,8 @@ const (
 // placed there. If the host fits, the candidate has its score.
 func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	switch {
+	case !e.Admits(at.tenant, isVM(n.Resources)):
+		return unavailable, candidate{}
 	case e.State != model.HostReady:
 		return notReady, candidate{}
 	case e.Silent:
@@ -78,6 +81,9 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	}
 	if !at.hasImage(e, n.Image.ID) {
 		c.score -= at.fleet.policy.ImagePrice
+	}
+	if e.reservedFor(at.tenant) {
+		c.score++
 	}
 	c.onMachine, c.onHost, c.inZone = onMachine, onHost, g.in(e.zone)
 	return fits, c

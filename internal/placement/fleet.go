@@ -160,7 +160,7 @@ func (f *Fleet) Reserve(p Placement) error {
 		return model.Errorf(model.CodeHostNotFound, "host %s is not in the fleet", p.HostID).With("id", p.HostID)
 	}
 	n := Node{Name: p.Node, Resources: p.Resources, Datastore: p.Datastore}
-	at := attempt{fleet: f}
+	at := attempt{fleet: f, tenant: Tenant{ID: p.TenantID}}
 	if why, _ := at.fits(&n, e, nil); why != fits {
 		return at.refuse(&n, []*entry{e})
 	}
@@ -186,6 +186,7 @@ func (f *Fleet) take(e *entry, p Placement, sign int64) {
 		Disk:     max(0, e.Used.Disk+sign*p.Resources.Disk),
 	}
 	if p.IsVM() {
+		e.Occupant = e.OccupantWith(p.TenantID)
 		e.VMs = max(0, e.VMs+int(sign))
 	}
 	for i := range e.Datastores {

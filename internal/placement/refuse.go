@@ -67,6 +67,7 @@ type phrase struct {
 
 func phrases(n *Node, t *tally) [reasons]phrase {
 	return [reasons]phrase{
+		unavailable: {is, "not available to this tenant"},
 		notReady:    {is, "not READY (" + listed(t.states) + ")"},
 		silent:      {does, "not answer"},
 		notAsked:    {is, "not among the requested hosts"},
@@ -87,7 +88,7 @@ func phrases(n *Node, t *tally) [reasons]phrase {
 var names = [reasons]string{
 	notReady: "notReady", silent: "silent", notAsked: "notAsked", otherZone: "otherZone", noTag: "noTag", noDatastore: "noDatastore",
 	noNetwork: "noNetwork", otherImage: "otherImage", lackMemory: "lackMemory", lackCPU: "lackCpu",
-	lackStorage: "lackStorage", lackLimit: "lackLimit", notApart: "notApart",
+	lackStorage: "lackStorage", lackLimit: "lackLimit", notApart: "notApart", unavailable: "unavailable",
 }
 
 func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
@@ -99,7 +100,7 @@ func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	}
 	words := phrases(n, t)
 	var parts []string
-	for why := notReady; why < reasons; why++ {
+	for why := fits + 1; why < reasons; why++ {
 		if k := t.count[why]; k > 0 {
 			verb := words[why].verb.many
 			if k == 1 {
@@ -161,6 +162,8 @@ func verdict(t *tally) (model.Code, string) {
 		return model.CodeInsufficientCapacity, "check the hosts that do not answer with 'host show', or add hosts"
 	case t.count[notReady] > 0:
 		return model.CodeInsufficientCapacity, "make hosts READY again, or add hosts"
+	case t.count[unavailable] > 0:
+		return model.CodeInsufficientCapacity, "ask an operator to add a host, or to run 'host check' on the existing ones"
 	}
 	return model.CodeNoSuchResource, "add a host"
 }

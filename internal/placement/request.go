@@ -9,7 +9,8 @@ import (
 // Request asks for places for nodes that are created together, e.g. those of a cluster.
 // Either all nodes get a place or none.
 type Request struct {
-	Nodes []Node
+	Tenant Tenant
+	Nodes  []Node
 	// Peers are nodes that already have a place. They count for spreading.
 	Peers []Peer
 }
@@ -73,8 +74,9 @@ type Peer struct {
 
 // Placement is the place chosen for a node.
 type Placement struct {
-	Node   string
-	HostID string
+	Node     string
+	HostID   string
+	TenantID string
 	// Datastore is empty only if the host has no datastore and the node needs no storage.
 	Datastore string
 	Resources model.Capacity
@@ -116,6 +118,12 @@ type Host struct {
 	Machines int
 	// LargestVM limits the CPUs and the memory of one VM, unless they are 0.
 	LargestVM model.Capacity
+	// DedicatedTo is the only tenant that may use the host, if any. Occupant is the tenant of all
+	// its VMs, or empty if there may be several.
+	DedicatedTo, Occupant string
+	// SharedKernel is set if VMs are system containers, and RunsServer if one of our servers uses
+	// that kernel too.
+	SharedKernel, RunsServer bool
 }
 
 // Cap reduces CPUs and memory to what a single VM can have on the host.

@@ -91,6 +91,7 @@ var rules = map[string]rule{
 	"datastore":       infrastructure,
 	"portgroup":       infrastructure,
 	"orphan":          infrastructure,
+	"subnet":          {View: readers, Change: operator, Delete: operator},
 	"task":            {View: readers},
 	"service-account": {View: readers, Use: owner, Delete: owner},
 	"token":           {View: owner | auditor, Delete: owner},

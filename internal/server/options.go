@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/store"
@@ -55,6 +56,8 @@ type Options struct {
 	// DrainTimeout is how long the server waits for open requests when it stops; 0 means
 	// 10 seconds.
 	DrainTimeout time.Duration
+	// AllowLocalContainers lets tenants' system containers run on the server's machine.
+	AllowLocalContainers bool
 	// UnsafeNoFsync speeds up tests. The embedded store can lose commits in a crash.
 	UnsafeNoFsync bool
 
@@ -66,6 +69,14 @@ type Options struct {
 	// Ready is called when the server accepts requests, with its address and the SHA-256
 	// fingerprint of its CA. It is optional.
 	Ready func(address, fingerprint string)
+}
+
+// machineIDs identifies the machine that must be kept free of tenants' containers, if any.
+func (o *Options) machineIDs() []string {
+	if o.AllowLocalContainers {
+		return nil
+	}
+	return driverkit.MachineIDs()
 }
 
 // storeOptions returns the options to open the store.

@@ -81,7 +81,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	controller := control.New(control.Config{
 		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, Replica: id, ReplicaName: name, Version: o.Version,
-		CertificateValidity: o.CertificateValidity, Peers: peers{identity, id}, Logger: o.Logger,
+		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
 		Providers: providers, AuditRetention: o.AuditRetention, AuditExport: export,
 	})
 	if err := writeAdminToken(ctx, controller, filepath.Join(o.DataDir, "admin.token"), name, o.Logger); err != nil {

@@ -2,7 +2,6 @@ package store
 
 import (
 	"encoding/json"
-	"strconv"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -75,6 +74,7 @@ var (
 		Index: map[string]func(*model.Host) []string{
 			"zone":     func(h *model.Host) []string { return []string{h.AvailabilityZone} },
 			"identity": func(h *model.Host) []string { return []string{h.Facts.Identity} },
+			"tenantId": func(h *model.Host) []string { return []string{h.TenantID} },
 		},
 	})
 
@@ -96,13 +96,20 @@ var (
 		},
 	})
 
-	// Subnets have unique names. Index "default" finds the default subnet.
+	// Subnets have unique names. Index "default" finds the default subnet of an owner.
 	Subnets = NewCollection("subnets", Schema[model.Subnet]{
 		Version: 2, Upgrade: namesOfPortGroups,
 		ID:     func(n *model.Subnet) string { return n.ID },
 		Unique: map[string]func(*model.Subnet) string{"name": func(n *model.Subnet) string { return Key(n.Name) }},
 		Index: map[string]func(*model.Subnet) []string{
-			"default":   func(n *model.Subnet) []string { return []string{strconv.FormatBool(n.IsDefault)} },
+			"default": func(n *model.Subnet) []string {
+				if !n.IsDefault {
+					return nil
+				}
+				return []string{n.Owner()}
+			},
+			"owner":     func(n *model.Subnet) []string { return []string{n.Owner()} },
+			"hostId":    func(n *model.Subnet) []string { return []string{n.HostID} },
 			"portGroup": func(n *model.Subnet) []string { return n.PortGroups.Names },
 			"rangeOn": func(n *model.Subnet) []string { // port groups on which the subnet assigns addresses
 				if n.CIDR == "" {

@@ -98,6 +98,7 @@ func testClusterInUse(t *testing.T, b *box) {
 		}
 	})
 	t.Run("a service on two nodes is reachable", func(t *testing.T) { testService(t, b, vms) })
+	t.Run("attacks fail", func(t *testing.T) { testWalls(t, b) })
 	t.Run("it grows and shrinks while it is used", func(t *testing.T) { testResize(t, b) })
 	b.refuse(t, "ContainerNotEmpty", "project", "delete", get[[]model.Project](t, b, "project", "list")[0].ID)
 	b.kube(t, "demo", "delete", "deployment/web", "service/web")

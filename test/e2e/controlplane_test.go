@@ -20,6 +20,7 @@ import (
 func TestControlPlane(t *testing.T) {
 	t.Parallel()
 	b := newBox(t, 1)
+	network := b.createOwnSubnet(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
 	t.Run("a cluster in use", func(t *testing.T) { testClusterInUse(t, b) })
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "1")
@@ -85,6 +86,7 @@ func TestControlPlane(t *testing.T) {
 	b.kube(t, "demo", "get", "namespace", "after")
 	b.run(t, 5*time.Minute, "cluster", "delete", "demo")
 	b.run(t, time.Minute, "image", "delete", "again")
+	b.deleteOwnSubnet(t, network)
 	checkNothingLeft(t, b)
 }
 
@@ -134,7 +136,7 @@ func (b *box) addressHolder(t *testing.T, endpoint string) model.VM {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.CommandContext(t.Context(), "ip", "neighbour", "show", u.Hostname(), "dev", b.bridge).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "ip", "neighbour", "show", u.Hostname()).CombinedOutput()
 	if err != nil {
 		t.Fatalf("ip neighbour: %v: %s", err, out)
 	}

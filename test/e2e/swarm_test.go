@@ -43,6 +43,7 @@ func testSwarm(t *testing.T, b *box) {
 	t.Run("nothing else listens", func(t *testing.T) { testOpenPorts(t, b, id) })
 
 	d.importBusybox(t, id)
+	t.Run("its overlay networks are closed", func(t *testing.T) { testSwarmFirewall(t, b, d, id) })
 	d.run(t, "service", "create", "--name", "web", "--replicas", "2", "--no-resolve-image", "--stop-grace-period", "1s", "--endpoint-mode", "dnsrr",
 		"--publish", "mode=host,published=8000,target=80", busyboxInDocker,
 		"busybox", "sh", "-c", "busybox mkdir /www; busybox echo at your service >/www/index.html; exec busybox httpd -f -h /www")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/subnets"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -98,7 +99,8 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := r.findAdditional(); err != nil {
 		return err
 	}
-	return r.chooseEndpoint(cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)]))
+	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)])
+	return r.chooseEndpoint(endpoint, spec.EndpointInRange)
 }
 
 // chooseImage returns the image that was requested, one of the requested version, or the one
@@ -186,9 +188,9 @@ func (r *request) chooseEgress(spec model.ClusterCreateSpec) (err error) {
 
 func (r *request) chooseSubnet(id string) (err error) {
 	if id != "" {
-		r.subnet, err = store.Lookup(r.Store, store.Subnets, id, model.CodeNetworkNotFound)
+		r.subnet, err = subnets.Lookup(r.Store, r.project, id)
 	} else {
-		r.subnet, err = subnets.Default(r.Store, "vmNetworkId")
+		r.subnet, err = subnets.Default(r.Store, r.project, "vmNetworkId")
 	}
 	if err != nil {
 		return err
@@ -201,7 +203,7 @@ func (r *request) chooseSubnet(id string) (err error) {
 func (r *request) findAdditional() error {
 	all := []*model.Subnet{r.subnet}
 	for _, id := range r.cluster.AdditionalSubnetIDs {
-		s, err := store.Lookup(r.Store, store.Subnets, id, model.CodeNetworkNotFound)
+		s, err := subnets.Lookup(r.Store, r.project, id)
 		if err != nil {
 			return err
 		}
@@ -254,7 +256,7 @@ func checkRanges(cl *model.Cluster, s *model.Subnet) error {
 
 // chooseEndpoint validates the address that the user chose for the cluster's API. The
 // reservation later checks that it is free.
-func (r *request) chooseEndpoint(given string) error {
+func (r *request) chooseEndpoint(given string, inRange bool) error {
 	if given == "" {
 		return nil
 	}
@@ -270,6 +272,11 @@ func (r *request) chooseEndpoint(given string) error {
 	if !p.Contains(a) || a == p.Addr() || a == subnets.Broadcast(p) || a.String() == r.subnet.Gateway || slices.Contains(r.subnet.DNS, a.String()) {
 		return model.Errorf(model.CodeInvalidNetworkConfig, "endpointIp: %s cannot be the address of a node in subnet %s (%s, gateway %s)",
 			a, r.subnet.Name, p, r.subnet.Gateway).WithAction("choose a free address of the subnet")
+	}
+	// The address passes the hosts' filters, and outside the range it may be another machine's.
+	if inRange && r.subnet.TenantID == "" && !ledger.InRange(r.subnet, given) {
+		return model.Errorf(model.CodeInvalidNetworkConfig, "endpointIp: only operators can choose an address outside %s to %s in the shared subnet %s (was %s)",
+			r.subnet.RangeStart, r.subnet.RangeEnd, r.subnet.Name, a).WithAction("choose a free address in that range, or leave it out")
 	}
 	r.given = map[string]string{kind.EndpointAddress: a.String()}
 	r.cluster.ExtendedProperties[addressProperty(kind.EndpointAddress)] = a.String()

@@ -189,7 +189,7 @@ func (r *request) sumCosts() (errs shortages) {
 
 // placement returns the placement request for the nodes.
 func (r *request) placement() placement.Request {
-	out := placement.Request{Peers: r.peers}
+	out := placement.Request{Tenant: placement.Tenant{ID: r.project.TenantID}, Peers: r.peers}
 	for i, n := range r.nodes {
 		resources := quota.Capacity(r.costs[i])
 		if resources.Disk == 0 {
@@ -263,16 +263,27 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...s
 	if err != nil {
 		return err
 	}
+	for i, name := range free {
+		cl.ExtendedProperties[addressProperty(name)] = addresses[len(created)+i].String()
+	}
 	for i, v := range created {
+		if v.Pool == "" { // the control plane
+			v.Networks[0].Floating = r.floating()
+		}
 		v.Networks[0].IPAddress, v.Networks[0].MACAddress = addresses[i].String(), ledger.MAC(addresses[i])
 		if err := store.VMs.Put(tx, v); err != nil {
 			return err
 		}
 	}
-	for i, name := range free {
-		cl.ExtendedProperties[addressProperty(name)] = addresses[len(created)+i].String()
-	}
 	return store.Projects.Put(tx, p)
+}
+
+// floating returns the addresses that move between the cluster's control plane nodes.
+func (r *request) floating() (addresses []string) {
+	for _, name := range r.kind.Addresses(r.cluster) {
+		addresses = append(addresses, r.cluster.ExtendedProperties[addressProperty(name)])
+	}
+	return addresses
 }
 
 // leaseAdditional gives the VMs, whose ids are in owners, their addresses in the additional subnets.
@@ -316,11 +327,12 @@ func (r *request) newVMs(places []placement.Placement) []*model.VM {
 		v.Tags = []string{"cluster:" + r.cluster.ID, "cluster:" + r.cluster.ID + ":" + photonNodeType(string(r.cluster.Type), n.Role)}
 		v.Networks = []model.VMNetwork{{
 			SubnetID: r.subnet.ID, Network: ledger.SharedNetwork(r.subnet.PortGroups.Names, host.Facts.Networks),
-			Prefix: prefix.Bits(), Gateway: r.subnet.Gateway, DNS: r.subnet.DNS,
+			Prefix: prefix.Bits(), Gateway: r.subnet.Gateway, DNS: r.subnet.DNS, Filtered: !r.subnet.Unfiltered,
 		}}
 		for _, s := range r.additional { // without a gateway: the cluster's traffic uses the first interface
 			v.Networks = append(v.Networks, model.VMNetwork{
 				SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, host.Facts.Networks), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
+				Filtered: !s.Unfiltered,
 			})
 		}
 		out[i] = v

@@ -24,7 +24,7 @@ import (
 )
 
 // Dump returns the stored objects as JSON, keyed by collection and ID. It omits tasks and the fields
-// that change in the background: host measurements and the replicas that hold an image.
+// that change in the background: host measurements and occupants, and the replicas that hold an image.
 func (w *World) Dump() map[string]string {
 	w.T.Helper()
 	all := map[string]string{}
@@ -59,6 +59,10 @@ func add[T any](w *World, all map[string]string, name string, c *store.Collectio
 		switch o := any(v).(type) {
 		case *model.Host:
 			v = any(withoutMeasurements(o)).(*T)
+		case *model.HostUsage:
+			stripped := *o
+			stripped.Occupant = ""
+			v = any(&stripped).(*T)
 		case *model.Image:
 			stripped := *o
 			stripped.Replicas = nil
@@ -180,10 +184,17 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			ledgers[u.HostID] = u
 		}
 		for _, h := range MustList(w, tx, store.Hosts) {
-			sum := &model.HostUsage{HostID: h.ID, Closed: h.State != model.HostReady}
+			sum := &model.HostUsage{HostID: h.ID, Closed: h.State != model.HostReady, DedicatedTo: h.TenantID}
+			u := ledgers[h.ID]
+			if u != nil && u.Nodes > 0 {
+				sum.Occupant = u.Occupant // it may be unknown, but must not be wrong
+			}
 			for _, v := range holders {
 				if v.HostID == h.ID {
 					sum.Used, sum.Nodes = sum.Used.Add(v.Reserved), sum.Nodes+1
+					if p, err := store.Projects.Get(tx, v.ProjectID); err == nil && p.TenantID != sum.Occupant {
+						sum.Occupant = ""
+					}
 					if sum.Datastores == nil {
 						sum.Datastores = map[string]int64{}
 					}
@@ -204,7 +215,6 @@ func (w *World) AuditWithin(ctx context.Context) error {
 					sum.Datastores[place.Datastore] += d.Reserved().Disk
 				}
 			}
-			u := ledgers[h.ID]
 			if u != nil && len(u.Datastores) == 0 {
 				u.Datastores = nil
 			}

@@ -61,6 +61,9 @@ func BackgroundPaused(r store.Reader) (bool, error) {
 // apply them on their own; their conditions show the progress.
 func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpdateSpec) (*model.Task, error) {
 	return s.change(ctx, "UPDATE_DEPLOYMENT", func(d *model.Deployment) (err error) {
+		if spec.SeparateTenants != nil {
+			d.SeparateTenants = *spec.SeparateTenants
+		}
 		d.Egress, err = spec.Egress.Of(d.Egress)
 		return err
 	})

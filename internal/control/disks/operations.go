@@ -74,7 +74,8 @@ func (s *Service) CreateDisk(ctx context.Context, projectID string, spec model.D
 	task := s.NewTask(opCreate, model.Entity{ID: d.ID, Kind: d.Kind}, stepReserve, opCreate)
 	task.ProjectID, task.TenantID = p.ID, p.TenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, cost.String(), nil, s.Now())
-	return task, s.Ledger.Place(ctx, placement.Request{Nodes: []placement.Node{node}}, func(places []placement.Placement) error {
+	request := placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{node}}
+	return task, s.Ledger.Place(ctx, request, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			p, err := store.Lookup(tx, store.Projects, projectID, model.CodeProjectNotFound)
 			if err != nil {

@@ -33,10 +33,15 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 		if e.New == nil || e.Old == nil || e.Old.State != e.New.State || e.Old.Fingerprint != e.New.Fingerprint || CheckRequested(e.New) {
 			w.Wake(e.ID)
 		}
+		if e.Old != nil && e.New != nil && e.Old.Facts.Tunnels != e.New.Facts.Tunnels {
+			r.wakeNetworkHosts(w)
+		}
 		if e.New == nil || e.Old.Answers() && !e.New.Answers() && !w.Owns(e.ID) {
 			r.Sessions.Drop(e.ID) // the session is stale; the shard owner drops its own
 		}
 	})
+	// The networks that Pleiad has created have rules about all other subnets.
+	reconcile.Follow(w, store.Subnets, func(store.Event[model.Subnet]) { r.wakeNetworkHosts(w) })
 	// A host that has room again may be able to finish an evacuation or to take an image.
 	reconcile.Follow(w, store.VMs, func(e store.Event[model.VM]) {
 		if e.New == nil {
@@ -51,6 +56,16 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			w.Wake(e.Old.Left.HostID)
 		}
 	})
+}
+
+// wakeNetworkHosts wakes the hosts on which Pleiad can create networks.
+func (r *Reconciler) wakeNetworkHosts(w *reconcile.Waker) {
+	all, _, _ := store.Hosts.List(r.Store, store.Query{}) // fails only for an unknown index
+	for _, h := range all {
+		if h.Facts.CreatesNetworks {
+			w.Wake(h.ID)
+		}
+	}
 }
 
 // Reconcile registers a new host, or checks the health of a known one.
@@ -76,7 +91,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if evacuating {
 		again = min(again, retryInterval)
 	}
-	return again, errors.Join(r.Sweep(ctx, w, id), err)
+	if err := ledger.CheckServers(r.Store, h); err != nil {
+		r.Log.Warn("the host takes no new VMs", "host", id, "error", err)
+	}
+	return again, errors.Join(r.SyncNetworks(ctx, w, id), r.Sweep(ctx, w, id), ledger.FindOccupant(ctx, r.Store, w, id), err)
 }
 
 func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model.Host) error {
@@ -104,7 +122,7 @@ func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model
 			return store.IgnoreNotFound(err)
 		}
 		h.Facts = facts
-		if err := cmp.Or(checkUnique(tx, h), checkIsolation(h)); err != nil {
+		if err := cmp.Or(checkUnique(tx, h), checkIsolation(h), ledger.CheckServers(r.Store, h)); err != nil {
 			return r.refuse(tx, h, err)
 		}
 		h.State, h.Fingerprint = model.HostReady, fingerprint
@@ -116,7 +134,7 @@ func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(store.Secrets.Put(tx, secretToStore(r.Connectors, h, string(secret.Values["password"]))), ledger.OpenHost(tx, h.ID)); err != nil {
+		if err := errors.Join(store.Secrets.Put(tx, secretToStore(r.Connectors, h, string(secret.Values["password"]))), ledger.OpenHost(tx, h)); err != nil {
 			return err
 		}
 		return r.ChangeOpen(tx, h.ID, "CREATE_HOST", func(t *model.Task) {

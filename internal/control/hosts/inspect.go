@@ -68,10 +68,21 @@ func (s *Service) examine(ctx context.Context, h model.Host, l login) (report, e
 	}
 	r.add("hypervisor", model.SeverityOK, "", "%s", h.Facts.Hypervisor)
 	r.addError("isolation", model.SeverityError, checkIsolation(&h))
+	r.examineTenants(s.Store, &h)
 	r.addError("registration", model.SeverityWarning, checkUnique(s.Store, &h))
 	s.examineDatastores(&r, &h)
 	err = errors.Join(s.examineSubnets(&r, &h), s.examineImages(&r, &h))
 	return r, err
+}
+
+// examineTenants says why a host is not available to some tenants, which a refusal does not.
+func (r *report) examineTenants(from store.Reader, h *model.Host) {
+	r.addError("isolation", model.SeverityError, ledger.CheckServers(from, h))
+	u, err := ledger.HostUsages.Get(from, h.ID)
+	if err == nil && h.Facts.Isolation == model.IsolationContainer && u.Nodes > 0 && u.Occupant == "" {
+		r.add("tenants", model.SeverityWarning, "to separate them, run 'pleiad deployment update --separate-tenants' and evacuate the host",
+			"containers of several tenants, or orphans, share the host's kernel")
+	}
 }
 
 func (s *Service) examineDatastores(r *report, h *model.Host) {
@@ -89,6 +100,7 @@ func (s *Service) examineSubnets(r *report, h *model.Host) error {
 	for _, n := range subnets {
 		network := ledger.SharedNetwork(n.PortGroups.Names, h.Facts.Networks)
 		switch {
+		case n.HostID != "" && !slices.Contains(h.Facts.Networks, network): // not for the operator to create
 		case !slices.Contains(h.Facts.Networks, network):
 			r.add("subnets", model.SeverityWarning, "create the network on the host if it should run VMs of this subnet",
 				"subnet %s needs network %s, which the host does not have", n.Name, strings.Join(n.PortGroups.Names, " or "))

@@ -23,7 +23,7 @@ func (s *Service) CreateHost(ctx context.Context, spec model.HostCreateSpec) (*m
 	secret := &model.Secret{ID: h.ID, Values: map[string][]byte{"password": []byte(spec.Password)}}
 	task := s.NewTask("CREATE_HOST", model.Entity{ID: h.ID, Kind: "host"}, stepProvision)
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if err := checkUnique(tx, h); err != nil {
+		if err := cmp.Or(checkUnique(tx, h), checkTenant(tx, h.TenantID)); err != nil {
 			return err
 		}
 		if h.AvailabilityZone != "" {
@@ -208,7 +208,7 @@ func (s *Service) DeleteHost(ctx context.Context, id string) (*model.Task, error
 	return task, nil
 }
 
-// checkEmpty refuses a host that has VMs or persistent disks.
+// checkEmpty refuses a host that has VMs or persistent disks, or is the gateway of a subnet.
 func checkEmpty(r store.Reader, id string) error {
 	if _, err := store.Lookup(r, store.Hosts, id, model.CodeHostNotFound); err != nil {
 		return err
@@ -218,6 +218,12 @@ func checkEmpty(r store.Reader, id string) error {
 	} else if n > 0 {
 		return model.Errorf(model.CodeHostHasVMs, "the host has %s", model.Count(n, "VM")).
 			With("id", id).With("vmCount", fmt.Sprint(n)).WithAction("delete its VMs and clusters first")
+	}
+	if n, err := store.Subnets.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
+		return err
+	} else if n > 0 {
+		return model.Errorf(model.CodeStateError, "the host is the gateway of %s", model.Count(n, "subnet")).
+			With("id", id).WithAction("move each with 'pleiad subnet update --host', or delete it")
 	}
 	if n, err := store.Disks.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
 		return err

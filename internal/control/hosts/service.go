@@ -62,6 +62,8 @@ type Reconciler struct {
 	Images     Images
 	// Sweep compares the VMs and disks on a reachable host with the store.
 	Sweep func(ctx context.Context, w *reconcile.Writer, hostID string) error
+	// SyncNetworks creates, updates and deletes the networks of subnets on a host.
+	SyncNetworks func(ctx context.Context, w *reconcile.Writer, hostID string) error
 
 	reachability reachability
 }

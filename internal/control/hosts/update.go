@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// UpdateHost changes the credentials, the pinned certificate or the settings of a host. It stores
+// UpdateHost changes the credentials, the pinned certificate, the settings or the tenant of a host. It stores
 // them only after a test connection succeeds.
 func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpdateSpec) (*model.Task, error) {
 	task := s.CompletedTask("UPDATE_HOST", model.Entity{ID: id, Kind: "host"})
@@ -45,6 +45,11 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 		if len(spec.Metadata) > 0 {
 			h.Metadata = after.Metadata
 			if err := checkNewFacts(tx, h, facts); err != nil {
+				return err
+			}
+		}
+		if spec.TenantID != nil {
+			if err := cmp.Or(checkTenant(tx, *spec.TenantID), ledger.Dedicate(tx, h, *spec.TenantID)); err != nil {
 				return err
 			}
 		}

@@ -48,7 +48,7 @@ func (s *Service) newHost(spec model.HostCreateSpec) (*model.Host, error) {
 	}
 	return &model.Host{
 		Meta: s.NewMeta("host", spec.Name), Address: spec.Address, Driver: spec.Driver, Username: spec.Username,
-		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata,
+		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata, TenantID: spec.TenantID,
 		Fingerprint: normalizeFingerprint(spec.Fingerprint), State: model.HostCreating, Scope: scopeOf(driver.Settings, spec.Metadata),
 	}, nil
 }
@@ -123,6 +123,14 @@ func checkUnique(r store.Reader, h *model.Host) error {
 		}
 	}
 	return nil
+}
+
+// checkTenant verifies that the tenant exists to which a host is dedicated, if any.
+func checkTenant(r store.Reader, id string) (err error) {
+	if id != "" {
+		_, err = store.Lookup(r, store.Tenants, id, model.CodeTenantNotFound)
+	}
+	return err
 }
 
 // isolationKey is a setting that is valid for every driver.

@@ -93,6 +93,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 			have++
 		case img.ReplicationType != "EAGER" || !r.canRun(h, img):
 			continue
+		case img.ProjectID != "": // a tenant's data goes only to the hosts of its VMs
+			continue
 		case h.Answers(): // for other hosts, the image is requeued when they return
 			missing = append(missing, h)
 		}

@@ -26,7 +26,18 @@ func (l *Ledger) Run(ctx context.Context) {
 	hosts := store.Hosts.Watch(ctx, l.Store, present)
 	usages := HostUsages.Watch(ctx, l.Store, present)
 	images := store.Images.Watch(ctx, l.Store, present)
+	replicas := store.Replicas.Watch(ctx, l.Store, store.WatchOptions{})
 	var wg sync.WaitGroup
+	wg.Go(func() {
+		for e := range replicas {
+			if e.Old != nil && e.New != nil && e.Old.State == e.New.State && slices.Equal(e.Old.MachineIDs, e.New.MachineIDs) {
+				continue
+			}
+			if err := l.Refresh(); err != nil {
+				l.Log.Error("cannot list hosts", "error", err)
+			}
+		}
+	})
 	wg.Go(func() {
 		for e := range hosts {
 			l.readHost(e.ID)
@@ -84,7 +95,8 @@ func (l *Ledger) readHost(id string) {
 		Architecture: h.Facts.Architecture, Networks: h.Facts.Networks,
 		Capacity: h.Facts.Capacity, Used: u.Used, VMs: u.Nodes,
 		Silent: h.Unreachable() != nil, Formats: ImageFormats(l.drivers, h), Datastores: l.Datastores(h),
-		Machines: h.Facts.Machines, LargestVM: h.Facts.LargestVM,
+		Machines: h.Facts.Machines, LargestVM: h.Facts.LargestVM, DedicatedTo: u.DedicatedTo, Occupant: u.Occupant,
+		SharedKernel: h.Facts.Isolation != model.IsolationVM, RunsServer: CheckServers(l.Store, h) != nil,
 	}
 	if limit, ok := h.Facts.Limits[InotifyLimit]; ok {
 		p.MaxVMs, p.Limit = max(1, int(limit/InotifyPerNode)), InotifyLimit

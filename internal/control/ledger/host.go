@@ -22,11 +22,17 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 		} else if err != nil {
 			return err
 		}
-		if u.Closed {
+		tenant, err := tenantOf(tx, p.TenantID)
+		if err != nil {
+			return err
+		}
+		h.DedicatedTo, h.Occupant, h.VMs = u.DedicatedTo, u.Occupant, u.Nodes // the fleet may be stale
+		if u.Closed || !h.Admits(tenant, p.IsVM()) {
 			return errHostFull
 		}
 		add(u, p.Datastore, p.Resources)
 		if p.IsVM() {
+			u.Occupant = h.OccupantWith(p.TenantID)
 			u.Nodes++
 		}
 		if !fits(h, u) {
@@ -86,8 +92,8 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 }
 
 // OpenHost creates the ledger of a new host.
-func OpenHost(tx *store.Tx, hostID string) error {
-	return HostUsages.Put(tx, &model.HostUsage{HostID: hostID})
+func OpenHost(tx *store.Tx, h *model.Host) error {
+	return HostUsages.Put(tx, &model.HostUsage{HostID: h.ID, DedicatedTo: h.TenantID})
 }
 
 // CloseHost forbids or allows placing VMs on a host. It writes the host's ledger, so it is
@@ -125,7 +131,9 @@ func ReleaseVM(tx *store.Tx, v *model.VM) error {
 		}
 	}
 	return changeUsage(tx, v.HostID, func(u *model.HostUsage) {
-		u.Nodes--
+		if u.Nodes--; u.Nodes == 0 {
+			u.Occupant = ""
+		}
 		subtract(u, v.Datastore, v.Reserved)
 	})
 }

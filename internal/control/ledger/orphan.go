@@ -65,6 +65,7 @@ func (l *Ledger) HoldVM(tx *store.Tx, h *model.Host, id, name string, addresses 
 		return nil, err
 	}
 	u.Nodes++
+	u.Occupant = "" // it may belong to any tenant
 	if err := HostUsages.Put(tx, u); err != nil {
 		return nil, err
 	}
@@ -74,7 +75,7 @@ func (l *Ledger) HoldVM(tx *store.Tx, h *model.Host, id, name string, addresses 
 	}
 	for _, s := range subnets {
 		for _, a := range addresses {
-			if !inRange(s, a) {
+			if !InRange(s, a) {
 				continue
 			}
 			lease := &model.Lease{SubnetID: s.ID, Address: a, OwnerID: id}
@@ -95,8 +96,8 @@ func (l *Ledger) HoldVM(tx *store.Tx, h *model.Host, id, name string, addresses 
 	return v, nil
 }
 
-// inRange reports whether an address is in a subnet's static range.
-func inRange(s *model.Subnet, address string) bool {
+// InRange reports whether an address is in a subnet's static range.
+func InRange(s *model.Subnet, address string) bool {
 	a, err := netip.ParseAddr(address)
 	start, err1 := netip.ParseAddr(s.RangeStart)
 	end, err2 := netip.ParseAddr(s.RangeEnd)

@@ -56,7 +56,8 @@ func (c *claims) wake() {
 const placeTimeout = 10 * time.Second
 
 // Place chooses hosts and calls commit, which must reserve them with TakeCapacity. If another
-// request took the capacity first, Place retries with other hosts.
+// request took the capacity first, Place retries with other hosts. It looks up the rules for
+// r.Tenant by its ID.
 func (l *Ledger) Place(ctx context.Context, r placement.Request, commit func([]placement.Placement) error) error {
 	ctx, cancel := context.WithTimeout(ctx, placeTimeout)
 	defer cancel()
@@ -89,6 +90,10 @@ func (l *Ledger) Place(ctx context.Context, r placement.Request, commit func([]p
 // other claim is pending.
 func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Placement, error) {
 	for fresh := false; ; {
+		var err error
+		if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
+			return nil, err
+		}
 		l.claims.begin()
 		places, err := l.fleet.Place(r, rand.NewPCG(rand.Uint64(), rand.Uint64()))
 		if err == nil {
@@ -113,8 +118,11 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 }
 
 // CheckCapacity returns the error that Place would return, and takes nothing.
-func (l *Ledger) CheckCapacity(r placement.Request) error {
-	_, err := l.fleet.Choose(r, nil)
+func (l *Ledger) CheckCapacity(r placement.Request) (err error) {
+	if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
+		return err
+	}
+	_, err = l.fleet.Choose(r, nil)
 	return err
 }
 

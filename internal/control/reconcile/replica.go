@@ -85,7 +85,7 @@ func (s *Session) announce(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
-		r.Name, r.Version, r.Endpoints = s.cfg.ReplicaName, s.cfg.Version, s.cfg.Endpoints
+		r.Name, r.Version, r.Endpoints, r.MachineIDs = s.cfg.ReplicaName, s.cfg.Version, s.cfg.Endpoints, s.cfg.MachineIDs
 		r.State, r.StartedTime, r.LastSeenTime, r.Shards = model.ReplicaReady, s.started, 0, nil
 		return errors.Join(store.Replicas.Put(tx, r), presences.Put(tx, &presence{ID: s.cfg.Replica}))
 	})

@@ -27,6 +27,8 @@ type Config struct {
 	Replica, ReplicaName, Version string
 	// Endpoints are the URLs at which users, nodes and other replicas reach this one.
 	Endpoints []string
+	// MachineIDs are published in the replica's record.
+	MachineIDs []string
 	// Workers is how many objects of each noun are reconciled at once. Workers mostly wait for
 	// hosts, so there can be many more of them than cores.
 	Workers int

@@ -12,31 +12,44 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
+const opCreate = "CREATE_NETWORK"
+
 // Service carries out operations on subnets.
 type Service struct {
 	tasks.Base
 	tasks.Writer
 }
 
-// CreateSubnet creates a subnet. The first one is the default.
+// CreateSubnet creates a subnet. The first one of each owner is its default. If Pleiad must
+// create its network, the task ends when the gateway has it.
 func (s *Service) CreateSubnet(ctx context.Context, spec model.SubnetCreateSpec) (*model.Task, error) {
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return nil, err
+	}
+	meta := s.NewMeta("subnet", spec.Name)
+	if spec.HostID != "" {
+		if err := completeCreated(&spec, meta.ID); err != nil {
+			return nil, err
+		}
 	}
 	if err := complete(&spec); err != nil {
 		return nil, err
 	}
 	n := &model.Subnet{
-		Meta: s.NewMeta("subnet", spec.Name), Description: spec.Description, State: model.StateReady,
+		Meta: meta, Description: spec.Description, State: model.StateReady,
 		PortGroups: spec.PortGroups, CIDR: spec.CIDR, Gateway: spec.Gateway, DNS: spec.DNS,
 		RangeStart: spec.RangeStart, RangeEnd: spec.RangeEnd,
+		TenantID: spec.TenantID, ProjectID: spec.ProjectID, HostID: spec.HostID, Unfiltered: spec.Unfiltered,
 	}
-	task := s.CompletedTask("CREATE_NETWORK", model.Entity{ID: n.ID, Kind: "subnet"})
+	task := s.CompletedTask(opCreate, model.Entity{ID: n.ID, Kind: "subnet"})
+	if n.HostID != "" {
+		n.State, task = model.StateCreating, s.NewTask(opCreate, task.Entity, opCreate)
+	}
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if err := s.checkOverlap(tx, n); err != nil {
+		if err := cmp.Or(completeOwner(tx, n), checkGateway(tx, n), s.checkNeighbors(tx, n)); err != nil {
 			return err
 		}
-		count, err := store.Subnets.Count(tx, store.Query{Index: "default", Value: "true"})
+		count, err := store.Subnets.Count(tx, store.Query{Index: "default", Value: n.Owner()})
 		if err != nil {
 			return err
 		}
@@ -45,7 +58,8 @@ func (s *Service) CreateSubnet(ctx context.Context, spec model.SubnetCreateSpec)
 	})
 }
 
-// DeleteSubnet deletes a subnet without VMs and clusters.
+// DeleteSubnet deletes a subnet without VMs and clusters. If Pleiad has created its network, each
+// host deletes that afterwards.
 func (s *Service) DeleteSubnet(ctx context.Context, id string) (*model.Task, error) {
 	task := s.CompletedTask("DELETE_NETWORK", model.Entity{ID: id, Kind: "subnet"})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
@@ -57,7 +71,8 @@ func (s *Service) DeleteSubnet(ctx context.Context, id string) (*model.Task, err
 		} else if used != "" {
 			return tasks.NotEmpty("subnet", id, used)
 		}
-		return errors.Join(store.Subnets.Delete(tx, id), store.Tasks.Put(tx, task))
+		canceled := model.Errorf(model.CodeConcurrentTask, "the subnet was deleted").With("task", task.ID)
+		return errors.Join(s.EndOpen(tx, id, opCreate, canceled), store.Subnets.Delete(tx, id), store.Tasks.Put(tx, task))
 	})
 }
 
@@ -76,10 +91,10 @@ func users(tx *store.Tx, id string) (string, error) {
 	return "", errors.Join(err1, err2, err3)
 }
 
-// SetDefaultSubnet makes a subnet the default for requests that do not specify one.
+// SetDefaultSubnet makes a subnet its owner's default for requests that do not specify one.
 func (s *Service) SetDefaultSubnet(ctx context.Context, id string) (*model.Task, error) {
 	return s.change(ctx, "SET_DEFAULT_NETWORK", id, func(tx *store.Tx, n *model.Subnet) error {
-		others, _, err := store.Subnets.List(tx, store.Query{Index: "default", Value: "true"})
+		others, _, err := store.Subnets.List(tx, store.Query{Index: "default", Value: n.Owner()})
 		if err != nil {
 			return err
 		}
@@ -96,20 +111,6 @@ func (s *Service) SetDefaultSubnet(ctx context.Context, id string) (*model.Task,
 	})
 }
 
-// Default returns the default subnet. field names the omitted request field, for the error
-// message.
-func Default(r store.Reader, field string) (*model.Subnet, error) {
-	found, _, err := store.Subnets.List(r, store.Query{Index: "default", Value: "true"})
-	if err != nil {
-		return nil, err
-	}
-	if len(found) == 0 {
-		return nil, model.Errorf(model.CodeNetworkNotFound, "%s is missing, and there is no default subnet", field).
-			WithAction("name a subnet, or create one with 'subnet create'")
-	}
-	return found[0], nil
-}
-
 // SetPortGroups changes a subnet's port groups. None can be removed while the subnet is in use,
 // because another subnet could then assign the same addresses there.
 func (s *Service) SetPortGroups(ctx context.Context, id string, portGroups []string) (*model.Task, error) {
@@ -117,6 +118,9 @@ func (s *Service) SetPortGroups(ctx context.Context, id string, portGroups []str
 		return nil, err
 	}
 	return s.change(ctx, "SET_PORT_GROUPS", id, func(tx *store.Tx, n *model.Subnet) error {
+		if n.HostID != "" {
+			return model.Errorf(model.CodeInvalidNetworkState, "subnet %s has a network that Pleiad has created", n.Name).With("id", id).WithAction("create another subnet")
+		}
 		used, err := users(tx, id)
 		if err != nil {
 			return err
@@ -128,21 +132,26 @@ func (s *Service) SetPortGroups(ctx context.Context, id string, portGroups []str
 			}
 		}
 		n.PortGroups.Names = portGroups
-		return s.checkOverlap(tx, n)
+		return s.checkNeighbors(tx, n)
 	})
 }
 
-// UpdateSubnet changes the name of a subnet, or gives it a range of addresses if it has none.
+// UpdateSubnet changes the name or the gateway of a subnet, or gives it a range of addresses if it has none.
 func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.SubnetUpdateSpec) (*model.Task, error) {
 	ranged := model.SubnetCreateSpec{CIDR: spec.CIDR, Gateway: spec.Gateway, DNS: spec.DNS, RangeStart: spec.RangeStart, RangeEnd: spec.RangeEnd}
 	addresses := spec.CIDR+spec.Gateway+spec.RangeStart+spec.RangeEnd != "" || len(spec.DNS) > 0
-	if spec.Name != "" || !addresses {
+	if spec.Name != "" || !addresses && spec.HostID == "" {
 		if err := model.ValidateName("name", spec.Name); err != nil {
 			return nil, err
 		}
 	}
 	return s.change(ctx, "UPDATE_NETWORK", id, func(tx *store.Tx, n *model.Subnet) error {
 		n.Name = cmp.Or(spec.Name, n.Name)
+		if spec.HostID != "" && spec.HostID != n.HostID {
+			if err := moveGateway(tx, n, spec.HostID); err != nil {
+				return err
+			}
+		}
 		if !addresses {
 			return nil
 		}
@@ -155,7 +164,7 @@ func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.Subnet
 			return err
 		}
 		n.CIDR, n.Gateway, n.DNS, n.RangeStart, n.RangeEnd = ranged.CIDR, ranged.Gateway, ranged.DNS, ranged.RangeStart, ranged.RangeEnd
-		return s.checkOverlap(tx, n)
+		return s.checkNeighbors(tx, n)
 	})
 }
 

@@ -179,6 +179,11 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		if images+accounts > 0 {
 			return tasks.NotEmpty("project", id, model.Count(images, "image")+" and "+model.Count(accounts, "service account"))
 		}
+		if n, err := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id}); err != nil {
+			return err
+		} else if n > 0 {
+			return tasks.NotEmpty("project", id, model.Count(n, "subnet")).WithAction("ask an operator to delete them first")
+		}
 		ticket, err := store.ResourceTickets.Get(tx, p.ResourceTicket.TenantTicketID)
 		if err != nil {
 			return err

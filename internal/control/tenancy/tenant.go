@@ -52,6 +52,14 @@ func (s *Service) DeleteTenant(ctx context.Context, id string) (*model.Task, err
 		} else if n > 0 {
 			return tasks.NotEmpty("tenant", id, model.Count(n, "project"))
 		}
+		subnets, err1 := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id})
+		hosts, err2 := store.Hosts.Count(tx, store.Query{Index: "tenantId", Value: id})
+		if err := errors.Join(err1, err2); err != nil {
+			return err
+		} else if subnets+hosts > 0 {
+			return tasks.NotEmpty("tenant", id, model.Count(subnets, "subnet")+" and "+model.Count(hosts, "dedicated host")).
+				WithAction("delete its subnets, and release its hosts with \"host update --tenant ''\"")
+		}
 		tickets, _, err := store.ResourceTickets.List(tx, store.Query{Index: "tenantId", Value: id})
 		if err != nil {
 			return err

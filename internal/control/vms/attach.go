@@ -26,8 +26,12 @@ func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOper
 		err = attach(nil)
 		return task, err
 	}
+	p, err := store.Lookup(s.Store, store.Projects, v.ProjectID, model.CodeProjectNotFound)
+	if err != nil {
+		return nil, err
+	}
 	node := placement.Node{Name: d.Name, Resources: d.Reserved(), Hosts: []string{v.HostID}}
-	err = s.Ledger.Place(ctx, placement.Request{Nodes: []placement.Node{node}}, attach)
+	err = s.Ledger.Place(ctx, placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{node}}, attach)
 	return task, err
 }
 

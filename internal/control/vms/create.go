@@ -41,7 +41,8 @@ func (s *Service) CreateVM(ctx context.Context, projectID string, spec model.VMC
 	task.ProjectID, task.TenantID = projectID, r.tenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.cost.String(), nil, s.Now())
 	r.vm.TaskID = task.ID
-	return task, s.Ledger.Place(ctx, placement.Request{Nodes: []placement.Node{r.node}}, func(places []placement.Placement) error {
+	wanted := placement.Request{Tenant: placement.Tenant{ID: r.tenantID}, Nodes: []placement.Node{r.node}}
+	return task, s.Ledger.Place(ctx, wanted, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			return errors.Join(r.reserve(tx, places), store.Tasks.Put(tx, task))
 		})
@@ -92,7 +93,7 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 	if image.Node != nil {
 		r.node.Image.Architecture = image.Node.Architecture
 	}
-	if err := r.chooseSubnets(append(slices.Clone(spec.Subnets), spec.Networks...)); err != nil {
+	if err := r.chooseSubnets(p, append(slices.Clone(spec.Subnets), spec.Networks...)); err != nil {
 		return err
 	}
 	l := ledger.Locality{Store: r.Store, ProjectID: projectID, Node: &r.node}
@@ -222,16 +223,16 @@ func (r *request) flavor(kind, name, field string) (*model.Flavor, error) {
 }
 
 // chooseSubnets finds the subnets of the VM's interfaces.
-func (r *request) chooseSubnets(ids []string) error {
+func (r *request) chooseSubnets(p *model.Project, ids []string) error {
 	if len(ids) == 0 {
-		s, err := subnets.Default(r.Store, "subnets")
+		s, err := subnets.Default(r.Store, p, "subnets")
 		if err != nil {
 			return err
 		}
 		r.subnets = []*model.Subnet{s}
 	}
 	for _, id := range ids {
-		s, err := store.Lookup(r.Store, store.Subnets, id, model.CodeNetworkNotFound)
+		s, err := subnets.Lookup(r.Store, p, id)
 		if err != nil {
 			return err
 		}
@@ -258,7 +259,7 @@ func (r *request) placed(p placement.Placement) *model.VM {
 	v.Networks = nil
 	for i, s := range r.subnets {
 		n := model.VMNetwork{SubnetID: s.ID, Network: ledger.SharedNetwork(r.node.Networks[i], host.Facts.Networks),
-			Gateway: s.Gateway, DNS: s.DNS}
+			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered}
 		if prefix, err := netip.ParsePrefix(s.CIDR); err == nil {
 			n.Prefix = prefix.Bits()
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -90,33 +91,33 @@ func (c nftChain) allows(rules []nftRule, bridge string) bool {
 	return false
 }
 
-// removeRules removes the rules of allowBridge, the chains that LXD created for the bridge,
-// and LXD's table if it is empty afterwards.
-func removeRules(ctx context.Context, bridge string) error {
+// removeRules removes the rules of allowBridge, the chains that LXD created for some bridges
+// and instances, and LXD's table if it is empty afterwards.
+func removeRules(ctx context.Context, owners ...string) error {
 	chains, rules, err := listRules(ctx)
 	if err != nil {
 		return err
 	}
 	var script strings.Builder
 	for _, r := range rules {
-		if r.Comment == ruleComment(bridge) {
+		if slices.ContainsFunc(owners, func(bridge string) bool { return r.Comment == ruleComment(bridge) }) {
 			fmt.Fprintf(&script, "delete rule %s %s %s handle %d\n", r.Family, r.Table, r.Chain, r.Handle)
 		}
 	}
-	left, tables := 0, map[string]bool{}
+	left, deletions := 0, "" // a chain can be deleted only when no other jumps to it
 	for _, c := range chains {
 		if c.Table != lxdTable {
 			continue
 		}
-		tables[c.Family] = true
-		// LXD's chains have names such as fwd.lxdbr0.
-		if _, network, _ := strings.Cut(c.Name, "."); network == bridge {
-			fmt.Fprintf(&script, "flush chain %s %s %s\ndelete chain %s %s %s\n", c.Family, c.Table, c.Name, c.Family, c.Table, c.Name)
+		// LXD's chains have names such as fwd.lxdbr0 and in.INSTANCE.eth0.
+		if parts := strings.Split(c.Name, "."); len(parts) > 1 && slices.Contains(owners, parts[1]) {
+			fmt.Fprintf(&script, "flush chain %s %s %s\n", c.Family, c.Table, c.Name)
+			deletions += fmt.Sprintf("delete chain %s %s %s\n", c.Family, c.Table, c.Name)
 		} else {
 			left++
 		}
 	}
-	if err := runNFT(ctx, script.String()); err != nil || left > 0 {
+	if err := runNFT(ctx, script.String()+deletions); err != nil || left > 0 {
 		return err
 	}
 	// Deleting a network through LXD leaves its empty table behind.

@@ -22,8 +22,10 @@ import (
 // up. It finds everything by the daemon's directory or bridge, except links: these are
 // the containers' network links, listed before the daemon was stopped.
 func sweep(ctx context.Context, c Config, links []string) error {
-	containers, err := containerNames(c.lxdDir())
-	if err != nil {
+	containers, err1 := namesIn(c.lxdDir(), "containers")
+	machines, err2 := namesIn(c.lxdDir(), "virtual-machines")
+	bridges, err3 := namesIn(c.lxdDir(), "networks") // also those that Pleiad has created
+	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
 	if err := stopProcesses(ctx, c.lxdDir()); err != nil {
@@ -35,7 +37,13 @@ func sweep(ctx context.Context, c Config, links []string) error {
 		errs = append(errs, deleteLink(ctx, name))
 	}
 	if c.CreateBridge {
-		errs = append(errs, deleteLink(ctx, c.Bridge), removeRules(ctx, c.Bridge))
+		bridges = append(bridges, c.Bridge)
+	}
+	for _, name := range bridges {
+		errs = append(errs, deleteLink(ctx, name+"-mtu"), deleteLink(ctx, name+"-vx"), deleteLink(ctx, name))
+	}
+	if owners := slices.Concat(bridges, containers, machines); len(owners) > 0 {
+		errs = append(errs, removeRules(ctx, owners...))
 	}
 	errs = append(errs, unmountAll(c.Dir), detachLoops(c.Dir))
 	return errors.Join(errs...)
@@ -59,8 +67,8 @@ func stopProcesses(ctx context.Context, lxdDir string) error {
 	return errors.Join(errs...)
 }
 
-func containerNames(lxdDir string) ([]string, error) {
-	entries, err := os.ReadDir(filepath.Join(lxdDir, "containers"))
+func namesIn(lxdDir, folder string) ([]string, error) {
+	entries, err := os.ReadDir(filepath.Join(lxdDir, folder))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}

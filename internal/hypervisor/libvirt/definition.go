@@ -120,10 +120,11 @@ func nic(n model.VMNetwork, to network) libvirtxml.DomainInterface {
 		source = &libvirtxml.DomainInterfaceSource{Bridge: &libvirtxml.DomainInterfaceSourceBridge{Bridge: n.Network}}
 	}
 	return libvirtxml.DomainInterface{
-		Source: source,
-		MAC:    &libvirtxml.DomainInterfaceMAC{Address: n.MACAddress},
-		Model:  &libvirtxml.DomainInterfaceModel{Type: "virtio"},
-		ROM:    &libvirtxml.DomainROM{Enabled: "no"}, // VMs never boot from the network
+		Source:    source,
+		FilterRef: filterOf(n),
+		MAC:       &libvirtxml.DomainInterfaceMAC{Address: n.MACAddress},
+		Model:     &libvirtxml.DomainInterfaceModel{Type: "virtio"},
+		ROM:       &libvirtxml.DomainROM{Enabled: "no"}, // VMs never boot from the network
 	}
 }
 

@@ -34,6 +34,7 @@ func TestHost(t *testing.T) {
 		{"images that refer to other files", testBadImages},
 		{"files that would stop a pool", testMalformedFiles},
 		{"interrupted transfers", testInterrupted},
+		{"forged addresses", testFilter},
 		{"full pool", testFullPool},
 		{"shared pool", testSharedPool},
 		{"probe of KVM", testProbe},

@@ -61,7 +61,7 @@ func createVM(r *request, spec hypervisor.VMSpec) (*domain, error) {
 		return nil, err
 	}
 	for _, n := range spec.Networks {
-		if err := checkNetwork(r, n.Network, networks); err != nil {
+		if err := cmp.Or(checkNetwork(r, n.Network, networks), ensureFilter(r, n)); err != nil {
 			return nil, err
 		}
 	}

@@ -26,6 +26,7 @@ func (Connector) Describe() hypervisor.Description {
 	for _, c := range choices {
 		d.Settings = append(d.Settings, c.HostSetting)
 	}
+	d.Settings = append(d.Settings, tunnelSetting)
 	return d
 }
 
@@ -47,7 +48,7 @@ func connect(ctx context.Context, t hypervisor.Target, s settings) (*Driver, str
 	d := &Driver{host: driverkit.HostOf(t), settings: s, consoles: map[string]string{}}
 	pin := &driverkit.Pin{}
 	if path, ok := strings.CutPrefix(t.Address, "unix:"); ok {
-		d.local = true
+		d.local, d.socket = true, true
 		d.api = lxdapi.Unix(path)
 	} else {
 		// A token names the daemon that issued it. No other daemon may see it.

@@ -29,6 +29,7 @@ type Driver struct {
 	host     driverkit.Host
 	settings settings
 	local    bool // the daemon may run on this machine
+	socket   bool // we use its unix socket, so it has our kernel even if we run in a container
 
 	uploads   driverkit.Locks // by image ID
 	creations driverkit.Locks // by VM ID

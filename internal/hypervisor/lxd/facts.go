@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -38,10 +39,16 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 				facts.Notes = append(facts.Notes, f.Message)
 			}
 		}
+		facts.CreatesNetworks, facts.Tunnels = true, d.settings.tunnelInterface != ""
+		local := d.local && onThisMachine(p.Environment)
+		if local || d.socket {
+			facts.MachineIDs = append(facts.MachineIDs, driverkit.MachineIDs()...)
+		}
 		if facts.Isolation == model.IsolationVM {
+			facts.MachineIDs = nil
 			// LXD gives a virtual machine no more CPUs than the host has.
 			facts.LargestVM = model.Capacity{MilliCPU: facts.Capacity.MilliCPU, Memory: facts.Capacity.Memory}
-		} else if d.local && onThisMachine(p.Environment) {
+		} else if local {
 			facts.Limits, err = readLimits()
 		}
 		return err
@@ -57,6 +64,7 @@ func readResources(ctx context.Context, c *lxdapi.Client) (facts model.HostFacts
 	}
 	facts.Capacity.MilliCPU = int64(resources.CPU.Total) * 1000
 	facts.Capacity.Memory = int64(resources.Memory.Total)
+	facts.MachineIDs = machineIDs(resources)
 	if facts.Datastores, err = datastores(ctx, c); err != nil {
 		return facts, err
 	}
@@ -70,6 +78,20 @@ func readResources(ctx context.Context, c *lxdapi.Client) (facts model.HostFacts
 		}
 	}
 	return facts, err
+}
+
+// machineIDs returns those of driverkit.MachineIDs that the API reports. It skips USB cards,
+// because management controllers present the same one in every machine.
+func machineIDs(r lxdapi.Resources) []string {
+	ids := strings.Fields(r.System.UUID)
+	for _, card := range r.Network.Cards {
+		for _, port := range card.Ports {
+			if card.USBAddress == "" && strings.Trim(port.Address, "0:") != "" {
+				ids = append(ids, port.Address)
+			}
+		}
+	}
+	return ids
 }
 
 func datastores(ctx context.Context, c *lxdapi.Client) ([]model.HostDatastore, error) {

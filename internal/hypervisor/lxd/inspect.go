@@ -39,6 +39,16 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 		if s.isolation == model.IsolationContainer && d.local && onThisMachine(p.Environment) {
 			report.Findings = append(report.Findings, checkLocalModules())
 		}
+		if t.Metadata[settingIsolation] == "" && p.checkQEMU().Severity == model.SeverityOK {
+			choice := choices[0]
+			choice.Required = true
+			report.Choices = append(report.Choices, choice)
+			report.Findings = append(report.Findings, failed("isolation", "the host offers virtual machines, so tenants need not share its kernel",
+				"set isolation=vm, or confirm with isolation=container that they should"))
+		}
+		if s.tunnelInterface != "" {
+			report.Findings = append(report.Findings, checkTunnels(ctx, d.api, s.tunnelInterface))
+		}
 		now, err := d.api.Clock(ctx)
 		report.Time = now.UnixMilli()
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
@@ -43,6 +44,9 @@ func testInspect(t *testing.T, host lxdtest.Host) {
 	facts, err := connect(t, withIsolation(host, "")).Facts(t.Context())
 	if err != nil || facts.Identity != host.Fingerprint || facts.Isolation != model.IsolationContainer || slices.Contains(facts.ImageFormats, "qcow2") {
 		t.Errorf("got facts %+v, %v, want those of a host for containers with identity %s", facts, err, host.Fingerprint)
+	}
+	if want := driverkit.MachineIDs()[0]; !slices.Contains(facts.MachineIDs, want) {
+		t.Errorf("got machine IDs %v, want this machine's %s among them", facts.MachineIDs, want)
 	}
 }
 

@@ -27,11 +27,17 @@ var choices = []model.HostChoice{{
 	Values:      []string{"false", "true"},
 }}
 
+var tunnelSetting = model.HostSetting{
+	Key: "tunnel-interface", Help: "interface on which VXLAN extends the networks that Pleiad creates to other hosts",
+}
+
 // settings are the operator's choices for a host.
 type settings struct {
 	isolation   model.Isolation
 	routingMesh bool
 	consoleLog  bool
+	// tunnelInterface is empty if the host has no tunnels.
+	tunnelInterface string
 }
 
 func parseSettings(metadata map[string]string) (settings, error) {
@@ -45,6 +51,8 @@ func parseSettings(metadata map[string]string) (settings, error) {
 		isolation:   cmp.Or(model.Isolation(metadata[settingIsolation]), model.IsolationContainer),
 		routingMesh: metadata[settingRoutingMesh] == "true",
 		consoleLog:  metadata[settingConsoleLog] == "true",
+
+		tunnelInterface: metadata[tunnelSetting.Key],
 	}, nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"regexp"
 	"strconv"
 	"strings"
@@ -144,39 +143,4 @@ func storagePool(ctx context.Context, c *lxdapi.Client, name string) (*lxdapi.St
 		}
 	}
 	return nil, fmt.Errorf("the host has no storage pool %s", name)
-}
-
-// nic returns a device on a network that LXD manages, or on any bridge of the host.
-func nic(ctx context.Context, c *lxdapi.Client, device string, n model.VMNetwork) (map[string]string, error) {
-	var network lxdapi.Network
-	if err := c.Get(ctx, lxdapi.Path("networks", n.Network), &network); err != nil {
-		return nil, fmt.Errorf("network %s: %w", n.Network, err)
-	}
-	d := map[string]string{"type": "nic", "name": device}
-	if n.MACAddress != "" {
-		d["hwaddr"] = n.MACAddress
-	}
-	if !network.Managed {
-		if network.Type != "bridge" {
-			return nil, fmt.Errorf("network %s is neither managed by LXD nor a bridge", n.Network)
-		}
-		d["nictype"], d["parent"] = "bridged", n.Network
-		return d, nil
-	}
-	d["network"] = n.Network
-	// LXD's DHCP server must assign the VM its own address.
-	if reservable(network, n.IPAddress) {
-		d["ipv4.address"] = n.IPAddress
-	}
-	return d, nil
-}
-
-// reservable reports whether LXD's DHCP server on the network can reserve the address.
-func reservable(network lxdapi.Network, address string) bool {
-	addr, err := netip.ParseAddr(address)
-	if err != nil || network.Type != "bridge" || network.Config["ipv4.dhcp"] == "false" {
-		return false
-	}
-	subnet, err := netip.ParsePrefix(network.Config["ipv4.address"])
-	return err == nil && subnet.Contains(addr)
 }

@@ -21,14 +21,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 			if inst.Type == typeMachine {
 				logFile = "qemu.log"
 			}
-			switch inst.StatusCode {
-			case lxdapi.Running:
-				return nil
-			case lxdapi.Frozen:
-				return setState(ctx, d.api, inst, "unfreeze", false, -1)
-			default:
-				return setState(ctx, d.api, inst, "start", false, -1)
-			}
+			return start(ctx, d.api, inst)
 		})
 		if err == nil || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
 			return err
@@ -39,6 +32,18 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 		}
 		return model.AsError(d.explain(action, startError(err, log))).With("log", last(log, 2000))
 	})
+}
+
+func start(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {
+	switch {
+	case inst.StatusCode == lxdapi.Frozen:
+		return setState(ctx, c, inst, "unfreeze", false, -1)
+	case routesOf(inst) != "":
+		return startWithRoutes(ctx, c, inst)
+	case inst.StatusCode == lxdapi.Running:
+		return nil
+	}
+	return setState(ctx, c, inst, "start", false, -1)
 }
 
 // logError matches an error in LXC's log. The reason follows the time, the module and the

@@ -57,7 +57,7 @@ type Warning struct {
 	LastMessage string `json:"last_message"`
 }
 
-// Resources are the CPUs and the memory of a host.
+// Resources are the hardware of a host.
 type Resources struct {
 	CPU struct {
 		Total uint64 `json:"total"`
@@ -65,6 +65,17 @@ type Resources struct {
 	Memory struct {
 		Total uint64 `json:"total"`
 	} `json:"memory"`
+	Network struct {
+		Cards []struct {
+			USBAddress string `json:"usb_address"`
+			Ports      []struct {
+				Address string `json:"address"`
+			} `json:"ports"`
+		} `json:"cards"`
+	} `json:"network"`
+	System struct {
+		UUID string `json:"uuid"`
+	} `json:"system"`
 }
 
 // StoragePool is a storage pool.
@@ -88,6 +99,33 @@ type Network struct {
 	Type    string            `json:"type"` // bridge, physical, …
 	Managed bool              `json:"managed"`
 	Config  map[string]string `json:"config"`
+	UsedBy  []string          `json:"used_by,omitempty"`
+}
+
+// NetworkState is the current state of a network interface.
+type NetworkState struct {
+	Addresses []struct {
+		Address string `json:"address"`
+		Netmask string `json:"netmask"` // length of the prefix
+	} `json:"addresses"`
+}
+
+// ACL has rules for the traffic that enters and leaves networks.
+type ACL struct {
+	Name    string            `json:"name"`
+	Config  map[string]string `json:"config"`
+	Ingress []ACLRule         `json:"ingress"`
+	Egress  []ACLRule         `json:"egress"`
+}
+
+// ACLRule is a rule of an ACL. Empty fields match everything.
+type ACLRule struct {
+	Action          string `json:"action"`
+	State           string `json:"state"`
+	Source          string `json:"source,omitempty"`
+	Destination     string `json:"destination,omitempty"`
+	Protocol        string `json:"protocol,omitempty"`
+	DestinationPort string `json:"destination_port,omitempty"`
 }
 
 // Devices are the devices of an instance or a profile by name.

@@ -70,7 +70,7 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	var facts model.HostFacts
 	err := d.call(ctx, "Facts", "", func() error {
 		facts = d.host.facts
-		facts.Datastores = slices.Clone(facts.Datastores)
+		facts.Datastores, facts.Networks = slices.Clone(facts.Datastores), d.host.networkNames()
 		// All disks count against the first datastore.
 		if len(facts.Datastores) > 0 {
 			first := &facts.Datastores[0]
@@ -204,7 +204,7 @@ func (d *driver) check(spec hypervisor.VMSpec) error {
 		return d.errorf("datastore %s not found", spec.Datastore)
 	}
 	for _, n := range spec.Networks {
-		if !slices.Contains(h.facts.Networks, n.Network) {
+		if !slices.Contains(h.networkNames(), n.Network) {
 			return d.errorf("network %s not found", n.Network)
 		}
 	}

@@ -88,7 +88,7 @@ func (f *Fleet) Close() {
 // AddHost adds a host with the address sim:NAME. It replaces a host with the same name. Hosts
 // see each other's persistent disks on datastores with the same SharedID.
 func (f *Fleet) AddHost(name string, facts model.HostFacts) *Host {
-	h := &Host{Name: name, fleet: f, facts: facts, mu: new(sync.Mutex)}
+	h := &Host{Name: name, fleet: f, facts: facts, mu: new(sync.Mutex), networks: map[string]hypervisor.NetworkSpec{}}
 	if slices.ContainsFunc(facts.Datastores, func(d model.HostDatastore) bool { return d.SharedID != "" }) {
 		h.mu = &f.sharedMu
 	}
@@ -165,6 +165,7 @@ type Host struct {
 	down      bool
 	used      model.Capacity
 	images    map[string]bool
+	networks  map[string]hypervisor.NetworkSpec
 	uploading map[string]chan struct{}
 	vms       map[string]*vm
 	disks     map[string]*disk // on local datastores

@@ -183,3 +183,20 @@ func TestInspectESXi(t *testing.T) {
 	set(l, func(m *simulator.HostSystem) *string { return &m.Summary.ManagementServerIp }, "100.64.0.9")
 	l.finds(l.Target(), "ERROR.*vCenter at 100.64.0.9")
 }
+
+func TestInspectPortGroups(t *testing.T) {
+	l := startLab(t, vspheretest.Options{})
+	l.Edit(func(objects *simulator.Registry) {
+		for _, m := range vspheretest.All[*simulator.HostSystem](objects) {
+			m.Config.Network.Portgroup[0].ComputedPolicy.Security = &types.HostNetworkSecurityPolicy{ForgedTransmits: new(true), MacChanges: new(false)}
+		}
+		for _, g := range vspheretest.All[*simulator.DistributedVirtualPortgroup](objects) {
+			g.Config.DefaultPortConfig = &types.VMwareDVSPortSetting{
+				MacManagementPolicy: &types.DVSMacManagementPolicy{AllowPromiscuous: new(true)},
+				SecurityPolicy:      &types.DVSSecurityPolicy{MacChanges: &types.BoolPolicy{Value: new(true)}},
+			}
+		}
+	})
+	l.finds(l.target("networks=VM Network"), "WARNING.*VM Network allows forged transmits$")
+	l.finds(l.target("networks=DC0_DVPG0"), "WARNING.*DC0_DVPG0 allows MAC address changes, promiscuous mode$")
+}

@@ -17,7 +17,7 @@ var manifestFiles embed.FS
 var manifests = template.Must(template.New("").Option("missingkey=error").ParseFS(manifestFiles, "manifests/*.yaml"))
 
 // addOns are applied in this order: what a node needs to be Ready comes first.
-var addOns = []string{"flannel.yaml", "kube-proxy.yaml", "coredns.yaml", "roles.yaml"}
+var addOns = []string{"flannel.yaml", "kube-proxy.yaml", "network-policy.yaml", "coredns.yaml", "roles.yaml"}
 
 // addOnValues are the values for the templates in manifests.
 type addOnValues struct {

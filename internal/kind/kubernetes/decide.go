@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -30,7 +31,11 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		Forget:         s.outdated,
 		ForgottenUsers: s.etcd.dropped(),
 	}
+	rules := firewall.New(v, flannelPort)
 	for _, n := range s.nodes.all {
+		if n.Spec.Role != RoleEtcd {
+			rules.Protect(&n.State)
+		}
 		n.Tell(&d)
 	}
 	s.status(egress).report(&d)

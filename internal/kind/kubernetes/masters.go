@@ -70,6 +70,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 	}
 	if runsAPI {
 		out.Steps = append(out.Steps, verify(*p.view, n.Spec.Name)...)
+		out.Steps = append(out.Steps, policySteps(*p.view, n.Node)...)
 	}
 	out.Observe = p.observations(n, nodestate.HasStep(out, floating.StepHold))
 	return out

@@ -65,6 +65,7 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 				Command: &plan.Command{Argv: []string{"rm", "-f", bootstrapConf}}},
 		)
 		steps = append(steps, verify(*p.view, n.Spec.Name)...)
+		steps = append(steps, policySteps(*p.view, n.Node)...)
 	}
 	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps}
 }

@@ -37,6 +37,8 @@ type State struct {
 	hashes []string
 	// task is the id of the cluster's running task, or "".
 	task string
+	// prepended is the number of steps that Prepend has added to Plan.
+	prepended int
 }
 
 func newState(spec kind.NodeSpec, n *kind.Node, v *kind.View) State {
@@ -72,10 +74,22 @@ func (s *State) Address() netip.Addr {
 
 // SetPlan sets the node's desired plan.
 func (s *State) SetPlan(p plan.Plan) {
-	s.Plan, s.hashes = p, make([]string, 0, len(p.Steps))
+	s.Plan, s.hashes, s.prepended = p, make([]string, 0, len(p.Steps)), 0
 	for _, st := range p.Steps {
 		s.hashes = append(s.hashes, st.Hash())
 	}
+	s.setRetry()
+}
+
+// Prepend adds a first step that counts as pending only after it has failed. It is for a step that
+// changes on all nodes at once, which must not make the cluster wait for those that are down.
+func (s *State) Prepend(step plan.Step) {
+	s.Plan.Steps, s.hashes = append([]plan.Step{step}, s.Plan.Steps...), append([]string{step.Hash()}, s.hashes...)
+	s.prepended++
+	s.setRetry()
+}
+
+func (s *State) setRetry() {
 	s.Plan.Retry = s.task
 	if told := s.Node.Plan; told != nil {
 		// A new task retries steps that have used up all their attempts.
@@ -134,7 +148,7 @@ func (s *State) Done(id string) bool {
 // FirstPending returns the index of the first step that the node has not completed, or -1.
 func (s *State) FirstPending() int {
 	for i := range s.Plan.Steps {
-		if !s.doneAt(i) {
+		if !s.doneAt(i) && (i >= s.prepended || s.result(i) != nil && s.result(i).Error != "") {
 			return i
 		}
 	}

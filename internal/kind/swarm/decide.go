@@ -2,8 +2,12 @@ package swarm
 
 import (
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/model"
 )
+
+// overlayPort is the UDP port of Docker's VXLAN.
+const overlayPort = 4789
 
 // Decide works out the plan that every node should have, and returns what has to change.
 func (Kind) Decide(v kind.View) kind.Decision {
@@ -30,7 +34,9 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		}
 	}
 	d.Stop, d.Remove, d.Replace = removal.stoppable(), removal.removable(), repair.replacements()
+	rules := firewall.New(v, overlayPort)
 	for _, n := range nodes.all {
+		rules.Protect(&n.State)
 		n.Tell(&d)
 	}
 	status.report(&d)

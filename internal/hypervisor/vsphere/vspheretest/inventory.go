@@ -86,6 +86,10 @@ func resize(s *Server) {
 		h := m.Summary.Hardware
 		h.NumCpuCores, h.NumCpuThreads, h.CpuMhz, h.MemorySize, h.Uuid = cores, 2*cores, mhz, memory, uuid.NewString()
 		m.Summary.ManagementServerIp = ""
+		// Since version 7, ESXi rejects forged transmits by default. Machines share the original.
+		config := *m.Config
+		config.Network = &types.HostNetworkInfo{Vnic: config.Network.Vnic, DnsConfig: config.Network.DnsConfig, Portgroup: []types.HostPortGroup{{Spec: types.HostPortGroupSpec{Name: Network}}}}
+		m.Config = &config
 		m.Network, m.Datastore = slices.Clone(m.Network), slices.Clone(m.Datastore)
 		m.ConfigManager.DateTimeSystem = new(s.objects.Put(&mo.HostDateTimeSystem{}).Reference())
 	}

@@ -241,6 +241,32 @@ spec:
           path: /run/xtables.lock
           type: FileOrCreate
 ---
+# network-policy.service runs on each node with the kubelet's certificate.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: pleiad:network-policy
+rules:
+- apiGroups: [""]
+  resources: [namespaces, pods]
+  verbs: [list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: pleiad:network-policy
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: pleiad:network-policy
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: Group
+  name: system:nodes
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:

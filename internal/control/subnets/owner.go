@@ -1,0 +1,107 @@
+package subnets
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// owners returns the owners whose subnets a project may use, the closest first.
+func owners(p *model.Project) []string { return []string{p.ID, p.TenantID, model.SystemOwner} }
+
+// Lookup returns a subnet that a project may use. One that belongs to others gets the same error
+// as one that does not exist.
+func Lookup(r store.Reader, p *model.Project, id string) (*model.Subnet, error) {
+	n, err := store.Subnets.Get(r, id)
+	if store.IgnoreNotFound(err) != nil {
+		return nil, err
+	}
+	if err != nil || !slices.Contains(owners(p), n.Owner()) {
+		return nil, model.Errorf(model.CodeNetworkNotFound, "project %s has no subnet %q", p.Name, model.Clip(id)).
+			With("id", model.Clip(id)).WithAction("choose a subnet of the project, of its tenant or of the system")
+	}
+	if n.State == model.StateCreating {
+		return nil, model.Errorf(model.CodeInvalidNetworkState, "subnet %s is %s", n.Name, n.State).With("id", n.ID).WithAction("wait until it is READY")
+	}
+	return n, nil
+}
+
+// Default returns the default subnet of the closest owner that has subnets, so that a project with
+// its own never gets a shared one by accident. field names the omitted request field.
+func Default(r store.Reader, p *model.Project, field string) (*model.Subnet, error) {
+	for _, owner := range owners(p) {
+		all, _, err := store.Subnets.List(r, store.Query{Index: "owner", Value: owner})
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(all, func(n *model.Subnet) bool { return n.IsDefault }); i >= 0 {
+			return Lookup(r, p, all[i].ID)
+		}
+		if len(all) > 0 {
+			break
+		}
+	}
+	return nil, model.Errorf(model.CodeNetworkNotFound, "%s is missing, and there is no default subnet", field).
+		WithAction("name a subnet, or create one with 'subnet create'")
+}
+
+// completeOwner verifies that the owner of a new subnet exists, and adds the tenant of a project.
+func completeOwner(tx *store.Tx, n *model.Subnet) error {
+	switch {
+	case n.ProjectID != "":
+		p, err := store.Lookup(tx, store.Projects, n.ProjectID, model.CodeProjectNotFound)
+		if err != nil {
+			return err
+		}
+		if n.TenantID != "" && n.TenantID != p.TenantID {
+			return model.Errorf(model.CodeInvalidEntity, "tenantId: project %s belongs to another tenant", p.Name).WithAction("omit tenantId")
+		}
+		n.TenantID = p.TenantID
+	case n.TenantID != "":
+		_, err := store.Lookup(tx, store.Tenants, n.TenantID, model.CodeTenantNotFound)
+		return err
+	}
+	return nil
+}
+
+// checkNeighbors refuses a subnet that cannot exist together with one of the others.
+func (s *Service) checkNeighbors(tx *store.Tx, n *model.Subnet) error {
+	// Make the transaction conflict if a subnet is created or claims one of these port groups.
+	queries := []store.Query{{}}
+	for _, p := range n.PortGroups.Names {
+		queries = append(queries, store.Query{Index: "portGroup", Value: p})
+	}
+	for _, q := range queries {
+		if _, err := store.Subnets.Count(tx, q); err != nil {
+			return err
+		}
+	}
+	others, _, err := store.Subnets.List(s.Store, store.Query{})
+	if err != nil {
+		return err
+	}
+	for _, o := range others {
+		if err := conflict(n, o); err != nil {
+			return err.With("id", o.ID)
+		}
+	}
+	return s.checkOverlap(tx, n)
+}
+
+// conflict returns why there would be no wall between two subnets that need one, or nil.
+func conflict(n, o *model.Subnet) *model.Error {
+	created := n.HostID != "" || o.HostID != ""
+	i := slices.IndexFunc(n.PortGroups.Names, func(p string) bool { return slices.Contains(o.PortGroups.Names, p) })
+	switch {
+	case n.ID == o.ID:
+	case i >= 0 && (created || n.Owner() != o.Owner() || n.Unfiltered != o.Unfiltered):
+		return model.Errorf(model.CodeInvalidNetworkConfig, "port group %s belongs to subnet %s", n.PortGroups.Names[i], o.Name).
+			WithAction("choose another one; subnets can share only your own port groups, and only with the same owner and filtering")
+	case created && n.CIDR != "" && o.CIDR != "" && netip.MustParsePrefix(n.CIDR).Overlaps(netip.MustParsePrefix(o.CIDR)):
+		return model.Errorf(model.CodeInvalidNetworkConfig, "privateIpCidr (%s) overlaps with subnet %s (%s)", n.CIDR, o.Name, o.CIDR).
+			WithAction("choose another range; hosts route the networks that Pleiad creates")
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package lxd
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+)
+
+// A floating address passes LXD's filter only if it is one of the interface's routes. LXD also
+// adds those routes to the host when it starts the instance, and fails if they exist. To run two
+// instances with the same floating address on one machine, we must remove the host's routes again.
+
+const (
+	keyRoutes         = "ipv4.routes"
+	keyExternalRoutes = "ipv4.routes.external"
+	// floatingNIC is the only interface that has floating addresses.
+	floatingNIC = "eth0"
+)
+
+func routesOf(inst *lxdapi.Instance) string { return inst.Devices[floatingNIC][keyRoutes] }
+
+// startWithRoutes starts an instance as soon as no other has its routes, and then releases them.
+func startWithRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {
+	if inst.StatusCode == lxdapi.Running {
+		return releaseRoutes(ctx, c, inst) // an earlier call may have been interrupted
+	}
+	if inst.Devices[floatingNIC][keyExternalRoutes] != "" { // it stopped just before releaseRoutes
+		if err := setExternalRoutes(ctx, c, inst, ""); err != nil {
+			return err
+		}
+	}
+	const attempts, pause = 60, 500 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		err := setState(ctx, c, inst, "start", false, -1)
+		if err == nil {
+			return releaseRoutes(ctx, c, inst)
+		}
+		if !routeExists(err) || attempt == attempts {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pause):
+		}
+		if attempt%4 == 0 {
+			releaseForOthers(ctx, c, routesOf(inst))
+		}
+	}
+}
+
+// releaseForOthers releases the routes of an instance that was started without us, such as by a
+// reboot. It ignores errors, because the caller's next attempt shows whether it worked.
+func releaseForOthers(ctx context.Context, c *lxdapi.Client, routes string) {
+	all, _ := lxdapi.List[lxdapi.Instance](ctx, c, lxdapi.Path("instances"))
+	for _, other := range all {
+		if other.Config[keyID] != "" && other.StatusCode == lxdapi.Running && routesOf(&other) == routes {
+			_ = releaseRoutes(ctx, c, &other)
+		}
+	}
+}
+
+// releaseRoutes removes a running instance's routes from the host. The API has no call for that,
+// so we ask for each route twice. LXD removes the routes, fails to add the duplicate, and leaves
+// the configuration and the filter as they were.
+func releaseRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {
+	if err := setExternalRoutes(ctx, c, inst, routesOf(inst)); !routeExists(err) {
+		return err
+	}
+	return nil
+}
+
+func setExternalRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, routes string) error {
+	return lxdapi.Update(ctx, c, lxdapi.Path("instances", inst.Name), func(put *lxdapi.InstancePut) bool {
+		device, ok := put.Devices[floatingNIC]
+		if ok {
+			device[keyExternalRoutes] = routes
+		}
+		return ok
+	})
+}
+
+func routeExists(err error) bool {
+	if !isAnswer(err) {
+		return false
+	}
+	message := strings.ToLower(err.Error())
+	return strings.Contains(message, "route") && strings.Contains(message, "file exists")
+}

@@ -1,0 +1,118 @@
+// Package firewall keeps other machines on a subnet out of a cluster's internal networks. A node
+// neither routes their packets to its containers and services nor accepts their VXLAN packets.
+// Published ports stay reachable. The rules trust source addresses, so they rely on the host's
+// filters.
+//
+// The package is pure: it creates steps of plans.
+package firewall
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// rulesTemplate takes the cluster's addresses, its internal ranges and its VXLAN port. Containers
+// must not send to that port either, because masquerading would give them a node's address.
+const rulesTemplate = `add table inet pleiad
+delete table inet pleiad
+table inet pleiad {
+  set nodes {
+    type ipv4_addr
+    flags interval
+    elements = { %[1]s }
+  }
+  chain prerouting {
+    type filter hook prerouting priority raw
+    iifname $outside ip daddr { %[2]s } drop
+  }
+  chain input {
+    type filter hook input priority filter
+    udp dport %[3]d iifname $first ip saddr @nodes accept
+    udp dport %[3]d drop
+  }
+  chain forward {
+    type filter hook forward priority filter
+    udp dport %[3]d ip daddr @nodes drop
+    ct state established,related accept
+    ct status dnat accept
+    iifname $outside drop
+  }
+}
+`
+
+// script loads the rules from standard input, now and at every boot. Its arguments are the node's
+// addresses, because the names of its interfaces depend on the hypervisor.
+const script = `set -e
+for address; do
+  outside="$outside$(ip -o -4 address show to "$address" | awk '{ print "\"" $2 "\""; exit }' | grep .),"
+done
+rules=/etc/pleiad-firewall.nft
+{ echo "define outside = { $outside }"; echo "define first = ${outside%%,*}"; cat; } >$rules.new
+nft --file $rules.new
+cd /etc/systemd/system
+[ -s pleiad-firewall.service ] || cat >pleiad-firewall.service <<END
+[Unit]
+Description=Firewall around the cluster's internal networks
+DefaultDependencies=no
+Before=containerd.service
+
+[Service]
+Type=oneshot
+ExecStart=nft --file $rules
+END
+ln -sf ../pleiad-firewall.service multi-user.target.wants/
+sync $rules.new pleiad-firewall.service
+mv $rules.new $rules`
+
+// Rules are the firewall of all nodes of a cluster.
+type Rules []byte
+
+// New returns the rules for a cluster whose overlay network uses a UDP port.
+func New(v kind.View, vxlanPort int) Rules {
+	addresses := slices.Collect(maps.Values(v.Addresses))
+	for _, n := range v.Nodes {
+		if a := n.Address(); a.IsValid() && !n.VM.Deleting {
+			addresses = append(addresses, a)
+		}
+	}
+	internal := strings.Fields(v.Cluster.PodCIDR + " " + v.Cluster.ServiceCIDR)
+	return fmt.Appendf(nil, rulesTemplate, ranges(addresses), strings.Join(internal, ", "), vxlanPort)
+}
+
+// Protect adds the rules to a node's finished plan. It skips nodes in unfiltered subnets, and
+// those that were created before there were filters.
+func (r Rules) Protect(n *nodestate.State) {
+	if len(n.Plan.Steps) == 0 || !n.Address().IsValid() || !n.Node.VM.Networks[0].Filtered {
+		return
+	}
+	argv := []string{"sh", "-c", script, "sh"}
+	for _, w := range n.Node.VM.Networks {
+		argv = append(argv, w.IPAddress)
+	}
+	n.Prepend(plan.Step{ID: "firewall", Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r}})
+}
+
+// ranges joins consecutive addresses, which keeps the plans of a large cluster small.
+func ranges(addresses []netip.Addr) string {
+	slices.SortFunc(addresses, netip.Addr.Compare)
+	var all []string
+	for len(addresses) > 0 {
+		n := 1
+		for n < len(addresses) && addresses[n] == addresses[n-1].Next() {
+			n++
+		}
+		text := addresses[0].String()
+		if n > 1 {
+			text += "-" + addresses[n-1].String()
+		}
+		all, addresses = append(all, text), addresses[n:]
+	}
+	return strings.Join(all, ", ")
+}
