@@ -30,7 +30,11 @@ func QCOW2() []byte { return append([]byte("QFI\xfb\x00\x00\x00\x03"), make([]by
 // KubernetesIn is like KubernetesOf, with a payload in the given format.
 func KubernetesIn(t testing.TB, version string, format archive.Format, content []byte) []byte {
 	t.Helper()
-	p, err := archive.DescribeReader(bytes.NewReader(content), "payloads/"+string(format), format)
+	path := "payloads/" + string(format)
+	if format == archive.LXDSquashfs {
+		path = "lxd/rootfs.squashfs" // where the devbox expects it
+	}
+	p, err := archive.DescribeReader(bytes.NewReader(content), path, format)
 	if err != nil {
 		t.Fatal(err)
 	}
