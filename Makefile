@@ -125,7 +125,7 @@ kvm-short: machine-image ## boot the node image on libvirt until its agent regis
 .PHONY: test-kvm
 test-kvm: machine-image ## test real VMs, and a cluster on libvirt; not part of test
 	@hack/install run test kvm lxd-vm
-	$(TEST) -count=1 -p 1 -timeout 60m -v ./test/kvm ./test/ova
+	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
 
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10s)

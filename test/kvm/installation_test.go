@@ -16,7 +16,7 @@ import (
 )
 
 // patience limits every step. Emulation on a busy machine is very slow.
-const patience = 30 * time.Minute
+const patience = time.Hour
 
 // installation is a server with one libvirt host, the node image, a subnet and a project.
 type installation struct {

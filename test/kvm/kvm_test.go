@@ -25,13 +25,14 @@ func TestCluster(t *testing.T) {
 	in := install(t, 224)
 	address, fingerprint := in.host.StartSSH(t, rand.Text(), in.shell(t, "pleiad host credentials ssh-key"))
 	in.register(t, "--address", address, "--fingerprint", fingerprint)
-	t.Run("a control plane node becomes Ready", func(t *testing.T) { testControlPlane(t, in) })
 	t.Run("a disk attaches to a running VM", func(t *testing.T) { testDisk(t, in) })
+	t.Run("a control plane node becomes Ready", func(t *testing.T) { testControlPlane(t, in) })
 	in.checkEmpty(t)
 }
 
 func testControlPlane(t *testing.T, in *installation) {
-	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES -c 0 -v small 2>&1`))
+	// An emulated API server misses its own start-up deadlines and restarts, which uses up attempts.
+	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES -c 0 -v small 2>&1 || "$PLEIAD" cluster resume demo 2>&1`))
 	t.Logf("QEMU's CPU time and memory: %s KiB", in.host.Shell(t, "ps -o time=,rss= -u libvirt-qemu"))
 	capacity := in.shell(t, `tar xf "$PLEIAD_MACHINE_IMAGE" lxd/rootfs.squashfs
 		unsquashfs -d root lxd/rootfs.squashfs usr/bin/kubectl >&2

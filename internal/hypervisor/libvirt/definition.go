@@ -66,12 +66,23 @@ func machine(id, domainType string, size model.Capacity, boot libvirtxml.DomainD
 		},
 	}
 	if domainType == typeEmulated {
-		// Nehalem is the simplest model with x86-64-v2, which many distributions require.
-		dom.CPU = &libvirtxml.DomainCPU{Mode: "custom", Check: "none", Model: &libvirtxml.DomainCPUModel{Value: "Nehalem"}}
-		// By default, translated code takes up to 1 GiB for each VM.
-		dom.Features.TCG = &libvirtxml.DomainFeatureTCG{TBCache: &libvirtxml.DomainFeatureTCGTBCache{Unit: "MiB", Size: 512}}
+		dom.CPU = emulatedCPU()
 	}
 	return dom
+}
+
+// emulatedCPU returns an early Atom with the features of x86-64-v2. On later Intel models Linux
+// defends against speculation, and on AMD models it reads the time from a device instead of the
+// TSC. Both are slow to emulate.
+func emulatedCPU() *libvirtxml.DomainCPU {
+	cpu := &libvirtxml.DomainCPU{
+		Mode: "custom", Check: "none", Model: &libvirtxml.DomainCPUModel{Value: "n270"},
+		Features: []libvirtxml.DomainCPUFeature{{Policy: "disable", Name: "monitor"}}, // idle CPUs would spin
+	}
+	for _, name := range []string{"lm", "syscall", "cx16", "lahf_lm", "popcnt", "sse4.1", "sse4.2"} {
+		cpu.Features = append(cpu.Features, libvirtxml.DomainCPUFeature{Policy: "require", Name: name})
+	}
+	return cpu
 }
 
 // definition returns the domain of a VM.

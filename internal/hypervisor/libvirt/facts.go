@@ -62,7 +62,7 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 
 // software returns the versions of libvirt and QEMU, or an error if libvirt is too old.
 func software(r *request) (string, error) {
-	const oldest version = 8_000_000 // introduced the limit on translated code
+	const oldest version = 8_000_000 // as in Ubuntu 22.04 and RHEL 8
 	libvirt, err := r.ConnectGetLibVersion()
 	if err != nil {
 		return "", err
