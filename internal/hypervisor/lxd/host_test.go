@@ -1,6 +1,8 @@
 package lxd_test
 
 import (
+	"archive/tar"
+	"bytes"
 	"context"
 	"errors"
 	"maps"
@@ -8,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/google/uuid"
@@ -178,6 +181,25 @@ func TestOnTheHost(t *testing.T) {
 		// After a failed start, LXD is busy with the instance for a while but lists no operation.
 		if err := drivers["first"].DeleteVM(t.Context(), spec.ID); err != nil {
 			t.Errorf("delete: %v", err)
+		}
+	})
+
+	t.Run("an image without properties does not crash LXD", func(t *testing.T) {
+		var file bytes.Buffer
+		w := tar.NewWriter(&file)
+		files := fstest.MapFS{"metadata.yaml": {Data: []byte("architecture: x86_64\ncreation_date: 1\n")}, "rootfs/empty": {}}
+		if err := errors.Join(w.AddFS(files), w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		bare := hypervisor.Image{ID: uuid.NewString(), Name: "bare"}
+		err := drivers["first"].EnsureImage(t.Context(), bare, func() (hypervisor.Payload, error) {
+			return hypervisor.Payload{Parts: map[string]hypervisor.Part{"lxd-unified": {Reader: &file, Size: int64(file.Len())}}}, nil
+		})
+		if err := errors.Join(err, drivers["first"].DeleteImage(t.Context(), bare.ID)); err != nil {
+			t.Fatal(err)
+		}
+		if images := get[[]lxdapi.Image](t, operator(t, first), lxdapi.Path("images")+"?recursion=1"); len(images) != 1 {
+			t.Errorf("got images %+v after the deletion, want only the first", images)
 		}
 	})
 

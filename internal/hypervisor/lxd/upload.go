@@ -51,7 +51,7 @@ func uploadSplit(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, 
 		write.CloseWithError(err) // nil ends the upload normally
 		sent <- err
 	}()
-	fingerprint, err := postImage(ctx, c, image, form.FormDataContentType(), read)
+	fingerprint, err := postImage(ctx, c, imageProperties(image), form.FormDataContentType(), read)
 	// The goroutine must end before the caller closes the payload. If it failed, the host's
 	// error is only a consequence.
 	read.CloseWithError(errUploadOver)
@@ -61,12 +61,17 @@ func uploadSplit(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, 
 	return existingImage(ctx, c, fingerprint, sum, err)
 }
 
-// uploadUnified streams an image that is a single file.
+// uploadUnified streams an image that is a single file. It sets our properties afterwards,
+// because LXD 5.0 crashes if an upload has properties and the image's own metadata has none.
 func uploadUnified(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, file hypervisor.Part) (string, error) {
 	sum := sha256.New()
 	body := driverkit.ReadPart(partUnified, file)
-	fingerprint, err := postImage(ctx, c, image, "application/octet-stream", io.TeeReader(body, sum))
-	if err != nil && body.Err() != nil {
+	fingerprint, err := postImage(ctx, c, nil, "application/octet-stream", io.TeeReader(body, sum))
+	if err == nil {
+		_, err = c.Do(ctx, http.MethodPatch, lxdapi.Path("images", fingerprint), map[string]any{"properties": imageProperties(image)})
+		return fingerprint, err
+	}
+	if body.Err() != nil {
 		return "", body.Err()
 	}
 	return existingImage(ctx, c, fingerprint, sum, err)
@@ -85,13 +90,21 @@ func existingImage(ctx context.Context, c *lxdapi.Client, fingerprint string, su
 	return "", err
 }
 
-func postImage(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, contentType string, body io.Reader) (string, error) {
-	properties := url.Values{
-		propertyImage: {image.ID}, propertySHA256: {image.SHA256}, "description": {image.Name},
-	}.Encode()
-	result, err := c.Upload(ctx, lxdapi.Path("images"), http.Header{
-		"Content-Type": {contentType}, "X-LXD-properties": {properties}, "X-Incus-properties": {properties},
-	}, body)
+func imageProperties(image hypervisor.Image) map[string]string {
+	return map[string]string{propertyImage: image.ID, propertySHA256: image.SHA256, "description": image.Name}
+}
+
+func postImage(ctx context.Context, c *lxdapi.Client, properties map[string]string, contentType string, body io.Reader) (string, error) {
+	header := http.Header{"Content-Type": {contentType}}
+	if len(properties) > 0 {
+		values := url.Values{}
+		for name, value := range properties {
+			values.Set(name, value)
+		}
+		header.Set("X-LXD-properties", values.Encode())
+		header.Set("X-Incus-properties", values.Encode())
+	}
+	result, err := c.Upload(ctx, lxdapi.Path("images"), header, body)
 	if err != nil {
 		return "", err
 	}
