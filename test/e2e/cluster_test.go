@@ -261,8 +261,8 @@ func (b *box) busybox(t *testing.T) string {
 	return ""
 }
 
-// checkNothingLeft checks that no cluster or VM exists and that all quota is free.
-func checkNothingLeft(t *testing.T, b *box) {
+// checkNothingUsed checks that no cluster or VM exists and that all quota is free.
+func checkNothingUsed(t *testing.T, b *box) {
 	t.Helper()
 	if c := get[[]model.Cluster](t, b, "cluster", "list"); len(c) != 0 {
 		t.Errorf("clusters left: %v", c)
@@ -277,6 +277,12 @@ func checkNothingLeft(t *testing.T, b *box) {
 			}
 		}
 	}
+}
+
+// checkNothingLeft is like checkNothingUsed, and also checks that the LXD hosts are empty.
+func checkNothingLeft(t *testing.T, b *box) {
+	t.Helper()
+	checkNothingUsed(t, b)
 	for i := range 2 {
 		if left := b.instances(t, i); left != "" {
 			t.Errorf("instances left on host %d: %s", i+1, left)

@@ -51,11 +51,7 @@ func newBox(t *testing.T, number int) *box {
 		bridge: fmt.Sprintf("ple2e%d", number), address: netip.MustParsePrefix(fmt.Sprintf("100.64.%d.1/24", 40+2*number)), port: 19443 + 100*number,
 	}
 	t.Cleanup(func() {
-		if t.Failed() {
-			if log, err := os.ReadFile(filepath.Join(dir, "server.log")); err == nil {
-				t.Logf("end of the server's log:\n%s", tail(log, 4000))
-			}
-		}
+		b.logFailure(t)
 		b.down(t)
 	})
 	b.up(t)
@@ -63,6 +59,14 @@ func newBox(t *testing.T, number int) *box {
 	b.run(t, time.Minute, "flavor", "create", "-n", "small", "-k", "vm", "-c", "vm.cpu 1.25 COUNT, vm.memory 1.5 GB")
 	b.run(t, time.Minute, "flavor", "create", "-n", "tiny", "-k", "vm", "-c", "vm.cpu 0.75 COUNT, vm.memory 1.5 GB")
 	return b
+}
+
+// logFailure shows the end of the server's log if the test has failed.
+func (b *box) logFailure(t *testing.T) {
+	t.Helper()
+	if log, err := os.ReadFile(filepath.Join(b.dir, "server.log")); err == nil && t.Failed() {
+		t.Logf("end of the server's log:\n%s", tail(log, 4000))
+	}
 }
 
 func (b *box) up(t *testing.T) string {
