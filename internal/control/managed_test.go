@@ -168,6 +168,10 @@ func TestUpdateHostSettings(t *testing.T) {
 	if h := checkedHost(w, s, id); len(h.Facts.Datastores) != 1 || len(h.Metadata) != 3 || len(listDatastores(w)) != 1 {
 		t.Errorf("got %+v, want one datastore and no rack", h)
 	}
+	w.Done(other.UpdateHost(t.Context(), id, model.HostUpdateSpec{Metadata: map[string]string{"cluster": "/moved/east"}}))
+	if got, want := checkedHost(w, s, id).Scope, "cluster=/moved/east"; got != want {
+		t.Errorf("got scope %q, want %q", got, want)
+	}
 }
 
 func TestHostCheck(t *testing.T) {

@@ -44,7 +44,8 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 		}
 		if len(spec.Metadata) > 0 {
 			h.Metadata = after.Metadata
-			if err := checkNewFacts(tx, h, facts); err != nil {
+			scope := scopeOf(before.connector.Describe().Settings, h.Metadata)
+			if err := cmp.Or(setScope(tx, h, scope, facts), checkNewFacts(tx, h, facts)); err != nil {
 				return err
 			}
 		}
@@ -80,13 +81,21 @@ func mergeMetadata(settings []model.HostSetting, metadata, changes map[string]st
 	maps.Copy(merged, metadata)
 	maps.Copy(merged, changes)
 	maps.DeleteFunc(merged, func(_, value string) bool { return value == "" })
-	for _, s := range settings {
-		if s.Identifies && merged[s.Key] != metadata[s.Key] {
-			return nil, model.Errorf(model.CodeInvalidEntity, "metadata: %s identifies the host and cannot change", s.Key).
-				WithAction("register another host, then evacuate and delete this one")
-		}
-	}
 	return merged, checkSpelling(settings, changes)
+}
+
+// setScope accepts other identifying settings if they lead to the same host. They must change
+// when a name in the hypervisor changes or becomes ambiguous.
+func setScope(tx *store.Tx, h *model.Host, scope string, facts model.HostFacts) error {
+	if scope == h.Scope {
+		return nil
+	}
+	if facts.Identity == "" || facts.Identity != h.Facts.Identity {
+		return model.Errorf(model.CodeInvalidEntity, "metadata: the settings %q select another host than %s", scope, h.Title()).
+			WithAction("register another host, then evacuate and delete this one")
+	}
+	h.Scope = scope
+	return checkUnique(tx, h)
 }
 
 // checkNewFacts refuses settings under which a host could no longer use its images, VMs or disks.

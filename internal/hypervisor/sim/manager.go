@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -43,7 +44,7 @@ func (m *Manager) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.
 	if err := m.login(t); err != nil {
 		return nil, "", err
 	}
-	d, _, err := m.Fleet.Connect(ctx, hypervisor.Target{Address: t.Metadata["cluster"]})
+	d, _, err := m.Fleet.Connect(ctx, hypervisor.Target{Address: path.Base(t.Metadata["cluster"])})
 	if err != nil {
 		return nil, "", err
 	}
@@ -76,7 +77,7 @@ type managed struct {
 
 func (d managed) Facts(ctx context.Context) (model.HostFacts, error) {
 	facts, err := d.Driver.Facts(ctx)
-	facts.Identity = d.settings["cluster"]
+	facts.Identity = path.Base(d.settings["cluster"]) // a name or a path
 	if only := d.settings["datastore"]; only != "" {
 		facts.Datastores = slices.DeleteFunc(facts.Datastores, func(s model.HostDatastore) bool { return s.Name != only })
 	}
