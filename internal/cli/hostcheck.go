@@ -75,9 +75,9 @@ func printReport(p *printer, report model.HostReport) error {
 		return printList(p, append(slices.Clone(findingColumns), action), report.Findings, nil)
 	}
 	var rows []model.Finding
-	for _, f := range report.Findings {
+	for i, f := range report.Findings {
 		rows = append(rows, f)
-		if f.Action == "" {
+		if rest := report.Findings[i+1:]; f.Action == "" || len(rest) > 0 && rest[0].Action == f.Action {
 			continue
 		}
 		for line := range strings.Lines("Next: " + f.Action) {

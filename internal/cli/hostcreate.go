@@ -65,7 +65,11 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 		}
 	}
 	if h.passwordFile != "" || needed && p.interactive {
-		spec.Password, err = p.readSecret(h.passwordFile, "password-file", hostSecretPrompt)
+		prompt := hostSecretPrompt
+		if spec.Username != "" {
+			prompt = "Password of " + spec.Username
+		}
+		spec.Password, err = p.readSecret(h.passwordFile, "password-file", prompt)
 	}
 	return err
 }

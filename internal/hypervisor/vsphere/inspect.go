@@ -78,7 +78,7 @@ func (h *host) inspect(ctx context.Context, report *model.HostReport) error {
 	if len(missing) > 0 {
 		report.Role = Role(h.vim.IsVC())
 	}
-	addFindings(report, "privileges", "the account has all privileges", missing...)
+	addFindings(report, "privileges", "none is missing", missing...)
 	addFindings(report, "machines", fmt.Sprintf("%d available", len(r.machines)), append(r.checkMachines(), h.checkServer(r)...)...)
 	addFindings(report, "datastores", strings.Join(datastoreEntities(r.datastores).names(), ", "), r.checkDatastores()...)
 	addFindings(report, "networks", strings.Join(r.networks.names(), ", "), r.checkPresence("network", r.networks)...)
