@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
@@ -34,6 +35,9 @@ type guests struct {
 
 	lxd hypervisor.Driver
 	api *lxdapi.Client // for what the driver does not offer
+
+	// stopping allows one stop at a time. With three at once, LXD 5.0 has hung for a minute.
+	stopping sync.Mutex
 }
 
 // path returns the place of a file that containers mount. Their root is an ordinary user of the
@@ -92,6 +96,8 @@ func (g *guests) ChangeDisks(vm vspheretest.VM) error {
 }
 
 func (g *guests) PowerOff(vm vspheretest.VM) error {
+	g.stopping.Lock()
+	defer g.stopping.Unlock()
 	return g.lxd.StopVM(context.Background(), vm.ID, 0)
 }
 
