@@ -31,13 +31,15 @@ func (mainframe) Describe() hypervisor.Description {
 // batch is a kind that exists only in this test: workers that are ready once they run.
 type batch struct{}
 
-func (batch) Type() model.ClusterType                { return "BATCH" }
-func (batch) Flavors() []model.FlavorCreateSpec      { return nodespec.Flavors() }
-func (batch) Default(c *model.Cluster)               { nodespec.Default(c) }
-func (batch) Nodes(c *model.Cluster) []kind.NodeSpec { return nodespec.Workers(c) }
-func (batch) Addresses(*model.Cluster) []string      { return nil }
-func (batch) Steps(*model.Cluster) []string          { return nil }
-func (batch) Removal(*model.Cluster) []string        { return nil }
+func (batch) Type() model.ClusterType           { return "BATCH" }
+func (batch) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
+func (batch) Default(c *model.Cluster)          { nodespec.Default(c) }
+func (batch) Nodes(c *model.Cluster) []kind.NodeSpec {
+	return nodespec.Workers(c, model.WorkloadPrograms)
+}
+func (batch) Addresses(*model.Cluster) []string { return nil }
+func (batch) Steps(*model.Cluster) []string     { return nil }
+func (batch) Removal(*model.Cluster) []string   { return nil }
 
 func (k batch) Validate(c *model.Cluster, image *model.NodeImage) error {
 	return nodespec.ValidateImage(c, image, k.Type())
