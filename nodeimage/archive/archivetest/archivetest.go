@@ -32,7 +32,7 @@ func KubernetesIn(t testing.TB, version string, format archive.Format, content [
 	t.Helper()
 	path := "payloads/" + string(format)
 	if format == archive.LXDSquashfs {
-		path = "lxd/rootfs.squashfs" // the devbox looks for it there
+		path = "lxd/rootfs.squashfs" // where the devbox expects it
 	}
 	p, err := archive.DescribeReader(bytes.NewReader(content), path, format)
 	if err != nil {
