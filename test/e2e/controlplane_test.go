@@ -20,6 +20,8 @@ import (
 func TestControlPlane(t *testing.T) {
 	t.Parallel()
 	b := newBox(t, 1)
+	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, b) })
+	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })
 	network := b.createOwnSubnet(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
 	t.Run("a cluster in use", func(t *testing.T) { testClusterInUse(t, b) })

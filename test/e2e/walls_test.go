@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -246,4 +248,42 @@ func testSwarmFirewall(t *testing.T, b *box, d *docker, cluster string) {
 	node.exec(t, "nft delete table inet pleiad")
 	forged.Expect(t, "forged VXLAN without the firewall", true)
 	node.exec(t, "systemctl start pleiad-firewall")
+}
+
+// testForeignHosts dedicates both empty hosts to another tenant for a while.
+func testForeignHosts(t *testing.T, b *box) {
+	b.run(t, time.Minute, "tenant", "create", "rival")
+	dedicate := func(tenant string) {
+		for _, host := range []string{"host-0", "host-1"} {
+			b.run(t, time.Minute, "host", "update", host, "--tenant", tenant)
+		}
+	}
+	dedicate("rival")
+	b.refuse(t, "2 are not available to this tenant", "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0", "-v", "small")
+	b.refuse(t, "2 dedicated hosts", "tenant", "delete", "rival")
+	dedicate("")
+	b.run(t, time.Minute, "tenant", "delete", "rival")
+	b.run(t, time.Minute, "deployment", "update", "--separate-tenants")
+	if !get[model.Deployment](t, b, "deployment", "show").SeparateTenants {
+		t.Error("got tenants that share hosts, want them to be separate")
+	}
+}
+
+// testServerOnHost starts another server, without the devbox's flag --allow-local-containers.
+func testServerOnHost(t *testing.T, b *box) {
+	other := &box{dir: t.TempDir(), pleiad: b.pleiad}
+	address, ready := fmt.Sprintf("127.0.0.1:%d", b.port+50), filepath.Join(other.dir, "ready")
+	server := exec.CommandContext(t.Context(), b.pleiad, "server", "--data-dir", other.dir, "--listen", address, "--advertise", "127.0.0.1", "--ready-file", ready)
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = server.Wait() }) // the end of the test's context has killed it
+	var fingerprint []byte
+	eventually(t, "the server is ready", 3*time.Minute, func() (bool, string) {
+		fingerprint, _ = os.ReadFile(ready)
+		return len(fingerprint) > 0, "no ready file"
+	})
+	other.run(t, time.Minute, "target", "set", "https://"+address, "--fingerprint", strings.TrimSpace(string(fingerprint)))
+	other.run(t, time.Minute, "target", "login", "--token-file", filepath.Join(other.dir, "admin.token"))
+	other.refuse(t, "--allow-local-containers", "host", "create", "--address", "unix:"+filepath.Join(b.hostDir(0), "unix.socket"))
 }
