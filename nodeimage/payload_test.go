@@ -55,7 +55,7 @@ func TestDeb(t *testing.T) {
 	check(err)
 	for text, want := range map[string]bool{
 		"./" + agentPath: true, "./usr/bin/kubelet": true, "./" + containerdStore: true, "./etc/modules-load.d/pleiad.conf": true,
-		"Package: pleiad-node-kubernetes": true, ", keepalived,": true, "kubelet.service pleiad-agent.service": true,
+		"Package: pleiad-node-kubernetes": true, ", keepalived,": true, "kubelet.service network-policy.service pleiad-agent.service": true,
 		"systemd-udev-trigger": false, "${": false,
 	} {
 		if got := strings.Contains(files+control, text); got != want {

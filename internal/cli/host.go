@@ -131,9 +131,10 @@ const hostSecretPrompt = "Host password or trust token"
 
 func hostUpdate(s *session) *cobra.Command {
 	var spec model.HostUpdateSpec
-	var passwordFile string
+	var passwordFile, tenant string
 	var metadata metadataFlag
-	c := hosts.objectCommand(s, "update", "Change the credentials or settings of a host", func(ctx context.Context, api *client.Client, args []string) error {
+	var c *cobra.Command
+	c = hosts.objectCommand(s, "update", "Change the credentials or settings of a host", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := hosts.find(ctx, s, args[0])
 		if err != nil {
 			return err
@@ -141,8 +142,9 @@ func hostUpdate(s *session) *cobra.Command {
 		if spec.Metadata, err = metadata.parse(); err != nil {
 			return err
 		}
-		if spec.TenantID != nil {
-			if *spec.TenantID, err = tenants.optionalID(ctx, s, *spec.TenantID); err != nil {
+		if c.Flags().Changed("tenant") {
+			spec.TenantID = new(string)
+			if *spec.TenantID, err = tenants.optionalID(ctx, s, tenant); err != nil {
 				return err
 			}
 		}
@@ -170,10 +172,7 @@ they had the same old one.`
 	f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as")
 	f.StringVar(&passwordFile, "password-file", "", "`FILE` with the password or trust token")
 	f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate")
-	f.Func("tenant", "`ID|NAME` of the tenant to dedicate the host to; an empty value releases it", func(name string) error {
-		spec.TenantID = &name
-		return nil
-	})
+	f.StringVar(&tenant, "tenant", "", "`ID|NAME` of the tenant to dedicate the host to; an empty value releases it")
 	metadata.add(f, "`KEY=VALUE` settings to change, comma separated; an empty value removes one")
 	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))
 	return c

@@ -71,8 +71,8 @@ func TestEgressReachesNodes(t *testing.T) {
 		t.Errorf("got egress %+v and properties %v, want registry_ca_cert moved to the trust bundle", cl.Egress, cl.ExtendedProperties)
 	}
 	for _, v := range listNodes(w, plain) {
-		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[0].ID != "files" {
-			t.Errorf("without egress settings: got first step %s, %v; want files", p.Steps[0].ID, err)
+		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[1].ID != "files" {
+			t.Errorf("without egress settings: got step %s after the firewall, %v; want files", p.Steps[1].ID, err)
 		}
 	}
 
@@ -86,8 +86,8 @@ func TestEgressReachesNodes(t *testing.T) {
 	w.Done(s.Clusters.ResizeCluster(ctx, plain, workers(2)))
 	awaitTrust(w, plain, company, other, own)
 	for _, v := range listNodes(w, plain) {
-		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[0].ID != egress.StepFiles {
-			t.Errorf("%s: got first step %s, %v; want %s", v.Name, p.Steps[0].ID, err, egress.StepFiles)
+		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[1].ID != egress.StepFiles {
+			t.Errorf("%s: got step %s after the firewall, %v; want %s", v.Name, p.Steps[1].ID, err, egress.StepFiles)
 		}
 	}
 	w.Done(s.Clusters.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust("")}))

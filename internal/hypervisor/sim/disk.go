@@ -17,15 +17,15 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		h := d.host
 		if known, ok := h.visibleDisks()[spec.ID]; ok {
 			if known.spec.Owner != spec.Owner {
-				return d.errorf("disk %s belongs to installation %q", spec.ID, known.spec.Owner)
+				return d.host.errorf("disk %s belongs to installation %q", spec.ID, known.spec.Owner)
 			}
 			return nil
 		}
 		if !idPattern.MatchString(spec.ID) {
-			return d.errorf("invalid ID %q", spec.ID)
+			return d.host.errorf("invalid ID %q", spec.ID)
 		}
 		if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
-			return d.errorf("datastore %s not found", spec.Datastore)
+			return d.host.errorf("datastore %s not found", spec.Datastore)
 		}
 		for _, s := range h.facts.Datastores {
 			if s.Name == spec.Datastore && s.SharedID != "" {
@@ -63,7 +63,7 @@ func (d *driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 			return hypervisor.ErrNotFound
 		}
 		if _, attached := k.at[vmID]; !attached && len(k.at) > 0 {
-			return d.errorf("disk %s is attached to another VM", at.ID)
+			return d.host.errorf("disk %s is attached to another VM", at.ID)
 		}
 		k.at[vmID] = at.Path
 		return nil
@@ -86,7 +86,7 @@ func (d *driver) DeleteDisk(ctx context.Context, id string) error {
 			return nil
 		}
 		if len(k.at) > 0 {
-			return d.errorf("disk %s is attached to %d VMs", id, len(k.at))
+			return d.host.errorf("disk %s is attached to %d VMs", id, len(k.at))
 		}
 		d.host.removeDisk(k)
 		return nil
@@ -114,7 +114,7 @@ func (d *driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 			return hypervisor.ErrNotFound
 		}
 		if len(k.at) > 0 {
-			return d.errorf("disk %s is attached to a VM", id)
+			return d.host.errorf("disk %s is attached to a VM", id)
 		}
 		return json.NewEncoder(w).Encode(exported{k.seen})
 	})

@@ -60,8 +60,8 @@ func (h *Host) runHook(ctx context.Context, c Call, m Moment) error {
 }
 
 // errorf returns an error of the host.
-func (d *driver) errorf(format string, args ...any) error {
-	return model.Errorf(model.CodeHypervisorError, "host %s: %s", d.host.Name, fmt.Sprintf(format, args...))
+func (h *Host) errorf(format string, args ...any) error {
+	return model.Errorf(model.CodeHypervisorError, "host %s: %s", h.Name, fmt.Sprintf(format, args...))
 }
 
 func (d *driver) Close() error { return nil }
@@ -171,7 +171,7 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 		h := d.host
 		if v, ok := h.vms[spec.ID]; ok {
 			if v.spec.Owner != spec.Owner {
-				return d.errorf("VM %s belongs to installation %q", spec.ID, v.spec.Owner)
+				return d.host.errorf("VM %s belongs to installation %q", spec.ID, v.spec.Owner)
 			}
 			view = v.view()
 			return nil
@@ -195,17 +195,17 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 func (d *driver) check(spec hypervisor.VMSpec) error {
 	h := d.host
 	if !idPattern.MatchString(spec.ID) {
-		return d.errorf("invalid ID %q", spec.ID)
+		return d.host.errorf("invalid ID %q", spec.ID)
 	}
 	if !h.images[spec.ImageID] {
-		return d.errorf("image %s not found", spec.ImageID)
+		return d.host.errorf("image %s not found", spec.ImageID)
 	}
 	if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
-		return d.errorf("datastore %s not found", spec.Datastore)
+		return d.host.errorf("datastore %s not found", spec.Datastore)
 	}
 	for _, n := range spec.Networks {
 		if !slices.Contains(h.networkNames(), n.Network) {
-			return d.errorf("network %s not found", n.Network)
+			return d.host.errorf("network %s not found", n.Network)
 		}
 	}
 	after, limit := h.used.Add(sizeOf(spec)), h.facts.Capacity
