@@ -189,7 +189,7 @@ type VMSpec struct {
 	// that task instead of starting another.
 	Task string
 	// RecordTask stores the reference of a long task of the hypervisor. It may be nil.
-	RecordTask func(ctx context.Context, ref string) error
+	RecordTask func(ctx context.Context, ref string) error `json:"-"`
 }
 
 // DiskSpec describes a disk to create.
