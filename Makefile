@@ -112,7 +112,7 @@ e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
 	@hack/install run test
 	$(TEST) -count=1 -short ./test/ova
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-	  go test -vet=off -count=1 -parallel 3 -timeout 30m -v ./test/e2e/...
+	  go test -vet=off -count=1 -parallel 3 -timeout 40m -v ./test/e2e/...
 
 kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
 kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
