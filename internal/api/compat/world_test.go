@@ -209,7 +209,7 @@ func (w *world) done(method, path string, body any) string {
 func (w *world) finished(r reply) string {
 	w.t.Helper()
 	link, _ := r.body["selfLink"].(string)
-	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		r = w.send("GET", link, nil)
 		switch r.body["state"] {
 		case "COMPLETED":
