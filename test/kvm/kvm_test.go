@@ -39,11 +39,12 @@ func testControlPlane(t *testing.T, in *installation) {
 		pleiad cluster kubeconfig demo >kubeconfig
 		kubectl="root/usr/bin/kubectl --kubeconfig kubeconfig --cache-dir cache"
 		$kubectl wait --for condition=Ready --timeout 5m nodes --all >&2
-		$kubectl get nodes -o 'jsonpath={.items[0].status.capacity.ephemeral-storage}'`)
+		$kubectl get nodes -o 'jsonpath={.items[0].status.capacity.ephemeral-storage}' |
+			tr k K | numfmt --from=auto`)
 	image := in.host.Shell(t, `qemu-img info -U /var/lib/libvirt/images/pleiad-image-* | sed -n 's/^virtual size.*(\(.*\) bytes)/\1/p'`)
-	var rootKiB, imageBytes int64
-	if _, err := fmt.Sscanf(capacity+" "+image, "%dKi %d", &rootKiB, &imageBytes); err != nil || rootKiB<<10 <= imageBytes {
-		t.Errorf("got a root file system of %s, want more than the image's %s bytes", capacity, image)
+	var rootBytes, imageBytes int64
+	if _, err := fmt.Sscanf(capacity+" "+image, "%d %d", &rootBytes, &imageBytes); err != nil || rootBytes <= imageBytes {
+		t.Errorf("got a root file system of %s bytes, want more than the image's %s bytes", capacity, image)
 	}
 	in.shell(t, "pleiad cluster delete demo")
 }
