@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// missingIn lists what a noun's descriptor lacks. paths are the paths of all routes.
+// missingIn lists what is missing from a noun's descriptor, given the paths of all routes.
 func missingIn(n interface{ describe() description }, paths []string) (missing []string) {
 	d := n.describe()
 	require := func(ok bool, what string) {
@@ -31,7 +31,7 @@ func missingIn(n interface{ describe() description }, paths []string) (missing [
 	return missing
 }
 
-// missingFunctions lists the required functions that a noun lacks.
+// missingFunctions lists the required functions that a noun does not define.
 func (n *noun[T]) missingFunctions() (missing []string) {
 	if n.source == nil {
 		missing = append(missing, "source")
@@ -59,7 +59,7 @@ func TestNounsAreComplete(t *testing.T) {
 		kinds[d.kind], kinds[d.path] = true, true
 	}
 	if got := missingIn(&noun[struct{}]{}, paths); len(got) != 7 {
-		t.Errorf("an empty descriptor lacks %q, want 7 findings", got)
+		t.Errorf("got findings %q for an empty descriptor, want 7", got)
 	}
 }
 

@@ -32,7 +32,7 @@ func listImages(ctx context.Context, c *lxdapi.Client) ([]lxdapi.Image, error) {
 }
 
 // EnsureImage implements hypervisor.Driver. LXD identifies an image by the SHA-256 of its
-// parts, so it stores equal content once, whoever uploaded it. The alias links the
+// parts, so it stores equal content once, no matter who uploaded it. The alias links the
 // content to our image.
 func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open func() (hypervisor.Payload, error)) error {
 	if err := checkID(image.ID); err != nil {
