@@ -122,6 +122,9 @@ type View struct {
 	Subnet *model.Subnet
 	// Egress is the outbound access of the nodes, merged from the deployment and the cluster.
 	Egress model.Egress
+	// Server and AddOnInputs are set only for clusters with add-ons.
+	Server      Server
+	AddOnInputs map[string]AddOnInput
 	// Secrets are the issued secrets, by Request.Name.
 	Secrets map[string]Secret
 	// Nodes are all existing nodes, including those being deleted.
@@ -206,6 +209,8 @@ type Decision struct {
 	Endpoint string
 	// Progress reports on each operation in Steps, by name.
 	Progress map[string]Progress
+	// AddOns reports on the cluster's add-ons, by name.
+	AddOns map[string]AddOnStatus
 	// Conditions are set on the cluster.
 	Conditions []model.Condition
 	Ready      bool

@@ -73,6 +73,8 @@ type Cluster struct {
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty"`
 	// Egress holds the cluster's own settings, in addition to the deployment's.
 	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+	// AddOns are sorted so that each follows those that it requires.
+	AddOns []ClusterAddOn `json:"addOns,omitempty"`
 	// Endpoint is the URL of the cluster's API, e.g. https://100.64.10.20:6443.
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`

@@ -81,6 +81,8 @@ type NodeImage struct {
 	Components map[string]string `json:"components,omitempty"`
 	// ContainerImages are the container images in the node image, by short name.
 	ContainerImages map[string]string `json:"containerImages,omitempty"`
+	// AddOns are the add-ons that clusters of this image can enable.
+	AddOns []AddOn `json:"addOns,omitempty"`
 }
 
 // ImageSetting is a setting of an image with its default value.

@@ -143,6 +143,9 @@ type ClusterCreateSpec struct {
 
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty" maxItems:"7" doc:"Subnets in which each node gets a further interface, without a default route."`
 
+	AddOns      []string    `json:"addOns,omitzero" required:"false" maxItems:"32" doc:"Add-ons to enable. An empty list enables none. Default: the default add-ons of the image."`
+	AddOnValues AddOnValues `json:"addOnValues,omitempty" doc:"Values by add-on and name."`
+
 	// EndpointInRange is set for callers who must not claim addresses outside a shared subnet's range.
 	EndpointInRange bool `json:"-"`
 }

@@ -10,6 +10,9 @@ import (
 	"io/fs"
 	"strings"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // ManifestName is the name of an archive's first entry.
@@ -97,6 +100,8 @@ type Manifest struct {
 	// Images maps the short name of each preloaded container image to its reference:
 	// "coredns": "pleiad.local/coredns:v1.14.6".
 	Images map[string]string `json:"images"`
+	// AddOns describes the add-ons in the image.
+	AddOns []model.AddOn `json:"addOns,omitzero"`
 	// Payloads lists the entries after the manifest, in order.
 	Payloads []Payload `json:"payloads"`
 }
@@ -189,6 +194,9 @@ func (m *Manifest) Validate() error {
 				return err
 			}
 		}
+	}
+	if err := addon.Validate(m.AddOns); err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	if len(m.Payloads) == 0 || len(m.Payloads) > MaxPayloads {
 		return fmt.Errorf("%w: got %d payloads, want 1 to %d", ErrInvalid, len(m.Payloads), MaxPayloads)

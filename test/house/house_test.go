@@ -30,7 +30,7 @@ const (
 var rooms = [][]string{
 	{"internal/model"},
 	{"internal/quota", "internal/policy", "internal/throttle"},
-	{"internal/placement"},
+	{"internal/placement", "internal/addon"},
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/floating"},
@@ -72,7 +72,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/model", "internal/quota", "internal/policy", "internal/placement", "internal/plan", "internal/kind"}
+var pure = []string{"internal/model", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/plan", "internal/kind"}
 
 // readsScripts is exempt from purity, because it reads the scenario files for tests.
 const readsScripts = "internal/kind/kindtest"

@@ -43,6 +43,8 @@ type Core struct {
 	Ledger  *ledger.Ledger
 	Tracker *nodes.Tracker
 	VMs     *vms.Reconciler
+	// AddOnInputs supplies the add-ons that depend on more than their own cluster, by name.
+	AddOnInputs map[string]func(*model.Cluster) (kind.AddOnInput, error)
 }
 
 // Service carries out operations on clusters.

@@ -1,0 +1,23 @@
+package clusters
+
+import (
+	"crypto/subtle"
+
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// AuthenticateAddOn returns the cluster whose add-on with the given name has this token.
+func (c *Core) AuthenticateAddOn(name, token string) (*model.Cluster, error) {
+	if t, ok := addon.ParseToken(token); ok && t.AddOn == name {
+		s, err := Secrets.Get(c.Store, t.ClusterID)
+		if store.IgnoreNotFound(err) != nil {
+			return nil, err
+		}
+		if err == nil && subtle.ConstantTimeCompare([]byte(s.Secrets[addon.TokenSecret(name)].Token), []byte(t.Secret)) == 1 {
+			return store.Clusters.Get(c.Store, t.ClusterID)
+		}
+	}
+	return nil, model.Errorf(model.CodeInvalidAuthToken, "the token does not belong to the add-on %s of any cluster", name)
+}
