@@ -327,6 +327,7 @@ type Deployment struct {
 	// Egress applies to the nodes of all clusters.
 	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
 
+	PrometheusURL   string        `json:"prometheusUrl,omitempty" doc:"Prometheus that the web page links to."`
 	SeparateTenants bool          `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time."`
 	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
 }

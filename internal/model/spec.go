@@ -103,6 +103,7 @@ type ClusterConfigurationSpec struct {
 
 // DeploymentUpdateSpec changes settings of the deployment.
 type DeploymentUpdateSpec struct {
+	PrometheusURL   *string      `json:"prometheusUrl,omitempty" maxLength:"2048" doc:"Prometheus that the web page links to. Empty removes it. Unchanged if omitted."`
 	Egress          EgressUpdate `json:"egress" required:"false"`
 	SeparateTenants *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
 }

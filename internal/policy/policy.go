@@ -20,6 +20,7 @@ const (
 	View       Permission = "view"       // read it
 	Connect    Permission = "connect"    // get a credential for a cluster, with the rights of the caller's role
 	Use        Permission = "use"        // reach and change the data in it
+	Console    Permission = "console"    // open the console of a VM, which can be a root shell
 	Create     Permission = "create"     // create objects in it
 	Change     Permission = "change"     // change it; for a tenant or project, its quota
 	Delete     Permission = "delete"     // delete it
@@ -29,7 +30,7 @@ const (
 )
 
 // Permissions lists all permissions.
-var Permissions = []Permission{Find, View, Connect, Use, Create, Change, Delete, Grant, Audit, Administer}
+var Permissions = []Permission{Find, View, Connect, Use, Console, Create, Change, Delete, Grant, Audit, Administer}
 
 // System is the noun of the outermost scope.
 const System = "deployment"
@@ -49,6 +50,8 @@ type Object struct {
 	Shared bool
 	// RoleInside is set if the caller has a role on something that the object contains.
 	RoleInside bool
+	// Node is set for the nodes of clusters.
+	Node bool
 }
 
 // holders is a set of roles.
@@ -73,6 +76,7 @@ type rule map[Permission]holders
 
 var (
 	workload       = rule{View: readers, Connect: viewer | writers, Use: writers, Change: writers, Delete: writers, Grant: owner}
+	machine        = rule{View: readers, Use: writers, Console: writers, Change: writers, Delete: writers, Grant: owner}
 	infrastructure = rule{View: staff, Change: operator, Delete: operator}
 	shared         = rule{View: everyone, Use: everyone, Change: operator, Delete: operator, Grant: owner}
 )
@@ -84,7 +88,7 @@ var rules = map[string]rule{
 	"resource-ticket": {View: readers},
 	"project":         {View: readers, Create: writers, Change: tenantOwner, Delete: tenantOwner, Grant: owner},
 	"cluster":         workload,
-	"vm":              workload,
+	"vm":              machine,
 	"persistent-disk": workload,
 	"image":           workload,
 	"host":            infrastructure,
@@ -104,6 +108,9 @@ func (o Object) holdersOf(p Permission) holders {
 	r := rules[o.Noun]
 	if o.Shared {
 		r = shared
+	}
+	if p == Console && o.Node { // root on a node can take over its cluster
+		return administrator | owner
 	}
 	if p == Find {
 		return administrator | r[Find] | r[View]

@@ -1,0 +1,23 @@
+package model
+
+// ConsoleMode says what a console is connected to.
+type ConsoleMode string
+
+// Values of ConsoleMode.
+const (
+	ConsoleShell  ConsoleMode = "shell"  // a root shell
+	ConsoleSerial ConsoleMode = "serial" // the serial port, where the guest may ask for a password
+	ConsoleLog    ConsoleMode = "log"    // the output of the serial port; input is ignored
+)
+
+// ConsoleSize is the size of a terminal in characters.
+type ConsoleSize struct {
+	Cols uint16 `json:"cols"`
+	Rows uint16 `json:"rows"`
+}
+
+// ConsoleMessage tells the user that a console is open, or why it has ended.
+type ConsoleMessage struct {
+	Mode  ConsoleMode `json:"mode,omitempty" enum:"shell,serial,log"`
+	Error *Error      `json:"error,omitempty"`
+}

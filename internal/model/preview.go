@@ -1,0 +1,17 @@
+package model
+
+// ClusterPreview shows what a request for a cluster would do.
+type ClusterPreview struct {
+	Cluster   Cluster         `json:"cluster" doc:"The cluster with all defaults, but without an id."`
+	Nodes     []NodePreview   `json:"nodes"`
+	Cost      []QuotaLineItem `json:"cost"`
+	Quota     []QuotaUse      `json:"quota"`
+	Shortages []Error         `json:"shortages" doc:"All reasons why the request would be refused now."`
+}
+
+// NodePreview is a node that a request would create.
+type NodePreview struct {
+	Name   string `json:"name"`
+	Role   string `json:"role"`
+	Flavor string `json:"flavor"`
+}
