@@ -85,6 +85,8 @@ type Cluster struct {
 	// ForceDrain removes nodes without regard to disruption budgets and to pods that no
 	// controller would recreate.
 	ForceDrain bool `json:"forceDrain,omitempty"`
+	// DeleteVolumes is set when the cluster is being deleted together with its volumes.
+	DeleteVolumes bool `json:"deleteVolumes,omitempty"`
 	// TaskID is the running task, if any.
 	TaskID string `json:"taskId,omitempty"`
 	// MaintenanceTime is when a user last requested a refresh of the cluster.

@@ -25,6 +25,13 @@ type Disk struct {
 	Host      string   `json:"host,omitempty" doc:"Name of the host, or its address if it has no name."`
 	HostID    string   `json:"hostId,omitempty"`
 	Volume    string   `json:"volume,omitempty" doc:"Id of the disk on its host."`
+	// ClusterID is set while the disk is a volume of a cluster. Claim outlives the cluster.
+	ClusterID string `json:"clusterId,omitempty" doc:"Cluster that manages the disk as one of its volumes."`
+	Claim     string `json:"claim,omitempty" doc:"CLUSTER/NAMESPACE/NAME of the claim or volume snapshot that the disk was created for."`
+	SourceID  string `json:"sourceId,omitempty" doc:"Disk that this one was copied from. It may have been deleted since."`
+	Snapshot  bool   `json:"snapshot,omitempty" doc:"Whether the disk is a snapshot, which can be cloned but not attached or resized."`
+	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
+	GrowingFromGB int `json:"growingFromGb,omitempty"`
 	// Moving is the target while the disk is being copied to the host of a VM.
 	Moving *DiskPlace `json:"moving,omitempty"`
 	// Left is the previous location, until the copy there has been deleted.
@@ -66,4 +73,24 @@ type DiskCreateSpec struct {
 	CapacityGB int            `json:"capacityGb" minimum:"1" maximum:"65536"`
 	Tags       []string       `json:"tags,omitempty" maxItems:"100"`
 	Affinities []LocalitySpec `json:"affinities,omitempty" maxItems:"100" doc:"Place the disk on the host of this vm, or on this datastore, host or availabilityZone."`
+}
+
+// MaxDiskGB is the largest capacity of a disk.
+const MaxDiskGB = 65536
+
+// DiskResizeOperation enlarges a persistent disk.
+type DiskResizeOperation struct {
+	CapacityGB int `json:"capacityGb" minimum:"1" maximum:"65536"`
+}
+
+// DiskCopySpec creates a clone or a snapshot of a persistent disk.
+type DiskCopySpec struct {
+	Name       string `json:"name"`
+	Snapshot   bool   `json:"snapshot,omitempty" doc:"Make the copy a snapshot, which can be cloned but not attached or resized."`
+	CapacityGB int    `json:"capacityGb,omitempty" minimum:"1" maximum:"65536" doc:"Default: the capacity of the source."`
+}
+
+// DiskAssignOperation gives a persistent disk to a cluster, or takes it back.
+type DiskAssignOperation struct {
+	ClusterID string `json:"clusterId,omitempty" doc:"Omit it to take the disk from its cluster."`
 }

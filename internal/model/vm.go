@@ -94,6 +94,7 @@ type AttachedDisk struct {
 	CapacityGB int       `json:"capacityGb"`
 	BootDisk   bool      `json:"bootDisk"`
 	Path       string    `json:"path,omitempty" doc:"Mount point in a system container."`
+	Serial     string    `json:"serial,omitempty" doc:"End of the serial number by which a node with its own kernel finds a volume."`
 }
 
 // ISO is a disc image attached to a VM.

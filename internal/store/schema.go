@@ -151,10 +151,20 @@ var (
 	// Disks are persistent disks. They may share a name. Index "flavor" contains flavor names.
 	Disks = NewCollection("disks", Schema[model.Disk]{
 		ID: func(d *model.Disk) string { return d.ID },
+		Unique: map[string]func(*model.Disk) string{
+			"name": func(d *model.Disk) string { // only the volumes of a cluster have unique names
+				if d.ClusterID == "" {
+					return ""
+				}
+				return Key(d.ClusterID, d.Name)
+			},
+		},
 		Index: map[string]func(*model.Disk) []string{
 			"projectId": func(d *model.Disk) []string { return []string{d.ProjectID} },
 			"hostId":    func(d *model.Disk) []string { return []string{d.HostID} },
 			"flavor":    func(d *model.Disk) []string { return []string{d.Flavor} },
+			"clusterId": func(d *model.Disk) []string { return []string{d.ClusterID} },
+			"sourceId":  func(d *model.Disk) []string { return []string{d.SourceID} },
 			"volume": func(d *model.Disk) []string {
 				ids := []string{d.Volume}
 				for _, other := range []*model.DiskPlace{d.Moving, d.Left} {
