@@ -43,6 +43,9 @@ type Cluster struct {
 	ImageID   string       `json:"imageId"`
 	Version   string       `json:"version" example:"v1.37.1"`
 
+	Warm     bool   `json:"warm,omitempty" doc:"Whether the cluster is waiting in a warm pool."`
+	WarmName string `json:"warmName,omitempty" doc:"Name that the cluster had in a warm pool. The names of its nodes start with it."`
+
 	ControlPlane NodeGroup `json:"controlPlane"`
 	// Service is the group of dedicated nodes for a service that the cluster's software needs.
 	// Which service that is depends on the cluster type: for Kubernetes, it is etcd. If the
@@ -106,10 +109,8 @@ func (c *Cluster) Group(pool string) *NodeGroup {
 	case ServiceGroup:
 		return &c.Service
 	}
-	for i := range c.Pools {
-		if c.Pools[i].Name == pool {
-			return &c.Pools[i].NodeGroup
-		}
+	if p := c.Pool(pool); p != nil {
+		return &p.NodeGroup
 	}
 	return nil
 }
@@ -121,9 +122,10 @@ func (c *Cluster) Clone() *Cluster {
 	return &out
 }
 
-// SameNodes reports whether both specs ask for the same nodes.
+// SameNodes reports whether both specs ask for the same nodes in the same project.
 func (c *Cluster) SameNodes(o *Cluster) bool {
-	return reflect.DeepEqual(c.ControlPlane, o.ControlPlane) && reflect.DeepEqual(c.Service, o.Service) && reflect.DeepEqual(c.Pools, o.Pools)
+	return c.ProjectID == o.ProjectID &&
+		reflect.DeepEqual(c.ControlPlane, o.ControlPlane) && reflect.DeepEqual(c.Service, o.Service) && reflect.DeepEqual(c.Pools, o.Pools)
 }
 
 // SetNodes copies the node groups of o.
@@ -139,12 +141,6 @@ type NodeGroup struct {
 	// Numbers are the numbers of the nodes, ascending. They are omitted if they are 0 to
 	// Count-1. Nodes keep their number, and so their name, when others are removed.
 	Numbers []int `json:"numbers,omitempty"`
-}
-
-// Pool is a named group of workers.
-type Pool struct {
-	Name string `json:"name"`
-	NodeGroup
 }
 
 // NodeNumbers returns the numbers of the group's nodes, ascending.

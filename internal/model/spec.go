@@ -147,6 +147,8 @@ type ClusterCreateSpec struct {
 	AddOns      []string    `json:"addOns,omitzero" required:"false" maxItems:"32" doc:"Add-ons to enable. An empty list enables none. Default: the default add-ons of the image."`
 	AddOnValues AddOnValues `json:"addOnValues,omitempty" doc:"Values by add-on and name."`
 
+	Cold bool `json:"cold,omitempty" doc:"Build the cluster even if a warm one fits."`
+
 	// EndpointInRange is set for callers who must not claim addresses outside a shared subnet's range.
 	EndpointInRange bool `json:"-"`
 }

@@ -63,7 +63,7 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 	interval := time.Duration(r.IntervalSeconds) * time.Second
 	for {
 		began := time.Now()
-		out, err := o.executor.run(ctx, interval, Cmd{Argv: r.Argv})
+		out, err := o.executor.run(ctx, interval, Cmd{Argv: r.Argv, MaxStdout: plan.MaxObserved})
 		if ctx.Err() != nil {
 			return
 		}

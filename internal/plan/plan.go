@@ -130,6 +130,8 @@ const (
 	MaxOutput  = 16 << 10 // bytes of a command's output in a report
 	MaxLogTail = 16 << 10 // bytes of a log in a report
 	MaxSteps   = 200      // steps in a plan
+	// MaxObserved is the number of bytes of an observation's output in a report.
+	MaxObserved = 256 << 10
 	// MaxObservations is the number of observations in a plan.
 	MaxObservations = 8
 	MaxPlan         = 4 << 20 // bytes of a plan as JSON

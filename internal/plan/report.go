@@ -66,7 +66,7 @@ func (r *Report) Before(o *Report) bool { return r.Agent == o.Agent && r.Serial 
 // Observed is the latest result of an observation.
 type Observed struct {
 	ID string `json:"id"`
-	// Output is what the command printed when it last succeeded, up to MaxOutput bytes.
+	// Output is what the command printed when it last succeeded, up to MaxObserved bytes.
 	Output string `json:"output"`
 	// Error is why the last run failed, or empty if it succeeded.
 	Error string `json:"error,omitempty"`

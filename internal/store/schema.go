@@ -229,6 +229,15 @@ var (
 		},
 	})
 
+	// WarmPools have unique names.
+	WarmPools = NewCollection("warm-pools", Schema[model.WarmPool]{
+		ID:     func(p *model.WarmPool) string { return p.ID },
+		Unique: map[string]func(*model.WarmPool) string{"name": func(p *model.WarmPool) string { return Key(p.Name) }},
+		Index: map[string]func(*model.WarmPool) []string{
+			"tenantId": func(p *model.WarmPool) []string { return []string{p.TenantID} },
+		},
+	})
+
 	// Tasks have an index "entityId" with the id of the object they work on. Index "open" is
 	// the same for unfinished tasks only.
 	Tasks = NewCollection("tasks", Schema[model.Task]{
