@@ -85,6 +85,10 @@ type Cluster struct {
 	// Reserved is the part of the project's quota that the cluster uses. It is returned
 	// when the cluster is deleted.
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`
+	// BackupSchedule applies if the cluster's type and image support backups.
+	BackupSchedule BackupSchedule  `json:"backupSchedule,omitzero"`
+	Backup         *RunningBackup  `json:"runningBackup,omitempty"`
+	Restore        *RunningRestore `json:"runningRestore,omitempty"`
 	// ForceDrain removes nodes without regard to disruption budgets and to pods that no
 	// controller would recreate.
 	ForceDrain bool `json:"forceDrain,omitempty"`

@@ -28,6 +28,7 @@ var unitDirs = []string{"/etc/systemd/system/", "/run/systemd/system/", "/usr/lo
 type executor struct {
 	root   string
 	runner Runner
+	client *Client
 }
 
 func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outcome {
@@ -41,6 +42,8 @@ func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outco
 		o = x.service(ctx, s.Service)
 	case s.Probe != nil:
 		o.err = x.probe(ctx, s.Probe)
+	case s.Transfer != nil:
+		o.err = x.client.transfer(ctx, s.Transfer, x.path(s.Transfer.Path))
 	}
 	if o.err == nil {
 		return o

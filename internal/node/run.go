@@ -89,7 +89,7 @@ func run(ctx context.Context, o Options, st *state) error {
 	// Nothing below can fail. The engine continues with the saved plan even if no controller
 	// can be reached.
 	rep := newReporter(o.Log)
-	x := &executor{root: o.Root, runner: o.Runner}
+	x := &executor{root: o.Root, runner: o.Runner, client: client}
 	eng := newEngine(boot.NodeID, st, x, newApplier(saved, results), o.Log, rep.changed)
 	obs := newObserver(x, rep.changed)
 	rep.state, rep.client, rep.engine, rep.observer, rep.identity = st, client, eng, obs, id

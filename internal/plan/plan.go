@@ -47,7 +47,7 @@ type Observation struct {
 	IntervalSeconds int `json:"intervalSeconds"`
 }
 
-// Step is one action. Exactly one of Files, Command, Service and Probe is set.
+// Step is one action. Exactly one of Files, Command, Service, Probe and Transfer is set.
 type Step struct {
 	// ID is unique within the plan. It stays the same when the content changes.
 	ID string `json:"id"`
@@ -57,6 +57,8 @@ type Step struct {
 	Command *Command `json:"command,omitempty"`
 	Service *Service `json:"service,omitempty"`
 	Probe   *Probe   `json:"probe,omitempty"`
+	// Transfer is unknown to the agents of images that cannot take backups.
+	Transfer *Transfer `json:"transfer,omitempty"`
 	// LogUnits are systemd units. The ends of their journals are reported if the step fails.
 	LogUnits []string `json:"logUnits,omitempty"`
 	// LogFiles are glob patterns of files. Their ends are reported if the step fails.
@@ -95,6 +97,16 @@ type Service struct {
 	// State is started, restarted or stopped.
 	State  string `json:"state"`
 	Enable bool   `json:"enable,omitempty"`
+}
+
+// Transfer downloads a backup from the controllers, or uploads it. Backups are too large for
+// plans and reports.
+type Transfer struct {
+	BackupID string `json:"backupId"`
+	Path     string `json:"path"`
+	Upload   bool   `json:"upload,omitempty"`
+	// TimeoutSeconds limits each run. 0 means 60.
+	TimeoutSeconds int `json:"timeoutSeconds,omitempty"`
 }
 
 // Probe waits until a check succeeds. Exactly one of HTTP, TCP, DNS and Exec is set.
@@ -263,6 +275,15 @@ func (s Step) validate() error {
 			return fmt.Errorf("intervalMillis must not be negative (was %d)", b.IntervalMillis)
 		}
 		if err := checkTimeout(b.TimeoutSeconds); err != nil {
+			return err
+		}
+	}
+	if t := s.Transfer; t != nil {
+		actions++
+		if t.BackupID == "" || !isFilePath(t.Path) {
+			return fmt.Errorf("a transfer needs a backupId and an absolute and clean path (was %q)", t.Path)
+		}
+		if err := checkTimeout(t.TimeoutSeconds); err != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ const (
 	PathPlan      = "/node/v1/plan"      // GET with QueryHash and QueryWait; returns 200 and a plan.Plan, or 204
 	PathReport    = "/node/v1/report"    // POST plan.Report; returns Answer
 	PathHeartbeat = "/node/v1/heartbeat" // POST Heartbeat; returns Answer
+	PathBackup    = "/node/v1/backups/"  // followed by an id; PUT with Content-Length, or GET, the file of a plan.Transfer
 )
 
 // Query parameters of PathPlan.
