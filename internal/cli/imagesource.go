@@ -80,5 +80,10 @@ func (src imageSource) payload() (archive.Payload, error) {
 	if format == "" {
 		return archive.Payload{}, usagef("%s is not a qcow2 disk, an OVA or an LXD image; an archive from 'pleiad image build' needs no --cluster-type", src.file)
 	}
+	if format == archive.QCOW2 {
+		if err := imagefile.CheckAgent(f); err != nil {
+			return archive.Payload{}, err
+		}
+	}
 	return archive.DescribeReader(r, name, format)
 }

@@ -67,9 +67,13 @@ func checkQCOW2(r io.Reader) error {
 		return err
 	}
 	if _, err := QCOW2Size(header); err != nil {
-		return unsupported("cannot use the qcow2 disk: %v", err).WithAction("convert it with 'qemu-img convert -O qcow2 FILE NEW.qcow2'")
+		return unusableQCOW2(err)
 	}
 	return nil
+}
+
+func unusableQCOW2(err error) error {
+	return unsupported("cannot use the qcow2 disk: %v", err).WithAction("convert it with 'qemu-img convert -O qcow2 FILE NEW.qcow2'")
 }
 
 var streamOptimized = regexp.MustCompile(`(?m)^createType\s*=\s*"streamOptimized"`)
