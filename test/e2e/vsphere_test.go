@@ -116,7 +116,8 @@ func testBadRequests(t *testing.T, l lab) {
 
 func testVSphereCluster(t *testing.T, l lab) {
 	l.run(t, time.Minute, "host", "suspend", "west") // keeps the master off the host that will be evacuated
-	l.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
+	l.run(t, time.Minute, "subnet", "create", "-n", "backend", "-p", vspheretest.Network, "--cidr", "100.64.47.0/24", "--range", "100.64.47.10-100.64.47.99")
+	l.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small", "--additional-subnets", "backend")
 	l.run(t, time.Minute, "host", "resume", "west")
 	if got := get[model.Cluster](t, l.box, "cluster", "show", "demo").State; got != model.ClusterReady {
 		t.Fatalf("got a %s cluster, want READY", got)
@@ -128,6 +129,8 @@ func testVSphereCluster(t *testing.T, l lab) {
 			t.Errorf("the worker on %s is a full clone, want a linked one", host)
 		}
 	}
+	from, to := l.workerOn(t, "east"), l.workerOn(t, "edge")
+	l.runIn(t, from, fmt.Sprintf("busybox ping -c 1 -W 30 -I %s %s", from.Networks[1].IPAddress, to.Networks[1].IPAddress))
 	created := l.VCenter.Leftovers()
 	for _, want := range []string{"folder /DC0/vm/pleiad/acme/web/demo", "tag acme/web/demo"} {
 		if !slices.Contains(created, want) {
