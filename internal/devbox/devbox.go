@@ -128,9 +128,9 @@ func Up(ctx context.Context, o Options) error {
 func (o *Options) host(ctx context.Context, i int) (*lxdhost.Daemon, error) {
 	c := lxdhost.Config{
 		Dir: o.hostDir(i), Bridge: o.Bridge,
-		HTTPSAddress:     netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(o.Port+1+i)).String(),
-		InotifyInstances: 1024,
-		PoolSize:         poolSize,
+		HTTPSAddress: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(o.Port+1+i)).String(),
+		Nodes:        true,
+		PoolSize:     poolSize,
 	}
 	if i == 0 {
 		c.CreateBridge, c.Address = true, o.Address

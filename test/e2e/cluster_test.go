@@ -98,10 +98,32 @@ func testClusterInUse(t *testing.T, b *box) {
 		}
 	})
 	t.Run("a service on two nodes is reachable", func(t *testing.T) { testService(t, b, vms) })
+	t.Run("nodes load thousands of firewall rules", func(t *testing.T) { testManyPorts(t, b) })
 	t.Run("attacks fail", func(t *testing.T) { testWalls(t, b) })
 	t.Run("it grows and shrinks while it is used", func(t *testing.T) { testResize(t, b) })
 	b.refuse(t, "ContainerNotEmpty", "project", "delete", get[[]model.Project](t, b, "project", "list")[0].ID)
 	b.kube(t, "demo", "delete", "deployment/web", "service/web")
+}
+
+// testManyPorts makes kube-proxy load in one update as many rules as 300 Services need.
+func testManyPorts(t *testing.T, b *box) {
+	const ports = 300
+	create := []string{"create", "service", "clusterip", "many"}
+	for i := range ports {
+		create = append(create, fmt.Sprintf("--tcp=%d:8080", 1+i))
+	}
+	b.kube(t, "demo", create...)
+	defer b.kube(t, "demo", "delete", "service/many")
+	b.kube(t, "demo", "set", "selector", "service/many", "app=web")
+	url := fmt.Sprintf("http://%s:%d/", b.kube(t, "demo", "get", "service/many", "-o", "jsonpath={.spec.clusterIP}"), ports)
+	host, instance := b.instanceOf(t, b.node(t, "demo", "demo-worker-0"))
+	eventually(t, "the node has a rule for each port and pod", 2*time.Minute, func() (bool, string) {
+		got := strings.Count(b.lxc(t, host, "exec", instance, "--", "iptables-save", "-t", "nat"), "-j DNAT")
+		return got >= 2*ports, fmt.Sprint(got, " rules")
+	})
+	if got := b.lxc(t, host, "exec", instance, "--", "busybox", "wget", "-qO-", url); !strings.HasPrefix(got, "web-") {
+		t.Errorf("got %q from %s, want the name of a pod", got, url)
+	}
 }
 
 // escapeScript prints everything that root in a node can do, but should not.

@@ -71,7 +71,7 @@ func (l *Lab) start(ctx context.Context, o Options) error {
 		defer cancel()
 		return lxdhost.Down(ctx, g.dir, nil)
 	})
-	daemon, err := lxdhost.Up(ctx, lxdhost.Config{Dir: g.dir, Bridge: o.Bridge, CreateBridge: true, Address: o.Address, InotifyInstances: 1024}, nil)
+	daemon, err := lxdhost.Up(ctx, lxdhost.Config{Dir: g.dir, Bridge: o.Bridge, CreateBridge: true, Address: o.Address, Nodes: true}, nil)
 	if err != nil {
 		return err
 	}

@@ -28,9 +28,8 @@ type Config struct {
 	// PoolSize is the size limit of the storage pool in bytes, 30 GiB if 0. The file that
 	// backs the pool is sparse.
 	PoolSize int64
-	// InotifyInstances is the minimum for fs.inotify.max_user_instances, which the host
-	// shares with its containers. 0 keeps the current value.
-	InotifyInstances int64
+	// Nodes raises the kernel limits that are too low for cluster nodes.
+	Nodes bool
 	// VirtualMachines lets the daemon use QEMU, if the machine supports it.
 	VirtualMachines bool
 }
@@ -50,8 +49,8 @@ func (c Config) validate() error {
 		return fmt.Errorf("directory %q is longer than %d bytes, so the paths of the sockets below it would be too long", c.Dir, maxDir)
 	case c.Bridge == "" || len(c.Bridge) > maxInterface:
 		return fmt.Errorf("bridge name %q must have 1 to %d bytes", c.Bridge, maxInterface)
-	case c.PoolSize < 0 || c.InotifyInstances < 0:
-		return errors.New("sizes and limits must not be negative")
+	case c.PoolSize < 0:
+		return errors.New("the size of the pool must not be negative")
 	}
 	if c.HTTPSAddress != "" {
 		if _, err := netip.ParseAddrPort(c.HTTPSAddress); err != nil {

@@ -22,11 +22,15 @@ import (
 const machineDir = "/run/pleiad-lxdhost"
 
 const (
-	lxcfsMount       = "/var/lib/lxcfs"
-	sysctlForward    = "net/ipv4/ip_forward" // LXD turns it on for a NAT bridge
-	sysctlInotify    = "fs/inotify/max_user_instances"
-	sysctlInotifyKey = "fs.inotify.max_user_instances"
+	lxcfsMount    = "/var/lib/lxcfs"
+	sysctlForward = "net/ipv4/ip_forward" // LXD turns it on for a NAT bridge
 )
+
+// nodeLimits are the minimums of the kernel limits that cluster nodes share with the machine.
+var nodeLimits = map[string]int64{
+	"fs/inotify/max_user_instances": 1024,
+	"net/core/wmem_default":         8 << 20, // limits the number of firewall rules in one update
+}
 
 // machine describes what all our daemons on this machine share.
 type machine struct {
@@ -108,8 +112,12 @@ func prepareMachine(ctx context.Context, c Config, progress func(string)) error 
 		if err := m.remember(sysctlForward); err != nil {
 			return err
 		}
-		if err := m.raiseInotify(c.InotifyInstances, progress); err != nil {
-			return err
+		if c.Nodes {
+			for key, want := range nodeLimits {
+				if err := m.raise(key, want, progress); err != nil {
+					return err
+				}
+			}
 		}
 		return m.startLXCFS(ctx, progress)
 	})
@@ -179,24 +187,24 @@ func (m *machine) restore(key, before string) error {
 	return writeSysctl(key, before)
 }
 
-func (m *machine) raiseInotify(want int64, progress func(string)) error {
-	now, err := readSysctl(sysctlInotify)
+func (m *machine) raise(key string, want int64, progress func(string)) error {
+	now, err := readSysctl(key)
 	if err != nil {
 		return err
 	}
 	have, err := strconv.ParseInt(now, 10, 64)
 	if err != nil {
-		return fmt.Errorf("%s: %w", sysctlInotifyKey, err)
+		return fmt.Errorf("%s: %w", key, err)
 	}
 	if have >= want {
 		return nil
 	}
-	if err := m.remember(sysctlInotify); err != nil {
+	if err := m.remember(key); err != nil {
 		return err
 	}
-	progress(fmt.Sprintf("raising %s of this machine from %d to %d until its last LXD daemon is taken down", sysctlInotifyKey, have, want))
-	m.Set[sysctlInotify] = strconv.FormatInt(want, 10)
-	return writeSysctl(sysctlInotify, m.Set[sysctlInotify])
+	progress(fmt.Sprintf("raising %s of this machine from %d to %d until its last LXD daemon is taken down", strings.ReplaceAll(key, "/", "."), have, want))
+	m.Set[key] = strconv.FormatInt(want, 10)
+	return writeSysctl(key, m.Set[key])
 }
 
 // startLXCFS starts lxcfs unless it is running. It shows containers their own memory and CPUs.

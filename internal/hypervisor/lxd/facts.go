@@ -123,13 +123,18 @@ func onThisMachine(env lxdapi.Environment) bool {
 func readLimits() (map[string]int64, error) {
 	limits := map[string]int64{}
 	for _, key := range localLimits {
-		data, err := os.ReadFile("/proc/sys/" + strings.ReplaceAll(key, ".", "/"))
-		if err != nil {
-			return nil, err
-		}
-		if limits[key], err = strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64); err != nil {
+		var err error
+		if limits[key], err = readSysctl(key); err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
 		}
 	}
 	return limits, nil
+}
+
+func readSysctl(key string) (int64, error) {
+	data, err := os.ReadFile("/proc/sys/" + strings.ReplaceAll(key, ".", "/"))
+	if err != nil {
+		return 0, err
+	}
+	return strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64)
 }

@@ -2,6 +2,7 @@ package lxd
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"strings"
 
@@ -36,8 +37,8 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 			return err
 		}
 		report.Findings = append(p.findings(s), checkDatastores(facts.Datastores), checkNetworks(facts.Networks))
-		if s.isolation == model.IsolationContainer && d.local && onThisMachine(p.Environment) {
-			report.Findings = append(report.Findings, checkLocalModules())
+		if s.isolation == model.IsolationContainer {
+			report.Findings = append(report.Findings, checkKernel(d.local && onThisMachine(p.Environment))...)
 		}
 		if t.Metadata[settingIsolation] == "" && p.checkQEMU().Severity == model.SeverityOK {
 			choice := choices[0]
@@ -72,6 +73,35 @@ func checkNetworks(names []string) model.Finding {
 		return failed("networks", "the host has no managed network and no bridge", "create one with 'lxc network create lxdbr0'")
 	}
 	return passed("networks", strings.Join(names, ", "))
+}
+
+// An unprivileged node sends all its firewall rules in one message, and cannot enlarge the
+// socket's buffer.
+const (
+	socketBufferKey = "net.core.wmem_default"
+	minSocketBuffer = 8 << 20
+)
+
+// checkKernel checks the settings that LXD's API does not report.
+func checkKernel(local bool) []model.Finding {
+	if !local {
+		return []model.Finding{checkSocketBuffer(0)}
+	}
+	size, _ := readSysctl(socketBufferKey) // older kernels hide it in network namespaces
+	return []model.Finding{checkLocalModules(), checkSocketBuffer(size)}
+}
+
+// checkSocketBuffer takes the buffer's size in bytes, or 0 if it is unknown.
+func checkSocketBuffer(size int64) model.Finding {
+	const check = "socket buffer"
+	action := fmt.Sprintf("run 'sysctl -w %s=%d' on the host, and add the setting to /etc/sysctl.d", socketBufferKey, minSocketBuffer)
+	switch {
+	case size == 0:
+		return warning(check, "cannot read "+socketBufferKey+"; with Linux's default, Kubernetes nodes fail at a few dozen Services", action)
+	case size < minSocketBuffer:
+		return warning(check, fmt.Sprintf("%s is %d, which is too small for Kubernetes nodes with many Services", socketBufferKey, size), action)
+	}
+	return passed(check, fmt.Sprintf("%s is %d", socketBufferKey, size))
 }
 
 // checkLocalModules looks for the one module that the kernel does not load on demand.

@@ -94,3 +94,11 @@ func TestFindings(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckSocketBuffer(t *testing.T) {
+	for size, want := range map[int64]model.Severity{0: model.SeverityWarning, 212992: model.SeverityWarning, 8 << 20: model.SeverityOK} {
+		if got := checkSocketBuffer(size); got.Severity != want {
+			t.Errorf("%d bytes: got %+v, want severity %s", size, got, want)
+		}
+	}
+}
