@@ -73,11 +73,6 @@ func (c *controlPlane) serving() int {
 	return c.masters.count(func(n *node) bool { return n.wanted && n.up && !n.unhealthy() })
 }
 
-// acceptsWorkers reports whether the API server works and the bootstrap tokens exist.
-func (c *controlPlane) acceptsWorkers() bool {
-	return c.apiUp() && c.leader.Done(stepToken)
-}
-
 // waitsForEtcd reports whether the founder must wait for etcd.
 func (c *controlPlane) waitsForEtcd(founder *node) bool {
 	return c.store.external && !c.store.ready() && !founder.ToldTo(stepInit)

@@ -75,7 +75,7 @@ func newSituation(v *kind.View) *situation {
 	s.store = newDatastore(v, s.etcd)
 	s.control = newControlPlane(v, s.nodes, s.store)
 
-	requests := secretRequests(v.Cluster, s.control, s.etcd)
+	requests := secretRequests(v.Cluster, s.control, s.etcd, s.nodes.joining())
 	s.missing = v.Missing(requests)
 	if s.control.endpoint.IsValid() && len(s.missing) == 0 {
 		s.outdated = v.Outdated(requests)
@@ -98,16 +98,15 @@ func newSituation(v *kind.View) *situation {
 // measured against its plan.
 func (s *situation) setPlans(img images) {
 	etcd := &etcdPlanner{view: s.view, nodes: s.nodes, etcd: s.etcd, removal: s.removal}
-	admission := newAdmission(s.view, s.nodes)
 	masters := &masterPlanner{view: s.view, images: img, nodes: s.nodes, store: s.store, control: s.control,
-		quorum: s.quorum, removal: s.removal, admission: admission}
+		quorum: s.quorum, removal: s.removal}
 	workers := newWorkerPlanner(s.view, s.nodes, s.control.endpoint)
 
 	etcd.setPlans()
 	workers.setPlans()
 	masters.setPlans()
-	if s.control.acceptsWorkers() {
-		workers.admit(admission.joining)
+	if s.control.apiUp() {
+		workers.admit(s.nodes.joining())
 	}
 }
 

@@ -31,13 +31,12 @@ type kubeconfigUser struct {
 	User kubeconfigAuth `json:"user"`
 }
 
-// kubeconfigAuth has either a certificate and key, or their file, or a token.
+// kubeconfigAuth has either a certificate and key, or their file.
 type kubeconfigAuth struct {
 	CertificateData []byte `json:"client-certificate-data,omitempty"`
 	KeyData         []byte `json:"client-key-data,omitempty"`
 	Certificate     string `json:"client-certificate,omitempty"`
 	Key             string `json:"client-key,omitempty"`
-	Token           string `json:"token,omitempty"`
 }
 
 type kubeconfigContext struct {

@@ -16,13 +16,12 @@ import (
 type masterPlanner struct {
 	view *kind.View
 	// images are the container images that the cluster should have.
-	images    images
-	nodes     *nodeSet
-	store     *datastore
-	control   *controlPlane
-	quorum    *quorum
-	removal   *removal
-	admission *admission
+	images  images
+	nodes   *nodeSet
+	store   *datastore
+	control *controlPlane
+	quorum  *quorum
+	removal *removal
 }
 
 func (p *masterPlanner) setPlans() {
@@ -65,7 +64,6 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.control.masters)))
 	}
 	if n == p.control.leader {
-		out.Steps = append(out.Steps, p.admission.createSteps()...)
 		out.Steps = append(out.Steps, addOnsStep(*p.view, p.images, p.control.endpoint))
 	}
 	if runsAPI {
@@ -107,9 +105,9 @@ func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
 	return append(steps, markStep())
 }
 
-// extendLeaderPlan adds the steps that delete bootstrap tokens and remove nodes.
+// extendLeaderPlan adds the steps that remove nodes.
 func (p *masterPlanner) extendLeaderPlan(leaving nodeList) {
-	steps := append(p.admission.revokeSteps(), p.removal.steps(leaving)...)
+	steps := p.removal.steps(leaving)
 	// These steps come before the final checks, because the DNS server that the checks need
 	// may be on a node that is gone.
 	extended := p.control.leader.Plan

@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -16,7 +17,6 @@ const (
 	secretEtcdAdmin         = "etcd-admin"   // only for dedicated etcd nodes
 	secretFrontProxyCA      = "front-proxy-ca"
 	secretServiceAccount    = "sa"
-	secretTokenKey          = "token-key"   // never leaves the controller
 	secretUserTokens        = "user-tokens" // only its public key leaves the controller
 	secretKeyServer         = "key-server"
 	secretEncryption        = "encryption"
@@ -31,11 +31,14 @@ const (
 )
 
 // secretRequests returns the requests for all secrets that can be issued now.
-func secretRequests(c *model.Cluster, control *controlPlane, etcd *etcdCluster) []kind.Request {
+func secretRequests(c *model.Cluster, control *controlPlane, etcd *etcdCluster, joining nodeList) []kind.Request {
 	requests := sharedSecrets(c, etcd.clusterIDs())
 	if control.endpoint.IsValid() {
 		for _, n := range control.masters {
 			requests = append(requests, masterSecrets(c, n.Spec.Name, n.Address(), control.endpoint)...)
+		}
+		for _, n := range slices.Concat(control.masters, joining) {
+			requests = append(requests, kubeletSecret(n))
 		}
 	}
 	for _, n := range etcd.present {
@@ -79,7 +82,6 @@ func sharedSecrets(c *model.Cluster, etcdUsers []string) []kind.Request {
 		{Name: secretCA, CA: &kind.CARequest{CommonName: "kubernetes"}},
 		{Name: secretFrontProxyCA, CA: &kind.CARequest{CommonName: "front-proxy-ca"}},
 		{Name: secretServiceAccount, KeyPair: true},
-		{Name: secretTokenKey, Token: strings.Repeat("x", 50)},
 		{Name: secretEncryption, Token: strings.Repeat("x", 50)},
 		{Name: secretUserTokens, SigningKey: true},
 		{Name: secretKeyServer, Certificate: &kind.CertificateRequest{
@@ -133,9 +135,6 @@ func masterSecrets(c *model.Cluster, node string, address, endpoint netip.Addr) 
 			DNSNames: []string{node, "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + clusterDomain},
 			IPs:      addresses,
 			Server:   true,
-		}},
-		{Name: nodeSecret(ofKubelet, node, address), Certificate: &kind.CertificateRequest{
-			Issuer: secretCA, CommonName: "system:node:" + node, Organization: []string{"system:nodes"}, Client: true,
 		}},
 	}
 	if hasEtcdNodes(c) {

@@ -15,11 +15,9 @@ const (
 	stepKubelet     = "kubelet"     // other nodes: start the kubelet
 	stepEtcd        = "etcd"        // control plane: join etcd
 	stepAPI         = "api"         // control plane: wait for the node's API server
-	stepCredentials = "credentials" // worker: write its bootstrap token
+	stepCredentials = "credentials" // worker: write its first certificate
 	stepJoined      = "joined"      // worker: wait until the cluster has signed its certificate
 	stepAddOns      = "addons"      // leader: install the add-ons
-	stepToken       = "token"       // leader: create bootstrap tokens
-	stepRevoke      = "revoke"      // leader: delete bootstrap tokens
 	stepReady       = "ready"       // every node: wait until it is Ready in Kubernetes
 	stepDNS         = "dns"         // every node: wait until the cluster's DNS works there
 )

@@ -8,8 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestConverges runs clusters through random histories. No worker may join while its
-// bootstrap token does not exist.
+// TestConverges runs clusters through random histories.
 func TestConverges(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

@@ -229,10 +229,8 @@ func TestSecretsAreProtected(t *testing.T) {
 }
 
 func checkSecretsAreProtected(t *testing.T, w *world) {
-	tokenSecret := tokenOf(&w.View, w.Node("demo-worker-0")).secret
 	isSecret := func(b []byte) bool {
-		return bytes.Contains(b, []byte("<key ")) || bytes.Contains(b, []byte(tokenSecret)) ||
-			bytes.Contains(b, []byte("client-key-data")) || bytes.Contains(b, []byte("secretbox"))
+		return bytes.Contains(b, []byte("<key ")) || bytes.Contains(b, []byte("client-key-data")) || bytes.Contains(b, []byte("secretbox"))
 	}
 	secrets := 0
 	for _, n := range w.View.Nodes {

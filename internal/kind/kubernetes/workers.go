@@ -35,7 +35,7 @@ func (p *workerPlanner) setPlans() {
 	}
 }
 
-// admit adds the join steps to the plans of workers whose tokens exist.
+// admit adds the join steps to the plans of workers whose certificates exist.
 func (p *workerPlanner) admit(workers nodeList) {
 	for _, n := range workers {
 		if !n.Planned(stepKubelet) {
@@ -53,7 +53,7 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 		}},
 	}, runtimeSteps(*p.view, &n.State)...)
 	if join {
-		if !n.usedToken() {
+		if !n.hasJoined() {
 			steps = append(steps, p.credentialsStep(n))
 		}
 		steps = append(steps, kubeletSteps(p.kubeletConfig, *n.Node, nil)...)
@@ -71,9 +71,8 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 }
 
 func (p *workerPlanner) credentialsStep(n *node) plan.Step {
-	token := tokenOf(p.view, n.Node)
-	config := newKubeconfig(p.view.Cluster, endpointURL(p.endpoint), p.view.Secrets[secretCA], "tls-bootstrap-token-user",
-		kubeconfigAuth{Token: token.id + "." + token.secret})
+	first := kubeletSecret(n)
+	config := clientConfig(p.view.Cluster, endpointURL(p.endpoint), p.view.Secrets[secretCA], first.Certificate.CommonName, p.view.Secrets[first.Name])
 	return plan.Step{ID: stepCredentials, Title: "Write the credentials for joining",
 		Files: []plan.File{{Path: bootstrapConf, Mode: "0600", Content: config.json()}}}
 }

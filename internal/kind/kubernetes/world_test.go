@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -20,9 +19,8 @@ import (
 // a random history.
 type world struct {
 	*kindtest.World
-	// tokens has the bootstrap tokens that exist. etcd has the members of etcd by VM id.
-	tokens []tokenSecret
-	etcd   map[string]bool
+	// etcd has the members of etcd by VM id.
+	etcd map[string]bool
 	// founder is the VM that created the cluster.
 	founder string
 }
@@ -91,20 +89,13 @@ func (w *world) dead() int {
 }
 
 // effect simulates the effect of a step outside of its node, and reports whether the step
-// succeeds. Etcd refuses changes that would cost the quorum, and a kubelet cannot join
-// without a token.
+// succeeds. Etcd refuses changes that would cost the quorum.
 func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 	t.Helper()
 	etcd := map[string]bool{}
 	maps.Copy(etcd, w.etcd)
 	left, leaves := strings.CutPrefix(s.ID, stepMember(""))
 	switch {
-	case s.ID == stepJoined:
-		id, secret := plannedToken(t, n)
-		// A worker without a token already has its certificate.
-		return id == "" || slices.ContainsFunc(w.tokens, func(s tokenSecret) bool {
-			return s.StringData["token-id"] == id && s.StringData["token-secret"] == secret
-		})
 	case s.ID == stepInit:
 		if w.founder == n.VM.ID {
 			return true // the step can be repeated
@@ -125,16 +116,6 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 		return true
 	case s.ID == stepServe && !etcd[n.VM.ID]:
 		t.Fatalf("%s starts etcd, but is not a member", n.VM.Name)
-	case s.ID == stepToken:
-		var list tokenList
-		if err := json.Unmarshal(s.Command.Stdin, &list); err != nil {
-			t.Fatal(err)
-		}
-		w.tokens = append(w.tokens, list.Items...)
-	case s.ID == stepRevoke:
-		w.tokens = slices.DeleteFunc(w.tokens, func(token tokenSecret) bool {
-			return slices.Contains(s.Command.Argv, token.Metadata.Labels[tokenLabel])
-		})
 	case s.ID == stepEtcd, s.ID == stepAdd:
 		if w.dead() > 0 && !etcd[n.VM.ID] {
 			t.Fatalf("%s joins etcd while another member does not run", n.VM.Name)
