@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -118,8 +119,22 @@ func (a agents) plan(w http.ResponseWriter, r *http.Request) {
 	case p == nil:
 		w.WriteHeader(http.StatusNoContent)
 	default:
-		writeJSON(w, http.StatusOK, p)
+		writeJSON(smallFrames{w}, http.StatusOK, p)
 	}
+}
+
+// smallFrames splits large writes, because an HTTP/2 connection keeps a buffer of the size of
+// its largest frame.
+type smallFrames struct{ http.ResponseWriter }
+
+func (w smallFrames) Write(p []byte) (written int, err error) {
+	for piece := range slices.Chunk(p, 2<<10) {
+		n, err := w.ResponseWriter.Write(piece)
+		if written += n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 func (a agents) report(w http.ResponseWriter, r *http.Request) {

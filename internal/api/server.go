@@ -49,6 +49,8 @@ func NewHTTPServer(handler http.Handler, tlsConfig *tls.Config, logger *slog.Log
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,
 		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
+		// Every node keeps a connection, and dates and request ids would fill its table.
+		HTTP2: &http.HTTP2Config{MaxEncoderHeaderTableSize: 256},
 	}
 }
 

@@ -40,6 +40,9 @@ const (
 	// compact some of them before raft has marked them as applied, and raft panics if its
 	// election timer fires at that moment.
 	snapshotEntries = 100
+	// keptEntries is the number of raft entries that stay in memory. No follower needs them, but
+	// they must be more than a restart replays.
+	keptEntries = 10 * snapshotEntries
 )
 
 // engine is an etcd server in this process. It opens no sockets.
@@ -75,7 +78,7 @@ func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool,
 	cfg.QuotaBackendBytes = quotaBytes
 	// Old revisions are needed only briefly, for example to resume an interrupted watch.
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModePeriodic, "10m"
-	cfg.SnapshotCount = snapshotEntries
+	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = snapshotEntries, keptEntries
 	cfg.UnsafeNoFsync = o.UnsafeNoFsync
 	e := &engine{lock: lock}
 	core := &etcdLog{log: o.Logger.With("component", "etcd"), ready: ready, died: func(err error) {

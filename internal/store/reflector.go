@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ type reflector struct {
 	etcd   *backend
 	sealer Sealer
 	cache  *cache
+	shared interner
 }
 
 // watched returns the range of keys that the cache follows: all objects, and the check value.
@@ -62,6 +64,7 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 		if d.change.val, err = sch.open(r.sealer, key, kv.Value); err != nil {
 			return d, fmt.Errorf("store: %s: %w", key, err)
 		}
+		r.shared.compact(reflect.ValueOf(d.change.val))
 	}
 	return d, nil
 }
