@@ -55,9 +55,10 @@ type Options struct {
 	// pleiad/nodeimage in the user's cache directory. Its file system must support
 	// file owners and modes.
 	CacheDir string
-	// AgentPath is the statically linked pleiad binary for the image. The default is
-	// the running program.
-	AgentPath string
+	// AddOns are the directories of add-ons to include with the built-in ones.
+	AddOns []string
+	// AgentVersion is the version that the nodes' agent reports. The default is "dev".
+	AgentVersion string
 	// Refresh rebuilds the Debian base and the disk with the current packages.
 	Refresh bool
 	// Progress receives the events of the build, one at a time. It must not block.
@@ -82,7 +83,8 @@ func defaultOutput(o Options, version string) string {
 	return fmt.Sprintf("pleiad-%s-%s-%s.%s", strings.ToLower(o.Kind), version, runtime.GOARCH, extension)
 }
 
-func findRecipe(kind string) (*recipe, string, error) {
+// findRecipe returns the recipe of a kind with its add-ons and those in the given directories.
+func findRecipe(kind string, addOns ...string) (*recipe, string, error) {
 	if kind == "" {
 		kind = Kubernetes
 	}
@@ -90,13 +92,19 @@ func findRecipe(kind string) (*recipe, string, error) {
 	if !slices.Contains(Kinds, kind) {
 		return nil, "", fmt.Errorf("unknown node image kind %q, available: %s", kind, strings.Join(Kinds, ", "))
 	}
+	if len(addOns) > 0 && kind != Kubernetes {
+		return nil, "", fmt.Errorf("%s images cannot have add-ons, only %s images can", kind, Kubernetes)
+	}
 	files, err1 := fs.Sub(embedded, strings.ToLower(kind))
 	common, err2 := fs.Sub(embedded, "common")
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, "", err
 	}
 	r, err := loadRecipe(files, common)
-	return r, kind, err
+	if err != nil {
+		return nil, "", err
+	}
+	return r, kind, r.includeAddOns(addOns)
 }
 
 // Manifest describes an amd64 system that has the Debian package of a kind and version. It has
@@ -121,6 +129,7 @@ type builder struct {
 	release   *release
 	arch      string
 	goVersion string
+	agentFile string
 	agentSum  string
 	cache     *cache
 	report    *reporter
@@ -145,7 +154,7 @@ func Build(ctx context.Context, o Options) (_ Result, err error) {
 }
 
 func newBuilder(ctx context.Context, o Options) (*builder, error) {
-	r, kind, err := findRecipe(o.Kind)
+	r, kind, err := findRecipe(o.Kind, o.AddOns...)
 	if err != nil {
 		return nil, err
 	}
@@ -166,11 +175,6 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	if err := checkTools(anyBootable(o.Formats)); err != nil {
 		return nil, err
 	}
-	if o.AgentPath == "" {
-		if o.AgentPath, err = os.Executable(); err != nil {
-			return nil, err
-		}
-	}
 	if o.CacheDir == "" {
 		dir, err := os.UserCacheDir()
 		if err != nil {
@@ -185,15 +189,6 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		return nil, err
 	}
 	// Check now what would otherwise fail at the end of a long build.
-	if err := checkAgent(o.AgentPath, b.arch); err != nil {
-		return nil, err
-	}
-	if o.AgentPath, err = filepath.Abs(o.AgentPath); err != nil {
-		return nil, err
-	}
-	if b.agentSum, err = fileSum(o.AgentPath); err != nil {
-		return nil, fmt.Errorf("agent binary: %w", err)
-	}
 	if info, err := os.Stat(filepath.Dir(o.Output)); err != nil {
 		return nil, fmt.Errorf("output: %w", err)
 	} else if !info.IsDir() {
@@ -229,6 +224,7 @@ func (b *builder) build(ctx context.Context) (Result, error) {
 	group.Go(func() error {
 		compile, cctx := errgroup.WithContext(gctx)
 		compile.SetLimit(compilers)
+		compile.Go(func() error { return b.compileAgent(cctx) })
 		for i, c := range b.release.components {
 			compile.Go(func() (err error) {
 				if err := context.Cause(cctx); err != nil {

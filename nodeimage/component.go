@@ -6,19 +6,25 @@ import (
 	"encoding/hex"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/pleiad/pleiad"
 )
 
 // componentStage is part of a component's cache key. Raise it when a change to
 // this file or to gobuild.go changes the binaries.
 const componentStage = 1
 
+// ownModule is the module of components that are compiled from pleiad.NodeSource.
+const ownModule = "pleiad"
+
 // component compiles one component. The result holds its binaries by name.
 func (b *builder) component(ctx context.Context, c component) (_ entry, err error) {
-	files, err := moduleFiles(b.release.recipe.files, c.Module)
+	files, err := moduleFiles(c.folder, c.Module)
 	if err != nil {
 		return entry{}, err
 	}
@@ -44,6 +50,11 @@ func (b *builder) component(ctx context.Context, c component) (_ entry, err erro
 // The modules of several versions ("kubernetes-v1.36") share the Go files in the
 // folder without a version ("kubernetes").
 func moduleFiles(recipe fs.FS, module string) (map[string]string, error) {
+	if module == ownModule {
+		files, err := readFiles(pleiad.NodeSource, ".")
+		maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "_test.go") })
+		return files, err
+	}
 	dir := path.Join("modules", module)
 	names, err := fs.Glob(recipe, dir+"/*")
 	if err != nil {
@@ -68,7 +79,7 @@ func moduleFiles(recipe fs.FS, module string) (map[string]string, error) {
 			files["go.mod"] = string(data)
 		case name == "module.sum":
 			files["go.sum"] = string(data)
-		case strings.HasSuffix(name, ".go"), strings.HasSuffix(name, ".go.in"):
+		case strings.HasSuffix(name, ".go"), strings.HasSuffix(name, ".go.in"), strings.HasSuffix(name, ".patch"), name == patchedSum:
 			files[strings.TrimSuffix(name, ".in")] = string(data)
 		}
 	}
@@ -82,10 +93,8 @@ func (b *builder) compile(ctx context.Context, c component, files map[string]str
 		return "", err
 	}
 	defer os.RemoveAll(src)
-	for name, content := range files {
-		if err := os.WriteFile(filepath.Join(src, name), []byte(content), 0o644); err != nil {
-			return "", err
-		}
+	if err := writeModule(ctx, src, files); err != nil {
+		return "", err
 	}
 	g, err := newGoBuild(c, src, b.arch, step)
 	if err != nil {
@@ -110,7 +119,11 @@ func (b *builder) compile(ctx context.Context, c component, files map[string]str
 
 // fileSum returns the SHA-256 of a file's content.
 func fileSum(name string) (string, error) {
-	f, err := os.Open(name)
+	return sumIn(os.DirFS(filepath.Dir(name)), filepath.Base(name))
+}
+
+func sumIn(folder fs.FS, name string) (string, error) {
+	f, err := folder.Open(name)
 	if err != nil {
 		return "", err
 	}

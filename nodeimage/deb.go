@@ -29,7 +29,7 @@ func (b *builder) writeDeb(ctx context.Context, node entry) (res Result, err err
 	defer func() { err = errors.Join(err, removeTree(root)) }()
 	for _, c := range []command{
 		{name: "cp", args: append([]string{"-a", "--link", "--parents", "--target-directory", root}, copied...), dir: node.path("rootfs")},
-		{name: "install", args: []string{"-D", b.options.AgentPath, filepath.Join(root, agentPath)}},
+		{name: "install", args: []string{"-D", b.agentFile, filepath.Join(root, agentPath)}},
 	} {
 		if err := c.run(ctx); err != nil {
 			return res, err
@@ -60,6 +60,9 @@ func (b *builder) debContent() (copied []string, written map[string]string, err 
 				copied = append(copied, bin.Node)
 			}
 		}
+	}
+	if len(r.addOns) > 0 {
+		copied = append(copied, addOnsPath)
 	}
 	var store string
 	if len(r.Images) > 0 {

@@ -46,6 +46,9 @@ func (b *builder) composeImages(ctx context.Context, root, dir string, binaries 
 }
 
 func (b *builder) composeImage(ctx context.Context, root string, out layout.Path, img imageRecipe, ref string, binaries map[string]string) error {
+	if img.Archive != "" {
+		return importArchive(ctx, out, img, ref, b.arch)
+	}
 	content := tree{}
 	if !img.Bare {
 		content = skeleton()
@@ -69,7 +72,16 @@ func (b *builder) composeImage(ctx context.Context, root string, out layout.Path
 	for p, name := range img.Files {
 		content[p] = node{mode: 0o755, file: binaries[name]}
 	}
-	layer, err := writeLayer(content, string(out))
+	run := v1.Config{
+		Entrypoint: img.Entrypoint, Cmd: img.Cmd, User: img.User,
+		Env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
+	}
+	return appendImage(out, ref, b.arch, run, content.write)
+}
+
+// appendImage adds an image to a layout. write writes the tar of its only layer.
+func appendImage(out layout.Path, ref, arch string, run v1.Config, write func(io.Writer) error) error {
+	layer, err := writeLayer(write, string(out))
 	if err != nil {
 		return err
 	}
@@ -83,16 +95,13 @@ func (b *builder) composeImage(ctx context.Context, root string, out layout.Path
 		return err
 	}
 	config = config.DeepCopy()
-	config.OS, config.Architecture = "linux", b.arch
-	config.Config = v1.Config{
-		Entrypoint: img.Entrypoint, Cmd: img.Cmd, User: img.User,
-		Env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
-	}
+	config.OS, config.Architecture = "linux", arch
+	config.Config = run
 	if image, err = mutate.ConfigFile(image, config); err != nil {
 		return err
 	}
 	return out.AppendImage(image,
-		layout.WithPlatform(v1.Platform{OS: "linux", Architecture: b.arch}),
+		layout.WithPlatform(v1.Platform{OS: "linux", Architecture: arch}),
 		layout.WithAnnotations(map[string]string{"io.containerd.image.name": ref}))
 }
 
@@ -104,14 +113,14 @@ type fileLayer struct {
 	hash v1.Hash
 }
 
-func writeLayer(content tree, dir string) (*fileLayer, error) {
+func writeLayer(write func(io.Writer) error, dir string) (*fileLayer, error) {
 	f, err := os.CreateTemp(dir, ".layer-")
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	sum := sha256.New()
-	if err := content.write(io.MultiWriter(f, sum)); err != nil {
+	if err := write(io.MultiWriter(f, sum)); err != nil {
 		os.Remove(f.Name())
 		return nil, err
 	}

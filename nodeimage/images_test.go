@@ -170,23 +170,3 @@ func TestComposeImages(t *testing.T) {
 		t.Errorf("the image is empty (%v)", err)
 	}
 }
-
-func TestCheckAgent(t *testing.T) {
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := checkAgent(self, "arm64"); err == nil {
-		t.Error("agent for another architecture: got no error")
-	}
-	script := filepath.Join(t.TempDir(), "pleiad")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := checkAgent(script, "amd64"); err == nil {
-		t.Error("script instead of the agent: got no error")
-	}
-	if err := checkAgent("/bin/ls", "amd64"); err == nil || !strings.Contains(err.Error(), "CGO_ENABLED=0") {
-		t.Errorf("dynamically linked agent: got error %v, want advice", err)
-	}
-}

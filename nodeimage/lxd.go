@@ -42,7 +42,7 @@ func (b *builder) writeLXD(ctx context.Context, node entry, dir string, step *st
 			node.path("rootfs"), rootfs, "-noappend", "-comp", "zstd",
 			"-Xcompression-level", strconv.Itoa(squashLevel), "-p", agentPath + ` f 0755 0 0 cat "$PLEIAD_AGENT"`,
 		},
-		env: []string{"PLEIAD_AGENT=" + b.options.AgentPath},
+		env: []string{"PLEIAD_AGENT=" + b.agentFile},
 		line: func(line string) {
 			if m := packed.FindStringSubmatch(line); m != nil {
 				step.progress(fmt.Sprintf("packed %s of %s blocks, %s", m[1], m[2], m[3]))

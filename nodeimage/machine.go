@@ -82,7 +82,7 @@ func (b *builder) machine(ctx context.Context, node entry) (entry, error) {
 func (b *builder) convert(ctx context.Context, machine entry, dir string, sizeMiB int64, args ...string) error {
 	raw, agent := filepath.Join(dir, rawDisk), filepath.Join(dir, "agent")
 	// debugfs cannot quote every path, so it gets relative ones.
-	if err := os.Symlink(b.options.AgentPath, agent); err != nil {
+	if err := os.Symlink(b.agentFile, agent); err != nil {
 		return err
 	}
 	root := fmt.Sprintf("%s?offset=%d", rawDisk, rootOffsetMiB<<20)

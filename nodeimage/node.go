@@ -12,7 +12,7 @@ import (
 )
 
 // nodeStage is part of a node's cache key. Raise it when a change to this file,
-// images.go, tree.go, preload.go or duplicates.go changes the root file system.
+// or to the code that it calls, changes the root file system.
 const nodeStage = 3
 
 // node builds the node's root file system, with everything except the agent.
@@ -26,7 +26,12 @@ func (b *builder) node(ctx context.Context, base entry, components []entry) (_ e
 	for i, c := range b.release.components {
 		parts = append(parts, c.id(), components[i].ID)
 	}
-	k, err := key("node", nodeStage, base.ID, parts, b.release.components, files, r.Units, r.Disabled, r.Directories, b.release.packages, r.Images, r.Layers, b.release.references())
+	archives, err := archiveSums(r.Images)
+	if err != nil {
+		return entry{}, err
+	}
+	k, err := key("node", nodeStage, base.ID, parts, b.release.components, files, r.Units, r.Disabled, r.Directories,
+		b.release.packages, r.Images, r.Layers, b.release.references(), r.addOns, archives)
 	if err != nil {
 		return entry{}, err
 	}
@@ -69,23 +74,32 @@ func (b *builder) node(ctx context.Context, base entry, components []entry) (_ e
 func recipeFiles(folders ...fs.FS) (map[string]string, error) {
 	files := map[string]string{}
 	for _, folder := range folders {
-		err := fs.WalkDir(folder, "files", func(name string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() {
-				return err
-			}
-			at := strings.TrimPrefix(name, "files/")
-			if _, twice := files[at]; twice {
-				return fmt.Errorf("%s exists in two folders", name)
-			}
-			data, err := fs.ReadFile(folder, name)
-			files[at] = string(data)
-			return err
-		})
+		own, err := readFiles(folder, "files")
 		if err != nil {
 			return nil, err
 		}
+		for name, content := range own {
+			at := strings.TrimPrefix(name, "files/")
+			if _, twice := files[at]; twice {
+				return nil, fmt.Errorf("%s exists in two folders", name)
+			}
+			files[at] = content
+		}
 	}
 	return files, nil
+}
+
+// readFiles returns the contents of the files under dir, by their paths in folder.
+func readFiles(folder fs.FS, dir string) (map[string]string, error) {
+	files := map[string]string{}
+	return files, fs.WalkDir(folder, dir, func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		data, err := fs.ReadFile(folder, name)
+		files[name] = string(data)
+		return err
+	})
 }
 
 // install copies files and binaries to the root file system and enables and
@@ -132,6 +146,11 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 			if err := writeAt(root, bin.Node, data, 0o755); err != nil {
 				return err
 			}
+		}
+	}
+	for _, a := range b.release.recipe.addOns {
+		if err := a.install(ctx, root); err != nil {
+			return err
 		}
 	}
 	systemctl := func(do string, units []string) error {

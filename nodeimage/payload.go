@@ -1,9 +1,9 @@
 package nodeimage
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"debug/elf"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -27,7 +27,7 @@ import (
 const payloadStage = 2
 
 // agentPath is the path of the agent's binary in a node.
-const agentPath = "usr/local/bin/pleiad"
+const agentPath = "usr/local/bin/pleiad-agent"
 
 // Formats of node images.
 const (
@@ -158,25 +158,31 @@ func (b *builder) verifyAgent(ctx context.Context, cat command) error {
 		return err
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != b.agentSum {
-		return fmt.Errorf("the agent in the image has SHA-256 %s, want %s: the disk is full, or %s changed during the build", got, b.agentSum, b.options.AgentPath)
+		return fmt.Errorf("the agent in the image has SHA-256 %s, want %s: check that the disk is not full", got, b.agentSum)
 	}
 	return nil
 }
 
-// checkAgent returns an error if the binary cannot run in a node.
-func checkAgent(name, arch string) error {
-	f, err := elf.Open(name)
+// compileAgent builds the agent. It changes with every version of Pleiad, so it goes into the
+// payloads, and the earlier stages stay in the cache.
+func (b *builder) compileAgent(ctx context.Context) error {
+	files, err := moduleFiles(nil, ownModule)
 	if err != nil {
-		return fmt.Errorf("agent binary %s: %w", name, err)
+		return err
 	}
-	defer f.Close()
-	if want := map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}[arch]; f.Machine != want {
-		return fmt.Errorf("agent binary %s is for %s, the image is for %s", name, f.Machine, arch)
+	name := path.Base(agentPath)
+	c := component{
+		Name: name, Version: cmp.Or(b.options.AgentVersion, "dev"), LDFlags: []string{"-X 'main.version=${version}'"},
+		Binaries: []binary{{Name: name, Package: "./cmd/" + name}},
 	}
-	for _, p := range f.Progs {
-		if p.Type == elf.PT_INTERP {
-			return fmt.Errorf("agent binary %s is dynamically linked: build it with CGO_ENABLED=0", name)
-		}
+	e, err := b.stage("agent", c.Version, []any{componentStage, c, files, b.goVersion, b.arch}, func(dir string, step *step) error {
+		_, err := b.compile(ctx, c, files, dir, step)
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	return nil
+	b.agentFile = e.path(name)
+	b.agentSum, err = fileSum(b.agentFile)
+	return err
 }

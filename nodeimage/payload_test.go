@@ -25,34 +25,28 @@ func TestChooseFormats(t *testing.T) {
 
 // TestDeb packs a node of empty files, and reads the package with dpkg-deb.
 func TestDeb(t *testing.T) {
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	dir := t.TempDir()
 	r, kind, err := findRecipe(Kubernetes)
-	check(err)
-	b := &builder{arch: "amd64", report: &reporter{}, options: Options{Kind: kind, AgentPath: os.DevNull, Output: filepath.Join(dir, "node.deb")}}
+	check(t, err)
+	b := &builder{arch: "amd64", report: &reporter{}, agentFile: os.DevNull, options: Options{Kind: kind, Output: filepath.Join(dir, "node.deb")}}
 	b.release, err = r.release("")
-	check(err)
+	check(t, err)
 	b.cache, err = openCache(t.Context(), dir, func() {})
-	check(err)
-	defer func() { check(b.cache.close()) }()
+	check(t, err)
+	defer func() { check(t, b.cache.close()) }()
 	copied, _, err := b.debContent()
-	check(err)
+	check(t, err)
 	node := entry{dir: dir}
 	for _, name := range copied {
-		check(writeAt(node.path("rootfs"), name, nil, 0o644))
+		check(t, writeAt(node.path("rootfs"), name, nil, 0o644))
 	}
 	res, err := b.writeDeb(t.Context(), node)
-	check(err)
+	check(t, err)
 
 	files, err := command{name: "dpkg-deb", args: []string{"--contents", res.Path}}.output(t.Context())
-	check(err)
+	check(t, err)
 	control, err := command{name: "dpkg-deb", args: []string{"--info", res.Path, "control", "preinst", "postinst", "prerm"}}.output(t.Context())
-	check(err)
+	check(t, err)
 	for text, want := range map[string]bool{
 		"./" + agentPath: true, "./usr/bin/kubelet": true, "./" + containerdStore: true, "./etc/modules-load.d/pleiad.conf": true,
 		"Package: pleiad-node-kubernetes": true, ", keepalived,": true, "kubelet.service network-policy.service pleiad-agent.service": true,

@@ -31,6 +31,7 @@ type recipe struct {
 
 	files  fs.FS // the recipe's folder
 	common fs.FS // the folder that all recipes share
+	addOns []addOn
 }
 
 type baseRecipe struct {
@@ -48,6 +49,8 @@ type component struct {
 	Tags     []string `json:"tags,omitempty"`
 	LDFlags  []string `json:"ldflags,omitempty"`
 	Binaries []binary `json:"binaries"`
+
+	folder fs.FS // the folder of the recipe or add-on, which contains modules/
 }
 
 func (c component) id() string { return c.Name + "@" + c.Version }
@@ -69,6 +72,9 @@ type imageRecipe struct {
 	Entrypoint []string          `json:"entrypoint,omitempty"`
 	Cmd        []string          `json:"cmd,omitempty"`
 	User       string            `json:"user,omitempty"`
+	Archive    string            `json:"archive,omitempty"`
+
+	folder fs.FS // the folder of the add-on, which contains the archive
 }
 
 type layerRecipe struct {
@@ -112,6 +118,9 @@ func loadRecipe(files, common fs.FS) (*recipe, error) {
 	r := &recipe{files: files, common: common}
 	if err := yaml.UnmarshalStrict(data, r); err != nil {
 		return nil, fmt.Errorf("versions.yaml: %w", err)
+	}
+	for i := range r.Components {
+		r.Components[i].folder = files
 	}
 	if err := r.check(); err != nil {
 		return nil, fmt.Errorf("versions.yaml: %w", err)
@@ -168,6 +177,7 @@ func (rel *release) manifest(kind, arch string) archive.Manifest {
 	m := archive.Manifest{
 		FormatVersion: archive.FormatVersion, Kind: kind, Version: rel.version, Architecture: arch,
 		Components: map[string]string{"debian": rel.recipe.Base.Suite}, Images: rel.references(),
+		AddOns: rel.recipe.describeAddOns(),
 	}
 	for _, c := range rel.components {
 		m.Components[c.Name] = c.Version
@@ -178,8 +188,9 @@ func (rel *release) manifest(kind, arch string) archive.Manifest {
 
 // expand replaces variables such as ${version} in one of the component's linker flags.
 func (c component) expand(flag string) (string, error) {
-	parts := strings.SplitN(strings.TrimPrefix(c.Version, "v"), ".", 3)
-	values := map[string]string{"version": c.Version, "major": parts[0], "minor": parts[1], "date": c.Date}
+	major, rest, _ := strings.Cut(strings.TrimPrefix(c.Version, "v"), ".")
+	minor, _, _ := strings.Cut(rest, ".")
+	values := map[string]string{"version": c.Version, "major": major, "minor": minor, "date": c.Date}
 	var unknown error
 	out := os.Expand(flag, func(name string) string {
 		if values[name] == "" {
@@ -223,8 +234,20 @@ func (r *recipe) check() error {
 			bad("component %s is defined twice", c.id())
 		}
 		seen[c.id()] = true
-		if err := r.checkComponent(c); err != nil {
+		if err := c.check(); err != nil {
 			bad("component %s: %w", c.id(), err)
+		}
+	}
+	for i, l := range r.Layers {
+		if slices.ContainsFunc(r.Layers[:i], func(other layerRecipe) bool { return other.Name == l.Name }) {
+			bad("layer %s is defined twice", l.Name)
+		}
+	}
+	for _, img := range r.Images {
+		if img.Archive != "" {
+			if err := img.checkArchive(); err != nil {
+				bad("image %s: %w", img.Name, err)
+			}
 		}
 	}
 	if len(r.Releases) == 0 {
@@ -238,7 +261,7 @@ func (r *recipe) check() error {
 	return errors.Join(errs...)
 }
 
-func (r *recipe) checkComponent(c component) error {
+func (c component) check() error {
 	if !nameRule.MatchString(c.Name) || !versionRule.MatchString(c.Version) || !nameRule.MatchString(c.Module) {
 		return fmt.Errorf("invalid name %q, version %q or module %q", c.Name, c.Version, c.Module)
 	}
@@ -260,7 +283,10 @@ func (r *recipe) checkComponent(c component) error {
 			return err
 		}
 	}
-	mod, err := fs.ReadFile(r.files, path.Join("modules", c.Module, "module.mod"))
+	if c.Module == ownModule {
+		return nil
+	}
+	mod, err := fs.ReadFile(c.folder, path.Join("modules", c.Module, "module.mod"))
 	if err != nil {
 		return err
 	}

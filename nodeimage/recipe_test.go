@@ -33,17 +33,16 @@ func kubernetesFiles(t *testing.T) fstest.MapFS {
 // TestEmbeddedRecipe loads the embedded recipe, which compares versions.yaml with the
 // requirements of the modules.
 func TestEmbeddedRecipe(t *testing.T) {
-	files := kubernetesFiles(t)
-	r, err := loadRecipe(files, nil)
+	r, _, err := findRecipe(Kubernetes)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range r.Components {
-		module, err := moduleFiles(files, c.Module)
+		module, err := moduleFiles(c.folder, c.Module)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.Requires != "" && !strings.Contains(module["go.sum"], c.Requires+" "+c.Version+" h1:") {
+		if c.Requires != "" && !strings.Contains(module["go.sum"]+module[patchedSum], c.Requires+" "+c.Version+" h1:") {
 			t.Errorf("modules/%s/module.sum has no checksum for %s %s", c.Module, c.Requires, c.Version)
 		}
 		for name := range module {

@@ -20,6 +20,8 @@ var tools = []tool{
 	{program: "gcc", debian: "gcc"},
 	{program: "pkg-config", debian: "pkg-config"},
 	{program: "apt-config", debian: "apt"},
+	{program: "patch", debian: "patch"},
+	{program: "tar", debian: "tar"},
 	{program: "cp", debian: "coreutils"},
 	{program: "chroot", debian: "coreutils"},
 	{file: "/usr/include/stdlib.h", debian: "libc6-dev"},

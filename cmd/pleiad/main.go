@@ -1,4 +1,4 @@
-// Command pleiad contains all of Pleiad: the server, the agent inside nodes, the devbox, and
+// Command pleiad contains the server, the builder of node images, the devbox, and
 // the command line for users. This package only connects the parts: it names the available
 // kinds of cluster and drivers.
 package main
@@ -22,5 +22,5 @@ func main() {
 
 // commands returns the commands that do not talk to a server.
 func commands() []*cobra.Command {
-	return []*cobra.Command{serverCommand(), restoreCommand(), agentCommand(), devboxCommand()}
+	return []*cobra.Command{serverCommand(), restoreCommand(), devboxCommand()}
 }

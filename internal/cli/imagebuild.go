@@ -19,7 +19,7 @@ import (
 func imageBuild(s *session) *cobra.Command {
 	var options nodeimage.Options
 	c := &cobra.Command{
-		Example: "  pleiad image build kubernetes --format lxd,qcow2,ova --file kubernetes.tar",
+		Example: "  pleiad image build kubernetes --format lxd,qcow2,ova --file kubernetes.tar\n  pleiad image build kubernetes --add-on ./cert-manager",
 		Use:     "build [KIND]", Short: "Build a node image on this machine", Args: args(0, 1),
 		Long: `Build a node image on this machine. A node image is the root file system from which
 the nodes of a cluster start, with all programs and container images included.
@@ -38,7 +38,7 @@ reuse its results.`,
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
 			show, stopDisplay := s.progress.showBuild()
-			options.Progress = show
+			options.Progress, options.AgentVersion = show, cmd.Root().Version
 			result, err := nodeimage.Build(ctx, options)
 			stopDisplay()
 			if err != nil {
@@ -58,7 +58,8 @@ reuse its results.`,
 	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write (default: named after kind and version)")
 	f.StringVar(&options.Mirror, "mirror", "", "`URL` of a Debian mirror (default: the apt sources of this machine)")
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
-	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` for the image (default: this program)")
+	f.StringArrayVar(&options.AddOns, "add-on", nil, "`DIRECTORY` of an add-on to include with the built-in ones (repeatable)")
+	must(c.MarkFlagDirname("add-on"))
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
 }

@@ -101,6 +101,19 @@ components:
       - {name: etcd, package: go.etcd.io/etcd/server/v3, node: usr/bin/etcd}
       - {name: etcdctl, package: go.etcd.io/etcd/etcdctl/v3, node: usr/bin/etcdctl}
 
+  - name: etcdutl
+    version: v3.7.3
+    module: etcdutl
+    requires: go.etcd.io/etcd/etcdutl/v3
+    binaries:
+      - {name: etcdutl, package: go.etcd.io/etcd/etcdutl/v3, node: usr/bin/etcdutl}
+
+  - name: etcd-backup
+    version: v1.0.0
+    module: etcd-backup
+    binaries:
+      - {name: etcd-backup, package: ., node: usr/bin/etcd-backup}
+
   - name: coredns
     version: v1.14.6
     module: coredns
@@ -230,6 +243,8 @@ layers:
     files: [etc/protocols, etc/services]
     links:
       usr/sbin/xtables-nft-multi: [usr/sbin/iptables, usr/sbin/iptables-save, usr/sbin/iptables-restore, usr/sbin/ip6tables, usr/sbin/ip6tables-save, usr/sbin/ip6tables-restore]
+  - name: certificates
+    files: [etc/ssl/certs/ca-certificates.crt]
   - name: busybox
     programs: [usr/bin/busybox]
     files: [etc/protocols, etc/services]
@@ -244,7 +259,7 @@ layers:
 registry: pleiad.local
 releases:
   - version: v1.37.1
-    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.37.1
       kube-controller-manager: v1.37.1
@@ -256,7 +271,7 @@ releases:
       flannel: node
       busybox: 1.35.0
   - version: v1.36.3
-    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.36.3
       kube-controller-manager: v1.36.3

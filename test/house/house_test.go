@@ -63,6 +63,7 @@ var rooms = [][]string{
 	{"internal/control/controltest"},
 	{"internal/api"},
 	{"internal/client"},
+	{"github.com/pleiad/pleiad"}, // the root package
 	{"nodeimage"},
 	{"internal/cli"},
 	{"internal/server"},

@@ -1,0 +1,27 @@
+// Command pleiad-agent is the agent inside nodes. It is separate from pleiad, because every node
+// would pay with memory for the server's packages. The image builder compiles it.
+package main
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/pleiad/pleiad/internal/node"
+)
+
+// Set by the image builder.
+var version string
+
+func main() {
+	log := slog.New(slog.NewTextHandler(os.Stdout, nil))
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	err := node.Run(ctx, node.Options{Version: version, Log: log})
+	stop()
+	if err != nil {
+		log.Error("agent failed", "error", err)
+		os.Exit(1)
+	}
+}

@@ -1,0 +1,12 @@
+// Package pleiad holds the source of Pleiad's programs that run inside nodes. The image builder
+// compiles them, so users install one program while nodes run small ones.
+package pleiad
+
+import "embed"
+
+// NodeSource is the part of this module that the programs in nodes need.
+//
+//go:embed go.mod go.sum cmd/pleiad-agent/*.go
+//go:embed internal/atomicfile/*.go internal/model/*.go internal/plan/*.go
+//go:embed internal/node/*.go internal/node/bootstrap/*.go internal/node/wire/*.go
+var NodeSource embed.FS
