@@ -55,6 +55,7 @@ This needs root privileges. "make devbox" installs the required packages first.`
 	f.StringVar(&o.Image, "image", "", "`FILE` of the node image")
 	f.StringVar(&o.Cluster, "cluster", "demo", "`NAME` of the cluster to create; empty for none")
 	f.IntVar(&o.Workers, "workers", 2, "`NUMBER` of workers")
+	f.StringVar(&o.AddOns, "add-on", "", "`NAMES` of the cluster's add-ons, comma separated, or none (default: the image's default add-ons)")
 	f.IntVar(&o.Hosts, "hosts", 1, "`NUMBER` of LXD daemons to run as hosts")
 	f.IntVar(&o.Port, "port", server.DefaultPort, "`PORT` of the server; the LXD daemons use the next ones")
 	f.StringVar(&o.Bridge, "bridge", "pleiad0", "`NAME` of the network bridge")

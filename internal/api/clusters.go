@@ -60,6 +60,7 @@ func clusterRoutes(s *server) {
 	act(s, n.op("deleteCluster", "DELETE /v1/clusters/{id}", "Delete a cluster in any state"), n, s.Clusters.DeleteCluster)
 	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", "List the nodes of a cluster"), n, "clusterId", vms)
 	listIn(s, n.op("listClusterTasks", "GET /v1/clusters/{id}/tasks", "List the tasks of a cluster"), n, "entityId", tasks, "state")
+	addOnRoutes(s)
 	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
 	credentialRoutes(s)
 }

@@ -205,6 +205,7 @@ var rules = map[string]rule{
 	"PATCH /v1/clusters/{id}":                    need(policy.Grant, clusters), // mirrors decide what privileged pods run
 	"POST /v1/clusters/{id}/resize":              need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/change_version":      need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/add-ons":             need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/resume":              need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/trigger_maintenance": need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/iam":                 need(policy.Grant, clusters),

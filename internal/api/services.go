@@ -42,6 +42,7 @@ type Services struct {
 	Orphans         Orphans
 	Subnets         Subnets
 	Deployments     Deployments
+	AddOns          AddOns
 	Clusters        Clusters
 	VMs             VMs
 	Disks           Disks
@@ -64,6 +65,7 @@ func ServicesOf(c *control.Controller) Services {
 		Orphans:         c.Orphans,
 		Subnets:         c.Subnets,
 		Deployments:     c.Deployment,
+		AddOns:          c.AddOns,
 		Clusters:        c.Clusters,
 		VMs:             c.VMs,
 		Disks:           c.Disks,

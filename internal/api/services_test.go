@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -266,6 +267,10 @@ func (f fakeClusters) ChangeClusterVersion(_ context.Context, id string, op mode
 func (f fakeClusters) ResumeCluster(_ context.Context, id string) (*model.Task, error) {
 	return f.record("ResumeCluster " + id)
 }
+func (f fakeClusters) ChangeAddOns(_ context.Context, id string, c model.AddOnChange) (*model.Task, error) {
+	return f.record("ChangeAddOns " + id + " " + strings.Join(c.Enable, ","))
+}
+
 func (f fakeClusters) TriggerMaintenance(_ context.Context, id string) (*model.Task, error) {
 	return f.record("TriggerMaintenance " + id)
 }

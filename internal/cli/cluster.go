@@ -36,7 +36,7 @@ var clusters = resource[model.Cluster, client.Clusters]{
 		{"Properties", func(c model.Cluster) string { return pairsText(c.ExtendedProperties) }},
 		{"Conditions", func(c model.Cluster) string { return conditionsText(c.Conditions) }},
 		{"Current task", func(c model.Cluster) string { return c.TaskID }},
-	}, egressColumns(func(c model.Cluster) model.Egress { return c.Egress })),
+	}, egressColumns(func(c model.Cluster) model.Egress { return c.Egress }), []column[model.Cluster]{{"Add-ons", addOnsText}}),
 	state:  func(c model.Cluster) string { return string(c.State) },
 	list:   client.Clusters.List,
 	get:    client.Clusters.Get,
@@ -54,7 +54,7 @@ func clusterCommand(s *session) *cobra.Command {
 	listVMs := vmsOf(s, clusters, client.Clusters.VMs)
 	listVMs.Aliases = []string{"list_vms"}
 	return clusters.command(s, clusterCreate(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterChangeVersion(s), clusterResume(s),
-		clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s),
+		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 

@@ -20,6 +20,7 @@ type clusterFlags struct {
 	additionalSubnets     string
 	properties            map[string]*string // by name of the property
 	egress                egressFlags
+	addOns                addOnFlags
 	noWait                bool
 }
 
@@ -73,6 +74,7 @@ func clusterCreate(s *session) *cobra.Command {
 		f.BoolVar(&flags.converged, "converged", false, "run workloads on the control plane nodes, too")
 		f.IntVar(&spec.WorkerBatchExpansionSize, "batchSize", 0, "`NUMBER` of workers to add at a time")
 	})
+	flags.addOns.add(s, c)
 	flagGroup(c, "Network", func(f *pflag.FlagSet) {
 		f.StringVarP(&flags.subnet, "subnet-id", "w", "", "`ID|NAME` of the nodes' subnet (default: the default subnet)")
 		f.StringVar(&flags.additionalSubnets, "additional-subnets", "", "`SUBNETS` for further interfaces of the nodes, comma separated")
@@ -140,6 +142,9 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	spec.WorkerCount, spec.ControlPlaneCount = &f.workers, &f.controlPlane
 	if c.Flags().Changed("converged") {
 		spec.Converged = &f.converged
+	}
+	if err := f.addOns.fill(spec); err != nil {
+		return err
 	}
 	egress, err := f.egress.update(c, model.Egress{})
 	if err != nil {

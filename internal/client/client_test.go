@@ -200,6 +200,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.PortGroups.Get(ctx, id); return err },
 		func() error { _, err := c.Subnets.Update(ctx, id, model.SubnetUpdateSpec{}); return err },
 		func() error { _, err := c.Subnets.SetPortGroups(ctx, id, nil); return err },
+		func() error { _, err := c.Clusters.ChangeAddOns(ctx, id, model.AddOnChange{}); return err },
 		func() error { _, err := c.Clusters.TriggerMaintenance(ctx, id); return err },
 		func() error { _, err := c.Deployments.SetSecurityGroups(ctx, id, nil); return err },
 		func() error { _, err := c.VMs.Create(ctx, id, model.VMCreateSpec{}); return err },

@@ -38,6 +38,11 @@ func (k Clusters) ChangeVersion(ctx context.Context, id string, op model.Cluster
 	return k.c.create(ctx, at("clusters", id, "change_version"), op)
 }
 
+// ChangeAddOns enables, disables or configures add-ons of a cluster.
+func (k Clusters) ChangeAddOns(ctx context.Context, id string, change model.AddOnChange) (*model.Task, error) {
+	return k.c.create(ctx, at("clusters", id, "add-ons"), change)
+}
+
 // Resume resumes a failed cluster from the step that failed.
 func (k Clusters) Resume(ctx context.Context, id string) (*model.Task, error) {
 	return k.c.create(ctx, at("clusters", id, "resume"), nil)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/accounts"
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/authority"
 	"github.com/pleiad/pleiad/internal/control/clusters"
@@ -87,6 +88,7 @@ type Controller struct {
 	Disks      *disks.Service
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
+	AddOns     *addons.Service
 	Deployment *deployment.Service
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
@@ -149,6 +151,7 @@ func New(cfg Config) *Controller {
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
 		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
+	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(deployment.Housekeeping(base, cmp.Or(cfg.AuditRetention, audit.DefaultRetention))...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
@@ -167,6 +170,7 @@ func New(cfg Config) *Controller {
 		Disks:      &disks.Service{Base: base, Writer: users, Ledger: ledger},
 		Orphans:    &orphans.Service{Base: base, Writer: users},
 		Clusters:   &clusters.Service{Core: core, Writer: users},
+		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Deployment: &deployment.Service{Base: base, Writer: users},
 		Nodes:      nodes,
 		Replicas:   runner,

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/disks"
 	"github.com/pleiad/pleiad/internal/control/hosts"
@@ -40,6 +41,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		}
 	}
 	for _, r := range []any{
+		&addons.Reconciler{},
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 	} {

@@ -39,7 +39,11 @@ func (o *Options) cluster(ctx context.Context) error {
 		c = cluster{}
 	}
 	if c.id == "" {
-		if err := o.run(ctx, "cluster", "create", "-n", o.Cluster, "-k", "KUBERNETES", "-c", fmt.Sprint(o.Workers)); err != nil {
+		create := []string{"cluster", "create", "-n", o.Cluster, "-k", "KUBERNETES", "-c", fmt.Sprint(o.Workers)}
+		if o.AddOns != "" {
+			create = append(create, "--add-on", o.AddOns)
+		}
+		if err := o.run(ctx, create...); err != nil {
 			return err
 		}
 	}

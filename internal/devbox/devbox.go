@@ -50,6 +50,8 @@ type Options struct {
 	// Cluster is the name of the cluster to create, or empty for none.
 	Cluster string
 	Workers int
+	// AddOns is the cluster's --add-on flag. If it is empty, the cluster has the default add-ons.
+	AddOns string
 	// Out receives the progress.
 	Out io.Writer
 }

@@ -99,6 +99,13 @@ type Discs interface {
 	DetachISO(ctx context.Context, vmID string) error
 }
 
+// Filters is implemented by Drivers that filter the addresses of VMs.
+type Filters interface {
+	// SetFloating replaces the floating addresses of a VM's first interface, without interrupting
+	// its traffic. The other fields of n are those that the VM was created with.
+	SetFloating(ctx context.Context, vmID string, n model.VMNetwork) error
+}
+
 // Screens is implemented by Drivers whose VMs have a screen.
 type Screens interface {
 	// ConsoleTicket returns a ticket that gives access to the screen of a running VM.

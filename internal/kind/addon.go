@@ -2,13 +2,6 @@ package kind
 
 import "github.com/pleiad/pleiad/internal/model"
 
-// Server tells add-ons how to reach Pleiad.
-type Server struct {
-	URLs []string
-	// CA has the certificates that verify the servers, PEM.
-	CA string
-}
-
 // AddOnInput is what an add-on needs to know about the installation, such as another cluster's address.
 type AddOnInput struct {
 	// Data may contain secrets.

@@ -122,8 +122,7 @@ type View struct {
 	Subnet *model.Subnet
 	// Egress is the outbound access of the nodes, merged from the deployment and the cluster.
 	Egress model.Egress
-	// Server and AddOnInputs are set only for clusters with add-ons.
-	Server      Server
+	// AddOnInputs are the inputs of the cluster's add-ons, by name.
 	AddOnInputs map[string]AddOnInput
 	// Secrets are the issued secrets, by Request.Name.
 	Secrets map[string]Secret

@@ -12,6 +12,8 @@ type AddOn struct {
 	Addresses    int                `json:"addresses,omitempty" doc:"Number of floating addresses that it gets. A value named addresses takes precedence."`
 	Token        bool               `json:"token,omitempty" doc:"Whether it gets a token that identifies it and its cluster to Pleiad."`
 	Certificates []AddOnCertificate `json:"certificates,omitempty"`
+
+	KubeletCertificates bool `json:"kubeletCertificates,omitempty" doc:"Whether the kubelets need server certificates from the cluster's CA."`
 }
 
 // AddOnValue describes a setting of an add-on.
@@ -91,4 +93,12 @@ func (c *Cluster) AddOnAddresses() []string {
 		all = append(all, a.Addresses...)
 	}
 	return all
+}
+
+// ConditionFilterUpdated is False for a node whose address filter may differ from VMNetwork.Floating.
+const ConditionFilterUpdated = "FilterUpdated"
+
+// RunsWorkloads reports whether one of the cluster's nodes runs users' workloads.
+func (c *Cluster) RunsWorkloads(node *VM) bool {
+	return node.Pool != ServiceGroup && (node.Pool != "" || c.Converged)
 }

@@ -78,6 +78,8 @@ type Cluster struct {
 	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
 	// AddOns are sorted so that each follows those that it requires.
 	AddOns []ClusterAddOn `json:"addOns,omitempty"`
+	// RetiredAddresses belonged to add-ons. They stay leased until no node's filter passes them.
+	RetiredAddresses []string `json:"retiredAddresses,omitempty"`
 	// Endpoint is the URL of the cluster's API, e.g. https://100.64.10.20:6443.
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`

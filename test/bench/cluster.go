@@ -248,7 +248,7 @@ func parsePhases(text string) (map[string]float64, error) {
 func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, clusterType model.ClusterType, name string) (m milestones, err error) {
 	workers := 2
 	began := time.Now()
-	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(clusterType), WorkerCount: &workers})
+	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(clusterType), WorkerCount: &workers, AddOns: []string{}})
 	if err != nil {
 		return m, err
 	}

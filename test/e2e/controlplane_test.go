@@ -23,7 +23,7 @@ func TestControlPlane(t *testing.T) {
 	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, b) })
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })
 	network := b.createOwnSubnet(t)
-	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "none", "-c", "2", "-v", "small")
 	t.Run("a cluster in use", func(t *testing.T) { testClusterInUse(t, b) })
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "1")
 	worker := b.kube(t, "demo", "get", "nodes", "-l", "!node-role.kubernetes.io/control-plane", "-o", "jsonpath={.items[0].metadata.name}")

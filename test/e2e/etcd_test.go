@@ -18,7 +18,7 @@ func testServerKills(t *testing.T, b *box, name string, createFlags ...string) {
 		nodes, kills int
 		args         []string
 	}{
-		{2, 4, append([]string{"create", "-n", name, "-k", "KUBERNETES", "-c", "1", "-v", "small"}, createFlags...)},
+		{2, 4, append([]string{"create", "-n", name, "-k", "KUBERNETES", "--add-on", "none", "-c", "1", "-v", "small"}, createFlags...)},
 		{3, 2, []string{"resize", name, "2"}},
 		{2, 2, []string{"resize", name, "1"}},
 	} {
@@ -54,8 +54,8 @@ func freezeWorker(t *testing.T, b *box) (worker model.VM, since time.Time) {
 // testSharedEtcd runs two clusters on the etcd nodes of one. It deletes an etcd node and the
 // other cluster's only master on their hosts. Both must be replaced without loss of data.
 func testSharedEtcd(t *testing.T, b *box) {
-	b.run(t, 5*time.Minute, "cluster", "create", "-n", "lender", "-k", "KUBERNETES", "-c", "1", "--etcd", "3", "--etcd-vm-flavor", "tiny", "-v", "small")
-	b.run(t, 5*time.Minute, "cluster", "create", "-n", "borrower", "-k", "KUBERNETES", "-c", "0", "--etcd-of", "lender", "-v", "small")
+	b.run(t, 5*time.Minute, "cluster", "create", "-n", "lender", "-k", "KUBERNETES", "--add-on", "none", "-c", "1", "--etcd", "3", "--etcd-vm-flavor", "tiny", "-v", "small")
+	b.run(t, 5*time.Minute, "cluster", "create", "-n", "borrower", "-k", "KUBERNETES", "--add-on", "none", "-c", "0", "--etcd-of", "lender", "-v", "small")
 	lender, borrower := get[model.Cluster](t, b, "cluster", "show", "lender"), get[model.Cluster](t, b, "cluster", "show", "borrower")
 	for _, name := range []string{"lender", "borrower"} {
 		b.kube(t, name, "create", "namespace", "of-"+name)

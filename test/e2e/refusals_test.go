@@ -37,7 +37,7 @@ func testRefusals(t *testing.T, b *box) {
 	b.run(t, time.Minute, "project", "create", "-n", "vast", "-r", "vast", "-p", "100")
 
 	create := func(args ...string) []string {
-		return append([]string{"cluster", "create", "-n", "refused", "-k", "KUBERNETES"}, args...)
+		return append([]string{"cluster", "create", "-n", "refused", "-k", "KUBERNETES", "--add-on", "none"}, args...)
 	}
 	for name, tc := range map[string]struct {
 		want string
@@ -50,7 +50,7 @@ func testRefusals(t *testing.T, b *box) {
 		"unknown version":                    {"v9.9.9", create("--version", "v9.9.9")},
 		"pods overlap services":              {"overlap", create("--pod-cidr", "10.96.0.0/16")},
 		"pods overlap the subnet":            {"overlap", create("--pod-cidr", "100.64.0.0/16")},
-		"bad name":                           {"must be 1 to 63 characters", []string{"cluster", "create", "-n", "9lives", "-k", "KUBERNETES"}},
+		"bad name":                           {"must be 1 to 63 characters", []string{"cluster", "create", "-n", "9lives", "-k", "KUBERNETES", "--add-on", "none"}},
 		"quota by one MB":                    {"vm.memory needs 6 GB, limit is 6143 MB", create("-c", "2", "-p", "small")},
 		"fits no host":                       {"memory", create("-c", "1", "-p", "vast", "--worker-vm-flavor", "huge")},
 		"unknown flavor":                     {"no flavor", create("--vm_flavor", "nonsuch")},

@@ -102,7 +102,7 @@ func testBadRequests(t *testing.T, l lab) {
 	l.refuse(t, "east", hostCommand("create", l.VCenter, "-m", "cluster=/DC0/host/DC0_C0")...)
 
 	l.run(t, time.Minute, "subnet", "create", "-n", "narrow", "-p", vspheretest.PortGroup, "--cidr", "100.64.47.0/24", "--range", "100.64.47.7-100.64.47.8")
-	l.refuse(t, "2 free addresses of 2", "cluster", "create", "-n", "refused", "-k", "KUBERNETES", "-c", "2", "-w", "narrow")
+	l.refuse(t, "2 free addresses of 2", "cluster", "create", "-n", "refused", "-k", "KUBERNETES", "--add-on", "none", "-c", "2", "-w", "narrow")
 	l.run(t, time.Minute, "subnet", "delete", "narrow")
 	l.refuse(t, "NotEnoughDatastoreCapacity", "disk", "create", "-n", "refused", "-f", "ssd", "-c", "60000")
 
@@ -117,7 +117,7 @@ func testBadRequests(t *testing.T, l lab) {
 func testVSphereCluster(t *testing.T, l lab) {
 	l.run(t, time.Minute, "host", "suspend", "west") // keeps the master off the host that will be evacuated
 	l.run(t, time.Minute, "subnet", "create", "-n", "backend", "-p", vspheretest.Network, "--cidr", "100.64.47.0/24", "--range", "100.64.47.10-100.64.47.99")
-	l.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small", "--additional-subnets", "backend")
+	l.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "none", "-c", "2", "-v", "small", "--additional-subnets", "backend")
 	l.run(t, time.Minute, "host", "resume", "west")
 	if got := get[model.Cluster](t, l.box, "cluster", "show", "demo").State; got != model.ClusterReady {
 		t.Fatalf("got a %s cluster, want READY", got)

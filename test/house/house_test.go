@@ -58,6 +58,7 @@ var rooms = [][]string{
 	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts", "internal/control/authority"},
 	{"internal/control/images"},
 	{"internal/control/vms"},
+	{"internal/control/addons"},
 	{"internal/control/orphans", "internal/control/clusters"},
 	{"internal/control"},
 	{"internal/control/controltest"},

@@ -14,7 +14,7 @@ func TestNodeRegisters(t *testing.T) {
 	// Emulation behaves the same on every machine.
 	in.register(t, "--address", address, "--fingerprint", in.host.Fingerprint, "--metadata", "accelerator=emulation")
 	in.shell(t, `"$PLEIAD" host show kvm1 | grep 'software emulation'
-		pleiad cluster create -n demo -k KUBERNETES -c 0 -v small --no-wait`)
+		pleiad cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small --no-wait`)
 	await(t, "the agent has registered", func() bool { return strings.Contains(in.shell(t, "cat server.log"), "node registered") })
 	in.shell(t, "pleiad cluster delete demo")
 	in.checkEmpty(t)
@@ -32,7 +32,7 @@ func TestCluster(t *testing.T) {
 
 func testControlPlane(t *testing.T, in *installation) {
 	// An emulated API server misses its own start-up deadlines and restarts, which uses up attempts.
-	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES -c 0 -v small 2>&1 || "$PLEIAD" cluster resume demo 2>&1`))
+	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small 2>&1 || "$PLEIAD" cluster resume demo 2>&1`))
 	t.Logf("QEMU's CPU time and memory: %s KiB", in.host.Shell(t, "ps -o time=,rss= -u libvirt-qemu"))
 	capacity := in.shell(t, `tar xf "$PLEIAD_MACHINE_IMAGE" lxd/rootfs.squashfs
 		unsquashfs -d root lxd/rootfs.squashfs usr/bin/kubectl >&2

@@ -4,6 +4,7 @@ import (
 	"crypto/subtle"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -20,4 +21,17 @@ func (c *Core) AuthenticateAddOn(name, token string) (*model.Cluster, error) {
 		}
 	}
 	return nil, model.Errorf(model.CodeInvalidAuthToken, "the token does not belong to the add-on %s of any cluster", name)
+}
+
+// addOnInputs returns the inputs of those add-ons of a cluster that have one.
+func (c *Core) addOnInputs(cl *model.Cluster) (inputs map[string]kind.AddOnInput, err error) {
+	inputs = map[string]kind.AddOnInput{}
+	for _, a := range cl.AddOns {
+		if supply := c.AddOnInputs[a.Name]; supply != nil && !a.Removing {
+			if inputs[a.Name], err = supply(cl); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return inputs, nil
 }

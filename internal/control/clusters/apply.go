@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -55,6 +57,9 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 		cl, err := store.Clusters.Get(tx, was.ID)
 		if err != nil {
 			return store.IgnoreNotFound(err)
+		}
+		if !reflect.DeepEqual(cl.AddOns, was.AddOns) {
+			d.AddOns = nil // a user has changed them in the meantime
 		}
 		switch {
 		case cl.State != was.State || cl.TaskID != was.TaskID:
@@ -128,6 +133,7 @@ func (r *Reconciler) describe(cl *model.Cluster, d kind.Decision) {
 	if len(d.ForgottenUsers) > 0 {
 		cl.FormerUsers = slices.DeleteFunc(slices.Clone(cl.FormerUsers), func(id string) bool { return slices.Contains(d.ForgottenUsers, id) })
 	}
+	addons.Record(cl, d.AddOns, r.Now())
 	maps.Copy(cl.ExtendedProperties, d.Publish)
 	for k, v := range d.Publish {
 		if v == "" {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
@@ -142,7 +143,7 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 	cl.TaskID = task.ID
 	return task, r.place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(checkProvider(tx, cl), r.reserve(tx, places, k.Addresses(cl)...), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+			return errors.Join(checkProvider(tx, cl), r.reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
 		})
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/subnets"
@@ -89,6 +90,9 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 		Count: cl.WorkerCount, Flavor: cmp.Or(spec.WorkerFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}}}
 	r.kind.Default(cl)
 	if err := r.kind.Validate(cl, r.image.Node); err != nil {
+		return err
+	}
+	if cl.AddOns, err = addon.Apply(r.image.Node, cl, addon.Initial(r.image.Node, spec)); err != nil {
 		return err
 	}
 	r.nodes = r.kind.Nodes(cl)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/nodes"
@@ -115,6 +116,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	k := r.Kinds[cl.Type]
 	view, err := r.View(cl)
 	if err != nil {
+		return 0, err
+	}
+	if view.AddOnInputs, err = r.addOnInputs(cl); err != nil {
 		return 0, err
 	}
 	d := k.Decide(view)
@@ -234,7 +238,7 @@ func (r *Reconciler) forget(tx *store.Tx, id string) error {
 	if err := r.Ledger.ReturnQuota(p, cl.Reserved); err != nil {
 		return err
 	}
-	var floating []model.Lease
+	floating := addons.Leases(cl)
 	for _, name := range r.Kinds[cl.Type].Addresses(cl) {
 		if a := cl.ExtendedProperties[addressProperty(name)]; a != "" {
 			floating = append(floating, model.Lease{SubnetID: cl.SubnetID, Address: a, OwnerID: id})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -50,7 +51,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		err = s.EndOpen(tx, id, opChangeVersion, model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID))
 		now.ImageID, now.Version = img.ID, img.Node.Version
 		now.State, now.ErrorReason, now.TaskID, now.ForceDrain = model.ClusterResizing, "", task.ID, false
-		return errors.Join(err, store.Clusters.Put(tx, now), store.Tasks.Put(tx, task))
+		return errors.Join(err, addons.Store(tx, s.Ledger, *now, model.AddOnChange{}), store.Tasks.Put(tx, task))
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/nodes"
@@ -246,6 +247,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 
 		// Every VM address and cluster endpoint has exactly one lease.
 		for _, c := range clusters {
+			floating = append(floating, addons.Leases(c)...)
 			if a := c.ExtendedProperties[kind.EndpointAddress+"_ip"]; a != "" {
 				want = append(want, c.SubnetID+","+a+" "+c.ID)
 			}

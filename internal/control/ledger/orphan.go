@@ -31,7 +31,7 @@ func ForgetOrphan(tx *store.Tx, id string) error {
 	return ReturnFloating(tx, o.VM.ClusterID, o.Leases)
 }
 
-// ReturnFloating releases the floating addresses of a deleted cluster. If a control plane node
+// ReturnFloating releases the floating addresses of a deleted cluster. If a node that could hold them
 // was orphaned, it may still use the addresses, so it keeps them until it is removed.
 func ReturnFloating(tx *store.Tx, clusterID string, floating []model.Lease) error {
 	if len(floating) == 0 {
@@ -42,7 +42,7 @@ func ReturnFloating(tx *store.Tx, clusterID string, floating []model.Lease) erro
 		return err
 	}
 	for _, o := range orphans {
-		if o.VM.Pool == "" {
+		if o.VM.Pool == "" || len(o.VM.Networks[0].Floating) > 0 {
 			o.Leases = floating
 			return store.Orphans.Put(tx, o)
 		}

@@ -70,6 +70,7 @@ type disk struct {
 	retry      string // Retry of the previous plan
 	results    []plan.StepResult
 	reports    int64
+	addOns     []plan.Observed
 }
 
 // Run simulates the agent of one VM until ctx ends. Use it as the Agent of a sim.Fleet.
@@ -195,9 +196,10 @@ func (n *Nodes) apply(ctx context.Context, boot bootstrap.Bootstrap, d *disk, p 
 			}
 		}
 		if result.State != plan.StepDone {
-			break
+			return n.report(ctx, boot, d, hash)
 		}
 	}
+	d.addOns = observeAddOns(p)
 	return n.report(ctx, boot, d, hash)
 }
 
@@ -208,6 +210,7 @@ func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, h
 	if n.Observe != nil {
 		r.Observed = n.Observe()
 	}
+	r.Observed = slices.Concat(r.Observed, d.addOns)
 	return n.retry(ctx, func(c Controller) error { return c.Report(ctx, boot.NodeID, r) })
 }
 

@@ -21,6 +21,8 @@ type domain struct {
 	// disks has the disks of the stored definition, and those of the running VM if there is one.
 	// They differ after an interrupted change.
 	disks map[rpc.DomainDeviceModifyFlags][]libvirtxml.DomainDisk
+	// firstNIC has the first interface in the same two definitions.
+	firstNIC map[rpc.DomainDeviceModifyFlags]libvirtxml.DomainInterface
 }
 
 const (
@@ -135,6 +137,7 @@ func (r *request) describe(ref rpc.Domain) (*domain, error) {
 		return nil, err
 	}
 	dom := &domain{ref: ref, state: rpc.DomainState(state), reason: reason, disks: map[rpc.DomainDeviceModifyFlags][]libvirtxml.DomainDisk{}}
+	dom.firstNIC = map[rpc.DomainDeviceModifyFlags]libvirtxml.DomainInterface{}
 	for _, scope := range dom.scopes() {
 		var flags rpc.DomainXMLFlags
 		if scope == stored {
@@ -145,6 +148,9 @@ func (r *request) describe(ref rpc.Domain) (*domain, error) {
 			return nil, err
 		}
 		dom.add(scope, doc)
+		if doc.Devices != nil && len(doc.Devices.Interfaces) > 0 {
+			dom.firstNIC[scope] = doc.Devices.Interfaces[0]
+		}
 	}
 	return dom, nil
 }

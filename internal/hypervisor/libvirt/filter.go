@@ -1,6 +1,7 @@
 package libvirt
 
 import (
+	"context"
 	"fmt"
 
 	rpc "github.com/digitalocean/go-libvirt"
@@ -60,4 +61,17 @@ func ensureFilter(r *request, n model.VMNetwork) error {
 			WithAction("install and start libvirt's nwfilter driver, or use an unfiltered subnet")
 	}
 	return err
+}
+
+// SetFloating implements hypervisor.Filters.
+func (d *Driver) SetFloating(ctx context.Context, id string, n model.VMNetwork) error {
+	return d.changeVM(ctx, "change the address filter of VM", id, changeTimeout, func(r *request, dom *domain) error {
+		for scope, device := range dom.firstNIC {
+			device.FilterRef = filterOf(n)
+			if err := r.DomainUpdateDeviceFlags(dom.ref, toXML(&device), scope); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -13,9 +13,11 @@ func testFilter(t *testing.T, l *lab) {
 	d := open(t, l.target())
 	spec, n := l.spec(t, d), l.network(1)
 	floating, foreign, observed := l.network(2).IPAddress, l.network(3).IPAddress, l.network(4).IPAddress
-	n.Filtered, n.Floating = true, []string{floating}
+	n.Filtered, n.Floating = true, []string{foreign}
 	spec.Networks = []model.VMNetwork{n}
 	must(t, d.StartVM(t.Context(), create(t, d, spec)))
+	n.Floating = []string{floating}
+	must(t, d.SetFloating(t.Context(), spec.ID, n))
 
 	port := l.Bridge + "a"
 	vm, neighbor := wiretest.Host.Plug(t, l.Bridge, port, n.IPAddress+"/24"), wiretest.Host.Plug(t, l.Bridge, l.Bridge+"b", observed+"/24")

@@ -2,10 +2,13 @@ package lxd
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // A floating address passes LXD's filter only if it is one of the interface's routes. LXD also
@@ -31,12 +34,44 @@ func startWithRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instanc
 			return err
 		}
 	}
+	if err := claimRoutes(ctx, c, routesOf(inst), func() error { return setState(ctx, c, inst, "start", false, -1) }); err != nil {
+		return err
+	}
+	return releaseRoutes(ctx, c, inst)
+}
+
+// SetFloating implements hypervisor.Filters.
+func (d *Driver) SetFloating(ctx context.Context, id string, n model.VMNetwork) error {
+	return d.call(ctx, "change the address filter of VM "+id, changeTimeout, func(ctx context.Context) error {
+		wanted, err := nic(ctx, d.api, floatingNIC, n)
+		if err != nil {
+			return err
+		}
+		return change(ctx, d.api, id, once, func(inst *lxdapi.Instance) error { return replaceRoutes(ctx, d.api, inst, wanted[keyRoutes]) })
+	})
+}
+
+func replaceRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, routes string) error {
+	if routes == "" && routesOf(inst) == "" { // only bridges accept the settings
+		return nil
+	}
+	err := claimRoutes(ctx, c, routes, func() error {
+		return updateNIC(ctx, c, inst, map[string]string{keyRoutes: routes, keyExternalRoutes: ""})
+	})
+	if err != nil || inst.StatusCode == lxdapi.Stopped {
+		return err
+	}
+	if inst, err = ours(ctx, c, inst.Config[keyID]); err != nil {
+		return err
+	}
+	return releaseRoutes(ctx, c, inst)
+}
+
+// claimRoutes repeats an operation that adds routes to the host while another instance has them.
+func claimRoutes(ctx context.Context, c *lxdapi.Client, routes string, add func() error) error {
 	const attempts, pause = 60, 500 * time.Millisecond
 	for attempt := 1; ; attempt++ {
-		err := setState(ctx, c, inst, "start", false, -1)
-		if err == nil {
-			return releaseRoutes(ctx, c, inst)
-		}
+		err := add()
 		if !routeExists(err) || attempt == attempts {
 			return err
 		}
@@ -46,7 +81,7 @@ func startWithRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instanc
 		case <-time.After(pause):
 		}
 		if attempt%4 == 0 {
-			releaseForOthers(ctx, c, routesOf(inst))
+			releaseForOthers(ctx, c, routes)
 		}
 	}
 }
@@ -56,10 +91,14 @@ func startWithRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instanc
 func releaseForOthers(ctx context.Context, c *lxdapi.Client, routes string) {
 	all, _ := lxdapi.List[lxdapi.Instance](ctx, c, lxdapi.Path("instances"))
 	for _, other := range all {
-		if other.Config[keyID] != "" && other.StatusCode == lxdapi.Running && routesOf(&other) == routes {
+		if other.Config[keyID] != "" && other.StatusCode == lxdapi.Running && overlap(routesOf(&other), routes) {
 			_ = releaseRoutes(ctx, c, &other)
 		}
 	}
+}
+
+func overlap(a, b string) bool {
+	return slices.ContainsFunc(strings.Split(a, ","), func(route string) bool { return slices.Contains(strings.Split(b, ","), route) })
 }
 
 // releaseRoutes removes a running instance's routes from the host. The API has no call for that,
@@ -73,10 +112,14 @@ func releaseRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance)
 }
 
 func setExternalRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, routes string) error {
+	return updateNIC(ctx, c, inst, map[string]string{keyExternalRoutes: routes})
+}
+
+func updateNIC(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, settings map[string]string) error {
 	return lxdapi.Update(ctx, c, lxdapi.Path("instances", inst.Name), func(put *lxdapi.InstancePut) bool {
 		device, ok := put.Devices[floatingNIC]
 		if ok {
-			device[keyExternalRoutes] = routes
+			maps.Copy(device, settings)
 		}
 		return ok
 	})

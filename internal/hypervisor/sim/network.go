@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 var _ hypervisor.Networks = (*driver)(nil)
@@ -40,4 +41,9 @@ func (h *Host) Networks() map[string]hypervisor.NetworkSpec {
 // networkNames must be called with the lock held.
 func (h *Host) networkNames() []string {
 	return slices.Concat(h.facts.Networks, slices.Sorted(maps.Keys(h.networks)))
+}
+
+// SetFloating implements hypervisor.Filters.
+func (d *driver) SetFloating(ctx context.Context, id string, n model.VMNetwork) error {
+	return d.onVM(ctx, "SetFloating", id, func(v *vm) { v.spec.Networks = append([]model.VMNetwork{n}, v.spec.Networks[1:]...) })
 }

@@ -31,6 +31,9 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		Forget:         s.outdated,
 		ForgottenUsers: s.etcd.dropped(),
 	}
+	if s.canPlan {
+		d.AddOns = s.addOns.extendPlans()
+	}
 	rules := firewall.New(v, flannelPort)
 	for _, n := range s.nodes.all {
 		if n.Spec.Role != RoleEtcd {
@@ -56,6 +59,7 @@ type situation struct {
 	etcd    *etcdCluster // the cluster's own etcd nodes; it may have none
 	store   *datastore
 	control *controlPlane
+	addOns  installer
 	unready unreadyNodes
 	quorum  *quorum
 	removal *removal
@@ -74,8 +78,10 @@ func newSituation(v *kind.View) *situation {
 	s.etcd = newEtcdCluster(v, s.nodes)
 	s.store = newDatastore(v, s.etcd)
 	s.control = newControlPlane(v, s.nodes, s.store)
+	s.addOns = installer{view: v, nodes: s.nodes, control: s.control}
 
 	requests := secretRequests(v.Cluster, s.control, s.etcd, s.nodes.joining())
+	requests = append(requests, s.addOns.secrets()...)
 	s.missing = v.Missing(requests)
 	if s.control.endpoint.IsValid() && len(s.missing) == 0 {
 		s.outdated = v.Outdated(requests)

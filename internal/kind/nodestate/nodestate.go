@@ -37,8 +37,8 @@ type State struct {
 	hashes []string
 	// task is the id of the cluster's running task, or "".
 	task string
-	// prepended is the number of steps that Prepend has added to Plan.
-	prepended int
+	// prepended and appended are the numbers of steps that Prepend and Append have added to Plan.
+	prepended, appended int
 }
 
 func newState(spec kind.NodeSpec, n *kind.Node, v *kind.View) State {
@@ -74,7 +74,7 @@ func (s *State) Address() netip.Addr {
 
 // SetPlan sets the node's desired plan.
 func (s *State) SetPlan(p plan.Plan) {
-	s.Plan, s.hashes, s.prepended = p, make([]string, 0, len(p.Steps)), 0
+	s.Plan, s.hashes, s.prepended, s.appended = p, make([]string, 0, len(p.Steps)), 0, 0
 	for _, st := range p.Steps {
 		s.hashes = append(s.hashes, st.Hash())
 	}
@@ -87,6 +87,13 @@ func (s *State) Prepend(step plan.Step) {
 	s.Plan.Steps, s.hashes = append([]plan.Step{step}, s.Plan.Steps...), append([]string{step.Hash()}, s.hashes...)
 	s.prepended++
 	s.setRetry()
+}
+
+// Append adds a last step that never counts as pending or failed. The node retries it, but the
+// cluster does not depend on it.
+func (s *State) Append(step plan.Step) {
+	s.Plan.Steps, s.hashes = append(slices.Clip(s.Plan.Steps), step), append(s.hashes, step.Hash())
+	s.appended++
 }
 
 func (s *State) setRetry() {
@@ -147,7 +154,7 @@ func (s *State) Done(id string) bool {
 
 // FirstPending returns the index of the first step that the node has not completed, or -1.
 func (s *State) FirstPending() int {
-	for i := range s.Plan.Steps {
+	for i := range len(s.Plan.Steps) - s.appended {
 		if !s.doneAt(i) && (i >= s.prepended || s.result(i) != nil && s.result(i).Error != "") {
 			return i
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -27,8 +28,8 @@ func KubernetesOf(t testing.TB, version string, rootfs []byte) []byte {
 // QCOW2 returns the header of an empty disk, which passes the checks of an upload.
 func QCOW2() []byte { return append([]byte("QFI\xfb\x00\x00\x00\x03"), make([]byte, 504)...) }
 
-// KubernetesIn is like KubernetesOf, with a payload in the given format.
-func KubernetesIn(t testing.TB, version string, format archive.Format, content []byte) []byte {
+// KubernetesIn is like KubernetesOf, with a payload in the given format and with add-ons.
+func KubernetesIn(t testing.TB, version string, format archive.Format, content []byte, addOns ...model.AddOn) []byte {
 	t.Helper()
 	path := "payloads/" + string(format)
 	if format == archive.LXDSquashfs {
@@ -40,7 +41,7 @@ func KubernetesIn(t testing.TB, version string, format archive.Format, content [
 	}
 	m := archive.Manifest{
 		FormatVersion: archive.FormatVersion, Kind: "KUBERNETES", Version: version, Architecture: "amd64",
-		Created: time.Unix(1_800_000_000, 0).UTC(), Components: map[string]string{}, Images: map[string]string{},
+		Created: time.Unix(1_800_000_000, 0).UTC(), Components: map[string]string{}, Images: map[string]string{}, AddOns: addOns,
 	}
 	for _, c := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "pause"} {
 		m.Images[c] = "pleiad.local/" + c + ":" + version

@@ -1,0 +1,11 @@
+# A web server with a volume, behind the address and the certificate of the ingress.
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: web}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web, labels: {app: web}}, spec: {
+  volumes: [{name: www, persistentVolumeClaim: {claimName: web}}],
+  containers: [{name: web, image: "pleiad.local/busybox:node", volumeMounts: [{name: www, mountPath: /www}],
+    command: [sh, -c, "echo started on $(date) >> /www/index.html; exec httpd -f -h /www"]}]}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}
+---
+{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}

@@ -1,0 +1,316 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// shownAddOn is an add-on that a cluster's image offers, with its status if it is enabled.
+type shownAddOn struct {
+	model.AddOn
+	Status model.ClusterAddOn `json:"status,omitzero"`
+}
+
+var addOnColumns = []column[shownAddOn]{
+	{"Name", func(a shownAddOn) string { return a.Name }},
+	{"Version", func(a shownAddOn) string { return cmp.Or(a.Status.Version, a.Version) }},
+	{"State", func(a shownAddOn) string { return addOnState(a.Status) }},
+	{"Addresses", func(a shownAddOn) string { return strings.Join(a.Status.Addresses, ",") }},
+	{"Details", func(a shownAddOn) string { return cmp.Or(a.Status.Health.Message, a.Description) }},
+}
+
+func addOnState(a model.ClusterAddOn) string {
+	if a.Removing {
+		return "Removing"
+	}
+	return cmp.Or(a.Health.Reason, "Disabled")
+}
+
+func addOnsText(c model.Cluster) string {
+	return joined(c.AddOns, ", ", func(a model.ClusterAddOn) string { return a.Name + " (" + addOnState(a) + ")" })
+}
+
+func addOnsOf(ctx context.Context, s *session, cluster string) (all []shownAddOn, err error) {
+	found, err := clusters.find(ctx, s, cluster)
+	if err != nil {
+		return nil, err
+	}
+	image, err := images.find(ctx, s, found.ImageID)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range image.Node.AddOns {
+		all = append(all, shownAddOn{a, *cmp.Or(found.AddOn(a.Name), &model.ClusterAddOn{})})
+	}
+	return all, nil
+}
+
+func clusterAddOn(s *session) *cobra.Command {
+	list := addOnCommand(s, "list CLUSTER", "List the add-ons that a cluster has or can have", "", func(ctx context.Context, _ *client.Client, args []string) error {
+		all, err := addOnsOf(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		return printList(s.out, addOnColumns, all, nil)
+	})
+	list.Args, list.ValidArgsFunction = args(1, 1), clusters.complete(s)
+
+	var settings []string
+	enable := addOnChange(s, "enable CLUSTER ADD-ON...", "Enable add-ons and those that they require", "ingress --set ingress.domains=shop.example.com",
+		func(names []string) (model.AddOnChange, error) {
+			values, err := parseAddOnValues(settings)
+			return model.AddOnChange{Enable: splitList(strings.Join(names, ",")), Values: values}, err
+		})
+	addOnValuesFlag(enable.Flags(), &settings)
+
+	disable := addOnChange(s, "disable CLUSTER ADD-ON...", "Remove add-ons and keep their data", "ingress load-balancer", func(names []string) (model.AddOnChange, error) {
+		return model.AddOnChange{Disable: splitList(strings.Join(names, ","))}, s.prompt.confirm("disable " + strings.Join(names, ", "))
+	})
+
+	set := addOnChange(s, "set CLUSTER ADD-ON.NAME=VALUE...", "Change values of add-ons", "load-balancer.addresses=8", func(settings []string) (model.AddOnChange, error) {
+		values, err := parseAddOnValues(settings)
+		return model.AddOnChange{Values: values}, err
+	})
+	set.Long = "Change values of add-ons. An empty value restores the default. \"pleiad cluster add-on show\"\nlists the values of an add-on."
+	set.ValidArgsFunction = completeAddOns(s, cobra.ShellCompDirectiveNoSpace, func(a shownAddOn) (words []cobra.Completion) {
+		for _, v := range a.Values {
+			words = append(words, cobra.CompletionWithDesc(a.Name+"."+v.Name+"=", v.Description))
+		}
+		return words
+	})
+
+	c := groupCommand("add-on", "Manage the add-ons of a cluster", list, addOnShow(s), enable, disable, set, addOnWait(s))
+	c.Aliases = []string{"addon"}
+	return c
+}
+
+// addOnCommand returns a command whose arguments are a cluster and add-ons.
+func addOnCommand(s *session, use, short, example string, run func(context.Context, *client.Client, []string) error) *cobra.Command {
+	c := &cobra.Command{Use: use, Short: short, Args: args(2, 64), RunE: s.run(run)}
+	c.Example = "  " + strings.TrimSpace("pleiad cluster add-on "+c.Name()+" demo "+example)
+	c.ValidArgsFunction = completeAddOns(s, cobra.ShellCompDirectiveDefault, func(a shownAddOn) []cobra.Completion {
+		return []cobra.Completion{cobra.CompletionWithDesc(a.Name, a.Description)}
+	})
+	s.scope.addFlags(c, inProject)
+	return c
+}
+
+func completeAddOns(s *session, directive cobra.ShellCompDirective, wordsOf func(shownAddOn) []cobra.Completion) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, word string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+		if len(args) == 0 {
+			return clusters.complete(s)(c, args, word)
+		}
+		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
+		defer cancel()
+		all, _ := addOnsOf(ctx, s, args[0]) // the shell cannot show an error
+		for _, a := range all {
+			words = append(words, wordsOf(a)...)
+		}
+		return words, directive | cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+func addOnShow(s *session) *cobra.Command {
+	c := addOnCommand(s, "show CLUSTER ADD-ON", "Show an add-on and its values", "ingress", func(ctx context.Context, _ *client.Client, args []string) error {
+		all, err := addOnsOf(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(all, func(a shownAddOn) bool { return a.Name == args[1] })
+		if i < 0 {
+			return fmt.Errorf("cluster %s has no add-on %q; see \"pleiad cluster add-on list %[1]s\"", args[0], args[1])
+		}
+		a := all[i]
+		if err := printObject(s.out, addOnColumns, a); err != nil || s.out.format != formatTable || len(a.Values) == 0 {
+			return err
+		}
+		s.out.say("")
+		return printTable(s.out.w, []column[model.AddOnValue]{
+			{"Name", func(v model.AddOnValue) string { return a.Name + "." + v.Name }},
+			{"Value", func(v model.AddOnValue) string { return cmp.Or(a.Status.Values[v.Name], v.Default) }},
+			{"Description", func(v model.AddOnValue) string { return v.Description }},
+		}, a.Values)
+	})
+	c.Args = args(2, 2)
+	return c
+}
+
+// addOnChange returns a command that changes add-ons and waits for the result.
+func addOnChange(s *session, use, short, example string, parse func(args []string) (model.AddOnChange, error)) *cobra.Command {
+	var noWait bool
+	waiter := addOnWaiter{s: s}
+	c := addOnCommand(s, use, short, example, func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		change, err := parse(args[1:])
+		if err != nil {
+			return err
+		}
+		task, err := api.Clusters.ChangeAddOns(ctx, found.ID, change)
+		if err != nil {
+			return err
+		}
+		if noWait {
+			return s.out.printTask(*task)
+		}
+		return waiter.wait(ctx, api, found.ID, slices.Concat(change.Enable, change.Disable, slices.Sorted(maps.Keys(change.Values))))
+	})
+	c.Flags().BoolVar(&noWait, "no-wait", false, "do not wait until the change has taken effect")
+	waiter.addFlag(c)
+	return c
+}
+
+func addOnWait(s *session) *cobra.Command {
+	waiter := addOnWaiter{s: s}
+	c := addOnCommand(s, "wait CLUSTER", "Wait until the add-ons of a cluster are available", "", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		var names []string
+		for _, a := range found.AddOns {
+			names = append(names, a.Name)
+		}
+		return waiter.wait(ctx, api, found.ID, names)
+	})
+	c.Args, c.ValidArgsFunction = args(1, 1), clusters.complete(s)
+	waiter.addFlag(c)
+	return c
+}
+
+// addOnWaiter follows the health of add-ons.
+type addOnWaiter struct {
+	s       *session
+	timeout time.Duration
+}
+
+func (w *addOnWaiter) addFlag(c *cobra.Command) {
+	c.Flags().DurationVar(&w.timeout, "timeout", 10*time.Minute, "`DURATION` after which to stop waiting")
+}
+
+// wait prints each change of the named add-ons until they are available or gone.
+func (w *addOnWaiter) wait(ctx context.Context, api *client.Client, clusterID string, names []string) error {
+	deadline, shown := time.After(w.timeout), map[string]string{}
+	for {
+		cl, err := api.Clusters.Get(ctx, clusterID)
+		if err != nil {
+			return err
+		}
+		pending := ""
+		for _, name := range names {
+			a := cmp.Or(cl.AddOn(name), &model.ClusterAddOn{})
+			line := strings.TrimSuffix(name+": "+addOnState(*a)+": "+oneLine(a.Health.Message), ": ")
+			switch a.Health.Reason {
+			case model.AddOnFailed:
+				return fmt.Errorf("%s; Pleiad keeps retrying", line)
+			case model.AddOnAvailable, "":
+			default:
+				pending = line
+			}
+			if shown[name] != line {
+				shown[name] = line
+				w.s.out.say("%s", line)
+			}
+		}
+		switch {
+		case pending == "" && w.s.out.format.structured():
+			return w.s.out.printDocument(cl)
+		case pending == "":
+			return nil
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-deadline:
+			return fmt.Errorf("timed out after %s; %s", w.timeout, pending)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func addOnValuesFlag(f *pflag.FlagSet, settings *[]string) {
+	f.StringArrayVar(settings, "set", nil, "`ADD-ON.NAME=VALUE` to set; may be repeated")
+}
+
+func parseAddOnValues(settings []string) (model.AddOnValues, error) {
+	values := model.AddOnValues{}
+	for _, setting := range settings {
+		key, value, hasValue := strings.Cut(setting, "=")
+		addOn, name, hasName := strings.Cut(key, ".")
+		if !hasValue || !hasName {
+			return nil, usagef("a value must have the form ADD-ON.NAME=VALUE (was %q)", setting)
+		}
+		if values[addOn] == nil {
+			values[addOn] = map[string]string{}
+		}
+		values[addOn][name] = value
+	}
+	return values, nil
+}
+
+// addOnFlags choose the add-ons of a new cluster.
+type addOnFlags struct{ names, settings []string }
+
+func (a *addOnFlags) add(s *session, c *cobra.Command) {
+	flagGroup(c, "Add-ons", func(f *pflag.FlagSet) {
+		f.StringSliceVar(&a.names, "add-on", nil, "`NAMES` of add-ons, comma separated, or none (default: the image's default add-ons)")
+		addOnValuesFlag(f, &a.settings)
+	})
+	must(c.RegisterFlagCompletionFunc("add-on", func(c *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
+		defer cancel()
+		all, _ := images.listAll(ctx, s) // the shell cannot show an error
+		words, earlier := []string{"none"}, word[:strings.LastIndex(word, ",")+1]
+		for _, image := range all {
+			for _, offered := range cmp.Or(image.Node, &model.NodeImage{}).AddOns {
+				words = append(words, earlier+offered.Name)
+			}
+		}
+		slices.Sort(words)
+		return slices.Compact(words), cobra.ShellCompDirectiveNoFileComp
+	}))
+}
+
+func (a *addOnFlags) fill(spec *model.ClusterCreateSpec) (err error) {
+	spec.AddOns = a.names
+	if slices.Equal(a.names, []string{"none"}) {
+		spec.AddOns = []string{}
+	}
+	spec.AddOnValues, err = parseAddOnValues(a.settings)
+	return err
+}
+
+func clusterCA(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "ca", "Print the certificate of a cluster's CA", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		credential, err := api.Clusters.Credential(ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		if s.out.format.structured() {
+			return s.out.printDocument(map[string]string{"ca": credential.CA})
+		}
+		_, err = io.WriteString(s.out.w, credential.CA)
+		return err
+	})
+	c.Long = "Print the certificate of a cluster's CA, which verifies the cluster's API and its ingress."
+	c.Example += " > ca.pem"
+	return c
+}

@@ -1,0 +1,223 @@
+package kubernetes
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// The leader installs add-ons from the manifests in its image. These are the last steps of its
+// plan, and the cluster never waits for them.
+
+const (
+	installerProgram = "pleiad-addons"
+	stepInstall      = "install-add-ons"
+	ofKubeletServer  = "kubelet-server"
+)
+
+// installer decides about a cluster's add-ons.
+type installer struct {
+	view    *kind.View
+	nodes   *nodeSet
+	control *controlPlane
+}
+
+// secrets returns the requests for the tokens and certificates of the add-ons.
+func (in installer) secrets() (requests []kind.Request) {
+	for _, a := range in.view.Cluster.AddOns {
+		offered := in.view.Image.AddOn(a.Name)
+		if a.Removing || offered == nil {
+			continue
+		}
+		if offered.Token {
+			requests = append(requests, kind.Request{Name: addon.TokenSecret(a.Name), Token: strings.Repeat("x", 50)})
+		}
+		for _, c := range offered.Certificates {
+			requests = append(requests, in.certificate(a, c))
+		}
+	}
+	for _, n := range in.verifiedKubelets() {
+		requests = append(requests, kubeletServerCertificate(n))
+	}
+	return requests
+}
+
+// certificate returns a request whose name depends on its content, so that a change issues a new one.
+func (in installer) certificate(a model.ClusterAddOn, c model.AddOnCertificate) kind.Request {
+	r := &kind.CertificateRequest{Issuer: secretCA, CommonName: a.Name, Server: true}
+	r.DNSNames, _ = addon.DNSNames(in.view.Image.AddOn(a.Name), c, in.view.Cluster.Name, a.Values) // validated before they were stored
+	for _, address := range a.Addresses {
+		r.IPs = append(r.IPs, netip.MustParseAddr(address))
+	}
+	return kind.Request{Name: "add-on/" + a.Name + "/" + c.Name + "/" + shortHash(r), Certificate: r}
+}
+
+// verifiedKubelets returns the nodes whose kubelets need a server certificate from the cluster's CA.
+func (in installer) verifiedKubelets() nodeList {
+	for _, a := range in.view.Cluster.AddOns {
+		if offered := in.view.Image.AddOn(a.Name); offered != nil && offered.KubeletCertificates {
+			return slices.DeleteFunc(slices.Clone(in.nodes.all), func(n *node) bool { return n.Spec.Role == RoleEtcd || !n.Address().IsValid() })
+		}
+	}
+	return nil
+}
+
+// kubeletServerCertificate is lasting, because the kubelet keeps it when the add-on is disabled.
+func kubeletServerCertificate(n *node) kind.Request {
+	return kind.Request{Name: nodeSecret(ofKubeletServer, n.Spec.Name, n.Address()), Certificate: &kind.CertificateRequest{
+		Issuer: secretCA, CommonName: n.Spec.Name, IPs: []netip.Addr{n.Address()}, Server: true, Lasting: true,
+	}}
+}
+
+// extendPlans adds the steps for add-ons to finished plans, and returns the add-ons' status.
+func (in installer) extendPlans() map[string]kind.AddOnStatus {
+	c, leader := in.view.Cluster, in.control.leader
+	for _, n := range in.verifiedKubelets() {
+		// The kubelet keeps its self-signed certificate in these files, and reloads them.
+		s := in.view.Secrets[kubeletServerCertificate(n).Name]
+		if len(n.Plan.Steps) > 0 {
+			n.Prepend(plan.Step{ID: ofKubeletServer, Title: "Write the kubelet's server certificate", Files: []plan.File{
+				{Path: "/var/lib/kubelet/pki/kubelet.key", Mode: "0600", Content: s.Key},
+				{Path: "/var/lib/kubelet/pki/kubelet.crt", Mode: "0644", Content: s.Certificate},
+			}})
+		}
+	}
+	switch {
+	case len(c.AddOns) == 0 || c.State == model.ClusterCreating:
+		return nil
+	case !in.control.apiUp() || !leader.Planned(stepAddOns):
+		return in.allAre(model.AddOnUnknown, "the control plane is not available")
+	case leader.Health.Outdated():
+		return in.allAre(model.AddOnPending, "waiting for the control plane to be upgraded")
+	}
+	requests := make([]addon.Request, len(c.AddOns))
+	interval := 20
+	for i, a := range c.AddOns {
+		requests[i] = in.request(a)
+		if a.Health.Reason != model.AddOnAvailable && in.view.AddOnInputs[a.Name].Waiting == "" {
+			interval = 3
+		}
+	}
+	leader.Append(plan.Step{ID: "request-add-ons", Title: "Write the settings of the add-ons",
+		Files: []plan.File{{Path: addon.RequestFile, Mode: "0600", Content: mustJSON(requests)}}})
+	leader.Append(plan.Step{ID: stepInstall, Title: "Apply the add-ons", Command: &plan.Command{
+		// The variable makes the step run again whenever the file changes.
+		Argv: []string{installerProgram, "apply"}, Env: []string{"REVISION=" + shortHash(requests)}, TimeoutSeconds: 120}})
+	leader.Plan.Observe = append(leader.Plan.Observe,
+		plan.Observation{ID: addon.Observation, Argv: []string{installerProgram, "status"}, IntervalSeconds: interval})
+	return in.status(requests)
+}
+
+func (in installer) request(a model.ClusterAddOn) addon.Request {
+	r := addon.Request{Name: a.Name, Remove: a.Removing, Refresh: in.view.Cluster.MaintenanceTime}
+	if offered := in.view.Image.AddOn(a.Name); offered != nil && !a.Removing && in.view.AddOnInputs[a.Name].Waiting == "" {
+		r.Facts = in.facts(a, offered)
+	}
+	r.Revision = shortHash(r)
+	return r
+}
+
+func (in installer) facts(a model.ClusterAddOn, offered *model.AddOn) *addon.Facts {
+	c, secrets := in.view.Cluster, in.view.Secrets
+	f := &addon.Facts{
+		Cluster: addon.Cluster{
+			ID: c.ID, Name: c.Name, ProjectID: c.ProjectID, PodCIDR: c.PodCIDR, ServiceCIDR: c.ServiceCIDR, Domain: clusterDomain,
+			CA: string(secrets[secretCA].Certificate), Nodes: c.WorkerCount, Converged: c.Converged,
+		},
+		Addresses: a.Addresses, Input: in.view.AddOnInputs[a.Name].Data, Certificates: map[string]addon.Certificate{},
+	}
+	f.Values, _ = addon.Values(offered, a.Values) // validated before they were stored
+	if c.Converged {
+		f.Cluster.Nodes += c.ControlPlane.Count
+	}
+	for _, other := range c.AddOns {
+		if !other.Removing {
+			f.AddOns = append(f.AddOns, other.Name)
+		}
+	}
+	if offered.Token {
+		f.Token = addon.Token{ClusterID: c.ID, AddOn: a.Name, Secret: secrets[addon.TokenSecret(a.Name)].Token}.Encode()
+	}
+	for _, cert := range offered.Certificates {
+		s := secrets[in.certificate(a, cert).Name]
+		f.Certificates[cert.Name] = addon.Certificate{Certificate: string(s.Certificate), Key: string(s.Key)}
+	}
+	return f
+}
+
+// status interprets the leader's report. It returns nil while the observation is starting.
+func (in installer) status(requests []addon.Request) map[string]kind.AddOnStatus {
+	report := in.control.leader.Node.Report
+	if !in.control.responsive() {
+		return in.allAre(model.AddOnUnknown, "the control plane does not report")
+	}
+	if !slices.ContainsFunc(report.Observed, func(o plan.Observed) bool { return o.ID == addon.Observation }) {
+		return nil
+	}
+	var seen map[string]addon.Status
+	if output, ok := report.Saw(addon.Observation); !ok || json.Unmarshal([]byte(output), &seen) != nil {
+		return in.allAre(model.AddOnUnknown, "the health check failed on "+in.control.leader.Spec.Name)
+	}
+	all := map[string]kind.AddOnStatus{}
+	for _, r := range requests {
+		all[r.Name] = in.statusOf(r, seen[r.Name])
+	}
+	return all
+}
+
+func (in installer) statusOf(r addon.Request, seen addon.Status) (s kind.AddOnStatus) {
+	switch {
+	case !r.Remove && r.Facts == nil:
+		s.Health = addon.Health(model.AddOnPending, in.view.AddOnInputs[r.Name].Waiting)
+	case seen.Revision != r.Revision:
+		s.Health = addon.Health(model.AddOnPending, "waiting for "+in.control.leader.Spec.Name+" to apply the change")
+		if res := in.control.leader.Node.Report.Result(stepInstall); res != nil && res.Error != "" {
+			s.Health.Message += "; last attempt: " + res.Error
+		}
+	case seen.Error != "":
+		s.Health = addon.Health(model.AddOnFailed, seen.Error)
+	case r.Remove:
+		s.Removed = true
+	default:
+		s.Version, s.Health = in.view.Image.AddOn(r.Name).Version, addon.Health(model.AddOnAvailable, "")
+		if problem := cmp.Or(strings.Join(seen.NotReady, "; "), in.filterProblem(r.Facts.Addresses)); problem != "" {
+			s.Health = addon.Health(model.AddOnNotReady, problem)
+		}
+	}
+	return s
+}
+
+// filterProblem describes the first node whose address filter may drop one of the addresses.
+func (in installer) filterProblem(addresses []string) string {
+	for _, n := range in.view.Nodes {
+		if len(addresses) == 0 || n.VM.State != model.VMStarted || n.VM.Deleting || !in.view.Cluster.RunsWorkloads(n.VM) {
+			continue
+		}
+		if c := model.ConditionOf(n.VM.Conditions, model.ConditionFilterUpdated); c.Status == "False" {
+			return "node " + n.VM.Name + ": " + c.Message
+		}
+		if slices.ContainsFunc(addresses, func(a string) bool { return !slices.Contains(n.VM.Networks[0].Floating, a) }) {
+			return "node " + n.VM.Name + ": the address filter has not been updated yet"
+		}
+	}
+	return ""
+}
+
+func (in installer) allAre(reason, message string) map[string]kind.AddOnStatus {
+	all := map[string]kind.AddOnStatus{}
+	for _, a := range in.view.Cluster.AddOns {
+		all[a.Name] = kind.AddOnStatus{Health: addon.Health(reason, message)}
+	}
+	return all
+}
+
+func shortHash(v any) string { return fmt.Sprintf("%.8x", sha256.Sum256(mustJSON(v))) }

@@ -1,0 +1,156 @@
+package installer
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"text/template"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/pleiad/pleiad/internal/addon"
+)
+
+// Annotations in manifests.
+const (
+	annotationKeep      = "pleiad.io/keep"
+	annotationCondition = "pleiad.io/ready-condition"
+)
+
+// keptKinds are never deleted, because users' data would be deleted with them.
+var keptKinds = []string{"Namespace", "CustomResourceDefinition", "PersistentVolumeClaim", "PersistentVolume"}
+
+// ref identifies an object in the cluster.
+type ref struct{ APIVersion, Kind, Namespace, Name string }
+
+func (r ref) String() string { return r.Kind + " " + path.Join(r.Namespace, r.Name) }
+
+// same ignores the version of the API, which an upgrade may change.
+func (r ref) same(o ref) bool {
+	r.APIVersion, o.APIVersion = path.Dir(r.APIVersion), path.Dir(o.APIVersion)
+	return r == o
+}
+
+// object is one document of a manifest.
+type object struct {
+	ref
+	annotations map[string]string
+	content     []byte // JSON
+}
+
+func (o object) kept() bool {
+	return slices.Contains(keptKinds, o.Kind) || o.annotations[annotationKeep] == "true"
+}
+
+var functions = template.FuncMap{
+	"quote": func(v any) (string, error) {
+		text, err := json.Marshal(v)
+		return string(text), err
+	},
+	"base64": func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) },
+	"sha256": func(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) },
+	"join":   func(separator string, list []string) string { return strings.Join(list, separator) },
+	"split":  func(separator, s string) []string { return strings.Split(s, separator) },
+	"has":    func(item string, list []string) bool { return slices.Contains(list, item) },
+}
+
+// render returns the objects of an add-on, in the order of its files.
+func render(addOns fs.FS, name string, facts addon.Facts) ([]object, error) {
+	facts.Values = restoreTypes(facts.Values)
+	var all []object
+	err := fs.WalkDir(addOns, name+"/manifests", func(file string, _ fs.DirEntry, err error) error {
+		plain, isTemplate := strings.CutSuffix(file, ".tmpl")
+		if err != nil || path.Ext(plain) != ".yaml" {
+			return err
+		}
+		text, err := fs.ReadFile(addOns, file)
+		if err == nil && isTemplate {
+			text, err = execute(path.Base(file), text, facts)
+		}
+		if err != nil {
+			return err
+		}
+		objects, err := parse(text)
+		if err != nil {
+			return fmt.Errorf("%s: %w", path.Base(file), err)
+		}
+		all = append(all, objects...)
+		return nil
+	})
+	return all, err
+}
+
+// restoreTypes gives integers and lists the types that they had before they were sent as JSON.
+func restoreTypes(values map[string]any) map[string]any {
+	out := make(map[string]any, len(values))
+	for name, value := range values {
+		switch v := value.(type) {
+		case float64:
+			value = int64(v)
+		case []any:
+			list := make([]string, len(v))
+			for i, item := range v {
+				list[i] = fmt.Sprint(item)
+			}
+			value = list
+		}
+		out[name] = value
+	}
+	return out
+}
+
+func execute(name string, text []byte, facts addon.Facts) ([]byte, error) {
+	t, err := template.New(name).Option("missingkey=error").Funcs(functions).Parse(string(text))
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	err = t.Execute(&out, facts)
+	return out.Bytes(), err
+}
+
+var separator = regexp.MustCompile(`(?m)^---(\s|$)`)
+
+func parse(text []byte) ([]object, error) {
+	var objects []object
+	for i, document := range separator.Split(string(text), -1) {
+		o, err := parseDocument(document)
+		if err != nil {
+			return nil, fmt.Errorf("document %d: %w", i+1, err)
+		}
+		if o != nil {
+			objects = append(objects, *o)
+		}
+	}
+	return objects, nil
+}
+
+// parseDocument returns nil for an empty document.
+func parseDocument(document string) (*object, error) {
+	content, err := yaml.YAMLToJSON([]byte(document))
+	if err != nil {
+		return nil, err
+	}
+	var head *struct {
+		APIVersion, Kind string
+		Metadata         struct {
+			Namespace, Name string
+			Annotations     map[string]string
+		}
+	}
+	if err := json.Unmarshal(content, &head); err != nil || head == nil {
+		return nil, err
+	}
+	if head.APIVersion == "" || head.Kind == "" || head.Metadata.Name == "" {
+		return nil, errors.New("apiVersion, kind and metadata.name are required")
+	}
+	return &object{ref{head.APIVersion, head.Kind, head.Metadata.Namespace, head.Metadata.Name}, head.Metadata.Annotations, content}, nil
+}
