@@ -103,6 +103,7 @@ func createNetwork(ctx context.Context, client *lxdapi.Client, c Config, progres
 		"ipv4.nat":         "true",
 		"ipv4.dhcp.ranges": rangeOf(first, last),
 		"ipv6.address":     "none",
+		"dns.mode":         "none", // otherwise LXD refuses a VM with two subnets on this bridge
 	}}
 	if _, err := client.Do(ctx, http.MethodPost, lxdapi.Path("networks"), post); err != nil {
 		return fmt.Errorf("create network %s: %w", c.Bridge, err)
