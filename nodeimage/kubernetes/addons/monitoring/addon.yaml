@@ -1,5 +1,6 @@
 version: v1.151.0
 description: Sends metrics and logs to the project's monitoring store
+kubeletCertificates: true
 values:
 - name: intervalSeconds
   type: integer

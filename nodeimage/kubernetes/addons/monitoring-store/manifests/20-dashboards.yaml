@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: dashboards, namespace: monitoring-store}
+metadata: {name: dashboards, namespace: pleiad-monitoring-store}
 data:
   1-clusters.json: |
     {"title": "Clusters", "rows": [

@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: rules, namespace: monitoring-store}
+metadata: {name: rules, namespace: pleiad-monitoring-store}
 data:
   pleiad.yaml: |
     groups:

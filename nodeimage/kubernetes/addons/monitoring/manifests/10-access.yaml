@@ -1,13 +1,13 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: monitoring-agents
+  name: pleiad-monitoring
   labels:
     pod-security.kubernetes.io/enforce: privileged # for the logs on the nodes
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: agents, namespace: monitoring-agents}
+metadata: {name: agents, namespace: pleiad-monitoring}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -27,4 +27,4 @@ kind: ClusterRoleBinding
 metadata: {name: "pleiad:monitoring"}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "pleiad:monitoring"}
 subjects:
-- {kind: ServiceAccount, name: agents, namespace: monitoring-agents}
+- {kind: ServiceAccount, name: agents, namespace: pleiad-monitoring}

@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: scrape, namespace: monitoring-agents}
+metadata: {name: scrape, namespace: pleiad-monitoring}
 data:
   # Kubernetes exports tens of thousands of series. The jobs keep those that people use.
   scrape.yaml: |
