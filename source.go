@@ -6,6 +6,7 @@ import "embed"
 
 // NodeSource is the part of this module that the programs in nodes need.
 //
+//go:embed cmd/pleiad-addons/*.go internal/addon/*.go internal/node/installer/*.go
 //go:embed go.mod go.sum cmd/pleiad-agent/*.go
 //go:embed internal/atomicfile/*.go internal/model/*.go internal/plan/*.go
 //go:embed internal/node/*.go internal/node/bootstrap/*.go internal/node/wire/*.go

@@ -39,7 +39,7 @@ directories: [etc/cni/net.d, etc/containerd/certs.d, etc/kubernetes/manifests, e
 # `requires` is our own source. The variables ${version}, ${major}, ${minor} and
 # ${date} in ldflags are those of the component. A binary is compiled from `package`,
 # or is a link to another binary. `node` is its path in the node; binaries without it
-# are only used in container images.
+# are only used in container images. The module "pleiad" is this repository (source.go).
 components:
   - name: kubernetes
     version: v1.37.1
@@ -148,6 +148,12 @@ components:
     module: network-policy
     binaries:
       - {name: network-policy, package: ., node: usr/local/sbin/network-policy}
+
+  - name: pleiad-addons
+    version: v1.0.0
+    module: pleiad
+    binaries:
+      - {name: pleiad-addons, package: ./cmd/pleiad-addons, node: usr/local/bin/pleiad-addons}
 
   - name: cni-plugins
     version: v1.9.1
@@ -259,7 +265,7 @@ layers:
 registry: pleiad.local
 releases:
   - version: v1.37.1
-    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.37.1
       kube-controller-manager: v1.37.1
@@ -271,7 +277,7 @@ releases:
       flannel: node
       busybox: 1.35.0
   - version: v1.36.3
-    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.36.3
       kube-controller-manager: v1.36.3
