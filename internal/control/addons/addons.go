@@ -38,11 +38,29 @@ func (s *Service) ChangeAddOns(ctx context.Context, id string, change model.AddO
 		if cl.State == model.ClusterPendingDelete {
 			return model.Errorf(model.CodeStateError, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
 		}
+		if slices.Contains(change.Disable, "storage") {
+			if err := checkDetached(tx, cl); err != nil {
+				return err
+			}
+		}
 		if err := Store(tx, s.Ledger, *cl, change); err != nil {
 			return err
 		}
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
 	})
+}
+
+// checkDetached refuses a cluster with attached volumes. Without their driver, its nodes could
+// not unmount them.
+func checkDetached(tx *store.Tx, cl *model.Cluster) error {
+	disks, _, err := store.Disks.List(tx, store.Query{Index: "projectId", Value: cl.ProjectID})
+	for _, d := range disks {
+		if d.ClusterID == cl.ID && len(d.VMs) > 0 {
+			return model.Errorf(model.CodePersistentDiskAttached, "cannot disable add-on storage: the volume of claim %s is attached", d.Claim).
+				WithAction("delete the pods that use volumes")
+		}
+	}
+	return err
 }
 
 // Store stores a cluster with changed add-ons, and reserves or retires their addresses. An empty

@@ -19,9 +19,9 @@ import (
 // plan, and the cluster never waits for them.
 
 const (
-	installerProgram = "pleiad-addons"
-	stepInstall      = "install-add-ons"
-	ofKubeletServer  = "kubelet-server"
+	installerProgram  = "pleiad-addons"
+	stepInstall       = "install-add-ons"
+	stepKubeletServer = "kubelet-server"
 )
 
 // installer decides about a cluster's add-ons.
@@ -45,7 +45,11 @@ func (in installer) secrets() (requests []kind.Request) {
 			requests = append(requests, in.certificate(a, c))
 		}
 	}
-	for _, n := range in.verifiedKubelets() {
+	// A cluster's secrets are one record, so a kubelet's certificate stays there only until it is in
+	// the node's plan, and a large cluster gets them in batches.
+	const batch = 100
+	waiting := slices.DeleteFunc(in.verifiedKubelets(), func(n *node) bool { return n.ToldTo(stepKubeletServer) })
+	for _, n := range waiting[:min(batch, len(waiting))] {
 		requests = append(requests, kubeletServerCertificate(n))
 	}
 	return requests
@@ -73,8 +77,21 @@ func (in installer) verifiedKubelets() nodeList {
 
 // kubeletServerCertificate is lasting, because the kubelet keeps it when the add-on is disabled.
 func kubeletServerCertificate(n *node) kind.Request {
-	return kind.Request{Name: nodeSecret(ofKubeletServer, n.Spec.Name, n.Address()), Certificate: &kind.CertificateRequest{
+	return kind.Request{Name: nodeSecret(stepKubeletServer, n.Spec.Name, n.Address()), Certificate: &kind.CertificateRequest{
 		Issuer: secretCA, CommonName: n.Spec.Name, IPs: []netip.Addr{n.Address()}, Server: true, Lasting: true,
+	}}
+}
+
+// kubeletServerStep replaces the kubelet's self-signed certificate, which needs no restart. It
+// returns nil until the certificate has been issued.
+func (in installer) kubeletServerStep(n *node) *plan.Step {
+	s, issued := in.view.Secrets[kubeletServerCertificate(n).Name]
+	if !issued {
+		return n.Told(stepKubeletServer)
+	}
+	return &plan.Step{ID: stepKubeletServer, Title: "Write the kubelet's server certificate", Files: []plan.File{
+		{Path: "/var/lib/kubelet/pki/kubelet.key", Mode: "0600", Content: s.Key},
+		{Path: "/var/lib/kubelet/pki/kubelet.crt", Mode: "0644", Content: s.Certificate},
 	}}
 }
 
@@ -82,13 +99,8 @@ func kubeletServerCertificate(n *node) kind.Request {
 func (in installer) extendPlans() map[string]kind.AddOnStatus {
 	c, leader := in.view.Cluster, in.control.leader
 	for _, n := range in.verifiedKubelets() {
-		// The kubelet keeps its self-signed certificate in these files, and reloads them.
-		s := in.view.Secrets[kubeletServerCertificate(n).Name]
-		if len(n.Plan.Steps) > 0 {
-			n.Prepend(plan.Step{ID: ofKubeletServer, Title: "Write the kubelet's server certificate", Files: []plan.File{
-				{Path: "/var/lib/kubelet/pki/kubelet.key", Mode: "0600", Content: s.Key},
-				{Path: "/var/lib/kubelet/pki/kubelet.crt", Mode: "0644", Content: s.Certificate},
-			}})
+		if step := in.kubeletServerStep(n); step != nil && len(n.Plan.Steps) > 0 {
+			n.Prepend(*step)
 		}
 	}
 	switch {

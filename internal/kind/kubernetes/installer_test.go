@@ -38,7 +38,7 @@ func TestAddOns(t *testing.T) {
 	if addOnRequest(t, w.Node(leader)) != nil {
 		t.Error("got add-ons while the cluster is being created, want them afterwards")
 	}
-	if !nodestate.HasStep(*w.Node("demo-worker-0").Plan, ofKubeletServer) {
+	if !nodestate.HasStep(*w.Node("demo-worker-0").Plan, stepKubeletServer) {
 		t.Error("got no server certificate for the worker's kubelet, want one")
 	}
 
