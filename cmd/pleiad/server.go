@@ -20,10 +20,12 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/swarm"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/server"
+	"github.com/pleiad/pleiad/web"
 )
 
 func serverCommand() *cobra.Command {
 	o := server.Options{
+		Page:       web.Files(),
 		Kinds:      kind.NewRegistry(kubernetes.Kind{}, swarm.Kind{}),
 		Connectors: hypervisor.Connectors{"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}},
 	}

@@ -40,7 +40,7 @@ type Authenticator interface {
 
 // question is the input of can-i.
 type question struct {
-	Permission policy.Permission `query:"permission" required:"true" enum:"find,view,connect,use,create,change,delete,grant,audit,administer"`
+	Permission policy.Permission `query:"permission" required:"true" enum:"find,view,connect,use,console,create,change,delete,grant,audit,administer"`
 	Kind       string            `query:"kind" default:"deployment" doc:"Kind of the object. The deployment is the system."`
 	ID         string            `query:"object" doc:"Id of the object."`
 }
@@ -113,17 +113,7 @@ func decide(ctx context.Context, s *server, q *question) (model.Decision, error)
 
 // lightwaveToken serves the password and refresh grants of OAuth 2.0.
 func lightwaveToken(s *server, w http.ResponseWriter, r *http.Request) {
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
-	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBody)
-	refuse := func(name string, err error) {
-		e := s.userError(r.Context(), err)
-		maps.Copy(w.Header(), httpError{e}.GetHeaders())
-		writeJSON(w, e.Code.Status(), struct {
-			*model.Error
-			Name        string `json:"error"`
-			Description string `json:"error_description"`
-		}{e, name, e.Message})
-	}
+	limitForm(w, r)
 	var spec model.LoginSpec
 	switch r.PostFormValue("grant_type") {
 	case "password":
@@ -131,16 +121,33 @@ func lightwaveToken(s *server, w http.ResponseWriter, r *http.Request) {
 	case "refresh_token":
 		spec.RefreshToken = r.PostFormValue("refresh_token")
 	default:
-		refuse("unsupported_grant_type", model.Errorf(model.CodeInvalidEntity, "grant_type must be password or refresh_token"))
+		refuseGrant(s, w, r, "unsupported_grant_type", model.Errorf(model.CodeInvalidEntity, "grant_type must be password or refresh_token"))
 		return
 	}
 	token, err := logIn(r.Context(), s, spec)
 	if err != nil {
-		refuse("invalid_grant", err)
+		refuseGrant(s, w, r, "invalid_grant", err)
 		return
 	}
 	writeJSON(w, http.StatusOK, map[string]any{
 		"token_type": "Bearer", "access_token": token.AccessToken, "id_token": token.AccessToken, "refresh_token": token.RefreshToken,
 		"expires_in": int(time.Until(time.UnixMilli(token.ExpiresTime)).Seconds()),
 	})
+}
+
+// limitForm limits the time and the size of a stranger's form.
+func limitForm(w http.ResponseWriter, r *http.Request) {
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
+	r.Body = http.MaxBytesReader(w, r.Body, maxLoginBody)
+}
+
+// refuseGrant answers with an error that also has the fields of OAuth 2.0.
+func refuseGrant(s *server, w http.ResponseWriter, r *http.Request, name string, err error) {
+	e := s.userError(r.Context(), err)
+	maps.Copy(w.Header(), httpError{e}.GetHeaders())
+	writeJSON(w, e.Code.Status(), struct {
+		*model.Error
+		Name        string `json:"error"`
+		Description string `json:"error_description"`
+	}{e, name, e.Message})
 }

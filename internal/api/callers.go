@@ -28,6 +28,9 @@ func (s *server) identify(rt route, r *http.Request) (context.Context, error) {
 	case public:
 		return r.Context(), nil
 	case login:
+		if err := checkOrigin(r); err != nil && !isRead(r) { // another site must not sign a browser in
+			return nil, err
+		}
 		return r.Context(), s.catchUp(r.Context(), rt)
 	case user:
 		return checkUser(s, rt, r)
@@ -51,6 +54,12 @@ func (s *server) catchUp(ctx context.Context, rt route) error {
 // authenticate returns the current rights of the user who sent a request.
 func (s *server) authenticate(rt route, r *http.Request) (*rights, error) {
 	header := r.Header.Get("Authorization")
+	if cookie, err := r.Cookie(sessionCookie); err == nil && header == "" {
+		if err := checkOrigin(r); err != nil {
+			return nil, err
+		}
+		return s.verify(r.Context(), rt, s.Browsers.Resume, cookie.Value)
+	}
 	if header == "" {
 		return nil, model.Errorf(model.CodeMissingAuthToken, "the request has no access token").
 			WithAction("send one in the header Authorization: Bearer TOKEN")
@@ -61,14 +70,30 @@ func (s *server) authenticate(rt route, r *http.Request) (*rights, error) {
 		return nil, model.Errorf(model.CodeMalformedAuthToken, "the Authorization header has no bearer token").
 			WithAction("send Authorization: Bearer TOKEN")
 	}
-	if err := s.catchUp(r.Context(), rt); err != nil {
+	return s.verify(r.Context(), rt, s.Authenticator.Authenticate, token)
+}
+
+// verify returns the rights of the holder of a secret.
+func (s *server) verify(ctx context.Context, rt route, holder func(context.Context, string) (model.Caller, error), secret string) (*rights, error) {
+	if err := s.catchUp(ctx, rt); err != nil {
 		return nil, err
 	}
-	caller, err := s.Authenticator.Authenticate(r.Context(), token)
+	caller, err := holder(ctx, secret)
 	if err != nil {
 		return nil, err
 	}
-	return newRights(r.Context(), s.objects, caller)
+	return newRights(ctx, s.objects, caller)
+}
+
+// reauthorize checks that the user of a stream may still use it, and returns their current rights.
+func reauthorize(s *server, r *http.Request) (*rights, error) {
+	rt := noteOf(r.Context()).route
+	rt.stale = true // the events come from the same cache
+	caller, err := s.authenticate(rt, r)
+	if err != nil {
+		return nil, err
+	}
+	return caller, caller.require(r.Context(), rt.rule, r.PathValue("id"))
 }
 
 func checkUser(s *server, rt route, r *http.Request) (context.Context, error) {
@@ -76,10 +101,15 @@ func checkUser(s *server, rt route, r *http.Request) (context.Context, error) {
 	if err != nil {
 		return nil, err
 	}
+	return authorize(s, rt, r, caller, r.PathValue("id"))
+}
+
+// authorize applies the limits and the route's rule to a user's request for the object with an id.
+func authorize(s *server, rt route, r *http.Request, caller *rights, id string) (context.Context, error) {
 	ctx := controltasks.RequestedBy(context.WithValue(r.Context(), rightsKey{}, caller), caller.Subject)
-	n, id := noteOf(ctx), r.PathValue("id")
+	n := noteOf(ctx)
 	n.caller = caller.Subject
-	audited := !isRead(r) || rt.permission == policy.Use || rt.permission == policy.Administer
+	audited := !isRead(r) && !rt.readOnly || rt.permission == policy.Use || rt.permission == policy.Console || rt.permission == policy.Administer
 	if !caller.all {
 		if err := s.limits.admitUser(n, audited); err != nil {
 			return nil, err

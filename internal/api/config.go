@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"io"
+	"io/fs"
 	"log/slog"
 	"time"
 
@@ -47,6 +48,8 @@ type Config struct {
 	Current func(context.Context) error
 	// Audit records a request that changes something or hands out credentials.
 	Audit func(context.Context, model.AuditEntry)
+	// Page has the files of the web page.
+	Page fs.FS
 	// Logger gets one line per request, and the causes of internal errors.
 	Logger *slog.Logger
 	// Metrics is the registry that /metrics shows and that the API adds its own metrics to.

@@ -121,6 +121,7 @@ type fixture struct {
 func newConfig(c *calls, nodes *fakeNodes, log io.Writer, stop chan struct{}) Config {
 	return Config{
 		Services: Services{
+			Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c},
 			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, AddOns: fakeClusters{c}, VMs: fakeVMs{c},

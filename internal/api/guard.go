@@ -43,6 +43,8 @@ type route struct {
 	stale bool
 	// whilePaused allows a change while the system is paused.
 	whilePaused bool
+	// readOnly marks a POST that changes nothing. It counts as a read, and is not audited.
+	readOnly bool
 }
 
 // handle registers a guarded route.

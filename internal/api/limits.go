@@ -18,7 +18,7 @@ type limits struct {
 	now func() time.Time
 
 	reads, changes, logins, nodeKiB throttle.Rate
-	open, openOfNode                throttle.Slots
+	open, openOfNode, consoles      throttle.Slots
 }
 
 func newLimits() *limits {
@@ -29,6 +29,7 @@ func newLimits() *limits {
 		logins:     throttle.Rate{Burst: 100, Interval: 200 * time.Millisecond},
 		nodeKiB:    throttle.Rate{Burst: 10 << 10, Interval: 4 * time.Millisecond},
 		open:       throttle.Slots{Max: 64},
+		consoles:   throttle.Slots{Max: 8},
 		openOfNode: throttle.Slots{Max: 8},
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/pleiad/pleiad/internal/api/page"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -117,6 +118,13 @@ func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, model.Errorf(model.CodeNotFound, "unknown path %q", shown))
 		return
 	}
+	if name := page.File(s.Page, r); name != "" {
+		noteOf(r.Context()).route = route{pattern: "page", quiet: true}
+		if err := page.Serve(w, r, s.Page, name); err != nil {
+			s.refuse(w, r, err)
+		}
+		return
+	}
 	if _, pattern := s.photon.Handler(r); pattern != "" {
 		s.photon.ServeHTTP(w, r)
 		return
@@ -184,7 +192,7 @@ type recorder struct {
 }
 
 func (w *recorder) WriteHeader(status int) {
-	if w.status == 0 && status >= http.StatusOK {
+	if w.status == 0 && (status >= http.StatusOK || status == http.StatusSwitchingProtocols) {
 		w.status = status
 		w.answering(status)
 	}

@@ -56,6 +56,9 @@ func TestOpenAPIGolden(t *testing.T) {
 	}
 }
 
+// undocumented matches the document itself, and the endpoints that OpenID Connect specifies.
+var undocumented = regexp.MustCompile(`^/v1/(openapi|session/|kubectl/)`)
+
 // The document describes every route under /v1 with its security, parameters and bodies,
 // and contains all schemas that it refers to.
 func TestOpenAPIIsComplete(t *testing.T) {
@@ -71,7 +74,7 @@ func TestOpenAPIIsComplete(t *testing.T) {
 	ids, count := map[string]bool{}, 0
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if !strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, "/v1/openapi") {
+		if !strings.HasPrefix(path, "/v1/") || undocumented.MatchString(path) {
 			continue
 		}
 		count++
@@ -91,7 +94,10 @@ func TestOpenAPIIsComplete(t *testing.T) {
 			t.Errorf("%s: got parameters %v", row.pattern, o.Parameters)
 		}
 		success := strconv.Itoa(successOf(row.pattern))
-		if len(o.Responses[success].Content) != 1 {
+		if strings.HasSuffix(path, "/console") {
+			success = "101"
+		}
+		if len(o.Responses[success].Content) != 1 && success != "204" {
 			t.Errorf("%s: got responses %v", row.pattern, o.Responses)
 		}
 		failure := o.Responses["default"].Content["application/json"].Schema["$ref"]

@@ -32,15 +32,15 @@ func TestPausedSystem(t *testing.T) {
 		f.refused(f.do(method, path, "bad", body), http.StatusUnauthorized, model.CodeInvalidAuthToken)
 		r := f.do(method, path, "admin", body)
 		allowed := method == http.MethodGet || strings.HasSuffix(path, "/resume_system") || strings.HasSuffix(path, "/pause_background_tasks") ||
-			issuesCredential(path) || strings.HasPrefix(path, "/v1/auth/") || strings.HasSuffix(path, "_rotation") ||
+			withoutTask[row.pattern] != 0 || issuesCredential(path) || strings.HasPrefix(path, "/v1/auth/") || strings.HasSuffix(path, "_rotation") ||
 			method == http.MethodPatch && (strings.HasSuffix(path, "/iam") || path == "/v1/users/user")
 		if !allowed {
 			f.refused(r, http.StatusForbidden, model.CodeSystemPaused)
-		} else if r.StatusCode >= 400 {
+		} else if r.StatusCode != successOf(row.pattern) {
 			t.Errorf("%s while the system is paused: got %d %s, want a success", row.pattern, r.StatusCode, r.text)
 		}
 		stored.State = model.StateBackgroundPaused
-		if r := f.do(method, path, "admin", body); r.StatusCode >= 400 {
+		if r := f.do(method, path, "admin", body); r.StatusCode != successOf(row.pattern) {
 			t.Errorf("%s while background tasks are paused: got %d %s, want a success", row.pattern, r.StatusCode, r.text)
 		}
 	}

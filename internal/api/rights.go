@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -107,6 +108,15 @@ func (r *rights) allows(ctx context.Context, p policy.Permission, at place) bool
 	return r.all || policy.Allows(r.Caller, p, r.object(ctx, at))
 }
 
+func (r *rights) has(p policy.Permission, o policy.Object) bool {
+	return r.all || policy.Allows(r.Caller, p, o)
+}
+
+// permissions lists what the caller may do with an object that they may find.
+func (r *rights) permissions(o policy.Object) []policy.Permission {
+	return slices.DeleteFunc(slices.Clone(policy.Permissions), func(p policy.Permission) bool { return p == policy.Find || !r.has(p, o) })
+}
+
 // object collects the scopes around a place. One that cannot be read grants nothing.
 func (r *rights) object(ctx context.Context, at place) policy.Object {
 	o := policy.Object{Noun: at.noun, Name: cmp.Or(at.name, at.id), Shared: at.shared}
@@ -121,6 +131,7 @@ func (r *rights) object(ctx context.Context, at place) policy.Object {
 	}
 	if v := optional(ctx, vmSource(r.from), at.vmID); v != nil {
 		add("vm", v.Name, v.RoleBindings)
+		o.Node = v.IsNode()
 		at.clusterID, at.projectID = v.ClusterID, v.ProjectID
 	}
 	if c := optional(ctx, clusterSource(r.from), at.clusterID); c != nil {

@@ -240,6 +240,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","etcdClusterId":"{id}"}`},
 		{"POST /v1/clusters/cluster/change_version", `{"newImageId":"{id}"}`},
+		{"POST /v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},
 		{"POST /v1/vms/vm/attach_disk", `{"diskId":"{id}"}`},
 		{"POST /v1/vms/vm/detach_disk", `{"diskId":"{id}"}`},
 	}
@@ -327,7 +328,7 @@ func TestOnlyOperatorsChooseAnyEndpoint(t *testing.T) {
 
 // Changes and credentials are audited once, whether they are allowed or not. Other reads are not.
 func TestEveryChangeIsAudited(t *testing.T) {
-	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|backup|seal-keys")
+	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|backup|seal-keys")
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if row.allowed == anyone || row.allowed == nodesOnly {
@@ -335,7 +336,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 		}
 		for _, caller := range []string{"system-administrator", "no-role"} {
 			status, _ := s.send(caller, method+" "+cmp.Or(row.path, path), row.body)
-			if want := method != http.MethodGet || credentials.MatchString(path); want != (len(s.audit) == 1) {
+			if want := method != http.MethodGet && !strings.HasSuffix(path, "-previews") || credentials.MatchString(path); want != (len(s.audit) == 1) {
 				t.Errorf("%s as %s: got entries %+v, want one: %t", row.pattern, caller, s.audit, want)
 			}
 			for _, e := range s.audit {

@@ -32,6 +32,22 @@ var table = []struct {
 	{"GET /v1/openapi.json", anyone, "", ""},
 	{"GET /v1/openapi.yaml", anyone, "", ""},
 
+	{"POST /v1/session", anyone, "", `{"username":"ada","password":"p"}`},
+	{"GET /v1/session", allUsers, "", ""},
+	{"DELETE /v1/session", allUsers, "", ""},
+	{"GET /v1/session/start", anyone, "", ""},
+	{"GET /v1/session/callback", anyone, "", ""},
+	{"GET /v1/events", allUsers, "", ""},
+	{"GET /v1/kubectl/.well-known/openid-configuration", anyone, "", ""},
+	{"POST /v1/kubectl/token", anyone, "", "grant_type=refresh_token&client_id=cluster&refresh_token=cluster-viewer"},
+	{"POST /v1/clusters/{id}/kubeconfig", clusterUsers, "/v1/clusters/cluster/kubeconfig", ""},
+	{"POST /v1/projects/{id}/cluster-previews", projectWriters, "/v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES"}`},
+	{"GET /v1/clusters/{id}/history", clusterReaders, "/v1/clusters/cluster/history", ""},
+	{"GET /v1/clusters/{id}/usage", clusterReaders, "/v1/clusters/cluster/usage", ""},
+	{"GET /v1/hosts/{id}/usage", staff, "/v1/hosts/host/usage", ""},
+	{"GET /v1/vms/{id}/usage", vmReaders, "/v1/vms/vm/usage", ""},
+	{"GET /v1/vms/{id}/console", vmOwners, "/v1/vms/vm/console", ""},
+
 	{"GET /v1/tenants", allUsers, "", ""},
 	{"POST /v1/tenants", admins, "", `{"name":"a"}`},
 	{"GET /v1/tenants/{id}", vmReaders + " sibling-owner", "/v1/tenants/tenant", ""},
@@ -246,6 +262,9 @@ func uploads(pattern string) bool {
 
 // successOf returns the status with which a route answers a valid request.
 func successOf(pattern string) int {
+	if status, ok := withoutTask[pattern]; ok {
+		return status
+	}
 	if strings.HasPrefix(pattern, "GET") || !strings.Contains(pattern, " /v1") || strings.HasSuffix(pattern, "/set_security_groups") {
 		return http.StatusOK
 	}
@@ -358,7 +377,7 @@ func TestServiceCalls(t *testing.T) {
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || row.allowed == anyone ||
-			issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
+			withoutTask[row.pattern] != 0 || issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
 			continue
 		}
 		if row.path != "" {

@@ -54,6 +54,24 @@ var rules = map[string]rule{
 	"GET /v1/system/seal-keys":         onSystem(policy.Administer),
 	"POST /v1/auth/rotate_signing_key": onSystem(policy.Administer),
 
+	"POST /v1/session":         {audience: login},
+	"GET /v1/session/start":    {audience: login},
+	"GET /v1/session/callback": {audience: login},
+	"GET /v1/session":          anyUser,
+	"DELETE /v1/session":       anyUser,
+	"GET /v1/events":           anyUser,
+
+	"POST /v1/clusters/{id}/kubeconfig":                need(policy.Connect, clusters),
+	"GET /v1/kubectl/.well-known/openid-configuration": {audience: public},
+	"POST /v1/kubectl/token":                           {audience: login}, // its handler requires connect on the cluster
+
+	"POST /v1/projects/{id}/cluster-previews": need(policy.Create, projects),
+	"GET /v1/clusters/{id}/history":           need(policy.View, clusters),
+	"GET /v1/clusters/{id}/usage":             need(policy.View, clusters),
+	"GET /v1/hosts/{id}/usage":                need(policy.View, hosts),
+	"GET /v1/vms/{id}/usage":                  need(policy.View, vms),
+	"GET /v1/vms/{id}/console":                need(policy.Console, vms),
+
 	"GET /v1/system/ca":                  onSystem(policy.View),
 	"POST /v1/system/ca/start_rotation":  onSystem(policy.Administer),
 	"POST /v1/system/ca/finish_rotation": onSystem(policy.Administer),

@@ -74,6 +74,11 @@ func newServer(cfg Config) *server {
 	}
 	systemRoutes(s)
 	authRoutes(s)
+	sessionRoutes(s)
+	kubeconfigRoutes(s)
+	insightRoutes(s)
+	eventRoutes(s)
+	consoleRoutes(s)
 	caRoutes(s)
 	backupRoutes(s)
 	agentRoutes(s)

@@ -1,6 +1,10 @@
 package api
 
-import "github.com/pleiad/pleiad/internal/control"
+import (
+	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/accounts"
+	controlvms "github.com/pleiad/pleiad/internal/control/vms"
+)
 
 // nouns lists everything the API serves. See docs/adding-a-noun.md.
 var nouns = []entry{
@@ -47,6 +51,12 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	Tasks           Tasks
+	Previews        Previews
+	History         History
+	Usage           Usage
+	Consoles        Consoles
+	Watcher         Watcher
+	Browsers        Browsers
 	Accounts        Accounts
 	Authority       Authority
 }
@@ -70,6 +80,12 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		Tasks:           c,
+		Previews:        c.Clusters,
+		History:         c.History,
+		Usage:           c.Usage,
+		Consoles:        controlvms.Consoles{Sessions: c.Sessions},
+		Watcher:         c.Changes,
+		Browsers:        accounts.Browsers{Auth: c.Accounts.Auth},
 		Accounts:        c.Accounts,
 		Authority:       c.Authority,
 	}

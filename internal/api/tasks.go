@@ -129,10 +129,8 @@ func eventsRoute(s *server, o huma.Operation) {
 		return &stream{func(c huma.Context) {
 			r, w := humago.Unwrap(c)
 			follow(ctx, s, w, t, func() bool {
-				rt := noteOf(ctx).route
-				rt.stale = true // the events come from the same cache
-				caller, err := s.authenticate(rt, r)
-				return err == nil && caller.require(ctx, rt.rule, in.ID) == nil
+				_, err := reauthorize(s, r)
+				return err == nil
 			})
 		}}, nil
 	})
@@ -193,7 +191,7 @@ func follow(ctx context.Context, s *server, w http.ResponseWriter, first *model.
 // eventWriter writes server-sent events. It returns an error if the client has
 // disconnected or stopped reading.
 type eventWriter struct {
-	w    http.ResponseWriter
+	w    io.Writer
 	conn *http.ResponseController
 }
 

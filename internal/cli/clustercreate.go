@@ -21,7 +21,7 @@ type clusterFlags struct {
 	properties            map[string]*string // by name of the property
 	egress                egressFlags
 	addOns                addOnFlags
-	noWait                bool
+	noWait, dryRun        bool
 }
 
 // propertyFlags are flags of Photon's that set extended properties. They are hidden:
@@ -50,6 +50,9 @@ func clusterCreate(s *session) *cobra.Command {
 		if err := flags.fill(ctx, s, c, &spec); err != nil {
 			return err
 		}
+		if flags.dryRun {
+			return previewCluster(ctx, s.out, api, project.ID, spec)
+		}
 		task, err := api.Clusters.Create(ctx, project.ID, spec)
 		if err != nil {
 			return err
@@ -61,6 +64,7 @@ func clusterCreate(s *session) *cobra.Command {
 		f.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster, such as KUBERNETES or SWARM")
 		f.IntVarP(&flags.workers, "worker-count", "c", 1, "`NUMBER` of workers")
 		f.IntVar(&flags.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
+		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
 	})
 	noWaitFlag(c, &flags.noWait)
 	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {

@@ -131,6 +131,7 @@ func deploymentVMs(s *session) *cobra.Command {
 func deploymentUpdate(s *session) *cobra.Command {
 	var flags egressFlags
 	var separate bool
+	var prometheus string
 	c := &cobra.Command{
 		Use: "update [ID]", Short: "Change outbound access or the separation of tenants", Args: args(0, 1),
 		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
@@ -152,6 +153,9 @@ registry mirrors. Settings without a flag stay as they are. An empty value remov
 		if c.Flags().Changed("separate-tenants") {
 			spec.SeparateTenants, egress = &separate, flags.update
 		}
+		if c.Flags().Changed("prometheus-url") {
+			spec.PrometheusURL, egress = &prometheus, flags.update
+		}
 		if spec.Egress, err = egress(c, d.Egress); err != nil {
 			return err
 		}
@@ -162,6 +166,7 @@ registry mirrors. Settings without a flag stay as they are. An empty value remov
 		return s.tasks.finish(ctx, task, id)
 	})
 	flags.add(c, ownFlags)
+	c.Flags().StringVar(&prometheus, "prometheus-url", "", "`URL` of a Prometheus that the web page links to; empty for none")
 	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	return c
 }

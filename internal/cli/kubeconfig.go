@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -40,7 +41,7 @@ func clusterKubeconfig(s *session) *cobra.Command {
 			}
 			cacheFor(s, found.ID).save(credential) // so that a new role applies at once
 		}
-		content, err := renderKubeconfig(name+"@"+found.Name, credential, user)
+		content, err := kubeconfig.Render(name+"@"+found.Name, credential, user)
 		if err != nil {
 			return err
 		}
@@ -82,20 +83,6 @@ KUBECONFIG, or ~/.kube/config. It replaces only the entries named USER@CLUSTER.`
 	c.Flags().StringVarP(&file, "file", "f", "", "`FILE` to write, readable only by you")
 	emergency.addFlags(c)
 	return c
-}
-
-// renderKubeconfig gives the cluster, the user and the context the same name. A merge thus replaces
-// all three or none, and never pairs a credential with another cluster of the same name.
-func renderKubeconfig(name string, c *model.ClusterCredential, user map[string]any) ([]byte, error) {
-	type object = map[string]any
-	return yaml.Marshal(object{
-		"apiVersion":      "v1",
-		"kind":            "Config",
-		"clusters":        []object{{"name": name, "cluster": object{"server": c.Endpoint, "certificate-authority-data": []byte(c.CA)}}},
-		"users":           []object{{"name": name, "user": user}},
-		"contexts":        []object{{"name": name, "context": object{"cluster": name, "user": name}}},
-		"current-context": name,
-	})
 }
 
 // kubectlFile returns the file that kubectl writes to.

@@ -23,6 +23,11 @@ func (k Clusters) Create(ctx context.Context, projectID string, spec model.Clust
 	return k.c.create(ctx, at("projects", projectID, "clusters"), spec)
 }
 
+// Preview shows what Create would do, and changes nothing.
+func (k Clusters) Preview(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.ClusterPreview, error) {
+	return post[model.ClusterPreview](ctx, k.c, at("projects", projectID, "cluster-previews"), spec)
+}
+
 // Update changes the given settings of a cluster and keeps the others.
 func (k Clusters) Update(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error) {
 	return k.c.update(ctx, at("clusters", id), spec)

@@ -12,9 +12,11 @@ import (
 	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/authority"
+	"github.com/pleiad/pleiad/internal/control/changes"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/disks"
+	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/images"
 	"github.com/pleiad/pleiad/internal/control/ledger"
@@ -24,6 +26,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/subnets"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
+	"github.com/pleiad/pleiad/internal/control/usage"
 	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/idp"
@@ -93,6 +96,10 @@ type Controller struct {
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
 	Authority  *authority.Service
+	// Usage measures hosts only while its own Run is running.
+	Usage   *usage.Meter
+	History *history.Service
+	Changes *changes.Service
 	// Nodes serves the agents of cluster nodes.
 	Nodes *nodes.Service
 	// Replicas tracks the servers that share the store, and runs the reconcilers.
@@ -158,6 +165,7 @@ func New(cfg Config) *Controller {
 
 	tenancy := &tenancy.Service{Base: base, Writer: users, Ledger: ledger}
 	auth := accounts.NewAuthenticator(base, users, cfg.Identity.Tokens, cfg.Providers)
+	meter := usage.New(base, sessions)
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth},
@@ -175,6 +183,9 @@ func New(cfg Config) *Controller {
 		Nodes:      nodes,
 		Replicas:   runner,
 		Ledger:     ledger,
+		Usage:      meter,
+		History:    &history.Service{Store: cfg.Store},
+		Changes:    &changes.Service{Store: cfg.Store, InContact: runner.InContact, Measured: meter.Measured},
 		Sessions:   sessions,
 		base:       base,
 	}

@@ -93,6 +93,12 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 				left = slices.DeleteFunc(slices.Clone(left), func(id string) bool { _, err := store.VMs.Get(w.Store, id); return err != nil })
 			}
 			awaitHealthy(w, id, masters+4, lost...)
+			events, err := s.History.Events(id)
+			for _, name := range names {
+				if !slices.ContainsFunc(events, func(e model.ClusterEvent) bool { return e.Type == "node" && e.Subject == name }) {
+					t.Errorf("got history %+v, %v; want the replacement of %s", events, err, name)
+				}
+			}
 			for _, v := range listNodes(w, id) {
 				if slices.Contains(names, v.Name) {
 					t.Errorf("%s reuses the name of a node that may still be running", v.Name)

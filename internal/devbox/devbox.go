@@ -123,6 +123,7 @@ func Up(ctx context.Context, o Options) error {
 		return err
 	}
 	o.say("\ndevbox is up (%.0f s)", time.Since(start).Seconds())
+	o.showPage(st)
 	return nil
 }
 

@@ -29,8 +29,10 @@ func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon
 	if err := o.tenant(ctx); err != nil {
 		return err
 	}
-	if err := o.user(ctx); err != nil {
-		return err
+	for _, a := range accounts {
+		if err := o.user(ctx, a); err != nil {
+			return err
+		}
 	}
 	if o.Cluster == "" {
 		return nil

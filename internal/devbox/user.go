@@ -12,30 +12,43 @@ import (
 // userName is the tenant's user. She contributes to the project, and has no other role.
 const userName = "ada"
 
+// account is a local user with one role.
+type account struct{ name, role, object string }
+
+var accounts = []account{{userName, "contributor", "project/web"}, {"grace", "administrator", "system"}}
+
 // asUser returns options whose commands use the user's own context file.
 func (o *Options) asUser() *Options {
 	return &Options{Dir: o.path(userName), Exe: o.Exe, Out: o.Out}
 }
 
-// user creates the tenant's user and grants her role, unless that was done before.
-func (o *Options) user(ctx context.Context) error {
+// user creates a user and grants their role, unless that was done before.
+func (o *Options) user(ctx context.Context, a account) error {
 	users, err := o.list(ctx, "user", "list")
 	if err != nil {
 		return err
 	}
-	if ada := o.asUser(); !users.has("name", userName) {
-		if err := errors.Join(os.MkdirAll(ada.Dir, 0o700), os.WriteFile(ada.path("password"), []byte(rand.Text()+"\n"), 0o600)); err != nil {
+	if file := o.path(a.name, "password"); !users.has("name", a.name) {
+		if err := errors.Join(os.MkdirAll(o.path(a.name), 0o700), os.WriteFile(file, []byte(rand.Text()+"\n"), 0o600)); err != nil {
 			return err
 		}
-		if err := o.run(ctx, "user", "create", userName, "--password-file", ada.path("password")); err != nil {
+		if err := o.run(ctx, "user", "create", a.name, "--password-file", file); err != nil {
 			return err
 		}
 	}
-	bindings, err := o.list(ctx, "access", "list", "project/web")
-	if err != nil || bindings.has("principal", userName) {
+	bindings, err := o.list(ctx, "access", "list", a.object)
+	if err != nil || bindings.has("principal", a.name) {
 		return err
 	}
-	return o.run(ctx, "access", "grant", userName, "contributor", "project/web")
+	return o.run(ctx, "access", "grant", a.name, a.role, a.object)
+}
+
+// showPage says how to sign in. It prints no passwords, because the output often ends up in logs.
+func (o *Options) showPage(st state) {
+	o.say("\nThe web page is at %s (your browser will warn about the devbox's own CA).", st.URL)
+	for _, a := range accounts {
+		o.say("  Sign in as %s (%s) with the password in %s", a.name, a.role, o.path(a.name, "password"))
+	}
 }
 
 // showUser logs the user in and shows what she may do, and then what the administrator sees

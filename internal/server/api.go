@@ -37,6 +37,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 		},
 		Auth:     model.AuthInfo{Enabled: true, Providers: providers.List()},
 		Logger:   o.Logger,
+		Page:     o.Page,
 		Metrics:  registry,
 		Healthy:  (&health{life: ctx, probe: probeStore(st), clock: time.Now}).check,
 		Stopping: ctx.Done(),

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/idp"
@@ -66,6 +68,10 @@ type Options struct {
 	Version    string
 	Commit     string
 	Logger     *slog.Logger
+	// Page has the files of the web page. It is optional.
+	Page fs.FS
+	// Started is called before Ready. It is optional, and lets simulated nodes bypass HTTPS.
+	Started func(*control.Controller)
 	// Ready is called when the server accepts requests, with its address and the SHA-256
 	// fingerprint of its CA. It is optional.
 	Ready func(address, fingerprint string)

@@ -120,6 +120,10 @@ func Run(ctx context.Context, o Options) (err error) {
 		case <-ctx.Done():
 		}
 	})
+	wg.Go(func() { controller.Usage.Run(ctx, filepath.Join(o.DataDir, "usage.gob")) })
+	if o.Started != nil {
+		o.Started(controller)
+	}
 	o.Logger.Info("serving", "address", listener.Addr().String(), "caSha256", fingerprint, "nodes", endpoints)
 	if o.Ready != nil {
 		o.Ready(listener.Addr().String(), fingerprint)

@@ -38,7 +38,7 @@ var rooms = [][]string{
 	{"internal/kind/kubernetes", "internal/kind/swarm"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
-	{"internal/idp"},
+	{"internal/idp", "internal/kubeconfig", "web"},
 	{"internal/wiretest", "internal/atomicfile"},
 	{"nodeimage/archive"},
 	{"internal/store"},
@@ -53,7 +53,8 @@ var rooms = [][]string{
 	{"internal/node"},
 	{"internal/control/simnode"},
 	{"internal/control/tasks"},
-	{"internal/control/reconcile", "internal/control/ledger", "internal/control/audit"},
+	{"internal/control/reconcile", "internal/control/ledger", "internal/control/audit", "internal/control/history"},
+	{"internal/control/usage", "internal/control/changes"},
 	{"internal/control/tenancy", "internal/control/subnets", "internal/control/hosts", "internal/control/nodes"},
 	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts", "internal/control/authority"},
 	{"internal/control/images"},

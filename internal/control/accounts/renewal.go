@@ -29,10 +29,18 @@ type inquiry struct {
 var inquiries = store.NewCollection("inquiries", store.Schema[inquiry]{ID: func(i *inquiry) string { return i.ID }})
 
 func (a *Authenticator) renew(ctx context.Context, refreshToken string) (model.Token, error) {
-	r := a.findSecret(refreshToken)
+	r := a.findSecret(refreshToken, unscoped)
 	if r == nil || !r.Session {
 		return model.Token{}, invalidToken()
 	}
+	if err := a.refresh(ctx, r); err != nil {
+		return model.Token{ID: r.ID, Subject: r.Subject}, err
+	}
+	return a.accessToken(r.ID, refreshToken)
+}
+
+// refresh confirms a session that has not ended, within its user's limit.
+func (a *Authenticator) refresh(ctx context.Context, r *model.TokenRecord) error {
 	key, err := r.Subject, a.check(r)
 	if err != nil {
 		key = "ended " + key // a revoked token must not use up the allowance of valid ones
@@ -44,10 +52,7 @@ func (a *Authenticator) renew(ctx context.Context, refreshToken string) (model.T
 		// A provider's refresh token may work only once, so its successor must not get lost.
 		_, err, _ = a.confirming.Do(r.ID, func() (any, error) { return nil, a.confirm(context.WithoutCancel(ctx), r.ID) })
 	}
-	if err != nil {
-		return model.Token{ID: r.ID, Subject: r.Subject}, err
-	}
-	return a.accessToken(r.ID, refreshToken)
+	return err
 }
 
 // confirm updates the groups of a session's user, or ends the session if the provider refuses the user.

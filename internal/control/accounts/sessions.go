@@ -24,11 +24,12 @@ const (
 	SessionLifetime = 12 * time.Hour
 )
 
-// loopbackRedirect keeps authorization codes on the user's own machine.
-var loopbackRedirect = regexp.MustCompile(`^http://127\.0\.0\.1:[0-9]{1,5}/callback$`)
+// validRedirect sends authorization codes to the user's own machine, or to the web page. Only the
+// provider knows the page's registered host names, and it checks them.
+var validRedirect = regexp.MustCompile(`^(http://127\.0\.0\.1:[0-9]{1,5}/callback|https://[\w.:\[\]-]+` + CallbackPath + `)$`)
 
 func (a *Authenticator) oidc(name, redirectURI string) (*idp.OIDC, error) {
-	if redirectURI != "" && !loopbackRedirect.MatchString(redirectURI) {
+	if redirectURI != "" && !validRedirect.MatchString(redirectURI) {
 		return nil, model.Errorf(model.CodeInvalidEntity, "redirectUri must have the form http://127.0.0.1:PORT/callback")
 	}
 	if p := a.providers.OIDC[name]; p != nil {
@@ -124,7 +125,7 @@ func (a *Authenticator) startSession(ctx context.Context, r *model.TokenRecord, 
 	}
 	r.Meta, r.Session = a.NewMeta("token", "login"), true
 	r.ConfirmedTime, r.ExpiresTime = a.Now(), a.Clock().Add(SessionLifetime).UnixMilli()
-	refreshToken := newSecret(r)
+	refreshToken := newSecret(r, unscoped)
 	err := a.Update(ctx, func(tx *store.Tx) error {
 		tx.Frees()
 		if local != nil { // the password may have been changed while it was being checked
@@ -145,7 +146,15 @@ func (a *Authenticator) accessToken(session, refreshToken string) (model.Token, 
 	if err != nil {
 		return model.Token{}, err
 	}
-	expires := time.UnixMilli(min(r.ConfirmedTime+AccessLifetime.Milliseconds(), r.ExpiresTime)).Truncate(time.Second)
+	expires := trustedUntil(r).Truncate(time.Second)
 	signed, err := a.keys.sign(pki.Claims{Subject: r.Subject, Audience: pki.AudienceSession, ID: r.ID, Expires: expires})
 	return model.Token{ID: r.ID, AccessToken: signed, RefreshToken: refreshToken, Subject: r.Subject, ExpiresTime: expires.UnixMilli()}, err
+}
+
+// trustedUntil returns when a token expires, or when a session must be renewed.
+func trustedUntil(r *model.TokenRecord) time.Time {
+	if !r.Session {
+		return time.UnixMilli(r.ExpiresTime)
+	}
+	return time.UnixMilli(min(r.ConfirmedTime+AccessLifetime.Milliseconds(), r.ExpiresTime))
 }

@@ -78,13 +78,17 @@ func (a *Authenticator) Authenticate(ctx context.Context, token string) (model.C
 		return model.Caller{}, err
 	}
 	a.noteUse(ctx, r.ID)
-	return model.Caller{Subject: r.Subject, Groups: r.Groups, Admin: r.Subject == model.FirstAdministrator, TokenID: r.ID, Expires: expires}, nil
+	return callerOf(r, expires), nil
+}
+
+func callerOf(r *model.TokenRecord, expires time.Time) model.Caller {
+	return model.Caller{Subject: r.Subject, Groups: r.Groups, Admin: r.Subject == model.FirstAdministrator, TokenID: r.ID, Expires: expires}
 }
 
 // recordOf verifies an access token, and returns its record and its expiry.
 func (a *Authenticator) recordOf(ctx context.Context, token string) (*model.TokenRecord, time.Time, error) {
 	if strings.HasPrefix(token, tokenPrefix) {
-		r := a.findSecret(token)
+		r := a.findSecret(token, unscoped)
 		if r == nil || r.Session {
 			return nil, time.Time{}, invalidToken()
 		}
@@ -121,18 +125,22 @@ func (a *Authenticator) adopt(ctx context.Context, c pki.Claims) (*model.TokenRe
 	return r, err
 }
 
-// newSecret returns a random token, and keeps its hash in the record.
-func newSecret(r *model.TokenRecord) string {
+// unscoped is the scope of tokens for the whole API.
+const unscoped = ""
+
+// newSecret returns a random token, and keeps its hash in the record. The hash includes the
+// scope, so not even an older server accepts the token for anything else.
+func newSecret(r *model.TokenRecord, scope string) string {
 	token := tokenPrefix + r.ID + "_" + rand.Text()
-	sum := sha256.Sum256([]byte(token))
+	sum := sha256.Sum256([]byte(scope + token))
 	r.Hash = sum[:]
 	return token
 }
 
 // findSecret returns the record of a token from newSecret, or nil.
-func (a *Authenticator) findSecret(token string) *model.TokenRecord {
+func (a *Authenticator) findSecret(token, scope string) *model.TokenRecord {
 	id, _, _ := strings.Cut(strings.TrimPrefix(token, tokenPrefix), "_")
-	sum := sha256.Sum256([]byte(token))
+	sum := sha256.Sum256([]byte(scope + token))
 	if r, err := store.Tokens.Get(a.Store, id); err == nil && subtle.ConstantTimeCompare(sum[:], r.Hash) == 1 {
 		return r
 	}
@@ -195,12 +203,12 @@ func (a *Authenticator) IssueToken(ctx context.Context, caller model.Caller, spe
 			return model.Token{}, err
 		}
 	}
-	return a.issue(ctx, caller, spec.TokenSpec, &model.TokenRecord{Subject: spec.Subject})
+	return a.issue(ctx, caller, spec.TokenSpec, &model.TokenRecord{Subject: spec.Subject}, unscoped)
 }
 
 // IssueFirstToken issues a token for the first administrator. The API does not offer this.
 func (a *Authenticator) IssueFirstToken(ctx context.Context, spec model.TokenSpec) (model.Token, error) {
-	return a.issue(ctx, model.Caller{}, spec, &model.TokenRecord{Subject: model.FirstAdministrator})
+	return a.issue(ctx, model.Caller{}, spec, &model.TokenRecord{Subject: model.FirstAdministrator}, unscoped)
 }
 
 // FirstTokenRevoked reports whether a token from IssueFirstToken has ever been revoked.
@@ -211,7 +219,7 @@ func (a *Authenticator) FirstTokenRevoked() (bool, error) {
 
 // issue completes and stores the record of a new token. A token for the caller ends with the
 // caller's current one, so that nobody can extend their own access.
-func (a *Authenticator) issue(ctx context.Context, caller model.Caller, spec model.TokenSpec, r *model.TokenRecord) (model.Token, error) {
+func (a *Authenticator) issue(ctx context.Context, caller model.Caller, spec model.TokenSpec, r *model.TokenRecord, scope string) (model.Token, error) {
 	r.Meta, r.IssuedBy = a.NewMeta("token", spec.Name), caller.Subject
 	r.ExpiresTime = a.Clock().Add(cmp.Or(time.Duration(spec.TTLSeconds)*time.Second, defaultLifetime)).UnixMilli()
 	if r.Subject == caller.Subject {
@@ -231,7 +239,7 @@ func (a *Authenticator) issue(ctx context.Context, caller model.Caller, spec mod
 		return model.Token{}, model.Errorf(model.CodeQuotaError, "%s already has the maximum of %d tokens", r.Subject, maxTokens).
 			WithAction("revoke those that are no longer used")
 	}
-	token := model.Token{ID: r.ID, AccessToken: newSecret(r), Subject: r.Subject, ExpiresTime: r.ExpiresTime}
+	token := model.Token{ID: r.ID, AccessToken: newSecret(r, scope), Subject: r.Subject, ExpiresTime: r.ExpiresTime}
 	return token, a.Update(ctx, func(tx *store.Tx) error {
 		tx.Frees()
 		return store.Tokens.Put(tx, r)

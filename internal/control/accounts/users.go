@@ -161,5 +161,5 @@ func (s *Service) IssueServiceToken(ctx context.Context, caller model.Caller, id
 	if err != nil {
 		return model.Token{}, err
 	}
-	return s.Auth.issue(ctx, caller, spec, &model.TokenRecord{Subject: a.Principal, ServiceAccountID: id, ProjectID: a.ProjectID})
+	return s.Auth.issue(ctx, caller, spec, &model.TokenRecord{Subject: a.Principal, ServiceAccountID: id, ProjectID: a.ProjectID}, unscoped)
 }

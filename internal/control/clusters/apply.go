@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -109,6 +110,7 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 	if err != nil {
 		return err
 	}
+	conditions := cl.Conditions
 	r.describe(cl, d)
 	if cl.State == model.ClusterRecoverableError && d.Ready {
 		cl.State, cl.ErrorReason, cl.ForceDrain = model.ClusterReady, "", false
@@ -117,7 +119,7 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 	if err != nil || bytes.Equal(before, after) {
 		return err
 	}
-	return store.Clusters.Put(tx, cl)
+	return errors.Join(history.NoteConditions(tx, cl, conditions), store.Clusters.Put(tx, cl))
 }
 
 // describe copies the conditions, properties and endpoint of a decision into the cluster.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/nodes"
@@ -264,5 +265,6 @@ func (r *Reconciler) forget(tx *store.Tx, id string) error {
 		}),
 		store.Projects.Put(tx, p),
 		store.IgnoreNotFound(Secrets.Delete(tx, id)),
+		history.Forget(tx, id),
 		store.Clusters.Delete(tx, id))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -37,8 +38,9 @@ func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *
 			if was := model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced); was.Status == cond.Status && was.Message == cond.Message {
 				return nil
 			}
-			cl.Conditions = model.SetCondition(cl.Conditions, cond)
-			return store.Clusters.Put(tx, cl)
+			before := cl.Conditions
+			cl.Conditions = model.SetCondition(before, cond)
+			return errors.Join(history.NoteConditions(tx, cl, before), store.Clusters.Put(tx, cl))
 		})
 		if err != nil {
 			return err
@@ -98,9 +100,10 @@ func (c *Core) replaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			}
 			v.Cost = []model.QuotaLineItem{}
 			now.SetNodes(after)
+			message := fmt.Sprintf("%s replaces %s: %s", r.nodes[0].Name, old.Name, lost.Why)
 			now.Conditions = model.SetCondition(now.Conditions, model.Condition{Type: model.ConditionNodesReplaced, Status: "True", Reason: "Replaced",
-				Message: fmt.Sprintf("%s replaces %s: %s", r.nodes[0].Name, old.Name, lost.Why), Time: c.Now()})
-			return errors.Join(store.VMs.Put(tx, v), r.reserve(tx, places), store.Clusters.Put(tx, now))
+				Message: message, Time: c.Now()})
+			return errors.Join(store.VMs.Put(tx, v), r.reserve(tx, places), store.Clusters.Put(tx, now), history.NoteNode(tx, v, message, c.Now()))
 		})
 	})
 	return old.Name, r.nodes[0].Name, err

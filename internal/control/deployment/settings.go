@@ -3,7 +3,9 @@ package deployment
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
@@ -57,10 +59,19 @@ func BackgroundPaused(r store.Reader) (bool, error) {
 	return d.State == model.StatePaused || d.State == model.StateBackgroundPaused, nil
 }
 
+// linkPattern matches URLs that are safe to show to all users.
+var linkPattern = regexp.MustCompile(`^https?://[\w.:\[\]-]+(/[\w.:~%-]+)*$`)
+
 // UpdateDeployment changes settings that apply to the nodes of all clusters. The clusters
 // apply them on their own; their conditions show the progress.
 func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpdateSpec) (*model.Task, error) {
 	return s.change(ctx, "UPDATE_DEPLOYMENT", func(d *model.Deployment) (err error) {
+		if spec.PrometheusURL != nil {
+			d.PrometheusURL = strings.TrimRight(*spec.PrometheusURL, "/")
+			if d.PrometheusURL != "" && !linkPattern.MatchString(d.PrometheusURL) {
+				return model.Errorf(model.CodeInvalidEntity, "prometheusUrl must be an http or https URL without a user or a query")
+			}
+		}
 		if spec.SeparateTenants != nil {
 			d.SeparateTenants = *spec.SeparateTenants
 		}

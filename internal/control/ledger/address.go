@@ -79,15 +79,21 @@ func (l *Ledger) Lease(tx *store.Tx, s *model.Subnet, owners []string) ([]netip.
 
 // LeaseGiven leases a specific address of a subnet to an owner, even one outside the subnet's range.
 func LeaseGiven(tx *store.Tx, s *model.Subnet, address, owner string) error {
-	lease := &model.Lease{SubnetID: s.ID, Address: address, OwnerID: owner}
-	switch _, err := Leases.Get(tx, lease.Key()); {
-	case err == nil:
-		return model.Errorf(model.CodeInsufficientCapacity, "address %s of subnet %s is taken", address, s.Name).
-			With("subnet", s.ID).With("address", address).WithAction("choose another address, or leave it out")
-	case !errors.Is(err, store.ErrNotFound):
+	if err := CheckGiven(tx, s, address); err != nil {
 		return err
 	}
-	return Leases.Put(tx, lease)
+	return Leases.Put(tx, &model.Lease{SubnetID: s.ID, Address: address, OwnerID: owner})
+}
+
+// CheckGiven returns an error if a specific address of a subnet is taken.
+func CheckGiven(r store.Reader, s *model.Subnet, address string) error {
+	lease := model.Lease{SubnetID: s.ID, Address: address}
+	_, err := Leases.Get(r, lease.Key())
+	if err == nil {
+		return model.Errorf(model.CodeInsufficientCapacity, "address %s of subnet %s is taken", address, s.Name).
+			With("subnet", s.ID).With("address", address).WithAction("choose another address, or leave it out")
+	}
+	return store.IgnoreNotFound(err)
 }
 
 // CheckAddresses returns an error if a subnet has fewer free addresses than needed.

@@ -47,6 +47,8 @@ type Fixture struct {
 	ExportFormat string
 	// Memory is the memory of each VM. The default is 64 MiB.
 	Memory int64
+	// Echoes is set if the VMs echo what is typed on their console.
+	Echoes bool
 	// Machines is set if the VMs have their own kernel.
 	Machines *Machines
 }
@@ -101,6 +103,8 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"large user data reaches the VM", largeUserData},
 		{"a VM can be exported as an image", imageOfVM},
 		{"a resized VM keeps its disks", resize},
+		{"a running VM is measured", measured},
+		{"the console carries input and output", console},
 		{"a VM can be suspended and resumed", suspend},
 		{"persistent disks outlive their VMs", disksOutlive},
 		{"a disk can be moved to another host with its content", disksMove},

@@ -28,6 +28,7 @@ func TestConformance(t *testing.T) {
 		remote := l.target()
 		remote.Address, remote.Fingerprint = l.Trust(t, l.authority(t)), l.Fingerprint
 		return conformance.Fixture{
+			Echoes: true,
 			Driver: open(t, remote), Other: open(t, l.target()),
 			Open: payload(l.guest), Network: l.network, Datastore: "default", ExportFormat: formatQCOW2, Foreign: l.foreign,
 			Machines: &conformance.Machines{ImageDisk: libvirttest.GuestDisk, Device: func(id string) string { return id }},

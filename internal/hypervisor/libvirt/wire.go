@@ -19,6 +19,7 @@ import (
 const (
 	headerSize    = 28
 	maxPacketSize = 32<<20 + 4
+	procConsole   = 201
 	procUpload    = 208
 	procDownload  = 209
 )
@@ -93,7 +94,7 @@ func (w *wire) next() ([]byte, error) {
 	}
 	var reply []byte
 	if h.Serial > w.serial && (h.Type == socket.Reply || h.Type == socket.Stream) {
-		w.serial, w.streaming = h.Serial, h.Procedure == procUpload || h.Procedure == procDownload
+		w.serial, w.streaming = h.Serial, h.Procedure == procUpload || h.Procedure == procDownload || h.Procedure == procConsole
 		if h.Type == socket.Reply {
 			w.streaming = w.streaming && h.Status == socket.StatusOK
 			return packet.Bytes(), nil

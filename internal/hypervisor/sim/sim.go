@@ -55,6 +55,8 @@ type Fleet struct {
 	// Agent runs in a separate goroutine for each started VM unless it is nil. It must return
 	// when its context ends, which happens when the VM stops.
 	Agent func(ctx context.Context, host string, spec hypervisor.VMSpec)
+	// Load returns what a running VM uses. If it is nil, VMs use half of their resources.
+	Load func(hypervisor.VMSpec) hypervisor.Usage
 	// LongTasks makes CreateVM record the task "create-ID" before it runs the hook.
 	LongTasks bool
 

@@ -35,6 +35,7 @@ func TestConformance(t *testing.T) {
 	host := fleet.AddHost("h", sim.DefaultFacts(8, 8<<30, 100<<30))
 	conformance.Run(t, func(t *testing.T) conformance.Fixture {
 		return conformance.Fixture{
+			Echoes: true,
 			Driver: connect(t, fleet, "h"), Other: connect(t, fleet, "h"), Open: open, Datastore: "default",
 			Network: func(i int) model.VMNetwork {
 				return model.VMNetwork{Network: "vmnet", MACAddress: fmt.Sprintf("02:00:00:00:00:%02x", i), IPAddress: fmt.Sprintf("192.0.2.%d", 10+i), Prefix: 24}

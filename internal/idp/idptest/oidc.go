@@ -31,6 +31,8 @@ type OIDC struct {
 	Config string
 	// Browser trusts the provider.
 	Browser *http.Client
+	// Close stops the provider.
+	Close func()
 
 	users *users
 }
@@ -58,13 +60,20 @@ func (c deviceClient) GrantTypes() []oidc.GrantType {
 	return append(c.Client.GrantTypes(), oidc.GrantTypeDeviceCode)
 }
 
-// StartOIDC runs a provider until the test ends. Without a secret, Pleiad is a public client that
-// may use any port. With one, its redirect URI must have port 1.
+// StartOIDC runs the provider of NewOIDC until the test ends.
 func StartOIDC(t testing.TB, secret string) *OIDC {
+	o, err := NewOIDC(secret)
+	check(t, err)
+	t.Cleanup(o.Close)
+	return o
+}
+
+// NewOIDC starts a provider. Without a secret, Pleiad is a public client that
+// may use any port. With one, its redirect URI must have port 1.
+func NewOIDC(secret string) (*OIDC, error) {
 	mux := http.NewServeMux()
 	server := httptest.NewTLSServer(mux)
-	t.Cleanup(server.Close)
-	client := storage.NativeClient("pleiad", "http://127.0.0.1/callback")
+	client := storage.NativeClient("pleiad", "http://127.0.0.1/callback", "https://127.0.0.1/v1/session/callback")
 	if secret != "" {
 		client = storage.WebClient("pleiad", secret, "http://127.0.0.1:1/callback")
 	}
@@ -74,17 +83,21 @@ func StartOIDC(t testing.TB, secret string) *OIDC {
 		CodeMethodS256: true, GrantTypeRefreshToken: true,
 		DeviceAuthorization: op.DeviceAuthorizationConfig{Lifetime: time.Hour, PollInterval: time.Second, UserFormPath: "/device", UserCode: op.UserCodeBase20},
 	}, u, op.StaticIssuer(server.URL), op.WithLogger(slog.New(slog.DiscardHandler)))
-	check(t, err)
+	if err != nil {
+		server.Close()
+		return nil, err
+	}
 	mux.Handle("/", provider)
 	mux.HandleFunc("/login/username", func(w http.ResponseWriter, r *http.Request) {
 		id := r.FormValue("authRequestID")
 		if err := u.CheckUsernamePassword("test-user2", "verysecure", id); err != nil {
-			t.Error(err)
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
 		}
 		http.Redirect(w, r, "/authorize/callback?id="+id, http.StatusFound)
 	})
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	return &OIDC{fmt.Sprintf("oidc: {sso: {issuer: %q, clientId: pleiad, clientSecret: %q, ca: %q}}\n", server.URL, secret, ca), server.Client(), u}
+	return &OIDC{fmt.Sprintf("oidc: {sso: {issuer: %q, clientId: pleiad, clientSecret: %q, ca: %q}}\n", server.URL, secret, ca), server.Client(), server.Close, u}, nil
 }
 
 // SetGroups replaces the user's groups.

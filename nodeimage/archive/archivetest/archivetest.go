@@ -39,16 +39,8 @@ func KubernetesIn(t testing.TB, version string, format archive.Format, content [
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := archive.Manifest{
-		FormatVersion: archive.FormatVersion, Kind: "KUBERNETES", Version: version, Architecture: "amd64",
-		Created: time.Unix(1_800_000_000, 0).UTC(), Components: map[string]string{}, Images: map[string]string{}, AddOns: addOns,
-	}
-	for _, c := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "pause"} {
-		m.Images[c] = "pleiad.local/" + c + ":" + version
-	}
-	for _, c := range []string{"kube-proxy", "coredns", "flannel"} {
-		m.Images[c] = "pleiad.local/" + c + ":node"
-	}
+	m := Manifest(version)
+	m.AddOns = addOns
 	r, err := archive.Wrap(m, p, bytes.NewReader(content))
 	if err != nil {
 		t.Fatal(err)
@@ -58,4 +50,19 @@ func KubernetesIn(t testing.TB, version string, format archive.Format, content [
 		t.Fatal(err)
 	}
 	return file
+}
+
+// Manifest returns the manifest of a node image for Kubernetes, without payloads.
+func Manifest(version string) archive.Manifest {
+	m := archive.Manifest{
+		FormatVersion: archive.FormatVersion, Kind: "KUBERNETES", Version: version, Architecture: "amd64",
+		Created: time.Unix(1_800_000_000, 0).UTC(), Components: map[string]string{}, Images: map[string]string{},
+	}
+	for _, c := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "pause"} {
+		m.Images[c] = "pleiad.local/" + c + ":" + version
+	}
+	for _, c := range []string{"kube-proxy", "coredns", "flannel"} {
+		m.Images[c] = "pleiad.local/" + c + ":node"
+	}
+	return m
 }

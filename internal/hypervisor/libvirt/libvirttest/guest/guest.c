@@ -26,6 +26,7 @@ enum { REQUEST = 0x100000, RESPONSE = 0x101000, QUEUES = 0x110000, DATA = 0x2000
 
 static void out8(u16 port, u8 v) { asm volatile("outb %0, %1" ::"a"(v), "d"(port)); }
 static void out16(u16 port, u16 v) { asm volatile("outw %0, %1" ::"a"(v), "d"(port)); }
+static u8 in8(u16 port) { u8 v; asm volatile("inb %1, %0" : "=a"(v) : "d"(port)); return v; }
 static u16 in16(u16 port) { u16 v; asm volatile("inw %1, %0" : "=a"(v) : "d"(port)); return v; }
 
 static void put(char c) { out8(0x3f8, c); }
@@ -142,7 +143,10 @@ void run(void) {
     else if (id == BLOCK && blocks++) read_seed(&d);
     else if (id == BLOCK) print("root disk has "), print_number(AT(u32, d.registers + CONFIG) >> 11), print(" MiB\n");
   }
-  while (!(in16(PM_STATUS) & POWER_BUTTON)) asm volatile("sti; hlt");
+  while (!(in16(PM_STATUS) & POWER_BUTTON)) {
+    while (in8(0x3fd) & 1) put(in8(0x3f8)); // echo the serial port
+    asm volatile("sti; hlt");
+  }
   print("powering off\n");
   for (out16(PM_CONTROL, POWER_OFF);;) asm volatile("hlt");
 }

@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var previewNodeColumns = []column[model.NodePreview]{
+	{"Node", func(n model.NodePreview) string { return n.Name }},
+	{"Role", func(n model.NodePreview) string { return n.Role }},
+	{"Flavor", func(n model.NodePreview) string { return n.Flavor }},
+}
+
+var previewQuotaColumns = []column[model.QuotaUse]{
+	{"Quota", func(q model.QuotaUse) string { return q.Key }},
+	{"Requested", func(q model.QuotaUse) string { return amountText(q.Requested, q.Unit) }},
+	{"Free", func(q model.QuotaUse) string { return amountText(q.Free, q.Unit) }},
+	{"Limit", func(q model.QuotaUse) string { return amountText(q.Limit, q.Unit) }},
+}
+
+// previewCluster shows what a request would do. It fails if the request would be refused.
+func previewCluster(ctx context.Context, out *printer, api *client.Client, projectID string, spec model.ClusterCreateSpec) error {
+	p, err := api.Clusters.Preview(ctx, projectID, spec)
+	if err != nil {
+		return err
+	}
+	if err := printPreview(out, p); err != nil {
+		return err
+	}
+	if len(p.Shortages) > 0 {
+		return fmt.Errorf("the request would be refused:\n%s", joined(p.Shortages, "\n", func(e model.Error) string { return "  " + e.Error() }))
+	}
+	out.say("\nCluster %s (%s) can be created. Nothing was changed.", spec.Name, p.Cluster.Version)
+	return nil
+}
+
+func printPreview(out *printer, p *model.ClusterPreview) error {
+	switch {
+	case out.format.structured():
+		return out.printDocument(p)
+	case out.format == formatBare:
+		return printList(out, previewQuotaColumns, p.Quota, nil)
+	}
+	if err := printTable(out.w, previewNodeColumns, p.Nodes); err != nil {
+		return err
+	}
+	out.say("")
+	return printTable(out.w, previewQuotaColumns, p.Quota)
+}

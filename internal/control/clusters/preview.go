@@ -1,0 +1,46 @@
+package clusters
+
+import (
+	"context"
+
+	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// PreviewCluster shows what CreateCluster would do with a valid spec. It stores nothing.
+func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (p model.ClusterPreview, err error) {
+	r := &request{Core: s.Core}
+	if r.project, err = store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound); err != nil {
+		return p, err
+	}
+	if r.kind, err = s.kindNamed(spec.Type); err != nil {
+		return p, err
+	}
+	if err := r.plan(spec); err != nil {
+		return p, err
+	}
+	missing := r.sumCosts()
+	if len(missing) == 0 {
+		missing = shortages{ledger.CheckQuota(r.project, r.cost), r.Ledger.CheckCapacity(r.placement())}
+	}
+	missing = append(missing, r.checkAddresses())
+	for _, address := range r.given {
+		missing = append(missing, ledger.CheckGiven(s.Store, r.subnet, address))
+	}
+	if _, err := store.Clusters.Find(s.Store, "name", store.Key(projectID, spec.Name)); err == nil {
+		missing = append(missing, model.Errorf(model.CodeNameTaken, "the project already has a cluster named %s", spec.Name).WithAction("choose another name"))
+	}
+	p = model.ClusterPreview{Cluster: *r.cluster, Cost: r.cost.Lines(), Shortages: []model.Error{}}
+	p.Cluster.ID, p.Cluster.CreatedTime = "", 0
+	for _, err := range missing {
+		if err != nil {
+			p.Shortages = append(p.Shortages, *model.AsError(err))
+		}
+	}
+	for _, n := range r.nodes {
+		p.Nodes = append(p.Nodes, model.NodePreview{Name: n.Name, Role: n.Role, Flavor: n.Flavor})
+	}
+	p.Quota, err = ledger.ProjectQuota(s.Store, r.project, r.cost)
+	return p, err
+}
