@@ -63,6 +63,7 @@ func clusterRoutes(s *server) {
 	addOnRoutes(s)
 	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
 	credentialRoutes(s)
+	poolRoutes(s)
 }
 
 func credentialRoutes(s *server) {

@@ -75,6 +75,7 @@ func testObjects() []Override {
 		one(projects, model.Project{TenantID: "tenant"}),
 		one(images, model.Image{}),
 		one(zones, model.Zone{}),
+		one(warmPools, model.WarmPool{}),
 		one(hosts, model.Host{Facts: model.HostFacts{Networks: []string{"br0"}}, UsageTags: []string{model.UsageCloud}}),
 		one(datastores, model.Datastore{Meta: model.Meta{Tags: []string{"fast"}}}),
 		one(orphans, model.Orphan{HostID: "host", VM: &model.VM{UserData: "password: hunter2"}}),

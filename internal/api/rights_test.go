@@ -266,7 +266,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 // A new field with an id must be checked by referencesOf, or be listed here as harmless.
 func TestIDsInBodiesAreChecked(t *testing.T) {
 	// The controller checks subnets against the project, and only operators name owners and hosts.
-	sharedNouns := []string{"SubnetID", "AdditionalSubnetIDs", "AvailabilityZoneID"}
+	sharedNouns := []string{"SubnetID", "AdditionalSubnetIDs", "AvailabilityZoneID", "ZoneID"}
 	ofOperators := []string{"HostCreateSpec", "HostUpdateSpec", "SubnetCreateSpec", "SubnetUpdateSpec"}
 	schemas, checked := newFixture(t).api.huma.OpenAPI().Components.Schemas, 0
 	for name := range schemas.Map() {

@@ -81,6 +81,17 @@ var table = []struct {
 	{"GET /v1/availabilityzones/{id}", allUsers, "/v1/availabilityzones/availability-zone", ""},
 	{"DELETE /v1/availabilityzones/{id}", operators, "/v1/availabilityzones/availability-zone", ""},
 	{"GET /v1/availabilityzones/{id}/tasks", allUsers, "/v1/availabilityzones/availability-zone/tasks", ""},
+	{"GET /v1/clusters/{id}/pools", clusterReaders, "/v1/clusters/cluster/pools", ""},
+	{"POST /v1/clusters/{id}/pools", clusterWriters, "/v1/clusters/cluster/pools", `{"name":"db"}`},
+	{"POST /v1/clusters/{id}/pools/{pool}/resize", clusterWriters, "/v1/clusters/cluster/pools/db/resize", `{"autoscaling":{"max":3}}`},
+	{"DELETE /v1/clusters/{id}/pools/{pool}", clusterWriters, "/v1/clusters/cluster/pools/db", ""},
+	{"GET /v1/warm-pools", staff, "", ""},
+	{"POST /v1/warm-pools", operators, "", `{"name":"a","type":"KUBERNETES","size":2}`},
+	{"GET /v1/warm-pools/{id}", staff, "/v1/warm-pools/warm-pool", ""},
+	{"GET /v1/warm-pools/{id}/clusters", staff, "/v1/warm-pools/warm-pool/clusters", ""},
+	{"GET /v1/warm-pools/{id}/tasks", staff, "/v1/warm-pools/warm-pool/tasks", ""},
+	{"POST /v1/warm-pools/{id}/resize", operators, "/v1/warm-pools/warm-pool/resize", `{"size":3}`},
+	{"DELETE /v1/warm-pools/{id}", operators, "/v1/warm-pools/warm-pool", ""},
 	{"GET /v1/hosts/{id}", staff, "/v1/hosts/host", ""},
 	{"PATCH /v1/hosts/{id}", operators, "/v1/hosts/host", `{"username":"root"}`},
 	{"DELETE /v1/hosts/{id}", operators, "/v1/hosts/host", ""},
@@ -338,6 +349,12 @@ func TestServiceCalls(t *testing.T) {
 		"DELETE /v1/images/{id}":                           "DeleteImage image",
 		"POST /v1/availabilityzones":                       "CreateZone a",
 		"DELETE /v1/availabilityzones/{id}":                "DeleteZone availability-zone",
+		"POST /v1/clusters/{id}/pools":                     "CreatePool cluster db",
+		"POST /v1/clusters/{id}/pools/{pool}/resize":       "ResizePool cluster db &{0 3 0}",
+		"DELETE /v1/clusters/{id}/pools/{pool}":            "DeletePool cluster db false",
+		"POST /v1/warm-pools":                              "CreateWarmPool a 2",
+		"POST /v1/warm-pools/{id}/resize":                  "ResizeWarmPool warm-pool 3",
+		"DELETE /v1/warm-pools/{id}":                       "DeleteWarmPool warm-pool",
 		"DELETE /v1/hosts/{id}":                            "DeleteHost host",
 		"DELETE /v1/orphans/{id}":                          "RemoveOrphan orphan",
 		"POST /v1/subnets":                                 "CreateSubnet a",
@@ -406,7 +423,7 @@ func TestServiceCalls(t *testing.T) {
 func TestUnknownIDs(t *testing.T) {
 	f := newFixture(t)
 	codes := map[string]model.Code{
-		"tenants": model.CodeTenantNotFound, "resource-tickets": model.CodeResourceTicketNotFound, "projects": model.CodeProjectNotFound,
+		"tenants": model.CodeTenantNotFound, "resource-tickets": model.CodeResourceTicketNotFound, "projects": model.CodeProjectNotFound, "warm-pools": model.CodeWarmPoolNotFound,
 		"flavors": model.CodeFlavorNotFound, "images": model.CodeImageNotFound, "availabilityzones": model.CodeAvailabilityZoneNotFound,
 		"hosts": model.CodeHostNotFound, "datastores": model.CodeDatastoreNotFound, "orphans": model.CodeOrphanNotFound, "replicas": model.CodeReplicaNotFound, "subnets": model.CodeNetworkNotFound,
 		"auth": model.CodeTokenNotFound, "users": model.CodeUserNotFound, "audit": model.CodeAuditEntryNotFound, "service-accounts": model.CodeServiceAccountNotFound,
@@ -427,7 +444,7 @@ func TestUnknownIDs(t *testing.T) {
 			if row.body != "" {
 				body = row.body
 			}
-			e := f.refused(f.do(method, strings.NewReplacer("{id}", id, "{file}", "x").Replace(pattern), "admin", body), http.StatusNotFound, codes[noun])
+			e := f.refused(f.do(method, strings.NewReplacer("{id}", id, "{pool}", "db", "{file}", "x").Replace(pattern), "admin", body), http.StatusNotFound, codes[noun])
 			if e.Data["id"] == "" {
 				t.Errorf("%s: got %+v, want the id in data", row.pattern, e)
 			}

@@ -149,6 +149,14 @@ var rules = map[string]rule{
 	"GET /v1/availabilityzones/{id}/tasks": need(policy.View, zones),
 	"DELETE /v1/availabilityzones/{id}":    need(policy.Delete, zones),
 
+	"GET /v1/warm-pools":               onSystem(policy.View),
+	"POST /v1/warm-pools":              onSystem(policy.Create),
+	"GET /v1/warm-pools/{id}":          need(policy.View, warmPools),
+	"GET /v1/warm-pools/{id}/clusters": need(policy.View, warmPools),
+	"GET /v1/warm-pools/{id}/tasks":    need(policy.View, warmPools),
+	"POST /v1/warm-pools/{id}/resize":  need(policy.Change, warmPools),
+	"DELETE /v1/warm-pools/{id}":       need(policy.Delete, warmPools),
+
 	"GET /v1/subnets":                      anyUser,
 	"POST /v1/subnets":                     onSystem(policy.Create),
 	"GET /v1/subnets/{id}":                 need(policy.View, subnets),
@@ -230,6 +238,11 @@ var rules = map[string]rule{
 	"PATCH /v1/clusters/{id}/iam":                need(policy.Grant, clusters),
 	"DELETE /v1/clusters/{id}":                   need(policy.Delete, clusters),
 
+	"GET /v1/clusters/{id}/pools":                need(policy.View, clusters),
+	"POST /v1/clusters/{id}/pools":               need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/pools/{pool}/resize": need(policy.Change, clusters),
+	"DELETE /v1/clusters/{id}/pools/{pool}":      need(policy.Change, clusters),
+
 	"GET /v1/vms/{id}":               need(policy.View, vms),
 	"GET /v1/vms/{id}/subnets":       need(policy.View, vms),
 	"GET /v1/vms/{id}/tasks":         need(policy.View, vms),
@@ -299,6 +312,9 @@ func referencesOf(body any) (all []reference) {
 	switch b := body.(type) {
 	case model.ClusterConfigurationSpec:
 		add(need(policy.Use, images), b.ImageID)
+	case model.WarmPoolCreateSpec:
+		all = referencesOf(b.ClusterCreateSpec)
+		add(need(policy.View, tenants), b.TenantID)
 	case model.ClusterCreateSpec:
 		add(need(policy.Use, images), b.ImageID)
 		add(need(policy.Use, clusters), b.EtcdClusterID)

@@ -14,6 +14,7 @@ var nouns = []entry{
 	{flavors, flavorRoutes},
 	{images, imageRoutes},
 	{zones, zoneRoutes},
+	{warmPools, warmPoolRoutes},
 	{hosts, hostRoutes},
 	{datastores, datastoreRoutes},
 	{orphans, orphanRoutes},
@@ -42,6 +43,8 @@ type Services struct {
 	Flavors         Flavors
 	Images          Images
 	Zones           Zones
+	Pools           Pools
+	WarmPools       WarmPools
 	Hosts           Hosts
 	Orphans         Orphans
 	Subnets         Subnets
@@ -71,6 +74,8 @@ func ServicesOf(c *control.Controller) Services {
 		Flavors:         c.Tenancy,
 		Images:          c.Images,
 		Zones:           c.Hosts,
+		Pools:           c.Pools,
+		WarmPools:       c.WarmPools,
 		Hosts:           c.Hosts,
 		Orphans:         c.Orphans,
 		Subnets:         c.Subnets,

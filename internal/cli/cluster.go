@@ -53,7 +53,7 @@ func init() { register(forTenants, clusterCommand) }
 func clusterCommand(s *session) *cobra.Command {
 	listVMs := vmsOf(s, clusters, client.Clusters.VMs)
 	listVMs.Aliases = []string{"list_vms"}
-	return clusters.command(s, clusterCreate(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterChangeVersion(s), clusterResume(s),
+	return clusters.command(s, clusterCreate(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
@@ -184,7 +184,7 @@ the cluster is ready. Workers are drained before they are removed.`
 	c.Flags().IntVar(&controlPlane, "control-plane", 0, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
 	c.Flags().IntVar(&etcd, "etcd", 0, "`NUMBER` of separate etcd nodes: 1, 3 or 5")
 	c.Flags().StringSliceVar(&op.Nodes, "node", nil, "`ID|NAME` of a node to remove; may be repeated")
-	c.Flags().BoolVar(&op.Force, "force", false, "ignore disruption budgets, and delete pods that have no controller")
+	c.Flags().BoolVar(&op.Force, "force", false, forceDrainUsage)
 	noWaitFlag(c, &noWait)
 	return c
 }

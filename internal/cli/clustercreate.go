@@ -61,12 +61,30 @@ func clusterCreate(s *session) *cobra.Command {
 	})
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the cluster")
+	})
+	addClusterFlags(s, c, &flags, &spec)
+	noWaitFlag(c, &flags.noWait)
+	c.Flags().BoolVar(&spec.Cold, "cold", false, "build the cluster even if a warm one fits")
+	flagGroup(c, "Network", func(f *pflag.FlagSet) {
+		f.StringVar(&spec.EndpointIP, "endpoint-ip", "", "`ADDRESS` of the cluster's API (default: a free address of the subnet)")
+	})
+	flagGroup(c, "Separate etcd", func(f *pflag.FlagSet) {
+		f.StringVar(&flags.etcdOf, "etcd-of", "", "`ID|NAME` of a cluster whose etcd nodes to share")
+	})
+	s.scope.addFlags(c, inProject)
+	clusters.completeFlag(s, c, "etcd-of")
+	addPhotonFlags(c, flags.properties)
+	return c
+}
+
+// addClusterFlags adds the flags that describe both a new cluster and those of a warm pool.
+func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *model.ClusterCreateSpec) {
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster, such as KUBERNETES or SWARM")
 		f.IntVarP(&flags.workers, "worker-count", "c", 1, "`NUMBER` of workers")
 		f.IntVar(&flags.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
 		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
 	})
-	noWaitFlag(c, &flags.noWait)
 	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
 		f.StringVarP(&spec.ControlPlaneFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes (default: --vm-flavor)")
@@ -82,29 +100,23 @@ func clusterCreate(s *session) *cobra.Command {
 	flagGroup(c, "Network", func(f *pflag.FlagSet) {
 		f.StringVarP(&flags.subnet, "subnet-id", "w", "", "`ID|NAME` of the nodes' subnet (default: the default subnet)")
 		f.StringVar(&flags.additionalSubnets, "additional-subnets", "", "`SUBNETS` for further interfaces of the nodes, comma separated")
-		f.StringVar(&spec.EndpointIP, "endpoint-ip", "", "`ADDRESS` of the cluster's API (default: a free address of the subnet)")
 		f.StringVar(&spec.PodCIDR, "pod-cidr", "", "`CIDR` of the pod network")
 		f.StringVar(&spec.ServiceCIDR, "service-cidr", "", "`CIDR` of the service network")
 	})
 	flagGroup(c, "Separate etcd", func(f *pflag.FlagSet) {
 		f.IntVar(&spec.EtcdCount, "etcd", 0, "`NUMBER` of separate etcd nodes: 1, 3 or 5 (default: run etcd on the control plane)")
 		f.StringVar(&spec.EtcdFlavor, "etcd-vm-flavor", "", "`FLAVOR` of the etcd nodes")
-		f.StringVar(&flags.etcdOf, "etcd-of", "", "`ID|NAME` of a cluster whose etcd nodes to share")
 	})
 	flags.egress.add(c, "Outbound access")
-	s.scope.addFlags(c, inProject)
 
 	must(c.RegisterFlagCompletionFunc("type", clusterTypes(s)))
 	must(c.RegisterFlagCompletionFunc("anti-affinity", cobra.FixedCompletions([]string{"strict", "preferred"}, cobra.ShellCompDirectiveNoFileComp)))
 	subnets.completeFlag(s, c, "subnet-id")
 	subnets.completeFlag(s, c, "additional-subnets")
 	images.completeFlag(s, c, "image-id")
-	clusters.completeFlag(s, c, "etcd-of")
 	for _, flavor := range []string{"vm-flavor", "disk-flavor", "master-vm-flavor", "worker-vm-flavor", "etcd-vm-flavor"} {
 		flavors.completeFlag(s, c, flavor)
 	}
-	addPhotonFlags(c, flags.properties)
-	return c
 }
 
 // addPhotonFlags adds the flags that "cluster create" has only for compatibility with Photon.

@@ -126,7 +126,7 @@ func newTestServer(t *testing.T) *testServer {
 		flavors: newMemSource(func(v *model.Flavor) string { return v.ID }),
 		clusters: newMemSource(func(v *model.Cluster) string { return v.ID }, model.Cluster{
 			Meta: meta(clusterID, "demo"), Type: model.Kubernetes, State: model.ClusterReady, ProjectID: projectID,
-			Version: "v1.37.1", ControlPlane: model.NodeGroup{Count: 1}, WorkerCount: 1, Endpoint: "https://100.64.10.20:6443",
+			Version: "v1.37.1", ControlPlane: model.NodeGroup{Count: 1}, WorkerCount: 1, Pools: testPools, Endpoint: "https://100.64.10.20:6443",
 			Conditions: []model.Condition{{Type: "Ready", Status: "True", Message: "all 2 nodes are Ready"}},
 		}),
 		tasks: newMemSource(func(v *model.Task) string { return v.ID }, createTask("demo")[2]),
@@ -170,6 +170,8 @@ func (s *testServer) config() api.Config {
 			Flavors:         &fakeFlavors{ids: ids, flavors: s.flavors},
 			Images:          &fakeImages{ids: ids, requests: s.requests},
 			Zones:           &fakeZones{ids: ids},
+			Pools:           fakePools{},
+			WarmPools:       fakePools{},
 			Hosts:           &fakeHosts{ids: ids, requests: s.requests},
 			Orphans:         &fakeOrphans{},
 			Subnets:         &fakeSubnets{ids: ids, requests: s.requests},
@@ -215,6 +217,7 @@ func (s *testServer) sources() []api.Override {
 			Meta: meta(imageID, "kubernetes-v1.37.1"), State: model.StateReady, Size: 1 << 20, ReplicationType: "EAGER", ReplicationProgress: "100%",
 			Node: &model.NodeImage{ClusterType: "KUBERNETES", Version: "v1.37.1", Architecture: "amd64"}})),
 		api.ReadFrom(s.zones),
+		api.ReadFrom(newMemSource(func(v *model.WarmPool) string { return v.ID }, testWarmPool)),
 		api.ReadFrom(s.hosts),
 		api.ReadFrom(newMemSource(func(v *model.Datastore) string { return v.ID })),
 		api.ReadFrom(newMemSource(func(v *model.Orphan) string { return v.ID }, model.Orphan{

@@ -41,7 +41,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 			t.Errorf("%s %s: %v", r.Method, r.URL.Path, err)
 		}
 		for path, methods := range doc.Paths {
-			pattern := regexp.MustCompile("^" + strings.NewReplacer("{id}", "the%20id", "{file}", "ca.pem").Replace(path) + "$")
+			pattern := regexp.MustCompile("^" + strings.NewReplacer("{id}", "the%20id", "{pool}", "the%20id", "{file}", "ca.pem").Replace(path) + "$")
 			o, ok := methods[strings.ToLower(r.Method)]
 			if !ok || !pattern.MatchString(r.URL.EscapedPath()) {
 				continue
@@ -121,6 +121,16 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Images.Get(ctx, id); return err },
 		func() error { _, err := c.Images.Create(ctx, "i", "EAGER", strings.NewReader("x")); return err },
 		func() error { _, err := c.Images.Delete(ctx, id); return err },
+		func() error { _, err := c.Pools.List(ctx, id); return err },
+		func() error { _, err := c.Pools.Create(ctx, id, model.PoolCreateSpec{}); return err },
+		func() error { _, err := c.Pools.Resize(ctx, id, id, model.PoolResizeOperation{}); return err },
+		func() error { _, err := c.Pools.Delete(ctx, id, id, true); return err },
+		func() error { _, err := c.WarmPools.List(ctx); return err },
+		func() error { _, err := c.WarmPools.Get(ctx, id); return err },
+		func() error { _, err := c.WarmPools.Create(ctx, model.WarmPoolCreateSpec{}); return err },
+		func() error { _, err := c.WarmPools.Resize(ctx, id, model.WarmPoolResizeOperation{}); return err },
+		func() error { _, err := c.WarmPools.Delete(ctx, id); return err },
+		func() error { _, err := c.WarmPools.Clusters(ctx, id); return err },
 		func() error { _, err := c.Zones.List(ctx); return err },
 		func() error { _, err := c.Zones.Get(ctx, id); return err },
 		func() error { _, err := c.Zones.Create(ctx, model.ZoneCreateSpec{}); return err },
@@ -233,7 +243,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 	}
 	for _, tasks := range []func(context.Context, string, ...Filter) ([]model.Task, error){
 		c.Tenants.Tasks, c.ResourceTickets.Tasks, c.Projects.Tasks, c.Flavors.Tasks, c.Images.Tasks,
-		c.Zones.Tasks, c.Hosts.Tasks, c.Clusters.Tasks, c.VMs.Tasks, c.Disks.Tasks,
+		c.Zones.Tasks, c.WarmPools.Tasks, c.Hosts.Tasks, c.Clusters.Tasks, c.VMs.Tasks, c.Disks.Tasks,
 	} {
 		if _, err := tasks(ctx, id); err != nil {
 			t.Error(err)

@@ -17,6 +17,8 @@ type Client struct {
 	Flavors         Flavors
 	Images          Images
 	Zones           Zones
+	Pools           Pools
+	WarmPools       WarmPools
 	Hosts           Hosts
 	Datastores      Datastores
 	Orphans         Orphans
@@ -54,6 +56,8 @@ func (c *Client) newNouns() {
 	c.Flavors = Flavors{newObjects[model.Flavor](at("flavors")), c}
 	c.Images = Images{newObjects[model.Image](at("images")), roles(at("images")), c}
 	c.Zones = Zones{newObjects[model.Zone](at("availabilityzones")), c}
+	c.Pools = Pools{c}
+	c.WarmPools = WarmPools{newObjects[model.WarmPool](at("warm-pools")), c}
 	c.Hosts = Hosts{newObjects[model.Host](at("hosts")), c}
 	c.Datastores = Datastores{reader[model.Datastore](at("datastores")), c}
 	c.Orphans = Orphans{reader[model.Orphan](at("orphans")), c}

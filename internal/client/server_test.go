@@ -26,6 +26,8 @@ type operations struct {
 	api.Flavors
 	api.Images
 	api.Zones
+	api.Pools
+	api.WarmPools
 	api.Hosts
 	api.Orphans
 	api.Subnets
@@ -89,6 +91,7 @@ func realServer(t *testing.T) (*Client, *operations, *store.Store, *authority, s
 	ca := newAuthority(t)
 	server := ca.serve(api.New(api.Config{
 		Services: api.Services{
+			Pools: ops, WarmPools: ops,
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
 			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
 			Authority: struct{ api.Authority }{},

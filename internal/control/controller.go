@@ -22,12 +22,14 @@ import (
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/orphans"
+	"github.com/pleiad/pleiad/internal/control/pools"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/subnets"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/control/usage"
 	"github.com/pleiad/pleiad/internal/control/vms"
+	"github.com/pleiad/pleiad/internal/control/warm"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/imagefile"
@@ -92,6 +94,8 @@ type Controller struct {
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	AddOns     *addons.Service
+	Pools      *pools.Service
+	WarmPools  *warm.Service
 	Deployment *deployment.Service
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
@@ -159,6 +163,7 @@ func New(cfg Config) *Controller {
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
 		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
+	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(deployment.Housekeeping(base, cmp.Or(cfg.AuditRetention, audit.DefaultRetention))...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
@@ -166,6 +171,8 @@ func New(cfg Config) *Controller {
 	tenancy := &tenancy.Service{Base: base, Writer: users, Ledger: ledger}
 	auth := accounts.NewAuthenticator(base, users, cfg.Identity.Tokens, cfg.Providers)
 	meter := usage.New(base, sessions)
+	warmPools := &warm.Service{Core: core, Writer: users}
+	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth},
@@ -177,8 +184,10 @@ func New(cfg Config) *Controller {
 		VMs:        &vms.Service{Base: base, Writer: users, Ledger: ledger, Sessions: sessions},
 		Disks:      &disks.Service{Base: base, Writer: users, Ledger: ledger},
 		Orphans:    &orphans.Service{Base: base, Writer: users},
-		Clusters:   &clusters.Service{Core: core, Writer: users},
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
+		Clusters:   clusterService,
+		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
+		WarmPools:  warmPools,
 		Deployment: &deployment.Service{Base: base, Writer: users},
 		Nodes:      nodes,
 		Replicas:   runner,

@@ -10,8 +10,10 @@ import (
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/images"
 	"github.com/pleiad/pleiad/internal/control/orphans"
+	"github.com/pleiad/pleiad/internal/control/pools"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/vms"
+	"github.com/pleiad/pleiad/internal/control/warm"
 )
 
 // A reconciler must have no way to write other than the fenced writer passed to Reconcile.
@@ -44,6 +46,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		&addons.Reconciler{},
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
+		&pools.Autoscaler{}, &warm.Reconciler{},
 	} {
 		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))
 	}

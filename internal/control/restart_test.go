@@ -49,6 +49,18 @@ var clusterLifecycle = []operation{
 	}, []string{"StopVM", "DeleteVM"}},
 }
 
+// poolLifecycle covers a second pool. Resizing it takes the same steps as resizing a cluster.
+var poolLifecycle = []operation{
+	clusterLifecycle[0],
+	{"create pool", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Pools.CreatePool(context.Background(), id, model.PoolCreateSpec{Name: "db"})
+	}, []string{"CreateVM", "StartVM"}},
+	{"delete pool", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
+		return s.Pools.DeletePool(context.Background(), id, "db", false)
+	}, []string{"StopVM", "DeleteVM"}},
+	clusterLifecycle[len(clusterLifecycle)-1],
+}
+
 // etcdLifecycle covers a cluster with dedicated etcd nodes.
 var etcdLifecycle = []operation{
 	{"create", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
@@ -127,7 +139,7 @@ func onlyDisk(w *controltest.World) string {
 	return disks[0].ID
 }
 
-var lifecycles = map[string][]operation{"cluster": clusterLifecycle, "cluster with etcd nodes": etcdLifecycle, "cluster upgrade": upgradeLifecycle, "VM": vmLifecycle}
+var lifecycles = map[string][]operation{"cluster": clusterLifecycle, "cluster with etcd nodes": etcdLifecycle, "pool": poolLifecycle, "cluster upgrade": upgradeLifecycle, "VM": vmLifecycle}
 
 // setUpLifecycle starts a controller and creates the objects that the lifecycles need.
 func setUpLifecycle(w *controltest.World) *controltest.Server {

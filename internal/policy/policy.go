@@ -94,6 +94,7 @@ var rules = map[string]rule{
 	"host":            infrastructure,
 	"datastore":       infrastructure,
 	"portgroup":       infrastructure,
+	"warm-pool":       infrastructure,
 	"orphan":          infrastructure,
 	"subnet":          {View: readers, Change: operator, Delete: operator},
 	"task":            {View: readers},

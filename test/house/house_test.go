@@ -33,7 +33,7 @@ var rooms = [][]string{
 	{"internal/placement", "internal/addon"},
 	{"internal/plan"},
 	{"internal/kind"},
-	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/floating"},
+	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/floating", "internal/kind/autoscale"},
 	{"internal/kind/egress", "internal/kind/firewall"},
 	{"internal/kind/kubernetes", "internal/kind/swarm"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
@@ -61,6 +61,7 @@ var rooms = [][]string{
 	{"internal/control/vms"},
 	{"internal/control/addons"},
 	{"internal/control/orphans", "internal/control/clusters"},
+	{"internal/control/pools", "internal/control/warm"},
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},

@@ -18,6 +18,10 @@ func (s *Service) IssueCredential(_ context.Context, clusterID string, user mode
 	if err != nil {
 		return c, err
 	}
+	if cl.Warm {
+		return c, model.Errorf(model.CodeStateError, "cluster %s is in a warm pool, and only its future tenant gets credentials", cl.Name).
+			WithAction("claim it with 'pleiad cluster create'")
+	}
 	if cl.Endpoint == "" {
 		return c, model.Errorf(model.CodeStateError, "the API of cluster %s is not up yet", cl.Name).
 			WithAction("wait for the cluster's task to complete")

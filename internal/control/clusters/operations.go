@@ -116,25 +116,23 @@ func checkNodeImage(img *model.Image, t model.ClusterType) error {
 // CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and
 // reserves all of it in one transaction before any VM is created.
 func (s *Service) CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error) {
-	if err := model.ValidateName("name", spec.Name); err != nil {
-		return nil, err
-	}
-	k, err := s.kindNamed(spec.Type)
-	if err != nil {
-		return nil, err
-	}
 	p, err := store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound)
 	if err != nil {
 		return nil, err
 	}
-	r := &request{Core: s.Core, kind: k, project: p}
+	r := &request{Core: s.Core, project: p}
 	if err := r.plan(spec); err != nil {
 		return nil, err
 	}
 	if err := r.check(); err != nil {
 		return nil, err
 	}
-	cl := r.cluster
+	cl, k := r.cluster, r.kind
+	if s.Claim != nil && !spec.Cold && spec.BackupID == "" && !cl.Warm {
+		if task, err := s.Claim(ctx, p, cl); task != nil || err != nil {
+			return task, err
+		}
+	}
 	cl.Reserved = r.cost.Lines()
 	task := s.NewTask(opCreate, model.Entity{ID: cl.ID, Kind: "cluster"},
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)

@@ -42,8 +42,23 @@ func checkProperties(properties map[string]string) error {
 	return nil
 }
 
+// Plan returns the cluster that a spec describes. It reserves and stores nothing.
+func (c *Core) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Cluster, error) {
+	r := &request{Core: c, project: p}
+	if err := r.plan(spec); err != nil {
+		return nil, err
+	}
+	return r.cluster, r.sumCosts().err()
+}
+
 // plan validates a spec and builds the new cluster and its nodes from it.
 func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
+	if err := model.ValidateName("name", spec.Name); err != nil {
+		return err
+	}
+	if r.kind, err = r.kindNamed(spec.Type); err != nil {
+		return err
+	}
 	if r.image, err = r.chooseImage(spec); err != nil {
 		return err
 	}
@@ -52,7 +67,7 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 		ImageID: r.image.ID, Version: cmp.Or(spec.Version, r.image.Node.Version), PodCIDR: spec.PodCIDR, ServiceCIDR: spec.ServiceCIDR,
 		ControlPlane:       model.NodeGroup{Count: 1, Flavor: cmp.Or(spec.ControlPlaneFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor},
 		WorkerCount:        1,
-		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity,
+		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity, Warm: r.project.WarmFor != "",
 	}
 	r.cluster = cl
 	if err := checkProperties(cl.ExtendedProperties); err != nil {

@@ -189,7 +189,7 @@ func (r *request) sumCosts() (errs shortages) {
 
 // placement returns the placement request for the nodes.
 func (r *request) placement() placement.Request {
-	out := placement.Request{Tenant: placement.Tenant{ID: r.project.TenantID}, Peers: r.peers}
+	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers}
 	for i, n := range r.nodes {
 		resources := quota.Capacity(r.costs[i])
 		if resources.Disk == 0 {
@@ -202,6 +202,9 @@ func (r *request) placement() placement.Request {
 		}
 		for _, s := range r.additional {
 			node.Networks = append(node.Networks, s.PortGroups.Names)
+		}
+		if p := r.cluster.Pool(n.Pool); p != nil && p.ZoneID != "" {
+			node.Zones = []string{p.ZoneID}
 		}
 		if n.SpreadBy != "" {
 			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity

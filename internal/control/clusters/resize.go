@@ -19,18 +19,45 @@ import (
 // nodes while the cluster stays available. Growing reserves all new nodes before it creates
 // any. Shrinking releases each node's quota once the node is deleted.
 func (s *Service) ResizeCluster(ctx context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error) {
+	return s.resize(ctx, id, op.Nodes, op.Force, func(r *resize) error { return r.chooseGroup(op) })
+}
+
+// PoolChange adds, resizes or removes one pool.
+type PoolChange struct {
+	// Pools are the new pools, still with their current nodes.
+	Pools []model.Pool
+	// The pool Name gets More nodes. If More is negative, the named Nodes are removed first.
+	Name  string
+	More  int
+	Nodes []string
+	Force bool
+}
+
+// ChangePool is ResizeCluster for any pool. It fails if the cluster's nodes differ from before.
+func (s *Service) ChangePool(ctx context.Context, before *model.Cluster, c PoolChange) (*model.Task, error) {
+	return s.resize(ctx, before.ID, c.Nodes, c.Force, func(r *resize) error {
+		if !r.before.SameNodes(before) {
+			return concurrentChange(before)
+		}
+		r.group, r.more, r.after.Pools = c.Name, c.More, slices.Clone(c.Pools)
+		r.after.WorkerCount += c.More
+		return nil
+	})
+}
+
+func (s *Service) resize(ctx context.Context, id string, named []string, force bool, choose func(*resize) error) (*model.Task, error) {
 	cl, k, p, err := s.lookup(id, resizable)
 	if err != nil {
 		return nil, err
 	}
 	r := &resize{Service: s, kind: k, project: p, before: cl, after: cl.Clone(), task: s.NewTask(opResize, model.Entity{ID: id, Kind: "cluster"})}
-	r.after.ForceDrain, r.after.State, r.after.TaskID = op.Force, model.ClusterResizing, r.task.ID
+	r.after.ForceDrain, r.after.State, r.after.TaskID = force, model.ClusterResizing, r.task.ID
 	r.task.ProjectID, r.task.TenantID = p.ID, p.TenantID
-	if err := r.chooseGroup(op); err != nil {
+	if err := choose(r); err != nil {
 		return nil, err
 	}
-	if r.more < 0 {
-		err = r.shrink(ctx, op.Nodes)
+	if r.more < 0 || r.after.Group(r.group) == nil {
+		err = r.shrink(ctx, named)
 	} else {
 		err = r.grow(ctx)
 	}
@@ -99,7 +126,7 @@ func (r *resize) chooseGroup(op model.ClusterResizeOperation) error {
 	}
 	var asked *group
 	for _, g := range []group{
-		{"newWorkerCount", workers, r.before.Pools[0].Name, r.before.WorkerCount, 0, model.MaxWorkers},
+		{"newWorkerCount", workers, r.before.Pools[0].Name, r.before.WorkerCount, r.before.WorkerCount - r.before.Pools[0].Count, model.MaxWorkers},
 		{"newControlPlaneCount", op.NewControlPlaneCount, "", r.before.ControlPlane.Count, 1, maxControlPlane},
 		{"newEtcdCount", op.NewEtcdCount, model.ServiceGroup, r.before.Service.Count, 1, maxControlPlane},
 	} {
@@ -135,7 +162,7 @@ func (r *resize) chooseGroup(op model.ClusterResizeOperation) error {
 	return nil
 }
 
-func (r *resize) resizesWorkers() bool { return r.group == r.before.Pools[0].Name }
+func (r *resize) resizesWorkers() bool { return r.before.Pool(r.group) != nil }
 
 func (r *resize) setSteps(names ...string) {
 	r.task.Steps = r.NewTask(opResize, r.task.Entity, names...).Steps
@@ -186,7 +213,7 @@ func (r *resize) grow(ctx context.Context) error {
 	addNodes(r.after.Group(r.group), r.group, r.more, here, orphans, stayImage)
 	group := r.before.Group(r.group)
 	for _, n := range r.kind.Nodes(r.after) {
-		if v := here[n.Name]; v != nil && n.Pool == r.group && !group.Has(n.Number) {
+		if v := here[n.Name]; v != nil && n.Pool == r.group && group != nil && !group.Has(n.Number) {
 			r.stay = append(r.stay, v.ID)
 		}
 	}
@@ -233,9 +260,10 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 			WithAction("see 'cluster list-vms' for its nodes")
 	}
 	slices.SortFunc(candidates, candidate.removedBefore)
-	group := r.after.Group(r.group)
-	for _, c := range candidates[:-r.more] {
-		*group = group.Without(c.number)
+	if group := r.after.Group(r.group); group != nil {
+		for _, c := range candidates[:-r.more] {
+			*group = group.Without(c.number)
+		}
 	}
 	img, err := store.Lookup(r.Store, store.Images, r.before.ImageID, model.CodeImageNotFound)
 	if err != nil {

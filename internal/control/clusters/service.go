@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -51,6 +52,8 @@ type Core struct {
 type Service struct {
 	*Core
 	tasks.Writer
+	// Claim, if set, gives a project a warm cluster in place of a planned one. It returns no task if none fits.
+	Claim func(ctx context.Context, p *model.Project, want *model.Cluster) (*model.Task, error)
 }
 
 // Reconciler carries out the decisions of the kinds.

@@ -193,7 +193,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			for _, v := range holders {
 				if v.HostID == h.ID {
 					sum.Used, sum.Nodes = sum.Used.Add(v.Reserved), sum.Nodes+1
-					if p, err := store.Projects.Get(tx, v.ProjectID); err == nil && p.TenantID != sum.Occupant {
+					if p, err := store.Projects.Get(tx, v.ProjectID); err == nil && p.Occupant() != sum.Occupant {
 						sum.Occupant = ""
 					}
 					if sum.Datastores == nil {

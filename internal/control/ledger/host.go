@@ -73,11 +73,7 @@ func fits(h placement.Host, u *model.HostUsage) bool {
 func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 	full := model.Errorf(model.CodeInsufficientCapacity, "host %s has no room for a larger VM %s", v.Host, v.Name).
 		With("id", v.ID).WithAction("choose a smaller flavor, or create another VM and attach the disks to it")
-	h, known := l.fleet.Host(v.HostID)
-	if !known { // the server has just started
-		l.readHost(v.HostID)
-		h, known = l.fleet.Host(v.HostID)
-	}
+	h, known := l.host(v.HostID)
 	u, err := HostUsages.Get(tx, v.HostID)
 	if errors.Is(err, store.ErrNotFound) || err == nil && !known {
 		return full
@@ -89,6 +85,14 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return full
 	}
 	return HostUsages.Put(tx, u)
+}
+
+// host returns a host of the fleet.
+func (l *Ledger) host(id string) (placement.Host, bool) {
+	if _, known := l.fleet.Host(id); !known { // the server has just started
+		l.readHost(id)
+	}
+	return l.fleet.Host(id)
 }
 
 // OpenHost creates the ledger of a new host.

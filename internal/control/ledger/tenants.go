@@ -56,10 +56,10 @@ func occupant(r store.Reader, u *model.HostUsage) (tenantID string) {
 	}
 	for _, v := range vms {
 		p, err := store.Projects.Get(r, v.ProjectID)
-		if err != nil || tenantID != "" && p.TenantID != tenantID {
+		if err != nil || tenantID != "" && p.Occupant() != tenantID {
 			return ""
 		}
-		tenantID = p.TenantID
+		tenantID = p.Occupant()
 	}
 	return tenantID
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // owners returns the owners whose subnets a project may use, the closest first.
-func owners(p *model.Project) []string { return []string{p.ID, p.TenantID, model.SystemOwner} }
+func owners(p *model.Project) []string { return []string{p.ID, p.Occupant(), model.SystemOwner} }
 
 // Lookup returns a subnet that a project may use. One that belongs to others gets the same error
 // as one that does not exist.

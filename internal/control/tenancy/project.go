@@ -111,7 +111,7 @@ func (s *Service) SetProjectQuota(ctx context.Context, operation, id string, cha
 		}
 		task.TenantID = p.TenantID
 		own := &p.ResourceTicket
-		ticket, err := store.ResourceTickets.Get(tx, own.TenantTicketID)
+		ticket, err := ticketOf(tx, p)
 		if err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		} else if n > 0 {
 			return tasks.NotEmpty("project", id, model.Count(n, "subnet")).WithAction("ask an operator to delete them first")
 		}
-		ticket, err := store.ResourceTickets.Get(tx, p.ResourceTicket.TenantTicketID)
+		ticket, err := ticketOf(tx, p)
 		if err != nil {
 			return err
 		}
@@ -193,4 +193,12 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		}
 		return errors.Join(store.ResourceTickets.Put(tx, ticket), store.Projects.Delete(tx, id), store.Tasks.Put(tx, task))
 	})
+}
+
+// ticketOf returns the ticket that a project has a share of.
+func ticketOf(tx *store.Tx, p *model.Project) (*model.ResourceTicket, error) {
+	if p.WarmFor != "" {
+		return nil, model.Errorf(model.CodeStateError, "project %s belongs to a warm pool", p.Name).WithAction("resize or delete the warm pool instead")
+	}
+	return store.ResourceTickets.Get(tx, p.ResourceTicket.TenantTicketID)
 }

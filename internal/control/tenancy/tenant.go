@@ -60,6 +60,11 @@ func (s *Service) DeleteTenant(ctx context.Context, id string) (*model.Task, err
 			return tasks.NotEmpty("tenant", id, model.Count(subnets, "subnet")+" and "+model.Count(hosts, "dedicated host")).
 				WithAction("delete its subnets, and release its hosts with \"host update --tenant ''\"")
 		}
+		if n, err := store.WarmPools.Count(tx, store.Query{Index: "tenantId", Value: id}); err != nil {
+			return err
+		} else if n > 0 {
+			return tasks.NotEmpty("tenant", id, model.Count(n, "warm pool"))
+		}
 		tickets, _, err := store.ResourceTickets.List(tx, store.Query{Index: "tenantId", Value: id})
 		if err != nil {
 			return err

@@ -220,11 +220,14 @@ func (r *Reconciler) setGroups(spec *hypervisor.VMSpec, v *model.VM) error {
 	if err != nil {
 		return err
 	}
-	tenant, err := store.Tenants.Get(r.Store, project.TenantID)
-	if err != nil {
-		return err
+	spec.Tenant, spec.Project = "_warm", project.Name // no tenant can have this name
+	if project.WarmFor == "" {
+		tenant, err := store.Tenants.Get(r.Store, project.TenantID)
+		if err != nil {
+			return err
+		}
+		spec.Tenant = tenant.Name
 	}
-	spec.Tenant, spec.Project = tenant.Name, project.Name
 	if !v.IsNode() {
 		return nil
 	}

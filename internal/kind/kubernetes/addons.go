@@ -38,7 +38,7 @@ func renderAddOns(v kind.View, img images, endpoint netip.Addr) []byte {
 		images:       img,
 		PodCIDR:      v.Cluster.PodCIDR,
 		DNSAddress:   serviceAddress(v.Cluster, dnsServiceIndex),
-		DNSReplicas:  min(2, v.Cluster.ControlPlane.Count+v.Cluster.WorkerCount),
+		DNSReplicas:  min(2, v.Cluster.ControlPlane.Count+generalWorkers(v.Cluster)),
 		Domain:       clusterDomain,
 		Upstream:     "/etc/resolv.conf", // the node's own DNS servers
 		EndpointURL:  endpointURL(endpoint),

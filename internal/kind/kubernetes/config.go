@@ -70,17 +70,12 @@ type nodeRegistration struct {
 	KubeletExtraArgs []argument `json:"kubeletExtraArgs"`
 	// Taints must not be omitted: for kubeadm an empty list means no taints, and a missing
 	// list its default.
-	Taints []taint `json:"taints"`
+	Taints []model.Taint `json:"taints"`
 }
 
 type argument struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
-}
-
-type taint struct {
-	Key    string `json:"key"`
-	Effect string `json:"effect"`
 }
 
 type clusterConfiguration struct {
@@ -219,7 +214,7 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 			CRISocket:        criSocket,
 			ImagePullPolicy:  "Never",
 			KubeletExtraArgs: []argument{{"node-ip", address.String()}},
-			Taints:           []taint{},
+			Taints:           []model.Taint{},
 		},
 		// For preflight, see the package comment. kubelet-finalize would only restart the
 		// kubelet so that it uses the renewable certificate, which it has from the start.
@@ -231,12 +226,12 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 	init.Timeouts.KubeletHealthCheck = "1m0s"
 	init.Timeouts.KubernetesAPICall = "2m0s"
 	if !c.Converged {
-		init.NodeRegistration.Taints = []taint{{Key: masterTaint, Effect: "NoSchedule"}}
+		init.NodeRegistration.Taints = []model.Taint{{Key: masterTaint, Effect: "NoSchedule"}}
 	}
 
 	cluster := clusterConfiguration{
 		typeMeta:             typeMeta{"kubeadm.k8s.io/v1beta4", "ClusterConfiguration"},
-		ClusterName:          c.Name,
+		ClusterName:          c.InternalName(),
 		KubernetesVersion:    img.Version,
 		ControlPlaneEndpoint: netip.AddrPortFrom(endpoint, apiPort).String(),
 		EncryptionAlgorithm:  "ECDSA-P256",
@@ -295,7 +290,7 @@ type joinConfiguration struct {
 func joinConfig(node string, address netip.Addr) []byte {
 	join := joinConfiguration{
 		typeMeta:         typeMeta{"kubeadm.k8s.io/v1beta4", "JoinConfiguration"},
-		NodeRegistration: nodeRegistration{Name: node, CRISocket: criSocket, ImagePullPolicy: "Never", KubeletExtraArgs: []argument{}, Taints: []taint{}},
+		NodeRegistration: nodeRegistration{Name: node, CRISocket: criSocket, ImagePullPolicy: "Never", KubeletExtraArgs: []argument{}, Taints: []model.Taint{}},
 	}
 	join.Discovery.File.KubeConfigPath = adminConf
 	join.ControlPlane.LocalAPIEndpoint.AdvertiseAddress = address.String()

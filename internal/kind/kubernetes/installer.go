@@ -143,7 +143,7 @@ func (in installer) facts(a model.ClusterAddOn, offered *model.AddOn) *addon.Fac
 	f := &addon.Facts{
 		Cluster: addon.Cluster{
 			ID: c.ID, Name: c.Name, ProjectID: c.ProjectID, PodCIDR: c.PodCIDR, ServiceCIDR: c.ServiceCIDR, Domain: clusterDomain,
-			CA: string(secrets[secretCA].Certificate), Nodes: c.WorkerCount, Converged: c.Converged,
+			CA: string(secrets[secretCA].Certificate), Nodes: generalWorkers(c), Converged: c.Converged,
 		},
 		Addresses: a.Addresses, Input: in.view.AddOnInputs[a.Name].Data, Certificates: map[string]addon.Certificate{},
 	}

@@ -50,12 +50,12 @@ type kubeconfigContext struct {
 // newKubeconfig returns a kubeconfig with one cluster, one user and one context, named as
 // by kubeadm.
 func newKubeconfig(c *model.Cluster, server string, ca kind.Secret, user string, auth kubeconfigAuth) kubeconfig {
-	context := user + "@" + c.Name
-	cluster := kubeconfigCluster{Name: c.Name}
+	context := user + "@" + c.InternalName()
+	cluster := kubeconfigCluster{Name: c.InternalName()}
 	cluster.Cluster.Server = server
 	cluster.Cluster.CAData = ca.Certificate
 	ctx := kubeconfigContext{Name: context}
-	ctx.Context.Cluster = c.Name
+	ctx.Context.Cluster = c.InternalName()
 	ctx.Context.User = user
 	return kubeconfig{
 		APIVersion:     "v1",

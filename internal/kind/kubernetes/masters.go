@@ -89,7 +89,7 @@ func (p *masterPlanner) founderSteps(n *node) []plan.Step {
 // joinSteps returns the steps that add a node to the control plane. A node that must wait
 // only starts its kubelet.
 func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
-	steps := kubeletSteps(mustJSON(newKubeletConfiguration(p.view.Cluster)), *n.Node, p.taints())
+	steps := kubeletSteps(mustJSON(newKubeletConfiguration(p.view.Cluster)), *n.Node, registrationFlags(nil, p.taints()))
 	external, masters := p.store.external, p.control.masters
 	if external && !p.control.founderElects() || !external && !mayJoin && !n.ToldTo(stepEtcd) {
 		return steps
@@ -138,11 +138,11 @@ printf 'GET /readyz HTTP/1.0\r\n\r\n' |
   head -n 1 | grep -q ' 200 '
 `
 
-func (p *masterPlanner) taints() []taint {
+func (p *masterPlanner) taints() []model.Taint {
 	if p.view.Cluster.Converged {
-		return []taint{}
+		return []model.Taint{}
 	}
-	return []taint{{Key: masterTaint, Effect: "NoSchedule"}}
+	return []model.Taint{{Key: masterTaint, Effect: "NoSchedule"}}
 }
 
 // observations returns the observations for a control plane node: its own API server and, for
@@ -162,6 +162,7 @@ func (p *masterPlanner) observations(n *node, holdsAddress bool) []plan.Observat
 	if n != p.control.leader {
 		return out
 	}
+	out = append(out, podObservations(p.view.Cluster)...)
 	interval := 30
 	if silent {
 		interval = 10

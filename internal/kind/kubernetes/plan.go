@@ -134,11 +134,8 @@ func applyCommand(manifests []byte) *plan.Command {
 }
 
 // kubeletSteps configure and start the kubelet of a node that joins.
-func kubeletSteps(config []byte, node kind.Node, taints []taint) []plan.Step {
-	flags := fmt.Sprintf("--hostname-override=%s --node-ip=%s", node.VM.Name, node.Address())
-	for _, t := range taints {
-		flags += fmt.Sprintf(" --register-with-taints=%s:%s", t.Key, t.Effect)
-	}
+func kubeletSteps(config []byte, node kind.Node, registration string) []plan.Step {
+	flags := fmt.Sprintf("--hostname-override=%s --node-ip=%s", node.VM.Name, node.Address()) + registration
 	return []plan.Step{
 		{ID: "configuration", Title: "Configure the kubelet", Files: []plan.File{
 			{Path: kubeletConfig, Mode: "0600", Content: config},

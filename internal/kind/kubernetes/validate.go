@@ -31,6 +31,11 @@ func (k Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	if err := nodespec.ValidateGroups(c, RoleMaster); err != nil {
 		return err
 	}
+	for _, p := range c.Pools {
+		if err := validatePool(p); err != nil {
+			return err
+		}
+	}
 	if err := nodespec.ValidateImage(c, image, model.Kubernetes); err != nil {
 		return err
 	}

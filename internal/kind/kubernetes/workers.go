@@ -56,7 +56,8 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 		if !n.hasJoined() {
 			steps = append(steps, p.credentialsStep(n))
 		}
-		steps = append(steps, kubeletSteps(p.kubeletConfig, *n.Node, nil)...)
+		pool := p.view.Cluster.Pool(n.Spec.Pool)
+		steps = append(steps, kubeletSteps(p.kubeletConfig, *n.Node, registrationFlags(poolLabels(*pool), pool.Taints))...)
 		steps = append(steps,
 			plan.Step{ID: stepJoined, Title: "Join the cluster",
 				Probe:    &plan.Probe{Exec: []string{"test", "-s", kubeletCert}, TimeoutSeconds: 120},

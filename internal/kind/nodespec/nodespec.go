@@ -87,7 +87,7 @@ func defaultFlavors(g *model.NodeGroup, vm string) {
 // part of the node names. The name of a node is also its host name. It starts with the cluster's
 // name, in lower case, so that users can tell the VMs of different clusters apart.
 func Group(c *model.Cluster, g model.NodeGroup, like kind.NodeSpec) []kind.NodeSpec {
-	prefix := clusterPart(c.Name) + "-" + like.Name
+	prefix := clusterPart(c.InternalName()) + "-" + like.Name
 	like.Flavor, like.DiskFlavor = g.Flavor, g.DiskFlavor
 	var nodes []kind.NodeSpec
 	for _, i := range g.NodeNumbers() {
@@ -161,11 +161,23 @@ func ValidateGroups(c *model.Cluster, control string) error {
 			return model.Errorf(model.CodeInvalidEntity, "two pools have the name %q", p.Name)
 		}
 		seen[p.Name] = true
-		if err := validateNumbers("pool "+p.Name, p.NodeGroup); err != nil {
+		if err := cmp.Or(validateNumbers("pool "+p.Name, p.NodeGroup), validateRange(p)); err != nil {
 			return err
 		}
 	}
 	return cmp.Or(validateNumbers("the control plane", c.ControlPlane), validateNumbers("the etcd nodes", c.Service))
+}
+
+func validateRange(p model.Pool) error {
+	switch a := p.Autoscaling; {
+	case !p.Autoscales():
+	case a.Min < 0 || a.Max < max(a.Min, 1) || a.Max > model.MaxWorkers:
+		return model.Errorf(model.CodeInvalidEntity, "autoscaling of pool %s: max must be 1 to %d, and min 0 to max (was %d to %d)", p.Name, model.MaxWorkers, a.Min, a.Max)
+	case p.Count < a.Min || p.Count > a.Max:
+		return model.Errorf(model.CodeInvalidEntity, "count of pool %s must be in its range of %d to %d (was %d)", p.Name, a.Min, a.Max, p.Count).
+			WithAction("change the range with 'pleiad cluster pool resize'")
+	}
+	return nil
 }
 
 func validateNumbers(what string, g model.NodeGroup) error {

@@ -93,6 +93,11 @@ func (Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 		return model.Errorf(model.CodeUnsupported, "serviceCidr is not supported: services of a swarm have addresses of their networks").
 			WithAction("omit it; podCidr is the range for overlay networks")
 	}
+	for _, p := range c.Pools {
+		if len(p.Labels)+len(p.Taints) > 0 || p.Autoscales() {
+			return model.Errorf(model.CodeUnsupported, "the pools of a swarm do not support labels, taints or autoscaling").WithAction("omit them")
+		}
+	}
 	if err := nodespec.ValidateWorkers(c); err != nil {
 		return err
 	}

@@ -1,0 +1,58 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Pools is the service that manages the pools of workers in clusters.
+type Pools interface {
+	CreatePool(ctx context.Context, clusterID string, spec model.PoolCreateSpec) (*model.Task, error)
+	ResizePool(ctx context.Context, clusterID, name string, op model.PoolResizeOperation) (*model.Task, error)
+	DeletePool(ctx context.Context, clusterID, name string, force bool) (*model.Task, error)
+}
+
+type poolResize struct {
+	ID   string `path:"id"`
+	Pool string `path:"pool"`
+	Body model.PoolResizeOperation
+}
+
+type poolDelete struct {
+	ID    string `path:"id"`
+	Pool  string `path:"pool"`
+	Force bool   `query:"force" doc:"Ignore disruption budgets, and delete pods that no controller would recreate."`
+}
+
+func poolRoutes(s *server) {
+	n := clusters
+	huma.Register(s.huma, n.op("listPools", "GET /v1/clusters/{id}/pools", "List the node pools of a cluster"),
+		func(ctx context.Context, in *byID) (*answer[model.ResourceList[model.Pool]], error) {
+			cl, err := n.find(ctx, s.objects, in.ID)
+			return answered(ctx, s, model.ResourceList[model.Pool]{Items: cl.Pools}, err)
+		})
+	change(s, n.op("createPool", "POST /v1/clusters/{id}/pools", "Add a node pool to a cluster"), n, s.Pools.CreatePool)
+
+	resize := withBody(n.op("resizePool", "POST /v1/clusters/{id}/pools/{pool}/resize", "Change the size or the range of a node pool"))
+	remove := n.op("deletePool", "DELETE /v1/clusters/{id}/pools/{pool}", "Drain and delete a node pool")
+	resize.DefaultStatus, remove.DefaultStatus = http.StatusCreated, http.StatusCreated
+	huma.Register(s.huma, resize, func(ctx context.Context, in *poolResize) (*answer[model.Task], error) {
+		if !validID(in.ID) {
+			return answerTask(ctx, s)(nil, n.missing(in.ID))
+		}
+		if err := admitBody(ctx, in.Body); err != nil {
+			return answerTask(ctx, s)(nil, err)
+		}
+		return answerTask(ctx, s)(s.Pools.ResizePool(ctx, in.ID, in.Pool, in.Body))
+	})
+	huma.Register(s.huma, remove, func(ctx context.Context, in *poolDelete) (*answer[model.Task], error) {
+		if !validID(in.ID) {
+			return answerTask(ctx, s)(nil, n.missing(in.ID))
+		}
+		return answerTask(ctx, s)(s.Pools.DeletePool(ctx, in.ID, in.Pool, in.Force))
+	})
+}

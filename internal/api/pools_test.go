@@ -1,0 +1,30 @@
+package api
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// fakePools is the fake of Pools and WarmPools.
+type fakePools struct{ *calls }
+
+func (f fakePools) CreatePool(_ context.Context, id string, s model.PoolCreateSpec) (*model.Task, error) {
+	return f.record("CreatePool " + id + " " + s.Name)
+}
+func (f fakePools) ResizePool(_ context.Context, id, name string, op model.PoolResizeOperation) (*model.Task, error) {
+	return f.record(fmt.Sprintf("ResizePool %s %s %v", id, name, op.Autoscaling))
+}
+func (f fakePools) DeletePool(_ context.Context, id, name string, force bool) (*model.Task, error) {
+	return f.record(fmt.Sprintf("DeletePool %s %s %t", id, name, force))
+}
+func (f fakePools) CreateWarmPool(_ context.Context, s model.WarmPoolCreateSpec) (*model.Task, error) {
+	return f.record(fmt.Sprintf("CreateWarmPool %s %d", s.Name, s.Size))
+}
+func (f fakePools) ResizeWarmPool(_ context.Context, id string, op model.WarmPoolResizeOperation) (*model.Task, error) {
+	return f.record(fmt.Sprintf("ResizeWarmPool %s %d", id, op.Size))
+}
+func (f fakePools) DeleteWarmPool(_ context.Context, id string) (*model.Task, error) {
+	return f.record("DeleteWarmPool " + id)
+}

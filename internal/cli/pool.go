@@ -1,0 +1,229 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var poolColumns = []column[model.Pool]{
+	{"Name", func(p model.Pool) string { return p.Name }},
+	{"Nodes", func(p model.Pool) string { return strconv.Itoa(p.Count) }},
+	{"Range", rangeText},
+	{"Flavor", func(p model.Pool) string { return p.Flavor }},
+	{"Zone", func(p model.Pool) string { return p.Zone }},
+	{"Labels", func(p model.Pool) string { return pairsText(p.Labels) }},
+	{"Taints", func(p model.Pool) string { return joined(p.Taints, ",", model.Taint.String) }},
+}
+
+func rangeText(p model.Pool) string {
+	if !p.Autoscales() {
+		return "fixed"
+	}
+	return fmt.Sprintf("%d-%d, idle %s", p.Autoscaling.Min, p.Autoscaling.Max, time.Duration(p.Autoscaling.IdleSeconds)*time.Second)
+}
+
+func clusterPool(s *session) *cobra.Command {
+	list := clusters.objectCommand(s, "list", "List the pools of a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		pools, err := api.Pools.List(ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		return printList(s.out, poolColumns, pools, nil)
+	})
+	list.Use, list.Example = "list CLUSTER", "  pleiad cluster pool list demo"
+	return groupCommand("pool", "Manage the pools of workers in a cluster", list, poolCreate(s), poolResize(s), poolDelete(s))
+}
+
+// poolCommand completes a command whose arguments start with a cluster and a pool. start gets those
+// after the cluster.
+func poolCommand(s *session, c *cobra.Command, start func(context.Context, client.Pools, *model.Cluster, []string) (*model.Task, error)) *cobra.Command {
+	var noWait bool
+	noWaitFlag(c, &noWait)
+	s.scope.addFlags(c, inProject)
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		task, err := start(ctx, api.Pools, found, args[1:])
+		if err != nil {
+			return err
+		}
+		return s.clusterTask(ctx, task, "Resizing", found.Name, noWait)
+	})
+	return c
+}
+
+// completePool completes a cluster, and then one of its pools.
+func completePool(s *session) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, word string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
+		if len(args) != 1 {
+			return clusters.complete(s)(c, args, word)
+		}
+		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
+		defer cancel()
+		if found, err := clusters.find(ctx, s, args[0]); err == nil {
+			for _, p := range found.Pools {
+				names = append(names, p.Name)
+			}
+		}
+		return names, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// rangeFlags are the flags for autoscaling.
+type rangeFlags struct {
+	min, max int
+	idle     time.Duration
+}
+
+func (r *rangeFlags) add(c *cobra.Command) {
+	flagGroup(c, "Autoscaling", func(f *pflag.FlagSet) {
+		f.IntVar(&r.min, "min", 0, "smallest `NUMBER` of nodes, which may be 0")
+		f.IntVar(&r.max, "max", 0, "largest `NUMBER` of nodes; turns autoscaling on")
+		f.DurationVar(&r.idle, "idle-time", model.DefaultIdleSeconds*time.Second, "`DURATION` after which an unneeded node is removed")
+	})
+}
+
+// apply changes the settings whose flags were given, and reports whether there were any.
+func (r *rangeFlags) apply(c *cobra.Command, a *model.Autoscaling) (given bool, err error) {
+	set := func(flag string, field *int, value int) {
+		if c.Flags().Changed(flag) {
+			*field, given = value, true
+		}
+	}
+	set("min", &a.Min, r.min)
+	set("max", &a.Max, r.max)
+	set("idle-time", &a.IdleSeconds, int(r.idle.Seconds()))
+	switch {
+	case r.idle < time.Second:
+		return given, usagef("--idle-time must be at least 1s (was %s)", r.idle)
+	case given && a.Max < 1:
+		return given, usagef("autoscaling needs a --max of 1 or more")
+	}
+	return given, nil
+}
+
+func poolCreate(s *session) *cobra.Command {
+	var spec model.PoolCreateSpec
+	var scaling rangeFlags
+	var count int
+	var zone string
+	var taints []string
+	c := &cobra.Command{
+		Use: "create CLUSTER POOL", Short: "Add a pool of workers", Args: args(2, 2), ValidArgsFunction: clusters.complete(s),
+		Long: `Add a pool of workers to a cluster, and wait until they are ready. With --max, the pool grows
+when pods cannot be placed, and shrinks when its nodes are idle.`,
+		Example: `  pleiad cluster pool create demo db --count 3 --flavor large --zone rack-1
+  pleiad cluster pool create demo batch --max 10 --label tier=batch --taint tier=batch:NoSchedule`,
+	}
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
+		f.IntVarP(&count, "count", "c", 0, "`NUMBER` of nodes (default: 1, or --min with autoscaling)")
+		f.StringVar(&spec.Flavor, "flavor", "", "`FLAVOR` of the nodes (default: that of the first pool)")
+		f.StringVar(&spec.DiskFlavor, "disk-flavor", "", "`FLAVOR` of the nodes' disks (default: that of the first pool)")
+		f.StringToStringVar(&spec.Labels, "label", nil, "label of the nodes as `KEY=VALUE`; may be repeated")
+		f.StringSliceVar(&taints, "taint", nil, "taint of the nodes as `KEY[=VALUE]:EFFECT`; may be repeated")
+		f.StringVar(&zone, "zone", "", "`ID|NAME` of the nodes' availability zone (default: any)")
+	})
+	scaling.add(c)
+	flavors.completeFlag(s, c, "flavor")
+	flavors.completeFlag(s, c, "disk-flavor")
+	zones.completeFlag(s, c, "zone")
+	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (_ *model.Task, err error) {
+		spec.Name = args[0]
+		if c.Flags().Changed("count") {
+			spec.Count = &count
+		}
+		for _, text := range taints {
+			pair, effect, ok := strings.Cut(text, ":")
+			if !ok {
+				return nil, usagef("--taint must be KEY[=VALUE]:EFFECT, such as tier=batch:NoSchedule (was %q)", text)
+			}
+			key, value, _ := strings.Cut(pair, "=")
+			spec.Taints = append(spec.Taints, model.Taint{Key: key, Value: value, Effect: effect})
+		}
+		if _, err := scaling.apply(c, &spec.Autoscaling); err != nil {
+			return nil, err
+		}
+		if spec.ZoneID, err = zones.optionalID(ctx, s, zone); err != nil {
+			return nil, err
+		}
+		return api.Create(ctx, cl.ID, spec)
+	})
+}
+
+const forceDrainUsage = "ignore disruption budgets, and delete pods that have no controller"
+
+func poolResize(s *session) *cobra.Command {
+	var op model.PoolResizeOperation
+	var scaling rangeFlags
+	var fixed bool
+	c := &cobra.Command{
+		Use: "resize CLUSTER POOL [NODES]", Short: "Change the size or the range of a pool", Args: args(2, 3), ValidArgsFunction: completePool(s),
+		Long: `Change the size or the range of a pool, and wait until the cluster is ready. Settings without a
+flag stay as they are. Nodes are drained before they are removed.`,
+		Example: `  pleiad cluster pool resize demo db 5
+  pleiad cluster pool resize demo workers --min 2 --max 10
+  pleiad cluster pool resize demo workers 3 --fixed`,
+	}
+	c.Flags().StringSliceVar(&op.Nodes, "node", nil, "`ID|NAME` of a node to remove; may be repeated")
+	c.Flags().BoolVar(&op.Force, "force", false, forceDrainUsage)
+	scaling.add(c)
+	flagGroup(c, "Autoscaling", func(f *pflag.FlagSet) { f.BoolVar(&fixed, "fixed", false, "turn autoscaling off") })
+	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
+		var a model.Autoscaling
+		if p := cl.Pool(args[0]); p != nil && !fixed {
+			a = p.Autoscaling
+		}
+		switch given, err := scaling.apply(c, &a); {
+		case given && fixed:
+			return nil, usagef("--fixed excludes --min, --max and --idle-time")
+		case err != nil:
+			return nil, err
+		case given || fixed:
+			op.Autoscaling = &a
+		case len(args) == 1:
+			return nil, usagef("give the number of nodes, a range, or --fixed")
+		}
+		if len(args) == 2 {
+			count, err := strconv.Atoi(args[1])
+			if err != nil {
+				return nil, usagef("NODES must be a number (was %q)", args[1])
+			}
+			op.Count = &count
+		}
+		if op.Force {
+			if err := s.prompt.confirm("resize pool " + args[0] + " and delete pods that have no controller on the removed nodes"); err != nil {
+				return nil, err
+			}
+		}
+		return api.Resize(ctx, cl.ID, args[0], op)
+	})
+}
+
+func poolDelete(s *session) *cobra.Command {
+	c := &cobra.Command{
+		Use: "delete CLUSTER POOL", Short: "Drain and delete a pool", Args: args(2, 2), ValidArgsFunction: completePool(s),
+		Example: "  pleiad cluster pool delete demo batch",
+	}
+	force := c.Flags().Bool("force", false, forceDrainUsage)
+	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
+		if err := s.prompt.confirm("delete pool " + args[0] + " of cluster " + cl.Name); err != nil {
+			return nil, err
+		}
+		return api.Delete(ctx, cl.ID, args[0], *force)
+	})
+}

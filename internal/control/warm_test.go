@@ -1,0 +1,165 @@
+package control_test
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/kind/kubernetes"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// warmWorld has a filled pool of clusters with one worker.
+type warmWorld struct {
+	*controltest.World
+	s    *controltest.Server
+	pool string
+}
+
+func newWarmWorld(t *testing.T, size int) *warmWorld {
+	t.Parallel()
+	w := &warmWorld{World: controltest.New(t, nil)}
+	w.s = w.Start()
+	w.SetUp(w.s, controltest.Memory(30), "h1")
+	w.createPool("shared", "", size)
+	return w
+}
+
+func (w *warmWorld) createPool(name, tenant string, size int) {
+	spec := model.WarmPoolCreateSpec{ClusterCreateSpec: controltest.ClusterSpec(name, 1), Size: size, TenantID: tenant}
+	w.pool = w.Done(w.s.WarmPools.CreateWarmPool(w.T.Context(), spec))
+	w.awaitFilled(size)
+}
+
+// awaitFilled waits until the pool holds exactly this many ready clusters of w.Image.
+func (w *warmWorld) awaitFilled(size int) (all []*model.Cluster) {
+	w.T.Helper()
+	controltest.Await(w.World, store.Clusters, "the warm clusters", func() bool {
+		all = inProject(w.World, store.Clusters, w.pool)
+		return len(all) == size && !slices.ContainsFunc(all, func(c *model.Cluster) bool { return c.State != model.ClusterReady || c.ImageID != w.Image })
+	})
+	controltest.Await(w.World, store.WarmPools, "the pool's count", func() bool { return fetch(w.World, store.WarmPools, w.pool).Ready == size })
+	return all
+}
+
+// create creates a cluster, and checks whether it was a warm one.
+func (w *warmWorld) create(spec model.ClusterCreateSpec, warm bool) *model.Cluster {
+	w.T.Helper()
+	cl := fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(w.T.Context(), w.Project, spec)))
+	if got := cl.WarmName != ""; got != warm || cl.Name != spec.Name || cl.ProjectID != w.Project {
+		w.T.Fatalf("got cluster %s of project %s, warm %t; want %s of %s, warm %t", cl.Name, cl.ProjectID, got, spec.Name, w.Project, warm)
+	}
+	return cl
+}
+
+func TestWarmClusterIsClaimed(t *testing.T) {
+	w, ctx := newWarmWorld(t, 1), t.Context()
+	user := model.ClusterUser{Caller: model.Caller{Subject: "ada"}, Role: model.RoleOwner}
+	_, err := w.s.Clusters.IssueCredential(ctx, w.awaitFilled(1)[0].ID, user)
+	controltest.Refused(t, err, model.CodeStateError)
+
+	// Without reconcilers, the claim is all that happens.
+	w.Stop()
+	cl := w.create(controltest.ClusterSpec("demo", 1), true)
+	w.AuditHosts()
+	if _, err := w.s.Clusters.IssueCredential(ctx, cl.ID, user); err != nil {
+		t.Error(err)
+	}
+	view, err := w.s.Clusters.View(cl)
+	if d := (kubernetes.Kind{}).Decide(view); err != nil || !d.Ready {
+		t.Errorf("got ready %t and error %v, want a cluster whose nodes have nothing to do", d.Ready, err)
+	}
+	if got := len(inProject(w.World, store.VMs, w.Project)); got != 2 {
+		t.Errorf("got %d VMs in the project, want 2", got)
+	}
+
+	w.s = w.Start()
+	next := w.awaitFilled(1)[0]
+	_, err = w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1))
+	controltest.Refused(t, err, model.CodeNameTaken)
+	w.Done(w.s.Tenancy.UpdateProject(ctx, w.Project, model.LimitsSpec{Limits: controltest.Memory(4)}))
+	_, err = w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("more", 1))
+	controltest.Refused(t, err, model.CodeQuotaError)
+	if !fetch(w.World, store.Clusters, next.ID).Warm {
+		t.Error("a refused request took a warm cluster")
+	}
+
+	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, w.pool))
+	w.Done(w.s.Clusters.ResizeCluster(ctx, cl.ID, workers(2)))
+	w.AuditHosts()
+}
+
+func TestWarmClusterMustFit(t *testing.T) {
+	w := newWarmWorld(t, 1)
+	for name, change := range map[string]func(*model.ClusterCreateSpec){
+		"cold":     func(s *model.ClusterCreateSpec) { s.Cold = true },
+		"size":     func(s *model.ClusterCreateSpec) { s.WorkerCount = new(2) },
+		"endpoint": func(s *model.ClusterCreateSpec) { s.EndpointIP = "100.64.9.9" },
+		"egress":   func(s *model.ClusterCreateSpec) { s.Egress.Proxy.HTTPProxy = "http://100.64.0.3:3128" },
+	} {
+		spec := controltest.ClusterSpec(name, 1)
+		change(&spec)
+		w.create(spec, false)
+	}
+	w.Image = w.NewImage(w.s, "newer", controltest.NewerVersion)
+	w.Done(w.s.Clusters.EnableClusterType(t.Context(), model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: w.Image}))
+	w.awaitFilled(1)
+	w.create(controltest.ClusterSpec("newer", 1), true)
+}
+
+func TestWarmClustersRespectWalls(t *testing.T) {
+	w, ctx := newWarmWorld(t, 0), t.Context()
+	other := w.Done(w.s.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: "other"}))
+	w.createPool("others", other, 1)
+	w.create(controltest.ClusterSpec("foreign-pool", 1), false)
+	_, err := w.s.Tenancy.DeleteTenant(ctx, other)
+	controltest.Refused(t, err, model.CodeContainerNotEmpty)
+
+	w.createPool("everyone", "", 1)
+	w.Host("own", 64*controltest.GiB, nil)
+	host := controltest.HostSpec("own")
+	host.TenantID = w.Tenant
+	w.Done(w.s.Hosts.CreateHost(ctx, host))
+	w.create(controltest.ClusterSpec("shared-host", 1), false)
+
+	w.createPool("acme", w.Tenant, 1)
+	cl := w.create(controltest.ClusterSpec("own-pool", 1), true)
+	for _, v := range inProject(w.World, store.VMs, w.Project) {
+		if v.ClusterID == cl.ID && v.Host != "own" {
+			t.Errorf("got %s on host %s, want the tenant's own host", v.Name, v.Host)
+		}
+	}
+	w.awaitFilled(1)
+	w.AuditHosts()
+}
+
+// Requests compete with each other and with the deletion of the pool. Each must keep its own cluster.
+func TestWarmClaimsRace(t *testing.T) {
+	w, ctx := newWarmWorld(t, 3), t.Context()
+	tasks, errs := make([]*model.Task, 6), make([]error, 6)
+	var wg sync.WaitGroup
+	for i := range tasks {
+		wg.Go(func() {
+			tasks[i], errs[i] = w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec(fmt.Sprint("c", i), 1))
+		})
+	}
+	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, w.pool))
+	wg.Wait()
+	for i := range tasks {
+		if cl := fetch(w.World, store.Clusters, w.Done(tasks[i], errs[i])); cl.Name != fmt.Sprint("c", i) || cl.State != model.ClusterReady {
+			t.Errorf("request %d: got cluster %s in state %s, want its own, READY", i, cl.Name, cl.State)
+		}
+	}
+	w.AuditHosts()
+}
+
+func TestWarmPoolReportsShortage(t *testing.T) {
+	w := newWarmWorld(t, 0)
+	id := w.Done(w.s.WarmPools.CreateWarmPool(t.Context(), model.WarmPoolCreateSpec{ClusterCreateSpec: controltest.ClusterSpec("huge", 100), Size: 1}))
+	controltest.Await(w.World, store.WarmPools, "the shortage", func() bool {
+		return model.ConditionOf(fetch(w.World, store.WarmPools, id).Conditions, model.ConditionFilled).Reason == string(model.CodeNotEnoughMemory)
+	})
+}
