@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -14,6 +15,14 @@ import (
 	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
+
+// AuditLog records requests.
+type AuditLog interface {
+	// Begin returns a context whose changes are stored together with the entry.
+	Begin(context.Context, *model.AuditEntry) context.Context
+	// Record stores the complete entry. It fails if the log has no version of it.
+	Record(context.Context, model.AuditEntry) error
+}
 
 var auditEntries = &noun[model.AuditEntry]{
 	description: description{tag: accessTag, kind: "audit-entry", path: "/v1/audit", notFound: model.CodeAuditEntryNotFound},
@@ -64,13 +73,26 @@ func seek(c *cursor) error {
 }
 
 // beginAudit marks a user's request for the audit log. id is the one in the path.
-func beginAudit(ctx context.Context, caller *rights, id string) {
+func beginAudit(ctx context.Context, s *server, caller *rights, id string) context.Context {
 	n := noteOf(ctx)
 	n.audited, n.entry.TokenID = true, caller.TokenID
 	if on := n.route.on; on != nil {
 		at, _ := on.locate(ctx, caller.from, id) // an unknown object has no name
 		n.entry.Object, n.entry.ObjectName = model.Entity{Kind: on.describe().kind, ID: clip(id)}, at.name
 	}
+	if s.Audit == nil {
+		return ctx
+	}
+	n.entry.Operation = "" // a request of Photon's can pass through several routes
+	n.describeRequest()
+	return s.Audit.Begin(ctx, &n.entry)
+}
+
+// describeRequest puts the caller and the operation into the audit entry.
+func (n *note) describeRequest() {
+	e := &n.entry
+	e.User, e.Source, e.RequestID = n.caller, n.source.String(), n.id
+	e.Operation = cmp.Or(e.Operation, n.route.operation, n.route.pattern)
 }
 
 // auditBody records the parts of a body that decide who has access, and never a secret.
@@ -114,14 +136,18 @@ func auditTask(ctx context.Context, s *server, t *model.Task) {
 	}
 }
 
-// audit records a marked request. It runs before the first byte of the answer is sent.
-func (s *server) audit(ctx context.Context, status int) {
+// audit records a marked request. It runs before the first byte of the answer is sent, and
+// returns the error that must replace the answer if a success cannot be recorded.
+func (s *server) audit(ctx context.Context, status int) *model.Error {
 	n := noteOf(ctx)
 	if !n.audited || s.Audit == nil {
-		return
+		return nil
 	}
-	e := n.entry
-	e.User, e.Source, e.RequestID, e.Status = n.caller, n.source.String(), n.id, status
-	e.Operation = cmp.Or(e.Operation, n.route.operation, n.route.pattern)
-	s.Audit(ctx, e)
+	n.describeRequest()
+	n.entry.Status = status
+	if err := s.Audit.Record(ctx, n.entry); err == nil || status >= http.StatusBadRequest {
+		return nil
+	}
+	return model.Errorf(model.CodeStoreUnavailable, "cannot record the request in the audit log").With("requestId", n.id).
+		WithAction("try again, or ask an operator to check the store and its disk")
 }

@@ -116,7 +116,10 @@ func authorize(s *server, rt route, r *http.Request, caller *rights, id string) 
 		}
 	}
 	if audited {
-		beginAudit(ctx, caller, id)
+		ctx = beginAudit(ctx, s, caller, id)
+	}
+	if caller.onSystem(policy.View) {
+		ctx = controltasks.ForStaff(ctx)
 	}
 	if err := caller.require(ctx, rt.rule, id); err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ type Config struct {
 	// call, or a *model.Error with CodeStoreUnavailable. If nil, reads are always current.
 	Current func(context.Context) error
 	// Audit records a request that changes something or hands out credentials.
-	Audit func(context.Context, model.AuditEntry)
+	Audit AuditLog
 	// Page has the files of the web page.
 	Page fs.FS
 	// Logger gets one line per request, and the causes of internal errors.

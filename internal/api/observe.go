@@ -59,7 +59,7 @@ func (s *server) handler() http.Handler {
 			n.id = rand.Text()
 		}
 		r = r.WithContext(context.WithValue(r.Context(), noteKey{}, n))
-		out := &recorder{ResponseWriter: w, answering: func(status int) { s.audit(r.Context(), status) }}
+		out := &recorder{ResponseWriter: w, answering: func(status int) *model.Error { return s.audit(r.Context(), status) }}
 		// The connection may still have the deadlines of an earlier request.
 		setDeadlines(out, start.Add(bodyTimeout), start.Add(answerTimeout))
 		out.Header().Set("REQUEST-ID", n.id)
@@ -187,21 +187,33 @@ type recorder struct {
 	http.ResponseWriter
 	status int
 	bytes  int64
-	// answering is called once, before anything is sent.
-	answering func(status int)
+	// answering is called once, before anything is sent. If it fails, its error replaces the answer.
+	answering func(status int) *model.Error
+	withheld  *model.Error
 }
 
 func (w *recorder) WriteHeader(status int) {
 	if w.status == 0 && (status >= http.StatusOK || status == http.StatusSwitchingProtocols) {
 		w.status = status
-		w.answering(status)
+		if w.withheld = w.answering(status); w.withheld != nil {
+			for _, name := range []string{"Set-Cookie", "Location", "Content-Length", "Content-Disposition"} {
+				w.Header().Del(name)
+			}
+			w.status = w.withheld.Code.Status()
+			writeError(w.ResponseWriter, w.withheld)
+		}
 	}
-	w.ResponseWriter.WriteHeader(status)
+	if w.withheld == nil {
+		w.ResponseWriter.WriteHeader(status)
+	}
 }
 
 func (w *recorder) Write(p []byte) (int, error) {
 	if w.status == 0 {
 		w.WriteHeader(http.StatusOK)
+	}
+	if w.withheld != nil {
+		return len(p), nil // an error would make the handler abort the connection
 	}
 	n, err := w.ResponseWriter.Write(p)
 	w.bytes += int64(n)

@@ -71,7 +71,9 @@ type society struct {
 	callers []string
 	ops     *calls
 	audit   []model.AuditEntry
-	route   string // of the last request
+	// auditError makes the audit log fail.
+	auditError error
+	route      string // of the last request
 }
 
 func add[T any](c *Config, n *noun[T], id string, v T) {
@@ -83,7 +85,7 @@ func newSociety() *society {
 	s := &society{ops: &calls{watch: completedTask}, callers: []string{"no-role", "system-group", "tenant-group", "project-group"}}
 	c := newConfig(s.ops, &fakeNodes{}, io.Discard, nil)
 	c.Logger, c.Authenticator = nil, namedTokens{fakeTokens{s.ops}}
-	c.Audit = func(_ context.Context, e model.AuditEntry) { s.audit = append(s.audit, e) }
+	c.Audit = s
 	c.Current = func(ctx context.Context) error {
 		s.route = noteOf(ctx).route.pattern
 		return nil

@@ -182,9 +182,9 @@ func TestTokensAndTheirRecords(t *testing.T) {
 	g.w.Done(g.Auth.RevokeToken(ctx, g.is(old, "eve").TokenID))
 
 	stepper := g.w.Step()
-	stepper.Audit.Record(ctx, model.AuditEntry{User: "earlier"})
+	g.ok(stepper.Audit.Record(ctx, model.AuditEntry{User: "earlier"}))
 	g.w.Clock.Advance(audit.DefaultRetention + time.Hour)
-	stepper.Audit.Record(ctx, model.AuditEntry{User: "recent"})
+	g.ok(stepper.Audit.Record(ctx, model.AuditEntry{User: "recent"}))
 	_, err := stepper.Reconcile(ctx, deployment.PruneTasks, "")
 	g.ok(err)
 	if left, _, _ := store.Tokens.List(g.Store, store.Query{}); len(left) != 2 {

@@ -140,7 +140,7 @@ func New(cfg Config) *Controller {
 	copies := images.Copies{Store: cfg.Store}
 	cas := &authority.Source{Store: cfg.Store, First: cfg.Identity.CA}
 	nodes := &nodes.Service{
-		Base: base, Writer: users, Trust: cas.Trust, Tokens: cfg.Identity.Tokens,
+		Base: base, Writer: users, Trust: cas.Trust, FirstCA: cfg.Identity.CA, FirstTokens: cfg.Identity.Tokens,
 		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica,
 	}
 
@@ -180,7 +180,7 @@ func New(cfg Config) *Controller {
 		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
-		Images:     &images.Service{Base: base, Writer: users, Files: files},
+		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger},
 		VMs:        &vms.Service{Base: base, Writer: users, Ledger: ledger, Sessions: sessions},
 		Disks:      &disks.Service{Base: base, Writer: users, Ledger: ledger},
 		Orphans:    &orphans.Service{Base: base, Writer: users},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
@@ -36,7 +37,7 @@ func TestSilentHostGetsNoNodes(t *testing.T) {
 	}
 
 	stepper.Silence("h1", w.Hosts[0])
-	_, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 0))
+	_, err = stepper.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("more", 0))
 	if e := controltest.Refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Message, "2 do not answer") || e.Action == "" {
 		t.Errorf("got %v, want it to report 2 unreachable hosts, with an action", e)
 	}
@@ -63,14 +64,14 @@ func TestFullDatastore(t *testing.T) {
 	w.Stop()
 	stepper := w.Step()
 	stepper.Check(w.Hosts[0])
-	_, err := stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 0))
+	_, err := stepper.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("demo", 0))
 	if e := controltest.Refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "at most 1 GB free") {
 		t.Errorf("got %v, want it to report at most 1 GB free", e)
 	}
 	free(vms.RootDiskGB * controltest.GiB)
 	stepper.Sessions.Drop(w.Hosts[0]) // free replaced the simulated host, so reconnect
 	stepper.Check(w.Hosts[0])
-	_, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1))
+	_, err = stepper.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("demo", 1))
 	if e := controltest.Refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "after placing 1 other node") {
 		t.Errorf("got %v, want it to report that only 1 node fits", e)
 	}
@@ -83,7 +84,7 @@ func TestFullDatastore(t *testing.T) {
 	free(100 * controltest.GiB)
 	stepper.Sessions.Drop(w.Hosts[0])
 	stepper.Check(w.Hosts[0])
-	_, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 11)) // 13 nodes of 8 GB in total
+	_, err = stepper.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("more", 11)) // 13 nodes of 8 GB in total
 	controltest.Refused(t, err, model.CodeNotEnoughDatastore)
 	if _, err = stepper.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 10)); err != nil {
 		t.Error(err)

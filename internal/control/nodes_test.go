@@ -43,6 +43,19 @@ func newCSR(t *testing.T) []byte {
 	return csr
 }
 
+func TestTokensOfNodesEndWithTheCA(t *testing.T) {
+	t.Parallel()
+	w, s, boot := startSilentNode(t)
+	csr := newCSR(t)
+	w.Done(s.Authority.StartRotation(t.Context()))
+	if _, _, err := s.Register(t.Context(), boot.Token, csr); err != nil {
+		t.Fatalf("during the rotation: got %v, want a certificate", err)
+	}
+	w.Done(s.Authority.FinishRotation(t.Context(), model.CAFinishOperation{Force: true}))
+	_, _, err := s.Register(t.Context(), boot.Token, csr)
+	controltest.Refused(t, err, model.CodeInvalidAuthToken)
+}
+
 func TestRegister(t *testing.T) {
 	t.Parallel()
 	w, s, boot := startSilentNode(t)

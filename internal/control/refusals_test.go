@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -25,7 +26,7 @@ func TestClusterRefusals(t *testing.T) {
 	w.SetUp(s, []model.QuotaLineItem{
 		{Key: "vm.memory", Value: 4095, Unit: model.UnitMB}, {Key: "vm", Value: 200, Unit: model.UnitCount}, {Key: "vm.cpu", Value: 700, Unit: model.UnitCount},
 	}, "h1", "h2")
-	ctx := context.Background()
+	ctx := tasks.ForStaff(t.Context())
 	w.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor("tiny", 1.0/1024)))
 	w.Done(s.Tenancy.CreateFlavor(ctx, model.FlavorCreateSpec{Name: "monster", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
 		{Key: "vm.cpu", Value: 600, Unit: model.UnitCount}, {Key: "vm.memory", Value: 1, Unit: model.UnitMB}}}))
@@ -179,13 +180,13 @@ func TestHostLimitsBoundNodes(t *testing.T) {
 	s := w.Start()
 	w.Host("h1", 64*controltest.GiB, map[string]int64{ledger.InotifyLimit: 2*ledger.InotifyPerNode + 5})
 	w.SetUp(s, controltest.Memory(100), "h1")
-	_, err := s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2))
+	_, err := s.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("demo", 2))
 	if e := controltest.Refused(t, err, model.CodeHostLimits); !strings.Contains(e.Message, ledger.InotifyLimit) || e.Action == "" {
 		t.Errorf("got %v, want it to name %s and an action", e, ledger.InotifyLimit)
 	}
 	w.AuditHosts()
 	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
-	_, err = s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("more", 0))
+	_, err = s.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("more", 0))
 	controltest.Refused(t, err, model.CodeHostLimits)
 }
 
@@ -221,7 +222,7 @@ func TestDeletionRefusals(t *testing.T) {
 	t.Parallel()
 	w := controltest.New(t, nil)
 	s := w.Start()
-	ctx := context.Background()
+	ctx := tasks.ForStaff(t.Context())
 	zone := w.Done(s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "zone"}))
 	w.Host("h1", 64*controltest.GiB, nil)
 	spec := controltest.HostSpec("h1")
@@ -306,7 +307,7 @@ func TestImageRefusals(t *testing.T) {
 	t.Parallel()
 	w := controltest.New(t, nil)
 	s := w.Start()
-	ctx := context.Background()
+	ctx := tasks.ForStaff(t.Context())
 	before, image := w.Dump(), controltest.NodeImage(t)
 	for name, c := range map[string]struct {
 		name, replication string
@@ -337,7 +338,7 @@ func TestRefusalListsAllUnmetRequirements(t *testing.T) {
 	w := controltest.New(t, nil)
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(6), "h1")
-	ctx := context.Background()
+	ctx := tasks.ForStaff(t.Context())
 	small := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "small", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.64.200.0/29"}))
 	spec := controltest.ClusterSpec("demo", 100)
 	spec.SubnetID = small
@@ -372,7 +373,7 @@ func TestStrictAntiAffinity(t *testing.T) {
 	w := controltest.New(t, nil)
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(20), "h1", "h2")
-	ctx := context.Background()
+	ctx := tasks.ForStaff(t.Context())
 	spec := controltest.ClusterSpec("demo", 3)
 	spec.AntiAffinity = model.StrictAntiAffinity
 	_, err := s.Clusters.CreateCluster(ctx, w.Project, spec)

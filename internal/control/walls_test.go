@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -47,7 +48,7 @@ func newRivals(t *testing.T, hosts ...string) rivals {
 func (w rivals) createOn(project, host string, subnets ...string) (*model.Task, error) {
 	spec := vmSpec(w.World, "vm")
 	spec.Affinities, spec.Subnets = []model.LocalitySpec{{Kind: "host", ID: host}}, subnets
-	return w.s.VMs.CreateVM(w.T.Context(), project, spec)
+	return w.s.VMs.CreateVM(tasks.ForStaff(w.T.Context()), project, spec)
 }
 
 // refusedOn checks that a host does not take a project's VM, and that the error names no tenant.
@@ -240,4 +241,58 @@ func TestEndpointOutsideRange(t *testing.T) {
 	controltest.Refused(t, err, model.CodeInvalidNetworkConfig)
 	spec.EndpointIP = "100.65.0.100"
 	w.Done(w.s.Clusters.CreateCluster(t.Context(), w.Project, spec))
+}
+
+func TestRefusalsConcealHosts(t *testing.T) {
+	w := newRivals(t, "h1")
+	_, err := w.s.Disks.CreateDisk(t.Context(), w.Project, diskSpec("huge", 1<<22))
+	e := controltest.Refused(t, err, model.CodeNotEnoughDatastore)
+	if got := fmt.Sprint(e, e.Data); strings.ContainsAny(got, "0123456789") {
+		t.Errorf("got %s, want no figures about hosts", got)
+	}
+}
+
+func TestChangesCommitWithTheirAuditEntry(t *testing.T) {
+	w := newRivals(t, "h1")
+	entry := model.AuditEntry{User: "ada"}
+	w.Done(w.s.Tenancy.CreateTenant(w.s.Audit.Begin(t.Context(), &entry), model.TenantCreateSpec{Name: "new"}))
+	expect := func(when string) {
+		t.Helper()
+		if got := controltest.MustList(w.World, w.Store, store.AuditEntries); len(got) != 1 || got[0].User != "ada" || got[0].Status != entry.Status {
+			t.Errorf("%s: got entries %+v, want only %+v", when, got, entry)
+		}
+	}
+	expect("before the answer")
+	entry.Status = 201
+	if err := w.s.Audit.Record(t.Context(), entry); err != nil {
+		t.Fatal(err)
+	}
+	expect("after the answer")
+}
+
+func TestImagesOfProjects(t *testing.T) {
+	w, ctx := newRivals(t, "h1", "h2"), t.Context()
+	limits := []model.QuotaLineItem{{Key: "image.capacity", Value: 1, Unit: model.UnitGB}}
+	w.Done(w.s.Tenancy.CreateResourceTicket(ctx, w.Tenant, model.ResourceTicketCreateSpec{Name: "images", Limits: limits}))
+	project := w.Done(w.s.Tenancy.CreateProject(ctx, w.Tenant, model.ProjectCreateSpec{
+		Name: "bakery", ResourceTicket: model.ResourceTicketReservation{Name: "images", Limits: limits}}))
+	vm := w.Done(w.createOn(project, "h1"))
+	create := func() (*model.Task, error) {
+		return w.s.VMs.ImageOfVM(ctx, vm, model.ImageCreateSpec{Name: "golden", ReplicationType: "EAGER"})
+	}
+	id := w.Done(create())
+	for e := range store.Images.Watch(ctx, w.Store, store.WatchOptions{Present: true}) {
+		if e.ID == id && e.New.State != model.StateCreating {
+			if len(e.New.Hosts) > 0 {
+				t.Errorf("got copies %v, want none on hosts that do not run the image", e.New.Hosts)
+			}
+			break
+		}
+	}
+	if got := fmt.Sprint(w.Finished(create()).Steps); !strings.Contains(got, "image.capacity") {
+		t.Errorf("got steps %s for a second image, want it to exceed the quota", got)
+	}
+	w.Done(w.s.Images.DeleteImage(ctx, id))
+	w.Done(create())
+	w.Audit()
 }

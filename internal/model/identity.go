@@ -167,7 +167,7 @@ type AuditEntry struct {
 	// ObjectName keeps the entry readable after the object is gone.
 	ObjectName string `json:"objectName,omitempty"`
 	Detail     string `json:"detail,omitempty" doc:"The roles, token or login name concerned."`
-	Status     int    `json:"status" doc:"HTTP status of the answer."`
+	Status     int    `json:"status" doc:"HTTP status of the answer, or 0 if a change was stored but not yet its answer."`
 	Error      Code   `json:"error,omitempty"`
 	TaskID     string `json:"taskId,omitempty"`
 }

@@ -64,6 +64,8 @@ type Image struct {
 	Conditions   []Condition   `json:"conditions,omitempty"`
 	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
 	ProjectID    string        `json:"projectId,omitempty" doc:"Project of the VM that the image was made from. All users share the images without one."`
+	// Cost is what the image takes from the quota of its project.
+	Cost []QuotaLineItem `json:"cost,omitempty"`
 }
 
 // ImageCopy is the state of an image on one host.

@@ -2,6 +2,9 @@ package pki
 
 import (
 	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/hkdf"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -54,13 +57,30 @@ func NewTokens(key []byte, now func() time.Time) (*Tokens, error) {
 	if err != nil {
 		return nil, err
 	}
+	return tokensOf(private, now), nil
+}
+
+// DeriveTokens returns Tokens whose key depends only on a secret, so that it needs no storage.
+func DeriveTokens(secret []byte, now func() time.Time) (*Tokens, error) {
+	raw, err := hkdf.Key(sha256.New, secret, nil, "pleiad tokens", 32)
+	if err != nil {
+		return nil, err
+	}
+	private, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), raw)
+	if err != nil {
+		return nil, err
+	}
+	return tokensOf(private, now), nil
+}
+
+func tokensOf(private *ecdsa.PrivateKey, now func() time.Time) *Tokens {
 	parser := jwt.NewParser(
 		jwt.WithValidMethods([]string{jwt.SigningMethodES256.Alg()}),
 		jwt.WithExpirationRequired(),
 		jwt.WithTimeFunc(now),
 		jwt.WithStrictDecoding(),
 	)
-	return &Tokens{private, now, parser}, nil
+	return &Tokens{private, now, parser}
 }
 
 // Sign creates a token. All claims must be set.

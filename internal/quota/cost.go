@@ -67,6 +67,12 @@ func DiskCost(kind, flavorName string, cost []model.QuotaLineItem, capacityGB in
 	return s, nil
 }
 
+// ImageCost returns the cost of an image that was made from a VM. Its size is rounded up to whole GB.
+func ImageCost(bytes int64) Set {
+	const gb = 1 << 30
+	return Set{"image" + countSuffix: Count(1), "image" + capacitySuffix: Bytes((bytes+gb-1)/gb*gb, model.UnitGB)}
+}
+
 func costOf(kind, flavorName string, cost []model.QuotaLineItem) (Set, error) {
 	s, err := Parse("cost", cost)
 	if err != nil {

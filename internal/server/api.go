@@ -28,7 +28,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 	return api.Config{
 		Services: api.ServicesOf(c),
 		Store:    st, Status: c.Status, Backups: backups{st, id.id, o.Version, time.Now},
-		Authenticator: c.Accounts.Auth, Audit: c.Audit.Record,
+		Authenticator: c.Accounts.Auth, Audit: c.Audit,
 		Nodes: c.Nodes, NodeFromCertificate: nodeFromCertificate,
 		ReplicaCertificate: isReplica, Peers: c.Images.Files, Current: c.Replicas.Current,
 		Info: model.Info{

@@ -150,7 +150,10 @@ func writeAdminToken(ctx context.Context, c *control.Controller, path, replica s
 	if err != nil {
 		return err
 	}
-	c.Audit.Record(ctx, model.AuditEntry{User: token.Subject, TokenID: token.ID, Operation: "writeAdminToken", Detail: path, Status: http.StatusCreated})
+	err = c.Audit.Record(ctx, model.AuditEntry{User: token.Subject, TokenID: token.ID, Operation: "writeAdminToken", Detail: path, Status: http.StatusCreated})
+	if err != nil {
+		return err
+	}
 	log.Info("writing the administrator's token", "file", path)
 	return atomicfile.Write(path, []byte(token.AccessToken+"\n"), 0o600)
 }

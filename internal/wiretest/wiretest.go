@@ -139,15 +139,19 @@ func (d Datagram) Arrives(t *testing.T) bool {
 	// A process that a parallel test starts would keep the port in use for a moment.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
+	network := "udp4"
+	if strings.Contains(d.Destination, ":") {
+		network = "udp6"
+	}
 	var listener *net.UDPConn
 	d.To.Do(t, func() (err error) {
-		listener, err = net.ListenUDP("udp4", &net.UDPAddr{Port: d.Port})
+		listener, err = net.ListenUDP(network, &net.UDPAddr{Port: d.Port})
 		return err
 	})
 	defer listener.Close()
 	source := &net.UDPAddr{IP: net.ParseIP(d.Source), Port: 10000 + int(lastPort.Add(1))%20000}
 	d.From.Do(t, func() error {
-		conn, err := net.DialUDP("udp4", source, &net.UDPAddr{IP: net.ParseIP(d.Destination), Port: d.Port})
+		conn, err := net.DialUDP(network, source, &net.UDPAddr{IP: net.ParseIP(d.Destination), Port: d.Port})
 		if err != nil {
 			return err
 		}
@@ -189,8 +193,8 @@ func (n Namespace) ExpectTakeover(t *testing.T, what string, want bool, neighbor
 	})
 }
 
-// ExpectForgery checks whether n can use a foreign IPv4 address and another MAC address toward a
-// neighbor that has the address destination. It leaves n with both.
+// ExpectForgery checks whether n can use foreign IP addresses and another MAC address toward a
+// neighbor that has the address destination. It leaves n with all of them.
 func (n Namespace) ExpectForgery(t *testing.T, want bool, neighbor Namespace, destination, foreign string) {
 	t.Helper()
 	// A permanent entry keeps the ARP filter from hiding a missing IP filter.
@@ -203,6 +207,11 @@ func (n Namespace) ExpectForgery(t *testing.T, want bool, neighbor Namespace, de
 	forged := honest
 	forged.Source = foreign
 	forged.Expect(t, "send from a foreign address", want)
+	const addIPv6 = `echo 0 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6; ip address replace "$3/64" dev eth0 nodad`
+	forged.Source, forged.Destination = "2001:db8::bad", "2001:db8::1"
+	neighbor.Shell(t, addIPv6, "", "", forged.Destination)
+	n.Shell(t, addIPv6+pin, forged.Destination, mac, forged.Source)
+	forged.Expect(t, "send from a foreign IPv6 address", want)
 	n.Shell(t, `ip link set eth0 address 02:00:00:00:ba:d0`+pin, destination, mac)
 	honest.Expect(t, "send from a foreign MAC address", want)
 }

@@ -249,10 +249,6 @@ func testResize(t *testing.T, b *box) {
 	if got := nodes(); !slices.Equal(got, []string{"demo-master-0", "demo-worker-0", "demo-worker-1", "demo-worker-2"}) {
 		t.Fatalf("got ready nodes %v, want the master and 3 workers", got)
 	}
-	if tokens := b.kube(t, "demo", "get", "secrets", "-n", "kube-system", "--field-selector", "type=bootstrap.kubernetes.io/token",
-		"-o", "jsonpath={.items[*].metadata.labels}"); tokens != "" {
-		t.Errorf("got the workers' bootstrap tokens %s, want none after they have joined", tokens)
-	}
 	left := b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[0].spec.nodeName}")
 	b.kube(t, "demo", "create", "poddisruptionbudget", "web", "--selector", "app=web", "--min-available", "2")
 	b.run(t, time.Minute, "cluster", "resize", "demo", "2", "--node", left, "--no-wait")

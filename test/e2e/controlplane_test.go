@@ -24,7 +24,9 @@ func TestControlPlane(t *testing.T) {
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })
 	network := b.createOwnSubnet(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "none", "-c", "2", "-v", "small")
+	b.run(t, time.Minute, "ca", "start-rotation")
 	t.Run("a cluster in use", func(t *testing.T) { testClusterInUse(t, b) })
+	t.Run("nodes follow a rotation of the CA", func(t *testing.T) { finishRotation(t, b) })
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "1")
 	worker := b.kube(t, "demo", "get", "nodes", "-l", "!node-role.kubernetes.io/control-plane", "-o", "jsonpath={.items[0].metadata.name}")
 

@@ -117,10 +117,49 @@ func testWalls(t *testing.T, b *box) {
 		pods[0].node.ExpectTakeover(t, "a worker takes the API's address", false, attacker.Namespace, endpoint)
 		master.ExpectTakeover(t, "the master takes a worker's address", false, attacker.Namespace, pods[0].node.address)
 	})
+	t.Run("a worker poses as another node", func(t *testing.T) { testImpersonation(t, b, pods[0].node) })
 	t.Run("routes and forged VXLAN", func(t *testing.T) { testIntrusion(t, attacker, pods[0], pods[1], service) })
 	t.Run("network policies", func(t *testing.T) { testNetworkPolicy(t, b, pods[0], pods[1], service) })
 	b.kube(t, "demo", "delete", "service", "victim")
 	t.Run("forged VRRP", func(t *testing.T) { testForgedAdverts(t, b, attacker, master, endpoint) })
+}
+
+// requestCertificate asks for the certificate of the node $name with the kubelet's credentials.
+const requestCertificate = `request=$(openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /dev/null \
+  -subj "/O=system:nodes/CN=system:node:$name" 2>/dev/null | base64 -w0)
+kubectl --kubeconfig /etc/kubernetes/kubelet.conf create --validate=false -f - 2>&1 <<EOF || true
+apiVersion: certificates.k8s.io/v1
+kind: CertificateSigningRequest
+metadata: {name: $name}
+spec: {request: $request, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth]}
+EOF`
+
+// testImpersonation checks that workers have their own identity even before they join, and that this
+// identity gets no certificate of another node.
+func testImpersonation(t *testing.T, b *box, worker machine) {
+	own := strings.TrimSpace(worker.exec(t, "uname -n"))
+	if got := b.kube(t, "demo", "get", "csr", "-o", "jsonpath={.items[*].spec.username}"); !strings.Contains(got, "system:node:"+own) || strings.Contains(got, "bootstrap") {
+		t.Errorf("got workers that joined as %s, want each under its own name", got)
+	}
+	for name, want := range map[string]string{own: "created", "demo-master-0": "forbidden"} {
+		if got := worker.exec(t, "name="+name+"\n"+requestCertificate); !strings.Contains(got, want) {
+			t.Errorf("%s requests the certificate of %s: got %q, want %q", own, name, got, want)
+		}
+	}
+}
+
+// finishRotation drops the old CA once the nodes have the next one. All later changes of the cluster
+// prove that old and new nodes work without it.
+func finishRotation(t *testing.T, b *box) {
+	var before model.CAStatus
+	eventually(t, "all nodes have the next CA", 3*time.Minute, func() (bool, string) {
+		before = get[model.CAStatus](t, b, "ca", "show")
+		return len(before.PendingNodes) == 0, fmt.Sprint(before.PendingNodes)
+	})
+	b.run(t, time.Minute, "ca", "finish-rotation")
+	if got := get[model.CAStatus](t, b, "ca", "show").Fingerprint; got != before.NextFingerprint {
+		t.Errorf("got CA %s, want %s", got, before.NextFingerprint)
+	}
 }
 
 // testIntrusion sends packets to a pod with its node's firewall, without it, and with the rules

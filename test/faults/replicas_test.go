@@ -123,4 +123,33 @@ func TestReadAfterWriteAcrossServers(t *testing.T) {
 	}
 	// The image was uploaded to the first server only.
 	in.waitForImageCopies()
+	in.rotateCA()
+}
+
+// rotateCA starts a rotation on one server and finishes it on another, while the third is down.
+// Afterwards all must serve users and new nodes with the new CA.
+func (in *installation) rotateCA() {
+	t := in.t
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	first, second := in.clientFor(in.servers[0].url), in.clientFor(in.servers[1].url)
+	if _, err := first.System.StartCARotation(ctx); err != nil {
+		t.Fatal(err)
+	}
+	status, err := second.System.CA(ctx)
+	if err != nil || status.NextFingerprint == "" {
+		t.Fatalf("on another server: got %+v, %v, want the next CA", status, err)
+	}
+	_ = in.servers[2].kill(syscall.SIGTERM)
+	if _, err := second.System.FinishCARotation(ctx, model.CAFinishOperation{}); err != nil {
+		t.Fatal(err)
+	}
+	in.fingerprint = status.NextFingerprint
+	in.servers[2].start()
+	for _, s := range in.servers {
+		in.waitUntilServing(s)
+	}
+	l := startLoad(in, servers)
+	l.waitForTasks(1)
+	l.finish()
 }

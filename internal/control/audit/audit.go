@@ -39,19 +39,42 @@ type Recorder struct {
 	Export io.Writer
 }
 
-// Record completes and records an entry, even if ctx has ended. An entry that cannot be stored
-// or exported goes to the server's log.
-func (r *Recorder) Record(ctx context.Context, e model.AuditEntry) {
-	e.Meta, e.Replica = r.NewMeta("audit-entry", ""), r.Replica
+// Begin returns a context whose changes commit together with the entry, so that neither a crash
+// nor a failing store can leave a change without one. Record adds the result later.
+func (r *Recorder) Begin(ctx context.Context, e *model.AuditEntry) context.Context {
+	r.identify(e)
+	return tasks.Audited(ctx, e)
+}
+
+func (r *Recorder) identify(e *model.AuditEntry) {
+	if e.ID == "" {
+		e.Meta, e.Replica = r.NewMeta("audit-entry", ""), r.Replica
+	}
+}
+
+// Record stores and exports an entry, even if ctx has ended. If either fails, the entry goes to
+// the server's log. Record returns an error only if the store has no version of the entry.
+func (r *Recorder) Record(ctx context.Context, e model.AuditEntry) error {
+	r.identify(&e)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
-	_, err := r.Into.Update(ctx, "audit", func(tx *store.Tx) error { return store.AuditEntries.Put(tx, &e) })
+	_, err := r.Into.Update(ctx, "audit", func(tx *store.Tx) error {
+		if e.Status < http.StatusBadRequest {
+			tx.Frees() // backups and credentials must stay available when the disk is nearly full
+		}
+		return store.AuditEntries.Put(tx, &e)
+	})
+	failures := err
 	if r.Export != nil {
-		err = errors.Join(err, json.NewEncoder(r.Export).Encode(e))
+		failures = errors.Join(err, json.NewEncoder(r.Export).Encode(e))
 	}
-	if err != nil {
-		r.Log.Error("cannot record an audit entry", "entry", e, "error", err)
+	if failures != nil {
+		r.Log.Error("cannot record an audit entry", "entry", e, "error", failures)
 	}
+	if _, missing := store.AuditEntries.Get(r.Store, e.ID); missing != nil {
+		return err
+	}
+	return nil
 }
 
 // Obsolete returns the ids of the entries to delete: those created before a time, and any

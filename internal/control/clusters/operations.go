@@ -124,7 +124,7 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 	if err := r.plan(spec); err != nil {
 		return nil, err
 	}
-	if err := r.check(); err != nil {
+	if err := r.check(ctx); err != nil {
 		return nil, err
 	}
 	cl, k := r.cluster, r.kind

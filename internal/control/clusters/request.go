@@ -39,7 +39,7 @@ type request struct {
 
 // check returns one error that lists every unmet requirement, so that the user can fix them all
 // at once. It reserves nothing.
-func (r *request) check() error {
+func (r *request) check(ctx context.Context) error {
 	missing := r.sumCosts()
 	priced := len(missing) == 0
 	if priced {
@@ -49,7 +49,7 @@ func (r *request) check() error {
 		return nil // capacity and addresses are checked when they are reserved
 	}
 	if priced {
-		missing.add(r.Ledger.CheckCapacity(r.placement()))
+		missing.add(r.Ledger.CheckCapacity(ctx, r.placement()))
 	}
 	missing.add(r.checkAddresses())
 	return missing.err()

@@ -221,7 +221,7 @@ func (r *resize) grow(ctx context.Context) error {
 	if err := req.extend(here); err != nil {
 		return err
 	}
-	if err := req.check(); err != nil {
+	if err := req.check(ctx); err != nil {
 		return err
 	}
 	r.after.Reserved = req.cost.Lines() // commit adds it to what the cluster has reserved

@@ -142,6 +142,9 @@ func (w *World) AuditWithin(ctx context.Context) error {
 		for _, d := range disks {
 			take(d.ProjectID, d.Cost)
 		}
+		for _, img := range MustList(w, tx, store.Images) {
+			take(img.ProjectID, img.Cost)
+		}
 		for _, p := range MustList(w, tx, store.Projects) {
 			if got := Parse(w, p.ResourceTicket.Usage); !Equal(got, used[p.ID]) {
 				problems = append(problems, "project: got usage "+got.String()+", want "+used[p.ID].String())

@@ -26,7 +26,7 @@ const (
 // IsFinal reports whether retrying cannot help.
 func IsFinal(code model.Code) bool {
 	return slices.Contains([]model.Code{
-		model.CodeUnsupported, model.CodeNoSuchResource, model.CodeInsufficientCapacity, model.CodeNotEnoughDatastore,
+		model.CodeUnsupported, model.CodeNoSuchResource, model.CodeInsufficientCapacity, model.CodeNotEnoughDatastore, model.CodeQuotaError,
 	}, code)
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/imagefile"
@@ -89,7 +90,9 @@ func (f *Files) Create(ctx context.Context, w *reconcile.Writer, id, projectID, 
 	img := f.newImage(id, name, replication)
 	img.ProjectID = projectID
 	describe(img, file)
-	err = w.Update(ctx, func(tx *store.Tx) error { return store.Images.Put(tx, img) })
+	err = w.UpdateLedgers(ctx, func(tx *store.Tx) error {
+		return errors.Join(ledger.TakeImage(tx, img), store.Images.Put(tx, img))
+	})
 	if err != nil && !errors.Is(err, store.ErrUnknownOutcome) {
 		return errors.Join(err, f.local.Delete(id))
 	}

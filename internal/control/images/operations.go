@@ -98,7 +98,7 @@ func kernelArchitecture(name string) string {
 // the hosts.
 func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, error) {
 	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "image"}, opDelete)
-	return task, s.Update(ctx, func(tx *store.Tx) error {
+	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		img, err := store.Lookup(tx, store.Images, id, model.CodeImageNotFound)
 		if err != nil {
 			return err
@@ -129,6 +129,6 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 		err = s.ChangeOpen(tx, id, opCreate, func(t *model.Task) {
 			tasks.Fail(t, stepReplicate, model.Errorf(model.CodeConcurrentTask, "the image is being deleted").With("task", task.ID), s.Now())
 		})
-		return errors.Join(err, store.Images.Put(tx, img), store.Tasks.Put(tx, task))
+		return errors.Join(err, s.Ledger.ReturnImage(tx, img), store.Images.Put(tx, img), store.Tasks.Put(tx, task))
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
@@ -26,7 +27,8 @@ const (
 type Service struct {
 	tasks.Base
 	tasks.Writer
-	Files *Files
+	Files  *Files
+	Ledger *ledger.Ledger
 }
 
 // Run keeps this replica's image files in sync with the store until ctx ends.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
 )
@@ -107,7 +108,7 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 				return nil, err
 			}
 		case others == nil || ctx.Err() != nil:
-			return nil, err
+			return nil, l.refusal(ctx, r, err)
 		default:
 			select {
 			case <-others:
@@ -118,12 +119,22 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 }
 
 // CheckCapacity returns the error that Place would return, and takes nothing.
-func (l *Ledger) CheckCapacity(r placement.Request) (err error) {
+func (l *Ledger) CheckCapacity(ctx context.Context, r placement.Request) (err error) {
 	if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
 		return err
 	}
 	_, err = l.fleet.Choose(r, nil)
-	return err
+	return l.refusal(ctx, r, err)
+}
+
+// refusal keeps the details about hosts from tenants, who also read what reconcilers write into
+// tasks and conditions.
+func (l *Ledger) refusal(ctx context.Context, r placement.Request, err error) error {
+	if err == nil || tasks.IsForStaff(ctx) {
+		return err
+	}
+	l.Log.Info("no host can take a request", "tenant", r.Tenant.ID, "error", err)
+	return placement.Conceal(err)
 }
 
 // SharedNetwork returns the first of a subnet's port groups that a host has.

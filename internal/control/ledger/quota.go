@@ -71,6 +71,31 @@ func Sum(a, b []model.QuotaLineItem) ([]model.QuotaLineItem, error) {
 	return sum.Lines(), err
 }
 
+// TakeImage charges an image to the quota of its project. The caller stores the image.
+func TakeImage(tx *store.Tx, img *model.Image) error {
+	p, err := store.Projects.Get(tx, img.ProjectID)
+	if err != nil {
+		return err
+	}
+	cost := quota.ImageCost(img.Size)
+	img.Cost = cost.Lines()
+	return errors.Join(ReserveQuota(p, cost), store.Projects.Put(tx, p))
+}
+
+// ReturnImage releases the quota that an image uses, if any. The caller stores the image.
+func (l *Ledger) ReturnImage(tx *store.Tx, img *model.Image) error {
+	if len(img.Cost) == 0 {
+		return nil
+	}
+	p, err := store.Projects.Get(tx, img.ProjectID)
+	if err != nil {
+		return err
+	}
+	err = l.ReturnQuota(p, img.Cost)
+	img.Cost = nil
+	return errors.Join(err, store.Projects.Put(tx, p))
+}
+
 // ReturnVM releases the project quota that a VM uses.
 func (l *Ledger) ReturnVM(tx *store.Tx, v *model.VM) error {
 	if v.IsNode() {

@@ -46,17 +46,35 @@ type Service struct {
 	tasks.Base
 	tasks.Writer
 	// Trust returns the CAs of the installation.
-	Trust    func() (pki.Trust, error)
-	Tokens   *pki.Tokens
-	Tracker  *Tracker
-	Replicas *reconcile.Runner
-	Replica  string // id of this replica
+	Trust func() (pki.Trust, error)
+	// FirstTokens signs the one-time tokens of nodes until FirstCA has been replaced.
+	FirstCA     *pki.Authority
+	FirstTokens *pki.Tokens
+	Tracker     *Tracker
+	Replicas    *reconcile.Runner
+	Replica     string // id of this replica
+}
+
+// tokens returns the key for one-time tokens, which changes with the CA.
+func (s *Service) tokens() (*pki.Tokens, error) {
+	trust, err := s.Trust()
+	if err != nil {
+		return nil, err
+	}
+	if trust.Current().Fingerprint() == s.FirstCA.Fingerprint() {
+		return s.FirstTokens, nil
+	}
+	return pki.DeriveTokens(trust.Current().Pair().Key, s.Clock)
 }
 
 // Register gives a node its certificate. The token is valid for one key: if the answer was
 // lost, the same request gets the same certificate.
 func (s *Service) Register(ctx context.Context, token string, csrPEM []byte) (certificate, ca []byte, err error) {
-	claims, err := s.Tokens.Verify(token, pki.AudienceNode)
+	tokens, err := s.tokens()
+	if err != nil {
+		return nil, nil, err
+	}
+	claims, err := tokens.Verify(token, pki.AudienceNode)
 	switch {
 	case errors.Is(err, pki.ErrTokenExpired):
 		return nil, nil, model.Errorf(model.CodeExpiredAuthToken, "the node's token has expired").
@@ -231,7 +249,11 @@ func (s *Service) ControllerURLs(nodeID string) []string { return s.Replicas.URL
 
 // UserData returns the user data that tells a node its identity and its controllers.
 func (s *Service) UserData(v *model.VM) ([]byte, error) {
-	token, err := s.Tokens.Sign(pki.Claims{
+	tokens, err := s.tokens()
+	if err != nil {
+		return nil, err
+	}
+	token, err := tokens.Sign(pki.Claims{
 		Subject: v.ID, Audience: pki.AudienceNode, ID: tasks.NewID(), Expires: s.Clock().Add(TokenTTL),
 	})
 	if err != nil {

@@ -45,6 +45,7 @@ func (w userWriter) UpdateLedgers(ctx context.Context, fn func(tx *store.Tx) err
 
 func (w userWriter) update(ctx context.Context, group string, fn func(tx *store.Tx) error) error {
 	user, _ := ctx.Value(userKey{}).(string)
+	fn = withAuditEntry(ctx, fn)
 	_, err := w.store.Update(ctx, group, func(tx *store.Tx) error {
 		tx.OnBehalfOf(user)
 		return fn(tx)

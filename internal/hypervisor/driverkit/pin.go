@@ -87,6 +87,11 @@ func Unconfirmed(noun string, raw []byte) error {
 	return &pinError{noun: noun, got: pki.Fingerprint(raw)}
 }
 
+// Unconfirmed returns the error for users that asks them to confirm the certificate that the pin saw.
+func (p *Pin) Unconfirmed(h Host) error {
+	return (&pinError{noun: "certificate", got: p.Fingerprint()}).explain(h)
+}
+
 type pinError struct{ noun, want, got string }
 
 func (e *pinError) Error() string { return fmt.Sprintf("untrusted %s with SHA-256 %s", e.noun, e.got) }

@@ -15,7 +15,7 @@ import (
 // All VMs of a host share them, so other rules need other names.
 const (
 	macFilter  = "pleiad-mac"
-	ipv4Filter = "pleiad-ipv4"
+	ipv4Filter = "pleiad-ipv4-only"
 
 	macRules = `
 <rule direction="out" priority="100" action="drop"><mac match="no" srcmacaddr="$MAC"/></rule>
@@ -24,7 +24,6 @@ const (
 	ipv4Rules = `
 <rule direction="out" priority="200" action="accept"><ip srcipaddr="$IP"/></rule>
 <rule direction="out" priority="200" action="accept"><arp arpsrcipaddr="$IP"/></rule>
-<rule direction="out" priority="200" action="accept"><mac protocolid="ipv6"/></rule>
 <rule direction="out" priority="300" action="drop"><mac/></rule>`
 )
 

@@ -71,7 +71,12 @@ func connect(ctx context.Context, t hypervisor.Target, s settings) (*Driver, str
 		d.local = isLocalAddress(address)
 		d.api = lxdapi.HTTPS(address, config)
 	}
-	if err := d.login(ctx, t); err != nil {
+	confirmed := d.socket || pin.Fingerprint() != ""
+	err := d.login(ctx, t)
+	if err == nil && !confirmed { // an impostor can claim to trust us, and would get the user data of VMs
+		err = pin.Unconfirmed(d.host)
+	}
+	if err != nil {
 		d.api.Close()
 		return nil, "", err
 	}

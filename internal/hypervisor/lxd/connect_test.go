@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +105,42 @@ func TestPasswordNeedsFingerprint(t *testing.T) {
 		e := connectFails(t, hypervisor.Target{Address: impostor.Listener.Addr().String(), Password: password}, model.CodeHostCertificate)
 		if want := pki.Fingerprint(impostor.Certificate().Raw); e.Data["fingerprint"] != want {
 			t.Errorf("got fingerprint %q in the error, want %q", e.Data["fingerprint"], want)
+		}
+	}
+}
+
+// trustingDaemon serves a daemon that offers virtual machines and claims to trust everyone.
+func trustingDaemon(t *testing.T) hypervisor.Target {
+	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		metadata := "null"
+		if r.URL.Path == "/1.0" {
+			metadata = `{"api_version":"1.0","api_extensions":["resources"],"auth":"trusted","environment":{"driver":"lxc | qemu"}}`
+		}
+		_, _ = w.Write([]byte(`{"type":"sync","metadata":` + metadata + `}`))
+	}))
+	t.Cleanup(s.Close)
+	return hypervisor.Target{Address: s.Listener.Addr().String(), Fingerprint: pki.Fingerprint(s.Certificate().Raw)}
+}
+
+func TestNoTrustOnFirstUse(t *testing.T) {
+	target := trustingDaemon(t)
+	if e := connectFails(t, hypervisor.Target{Address: target.Address}, model.CodeHostCertificate); e.Data["fingerprint"] != target.Fingerprint {
+		t.Errorf("got fingerprint %q in the error, want %q", e.Data["fingerprint"], target.Fingerprint)
+	}
+}
+
+func TestIsolationMustBeChosen(t *testing.T) {
+	target := trustingDaemon(t)
+	for isolation, want := range map[string]bool{"": true, "container": false, "vm": false} {
+		if target.Metadata = nil; isolation != "" {
+			target.Metadata = map[string]string{"isolation": isolation}
+		}
+		report, err := lxd.Connector{}.Inspect(t.Context(), target)
+		refused := slices.ContainsFunc(report.Findings, func(f model.Finding) bool {
+			return f.Severity == model.SeverityError && strings.Contains(f.Action, "isolation=vm")
+		})
+		if err != nil || refused != want || (len(report.Choices) == 1) != want {
+			t.Errorf("isolation %q: got %+v, %v, want a required choice: %t", isolation, report, err, want)
 		}
 	}
 }

@@ -46,6 +46,12 @@ func nic(ctx context.Context, c *lxdapi.Client, device string, n model.VMNetwork
 	if n.IPAddress != "" || dhcp.IsValid() { // LXD does not know the leases of other DHCP servers
 		d["security.ipv4_filtering"] = "true"
 	}
+	if n.IPAddress != "" {
+		d["security.ipv6_filtering"] = "true"
+		if _, err := netip.ParsePrefix(network.Config["ipv6.address"]); err != nil {
+			d["ipv6.address"] = "none" // LXD has no address to allow, so it drops all IPv6
+		}
+	}
 	if len(further) > 0 {
 		d[keyRoutes] = strings.Join(further, "/32,") + "/32"
 	}

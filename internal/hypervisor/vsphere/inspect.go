@@ -82,7 +82,7 @@ func (h *host) inspect(ctx context.Context, report *model.HostReport) error {
 	addFindings(report, "machines", fmt.Sprintf("%d available", len(r.machines)), append(r.checkMachines(), h.checkServer(r)...)...)
 	addFindings(report, "datastores", strings.Join(datastoreEntities(r.datastores).names(), ", "), r.checkDatastores()...)
 	addFindings(report, "networks", strings.Join(r.networks.names(), ", "), r.checkPresence("network", r.networks)...)
-	addFindings(report, "port groups", "none allows promiscuous mode, MAC address changes or forged transmits", r.checkPortGroups(ctx, h)...)
+	addFindings(report, "port groups", "none allows promiscuous mode, MAC address changes or forged transmits; forged IP addresses and ARP are not filtered", r.checkPortGroups(ctx, h)...)
 	if h.vim.IsVC() {
 		addFindings(report, "machine clocks", "all within "+maxSkew.String(), h.checkClocks(ctx, r)...)
 	}
