@@ -245,6 +245,8 @@ func TestEndpointOutsideRange(t *testing.T) {
 
 func TestRefusalsConcealHosts(t *testing.T) {
 	w := newRivals(t, "h1")
+	w.Done(w.s.Tenancy.CreateFlavor(t.Context(), model.FlavorCreateSpec{Name: "ssd", Kind: model.FlavorPersistentDisk,
+		Cost: []model.QuotaLineItem{{Key: "persistent-disk", Value: 1, Unit: model.UnitCount}}}))
 	_, err := w.s.Disks.CreateDisk(t.Context(), w.Project, diskSpec("huge", 1<<22))
 	e := controltest.Refused(t, err, model.CodeNotEnoughDatastore)
 	if got := fmt.Sprint(e, e.Data); strings.ContainsAny(got, "0123456789") {
@@ -258,7 +260,7 @@ func TestChangesCommitWithTheirAuditEntry(t *testing.T) {
 	w.Done(w.s.Tenancy.CreateTenant(w.s.Audit.Begin(t.Context(), &entry), model.TenantCreateSpec{Name: "new"}))
 	expect := func(when string) {
 		t.Helper()
-		if got := controltest.MustList(w.World, w.Store, store.AuditEntries); len(got) != 1 || got[0].User != "ada" || got[0].Status != entry.Status {
+		if got, _, _ := store.AuditEntries.List(w.Store, store.Query{}); len(got) != 1 || got[0].User != "ada" || got[0].Status != entry.Status {
 			t.Errorf("%s: got entries %+v, want only %+v", when, got, entry)
 		}
 	}
