@@ -68,20 +68,26 @@ func (b *bench) cluster(ctx context.Context) (err error) {
 	if err := b.standaloneVMs(ctx, c, dir, project, images[0].ID, alias); err != nil {
 		return err
 	}
-	var hand, ours []milestones
+	var hand, ours, withAddOns []milestones
 	for i := range b.pairs {
 		h, err := b.createByHand(ctx, dir, alias)
 		if err != nil {
 			return err
 		}
-		o, err := b.createWithPleiad(ctx, c, project, model.Kubernetes, fmt.Sprintf("bench-%d", i+1))
+		o, err := b.createWithPleiad(ctx, c, project, model.Kubernetes, fmt.Sprintf("bench-%d", i+1), []string{})
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(b.out, "   pair %d: by hand %.1f s, Pleiad %.1f s (load %s)\n", i+1, h.ready, o.ready, load())
-		hand, ours = append(hand, h), append(ours, o)
+		a, err := b.createWithPleiad(ctx, c, project, model.Kubernetes, fmt.Sprintf("add-ons-%d", i+1), nil)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(b.out, "   pair %d: by hand %.1f s, Pleiad %.1f s, with add-ons %.1f s (load %s)\n", i+1, h.ready, o.ready, a.ready, load())
+		hand, ours, withAddOns = append(hand, h), append(ours, o), append(withAddOns, a)
 	}
 	b.compareClusters(hand, ours)
+	with, without := medianReady(withAddOns), medianReady(ours)
+	b.table.add(row{"  READY with the default add-ons", seconds(with), "without " + seconds(without), ratio(with, without), "+2 s"})
 	return b.swarms(ctx, c, project, ours)
 }
 
@@ -109,22 +115,24 @@ func (b *bench) swarms(ctx context.Context, c *client.Client, project string, ku
 	}
 	var swarms []milestones
 	for i := range b.pairs {
-		m, err := b.createWithPleiad(ctx, c, project, model.Swarm, fmt.Sprintf("swarm-%d", i+1))
+		m, err := b.createWithPleiad(ctx, c, project, model.Swarm, fmt.Sprintf("swarm-%d", i+1), nil)
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(b.out, "   swarm %d: %.1f s (load %s)\n", i+1, m.ready, load())
 		swarms = append(swarms, m)
 	}
-	readyTimes := func(list []milestones) (ready []float64) {
-		for _, m := range list {
-			ready = append(ready, m.ready)
-		}
-		return ready
-	}
-	s, k := median(readyTimes(swarms)), median(readyTimes(kubernetes))
+	s, k := medianReady(swarms), medianReady(kubernetes)
 	b.table.add(row{fmt.Sprintf("swarm of 1+2 from request to READY, median of %d", len(swarms)), seconds(s), "Kubernetes " + seconds(k), ratio(s, k), ""})
 	return nil
+}
+
+func medianReady(list []milestones) float64 {
+	var ready []float64
+	for _, m := range list {
+		ready = append(ready, m.ready)
+	}
+	return median(ready)
 }
 
 func (b *bench) compareClusters(hand, ours []milestones) {
@@ -135,7 +143,7 @@ func (b *bench) compareClusters(hand, ours []milestones) {
 		}
 		b.table.add(row{label, seconds(median(o)), "by hand " + seconds(median(h)), ratio(median(o), median(h)), goal})
 	}
-	compare(fmt.Sprintf("cluster of 1+2 from request to READY, median of %d", len(ours)), "0.6", func(m milestones) float64 { return m.ready })
+	compare(fmt.Sprintf("cluster of 1+2 from request to READY, median of %d", len(ours)), "0.45", func(m milestones) float64 { return m.ready })
 	compare("  until the containers have started (by hand: booted)", "", func(m milestones) float64 { return m.launched })
 	compare("  until the control plane answers", "", func(m milestones) float64 { return m.api })
 	compare("  until the workers have joined", "", func(m milestones) float64 { return m.joined })
@@ -245,10 +253,10 @@ func parsePhases(text string) (map[string]float64, error) {
 	return phases, nil
 }
 
-func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, clusterType model.ClusterType, name string) (m milestones, err error) {
+func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, clusterType model.ClusterType, name string, addOns []string) (m milestones, err error) {
 	workers := 2
 	began := time.Now()
-	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(clusterType), WorkerCount: &workers, AddOns: []string{}})
+	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(clusterType), WorkerCount: &workers, AddOns: addOns})
 	if err != nil {
 		return m, err
 	}
