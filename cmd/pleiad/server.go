@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/control/audit"
+	"github.com/pleiad/pleiad/internal/control/backups"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/libvirt"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
@@ -70,6 +71,7 @@ another place than your backups.`,
 	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store, the same for all servers of an etcd (default: seal.key in the data directory)")
 	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see docs/security.md")
 	f.StringVar(&o.AuditLog, "audit-log", "", "`FILE` to append audit entries to as JSON lines, or syslog[:SOCKET]")
+	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups in `GB`")
 	f.DurationVar(&o.AuditRetention, "audit-retention", audit.DefaultRetention, "`DURATION` for which the store keeps audit entries")
 	etcdFlags(f, &o)
 	return c

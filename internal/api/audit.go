@@ -103,6 +103,11 @@ func auditBody(ctx context.Context, body any) error {
 	case model.TenantCreateSpec, model.ProjectCreateSpec:
 	case model.ClusterUpdateSpec:
 		return nil // the URL of a proxy may contain a password
+	case model.ClusterCreateSpec:
+		if b.BackupID == "" {
+			return nil
+		}
+		body = model.ClusterRestoreOperation{BackupID: b.BackupID}
 	case model.UserUpdateSpec:
 		body = map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
 	default:

@@ -86,6 +86,7 @@ func testObjects() []Override {
 		one(serviceAccounts, model.ServiceAccount{ProjectID: "project"}),
 		one(tokens, model.TokenRecord{ProjectID: "project", Subject: "ci", Hash: []byte("x"), Upstream: "hunter2"}),
 		one(auditEntries, model.AuditEntry{}),
+		one(clusterBackups, model.ClusterBackup{ProjectID: "project", ClusterID: "cluster"}),
 		one(disks, model.Disk{ProjectID: "project"}),
 		one(clusters, model.Cluster{ProjectID: "project"}),
 		one(tasks, model.Task{State: model.TaskStarted, TenantID: "tenant", Entity: model.Entity{ID: "cluster", Kind: "cluster"}}),

@@ -23,21 +23,21 @@ type Peers interface {
 // peerRoutes serve the other replicas of this installation.
 func peerRoutes(s *server) {
 	s.handle("GET "+PathReplicaImage+"{id}", route{stream: true, quiet: true},
-		func(w http.ResponseWriter, r *http.Request) { exportImage(s, w, r) })
+		func(w http.ResponseWriter, r *http.Request) { sendFile(s, w, r, s.Peers.ExportImage) })
 }
 
-// exportImage streams the file of an image. If reading fails halfway, it aborts the
-// connection, so that the other replica does not keep a truncated file.
-func exportImage(s *server, w http.ResponseWriter, r *http.Request) {
+// sendFile streams the file of the object in the path. If reading fails halfway, it aborts the
+// connection, so that the receiver does not keep a truncated file.
+func sendFile(s *server, w http.ResponseWriter, r *http.Request, export func(id string, w io.Writer) error) {
 	out := newProgressWriter(w, "application/octet-stream")
-	err := s.Peers.ExportImage(r.PathValue("id"), out)
+	err := export(r.PathValue("id"), out)
 	var e *model.Error
 	switch {
 	case err == nil:
 	case !out.started && errors.As(err, &e):
 		s.refuse(w, r, e)
 	default:
-		s.log.Warn("cannot send an image to another server", "image", clip(r.PathValue("id")), "error", err)
+		s.log.Warn("cannot send a file", "route", r.Pattern, "id", clip(r.PathValue("id")), "error", err)
 		panic(http.ErrAbortHandler)
 	}
 }

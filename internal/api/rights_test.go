@@ -120,6 +120,7 @@ func newSociety() *society {
 	add(&c, clusters, foreign, model.Cluster{ProjectID: foreign, RoleBindings: bind(foreign + "-cluster")})
 	add(&c, vms, foreign, model.VM{ProjectID: foreign, RoleBindings: bind(foreign + "-vm")})
 	add(&c, subnets, foreign, model.Subnet{TenantID: foreign})
+	add(&c, clusterBackups, foreign, model.ClusterBackup{ProjectID: foreign, ClusterID: foreign})
 	add(&c, disks, foreign, model.Disk{ProjectID: foreign})
 	add(&c, images, foreign, model.Image{ProjectID: foreign})
 	add(&c, tokens, foreign, model.TokenRecord{ProjectID: foreign, Subject: foreign})
@@ -241,13 +242,15 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 		{"POST /v1/projects/project/disks", `{"name":"a","kind":"persistent","flavor":"f","capacityGb":1,"affinities":[{"kind":"vm","id":"{id}"}]}`},
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","etcdClusterId":"{id}"}`},
+		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","backupId":"{id}"}`},
+		{"POST /v1/clusters/cluster/restore", `{"backupId":"{id}"}`},
 		{"POST /v1/clusters/cluster/change_version", `{"newImageId":"{id}"}`},
 		{"POST /v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},
 		{"POST /v1/vms/vm/attach_disk", `{"diskId":"{id}"}`},
 		{"POST /v1/vms/vm/detach_disk", `{"diskId":"{id}"}`},
 	}
 	for _, row := range table {
-		if strings.Contains(row.pattern, "{id}") {
+		if strings.Contains(row.pattern, "{id}") && row.allowed != nodesOnly {
 			requests = append(requests, [2]string{row.pattern, row.body})
 		}
 	}
@@ -330,7 +333,7 @@ func TestOnlyOperatorsChooseAnyEndpoint(t *testing.T) {
 
 // Changes and credentials are audited once, whether they are allowed or not. Other reads are not.
 func TestEveryChangeIsAudited(t *testing.T) {
-	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|backup|seal-keys")
+	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|system/backup|seal-keys")
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if row.allowed == anyone || row.allowed == nodesOnly {

@@ -66,6 +66,17 @@ var table = []struct {
 	{"DELETE /v1/projects/{id}", tenantOwners, "/v1/projects/project", ""},
 	{"GET /v1/projects/{id}/tasks", projectReaders, "/v1/projects/project/tasks", ""},
 
+	{"GET /v1/projects/{id}/backups", vmReaders, "/v1/projects/project/backups", ""},
+	{"GET /v1/clusters/{id}/backups", clusterReaders, "/v1/clusters/cluster/backups", ""},
+	{"POST /v1/clusters/{id}/backups", clusterWriters, "/v1/clusters/cluster/backups", `{"name":"a"}`},
+	{"PUT /v1/clusters/{id}/backup_schedule", clusterOwners, "/v1/clusters/cluster/backup_schedule", `{"keep":3}`},
+	{"POST /v1/clusters/{id}/restore", clusterOwners, "/v1/clusters/cluster/restore", `{"backupId":"backup"}`},
+	{"GET /v1/backups/{id}", clusterReaders, "/v1/backups/backup", ""},
+	{"DELETE /v1/backups/{id}", clusterOwners, "/v1/backups/backup", ""},
+	{"PUT /node/v1/backups/{id}", nodesOnly, "/node/v1/backups/backup", "data"},
+	{"GET /node/v1/backups/{id}", nodesOnly, "/node/v1/backups/backup", ""},
+	{"GET /replica/v1/backups/{id}", replicasOnly, "/replica/v1/backups/backup", ""},
+
 	{"GET /v1/flavors", allUsers, "", ""},
 	{"POST /v1/flavors", operators, "", `{"name":"a","kind":"vm","cost":[{"key":"vm.cpu","value":1,"unit":"COUNT"}]}`},
 	{"GET /v1/flavors/{id}", allUsers, "/v1/flavors/1000", ""},
@@ -298,6 +309,10 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/auth/password":                           "ChangePassword administrator",
 		"POST /v1/auth/rotate_signing_key":                 "RotateSigningKey",
 		"DELETE /v1/auth/tokens/{id}":                      "RevokeToken token",
+		"POST /v1/clusters/{id}/backups":                   "CreateBackup cluster a",
+		"PUT /v1/clusters/{id}/backup_schedule":            "SetBackupSchedule cluster 3",
+		"POST /v1/clusters/{id}/restore":                   "RestoreCluster cluster backup",
+		"DELETE /v1/backups/{id}":                          "DeleteBackup backup",
 		"POST /v1/users":                                   "CreateUser a",
 		"PATCH /v1/users/{id}":                             "UpdateUser user",
 		"DELETE /v1/users/{id}":                            "DeleteUser user",
@@ -428,12 +443,13 @@ func TestUnknownIDs(t *testing.T) {
 		"hosts": model.CodeHostNotFound, "datastores": model.CodeDatastoreNotFound, "orphans": model.CodeOrphanNotFound, "replicas": model.CodeReplicaNotFound, "subnets": model.CodeNetworkNotFound,
 		"auth": model.CodeTokenNotFound, "users": model.CodeUserNotFound, "audit": model.CodeAuditEntryNotFound, "service-accounts": model.CodeServiceAccountNotFound,
 		"portgroups":  model.CodePortGroupNotFound,
+		"backups":     model.CodeBackupNotFound,
 		"deployments": model.CodeDeploymentNotFound, "clusters": model.CodeClusterNotFound, "vms": model.CodeVMNotFound, "disks": model.CodeDiskNotFound, "tasks": model.CodeTaskNotFound,
 	}
 	for _, row := range table {
 		method, pattern, _ := strings.Cut(row.pattern, " ")
 		noun := strings.Split(strings.TrimPrefix(pattern, "/v1/"), "/")[0]
-		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly {
+		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly || row.allowed == nodesOnly {
 			continue
 		}
 		for _, id := range []string{"nothing", "no%2Fthing", "a%00b", strings.Repeat("x", 65), "%2e%2e%2fvms"} {

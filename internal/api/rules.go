@@ -243,6 +243,17 @@ var rules = map[string]rule{
 	"POST /v1/clusters/{id}/pools/{pool}/resize": need(policy.Change, clusters),
 	"DELETE /v1/clusters/{id}/pools/{pool}":      need(policy.Change, clusters),
 
+	"GET /v1/projects/{id}/backups":         need(policy.Find, projects),
+	"GET /v1/clusters/{id}/backups":         need(policy.View, clusters),
+	"POST /v1/clusters/{id}/backups":        need(policy.Change, clusters),
+	"PUT /v1/clusters/{id}/backup_schedule": need(policy.Grant, clusters), // it deletes backups
+	"POST /v1/clusters/{id}/restore":        need(policy.Grant, clusters), // it brings back revoked rights
+	"GET /v1/backups/{id}":                  need(policy.View, clusterBackups),
+	"DELETE /v1/backups/{id}":               need(policy.Delete, clusterBackups),
+	"PUT /node/v1/backups/{id}":             {audience: node},
+	"GET /node/v1/backups/{id}":             {audience: node},
+	"GET /replica/v1/backups/{id}":          {audience: replica},
+
 	"GET /v1/vms/{id}":               need(policy.View, vms),
 	"GET /v1/vms/{id}/subnets":       need(policy.View, vms),
 	"GET /v1/vms/{id}/tasks":         need(policy.View, vms),
@@ -318,6 +329,9 @@ func referencesOf(body any) (all []reference) {
 	case model.ClusterCreateSpec:
 		add(need(policy.Use, images), b.ImageID)
 		add(need(policy.Use, clusters), b.EtcdClusterID)
+		add(need(policy.Use, clusterBackups), b.BackupID)
+	case model.ClusterRestoreOperation:
+		add(need(policy.Use, clusterBackups), b.BackupID)
 	case model.ClusterChangeVersionOperation:
 		add(need(policy.Use, images), b.NewImageID)
 	case model.VMCreateSpec:

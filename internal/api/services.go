@@ -24,6 +24,7 @@ var nouns = []entry{
 	{clusters, clusterRoutes},
 	{vms, vmRoutes},
 	{disks, diskRoutes},
+	{clusterBackups, clusterBackupRoutes},
 	{tasks, taskRoutes},
 	{replicas, replicaRoutes},
 	{users, userRoutes},
@@ -53,6 +54,7 @@ type Services struct {
 	Clusters        Clusters
 	VMs             VMs
 	Disks           Disks
+	ClusterBackups  ClusterBackups
 	Tasks           Tasks
 	Previews        Previews
 	History         History
@@ -84,6 +86,7 @@ func ServicesOf(c *control.Controller) Services {
 		Clusters:        c.Clusters,
 		VMs:             c.VMs,
 		Disks:           c.Disks,
+		ClusterBackups:  c.Backups,
 		Tasks:           c,
 		Previews:        c.Clusters,
 		History:         c.History,

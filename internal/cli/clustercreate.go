@@ -17,6 +17,7 @@ type clusterFlags struct {
 	workers, controlPlane int
 	converged             bool
 	subnet, image, etcdOf string
+	backup                string
 	additionalSubnets     string
 	properties            map[string]*string // by name of the property
 	egress                egressFlags
@@ -72,6 +73,7 @@ func clusterCreate(s *session) *cobra.Command {
 		f.StringVar(&flags.etcdOf, "etcd-of", "", "`ID|NAME` of a cluster whose etcd nodes to share")
 	})
 	s.scope.addFlags(c, inProject)
+	clusterBackups.completeFlag(s, c, "from-backup")
 	clusters.completeFlag(s, c, "etcd-of")
 	addPhotonFlags(c, flags.properties)
 	return c
@@ -83,6 +85,7 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 		f.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster, such as KUBERNETES or SWARM")
 		f.IntVarP(&flags.workers, "worker-count", "c", 1, "`NUMBER` of workers")
 		f.IntVar(&flags.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
+		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup whose objects the cluster starts with")
 		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
 	})
 	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {
@@ -182,6 +185,7 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 		id      *string
 	}{
 		{f.subnet, subnets.resolve, &spec.SubnetID}, {f.image, images.resolve, &spec.ImageID}, {f.etcdOf, clusters.resolve, &spec.EtcdClusterID},
+		{f.backup, clusterBackups.resolve, &spec.BackupID},
 	} {
 		if named.value == "" {
 			continue

@@ -163,6 +163,7 @@ func (s *testServer) config() api.Config {
 	ids := &idSequence{}
 	return api.Config{
 		Services: api.Services{
+			ClusterBackups:  struct{ api.ClusterBackups }{},
 			Tenants:         &fakeTenants{ids: ids, tenants: s.tenants},
 			ResourceTickets: &fakeResourceTickets{ids: ids},
 			Projects:        &fakeProjects{ids: ids},

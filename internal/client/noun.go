@@ -26,6 +26,7 @@ type Client struct {
 	Subnets         Subnets
 	Deployments     Deployments
 	Clusters        Clusters
+	Backups         Backups
 	VMs             VMs
 	Disks           Disks
 	Tasks           Tasks
@@ -65,6 +66,7 @@ func (c *Client) newNouns() {
 	c.Subnets = Subnets{reader[model.Subnet](at("subnets")), c}
 	c.Deployments = Deployments{reader[model.Deployment](at("deployments")), securityGroups(at("deployments")), roles(at("deployments")), c}
 	c.Clusters = Clusters{newObjects[model.Cluster](at("clusters")), roles(at("clusters")), c}
+	c.Backups = Backups{reader[model.ClusterBackup](at("backups")), c}
 	c.VMs = VMs{newObjects[model.VM](at("vms")), roles(at("vms")), c}
 	c.Disks = Disks{newObjects[model.Disk](at("disks")), c}
 	c.Tasks = Tasks{reader[model.Task](at("tasks")), c}

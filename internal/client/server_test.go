@@ -91,7 +91,7 @@ func realServer(t *testing.T) (*Client, *operations, *store.Store, *authority, s
 	ca := newAuthority(t)
 	server := ca.serve(api.New(api.Config{
 		Services: api.Services{
-			Pools: ops, WarmPools: ops,
+			Pools: ops, WarmPools: ops, ClusterBackups: struct{ api.ClusterBackups }{},
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
 			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
 			Authority: struct{ api.Authority }{},

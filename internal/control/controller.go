@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/authority"
+	"github.com/pleiad/pleiad/internal/control/backups"
 	"github.com/pleiad/pleiad/internal/control/changes"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/deployment"
@@ -52,8 +53,8 @@ type Config struct {
 	Replica, ReplicaName, Version string
 	// MachineIDs identify this machine. No replica places tenants' containers on a host that has one of them.
 	MachineIDs []string
-	// Peers downloads image files from other replicas; nil if there are none.
-	Peers  images.Peers
+	// Peers downloads files from other replicas; nil if there are none.
+	Peers  Peers
 	Logger *slog.Logger
 	// Clock returns the current time; nil means time.Now.
 	Clock func() time.Time
@@ -62,12 +63,22 @@ type Config struct {
 	CertificateValidity time.Duration
 	// Workers is how many objects of each noun are reconciled at once; 0 means 32.
 	Workers int
+	// BackupDir is the directory for the backups of clusters.
+	BackupDir string
+	// BackupLimit is the total size of each project's backups in bytes; 0 means backups.DefaultLimit.
+	BackupLimit int64
 	// Providers are the identity providers that users can log in with.
 	Providers idp.Providers
 	// AuditRetention is how long the store keeps audit entries; 0 means audit.DefaultRetention.
 	AuditRetention time.Duration
 	// AuditExport gets this replica's audit entries. It is optional.
 	AuditExport io.Writer
+}
+
+// Peers downloads files from other replicas.
+type Peers interface {
+	images.Peers
+	backups.Peers
 }
 
 // Identity holds the keys of the installation, which all replicas share.
@@ -96,6 +107,7 @@ type Controller struct {
 	AddOns     *addons.Service
 	Pools      *pools.Service
 	WarmPools  *warm.Service
+	Backups    *backups.Service
 	Deployment *deployment.Service
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
@@ -159,11 +171,15 @@ func New(cfg Config) *Controller {
 		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
 	}
 	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
+	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
+	core.Backups = backupCore
+	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
 		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
+	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record})
 	runner.Register(deployment.Housekeeping(base, cmp.Or(cfg.AuditRetention, audit.DefaultRetention))...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
@@ -176,7 +192,7 @@ func New(cfg Config) *Controller {
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth},
-		Audit:      &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport},
+		Audit:      recorder,
 		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
@@ -188,6 +204,7 @@ func New(cfg Config) *Controller {
 		Clusters:   clusterService,
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,
+		Backups:    &backups.Service{Core: backupCore, Writer: users, Limit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit)},
 		Deployment: &deployment.Service{Base: base, Writer: users},
 		Nodes:      nodes,
 		Replicas:   runner,
@@ -204,7 +221,7 @@ func New(cfg Config) *Controller {
 // that it started has stopped.
 func (c *Controller) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Replicas.Run} {
+	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.Replicas.Run} {
 		wg.Go(func() { run(ctx) })
 	}
 	wg.Wait()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/backups"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/disks"
 	"github.com/pleiad/pleiad/internal/control/hosts"
@@ -44,7 +45,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 	}
 	for _, r := range []any{
 		&addons.Reconciler{},
-		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{},
+		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{}, &backups.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{},
 	} {

@@ -150,8 +150,9 @@ func TestReplicasShareHeartbeats(t *testing.T) {
 
 // fakePeers serves the image files of in-process replicas, by endpoint.
 type fakePeers struct {
-	mu    sync.Mutex
-	files map[string]*imagefile.Store // nil for an unreachable replica
+	mu          sync.Mutex
+	files       map[string]*imagefile.Store // nil for an unreachable replica
+	controllers sync.Map                    // of *control.Controller
 }
 
 func (b *fakePeers) ImageFile(_ context.Context, endpoints []string, id string) (io.ReadCloser, error) {
@@ -168,6 +169,15 @@ func (b *fakePeers) ImageFile(_ context.Context, endpoints []string, id string) 
 	return io.NopCloser(&out), nil
 }
 
+func (b *fakePeers) BackupFile(_ context.Context, endpoints []string, id string) (io.ReadCloser, error) {
+	c, ok := b.controllers.Load(endpoints[0])
+	if !ok {
+		return nil, errors.New("connection refused")
+	}
+	var out bytes.Buffer
+	return io.NopCloser(&out), c.(*control.Controller).Backups.ExportBackup(id, &out)
+}
+
 // replica returns a controller with its own image directory.
 func (b *fakePeers) replica(w *controltest.World, id string) *control.Controller {
 	w.T.Helper()
@@ -180,7 +190,9 @@ func (b *fakePeers) replica(w *controltest.World, id string) *control.Controller
 	b.mu.Lock()
 	b.files["https://"+id] = files
 	b.mu.Unlock()
-	return control.New(config)
+	c := control.New(config)
+	b.controllers.Store("https://"+id, c)
+	return c
 }
 
 // Every replica fetches an image's file and keeps it until the image is deleted. A condition reports

@@ -97,6 +97,7 @@ var rules = map[string]rule{
 	"warm-pool":       infrastructure,
 	"orphan":          infrastructure,
 	"subnet":          {View: readers, Change: operator, Delete: operator},
+	"backup":          {View: readers, Use: owner, Delete: owner}, // it has all secrets of its cluster
 	"task":            {View: readers},
 	"service-account": {View: readers, Use: owner, Delete: owner},
 	"token":           {View: owner | auditor, Delete: owner},

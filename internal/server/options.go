@@ -55,6 +55,8 @@ type Options struct {
 	AuditLog string
 	// AuditRetention is how long the store keeps audit entries; 0 means 90 days.
 	AuditRetention time.Duration
+	// BackupLimitGB is the total size of each project's cluster backups; 0 means 10.
+	BackupLimitGB uint32
 	// DrainTimeout is how long the server waits for open requests when it stops; 0 means
 	// 10 seconds.
 	DrainTimeout time.Duration

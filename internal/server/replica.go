@@ -82,6 +82,15 @@ type peers struct {
 
 // ImageFile implements images.Peers.
 func (p peers) ImageFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error) {
+	return p.download(ctx, endpoints, api.PathReplicaImage+url.PathEscape(id))
+}
+
+// BackupFile implements backups.Peers.
+func (p peers) BackupFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error) {
+	return p.download(ctx, endpoints, api.PathReplicaBackup+url.PathEscape(id))
+}
+
+func (p peers) download(ctx context.Context, endpoints []string, path string) (io.ReadCloser, error) {
 	trust, err := p.identity.cas.Trust()
 	if err != nil {
 		return nil, err
@@ -110,7 +119,7 @@ func (p peers) ImageFile(ctx context.Context, endpoints []string, id string) (io
 	}
 	var failures []error
 	for _, e := range endpoints {
-		q, err := http.NewRequestWithContext(ctx, http.MethodGet, e+api.PathReplicaImage+url.PathEscape(id), nil)
+		q, err := http.NewRequestWithContext(ctx, http.MethodGet, e+path, nil)
 		if err != nil {
 			return nil, err
 		}

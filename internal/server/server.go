@@ -83,6 +83,8 @@ func Run(ctx context.Context, o Options) (err error) {
 		NodeEndpoints: endpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
 		Providers: providers, AuditRetention: o.AuditRetention, AuditExport: export,
+		// Files without a record are deleted, so each installation has its own directory.
+		BackupDir: filepath.Join(o.DataDir, "backups", identity.control().ID), BackupLimit: int64(o.BackupLimitGB) << 30,
 	})
 	if err := writeAdminToken(ctx, controller, filepath.Join(o.DataDir, "admin.token"), name, o.Logger); err != nil {
 		return fmt.Errorf("administrator's token: %w", err)

@@ -219,6 +219,12 @@ var (
 			"bound":     func(c *model.Cluster) []string { return bound(c.RoleBindings) },
 			"subnet":    func(c *model.Cluster) []string { return append([]string{c.SubnetID}, c.AdditionalSubnetIDs...) },
 			"etcd":      func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
+			"restore": func(c *model.Cluster) []string {
+				if c.Restore == nil {
+					return nil
+				}
+				return []string{c.Restore.BackupID}
+			},
 			"flavor": func(c *model.Cluster) []string {
 				names := []string{c.ControlPlane.Flavor, c.ControlPlane.DiskFlavor, c.Service.Flavor, c.Service.DiskFlavor}
 				for _, p := range c.Pools {
@@ -351,3 +357,18 @@ func namesOfPortGroups(_ int, raw []byte) ([]byte, error) {
 	}
 	return json.Marshal(subnet)
 }
+
+// ClusterBackups are the backups of clusters, without their keys and files.
+var ClusterBackups = NewCollection("cluster-backups", Schema[model.ClusterBackup]{
+	ID: func(b *model.ClusterBackup) string { return b.ID },
+	Index: map[string]func(*model.ClusterBackup) []string{
+		"projectId": func(b *model.ClusterBackup) []string { return []string{b.ProjectID} },
+		"clusterId": func(b *model.ClusterBackup) []string { return []string{b.ClusterID} },
+		"manual": func(b *model.ClusterBackup) []string { // by project
+			if b.Scheduled {
+				return nil
+			}
+			return []string{b.ProjectID}
+		},
+	},
+})

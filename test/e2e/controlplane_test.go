@@ -185,7 +185,8 @@ func (b *box) awaitHealthy(t *testing.T, cluster string, nodes int, without ...s
 			!slices.ContainsFunc(vms, func(v model.VM) bool { return slices.Contains(without, v.ID) })
 		state := string(c.State)
 		for _, cond := range c.Conditions {
-			ok = ok && (cond.Status == "True" || cond.Type == "RoutingMesh") // the mesh needs IP_VS in the kernel
+			// The mesh needs IP_VS in the kernel, and a backup that a fault interrupted is retried minutes later.
+			ok = ok && (cond.Status == "True" || cond.Type == "RoutingMesh" || cond.Type == model.ConditionBackedUp)
 			state += "; " + cond.Type + "=" + cond.Status + " " + cond.Message
 		}
 		return ok, state

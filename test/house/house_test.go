@@ -61,7 +61,7 @@ var rooms = [][]string{
 	{"internal/control/vms"},
 	{"internal/control/addons"},
 	{"internal/control/orphans", "internal/control/clusters"},
-	{"internal/control/pools", "internal/control/warm"},
+	{"internal/control/pools", "internal/control/warm", "internal/control/backups"},
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},

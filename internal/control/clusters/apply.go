@@ -113,7 +113,7 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 	conditions := cl.Conditions
 	r.describe(cl, d)
 	if cl.State == model.ClusterRecoverableError && d.Ready {
-		cl.State, cl.ErrorReason, cl.ForceDrain = model.ClusterReady, "", false
+		cl.State, cl.ErrorReason, cl.ForceDrain, cl.Restore = model.ClusterReady, "", false, nil
 	}
 	after, err := json.Marshal(cl)
 	if err != nil || bytes.Equal(before, after) {
@@ -186,7 +186,7 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, failed.Error(), ""
 	case d.Ready && count.started == count.total: // a node can be ready before its host confirms the start
 		tasks.End(task, nil, now)
-		cl.State, cl.ErrorReason, cl.TaskID, cl.ForceDrain = model.ClusterReady, "", "", false
+		cl.State, cl.ErrorReason, cl.TaskID, cl.ForceDrain, cl.Restore = model.ClusterReady, "", "", false, nil
 	}
 	return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl))
 }

@@ -141,7 +141,7 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 	cl.TaskID = task.ID
 	return task, r.place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(checkProvider(tx, cl), r.reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
+			return errors.Join(checkProvider(tx, cl), s.inherit(tx, cl), r.reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
 		})
 	})
 }
@@ -213,7 +213,7 @@ func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, er
 				With("id", id).With("kind", "cluster").WithAction("delete them first")
 		}
 		// Cancel any operation in progress.
-		for _, op := range []string{opCreate, opResize, opResume, opChangeVersion} {
+		for _, op := range []string{opCreate, opResize, opResume, opChangeVersion, OpRestore} {
 			if err := s.EndOpen(tx, id, op, model.Errorf(model.CodeConcurrentTask, "the cluster is being deleted").With("task", task.ID)); err != nil {
 				return err
 			}

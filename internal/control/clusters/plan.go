@@ -59,6 +59,11 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	if r.kind, err = r.kindNamed(spec.Type); err != nil {
 		return err
 	}
+	if spec.BackupID != "" {
+		if err := r.Backups.Complete(r.project.ID, &spec); err != nil {
+			return err
+		}
+	}
 	if r.image, err = r.chooseImage(spec); err != nil {
 		return err
 	}
@@ -70,6 +75,10 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity, Warm: r.project.WarmFor != "",
 	}
 	r.cluster = cl
+	if spec.BackupID != "" {
+		cl.Restore = &model.RunningRestore{BackupID: spec.BackupID, StartedTime: r.Now(), Copy: true}
+		cl.MaintenanceTime = r.Now() // reinstalls the add-ons that are in the backup
+	}
 	if err := checkProperties(cl.ExtendedProperties); err != nil {
 		return err
 	}

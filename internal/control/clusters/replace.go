@@ -19,7 +19,7 @@ import (
 // the next reconciliation retries it.
 func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
 	for _, l := range lost {
-		from, to, err := r.replaceNode(ctx, w, cl.ID, l)
+		from, to, err := r.ReplaceNode(ctx, w, cl.ID, l, nil)
 		cause := model.AsError(err)
 		switch {
 		case err == nil:
@@ -49,10 +49,10 @@ func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *
 	return nil
 }
 
-// replaceNode creates a replacement that inherits a lost node's quota, and returns both names.
+// ReplaceNode creates a replacement that inherits a lost node's quota, and returns both names.
 // The kind then removes the lost node. The error is ConcurrentTask if the cluster changed in
-// the meantime.
-func (c *Core) replaceNode(ctx context.Context, w tasks.Writer, clusterID string, lost kind.Replacement) (from, to string, err error) {
+// the meantime. If also is not nil, it changes the cluster in the same transaction.
+func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string, lost kind.Replacement, also func(*store.Tx, *model.Cluster) error) (from, to string, err error) {
 	before, k, p, err := c.lookup(clusterID, func(*model.Cluster) error { return nil })
 	if err != nil {
 		return "", "", err
@@ -97,6 +97,11 @@ func (c *Core) replaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			v, err := store.Lookup(tx, store.VMs, lost.NodeID, model.CodeVMNotFound)
 			if err != nil {
 				return err
+			}
+			if also != nil {
+				if err := also(tx, now); err != nil {
+					return err
+				}
 			}
 			v.Cost = []model.QuotaLineItem{}
 			now.SetNodes(after)

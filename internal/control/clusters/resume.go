@@ -29,7 +29,7 @@ func (s *Service) ResumeCluster(ctx context.Context, id string) (*model.Task, er
 		if v := here[n.Name]; v == nil || !s.failedToStart(v) {
 			continue
 		}
-		if _, _, err := s.replaceNode(ctx, s.Writer, id, kind.Replacement{NodeID: here[n.Name].ID, Why: "it failed to start or register"}); err != nil {
+		if _, _, err := s.ReplaceNode(ctx, s.Writer, id, kind.Replacement{NodeID: here[n.Name].ID, Why: "it failed to start or register"}, nil); err != nil {
 			return nil, err
 		}
 	}

@@ -44,6 +44,7 @@ type Core struct {
 	Ledger  *ledger.Ledger
 	Tracker *nodes.Tracker
 	VMs     *vms.Reconciler
+	Backups Backups
 	// AddOnInputs supplies the add-ons that depend on more than their own cluster, by name.
 	AddOnInputs map[string]func(*model.Cluster) (kind.AddOnInput, error)
 }

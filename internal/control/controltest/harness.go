@@ -51,8 +51,9 @@ type World struct {
 	Nodes   *simnode.Nodes
 	Clock   *clock
 	// Repaired lets a test turn off a fault that it injected.
-	Repaired atomic.Bool
-	hook     atomic.Pointer[func(context.Context, sim.Call, sim.Moment) error]
+	Repaired  atomic.Bool
+	hook      atomic.Pointer[func(context.Context, sim.Call, sim.Moment) error]
+	backupDir string
 
 	Mu      sync.Mutex
 	Server  *Server       // the server that nodes connect to, or nil
@@ -77,6 +78,7 @@ func New(t testing.TB, change func(*World)) *World {
 	w.Witness = &witness{Sealer: w.Opts.Sealer}
 	w.Opts.Sealer = w.Witness
 	w.Manager = &sim.Manager{Fleet: w.Fleet}
+	w.backupDir = t.TempDir()
 	w.Nodes.Dial = w.Dial
 	w.Fleet.Agent = w.Nodes.Run
 	w.Fleet.Hook = func(ctx context.Context, c sim.Call, m sim.Moment) error {
@@ -165,6 +167,7 @@ func (w *World) Config(replica string) control.Config {
 		Store: w.Store, Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": w.Fleet, "managed": w.Manager},
 		Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: replica, ReplicaName: "server " + replica, Logger: log, Clock: w.Clock.Now,
+		BackupDir: filepath.Join(w.backupDir, replica),
 	}
 }
 

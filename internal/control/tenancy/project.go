@@ -179,6 +179,11 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		if images+accounts > 0 {
 			return tasks.NotEmpty("project", id, model.Count(images, "image")+" and "+model.Count(accounts, "service account"))
 		}
+		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "manual", Value: id}); err != nil {
+			return err
+		} else if n > 0 { // scheduled backups are deleted with the project
+			return tasks.NotEmpty("project", id, model.Count(n, "manual backup"))
+		}
 		if n, err := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id}); err != nil {
 			return err
 		} else if n > 0 {

@@ -22,12 +22,14 @@ type controlPlane struct {
 	endpoint netip.Addr
 	// masters are the control plane nodes that have an address, wanted ones first.
 	masters nodeList
+	// retired are the nodes that a restore replaces.
+	retired nodeList
 	// leader is the node that runs the cluster-wide steps, or nil if none can.
 	leader *node
 }
 
 func newControlPlane(v *kind.View, nodes *nodeSet, store *datastore) *controlPlane {
-	return &controlPlane{cluster: v.Cluster, store: store, endpoint: v.Addresses[kind.EndpointAddress], masters: nodes.all.withRole(RoleMaster)}
+	return &controlPlane{cluster: v.Cluster, store: store, endpoint: v.Addresses[kind.EndpointAddress], masters: nodes.all.withRole(RoleMaster), retired: nodes.retired}
 }
 
 // findLeader determines which node is the founder, which are up, and which is the leader.
@@ -35,7 +37,7 @@ func (c *controlPlane) findLeader() {
 	var founder *node
 	everUp := c.everUp()
 	for _, n := range c.masters {
-		if n.ToldTo(stepInit) && (everUp || n.wanted) {
+		if (n.ToldTo(stepInit) || n.ToldTo(stepDownload)) && (everUp || n.wanted) {
 			founder = n
 		}
 	}
@@ -53,14 +55,18 @@ func (c *controlPlane) findLeader() {
 		n.up = n.Node.Report.Done(proof)
 	}
 	c.leader = c.masters.choose(stepAddOns)
-	if c.leader == nil && founder != nil && !everUp && !c.waitsForEtcd(founder) {
+	if c.leader == nil && founder != nil && !everUp && !c.waits(founder) {
 		c.leader = founder // no node is up yet
 	}
 }
 
 // everUp reports whether the API has ever worked. Before that, a founder that fails may be
-// replaced.
-func (c *controlPlane) everUp() bool { return c.cluster.Endpoint != "" }
+// replaced. During a restore, only the new control plane counts.
+func (c *controlPlane) everUp() bool {
+	return c.cluster.Endpoint != "" && (c.cluster.Restore == nil || slices.ContainsFunc(c.masters, func(n *node) bool {
+		return n.Node.Report.Done(initStep()) || n.Node.Report.Done(apiStep(n.Address()))
+	}))
+}
 
 // apiUp reports whether the leader's API server is up.
 func (c *controlPlane) apiUp() bool { return c.leader != nil && c.leader.up }
@@ -73,9 +79,11 @@ func (c *controlPlane) serving() int {
 	return c.masters.count(func(n *node) bool { return n.wanted && n.up && !n.unhealthy() })
 }
 
-// waitsForEtcd reports whether the founder must wait for etcd.
-func (c *controlPlane) waitsForEtcd(founder *node) bool {
-	return c.store.external && !c.store.ready() && !founder.ToldTo(stepInit)
+// waits reports whether the founder must wait for etcd, or for retired nodes to stop. A node that
+// is down with its host counts as stopped, because there may be no room to replace it yet.
+func (c *controlPlane) waits(founder *node) bool {
+	stopped := c.retired.every(func(n *node) bool { return n.Health.Gone() || n.Node.HostSilent && n.Health.LongSilent() })
+	return (!stopped || c.store.external && !c.store.ready()) && !founder.ToldTo(stepInit)
 }
 
 // founderElects reports whether the founder's controller manager and scheduler use leader

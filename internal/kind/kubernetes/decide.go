@@ -22,6 +22,7 @@ func (Kind) Decide(v kind.View) kind.Decision {
 	if s.canPlan {
 		s.setPlans(img)
 		egress = rollOut(v, s.nodes.all)
+		appendBackupSteps(v.Cluster, s.control.masters)
 	}
 	d := kind.Decision{
 		Issue:          s.missing,
@@ -34,6 +35,7 @@ func (Kind) Decide(v kind.View) kind.Decision {
 	if s.canPlan {
 		d.AddOns = s.addOns.extendPlans()
 	}
+	s.restore.retire(&d)
 	rules := firewall.New(v, flannelPort)
 	for _, n := range s.nodes.all {
 		if n.Spec.Role != RoleEtcd {
@@ -64,6 +66,7 @@ type situation struct {
 	quorum  *quorum
 	removal *removal
 	repair  *repair
+	restore *restore
 
 	// missing are the secrets that can be requested now.
 	missing []kind.Request
@@ -96,6 +99,7 @@ func newSituation(v *kind.View) *situation {
 
 	s.quorum = &quorum{nodes: s.nodes, external: s.store.external, unhealthy: s.etcd.unhealthy()}
 	s.removal = &removal{cluster: v.Cluster, nodes: s.nodes, etcd: s.etcd, control: s.control, quorum: s.quorum, unready: s.unready}
+	s.restore = &restore{view: v, nodes: s.nodes, control: s.control}
 	s.repair = &repair{cluster: v.Cluster, nodes: s.nodes, etcd: s.etcd, control: s.control, quorum: s.quorum, unready: s.unready}
 	return s
 }
@@ -105,7 +109,7 @@ func newSituation(v *kind.View) *situation {
 func (s *situation) setPlans(img images) {
 	etcd := &etcdPlanner{view: s.view, nodes: s.nodes, etcd: s.etcd, removal: s.removal}
 	masters := &masterPlanner{view: s.view, images: img, nodes: s.nodes, store: s.store, control: s.control,
-		quorum: s.quorum, removal: s.removal}
+		quorum: s.quorum, removal: s.removal, restore: s.restore}
 	workers := newWorkerPlanner(s.view, s.nodes, s.control.endpoint)
 
 	etcd.setPlans()
@@ -114,6 +118,7 @@ func (s *situation) setPlans(img images) {
 	if s.control.apiUp() {
 		workers.admit(s.nodes.joining())
 	}
+	s.restore.extendWorkerPlans()
 }
 
 func (s *situation) status(egress []model.Condition) *status {

@@ -22,6 +22,7 @@ type masterPlanner struct {
 	control *controlPlane
 	quorum  *quorum
 	removal *removal
+	restore *restore
 }
 
 func (p *masterPlanner) setPlans() {
@@ -55,7 +56,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 	}
 	switch {
 	case n.founder:
-		out.Steps = append(out.Steps, p.founderSteps(n)...)
+		out.Steps = slices.Concat(out.Steps, p.restore.founderSteps(n), p.founderSteps(n))
 	case p.control.apiUp() || n.ToldTo(stepKubelet) || (p.store.external && p.control.everUp()):
 		out.Steps = append(out.Steps, p.joinSteps(n, mayJoin)...)
 	}
@@ -74,9 +75,9 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 	return out
 }
 
-// founderSteps returns the steps that create the control plane, or nil until etcd is ready.
+// founderSteps returns the steps that create the control plane, or nil while the founder waits.
 func (p *masterPlanner) founderSteps(n *node) []plan.Step {
-	if p.control.waitsForEtcd(n) {
+	if p.control.waits(n) {
 		return nil
 	}
 	steps := append(p.holdSteps(n), initStep())

@@ -109,13 +109,17 @@ type nodeSet struct {
 	surplus nodeList
 	// wanted is kube followed by etcd, and all is wanted followed by surplus.
 	wanted, all nodeList
+	// retired are the nodes that a restore replaces. They are in none of the other lists.
+	retired nodeList
 	// workers is the number of workers that the spec asks for.
 	workers int
 }
 
 func newNodeSet(v *kind.View) *nodeSet {
-	wanted, surplus := nodestate.Of(Kind{}.Nodes(v.Cluster), *v)
-	s := &nodeSet{kube: make(nodeList, 0, len(wanted))}
+	specs := Kind{}.Nodes(v.Cluster)
+	active, retired := withoutRetired(*v, specs)
+	wanted, surplus := nodestate.Of(specs, active)
+	s := &nodeSet{kube: make(nodeList, 0, len(wanted)), retired: retired}
 	nodes := make([]node, len(wanted)) // a single allocation, because clusters can be large
 	for i, state := range wanted {
 		nodes[i] = node{State: state, wanted: true}
@@ -133,3 +137,6 @@ func newNodeSet(v *kind.View) *nodeSet {
 	s.workers = s.kube.count(func(n *node) bool { return n.Spec.Role == RoleWorker })
 	return s
 }
+
+// leaving returns the number of nodes that must still be deleted.
+func (s *nodeSet) leaving() int { return len(s.surplus) + len(s.retired) }

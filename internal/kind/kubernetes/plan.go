@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -168,14 +169,18 @@ func verify(v kind.View, node string) []plan.Step {
 				IntervalMillis: 500, TimeoutSeconds: 180,
 			},
 			LogUnits: kubeletUnits, LogFiles: podLogs},
-		{ID: stepDNS, Title: "Resolve a name through the cluster's DNS",
-			Probe: &plan.Probe{
-				DNS: &plan.DNSProbe{
-					Server: netip.AddrPortFrom(serviceAddress(v.Cluster, dnsServiceIndex), 53).String(),
-					Name:   "kubernetes.default.svc." + clusterDomain + ".",
-				},
-				TimeoutSeconds: 120,
-			},
-			LogUnits: kubeletUnits, LogFiles: podLogs},
+		dnsStep(v.Cluster),
 	}
+}
+
+func dnsStep(c *model.Cluster) plan.Step {
+	return plan.Step{ID: stepDNS, Title: "Resolve a name through the cluster's DNS",
+		Probe: &plan.Probe{
+			DNS: &plan.DNSProbe{
+				Server: netip.AddrPortFrom(serviceAddress(c, dnsServiceIndex), 53).String(),
+				Name:   "kubernetes.default.svc." + clusterDomain + ".",
+			},
+			TimeoutSeconds: 120,
+		},
+		LogUnits: kubeletUnits, LogFiles: podLogs}
 }

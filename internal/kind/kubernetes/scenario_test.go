@@ -26,6 +26,8 @@ var update = flag.Bool("update", false, "write the output of the scenarios to te
 //	                         which may be omitted
 //	api-fails NODE...        the API servers of these nodes do not answer
 //	unhealthy NODE...        the etcd of these nodes does not answer
+//
+// For the commands of backups, see world.backupCommand.
 func TestScenarios(t *testing.T) {
 	kindtest.Play(t, *update, func() kindtest.Command {
 		s := &scene{worlds: map[string]*world{}}
@@ -85,6 +87,8 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 		for _, a := range args {
 			w.Agents.Observe(a, observeAPI, []string{apiFails})
 		}
+	case "back-up", "backup-failure", "restore", "restored", "lost", "host-silent", "cut-off":
+		return w.backupCommand(name, args)
 	default:
 		return kindtest.Interpreter{World: w.World}.Execute(name, args)
 	}

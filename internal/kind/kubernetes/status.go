@@ -43,7 +43,7 @@ func (s *status) report(d *kind.Decision) {
 	if failed != nil {
 		d.Failed = failed.err
 	}
-	d.Ready = failed == nil && published && !outdated && len(s.nodes.surplus) == 0 && s.control.responsive() &&
+	d.Ready = failed == nil && published && !outdated && s.nodes.leaving() == 0 && s.control.responsive() &&
 		s.nodes.kube.every(func(n *node) bool { return n.AllDone() && n.resolvesNames() }) &&
 		s.nodes.etcd.every(func(n *node) bool { return n.up && n.AllDone() })
 	d.Progress = s.progress(published, failed)
@@ -110,7 +110,7 @@ func (s *status) progress(published bool, failed *failure) map[string]kind.Progr
 		opNetwork: nodestate.Progress(s.control.apiUp(), s.control.apiUp() && ready == all && dns == all,
 			s.details(opNetwork, fmt.Sprintf("%d of %d nodes are Ready, DNS works on %d", ready, all, dns))),
 		opPublish: nodestate.Progress(s.control.apiUp(), published, ""),
-		opRemove:  nodestate.Progress(true, len(s.nodes.surplus) == 0, s.removalStatus()),
+		opRemove:  nodestate.Progress(true, s.nodes.leaving() == 0, s.removalStatus()),
 	}
 	if s.store.external {
 		progress[opEtcd] = nodestate.Progress(true, s.store.ready(), s.etcdStatus())
@@ -152,6 +152,9 @@ func (s *status) controlPlaneStatus() string {
 	case s.control.leader == nil && s.control.everUp():
 		return "no control plane node is ready"
 	case !s.control.apiUp():
+		if i := slices.IndexFunc(s.control.masters, func(n *node) bool { return n.founder }); i >= 0 {
+			return s.control.masters[i].activity()
+		}
 		return s.nodes.kube[0].activity()
 	case s.control.leader.unhealthy(): // it is only the leader if no other node works
 		return "the API does not answer; see the log of kube-apiserver on " + s.control.leader.Spec.Name
@@ -173,10 +176,10 @@ func (s *status) controlPlaneStatus() string {
 
 // removalStatus describes the progress of removing nodes.
 func (s *status) removalStatus() string {
-	if len(s.nodes.surplus) == 0 {
+	if s.nodes.leaving() == 0 {
 		return "all nodes have been removed"
 	}
-	left := model.Count(len(s.nodes.surplus), "node") + " left to remove"
+	left := model.Count(s.nodes.leaving(), "node") + " left to remove"
 	for _, n := range s.nodes.surplus {
 		switch {
 		case n.Node.VM.Deleting:
@@ -291,6 +294,8 @@ func (n *node) operation() string {
 func (n *node) activity() string {
 	idle := "is done"
 	switch {
+	case !n.up && n.Planned(stepDownload):
+		idle = "is waiting to start the restored control plane"
 	case n.Spec.Role == RoleMaster && !n.up && n.founder:
 		idle = "is waiting for etcd"
 	case n.Spec.Role == RoleMaster && !n.up && !n.Planned(stepKubelet):

@@ -23,6 +23,8 @@ type world struct {
 	etcd map[string]bool
 	// founder is the VM that created the cluster.
 	founder string
+	// origin is that of the last backup.
+	origin kind.Origin
 }
 
 func newWorld(c *model.Cluster) *world {

@@ -1,0 +1,63 @@
+package api
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/wire"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// PathReplicaBackup is the path, without the id, where other replicas download a cluster's backup.
+const PathReplicaBackup = "/replica/v1/backups/"
+
+// ClusterBackups is the service that manages the backups of clusters. Their contents go only to
+// nodes and replicas, never to users.
+type ClusterBackups interface {
+	CreateBackup(ctx context.Context, clusterID string, spec model.ClusterBackupCreateSpec) (*model.Task, error)
+	DeleteBackup(ctx context.Context, id string) (*model.Task, error)
+	SetBackupSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error)
+	RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error)
+
+	UploadBackup(ctx context.Context, nodeID, id string, size int64, r io.Reader) error
+	DownloadBackup(nodeID, id string, w io.Writer) error
+	ExportBackup(id string, w io.Writer) error
+}
+
+var clusterBackups = &noun[model.ClusterBackup]{
+	description: description{tag: "backups", kind: "backup", path: "/v1/backups", notFound: model.CodeBackupNotFound},
+	source:      stored(store.ClusterBackups, "clusterId", "projectId"),
+	head:        func(v *model.ClusterBackup) head { return headOf(&v.Meta) },
+	place:       func(v *model.ClusterBackup) place { return place{projectID: v.ProjectID, clusterID: v.ClusterID} },
+	filters: map[string]func(*model.ClusterBackup) []string{
+		"name":      value(func(v *model.ClusterBackup) string { return v.Name }),
+		"projectId": value(func(v *model.ClusterBackup) string { return v.ProjectID }),
+		"clusterId": value(func(v *model.ClusterBackup) string { return v.ClusterID }),
+	},
+}
+
+func clusterBackupRoutes(s *server) {
+	n, service := clusterBackups, s.ClusterBackups
+	listIn(s, n.op("listProjectBackups", "GET /v1/projects/{id}/backups", "List the backups of a project's clusters, including deleted clusters"), projects, "projectId", n, "name")
+	listIn(s, n.op("listClusterBackups", "GET /v1/clusters/{id}/backups", "List the backups of a cluster"), clusters, "clusterId", n, "name")
+	change(s, n.op("createClusterBackup", "POST /v1/clusters/{id}/backups", "Back up a cluster"), clusters, service.CreateBackup)
+	change(s, n.op("setBackupSchedule", "PUT /v1/clusters/{id}/backup_schedule", "Set when a cluster is backed up"), clusters, service.SetBackupSchedule)
+	change(s, n.op("restoreCluster", "POST /v1/clusters/{id}/restore", "Return a cluster to the state in one of its backups"), clusters, service.RestoreCluster)
+	get(s, n.op("getClusterBackup", "GET /v1/backups/{id}", "Show a backup of a cluster"), n)
+	act(s, n.op("deleteClusterBackup", "DELETE /v1/backups/{id}", "Delete a backup of a cluster"), n, service.DeleteBackup)
+
+	s.handle("PUT "+wire.PathBackup+"{id}", route{stream: true}, func(w http.ResponseWriter, r *http.Request) {
+		body := &progressBody{r.Body, http.NewResponseController(w)}
+		if err := service.UploadBackup(r.Context(), nodeOf(r), r.PathValue("id"), r.ContentLength, body); err != nil {
+			s.refuse(w, r, err)
+		}
+	})
+	s.handle("GET "+wire.PathBackup+"{id}", route{stream: true}, func(w http.ResponseWriter, r *http.Request) {
+		sendFile(s, w, r, func(id string, out io.Writer) error { return service.DownloadBackup(nodeOf(r), id, out) })
+	})
+	s.handle("GET "+PathReplicaBackup+"{id}", route{stream: true, quiet: true}, func(w http.ResponseWriter, r *http.Request) {
+		sendFile(s, w, r, service.ExportBackup)
+	})
+}

@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var backupColumns = []column[model.ClusterBackup]{
+	{"ID", func(b model.ClusterBackup) string { return b.ID }},
+	{"Name", func(b model.ClusterBackup) string { return b.Name }},
+	{"Cluster", func(b model.ClusterBackup) string { return b.ClusterName }},
+	{"State", func(b model.ClusterBackup) string { return string(b.State) }},
+	{"Created", func(b model.ClusterBackup) string { return timeText(b.CreatedTime) }},
+	{"Size", func(b model.ClusterBackup) string { return bytesText(b.Size) }},
+	{"Scheduled", func(b model.ClusterBackup) string { return strconv.FormatBool(b.Scheduled) }},
+}
+
+var clusterBackups = resource[model.ClusterBackup, client.Backups]{
+	noun: "cluster backup", short: "Back up and restore clusters", example: "before-upgrade", scope: inProject,
+	client:  func(c *client.Client) client.Backups { return c.Backups },
+	ref:     func(b model.ClusterBackup) ref { return ref{b.ID, b.Name} },
+	columns: backupColumns,
+	details: slices.Concat(backupColumns, []column[model.ClusterBackup]{
+		{"Cluster ID", func(b model.ClusterBackup) string { return b.ClusterID }},
+		{"Version", func(b model.ClusterBackup) string { return b.Version }},
+		{"Stored on", func(b model.ClusterBackup) string { return model.Count(len(b.Replicas), "server") }},
+	}),
+	list:   client.Backups.List,
+	get:    client.Backups.Get,
+	remove: client.Backups.Delete,
+}
+
+func clusterBackupCommand(s *session) *cobra.Command {
+	c := clusterBackups.command(s, backupCreate(s), backupList(s), backupRestore(s), backupSchedule(s))
+	c.Use = "backup"
+	return c
+}
+
+func backupCreate(s *session) *cobra.Command {
+	var spec model.ClusterBackupCreateSpec
+	c := clusters.objectCommand(s, "create", "Back up a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		task, err := api.Backups.Create(ctx, found.ID, spec)
+		if err != nil {
+			return err
+		}
+		return clusterBackups.finish(ctx, s, task, spec.Name)
+	})
+	c.Use, c.Example = "create CLUSTER", "  pleiad cluster backup create demo --name before-upgrade"
+	c.Long = `Back up the objects of a Kubernetes cluster, without the contents of its volumes. The backup
+stays until you delete it, even if you delete the cluster.`
+	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the backup (default: the cluster's name and the time)")
+	return c
+}
+
+func backupList(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "list", "List the backups of a project or a cluster", func(ctx context.Context, _ *client.Client, args []string) error {
+		found, err := clusterBackups.listAll(ctx, s)
+		if err != nil {
+			return err
+		}
+		if len(args) > 0 { // the cluster may have been deleted, so do not look it up
+			found = slices.DeleteFunc(found, func(b model.ClusterBackup) bool { return b.ClusterID != args[0] && b.ClusterName != args[0] })
+		}
+		return clusterBackups.printAll(s.out, found)
+	})
+	c.Use, c.Args, c.Example = "list [CLUSTER]", args(0, 1), "  pleiad cluster backup list demo"
+	return c
+}
+
+func backupRestore(s *session) *cobra.Command {
+	var noWait bool
+	c := clusterBackups.objectCommand(s, "restore", "Return a cluster to the state in a backup", func(ctx context.Context, api *client.Client, args []string) error {
+		b, err := clusterBackups.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.confirm(fmt.Sprintf("discard all changes to cluster %s since %s, and replace its control plane nodes and newer workers",
+			b.ClusterName, timeText(b.CreatedTime))); err != nil {
+			return err
+		}
+		task, err := api.Backups.Restore(ctx, b.ClusterID, b.ID)
+		if errors.Is(err, model.ErrorOf(model.CodeClusterNotFound)) {
+			return fmt.Errorf("cluster %s was deleted; create a new one with \"pleiad cluster create --from-backup %s\"", b.ClusterName, args[0])
+		} else if err != nil {
+			return err
+		}
+		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
+	})
+	c.Long = `Return a cluster to the state in one of its backups. New nodes replace the control plane and
+the workers that are newer than the backup. The other workers keep running, and the cluster
+keeps its address and its credentials.
+
+To restore into a new cluster, use "pleiad cluster create --from-backup".`
+	noWaitFlag(c, &noWait)
+	return c
+}
+
+func backupSchedule(s *session) *cobra.Command {
+	var every time.Duration
+	var keep int
+	var on, off bool
+	c := clusters.objectCommand(s, "schedule", "Show or change when a cluster is backed up", nil)
+	c.Use, c.Example = "schedule CLUSTER", "  pleiad cluster backup schedule demo --every 6h --keep 28"
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		changed := c.Flags().Changed
+		switch {
+		case on && off:
+			return usagef("--on and --off exclude each other")
+		case changed("every") && (every <= 0 || every%time.Minute != 0):
+			return usagef("--every must be a positive number of whole minutes (was %s)", every)
+		case changed("keep") && keep < 1:
+			return usagef("--keep must be 1 or more (was %d)", keep)
+		}
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		was := found.BackupSchedule
+		schedule := model.BackupSchedule{
+			Disabled: off || was.Disabled && !on, IntervalMinutes: int(cmp.Or(every, was.Interval()).Minutes()), Keep: cmp.Or(keep, was.Kept()),
+		}
+		if slices.ContainsFunc([]string{"every", "keep", "on", "off"}, changed) {
+			if _, err := api.Backups.SetSchedule(ctx, found.ID, schedule); err != nil {
+				return err
+			}
+		}
+		return printObject(s.out, []column[model.BackupSchedule]{
+			{"Enabled", func(b model.BackupSchedule) string { return strconv.FormatBool(!b.Disabled) }},
+			{"Every", func(b model.BackupSchedule) string { return b.Interval().String() }},
+			{"Keep", func(b model.BackupSchedule) string { return strconv.Itoa(b.Keep) }},
+		}, schedule)
+	})
+	f := c.Flags()
+	f.DurationVar(&every, "every", 0, "`DURATION` between backups, 5m to 168h")
+	f.IntVar(&keep, "keep", 0, "`NUMBER` of scheduled backups to keep, 1 to 200")
+	f.BoolVar(&off, "off", false, "take no scheduled backups, and do not rebuild a lost control plane automatically")
+	f.BoolVar(&on, "on", false, "undo --off")
+	return c
+}

@@ -1,0 +1,39 @@
+package client
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Backups is the client for the backups of clusters.
+type Backups struct {
+	reader[model.ClusterBackup]
+	c *Client
+}
+
+// List lists a project's backups, including those of deleted clusters.
+func (b Backups) List(ctx context.Context, projectID string) ([]model.ClusterBackup, error) {
+	return all[model.ClusterBackup](ctx, b.c, at("projects", projectID, "backups"))
+}
+
+// Create backs up a cluster.
+func (b Backups) Create(ctx context.Context, clusterID string, spec model.ClusterBackupCreateSpec) (*model.Task, error) {
+	return b.c.create(ctx, at("clusters", clusterID, "backups"), spec)
+}
+
+// Delete deletes a backup, or cancels it if it is still running.
+func (b Backups) Delete(ctx context.Context, id string) (*model.Task, error) {
+	return b.c.remove(ctx, at("backups", id))
+}
+
+// Restore returns a cluster to the state in one of its backups.
+func (b Backups) Restore(ctx context.Context, clusterID, id string) (*model.Task, error) {
+	return b.c.create(ctx, at("clusters", clusterID, "restore"), model.ClusterRestoreOperation{BackupID: id})
+}
+
+// SetSchedule replaces a cluster's schedule.
+func (b Backups) SetSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error) {
+	return b.c.change(ctx, http.MethodPut, at("clusters", clusterID, "backup_schedule"), schedule)
+}

@@ -1,0 +1,244 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	noun     = "backup"
+	opCreate = "CREATE_BACKUP"
+
+	// maxManual is how many backups a project can have in addition to the scheduled ones.
+	maxManual = 500
+)
+
+// secret is the part of a backup's record that users never see.
+type secret struct {
+	BackupID string      `json:"id"`
+	Key      []byte      `json:"key"`
+	Origin   kind.Origin `json:"origin"`
+	// AddOns are the add-ons that the cluster had, with their values.
+	AddOns model.AddOnValues `json:"addOns,omitempty"`
+}
+
+// Secrets holds the keys of backups, by backup id.
+var Secrets = store.NewCollection("backup-secrets", store.Schema[secret]{
+	ID: func(s *secret) string { return s.BackupID },
+})
+
+// Core holds the dependencies that Service and Reconciler share. It has no writer.
+type Core struct {
+	tasks.Base
+	Clusters *clusters.Core
+	Files    *Files
+}
+
+// Service carries out operations on backups, and serves their files to nodes and replicas.
+type Service struct {
+	*Core
+	tasks.Writer
+	// Limit is the total size of a project's backups, in bytes.
+	Limit int64
+}
+
+// CreateBackup starts a backup that stays until it is deleted.
+func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model.ClusterBackupCreateSpec) (*model.Task, error) {
+	if spec.Name != "" {
+		if err := model.ValidateName("name", spec.Name); err != nil {
+			return nil, err
+		}
+	}
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+	b, hidden, nodeID, err := s.plan(cl)
+	if err != nil {
+		return nil, err
+	}
+	b.Name = cmp.Or(spec.Name, b.Name)
+	task := s.NewTask(opCreate, model.Entity{ID: b.ID, Kind: noun}, opCreate)
+	tasks.SetStep(task, opCreate, model.TaskStarted, "", nil, s.Now())
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "manual", Value: b.ProjectID}); err != nil {
+			return err
+		} else if n >= maxManual {
+			return model.Errorf(model.CodeQuotaError, "the project has reached the limit of %d manual backups", maxManual).
+				WithAction("delete some with 'pleiad cluster backup delete'")
+		}
+		return errors.Join(s.begin(tx, b, hidden, nodeID), tasks.SetProject(tx, task, b.ProjectID), store.Tasks.Put(tx, task))
+	})
+}
+
+// DeleteBackup deletes a backup, or cancels it if it is still running.
+func (s *Service) DeleteBackup(ctx context.Context, id string) (*model.Task, error) {
+	task := s.CompletedTask("DELETE_BACKUP", model.Entity{ID: id, Kind: noun})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		b, err := store.Lookup(tx, store.ClusterBackups, id, model.CodeBackupNotFound)
+		if err != nil {
+			return err
+		}
+		if b.State == model.StateCreating {
+			err = s.fail(tx, id, model.Errorf(model.CodeConcurrentTask, "backup %s was deleted before it was complete", b.Name))
+		} else {
+			err = remove(tx, id)
+		}
+		return errors.Join(err, tasks.SetProject(tx, task, b.ProjectID), store.Tasks.Put(tx, task))
+	})
+}
+
+// SetBackupSchedule replaces a cluster's schedule.
+func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error) {
+	if err := schedule.Validate(); err != nil {
+		return nil, err
+	}
+	task := s.CompletedTask("SET_BACKUP_SCHEDULE", model.Entity{ID: clusterID, Kind: "cluster"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if _, _, err := s.restorer(cl); err != nil {
+			return err
+		}
+		cl.BackupSchedule = schedule
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// restorer returns a cluster's kind and image. The error is Unsupported if either has no backups.
+func (c *Core) restorer(cl *model.Cluster) (kind.Restorer, *model.NodeImage, error) {
+	k, ok := c.Clusters.Kinds[cl.Type].(kind.Restorer)
+	if !ok {
+		return nil, nil, model.Errorf(model.CodeUnsupported, "clusters of type %s have no backups", cl.Type)
+	}
+	img, err := store.Lookup(c.Store, store.Images, cl.ImageID, model.CodeImageNotFound)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !k.SupportsBackups(img.Node) {
+		return nil, nil, model.Errorf(model.CodeUnsupported, "image %s of cluster %s is too old for backups", img.Name, cl.Name).
+			WithAction("use a newer image; 'pleiad cluster change-version' moves a cluster to one")
+	}
+	return k, img.Node, nil
+}
+
+// view returns a cluster's kind, and the view to ask it with.
+func (c *Core) view(cl *model.Cluster) (kind.Restorer, kind.View, error) {
+	k, _, err := c.restorer(cl)
+	if err != nil {
+		return nil, kind.View{}, err
+	}
+	v, err := c.Clusters.View(cl)
+	return k, v, err
+}
+
+// plan returns the records of a new backup, and the node that will take it.
+func (c *Core) plan(cl *model.Cluster) (_ *model.ClusterBackup, _ *secret, nodeID string, err error) {
+	k, v, err := c.view(cl)
+	if err != nil {
+		return nil, nil, "", err
+	}
+	b := &model.ClusterBackup{
+		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.Clock().UTC().Format("20060102-150405"))),
+		State: model.StateCreating, ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
+		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR,
+	}
+	hidden := &secret{BackupID: b.ID, Key: make([]byte, 32), AddOns: model.AddOnValues{}}
+	for _, a := range cl.AddOns {
+		hidden.AddOns[a.Name] = a.Values
+	}
+	rand.Read(hidden.Key)
+	nodeID, hidden.Origin, err = k.PlanBackup(v)
+	return b, hidden, nodeID, err
+}
+
+// inService reports whether a cluster has a state that is worth saving.
+func inService(cl *model.Cluster) bool {
+	return cl.Endpoint != "" && cl.Restore == nil && !cl.Warm && cl.State != model.ClusterCreating && cl.State != model.ClusterPendingDelete
+}
+
+// begin stores a new backup. It replaces a scheduled one that is running, so that the schedule
+// never makes a user's request fail.
+func (c *Core) begin(tx *store.Tx, b *model.ClusterBackup, hidden *secret, nodeID string) error {
+	cl, err := store.Lookup(tx, store.Clusters, b.ClusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return err
+	}
+	if !inService(cl) {
+		return model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("wait until it is READY")
+	}
+	if cl.Backup != nil {
+		running, err := store.ClusterBackups.Get(tx, cl.Backup.BackupID)
+		if err != nil {
+			return err
+		}
+		if !running.Scheduled {
+			return model.Errorf(model.CodeConcurrentTask, "backup %s of cluster %s is still running", running.Name, cl.Name).
+				WithAction("wait for it, or cancel it with 'pleiad cluster backup delete %s'", running.ID)
+		}
+		if err := remove(tx, running.ID); err != nil {
+			return err
+		}
+	}
+	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: nodeID}
+	return errors.Join(store.ClusterBackups.Put(tx, b), Secrets.Put(tx, hidden), store.Clusters.Put(tx, cl))
+}
+
+// fail deletes a backup, unless it is no longer running.
+func (c *Core) fail(tx *store.Tx, id string, cause *model.Error) error {
+	b, err := store.ClusterBackups.Get(tx, id)
+	if err != nil || b.State != model.StateCreating {
+		return store.IgnoreNotFound(err)
+	}
+	return errors.Join(remove(tx, id), c.end(tx, b, cause))
+}
+
+// end records the outcome of a backup in its task and its cluster. A nil cause means success.
+func (c *Core) end(tx *store.Tx, b *model.ClusterBackup, cause *model.Error) error {
+	if err := c.EndOpen(tx, b.ID, opCreate, cause); err != nil {
+		return err
+	}
+	cl, err := store.Clusters.Get(tx, b.ClusterID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	cl.Backup = nil
+	if cause == nil {
+		c.setCondition(cl, "True", "Completed", "the last backup is "+b.Name)
+	} else {
+		c.setCondition(cl, "False", string(cause.Code), cause.Error())
+	}
+	return store.Clusters.Put(tx, cl)
+}
+
+// setCondition always updates the condition's time, because the schedule counts from there.
+func (c *Core) setCondition(cl *model.Cluster, status, reason, message string) {
+	others := slices.DeleteFunc(slices.Clone(cl.Conditions), func(o model.Condition) bool { return o.Type == model.ConditionBackedUp })
+	cl.Conditions = append(others, model.Condition{Type: model.ConditionBackedUp, Status: status, Reason: reason, Message: message, Time: c.Now()})
+}
+
+// remove deletes a backup's records. The error is StateError while a restore needs them.
+func remove(tx *store.Tx, id string) error {
+	users, _, err := store.Clusters.List(tx, store.Query{Index: "restore", Value: id})
+	if err != nil {
+		return err
+	}
+	if len(users) > 0 {
+		return model.Errorf(model.CodeStateError, "cluster %s is being restored from this backup", users[0].Name).
+			WithAction("wait until the cluster is READY")
+	}
+	return errors.Join(store.IgnoreNotFound(store.ClusterBackups.Delete(tx, id)), store.IgnoreNotFound(Secrets.Delete(tx, id)))
+}

@@ -1,0 +1,164 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const stepVerify = "RESTORE_CLUSTER_VERIFY_BACKUP"
+
+// RestoreCluster returns a cluster to the state in one of its own backups. The hosts need room
+// for one more control plane node.
+func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error) {
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+	return s.restore(ctx, s.Writer, cl, op.BackupID, "a restore was requested")
+}
+
+// restore starts a restore in the transaction that replaces the first control plane node, so
+// nothing changes if that node does not fit. The kind replaces the others.
+func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, backupID, why string) (*model.Task, error) {
+	b, hidden, err := completed(c.Store, cl.ProjectID, backupID)
+	if err != nil {
+		return nil, err
+	}
+	if b.ClusterID != cl.ID {
+		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s is of another cluster, %s (%s)", b.Name, b.ClusterName, b.ClusterID).
+			WithAction("restore it into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
+	}
+	if cl.State == model.ClusterPendingDelete {
+		return nil, model.Errorf(model.CodeStateError, "cluster %s is being deleted", cl.Name).
+			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
+	}
+	if err := c.Files.verify(ctx, b); err != nil {
+		return nil, err
+	}
+	k, v, err := c.view(cl)
+	if err != nil {
+		return nil, err
+	}
+	retired, err := k.PlanRestore(v, b, hidden.Origin)
+	if err != nil {
+		return nil, err
+	}
+	task := c.restoreTask(cl)
+	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
+	changed := model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", cl.Name).WithAction("check the cluster, and try again")
+	start := func(tx *store.Tx, now *model.Cluster) error {
+		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
+			return changed
+		}
+		now.Restore = &model.RunningRestore{BackupID: b.ID, StartedTime: c.Now(), Retired: retired}
+		hidden.removeAddOns(now)
+		return c.takeOver(tx, now, task)
+	}
+	err = changed
+	for _, n := range v.Nodes { // with strict anti-affinity, only some may have a host for their successor
+		if n.VM.Pool != "" || !cl.ControlPlane.Has(n.VM.Number) {
+			continue
+		}
+		_, _, err = c.Clusters.ReplaceNode(ctx, w, cl.ID, kind.Replacement{NodeID: n.VM.ID, Why: why}, start)
+		if !errors.Is(err, model.ErrorOf(model.CodeUnfulfillableAffinities)) {
+			break
+		}
+	}
+	return task, err
+}
+
+func (c *Core) restoreTask(cl *model.Cluster) *model.Task {
+	k, changing := c.Clusters.Kinds[cl.Type], cl.Clone()
+	changing.State = model.ClusterResizing
+	return c.NewTask(clusters.OpRestore, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{stepVerify}, k.Steps(changing), k.Removal(changing))...)
+}
+
+// takeOver makes a restore the cluster's task. It cancels the previous one, which may be waiting
+// for a control plane that will never answer.
+func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error {
+	b, _, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
+	if err != nil {
+		return err
+	}
+	canceled := model.Errorf(model.CodeConcurrentTask, "the cluster is being restored from backup %s", b.Name).With("task", task.ID)
+	if cl.Backup != nil {
+		err = errors.Join(remove(tx, cl.Backup.BackupID), c.EndOpen(tx, cl.Backup.BackupID, opCreate, canceled))
+	}
+	if cl.TaskID != "" {
+		err = errors.Join(err, tasks.EndByID(tx, cl.TaskID, canceled, c.Now()))
+	}
+	cl.State, cl.TaskID, cl.ErrorReason, cl.Backup = model.ClusterResizing, task.ID, "", nil
+	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
+	return errors.Join(err, tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
+}
+
+// Complete implements clusters.Backups.
+func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) error {
+	b, hidden, err := completed(c.Store, projectID, spec.BackupID)
+	if err != nil {
+		return err
+	}
+	if spec.AddOns == nil {
+		spec.AddOns = slices.AppendSeq([]string{}, maps.Keys(hidden.AddOns))
+		if len(spec.AddOnValues) == 0 {
+			spec.AddOnValues = hidden.AddOns
+		}
+	}
+	if spec.ImageID == "" {
+		spec.Version = cmp.Or(spec.Version, b.Version)
+	}
+	spec.PodCIDR, spec.ServiceCIDR = cmp.Or(spec.PodCIDR, b.PodCIDR), cmp.Or(spec.ServiceCIDR, b.ServiceCIDR)
+	return nil
+}
+
+// Inherit implements clusters.Backups.
+func (c *Core) Inherit(tx *store.Tx, cl *model.Cluster) (map[string]kind.Secret, error) {
+	b, hidden, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
+	if err != nil {
+		return nil, err
+	}
+	if b.Type != cl.Type {
+		return nil, model.Errorf(model.CodeInvalidEntity, "type must be %s, as in backup %s (was %s)", b.Type, b.Name, cl.Type)
+	}
+	k, image, err := c.restorer(cl)
+	if err != nil {
+		return nil, err
+	}
+	hidden.removeAddOns(cl)
+	_, err = k.PlanRestore(kind.View{Cluster: cl, Image: image}, b, hidden.Origin)
+	return hidden.Origin.Secrets, err
+}
+
+// removeAddOns makes a cluster remove the add-ons that only the backup has.
+func (s *secret) removeAddOns(cl *model.Cluster) {
+	for _, name := range slices.Sorted(maps.Keys(s.AddOns)) {
+		if cl.AddOn(name) == nil {
+			cl.AddOns = append(cl.AddOns, model.ClusterAddOn{Name: name, Removing: true})
+		}
+	}
+}
+
+// completed returns a backup of a project that can be restored.
+func completed(r store.Reader, projectID, id string) (*model.ClusterBackup, *secret, error) {
+	b, err := store.ClusterBackups.Get(r, id)
+	switch {
+	case errors.Is(err, store.ErrNotFound), err == nil && b.ProjectID != projectID:
+		return nil, nil, model.Errorf(model.CodeBackupNotFound, "backupId: the project has no backup %s", model.Clip(id)).
+			WithAction("see 'pleiad cluster backup list'")
+	case err != nil:
+		return nil, nil, err
+	case b.State != model.StateReady:
+		return nil, nil, model.Errorf(model.CodeStateError, "backup %s is still running", b.Name).WithAction("wait until it is READY")
+	}
+	hidden, err := Secrets.Get(r, id)
+	return b, hidden, err
+}

@@ -1,0 +1,113 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// DefaultLimit is the default of Service.Limit.
+const DefaultLimit = 10 << 30
+
+// UploadBackup receives size bytes from the node that takes a backup, and completes the backup.
+func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int64, r io.Reader) error {
+	if size <= 0 {
+		return model.Errorf(model.CodeInvalidEntity, "Content-Length must be 1 or more (was %d)", size)
+	}
+	if err := s.reserve(ctx, nodeID, id, size); err != nil {
+		return err
+	}
+	if err := s.Files.write(id, size, r); err != nil {
+		return err
+	}
+	defer s.Files.queue.Add(id) // deletes the file if the backup was canceled in the meantime
+	return s.Update(ctx, func(tx *store.Tx) error {
+		b, err := assigned(tx, nodeID, id)
+		if err != nil {
+			return err
+		}
+		b.State, b.Replicas = model.StateReady, []string{s.Files.replica}
+		return errors.Join(store.ClusterBackups.Put(tx, b), s.end(tx, b, nil))
+	})
+}
+
+// reserve counts a backup against its project's limit. It records the size before it adds up all
+// sizes, so that concurrent uploads see each other.
+func (s *Service) reserve(ctx context.Context, nodeID, id string, size int64) error {
+	var projectID string
+	err := s.Update(ctx, func(tx *store.Tx) error {
+		b, err := assigned(tx, nodeID, id)
+		if err != nil {
+			return err
+		}
+		if b.Size != 0 && b.Size != size {
+			return model.Errorf(model.CodeInvalidEntity, "Content-Length must be %d, as in the first attempt (was %d)", b.Size, size)
+		}
+		b.Size, projectID = min(size, s.Limit), b.ProjectID // a false size must not overflow the sum
+		return store.ClusterBackups.Put(tx, b)
+	})
+	if err != nil {
+		return err
+	}
+	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "projectId", Value: projectID})
+	var used int64
+	for _, b := range all {
+		if b.ID != id {
+			used += b.Size
+		}
+	}
+	if err != nil || size <= s.Limit-used {
+		return err
+	}
+	cause := model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit is %d MiB, and %d MiB are in use", (size-1)>>20+1, s.Limit>>20, used>>20).
+		WithAction("delete backups, keep fewer with 'pleiad cluster backup schedule', or ask an operator to raise --backup-limit")
+	return errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, id, cause) }))
+}
+
+// assigned returns a running backup if this node takes it.
+func assigned(r store.Reader, nodeID, id string) (*model.ClusterBackup, error) {
+	_, cl, err := nodeOf(r, nodeID)
+	if err != nil {
+		return nil, err
+	}
+	if cl.Backup == nil || *cl.Backup != (model.RunningBackup{BackupID: id, NodeID: nodeID}) {
+		return nil, model.Errorf(model.CodeAccessForbidden, "node %s is not taking backup %q", nodeID, model.Clip(id))
+	}
+	return store.ClusterBackups.Get(r, id)
+}
+
+// DownloadBackup writes a backup for a control plane node of a cluster that is restored from it.
+func (s *Service) DownloadBackup(nodeID, id string, w io.Writer) error {
+	vm, cl, err := nodeOf(s.Store, nodeID)
+	if err != nil {
+		return err
+	}
+	if cl.Restore == nil || cl.Restore.BackupID != id || vm.Pool != "" {
+		return model.Errorf(model.CodeAccessForbidden, "node %s is not restoring backup %q", nodeID, model.Clip(id))
+	}
+	return s.ExportBackup(id, w)
+}
+
+// ExportBackup writes a backup for another replica.
+func (s *Service) ExportBackup(id string, w io.Writer) error {
+	b, err := store.Lookup(s.Store, store.ClusterBackups, id, model.CodeBackupNotFound)
+	if err != nil {
+		return err
+	}
+	return s.Files.read(b, w)
+}
+
+func nodeOf(r store.Reader, id string) (*model.VM, *model.Cluster, error) {
+	vm, err := store.Lookup(r, store.VMs, id, model.CodeVMNotFound)
+	if err != nil {
+		return nil, nil, err
+	}
+	cl, err := store.Lookup(r, store.Clusters, vm.ClusterID, model.CodeClusterNotFound)
+	return vm, cl, err
+}
+
+// Run keeps this replica's files in sync with the store until ctx ends.
+func (s *Service) Run(ctx context.Context) { s.Files.run(ctx, s.Writer) }

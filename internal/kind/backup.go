@@ -1,0 +1,32 @@
+package kind
+
+import "github.com/pleiad/pleiad/internal/model"
+
+// Restorer is a Kind whose clusters can be backed up and restored. Its decisions carry out
+// Cluster.Backup and Cluster.Restore, with plan.Transfer steps for the file.
+type Restorer interface {
+	// SupportsBackups reports whether the nodes of an image can take and restore backups.
+	SupportsBackups(image *model.NodeImage) bool
+
+	// PlanBackup returns the node that can take a backup now, and what a restore will need.
+	PlanBackup(v View) (nodeID string, origin Origin, err error)
+
+	// BackupFailure returns why the running backup cannot succeed, or nil.
+	BackupFailure(v View) *model.Error
+
+	// PlanRestore returns the ids of the nodes that a restore replaces, or refuses the backup.
+	// For a new cluster, the view has only Cluster and Image.
+	PlanRestore(v View, backup *model.ClusterBackup, origin Origin) (retired []string, err error)
+
+	// Lost returns why only a restore can repair the cluster, or "". A restore discards recent
+	// changes, so the kind must be certain.
+	Lost(v View) string
+}
+
+// Origin describes a cluster at the time of a backup.
+type Origin struct {
+	// Nodes are the ids of the nodes that can keep running when the backup is restored.
+	Nodes []string `json:"nodes,omitempty"`
+	// Secrets are inherited by a cluster that is created from the backup.
+	Secrets map[string]Secret `json:"secrets,omitempty"`
+}

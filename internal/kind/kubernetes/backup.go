@@ -1,0 +1,111 @@
+package kubernetes
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// A backup holds the cluster's keys in etcd. A control plane node reads them with the API server's
+// credentials, so it works the same wherever etcd runs, and never includes another cluster.
+
+const (
+	stepSave   = "save"
+	stepUpload = "upload-backup"
+
+	// backupProgram is also the name of its component in the node image.
+	backupProgram = "etcd-backup"
+	backupFile    = "/var/lib/pleiad/backup.gz"
+	// backupTimeout limits each step that handles a backup, in seconds.
+	backupTimeout  = 600
+	backupAttempts = 3
+)
+
+var _ kind.Restorer = Kind{}
+
+// SupportsBackups is false for older images, whose agents would also refuse the steps.
+func (Kind) SupportsBackups(image *model.NodeImage) bool {
+	return image != nil && image.Components[backupProgram] != ""
+}
+
+// PlanBackup chooses the leader. A copy of the cluster inherits only the key that decrypts its
+// Secrets, so that no credential is valid in both.
+func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
+	s := newSituation(&v)
+	if !s.control.responsive() || !k.SupportsBackups(s.control.leader.Node.Image) {
+		return "", kind.Origin{}, model.Errorf(model.CodeStateError, "no control plane node of cluster %s can take a backup now", v.Cluster.Name).
+			WithAction("see the conditions in 'pleiad cluster show %s'", v.Cluster.Name)
+	}
+	origin := kind.Origin{Secrets: map[string]kind.Secret{secretEncryption: v.Secrets[secretEncryption]}}
+	for _, n := range s.nodes.registeredWorkers() {
+		origin.Nodes = append(origin.Nodes, n.Node.VM.ID)
+	}
+	return s.control.leader.Node.VM.ID, origin, nil
+}
+
+// BackupFailure gives up after a few attempts, or if the node is gone.
+func (Kind) BackupFailure(v kind.View) *model.Error {
+	for _, n := range newNodeSet(&v).all.withRole(RoleMaster) {
+		steps := backupSteps(v.Cluster, n)
+		if steps == nil || n.Health.Gone() || n.Health.LongSilent() {
+			continue
+		}
+		steps = slices.DeleteFunc(steps, func(s plan.Step) bool {
+			r := n.Node.Report.Result(s.ID)
+			return r == nil || r.Attempts < backupAttempts
+		})
+		return n.Node.Report.Failure(n.Spec.Name, plan.Plan{Steps: steps})
+	}
+	return model.Errorf(model.CodeNodeNotReporting, "the node that was taking the backup is gone").WithAction("try again")
+}
+
+// appendBackupSteps adds the running backup to its node's plan, where a failure cannot affect the cluster.
+func appendBackupSteps(c *model.Cluster, masters nodeList) {
+	for _, n := range masters {
+		for _, step := range backupSteps(c, n) {
+			n.Append(step)
+		}
+	}
+}
+
+// backupSteps returns the steps of the running backup, if this node takes it.
+func backupSteps(c *model.Cluster, n *node) []plan.Step {
+	if c.Backup == nil || c.Backup.NodeID != n.Node.VM.ID {
+		return nil
+	}
+	servers := []string{loopbackURL}
+	if hasEtcdNodes(c) {
+		servers = n.toldServers()
+	}
+	return []plan.Step{
+		{ID: stepSave, Title: "Save the cluster's objects", Command: &plan.Command{
+			Argv: []string{backupProgram, "-prefix", etcdPrefix(c), "save", backupFile},
+			Env:  append(etcdClientEnv(servers), "BACKUP="+c.Backup.BackupID), TimeoutSeconds: backupTimeout}},
+		{ID: stepUpload, Title: "Upload the backup",
+			Transfer: &plan.Transfer{BackupID: c.Backup.BackupID, Path: backupFile, Upload: true, TimeoutSeconds: backupTimeout}},
+	}
+}
+
+func etcdPrefix(c *model.Cluster) string {
+	if hasEtcdNodes(c) {
+		return "/clusters/" + c.ID + "/"
+	}
+	return "/registry/"
+}
+
+// etcdClientEnv returns the environment in which a program uses etcd as the API server does.
+func etcdClientEnv(servers []string) []string {
+	return []string{"ETCDCTL_ENDPOINTS=" + strings.Join(servers, ","), "ETCDCTL_CACERT=" + pkiDir + "/etcd/ca.crt",
+		"ETCDCTL_CERT=" + pkiDir + "/apiserver-etcd-client.crt", "ETCDCTL_KEY=" + pkiDir + "/apiserver-etcd-client.key"}
+}
+
+// registeredWorkers returns the wanted workers that have been Ready. It does not need their plans.
+func (s *nodeSet) registeredWorkers() nodeList {
+	return slices.DeleteFunc(s.kube.withRole(RoleWorker), func(n *node) bool {
+		r := n.Node.Report.Result(stepReady)
+		return r == nil || r.State != plan.StepDone
+	})
+}
