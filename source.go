@@ -10,4 +10,5 @@ import "embed"
 //go:embed go.mod go.sum cmd/pleiad-agent/*.go
 //go:embed internal/atomicfile/*.go internal/model/*.go internal/plan/*.go
 //go:embed internal/node/*.go internal/node/bootstrap/*.go internal/node/wire/*.go
+//go:embed cmd/pleiad-csi/*.go internal/csi/*.go
 var NodeSource embed.FS

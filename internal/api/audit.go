@@ -100,7 +100,7 @@ func (n *note) describeRequest() {
 func auditBody(ctx context.Context, body any) error {
 	n := noteOf(ctx)
 	switch b := body.(type) {
-	case model.TenantCreateSpec, model.ProjectCreateSpec:
+	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation:
 	case model.ClusterUpdateSpec:
 		return nil // the URL of a proxy may contain a password
 	case model.ClusterCreateSpec:

@@ -20,6 +20,7 @@ const (
 	user    audience = "user"    // a user or a service account with a token
 	node    audience = "node"    // an agent with the client certificate of its node
 	replica audience = "replica" // another replica with its client certificate
+	storage audience = "storage" // the storage add-on of a cluster with its token
 )
 
 // identify authenticates the caller, applies their limits, and returns a context that holds them.
@@ -36,6 +37,8 @@ func (s *server) identify(rt route, r *http.Request) (context.Context, error) {
 		return checkUser(s, rt, r)
 	case node:
 		return checkNode(s, r)
+	case storage:
+		return checkStorage(s, rt, r)
 	case replica:
 		return r.Context(), checkReplica(s, r)
 	}
@@ -53,22 +56,15 @@ func (s *server) catchUp(ctx context.Context, rt route) error {
 
 // authenticate returns the current rights of the user who sent a request.
 func (s *server) authenticate(rt route, r *http.Request) (*rights, error) {
-	header := r.Header.Get("Authorization")
-	if cookie, err := r.Cookie(sessionCookie); err == nil && header == "" {
+	if cookie, err := r.Cookie(sessionCookie); err == nil && r.Header.Get("Authorization") == "" {
 		if err := checkOrigin(r); err != nil {
 			return nil, err
 		}
 		return s.verify(r.Context(), rt, s.Browsers.Resume, cookie.Value)
 	}
-	if header == "" {
-		return nil, model.Errorf(model.CodeMissingAuthToken, "the request has no access token").
-			WithAction("send one in the header Authorization: Bearer TOKEN")
-	}
-	scheme, token, _ := strings.Cut(header, " ")
-	token = strings.TrimSpace(token)
-	if !strings.EqualFold(scheme, "Bearer") || token == "" {
-		return nil, model.Errorf(model.CodeMalformedAuthToken, "the Authorization header has no bearer token").
-			WithAction("send Authorization: Bearer TOKEN")
+	token, err := bearerToken(r)
+	if err != nil {
+		return nil, err
 	}
 	return s.verify(r.Context(), rt, s.Authenticator.Authenticate, token)
 }
@@ -94,6 +90,21 @@ func reauthorize(s *server, r *http.Request) (*rights, error) {
 		return nil, err
 	}
 	return caller, caller.require(r.Context(), rt.rule, r.PathValue("id"))
+}
+
+func bearerToken(r *http.Request) (string, error) {
+	header := r.Header.Get("Authorization")
+	if header == "" {
+		return "", model.Errorf(model.CodeMissingAuthToken, "the request has no access token").
+			WithAction("send one in the header Authorization: Bearer TOKEN")
+	}
+	scheme, token, _ := strings.Cut(header, " ")
+	token = strings.TrimSpace(token)
+	if !strings.EqualFold(scheme, "Bearer") || token == "" {
+		return "", model.Errorf(model.CodeMalformedAuthToken, "the Authorization header has no bearer token").
+			WithAction("send Authorization: Bearer TOKEN")
+	}
+	return token, nil
 }
 
 func checkUser(s *server, rt route, r *http.Request) (context.Context, error) {

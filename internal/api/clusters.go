@@ -23,6 +23,7 @@ type Clusters interface {
 	ResumeCluster(ctx context.Context, id string) (*model.Task, error)
 	TriggerMaintenance(ctx context.Context, clusterID string) (*model.Task, error)
 	DeleteCluster(ctx context.Context, id string) (*model.Task, error)
+	DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error)
 	IssueCredential(ctx context.Context, clusterID string, user model.ClusterUser) (model.ClusterCredential, error)
 }
 
@@ -57,13 +58,32 @@ func clusterRoutes(s *server) {
 	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
 	act(s, n.op("resumeCluster", "POST /v1/clusters/{id}/resume", "Resume a failed cluster from the step that failed"), n, s.Clusters.ResumeCluster)
 	act(s, n.op("triggerMaintenance", "POST /v1/clusters/{id}/trigger_maintenance", "Check a cluster now and repair it if necessary"), n, s.Clusters.TriggerMaintenance)
-	act(s, n.op("deleteCluster", "DELETE /v1/clusters/{id}", "Delete a cluster in any state"), n, s.Clusters.DeleteCluster)
+	deleteClusterRoute(s)
 	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", "List the nodes of a cluster"), n, "clusterId", vms)
 	listIn(s, n.op("listClusterTasks", "GET /v1/clusters/{id}/tasks", "List the tasks of a cluster"), n, "entityId", tasks, "state")
 	addOnRoutes(s)
 	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
 	credentialRoutes(s)
 	poolRoutes(s)
+}
+
+func deleteClusterRoute(s *server) {
+	type input struct {
+		ID      string `path:"id"`
+		Volumes string `query:"volumes" enum:"keep,delete" default:"keep" doc:"Whether the project keeps the cluster's volumes and their snapshots."`
+	}
+	o := clusters.op("deleteCluster", "DELETE /v1/clusters/{id}", "Delete a cluster in any state")
+	o.DefaultStatus = http.StatusCreated
+	huma.Register(s.huma, o, func(ctx context.Context, in *input) (*answer[model.Task], error) {
+		switch {
+		case !validID(in.ID):
+			return answerTask(ctx, s)(nil, clusters.missing(in.ID))
+		case in.Volumes == "delete":
+			noteOf(ctx).entry.Detail = "with its volumes"
+			return answerTask(ctx, s)(s.Clusters.DeleteClusterAndVolumes(ctx, in.ID))
+		}
+		return answerTask(ctx, s)(s.Clusters.DeleteCluster(ctx, in.ID))
+	})
 }
 
 func credentialRoutes(s *server) {

@@ -10,6 +10,9 @@ import (
 // Disks is the service that manages persistent disks.
 type Disks interface {
 	CreateDisk(ctx context.Context, projectID string, spec model.DiskCreateSpec) (*model.Task, error)
+	ResizeDisk(ctx context.Context, id string, op model.DiskResizeOperation) (*model.Task, error)
+	CopyDisk(ctx context.Context, id string, spec model.DiskCopySpec) (*model.Task, error)
+	AssignDisk(ctx context.Context, id string, op model.DiskAssignOperation) (*model.Task, error)
 	DeleteDisk(ctx context.Context, id string) (*model.Task, error)
 }
 
@@ -32,6 +35,9 @@ func diskRoutes(s *server) {
 	listIn(s, disks.op("listDisks", "GET /v1/projects/{id}/disks", "List the persistent disks of a project"), projects, "projectId", disks, "name")
 	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", "Create a persistent disk"), projects, s.Disks.CreateDisk)
 	get(s, disks.op("getDisk", "GET /v1/disks/{id}", "Show a persistent disk"), disks)
+	change(s, disks.op("resizeDisk", "POST /v1/disks/{id}/resize", "Enlarge a persistent disk"), disks, s.Disks.ResizeDisk)
+	change(s, disks.op("copyDisk", "POST /v1/disks/{id}/copy", "Create a clone or a snapshot of a persistent disk"), disks, s.Disks.CopyDisk)
+	change(s, disks.op("assignDisk", "POST /v1/disks/{id}/assign", "Make a persistent disk a volume of a cluster, or take it back"), disks, s.Disks.AssignDisk)
 	act(s, disks.op("deleteDisk", "DELETE /v1/disks/{id}", "Delete a persistent disk that is not attached to a VM"), disks, s.Disks.DeleteDisk)
 	listIn(s, disks.op("listDiskTasks", "GET /v1/disks/{id}/tasks", "List the tasks of a persistent disk"), disks, "entityId", tasks, "state")
 }

@@ -170,8 +170,17 @@ var table = []struct {
 	{"GET /v1/projects/{id}/disks", projectReaders, "/v1/projects/project/disks", ""},
 	{"POST /v1/projects/{id}/disks", projectWriters, "/v1/projects/project/disks", `{"name":"a","kind":"persistent-disk","flavor":"f","capacityGb":1}`},
 	{"GET /v1/disks/{id}", projectReaders, "/v1/disks/persistent-disk", ""},
+	{"POST /v1/disks/{id}/resize", projectWriters, "/v1/disks/persistent-disk/resize", `{"capacityGb":2}`},
+	{"POST /v1/disks/{id}/copy", projectWriters, "/v1/disks/persistent-disk/copy", `{"name":"a"}`},
+	{"POST /v1/disks/{id}/assign", projectWriters, "/v1/disks/persistent-disk/assign", `{"clusterId":"cluster"}`},
 	{"DELETE /v1/disks/{id}", projectWriters, "/v1/disks/persistent-disk", ""},
 	{"GET /v1/disks/{id}/tasks", projectReaders, "/v1/disks/persistent-disk/tasks", ""},
+	{"GET /cluster/v1/volumes", storageOnly, "", ""},
+	{"POST /cluster/v1/volumes", storageOnly, "", ""},
+	{"POST /cluster/v1/volumes/{id}/attach", storageOnly, "", ""},
+	{"POST /cluster/v1/volumes/{id}/detach", storageOnly, "", ""},
+	{"POST /cluster/v1/volumes/{id}/resize", storageOnly, "", ""},
+	{"DELETE /cluster/v1/volumes/{id}", storageOnly, "", ""},
 
 	{"POST /v1/tenants/{id}/set_security_groups", tenantOwners, "/v1/tenants/tenant/set_security_groups", `{"items":["a"]}`},
 	{"GET /v1/tenants/{id}/quota", tenantReaders, "/v1/tenants/tenant/quota", ""},
@@ -400,6 +409,9 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/vms/{id}/set_metadata":                   "SetMetadata vm map[a:b]",
 		"POST /v1/vms/{id}/tags":                           "AddTag vm t",
 		"POST /v1/projects/{id}/disks":                     "CreateDisk project a",
+		"POST /v1/disks/{id}/resize":                       "ResizeDisk persistent-disk 2",
+		"POST /v1/disks/{id}/copy":                         "CopyDisk persistent-disk a",
+		"POST /v1/disks/{id}/assign":                       "AssignDisk persistent-disk cluster",
 		"DELETE /v1/disks/{id}":                            "DeleteDisk persistent-disk",
 		"PATCH /v1/deployments/{id}":                       "UpdateDeployment pem",
 		"PATCH /v1/clusters/{id}":                          "UpdateCluster cluster http://proxy",
@@ -408,7 +420,7 @@ func TestServiceCalls(t *testing.T) {
 	}
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if method == http.MethodGet || strings.HasPrefix(path, "/node") || uploads(row.pattern) || row.allowed == anyone ||
+		if method == http.MethodGet || strings.HasPrefix(path, "/node") || row.allowed == storageOnly || uploads(row.pattern) || row.allowed == anyone ||
 			withoutTask[row.pattern] != 0 || issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
 			continue
 		}
@@ -449,7 +461,7 @@ func TestUnknownIDs(t *testing.T) {
 	for _, row := range table {
 		method, pattern, _ := strings.Cut(row.pattern, " ")
 		noun := strings.Split(strings.TrimPrefix(pattern, "/v1/"), "/")[0]
-		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly || row.allowed == nodesOnly {
+		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly || row.allowed == storageOnly || row.allowed == nodesOnly {
 			continue
 		}
 		for _, id := range []string{"nothing", "no%2Fthing", "a%00b", strings.Repeat("x", 65), "%2e%2e%2fvms"} {

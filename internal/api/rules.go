@@ -276,9 +276,19 @@ var rules = map[string]rule{
 	"PATCH /v1/vms/{id}/iam":         need(policy.Grant, vms),
 	"DELETE /v1/vms/{id}":            need(policy.Delete, vms),
 
-	"GET /v1/disks/{id}":       need(policy.View, disks),
-	"GET /v1/disks/{id}/tasks": need(policy.View, disks),
-	"DELETE /v1/disks/{id}":    need(policy.Delete, disks),
+	"GET /v1/disks/{id}":         need(policy.View, disks),
+	"GET /v1/disks/{id}/tasks":   need(policy.View, disks),
+	"DELETE /v1/disks/{id}":      need(policy.Delete, disks),
+	"POST /v1/disks/{id}/resize": need(policy.Change, disks),
+	"POST /v1/disks/{id}/copy":   need(policy.Use, disks),
+	"POST /v1/disks/{id}/assign": need(policy.Use, disks),
+
+	"GET /cluster/v1/volumes":              {audience: storage},
+	"POST /cluster/v1/volumes":             {audience: storage},
+	"POST /cluster/v1/volumes/{id}/attach": {audience: storage},
+	"POST /cluster/v1/volumes/{id}/detach": {audience: storage},
+	"POST /cluster/v1/volumes/{id}/resize": {audience: storage},
+	"DELETE /cluster/v1/volumes/{id}":      {audience: storage},
 
 	"GET /v1/tasks":             anyUser,
 	"GET /v1/tasks/{id}":        need(policy.View, tasks),
@@ -339,6 +349,8 @@ func referencesOf(body any) (all []reference) {
 		localities = slices.Concat(b.Affinities, b.AntiAffinities)
 	case model.VMDiskOperation:
 		add(need(policy.Use, disks), b.DiskID)
+	case model.DiskAssignOperation:
+		add(need(policy.Use, clusters), b.ClusterID)
 	case model.DiskCreateSpec:
 		localities = b.Affinities
 	}

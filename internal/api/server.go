@@ -82,6 +82,7 @@ func newServer(cfg Config) *server {
 	caRoutes(s)
 	backupRoutes(s)
 	agentRoutes(s)
+	volumeRoutes(s)
 	peerRoutes(s)
 	documentRoutes(s)
 	s.photon = compat.New(http.HandlerFunc(s.serve), s.decline)

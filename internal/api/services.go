@@ -55,6 +55,8 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
+	Volumes         Volumes
+	AddOnTokens     AddOnTokens
 	Tasks           Tasks
 	Previews        Previews
 	History         History
@@ -87,6 +89,8 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,
+		Volumes:         c.Volumes,
+		AddOnTokens:     c.Clusters,
 		Tasks:           c,
 		Previews:        c.Clusters,
 		History:         c.History,

@@ -53,7 +53,7 @@ func init() { register(forTenants, clusterCommand) }
 func clusterCommand(s *session) *cobra.Command {
 	listVMs := vmsOf(s, clusters, client.Clusters.VMs)
 	listVMs.Aliases = []string{"list_vms"}
-	return clusters.command(s, clusterCreate(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
+	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }

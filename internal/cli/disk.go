@@ -33,16 +33,20 @@ var disks = resource[model.Disk, client.Disks]{
 		{"Error", func(d model.Disk) string { return errorText(d.Error) }},
 		{"Conditions", func(d model.Disk) string { return conditionsText(d.Conditions) }},
 	},
-	state:  func(d model.Disk) string { return string(d.State) },
-	list:   client.Disks.List,
-	get:    client.Disks.Get,
-	remove: client.Disks.Delete,
-	tasks:  client.Disks.Tasks,
+	optional:   []column[model.Disk]{{"Claim", claimText}, {"Source", sourceText}},
+	otherNames: func(d model.Disk) []string { return strings.Fields(d.Claim) },
+	state:      func(d model.Disk) string { return string(d.State) },
+	list:       client.Disks.List,
+	get:        client.Disks.Get,
+	remove:     client.Disks.Delete,
+	tasks:      client.Disks.Tasks,
 }
 
 func init() { register(forTenants, diskCommand) }
 
-func diskCommand(s *session) *cobra.Command { return disks.command(s, diskCreate(s)) }
+func diskCommand(s *session) *cobra.Command {
+	return disks.command(s, diskCreate(s), diskResize(s), diskSnapshot(s), diskClone(s), diskAssign(s), diskUnassign(s))
+}
 
 func diskCreate(s *session) *cobra.Command {
 	var spec model.DiskCreateSpec

@@ -74,6 +74,11 @@ func (f *fakeClusters) DeleteCluster(_ context.Context, id string) (*model.Task,
 	return doneTask("DELETE_CLUSTER", "cluster", id), nil
 }
 
+func (f *fakeClusters) DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error) {
+	f.requests.record("delete the volumes")
+	return f.DeleteCluster(ctx, id)
+}
+
 func (f *fakeClusters) IssueCredential(_ context.Context, _ string, u model.ClusterUser) (model.ClusterCredential, error) {
 	c := model.ClusterCredential{Subject: u.Subject, Endpoint: "https://100.64.10.20:6443", CA: "ca", ExpiresTime: time.Now().Add(time.Hour).UnixMilli()}
 	if u.BreakGlass != nil {
@@ -167,6 +172,21 @@ type fakeDisks struct {
 func (f *fakeDisks) CreateDisk(_ context.Context, _ string, spec model.DiskCreateSpec) (*model.Task, error) {
 	f.requests.record(spec)
 	return doneTask("CREATE_DISK", "persistent-disk", f.ids.next()), nil
+}
+
+func (f *fakeDisks) ResizeDisk(_ context.Context, id string, op model.DiskResizeOperation) (*model.Task, error) {
+	f.requests.record(op)
+	return doneTask("RESIZE_DISK", "persistent-disk", id), nil
+}
+
+func (f *fakeDisks) CopyDisk(_ context.Context, id string, spec model.DiskCopySpec) (*model.Task, error) {
+	f.requests.record(spec)
+	return doneTask("CREATE_DISK", "persistent-disk", id), nil
+}
+
+func (f *fakeDisks) AssignDisk(_ context.Context, id string, op model.DiskAssignOperation) (*model.Task, error) {
+	f.requests.record(op)
+	return doneTask("ASSIGN_DISK", "persistent-disk", id), nil
 }
 
 func (f *fakeDisks) DeleteDisk(_ context.Context, id string) (*model.Task, error) {

@@ -35,6 +35,8 @@ type resource[T, C any] struct {
 	// name is inserted as the second column, but only in human-readable output, because scripts
 	// rely on column positions.
 	name *column[T]
+	// optional columns are appended in human-readable output, unless they are empty.
+	optional []column[T]
 	// state returns an object's state, for the totals below the table; may be nil.
 	state func(T) string
 
@@ -160,6 +162,11 @@ func (r resource[T, C]) forOutput(p *printer, columns []column[T], items ...T) [
 			if value := r.scripted[c.title]; value != nil {
 				columns[i].value = value
 			}
+		}
+	}
+	for _, c := range r.optional {
+		if p.format == formatTable && slices.ContainsFunc(items, func(v T) bool { return c.value(v) != "" }) {
+			columns = append(slices.Clip(columns), c)
 		}
 	}
 	if r.name == nil || p.format != formatTable || !slices.ContainsFunc(items, func(v T) bool { return r.name.value(v) != "" }) {

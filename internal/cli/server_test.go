@@ -100,6 +100,7 @@ type testServer struct {
 	zones            *memSource[model.Zone]
 	flavors          *memSource[model.Flavor]
 	clusters         *memSource[model.Cluster]
+	disks            *memSource[model.Disk]
 	tasks            *memSource[model.Task]
 	replicas         *memSource[model.Replica]
 	deployments      *memSource[model.Deployment]
@@ -112,6 +113,9 @@ type testServer struct {
 func newTestServer(t *testing.T) *testServer {
 	t.Helper()
 	s := &testServer{
+		disks: newMemSource(func(v *model.Disk) string { return v.ID }, model.Disk{
+			Meta: meta(diskID, "data"), State: model.DiskDetached, Flavor: "ssd", CapacityGB: 20, ProjectID: projectID,
+			Host: "100.64.7.11:8443", Datastore: "default"}),
 		requests: &recorder{},
 		backups: &fakeBackups{
 			backup: demoBackup,
@@ -181,6 +185,7 @@ func (s *testServer) config() api.Config {
 			VMs:             &fakeVMs{ids: ids, requests: s.requests},
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
+			Volumes:         struct{ api.Volumes }{},
 			Accounts:        struct{ api.Accounts }{},
 			Authority:       struct{ api.Authority }{},
 		},
@@ -231,9 +236,7 @@ func (s *testServer) sources() []api.Override {
 			Meta: meta(subnetID, "nodes"), State: model.StateReady, PortGroups: model.PortGroups{Names: []string{"br0"}}, CIDR: "100.64.10.0/24"})),
 		api.ReadFrom(s.deployments),
 		api.ReadFrom(newMemSource(func(v *model.VM) string { return v.ID }, nodes...)),
-		api.ReadFrom(newMemSource(func(v *model.Disk) string { return v.ID }, model.Disk{
-			Meta: meta(diskID, "data"), State: model.DiskDetached, Flavor: "ssd", CapacityGB: 20, ProjectID: projectID,
-			Host: "100.64.7.11:8443", Datastore: "default"})),
+		api.ReadFrom(s.disks),
 	}
 }
 

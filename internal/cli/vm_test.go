@@ -22,6 +22,11 @@ func TestVMSpecs(t *testing.T) {
 		{[]string{"vm", "attach-disk", workerID, "-d", "data", "--path", "/data"}, `{"diskId":"` + diskID + `","arguments":{"path":"/data"}}`},
 		{[]string{"vm", "create-image", workerID, "-n", "golden"}, `{"name":"golden","replicationType":"EAGER"}`},
 		{[]string{"vm", "set-metadata", workerID, "-m", "a:b"}, `{"metadata":{"a":"b"}}`},
+		{[]string{"disk", "resize", "data", "-c", "30"}, `{"capacityGb":30}`},
+		{[]string{"disk", "snapshot", "data", "-n", "monday"}, `{"name":"monday","snapshot":true}`},
+		{[]string{"disk", "clone", "data", "-n", "test", "-c", "30"}, `{"name":"test","capacityGb":30}`},
+		{[]string{"disk", "assign", "data", "--cluster", clusterID}, `{"clusterId":"` + clusterID + `"}`},
+		{[]string{"disk", "unassign", "data"}, `{}`},
 		{[]string{"disk", "create", "-n", "more", "-f", "ssd", "-c", "10", "-a", "vm:1", "-s", "fast"},
 			`{"name":"more","kind":"persistent-disk","flavor":"ssd","capacityGb":10,"tags":["fast"],"affinities":[{"kind":"vm","id":"1"}]}`},
 	} {

@@ -58,6 +58,11 @@ func (k Clusters) TriggerMaintenance(ctx context.Context, id string) (*model.Tas
 	return k.c.create(ctx, at("clusters", id, "trigger_maintenance"), nil)
 }
 
+// DeleteWithVolumes deletes a cluster, its volumes and their snapshots. Delete keeps them.
+func (k Clusters) DeleteWithVolumes(ctx context.Context, id string) (*model.Task, error) {
+	return k.c.remove(ctx, at("clusters", id)+"?volumes=delete")
+}
+
 // VMs lists a cluster's nodes.
 func (k Clusters) VMs(ctx context.Context, id string) ([]model.VM, error) {
 	return all[model.VM](ctx, k.c, at("clusters", id, "vms"))

@@ -21,3 +21,18 @@ func (d Disks) List(ctx context.Context, projectID string) ([]model.Disk, error)
 func (d Disks) Create(ctx context.Context, projectID string, spec model.DiskCreateSpec) (*model.Task, error) {
 	return d.c.create(ctx, at("projects", projectID, "disks"), spec)
 }
+
+// Resize enlarges a persistent disk.
+func (d Disks) Resize(ctx context.Context, id string, op model.DiskResizeOperation) (*model.Task, error) {
+	return d.c.create(ctx, at("disks", id, "resize"), op)
+}
+
+// Copy creates a clone or a snapshot of a persistent disk.
+func (d Disks) Copy(ctx context.Context, id string, spec model.DiskCopySpec) (*model.Task, error) {
+	return d.c.create(ctx, at("disks", id, "copy"), spec)
+}
+
+// Assign makes a persistent disk a volume of a cluster, or of none if clusterID is empty.
+func (d Disks) Assign(ctx context.Context, id, clusterID string) (*model.Task, error) {
+	return d.c.create(ctx, at("disks", id, "assign"), model.DiskAssignOperation{ClusterID: clusterID})
+}

@@ -30,11 +30,13 @@ import (
 	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/control/usage"
 	"github.com/pleiad/pleiad/internal/control/vms"
+	"github.com/pleiad/pleiad/internal/control/volumes"
 	"github.com/pleiad/pleiad/internal/control/warm"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -102,6 +104,7 @@ type Controller struct {
 	Images     *images.Service
 	VMs        *vms.Service
 	Disks      *disks.Service
+	Volumes    *volumes.Service
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	AddOns     *addons.Service
@@ -174,6 +177,9 @@ func New(cfg Config) *Controller {
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups = backupCore
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
+	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
+		"storage": volumes.Input(nodes),
+	}
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
 		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
@@ -185,6 +191,8 @@ func New(cfg Config) *Controller {
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
 
 	tenancy := &tenancy.Service{Base: base, Writer: users, Ledger: ledger}
+	vmService := &vms.Service{Base: base, Writer: users, Ledger: ledger, Sessions: sessions}
+	diskService := &disks.Service{Base: base, Writer: users, Ledger: ledger}
 	auth := accounts.NewAuthenticator(base, users, cfg.Identity.Tokens, cfg.Providers)
 	meter := usage.New(base, sessions)
 	warmPools := &warm.Service{Core: core, Writer: users}
@@ -197,8 +205,9 @@ func New(cfg Config) *Controller {
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
 		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger},
-		VMs:        &vms.Service{Base: base, Writer: users, Ledger: ledger, Sessions: sessions},
-		Disks:      &disks.Service{Base: base, Writer: users, Ledger: ledger},
+		VMs:        vmService,
+		Disks:      diskService,
+		Volumes:    &volumes.Service{Base: base, Disks: diskService, VMs: vmService, Tenancy: tenancy},
 		Orphans:    &orphans.Service{Base: base, Writer: users},
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,

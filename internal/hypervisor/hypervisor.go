@@ -66,8 +66,11 @@ type Driver interface {
 	// ConsoleTail returns the end of the VM's console output, at most max bytes.
 	ConsoleTail(ctx context.Context, id string, max int) (string, error)
 
-	// CreateDisk creates an empty persistent disk. It succeeds if a disk with that ID exists.
+	// CreateDisk creates a persistent disk. It succeeds if a disk with that ID exists.
 	CreateDisk(ctx context.Context, spec DiskSpec) error
+	// GrowDisk enlarges a disk to size bytes, even while it is attached. It succeeds if the disk
+	// has that size, and returns Unsupported if it is larger.
+	GrowDisk(ctx context.Context, id string, size int64) error
 	// Disks lists all persistent disks of Pleiad on this host, including those of other
 	// installations.
 	Disks(ctx context.Context) ([]Disk, error)
@@ -210,6 +213,10 @@ type DiskSpec struct {
 	Datastore string
 	// Owner is the ID of our installation, which identifies its orphaned disks.
 	Owner string
+	// Source is the ID of a disk on the same datastore. If it is set, CreateDisk makes an
+	// independent copy of that disk at one instant, and ignores Size. A host that cannot do this
+	// while the source is attached returns Unsupported.
+	Source string
 }
 
 // DiskAt is a disk and its place in a VM.
@@ -225,6 +232,9 @@ type Disk struct {
 	Owner string
 	// VMs has the IDs of the VMs that the disk is attached to.
 	VMs []string
+	// Serial is the end of the serial number that a VM with its own kernel sees. It is empty
+	// for a system container, and may be empty while the disk is detached.
+	Serial string
 }
 
 // PowerState of a VM on the host.

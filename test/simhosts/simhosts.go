@@ -110,6 +110,8 @@ func (c hostCall) do(ctx context.Context, fleet *sim.Fleet) (a hostAnswer, err e
 		err = d.DeleteVM(ctx, c.ID)
 	case "CreateDisk":
 		err = d.CreateDisk(ctx, c.Disk.DiskSpec)
+	case "GrowDisk":
+		err = d.GrowDisk(ctx, c.ID, c.Disk.Size)
 	case "Disks":
 		a.Disks, err = d.Disks(ctx)
 	case "AttachDisk":
@@ -281,6 +283,11 @@ func (h remoteHost) DeleteVM(ctx context.Context, id string) error {
 
 func (h remoteHost) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
 	_, err := h.call(ctx, hostCall{Op: "CreateDisk", Disk: hypervisor.DiskAt{DiskSpec: spec}})
+	return err
+}
+
+func (h remoteHost) GrowDisk(ctx context.Context, id string, size int64) error {
+	_, err := h.call(ctx, hostCall{Op: "GrowDisk", ID: id, Disk: hypervisor.DiskAt{DiskSpec: hypervisor.DiskSpec{Size: size}}})
 	return err
 }
 

@@ -192,8 +192,17 @@ func (s *Service) TriggerMaintenance(ctx context.Context, id string) (*model.Tas
 	})
 }
 
-// DeleteCluster starts deleting a cluster, whatever state it is in.
+// DeleteCluster starts deleting a cluster, whatever state it is in. Its project keeps its volumes.
 func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, error) {
+	return s.delete(ctx, id, false)
+}
+
+// DeleteClusterAndVolumes is like DeleteCluster, but also deletes its volumes and their snapshots.
+func (s *Service) DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error) {
+	return s.delete(ctx, id, true)
+}
+
+func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.Task, error) {
 	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "cluster"}, stepDeleteVMs, stepForget)
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		tx.Frees()
@@ -218,7 +227,7 @@ func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, er
 				return err
 			}
 		}
-		cl.State, cl.TaskID = model.ClusterPendingDelete, task.ID
+		cl.State, cl.TaskID, cl.DeleteVolumes = model.ClusterPendingDelete, task.ID, volumes
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/disks"
 	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
@@ -85,6 +86,11 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			if v != nil {
 				wakeFor(v)
 			}
+		}
+	})
+	reconcile.Follow(w, store.Disks, func(e store.Event[model.Disk]) {
+		if e.Old != nil && e.Old.ClusterID != "" && (e.New == nil || e.New.ClusterID != e.Old.ClusterID) {
+			w.Wake(e.Old.ClusterID) // its deletion may be waiting for this
 		}
 	})
 	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
@@ -216,6 +222,9 @@ func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, cl *model.
 				tasks.SetStep(t, stepDeleteVMs, model.TaskStarted, model.Count(len(left), "VM")+" left"+why, nil, r.Now())
 			})
 		})
+	}
+	if n, err := disks.ReleaseVolumes(ctx, r.Base, w, cl); n > 0 || err != nil {
+		return err
 	}
 	return w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, cl.ID) })
 }

@@ -1,3 +1,3 @@
-// Package disks creates, moves and deletes persistent disks, which outlive the VMs that
-// they are attached to.
+// Package disks creates, copies, enlarges, moves and deletes persistent disks, which outlive
+// the VMs that they are attached to.
 package disks

@@ -84,7 +84,7 @@ func (r *Reconciler) Move(ctx context.Context, w *reconcile.Writer, to hyperviso
 		return err
 	}
 	spec := r.spec(d.Name, d.CapacityGB, copied)
-	err = Pipe(func(w io.Writer) error { return from.ExportDisk(ctx, d.Volume, w) },
+	err = hypervisor.Pipe(func(w io.Writer) error { return from.ExportDisk(ctx, d.Volume, w) },
 		func(r io.Reader) error { return to.ImportDisk(ctx, spec, r) })
 	if err == nil {
 		err = attach(copied.Volume)
@@ -149,28 +149,7 @@ func movingTo(tx *store.Tx, v *model.VM, diskID string) (*model.Disk, error) {
 	return d, err
 }
 
-var (
-	errNotMoving   = model.Errorf(model.CodeConcurrentTask, "the disk is no longer being moved")
-	errReaderEnded = errors.New("the reader ended the copy")
-)
-
-// Pipe connects a function that writes to one that reads. If both fail, the error of the
-// writer is returned, since it caused the other.
-func Pipe(write func(io.Writer) error, read func(io.Reader) error) error {
-	r, w := io.Pipe()
-	written := make(chan error, 1)
-	go func() {
-		err := write(w)
-		w.CloseWithError(err) // nil means EOF
-		written <- err
-	}()
-	err := read(r)
-	r.CloseWithError(errReaderEnded)
-	if failed := <-written; failed != nil && !errors.Is(failed, errReaderEnded) {
-		return failed
-	}
-	return err
-}
+var errNotMoving = model.Errorf(model.CodeConcurrentTask, "the disk is no longer being moved")
 
 // RemoveLeft removes a disk that was moved from its former host. If that fails, a sweep of
 // the host does it later.

@@ -1,25 +1,29 @@
 package disks
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
-	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
-	"github.com/pleiad/pleiad/internal/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 // noun is the name under which disks are reconciled.
 const noun = "disk"
 
+// Kind is the kind of a disk in the API.
+const Kind = "persistent-disk"
+
 const (
 	opCreate    = "CREATE_DISK"
 	opDelete    = "DELETE_DISK"
+	opResize    = "RESIZE_DISK"
+	opAssign    = "ASSIGN_DISK"
 	stepReserve = "RESERVE_RESOURCE"
 )
 
@@ -30,7 +34,7 @@ type Service struct {
 	Ledger *ledger.Ledger
 }
 
-// Reconciler creates and deletes persistent disks on their hosts.
+// Reconciler creates, enlarges and deletes persistent disks on their hosts.
 type Reconciler struct {
 	tasks.Base
 	Sessions *hosts.Sessions
@@ -38,95 +42,79 @@ type Reconciler struct {
 	Owner    string // id of this installation
 }
 
-// CreateDisk reserves quota and space for a persistent disk, and starts creating it.
-func (s *Service) CreateDisk(ctx context.Context, projectID string, spec model.DiskCreateSpec) (*model.Task, error) {
-	if err := model.ValidateName("name", spec.Name); err != nil {
-		return nil, err
-	}
-	if err := model.ValidateTags(spec.Tags); err != nil {
-		return nil, err
-	}
-	p, err := store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound)
-	if err != nil {
-		return nil, err
-	}
-	f, err := tenancy.FlavorNamed(s.Store, model.FlavorPersistentDisk, spec.Flavor, "flavor")
-	if err != nil {
-		return nil, err
-	}
-	cost, err := quota.DiskCost(f.Kind, f.Name, f.Cost, spec.CapacityGB)
-	if err != nil {
-		return nil, err
-	}
-	// The transaction checks the quota again. This check comes first so that a tenant over
-	// quota is not told about the operator's hosts.
-	if err := ledger.CheckQuota(p, cost); err != nil {
-		return nil, err
-	}
-	d := &model.Disk{Meta: s.NewMeta("persistent-disk", spec.Name), State: model.DiskCreating, Flavor: f.Name, Cost: cost.Lines(),
-		CapacityGB: spec.CapacityGB, VMs: []string{}, ProjectID: p.ID}
-	d.Tags = spec.Tags
-	node := placement.Node{Name: spec.Name, Resources: d.Reserved(), Tags: []string{model.UsageCloud}}
-	near := ledger.Locality{Store: s.Store, ProjectID: p.ID, Node: &node}
-	if err := near.Near(spec.Affinities, "vm", "datastore", "host", "availabilityZone"); err != nil {
-		return nil, err
-	}
-	task := s.NewTask(opCreate, model.Entity{ID: d.ID, Kind: d.Kind}, stepReserve, opCreate)
-	task.ProjectID, task.TenantID = p.ID, p.TenantID
-	tasks.SetStep(task, stepReserve, model.TaskCompleted, cost.String(), nil, s.Now())
-	request := placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{node}}
-	return task, s.Ledger.Place(ctx, request, func(places []placement.Placement) error {
-		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			p, err := store.Lookup(tx, store.Projects, projectID, model.CodeProjectNotFound)
-			if err != nil {
-				return err
-			}
-			if err := ledger.ReserveQuota(p, cost); err != nil {
-				return err
-			}
-			if _, err := store.Lookup(tx, store.Flavors, f.ID, model.CodeFlavorNotFound); err != nil {
-				return err
-			}
-			if err := s.Ledger.TakeCapacity(tx, places); err != nil {
-				return err
-			}
-			host, err := store.Lookup(tx, store.Hosts, places[0].HostID, model.CodeHostNotFound)
-			if err != nil {
-				return err
-			}
-			d.SetPlace(model.DiskPlace{Host: host.Title(), HostID: host.ID, Datastore: places[0].Datastore, Volume: d.ID})
-			return errors.Join(store.Disks.Put(tx, d), store.Projects.Put(tx, p), store.Tasks.Put(tx, task))
-		})
+// DeleteDisk deletes a disk that is attached to no VM and belongs to no cluster.
+func (s *Service) DeleteDisk(ctx context.Context, id string) (*model.Task, error) {
+	return s.Delete(ctx, "", id)
+}
+
+// Delete deletes a detached disk of the given cluster.
+func (s *Service) Delete(ctx context.Context, clusterID, id string) (*model.Task, error) {
+	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: Kind}, opDelete)
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		d, err := Owned(tx, clusterID, id)
+		if err != nil {
+			return err
+		}
+		return beginDelete(tx, s.Base, d, task)
 	})
 }
 
-// DeleteDisk deletes a disk that is attached to no VM.
-func (s *Service) DeleteDisk(ctx context.Context, id string) (*model.Task, error) {
-	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "persistent-disk"}, opDelete)
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		tx.Frees()
-		d, err := store.Lookup(tx, store.Disks, id, model.CodeDiskNotFound)
-		switch {
-		case err != nil:
-			return err
-		case d.Deleting:
-			return StateError(d, opDelete, "it is already being deleted")
-		case d.State == model.DiskAttached || len(d.VMs) > 0:
-			return StateError(d, opDelete, "it is attached to a VM").With("vm", d.VMs[0]).WithAction("detach it first")
-		}
-		if err := tasks.SetProject(tx, task, d.ProjectID); err != nil {
-			return err
-		}
-		err = s.EndOpen(tx, id, opCreate, model.Errorf(model.CodeConcurrentTask, "the disk is being deleted").With("task", task.ID))
-		d.Deleting = true
-		return errors.Join(err, store.Disks.Put(tx, d), store.Tasks.Put(tx, task))
-	})
+func beginDelete(tx *store.Tx, b tasks.Base, d *model.Disk, task *model.Task) error {
+	switch {
+	case d.Deleting:
+		return StateError(d, opDelete, "it is already being deleted")
+	case len(d.VMs) > 0:
+		return StateError(d, opDelete, "it is attached to a VM").With("vm", d.VMs[0]).WithAction("detach it first")
+	}
+	if err := cmp.Or(checkNotCopied(tx, d), tasks.SetProject(tx, task, d.ProjectID)); err != nil {
+		return err
+	}
+	d.Deleting = true
+	cause := model.Errorf(model.CodeConcurrentTask, "the disk is being deleted").With("task", task.ID)
+	return errors.Join(b.EndOpen(tx, d.ID, opCreate, cause), b.EndOpen(tx, d.ID, opResize, cause), store.Disks.Put(tx, d), store.Tasks.Put(tx, task))
+}
+
+// CheckWritable checks that a disk can be attached or enlarged now.
+func CheckWritable(tx *store.Tx, d *model.Disk, operation string) error {
+	if d.Snapshot {
+		return model.Errorf(model.CodeInvalidOperation, "disk %s is a snapshot, which cannot change", d.Name).
+			With("id", d.ID).WithAction("clone it, and use the clone")
+	}
+	return cmp.Or(checkSteady(d, operation), checkNotCopied(tx, d))
+}
+
+// checkSteady checks that a disk exists on its host, and that its place and size are not changing.
+func checkSteady(d *model.Disk, operation string) error {
+	switch {
+	case d.Deleting:
+		return StateError(d, operation, "it is being deleted")
+	case d.State != model.DiskDetached && d.State != model.DiskAttached:
+		return StateError(d, operation, "it must be DETACHED or ATTACHED")
+	case d.State == model.DiskDetached && len(d.VMs) > 0:
+		return busy(d, "attached")
+	case d.GrowingFromGB > 0:
+		return busy(d, "enlarged")
+	}
+	return nil
+}
+
+func checkNotCopied(tx *store.Tx, d *model.Disk) error {
+	copies, _, err := store.Disks.List(tx, store.Query{Index: "sourceId", Value: d.ID})
+	if slices.ContainsFunc(copies, func(c *model.Disk) bool { return c.State == model.DiskCreating && !c.Deleting }) {
+		return busy(d, "copied")
+	}
+	return err
+}
+
+func busy(d *model.Disk, participle string) error {
+	return model.Errorf(model.CodeConcurrentTask, "disk %s is being %s", d.Name, participle).With("id", d.ID).WithAction("try again when that has finished")
 }
 
 // StateError returns the error for an operation that a disk's state does not allow.
 func StateError(d *model.Disk, operation, why string) *model.Error {
 	return model.Errorf(model.CodeStateError, "disk %s is %s: %s", d.Name, d.State, why).
-		With("id", d.ID).With("kind", "persistent-disk").With("operation", operation).With("state", string(d.State))
+		With("id", d.ID).With("kind", Kind).With("operation", operation).With("state", string(d.State))
 }
 
 // SetAttached records which VM a disk is attached to, or none if vmID is empty. A disk that

@@ -36,7 +36,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.Disks, func(e store.Event[model.Disk]) {
 		switch {
 		case e.New == nil:
-		case e.Old == nil || e.Old.State != e.New.State:
+		case e.Old == nil || e.Old.State != e.New.State || e.New.GrowingFromGB > 0 && len(e.New.Conditions) == 0:
 			w.Wake(e.ID)
 		case e.New.Deleting && !e.Old.Deleting:
 			w.Restart(e.ID) // cancel any creation in progress
@@ -52,14 +52,14 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			r.Log.Error("cannot list disks", "error", err)
 		}
 		for _, d := range disks {
-			if d.Deleting || d.State == model.DiskCreating {
+			if d.Deleting || d.State == model.DiskCreating || d.GrowingFromGB > 0 {
 				w.Restart(d.ID)
 			}
 		}
 	})
 }
 
-// Reconcile creates or deletes a disk.
+// Reconcile creates, enlarges or deletes a disk.
 func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
 	d, err := store.Disks.Get(r.Store, id)
 	if err != nil {
@@ -72,6 +72,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		err = r.delete(ctx, w, d)
 	case d.State == model.DiskCreating:
 		err = r.create(ctx, w, d)
+	case d.GrowingFromGB > 0:
+		err = r.grow(ctx, w, d)
 	}
 	if hosts.Failed(err) {
 		w.Wake(hosts.Noun, d.HostID) // check whether the whole host is down
@@ -80,9 +82,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 }
 
 func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.Disk) error {
-	err := r.Sessions.Do(ctx, d.HostID, func(host hypervisor.Driver) error {
-		return host.CreateDisk(ctx, r.spec(d.Name, d.CapacityGB, d.Place()))
-	})
+	err := r.Sessions.Do(ctx, d.HostID, func(host hypervisor.Driver) error { return r.createOn(ctx, host, d) })
 	if err == nil {
 		return r.change(ctx, w, d.ID, func(tx *store.Tx, d *model.Disk) error {
 			d.State, d.Conditions = model.DiskDetached, nil
@@ -92,7 +92,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.D
 	if ctx.Err() != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
 	}
-	cause := model.AsError(err)
+	cause := causeOf(d, err)
 	if !hosts.IsRefused(err) && r.Now()-d.CreatedTime <= hosts.CreateDeadline.Milliseconds() {
 		return errors.Join(err, r.setCondition(ctx, w, d.ID, "Created", cause))
 	}
@@ -101,6 +101,31 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.D
 		d.State, d.Error = model.DiskError, cause
 		return r.EndOpen(tx, d.ID, opCreate, cause)
 	})
+}
+
+func (r *Reconciler) createOn(ctx context.Context, host hypervisor.Driver, d *model.Disk) error {
+	spec := r.spec(d.Name, d.CapacityGB, d.Place())
+	if d.SourceID == "" {
+		return host.CreateDisk(ctx, spec)
+	}
+	source, err := store.Disks.Get(r.Store, d.SourceID)
+	if err != nil {
+		return err
+	}
+	spec.Source = source.Volume
+	if err := host.CreateDisk(ctx, spec); err != nil || d.CapacityGB == source.CapacityGB {
+		return err
+	}
+	return host.GrowDisk(ctx, spec.ID, spec.Size)
+}
+
+// causeOf explains an error of a disk's host to the user.
+func causeOf(d *model.Disk, err error) *model.Error {
+	if errors.Is(err, hypervisor.ErrNotFound) {
+		return model.Errorf(model.CodeDiskNotFound, "host %s no longer has the content for disk %s", d.Host, d.Name).With("id", d.ID).
+			WithAction("ask an operator to check the host's storage")
+	}
+	return model.AsError(err)
 }
 
 // spec describes a disk to its host.

@@ -15,14 +15,19 @@ import (
 
 // AttachDisk attaches a persistent disk to a VM. A disk on another host is copied to the VM's host,
 // unless both hosts share its datastore.
-func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOperation) (task *model.Task, err error) {
+func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOperation) (*model.Task, error) {
+	return s.Attach(ctx, "", id, op)
+}
+
+// Attach is like AttachDisk, for a node and a volume of the given cluster.
+func (s *Service) Attach(ctx context.Context, clusterID, id string, op model.VMDiskOperation) (task *model.Task, err error) {
 	attach := func(places []placement.Placement) error {
-		task, err = s.begin(ctx, id, opAttachDisk, func(tx *store.Tx, v *model.VM) error { return s.prepareAttach(tx, v, op, places) })
+		task, err = s.beginFor(ctx, clusterID, id, opAttachDisk, func(tx *store.Tx, v *model.VM) error { return s.prepareAttach(tx, v, op, places) })
 		return err
 	}
 	v, verr := store.VMs.Get(s.Store, id)
 	d, derr := store.Disks.Get(s.Store, op.DiskID)
-	if verr != nil || derr != nil || slices.Contains(ledger.HostsOf(s.Store, d), v.HostID) || v.IsNode() || d.ProjectID != v.ProjectID {
+	if verr != nil || derr != nil || slices.Contains(ledger.HostsOf(s.Store, d), v.HostID) || v.ClusterID != clusterID || len(d.VMs) > 0 || d.ProjectID != v.ProjectID {
 		err = attach(nil)
 		return task, err
 	}
@@ -38,7 +43,7 @@ func (s *Service) AttachDisk(ctx context.Context, id string, op model.VMDiskOper
 // prepareAttach checks that a disk can be attached to a VM, and reserves it for the VM.
 // places is where the disk moves to, if it has to.
 func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperation, places []placement.Placement) error {
-	d, err := store.Lookup(tx, store.Disks, op.DiskID, model.CodeDiskNotFound)
+	d, err := disks.Owned(tx, v.ClusterID, op.DiskID)
 	switch {
 	case err != nil:
 		return err
@@ -46,6 +51,12 @@ func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperat
 		return model.Errorf(model.CodeDiskNotFound, "the project has no disk %s", model.Clip(op.DiskID)).With("id", model.Clip(op.DiskID))
 	case d.State != model.DiskDetached || len(d.VMs) > 0 || d.Deleting:
 		return disks.StateError(d, opAttachDisk, "it must be "+string(model.DiskDetached))
+	case v.IsNode() && len(volumesOf(tx, v)) >= model.MaxNodeVolumes:
+		return model.Errorf(model.CodeInsufficientCapacity, "node %s already has the maximum of %d volumes", v.Name, model.MaxNodeVolumes).
+			WithAction("use another node")
+	}
+	if err := disks.CheckWritable(tx, d, opAttachDisk); err != nil {
+		return err
 	}
 	at := model.AttachedDisk{ID: d.ID, Name: d.Name, Kind: model.FlavorPersistentDisk, Flavor: d.Flavor,
 		State: model.DiskDetached, CapacityGB: d.CapacityGB, Path: defaultPath(d.Name)}
@@ -99,13 +110,18 @@ func checkReleased(tx *store.Tx, d *model.Disk, v *model.VM) error {
 
 // DetachDisk detaches a persistent disk from a VM.
 func (s *Service) DetachDisk(ctx context.Context, id string, op model.VMDiskOperation) (*model.Task, error) {
-	return s.begin(ctx, id, opDetachDisk, func(tx *store.Tx, v *model.VM) error {
-		if _, err := store.Lookup(tx, store.Disks, op.DiskID, model.CodeDiskNotFound); err != nil {
+	return s.Detach(ctx, "", id, op.DiskID)
+}
+
+// Detach is like DetachDisk, for a node of the given cluster.
+func (s *Service) Detach(ctx context.Context, clusterID, id, diskID string) (*model.Task, error) {
+	return s.beginFor(ctx, clusterID, id, opDetachDisk, func(tx *store.Tx, v *model.VM) error {
+		if _, err := store.Lookup(tx, store.Disks, diskID, model.CodeDiskNotFound); err != nil {
 			return err
 		}
-		at := v.Persistent(op.DiskID)
+		at := v.Persistent(diskID)
 		if at == nil {
-			return model.Errorf(model.CodeInvalidEntity, "diskId: disk %s is not attached to VM %s", model.Clip(op.DiskID), v.Name).With("id", model.Clip(op.DiskID))
+			return model.Errorf(model.CodeInvalidEntity, "diskId: disk %s is not attached to VM %s", model.Clip(diskID), v.Name).With("id", model.Clip(diskID))
 		}
 		at.State = model.DiskDetached
 		return nil
@@ -130,7 +146,11 @@ func attachDisks(ctx context.Context, j *job) error {
 			return err
 		}
 		attach := func(volume string) error {
-			return j.host.AttachDisk(ctx, j.vm.ID, hypervisor.DiskAt{DiskSpec: hypervisor.DiskSpec{ID: volume, Name: at.Name}, Path: at.Path})
+			err := j.host.AttachDisk(ctx, j.vm.ID, hypervisor.DiskAt{DiskSpec: hypervisor.DiskSpec{ID: volume, Name: at.Name}, Path: at.Path})
+			if err != nil || !j.vm.IsNode() {
+				return err
+			}
+			return recordSerial(ctx, j, at.ID, volume)
 		}
 		if disk.Moving != nil {
 			err = j.Disks.Move(ctx, j.w, j.host, j.vm, disk, func(progress string) error { return j.report(ctx, progress) }, attach)

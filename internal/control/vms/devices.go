@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 
-	"github.com/pleiad/pleiad/internal/control/disks"
 	"github.com/pleiad/pleiad/internal/control/images"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -139,12 +138,12 @@ func (s *Service) ImageOfVM(ctx context.Context, vmID string, spec model.ImageCr
 	}
 	task := s.NewTask(opCreateImage, model.Entity{ID: tasks.NewID(), Kind: "image"}, opCreateImage)
 	task.Steps[0].Options = map[string]string{optionName: spec.Name, optionReplication: spec.ReplicationType}
-	return task, s.beginTask(ctx, task, vmID, nil)
+	return task, s.beginTask(ctx, task, "", vmID, nil)
 }
 
 func createImage(ctx context.Context, j *job) error {
 	options := j.task.Steps[0].Options
 	return j.Images.Files.Create(ctx, j.w, j.task.Entity.ID, j.vm.ProjectID, options[optionName], options[optionReplication], func(save func(io.Reader) error) error {
-		return disks.Pipe(func(w io.Writer) error { return j.host.ExportVM(ctx, j.vm.ID, w) }, save)
+		return hypervisor.Pipe(func(w io.Writer) error { return j.host.ExportVM(ctx, j.vm.ID, w) }, save)
 	})
 }

@@ -45,15 +45,20 @@ func (s *Service) ResumeVM(ctx context.Context, id string) (*model.Task, error) 
 
 // begin starts an operation on a VM. prepare, if any, is part of the transaction.
 func (s *Service) begin(ctx context.Context, id, operation string, prepare func(tx *store.Tx, v *model.VM) error) (*model.Task, error) {
+	return s.beginFor(ctx, "", id, operation, prepare)
+}
+
+// beginFor is like begin, for a node of the given cluster.
+func (s *Service) beginFor(ctx context.Context, clusterID, id, operation string, prepare func(tx *store.Tx, v *model.VM) error) (*model.Task, error) {
 	task := s.NewTask(operation, model.Entity{ID: id, Kind: "vm"}, operation)
-	return task, s.beginTask(ctx, task, id, prepare)
+	return task, s.beginTask(ctx, task, clusterID, id, prepare)
 }
 
 // beginTask makes a task the current one of a VM.
-func (s *Service) beginTask(ctx context.Context, task *model.Task, id string, prepare func(tx *store.Tx, v *model.VM) error) error {
+func (s *Service) beginTask(ctx context.Context, task *model.Task, clusterID, id string, prepare func(tx *store.Tx, v *model.VM) error) error {
 	operation := task.Operation
 	return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		v, err := userVM(tx, id, operation)
+		v, err := ownedVM(tx, clusterID, id, operation)
 		if err != nil {
 			return err
 		}
@@ -85,13 +90,13 @@ func oneOf(states []model.VMState) string {
 	return strings.Join(names, " or ")
 }
 
-// userVM returns a VM that users may operate on.
-func userVM(tx *store.Tx, id, operation string) (*model.VM, error) {
+// ownedVM returns a node of the cluster or, if clusterID is empty, a VM that users may operate on.
+func ownedVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 	v, err := store.Lookup(tx, store.VMs, id, model.CodeVMNotFound)
 	switch {
 	case err != nil:
 		return nil, err
-	case v.IsNode():
+	case v.ClusterID != clusterID:
 		return nil, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s, which manages its nodes itself", v.Name, v.ClusterID).
 			With("id", id).With("clusterId", v.ClusterID).WithAction("to remove this node, shrink the cluster and name the node in the request")
 	case v.Deleting:
@@ -112,7 +117,7 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "vm"}, opDelete)
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		tx.Frees()
-		v, err := userVM(tx, id, opDelete)
+		v, err := ownedVM(tx, "", id, opDelete)
 		if err != nil {
 			return err
 		}

@@ -302,7 +302,12 @@ func Change(ctx context.Context, w *reconcile.Writer, id string, change func(*mo
 
 // delete removes a VM from its host, then from the store with everything it held.
 func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, v *model.VM) error {
-	err := r.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error { return Remove(ctx, d, v.ID) })
+	err := r.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error {
+		if err := r.detachVolumes(ctx, d, v); err != nil {
+			return err
+		}
+		return Remove(ctx, d, v.ID)
+	})
 	if err != nil && !errors.Is(err, store.ErrNotFound) { // if the host was deleted, we cannot reach what was on it
 		return err
 	}
@@ -326,7 +331,7 @@ func Remove(ctx context.Context, d hypervisor.Driver, id string) error {
 // forget deletes a VM's record, releases its quota and ends its deletion task. It does not
 // release host capacity or addresses.
 func (r *Reconciler) forget(tx *store.Tx, v *model.VM) error {
-	return errors.Join(r.Ledger.ReturnVM(tx, v), r.EndOpen(tx, v.ID, opDelete, nil), nodes.Forget(tx, v.ID), store.VMs.Delete(tx, v.ID))
+	return errors.Join(r.Ledger.ReturnVM(tx, v), r.releaseVolumes(tx, v), r.EndOpen(tx, v.ID, opDelete, nil), nodes.Forget(tx, v.ID), store.VMs.Delete(tx, v.ID))
 }
 
 // abandon turns a VM that cannot be deleted into an orphan. Its deletion is complete for the

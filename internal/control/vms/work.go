@@ -194,7 +194,9 @@ func (j *job) run(ctx context.Context, op operation) error {
 			if op.to != "" {
 				v.State = op.to
 			}
-			v.Conditions = nil
+			if !v.IsNode() { // a cluster relies on them to replace a lost node
+				v.Conditions = nil
+			}
 			if op.end != nil {
 				return op.end(tx, v, nil)
 			}

@@ -109,6 +109,8 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"persistent disks outlive their VMs", disksOutlive},
 		{"a disk can be moved to another host with its content", disksMove},
 		{"disks can be attached to a running VM", disksWhileRunning},
+		{"disks grow with their content, and never shrink", disksGrow},
+		{"a copy of a disk is independent of its source", disksCopied},
 		{"disks that were created with a VM are deleted with it", disksOfVM},
 		{"creating and deleting disks is idempotent", disksIdempotent},
 		{"every call ends with its context", contexts},

@@ -30,15 +30,20 @@ func diskAt(spec hypervisor.DiskSpec) hypervisor.DiskAt {
 func (s *suite) createDisk(name string) hypervisor.DiskSpec {
 	s.Helper()
 	spec := s.disk(name)
+	s.deleteLater(spec)
+	s.ok(s.Driver.CreateDisk(s.ctx, spec), "create disk "+name)
+	return spec
+}
+
+// deleteLater deletes a disk at the end of the case.
+func (s *suite) deleteLater(spec hypervisor.DiskSpec) {
 	s.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), caseTimeout)
 		defer cancel()
 		if err := s.Driver.DeleteDisk(ctx, spec.ID); err != nil {
-			s.Errorf("clean up disk %s: %v", name, err)
+			s.Errorf("clean up disk %s: %v", spec.Name, err)
 		}
 	})
-	s.ok(s.Driver.CreateDisk(s.ctx, spec), "create disk "+name)
-	return spec
 }
 
 // attachedTo ends the case unless the disk exists and is attached to exactly these VMs.

@@ -48,11 +48,48 @@ func ensureDisk(r *request, spec hypervisor.DiskSpec, create func(pool, volumeNa
 
 // CreateDisk implements hypervisor.Driver.
 func (d *Driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
+	if spec.Source != "" {
+		return d.change(ctx, "copy disk "+spec.Source+" to", spec.ID, transferTimeout, func(r *request) error {
+			return ensureDisk(r, spec, func(p pool, name volumeName) error { return copyDisk(r, spec.Source, p, name) })
+		})
+	}
 	return d.change(ctx, "create disk", spec.ID, changeTimeout, func(r *request) error {
 		return ensureDisk(r, spec, func(p pool, name volumeName) error {
 			_, err := r.createVolume(p, name, formatQCOW2, spec.Size, "")
 			return err
 		})
+	})
+}
+
+// GrowDisk implements hypervisor.Driver.
+func (d *Driver) GrowDisk(ctx context.Context, id string, size int64) error {
+	return d.change(ctx, "enlarge disk", id, changeTimeout, func(r *request) error {
+		v, err := findDisk(r, id)
+		if err != nil {
+			return err
+		}
+		has, err := completeSize(r, v)
+		if err != nil {
+			return err
+		}
+		if grow, err := driverkit.MustGrow(has, size); !grow {
+			return err
+		}
+		dom, err := runningUser(r, id)
+		if err != nil {
+			return err
+		}
+		if dom != nil {
+			return r.DomainBlockResize(dom.ref, v.Key, uint64(size), rpc.DomainBlockResizeBytes)
+		}
+		p, err := r.pool(v.Pool)
+		if err == nil {
+			err = r.refresh(p.StoragePool, awaitFresh) // libvirt may still treat an uploaded disk as a raw file
+		}
+		if err != nil {
+			return err
+		}
+		return r.StorageVolResize(v.StorageVol, uint64(size), 0)
 	})
 }
 
@@ -115,7 +152,7 @@ func (d *Driver) Disks(ctx context.Context) (disks []hypervisor.Disk, err error)
 		}
 		domains, err := r.domains()
 		for _, v := range volumes {
-			disks = append(disks, hypervisor.Disk{ID: v.id, Owner: v.owner, VMs: usersOf(v, domains)})
+			disks = append(disks, hypervisor.Disk{ID: v.id, Owner: v.owner, VMs: usersOf(v, domains), Serial: v.id})
 		}
 		return err
 	})

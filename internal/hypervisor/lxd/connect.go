@@ -144,12 +144,12 @@ func (d *Driver) trusted(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if unexpected != nil || server.APIVersion != "1.0" || len(server.APIExtensions) == 0 {
-		return false, d.notLXD()
+		return false, notLXD(d)
 	}
 	return server.Auth == "trusted", nil
 }
 
-func (d *Driver) notLXD() error {
+func notLXD(d *Driver) error {
 	return model.Errorf(model.CodeHostDriver, "the server at %s is neither LXD nor Incus", d.host.Address).
 		With("address", d.host.Address).WithAction("check the address and port, or set the host's driver")
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,6 +25,7 @@ import (
 const (
 	volumeType = "custom"
 	keyDisks   = "user.pleiad.disks" // POOL/VOLUME, separated by spaces
+	keySize    = "user.pleiad.size"  // in bytes, also where the pool cannot enforce it
 )
 
 func volumeName(id string) string { return "pleiad-" + id }
@@ -37,7 +39,11 @@ func volumePath(pool, name string, more ...string) string {
 
 // CreateDisk implements hypervisor.Driver.
 func (d *Driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
-	return d.call(ctx, "create disk "+spec.Name, changeTimeout, func(ctx context.Context) error {
+	timeout := changeTimeout
+	if spec.Source != "" {
+		timeout = moveTimeout
+	}
+	return d.call(ctx, "create disk "+spec.Name, timeout, func(ctx context.Context) error {
 		return createVolume(ctx, d.api, d.settings.instanceType(), spec)
 	})
 }
@@ -62,15 +68,76 @@ func createVolume(ctx context.Context, c *lxdapi.Client, instanceType string, sp
 	if !lxdapi.HasStatus(err, http.StatusNotFound) {
 		return err
 	}
+	if spec.Source != "" {
+		return copyVolume(ctx, c, pool, spec)
+	}
 	post := lxdapi.Volume{Name: name, Type: volumeType, ContentType: contentTypes[instanceType]}
 	post.Description, post.Config = spec.Name, volumeConfig(spec, instanceType, pool)
 	_, err = c.Do(ctx, http.MethodPost, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType), post)
 	return err
 }
 
+// copyVolume copies a volume within its pool. LXD lists a copy before it is complete, so the copy
+// gets its name last.
+func copyVolume(ctx context.Context, c *lxdapi.Client, pool *lxdapi.StoragePool, spec hypervisor.DiskSpec) error {
+	from, source, err := findVolume(ctx, c, spec.Source)
+	if err != nil {
+		return err
+	}
+	if pool.Driver == "dir" && len(source.UsedBy) > 0 { // LXD would copy one file after the other
+		return driverkit.OnlyDetached("a storage pool of type dir", "copy")
+	}
+	partial := volumePath(pool.Name, partialName(spec.ID))
+	if err := deleteObject(ctx, c, partial); err != nil {
+		return err
+	}
+	config := source.Config // it records how the owners of the files are mapped
+	config[keyID], config[keyName], config[keyOwner] = spec.ID, spec.Name, spec.Owner
+	_, err = c.Do(ctx, http.MethodPost, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType), map[string]any{
+		"name": partialName(spec.ID), "description": spec.Name, "content_type": source.ContentType, "config": config,
+		"source": map[string]any{"type": "copy", "pool": from, "name": source.Name, "volume_only": true},
+	})
+	if err == nil {
+		_, err = c.Do(ctx, http.MethodPost, partial, map[string]string{"name": volumeName(spec.ID)})
+	}
+	return err
+}
+
+func partialName(id string) string { return "partial-" + volumeName(id) }
+
+// deletePartial deletes what an interrupted copy has left of a disk.
+func deletePartial(ctx context.Context, c *lxdapi.Client, id string) error {
+	pools, err := storagePools(ctx, c)
+	for _, pool := range pools {
+		err = errors.Join(err, deleteObject(ctx, c, volumePath(pool.Name, partialName(id))))
+	}
+	return err
+}
+
+// GrowDisk implements hypervisor.Driver. LXD refuses to enlarge the disk of a running virtual machine.
+func (d *Driver) GrowDisk(ctx context.Context, id string, size int64) error {
+	return d.call(ctx, "enlarge disk "+id, changeTimeout, func(ctx context.Context) error {
+		pool, vol, err := findVolume(ctx, d.api, id)
+		if err != nil {
+			return err
+		}
+		has, _ := strconv.ParseInt(vol.Config[keySize], 10, 64) // earlier versions did not record it
+		if grow, err := driverkit.MustGrow(has, size); !grow {
+			return err
+		}
+		return lxdapi.Update(ctx, d.api, volumePath(pool, vol.Name), func(put *lxdapi.VolumePut) bool {
+			put.Config[keySize] = strconv.FormatInt(size, 10)
+			if put.Config["size"] != "" {
+				put.Config["size"] = byteSize(size)
+			}
+			return true
+		})
+	})
+}
+
 // volumeConfig returns the configuration that identifies a volume as the disk.
 func volumeConfig(spec hypervisor.DiskSpec, instanceType string, pool *lxdapi.StoragePool) map[string]string {
-	config := map[string]string{keyID: spec.ID, keyName: spec.Name, keyOwner: spec.Owner}
+	config := map[string]string{keyID: spec.ID, keyName: spec.Name, keyOwner: spec.Owner, keySize: strconv.FormatInt(spec.Size, 10)}
 	if instanceType == typeMachine || hasSizeLimits(pool) {
 		config["size"] = byteSize(spec.Size)
 	}
@@ -100,7 +167,11 @@ func (d *Driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 				if v.Type != volumeType || !named || v.Config[keyOwner] == "" {
 					continue
 				}
-				list = append(list, hypervisor.Disk{ID: id, Owner: v.Config[keyOwner], VMs: vmsOf(&v)})
+				disk := hypervisor.Disk{ID: id, Owner: v.Config[keyOwner], VMs: vmsOf(&v)}
+				if v.ContentType == contentTypes[typeMachine] {
+					disk.Serial = serial(id)
+				}
+				list = append(list, disk)
 			}
 		}
 		return nil
@@ -147,11 +218,14 @@ func (d *Driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 
 func errAttached(vmID string) error { return fmt.Errorf("the disk is attached to VM %s", vmID) }
 
+// serial returns the name of a disk's device, which ends its serial number of 20 characters.
+// IDs differ most at their end.
+func serial(id string) string { return last(id, 12) }
+
 func diskDevice(instanceType, pool string, at hypervisor.DiskAt) (name string, device map[string]string) {
 	device = map[string]string{"type": "disk", "pool": pool, "source": volumeName(at.ID)}
 	if instanceType == typeMachine {
-		// The name becomes part of a serial number of 20 characters. IDs differ most at their end.
-		return last(at.ID, 12), device
+		return serial(at.ID), device
 	}
 	device["path"] = at.Path
 	return "disk-" + at.ID, device
@@ -177,7 +251,7 @@ func (d *Driver) DeleteDisk(ctx context.Context, id string) error {
 	return d.call(ctx, "delete disk "+id, changeTimeout, func(ctx context.Context) error {
 		pool, vol, err := findVolume(ctx, d.api, id)
 		if errors.Is(err, hypervisor.ErrNotFound) {
-			return nil
+			return deletePartial(ctx, d.api, id)
 		} else if err != nil {
 			return err
 		}

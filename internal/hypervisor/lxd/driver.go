@@ -57,7 +57,7 @@ func (d *Driver) explain(action string, err error) error {
 	var notTLS tls.RecordHeaderError
 	var alert tls.AlertError
 	if errors.As(err, &notTLS) || errors.As(err, &alert) || errors.Is(err, http.ErrSchemeMismatch) {
-		return d.notLXD()
+		return notLXD(d)
 	}
 	if !isAnswer(err) {
 		return d.host.Unreachable(action, withoutURL(err))

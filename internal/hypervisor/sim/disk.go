@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -27,9 +28,17 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
 			return d.host.errorf("datastore %s not found", spec.Datastore)
 		}
+		seen := 0
+		if spec.Source != "" {
+			source := h.visibleDisks()[spec.Source]
+			if source == nil {
+				return hypervisor.ErrNotFound
+			}
+			spec.Size, seen = source.spec.Size, source.seen
+		}
 		for _, s := range h.facts.Datastores {
 			if s.Name == spec.Datastore && s.SharedID != "" {
-				h.fleet.shared[spec.ID] = &disk{spec: spec, at: map[string]string{}, sharedID: s.SharedID}
+				h.fleet.shared[spec.ID] = &disk{spec: spec, seen: seen, at: map[string]string{}, sharedID: s.SharedID}
 				return nil
 			}
 		}
@@ -39,8 +48,25 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		if h.disks == nil {
 			h.disks = map[string]*disk{}
 		}
-		h.disks[spec.ID] = &disk{spec: spec, at: map[string]string{}}
+		h.disks[spec.ID] = &disk{spec: spec, seen: seen, at: map[string]string{}}
 		h.used.Disk += spec.Size
+		return nil
+	})
+}
+
+func (d *driver) GrowDisk(ctx context.Context, id string, size int64) error {
+	return d.call(ctx, "GrowDisk", id, func() error {
+		k := d.host.visibleDisks()[id]
+		if k == nil {
+			return hypervisor.ErrNotFound
+		}
+		if grow, err := driverkit.MustGrow(k.spec.Size, size); !grow {
+			return err
+		}
+		if k.sharedID == "" {
+			d.host.used.Disk += size - k.spec.Size
+		}
+		k.spec.Size = size
 		return nil
 	})
 }

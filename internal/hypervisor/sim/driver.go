@@ -176,7 +176,7 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 			view = v.view()
 			return nil
 		}
-		if err := d.check(spec); err != nil {
+		if err := checkSpec(d.host, spec); err != nil {
 			return err
 		}
 		if h.vms == nil {
@@ -191,21 +191,20 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 	return view, err
 }
 
-// check returns an error if the host cannot run the VM. It must be called with the lock held.
-func (d *driver) check(spec hypervisor.VMSpec) error {
-	h := d.host
+// checkSpec returns an error if the host cannot run the VM. It must be called with the lock held.
+func checkSpec(h *Host, spec hypervisor.VMSpec) error {
 	if !idPattern.MatchString(spec.ID) {
-		return d.host.errorf("invalid ID %q", spec.ID)
+		return h.errorf("invalid ID %q", spec.ID)
 	}
 	if !h.images[spec.ImageID] {
-		return d.host.errorf("image %s not found", spec.ImageID)
+		return h.errorf("image %s not found", spec.ImageID)
 	}
 	if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
-		return d.host.errorf("datastore %s not found", spec.Datastore)
+		return h.errorf("datastore %s not found", spec.Datastore)
 	}
 	for _, n := range spec.Networks {
 		if !slices.Contains(h.networkNames(), n.Network) {
-			return d.host.errorf("network %s not found", n.Network)
+			return h.errorf("network %s not found", n.Network)
 		}
 	}
 	after, limit := h.used.Add(sizeOf(spec)), h.facts.Capacity

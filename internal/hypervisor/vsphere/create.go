@@ -257,9 +257,7 @@ func (c *creation) configure(ctx context.Context, v *instance) error {
 			return err
 		}
 	} else if c.grows() {
-		disks[0].CapacityInKB = kibibytes(c.spec.Resources.Disk)
-		disks[0].CapacityInBytes = disks[0].CapacityInKB << 10
-		hw.changes = append(hw.changes, edit(disks[0]))
+		hw.changes = append(hw.changes, growth(disks[0], c.spec.Resources.Disk))
 	}
 	for _, disk := range c.spec.Disks {
 		if err := hw.addDisk(thinDisk(v.file(safeName(disk.ID)+".vmdk")), max(disk.Size, 1)); err != nil {

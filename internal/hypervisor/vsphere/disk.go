@@ -71,7 +71,7 @@ func (k disks) all(ctx context.Context, r *resources) (map[string]persistentDisk
 		for _, a := range v.mark.Disks {
 			// After a Storage vMotion, only the VM knows the disk.
 			if disk, ok := parseDiskPath(a.Home); ok && (found[disk.ID].home != "" || v.mark.Host == k.key()) {
-				disk.VMs = append(found[disk.ID].VMs, v.mark.ID)
+				disk.VMs, disk.Serial = append(found[disk.ID].VMs, v.mark.ID), a.UUID
 				found[disk.ID] = disk
 			}
 		}
@@ -79,8 +79,8 @@ func (k disks) all(ctx context.Context, r *resources) (map[string]persistentDisk
 	return found, err
 }
 
-// helper returns the mark of the VM through which a disk is exported or imported. vSphere streams
-// only the disks of VMs, and vSAN has no plain file to download instead.
+// helper returns the mark of the VM through which a disk is exported, imported or enlarged.
+// vSphere streams only the disks of VMs, and vSAN has no plain file to download instead.
 func helper(diskID string) mark { return mark{ID: derivedID("helper", diskID), Name: "disk-transfer"} }
 
 // lookUp returns a disk, after it has removed the helper of an interrupted transfer.
@@ -140,6 +140,61 @@ func (k disks) withHelper(ctx context.Context, id, home string, f func(site) err
 	})
 }
 
+// onHelper calls f while a detached disk is attached to its helper.
+func (k disks) onHelper(ctx context.Context, id string, f func(*instance) error) error {
+	home, err := k.detached(ctx, id)
+	if err != nil {
+		return err
+	}
+	return k.withHelper(ctx, id, home, func(at site) error {
+		config, err := k.emptyVM(helper(id), at.datastore, 0)
+		if err != nil {
+			return err
+		}
+		v, err := k.build(ctx, helper(id), func(ctx context.Context) (*object.Task, error) {
+			return at.folder.CreateVM(ctx, config, at.pool, at.machine)
+		})
+		if err != nil {
+			return err
+		}
+		if err := v.attach(ctx, home); err != nil {
+			return err
+		}
+		return f(v)
+	})
+}
+
+// partialName is the name of a copy until it is complete. diskName does not match it.
+func partialName(id string) string { return "partial-" + id + ".vmdk" }
+
+// copy creates the disk of spec at home.
+func (k disks) copy(ctx context.Context, spec hypervisor.DiskSpec, home string) error {
+	r, err := k.recent(ctx)
+	if err != nil {
+		return err
+	}
+	all, err := k.all(ctx, r)
+	source := all[spec.Source]
+	switch {
+	case source.home == "" || err != nil:
+		return cmp.Or(err, hypervisor.ErrNotFound)
+	case len(source.VMs) > 0: // its file is locked, and snapshots of VMs leave out independent disks
+		return driverkit.OnlyDetached("vSphere", "copy")
+	}
+	partial := path.Join(path.Dir(home), partialName(spec.ID))
+	err = k.run(ctx, files(k).copyDisk(source.home, partial))
+	if err == nil {
+		err = files(k).renewUUID(ctx, partial)
+	}
+	if err == nil {
+		err = files(k).moveDisk(ctx, partial, home)
+	}
+	if err != nil {
+		cleanUp(ctx, func(ctx context.Context) error { return files(k).removeDisk(ctx, partial) })
+	}
+	return err
+}
+
 // Disks implements hypervisor.Driver.
 func (d *Driver) Disks(ctx context.Context) (list []hypervisor.Disk, err error) {
 	err = d.call(ctx, "list its disks", changeTimeout, func(ctx context.Context) error {
@@ -158,9 +213,46 @@ func (d *Driver) Disks(ctx context.Context) (list []hypervisor.Disk, err error) 
 
 // CreateDisk implements hypervisor.Driver.
 func (d *Driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
+	if k := (disks{d.host}); spec.Source != "" {
+		return d.change(ctx, "copy disk "+spec.Source+" to", spec.ID, copyTimeout, func(ctx context.Context) error {
+			return k.ensure(ctx, spec, func(home string) error { return k.copy(ctx, spec, home) })
+		})
+	}
 	return d.change(ctx, "create disk", spec.ID, changeTimeout, func(ctx context.Context) error {
 		return disks{d.host}.ensure(ctx, spec, func(home string) error { return files{d.host}.createDisk(ctx, home, spec.Size) })
 	})
+}
+
+// GrowDisk implements hypervisor.Driver.
+func (d *Driver) GrowDisk(ctx context.Context, id string, size int64) error {
+	k := disks{d.host}
+	var disk persistentDisk
+	err := d.change(ctx, "enlarge disk", id, changeTimeout, func(ctx context.Context) (err error) {
+		if disk, _, err = k.lookUp(ctx, id); err != nil || len(disk.VMs) > 0 {
+			return err
+		}
+		return k.onHelper(ctx, id, func(v *instance) error { return growDisk(ctx, v, id, size) })
+	})
+	if err != nil || len(disk.VMs) == 0 {
+		return err
+	}
+	// The disk's lock is released first, because AttachDisk takes it after that of the VM.
+	return d.changeVM(ctx, "enlarge a disk of", disk.VMs[0], changeTimeout, withConfig, func(ctx context.Context, v *instance) error {
+		return growDisk(ctx, v, id, size)
+	})
+}
+
+func growDisk(ctx context.Context, v *instance, id string, size int64) error {
+	a, ok := v.attachment(id)
+	all := disksOf(v.devices())
+	i := slices.IndexFunc(all, a.matches)
+	if !ok || i < 0 {
+		return errors.New("the disk was detached in the meantime")
+	}
+	if grow, err := driverkit.MustGrow(all[i].CapacityInKB<<10, kibibytes(size)<<10); !grow {
+		return err
+	}
+	return v.save(ctx, growth(all[i], size))
 }
 
 // DeleteDisk implements hypervisor.Driver.
@@ -209,26 +301,7 @@ func (d *Driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
 func (d *Driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 	k := disks{d.host}
 	return d.change(ctx, "export disk", id, copyTimeout, func(ctx context.Context) error {
-		home, err := k.detached(ctx, id)
-		if err != nil {
-			return err
-		}
-		return k.withHelper(ctx, id, home, func(at site) error {
-			config, err := d.emptyVM(helper(id), at.datastore, 0)
-			if err != nil {
-				return err
-			}
-			v, err := d.build(ctx, helper(id), func(ctx context.Context) (*object.Task, error) {
-				return at.folder.CreateVM(ctx, config, at.pool, at.machine)
-			})
-			if err != nil {
-				return err
-			}
-			if err := v.attach(ctx, home); err != nil {
-				return err
-			}
-			return v.export(ctx, w)
-		})
+		return k.onHelper(ctx, id, func(v *instance) error { return v.export(ctx, w) })
 	})
 }
 

@@ -3,6 +3,8 @@ package vsphere
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"fmt"
 	"net/http"
 	"net/url"
 	"path"
@@ -154,6 +156,14 @@ func (f files) moveDisk(ctx context.Context, from, to string) error {
 
 func (f files) diskUUID(ctx context.Context, name string) (string, error) {
 	return object.NewVirtualDiskManager(f.vim).QueryVirtualDiskUuid(ctx, name, f.datacenter)
+}
+
+// renewUUID gives a copy its own UUID, which guests see as its serial number.
+func (f files) renewUUID(ctx context.Context, name string) error {
+	var b [13]byte
+	rand.Read(b[:])
+	id := fmt.Sprintf("60 00 C2 9%x % x-% x", b[0]>>4, b[1:5], b[5:]) // vSphere requires this prefix
+	return object.NewVirtualDiskManager(f.vim).SetVirtualDiskUuid(ctx, name, f.datacenter, id)
 }
 
 func (f files) extendDisk(ctx context.Context, name string, size int64) error {

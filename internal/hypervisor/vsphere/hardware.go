@@ -94,6 +94,12 @@ func edit(device types.BaseVirtualDevice) types.BaseVirtualDeviceConfigSpec {
 	return &types.VirtualDeviceConfigSpec{Operation: types.VirtualDeviceConfigSpecOperationEdit, Device: device}
 }
 
+// growth enlarges a disk to size bytes.
+func growth(disk *types.VirtualDisk, size int64) types.BaseVirtualDeviceConfigSpec {
+	disk.CapacityInKB, disk.CapacityInBytes = kibibytes(size), kibibytes(size)<<10
+	return edit(disk)
+}
+
 // removal removes a device and keeps its files.
 func removal(device types.BaseVirtualDevice) types.BaseVirtualDeviceConfigSpec {
 	return &types.VirtualDeviceConfigSpec{Operation: types.VirtualDeviceConfigSpecOperationRemove, Device: device}

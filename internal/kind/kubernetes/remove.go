@@ -51,6 +51,12 @@ echo "$out" | sed -n 's|.*evicting pods/"\([^"]*\)" -n "\([^"]*\)".*|\2 \1|p' | 
   echo "pod $namespace/$pod stays: ${why:-it could not be evicted}"
 done
 exit 1`
+	// Kubernetes would wait six minutes for a node that is gone to unmount its volumes. Pleiad
+	// never attaches a disk twice, so they can move at once.
+	releaseScript = `set -e
+known=$(kubectl get node "$1" --ignore-not-found -o name)
+[ -z "$known" ] || kubectl patch node "$1" --subresource=status --type=merge -p '{"status":{"volumesInUse":null}}'
+kubectl delete node "$1" --ignore-not-found`
 	// A member has a URL from the start, but gets its name later.
 	memberScript = `set -e
 members=$(etcdctl member list)
@@ -199,7 +205,11 @@ func (r *removal) steps(leaving nodeList) []plan.Step {
 				"ETCDCTL_KEY="+pkiDir+"/etcd/healthcheck-client.key"),
 				"sh", "-c", memberScript, "sh", fmt.Sprintf("https://%s:2380", n.Address()))
 		}
-		run(stepRemove(name), "Remove "+name+" from the cluster", env, "kubectl", "delete", "node", name, "--ignore-not-found")
+		argv = []string{"kubectl", "delete", "node", name, "--ignore-not-found"}
+		if r.cluster.AddOn("storage") != nil {
+			argv = []string{"sh", "-c", releaseScript, "sh", name}
+		}
+		run(stepRemove(name), "Remove "+name+" from the cluster", env, argv...)
 	}
 	return steps
 }

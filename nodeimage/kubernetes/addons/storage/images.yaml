@@ -59,4 +59,4 @@ manifests:
   - module: github.com/kubernetes-csi/external-snapshotter/client/v8
     version: v8.7.0
     sum: h1:HVaSUeRRHPu49aSiL8eXOjS9Re9G6pM0NzdTGI7mM14=
-    files: config/crd/*snapshot.storage.k8s.io_*.yaml
+    files: config/crd/snapshot.storage.k8s.io_*.yaml

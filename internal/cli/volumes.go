@@ -1,0 +1,163 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+func diskResize(s *session) *cobra.Command {
+	var op model.DiskResizeOperation
+	c := disks.action(s, "resize", "Enlarge a persistent disk", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+		if op.CapacityGB == 0 {
+			return nil, usagef("--capacityGB is required")
+		}
+		return d.Resize(ctx, id, op)
+	})
+	c.Example += " --capacityGB 50"
+	c.Flags().IntVarP(&op.CapacityGB, "capacityGB", "c", 0, "new size in `GB`")
+	return c
+}
+
+func diskSnapshot(s *session) *cobra.Command {
+	c := diskCopy(s, "snapshot", "Take a snapshot of a persistent disk", &model.DiskCopySpec{Snapshot: true})
+	c.Long = "Take a snapshot of a persistent disk. The snapshot is listed as a disk and uses quota like one.\nRestore it with \"pleiad disk clone\"."
+	c.Example += " --name data-monday"
+	return c
+}
+
+func diskClone(s *session) *cobra.Command {
+	var spec model.DiskCopySpec
+	c := diskCopy(s, "clone", "Create a disk from another disk or from a snapshot", &spec)
+	c.Example += " --name data-test"
+	c.Flags().IntVarP(&spec.CapacityGB, "capacityGB", "c", 0, "size in `GB` (default: that of the source)")
+	return c
+}
+
+func diskCopy(s *session, name, short string, spec *model.DiskCopySpec) *cobra.Command {
+	c := disks.objectCommand(s, name, short, func(ctx context.Context, api *client.Client, args []string) error {
+		source, err := disks.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.ask(question{flag: "name", prompt: "Name of the " + name, value: &spec.Name}); err != nil {
+			return err
+		}
+		task, err := api.Disks.Copy(ctx, source.ID, *spec)
+		if err != nil {
+			return err
+		}
+		return disks.finish(ctx, s, task, spec.Name)
+	})
+	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the "+name)
+	return c
+}
+
+func diskAssign(s *session) *cobra.Command {
+	var cluster string
+	c := disks.action(s, "assign", "Let a cluster use a disk as a volume", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+		if cluster == "" {
+			return nil, usagef("--cluster is required")
+		}
+		to, err := clusters.resolve(ctx, s, cluster)
+		if err != nil {
+			return nil, err
+		}
+		return d.Assign(ctx, id, to.ID)
+	})
+	c.Example += " --cluster demo"
+	c.Flags().StringVar(&cluster, "cluster", "", "id or name of the `CLUSTER`")
+	clusters.completeFlag(s, c, "cluster")
+	return c
+}
+
+func diskUnassign(s *session) *cobra.Command {
+	return disks.action(s, "unassign", "Take a disk from its cluster", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+		return d.Assign(ctx, id, "")
+	})
+}
+
+func claimText(d model.Disk) string {
+	if d.Claim != "" && d.ClusterID == "" {
+		return d.Claim + " (released)"
+	}
+	return d.Claim
+}
+
+func sourceText(d model.Disk) string {
+	switch {
+	case d.SourceID == "":
+		return ""
+	case d.Snapshot:
+		return "snapshot of " + d.SourceID
+	}
+	return "clone of " + d.SourceID
+}
+
+func clusterDelete(s *session) *cobra.Command {
+	var keep, remove bool
+	asking := clusters
+	asking.remove = func(k client.Clusters, ctx context.Context, id string) (_ *model.Task, err error) {
+		if !keep && !remove {
+			if remove, err = askAboutVolumes(ctx, s, id); err != nil {
+				return nil, err
+			}
+		}
+		if remove {
+			return k.DeleteWithVolumes(ctx, id)
+		}
+		return k.Delete(ctx, id)
+	}
+	c := asking.deleteCommand(s)
+	c.Long = "Delete a cluster. If it has volumes, the command asks whether to delete them too.\nIn a script and with --yes, it keeps them unless you pass --delete-volumes."
+	c.Flags().BoolVar(&keep, "keep-volumes", false, "keep the cluster's volumes as disks of the project")
+	c.Flags().BoolVar(&remove, "delete-volumes", false, "delete the cluster's volumes and their snapshots")
+	c.MarkFlagsMutuallyExclusive("keep-volumes", "delete-volumes")
+	return c
+}
+
+// askAboutVolumes reports whether the user wants to delete a cluster's volumes. It does not read
+// from a pipe, because "yes | pleiad cluster delete" must not destroy data.
+func askAboutVolumes(ctx context.Context, s *session, clusterID string) (bool, error) {
+	volumes, err := describeVolumes(ctx, s, clusterID)
+	if volumes == "" {
+		return false, err
+	}
+	if s.prompt.assumeYes || !s.prompt.attended() {
+		s.out.say("The project keeps %s; see \"pleiad disk list\".", volumes)
+		return false, nil
+	}
+	ask := "Also delete " + volumes + " [y/n]? "
+	return s.prompt.yesNo(ask, ask)
+}
+
+// describeVolumes returns "" if the cluster has no volumes.
+func describeVolumes(ctx context.Context, s *session, clusterID string) (string, error) {
+	api, err := s.conn.api()
+	if err != nil {
+		return "", err
+	}
+	cl, err := api.Clusters.Get(ctx, clusterID)
+	if err != nil {
+		return "", err
+	}
+	all, err := api.Disks.List(ctx, cl.ProjectID)
+	if errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) { // the user has a role only on the cluster
+		return "any volumes of the cluster", nil
+	}
+	count, size := 0, 0
+	for _, d := range all {
+		if d.ClusterID == clusterID {
+			count, size = count+1, size+d.CapacityGB
+		}
+	}
+	if count == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("the cluster's %s (%d GB)", model.Count(count, "volume"), size), nil
+}
