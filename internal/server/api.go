@@ -19,6 +19,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registerCounts(registry, st)
+	registry.MustRegister(usageCollector(st, c.Usage))
 	settings := map[string][]model.HostSetting{}
 	for name, connector := range o.Connectors {
 		if own := connector.Describe().Settings; len(own) > 0 {

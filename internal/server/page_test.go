@@ -117,6 +117,7 @@ func TestEvents(t *testing.T) {
 	check(t, s.controller.Usage.Measure(s.ctx, time.Now()))
 	e.await("event: usage", `"load":{"milliCpu":[1-9]`, `"prometheusUrl":"https://prometheus.test"}`, `"kind":"audit-entry","put"`)
 	s.gets("GET /v1/vms/"+s.node+"/usage?range=day", `"stepSeconds":900,"milliCpu":\[(null,)+[1-9]`)
+	s.gets("GET /metrics", `pleiad_usage_memory_bytes{.*name="demo",noun="cluster"} [1-9]`)
 
 	before := s.follow("kinds=tenant,flavor")
 	before.await("event: ping")
@@ -133,7 +134,7 @@ func TestDryRun(t *testing.T) {
 	admin := newSite(t).admin
 	admin.does("cluster create -n new -k KUBERNETES -c 2 --dry-run", `(?s)new-master-0.*vm +3 COUNT +4 COUNT +5.*can be created`)
 	admin.does("-o json cluster create -n new -k KUBERNETES -c 2 --dry-run", `(?s)"podCidr".*"shortages": \[\]`)
-	admin.cannot("cluster create -n demo -k KUBERNETES -c 900 --dry-run", `(?s)QuotaError.*(NotEnough|Insufficient).*251 free addresses.*NameTaken`)
+	admin.cannot("cluster create -n demo -k KUBERNETES -c 252 --dry-run", `(?s)QuotaError.*(NotEnough|Insufficient).*251 free addresses.*NameTaken`)
 	admin.cannot("cluster create -n a.b -k KUBERNETES -c 1 --dry-run", "name must")
 	admin.does("vm list", "Total: 1\n")
 }

@@ -60,7 +60,7 @@ func (m *Meter) Figures(object any) (f Figures, err error) {
 			*f.Addresses, err = ledger.CountAddresses(m.Store, o)
 		}
 	case *model.Host:
-		f.Reserved, f.Load = new(model.Capacity), m.latest(o.ID)
+		f.Reserved, f.Load = new(model.Capacity), m.Latest(o.ID)
 		if u, err := ledger.HostUsages.Get(m.Store, o.ID); err == nil {
 			*f.Reserved = u.Used
 		}
@@ -68,7 +68,8 @@ func (m *Meter) Figures(object any) (f Figures, err error) {
 	return f, err
 }
 
-func (m *Meter) latest(id string) *model.Capacity {
+// Latest returns what an object used at the last measurement, or nil if it was not measured.
+func (m *Meter) Latest(id string) *model.Capacity {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s := m.series[id]
