@@ -81,13 +81,17 @@ func (c *console) serve(ctx context.Context, v *model.VM, size model.ConsoleSize
 	defer c.helpers.Wait()
 	defer c.conn.Close(websocket.StatusNormalClosure, "")
 	start := time.Now()
+	err := c.attach(ctx, v, size)
+
+	closing := *noteOf(ctx) // the end gets an audit entry of its own
+	ctx = context.WithValue(ctx, noteKey{}, &closing)
+	closing.entry.ID, closing.entry.Operation = "", "closeConsole"
+	closing.entry.Detail = fmt.Sprintf("open for %s", time.Since(start).Round(time.Second))
 	var cause *model.Error
-	if err := c.attach(ctx, v, size); err != nil && !errors.Is(err, errDisconnected) && !errors.Is(err, errStopping) && ctx.Err() == nil {
+	if err != nil && !errors.Is(err, errDisconnected) && !errors.Is(err, errStopping) && ctx.Err() == nil {
 		cause = c.server.userError(ctx, err)
 	}
-	entry := &noteOf(ctx).entry
-	entry.Operation, entry.Detail = "closeConsole", fmt.Sprintf("open for %s", time.Since(start).Round(time.Second))
-	c.server.audit(context.WithoutCancel(ctx), http.StatusOK)
+	_ = c.server.audit(ctx, http.StatusOK) // it logs a failure, and there is nothing left to withhold
 	if cause != nil {
 		c.tell(model.ConsoleMessage{Error: cause})
 	}

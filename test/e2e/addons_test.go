@@ -27,6 +27,7 @@ func TestAddOns(t *testing.T) {
 	}
 
 	t.Run("load balancer", func(t *testing.T) { b.enable(t, "load-balancer") })
+	t.Run("web page", func(t *testing.T) { testPage(t, b) })
 
 	if dir == "" {
 		b.run(t, 5*time.Minute, "cluster", "delete", "demo")

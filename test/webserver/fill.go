@@ -168,6 +168,9 @@ func (f *filler) addWorkloads() {
 	f.done(f.startCluster("web", "ci-runners", "medium", 1, 4))
 	f.done(f.startCluster("data", "analytics", "large", 3, 8))
 	f.done(f.startCluster("reports", "billing", "medium", 1, 3))
+	f.done(f.WarmPools.CreateWarmPool(f.ctx, model.WarmPoolCreateSpec{Size: 1, ClusterCreateSpec: model.ClusterCreateSpec{
+		Name: "instant", Type: string(model.Kubernetes), WorkerFlavor: "large",
+	}}))
 	for _, path := range []string{"web/postgres", "web/bastion", "data/warehouse"} {
 		project, name, _ := strings.Cut(path, "/")
 		vm := f.done(f.VMs.CreateVM(f.ctx, f.ids[project], model.VMCreateSpec{

@@ -126,6 +126,7 @@ func (w *watch) start() {
 	follow(w, store.Datastores, "datastore")
 	follow(w, store.Replicas, "replica")
 	follow(w, store.Orphans, "orphan")
+	follow(w, store.WarmPools, "warm-pool")
 	follow(w, store.Clusters, "cluster", roles(func(c *model.Cluster) policy.Scope { return policy.Scope{Bindings: c.RoleBindings} }))
 	follow(w, store.Disks, "persistent-disk")
 	follow(w, store.Tasks, "task")

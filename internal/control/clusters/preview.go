@@ -14,15 +14,12 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	if r.project, err = store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound); err != nil {
 		return p, err
 	}
-	if r.kind, err = s.kindNamed(spec.Type); err != nil {
-		return p, err
-	}
 	if err := r.plan(spec); err != nil {
 		return p, err
 	}
 	missing := r.sumCosts()
 	if len(missing) == 0 {
-		missing = shortages{ledger.CheckQuota(r.project, r.cost), r.Ledger.CheckCapacity(r.placement())}
+		missing = shortages{ledger.CheckQuota(r.project, r.cost), r.Ledger.CheckCapacity(ctx, r.placement())}
 	}
 	missing = append(missing, r.checkAddresses())
 	for _, address := range r.given {
