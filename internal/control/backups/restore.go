@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -60,7 +61,7 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 			return changed
 		}
 		now.Restore = &model.RunningRestore{BackupID: b.ID, StartedTime: c.Now(), Retired: retired}
-		hidden.removeAddOns(now)
+		hidden.removeAddOns(now, v.Image)
 		return c.takeOver(tx, now, task)
 	}
 	err = changed
@@ -133,16 +134,16 @@ func (c *Core) Inherit(tx *store.Tx, cl *model.Cluster) (map[string]kind.Secret,
 	if err != nil {
 		return nil, err
 	}
-	hidden.removeAddOns(cl)
+	hidden.removeAddOns(cl, image)
 	_, err = k.PlanRestore(kind.View{Cluster: cl, Image: image}, b, hidden.Origin)
 	return hidden.Origin.Secrets, err
 }
 
 // removeAddOns makes a cluster remove the add-ons that only the backup has.
-func (s *secret) removeAddOns(cl *model.Cluster) {
+func (s *secret) removeAddOns(cl *model.Cluster, image *model.NodeImage) {
 	for _, name := range slices.Sorted(maps.Keys(s.AddOns)) {
-		if cl.AddOn(name) == nil {
-			cl.AddOns = append(cl.AddOns, model.ClusterAddOn{Name: name, Removing: true})
+		if cl.AddOn(name) == nil && image.AddOn(name) != nil {
+			cl.AddOns = append(cl.AddOns, model.ClusterAddOn{Name: name, Removing: true, Health: addon.Health(model.AddOnPending, "waiting to be removed")})
 		}
 	}
 }
