@@ -28,7 +28,7 @@ const (
 type Reconciler struct {
 	*Core
 	// Audit records a restore that no user requested.
-	Audit func(context.Context, model.AuditEntry)
+	Audit func(context.Context, model.AuditEntry) error
 }
 
 // Name implements reconcile.Noun.
@@ -139,9 +139,8 @@ func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model
 		return r.report(ctx, w, cl.ID, failed, err)
 	}
 	r.Log.Warn("rebuilding a control plane from a backup", "cluster", cl.ID, "backup", all[0].ID, "why", why)
-	r.Audit(ctx, model.AuditEntry{User: "pleiad", Status: http.StatusCreated, Operation: "restoreCluster", Object: task.Entity, ObjectName: cl.Name, TaskID: task.ID,
+	return r.Audit(ctx, model.AuditEntry{User: "pleiad", Status: http.StatusCreated, Operation: "restoreCluster", Object: task.Entity, ObjectName: cl.Name, TaskID: task.ID,
 		Detail: "automatically, from backup " + all[0].ID + ": " + why})
-	return nil
 }
 
 // report shows an error in the cluster's condition if it is meant for users, and returns any other.
