@@ -1,63 +1,238 @@
 package kubernetes
 
 import (
-	"bytes"
-	"embed"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
-	"text/template"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
-//go:embed manifests/*.yaml
-var manifestFiles embed.FS
+// The leader installs add-ons from the manifests in its image. These are the last steps of its
+// plan, and the cluster never waits for them.
 
-var manifests = template.Must(template.New("").Option("missingkey=error").ParseFS(manifestFiles, "manifests/*.yaml"))
+const (
+	installerProgram  = "pleiad-addons"
+	stepInstall       = "install-add-ons"
+	stepKubeletServer = "kubelet-server"
+)
 
-// addOns are applied in this order: what a node needs to be Ready comes first.
-var addOns = []string{"flannel.yaml", "kube-proxy.yaml", "network-policy.yaml", "coredns.yaml", "roles.yaml"}
-
-// addOnValues are the values for the templates in manifests.
-type addOnValues struct {
-	images
-	PodCIDR      string
-	DNSAddress   netip.Addr
-	DNSReplicas  int
-	Domain       string
-	Upstream     string
-	EndpointURL  string
-	EndpointHost string
-	EndpointPort int
+// installer decides about a cluster's add-ons.
+type installer struct {
+	view    *kind.View
+	nodes   *nodeSet
+	control *controlPlane
 }
 
-// renderAddOns returns the manifests of the network, kube-proxy, DNS and users' roles in one YAML stream.
-func renderAddOns(v kind.View, img images, endpoint netip.Addr) []byte {
-	values := addOnValues{
-		images:       img,
-		PodCIDR:      v.Cluster.PodCIDR,
-		DNSAddress:   serviceAddress(v.Cluster, dnsServiceIndex),
-		DNSReplicas:  min(2, v.Cluster.ControlPlane.Count+generalWorkers(v.Cluster)),
-		Domain:       clusterDomain,
-		Upstream:     "/etc/resolv.conf", // the node's own DNS servers
-		EndpointURL:  endpointURL(endpoint),
-		EndpointHost: endpoint.String(),
-		EndpointPort: apiPort,
-	}
-	if v.Subnet != nil && len(v.Subnet.DNS) > 0 {
-		values.Upstream = strings.Join(v.Subnet.DNS, " ")
-	}
-	var out bytes.Buffer
-	for i, name := range addOns {
-		if i > 0 {
-			out.WriteString("---\n")
+// secrets returns the requests for the tokens and certificates of the add-ons.
+func (in installer) secrets() (requests []kind.Request) {
+	for _, a := range in.view.Cluster.AddOns {
+		offered := in.view.Image.AddOn(a.Name)
+		if a.Removing || offered == nil {
+			continue
 		}
-		// The templates are part of the program and the values are plain, so an error is a
-		// bug that the package's tests find.
-		if err := manifests.ExecuteTemplate(&out, name, values); err != nil {
-			panic(fmt.Sprintf("rendering %s: %v", name, err))
+		if offered.Token {
+			requests = append(requests, kind.Request{Name: addon.TokenSecret(a.Name), Token: strings.Repeat("x", 50)})
+		}
+		for _, c := range offered.Certificates {
+			requests = append(requests, in.certificate(a, c))
 		}
 	}
-	return out.Bytes()
+	// A cluster's secrets are one record, so a kubelet's certificate stays there only until it is in
+	// the node's plan, and a large cluster gets them in batches.
+	const batch = 100
+	waiting := slices.DeleteFunc(in.verifiedKubelets(), func(n *node) bool { return n.ToldTo(stepKubeletServer) })
+	for _, n := range waiting[:min(batch, len(waiting))] {
+		requests = append(requests, kubeletServerCertificate(n))
+	}
+	return requests
 }
+
+// certificate returns a request whose name depends on its content, so that a change issues a new one.
+func (in installer) certificate(a model.ClusterAddOn, c model.AddOnCertificate) kind.Request {
+	r := &kind.CertificateRequest{Issuer: secretCA, CommonName: a.Name, Server: true}
+	r.DNSNames, _ = addon.DNSNames(in.view.Image.AddOn(a.Name), c, in.view.Cluster.Name, a.Values) // validated before they were stored
+	for _, address := range a.Addresses {
+		r.IPs = append(r.IPs, netip.MustParseAddr(address))
+	}
+	return kind.Request{Name: "add-on/" + a.Name + "/" + c.Name + "/" + shortHash(r), Certificate: r}
+}
+
+// verifiedKubelets returns the nodes whose kubelets need a server certificate from the cluster's CA.
+func (in installer) verifiedKubelets() nodeList {
+	for _, a := range in.view.Cluster.AddOns {
+		if offered := in.view.Image.AddOn(a.Name); offered != nil && offered.KubeletCertificates {
+			return slices.DeleteFunc(slices.Clone(in.nodes.all), func(n *node) bool { return n.Spec.Role == RoleEtcd || !n.Address().IsValid() })
+		}
+	}
+	return nil
+}
+
+// kubeletServerCertificate is lasting, because the kubelet keeps it when the add-on is disabled.
+func kubeletServerCertificate(n *node) kind.Request {
+	return kind.Request{Name: nodeSecret(stepKubeletServer, n.Spec.Name, n.Address()), Certificate: &kind.CertificateRequest{
+		Issuer: secretCA, CommonName: n.Spec.Name, IPs: []netip.Addr{n.Address()}, Server: true, Lasting: true,
+	}}
+}
+
+// kubeletServerStep replaces the kubelet's self-signed certificate, which needs no restart. It
+// returns nil until the certificate has been issued.
+func (in installer) kubeletServerStep(n *node) *plan.Step {
+	s, issued := in.view.Secrets[kubeletServerCertificate(n).Name]
+	if !issued {
+		return n.Told(stepKubeletServer)
+	}
+	return &plan.Step{ID: stepKubeletServer, Title: "Write the kubelet's server certificate", Files: []plan.File{
+		{Path: "/var/lib/kubelet/pki/kubelet.key", Mode: "0600", Content: s.Key},
+		{Path: "/var/lib/kubelet/pki/kubelet.crt", Mode: "0644", Content: s.Certificate},
+	}}
+}
+
+// extendPlans adds the steps for add-ons to finished plans, and returns the add-ons' status.
+func (in installer) extendPlans() map[string]kind.AddOnStatus {
+	c, leader := in.view.Cluster, in.control.leader
+	for _, n := range in.verifiedKubelets() {
+		if step := in.kubeletServerStep(n); step != nil && len(n.Plan.Steps) > 0 {
+			n.Prepend(*step)
+		}
+	}
+	switch {
+	case len(c.AddOns) == 0 || c.State == model.ClusterCreating:
+		return nil
+	case !in.control.apiUp() || !leader.Planned(stepSystem):
+		return in.allAre(model.AddOnUnknown, "the control plane is not available")
+	case leader.Health.Outdated():
+		return in.allAre(model.AddOnPending, "waiting for the control plane to be upgraded")
+	}
+	requests := make([]addon.Request, len(c.AddOns))
+	interval := 20
+	for i, a := range c.AddOns {
+		requests[i] = in.request(a)
+		// The interval is also the timeout, so it must be long after a failed check.
+		starting := a.Health.Reason == model.AddOnPending || a.Health.Reason == model.AddOnNotReady
+		if starting && in.view.AddOnInputs[a.Name].Waiting == "" {
+			interval = 3
+		}
+	}
+	leader.Append(plan.Step{ID: "request-add-ons", Title: "Write the settings of the add-ons",
+		Files: []plan.File{{Path: addon.RequestFile, Mode: "0600", Content: mustJSON(requests)}}})
+	leader.Append(plan.Step{ID: stepInstall, Title: "Apply the add-ons", Command: &plan.Command{
+		// Any change to an earlier step changes this one, too. That applies a new request, and
+		// interrupts a slow installer when the leader has more urgent work.
+		Argv: []string{installerProgram, "apply"}, Env: []string{"PLAN=" + plan.Plan{Steps: leader.Plan.Steps}.Hash()}, TimeoutSeconds: 600}})
+	leader.Plan.Observe = append(leader.Plan.Observe,
+		plan.Observation{ID: addon.Observation, Argv: []string{installerProgram, "status"}, IntervalSeconds: interval})
+	return in.status(requests)
+}
+
+func (in installer) request(a model.ClusterAddOn) addon.Request {
+	r := addon.Request{Name: a.Name, Remove: a.Removing, Refresh: in.view.Cluster.MaintenanceTime}
+	if offered := in.view.Image.AddOn(a.Name); offered != nil && !a.Removing && in.view.AddOnInputs[a.Name].Waiting == "" {
+		r.Facts = in.facts(a, offered)
+	}
+	r.Revision = shortHash(r)
+	return r
+}
+
+func (in installer) facts(a model.ClusterAddOn, offered *model.AddOn) *addon.Facts {
+	c, secrets := in.view.Cluster, in.view.Secrets
+	f := &addon.Facts{
+		Cluster: addon.Cluster{
+			ID: c.ID, Name: c.Name, ProjectID: c.ProjectID, PodCIDR: c.PodCIDR, ServiceCIDR: c.ServiceCIDR, Domain: clusterDomain,
+			CA: string(secrets[secretCA].Certificate), Nodes: generalWorkers(c), Converged: c.Converged,
+		},
+		Addresses: a.Addresses, Input: in.view.AddOnInputs[a.Name].Data, Certificates: map[string]addon.Certificate{},
+	}
+	f.Values, _ = addon.Values(offered, a.Values) // validated before they were stored
+	if c.Converged {
+		f.Cluster.Nodes += c.ControlPlane.Count
+	}
+	for _, other := range c.AddOns {
+		if !other.Removing {
+			f.AddOns = append(f.AddOns, other.Name)
+		}
+	}
+	if offered.Token {
+		f.Token = addon.Token{ClusterID: c.ID, AddOn: a.Name, Secret: secrets[addon.TokenSecret(a.Name)].Token}.Encode()
+	}
+	for _, cert := range offered.Certificates {
+		s := secrets[in.certificate(a, cert).Name]
+		f.Certificates[cert.Name] = addon.Certificate{Certificate: string(s.Certificate), Key: string(s.Key)}
+	}
+	return f
+}
+
+// status interprets the leader's report. It returns nil while the observation is starting.
+func (in installer) status(requests []addon.Request) map[string]kind.AddOnStatus {
+	report := in.control.leader.Node.Report
+	if !in.control.responsive() {
+		return in.allAre(model.AddOnUnknown, "the control plane does not report")
+	}
+	if !slices.ContainsFunc(report.Observed, func(o plan.Observed) bool { return o.ID == addon.Observation }) {
+		return nil
+	}
+	var seen map[string]addon.Status
+	if output, ok := report.Saw(addon.Observation); !ok || json.Unmarshal([]byte(output), &seen) != nil {
+		return in.allAre(model.AddOnUnknown, "the health check failed on "+in.control.leader.Spec.Name)
+	}
+	all := map[string]kind.AddOnStatus{}
+	for _, r := range requests {
+		all[r.Name] = in.statusOf(r, seen[r.Name])
+	}
+	return all
+}
+
+func (in installer) statusOf(r addon.Request, seen addon.Status) (s kind.AddOnStatus) {
+	switch {
+	case !r.Remove && r.Facts == nil:
+		s.Health = addon.Health(model.AddOnPending, in.view.AddOnInputs[r.Name].Waiting)
+	case seen.Revision != r.Revision:
+		s.Health = addon.Health(model.AddOnPending, "waiting for "+in.control.leader.Spec.Name+" to apply the change")
+		if res := in.control.leader.Node.Report.Result(stepInstall); res != nil && res.Error != "" {
+			s.Health.Message += "; last attempt: " + res.Error
+		}
+	case seen.Error != "":
+		s.Health = addon.Health(model.AddOnFailed, seen.Error)
+	case r.Remove:
+		s.Removed = true
+	default:
+		s.Version, s.Health = in.view.Image.AddOn(r.Name).Version, addon.Health(model.AddOnAvailable, "")
+		if problem := cmp.Or(strings.Join(seen.NotReady, "; "), in.filterProblem(r.Facts.Addresses)); problem != "" {
+			s.Health = addon.Health(model.AddOnNotReady, problem)
+		}
+	}
+	return s
+}
+
+// filterProblem describes the first node whose address filter may drop one of the addresses.
+func (in installer) filterProblem(addresses []string) string {
+	for _, n := range in.view.Nodes {
+		if len(addresses) == 0 || n.VM.State != model.VMStarted || n.VM.Deleting || !in.view.Cluster.RunsWorkloads(n.VM) {
+			continue
+		}
+		if c := model.ConditionOf(n.VM.Conditions, model.ConditionFilterUpdated); c.Status == "False" {
+			return "node " + n.VM.Name + ": " + c.Message
+		}
+		if slices.ContainsFunc(addresses, func(a string) bool { return !slices.Contains(n.VM.Networks[0].Floating, a) }) {
+			return "node " + n.VM.Name + ": the address filter has not been updated yet"
+		}
+	}
+	return ""
+}
+
+func (in installer) allAre(reason, message string) map[string]kind.AddOnStatus {
+	all := map[string]kind.AddOnStatus{}
+	for _, a := range in.view.Cluster.AddOns {
+		all[a.Name] = kind.AddOnStatus{Health: addon.Health(reason, message)}
+	}
+	return all
+}
+
+func shortHash(v any) string { return fmt.Sprintf("%.8x", sha256.Sum256(mustJSON(v))) }

@@ -54,7 +54,7 @@ func (c *controlPlane) findLeader() {
 		}
 		n.up = n.Node.Report.Done(proof)
 	}
-	c.leader = c.masters.choose(stepAddOns)
+	c.leader = c.masters.choose(stepSystem)
 	if c.leader == nil && founder != nil && !everUp && !c.waits(founder) {
 		c.leader = founder // no node is up yet
 	}

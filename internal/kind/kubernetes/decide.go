@@ -32,15 +32,17 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		Forget:         s.outdated,
 		ForgottenUsers: s.etcd.dropped(),
 	}
-	if s.canPlan {
-		d.AddOns = s.addOns.extendPlans()
-	}
 	s.restore.retire(&d)
 	rules := firewall.New(v, flannelPort)
 	for _, n := range s.nodes.all {
 		if n.Spec.Role != RoleEtcd {
 			rules.Protect(&n.State)
 		}
+	}
+	if s.canPlan {
+		d.AddOns = s.addOns.extendPlans()
+	}
+	for _, n := range s.nodes.all {
 		n.Tell(&d)
 	}
 	s.status(egress).report(&d)

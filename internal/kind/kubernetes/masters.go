@@ -65,7 +65,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.control.masters)))
 	}
 	if n == p.control.leader {
-		out.Steps = append(out.Steps, addOnsStep(*p.view, p.images, p.control.endpoint))
+		out.Steps = append(out.Steps, systemStep(*p.view, p.images, p.control.endpoint))
 	}
 	if runsAPI {
 		out.Steps = append(out.Steps, verify(*p.view, n.Spec.Name)...)

@@ -18,7 +18,7 @@ const (
 	stepAPI         = "api"         // control plane: wait for the node's API server
 	stepCredentials = "credentials" // worker: write its first certificate
 	stepJoined      = "joined"      // worker: wait until the cluster has signed its certificate
-	stepAddOns      = "addons"      // leader: install the add-ons
+	stepSystem      = "addons"      // leader: install the network, kube-proxy and DNS
 	stepReady       = "ready"       // every node: wait until it is Ready in Kubernetes
 	stepDNS         = "dns"         // every node: wait until the cluster's DNS works there
 )
@@ -120,10 +120,10 @@ func markStep() plan.Step {
 		Command: &plan.Command{Argv: []string{"kubeadm", "init", "phase", "mark-control-plane", "--config", initConfigFile}}}
 }
 
-// addOnsStep passes the manifests on standard input, so that it runs again when one changes.
-func addOnsStep(v kind.View, img images, endpoint netip.Addr) plan.Step {
-	return plan.Step{ID: stepAddOns, Title: "Install network, kube-proxy and DNS",
-		Command: applyCommand(renderAddOns(v, img, endpoint)), LogFiles: podLogs}
+// systemStep passes the manifests on standard input, so that it runs again when one changes.
+func systemStep(v kind.View, img images, endpoint netip.Addr) plan.Step {
+	return plan.Step{ID: stepSystem, Title: "Install network, kube-proxy and DNS",
+		Command: applyCommand(renderSystem(v, img, endpoint)), LogFiles: podLogs}
 }
 
 func applyCommand(manifests []byte) *plan.Command {

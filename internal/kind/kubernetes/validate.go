@@ -47,7 +47,7 @@ func (k Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 
 // ValidateChange refuses changes by more than one minor version, which Kubernetes does not support
 // (https://kubernetes.io/releases/version-skew-policy/), and images that use different names for
-// the add-ons' container images, because add-ons run on nodes of both images during the change.
+// the system pods' container images, because they run on nodes of both images during the change.
 func (k Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
 	if err := nodespec.ValidateChange(c, from, to); err != nil {
 		return err

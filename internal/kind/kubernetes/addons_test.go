@@ -47,7 +47,7 @@ func TestAddOns(t *testing.T) {
 	if err := w.Agents.Fail(leader, stepInstall, 100, "broken"); err != nil {
 		t.Fatal(err)
 	}
-	revision := addOnRequest(t, w.Node(leader)).Revision
+	first := addOnRequest(t, w.Node(leader))
 	for output, want := range map[string]string{
 		`{"app": {"Revision": "old"}}`:                    model.AddOnPending,
 		`{"app": {"Revision": "NEW", "Error": "e"}}`:      model.AddOnFailed,
@@ -55,15 +55,21 @@ func TestAddOns(t *testing.T) {
 		`{"app": {"Revision": "NEW"}}`:                    model.AddOnAvailable,
 		`{"app"`:                                          model.AddOnUnknown,
 	} {
-		w.Agents.Observe(leader, addon.Observation, []string{strings.ReplaceAll(output, "NEW", revision)})
+		w.Agents.Observe(leader, addon.Observation, []string{strings.ReplaceAll(output, "NEW", first.Revision)})
 		if d := w.Decide(); d.AddOns["app"].Health.Reason != want || !d.Ready || d.Failed != nil {
 			t.Errorf("%s: got %+v, ready %t, %v, want %s in a ready cluster", output, d.AddOns, d.Ready, d.Failed, want)
 		}
 	}
 
+	running := w.Node(leader).Report.Result(stepInstall).Hash
+	w.Resize("workers", 0)
+	if p := w.Decide().Apply[w.Node(leader).VM.ID]; p.Steps[len(p.Steps)-1].Hash() == running {
+		t.Error("got the same last step, want the drain to interrupt the installer")
+	}
+
 	w.Replace(w.Node(leader))
 	w.Settle(t, 100)
-	if r := addOnRequest(t, w.Node("demo-master-1")); r == nil || r.Revision != revision {
-		t.Errorf("got request %+v on the next leader, want revision %s", r, revision)
+	if r := addOnRequest(t, w.Node("demo-master-1")); r == nil || r.Facts.Token != first.Facts.Token {
+		t.Errorf("got request %+v on the next leader, want one with the same token", r)
 	}
 }
