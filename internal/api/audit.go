@@ -80,6 +80,12 @@ func beginAudit(ctx context.Context, s *server, caller *rights, id string) conte
 		at, _ := on.locate(ctx, caller.from, id) // an unknown object has no name
 		n.entry.Object, n.entry.ObjectName = model.Entity{Kind: on.describe().kind, ID: clip(id)}, at.name
 	}
+	return auditCommits(ctx, s)
+}
+
+// auditCommits returns a context whose changes commit together with the request's audit entry.
+func auditCommits(ctx context.Context, s *server) context.Context {
+	n := noteOf(ctx)
 	if s.Audit == nil {
 		return ctx
 	}

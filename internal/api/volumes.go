@@ -45,8 +45,12 @@ func checkStorage(s *server, rt route, r *http.Request) (context.Context, error)
 	if err := s.limits.admitUser(n, !isRead(r)); err != nil {
 		return nil, err
 	}
-	n.audited, n.entry.Object = !isRead(r), model.Entity{Kind: disks.kind, ID: clip(r.PathValue("id"))}
-	return controltasks.RequestedBy(context.WithValue(r.Context(), clusterKey{}, cl), n.caller), s.refusePaused(rt, r)
+	ctx := controltasks.RequestedBy(context.WithValue(r.Context(), clusterKey{}, cl), n.caller)
+	if !isRead(r) {
+		n.audited, n.entry.Object = true, model.Entity{Kind: disks.kind, ID: clip(r.PathValue("id"))}
+		ctx = auditCommits(ctx, s)
+	}
+	return ctx, s.refusePaused(rt, r)
 }
 
 // volumeRoutes ignore unknown fields, because the driver in a node image can be newer than the server.
