@@ -35,7 +35,11 @@ func poolRoutes(s *server) {
 			cl, err := n.find(ctx, s.objects, in.ID)
 			return answered(ctx, s, model.ResourceList[model.Pool]{Items: cl.Pools}, err)
 		})
-	change(s, n.op("createPool", "POST /v1/clusters/{id}/pools", "Add a node pool to a cluster"), n, s.Pools.CreatePool)
+	change(s, n.op("createPool", "POST /v1/clusters/{id}/pools", "Add a node pool to a cluster"), n,
+		func(ctx context.Context, id string, spec model.PoolCreateSpec) (*model.Task, error) {
+			auditPool(ctx, spec.Name)
+			return s.Pools.CreatePool(ctx, id, spec)
+		})
 
 	resize := withBody(n.op("resizePool", "POST /v1/clusters/{id}/pools/{pool}/resize", "Change the size or the range of a node pool"))
 	remove := n.op("deletePool", "DELETE /v1/clusters/{id}/pools/{pool}", "Drain and delete a node pool")
@@ -47,12 +51,17 @@ func poolRoutes(s *server) {
 		if err := admitBody(ctx, in.Body); err != nil {
 			return answerTask(ctx, s)(nil, err)
 		}
+		auditPool(ctx, in.Pool)
 		return answerTask(ctx, s)(s.Pools.ResizePool(ctx, in.ID, in.Pool, in.Body))
 	})
 	huma.Register(s.huma, remove, func(ctx context.Context, in *poolDelete) (*answer[model.Task], error) {
 		if !validID(in.ID) {
 			return answerTask(ctx, s)(nil, n.missing(in.ID))
 		}
+		auditPool(ctx, in.Pool)
 		return answerTask(ctx, s)(s.Pools.DeletePool(ctx, in.ID, in.Pool, in.Force))
 	})
 }
+
+// auditPool names the pool in the audit log, whose entry is about the cluster.
+func auditPool(ctx context.Context, name string) { noteOf(ctx).entry.Detail = "pool " + clip(name) }

@@ -163,3 +163,20 @@ func TestWarmPoolReportsShortage(t *testing.T) {
 		return model.ConditionOf(fetch(w.World, store.WarmPools, id).Conditions, model.ConditionFilled).Reason == string(model.CodeNotEnoughMemory)
 	})
 }
+
+// The addresses of add-ons move to the project's quota together with the nodes.
+func TestWarmClusterWithAddOns(t *testing.T) {
+	w := newWarmWorld(t, 0)
+	w.Image = imageWithBalancer(w.World, w.s, "v1")
+	w.Done(w.s.Clusters.EnableClusterType(t.Context(), model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: w.Image}))
+	w.Done(w.s.WarmPools.ResizeWarmPool(t.Context(), w.pool, model.WarmPoolResizeOperation{Size: 1}))
+	w.awaitFilled(1)
+	bare := controltest.ClusterSpec("bare", 1)
+	bare.AddOns = []string{}
+	w.create(bare, false)
+	if cl := w.create(controltest.ClusterSpec("defaults", 1), true); len(cl.AddOnAddresses()) == 0 {
+		t.Errorf("got add-ons %+v, want one with addresses", cl.AddOns)
+	}
+	w.awaitFilled(1)
+	w.AuditHosts()
+}

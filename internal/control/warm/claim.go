@@ -20,10 +20,15 @@ import (
 // errTaken means that a cluster has left its pool or changed since it was chosen.
 var errTaken = errors.New("the warm cluster is no longer available")
 
-// unique returns the field of a planned cluster that only a cluster built for it can have, or "".
-func unique(cl *model.Cluster) string {
+// unique returns the setting of a planned cluster that only a cluster built for it can have, or "".
+func (s *Service) unique(cl *model.Cluster) string {
 	if cl.ExtendedProperties[kind.EndpointAddress+"_ip"] != "" {
 		return "endpointIp"
+	}
+	for _, a := range cl.AddOns {
+		if s.AddOnInputs[a.Name] != nil { // it would connect clusters that go to different tenants
+			return "the add-on " + a.Name
+		}
 	}
 	return ""
 }
@@ -60,7 +65,7 @@ func available(cl *model.Cluster) bool {
 // or nil if no cluster fits.
 func (s *Service) Claim(ctx context.Context, p *model.Project, want *model.Cluster) (*model.Task, error) {
 	pools, _, err := store.WarmPools.List(s.Store, store.Query{})
-	if err != nil || unique(want) != "" {
+	if err != nil || s.unique(want) != "" {
 		return nil, err
 	}
 	pools = slices.DeleteFunc(slices.Clone(pools), func(pool *model.WarmPool) bool { return cmp.Or(pool.TenantID, p.TenantID) != p.TenantID })

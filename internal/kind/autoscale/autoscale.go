@@ -89,11 +89,11 @@ func (d *decision) load() (pending []*pod) {
 	byNode := map[string][]*pod{}
 	for _, p := range d.snapshot.pods {
 		byNode[p.node] = append(byNode[p.node], p)
-		if p.owner.Kind == "DaemonSet" {
+		if p.owner.Kind == "DaemonSet" && len(d.daemons) < maxPods {
 			d.daemons[objectName{p.Namespace, p.owner.Name}] = p
 		}
 	}
-	d.cluster = scheduler{volumes: d.snapshot.volumes, effort: new(int)}
+	d.cluster = newScheduler(d.snapshot)
 	for _, n := range d.snapshot.nodes {
 		// Kubernetes removes this taint a moment after the node has become Ready.
 		if n.ready && !slices.ContainsFunc(n.taints, func(t model.Taint) bool { return t.Key == "node.kubernetes.io/not-ready" }) {

@@ -14,6 +14,12 @@ type scheduler struct {
 	nodes   []node
 	volumes map[objectName]*nodeSelector
 	effort  *int // shared with all forks
+	limit   int
+}
+
+func newScheduler(s *Snapshot) scheduler {
+	size := 1 + s.longest/4096 // comparing two objects takes up to the product of their sizes
+	return scheduler{volumes: s.volumes, effort: new(int), limit: maxEffort / (size * size)}
 }
 
 // fork returns a copy for trying out a change.
@@ -26,7 +32,7 @@ func (s scheduler) index(name string) int {
 	return slices.IndexFunc(s.nodes, func(n node) bool { return n.name == name })
 }
 
-func (s scheduler) exhausted() bool { return *s.effort > maxEffort }
+func (s scheduler) exhausted() bool { return *s.effort > s.limit }
 
 // place puts a pod on the first of the candidates that it fits on, and returns that node or nil.
 // The candidates must be a part of s.nodes.

@@ -46,8 +46,11 @@ func Command(kubeconfig string) []string {
 	return []string{"sh", "-c", script, "sh", kubeconfig, template}
 }
 
-// maxSnapshot limits the decompressed size, because tenants control what their nodes report.
-const maxSnapshot = 16 << 20
+// These limit the decompressed size, because tenants control what their nodes report.
+const (
+	maxSnapshot = 16 << 20
+	maxLine     = 32 << 10
+)
 
 // Snapshot is the state of a cluster's scheduling at one moment.
 type Snapshot struct {
@@ -58,6 +61,8 @@ type Snapshot struct {
 	keep map[objectName]bool
 	// volumes has the nodes that can reach the volume of a claim, unless all can.
 	volumes map[objectName]*nodeSelector
+	// longest is the length of the longest line.
+	longest int
 }
 
 type objectName struct{ Namespace, Name string }
@@ -129,6 +134,9 @@ func parseLines(text string) (*Snapshot, error) {
 	for l := range strings.Lines(text) {
 		f := &fields{rest: strings.TrimSuffix(l, "\n")}
 		word := f.text()
+		if s.longest = max(s.longest, len(l)); len(l) > maxLine {
+			return nil, fmt.Errorf("%s %s has more than %d bytes of labels and constraints", model.Clip(word), f.name(), maxLine)
+		}
 		switch word {
 		case "node":
 			s.nodes = append(s.nodes, node{name: f.text(), labels: value[map[string]string](f), taints: value[[]model.Taint](f),
