@@ -17,7 +17,7 @@ import (
 // something early. Package changes must follow each of them.
 var feeds = []feed{
 	deployments, tenants, resourceTickets, projects, flavors, images, zones, subnets, hosts, datastores, replicas, orphans,
-	warmPools, clusters, disks,
+	warmPools, clusters, clusterBackups, disks,
 	recent[model.Task]{tasks, func(t *model.Task) bool { return !t.State.Finished() }},
 	recent[model.AuditEntry]{auditEntries, func(*model.AuditEntry) bool { return false }},
 	vms,

@@ -163,9 +163,12 @@ func (f *filler) startCluster(project, name, flavor string, masters, workers int
 }
 
 func (f *filler) addWorkloads() {
-	f.done(f.startCluster("web", "storefront", "large", 3, 5))
+	storefront := f.done(f.startCluster("web", "storefront", "large", 3, 5))
+	f.done(f.Backups.CreateBackup(f.ctx, storefront, model.ClusterBackupCreateSpec{Name: "before-upgrade"}))
 	f.done(f.startCluster("web", "staging", "medium", 1, 2))
-	f.done(f.startCluster("web", "ci-runners", "medium", 1, 4))
+	runners := f.done(f.startCluster("web", "ci-runners", "medium", 1, 4))
+	cache := f.done(f.Disks.CreateDisk(f.ctx, f.ids["web"], model.DiskCreateSpec{Name: "build-cache", Kind: model.FlavorPersistentDisk, Flavor: "ssd", CapacityGB: 20}))
+	f.done(f.Disks.AssignDisk(f.ctx, cache, model.DiskAssignOperation{ClusterID: runners}))
 	f.done(f.startCluster("data", "analytics", "large", 3, 8))
 	f.done(f.startCluster("reports", "billing", "medium", 1, 3))
 	f.done(f.WarmPools.CreateWarmPool(f.ctx, model.WarmPoolCreateSpec{Size: 1, ClusterCreateSpec: model.ClusterCreateSpec{
@@ -211,7 +214,7 @@ func (f *filler) addClusters(n int) {
 	g.SetLimit(32)
 	for i := range n {
 		g.Go(func() error {
-			f.done(f.startCluster("web", fmt.Sprintf("team-%04d", i), "", 1, 9))
+			f.done(f.startCluster("web", fmt.Sprintf("%s%04d", bulkPrefix, i), "", 1, 9))
 			return nil
 		})
 	}

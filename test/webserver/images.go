@@ -29,6 +29,6 @@ func nodeImage(version string) (io.Reader, error) {
 		return nil, err
 	}
 	m := archivetest.Manifest(version)
-	m.AddOns = addOns
+	m.AddOns, m.Components["etcd-backup"] = addOns, version
 	return archive.Wrap(m, payload, strings.NewReader(content))
 }

@@ -18,6 +18,9 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
+// bulkPrefix starts the names of the clusters of -clusters. Their nodes skip all steps.
+const bulkPrefix = "team-"
+
 // world simulates the hosts and nodes of a controller.
 type world struct {
 	*control.Controller
@@ -26,17 +29,20 @@ type world struct {
 	filled atomic.Bool
 	// ago moves the load of VMs into the past. It is a time.Duration.
 	ago atomic.Int64
+
+	mu       sync.Mutex
+	failures map[string]int // by node
 }
 
 func newWorld() *world {
-	w := &world{fleet: sim.New()}
+	w := &world{fleet: sim.New(), failures: map[string]int{}}
 	w.fleet.Load = w.load
 	dial := func(context.Context) (simnode.Controller, error) { return w.Nodes, nil }
-	instant, paced := &simnode.Nodes{Dial: dial}, &simnode.Nodes{Dial: dial, Do: pacedSteps()}
+	instant, paced := &simnode.Nodes{Dial: dial}, &simnode.Nodes{Dial: dial, Do: w.do}
 	w.fleet.Agent = func(ctx context.Context, host string, vm hypervisor.VMSpec) {
-		nodes := instant
-		if w.filled.Load() {
-			nodes = paced
+		nodes := paced
+		if strings.HasPrefix(vm.Name, bulkPrefix) {
+			nodes = instant
 		}
 		var agent sync.WaitGroup
 		agent.Go(func() { nodes.Run(ctx, host, vm) })
@@ -60,21 +66,29 @@ const failureLog = `containerd[212]: starting containerd
 containerd[212]: failed to create the snapshotter: no space left on device
 systemd[1]: containerd.service: Main process exited, code=exited, status=1/FAILURE`
 
-// pacedSteps returns the work of nodes. A cluster named fail-* fails until it is resumed.
-func pacedSteps() func(context.Context, bootstrap.Bootstrap, plan.Step) error {
-	var mu sync.Mutex
-	attempts := map[string]int{}
-	return func(ctx context.Context, node bootstrap.Bootstrap, s plan.Step) error {
-		if s.ID != "containerd" || !strings.HasPrefix(node.Hostname, "fail-") || !strings.HasSuffix(node.Hostname, "-master-0") {
-			return pause(ctx, *step)
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		if attempts[node.NodeID]++; attempts[node.NodeID] <= simnode.Attempts {
-			return &simnode.Failure{Cause: "containerd.service did not start", Log: failureLog}
-		}
-		return nil
+// do is the work of a node.
+func (w *world) do(ctx context.Context, node bootstrap.Bootstrap, s plan.Step) error {
+	switch {
+	case s.Transfer != nil && s.Transfer.Upload:
+		content := strings.NewReader(strings.Repeat("etcd", 300_000))
+		return w.Backups.UploadBackup(ctx, node.NodeID, s.Transfer.BackupID, content.Size(), content)
+	case s.ID == "containerd" && w.fails(node):
+		return &simnode.Failure{Cause: "containerd.service did not start", Log: failureLog}
+	case w.filled.Load():
+		return pause(ctx, *step)
 	}
+	return nil
+}
+
+// fails makes a cluster named fail-* fail until it is resumed.
+func (w *world) fails(node bootstrap.Bootstrap) bool {
+	if !strings.HasPrefix(node.Hostname, "fail-") || !strings.HasSuffix(node.Hostname, "-master-0") {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.failures[node.NodeID]++
+	return w.failures[node.NodeID] <= simnode.Attempts
 }
 
 // load gives each VM its own level, a daily wave, a shorter one and some noise.

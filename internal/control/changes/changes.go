@@ -128,6 +128,7 @@ func (w *watch) start() {
 	follow(w, store.Orphans, "orphan")
 	follow(w, store.WarmPools, "warm-pool")
 	follow(w, store.Clusters, "cluster", roles(func(c *model.Cluster) policy.Scope { return policy.Scope{Bindings: c.RoleBindings} }))
+	follow(w, store.ClusterBackups, "backup")
 	follow(w, store.Disks, "persistent-disk")
 	follow(w, store.Tasks, "task")
 	follow(w, store.AuditEntries, "audit-entry")
