@@ -6,7 +6,7 @@ mount -t proc proc /proc
 mount -t tmpfs -o mode=755 run /run
 cp -a /etc /run/etc
 mount --bind /run/etc /etc
-mkdir -p var/lib/libvirt/images var/log/libvirt var/cache var/tmp /run/libvirt /run/sshd
+mkdir -p var/lib/libvirt/images var/log/libvirt var/cache var/lock var/tmp /run/libvirt /run/sshd
 ln -s /run var/run
 mount --bind var /var
 
