@@ -14,6 +14,9 @@ type AddOns interface {
 func addOnRoutes(s *server) {
 	change(s, clusters.op("changeClusterAddOns", "POST /v1/clusters/{id}/add-ons", "Enable, disable or configure add-ons of a cluster"), clusters,
 		func(ctx context.Context, id string, c model.AddOnChange) (*model.Task, error) {
+			if err := requireProjectForStore(ctx, s, id, c); err != nil {
+				return nil, err
+			}
 			return s.AddOns.ChangeAddOns(ctx, id, c)
 		})
 }

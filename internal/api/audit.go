@@ -75,17 +75,18 @@ func seek(c *cursor) error {
 // beginAudit marks a user's request for the audit log. id is the one in the path.
 func beginAudit(ctx context.Context, s *server, caller *rights, id string) context.Context {
 	n := noteOf(ctx)
-	n.audited, n.entry.TokenID = true, caller.TokenID
+	n.entry.TokenID = caller.TokenID
 	if on := n.route.on; on != nil {
 		at, _ := on.locate(ctx, caller.from, id) // an unknown object has no name
 		n.entry.Object, n.entry.ObjectName = model.Entity{Kind: on.describe().kind, ID: clip(id)}, at.name
 	}
-	return auditCommits(ctx, s)
+	return markAudited(ctx, s)
 }
 
-// auditCommits returns a context whose changes commit together with the request's audit entry.
-func auditCommits(ctx context.Context, s *server) context.Context {
+// markAudited returns a context whose changes are stored together with the request's entry.
+func markAudited(ctx context.Context, s *server) context.Context {
 	n := noteOf(ctx)
+	n.audited = true
 	if s.Audit == nil {
 		return ctx
 	}

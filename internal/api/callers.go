@@ -20,7 +20,10 @@ const (
 	user    audience = "user"    // a user or a service account with a token
 	node    audience = "node"    // an agent with the client certificate of its node
 	replica audience = "replica" // another replica with its client certificate
-	storage audience = "storage" // the storage add-on of a cluster with its token
+
+	// These are add-ons of a cluster with their tokens. The value is the name of the add-on.
+	storage         audience = "storage"
+	monitoringStore audience = "monitoring-store"
 )
 
 // identify authenticates the caller, applies their limits, and returns a context that holds them.
@@ -37,8 +40,8 @@ func (s *server) identify(rt route, r *http.Request) (context.Context, error) {
 		return checkUser(s, rt, r)
 	case node:
 		return checkNode(s, r)
-	case storage:
-		return checkStorage(s, rt, r)
+	case storage, monitoringStore:
+		return checkAddOn(s, rt, r)
 	case replica:
 		return r.Context(), checkReplica(s, r)
 	}

@@ -62,6 +62,7 @@ func clusterRoutes(s *server) {
 	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", "List the nodes of a cluster"), n, "clusterId", vms)
 	listIn(s, n.op("listClusterTasks", "GET /v1/clusters/{id}/tasks", "List the tasks of a cluster"), n, "entityId", tasks, "state")
 	addOnRoutes(s)
+	monitoringRoutes(s)
 	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
 	credentialRoutes(s)
 	poolRoutes(s)

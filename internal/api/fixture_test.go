@@ -126,7 +126,7 @@ func newConfig(c *calls, nodes *fakeNodes, log io.Writer, stop chan struct{}) Co
 			Pools: fakePools{c}, WarmPools: fakePools{c}, ClusterBackups: fakeClusterBackups{c},
 			Volumes: fakeVolumes{}, AddOnTokens: fakeVolumes{},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c},
-			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, AddOns: fakeClusters{c}, VMs: fakeVMs{c},
+			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, Monitoring: fakeMonitoring{c}, AddOns: fakeClusters{c}, VMs: fakeVMs{c},
 			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c}, Authority: fakeAuthority{c},
 		},
 		Overrides: testObjects(),

@@ -21,7 +21,7 @@ func TestPausedSystem(t *testing.T) {
 		if row.path != "" {
 			path = row.path
 		}
-		if row.allowed == nodesOnly || row.allowed == storageOnly || row.allowed == replicasOnly || row.allowed == anyone || uploads(row.pattern) {
+		if row.allowed == nodesOnly || row.allowed == addOnsOnly || row.allowed == replicasOnly || row.allowed == anyone || uploads(row.pattern) {
 			continue
 		}
 		stored.State = model.StatePaused

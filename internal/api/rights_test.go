@@ -25,7 +25,7 @@ const (
 	allUsers     = "all users"
 	nodesOnly    = "nodes"
 	replicasOnly = "replicas"
-	storageOnly  = "storage add-ons"
+	addOnsOnly   = "add-ons"
 
 	admins         = " system-administrator system-group"
 	operators      = admins + " system-operator"
@@ -162,7 +162,7 @@ func (s *society) walk(t *testing.T, request, body, allowed string, success int)
 		case len(s.ops.list) > 0:
 			t.Errorf("%s as %q: got calls %v, want none", request, caller, s.ops.list)
 		case allowed == replicasOnly:
-		case !isUser, allowed == nodesOnly, allowed == storageOnly:
+		case !isUser, allowed == nodesOnly, allowed == addOnsOnly:
 			want = []int{http.StatusUnauthorized}
 		case isForeign && strings.Contains(allowed, "tenant-owner"):
 			want = []int{http.StatusNotFound}
@@ -252,7 +252,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 		{"POST /v1/vms/vm/detach_disk", `{"diskId":"{id}"}`},
 	}
 	for _, row := range table {
-		if strings.Contains(row.pattern, "{id}") && row.allowed != nodesOnly && row.allowed != storageOnly {
+		if strings.Contains(row.pattern, "{id}") && row.allowed != nodesOnly && row.allowed != addOnsOnly {
 			requests = append(requests, [2]string{row.pattern, row.body})
 		}
 	}
@@ -338,7 +338,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|system/backup|seal-keys")
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if row.allowed == anyone || row.allowed == nodesOnly || row.allowed == storageOnly {
+		if row.allowed == anyone || row.allowed == nodesOnly || row.allowed == addOnsOnly {
 			continue
 		}
 		for _, caller := range []string{"system-administrator", "no-role"} {

@@ -175,12 +175,14 @@ var table = []struct {
 	{"POST /v1/disks/{id}/assign", projectWriters, "/v1/disks/persistent-disk/assign", `{"clusterId":"cluster"}`},
 	{"DELETE /v1/disks/{id}", projectWriters, "/v1/disks/persistent-disk", ""},
 	{"GET /v1/disks/{id}/tasks", projectReaders, "/v1/disks/persistent-disk/tasks", ""},
-	{"GET /cluster/v1/volumes", storageOnly, "", ""},
-	{"POST /cluster/v1/volumes", storageOnly, "", ""},
-	{"POST /cluster/v1/volumes/{id}/attach", storageOnly, "", ""},
-	{"POST /cluster/v1/volumes/{id}/detach", storageOnly, "", ""},
-	{"POST /cluster/v1/volumes/{id}/resize", storageOnly, "", ""},
-	{"DELETE /cluster/v1/volumes/{id}", storageOnly, "", ""},
+	{"POST /v1/projects/{id}/monitoring/credentials", projectWriters + " tenant-viewer project-viewer", "/v1/projects/project/monitoring/credentials", ""},
+	{"GET /cluster/v1/metrics", addOnsOnly, "", ""},
+	{"GET /cluster/v1/volumes", addOnsOnly, "", ""},
+	{"POST /cluster/v1/volumes", addOnsOnly, "", ""},
+	{"POST /cluster/v1/volumes/{id}/attach", addOnsOnly, "", ""},
+	{"POST /cluster/v1/volumes/{id}/detach", addOnsOnly, "", ""},
+	{"POST /cluster/v1/volumes/{id}/resize", addOnsOnly, "", ""},
+	{"DELETE /cluster/v1/volumes/{id}", addOnsOnly, "", ""},
 
 	{"POST /v1/tenants/{id}/set_security_groups", tenantOwners, "/v1/tenants/tenant/set_security_groups", `{"items":["a"]}`},
 	{"GET /v1/tenants/{id}/quota", tenantReaders, "/v1/tenants/tenant/quota", ""},
@@ -420,7 +422,7 @@ func TestServiceCalls(t *testing.T) {
 	}
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if method == http.MethodGet || strings.HasPrefix(path, "/node") || row.allowed == storageOnly || uploads(row.pattern) || row.allowed == anyone ||
+		if method == http.MethodGet || strings.HasPrefix(path, "/node") || row.allowed == addOnsOnly || uploads(row.pattern) || row.allowed == anyone ||
 			withoutTask[row.pattern] != 0 || issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
 			continue
 		}
@@ -461,7 +463,7 @@ func TestUnknownIDs(t *testing.T) {
 	for _, row := range table {
 		method, pattern, _ := strings.Cut(row.pattern, " ")
 		noun := strings.Split(strings.TrimPrefix(pattern, "/v1/"), "/")[0]
-		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly || row.allowed == storageOnly || row.allowed == nodesOnly {
+		if !strings.Contains(pattern, "{id}") || row.allowed == replicasOnly || row.allowed == addOnsOnly || row.allowed == nodesOnly {
 			continue
 		}
 		for _, id := range []string{"nothing", "no%2Fthing", "a%00b", strings.Repeat("x", 65), "%2e%2e%2fvms"} {

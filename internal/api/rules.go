@@ -283,6 +283,9 @@ var rules = map[string]rule{
 	"POST /v1/disks/{id}/copy":   need(policy.Use, disks),
 	"POST /v1/disks/{id}/assign": need(policy.Use, disks),
 
+	"POST /v1/projects/{id}/monitoring/credentials": need(policy.Connect, projects),
+	"GET /cluster/v1/metrics":                       {audience: monitoringStore},
+
 	"GET /cluster/v1/volumes":              {audience: storage},
 	"POST /cluster/v1/volumes":             {audience: storage},
 	"POST /cluster/v1/volumes/{id}/attach": {audience: storage},

@@ -65,6 +65,7 @@ type Services struct {
 	Watcher         Watcher
 	Browsers        Browsers
 	Accounts        Accounts
+	Monitoring      Monitoring
 	Authority       Authority
 }
 
@@ -99,6 +100,7 @@ func ServicesOf(c *control.Controller) Services {
 		Watcher:         c.Changes,
 		Browsers:        accounts.Browsers{Auth: c.Accounts.Auth},
 		Accounts:        c.Accounts,
+		Monitoring:      c.Monitoring,
 		Authority:       c.Authority,
 	}
 }

@@ -27,8 +27,8 @@ const maxVolumeRequest = 4 << 10
 
 type clusterKey struct{}
 
-// checkStorage admits the storage add-on of a cluster, with the limits and the audit of a user.
-func checkStorage(s *server, rt route, r *http.Request) (context.Context, error) {
+// checkAddOn admits an add-on of a cluster, with the limits and the audit of a user.
+func checkAddOn(s *server, rt route, r *http.Request) (context.Context, error) {
 	token, err := bearerToken(r)
 	if err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func checkStorage(s *server, rt route, r *http.Request) (context.Context, error)
 	if err := s.catchUp(r.Context(), rt); err != nil {
 		return nil, err
 	}
-	cl, err := s.AddOnTokens.AuthenticateAddOn("storage", token)
+	cl, err := s.AddOnTokens.AuthenticateAddOn(string(rt.audience), token)
 	if err != nil {
 		return nil, err
 	}
@@ -46,9 +46,9 @@ func checkStorage(s *server, rt route, r *http.Request) (context.Context, error)
 		return nil, err
 	}
 	ctx := controltasks.RequestedBy(context.WithValue(r.Context(), clusterKey{}, cl), n.caller)
-	if !isRead(r) {
-		n.audited, n.entry.Object = true, model.Entity{Kind: disks.kind, ID: clip(r.PathValue("id"))}
-		ctx = auditCommits(ctx, s)
+	if !isRead(r) { // add-ons change only volumes
+		n.entry.Object = model.Entity{Kind: disks.kind, ID: clip(r.PathValue("id"))}
+		ctx = markAudited(ctx, s)
 	}
 	return ctx, s.refusePaused(rt, r)
 }

@@ -192,6 +192,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Hosts.ExitMaintenance(ctx, id); return err },
 		func() error { _, err := c.Clusters.Delete(ctx, id); return err },
 		func() error { _, err := c.Clusters.VMs(ctx, id); return err },
+		func() error { _, err := c.Projects.MonitoringCredential(ctx, id); return err },
 		func() error { _, err := c.Clusters.Credential(ctx, id); return err },
 		func() error { _, err := c.Clusters.BreakGlass(ctx, id, model.BreakGlassSpec{Reason: "a"}); return err },
 		func() error { _, err := c.VMs.List(ctx, id); return err },

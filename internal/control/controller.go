@@ -21,6 +21,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/images"
 	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/monitoring"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/orphans"
 	"github.com/pleiad/pleiad/internal/control/pools"
@@ -108,6 +109,7 @@ type Controller struct {
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	AddOns     *addons.Service
+	Monitoring *monitoring.Service
 	Pools      *pools.Service
 	WarmPools  *warm.Service
 	Backups    *backups.Service
@@ -177,8 +179,11 @@ func New(cfg Config) *Controller {
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups = backupCore
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
+	monitor := &monitoring.Service{Base: base, Nodes: nodes}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
-		"storage": volumes.Input(nodes),
+		"storage":              volumes.Input(nodes),
+		monitoring.AgentsAddOn: monitor.AgentsInput,
+		monitoring.StoreAddOn:  monitor.StoreInput,
 	}
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
@@ -209,6 +214,7 @@ func New(cfg Config) *Controller {
 		Disks:      diskService,
 		Volumes:    &volumes.Service{Base: base, Disks: diskService, VMs: vmService, Tenancy: tenancy},
 		Orphans:    &orphans.Service{Base: base, Writer: users},
+		Monitoring: monitor,
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},

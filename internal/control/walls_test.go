@@ -247,7 +247,7 @@ func TestRefusalsConcealHosts(t *testing.T) {
 	w := newRivals(t, "h1")
 	w.Done(w.s.Tenancy.CreateFlavor(t.Context(), model.FlavorCreateSpec{Name: "ssd", Kind: model.FlavorPersistentDisk,
 		Cost: []model.QuotaLineItem{{Key: "persistent-disk", Value: 1, Unit: model.UnitCount}}}))
-	_, err := w.s.Disks.CreateDisk(t.Context(), w.Project, diskSpec("huge", 1<<22))
+	_, err := w.s.Disks.CreateDisk(t.Context(), w.Project, diskSpec("huge", 1<<15))
 	e := controltest.Refused(t, err, model.CodeNotEnoughDatastore)
 	if got := fmt.Sprint(e, e.Data); strings.ContainsAny(got, "0123456789") {
 		t.Errorf("got %s, want no figures about hosts", got)

@@ -5,6 +5,8 @@ import (
 	"crypto/elliptic"
 	"crypto/hkdf"
 	"crypto/sha256"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"time"
@@ -99,6 +101,12 @@ func (t *Tokens) Sign(c Claims) (string, error) {
 		return "", fmt.Errorf("sign token: %w", err)
 	}
 	return token, nil
+}
+
+// PublicKey returns the key that verifies the tokens, as PEM.
+func (t *Tokens) PublicKey() ([]byte, error) {
+	der, err := x509.MarshalPKIXPublicKey(t.key.Public())
+	return pem.EncodeToMemory(&pem.Block{Type: blockPublic, Bytes: der}), err
 }
 
 // Verify checks that a token was signed with this key, is for the audience and has not expired,

@@ -86,7 +86,7 @@ var rules = map[string]rule{
 	System:            {Find: everyone, View: staff, Create: operator, Change: operator, Audit: auditor},
 	"tenant":          {View: readers, Create: owner, Grant: owner},
 	"resource-ticket": {View: readers},
-	"project":         {View: readers, Create: writers, Change: tenantOwner, Delete: tenantOwner, Grant: owner},
+	"project":         {View: readers, Connect: viewer | writers, Create: writers, Change: tenantOwner, Delete: tenantOwner, Grant: owner},
 	"cluster":         workload,
 	"vm":              machine,
 	"persistent-disk": workload,

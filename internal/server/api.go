@@ -18,8 +18,11 @@ import (
 func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c *control.Controller, providers idp.Providers) api.Config {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(c.Monitoring.Metrics())
 	registerCounts(registry, st)
 	registry.MustRegister(usageCollector(st, c.Usage))
+	health := &health{life: ctx, probe: probeStore(st), clock: time.Now}
+	registerHealth(registry, health, id, o.DataDir)
 	settings := map[string][]model.HostSetting{}
 	for name, connector := range o.Connectors {
 		if own := connector.Describe().Settings; len(own) > 0 {
@@ -40,7 +43,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 		Logger:   o.Logger,
 		Page:     o.Page,
 		Metrics:  registry,
-		Healthy:  (&health{life: ctx, probe: probeStore(st), clock: time.Now}).check,
+		Healthy:  health.check,
 		Stopping: ctx.Done(),
 	}
 }

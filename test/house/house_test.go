@@ -62,6 +62,7 @@ var rooms = [][]string{
 	{"internal/control/addons", "internal/control/volumes"},
 	{"internal/control/orphans", "internal/control/clusters"},
 	{"internal/control/pools", "internal/control/warm", "internal/control/backups"},
+	{"internal/control/monitoring"},
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},
