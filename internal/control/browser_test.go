@@ -44,7 +44,7 @@ func TestBrowsersFollowTheProvider(t *testing.T) {
 		check(b.Resume(ctx, cookie))
 	}
 	soonBoth(browsers, "dev]")
-	down := regexp.MustCompile("127.0.0.1:[0-9]+").ReplaceAllString(directory.Config, "127.0.0.1:1")
+	down := regexp.MustCompile(`://[\w.:]+`).ReplaceAllString(directory.Config, "://127.0.0.1:1")
 	soonBoth(accounts.Browsers{Auth: g.replica(down, g.Writer)}, "ProviderUnavailable")
 	directory.Delete("dev")
 	soonBoth(browsers, "corp:ada[]")
