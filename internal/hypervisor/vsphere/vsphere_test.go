@@ -61,9 +61,9 @@ func (guests) PowerOn(vm vspheretest.VM) (addresses []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		boots := []byte{0}
-		_, readErr := f.ReadAt(boots, disk.Size-1)
-		_, writeErr := f.WriteAt([]byte{boots[0] + 1}, disk.Size-1)
+		boots, at := []byte{0}, min(disk.Size, 64<<20)-1 // the last byte, before the disk grew
+		_, readErr := f.ReadAt(boots, at)
+		_, writeErr := f.WriteAt([]byte{boots[0] + 1}, at)
 		if err := errors.Join(readErr, writeErr, f.Close()); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -82,7 +83,11 @@ func (m *diskMethods) CopyVirtualDiskTask(ctx *simulator.Context, req *types.Cop
 		if err != nil {
 			return nil, fileFault(err)
 		}
-		return m.write(req.DestName, source.Size(), req.Force != nil && *req.Force)
+		if _, failure := m.write(req.DestName, source.Size(), req.Force != nil && *req.Force); failure != nil {
+			return nil, failure
+		}
+		// Unlike io.Copy, cp skips the holes of a large disk.
+		return req.DestName, fileFault(exec.Command("cp", extent(m.s.local(req.SourceName)), extent(m.s.local(req.DestName))).Run())
 	})
 	return &methods.CopyVirtualDisk_TaskBody{Res: &types.CopyVirtualDisk_TaskResponse{Returnval: ref}}
 }
