@@ -2,6 +2,8 @@ module github.com/pleiad/pleiad
 
 go 1.26.0
 
+ignore ./web/node_modules
+
 require (
 	github.com/coder/websocket v1.8.15
 	github.com/container-storage-interface/spec v1.12.0

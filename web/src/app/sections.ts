@@ -1,0 +1,36 @@
+import { auditSection } from "../pages/Audit";
+import { backupSection } from "../pages/Backups";
+import { clusterSection } from "../pages/clusters/Clusters";
+import { diskSection } from "../pages/Disks";
+import { flavorSection } from "../pages/Flavors";
+import { hostSection } from "../pages/hosts/Hosts";
+import { imageSection } from "../pages/Images";
+import { orphanSection } from "../pages/Orphans";
+import { replicaSection } from "../pages/Replicas";
+import { subnetSection } from "../pages/Subnets";
+import { taskSection } from "../pages/Tasks";
+import { projectSection } from "../pages/tenancy/Projects";
+import { tenantSection } from "../pages/tenancy/Tenants";
+import { vmSection } from "../pages/vms/VMs";
+import { warmPoolSection } from "../pages/WarmPools";
+import type { Section } from "../parts/section";
+import { t } from "../text";
+
+const groups: { title?: string; sections: Section[] }[] = [
+  { sections: [clusterSection, vmSection, diskSection, backupSection, projectSection] },
+  {
+    title: t.nav.infrastructure,
+    sections: [hostSection, imageSection, subnetSection, flavorSection, warmPoolSection, orphanSection],
+  },
+  { title: t.nav.system, sections: [tenantSection, taskSection, auditSection, replicaSection] },
+];
+
+/** navigation returns the sections that the user's role has access to, in groups. */
+export function navigation() {
+  return groups.map(({ title, sections }) => ({
+    title,
+    sections: sections.filter((section) => section.allowed?.() ?? true),
+  }));
+}
+
+export const allowedSections = () => navigation().flatMap((group) => group.sections);

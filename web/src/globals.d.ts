@@ -1,0 +1,2 @@
+/** DEVELOPMENT is true in builds that include the style guide. */
+declare const DEVELOPMENT: boolean;

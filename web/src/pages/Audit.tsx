@@ -1,0 +1,126 @@
+import { ScrollText } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { answer, api, nextPage, on, type Schema } from "../api/client";
+import { auditEntries, replicas, tasks, type AuditEntry } from "../api/store";
+import { canOnSystem } from "../api/stream";
+import { dateTime, term } from "../format";
+import { sortBy } from "../lists";
+import { factsFrom, optional, stateColumn } from "../parts/columns";
+import { entityLink, linkTo } from "../parts/links";
+import { NotFound, Nothing, section, type Section } from "../parts/section";
+import { t } from "../text";
+import { Actions } from "../ui/Actions";
+import { Button } from "../ui/Button";
+import { Input, useSubmit } from "../ui/Form";
+import { ProblemNotice } from "../ui/Notice";
+import { Facts, Loading, Page, Tabs } from "../ui/Page";
+import { FilterTable, Table, type Column } from "../ui/Table";
+import { useAsync } from "../ui/useAsync";
+
+export const auditSection: Section<AuditEntry> = section({
+  ...t.audit,
+  icon: ScrollText,
+  collection: auditEntries,
+  allowed: () => canOnSystem("audit"),
+  List: AuditLog,
+  Detail: EntryPage,
+});
+
+const outcome = (entry: AuditEntry) => (entry.status < 400 ? "OK" : entry.status < 500 ? "REFUSED" : "ERROR");
+
+const columns: Column<AuditEntry>[] = [
+  {
+    title: t.field.operation,
+    layout: "wide",
+    value: (entry) => term(entry.operation),
+    cell: (entry) => <a href={auditEntries.href(entry.id)}>{term(entry.operation)}</a>,
+  },
+  stateColumn(outcome),
+  optional(t.field.user, (entry) => entry.user),
+  optional(
+    t.field.object,
+    (entry) => entry.objectName,
+    (entry) => entry.object && entityLink(entry.object, entry.objectName),
+  ),
+  optional(
+    t.audit.time,
+    (entry) => entry.createdTime,
+    (entry) => dateTime(entry.createdTime),
+  ),
+];
+
+function AuditLog() {
+  const recent = sortBy(auditEntries.all, (entry) => -(entry.createdTime ?? 0));
+  return (
+    <Page title={t.audit.title} summary={t.audit.summary}>
+      <Tabs
+        recent={
+          <FilterTable<AuditEntry>
+            label={t.audit.title}
+            rows={recent}
+            columns={columns}
+            empty={<Nothing in={auditSection} />}
+          />
+        }
+        search={<AuditSearch />}
+      />
+    </Page>
+  );
+}
+
+/** AuditSearch searches the whole log on the server, one page at a time. */
+function AuditSearch() {
+  const [found, setFound] = useState<Schema["ResourceListAuditEntry"]>();
+  const { busy, problem, onSubmit } = useSubmit(async (values) => {
+    const since = values("since") && new Date(values("since")).toISOString();
+    const query = { since, user: values("user"), object: values("object") };
+    setFound(await answer(api.GET("/v1/audit", { params: { query } })));
+  });
+  async function loadMore(shown: Schema["ResourceListAuditEntry"]) {
+    const page = await answer(api.GET("/v1/audit", { params: { query: nextPage(shown) } }));
+    setFound({ ...page, items: [...shown.items, ...page.items] });
+  }
+  return (
+    <>
+      <form class="card" onSubmit={onSubmit}>
+        <div class="columns">
+          <Input label={t.field.user} name="user" />
+          <Input label={t.field.object} name="object" placeholder={t.audit.objectHint} />
+          <Input label={t.audit.since} name="since" type="datetime-local" />
+        </div>
+        <ProblemNotice problem={problem} />
+        <div>
+          <Button type="submit" variant="primary" aria-busy={busy}>
+            {t.tabs.search}
+          </Button>
+        </div>
+      </form>
+      {found && <Table label={t.audit.title} rows={found.items} columns={columns} empty={t.audit.empty} />}
+      {found && (
+        <Actions
+          actions={[{ label: t.audit.more, when: Boolean(found.nextPageLink), run: () => loadMore(found) }]}
+        />
+      )}
+    </>
+  );
+}
+
+function EntryPage({ id }: { id: string }) {
+  const { value: entry, problem } = useAsync(() => answer(api.GET("/v1/audit/{id}", on({ id }))), [id]);
+  if (!entry) return problem ? <NotFound back={auditEntries.path} /> : <Loading />;
+  return (
+    <Page title={term(entry.operation)} parent={auditSection} state={outcome(entry)} summary={entry.detail}>
+      <Facts
+        facts={[
+          ...factsFrom(columns, entry),
+          [t.audit.response, `${entry.status} ${entry.error ?? ""}`],
+          [t.audit.source, entry.source],
+          [t.audit.task, entry.taskId && <a href={tasks.href(entry.taskId)}>{entry.taskId}</a>],
+          [t.audit.replica, linkTo(replicas, entry.replica) ?? entry.replica],
+          [t.audit.request, entry.requestId],
+          [t.audit.token, entry.tokenId],
+        ]}
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,162 @@
+import { Archive, ArchiveRestore } from "lucide-preact";
+import { api, on, type Schema } from "../api/client";
+import { can } from "../api/collection";
+import { backups, backupsOf, clusters, images, projects, type Backup, type Cluster } from "../api/store";
+import { bytes, dateTime } from "../format";
+import { sortBy } from "../lists";
+import {
+  commonFacts,
+  createdColumn,
+  factsFrom,
+  nameColumn,
+  optional,
+  projectColumn,
+  stateColumn,
+} from "../parts/columns";
+import { NumberInput } from "../parts/fields";
+import { linkTo } from "../parts/links";
+import { deleteAction, detail, ListPage, Nothing, section, type Section } from "../parts/section";
+import { software } from "../parts/tables";
+import { navigate } from "../router";
+import { t } from "../text";
+import { Actions, type Action } from "../ui/Actions";
+import { FormDialog, openDialog } from "../ui/Dialog";
+import { Checkbox, type Values } from "../ui/Form";
+import { Facts, Page } from "../ui/Page";
+import { Table, type Column } from "../ui/Table";
+import { canChangeNow } from "./clusters/actions";
+import { createClusterAction } from "./clusters/Create";
+
+export const backupSection: Section<Schema["ClusterBackup"]> = section({
+  ...t.backup,
+  icon: Archive,
+  collection: backups,
+  List: () => <ListPage of={backupSection} columns={columns} rows={latestFirst(backups.all)} />,
+  Detail: detail(backups, BackupPage),
+});
+
+const latestFirst = (list: Backup[]) => sortBy(list, (backup) => -(backup.createdTime ?? 0));
+
+const columns: Column<Backup>[] = [
+  nameColumn(backups),
+  stateColumn((backup) => backup.state),
+  optional(
+    t.field.cluster,
+    (backup) => backup.clusterName,
+    (backup) => linkTo(clusters, backup.clusterId, backup.clusterName),
+  ),
+  optional(t.field.type, (backup) => (backup.scheduled ? t.backup.scheduled : t.backup.manual)),
+  optional(
+    t.field.size,
+    (backup) => backup.size,
+    (backup) => bytes(backup.size),
+  ),
+  createdColumn,
+];
+
+function BackupPage({ of: backup }: { of: Backup }) {
+  const usable = backup.state === "READY" && can("use", backup);
+  const actions: Action[] = [
+    {
+      label: t.backup.restore,
+      icon: ArchiveRestore,
+      when: usable && can("grant", clusters.get(backup.clusterId)),
+      run: () => openDialog(<Restore backup={backup} />),
+    },
+    {
+      ...createClusterAction(`?project=${backup.projectId}&backup=${backup.id}`),
+      label: t.backup.copy,
+      when: usable && can("create", projects.get(backup.projectId)),
+    },
+    deleteAction(backup, t.backup.deleteHelp, () => api.DELETE("/v1/backups/{id}", on(backup))),
+  ];
+  return (
+    <Page title={backup.name} parent={backupSection} state={backup.state} actions={actions}>
+      <Facts
+        facts={[
+          ...factsFrom([projectColumn, ...columns], backup),
+          [t.field.version, software(backup)],
+          ...commonFacts(backup),
+        ]}
+      />
+    </Page>
+  );
+}
+
+function Restore({ backup }: { backup: Backup }) {
+  async function send() {
+    await api.POST("/v1/clusters/{id}/restore", {
+      ...on({ id: backup.clusterId }),
+      body: { backupId: backup.id },
+    });
+    navigate(clusters.href(backup.clusterId));
+  }
+  return (
+    <FormDialog
+      title={t.backup.restoreTitle(backup.clusterName)}
+      description={t.backup.restoreHelp(dateTime(backup.createdTime))}
+      verb={t.backup.restore}
+      destroys={backup.clusterName}
+      send={send}
+    />
+  );
+}
+
+export const supportsBackups = (cluster: Cluster) =>
+  Boolean(images.get(cluster.imageId)?.nodeImage?.components?.["etcd-backup"]);
+
+const scheduleOf = (cluster: Cluster) => ({ intervalMinutes: 60, keep: 24, ...cluster.backupSchedule });
+
+export function ClusterBackups({ cluster }: { cluster: Cluster }) {
+  const { disabled, intervalMinutes, keep } = scheduleOf(cluster);
+  return (
+    <>
+      <div class="toolbar">
+        <p class="muted">{disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}</p>
+        <Actions
+          actions={[
+            {
+              label: t.backup.changeSchedule,
+              when: can("grant", cluster),
+              run: () => openDialog(<Schedule cluster={cluster} />),
+            },
+            {
+              label: t.backup.now,
+              icon: Archive,
+              when: canChangeNow(cluster) && !cluster.runningBackup,
+              run: () => api.POST("/v1/clusters/{id}/backups", { ...on(cluster), body: {} }),
+            },
+          ]}
+        />
+      </div>
+      <Table
+        label={t.backup.title}
+        rows={latestFirst(backupsOf(cluster.id))}
+        columns={columns}
+        empty={<Nothing in={backupSection} />}
+      />
+    </>
+  );
+}
+
+function Schedule({ cluster }: { cluster: Cluster }) {
+  const { disabled, intervalMinutes, keep } = scheduleOf(cluster);
+  const send = (values: Values) =>
+    api.PUT("/v1/clusters/{id}/backup_schedule", {
+      ...on(cluster),
+      body: {
+        disabled: !values("enabled"),
+        intervalMinutes: Number(values("interval")),
+        keep: Number(values("keep")),
+      },
+    });
+  return (
+    <FormDialog title={t.backup.changeSchedule} verb={t.save} send={send}>
+      <Checkbox label={t.backup.enabled} name="enabled" defaultChecked={!disabled} />
+      <div class="columns">
+        <NumberInput label={t.backup.interval} name="interval" min={5} initial={intervalMinutes} />
+        <NumberInput label={t.backup.keep} name="keep" min={1} initial={keep} />
+      </div>
+    </FormDialog>
+  );
+}

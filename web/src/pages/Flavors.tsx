@@ -1,0 +1,87 @@
+import { Cpu, Plus } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { api, on, type Schema } from "../api/client";
+import { flavors, vms, type Flavor } from "../api/store";
+import { canOnSystem } from "../api/stream";
+import { term } from "../format";
+import { commonFacts, factsFrom, nameColumn, optional, stateColumn } from "../parts/columns";
+import { NameInput, NumberInput, sizeOf } from "../parts/fields";
+import { amount, inUsualOrder, resourceName, type QuotaLine } from "../parts/Quota";
+import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../parts/section";
+import { VMTable } from "../parts/tables";
+import { t } from "../text";
+import { FormDialog, openDialog } from "../ui/Dialog";
+import { Select, type Values } from "../ui/Form";
+import { Facts, Page } from "../ui/Page";
+import type { Column } from "../ui/Table";
+
+export const flavorSection: Section<Schema["Flavor"]> = section({
+  ...t.flavor,
+  icon: Cpu,
+  collection: flavors,
+  create: () => ({
+    label: t.flavor.add,
+    icon: Plus,
+    when: canOnSystem("create"),
+    run: () => openDialog(<CreateFlavor />),
+  }),
+  List: () => <ListPage of={flavorSection} columns={columns} />,
+  Detail: detail(flavors, FlavorPage),
+});
+
+const kinds: Flavor["kind"][] = ["vm", "ephemeral-disk", "persistent-disk"];
+
+const columns: Column<Flavor>[] = [
+  nameColumn(flavors),
+  stateColumn((flavor) => flavor.state),
+  optional(t.field.type, (flavor) => term(flavor.kind)),
+  optional<Flavor>(t.field.size, sizeOf),
+];
+
+function FlavorPage({ of: flavor }: { of: Flavor }) {
+  const remove = deleteAction(flavor, t.flavor.deleteHelp, () => api.DELETE("/v1/flavors/{id}", on(flavor)));
+  return (
+    <Page title={flavor.name} parent={flavorSection} state={flavor.state} actions={[remove]}>
+      <div class="columns">
+        <Facts facts={[...factsFrom(columns, flavor), ...commonFacts(flavor)]} />
+        <Facts
+          title={t.flavor.cost}
+          facts={inUsualOrder(flavor.cost).map(({ key, value, unit }) => [
+            resourceName(key),
+            amount(value, unit),
+          ])}
+        />
+      </div>
+      {flavor.kind === "vm" && <h2>{t.vm.title}</h2>}
+      {flavor.kind === "vm" && <VMTable rows={vms.all.filter((vm) => vm.flavor === flavor.name)} />}
+    </Page>
+  );
+}
+
+function CreateFlavor() {
+  const [kind, setKind] = useState<Flavor["kind"]>("vm");
+  function send(values: Values) {
+    const cost: QuotaLine[] = [{ key: kind, value: 1, unit: "COUNT" }];
+    if (kind === "vm") {
+      cost.push({ key: "vm.cpu", value: Number(values("cpu")), unit: "COUNT" });
+      cost.push({ key: "vm.memory", value: Number(values("memory")), unit: "GB" });
+    }
+    return showCreated(flavors, api.POST("/v1/flavors", { body: { name: values("name"), kind, cost } }));
+  }
+  return (
+    <FormDialog title={t.flavor.add} verb={t.create} send={send}>
+      <div class="columns">
+        <NameInput />
+        <Select
+          label={t.field.type}
+          options={kinds.map((k) => [k, term(k)])}
+          onValue={(k) => setKind(k as Flavor["kind"])}
+        />
+        {kind === "vm" && <NumberInput label={t.field.cpu} name="cpu" min={1} initial={2} />}
+        {kind === "vm" && (
+          <NumberInput label={t.field.memory + t.quota.units.GB} name="memory" step="any" initial={4} />
+        )}
+      </div>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,72 @@
+import { Network, Star } from "lucide-preact";
+import { api, on, type Schema } from "../api/client";
+import { can } from "../api/collection";
+import { projectName, subnets, tenants, vms, type Subnet } from "../api/store";
+import { number } from "../format";
+import { commonFacts, factsFrom, nameColumn, optional } from "../parts/columns";
+import { deleteAction, detail, ListPage, section, type Section } from "../parts/section";
+import { VMTable } from "../parts/tables";
+import { t } from "../text";
+import type { Action } from "../ui/Actions";
+import { Facts, Page } from "../ui/Page";
+import type { Column } from "../ui/Table";
+
+export const subnetSection: Section<Schema["Subnet"]> = section({
+  ...t.subnet,
+  icon: Network,
+  collection: subnets,
+  List: () => <ListPage of={subnetSection} columns={columns} />,
+  Detail: detail(subnets, SubnetPage),
+});
+
+const columns: Column<Subnet>[] = [
+  nameColumn(subnets),
+  optional(t.subnet.cidr, (subnet) => subnet.privateIpCidr),
+  {
+    title: t.subnet.free,
+    value: ({ live }) => live.addresses?.free,
+    cell: ({ live: { addresses } }) =>
+      addresses?.total ? t.outOf(number(addresses.free), number(addresses.total)) : t.subnet.dhcp,
+  },
+  optional(
+    t.subnet.owner,
+    (subnet) => projectName(subnet.projectId) || (tenants.get(subnet.tenantId)?.name ?? t.allTenants),
+  ),
+  optional(t.default, (subnet) => (subnet.isDefault ? t.yes : t.no)),
+];
+
+function SubnetPage({ of: subnet }: { of: Subnet }) {
+  const actions: Action[] = [
+    {
+      label: t.subnet.makeDefault,
+      icon: Star,
+      when: can("change", subnet) && !subnet.isDefault,
+      run: () => api.POST("/v1/subnets/{id}/set_default", on(subnet)),
+    },
+    deleteAction(subnet, t.subnet.deleteHelp, () => api.DELETE("/v1/subnets/{id}", on(subnet))),
+  ];
+  return (
+    <Page
+      title={subnet.name}
+      parent={subnetSection}
+      state={subnet.state}
+      summary={subnet.description}
+      actions={actions}
+    >
+      <Facts
+        facts={[
+          ...factsFrom(columns, subnet),
+          [t.subnet.range, subnet.lowIpStatic && `${subnet.lowIpStatic} – ${subnet.highIpStatic}`],
+          [t.subnet.gateway, subnet.gateway],
+          [t.subnet.dns, subnet.dnsServerAddresses?.join(", ")],
+          [t.host.networks, subnet.portGroups.names.join(", ")],
+          ...commonFacts(subnet),
+        ]}
+      />
+      <h2>{t.vm.title}</h2>
+      <VMTable
+        rows={vms.all.filter((vm) => vm.networks?.some((network) => network.subnetId === subnet.id))}
+      />
+    </Page>
+  );
+}

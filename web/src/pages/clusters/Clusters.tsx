@@ -1,0 +1,125 @@
+import { Boxes } from "lucide-preact";
+import { useRef } from "preact/hooks";
+import type { Schema } from "../../api/client";
+import { can } from "../../api/collection";
+import { clusters, images, nodesOf, subnets, vms, volumesOf, type Cluster, type VM } from "../../api/store";
+import { term } from "../../format";
+import { commonFacts, hostColumn, nameColumn, optional, stateColumn } from "../../parts/columns";
+import { Conditions } from "../../parts/Conditions";
+import { linkTo, projectLink } from "../../parts/links";
+import { Progress, useTasks } from "../../parts/Progress";
+import { detail, ListPage, section, type Section } from "../../parts/section";
+import { clusterState, vmState } from "../../parts/states";
+import { addressColumn, clusterColumns, DiskTable, software } from "../../parts/tables";
+import { Usage } from "../../parts/Usage";
+import { t } from "../../text";
+import { Actions } from "../../ui/Actions";
+import { Copyable } from "../../ui/Copy";
+import { Notice } from "../../ui/Notice";
+import { Card, Facts, Loading, Page, Split, Tabs } from "../../ui/Page";
+import { Table, type Column } from "../../ui/Table";
+import { ClusterBackups, supportsBackups } from "../Backups";
+import { clusterActions, deleteClusterAction, resumeAction } from "./actions";
+import { AddOns, addOnsOf } from "./AddOns";
+import { Connect } from "./Connect";
+import { createClusterAction } from "./Create";
+import { ClusterHistory } from "./History";
+import { Pools } from "./Pools";
+
+export const clusterSection: Section<Schema["Cluster"]> = section({
+  ...t.cluster,
+  icon: Boxes,
+  collection: clusters,
+  create: createClusterAction,
+  List: () => <ListPage of={clusterSection} columns={clusterColumns} />,
+  Detail: detail(clusters, ClusterPage),
+});
+
+function ClusterPage({ of: cluster }: { of: Cluster }) {
+  const volumes = volumesOf(cluster.id);
+  return (
+    <Page
+      title={cluster.name}
+      parent={clusterSection}
+      state={clusterState(cluster)}
+      actions={clusterActions(cluster)}
+    >
+      <Tabs
+        overview={<Summary cluster={cluster} />}
+        usage={<Usage noun="clusters" id={cluster.id} />}
+        pools={<Pools cluster={cluster} />}
+        addOns={addOnsOf(cluster.imageId).length > 0 && <AddOns cluster={cluster} />}
+        volumes={volumes.length > 0 && <DiskTable rows={volumes} />}
+        backups={supportsBackups(cluster) && <ClusterBackups cluster={cluster} />}
+        history={<ClusterHistory cluster={cluster} />}
+      />
+    </Page>
+  );
+}
+
+function Summary({ cluster }: { cluster: Cluster }) {
+  const components = images.get(cluster.imageId)?.nodeImage?.components;
+  const side = (
+    <>
+      {cluster.endpoint && can("connect", cluster) && <Connect cluster={cluster} />}
+      <Facts
+        facts={[
+          [t.field.project, projectLink(cluster.projectId)],
+          [t.field.version, software(cluster)],
+          [t.field.endpoint, cluster.endpoint && <Copyable text={cluster.endpoint} />],
+          [t.tabs.addOns, cluster.addOns?.map((addOn) => addOn.name).join(", ")],
+          [t.field.image, linkTo(images, cluster.imageId)],
+          [t.field.subnet, linkTo(subnets, cluster.subnetId)],
+          [t.cluster.podNetwork, cluster.podCidr],
+          [t.cluster.serviceNetwork, cluster.serviceCidr],
+          [t.cluster.etcdOf, linkTo(clusters, cluster.etcdClusterId)],
+          ...commonFacts(cluster),
+        ]}
+      />
+      {components && <Facts title={t.image.components} facts={Object.entries(components)} />}
+    </>
+  );
+  return (
+    <Split side={side}>
+      <CurrentTask cluster={cluster} />
+      <Conditions of={cluster} starting={cluster.state === "CREATING"} />
+      <Card title={t.field.nodes}>
+        <Table
+          label={t.field.nodes}
+          rows={nodesOf(cluster.id)}
+          columns={nodeColumns}
+          empty={vms.synced ? t.vm.empty : <Loading />}
+        />
+      </Card>
+    </Split>
+  );
+}
+
+const nodeColumns: Column<VM>[] = [
+  nameColumn(vms),
+  stateColumn(vmState),
+  optional(t.field.role, (vm) => term(vm.role ?? "")),
+  hostColumn,
+  addressColumn,
+];
+
+/** CurrentTask shows the task that runs or has failed. It stays after it ends, so nothing jumps. */
+function CurrentTask({ cluster }: { cluster: Cluster }) {
+  const all = useTasks(cluster.id);
+  const watched = useRef<string>();
+  watched.current = cluster.taskId ?? watched.current;
+
+  const failed = cluster.state.endsWith("_ERROR");
+  const task = all.find(({ id, state }) => (failed ? state === "ERROR" : id === watched.current));
+  const remedy =
+    cluster.state === "FATAL_ERROR"
+      ? deleteClusterAction(cluster)
+      : { ...resumeAction(cluster), label: t.cluster.resumeHere };
+  const next = <Actions actions={[remedy]} />;
+  if (task) return <Progress task={task}>{next}</Progress>;
+  return cluster.errorReason ? (
+    <Notice tone="bad" title={cluster.errorReason}>
+      {next}
+    </Notice>
+  ) : null;
+}

@@ -1,0 +1,60 @@
+import { Download } from "lucide-preact";
+import { answer, api, on } from "../../api/client";
+import { can } from "../../api/collection";
+import type { Cluster } from "../../api/store";
+import { dateTime, shellWord } from "../../format";
+import { t } from "../../text";
+import type { Action } from "../../ui/Actions";
+import { Copyable } from "../../ui/Copy";
+import { Card } from "../../ui/Page";
+import { toast } from "../../ui/Toasts";
+import { scopeFlags } from "./command";
+
+/** Connect explains how to reach a cluster from the user's computer. */
+export function Connect({ cluster }: { cluster: Cluster }) {
+  const text = t.cluster.connect;
+  const target = `${shellWord(cluster.name)} ${scopeFlags(cluster.projectId)}`;
+  if (!hasKubeconfig(cluster)) {
+    const verb = cluster.type === "SWARM" ? "docker-env" : "kubeconfig";
+    return (
+      <Card title={text.title}>
+        <p class="muted">{text.withCLI}</p>
+        <Copyable block text={`pleiad cluster ${verb} ${target}`} />
+      </Card>
+    );
+  }
+  return (
+    <Card title={text.title}>
+      <p class="muted">{text.steps}</p>
+      <Copyable block text={`kubectl get nodes --kubeconfig \\\n  ~/Downloads/${fileName(cluster)}`} />
+      <small>{text.lifetime}</small>
+    </Card>
+  );
+}
+
+export function kubeconfigAction(cluster: Cluster): Action {
+  return {
+    label: t.cluster.connect.download,
+    icon: Download,
+    variant: cluster.state === "READY" ? "primary" : undefined,
+    when: hasKubeconfig(cluster) && can("connect", cluster),
+    async run() {
+      const file = await answer(api.POST("/v1/clusters/{id}/kubeconfig", on(cluster)));
+      save(fileName(cluster), file.content);
+      toast(t.cluster.connect.downloaded(dateTime(file.expiresTime)));
+    },
+  };
+}
+
+const hasKubeconfig = (cluster: Cluster) =>
+  cluster.type === "KUBERNETES" && Boolean(cluster.hardened && cluster.endpoint);
+
+const fileName = (cluster: Cluster) => `${cluster.name}.yaml`;
+
+function save(name: string, content: string) {
+  const link = document.createElement("a");
+  link.download = name;
+  link.href = URL.createObjectURL(new Blob([content], { type: "application/yaml" }));
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

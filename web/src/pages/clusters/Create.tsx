@@ -1,0 +1,257 @@
+import { Boxes, Plus } from "lucide-preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { answer, api, on, type Problem, type Schema } from "../../api/client";
+import { backups, clusters, clustersIn, flavors, projects, subnets } from "../../api/store";
+import { session } from "../../api/stream";
+import { term } from "../../format";
+import { sortBy } from "../../lists";
+import {
+  flavorOptions,
+  NameInput,
+  NumberInput,
+  optionsOf,
+  projectOptions,
+  sizeOf,
+  versionOptions,
+} from "../../parts/fields";
+import { QuotaMeters } from "../../parts/Quota";
+import { showCreated } from "../../parts/section";
+import { navigate, param } from "../../router";
+import { t } from "../../text";
+import type { Action } from "../../ui/Actions";
+import { Button } from "../../ui/Button";
+import { Copyable } from "../../ui/Copy";
+import { Checkbox, Segments, Select, useSubmit, type Option } from "../../ui/Form";
+import { MeterLegend } from "../../ui/Meter";
+import { Notice, ProblemNotice } from "../../ui/Notice";
+import { Card, Empty, Loading, Page, Split } from "../../ui/Page";
+import { useAsync } from "../../ui/useAsync";
+import { addOnsOf } from "./AddOns";
+import { createCommand } from "./command";
+
+type Spec = Schema["ClusterCreateSpec"];
+
+interface FieldsProps {
+  spec: Spec;
+  change: (fields: Partial<Spec>) => void;
+}
+
+const text = t.createCluster;
+const enabledTypes = () => session.value?.clusterTypes ?? [];
+const imageOf = (spec: Spec) =>
+  spec.imageId ?? enabledTypes().find(({ type }) => type === spec.type)?.imageId;
+
+export function createClusterAction(query = ""): Action {
+  return {
+    label: t.createCluster.title,
+    icon: Plus,
+    when: projectOptions().length > 0,
+    run: () => navigate(`/clusters/new${query}`),
+  };
+}
+
+export function CreateCluster() {
+  if (!clusters.synced) return <Loading />;
+  const choices = projectOptions();
+  const [projectId] = choices.find(([id]) => id === param("project")) ?? choices[0] ?? [];
+  const [first] = sortBy(enabledTypes(), ({ type }) => type);
+  return (
+    <Page title={text.title} parent={{ path: clusters.path, title: t.cluster.title }}>
+      {projectId && first ? (
+        <ClusterForm initialProject={projectId} type={first.type} />
+      ) : (
+        <Empty icon={Boxes} title={projectId ? text.noType : text.noProject} />
+      )}
+    </Page>
+  );
+}
+
+function unusedName(projectId: string): string {
+  const taken = new Set(clustersIn(projectId).map((cluster) => cluster.name));
+  let n = 1;
+  while (taken.has(`cluster-${n}`)) n++;
+  return `cluster-${n}`;
+}
+
+function ClusterForm({ initialProject, type }: { initialProject: string; type: string }) {
+  const [id, setProject] = useState(initialProject);
+  const [fields, setFields] = useState<Spec>({
+    name: "",
+    type,
+    controlPlaneCount: 1,
+    workerCount: 2,
+    backupId: param("backup") || undefined,
+  });
+  const change = (changed: Partial<Spec>) => setFields((old) => ({ ...old, ...changed }));
+  const spec = { ...fields, name: fields.name || unusedName(id) };
+  const request = { ...on({ id }), body: spec };
+
+  // The project is an input because its quota changes when others create or delete something.
+  const preview = useAsync(
+    () => answer(api.POST("/v1/projects/{id}/cluster-previews", request)),
+    [fields, projects.get(id)],
+    120,
+  );
+  const { busy, problem, onSubmit, clearProblem } = useSubmit(() =>
+    showCreated(clusters, api.POST("/v1/projects/{id}/clusters", request)),
+  );
+  useLayoutEffect(clearProblem, [id, fields]);
+  const backup = backups.get(spec.backupId);
+
+  const side = (
+    <>
+      <Card title={spec.name} aside={<span class="muted">{term(spec.type)}</span>}>
+        <Button type="submit" variant="primary" aria-busy={busy}>
+          {text.title}
+        </Button>
+        {problem ? <ProblemNotice problem={problem} /> : <Verdict {...preview} />}
+      </Card>
+      {preview.value && (
+        <Card title={text.cost} aside={<MeterLegend extra={text.thisCluster} />}>
+          <QuotaMeters quota={preview.value.quota.filter((use) => use.requested)} />
+        </Card>
+      )}
+      <Card title={text.command}>
+        <Copyable block text={createCommand(id, spec)} />
+      </Card>
+    </>
+  );
+  return (
+    <form onSubmit={onSubmit}>
+      <Split side={side}>
+        {backup && <Notice tone="good" title={text.fromBackup(backup.name)} />}
+        <div class="card">
+          <div class="columns">
+            <NameInput
+              value={fields.name}
+              placeholder={spec.name}
+              required={false}
+              autofocus
+              onValue={(name) => change({ name })}
+            />
+            <Select label={t.field.project} options={projectOptions()} value={id} onValue={setProject} />
+          </div>
+          <SizeFields planned={preview.value?.cluster} spec={spec} change={change} />
+          <details>
+            <summary>{text.more}</summary>
+            <MoreFields change={change} />
+          </details>
+        </div>
+        <AddOnFields spec={spec} change={change} />
+      </Split>
+    </form>
+  );
+}
+
+function Verdict({ value, problem }: { value?: Schema["ClusterPreview"]; problem?: Problem }) {
+  return (
+    <div class="stack" role="status">
+      <ProblemNotice problem={problem} tone="warn" />
+      {value?.shortages.map((shortage) => (
+        <ProblemNotice problem={shortage} tone="warn" />
+      ))}
+      {value?.shortages.length === 0 && <Notice tone="good" title={text.fits(value.nodes.length)} />}
+    </div>
+  );
+}
+
+const orDefault = (options: Option[]): Option[] => [["", t.default], ...options];
+
+function SizeFields({ spec, change, planned }: FieldsProps & { planned?: Schema["Cluster"] }) {
+  const worker = flavors.all.find(({ kind, name }) => kind === "vm" && name === planned?.pools[0]?.flavor);
+  return (
+    <>
+      {enabledTypes().length > 1 && (
+        <Segments
+          label={t.field.type}
+          options={enabledTypes().map(({ type }) => [type, term(type)])}
+          value={spec.type}
+          onValue={(type) => change({ type, imageId: undefined, addOns: undefined })}
+        />
+      )}
+      <div class="columns">
+        <Select
+          label={t.field.version}
+          options={versionOptions(spec.type)}
+          value={imageOf(spec)}
+          onValue={(imageId) => change({ imageId, addOns: undefined })}
+        />
+        <Segments
+          label={t.cluster.controlPlane}
+          options={[1, 3, 5].map((n) => [String(n), t.nodes(n)])}
+          hint={text.tolerates(Math.floor((spec.controlPlaneCount ?? 1) / 2))}
+          value={String(spec.controlPlaneCount)}
+          onValue={(n) => change({ controlPlaneCount: Number(n) })}
+        />
+      </div>
+      <div class="columns">
+        <NumberInput
+          label={t.cluster.workers}
+          initial={spec.workerCount}
+          max={1000}
+          hint={text.workersHint}
+          onValue={(n) => change({ workerCount: Number(n) })}
+        />
+        <Select
+          label={text.workerFlavor}
+          hint={worker && sizeOf(worker)}
+          options={orDefault(flavorOptions("vm"))}
+          onValue={(name) => change({ workerVmFlavor: name || undefined })}
+        />
+      </div>
+    </>
+  );
+}
+
+function MoreFields({ change }: Pick<FieldsProps, "change">) {
+  return (
+    <div class="stack">
+      <div class="columns">
+        <Select
+          label={text.controlPlaneFlavor}
+          options={orDefault(flavorOptions("vm"))}
+          onValue={(name) => change({ masterVmFlavor: name || undefined })}
+        />
+        <Select
+          label={t.field.subnet}
+          options={orDefault(optionsOf(subnets.all))}
+          onValue={(id) => change({ vmNetworkId: id || undefined })}
+        />
+      </div>
+      <Checkbox
+        label={text.strict}
+        hint={text.strictHint}
+        onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : undefined })}
+      />
+    </div>
+  );
+}
+
+function AddOnFields({ spec, change }: FieldsProps) {
+  const catalog = addOnsOf(imageOf(spec));
+  if (catalog.length === 0) return null;
+
+  const chosen = spec.addOns ?? catalog.filter((addOn) => addOn.default).map((addOn) => addOn.name);
+  const toggle = (name: string) =>
+    change({ addOns: chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name] });
+  const enabled = (name: string): boolean => chosen.includes(name) || Boolean(dependent(name));
+  const dependent = (name: string) =>
+    catalog.find((other) => other.requires?.includes(name) && enabled(other.name))?.name;
+  return (
+    <Card title={t.tabs.addOns}>
+      {catalog.map(({ name, description }) => {
+        const neededBy = dependent(name);
+        return (
+          <Checkbox
+            key={name}
+            label={term(name)}
+            hint={neededBy ? `${description} · ${t.addOn.requiredBy(neededBy)}` : description}
+            checked={enabled(name)}
+            disabled={Boolean(neededBy)}
+            onChange={() => toggle(name)}
+          />
+        );
+      })}
+    </Card>
+  );
+}

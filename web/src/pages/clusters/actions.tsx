@@ -1,0 +1,159 @@
+import { CircleArrowUp, Play, Scaling, Trash2 } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { api, on, type Schema } from "../../api/client";
+import { can } from "../../api/collection";
+import { images, volumesOf, type Cluster } from "../../api/store";
+import { compare } from "../../lists";
+import { NumberInput, versionOptions } from "../../parts/fields";
+import { t } from "../../text";
+import type { Action } from "../../ui/Actions";
+import { FormDialog, openDialog } from "../../ui/Dialog";
+import { Checkbox, Select, type Values } from "../../ui/Form";
+import { kubeconfigAction } from "./Connect";
+import { resizePool } from "./Pools";
+
+export const canChangeNow = (cluster: Cluster) =>
+  can("change", cluster) &&
+  (cluster.state === "READY" || (cluster.state === "RECOVERABLE_ERROR" && Boolean(cluster.endpoint)));
+
+export function clusterActions(cluster: Cluster): Action[] {
+  return [
+    {
+      label: t.resize,
+      icon: Scaling,
+      when: canChangeNow(cluster),
+      run: () => openDialog(<ResizeCluster cluster={cluster} />),
+    },
+    {
+      label: t.cluster.upgrade,
+      icon: CircleArrowUp,
+      when: canChangeNow(cluster) && otherVersions(cluster).length > 0,
+      run: () => openDialog(<Upgrade cluster={cluster} />),
+    },
+    deleteClusterAction(cluster),
+    kubeconfigAction(cluster),
+    resumeAction(cluster),
+  ];
+}
+
+export function resumeAction(cluster: Cluster): Action {
+  return {
+    label: t.resume,
+    icon: Play,
+    variant: "primary",
+    when: can("change", cluster) && cluster.state === "RECOVERABLE_ERROR",
+    run: () => api.POST("/v1/clusters/{id}/resume", on(cluster)),
+  };
+}
+
+export function deleteClusterAction(cluster: Cluster): Action {
+  return {
+    label: t.delete,
+    icon: Trash2,
+    when: can("delete", cluster) && cluster.state !== "PENDING_DELETE",
+    run: () => openDialog(<DeleteCluster cluster={cluster} />),
+  };
+}
+
+/** ResizeCluster changes one group of nodes, because the API changes only one at a time. */
+function ResizeCluster({ cluster }: { cluster: Cluster }) {
+  const resize = (body: Schema["ClusterResizeOperation"]) =>
+    api.POST("/v1/clusters/{id}/resize", { ...on(cluster), body });
+  const groups = [
+    ...cluster.pools.map((pool) => ({
+      title: cluster.pools.length > 1 ? t.pool.named(pool.name) : t.cluster.workers,
+      count: pool.count,
+      send: (count: number) => resizePool(cluster, pool, { count }),
+    })),
+    {
+      title: t.cluster.controlPlane,
+      count: cluster.controlPlane.count,
+      send: (n: number) => resize({ newControlPlaneCount: n }),
+    },
+  ];
+  if (cluster.etcd?.count)
+    groups.push({
+      title: t.cluster.etcd,
+      count: cluster.etcd.count,
+      send: (n) => resize({ newEtcdCount: n }),
+    });
+
+  const [index, setIndex] = useState("0");
+  const group = groups[Number(index)]!;
+  return (
+    <FormDialog
+      title={t.resizeTitle(cluster.name)}
+      description={t.cluster.resizeHelp}
+      verb={t.resize}
+      send={(values) => group.send(Number(values("count")))}
+    >
+      <div class="columns">
+        <Select
+          label={t.cluster.group}
+          options={groups.map(({ title }, i) => [String(i), title])}
+          value={index}
+          onValue={setIndex}
+        />
+        <NumberInput
+          key={index}
+          label={t.field.nodes}
+          name="count"
+          initial={group.count}
+          hint={t.currently(group.count)}
+          autofocus
+        />
+      </div>
+    </FormDialog>
+  );
+}
+
+/** otherVersions includes older ones only for a failed cluster, which may need to roll back. */
+function otherVersions({ type, imageId, version, state }: Cluster) {
+  const isOlder = (id: string) => compare(images.get(id)?.nodeImage?.version, version) < 0;
+  return versionOptions(type).filter(([id]) => id !== imageId && (state !== "READY" || !isOlder(id)));
+}
+
+function Upgrade({ cluster }: { cluster: Cluster }) {
+  const send = (values: Values) =>
+    api.POST("/v1/clusters/{id}/change_version", { ...on(cluster), body: { newImageId: values("image") } });
+  return (
+    <FormDialog
+      title={t.cluster.upgradeTitle(cluster.name)}
+      description={t.cluster.upgradeHelp}
+      verb={t.cluster.upgrade}
+      send={send}
+    >
+      <Select
+        label={t.field.version}
+        name="image"
+        options={otherVersions(cluster)}
+        hint={t.currently(cluster.version)}
+      />
+    </FormDialog>
+  );
+}
+
+function DeleteCluster({ cluster }: { cluster: Cluster }) {
+  const volumes = volumesOf(cluster.id).length;
+  const send = (values: Values) =>
+    api.DELETE("/v1/clusters/{id}", {
+      params: { path: { id: cluster.id }, query: { volumes: values("deleteVolumes") ? "delete" : "keep" } },
+    });
+  return (
+    <FormDialog
+      title={t.deleteTitle(cluster.name)}
+      description={t.cluster.deleteHelp}
+      verb={t.delete}
+      destroys={cluster.name}
+      send={send}
+    >
+      {volumes > 0 && (
+        <Checkbox
+          name="deleteVolumes"
+          label={t.cluster.deleteVolumes(volumes)}
+          hint={t.cluster.keptVolumes}
+        />
+      )}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,31 @@
+// The command lines that do the same as the page.
+import type { Schema } from "../../api/client";
+import { projects, tenantOf } from "../../api/store";
+import { shellWord } from "../../format";
+
+function flags(values: Record<string, string | number | undefined>): string[] {
+  return Object.entries(values)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `--${name} ${shellWord(String(value))}`);
+}
+
+export function scopeFlags(projectId: string): string {
+  return flags({ tenant: tenantOf(projectId)?.name, project: projects.get(projectId)?.name }).join(" ");
+}
+
+export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec"]): string {
+  const options = flags({
+    name: spec.name,
+    type: spec.type,
+    "control-plane": spec.controlPlaneCount,
+    "worker-count": spec.workerCount,
+    "image-id": spec.imageId,
+    "master-vm-flavor": spec.masterVmFlavor,
+    "worker-vm-flavor": spec.workerVmFlavor,
+    "subnet-id": spec.vmNetworkId,
+    "anti-affinity": spec.antiAffinity,
+    "add-on": spec.addOns && (spec.addOns.join(",") || "none"),
+    "from-backup": spec.backupId,
+  });
+  return ["pleiad cluster create", scopeFlags(projectId), ...options].join(" \\\n  ");
+}

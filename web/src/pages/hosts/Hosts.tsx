@@ -1,0 +1,84 @@
+import { Server } from "lucide-preact";
+import type { Schema } from "../../api/client";
+import { hosts, tenants, vmsOn, type Host } from "../../api/store";
+import { canOnSystem } from "../../api/stream";
+import { bytes } from "../../format";
+import { commonFacts, hostColumn } from "../../parts/columns";
+import { Conditions } from "../../parts/Conditions";
+import { linkTo } from "../../parts/links";
+import { Activity, Progress, useTasks } from "../../parts/Progress";
+import { detail, Nothing, section, type Section } from "../../parts/section";
+import { drainOf, hostState } from "../../parts/states";
+import { vmColumns } from "../../parts/tables";
+import { Usage } from "../../parts/Usage";
+import { t } from "../../text";
+import { MeterLegend } from "../../ui/Meter";
+import { Card, Facts, Page, Split } from "../../ui/Page";
+import { Table } from "../../ui/Table";
+import { vmSection } from "../vms/VMs";
+import { drainActions, suspendAction } from "./actions";
+import { HostMap, HostMeters, zoneOf } from "./HostMap";
+
+export const hostSection: Section<Schema["Host"]> = section({
+  ...t.host,
+  icon: Server,
+  collection: hosts,
+  allowed: () => canOnSystem("view"),
+  List: () => (
+    <Page title={t.host.title} summary={t.host.summary}>
+      {hosts.all.length > 0 ? <HostMap /> : <Nothing in={hostSection} />}
+    </Page>
+  ),
+  Detail: detail(hosts, HostPage),
+});
+
+function HostPage({ of: host }: { of: Host }) {
+  const history = useTasks(host.id);
+  const drain = drainOf(host);
+  const side = (
+    <>
+      <Card title={t.host.capacity} aside={<MeterLegend extra={t.quota.reserved} />}>
+        <HostMeters of={[host]} />
+      </Card>
+      <Conditions of={host} />
+      <Facts
+        facts={[
+          [t.field.zone, zoneOf(host)],
+          [t.field.address, host.address],
+          [t.host.hypervisor, host.facts?.hypervisor ?? host.driver],
+          [t.host.kernel, host.facts?.kernel],
+          [t.host.dedicatedTo, linkTo(tenants, host.tenantId)],
+          [
+            t.host.datastores,
+            host.facts?.datastores?.map((store) => `${store.name} (${bytes(store.capacity)})`).join(", "),
+          ],
+          [t.host.networks, host.facts?.networks?.join(", ")],
+          [t.host.notes, host.facts?.notes?.map((note) => <p>{note}</p>)],
+          ...commonFacts(host),
+        ]}
+      />
+      <Activity list={history} />
+    </>
+  );
+  return (
+    <Page
+      title={host.name}
+      parent={hostSection}
+      state={hostState(host)}
+      actions={[suspendAction(host), ...drainActions(host)]}
+    >
+      {drain && <Progress task={drain} />}
+      <Usage noun="hosts" id={host.id} />
+      <Split side={side}>
+        <Card title={t.vm.title}>
+          <Table
+            label={t.vm.title}
+            rows={vmsOn(host.id)}
+            columns={vmColumns.filter((column) => column !== hostColumn)}
+            empty={<Nothing in={vmSection} />}
+          />
+        </Card>
+      </Split>
+    </Page>
+  );
+}

@@ -1,0 +1,133 @@
+import { Folder, Plus } from "lucide-preact";
+import { api, on, type Schema } from "../../api/client";
+import { can, type Live } from "../../api/collection";
+import {
+  clustersIn,
+  disksIn,
+  projectName,
+  projects,
+  tenantOf,
+  tenants,
+  tickets,
+  vmsIn,
+  type Project,
+  type Ticket,
+} from "../../api/store";
+import { nameColumn, optional } from "../../parts/columns";
+import { NameInput, NumberInput } from "../../parts/fields";
+import { linkTo } from "../../parts/links";
+import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
+import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../../parts/section";
+import { ClusterTable, DiskTable, VMTable } from "../../parts/tables";
+import { t } from "../../text";
+import type { Action } from "../../ui/Actions";
+import { FormDialog, openDialog } from "../../ui/Dialog";
+import { Select, type Values } from "../../ui/Form";
+import { MeterLegend, Share } from "../../ui/Meter";
+import { Card, Page, Tabs } from "../../ui/Page";
+import type { Column } from "../../ui/Table";
+import { createClusterAction } from "../clusters/Create";
+import { Access } from "./Access";
+import { quotaAction } from "./limits";
+
+export const projectSection: Section<Schema["Project"]> = section({
+  ...t.project,
+  icon: Folder,
+  collection: projects,
+  create: () => createProjectAction(tickets.all),
+  List: () => (
+    <ListPage
+      of={projectSection}
+      columns={projectColumns}
+      rows={projects.all.filter((project) => project.tenantId)}
+    />
+  ),
+  Detail: detail(projects, ProjectPage),
+});
+
+/** fullness returns the share of its scarcest resource that a project or ticket has taken. */
+export function fullness(object: Live): number {
+  return Math.max(0, ...(object.live.quota ?? []).map(({ free, limit }) => limit && 1 - free / limit));
+}
+
+export const projectColumns: Column<Project>[] = [
+  nameColumn(projects),
+  {
+    title: t.field.tenant,
+    value: ({ id }) => tenantOf(id)?.name,
+    cell: ({ tenantId }) => linkTo(tenants, tenantId),
+  },
+  optional(t.cluster.title, ({ id }) => clustersIn(id).length),
+  optional(t.vm.title, ({ id }) => vmsIn(id).length),
+  optional<Project>(t.quota.taken, fullness, (project) => <Share of={fullness(project)} />),
+];
+
+function ProjectPage({ of: project }: { of: Project }) {
+  const { id, live } = project;
+  const actions: Action[] = [
+    quotaAction(project, project.resourceTicket.limits, "projects"),
+    deleteAction(project, t.project.deleteHelp, () => api.DELETE("/v1/projects/{id}", on(project))),
+    { ...createClusterAction(`?project=${id}`), variant: "primary", when: can("create", project) },
+  ];
+  return (
+    <Page title={projectName(id)} parent={projectSection} actions={actions}>
+      {live.quota && (
+        <Card title={t.quota.title} aside={<MeterLegend extra={t.quota.reserved} />}>
+          <QuotaMeters quota={live.quota} />
+        </Card>
+      )}
+      <Tabs
+        clusters={<ClusterTable rows={clustersIn(id)} />}
+        vms={<VMTable rows={vmsIn(id)} />}
+        disks={<DiskTable rows={disksIn(id)} />}
+        access={can("view", project) && <Access noun="projects" of={project} />}
+      />
+    </Page>
+  );
+}
+
+/** createProjectAction creates a project with a share of one of the given tickets. */
+export function createProjectAction(candidates: Ticket[]): Action {
+  const usable = candidates.filter((ticket) => can("create", tenants.get(ticket.tenantId)));
+  return {
+    label: t.project.add,
+    icon: Plus,
+    when: usable.length > 0,
+    run: () => openDialog(<CreateProject usable={usable} />),
+  };
+}
+
+function CreateProject({ usable }: { usable: Ticket[] }) {
+  function send(values: Values) {
+    const ticket = usable[Number(values("ticket"))]!;
+    const limits: QuotaLine[] = [{ key: "subdivide.percent", value: Number(values("share")), unit: "COUNT" }];
+    const body = { name: values("name"), resourceTicket: { name: ticket.name, limits } };
+    return showCreated(
+      projects,
+      api.POST("/v1/tenants/{id}/projects", { ...on({ id: ticket.tenantId }), body }),
+    );
+  }
+  return (
+    <FormDialog title={t.project.add} verb={t.create} send={send}>
+      <NameInput />
+      <div class="columns">
+        <Select
+          label={t.project.ticket}
+          name="ticket"
+          options={usable.map(({ tenantId, name }, i) => [
+            String(i),
+            `${tenants.get(tenantId)?.name} / ${name}`,
+          ])}
+        />
+        <NumberInput
+          label={t.project.share}
+          name="share"
+          min={1}
+          max={100}
+          initial={25}
+          hint={t.project.shareHint}
+        />
+      </div>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,84 @@
+import type { RenderableProps } from "preact";
+import { answer, api, nextPage } from "../api/client";
+import { tasks, tasksOf, type Task } from "../api/store";
+import { term } from "../format";
+import { sortBy } from "../lists";
+import { t } from "../text";
+import { Item } from "../ui/Item";
+import { ProblemNotice } from "../ui/Notice";
+import { Card } from "../ui/Page";
+import { Elapsed, Time } from "../ui/Time";
+import { useAsync } from "../ui/useAsync";
+import { entityName } from "./links";
+import { taskState } from "./states";
+
+export const newestFirst = <T extends Task>(list: T[]) => sortBy(list, (task) => -task.queuedTime);
+
+export const failureOf = (task?: Task) => task?.steps.flatMap((step) => step.errors ?? [])[0];
+
+/** useTasks returns all tasks of an object, the newest first. */
+export function useTasks(entityId: string): Task[] {
+  const { value: older = [] } = useAsync(() => listTasks({ entityId }), [entityId]);
+  return newestFirst([...older.filter((task) => !tasks.get(task.id)), ...tasksOf(entityId)]);
+}
+
+async function listTasks(query?: { entityId?: string; pageLink?: string }): Promise<Task[]> {
+  if (!query) return [];
+  const page = await answer(api.GET("/v1/tasks", { params: { query } }));
+  return [...page.items, ...(await listTasks(nextPage(page)))];
+}
+
+/** Progress shows the steps of a task with their times and errors. */
+export function Progress({
+  task,
+  title = term(task.operation),
+  children,
+}: RenderableProps<{ task: Task; title?: string }>) {
+  return (
+    <Card title={title} aside={<Elapsed of={task} />}>
+      <ol class="items">
+        {task.steps.map((step) => (
+          <Item
+            key={step.sequence}
+            state={taskState(step)}
+            title={term(step.operation)}
+            text={step.state === "STARTED" && step.progress}
+            aside={<Elapsed of={{ endTime: task.endTime, ...step }} />}
+          >
+            {step.errors?.map((error) => (
+              <ProblemNotice problem={error} />
+            ))}
+            {step.warnings?.map((warning) => (
+              <ProblemNotice problem={warning} tone="warn" />
+            ))}
+          </Item>
+        ))}
+      </ol>
+      {children}
+    </Card>
+  );
+}
+
+/** Activity lists the first few of the given tasks. */
+export function Activity({ list }: { list: Task[] }) {
+  if (list.length === 0) return null;
+  return (
+    <Card title={t.task.recent}>
+      <ol class="items">
+        {list.slice(0, 6).map((task) => (
+          <Item
+            key={task.id}
+            state={taskState(task)}
+            title={<a href={tasks.href(task.id)}>{term(task.operation)}</a>}
+            text={`${entityName(task.entity)} · ${task.requestedBy ?? t.product}`}
+            aside={
+              <small>
+                <Time at={task.queuedTime} />
+              </small>
+            }
+          />
+        ))}
+      </ol>
+    </Card>
+  );
+}

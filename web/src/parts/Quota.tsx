@@ -1,0 +1,60 @@
+import type { Schema } from "../api/client";
+import { bytes, GiB, number } from "../format";
+import { sortBy } from "../lists";
+import { t } from "../text";
+import { Meter } from "../ui/Meter";
+
+export type QuotaLine = Schema["QuotaLineItem"];
+
+const unitSizes: Record<string, number> = { B: 1, KB: 2 ** 10, MB: 2 ** 20, GB: GiB };
+
+export function amount(value: number, unit: string): string {
+  const size = unitSizes[unit];
+  return size ? bytes(value * size) : number(value);
+}
+
+export function costOf(cost: QuotaLine[], key: string) {
+  const line = cost.find((line) => line.key === key);
+  return line && amount(line.value, line.unit);
+}
+
+export const resourceName = (key: string) => t.quota.resources[key] ?? key;
+
+/** inUsualOrder puts the well-known resources first. */
+export function inUsualOrder<T extends { key: string }>(lines: T[]): T[] {
+  const known = Object.keys(t.quota.resources);
+  return sortBy(lines, ({ key }) => (known.includes(key) ? known.indexOf(key) : known.length));
+}
+
+/** QuotaMeters has a bar for each limit. In a preview, the bars highlight the requested part. */
+export function QuotaMeters({ quota = [] }: { quota?: Schema["QuotaUse"][] }) {
+  return (
+    <div class="columns">
+      {inUsualOrder(quota).map(({ key, unit, limit, used, reserved, free, requested }) => {
+        const format = (value: number) => amount(value, unit);
+        const common = { label: resourceName(key), limit, format };
+        if (!requested) {
+          return (
+            <Meter
+              key={key}
+              {...common}
+              used={used}
+              extra={reserved}
+              caption={t.quota.parts(format(used), format(reserved), format(free))}
+            />
+          );
+        }
+        const describe = requested > free ? t.quota.exceeds : t.quota.fits;
+        return (
+          <Meter
+            key={key}
+            {...common}
+            used={used + reserved}
+            extra={requested}
+            caption={describe(format(requested), format(Math.abs(free - requested)))}
+          />
+        );
+      })}
+    </div>
+  );
+}

@@ -1,0 +1,64 @@
+// Columns and facts that many nouns share.
+import type { Collection, Live } from "../api/collection";
+import { hosts, projectName } from "../api/store";
+import { term } from "../format";
+import { t } from "../text";
+import { Copyable } from "../ui/Copy";
+import type { Fact } from "../ui/Page";
+import { Status } from "../ui/Status";
+import type { Column } from "../ui/Table";
+import { Time } from "../ui/Time";
+import { linkTo, projectLink } from "./links";
+
+export function optional<T>(title: string, value: Column<T>["value"], cell?: Column<T>["cell"]): Column<T> {
+  return { title, value, cell, layout: "optional" };
+}
+
+export function nameColumn(collection: Collection): Column<Live> {
+  return {
+    title: t.field.name,
+    layout: "wide",
+    value: (row) => row.name,
+    cell: (row) => linkTo(collection, row.id),
+  };
+}
+
+export function stateColumn<T>(stateOf: (row: T) => string): Column<T> {
+  return {
+    title: t.field.state,
+    value: (row) => term(stateOf(row)),
+    cell: (row) => <Status state={stateOf(row)} />,
+  };
+}
+
+export function timeColumn<T>(title: string, timeOf: (row: T) => number | undefined): Column<T> {
+  return optional(title, timeOf, (row) => <Time at={timeOf(row)} />);
+}
+
+export const createdColumn = timeColumn<{ createdTime?: number }>(t.field.created, (row) => row.createdTime);
+
+export const projectColumn = optional<{ projectId: string }>(
+  t.field.project,
+  (row) => projectName(row.projectId),
+  (row) => projectLink(row.projectId),
+);
+
+export const hostColumn = optional<{ host?: string; hostId?: string }>(
+  t.field.host,
+  (row) => row.host,
+  (row) => linkTo(hosts, row.hostId, row.host),
+);
+
+export function commonFacts({ id, createdTime }: { id: string; createdTime?: number }): Fact[] {
+  return [
+    [t.field.created, createdTime && <Time at={createdTime} />],
+    [t.field.id, <Copyable text={id} />],
+  ];
+}
+
+/** factsFrom shows a row of a table as facts, without the name and state that the title has. */
+export function factsFrom<T>(columns: Column<T>[], row: T): Fact[] {
+  return columns
+    .filter((column) => column.layout !== "wide" && ![t.field.state, t.field.created].includes(column.title))
+    .map(({ title, value, cell = value }) => [title, cell(row)]);
+}

@@ -1,0 +1,58 @@
+// Fields and choices that several forms share.
+import type { ComponentProps } from "preact";
+import { can, type Live } from "../api/collection";
+import { flavors, images, projectName, projects, type Flavor } from "../api/store";
+import { sortBy } from "../lists";
+import { t } from "../text";
+import { Input, type Option } from "../ui/Form";
+import { costOf } from "./Quota";
+
+export function NameInput(props: Partial<ComponentProps<typeof Input>>) {
+  return (
+    <Input
+      label={t.field.name}
+      name="name"
+      hint={t.nameRule}
+      required
+      maxLength={63}
+      pattern="[a-zA-Z][a-zA-Z0-9\-]*"
+      {...props}
+    />
+  );
+}
+
+export function NumberInput({ initial, ...rest }: ComponentProps<typeof Input> & { initial?: number }) {
+  return <Input type="number" required min={0} defaultValue={initial?.toString()} {...rest} />;
+}
+
+export const optionsOf = (objects: Live[]) => objects.map((object): Option => [object.id, object.name]);
+
+/** projectOptions lists the projects in which the user may create things, the roomiest first. */
+export function projectOptions(): Option[] {
+  const allowed = projects.all.filter((project) => project.tenantId && can("create", project));
+  return sortBy(
+    allowed,
+    (project) => -(project.live.quota?.find((use) => use.key === "vm.cpu")?.free ?? 0),
+  ).map(({ id }) => [id, projectName(id)]);
+}
+
+export function flavorOptions(kind: Flavor["kind"]): Option[] {
+  return flavors.all
+    .filter((flavor) => flavor.kind === kind && flavor.state === "READY")
+    .map((flavor) => [flavor.name, [flavor.name, sizeOf(flavor)].filter(Boolean).join(" · ")]);
+}
+
+export function sizeOf({ cost }: Pick<Flavor, "cost">): string {
+  const [cpus, memory] = [costOf(cost, "vm.cpu"), costOf(cost, "vm.memory")];
+  return cpus && memory ? t.flavor.size(cpus, memory) : "";
+}
+
+/** versionOptions lists the node images of a cluster type, the newest version first. */
+export function versionOptions(type: string): Option[] {
+  const usable = images.all.filter(
+    (image) => image.state === "READY" && image.nodeImage?.clusterType === type,
+  );
+  return sortBy(usable, (image) => image.nodeImage?.version)
+    .reverse()
+    .map((image) => [image.id, `${image.nodeImage?.version} (${image.name})`]);
+}

@@ -1,0 +1,134 @@
+// What the pages of all nouns have in common.
+import { SearchX, Trash2, type LucideIcon } from "lucide-preact";
+import type { FunctionComponent, RenderableProps } from "preact";
+import { useRef } from "preact/hooks";
+import { answer } from "../api/client";
+import { can, type Collection, type Live, type Stored } from "../api/collection";
+import type { Task } from "../api/store";
+import { navigate } from "../router";
+import { t } from "../text";
+import { Actions, type Action } from "../ui/Actions";
+import { FormDialog, openDialog } from "../ui/Dialog";
+import { Empty, Loading, Page } from "../ui/Page";
+import { FilterTable, type Column } from "../ui/Table";
+
+/** A Section is an entry of the navigation: the list of a noun, and a page for each object. */
+export interface Section<T extends Stored = Stored> {
+  title: string;
+  summary: string;
+  empty: string;
+  icon: LucideIcon;
+  path: string;
+  collection: Collection<T>;
+  List: FunctionComponent;
+  Detail: FunctionComponent<{ id: string }>;
+  /** Whether the user's role has access. Default: true. */
+  allowed?: () => boolean;
+  create?: () => Action;
+}
+
+export function section<T extends Stored>(fields: Omit<Section<T>, "path">): Section<T> {
+  return { ...fields, path: fields.collection.path };
+}
+
+export function ListPage<T extends Stored>({
+  of,
+  columns,
+  rows = of.collection.all,
+}: {
+  of: Section<T>;
+  columns: Column<Live<T>>[];
+  rows?: Live<T>[];
+}) {
+  return (
+    <Page
+      title={of.title}
+      summary={of.summary}
+      actions={of.create && [{ ...of.create(), variant: "primary" }]}
+    >
+      <FilterTable label={of.title} rows={rows} columns={columns} empty={<Nothing in={of} />} />
+    </Page>
+  );
+}
+
+/** Nothing takes the place of an empty list, but only once the list is known to be empty. */
+export function Nothing({ in: section, children }: RenderableProps<{ in: Section }>) {
+  if (!section.collection.synced) return <Loading />;
+  return (
+    <Empty icon={section.icon} title={section.empty}>
+      {children}
+    </Empty>
+  );
+}
+
+// The answer to a request can arrive before the stream has the new object.
+let justCreated: string | undefined;
+
+/** showCreated goes to the page of the object that a request creates. */
+export async function showCreated(collection: Collection, request: Promise<{ data?: Task }>) {
+  justCreated = (await answer(request)).entity.id;
+  navigate(collection.href(justCreated));
+}
+
+/** detail returns a component that shows the page of an object while the object exists. */
+export function detail<T extends Stored>(
+  collection: Collection<T>,
+  View: FunctionComponent<{ of: Live<T> }>,
+) {
+  return ({ id }: { id: string }) => {
+    const lastName = useRef<string>();
+    const object = collection.get(id);
+    if (object) {
+      lastName.current = object.name;
+      if (id === justCreated) justCreated = undefined;
+      return <View of={object} />;
+    }
+    if (!collection.synced || id === justCreated) return <Loading />;
+    return <NotFound deleted={lastName.current} back={collection.path} />;
+  };
+}
+
+export function NotFound({ deleted, back = "/" }: { deleted?: string; back?: string }) {
+  return (
+    <Page title={deleted ?? t.notFound.title}>
+      <Empty
+        icon={deleted ? Trash2 : SearchX}
+        title={deleted ? t.notFound.deleted(deleted) : t.notFound.text}
+      >
+        <Actions
+          actions={[
+            {
+              label: back === "/" ? t.notFound.home : t.notFound.list,
+              when: true,
+              run: () => navigate(back),
+            },
+          ]}
+        />
+      </Empty>
+    </Page>
+  );
+}
+
+/** deleteAction asks for the object's name before it sends the request. */
+export function deleteAction(
+  object: Live,
+  description: string,
+  send: () => Promise<unknown>,
+  when = true,
+): Action {
+  return {
+    label: t.delete,
+    icon: Trash2,
+    when: when && can("delete", object),
+    run: () =>
+      openDialog(
+        <FormDialog
+          title={t.deleteTitle(object.name)}
+          description={description}
+          verb={t.delete}
+          destroys={object.name}
+          send={send}
+        />,
+      ),
+  };
+}

@@ -1,0 +1,87 @@
+// The columns of the nouns that appear on several pages.
+import { clusters, disks, vms, type Cluster, type Disk, type VM } from "../api/store";
+import { bytes, GiB, term } from "../format";
+import { t } from "../text";
+import { Loading } from "../ui/Page";
+import { FilterTable, type Column } from "../ui/Table";
+import { createdColumn, hostColumn, nameColumn, optional, projectColumn, stateColumn } from "./columns";
+import { sizeOf } from "./fields";
+import { linkTo } from "./links";
+import { clusterState, vmState } from "./states";
+
+const nodeCount = (cluster: Cluster) =>
+  cluster.controlPlane.count + (cluster.etcd?.count ?? 0) + cluster.workerCount;
+
+export const software = ({ type, version }: Pick<Cluster, "type" | "version">) => `${term(type)} ${version}`;
+
+export const clusterColumns: Column<Cluster>[] = [
+  nameColumn(clusters),
+  stateColumn(clusterState),
+  projectColumn,
+  optional(t.field.nodes, nodeCount),
+  optional(t.field.version, software),
+  createdColumn,
+];
+
+export const addressColumn = optional<VM>(t.field.address, (vm) =>
+  vm.networks?.map((network) => network.ipAddress).join(" "),
+);
+
+export const vmColumns: Column<VM>[] = [
+  nameColumn(vms),
+  stateColumn(vmState),
+  projectColumn,
+  hostColumn,
+  addressColumn,
+  optional<VM>(t.field.size, sizeOf),
+];
+
+export const diskColumns: Column<Disk>[] = [
+  nameColumn(disks),
+  stateColumn((disk) => disk.state),
+  projectColumn,
+  optional(
+    t.field.size,
+    (disk) => disk.capacityGb,
+    (disk) => bytes(disk.capacityGb * GiB),
+  ),
+  optional(
+    t.disk.attachedTo,
+    (disk) => vms.get(disk.vms[0])?.name,
+    (disk) => linkTo(vms, disk.vms[0]),
+  ),
+  optional(t.disk.claim, (disk) => disk.claim),
+];
+
+export function ClusterTable({ rows }: { rows: Cluster[] }) {
+  return (
+    <FilterTable
+      label={t.cluster.title}
+      rows={rows}
+      columns={clusterColumns}
+      empty={clusters.synced ? t.cluster.empty : <Loading />}
+    />
+  );
+}
+
+export function VMTable({ rows }: { rows: VM[] }) {
+  return (
+    <FilterTable
+      label={t.vm.title}
+      rows={rows}
+      columns={vmColumns}
+      empty={vms.synced ? t.vm.empty : <Loading />}
+    />
+  );
+}
+
+export function DiskTable({ rows }: { rows: Disk[] }) {
+  return (
+    <FilterTable
+      label={t.disk.title}
+      rows={rows}
+      columns={diskColumns}
+      empty={disks.synced ? t.disk.empty : <Loading />}
+    />
+  );
+}

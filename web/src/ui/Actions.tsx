@@ -1,0 +1,40 @@
+import type { LucideIcon } from "lucide-preact";
+import { Button, type Variant } from "./Button";
+import { toastError } from "./Toasts";
+
+/** An Action is something that the user can do, with a button or from the command palette. */
+export interface Action {
+  label: string;
+  /** The action is offered only if the user's role and the object's state allow it. */
+  when: boolean;
+  run: () => unknown;
+  icon?: LucideIcon;
+  variant?: Variant;
+}
+
+export async function perform(action: Pick<Action, "run">) {
+  try {
+    await action.run();
+  } catch (error) {
+    toastError(error);
+  }
+}
+
+export function Actions({ actions }: { actions: Action[] }) {
+  return (
+    <div class="actions">
+      {actions
+        .filter((action) => action.when)
+        .map((action) => (
+          <Button
+            key={action.label}
+            icon={action.icon}
+            variant={action.variant}
+            onClick={() => perform(action)}
+          >
+            {action.label}
+          </Button>
+        ))}
+    </div>
+  );
+}

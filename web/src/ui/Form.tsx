@@ -1,0 +1,126 @@
+import { ChevronDown } from "lucide-preact";
+import type { ComponentChildren, ComponentProps, RenderableProps } from "preact";
+import { useId, useState } from "preact/hooks";
+import { problemOf, type Problem } from "../api/client";
+
+/** Values returns the value of a form's field by its name. */
+export type Values = (name: string) => string;
+
+/** useSubmit sends a form once at a time, and keeps the error of the last attempt. */
+export function useSubmit(send: (values: Values) => Promise<unknown>) {
+  const [state, setState] = useState<{ busy?: boolean; problem?: Problem }>({});
+  async function onSubmit(event: SubmitEvent) {
+    event.preventDefault();
+    if (state.busy) return;
+    const data = new FormData(event.target as HTMLFormElement);
+    setState({ busy: true });
+    try {
+      await send((name) => String(data.get(name) ?? ""));
+      setState({});
+    } catch (error) {
+      setState({ problem: problemOf(error) });
+    }
+  }
+  return { ...state, onSubmit, clearProblem: () => setState(({ busy }) => ({ busy })) };
+}
+
+interface FieldProps {
+  label: string;
+  hint?: ComponentChildren;
+  onValue?: (value: string) => void;
+}
+
+function Field({ id, label, hint, children }: RenderableProps<FieldProps & { id: string }>) {
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      {children}
+      <small id={`${id}-hint`}>{hint}</small>
+    </div>
+  );
+}
+
+export function Input({ label, hint, onValue, ...rest }: FieldProps & ComponentProps<"input">) {
+  const id = useId();
+  return (
+    <Field id={id} label={label} hint={hint}>
+      <input
+        id={id}
+        aria-describedby={`${id}-hint`}
+        autocomplete="off"
+        autocapitalize="none"
+        spellcheck={false}
+        onInput={(event) => onValue?.(event.currentTarget.value)}
+        {...rest}
+      />
+    </Field>
+  );
+}
+
+export type Option = [value: string, label: string];
+
+export function Select({
+  label,
+  hint,
+  options,
+  onValue,
+  ...rest
+}: FieldProps & ComponentProps<"select"> & { options: Option[] }) {
+  const id = useId();
+  return (
+    <Field id={id} label={label} hint={hint}>
+      <div class="select">
+        <select
+          id={id}
+          aria-describedby={`${id}-hint`}
+          onChange={(event) => onValue?.(event.currentTarget.value)}
+          {...rest}
+        >
+          {options.map(([value, text]) => (
+            <option key={value} value={value}>
+              {text}
+            </option>
+          ))}
+        </select>
+        <ChevronDown />
+      </div>
+    </Field>
+  );
+}
+
+/** Segments is a row of radio buttons, for a choice between a few short options. */
+export function Segments({
+  label,
+  hint,
+  options,
+  value,
+  onValue,
+}: FieldProps & { options: Option[]; value: string }) {
+  const name = useId();
+  return (
+    <fieldset class="field">
+      <legend>{label}</legend>
+      <div class="segments">
+        {options.map(([option, text]) => (
+          <label key={option}>
+            <input type="radio" name={name} checked={option === value} onChange={() => onValue?.(option)} />
+            {text}
+          </label>
+        ))}
+      </div>
+      <small>{hint}</small>
+    </fieldset>
+  );
+}
+
+export function Checkbox({ label, hint, ...rest }: Omit<FieldProps, "onValue"> & ComponentProps<"input">) {
+  return (
+    <label class="checkbox">
+      <input type="checkbox" {...rest} />
+      <span>
+        {label}
+        <small>{hint}</small>
+      </span>
+    </label>
+  );
+}

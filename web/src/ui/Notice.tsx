@@ -1,0 +1,40 @@
+import type { ComponentChildren } from "preact";
+import type { Problem } from "../api/client";
+import { sentence } from "../format";
+import { t } from "../text";
+import { ToneIcon, type Tone } from "./Status";
+
+export function Notice({
+  tone,
+  title,
+  children,
+}: {
+  tone: Tone;
+  title: string;
+  children?: ComponentChildren;
+}) {
+  return (
+    <div class="notice" data-tone={tone} role={tone === "bad" ? "alert" : undefined}>
+      <ToneIcon tone={tone} />
+      <div>
+        <strong>{title}</strong>
+        {children}
+      </div>
+    </div>
+  );
+}
+
+/** ProblemNotice shows an error of the API: its cause, the end of the log, and the next action. */
+export function ProblemNotice({ problem, tone = "bad" }: { problem?: Problem; tone?: Tone }) {
+  if (!problem) return null;
+  return (
+    <Notice tone={tone} title={sentence(problem.message)}>
+      {problem.data?.log && (
+        <pre class="log" role="group" aria-label={t.task.log} tabIndex={0}>
+          {problem.data.log}
+        </pre>
+      )}
+      {problem.action && <p>{sentence(problem.action)}</p>}
+    </Notice>
+  );
+}

@@ -1,0 +1,157 @@
+import { ArrowDown, ArrowUp, Search } from "lucide-preact";
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { number } from "../format";
+import { search, sortBy } from "../lists";
+import { param, setParam } from "../router";
+import { t } from "../text";
+import { Empty } from "./Page";
+
+export interface Column<T> {
+  title: string;
+  /** The value for sorting and filtering. It is also what the cell shows by default. */
+  value: (row: T) => string | number | undefined;
+  cell?: (row: T) => ComponentChildren;
+  /** Wide columns get more space, and narrow tables hide the optional ones. */
+  layout?: "wide" | "optional";
+}
+
+interface Props<T> {
+  label: string;
+  rows: T[];
+  columns: Column<T>[];
+  empty: ComponentChildren;
+}
+
+interface Order {
+  title: string;
+  direction: "ascending" | "descending";
+}
+
+/** Table is a sortable table. It renders only the rows near the screen, so it can have any number. */
+export function Table<T extends { id: string }>({ label, rows, columns, empty }: Props<T>) {
+  const [order, setOrder] = useState<Order>();
+  if (rows.length === 0) return typeof empty === "string" ? <Empty title={empty} /> : <>{empty}</>;
+
+  const key = columns.find((column) => column.title === order?.title)?.value;
+  const sorted = key ? sortBy(rows, key) : rows;
+  return (
+    <div class="table">
+      <table aria-label={label} aria-rowcount={rows.length + 1}>
+        <thead>
+          <tr aria-rowindex={1}>
+            {columns.map((column) => (
+              <Heading key={column.title} column={column} order={order} onOrder={setOrder} />
+            ))}
+          </tr>
+        </thead>
+        <Body rows={order?.direction === "descending" ? sorted.toReversed() : sorted} columns={columns} />
+      </table>
+    </div>
+  );
+}
+
+/** FilterTable is a Table with a search field, whose text is part of the address. */
+export function FilterTable<T extends { id: string }>(props: Props<T>) {
+  const { rows, columns } = props;
+  if (rows.length === 0) return <Table {...props} />;
+
+  const query = param("q");
+  const textOf = (row: T) =>
+    columns
+      .map((column) => column.value(row))
+      .filter((value) => typeof value === "string")
+      .join(" ");
+  const found = search(rows, query, textOf);
+  return (
+    <>
+      <div class="toolbar">
+        <FilterInput />
+        <span class="figure" role="status">
+          {t.outOf(number(found.length), number(rows.length))}
+        </span>
+      </div>
+      <Table {...props} rows={found} empty={t.noMatch(query)} />
+    </>
+  );
+}
+
+/** FilterInput edits the query parameter "q". */
+export function FilterInput() {
+  return (
+    <div class="search">
+      <Search />
+      <input
+        type="search"
+        aria-label={t.filter}
+        placeholder={t.filter}
+        value={param("q")}
+        onInput={(event) => setParam("q", event.currentTarget.value)}
+      />
+      <kbd>{t.filterShortcut}</kbd>
+    </div>
+  );
+}
+
+function Heading<T>({
+  column,
+  order,
+  onOrder,
+}: {
+  column: Column<T>;
+  order?: Order;
+  onOrder: (order: Order) => void;
+}) {
+  const { title, layout } = column;
+  const direction = order?.title === title ? order.direction : undefined;
+  const next = direction === "ascending" ? "descending" : "ascending";
+  return (
+    <th scope="col" class={layout} aria-sort={direction}>
+      <button type="button" onClick={() => onOrder({ title, direction: next })}>
+        {title}
+        {direction && (direction === "ascending" ? <ArrowUp /> : <ArrowDown />)}
+      </button>
+    </th>
+  );
+}
+
+const rowHeight = 44; // pixels
+const spareRows = 15; // above and below the screen
+
+function Body<T extends { id: string }>({ rows, columns }: Pick<Props<T>, "rows" | "columns">) {
+  const body = useRef<HTMLTableSectionElement>(null);
+  const [rowsAbove, setRowsAbove] = useState(0);
+  useLayoutEffect(() => {
+    const measure = () =>
+      setRowsAbove(Math.floor(-(body.current?.getBoundingClientRect().top ?? 0) / rowHeight));
+    addEventListener("scroll", measure);
+    return () => removeEventListener("scroll", measure);
+  }, []);
+
+  const count = Math.ceil(Math.max(innerHeight, screen.height) / rowHeight) + 2 * spareRows;
+  const first = Math.max(0, Math.min(rowsAbove - spareRows, rows.length - count));
+  const gap = (n: number) => n > 0 && <tr aria-hidden style={{ height: n * rowHeight }} />;
+  return (
+    <tbody ref={body} onKeyDown={moveFocus}>
+      {gap(first)}
+      {rows.slice(first, first + count).map((row, i) => (
+        <tr key={row.id} aria-rowindex={first + i + 2} style={{ height: rowHeight }}>
+          {columns.map(({ title, layout, value, cell = value }) => (
+            <td key={title} class={layout}>
+              {cell(row)}
+            </td>
+          ))}
+        </tr>
+      ))}
+      {gap(rows.length - first - count)}
+    </tbody>
+  );
+}
+
+function moveFocus(event: KeyboardEvent) {
+  const row = (event.target as Element).closest("tr");
+  const next = { ArrowDown: row?.nextElementSibling, ArrowUp: row?.previousElementSibling }[event.key];
+  if (!next) return;
+  event.preventDefault();
+  next.querySelector("a")?.focus();
+}
