@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/pleiad/pleiad/internal/control/accounts"
 	"github.com/pleiad/pleiad/internal/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -29,11 +30,12 @@ type Kubeconfig struct {
 type kubeconfigInput struct {
 	ID     string `path:"id"`
 	origin string
+	bearer bool
 }
 
 // Resolve implements huma.Resolver.
 func (in *kubeconfigInput) Resolve(c huma.Context) []error {
-	in.origin = "https://" + c.Host()
+	in.origin, in.bearer = "https://"+c.Host(), c.Header("Authorization") != ""
 	return nil
 }
 
@@ -82,7 +84,12 @@ func newKubeconfig(ctx context.Context, s *server, in *kubeconfigInput) (k Kubec
 	if err != nil {
 		return k, err
 	}
-	token, err := s.Browsers.IssueClusterToken(ctx, rightsOf(ctx).Caller, cl)
+	// A cookie is good for the whole session, but a stolen access token must not buy more time.
+	holder := rightsOf(ctx).Caller
+	if !in.bearer {
+		holder.Expires = holder.Expires.Add(accounts.SessionLifetime)
+	}
+	token, err := s.Browsers.IssueClusterToken(ctx, holder, cl)
 	if err != nil {
 		return k, err
 	}

@@ -22,6 +22,7 @@ func TestBrowsersFollowTheProvider(t *testing.T) {
 	browsers, cookie := accounts.Browsers{Auth: g.Auth}, g.login(withPassword("ada@corp")).RefreshToken
 	caller, err := browsers.Resume(ctx, cookie)
 	g.ok(err)
+	caller.Expires = g.now.Add(accounts.SessionLifetime)
 	token := g.issued(browsers.IssueClusterToken(ctx, caller, &model.Cluster{Meta: model.Meta{ID: "demo"}}))
 
 	g.is(token, "InvalidAuthToken")

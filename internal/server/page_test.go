@@ -26,6 +26,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 func TestSignIn(t *testing.T) {
@@ -146,6 +147,12 @@ func TestDownloadedKubeconfig(t *testing.T) {
 	s.admin.does("access grant bob viewer project/web", "")
 	var file api.Kubeconfig
 	check(t, json.Unmarshal(s.gets("POST /v1/clusters/"+s.cluster+"/kubeconfig", "^201"), &file))
+	var login model.Token
+	check(t, json.Unmarshal(s.gets(strings.Replace(signInAs("bob"), "session", "auth/login", 1), "^201"), &login))
+	s.gets("POST /v1/clusters/"+s.cluster+"/kubeconfig", fmt.Sprintf(`"expiresTime":%d}`, login.ExpiresTime), "Authorization", "Bearer "+login.AccessToken)
+	if longer := time.Duration(file.ExpiresTime-login.ExpiresTime) * time.Millisecond; longer < 11*time.Hour || longer > 12*time.Hour {
+		t.Errorf("got a kubeconfig that outlasts an access token by %s, want the rest of the session", longer)
+	}
 	value := func(key string) string { return regexp.MustCompile(key + ": (.*)").FindStringSubmatch(file.Content)[1] }
 	ca, err := base64.StdEncoding.DecodeString(value("idp-certificate-authority-data"))
 	check(t, err)

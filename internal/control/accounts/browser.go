@@ -29,14 +29,14 @@ func (b Browsers) Resume(ctx context.Context, refreshToken string) (model.Caller
 }
 
 // IssueClusterToken issues a token that only ResumeForCluster accepts, and only for one cluster.
-// It ends with the caller's session.
+// It ends with the caller's session, and at caller.Expires at the latest.
 func (b Browsers) IssueClusterToken(ctx context.Context, caller model.Caller, cl *model.Cluster) (model.Token, error) {
 	parent, err := store.Tokens.Get(b.Auth.Store, caller.TokenID)
 	if err != nil {
 		return model.Token{}, err
 	}
-	// The token may outlast what is known about the caller now, because each use checks the parent.
-	caller.Expires, caller.Groups = time.UnixMilli(parent.ExpiresTime), nil
+	caller.Expires = time.UnixMilli(min(caller.Expires.UnixMilli(), parent.ExpiresTime))
+	caller.Groups = nil // each use gets the current ones from the parent
 	spec := model.TokenSpec{Name: "kubeconfig for " + cl.Name, TTLSeconds: int64(SessionLifetime.Seconds())}
 	return b.Auth.issue(ctx, caller, spec, &model.TokenRecord{Subject: caller.Subject}, clusterScope(cl.ID))
 }
