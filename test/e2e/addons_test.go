@@ -29,6 +29,8 @@ func TestAddOns(t *testing.T) {
 	t.Run("load balancer", func(t *testing.T) { b.enable(t, "load-balancer") })
 	t.Run("web page", func(t *testing.T) { testPage(t, b) })
 
+	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
+
 	if dir == "" {
 		b.run(t, 5*time.Minute, "cluster", "delete", "demo")
 		t.Run("nothing is left", func(t *testing.T) { checkNothingLeft(t, b) })
