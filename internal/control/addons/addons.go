@@ -90,6 +90,17 @@ func Store(tx *store.Tx, l *ledger.Ledger, cl model.Cluster, change model.AddOnC
 	return store.Clusters.Put(tx, &cl)
 }
 
+// Needs returns the number of addresses and the quota that Store takes for a new cluster.
+func Needs(img *model.NodeImage, cl *model.Cluster) (addresses int, cost quota.Set) {
+	for _, a := range cl.AddOns {
+		addresses += addon.Addresses(img.AddOn(a.Name), a.Values)
+	}
+	if addresses == 0 {
+		return 0, nil
+	}
+	return addresses, quota.Set{quotaKey: quota.Count(int64(addresses))}
+}
+
 // resize gives an add-on the wanted number of addresses.
 func resize(tx *store.Tx, l *ledger.Ledger, cl *model.Cluster, a *model.ClusterAddOn, wanted int) error {
 	if wanted <= len(a.Addresses) {

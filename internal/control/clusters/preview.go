@@ -3,6 +3,7 @@ package clusters
 import (
 	"context"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -18,6 +19,10 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 		return p, err
 	}
 	missing := r.sumCosts()
+	_, ofAddOns := addons.Needs(r.image.Node, r.cluster)
+	if r.cost, err = r.cost.Add(ofAddOns); err != nil {
+		return p, err
+	}
 	if len(missing) == 0 {
 		missing = shortages{ledger.CheckQuota(r.project, r.cost), r.Ledger.CheckCapacity(ctx, r.placement())}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
@@ -134,6 +135,8 @@ func (r *request) checkAddresses() error {
 		}
 	}
 	if r.cluster.State == model.ClusterCreating {
+		ofAddOns, _ := addons.Needs(r.image.Node, r.cluster)
+		needed += ofAddOns
 		for _, name := range r.kind.Addresses(r.cluster) {
 			if r.given[name] == "" {
 				needed++
