@@ -10,6 +10,9 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
+// minObservationTimeout lets frequent observations succeed on a busy node.
+const minObservationTimeout = 20 * time.Second
+
 // observer runs the observations in the node's plan, each in its own goroutine, and stores
 // their last results.
 type observer struct {
@@ -63,7 +66,7 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 	interval := time.Duration(r.IntervalSeconds) * time.Second
 	for {
 		began := time.Now()
-		out, err := o.executor.run(ctx, interval, Cmd{Argv: r.Argv, MaxStdout: plan.MaxObserved})
+		out, err := o.executor.run(ctx, max(interval, minObservationTimeout), Cmd{Argv: r.Argv, MaxStdout: plan.MaxObserved})
 		if ctx.Err() != nil {
 			return
 		}

@@ -41,7 +41,7 @@ type Plan struct {
 type Observation struct {
 	// ID is unique within the plan.
 	ID string `json:"id"`
-	// Argv must not change anything. The agent stops it after IntervalSeconds.
+	// Argv must not change anything. The agent stops it after IntervalSeconds, but allows 20 seconds.
 	Argv []string `json:"argv"`
 	// IntervalSeconds is the time between the starts of two runs, at least 1.
 	IntervalSeconds int `json:"intervalSeconds"`

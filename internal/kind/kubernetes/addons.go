@@ -115,7 +115,6 @@ func (in installer) extendPlans() map[string]kind.AddOnStatus {
 	interval := 20
 	for i, a := range c.AddOns {
 		requests[i] = in.request(a)
-		// The interval is also the timeout, so it must be long after a failed check.
 		starting := a.Health.Reason == model.AddOnPending || a.Health.Reason == model.AddOnNotReady
 		if starting && in.view.AddOnInputs[a.Name].Waiting == "" {
 			interval = 3

@@ -59,7 +59,7 @@ func (in *Installer) Apply(ctx context.Context) error {
 		res := result{Status: addon.Status{Revision: r.Revision}}
 		switch {
 		case r.Remove:
-			err = in.deleteAll(ctx, append([]ref{inventoryRef(r.Name)}, installed[r.Name].Objects...))
+			err = in.remove(ctx, r.Name, installed[r.Name])
 		case r.Facts != nil:
 			res.Checks, err = in.install(ctx, r, installed[r.Name])
 		default:
@@ -80,22 +80,30 @@ func (in *Installer) install(ctx context.Context, r addon.Request, before invent
 	if err != nil {
 		return nil, err
 	}
-	var after inventory
-	obsolete, digest := slices.Clone(before.Objects), sha256.New()
+	var during, after inventory
+	var changed []object
+	obsolete := slices.Clone(before.Objects)
 	for _, o := range objects {
-		digest.Write(o.content)
 		obsolete = slices.DeleteFunc(obsolete, o.same)
 		if !o.kept() {
 			after.Objects = append(after.Objects, o.ref)
 		}
+		digest := fmt.Sprintf("%.16x-%d", sha256.Sum256(o.content), r.Refresh)
+		after.Applied = append(after.Applied, digest)
+		if slices.Contains(before.Applied, digest) {
+			during.Applied = append(during.Applied, digest)
+		} else {
+			changed = append(changed, o)
+		}
 	}
-	if after.Digest = fmt.Sprintf("%x-%d", digest.Sum(nil), r.Refresh); after.Digest == before.Digest {
+	if len(changed) == 0 && len(obsolete) == 0 {
 		return checksOf(objects), nil
 	}
-	if err := in.API.saveInventory(ctx, r.Name, inventory{Objects: slices.Concat(obsolete, after.Objects)}); err != nil {
+	during.Objects = slices.Concat(obsolete, after.Objects)
+	if err := in.API.saveInventory(ctx, r.Name, during); err != nil {
 		return nil, err
 	}
-	for _, o := range objects {
+	for _, o := range changed {
 		if err := in.applyObject(ctx, o); err != nil {
 			return nil, fmt.Errorf("%s: %w", o.ref, err)
 		}
@@ -104,6 +112,14 @@ func (in *Installer) install(ctx context.Context, r addon.Request, before invent
 		return nil, err
 	}
 	return checksOf(objects), in.API.saveInventory(ctx, r.Name, after)
+}
+
+func (in *Installer) remove(ctx context.Context, name string, inv inventory) error {
+	inv.Applied = nil // the add-on may be enabled again before all its objects are gone
+	if err := in.API.saveInventory(ctx, name, inv); err != nil {
+		return err
+	}
+	return in.deleteAll(ctx, append([]ref{inventoryRef(name)}, inv.Objects...))
 }
 
 func (in *Installer) applyObject(ctx context.Context, o object) error {

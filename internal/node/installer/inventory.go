@@ -15,8 +15,9 @@ const inventoryLabel = "pleiad.io/inventory"
 type inventory struct {
 	// Objects are deleted with the add-on. They are listed before they are created.
 	Objects []ref
-	// Digest identifies the manifests once all of them have been applied.
-	Digest string
+	// Applied has the digests of the objects that need not be applied again. Even an unchanged
+	// definition of a type is expensive for the API server.
+	Applied []string
 }
 
 func inventoryRef(name string) ref {
