@@ -10,7 +10,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
       - name: web
-        image: pleiad.local/busybox:node
+        image: pleiad.local/busybox:1.35.0
         command: [sh, -c, "mkdir /www; echo blue > /www/index.html; exec httpd -f -h /www"]
         readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 2, timeoutSeconds: 5}
 ---
@@ -30,7 +30,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
       - name: web
-        image: pleiad.local/busybox:node
+        image: pleiad.local/busybox:1.35.0
         command: [sh, -c, "mkdir /www; echo green > /www/index.html; exec httpd -f -h /www"]
         readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 2, timeoutSeconds: 5}
 ---

@@ -3,7 +3,7 @@
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: web, labels: {app: web}}, spec: {
   volumes: [{name: www, persistentVolumeClaim: {claimName: web}}],
-  containers: [{name: web, image: "pleiad.local/busybox:node", volumeMounts: [{name: www, mountPath: /www}],
+  containers: [{name: web, image: "pleiad.local/busybox:1.35.0", volumeMounts: [{name: www, mountPath: /www}],
     command: [sh, -c, "echo started on $(date) >> /www/index.html; exec httpd -f -h /www"]}]}}
 ---
 {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}

@@ -26,8 +26,14 @@ func TestAddOns(t *testing.T) {
 		b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
 	}
 
-	t.Run("load balancer", func(t *testing.T) { b.enable(t, "load-balancer") })
 	t.Run("web page", func(t *testing.T) { testPage(t, b) })
+	t.Run("load balancer", func(t *testing.T) { testLoadBalancer(t, b) })
+	t.Run("ingress", func(t *testing.T) { testIngress(t, b) })
+	t.Run("metrics", func(t *testing.T) { testMetrics(t, b) })
+	t.Run("the README's example", func(t *testing.T) { testWebExample(t, b) })
+
+	// These come last, because they take parts of the cluster away.
+	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })
 
 	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
 
