@@ -83,7 +83,7 @@ func backupList(s *session) *cobra.Command {
 
 func backupRestore(s *session) *cobra.Command {
 	var noWait bool
-	c := clusterBackups.objectCommand(s, "restore", "Return a cluster to the state in a backup", func(ctx context.Context, api *client.Client, args []string) error {
+	c := clusterBackups.objectCommand(s, "restore", "Restore a cluster from a backup", func(ctx context.Context, api *client.Client, args []string) error {
 		b, err := clusterBackups.find(ctx, s, args[0])
 		if err != nil {
 			return err
