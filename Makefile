@@ -28,8 +28,21 @@ CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pleiad/nodeimage
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
 
+NPM := npm --prefix web --silent
+WEB_PACKAGES := web/node_modules/.package-lock.json
+
+$(WEB_PACKAGES): web/package-lock.json
+	@hack/install web
+	npm --prefix web ci
+
+web/dist/index.html: $(WEB_PACKAGES) web/build.js internal/api/testdata/openapi.json $(shell find web/src web/test)
+	$(NPM) run build
+
+.PHONY: web
+web: web/dist/index.html ## check the types of the web page, and build it
+
 .PHONY: build
-build: ## build the program: bin/pleiad
+build: web ## build the program: bin/pleiad
 	@hack/install go
 	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
 
@@ -62,11 +75,11 @@ devbox-down: ## remove the devbox
 
 .PHONY: test
 test: ## run all tests, and print how long each part took
-	@hack/timed packages build lint unit fuzz-short conformance faults machine-image image swarm-image kvm-short e2e
+	@hack/timed packages build lint unit web-test fuzz-short conformance faults machine-image image swarm-image kvm-short e2e
 
 .PHONY: packages
 packages: ## install all Debian packages that building and testing need
-	@hack/install go test run image disk kvm
+	@hack/install go web browser test run image disk kvm
 
 .PHONY: lint
 lint: ## run gofmt, go vet and staticcheck, and verify the modules
@@ -94,6 +107,32 @@ unit: ## run the unit tests
 	$(TEST) -run Release ./internal/store
 	$(RACE) -short $$(go list ./cmd/... ./internal/... ./nodeimage/... ./test/bench/... | \
 	  grep -vxF "$$(go list $(CONTROL) $(PURE) $(CONFORMANCE))")
+
+# A real server with simulated hosts, for the targets that need a browser.
+.PHONY: webserver
+webserver: web
+	@hack/install go
+	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/webserver ./test/webserver
+
+.PHONY: web-test
+web-test: webserver ## check the web page's formatting, and test it in Chromium
+	@hack/install browser
+	$(NPM) run lint
+	$(NPM) test
+
+.PHONY: web-dev
+web-dev: webserver ## serve the web page with sample data, and rebuild it after every change
+	trap 'kill $$!' EXIT; bin/webserver -demo -step 500ms -page web/.cache/development & $(NPM) run watch
+
+.PHONY: web-scale
+web-scale: webserver ## measure the web page with 1,000 clusters and 10,000 VMs
+	@hack/install browser
+	$(NPM) run scale
+
+.PHONY: screenshots
+screenshots: webserver ## take screenshots of all web pages, and update those in docs/
+	@hack/install browser
+	$(NPM) run screenshots
 
 .PHONY: conformance
 conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons

@@ -195,7 +195,7 @@ export const t = {
       title: "Connect",
       download: "Download kubeconfig",
       steps: "Download the kubeconfig, then run:",
-      lifetime: "The file acts in your name, and works until your session ends or you sign out.",
+      lifetime: "The file works until your session ends. After that, replace it with a new one.",
       withCLI: "Get your credentials with the command line:",
       downloaded: (until: string) => `Downloaded. The kubeconfig works until ${until}.`,
     },

@@ -1,0 +1,191 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import type { Scenario } from "../scenario";
+import {
+  act,
+  button,
+  card,
+  checkAccessibility,
+  createCluster,
+  fill,
+  link,
+  remove,
+  rows,
+  see,
+  seeCount,
+  seeGone,
+  seeState,
+  tabs,
+  visit,
+} from "../steps";
+
+export default [
+  {
+    name: "a contributor creates, connects to, resizes, upgrades and deletes a cluster",
+    as: "contributor",
+    async run(page) {
+      await page.goto("/");
+      await button(page, "Create cluster").click();
+      await fill(page, { Name: "journey", Workers: "1" });
+      await see(page, "There is room for 2 nodes");
+      await see(
+        page,
+        /pleiad cluster create.*--tenant acme --project web.*--name journey.*--worker-count 1/s,
+      );
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+      await seeCount(rows(card(page, "Nodes")), 2);
+
+      const [download] = await Promise.all([
+        page.waitForEvent("download"),
+        button(page, "Download kubeconfig").click(),
+      ]);
+      await see(card(page, "Connect"), download.suggestedFilename());
+      const endpoint = await card(page, "Details").getByText("https://").innerText();
+      assert.match(await readFile(await download.path(), "utf8"), new RegExp(endpoint));
+
+      await act(page, "Resize", { Nodes: "3" });
+      await seeCount(rows(card(page, "Nodes")), 4);
+      await see(card(page, "Health"), "4 of 4 nodes are Ready");
+      await act(page, "Upgrade", { Version: "v1.37.1" });
+      await see(card(page, "Details"), "Kubernetes v1.37.1");
+      await seeState(page, "Ready");
+
+      await link(tabs(page), "History").click();
+      await see(card(page, "History"), "Upgrade cluster");
+
+      await button(page, "Delete").click();
+      await fill(page, { Type: "another-name" });
+      assert.equal(await button(page.getByRole("dialog"), "Delete").isEnabled(), false);
+      await button(page, "Cancel").click();
+      await remove(page, "journey");
+    },
+  },
+  {
+    name: "the form shows what exceeds the quota, and the server refuses it",
+    as: "owner",
+    async run(page) {
+      await page.goto("/clusters/new");
+      await fill(page, { Project: "acme / sandbox" });
+      await see(card(page, "Cost"), "over the limit");
+      await button(page, "Create cluster").click();
+      await see(page.getByRole("alert"), /quota/i);
+      await checkAccessibility(page);
+
+      await fill(page, { Project: "acme / web" });
+      await see(page, "There is room for 3 nodes");
+      await seeGone(page.getByRole("alert"));
+    },
+  },
+  {
+    name: "a failed cluster shows the end of the log, and resumes",
+    as: "contributor",
+    async run(page) {
+      await createCluster(page, "fail-once", "Failed");
+      await see(page.getByRole("group", { name: "End of the log" }), /\w/);
+      await checkAccessibility(page);
+      await button(page, "Resume from the failed step").click();
+      await seeState(page, "Ready");
+      await remove(page, "fail-once");
+    },
+  },
+  {
+    name: "a contributor adds, resizes and deletes a node pool",
+    as: "contributor",
+    async run(page) {
+      await createCluster(page, "pooled");
+      await link(tabs(page), "Node pools").click();
+      await act(page, "Add pool", { Name: "batch", Labels: "tier=batch", Taints: "slow=yes:NoExecute" });
+      const pool = card(page, "Pool batch");
+      await see(pool, "tier=batch");
+      await see(pool, "slow=yes:NoExecute");
+      await act(pool, "Resize", { Autoscaling: true, Maximum: "4" });
+      await see(pool, "1 to 4 nodes");
+      await act(pool, "Delete", { Type: "batch" });
+      await seeGone(pool);
+      await remove(page, "pooled");
+    },
+  },
+  {
+    name: "a contributor enables, configures and disables an add-on",
+    as: "contributor",
+    async run(page) {
+      await createCluster(page, "extended");
+      await link(tabs(page), "Add-ons").click();
+      const storage = card(page, "Storage");
+      await act(storage, "Enable");
+      await see(storage, "Available");
+      await act(storage, "Disable");
+      await button(storage, "Enable").waitFor();
+
+      const balancer = card(page, "Load balancer");
+      await act(balancer, "Configure", { Addresses: "3" });
+      await see(balancer, /( · [\d.]+){3}/);
+      await remove(page, "extended");
+    },
+  },
+  {
+    name: "an owner backs up a cluster, and restores it in place and as a copy",
+    as: "owner",
+    async run(page) {
+      await createCluster(page, "precious");
+      await link(tabs(page), "Backups").click();
+      await act(page, "Change schedule", { Minutes: "30" });
+      await see(page, "every 30 minutes");
+      await button(page, "Back up now").click();
+      await rows(page).filter({ hasText: "Manual" }).getByRole("link").first().click();
+      const backup = page.url();
+
+      await act(page, "Restore", { Type: "precious" });
+      await link(tabs(page), "History").click();
+      await see(page.getByRole("listitem").filter({ hasText: "Restore cluster" }), "Completed");
+      await seeState(page, "Ready");
+      await remove(page, "precious");
+
+      await page.goto(backup);
+      await button(page, "Restore into a new cluster").click();
+      await see(page, "--from-backup");
+      await fill(page, { Name: "twin" });
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+      await remove(page, "twin");
+    },
+  },
+  {
+    name: "deleting a cluster deletes its volumes on request",
+    as: "contributor",
+    async run(page) {
+      await visit(page, "/clusters", "ci-runners");
+      await link(tabs(page), "Volumes").click();
+      const volume = await rows(page).getByRole("link").first().getAttribute("href");
+      await act(page, "Delete", { "Also delete": true, Type: "ci-runners" });
+      await see(page, "ci-runners has been deleted");
+      await page.goto(volume!);
+      await see(page, /does not exist|has been deleted/);
+    },
+  },
+  {
+    name: "an operator drains a host and sees its nodes move",
+    as: "operator",
+    async run(page, lab) {
+      const tenant = await lab.open("contributor");
+      await createCluster(tenant, "nomad");
+      await page.goto("/hosts");
+      const node = page.getByRole("link", { name: "nomad-worker-0" });
+      const name = await page.getByRole("article").filter({ has: node }).getByRole("heading").innerText();
+      const host = page.getByRole("article", { name, exact: true });
+
+      await act(host, "Drain");
+      await seeGone(host.getByRole("link", { name: "nomad-" }).first());
+      await seeCount(page.getByRole("link", { name: "nomad-" }), 3);
+      await button(host, "Return to service").press("Enter");
+      await button(host, "Drain").waitFor();
+
+      await visit(page, "/hosts", name);
+      await seeState(page, "Ready");
+      await see(card(page, "Recent activity"), "Drain host");
+      await remove(tenant, "nomad");
+      await tenant.close();
+    },
+  },
+] satisfies Scenario[];

@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import type { Locator } from "playwright-core";
+import { narrow, users, wide } from "../lab";
+import type { Scenario } from "../scenario";
+import {
+  button,
+  card,
+  checkAccessibility,
+  fill,
+  link,
+  menu,
+  rows,
+  see,
+  seeCount,
+  seeState,
+  settle,
+  title,
+  tour,
+} from "../steps";
+
+export default [
+  {
+    name: "every page is accessible, both wide and light and narrow and dark",
+    as: "administrator",
+    async run(page) {
+      await tour(page, async (name) => {
+        await checkAccessibility(page);
+        await page.setViewportSize(narrow);
+        await page.emulateMedia({ colorScheme: "dark" });
+        await page
+          .waitForFunction(() => {
+            const { style, scrollWidth } = document.documentElement;
+            return style.colorScheme === "dark" && scrollWidth <= innerWidth;
+          })
+          .catch(() => assert.fail(`${name} is wider than a phone, or not dark`));
+        await checkAccessibility(page);
+        await page.setViewportSize(wide);
+        await page.emulateMedia({ colorScheme: "light" });
+      });
+    },
+  },
+  {
+    name: "the keyboard is enough to sign in, and to create, find, resize and delete a cluster",
+    async run(page, lab) {
+      const { keyboard } = page;
+      async function command(text: string) {
+        await keyboard.press("Control+k");
+        await keyboard.type(text);
+        await page.getByRole("option", { name: text, selected: true }).waitFor();
+        await checkAccessibility(page, "dialog");
+        await keyboard.press("Enter");
+      }
+      await page.goto("/");
+      await seeFocus(page.getByLabel("Username"));
+      await keyboard.type(users.contributor);
+      await keyboard.press("Tab");
+      await keyboard.type(`${lab.password}\n`);
+      await seeFocus(title(page, "Overview"));
+
+      await command("create cluster");
+      await seeFocus(page.getByLabel("Name"));
+      await keyboard.type("typed\n");
+      await seeState(page, "Ready");
+      await command("overview");
+      await command("typed");
+      await seeFocus(title(page, "typed"));
+
+      for (const key of ["Tab", "Enter", "Escape"]) await keyboard.press(key);
+      await seeFocus(button(page, "Resize"));
+      for (const key of ["Enter", "ArrowUp", "Enter"]) await keyboard.press(key);
+      await seeCount(rows(card(page, "Nodes")), 4);
+
+      await command("delete");
+      await keyboard.type("typed\n");
+      await see(page, "typed has been deleted");
+    },
+  },
+  {
+    name: "lists sort and filter, and the back button and a reload keep the filter",
+    as: "operator",
+    async run(page) {
+      await page.goto("/tenants");
+      await button(page, "Name").dblclick();
+      await see(rows(page).last(), "acme");
+      await fill(page, { Filter: "glob" });
+      await seeCount(rows(page), 1);
+      await link(page, "globex").click();
+      await page.reload();
+      await title(page, "globex").waitFor();
+      await page.goBack();
+      await title(page, "Tenants").waitFor();
+      await seeCount(rows(page), 1);
+    },
+  },
+  {
+    name: "a long list renders its rows as they come into view",
+    as: "administrator",
+    async run(page) {
+      await page.setViewportSize({ ...wide, height: 400 });
+      await page.goto("/tasks");
+      await settle(page);
+      const last = page.locator(
+        `[aria-rowindex="${await page.getByRole("table").getAttribute("aria-rowcount")}"]`,
+      );
+      assert.equal(await last.count(), 0);
+      await page.keyboard.press("End");
+      await last.waitFor();
+    },
+  },
+  {
+    name: "the menu works on a phone, and the chosen theme survives a reload",
+    as: "viewer",
+    async run(page) {
+      await page.setViewportSize(narrow);
+      await page.goto("/");
+      await button(page, "Menu").click();
+      await button(page, "Switch between light and dark").click();
+      await checkAccessibility(page);
+      await link(menu(page), "Disks").click();
+      await menu(page).waitFor({ state: "hidden" });
+      await page.reload();
+      await title(page, "Disks").waitFor();
+      assert.equal(await page.evaluate(() => getComputedStyle(document.body).colorScheme), "dark");
+    },
+  },
+] satisfies Scenario[];
+
+function seeFocus(element: Locator) {
+  return element.and(element.page().locator(":focus")).waitFor();
+}

@@ -1,0 +1,110 @@
+import { users } from "../lab";
+import type { Scenario } from "../scenario";
+import {
+  act,
+  button,
+  card,
+  fill,
+  link,
+  menu,
+  remove,
+  rows,
+  see,
+  seeCount,
+  seeState,
+  tabs,
+  visit,
+} from "../steps";
+
+export default [
+  {
+    name: "a contributor runs a VM with a disk, and types into its console",
+    as: "contributor",
+    async run(page) {
+      await page.goto("/vms");
+      await act(page, "Create VM", { Name: "scratch", Image: "debian", Flavor: "medium" });
+      await button(page, "Start").click();
+      await seeState(page, "Running");
+
+      await link(tabs(page), "Console").click();
+      await see(page, "Connected to");
+      await page.keyboard.type("hello there");
+      await see(page.locator(".xterm-rows"), "hello there");
+      await page.keyboard.press("Shift+Tab");
+      await button(page, "Reconnect").and(page.locator(":focus")).waitFor();
+
+      await link(menu(page), "Disks").click();
+      await act(page, "Create disk", { Name: "notes", Size: "1" });
+      await act(page, "Attach", { VM: "scratch" });
+      await link(card(page, "Details"), "notes").click();
+      await act(page, "Detach");
+      await visit(page, "/disks", "notes");
+      await seeState(page, "Detached");
+      await act(page, "Clone", { Name: "more-notes" });
+      await see(card(page, "Details"), "Copy of");
+      await act(page, "Resize", { Size: "2" });
+      await see(card(page, "Details"), "2 GiB");
+      await link(card(page, "Details"), "notes").click();
+      await remove(page, "notes");
+
+      await visit(page, "/vms", "scratch");
+      await act(page, "Stop");
+      await seeState(page, "Stopped");
+      await remove(page, "scratch");
+    },
+  },
+  {
+    name: "an administrator sets up a tenant, and the audit log records it",
+    as: "administrator",
+    async run(page) {
+      await page.goto("/tenants");
+      await act(page, "Create tenant", { Name: "umbrella", CPUs: "40" });
+      await act(page, "Change quota", { CPUs: "80" });
+      await see(page, "0 of 80");
+      await act(page, "Create project", { Name: "lab", Share: "50" });
+      await see(card(page, "Quota"), "0 of 40");
+      await act(page, "Change quota", { CPUs: "10" });
+      await see(card(page, "Quota"), "0 of 10");
+      await remove(page, "lab");
+      await visit(page, "/tenants", "umbrella");
+      await remove(page, "umbrella");
+
+      await link(menu(page), "Audit log").click();
+      const entry = rows(page).filter({ hasText: "Delete tenant" });
+      await see(entry, users.administrator);
+      await link(tabs(page), "Search").click();
+      await fill(page, { Object: "umbrella", Since: "2020-01-01T00:00" });
+      await button(page.getByRole("main"), "Search").click();
+      await see(entry, users.administrator);
+    },
+  },
+  {
+    name: "an operator keeps warm clusters",
+    as: "operator",
+    async run(page) {
+      await page.goto("/warm-pools");
+      await act(page, "Create warm pool", { Name: "tiny", Workers: "0" });
+      await see(card(page, "Details"), "1 of 1");
+      await act(page, "Resize", { Clusters: "2" });
+      await seeCount(rows(page), 2);
+      await remove(page, "tiny");
+    },
+  },
+  {
+    name: "a host has charts for the last hour and day, and a link to Prometheus if there is one",
+    as: "operator",
+    async run(page) {
+      await page.goto("/hosts");
+      await page.getByRole("article").getByRole("link").first().click();
+      const charts = page.getByRole("img", { name: /with a peak of (?!0$)/ });
+      await seeCount(charts, 3);
+      await Promise.all([page.waitForResponse(/usage\?range=day/), fill(page, { "Last day": true })]);
+      await seeCount(charts, 3);
+
+      await page.request.patch("/v1/deployments/default", {
+        data: { prometheusUrl: "https://prometheus.example" },
+      });
+      await link(page, "Prometheus").and(page.locator("[href^='https://prometheus.example']")).waitFor();
+    },
+  },
+] satisfies Scenario[];
