@@ -91,8 +91,8 @@ lint: ## run gofmt, go vet and staticcheck, and verify the modules
 TEST := GOGC=400 go test -vet=off
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 
-# These packages are tested against LXD, libvirt, etcd clusters and nftables.
-CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
+# These packages are tested against LXD, libvirt, etcd clusters, loop devices and nftables.
+CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
 
 # These packages start no goroutines, and run ten times faster without the race detector.
 PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/kind/... ./test/house/...

@@ -114,9 +114,9 @@ func TestFileSystemGrowsWithItsData(t *testing.T) {
 	})
 }
 
-func TestPlainDirectoryIsNotStaged(t *testing.T) {
-	_, err := NewNode("n", "/").(*node).NodeStageVolume(t.Context(), &spec.NodeStageVolumeRequest{
-		PublishContext: map[string]string{keyPath: t.TempDir()}, StagingTargetPath: t.TempDir(), VolumeCapability: mounted,
+func TestPlainDirectoryIsNotPublished(t *testing.T) {
+	_, err := NewNode("n", "/").(*node).NodePublishVolume(t.Context(), &spec.NodePublishVolumeRequest{
+		PublishContext: map[string]string{keyPath: t.TempDir()}, StagingTargetPath: t.TempDir(), TargetPath: t.TempDir(), VolumeCapability: mounted,
 	})
 	if status.Code(err) != codes.FailedPrecondition {
 		t.Errorf("got %v, want FailedPrecondition", err)

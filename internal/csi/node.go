@@ -63,18 +63,12 @@ func (*node) NodeGetCapabilities(context.Context, *spec.NodeGetCapabilitiesReque
 	return res, nil
 }
 
+// NodeStageVolume does nothing in a container, where the host has mounted the volume. kubelet
+// would never unstage a file system that is also mounted elsewhere.
 func (n *node) NodeStageVolume(ctx context.Context, req *spec.NodeStageVolumeRequest) (*spec.NodeStageVolumeResponse, error) {
 	err := cmp.Or(required("staging_target_path", req.StagingTargetPath), supported(req.VolumeCapability))
-	serial, path := req.PublishContext[keySerial], req.PublishContext[keyPath]
-	options := req.VolumeCapability.GetMount().GetMountFlags()
-	switch {
-	case err != nil, req.VolumeCapability.GetBlock() != nil:
-	case serial != "":
-		err = n.stageDevice(ctx, serial, req.StagingTargetPath, options)
-	case path != "":
-		err = n.bindMounted(filepath.Join(n.root, path), req.StagingTargetPath, options)
-	default:
-		err = missing("publish_context")
+	if serial := req.PublishContext[keySerial]; err == nil && serial != "" && req.VolumeCapability.GetBlock() == nil {
+		err = n.stageDevice(ctx, serial, req.StagingTargetPath, req.VolumeCapability.GetMount().GetMountFlags())
 	}
 	return &spec.NodeStageVolumeResponse{}, err
 }
@@ -149,10 +143,17 @@ func (n *node) NodePublishVolume(ctx context.Context, req *spec.NodePublishVolum
 	if req.Readonly {
 		options = append(options, "ro")
 	}
-	if req.VolumeCapability.GetBlock() != nil {
-		return &spec.NodePublishVolumeResponse{}, n.bindDevice(ctx, req.PublishContext[keySerial], req.TargetPath, options)
+	switch serial, path := req.PublishContext[keySerial], req.PublishContext[keyPath]; {
+	case req.VolumeCapability.GetBlock() != nil:
+		err = n.bindDevice(ctx, serial, req.TargetPath, options)
+	case serial != "":
+		err = n.bindMounted(req.StagingTargetPath, req.TargetPath, options)
+	case path != "":
+		err = n.bindMounted(filepath.Join(n.root, path), req.TargetPath, options)
+	default:
+		err = missing("publish_context")
 	}
-	return &spec.NodePublishVolumeResponse{}, n.bindMounted(req.StagingTargetPath, req.TargetPath, options)
+	return &spec.NodePublishVolumeResponse{}, err
 }
 
 func (n *node) NodeUnpublishVolume(_ context.Context, req *spec.NodeUnpublishVolumeRequest) (*spec.NodeUnpublishVolumeResponse, error) {
