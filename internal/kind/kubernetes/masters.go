@@ -163,7 +163,7 @@ func (p *masterPlanner) observations(n *node, holdsAddress bool) []plan.Observat
 	if n != p.control.leader {
 		return out
 	}
-	out = append(out, podObservations(p.view.Cluster)...)
+	out = append(out, podObservations(p.view.Cluster, n.Node)...)
 	interval := 30
 	if silent {
 		interval = 10

@@ -118,19 +118,25 @@ func validatePair(field, key, value string) error {
 
 // podObservations returns what the leader observes for autoscaling. There is nothing during a task,
 // so the agent discards its result, and no decision is based on the state before the task.
-func podObservations(c *model.Cluster) []plan.Observation {
+func podObservations(c *model.Cluster, leader *kind.Node) []plan.Observation {
 	if !c.Autoscales() || c.TaskID != "" {
 		return nil
 	}
-	// The interval is also the time limit, and listing takes longer in a large cluster.
-	return []plan.Observation{{ID: observePods, IntervalSeconds: 10 + c.WorkerCount/10, Argv: autoscale.Command(adminConf)}}
+	// The interval is also the time limit. After a failure, the leader gets more time until the next task.
+	interval := 10 + c.WorkerCount/10
+	failed := func(o plan.Observed) bool { return o.ID == observePods && o.Error != "" }
+	slowed := func(o plan.Observation) bool { return o.ID == observePods && o.IntervalSeconds > interval }
+	if leader.Report != nil && slices.ContainsFunc(leader.Report.Observed, failed) || leader.Plan != nil && slices.ContainsFunc(leader.Plan.Observe, slowed) {
+		interval *= 3
+	}
+	return []plan.Observation{{ID: observePods, IntervalSeconds: interval, Argv: autoscale.Command(adminConf)}}
 }
 
 // Scale implements kind.Autoscaler.
 func (Kind) Scale(v kind.View, flavors map[string]model.Capacity, memory kind.ScalingMemory) kind.Scaling {
 	unknown := func(why string) kind.Scaling {
 		return kind.Scaling{
-			Memory:    kind.ScalingMemory{Allocatable: memory.Allocatable},
+			Memory:    memory,
 			Condition: model.Condition{Type: model.ConditionAutoscaling, Status: "Unknown", Reason: "NotObserved", Message: why},
 		}
 	}
