@@ -60,6 +60,8 @@ func TestWarmClusterIsClaimed(t *testing.T) {
 	user := model.ClusterUser{Caller: model.Caller{Subject: "ada"}, Role: model.RoleOwner}
 	_, err := w.s.Clusters.IssueCredential(ctx, w.awaitFilled(1)[0].ID, user)
 	controltest.Refused(t, err, model.CodeStateError)
+	_, err = w.s.Volumes.Create(ctx, w.awaitFilled(1)[0], model.VolumeCreateSpec{Name: "data"})
+	controltest.Refused(t, err, model.CodeStateError)
 
 	// Without reconcilers, the claim is all that happens.
 	w.Stop()

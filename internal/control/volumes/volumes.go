@@ -92,6 +92,9 @@ func (s *Service) Create(ctx context.Context, cl *model.Cluster, spec model.Volu
 }
 
 func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model.VolumeCreateSpec) (*model.Task, error) {
+	if cl.Warm { // the disk would stay in the pool's project
+		return nil, model.Errorf(model.CodeStateError, "cluster %s is in a warm pool", cl.Name).WithAction("try again after it has been claimed")
+	}
 	if !claimPattern.MatchString(spec.Claim) {
 		return nil, model.Errorf(model.CodeInvalidEntity, "claim must be NAMESPACE/NAME (was %q)", model.Clip(spec.Claim))
 	}

@@ -90,7 +90,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	} else if s.kept < pool.Size && s.creating < maxCreating {
 		service, spec := clusters.Service{Core: r.Core, Writer: w}, pool.Template
 		spec.Name = "warm-" + strings.ToLower(rand.Text()[:6])
-		_, err := service.CreateCluster(ctx, id, spec)
+		_, err := service.CreateCluster(tasks.ForStaff(ctx), id, spec)
 		if err != nil && model.AsError(err).Code == model.CodeInternalError {
 			return 0, err
 		}
