@@ -36,6 +36,8 @@ func TestAddOns(t *testing.T) {
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })
 
 	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
+	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
+	t.Run("warm clusters", func(t *testing.T) { testWarmClusters(t, b) })
 
 	if dir == "" {
 		b.run(t, 5*time.Minute, "cluster", "delete", "demo")
