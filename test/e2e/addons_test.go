@@ -35,9 +35,9 @@ func TestAddOns(t *testing.T) {
 	// These come last, because they take parts of the cluster away.
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })
 
-	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
 	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
 	t.Run("warm clusters", func(t *testing.T) { testWarmClusters(t, b) })
+	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
 
 	if dir == "" {
 		b.run(t, 5*time.Minute, "cluster", "delete", "demo")
