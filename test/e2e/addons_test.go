@@ -30,6 +30,7 @@ func TestAddOns(t *testing.T) {
 	t.Run("load balancer", func(t *testing.T) { testLoadBalancer(t, b) })
 	t.Run("ingress", func(t *testing.T) { testIngress(t, b) })
 	t.Run("metrics", func(t *testing.T) { testMetrics(t, b) })
+	t.Run("storage", func(t *testing.T) { testStorage(t, b) })
 	t.Run("the README's example", func(t *testing.T) { testWebExample(t, b) })
 
 	// These come last, because they take parts of the cluster away.
@@ -40,7 +41,7 @@ func TestAddOns(t *testing.T) {
 	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
 
 	if dir == "" {
-		b.run(t, 5*time.Minute, "cluster", "delete", "demo")
+		b.run(t, 5*time.Minute, "cluster", "delete", "demo", "--delete-volumes")
 		t.Run("nothing is left", func(t *testing.T) { checkNothingLeft(t, b) })
 	}
 }
