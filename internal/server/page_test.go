@@ -217,3 +217,32 @@ func TestConsole(t *testing.T) {
 	expect("AccessForbidden")
 	s.admin.does("audit list --user bob", "(?s)openConsole +vm/demo-master-0 +(403|Access).*openConsole +vm/demo-master-0 +101.*closeConsole.*open for")
 }
+
+// A load balancer can send a browser to another replica at any time.
+func TestBrowserChangesReplica(t *testing.T) {
+	t.Parallel()
+	endpoint, _ := startEtcd(t)
+	fleet := sim.New()
+	t.Cleanup(fleet.Close)
+	var controllers []*control.Controller
+	o := Options{EtcdEndpoints: []string{endpoint}, SealKey: filepath.Join(t.TempDir(), "seal.key"), Advertise: []string{"127.0.0.1"},
+		Started: func(c *control.Controller) { controllers = append(controllers, c) }}
+	one := startWith(t, fleet, o)
+	admin, b := one.createCluster(t, fleet), one.browser(t)
+	admin.does("user create bob", "")
+	admin.does("access grant bob auditor system", "")
+	b.gets(signInAs("bob"), "^201")
+	b.follow("kinds=vm").await(`"state":"STARTED"`)
+	first := b.follow("kinds=tenant")
+	first.await("event: ping")
+
+	for i, r := range []*running{one, startWith(t, fleet, o)} {
+		b.url = r.url
+		b.follow("kinds=tenant&lastEventId=" + first.lastID).await(`{"kind":"tenant","synced":true}`)
+		check(t, controllers[i].Usage.Measure(b.ctx, time.Now()))
+		b.follow("kinds=host").await(`"load":{"milliCpu":1000,`)
+	}
+	b.gets("DELETE /v1/session", "^204")
+	_, err := io.Copy(io.Discard, first.lines) // until the first replica ends the stream
+	check(t, err)
+}
