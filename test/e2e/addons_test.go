@@ -38,7 +38,8 @@ func TestAddOns(t *testing.T) {
 
 	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
 	t.Run("warm clusters", func(t *testing.T) { testWarmClusters(t, b) })
-	t.Run("backups", func(t *testing.T) { testBackups(t, b) }) // last, because it replaces the master
+	t.Run("backups", func(t *testing.T) { testBackups(t, b) })   // it replaces the master
+	t.Run("failover", func(t *testing.T) { testFailover(t, b) }) // it destroys a worker
 
 	if dir == "" {
 		b.run(t, 5*time.Minute, "cluster", "delete", "demo", "--delete-volumes")

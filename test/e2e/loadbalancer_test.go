@@ -136,3 +136,20 @@ func awaitRoute(t *testing.T, router *net.TCPListener, address string) {
 		}
 	}
 }
+
+// testFailover destroys the node that announces an address.
+func testFailover(t *testing.T, b *box) {
+	address := b.enable(t, "load-balancer").Addresses[0]
+	b.startWeb(t)
+	b.apply(t, fmt.Sprintf(balancer, address, "Local"))
+	pod := awaitAnswer(t, address) // with the policy Local, it runs on the announcing node
+	node := b.node(t, "demo", b.kube(t, "demo", "get", "pod", pod, "-o", "jsonpath={.spec.nodeName}"))
+	began := time.Now()
+	b.destroy(t, node)
+	destroyed := time.Since(began)
+	if next := awaitAnswer(t, address); next == pod {
+		t.Errorf("got an answer from %s, want one from the other pod", next)
+	}
+	t.Logf("the address answered %.1f s after LXD was told to destroy %s, which took %.1f s", time.Since(began).Seconds(), node.Name, destroyed.Seconds())
+	b.kube(t, "demo", "delete", "deployment/web", "service/web", "service/balancer")
+}
