@@ -13,9 +13,10 @@ import (
 
 // verbs are the words that a command's description may start with. A description is an
 // imperative verb and its object: "Suspend a VM".
-var verbs = strings.Fields(`Add Attach Back Build Change Check Choose Configure Create Delete Detach Disable Eject Enable End
-	Evacuate Follow Get Grant Insert List Log Manage Pause Print Refresh Refuse Register Remove Rename Replace Restart
-	Restore Resume Revoke Run Set Show Shut Start Stop Suspend Upgrade Upload Write`)
+var verbs = strings.Fields(`Add Assign Attach Back Build Change Check Choose Configure Create Delete Detach Disable Drain Eject
+	Enable End Enlarge Evacuate Evaluate Follow Get Grant Insert List Log Manage Pause Print Refresh
+	Refuse Register Remove Rename Replace Restart Restore Resume Revoke Run Search Serve Set Show Shut
+	Start Stop Suspend Take Upgrade Upload Wait Write`)
 
 // TestHelp checks the help of every command: the form of its description, that it
 // has an example if it takes more than one argument or flag, that its examples
@@ -86,6 +87,7 @@ func checkFlags(t *testing.T, c *cobra.Command) {
 func checkExample(t *testing.T, root, c *cobra.Command, line string) {
 	_, call, found := strings.Cut(line, "pleiad ")
 	call, _, _ = strings.Cut(call, ")\"")
+	call, _, _ = strings.Cut(call, " > ")
 	if !strings.HasPrefix(line, "  ") || !found {
 		t.Errorf("%s: example %q must be indented and call pleiad", c.CommandPath(), line)
 		return

@@ -60,7 +60,7 @@ func diskCopy(s *session, name, short string, spec *model.DiskCopySpec) *cobra.C
 
 func diskAssign(s *session) *cobra.Command {
 	var cluster string
-	c := disks.action(s, "assign", "Let a cluster use a disk as a volume", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+	c := disks.action(s, "assign", "Assign a disk to a cluster as a volume", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
 		if cluster == "" {
 			return nil, usagef("--cluster is required")
 		}

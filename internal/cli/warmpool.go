@@ -27,7 +27,7 @@ var warmPoolColumns = []column[model.WarmPool]{
 }
 
 var warmPools = resource[model.WarmPool, client.WarmPools]{
-	noun: "warm-pool", short: "Keep clusters ready before tenants ask for them", example: "small",
+	noun: "warm-pool", short: "Manage clusters that are ready before tenants ask for them", example: "small",
 	client:  func(c *client.Client) client.WarmPools { return c.WarmPools },
 	ref:     func(p model.WarmPool) ref { return ref{p.ID, p.Name} },
 	columns: warmPoolColumns,

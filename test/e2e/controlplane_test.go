@@ -22,7 +22,7 @@ func TestControlPlane(t *testing.T) {
 	b := newBox(t, 1)
 	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, b) })
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })
-	network := b.createOwnSubnet(t)
+	network := createOwnSubnet(t, b)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "none", "-c", "2", "-v", "small")
 	b.run(t, time.Minute, "ca", "start-rotation")
 	t.Run("a cluster in use", func(t *testing.T) { testClusterInUse(t, b) })
@@ -43,7 +43,7 @@ func TestControlPlane(t *testing.T) {
 	}
 	testPowerLoss(t, b, "demo", "demo-master-1", worker)
 
-	holder := b.addressHolder(t, cluster.Endpoint)
+	holder := addressHolder(t, b, cluster.Endpoint)
 	began := time.Now()
 	watch = watchAPI(t, cluster.Endpoint)
 	b.destroy(t, holder)
@@ -90,7 +90,7 @@ func TestControlPlane(t *testing.T) {
 	b.kube(t, "demo", "get", "namespace", "after")
 	b.run(t, 5*time.Minute, "cluster", "delete", "demo")
 	b.run(t, time.Minute, "image", "delete", "again")
-	b.deleteOwnSubnet(t, network)
+	deleteOwnSubnet(t, b, network)
 	checkNothingLeft(t, b)
 }
 
@@ -134,7 +134,7 @@ func testPowerLoss(t *testing.T, b *box, cluster string, names ...string) {
 
 // addressHolder returns the node that holds a cluster's floating address, according to the
 // neighbor table of the bridge.
-func (b *box) addressHolder(t *testing.T, endpoint string) model.VM {
+func addressHolder(t *testing.T, b *box, endpoint string) model.VM {
 	t.Helper()
 	u, err := url.Parse(endpoint)
 	if err != nil {

@@ -24,7 +24,7 @@ func testServerKills(t *testing.T, b *box, name string, createFlags ...string) {
 	} {
 		b.run(t, time.Minute, append([]string{"cluster"}, append(step.args, "--no-wait")...)...)
 		for range step.kills {
-			b.restartServer(t)
+			restartServer(t, b)
 		}
 		eventually(t, "the task ends", 5*time.Minute, func() (bool, string) {
 			c := get[model.Cluster](t, b, "cluster", "show", name)

@@ -110,7 +110,7 @@ func (b *box) state(t *testing.T) (st boxState) {
 }
 
 // restartServer kills the server with SIGKILL and starts it again.
-func (b *box) restartServer(t *testing.T) {
+func restartServer(t *testing.T, b *box) {
 	t.Helper()
 	if err := b.state(t).Server.Stop(t.Context(), syscall.SIGKILL, time.Minute); err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ import (
 
 // createOwnSubnet gives the project a network of its own, which becomes its default. The second host
 // runs on the same machine, so it sees the bridge without a tunnel.
-func (b *box) createOwnSubnet(t *testing.T) (network string) {
+func createOwnSubnet(t *testing.T, b *box) (network string) {
 	cidr := fmt.Sprintf("100.64.%d.0/24", b.address.Addr().As4()[2]+1)
 	b.run(t, 2*time.Minute, "subnet", "create", "-n", "own", "--project", "web", "--host", "host-0", "--cidr", cidr)
 	network = get[model.Subnet](t, b, "subnet", "show", "own").PortGroups.Names[0]
@@ -32,7 +32,7 @@ func (b *box) createOwnSubnet(t *testing.T) (network string) {
 	return network
 }
 
-func (b *box) deleteOwnSubnet(t *testing.T, network string) {
+func deleteOwnSubnet(t *testing.T, b *box, network string) {
 	b.run(t, time.Minute, "subnet", "delete", "own")
 	eventually(t, "the host deletes the network", 3*time.Minute, func() (bool, string) {
 		got := b.lxc(t, 0, "network", "acl", "list") + b.lxc(t, 0, "network", "list")
@@ -73,7 +73,7 @@ type webPod struct {
 	node          machine
 }
 
-func (b *box) webPods(t *testing.T) (pods []webPod) {
+func webPods(t *testing.T, b *box) (pods []webPod) {
 	t.Helper()
 	for line := range strings.Lines(b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o",
 		`jsonpath={range .items[*]}{.metadata.name} {.status.podIP} {.spec.nodeName}{"\n"}{end}`)) {
@@ -98,7 +98,7 @@ func testWalls(t *testing.T, b *box) {
 	own, shared := get[model.Subnet](t, b, "subnet", "show", "own"), get[model.Subnet](t, b, "subnet", "show", "nodes")
 	attacker := machine{Namespace: wiretest.Host.Plug(t, own.PortGroups.Names[0], b.bridge+"a", own.RangeEnd+"/24"), address: own.RangeEnd}
 	endpoint := get[model.Cluster](t, b, "cluster", "show", "demo").ExtendedProperties["endpoint_ip"]
-	master, pods := b.machine(t, b.node(t, "demo", "demo-master-0")), b.webPods(t)
+	master, pods := b.machine(t, b.node(t, "demo", "demo-master-0")), webPods(t, b)
 	b.kube(t, "demo", "label", "pod", pods[0].name, "victim=yes")
 	service := b.kube(t, "demo", "expose", "pod", pods[0].name, "--name", "victim", "--protocol", "UDP", "--port", "9", "-o", "jsonpath={.spec.clusterIP}")
 

@@ -210,6 +210,9 @@ var (
 	mirror = regexp.MustCompile(`\b(deb|security|ftp[a-z.]*)\.debian\.org|\bproxy\.golang\.org|\bsum\.golang\.org|\b(registry\.k8s|docker|quay|ghcr)\.io/|\bregistry\.npmjs\.org`)
 )
 
+// apiContract may have any size. It is generated, but committed so that reviews show changes of the API.
+const apiContract = "internal/api/testdata/openapi.json"
+
 func TestFilesKeepTheHouseRules(t *testing.T) {
 	const maxLines, maxBytes = 500, 400_000
 	cmd := exec.Command("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
@@ -229,7 +232,7 @@ func TestFilesKeepTheHouseRules(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if len(b) > maxBytes {
+		if len(b) > maxBytes && name != apiContract {
 			t.Errorf("%s has %d bytes: binaries and generated data do not belong here", name, len(b))
 		}
 		if strings.HasPrefix(name, "test/house/") {

@@ -97,8 +97,8 @@ func connect(ctx context.Context, t hypervisor.Target) (*Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Driver{host: driverkit.HostOf(t), settings: settingsOf(t.Metadata)}
-	d.clients.dialer = dialer{address: a, target: t, host: d.host, pin: pin}
+	d := &Driver{host: host{driverkit.HostOf(t)}, settings: settingsOf(t.Metadata)}
+	d.clients.dialer = dialer{address: a, target: t, host: d.host.Host, pin: pin}
 	err = d.call(ctx, "open a session", queryTimeout, func(r *request) error {
 		caps, err := parse[libvirtxml.Caps](r.ConnectGetCapabilities())
 		d.hostUUID = caps.Host.UUID

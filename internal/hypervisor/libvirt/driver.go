@@ -27,7 +27,7 @@ const pollInterval = 200 * time.Millisecond
 
 // Driver talks to one daemon.
 type Driver struct {
-	host     driverkit.Host
+	host     host
 	hostUUID string
 	settings settings
 	clients  clients
@@ -59,7 +59,7 @@ type request struct {
 func (d *Driver) call(ctx context.Context, action string, timeout time.Duration, f func(*request) error) error {
 	return d.host.Call(ctx, action, timeout, func(ctx context.Context) error {
 		return d.clients.with(ctx, func(c client) error { return f(&request{Libvirt: c.Libvirt, ctx: ctx, driver: d}) })
-	}, d.explain)
+	}, d.host.explain)
 }
 
 // change is like call, and holds the lock of the object with that ID.
@@ -99,23 +99,26 @@ func (r *request) errorf(format string, args ...any) *model.Error {
 
 const makeRoom = "free some space in the storage pool, or enlarge it"
 
+// host builds the errors of one daemon.
+type host struct{ driverkit.Host }
+
 // explain turns an error of the library into one that a user can act on.
-func (d *Driver) explain(action string, err error) error {
+func (h host) explain(action string, err error) error {
 	switch {
 	case errors.Is(err, errProtocol), errors.As(err, new(tls.RecordHeaderError)):
-		return d.host.Errorf(model.CodeHostDriver, "does not answer like libvirt").
+		return h.Errorf(model.CodeHostDriver, "does not answer like libvirt").
 			WithAction("check the address and port, or set the host's driver")
 	case !isAnswer(err):
-		return d.host.Unreachable(action, err)
+		return h.Unreachable(action, err)
 	case hasCode(err, rpc.ErrNoDomain):
 		return hypervisor.ErrNotFound
 	case hasCode(err, rpc.ErrAuthFailed, rpc.ErrAuthUnavailable, rpc.ErrAccessDenied, rpc.ErrOperationDenied):
-		return d.host.Errorf(model.CodeHostUnauthorized, "does not allow Pleiad to %s: %v", action, err).
+		return h.Errorf(model.CodeHostUnauthorized, "does not allow Pleiad to %s: %v", action, err).
 			WithAction("use libvirt's read-write socket, with an account in the group libvirt")
 	case mentions(err, "No space left on device"), mentions(err, "Disk quota exceeded"):
-		return d.host.Errorf(model.CodeInsufficientCapacity, "has no room to %s: %v", action, err).WithAction(makeRoom)
+		return h.Errorf(model.CodeInsufficientCapacity, "has no room to %s: %v", action, err).WithAction(makeRoom)
 	}
-	return d.host.Failed(action, err)
+	return h.Failed(action, err)
 }
 
 // isAnswer reports whether the error comes from the daemon rather than from the connection.

@@ -49,7 +49,7 @@ func (in *inspection) add(check string, severity model.Severity, message, action
 func (in *inspection) fail(check, action string, err error, candidates ...string) {
 	var e *model.Error
 	if !errors.As(err, &e) {
-		e = model.AsError(in.driver.explain(action, err))
+		e = model.AsError(in.driver.host.explain(action, err))
 	}
 	if len(candidates) > 0 {
 		e.Message += " (available: " + strings.Join(candidates, ", ") + ")"

@@ -36,7 +36,7 @@ func (d *Driver) Console(ctx context.Context, id string, t hypervisor.Terminal) 
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return d.explain("keep the console of VM "+id+" open", err)
+	return d.host.explain("keep the console of VM "+id+" open", err)
 }
 
 // serialPort adapts a terminal to the library's streams.

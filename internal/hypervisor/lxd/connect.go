@@ -45,7 +45,7 @@ func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.D
 }
 
 func connect(ctx context.Context, t hypervisor.Target, s settings) (*Driver, string, error) {
-	d := &Driver{host: driverkit.HostOf(t), settings: s, consoles: map[string]string{}}
+	d := &Driver{host: host{driverkit.HostOf(t)}, settings: s, consoles: consoles{output: map[string]string{}}}
 	pin := &driverkit.Pin{}
 	if path, ok := strings.CutPrefix(t.Address, "unix:"); ok {
 		d.local, d.socket = true, true
@@ -74,7 +74,7 @@ func connect(ctx context.Context, t hypervisor.Target, s settings) (*Driver, str
 	confirmed := d.socket || pin.Fingerprint() != ""
 	err := d.login(ctx, t)
 	if err == nil && !confirmed { // an impostor can claim to trust us, and would get the user data of VMs
-		err = pin.Unconfirmed(d.host)
+		err = pin.Unconfirmed(d.host.Host)
 	}
 	if err != nil {
 		d.api.Close()
@@ -90,14 +90,14 @@ func (d *Driver) login(ctx context.Context, t hypervisor.Target) error {
 		return err
 	}
 	if len(t.Certificate) == 0 {
-		return d.unauthorized("it requires a client certificate, and none is configured")
+		return d.host.unauthorized("it requires a client certificate, and none is configured")
 	}
 	if t.Password == "" {
-		return d.unauthorized("it does not trust our certificate, and no trust token or password was given")
+		return d.host.unauthorized("it does not trust our certificate, and no trust token or password was given")
 	}
 	token, isToken := lxdapi.ParseTrustToken(t.Password)
 	if isToken && !token.ExpiresAt.IsZero() && time.Now().After(token.ExpiresAt) {
-		return d.unauthorized("the trust token has expired")
+		return d.host.unauthorized("the trust token has expired")
 	}
 	request := map[string]any{"type": "client", "name": "pleiad"}
 	if isToken {
@@ -111,21 +111,21 @@ func (d *Driver) login(ctx context.Context, t hypervisor.Target) error {
 		return err
 	})
 	if e := model.AsError(err); err != nil && (e.Code == model.CodeHypervisorError || e.Code == model.CodeHostUnauthorized) {
-		return d.unauthorized("it rejected the trust token or password; a token works only once")
+		return d.host.unauthorized("it rejected the trust token or password; a token works only once")
 	}
 	if err != nil {
 		return err
 	}
 	trusted, err = d.trusted(ctx)
 	if err == nil && !trusted {
-		err = d.unauthorized("it accepted the trust token or password but does not trust our certificate")
+		err = d.host.unauthorized("it accepted the trust token or password but does not trust our certificate")
 	}
 	return err
 }
 
-func (d *Driver) unauthorized(why string) error {
-	return model.Errorf(model.CodeHostUnauthorized, "host %s denies access: %s", d.host.Name, why).
-		With("address", d.host.Address).WithAction("create a token on the host (lxc config trust add --name pleiad, or incus config trust add pleiad) and pass it as the host's password; for a registered host with 'pleiad host update ID --password-file FILE'")
+func (h host) unauthorized(why string) error {
+	return model.Errorf(model.CodeHostUnauthorized, "host %s denies access: %s", h.Name, why).
+		With("address", h.Address).WithAction("create a token on the host (lxc config trust add --name pleiad, or incus config trust add pleiad) and pass it as the host's password; for a registered host with 'pleiad host update ID --password-file FILE'")
 }
 
 // trusted checks that the server is LXD or Incus and asks whether it trusts us.
@@ -144,14 +144,14 @@ func (d *Driver) trusted(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if unexpected != nil || server.APIVersion != "1.0" || len(server.APIExtensions) == 0 {
-		return false, notLXD(d)
+		return false, d.host.notLXD()
 	}
 	return server.Auth == "trusted", nil
 }
 
-func notLXD(d *Driver) error {
-	return model.Errorf(model.CodeHostDriver, "the server at %s is neither LXD nor Incus", d.host.Address).
-		With("address", d.host.Address).WithAction("check the address and port, or set the host's driver")
+func (h host) notLXD() error {
+	return model.Errorf(model.CodeHostDriver, "the server at %s is neither LXD nor Incus", h.Address).
+		With("address", h.Address).WithAction("check the address and port, or set the host's driver")
 }
 
 // isLocalAddress reports whether an address belongs to this machine.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"sync"
 
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
@@ -29,14 +30,8 @@ func (d *Driver) ConsoleTail(ctx context.Context, id string, limit int) (string,
 		if err != nil {
 			return err
 		}
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if inst.StatusCode == lxdapi.Stopped && text != "" { // a stopped container returns all of its output
-			d.consoles[id] = last(text, consoleKept)
-		} else {
-			d.consoles[id] = last(d.consoles[id]+text, consoleKept)
-		}
-		tail = last(d.consoles[id], limit)
+		complete := inst.StatusCode == lxdapi.Stopped && text != "" // a stopped container returns all of its output
+		tail = last(d.consoles.add(id, text, complete), limit)
 		return nil
 	})
 	return tail, err
@@ -51,11 +46,27 @@ func machineConsole(inst *lxdapi.Instance) string {
 	return lxdapi.Path("instances", inst.Name, "console")
 }
 
-// forgetConsole drops the remembered output of a deleted VM.
-func (d *Driver) forgetConsole(id string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.consoles, id)
+// consoles remembers the latest output of containers.
+type consoles struct {
+	mu     sync.Mutex
+	output map[string]string // by VM ID
+}
+
+// add returns a VM's output including text. A complete text replaces the earlier output.
+func (c *consoles) add(id, text string, complete bool) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !complete {
+		text = c.output[id] + text
+	}
+	c.output[id] = last(text, consoleKept)
+	return c.output[id]
+}
+
+func (c *consoles) forget(id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.output, id)
 }
 
 // readText reads the end of a text file; it is empty if the host has none.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"sync"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -26,7 +25,7 @@ const (
 // Driver talks to one daemon.
 type Driver struct {
 	api      *lxdapi.Client
-	host     driverkit.Host
+	host     host
 	settings settings
 	local    bool // the daemon may run on this machine
 	socket   bool // we use its unix socket, so it has our kernel even if we run in a container
@@ -34,8 +33,7 @@ type Driver struct {
 	uploads   driverkit.Locks // by image ID
 	creations driverkit.Locks // by VM ID
 
-	mu       sync.Mutex
-	consoles map[string]string // by VM ID
+	consoles consoles
 }
 
 var _ hypervisor.Driver = (*Driver)(nil)
@@ -49,23 +47,26 @@ func (d *Driver) Close() error {
 // call runs f with a deadline and explains its error. The message reads "host X did not
 // ACTION" or "host X could not ACTION".
 func (d *Driver) call(ctx context.Context, action string, timeout time.Duration, f func(context.Context) error) error {
-	return d.host.Call(ctx, action, timeout, f, d.explain)
+	return d.host.Call(ctx, action, timeout, f, d.host.explain)
 }
 
+// host builds the errors of one daemon.
+type host struct{ driverkit.Host }
+
 // explain turns an error of the client into one that a user can act on.
-func (d *Driver) explain(action string, err error) error {
+func (h host) explain(action string, err error) error {
 	var notTLS tls.RecordHeaderError
 	var alert tls.AlertError
 	if errors.As(err, &notTLS) || errors.As(err, &alert) || errors.Is(err, http.ErrSchemeMismatch) {
-		return notLXD(d)
+		return h.notLXD()
 	}
 	if !isAnswer(err) {
-		return d.host.Unreachable(action, withoutURL(err))
+		return h.Unreachable(action, withoutURL(err))
 	}
 	if lxdapi.HasStatus(err, http.StatusForbidden, http.StatusUnauthorized) {
-		return d.unauthorized("it no longer trusts our certificate, or restricts its permissions")
+		return h.unauthorized("it no longer trusts our certificate, or restricts its permissions")
 	}
-	return d.host.Failed(action, err)
+	return h.Failed(action, err)
 }
 
 // isAnswer reports whether the error is a response from the host rather than a connection failure.

@@ -241,7 +241,7 @@ func (d *Driver) StopVM(ctx context.Context, id string, graceSeconds int) error 
 func (d *Driver) DeleteVM(ctx context.Context, id string) error {
 	err := d.call(ctx, "delete VM "+id, changeTimeout, func(ctx context.Context) error { return remove(ctx, d.api, id) })
 	if err == nil {
-		d.forgetConsole(id)
+		d.consoles.forget(id)
 	}
 	return err
 }

@@ -30,7 +30,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 		if logErr != nil || log == "" {
 			return startError(err, "")
 		}
-		return model.AsError(d.explain(action, startError(err, log))).With("log", last(log, 2000))
+		return model.AsError(d.host.explain(action, startError(err, log))).With("log", last(log, 2000))
 	})
 }
 

@@ -19,15 +19,15 @@ func (d *driver) AttachISO(ctx context.Context, vmID string, iso model.ISO, r io
 	if err != nil {
 		return fmt.Errorf("read the disc: %w", err)
 	}
-	return d.onVM(ctx, "AttachISO", vmID, func(v *vm) { v.disc = fmt.Sprintf("%s (%d bytes)", iso.Name, n) })
+	return d.host.onVM(ctx, "AttachISO", vmID, func(v *vm) { v.disc = fmt.Sprintf("%s (%d bytes)", iso.Name, n) })
 }
 
 func (d *driver) DetachISO(ctx context.Context, vmID string) error {
-	return d.onVM(ctx, "DetachISO", vmID, func(v *vm) { v.disc = "" })
+	return d.host.onVM(ctx, "DetachISO", vmID, func(v *vm) { v.disc = "" })
 }
 
 func (d *driver) ConsoleTicket(ctx context.Context, vmID string) (ticket model.ConsoleTicket, err error) {
-	err = d.onVM(ctx, "ConsoleTicket", vmID, func(*vm) {
+	err = d.host.onVM(ctx, "ConsoleTicket", vmID, func(*vm) {
 		ticket = model.ConsoleTicket{Host: d.host.Name, Port: 902, Ticket: "sim-" + vmID}
 	})
 	return ticket, err

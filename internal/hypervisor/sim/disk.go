@@ -14,7 +14,7 @@ import (
 )
 
 func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error {
-	return d.call(ctx, "CreateDisk", spec.ID, func() error {
+	return d.host.call(ctx, "CreateDisk", spec.ID, func() error {
 		h := d.host
 		if known, ok := h.visibleDisks()[spec.ID]; ok {
 			if known.spec.Owner != spec.Owner {
@@ -55,7 +55,7 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 }
 
 func (d *driver) GrowDisk(ctx context.Context, id string, size int64) error {
-	return d.call(ctx, "GrowDisk", id, func() error {
+	return d.host.call(ctx, "GrowDisk", id, func() error {
 		k := d.host.visibleDisks()[id]
 		if k == nil {
 			return hypervisor.ErrNotFound
@@ -73,7 +73,7 @@ func (d *driver) GrowDisk(ctx context.Context, id string, size int64) error {
 
 func (d *driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 	var list []hypervisor.Disk
-	err := d.call(ctx, "Disks", "", func() error {
+	err := d.host.call(ctx, "Disks", "", func() error {
 		for id, k := range d.host.visibleDisks() {
 			list = append(list, hypervisor.Disk{ID: id, Owner: k.spec.Owner, VMs: slices.Sorted(maps.Keys(k.at))})
 		}
@@ -83,7 +83,7 @@ func (d *driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 }
 
 func (d *driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.DiskAt) error {
-	return d.call(ctx, "AttachDisk", at.ID, func() error {
+	return d.host.call(ctx, "AttachDisk", at.ID, func() error {
 		k := d.host.visibleDisks()[at.ID]
 		if k == nil || d.host.vms[vmID] == nil {
 			return hypervisor.ErrNotFound
@@ -97,7 +97,7 @@ func (d *driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 }
 
 func (d *driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
-	return d.call(ctx, "DetachDisk", diskID, func() error {
+	return d.host.call(ctx, "DetachDisk", diskID, func() error {
 		if k := d.host.visibleDisks()[diskID]; k != nil {
 			delete(k.at, vmID)
 		}
@@ -106,7 +106,7 @@ func (d *driver) DetachDisk(ctx context.Context, vmID, diskID string) error {
 }
 
 func (d *driver) DeleteDisk(ctx context.Context, id string) error {
-	return d.call(ctx, "DeleteDisk", id, func() error {
+	return d.host.call(ctx, "DeleteDisk", id, func() error {
 		k := d.host.visibleDisks()[id]
 		if k == nil {
 			return nil
@@ -134,7 +134,7 @@ func (h *Host) mountDisks(v *vm) (text string) {
 }
 
 func (d *driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
-	return d.call(ctx, "ExportDisk", id, func() error {
+	return d.host.call(ctx, "ExportDisk", id, func() error {
 		k := d.host.visibleDisks()[id]
 		if k == nil {
 			return hypervisor.ErrNotFound
@@ -157,7 +157,7 @@ func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 	if err := d.CreateDisk(ctx, spec); err != nil {
 		return err
 	}
-	return d.call(ctx, "ImportDisk", spec.ID, func() error {
+	return d.host.call(ctx, "ImportDisk", spec.ID, func() error {
 		d.host.visibleDisks()[spec.ID].seen = e.Seen
 		return nil
 	})

@@ -20,30 +20,30 @@ type driver struct{ host *Host }
 var _ hypervisor.Driver = (*driver)(nil)
 
 // call runs the fleet's hook, then effect with the host's lock held, and then the hook again.
-func (d *driver) call(ctx context.Context, op, id string, effect func() error) error {
-	return d.callUnlocked(ctx, op, id, func() error {
-		d.host.mu.Lock()
-		defer d.host.mu.Unlock()
+func (h *Host) call(ctx context.Context, op, id string, effect func() error) error {
+	return h.callUnlocked(ctx, op, id, func() error {
+		h.mu.Lock()
+		defer h.mu.Unlock()
 		return effect()
 	})
 }
 
 // callUnlocked is like call for effects that take the lock themselves.
-func (d *driver) callUnlocked(ctx context.Context, op, id string, effect func() error) error {
-	c := Call{Host: d.host.Name, Op: op, ID: id}
-	if err := d.host.runHook(ctx, c, Before); err != nil {
+func (h *Host) callUnlocked(ctx context.Context, op, id string, effect func() error) error {
+	c := Call{Host: h.Name, Op: op, ID: id}
+	if err := h.runHook(ctx, c, Before); err != nil {
 		return err
 	}
-	d.host.mu.Lock()
-	down := d.host.down
-	d.host.mu.Unlock()
+	h.mu.Lock()
+	down := h.down
+	h.mu.Unlock()
 	if down {
-		return unreachable(d.host.Name)
+		return unreachable(h.Name)
 	}
 	if err := effect(); err != nil {
 		return err
 	}
-	return d.host.runHook(ctx, c, After)
+	return h.runHook(ctx, c, After)
 }
 
 // runHook runs the fleet's hook. It fails if the context has ended.
@@ -68,7 +68,7 @@ func (d *driver) Close() error { return nil }
 
 func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	var facts model.HostFacts
-	err := d.call(ctx, "Facts", "", func() error {
+	err := d.host.call(ctx, "Facts", "", func() error {
 		facts = d.host.facts
 		facts.Datastores, facts.Networks = slices.Clone(facts.Datastores), d.host.networkNames()
 		// All disks count against the first datastore.
@@ -82,7 +82,7 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 }
 
 func (d *driver) EnsureImage(ctx context.Context, image hypervisor.Image, open func() (hypervisor.Payload, error)) error {
-	return d.callUnlocked(ctx, "EnsureImage", image.ID, func() error {
+	return d.host.callUnlocked(ctx, "EnsureImage", image.ID, func() error {
 		h := d.host
 		for {
 			h.mu.Lock()
@@ -151,7 +151,7 @@ func read(open func() (hypervisor.Payload, error)) (err error) {
 }
 
 func (d *driver) DeleteImage(ctx context.Context, imageID string) error {
-	return d.call(ctx, "DeleteImage", imageID, func() error {
+	return d.host.call(ctx, "DeleteImage", imageID, func() error {
 		delete(d.host.images, imageID)
 		return nil
 	})
@@ -167,7 +167,7 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 		}
 	}
 	spec.RecordTask = nil // it would keep a stopped controller in memory
-	err := d.call(ctx, "CreateVM", spec.ID, func() error {
+	err := d.host.call(ctx, "CreateVM", spec.ID, func() error {
 		h := d.host
 		if v, ok := h.vms[spec.ID]; ok {
 			if v.spec.Owner != spec.Owner {
@@ -216,13 +216,13 @@ func checkSpec(h *Host, spec hypervisor.VMSpec) error {
 
 func (d *driver) VM(ctx context.Context, id string) (hypervisor.VM, error) {
 	var view hypervisor.VM
-	err := d.onVM(ctx, "VM", id, func(v *vm) { view = v.view() })
+	err := d.host.onVM(ctx, "VM", id, func(v *vm) { view = v.view() })
 	return view, err
 }
 
 func (d *driver) VMs(ctx context.Context) ([]hypervisor.VM, error) {
 	var list []hypervisor.VM
-	err := d.call(ctx, "VMs", "", func() error {
+	err := d.host.call(ctx, "VMs", "", func() error {
 		list = make([]hypervisor.VM, 0, len(d.host.vms))
 		for _, v := range d.host.vms {
 			list = append(list, v.view())
@@ -233,9 +233,9 @@ func (d *driver) VMs(ctx context.Context) ([]hypervisor.VM, error) {
 }
 
 // onVM is like call for operations on an existing VM.
-func (d *driver) onVM(ctx context.Context, op, id string, effect func(*vm)) error {
-	return d.call(ctx, op, id, func() error {
-		v, ok := d.host.vms[id]
+func (h *Host) onVM(ctx context.Context, op, id string, effect func(*vm)) error {
+	return h.call(ctx, op, id, func() error {
+		v, ok := h.vms[id]
 		if !ok {
 			return hypervisor.ErrNotFound
 		}
@@ -245,7 +245,7 @@ func (d *driver) onVM(ctx context.Context, op, id string, effect func(*vm)) erro
 }
 
 func (d *driver) StartVM(ctx context.Context, id string) error {
-	return d.onVM(ctx, "StartVM", id, func(v *vm) {
+	return d.host.onVM(ctx, "StartVM", id, func(v *vm) {
 		was := v.power
 		v.power = hypervisor.Running
 		if was != hypervisor.Stopped {
@@ -280,7 +280,7 @@ func (h *Host) runAgent(v *vm) {
 }
 
 func (d *driver) ResizeVM(ctx context.Context, id string, resources model.Capacity) error {
-	return d.onVM(ctx, "ResizeVM", id, func(v *vm) {
+	return d.host.onVM(ctx, "ResizeVM", id, func(v *vm) {
 		now := v.spec.Resources
 		now.MilliCPU, now.Memory = resources.MilliCPU, resources.Memory
 		d.host.used = d.host.used.Sub(v.spec.Resources).Add(now)
@@ -289,7 +289,7 @@ func (d *driver) ResizeVM(ctx context.Context, id string, resources model.Capaci
 }
 
 func (d *driver) SuspendVM(ctx context.Context, id string) error {
-	return d.onVM(ctx, "SuspendVM", id, func(v *vm) {
+	return d.host.onVM(ctx, "SuspendVM", id, func(v *vm) {
 		if v.power == hypervisor.Running {
 			v.power = hypervisor.Suspended
 		}
@@ -298,11 +298,11 @@ func (d *driver) SuspendVM(ctx context.Context, id string) error {
 
 // StopVM stops the VM immediately, as a simulated VM needs no grace period.
 func (d *driver) StopVM(ctx context.Context, id string, _ int) error {
-	return d.onVM(ctx, "StopVM", id, func(v *vm) { v.powerOff() })
+	return d.host.onVM(ctx, "StopVM", id, func(v *vm) { v.powerOff() })
 }
 
 func (d *driver) DeleteVM(ctx context.Context, id string) error {
-	return d.call(ctx, "DeleteVM", id, func() error {
+	return d.host.call(ctx, "DeleteVM", id, func() error {
 		d.host.remove(id)
 		return nil
 	})
@@ -310,7 +310,7 @@ func (d *driver) DeleteVM(ctx context.Context, id string) error {
 
 // ExportVM writes a file that looks like a unified LXD image.
 func (d *driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
-	return d.onVM(ctx, "ExportVM", id, func(v *vm) {
+	return d.host.onVM(ctx, "ExportVM", id, func(v *vm) {
 		packed := gzip.NewWriter(w)
 		file := tar.NewWriter(packed)
 		text := []byte("properties: {of: " + v.spec.ID + "}\n")
@@ -323,6 +323,6 @@ func (d *driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
 
 func (d *driver) ConsoleTail(ctx context.Context, id string, limit int) (string, error) {
 	var tail string
-	err := d.onVM(ctx, "ConsoleTail", id, func(v *vm) { tail = v.console[max(0, len(v.console)-max(limit, 0)):] })
+	err := d.host.onVM(ctx, "ConsoleTail", id, func(v *vm) { tail = v.console[max(0, len(v.console)-max(limit, 0)):] })
 	return tail, err
 }

@@ -12,14 +12,14 @@ import (
 var _ hypervisor.Networks = (*driver)(nil)
 
 func (d *driver) EnsureNetwork(ctx context.Context, spec hypervisor.NetworkSpec) error {
-	return d.call(ctx, "EnsureNetwork", spec.Name, func() error {
+	return d.host.call(ctx, "EnsureNetwork", spec.Name, func() error {
 		d.host.networks[spec.Name] = spec
 		return nil
 	})
 }
 
 func (d *driver) PruneNetworks(ctx context.Context, owner string, keep []string) (deleted []string, err error) {
-	err = d.call(ctx, "PruneNetworks", "", func() error {
+	err = d.host.call(ctx, "PruneNetworks", "", func() error {
 		for name, n := range d.host.networks {
 			if n.Owner == owner && !slices.Contains(keep, name) {
 				delete(d.host.networks, name)
@@ -45,5 +45,5 @@ func (h *Host) networkNames() []string {
 
 // SetFloating implements hypervisor.Filters.
 func (d *driver) SetFloating(ctx context.Context, id string, n model.VMNetwork) error {
-	return d.onVM(ctx, "SetFloating", id, func(v *vm) { v.spec.Networks = append([]model.VMNetwork{n}, v.spec.Networks[1:]...) })
+	return d.host.onVM(ctx, "SetFloating", id, func(v *vm) { v.spec.Networks = append([]model.VMNetwork{n}, v.spec.Networks[1:]...) })
 }

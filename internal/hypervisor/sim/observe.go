@@ -17,7 +17,7 @@ func (d *driver) Usage(ctx context.Context) (map[string]hypervisor.Usage, error)
 			return hypervisor.Usage{MilliCPU: s.Resources.MilliCPU / 2, Memory: s.Resources.Memory / 2, Disk: s.Resources.Disk / 2}
 		}
 	}
-	return all, d.call(ctx, "Usage", "", func() error {
+	return all, d.host.call(ctx, "Usage", "", func() error {
 		for id, v := range d.host.vms {
 			if v.power == hypervisor.Running {
 				all[id] = load(v.spec)
@@ -30,7 +30,7 @@ func (d *driver) Usage(ctx context.Context) (map[string]hypervisor.Usage, error)
 // Console implements hypervisor.Consoles. It shows a prompt and echoes the input until Ctrl-D.
 func (d *driver) Console(ctx context.Context, id string, t hypervisor.Terminal) error {
 	var prompt string
-	if err := d.onVM(ctx, "Console", id, func(v *vm) { prompt = "root@" + v.spec.Name + ":~# " }); err != nil {
+	if err := d.host.onVM(ctx, "Console", id, func(v *vm) { prompt = "root@" + v.spec.Name + ":~# " }); err != nil {
 		return err
 	}
 	t.Opened(model.ConsoleShell)

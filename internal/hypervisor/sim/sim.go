@@ -125,7 +125,7 @@ func (f *Fleet) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Dr
 		return nil, "", unreachable(name)
 	}
 	d := &driver{host: h}
-	err := d.call(ctx, "Connect", "", func() error {
+	err := d.host.call(ctx, "Connect", "", func() error {
 		if t.Fingerprint != "" && !strings.EqualFold(t.Fingerprint, Fingerprint(name)) {
 			return model.Errorf(model.CodeHostCertificate, "host %s presented an unexpected certificate", name)
 		}
