@@ -73,7 +73,7 @@ func (c *client) call(ctx context.Context, method, path string, in, out any) err
 	var failures []error
 	first := c.current.Load()
 	for i := range uint32(len(a.urls)) {
-		err := a.send(ctx, method, a.urls[(first+i)%uint32(len(a.urls))]+model.VolumesPath+path, in, out)
+		err := a.sendPaced(ctx, method, a.urls[(first+i)%uint32(len(a.urls))]+model.VolumesPath+path, in, out)
 		if err == nil {
 			return nil
 		}
@@ -122,6 +122,21 @@ func readAccess(dir string) (access, error) {
 	a := access{token: string(token), urls: strings.Fields(string(urls)), roots: x509.NewCertPool()}
 	a.roots.AppendCertsFromPEM(ca)
 	return a, errors.Join(err1, err2, err3)
+}
+
+// sendPaced waits out the server's rate limit, which many claims at once can reach.
+func (a access) sendPaced(ctx context.Context, method, address string, in, out any) error {
+	for {
+		err := a.send(ctx, method, address, in, out)
+		if !errors.Is(err, model.ErrorOf(model.CodeTooManyRequests)) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(time.Second):
+		}
+	}
 }
 
 // send uses no proxy and follows no redirect, because the token is only for Pleiad.

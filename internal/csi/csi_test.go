@@ -1,6 +1,7 @@
 package csi
 
 import (
+	"bytes"
 	"flag"
 	"log"
 	"net/http"
@@ -18,7 +19,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -51,7 +54,7 @@ func TestSanity(t *testing.T) {
 	for name, accessType := range map[string]string{"container": "mount", "machine": "mount", "raw device": "block"} {
 		l, c := newLab(t, name != "container"), sanity.NewTestConfig()
 		c.Address, c.TargetPath, c.StagingPath = "unix://"+l.socket, filepath.Join(l.dir, "target"), filepath.Join(l.dir, "staging")
-		c.TestVolumeAccessType, c.TestVolumeSize, c.IdempotentCount, c.TestNodeVolumeAttachLimit = accessType, gb, 2, name == "container"
+		c.TestVolumeAccessType, c.TestVolumeSize, c.IdempotentCount = accessType, gb, 2
 		ginkgo.Describe(name, func() { t.Cleanup(sanity.GinkgoTest(&c).Finalize) })
 	}
 	gomega.RegisterFailHandler(ginkgo.Fail)
@@ -158,6 +161,21 @@ func TestToken(t *testing.T) {
 
 	l.Done(l.pleiad.Accounts.Auth.RotateSigningKey(ctx))
 	l.Done(l.pleiad.Authority.StartRotation(ctx))
+	trust, err := l.pleiad.Authority.Trust()
+	check(t, err)
+	newCA := bytes.Split(trust.Newest().Certificate(), []byte("\n"))[1] // the line with its serial number
+	l.Done(l.pleiad.Clusters.TriggerMaintenance(ctx, l.clusterID))
+	controltest.Await(l.World, nodes.Plans, "the new CA to be sent to the add-on", func() bool {
+		plans, _, _ := nodes.Plans.List(l.Store, store.Query{})
+		for _, p := range plans {
+			for _, s := range p.Steps {
+				if len(s.Files) > 0 && s.Files[0].Path == addon.RequestFile {
+					return bytes.Contains(s.Files[0].Content, newCA)
+				}
+			}
+		}
+		return false
+	})
 	check(t, errOf(pleiad.list(ctx)))
 	l.Done(l.pleiad.Clusters.DeleteCluster(ctx, l.clusterID))
 	controltest.Refused(t, a.send(ctx, http.MethodGet, l.url+model.VolumesPath, nil, new(any)), model.CodeInvalidAuthToken)

@@ -22,8 +22,8 @@ func Conceal(err error) error {
 	}
 	node := e.Data["node"]
 	if e.Code == model.CodeUnfulfillableAffinities || e.Code == model.CodeNoSuchResource {
-		return model.Errorf(e.Code, "no host meets the requirements of node %s", node).With("node", node).WithAction("%s", e.Action)
+		return model.Errorf(e.Code, "no host meets the requirements of %s", node).With("node", node).WithAction("%s", e.Action)
 	}
-	return model.Errorf(e.Code, "no available host has enough %s for node %s", cmp.Or(shortOf[e.Code], "capacity"), node).With("node", node).
+	return model.Errorf(e.Code, "no available host has enough %s for %s", cmp.Or(shortOf[e.Code], "capacity"), node).With("node", node).
 		WithAction("request less, or ask an operator, who finds the details in the server's log")
 }
