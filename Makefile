@@ -145,13 +145,19 @@ faults: ## kill controllers at every step, and parts of a three-server installat
 	$(RACE) -count=1 -parallel 4 -timeout 20m $(CONTROL)
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
+E2E = PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
+  go test -vet=off -count=1 -parallel 3 -timeout 40m -v ./test/e2e
+
+# Two cores carry about ten nodes, so the tests run in two rounds.
+FIRST_ROUND := 'TestAddOns|TestVSphere'
+
 .PHONY: e2e
 e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
 	@hack/install run test
 	$(TEST) -count=1 -short ./test/ova
-	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-	  go test -vet=off -count=1 -parallel 3 -timeout 40m -v ./test/e2e/...
+	$(E2E) -run $(FIRST_ROUND)
+	$(E2E) -skip $(FIRST_ROUND)
 
 kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
 kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
@@ -165,6 +171,13 @@ kvm-short: machine-image ## boot the node image on libvirt until its agent regis
 test-kvm: machine-image ## test real VMs, and a cluster on libvirt; not part of test
 	@hack/install run test kvm lxd-vm
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
+
+.PHONY: test-template
+test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
+test-template: image ## test a cluster from a Debian system with the node package; not part of test
+	@hack/install run test
+	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
+	$(E2E) -run TestOwnTemplate
 
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10s)

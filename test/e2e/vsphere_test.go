@@ -16,9 +16,9 @@ import (
 )
 
 // TestVSphere follows docs/vsphere.md on three hosts: the clusters east and west of a vCenter,
-// and the standalone ESXi edge. It is not parallel, so it ends before the other tests start and
-// takes no CPU time from their nodes.
+// and the standalone ESXi edge.
 func TestVSphere(t *testing.T) {
+	t.Parallel()
 	l := newLab(t)
 	for _, step := range []struct {
 		name string
