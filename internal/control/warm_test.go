@@ -1,15 +1,22 @@
 package control_test
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/nodeimage/archive"
+	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
 // warmWorld has a filled pool of clusters with one worker.
@@ -166,13 +173,33 @@ func TestWarmPoolReportsShortage(t *testing.T) {
 	})
 }
 
+// imageWithShippedAddOns uploads an image that describes the add-ons of the real one.
+func imageWithShippedAddOns(w *controltest.World, s *controltest.Server) string {
+	files, _ := filepath.Glob("../../nodeimage/kubernetes/addons/*/addon.yaml") // the pattern is valid
+	var all []model.AddOn
+	for _, file := range files {
+		text, readErr := os.ReadFile(file)
+		a, err := addon.Parse(filepath.Base(filepath.Dir(file)), text)
+		if err := cmp.Or(readErr, err); err != nil {
+			w.T.Fatal(err)
+		}
+		all = append(all, a)
+	}
+	image := archivetest.KubernetesIn(w.T, archivetest.Version, archive.LXDSquashfs, []byte("shipped"), all...)
+	return w.Done(s.Images.CreateImage(w.T.Context(), "shipped", "EAGER", bytes.NewReader(image)))
+}
+
 // The addresses of add-ons move to the project's quota together with the nodes.
 func TestWarmClusterWithAddOns(t *testing.T) {
 	w := newWarmWorld(t, 0)
-	w.Image = imageWithBalancer(w.World, w.s, "v1")
+	w.Image = imageWithShippedAddOns(w.World, w.s)
 	w.Done(w.s.Clusters.EnableClusterType(t.Context(), model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: w.Image}))
-	w.Done(w.s.WarmPools.ResizeWarmPool(t.Context(), w.pool, model.WarmPoolResizeOperation{Size: 1}))
-	w.awaitFilled(1)
+	monitored := model.WarmPoolCreateSpec{ClusterCreateSpec: controltest.ClusterSpec("monitored", 1)}
+	monitored.AddOns = []string{"monitoring"}
+	_, err := w.s.WarmPools.CreateWarmPool(t.Context(), monitored)
+	controltest.Refused(t, err, model.CodeUnsupported)
+
+	w.createPool("plain", "", 1)
 	bare := controltest.ClusterSpec("bare", 1)
 	bare.AddOns = []string{}
 	w.create(bare, false)

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/ledger"
+	"github.com/pleiad/pleiad/internal/control/monitoring"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -21,12 +22,12 @@ import (
 var errTaken = errors.New("the warm cluster is no longer available")
 
 // unique returns the setting of a planned cluster that only a cluster built for it can have, or "".
-func (s *Service) unique(cl *model.Cluster) string {
+func unique(cl *model.Cluster) string {
 	if cl.ExtendedProperties[kind.EndpointAddress+"_ip"] != "" {
 		return "endpointIp"
 	}
 	for _, a := range cl.AddOns {
-		if s.AddOnInputs[a.Name] != nil { // it would connect clusters that go to different tenants
+		if a.Name == monitoring.AgentsAddOn || a.Name == monitoring.StoreAddOn { // it would connect clusters that go to different tenants
 			return "the add-on " + a.Name
 		}
 	}
@@ -65,7 +66,7 @@ func available(cl *model.Cluster) bool {
 // or nil if no cluster fits.
 func (s *Service) Claim(ctx context.Context, p *model.Project, want *model.Cluster) (*model.Task, error) {
 	pools, _, err := store.WarmPools.List(s.Store, store.Query{})
-	if err != nil || s.unique(want) != "" {
+	if err != nil || unique(want) != "" {
 		return nil, err
 	}
 	pools = slices.DeleteFunc(slices.Clone(pools), func(pool *model.WarmPool) bool { return cmp.Or(pool.TenantID, p.TenantID) != p.TenantID })

@@ -40,7 +40,7 @@ func (s *Service) CreateWarmPool(ctx context.Context, spec model.WarmPoolCreateS
 	if err != nil {
 		return nil, err
 	}
-	if field := s.unique(cl); field != "" {
+	if field := unique(cl); field != "" {
 		return nil, unsupported(field)
 	}
 	task := s.CompletedTask("CREATE_WARM_POOL", model.Entity{ID: pool.ID, Kind: noun})
