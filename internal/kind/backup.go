@@ -27,6 +27,8 @@ type Restorer interface {
 type Origin struct {
 	// Nodes are the ids of the nodes that can keep running when the backup is restored.
 	Nodes []string `json:"nodes,omitempty"`
+	// Volumes has the ids of the persistent disks that each of these nodes had.
+	Volumes map[string][]string `json:"volumes,omitempty"`
 	// Secrets are inherited by a cluster that is created from the backup.
 	Secrets map[string]Secret `json:"secrets,omitempty"`
 }

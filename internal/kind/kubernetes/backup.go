@@ -39,11 +39,23 @@ func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 		return "", kind.Origin{}, model.Errorf(model.CodeStateError, "no control plane node of cluster %s can take a backup now", v.Cluster.Name).
 			WithAction("see the conditions in 'pleiad cluster show %s'", v.Cluster.Name)
 	}
-	origin := kind.Origin{Secrets: map[string]kind.Secret{secretEncryption: v.Secrets[secretEncryption]}}
+	origin := kind.Origin{Volumes: map[string][]string{}, Secrets: map[string]kind.Secret{secretEncryption: v.Secrets[secretEncryption]}}
 	for _, n := range s.nodes.registeredWorkers() {
 		origin.Nodes = append(origin.Nodes, n.Node.VM.ID)
+		if ids := volumesOf(n.Node.VM); ids != nil {
+			origin.Volumes[n.Node.VM.ID] = ids
+		}
 	}
 	return s.control.leader.Node.VM.ID, origin, nil
+}
+
+func volumesOf(vm *model.VM) (ids []string) {
+	for _, d := range vm.AttachedDisks {
+		if d.Kind == model.FlavorPersistentDisk {
+			ids = append(ids, d.ID)
+		}
+	}
+	return ids
 }
 
 // BackupFailure gives up after a few attempts, or if the node is gone.

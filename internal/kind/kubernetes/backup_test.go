@@ -2,7 +2,10 @@ package kubernetes
 
 import (
 	"cmp"
+	"regexp"
+	"slices"
 	"strings"
+	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -47,4 +50,35 @@ func (w *world) backupCommand(name string, args []string) ([]string, error) {
 		w.Agents.Observe(args[0], observeEndpoint, []string{apiFails})
 	}
 	return nil, nil
+}
+
+func TestRestoreRetiresWorkersWithNewVolumes(t *testing.T) {
+	c := &model.Cluster{Meta: model.Meta{ID: "id", Name: "demo"}, Type: model.Kubernetes, Version: testImage().Version, WorkerCount: 3}
+	Kind{}.Default(c)
+	w := newWorld(c)
+	w.Settle(t, 50)
+	unchanged, from, to := w.Node("demo-worker-0").VM, w.Node("demo-worker-1").VM, w.Node("demo-worker-2").VM
+	unchanged.AttachedDisks = []model.AttachedDisk{{ID: "stays", Kind: model.FlavorPersistentDisk}}
+	from.AttachedDisks = []model.AttachedDisk{{ID: "moves", Kind: model.FlavorPersistentDisk}}
+	if _, err := w.backupCommand("back-up", nil); err != nil {
+		t.Fatal(err)
+	}
+	from.AttachedDisks, to.AttachedDisks = nil, from.AttachedDisks
+
+	got, err := Kind{}.PlanRestore(w.View, &model.ClusterBackup{Version: c.Version, ServiceCIDR: c.ServiceCIDR}, w.origin)
+	if want := []string{w.Node("demo-master-0").VM.ID, to.ID}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got retired nodes %v, %v, want %v", got, err, want)
+	}
+}
+
+func TestCopyOmitsKeysOfAddOns(t *testing.T) {
+	skip := regexp.MustCompile("^(" + strings.Join(identityKeys, "|") + ")")
+	for secret, want := range map[string]bool{
+		"pleiad-storage/storage-controller": true, "ingress/default-certificate": true, "kube-system/metrics-server": true,
+		"metallb-system/speaker": true, "ingress/shop": false, "default/speaker": false,
+	} {
+		if got := skip.MatchString("secrets/" + secret); got != want {
+			t.Errorf("%s: got omitted %t, want %t", secret, got, want)
+		}
+	}
 }

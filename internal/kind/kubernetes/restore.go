@@ -46,6 +46,7 @@ var (
 		"volumeattachments/",
 		"metallb.io/",
 		"secrets/pleiad-[^/]+/", // the add-ons' tokens
+		"secrets/(ingress/default-certificate|kube-system/metrics-server|metallb-system/speaker)$",
 	}
 )
 
@@ -83,7 +84,7 @@ func (k Kind) PlanRestore(v kind.View, b *model.ClusterBackup, origin kind.Origi
 	}
 	kept := map[string]bool{}
 	for _, n := range s.nodes.registeredWorkers() {
-		kept[n.Node.VM.ID] = slices.Contains(origin.Nodes, n.Node.VM.ID)
+		kept[n.Node.VM.ID] = survives(n.Node.VM, origin)
 	}
 	for _, n := range v.Nodes {
 		if n.VM.Role != RoleEtcd && !kept[n.VM.ID] {
@@ -91,6 +92,13 @@ func (k Kind) PlanRestore(v kind.View, b *model.ClusterBackup, origin kind.Origi
 		}
 	}
 	return retired, nil
+}
+
+// survives reports whether a backup knows a worker and all its volumes. Kubernetes would never
+// detach a volume that has arrived since, so no other node could use it.
+func survives(vm *model.VM, origin kind.Origin) bool {
+	arrived := func(id string) bool { return !slices.Contains(origin.Volumes[vm.ID], id) }
+	return slices.Contains(origin.Nodes, vm.ID) && !slices.ContainsFunc(volumesOf(vm), arrived)
 }
 
 // Lost reports the loss of the only node that has the cluster's data. If its host is silent, the
