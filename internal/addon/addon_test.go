@@ -59,6 +59,10 @@ func TestApply(t *testing.T) {
 		"values: {net: {size: '10'}}":        "net.size must be an integer from 0 to 9",
 		"values: {app: {domains: 'a,b: c'}}": "may contain only",
 		"values: {app: {domains: 'a@b'}}":    "not a lower-case DNS name",
+
+		"values: {app: {domains: 'a.org,kubernetes.default.svc'}}": "is reserved",
+		"values: {app: {domains: '*.default.svc.cluster.local'}}":  "is reserved",
+		"values: {app: {domains: svc.example.com}}":                "net map[size:2]; app map[domains:svc.example.com]; ",
 	} {
 		var change model.AddOnChange
 		if err := yaml.Unmarshal([]byte(text), &change); err != nil {

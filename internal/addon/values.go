@@ -33,6 +33,9 @@ var (
 	// YAML document, even if a template forgets to quote it.
 	plainText = regexp.MustCompile(`^[A-Za-z0-9*._:/@=+-]*[A-Za-z0-9/=]$`)
 	dnsName   = regexp.MustCompile(`^(\*\.)?[a-z0-9-]{1,63}(\.[a-z0-9-]{1,63})*$`)
+	// internalName matches the names under which pods reach the API server and other Services.
+	// They trust the cluster's CA, so users must not get its certificates for these names.
+	internalName = regexp.MustCompile(`(^|\.)(svc|cluster\.local|default|kube-system)$|^(kubernetes|localhost)$`)
 )
 
 // Values returns all values of an add-on, each with its type: those that are set, and the
@@ -68,7 +71,12 @@ func DNSNames(a *model.AddOn, c model.AddOnCertificate, cluster string, set map[
 	var names []string
 	for _, name := range c.DNSNames {
 		if value, ok := strings.CutPrefix(name, "$"); ok && valueIndex(a, value) >= 0 {
-			names = append(names, items(text(a, set, value))...)
+			chosen := items(text(a, set, value))
+			if i := slices.IndexFunc(chosen, internalName.MatchString); i >= 0 {
+				return nil, model.Errorf(model.CodeInvalidEntity, "%s.%s: %q is reserved for the cluster's own services", a.Name, value, model.Clip(chosen[i])).
+					WithAction("use a domain of your own")
+			}
+			names = append(names, chosen...)
 		} else {
 			names = append(names, strings.ReplaceAll(name, "$cluster", strings.ToLower(cluster)))
 		}
