@@ -85,6 +85,12 @@ func TestApply(t *testing.T) {
 	}
 }
 
+func TestHealthTruncatesMessage(t *testing.T) {
+	if got := len(Health(model.AddOnFailed, strings.Repeat("x", 1<<18)).Message); got != 1000 {
+		t.Errorf("got %d bytes, want 1000", got)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add(head + "values: [{name: addresses, type: integer, description: d, default: '2', maximum: 4}]")
 	f.Fuzz(func(t *testing.T, text string) {

@@ -2,6 +2,7 @@ package addon
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -126,8 +127,9 @@ func unknown(image *model.NodeImage, name string) *model.Error {
 }
 
 // Health returns the condition of an add-on for one of the reasons that package model lists.
+// It truncates the message, which may come from a node.
 func Health(reason, message string) model.Condition {
-	c := model.Condition{Type: "Healthy", Status: "False", Reason: reason, Message: message}
+	c := model.Condition{Type: "Healthy", Status: "False", Reason: reason, Message: fmt.Sprintf("%.1000s", message)}
 	switch reason {
 	case model.AddOnAvailable:
 		c.Status = "True"
