@@ -88,7 +88,7 @@ func backupRestore(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.prompt.confirm(fmt.Sprintf("discard all changes to cluster %s since %s, and replace its control plane nodes and newer workers",
+		if err := s.prompt.confirm(fmt.Sprintf("discard all changes to cluster %s since %s, and replace its control plane nodes and the workers that have joined or received a volume since",
 			b.ClusterName, timeText(b.CreatedTime))); err != nil {
 			return err
 		}
@@ -101,8 +101,8 @@ func backupRestore(s *session) *cobra.Command {
 		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
 	})
 	c.Long = `Return a cluster to the state in one of its backups. New nodes replace the control plane and
-the workers that are newer than the backup. The other workers keep running, and the cluster
-keeps its address and its credentials.
+the workers that joined or received a volume after the backup. The other workers keep running,
+and the cluster keeps its address and its credentials.
 
 To restore into a new cluster, use "pleiad cluster create --from-backup".`
 	noWaitFlag(c, &noWait)
