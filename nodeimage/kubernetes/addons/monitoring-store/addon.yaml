@@ -18,6 +18,12 @@ values:
   minimum: 1
   maximum: 4096
   description: Size of the volume, which can only grow
+- name: logsGb
+  type: integer
+  default: "5"
+  minimum: 1
+  maximum: 4096
+  description: How much of the volume logs may use before the oldest are dropped
 - name: alertmanager
   type: string
   pattern: (https?://[^@]+)?
