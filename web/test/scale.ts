@@ -1,6 +1,7 @@
 // Measures the page as an administrator who sees 1,000 clusters and 10,000 VMs.
 import type { Page } from "playwright-core";
 import { startLab } from "./lab";
+import { link, menu } from "./steps";
 
 const clusters = process.argv[2] ?? "1000";
 const runs = 3;
@@ -10,31 +11,31 @@ const page = await lab.open("administrator");
 // Content is data from the server. The frame around it does not count.
 await page.addInitScript(() => {
   new MutationObserver((_, observer) => {
-    if (!document.querySelector("td, dd, [role=meter]")) return;
+    if (!document.querySelector("td, dd, option, [role=meter]")) return;
     observer.disconnect();
     requestAnimationFrame(() => setTimeout(() => performance.mark("content")));
   }).observe(document, { childList: true, subtree: true });
 });
 
-for (const path of ["/", "/clusters/new", "/tasks"]) await reportLoad(path);
-for (const path of ["/clusters", "/vms", "/hosts", "/projects", "/subnets"]) {
-  await reportLoad(path);
-  const first = await page.locator("td a, h3 a").first().getAttribute("href");
-  await reportLoad(first!, `${path}/ID`);
-}
-
 await page.goto("/");
 await page.getByRole("link", { name: /^VMs [\d,]+ / }).waitFor();
+const paths = ["/", "/clusters/new", "/tasks"];
 for (const name of ["Clusters", "VMs", "Hosts"]) {
-  await page.getByRole("navigation").getByRole("link", { name }).click();
+  await link(menu(page), name).click();
   const frames = await scroll(page);
   console.log(
     `scrolling ${name}: ${percentile(frames, 50)} ms a frame, 95th percentile ${percentile(frames, 95)} ms`,
   );
+  // The last object is the worst case, because the stream sends it last.
+  await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+  const last = await page.locator("td:first-child a, h3 a").last().getAttribute("href");
+  paths.push(new URL(page.url()).pathname, last!);
 }
+for (const path of paths) await reportLoad(path);
 await lab.stop();
 
-async function reportLoad(path: string, label = path) {
+async function reportLoad(path: string) {
   const times = [];
   for (let i = 0; i < runs; i++) {
     await page.goto("about:blank");
@@ -42,7 +43,7 @@ async function reportLoad(path: string, label = path) {
     const mark = await page.waitForFunction(() => performance.getEntriesByName("content")[0]?.startTime);
     times.push(Number(await mark.jsonValue()));
   }
-  console.log(`first content of ${label}: ${percentile(times, 50)} ms`);
+  console.log(`first content of ${path}: ${percentile(times, 50)} ms`);
 }
 
 /** scroll moves down the page, and returns how long each frame took. */

@@ -119,7 +119,8 @@ function searchText({ id, name, networks }: Searchable, query: string): string {
 }
 
 function commands(): Command[] {
-  const here = pageActions.value.filter((action) => action.when);
+  const offered = pageActions.value.filter((action) => action.when);
+  const here = sortBy(offered, (action) => Number(action.variant !== "primary"));
   const anywhere = allowedSections()
     .flatMap(({ create }) => create?.() ?? [])
     .filter((action) => action.when && !here.some(({ label }) => label === action.label));

@@ -10,7 +10,7 @@ import { Card } from "../ui/Page";
 import { Elapsed, Time } from "../ui/Time";
 import { useAsync } from "../ui/useAsync";
 import { entityName } from "./links";
-import { taskState } from "./states";
+import { isOpen, taskState } from "./states";
 
 export const newestFirst = <T extends Task>(list: T[]) => sortBy(list, (task) => -task.queuedTime);
 
@@ -40,7 +40,7 @@ export function Progress({
         {task.steps.map((step) => (
           <Item
             key={step.sequence}
-            state={taskState(step)}
+            state={isOpen(step) && !isOpen(task) ? "STOPPED" : taskState(step)}
             title={term(step.operation)}
             text={step.state === "STARTED" && step.progress}
             aside={<Elapsed of={{ endTime: task.endTime, ...step }} />}

@@ -84,7 +84,7 @@ export default [
       await createCluster(page, "fail-once", "Failed");
       await see(page.getByRole("group", { name: "End of the log" }), /\w/);
       await checkAccessibility(page);
-      await button(page, "Resume from the failed step").click();
+      await button(page, "Resume from the failed step").press("Enter");
       await seeState(page, "Ready");
       await remove(page, "fail-once");
     },

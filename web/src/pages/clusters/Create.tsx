@@ -33,6 +33,8 @@ type Spec = Schema["ClusterCreateSpec"];
 
 interface FieldsProps {
   spec: Spec;
+  /** The cluster with the server's defaults, from the last preview. */
+  planned?: Schema["Cluster"];
   change: (fields: Partial<Spec>) => void;
 }
 
@@ -137,7 +139,7 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
             <MoreFields change={change} />
           </details>
         </div>
-        <AddOnFields spec={spec} change={change} />
+        <AddOnFields planned={preview.value?.cluster} spec={spec} change={change} />
       </Split>
     </form>
   );
@@ -157,7 +159,7 @@ function Verdict({ value, problem }: { value?: Schema["ClusterPreview"]; problem
 
 const orDefault = (options: Option[]): Option[] => [["", t.default], ...options];
 
-function SizeFields({ spec, change, planned }: FieldsProps & { planned?: Schema["Cluster"] }) {
+function SizeFields({ spec, change, planned }: FieldsProps) {
   const worker = flavors.all.find(({ kind, name }) => kind === "vm" && name === planned?.pools[0]?.flavor);
   return (
     <>
@@ -227,11 +229,12 @@ function MoreFields({ change }: Pick<FieldsProps, "change">) {
   );
 }
 
-function AddOnFields({ spec, change }: FieldsProps) {
+function AddOnFields({ spec, change, planned }: FieldsProps) {
   const catalog = addOnsOf(imageOf(spec));
   if (catalog.length === 0) return null;
 
-  const chosen = spec.addOns ?? catalog.filter((addOn) => addOn.default).map((addOn) => addOn.name);
+  const defaults = spec.backupId ? (planned?.addOns ?? []) : catalog.filter((addOn) => addOn.default);
+  const chosen = spec.addOns ?? defaults.map((addOn) => addOn.name);
   const toggle = (name: string) =>
     change({ addOns: chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name] });
   const enabled = (name: string): boolean => chosen.includes(name) || Boolean(dependent(name));

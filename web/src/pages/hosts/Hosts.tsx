@@ -65,7 +65,7 @@ function HostPage({ of: host }: { of: Host }) {
       title={host.name}
       parent={hostSection}
       state={hostState(host)}
-      actions={[suspendAction(host), ...drainActions(host)]}
+      actions={[...drainActions(host), suspendAction(host)]}
     >
       {drain && <Progress task={drain} />}
       <Usage noun="hosts" id={host.id} />
