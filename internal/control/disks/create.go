@@ -105,9 +105,6 @@ func (s *Service) reserve(tx *store.Tx, d model.Disk, places []placement.Placeme
 }
 
 func costOf(r store.Reader, flavor string, capacityGB int) (quota.Set, error) {
-	if capacityGB < 1 || capacityGB > model.MaxDiskGB {
-		return nil, model.Errorf(model.CodeInvalidEntity, "capacityGb must be between 1 and %d (was %d)", model.MaxDiskGB, capacityGB)
-	}
 	f, err := tenancy.FlavorNamed(r, model.FlavorPersistentDisk, flavor, "flavor")
 	if err != nil {
 		return nil, err

@@ -98,6 +98,9 @@ func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model
 	if !claimPattern.MatchString(spec.Claim) {
 		return nil, model.Errorf(model.CodeInvalidEntity, "claim must be NAMESPACE/NAME (was %q)", model.Clip(spec.Claim))
 	}
+	if err := checkCapacity(spec.CapacityGB); err != nil && (spec.CapacityGB != 0 || spec.SourceID == "") {
+		return nil, err
+	}
 	d := &model.Disk{
 		Meta: s.NewMeta(disks.Kind, spec.Name), ProjectID: cl.ProjectID, ClusterID: cl.ID,
 		Flavor: spec.Flavor, CapacityGB: spec.CapacityGB, Snapshot: spec.Snapshot,
@@ -124,6 +127,13 @@ func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model
 		return nil, err
 	}
 	return s.Disks.Create(ctx, d, placement.Node{Hosts: hostsOf(nodes)})
+}
+
+func checkCapacity(capacityGB int) error {
+	if capacityGB < 1 || capacityGB > model.MaxDiskGB {
+		return model.Errorf(model.CodeInvalidEntity, "capacityGb must be between 1 and %d (was %d)", model.MaxDiskGB, capacityGB)
+	}
+	return nil
 }
 
 func (s *Service) ensureDefaultFlavor(ctx context.Context) error {
@@ -171,6 +181,9 @@ func (s *Service) Delete(ctx context.Context, cl *model.Cluster, id string) erro
 
 // Resize makes a volume at least as large as requested.
 func (s *Service) Resize(ctx context.Context, cl *model.Cluster, id string, op model.DiskResizeOperation) (model.Volume, error) {
+	if err := checkCapacity(op.CapacityGB); err != nil {
+		return model.Volume{}, err
+	}
 	if v, err := s.get(cl, id); err != nil || v.CapacityGB >= op.CapacityGB {
 		return v, err
 	}

@@ -133,6 +133,10 @@ func TestGrowthUsesQuota(t *testing.T) {
 	l := newLab(t)
 	id := l.attached(0)
 	l.check(l.resize(id, 11))
+	for _, gb := range []int{-1, 0, model.MaxDiskGB + 1} {
+		controltest.Refused(t, l.resize(id, gb), model.CodeInvalidEntity)
+		controltest.Refused(t, errOf(l.s.Volumes.Create(l.ctx, l.cl, model.VolumeCreateSpec{Name: "odd", CapacityGB: gb})), model.CodeInvalidEntity)
+	}
 	controltest.Refused(t, l.resize(id, 21), model.CodeQuotaError)
 	controltest.Refused(t, errOf(l.s.Disks.CopyDisk(l.ctx, id, model.DiskCopySpec{Name: "copy"})), model.CodeQuotaError)
 	l.before("GrowDisk", refuse)
