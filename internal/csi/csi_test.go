@@ -53,9 +53,10 @@ func TestSanity(t *testing.T) {
 	needRoot(t)
 	for name, accessType := range map[string]string{"container": "mount", "machine": "mount", "raw device": "block"} {
 		l, c := newLab(t, name != "container"), sanity.NewTestConfig()
-		c.Address, c.TargetPath, c.StagingPath = "unix://"+l.socket, filepath.Join(l.dir, "target"), filepath.Join(l.dir, "staging")
+		c.TargetPath, c.StagingPath = filepath.Join(l.dir, "target"), filepath.Join(l.dir, "staging")
 		c.TestVolumeAccessType, c.TestVolumeSize, c.IdempotentCount = accessType, gb, 2
-		ginkgo.Describe(name, func() { t.Cleanup(sanity.GinkgoTest(&c).Finalize) })
+		// The suite's own dialer hangs if the connection is ready before it starts to wait.
+		ginkgo.Describe(name, func() { sanity.GinkgoTest(&c).Conn = l.conn })
 	}
 	gomega.RegisterFailHandler(ginkgo.Fail)
 	ginkgo.RunSpecs(t, "CSI sanity")

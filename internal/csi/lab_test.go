@@ -35,7 +35,7 @@ type lab struct {
 	pleiad *controltest.Server
 	conn   *grpc.ClientConn
 
-	dir, socket, url, clusterID, node, token string
+	dir, url, clusterID, node, token string
 }
 
 func check(t testing.TB, errs ...error) {
@@ -63,13 +63,13 @@ func newLab(t *testing.T, machine bool) *lab {
 	l.write("token", l.token)
 	l.write("ca.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 
-	l.socket = filepath.Join(l.dir, "s")
+	socket := filepath.Join(l.dir, "s")
 	served := make(chan error)
 	go func() {
-		served <- Serve(t.Context(), l.socket, slog.New(slog.DiscardHandler), NewController(l.dir), NewNode(l.node, l.dir))
+		served <- Serve(t.Context(), socket, slog.New(slog.DiscardHandler), NewController(l.dir), NewNode(l.node, l.dir))
 	}()
 	var err error
-	l.conn, err = grpc.NewClient("unix:"+l.socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.WaitForReady(true)))
+	l.conn, err = grpc.NewClient("unix:"+socket, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.WaitForReady(true)))
 	check(t, err)
 	t.Cleanup(func() { check(t, l.conn.Close(), <-served) })
 	return l
