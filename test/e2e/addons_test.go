@@ -32,6 +32,7 @@ func TestAddOns(t *testing.T) {
 	t.Run("metrics", func(t *testing.T) { testMetrics(t, b) })
 	t.Run("storage", func(t *testing.T) { testStorage(t, b) })
 	t.Run("the README's example", func(t *testing.T) { testWebExample(t, b) })
+	t.Run("monitoring", func(t *testing.T) { testMonitoring(t, b) })
 
 	// These come last, because they take parts of the cluster away.
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })

@@ -6,6 +6,7 @@ data:
   scrape.yaml: |
     global:
       scrape_interval: "%{INTERVAL}"
+      scrape_timeout: "%{INTERVAL}" # busy nodes answer slowly, and matter most
     scrape_configs:
     - job_name: kubelet
       scheme: https
