@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -14,6 +15,11 @@ import (
 // TestImageSource checks what a server stores for an operator's own disks and templates.
 func TestImageSource(t *testing.T) {
 	disk := writeFile(t, filepath.Join(t.TempDir(), "own.qcow2"), string(archivetest.QCOW2()))
+	raw := writeFile(t, filepath.Join(t.TempDir(), "raw"), "pleiad-agent.service")
+	withAgent := raw + ".qcow2"
+	if out, err := exec.CommandContext(t.Context(), "qemu-img", "convert", "-f", "raw", "-O", "qcow2", raw, withAgent).CombinedOutput(); err != nil {
+		t.Fatalf("qemu-img: %v\n%s", err, out)
+	}
 	files, err := imagefile.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +30,7 @@ func TestImageSource(t *testing.T) {
 		kind, pause string
 	}{
 		"plain disk":     {imageSource{file: disk}, archive.QCOW2, archive.Plain, ""},
-		"node disk":      {imageSource{file: disk, clusterType: "kubernetes", version: "v1.37.1"}, archive.QCOW2, "KUBERNETES", "pleiad.local/pause:3.10.2"},
+		"node disk":      {imageSource{file: withAgent, clusterType: "kubernetes", version: "v1.37.1"}, archive.QCOW2, "KUBERNETES", "pleiad.local/pause:3.10.2"},
 		"plain template": {imageSource{template: "/DC/vm/golden"}, archive.Template, archive.Plain, ""},
 		"node template":  {imageSource{template: "golden", clusterType: "swarm", version: "v20.10.24"}, archive.Template, "SWARM", ""},
 	} {
