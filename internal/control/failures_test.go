@@ -69,20 +69,25 @@ func TestNodeThatNeverReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	var silent *model.VM
-	controltest.Await(w, nodes.Reports, "the other nodes to finish their plans", func() bool {
-		done := 0
+	controltest.Await(w, store.VMs, "the silent node to start", func() bool {
 		for _, v := range listNodes(w, task.Entity.ID) {
 			if v.Name == "demo-worker-1" {
 				silent = v
 			}
+		}
+		return silent.State == model.VMStarted
+	})
+	controltest.Await(w, nodes.Reports, "the other nodes to finish their plans", func() bool {
+		done := 0
+		for _, v := range listNodes(w, task.Entity.ID) {
 			p, err1 := nodes.Plans.Get(w.Store, v.ID)
 			r, err2 := nodes.Reports.Get(w.Store, v.ID)
-			// The master's plan is final once it deletes the token of the worker that has joined.
-			if err1 == nil && err2 == nil && r.AllDone(*p) && (r.Result("joined") != nil || r.Result("revoke") != nil) {
+			// Only a complete plan checks the cluster's DNS.
+			if err1 == nil && err2 == nil && r.AllDone(*p) && r.Result("dns") != nil {
 				done++
 			}
 		}
-		return done == 2 && silent.State == model.VMStarted
+		return done == 2
 	})
 	w.Fleet.Host(silent.Host).WriteConsole(silent.ID, strings.Repeat("boot\n", 2000)+"Kernel panic - not syncing: \xff no init found\n")
 	w.Clock.Advance(4 * time.Minute)
