@@ -179,6 +179,12 @@ test-template: image ## test a cluster from a Debian system with the node packag
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
 	$(E2E) -run TestOwnTemplate
 
+.PHONY: conformance-kubernetes
+conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox; not part of test
+	@hack/install conformance
+	test/conformance/build $(KUBERNETES) dist/conformance-$(KUBERNETES)
+	test/conformance/run dist/conformance-$(KUBERNETES)
+
 .PHONY: fuzz
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	hack/fuzz $(or $(FUZZTIME),10s)

@@ -28,7 +28,7 @@ One file can hold the formats lxd (system containers), qcow2 (KVM) and ova (vSph
 The format deb is a Debian package that turns your own template into a node image.
 
 The command must run as root. It uses the machine's apt sources and the Go module
-proxy from "go env". The first build takes about a quarter of an hour; later ones
+proxy from "go env". The first build takes about 20 minutes; later ones
 reuse its results.`,
 		ValidArgs: nodeimage.Kinds,
 		RunE: func(cmd *cobra.Command, args []string) error {
