@@ -16,7 +16,13 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestMethodsCoverTheAPI checks that every operation in the OpenAPI document has a method, and
+// withoutMethod has the operations that the command line does not need. Most exist for the web page.
+var withoutMethod = map[string]bool{
+	"signIn": true, "signOut": true, "getSession": true, "followObjects": true, "openConsole": true, "createKubeconfig": true,
+	"getHostUsage": true, "getVMUsage": true, "getClusterUsage": true, "getClusterHistory": true, "listClusterBackups": true,
+}
+
+// TestMethodsCoverTheAPI checks that every other operation in the OpenAPI document has a method, and
 // that the method sends a body if and only if the document has one.
 func TestMethodsCoverTheAPI(t *testing.T) {
 	raw, err := os.ReadFile("../api/testdata/openapi.json")
@@ -234,6 +240,16 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Disks.Get(ctx, id); return err },
 		func() error { _, err := c.Disks.Create(ctx, id, model.DiskCreateSpec{}); return err },
 		func() error { _, err := c.Disks.Delete(ctx, id); return err },
+		func() error { _, err := c.Disks.Resize(ctx, id, model.DiskResizeOperation{}); return err },
+		func() error { _, err := c.Disks.Copy(ctx, id, model.DiskCopySpec{}); return err },
+		func() error { _, err := c.Disks.Assign(ctx, id, id); return err },
+		func() error { _, err := c.Clusters.Preview(ctx, id, model.ClusterCreateSpec{}); return err },
+		func() error { _, err := c.Backups.List(ctx, id); return err },
+		func() error { _, err := c.Backups.Get(ctx, id); return err },
+		func() error { _, err := c.Backups.Create(ctx, id, model.ClusterBackupCreateSpec{}); return err },
+		func() error { _, err := c.Backups.Delete(ctx, id); return err },
+		func() error { _, err := c.Backups.Restore(ctx, id, id); return err },
+		func() error { _, err := c.Backups.SetSchedule(ctx, id, model.BackupSchedule{}); return err },
 		func() error { _, err := c.Tasks.List(ctx); return err },
 		func() error { _, err := c.Tasks.Get(ctx, id); return err },
 		func() error { _, err := c.Tasks.Wait(ctx, id, nil); return err },
@@ -272,7 +288,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 	}
 	for path, methods := range doc.Paths {
 		for method, o := range methods {
-			if !called[o.OperationID] {
+			if !called[o.OperationID] && !withoutMethod[o.OperationID] {
 				t.Errorf("no method calls %s: %s %s", o.OperationID, method, path)
 			}
 		}
