@@ -244,7 +244,7 @@ func TestVMRefusals(t *testing.T) {
 			d.Flavor = "x"
 			return s.Disks.CreateDisk(ctx, w.Project, d)
 		}, model.CodeFlavorNotFound},
-		"disk too large":      {func() (*model.Task, error) { return s.Disks.CreateDisk(ctx, w.Project, diskSpec("d", 1<<22)) }, model.CodeInvalidEntity},
+		"disk too large":      {func() (*model.Task, error) { return s.Disks.CreateDisk(ctx, w.Project, diskSpec("d", 1<<22)) }, model.CodeNotEnoughDatastore},
 		"resume a stopped VM": {func() (*model.Task, error) { return s.VMs.ResumeVM(ctx, resident) }, model.CodeStateError},
 	} {
 		t.Run(name, func(t *testing.T) {
