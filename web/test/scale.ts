@@ -1,11 +1,12 @@
-// Measures the page as an administrator who sees 1,000 clusters and 10,000 VMs.
+// Measures the page as an administrator who sees 1,000 clusters and 10,000 VMs. An optional
+// argument gives another number of clusters, or "demo" for a small installation.
 import type { Page } from "playwright-core";
 import { startLab } from "./lab";
 import { link, menu } from "./steps";
 
 const clusters = process.argv[2] ?? "1000";
 const runs = 3;
-const lab = await startLab("-clusters", clusters);
+const lab = await startLab(clusters === "demo" ? "-demo" : `-clusters=${clusters}`);
 const page = await lab.open("administrator");
 
 // Content is data from the server. The frame around it does not count.
@@ -19,6 +20,7 @@ await page.addInitScript(() => {
 
 await page.goto("/");
 await page.getByRole("link", { name: /^VMs [\d,]+ / }).waitFor();
+console.log(`all objects: ${await page.evaluate(() => performance.now().toFixed(0))} ms`);
 const paths = ["/", "/clusters/new", "/tasks"];
 for (const name of ["Clusters", "VMs", "Hosts"]) {
   await link(menu(page), name).click();

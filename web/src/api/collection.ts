@@ -59,6 +59,11 @@ export class Collection<T extends Stored = Stored> {
     return (key: string) => groups.value.get(key) ?? [];
   }
 
+  /** toLive gives an object the form that pages use. By default, it has no permissions. */
+  toLive(object: T, live: Live["live"] = { can: [] }): Live<T> {
+    return { ...object, name: this.naming.nameOf?.(object) ?? object.name ?? object.id, live };
+  }
+
   /** apply records changes. Components see them after the next call of publish. */
   apply(changes: Schema["Changes"]) {
     if (changes.reset) {
@@ -67,8 +72,7 @@ export class Collection<T extends Stored = Stored> {
     }
     for (const { object, ...live } of changes.put ?? []) {
       const stored = object as Stored as T;
-      const name = this.naming.nameOf?.(stored) ?? stored.name ?? stored.id;
-      this.pending.set(stored.id, { ...stored, name, live });
+      this.pending.set(stored.id, this.toLive(stored, live));
     }
     for (const id of changes.delete ?? []) this.pending.delete(id);
     if (changes.synced) this.complete = true;

@@ -30,7 +30,7 @@ const maxProjects = 4;
 
 export function Overview() {
   const staff = canOnSystem("view");
-  if (!clusters.synced) return <Loading />;
+  if (!hosts.synced) return <Loading />;
   if (!staff && projects.all.length === 0) {
     return (
       <Page title={overview.title}>
@@ -80,7 +80,7 @@ function Stat({ of, states }: { of: Section; states: string[] }) {
       <small class="status" data-tone={toneOf(worst ?? "")}>
         {worst
           ? `${number(states.filter((state) => state === worst).length)} ${term(worst).toLowerCase()}`
-          : t.none}
+          : of.collection.synced && t.none}
       </small>
     </a>
   );

@@ -11,6 +11,7 @@ import { Actions, type Action } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
 import { Empty, Loading, Page } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
+import { useAsync } from "../ui/useAsync";
 
 /** A Section is an entry of the navigation: the list of a noun, and a page for each object. */
 export interface Section<T extends Stored = Stored> {
@@ -70,14 +71,20 @@ export async function showCreated(collection: Collection, request: Promise<{ dat
   navigate(collection.href(justCreated));
 }
 
-/** detail returns a component that shows the page of an object while the object exists. */
+/**
+ * detail returns a component that shows the page of an object while the object exists. With get,
+ * a deep link need not wait for a long snapshot: only the page's actions wait for the stream.
+ */
 export function detail<T extends Stored>(
   collection: Collection<T>,
   View: FunctionComponent<{ of: Live<T> }>,
+  get?: (object: Stored) => Promise<{ data?: T }>,
 ) {
   return ({ id }: { id: string }) => {
     const lastName = useRef<string>();
-    const object = collection.get(id);
+    const waiting = !collection.synced && !collection.get(id);
+    const early = useAsync(async () => (waiting ? get?.({ id }) : undefined), [id]).value?.data;
+    const object = waiting && early ? collection.toLive(early) : collection.get(id);
     if (object) {
       lastName.current = object.name;
       if (id === justCreated) justCreated = undefined;

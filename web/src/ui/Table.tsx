@@ -135,16 +135,23 @@ function Body<T extends { id: string }>({ rows, columns }: Pick<Props<T>, "rows"
     <tbody ref={body} onKeyDown={moveFocus}>
       {gap(first)}
       {rows.slice(first, first + count).map((row, i) => (
-        <tr key={row.id} aria-rowindex={first + i + 2} style={{ height: rowHeight }}>
-          {columns.map(({ title, layout, value, cell = value }) => (
-            <td key={title} class={layout}>
-              {cell(row)}
-            </td>
-          ))}
-        </tr>
+        <Row key={row.id} row={row} index={first + i} columns={columns} />
       ))}
       {gap(rows.length - first - count)}
     </tbody>
+  );
+}
+
+/** Row is a component of its own so that scrolling does not render the unchanged rows again. */
+function Row<T>({ row, index, columns }: { row: T; index: number; columns: Column<T>[] }) {
+  return (
+    <tr aria-rowindex={index + 2} style={{ height: rowHeight }}>
+      {columns.map(({ title, layout, value, cell = value }) => (
+        <td key={title} class={layout}>
+          {cell(row)}
+        </td>
+      ))}
+    </tr>
   );
 }
 

@@ -16,6 +16,7 @@ import {
   settle,
   title,
   tour,
+  visit,
 } from "../steps";
 
 export default [
@@ -105,6 +106,18 @@ export default [
       assert.equal(await last.count(), 0);
       await page.keyboard.press("End");
       await last.waitFor();
+    },
+  },
+  {
+    name: "a link to a VM opens before the stream has delivered the VMs",
+    as: "viewer",
+    async run(page) {
+      await visit(page, "/vms", "bastion");
+      await page.route("**/v1/events?*", (route) =>
+        route.continue({ url: `${route.request().url()}&kinds=project` }),
+      );
+      await page.reload();
+      await title(page, "bastion").waitFor();
     },
   },
   {

@@ -1,6 +1,6 @@
 import { Boxes } from "lucide-preact";
 import { useRef } from "preact/hooks";
-import type { Schema } from "../../api/client";
+import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { clusters, images, nodesOf, subnets, vms, volumesOf, type Cluster, type VM } from "../../api/store";
 import { term } from "../../format";
@@ -32,7 +32,7 @@ export const clusterSection: Section<Schema["Cluster"]> = section({
   collection: clusters,
   create: createClusterAction,
   List: () => <ListPage of={clusterSection} columns={clusterColumns} />,
-  Detail: detail(clusters, ClusterPage),
+  Detail: detail(clusters, ClusterPage, (cluster) => api.GET("/v1/clusters/{id}", on(cluster))),
 });
 
 function ClusterPage({ of: cluster }: { of: Cluster }) {

@@ -53,7 +53,8 @@ export function createClusterAction(query = ""): Action {
 }
 
 export function CreateCluster() {
-  if (!clusters.synced) return <Loading />;
+  // Projects, flavors and images arrive before subnets.
+  if (!subnets.synced) return <Loading />;
   const choices = projectOptions();
   const [projectId] = choices.find(([id]) => id === param("project")) ?? choices[0] ?? [];
   const [first] = sortBy(enabledTypes(), ({ type }) => type);
@@ -91,7 +92,7 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
   // The project is an input because its quota changes when others create or delete something.
   const preview = useAsync(
     () => answer(api.POST("/v1/projects/{id}/cluster-previews", request)),
-    [fields, projects.get(id)],
+    [fields, spec.name, projects.get(id)],
     120,
   );
   const { busy, problem, onSubmit, clearProblem } = useSubmit(() =>

@@ -33,7 +33,7 @@ export const vmSection: Section<Schema["VM"]> = section({
     run: () => openDialog(<CreateVM />),
   }),
   List: () => <ListPage of={vmSection} columns={vmColumns} />,
-  Detail: detail(vms, VMPage),
+  Detail: detail(vms, VMPage, (vm) => api.GET("/v1/vms/{id}", on(vm))),
 });
 
 function VMPage({ of: vm }: { of: VM }) {
