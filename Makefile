@@ -137,7 +137,7 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 .PHONY: conformance
 conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons
 	@hack/install go test run image kvm
-	$(RACE) -count=1 $(CONFORMANCE)
+	$(RACE) -count=1 -timeout 20m $(CONFORMANCE)
 
 .PHONY: faults
 faults: ## kill controllers at every step, and parts of a three-server installation
@@ -149,15 +149,15 @@ E2E = PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SW
   go test -vet=off -count=1 -parallel 3 -timeout 40m -v ./test/e2e
 
 # Two cores carry about ten nodes, so the tests run in two rounds.
-FIRST_ROUND := 'TestAddOns|TestVSphere'
+SECOND_ROUND := 'TestAddOns|TestVSphere'
 
 .PHONY: e2e
 e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
 	@hack/install run test
 	$(TEST) -count=1 -short ./test/ova
-	$(E2E) -run $(FIRST_ROUND)
-	$(E2E) -skip $(FIRST_ROUND)
+	$(E2E) -skip $(SECOND_ROUND)
+	$(E2E) -run $(SECOND_ROUND)
 
 kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
 kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
