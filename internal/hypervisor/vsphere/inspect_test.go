@@ -170,7 +170,8 @@ func TestSettings(t *testing.T) {
 		l.ok(outer.DeleteVM(l.ctx, vm.ID))
 		l.ok(inner.AttachDisk(l.ctx, vm.ID, disk))
 		other := l.connect(second)
-		l.equal("disks of another cluster", must(other.Disks(l.ctx)), []hypervisor.Disk{{ID: disk.ID, Owner: "us", VMs: []string{vm.ID}}})
+		serial := must(inner.Disks(l.ctx))[0].Serial
+		l.equal("disks of another cluster", must(other.Disks(l.ctx)), []hypervisor.Disk{{ID: disk.ID, Owner: "us", VMs: []string{vm.ID}, Serial: serial}})
 		l.refused(other.DeleteDisk(l.ctx, disk.ID), model.CodeHypervisorError, vm.ID)
 		a, b := must(inner.Facts(l.ctx)).Datastores, must(other.Facts(l.ctx)).Datastores
 		l.equal("shared IDs identify datastores", a[0].SharedID == b[0].SharedID && a[0].SharedID != a[1].SharedID, true)

@@ -58,7 +58,9 @@ func TestVMs(t *testing.T) {
 			l.ok(hw.addDisk(thinDisk(volume), 0))
 			l.ok(v.save(l.ctx, append(hw.changes, edit(ours))...))
 			must(v.api.CreateSnapshot(l.ctx, "backup", "", false, false))
-			l.equal("disks", must(d.Disks(l.ctx)), []hypervisor.Disk{{ID: disk.ID, Owner: "us", VMs: []string{vm.ID}}})
+			disks := must(d.Disks(l.ctx))
+			l.equal("disks", disks, []hypervisor.Disk{{ID: disk.ID, Owner: "us", VMs: []string{vm.ID}, Serial: disks[0].Serial}})
+			l.equal("digits of the serial number", len(disks[0].Serial), 32)
 
 			l.Inject("MoveVirtualDisk_Task", vspheretest.Fault{Error: &types.FileLocked{}})
 			l.refused(d.DeleteVM(l.ctx, vm.ID), model.CodeHypervisorError)
