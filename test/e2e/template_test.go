@@ -18,6 +18,7 @@ apt-config dump Acquire::http Acquire::https >apt.conf
 mmdebstrap --quiet --variant=minbase --aptopt=apt.conf --include="cloud-init,netplan.io,$(dpkg-deb --field "$1" Depends)" bookworm rootfs "$mirror"
 dpkg --root rootfs --install "$1"
 chroot rootfs systemctl mask apt-daily.timer apt-daily-upgrade.timer
+echo 'locale: false' >rootfs/etc/cloud/cloud.cfg.d/minimal.cfg # a minimal system has no locales
 truncate -s 0 rootfs/etc/machine-id
 echo "{architecture: $(uname -m), creation_date: $(date +%s)}" >metadata.yaml
 tar --create --xattrs --exclude 'rootfs/dev/*' metadata.yaml rootfs | gzip -1 >golden.tar.gz`
