@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -23,6 +22,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/porttest"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -200,7 +200,7 @@ func startEtcd(t *testing.T) (endpoint string, stop func()) {
 	t.Helper()
 	cfg := embed.NewConfig()
 	cfg.Dir, cfg.LogLevel, cfg.UnsafeNoFsync = t.TempDir(), "error", true
-	clientURL, peerURL := freeURL(t), freeURL(t)
+	clientURL, peerURL := url.URL{Scheme: "http", Host: porttest.Loopback(t)}, url.URL{Scheme: "http", Host: porttest.Loopback(t)}
 	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{clientURL}, []url.URL{clientURL}
 	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peerURL}, []url.URL{peerURL}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
@@ -215,14 +215,4 @@ func startEtcd(t *testing.T) (endpoint string, stop func()) {
 		t.Fatal("etcd did not start")
 	}
 	return clientURL.String(), etcd.Server.HardStop
-}
-
-func freeURL(t *testing.T) url.URL {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return url.URL{Scheme: "http", Host: l.Addr().String()}
 }

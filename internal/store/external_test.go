@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/porttest"
 	"github.com/pleiad/pleiad/test/etcdmember"
 )
 
@@ -66,7 +66,7 @@ func startMembers(t testing.TB, n int, like etcdmember.Member) *external {
 	var cluster []string
 	for i := range n {
 		m := &member{Member: like}
-		m.Name, m.Dir, m.Client, m.Peer = fmt.Sprintf("m%d", i), t.TempDir(), loopback(t), loopback(t)
+		m.Name, m.Dir, m.Client, m.Peer = fmt.Sprintf("m%d", i), t.TempDir(), "http://"+porttest.Loopback(t), "http://"+porttest.Loopback(t)
 		cluster = append(cluster, m.Name+"="+m.Peer)
 		x.members = append(x.members, m)
 	}
@@ -101,15 +101,6 @@ func startMembers(t testing.TB, n int, like etcdmember.Member) *external {
 		}
 	}
 	return x
-}
-
-func loopback(t testing.TB) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return "http://" + l.Addr().String()
 }
 
 func (x *external) options(t testing.TB) Options {

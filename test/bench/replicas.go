@@ -15,6 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/porttest"
 	"github.com/pleiad/pleiad/test/etcdmember"
 	"github.com/pleiad/pleiad/test/simhosts"
 )
@@ -124,12 +125,11 @@ func (b *bench) startEtcd(ctx context.Context) (endpoints []string, stop func(),
 		m := &members[i]
 		*m = etcdmember.Member{Name: "m" + strconv.Itoa(i), Dir: b.path("etcd" + strconv.Itoa(i)), Fsync: true, MaxTxnOps: 16384, MaxRequestBytes: 10 << 20}
 		for _, at := range []*string{&m.Client, &m.Peer} {
-			l, err := net.Listen("tcp", "127.0.0.1:0")
+			address, err := porttest.Reserve("127.0.0.1")
 			if err != nil {
 				return nil, stop, err
 			}
-			*at = "http://" + l.Addr().String()
-			_ = l.Close()
+			*at = "http://" + address
 		}
 		cluster, endpoints = append(cluster, m.Name+"="+m.Peer), append(endpoints, m.Client)
 	}

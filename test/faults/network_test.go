@@ -2,7 +2,6 @@ package faults
 
 import (
 	"fmt"
-	"net"
 	"os/exec"
 	"strings"
 	"testing"
@@ -81,15 +80,4 @@ func createNamespace(t *testing.T, server int) (name, address string, links map[
 		links[n] = l
 	}
 	return name, address, links
-}
-
-// freePort returns address:port with a port that is not in use.
-func freePort(t *testing.T, address string) string {
-	t.Helper()
-	l, err := net.Listen("tcp", address+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }

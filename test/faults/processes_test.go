@@ -20,6 +20,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
+	"github.com/pleiad/pleiad/internal/porttest"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/test/etcdmember"
 	"github.com/pleiad/pleiad/test/simhosts"
@@ -146,7 +147,7 @@ func startEtcd(t *testing.T) []*process {
 	for i := range 3 {
 		// No fsync is needed, because only processes fail, not the machine.
 		m := &etcdmember.Member{Name: fmt.Sprintf("m%d", i), Dir: t.TempDir(), MaxTxnOps: 16384, MaxRequestBytes: 10 << 20,
-			Client: "http://" + freePort(t, toEtcd.address), Peer: "http://" + freePort(t, "127.0.0.1")}
+			Client: "http://" + porttest.On(t, toEtcd.address), Peer: "http://" + porttest.Loopback(t)}
 		members = append(members, m)
 		cluster = append(cluster, m.Name+"="+m.Peer)
 	}

@@ -39,7 +39,7 @@ var rooms = [][]string{
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
 	{"internal/idp", "internal/kubeconfig", "web"},
-	{"internal/wiretest", "internal/atomicfile"},
+	{"internal/wiretest", "internal/porttest", "internal/atomicfile"},
 	{"nodeimage/archive"},
 	{"internal/store"},
 	{"internal/backup"},

@@ -18,6 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/porttest"
 )
 
 // connectFails connects to a target, expects an error with a code, and returns the error.
@@ -74,7 +75,7 @@ func TestConnectToOtherServer(t *testing.T) {
 		connectFails(t, hypervisor.Target{Address: "unix:" + filepath.Join(t.TempDir(), "s")}, model.CodeHostUnreachable)
 	})
 	t.Run("a closed port", func(t *testing.T) {
-		e := connectFails(t, hypervisor.Target{Address: lxdtest.FreeAddress(t)}, model.CodeHostUnreachable)
+		e := connectFails(t, hypervisor.Target{Address: porttest.Loopback(t)}, model.CodeHostUnreachable)
 		if !strings.Contains(e.Message, "refused") || e.Action == "" {
 			t.Errorf("got error %v, want one with the reason and the next action", e)
 		}

@@ -2,7 +2,6 @@ package storetest
 
 import (
 	"fmt"
-	"net"
 	"net/url"
 	"strings"
 	"testing"
@@ -10,6 +9,8 @@ import (
 
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
+
+	"github.com/pleiad/pleiad/internal/porttest"
 )
 
 // Etcd starts an etcd cluster of n members on the loopback interface, in this process and with
@@ -22,7 +23,7 @@ func Etcd(t testing.TB, n int) (endpoints []string) {
 		cfg := embed.NewConfig()
 		cfg.Name, cfg.Dir, cfg.UnsafeNoFsync = fmt.Sprintf("m%d", i), t.TempDir(), true
 		cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.NewNop())
-		client, peer := freeURL(t), freeURL(t)
+		client, peer := url.URL{Scheme: "http", Host: porttest.Loopback(t)}, url.URL{Scheme: "http", Host: porttest.Loopback(t)}
 		cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{client}, []url.URL{client}
 		cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{peer}
 		cluster = append(cluster, cfg.Name+"="+peer.String())
@@ -51,14 +52,4 @@ func Etcd(t testing.TB, n int) (endpoints []string) {
 		}
 	}
 	return endpoints
-}
-
-func freeURL(t testing.TB) url.URL {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return url.URL{Scheme: "http", Host: l.Addr().String()}
 }

@@ -12,7 +12,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -22,6 +21,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/porttest"
 )
 
 // Image is an LXD image in two parts.
@@ -115,7 +115,7 @@ func start(t testing.TB, c lxdhost.Config, parent string) Host {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Dir, c.HTTPSAddress, c.PoolSize = dir, FreeAddress(t), cmp.Or(c.PoolSize, 2<<30)
+	c.Dir, c.HTTPSAddress, c.PoolSize = dir, porttest.Loopback(t), cmp.Or(c.PoolSize, 2<<30)
 	t.Cleanup(func() {
 		if t.Failed() {
 			showLogs(t, dir)
@@ -160,17 +160,6 @@ func showLogs(t testing.TB, dir string) {
 		}
 		t.Logf("%s ends with\n%s", name, text[max(0, len(text)-4096):])
 	}
-}
-
-// FreeAddress returns a loopback address with an unused port.
-func FreeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func run(t testing.TB, cmd *exec.Cmd) {
