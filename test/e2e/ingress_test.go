@@ -119,6 +119,9 @@ func testWebExample(t *testing.T, b *box) {
 	defer b.apply(t, example("web.yaml"))()
 	awaitPage(t, client, "https://"+address, "started on")
 	t.Logf("the example answered %.1f s after it was applied", time.Since(began).Seconds())
+	// A drain refuses pods that have no controller, and would block upgrades.
+	node := b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[0].spec.nodeName}")
+	b.kube(t, "demo", "drain", node, "--pod-selector", "app=web", "--dry-run=client")
 	b.refuse(t, "is attached", "cluster", "add-on", "disable", "demo", "storage")
 }
 
