@@ -85,6 +85,26 @@ func TestApply(t *testing.T) {
 	}
 }
 
+func TestMonitoringStoreIsEnabledOnlyByName(t *testing.T) {
+	image := &model.NodeImage{AddOns: []model.AddOn{{Name: MonitoringStore}, {Name: "charts", Requires: []string{MonitoringStore}}}}
+	for _, c := range []struct {
+		what    string
+		has     []model.ClusterAddOn
+		enable  []string
+		allowed bool
+	}{
+		{"as a requirement", nil, []string{"charts"}, false},
+		{"as a requirement in a new image", []model.ClusterAddOn{{Name: "charts"}}, nil, false},
+		{"while it is being removed", []model.ClusterAddOn{{Name: MonitoringStore, Removing: true}}, []string{"charts"}, false},
+		{"by name", nil, []string{"charts", MonitoringStore}, true},
+		{"earlier", []model.ClusterAddOn{{Name: MonitoringStore}}, []string{"charts"}, true},
+	} {
+		if _, err := Apply(image, &model.Cluster{AddOns: c.has}, model.AddOnChange{Enable: c.enable}); (err == nil) != c.allowed {
+			t.Errorf("enable the store %s: got error %v, want success %t", c.what, err, c.allowed)
+		}
+	}
+}
+
 func TestHealthTruncatesMessage(t *testing.T) {
 	if got := len(Health(model.AddOnFailed, strings.Repeat("x", 1<<18)).Message); got != 1000 {
 		t.Errorf("got %d bytes, want 1000", got)

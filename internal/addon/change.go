@@ -10,6 +10,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// MonitoringStore is the add-on that collects the data of all clusters in a project. Enabling it
+// needs a role on the project, so it is never enabled just because another add-on requires it.
+const MonitoringStore = "monitoring-store"
+
 // Initial returns the change that gives a new cluster its add-ons.
 func Initial(image *model.NodeImage, spec model.ClusterCreateSpec) model.AddOnChange {
 	change := model.AddOnChange{Enable: spec.AddOns, Values: spec.AddOnValues}
@@ -88,6 +92,12 @@ func enabledAfter(image *model.NodeImage, c *model.Cluster, change model.AddOnCh
 			if slices.Contains(image.AddOn(other).Requires, name) {
 				return nil, model.Errorf(model.CodeInvalidEntity, "cannot disable add-on %s: %s requires it", name, other).WithAction("disable both")
 			}
+		}
+	}
+	for _, name := range enabled {
+		if slices.Contains(image.AddOn(name).Requires, MonitoringStore) && !slices.Contains(wanted, MonitoringStore) {
+			return nil, model.Errorf(model.CodeInvalidEntity, "add-on %s requires %s, which is not enabled", name, MonitoringStore).
+				WithAction("enable %s too, which needs a role on the project", MonitoringStore)
 		}
 	}
 	return enabled, nil

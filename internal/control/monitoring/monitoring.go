@@ -27,7 +27,7 @@ import (
 // Names of the add-ons.
 const (
 	AgentsAddOn = "monitoring"
-	StoreAddOn  = "monitoring-store"
+	StoreAddOn  = addon.MonitoringStore
 )
 
 const (
