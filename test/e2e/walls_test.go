@@ -119,6 +119,7 @@ func testWalls(t *testing.T, b *box) {
 	})
 	t.Run("a worker poses as another node", func(t *testing.T) { testImpersonation(t, b, pods[0].node) })
 	t.Run("routes and forged VXLAN", func(t *testing.T) { testIntrusion(t, attacker, pods[0], pods[1], service) })
+	t.Run("packets for unused cluster IPs", func(t *testing.T) { testLeaks(t, attacker, pods[0]) })
 	t.Run("network policies", func(t *testing.T) { testNetworkPolicy(t, b, pods[0], pods[1], service) })
 	b.kube(t, "demo", "delete", "service", "victim")
 	t.Run("forged VRRP", func(t *testing.T) { testForgedAdverts(t, b, attacker, master, endpoint) })
@@ -193,6 +194,21 @@ func testIntrusion(t *testing.T, attacker machine, victim, other webPod, service
 		p.node.exec(t, "systemctl start pleiad-firewall")
 	}
 	attack(false)
+}
+
+// testLeaks routes an unused cluster IP to a neighbor, which stands in for the default gateway.
+func testLeaks(t *testing.T, neighbor machine, pod webPod) {
+	const unused = "10.111.255.254"
+	neighbor.Shell(t, `ip address add "$1/32" dev eth0`, unused)
+	defer neighbor.Shell(t, `ip address delete "$1/32" dev eth0`, unused)
+	pod.node.Shell(t, `ip route add "$1" via "$2"`, unused, neighbor.address)
+	defer pod.node.Shell(t, `ip route delete "$1"`, unused)
+
+	leak := wiretest.Datagram{From: pod.Namespace, To: neighbor.Namespace, Destination: unused, Port: 9}
+	leak.Expect(t, "a pod's packet leaves the node", false)
+	pod.node.exec(t, "nft delete table inet pleiad")
+	leak.Expect(t, "a pod's packet leaves a node without a firewall", true)
+	pod.node.exec(t, "systemctl start pleiad-firewall")
 }
 
 const onlyFriends = `

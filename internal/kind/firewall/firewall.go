@@ -1,7 +1,7 @@
 // Package firewall keeps other machines on a subnet out of a cluster's internal networks. A node
 // neither routes their packets to its containers and services nor accepts their VXLAN packets.
 // Published ports stay reachable. The rules trust source addresses, so they rely on the host's
-// filters.
+// filters. They also keep packets for unused internal addresses from leaving the cluster.
 //
 // The package is pure: it creates steps of plans.
 package firewall
@@ -40,12 +40,21 @@ table inet pleiad {
   chain forward {
     type filter hook forward priority filter
     udp dport %[3]d ip daddr @nodes drop
+    oifname $outside ip daddr { %[2]s } drop
     ct state established,related accept
     ct status dnat accept
     iifname $outside drop
   }
+  chain postrouting {
+    type filter hook postrouting priority filter
+  }
 }
 `
+
+// serviceTemplate takes the address of a service that the node itself calls. Until the node has
+// rules for the service, those calls would follow the default route. The node can still reach other
+// machines in the internal ranges, because Pleiad's servers may be there.
+const serviceTemplate = "add rule inet pleiad postrouting oifname $outside ip daddr %s drop\n"
 
 // script loads the rules from standard input, now and at every boot. Its arguments are the node's
 // addresses, because the names of its interfaces depend on the hypervisor.
@@ -74,8 +83,9 @@ mv $rules.new $rules`
 // Rules are the firewall of all nodes of a cluster.
 type Rules []byte
 
-// New returns the rules for a cluster whose overlay network uses a UDP port.
-func New(v kind.View, vxlanPort int) Rules {
+// New returns the rules for a cluster whose overlay network uses a UDP port. services are the
+// internal addresses that its nodes call while they start.
+func New(v kind.View, vxlanPort int, services ...netip.Addr) Rules {
 	addresses := slices.Collect(maps.Values(v.Addresses))
 	for _, n := range v.Nodes {
 		if a := n.Address(); a.IsValid() && !n.VM.Deleting {
@@ -83,7 +93,11 @@ func New(v kind.View, vxlanPort int) Rules {
 		}
 	}
 	internal := strings.Fields(v.Cluster.PodCIDR + " " + v.Cluster.ServiceCIDR)
-	return fmt.Appendf(nil, rulesTemplate, ranges(addresses), strings.Join(internal, ", "), vxlanPort)
+	rules := fmt.Appendf(nil, rulesTemplate, ranges(addresses), strings.Join(internal, ", "), vxlanPort)
+	for _, a := range services {
+		rules = fmt.Appendf(rules, serviceTemplate, a)
+	}
+	return rules
 }
 
 // Protect adds the rules to a node's finished plan. It skips nodes in unfiltered subnets, and

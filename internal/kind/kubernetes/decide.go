@@ -33,7 +33,7 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		ForgottenUsers: s.etcd.dropped(),
 	}
 	s.restore.retire(&d)
-	rules := firewall.New(v, flannelPort)
+	rules := firewall.New(v, flannelPort, serviceAddress(v.Cluster, apiServiceIndex), serviceAddress(v.Cluster, dnsServiceIndex))
 	for _, n := range s.nodes.all {
 		if n.Spec.Role != RoleEtcd {
 			rules.Protect(&n.State)
