@@ -135,12 +135,12 @@ metadata: {name: $name}
 spec: {request: $request, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth]}
 EOF`
 
-// testImpersonation checks that workers have their own identity even before they join, and that this
+// testImpersonation checks that no token lets a worker join under another name, and that its own
 // identity gets no certificate of another node.
 func testImpersonation(t *testing.T, b *box, worker machine) {
 	own := strings.TrimSpace(worker.exec(t, "uname -n"))
-	if got := b.kube(t, "demo", "get", "csr", "-o", "jsonpath={.items[*].spec.username}"); !strings.Contains(got, "system:node:"+own) || strings.Contains(got, "bootstrap") {
-		t.Errorf("got workers that joined as %s, want each under its own name", got)
+	if got := b.kube(t, "demo", "get", "secrets", "-n", "kube-system", "--field-selector", "type=bootstrap.kubernetes.io/token", "-o", "name"); got != "" {
+		t.Errorf("got %s, want no bootstrap tokens", got)
 	}
 	for name, want := range map[string]string{own: "created", "demo-master-0": "forbidden"} {
 		if got := worker.exec(t, "name="+name+"\n"+requestCertificate); !strings.Contains(got, want) {

@@ -1,10 +1,16 @@
 package kubernetes
 
-import "github.com/pleiad/pleiad/internal/kind"
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/plan"
+)
 
 // Workers do not join with bootstrap tokens, because the holder of one can get the certificate of
-// any node. A worker gets a certificate in its own name instead, which its kubelet renews at once
-// with a key of its own. Kubernetes approves such a request only for the name of the requester.
+// any node. A worker gets a certificate in its own name instead, which its kubelet renews when it
+// is due. Kubernetes approves such a request only for the name of the requester.
 
 // maxJoining limits the number of workers' certificates among the cluster's secrets.
 const maxJoining = 100
@@ -31,4 +37,24 @@ func kubeletSecret(n *node) kind.Request {
 	return kind.Request{Name: nodeSecret(ofKubelet, n.Spec.Name, n.Address()), Certificate: &kind.CertificateRequest{
 		Issuer: secretCA, CommonName: "system:node:" + n.Spec.Name, Organization: []string{"system:nodes"}, Client: true,
 	}}
+}
+
+// kubeletCredentials returns a kubelet's kubeconfig and its first certificate. With a bootstrap
+// kubeconfig, the kubelet would be anonymous until the cluster has signed another certificate, and
+// would wait seconds before it repeats the requests that were refused.
+func kubeletCredentials(v *kind.View, n *node, endpoint netip.Addr) []plan.File {
+	request := kubeletSecret(n)
+	first := v.Secrets[request.Name]
+	config := newKubeconfig(v.Cluster, endpointURL(endpoint), v.Secrets[secretCA], request.Certificate.CommonName,
+		kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert})
+	return []plan.File{
+		{Path: kubeletConf, Mode: "0600", Content: config.json()},
+		{Path: kubeletFirstCert, Mode: "0600", Content: slices.Concat(first.Certificate, first.Key)},
+	}
+}
+
+// linkCertificateStep creates the symbolic link that the kubelet replaces when it renews its certificate.
+func linkCertificateStep() plan.Step {
+	return plan.Step{ID: "certificate", Title: "Hand the kubelet its first certificate",
+		Command: &plan.Command{Argv: []string{"ln", "-s", kubeletFirstCert, kubeletCert}, Creates: kubeletCert}}
 }

@@ -2,7 +2,6 @@ package kubernetes
 
 import (
 	"bytes"
-	"encoding/base64"
 	"slices"
 	"testing"
 
@@ -17,11 +16,11 @@ func joining(t *testing.T, workers int) *world {
 	return w
 }
 
-// holders returns the nodes whose plans contain a key in a kubeconfig.
+// holders returns the nodes whose plans contain a key.
 func holders(t *testing.T, w *world, key []byte) (names []string) {
 	for _, n := range w.View.Nodes {
 		for _, f := range files(t, &n) {
-			if bytes.Contains(f.Content, base64.StdEncoding.AppendEncode(nil, key)) {
+			if bytes.Contains(f.Content, key) {
 				names = append(names, n.VM.Name)
 			}
 		}

@@ -12,8 +12,8 @@
 //     all other phases can be repeated. So a node that is interrupted runs the same step
 //     again, and nothing is ever reset.
 //   - All other nodes boot and prepare themselves in parallel. When the founder's API
-//     server is available, the workers' kubelets start and join
-//     by TLS bootstrap (see join.go), without downloading the configuration
+//     server is available, the workers' kubelets start and join with certificates
+//     of their own (see join.go), without downloading the configuration
 //     first, since the controller knows it. The other control plane nodes run only
 //     kubeadm's phase that joins etcd, one node after the other, and then start an API
 //     server of their own.

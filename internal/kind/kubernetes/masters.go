@@ -47,9 +47,7 @@ func (p *masterPlanner) setPlans() {
 func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
 	out := plan.Plan{NodeID: n.Node.VM.ID, Steps: append([]plan.Step{
 		{ID: "files", Title: "Write certificates and configuration", Files: p.files(n)},
-		// The kubelet needs this path to be a symlink in order to renew its certificate.
-		{ID: "certificate", Title: "Hand the kubelet its first certificate",
-			Command: &plan.Command{Argv: []string{"ln", "-s", kubeletFirstCert, kubeletCert}, Creates: kubeletCert}},
+		linkCertificateStep(),
 	}, runtimeSteps(*p.view, &n.State)...)}
 	if n.Node.VM.Hardened {
 		out.Steps = append(out.Steps, keyServerSteps()...)
@@ -231,17 +229,14 @@ func (p *masterPlanner) files(n *node) []plan.File {
 	config := func(path, server, user, secret string) plan.File {
 		return plan.File{Path: path, Mode: "0600", Content: clientConfig(v.Cluster, server, ca, user, v.Secrets[secret]).json()}
 	}
-	kubelet := own(ofKubelet)
 	files = append(files,
 		config(adminConf, shared, "kubernetes-admin", secretAdmin),
 		config("/etc/kubernetes/controller-manager.conf", local, "system:kube-controller-manager", secretControllerManager),
 		config("/etc/kubernetes/scheduler.conf", local, "system:kube-scheduler", secretScheduler),
-		plan.File{Path: kubeletConf, Mode: "0600", Content: newKubeconfig(v.Cluster, shared, ca, "system:node:"+name,
-			kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert}).json()},
-		plan.File{Path: kubeletFirstCert, Mode: "0600", Content: append(append([]byte{}, kubelet.Certificate...), kubelet.Key...)},
-		plan.File{Path: initConfigFile, Mode: "0600",
-			Content: initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, p.control.elects(n), servers)},
 	)
+	files = append(files, kubeletCredentials(v, n, endpoint)...)
+	files = append(files, plan.File{Path: initConfigFile, Mode: "0600",
+		Content: initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, p.control.elects(n), servers)})
 	if n.founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
 		files = append(files, config("/etc/kubernetes/super-admin.conf", shared, "kubernetes-super-admin", secretSuperAdmin))
 	} else {

@@ -17,7 +17,7 @@ const (
 	stepEtcd        = "etcd"        // control plane: join etcd
 	stepAPI         = "api"         // control plane: wait for the node's API server
 	stepCredentials = "credentials" // worker: write its first certificate
-	stepJoined      = "joined"      // worker: wait until the cluster has signed its certificate
+	stepJoined      = "joined"      // worker: wait until its node is registered
 	stepSystem      = "addons"      // leader: install the network, kube-proxy and DNS
 	stepReady       = "ready"       // every node: wait until it is Ready in Kubernetes
 	stepDNS         = "dns"         // every node: wait until the cluster's DNS works there
@@ -28,7 +28,6 @@ const (
 	pkiDir           = "/etc/kubernetes/pki"
 	adminConf        = "/etc/kubernetes/admin.conf"
 	kubeletConf      = "/etc/kubernetes/kubelet.conf"
-	bootstrapConf    = "/etc/kubernetes/bootstrap-kubelet.conf"
 	initConfigFile   = "/etc/kubernetes/kubeadm.conf"
 	joinConfigFile   = "/etc/kubernetes/kubeadm-join.conf"
 	networkConfFile  = "/etc/cni/net.d/10-flannel.conflist"

@@ -54,17 +54,11 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 	}, runtimeSteps(*p.view, &n.State)...)
 	if join {
 		if !n.hasJoined() {
-			steps = append(steps, p.credentialsStep(n))
+			steps = append(steps, p.credentialsStep(n), linkCertificateStep())
 		}
 		pool := p.view.Cluster.Pool(n.Spec.Pool)
 		steps = append(steps, kubeletSteps(p.kubeletConfig, *n.Node, registrationFlags(poolLabels(*pool), pool.Taints))...)
-		steps = append(steps,
-			plan.Step{ID: stepJoined, Title: "Join the cluster",
-				Probe:    &plan.Probe{Exec: []string{"test", "-s", kubeletCert}, TimeoutSeconds: 120},
-				LogUnits: kubeletUnits},
-			plan.Step{ID: "forget", Title: "Forget the credentials for joining",
-				Command: &plan.Command{Argv: []string{"rm", "-f", bootstrapConf}}},
-		)
+		steps = append(steps, n.Once(p.joinedStep(n)))
 		steps = append(steps, verify(*p.view, n.Spec.Name)...)
 		steps = append(steps, policySteps(*p.view, n.Node)...)
 	}
@@ -72,8 +66,18 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 }
 
 func (p *workerPlanner) credentialsStep(n *node) plan.Step {
-	first := kubeletSecret(n)
-	config := clientConfig(p.view.Cluster, endpointURL(p.endpoint), p.view.Secrets[secretCA], first.Certificate.CommonName, p.view.Secrets[first.Name])
-	return plan.Step{ID: stepCredentials, Title: "Write the credentials for joining",
-		Files: []plan.File{{Path: bootstrapConf, Mode: "0600", Content: config.json()}}}
+	return plan.Step{ID: stepCredentials, Title: "Write the credentials for joining", Files: kubeletCredentials(p.view, n, p.endpoint)}
+}
+
+// joinedStep waits until the worker's kubelet has registered its node.
+func (p *workerPlanner) joinedStep(n *node) plan.Step {
+	return plan.Step{ID: stepJoined, Title: "Join the cluster",
+		Probe: &plan.Probe{
+			HTTP: &plan.HTTPProbe{
+				URL:    endpointURL(p.endpoint) + "/api/v1/nodes/" + n.Spec.Name,
+				CAFile: pkiDir + "/ca.crt", CertFile: kubeletCert, KeyFile: kubeletCert,
+			},
+			TimeoutSeconds: 120,
+		},
+		LogUnits: kubeletUnits}
 }
