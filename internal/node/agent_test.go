@@ -242,7 +242,7 @@ func TestApplyPlan(t *testing.T) {
 				systemctl = append(systemctl, c)
 			}
 		}
-		if want := []string{"systemctl daemon-reload", "systemctl enable app", "systemctl restart app"}; !slices.Equal(systemctl, want) {
+		if want := []string{"systemctl daemon-reload", "systemctl enable --no-reload app", "systemctl restart app"}; !slices.Equal(systemctl, want) {
 			t.Errorf("got commands %q, want %q", systemctl, want)
 		}
 		if f := rep.Facts; f.AgentVersion != "test" || f.Hostname != "n1" || !slices.Equal(f.Addresses, []string{"100.64.10.5"}) || f.CPUs < 1 {

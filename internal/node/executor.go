@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -20,6 +22,9 @@ const (
 	guardTimeout   = 30 * time.Second  // Command.Unless
 	systemctlQuick = 30 * time.Second  // daemon-reload and enable
 )
+
+// parallelWrites is the number of files that a step writes at once. They share flushes to the disk.
+const parallelWrites = 32
 
 // unitDirs contain systemd's unit files. After a change there, systemd must reload them.
 var unitDirs = []string{"/etc/systemd/system/", "/run/systemd/system/", "/usr/local/lib/systemd/system/", "/usr/lib/systemd/system/", "/lib/systemd/system/"}
@@ -58,27 +63,32 @@ func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outco
 func (x *executor) path(p string) string { return filepath.Join(x.root, p) }
 
 func (x *executor) files(ctx context.Context, files []plan.File) error {
+	var writers errgroup.Group
+	writers.SetLimit(parallelWrites)
 	units := false
 	for _, f := range files {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		mode, err := strconv.ParseUint(f.Mode, 8, 32)
-		if err != nil {
-			return fmt.Errorf("%s: mode: %w", f.Path, err)
-		}
-		if _, err := writeFile(x.path(f.Path), f.Content, fileMode(mode)); err != nil {
-			return err
-		}
+		writers.Go(func() error { return x.file(ctx, f) })
 		for _, dir := range unitDirs {
 			units = units || strings.HasPrefix(f.Path, dir)
 		}
 	}
-	if !units {
-		return nil
+	if err := writers.Wait(); err != nil || !units {
+		return err
 	}
 	// Reload even if no file changed: a crash may have prevented the reload after the last change.
 	_, err := x.run(ctx, systemctlQuick, Cmd{Argv: []string{"systemctl", "daemon-reload"}})
+	return err
+}
+
+func (x *executor) file(ctx context.Context, f plan.File) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	mode, err := strconv.ParseUint(f.Mode, 8, 32)
+	if err != nil {
+		return fmt.Errorf("%s: mode: %w", f.Path, err)
+	}
+	_, err = writeFile(x.path(f.Path), f.Content, fileMode(mode))
 	return err
 }
 
@@ -118,7 +128,8 @@ func (x *executor) command(ctx context.Context, c *plan.Command, cleanup bool) o
 
 func (x *executor) service(ctx context.Context, v *plan.Service) outcome {
 	if v.Enable {
-		if out, err := x.run(ctx, systemctlQuick, Cmd{Argv: []string{"systemctl", "enable", v.Unit}}); err != nil {
+		// Enabling matters only at the next boot, so systemd need not reload its units.
+		if out, err := x.run(ctx, systemctlQuick, Cmd{Argv: []string{"systemctl", "enable", "--no-reload", v.Unit}}); err != nil {
 			return failed(err, out)
 		}
 	}

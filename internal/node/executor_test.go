@@ -68,9 +68,9 @@ func errText(err error) string {
 
 func TestService(t *testing.T) {
 	for state, want := range map[string][]string{
-		"started":   {"systemctl enable u.service", "systemctl start u.service"},
-		"restarted": {"systemctl enable u.service", "systemctl restart u.service"},
-		"stopped":   {"systemctl enable u.service", "systemctl stop u.service"},
+		"started":   {"systemctl enable --no-reload u.service", "systemctl start u.service"},
+		"restarted": {"systemctl enable --no-reload u.service", "systemctl restart u.service"},
+		"stopped":   {"systemctl enable --no-reload u.service", "systemctl stop u.service"},
 	} {
 		for _, enable := range []bool{true, false} {
 			p := &programs{}

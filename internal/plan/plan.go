@@ -65,7 +65,7 @@ type Step struct {
 	LogFiles []string `json:"logFiles,omitempty"`
 }
 
-// File is replaced atomically if its content or mode differs.
+// File is replaced atomically if its content or mode differs. A step writes its files in any order.
 type File struct {
 	Path string `json:"path"`
 	// Mode is octal, e.g. "0600".
@@ -233,10 +233,15 @@ func (s Step) validate() error {
 	actions := 0
 	if len(s.Files) > 0 {
 		actions++
+		paths := make(map[string]bool, len(s.Files))
 		for _, f := range s.Files {
 			if !isFilePath(f.Path) {
 				return fmt.Errorf("file path %q is not absolute and clean", f.Path)
 			}
+			if paths[f.Path] {
+				return fmt.Errorf("file path %q is a duplicate", f.Path)
+			}
+			paths[f.Path] = true
 			if mode, err := strconv.ParseUint(f.Mode, 8, 32); err != nil || mode > 0o7777 {
 				return fmt.Errorf("mode of %s must be octal (was %q)", f.Path, f.Mode)
 			}

@@ -64,6 +64,7 @@ func TestParseAndValidateRefuseInvalidPlans(t *testing.T) {
 		"one check (has 2)":                   {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", Exec: []string{"y"}}}}},
 		"negative (was -5)":                   {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", IntervalMillis: -5}}}},
 		"86400 (was 86401)":                   {Steps: []Step{{ID: "a", Probe: &Probe{TCP: "x", TimeoutSeconds: 86401}}}},
+		`"/x" is a duplicate`:                 {Steps: []Step{{ID: "a", Files: []File{{Path: "/x", Mode: "0600"}, {Path: "/x", Mode: "0644"}}}}},
 		`"etc/x" is not absolute`:             file("etc/x", "0600"),
 		`"/etc/../x" is not absolute`:         file("/etc/../x", "0600"),
 		`"/etc/x/" is not absolute`:           file("/etc/x/", "0600"),

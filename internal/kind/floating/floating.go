@@ -75,11 +75,12 @@ vrrp_instance api {
 `
 
 // holdScript activates the configuration. The name of the interface that has the node's
-// address depends on the hypervisor.
+// address depends on the hypervisor. "systemctl enable" would also update the package's SysV
+// script, which takes several reloads of systemd.
 const holdScript = `set -e
 interface=$(ip -o -4 address show to "$1" | awk '{ print $2; exit }')
 sed "s/INTERFACE/$interface/" "$2" >/etc/keepalived/keepalived.conf
-systemctl enable --quiet keepalived.service
+systemctl add-wants --quiet --no-reload multi-user.target keepalived.service
 systemctl reload-or-restart keepalived.service`
 
 // Hold returns the steps that let a node hold the API's address as long as the script check
