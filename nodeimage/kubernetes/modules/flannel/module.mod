@@ -99,3 +99,5 @@ require (
 )
 
 tool github.com/flannel-io/flannel
+
+replace github.com/flannel-io/flannel => ./patched/github.com/flannel-io/flannel
