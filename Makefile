@@ -146,18 +146,14 @@ faults: ## kill controllers at every step, and parts of a three-server installat
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
 E2E = PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-  go test -vet=off -count=1 -parallel 3 -timeout 40m -v ./test/e2e
-
-# Two cores carry about ten nodes, so the tests run in two rounds.
-SECOND_ROUND := 'TestAddOns|TestVSphere'
+  go test -vet=off -count=1 -parallel 3 -timeout 70m -v ./test/e2e
 
 .PHONY: e2e
 e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
 	@hack/install run test
 	$(TEST) -count=1 -short ./test/ova
-	$(E2E) -skip $(SECOND_ROUND)
-	$(E2E) -run $(SECOND_ROUND)
+	$(E2E)
 
 kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
 kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)

@@ -12,12 +12,15 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// certificateValidity is so short that cluster certificates expire during TestCluster.
+const certificateValidity = 8 * time.Minute
+
 // TestCluster runs several clusters on two hosts. One of them waits minutes for a frozen node
 // to be replaced and for its certificates to expire; the other tests run in the meantime.
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	directory, providers := startDirectory(t)
-	b := newBox(t, 0, "--identity-providers", providers)
+	b := newBox(t, 0, "--identity-providers", providers, "--certificate-validity", certificateValidity.String())
 
 	t.Run("bringing it up again changes nothing", func(t *testing.T) {
 		before := get[[]model.Task](t, b, "task", "list")

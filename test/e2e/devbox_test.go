@@ -15,6 +15,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // box is a devbox for one test. It does not disturb other devboxes on the machine.
@@ -30,9 +34,6 @@ type box struct {
 	config string
 }
 
-// certificateValidity is so short that cluster certificates expire during the tests.
-const certificateValidity = 8 * time.Minute
-
 // env returns a variable that `make e2e` sets.
 func env(t *testing.T, name string) string {
 	t.Helper()
@@ -47,12 +48,8 @@ func env(t *testing.T, name string) string {
 // different numbers can run at the same time.
 func newBox(t *testing.T, number int, serverFlags ...string) *box {
 	t.Helper()
-	dir, err := os.MkdirTemp("/var/tmp", "pl") // the paths of LXD's sockets must be short
-	if err != nil {
-		t.Fatal(err)
-	}
 	b := &box{
-		dir: dir, pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_NODE_IMAGE"), swarmImage: env(t, "PLEIAD_SWARM_IMAGE"),
+		dir: filepath.Join(fastDir(t), "box"), pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_NODE_IMAGE"), swarmImage: env(t, "PLEIAD_SWARM_IMAGE"),
 		bridge: fmt.Sprintf("ple2e%d", number), address: netip.MustParsePrefix(fmt.Sprintf("100.64.%d.1/24", 40+2*number)), port: 19443 + 100*number,
 	}
 	t.Cleanup(func() {
@@ -67,19 +64,49 @@ func newBox(t *testing.T, number int, serverFlags ...string) *box {
 	return b
 }
 
-// logFailure shows the end of the server's log if the test has failed.
+// fastDir returns a temporary directory, in memory if the machine has enough. Nodes read and write
+// tens of gigabytes during a test, and a busy disk would make them miss their deadlines.
+func fastDir(t *testing.T) string {
+	t.Helper()
+	const enoughMemory = 20 << 30
+	dir := must(os.MkdirTemp("/var/tmp", "pl")) // the paths of LXD's sockets must be short
+	t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
+	check(t, os.Chmod(dir, 0o711)) // containers must reach their files
+	var machine unix.Sysinfo_t
+	check(t, unix.Sysinfo(&machine))
+	if uint64(machine.Totalram)*uint64(machine.Unit) >= enoughMemory {
+		check(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "mode=711,size=75%"))
+		t.Cleanup(func() { check(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+	}
+	return dir
+}
+
+// logFailure shows what the server, its clusters and the machine were doing if the test has failed.
 func (b *box) logFailure(t *testing.T) {
 	t.Helper()
-	if log, err := os.ReadFile(filepath.Join(b.dir, "server.log")); err == nil && t.Failed() {
-		t.Logf("end of the server's log:\n%s", tail(log, 4000))
+	if !t.Failed() {
+		return
+	}
+	if log, err := os.ReadFile(filepath.Join(b.dir, "server.log")); err == nil {
+		t.Logf("end of the server's log:\n%s", tail(log, 2000))
+	}
+	var clusters []model.Cluster
+	if out, _, err := b.try(t, time.Minute, "cluster", "list", "-o", "json"); err == nil && json.Unmarshal([]byte(out), &clusters) == nil {
+		for _, c := range clusters {
+			t.Logf("cluster %s is %s: %v", c.Name, c.State, c.Conditions)
+		}
+	}
+	for _, resource := range []string{"cpu", "io", "memory"} {
+		if pressure, err := os.ReadFile("/proc/pressure/" + resource); err == nil {
+			t.Logf("pressure on %s:\n%s", resource, pressure)
+		}
 	}
 }
 
 func (b *box) up(t *testing.T) string {
 	t.Helper()
 	return b.run(t, 10*time.Minute, append([]string{"devbox", "up", "--dir", b.dir, "--hosts", "2", "--bridge", b.bridge,
-		"--address", b.address.String(), "--port", strconv.Itoa(b.port), "--image", b.image, "--cluster", "",
-		"--", "--certificate-validity", certificateValidity.String()}, b.serverFlags...)...)
+		"--address", b.address.String(), "--port", strconv.Itoa(b.port), "--image", b.image, "--cluster", "", "--"}, b.serverFlags...)...)
 }
 
 func (b *box) down(t *testing.T) {

@@ -2,6 +2,7 @@
 // and Kubernetes and Docker Swarm clusters on them. Run it as root with `make e2e`.
 // TestVSphere uses the stand-in for vSphere in test/vcenter instead of LXD hosts.
 //
-// An idle Kubernetes node takes a tenth of a core, so tests share clusters, and few of them
-// run at a time. On two cores, more parallel tests make the run slower.
+// An idle Kubernetes node takes a tenth of a core, so tests share clusters. Two cores carry about ten
+// nodes, and a devbox takes up to 10 GB of memory, so only one runs at a time. TestVSphere runs next
+// to TestCluster, which spends minutes waiting.
 package e2e
