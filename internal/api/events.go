@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"compress/gzip"
 	"context"
@@ -252,7 +253,7 @@ func (c *subscriber) compare(ctx context.Context, m *mirror, ids []string, e Cha
 		if len(e.Put) == itemsPerEvent {
 			rest := Changes{Kind: e.Kind, Synced: e.Synced}
 			e.Synced = false
-			if err := c.send("objects", e); err != nil {
+			if err := c.sendChanges(e); err != nil {
 				return err
 			}
 			e = rest
@@ -261,7 +262,26 @@ func (c *subscriber) compare(ctx context.Context, m *mirror, ids []string, e Cha
 	if len(e.Put)+len(e.Delete) == 0 && !e.Synced {
 		return nil
 	}
-	return c.send("objects", e)
+	return c.sendChanges(e)
+}
+
+// sendChanges copies the encoded items into the event. json.Marshal would parse them again, which
+// takes longer than encoding them.
+func (c *subscriber) sendChanges(e Changes) error {
+	put := e.Put
+	e.Put = nil
+	text, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	if len(put) > 0 {
+		items := make([][]byte, len(put))
+		for i, item := range put {
+			items[i] = item.RawMessage
+		}
+		text = fmt.Appendf(bytes.TrimSuffix(text, []byte("}")), `,"put":[%s]}`, bytes.Join(items, []byte(",")))
+	}
+	return c.sendEncoded("objects", text)
 }
 
 func (c *subscriber) send(name string, data any) error {
@@ -269,6 +289,10 @@ func (c *subscriber) send(name string, data any) error {
 	if err != nil {
 		return err
 	}
+	return c.sendEncoded(name, text)
+}
+
+func (c *subscriber) sendEncoded(name string, text []byte) error {
 	digests := make([]string, len(c.mirrors))
 	for i, m := range c.mirrors {
 		digests[i] = strconv.FormatUint(m.digest, 36)

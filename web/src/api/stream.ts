@@ -2,7 +2,7 @@
 import { batch, signal } from "@preact/signals";
 import { api, type Schema } from "./client";
 import type { Collection } from "./collection";
-import { collections } from "./store";
+import { collections, vms } from "./store";
 
 export const connection = signal<"connecting" | "live" | "lost" | "signedOut">("connecting");
 export const session = signal<Schema["Session"] | undefined>(undefined);
@@ -22,20 +22,34 @@ let timer: number | undefined; // detects silence while connected, and retries o
 let failures = 0;
 let lastEventId = ""; // lets the server skip the nouns that have not changed during a reconnect
 
+// The VMs are most of a large snapshot. Unless the first page lists them, they wait until it is shown.
+let deferVMs = location.pathname !== vms.path;
+
 export function connect() {
   source?.close();
-  source = new EventSource(`/v1/events?${new URLSearchParams({ lastEventId })}`);
+  const kinds = [...collections.keys()].filter((kind) => !deferVMs || kind !== vms.kind).join();
+  source = new EventSource(`/v1/events?${new URLSearchParams({ kinds, lastEventId })}`);
   source.onerror = reconnect;
   schedule(reconnect, silenceLimit);
 
   listen("objects", apply);
   listen("usage", () => measurements.value++);
-  listen("ping", () => (failures = 0));
+  listen("ping", () => {
+    failures = 0;
+    if (deferVMs) requestVMs();
+  });
   listen("session", (current: Schema["Session"]) => {
     session.value = current;
     connection.value = "live";
     measurements.value++;
   });
+}
+
+/** requestVMs connects again after the next paint. The server then sends only the VMs. */
+function requestVMs() {
+  deferVMs = false;
+  publish();
+  requestAnimationFrame(() => setTimeout(connect));
 }
 
 export async function signOut() {

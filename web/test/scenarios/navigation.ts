@@ -114,7 +114,12 @@ export default [
     async run(page) {
       await visit(page, "/vms", "bastion");
       await page.route("**/v1/events?*", (route) =>
-        route.continue({ url: `${route.request().url()}&kinds=project` }),
+        route.continue({
+          url: route
+            .request()
+            .url()
+            .replace(/kinds=[^&]*/, "kinds=project"),
+        }),
       );
       await page.reload();
       await title(page, "bastion").waitFor();
