@@ -175,6 +175,12 @@ test-template: image ## test a cluster from a Debian system with the node packag
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
 	$(E2E) -run TestOwnTemplate
 
+.PHONY: test-upgrade
+test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
+test-upgrade: image ## test the upgrade of a cluster's add-ons; not part of test
+	@hack/install run test
+	$(E2E) -run TestUpgrade
+
 .PHONY: conformance-kubernetes
 conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox; not part of test
 	@hack/install conformance
