@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -23,10 +24,17 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
+// gcPercent is lower than Go's default, because most of a large server's heap is the store's cache,
+// which does not need as much again for garbage.
+const gcPercent = 50
+
 // Run starts a server and runs it until ctx is cancelled. It then waits up to DrainTimeout
 // for open requests, stops the controller, and closes the store. It returns an error if the
 // server cannot start or if the store fails.
 func Run(ctx context.Context, o Options) (err error) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
 	if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
