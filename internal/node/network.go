@@ -191,6 +191,8 @@ func networkFile(w model.VMNetwork, routed bool) string {
 		}
 		// Otherwise network-online.target would wait for IPv6 routers that may not exist.
 		b.WriteString("IPv6AcceptRA=no\n")
+		// Otherwise systemd-networkd would briefly remove the address that the agent already uses.
+		b.WriteString("KeepConfiguration=static\n")
 	} else {
 		b.WriteString("DHCP=ipv4\n")
 	}
