@@ -88,7 +88,11 @@ func testClusterInUse(t *testing.T, b *box) {
 	})
 	t.Run("nodes are unprivileged", func(t *testing.T) { testUnprivileged(t, b, "demo") })
 	t.Run("etcd syncs to disk", func(t *testing.T) {
-		out := b.kube(t, "demo", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].spec.containers[*].command}")
+		var out string
+		eventually(t, "the kubelet has published etcd's static pod", 3*time.Minute, func() (bool, string) {
+			out = b.kube(t, "demo", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].spec.containers[*].command}")
+			return out != "", "no pod"
+		})
 		if !strings.Contains(out, "--data-dir") || strings.Contains(out, "fsync") {
 			t.Errorf("got etcd command %s, want a data directory and no fsync option", out)
 		}

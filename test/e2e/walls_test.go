@@ -139,9 +139,10 @@ EOF`
 // identity gets no certificate of another node.
 func testImpersonation(t *testing.T, b *box, worker machine) {
 	own := strings.TrimSpace(worker.exec(t, "uname -n"))
-	if got := b.kube(t, "demo", "get", "secrets", "-n", "kube-system", "--field-selector", "type=bootstrap.kubernetes.io/token", "-o", "name"); got != "" {
-		t.Errorf("got %s, want no bootstrap tokens", got)
-	}
+	eventually(t, "no bootstrap token exists", time.Minute, func() (bool, string) { // kubeadm's has expired
+		got := b.kube(t, "demo", "get", "secrets", "-n", "kube-system", "--field-selector", "type=bootstrap.kubernetes.io/token", "-o", "name")
+		return got == "", got
+	})
 	for name, want := range map[string]string{own: "created", "demo-master-0": "forbidden"} {
 		if got := worker.exec(t, "name="+name+"\n"+requestCertificate); !strings.Contains(got, want) {
 			t.Errorf("%s requests the certificate of %s: got %q, want %q", own, name, got, want)
