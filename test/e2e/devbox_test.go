@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/wiretest"
 )
 
 // box is a devbox for one test. It does not disturb other devboxes on the machine.
@@ -52,6 +53,7 @@ func newBox(t *testing.T, number int, serverFlags ...string) *box {
 		dir: filepath.Join(fastDir(t), "box"), pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_NODE_IMAGE"), swarmImage: env(t, "PLEIAD_SWARM_IMAGE"),
 		bridge: fmt.Sprintf("ple2e%d", number), address: netip.MustParsePrefix(fmt.Sprintf("100.64.%d.1/24", 40+2*number)), port: 19443 + 100*number,
 	}
+	b.confine(t)
 	t.Cleanup(func() {
 		b.logFailure(t)
 		b.down(t)
@@ -79,6 +81,19 @@ func fastDir(t *testing.T) string {
 		t.Cleanup(func() { check(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 	}
 	return dir
+}
+
+// confine keeps the packets of the box's two subnets on this machine. For example, a restored API
+// server calls Services before its node has rules for them.
+func (b *box) confine(t *testing.T) {
+	t.Helper()
+	const script = `nft add table ip "$1"
+nft add chain ip "$1" leaving '{ type filter hook postrouting priority filter; }'
+for uplink in $(ip -o -4 route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'); do
+  nft add rule ip "$1" leaving oifname "$uplink" ip saddr "$2" drop
+done`
+	wiretest.Host.Shell(t, script, b.bridge, netip.PrefixFrom(b.address.Addr(), 23).Masked().String())
+	t.Cleanup(func() { wiretest.Host.Shell(t, `nft delete table ip "$1"`, b.bridge) })
 }
 
 // logFailure shows what the server, its clusters and the machine were doing if the test has failed.

@@ -32,6 +32,7 @@ func newLab(t *testing.T) lab {
 	}
 	t.Cleanup(func() { check(t, os.RemoveAll(b.dir)) })
 	check(t, os.Chmod(b.dir, 0o711)) // containers must reach their files
+	b.confine(t)
 	standIn, err := vcenter.Start(t.Context(), vcenter.Options{Dir: b.dir, Image: b.image, Bridge: b.bridge, Address: b.address})
 	check(t, err)
 	t.Cleanup(func() { check(t, standIn.Close()) })
