@@ -474,6 +474,7 @@ export const t = {
     Present: "Present on its host",
 
     // Tasks and their steps
+    CHANGE_CLUSTER_ADD_ONS: "Change add-ons",
     CHANGE_CLUSTER_VERSION: "Upgrade cluster",
     CHANGE_CLUSTER_VERSION_REPLACE_NODES: "Replace the nodes",
     CREATE_NETWORK: "Create subnet",
@@ -484,8 +485,12 @@ export const t = {
     EVACUATE_HOST: "Move the nodes to other hosts",
     EXIT_MAINTENANCE_MODE: "Return host to service",
     INITIATE: "Prepare the cluster",
+    MODIFY_IAM_POLICY: "Change roles",
     RESERVE_RESOURCE: "Reserve quota and capacity",
+    RESTORE_CLUSTER_VERIFY_BACKUP: "Verify the backup",
+    SET_AVAILABILITYZONE: "Set zone",
     SET_DEFAULT_NETWORK: "Set default subnet",
+    SET_IAM_POLICY: "Set roles",
     SETUP_ETCD: "Start etcd",
     SETUP_MASTER: "Start the control plane",
     SETUP_NETWORK: "Check the network and DNS",
