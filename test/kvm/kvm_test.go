@@ -46,7 +46,35 @@ func testControlPlane(t *testing.T, in *installation) {
 	if _, err := fmt.Sscanf(capacity+" "+image, "%d %d", &rootBytes, &imageBytes); err != nil || rootBytes <= imageBytes {
 		t.Errorf("got a root file system of %s bytes, want more than the image's %s bytes", capacity, image)
 	}
-	in.shell(t, "pleiad cluster delete demo")
+	t.Run("a pod uses a volume", func(t *testing.T) { testVolume(t, in) })
+	in.shell(t, "pleiad cluster delete demo --delete-volumes")
+}
+
+const podWithVolume = `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: data}
+spec:
+  volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
+  containers: [{name: main, image: "pleiad.local/busybox:1.35.0", command: [sleep, 1d], volumeMounts: [{name: data, mountPath: /data}]}]`
+
+// testVolume covers what nodes in containers do not need: the driver finds a disk by its serial
+// number, formats it, and grows its file system.
+func testVolume(t *testing.T, in *installation) {
+	t.Log(in.shell(t, `kubectl="root/usr/bin/kubectl --kubeconfig kubeconfig --cache-dir cache"
+		trap '$kubectl events --types Warning >&2' EXIT
+		"$PLEIAD" cluster add-on enable demo storage 2>&1
+		echo "$1" | $kubectl apply --validate=false -f -
+		$kubectl wait --for condition=Ready --timeout 15m pod/data
+		$kubectl exec data -- sh -ec 'echo monday >/data/file; grep " /data ext4 " /proc/mounts; ! fallocate -l 1500000000 /data/large'
+		$kubectl patch pvc data --patch 'spec: {resources: {requests: {storage: 2Gi}}}'
+		$kubectl wait --for 'jsonpath={.status.capacity.storage}=2Gi' --timeout 15m pvc/data
+		$kubectl exec data -- sh -ec 'fallocate -l 1500000000 /data/large; grep monday /data/file'`, podWithVolume))
 }
 
 func testDisk(t *testing.T, in *installation) {
