@@ -1,5 +1,9 @@
 # Combines Ginkgo's JSON reports of several runs.
 
+# left_out has the tests that need an image which we cannot build, and that image.
+def left_out:
+  {"ImageVolume should succeed with pod and pull policy of Always": "kitten, based on Alpine Linux"};
+
 def tests:
   .[].SpecReports[]? | select(.LeafNodeType == "It" and (.State | IN("passed", "failed", "panicked")))
   | {
@@ -11,13 +15,15 @@ def tests:
 # results has the last result of each test in the dry run $all.
 def results($all; reports):
   [($all | tests | .state = "not run"), (reports | tests)] | group_by(.name)
-  | map(last + {retried: (.[:-1] | any(.state == "failed"))});
+  | map(last + {retried: (.[:-1] | any(.state == "failed"))})
+  | map(.name as $name | reduce (left_out | to_entries[] | select(.key | inside($name))) as $reason
+      (.; .state = "left out" | .missing = [$reason.value]));
 
-def skip_flags: .[] | select(.state == "passed") | "--skip=\\Q\(.name)\\E$";
+def skip_flags: .[] | select(.state | IN("passed", "left out")) | "--skip=\\Q\(.name)\\E$";
 
 def count($state): "\(map(select(.state == $state)) | length) \($state)";
 
 def summary:
   (.[] | select(.state == "passed" and .retried) | "passed after an earlier failure: \(.name)"),
-  (.[] | select(.state == "failed") | "failed: \(.name)", "  missing image: \(.missing[])"),
-  "\(length) conformance tests: \(count("passed")), \(count("failed")), \(count("not run"))";
+  (.[] | select(.state | IN("failed", "left out")) | "\(.state): \(.name)", "  missing image: \(.missing[])"),
+  "\(length) conformance tests: \(count("passed")), \(count("failed")), \(count("left out")), \(count("not run"))";
