@@ -250,8 +250,8 @@ func (r *request) findAdditional() error {
 	return nil
 }
 
-// checkRanges refuses a subnet without a range, and overlapping ranges of nodes, pods and
-// services: packets would go to the wrong place.
+// checkRanges refuses a subnet without a range, and ranges of pods and services that overlap
+// each other, the subnet or its DNS servers: packets would go to the wrong place.
 func checkRanges(cl *model.Cluster, s *model.Subnet) error {
 	if s.CIDR == "" {
 		return model.Errorf(model.CodeInvalidNetworkConfig, "subnet %s has no range of addresses, which cluster nodes need", s.Name).
@@ -276,6 +276,16 @@ func checkRanges(cl *model.Cluster, s *model.Subnet) error {
 			if pa.Overlaps(pb) {
 				return model.Errorf(model.CodeInvalidNetworkConfig, "%s (%s) and %s (%s) overlap", a.field, pa, b.field, pb).
 					WithAction("choose another podCidr or serviceCidr")
+			}
+		}
+	}
+	// The nodes' firewall does not let pods reach other machines in the cluster's own ranges.
+	for _, own := range ranges[1:] {
+		prefix, _ := netip.ParsePrefix(own.cidr) // checked above; an empty range contains nothing
+		for _, server := range s.DNS {
+			if a, err := netip.ParseAddr(server); err == nil && prefix.Contains(a) {
+				return model.Errorf(model.CodeInvalidNetworkConfig, "%s (%s) contains %s, a DNS server of subnet %s", own.field, prefix, a, s.Name).
+					WithAction("choose a %s that your network does not use", own.field)
 			}
 		}
 	}
