@@ -155,7 +155,9 @@ func (d Datagram) Arrives(t *testing.T) bool {
 		if err != nil {
 			return err
 		}
-		_, err = fmt.Fprintln(conn, source)
+		if _, err = fmt.Fprintln(conn, source); errors.Is(err, unix.EPERM) {
+			err = nil // the sender's own firewall has dropped it
+		}
 		return errors.Join(err, conn.Close(), listener.SetReadDeadline(time.Now().Add(20*time.Millisecond)))
 	})
 	for lines := bufio.NewScanner(listener); lines.Scan(); {

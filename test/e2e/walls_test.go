@@ -119,7 +119,12 @@ func testWalls(t *testing.T, b *box) {
 	})
 	t.Run("a worker poses as another node", func(t *testing.T) { testImpersonation(t, b, pods[0].node) })
 	t.Run("routes and forged VXLAN", func(t *testing.T) { testIntrusion(t, attacker, pods[0], pods[1], service) })
-	t.Run("packets for unused cluster IPs", func(t *testing.T) { testLeaks(t, attacker, pods[0]) })
+	t.Run("packets for cluster IPs stay inside", func(t *testing.T) {
+		const unused, dns = "10.111.255.254", "10.96.0.10"
+		node := pods[0].node
+		testLeak(t, pods[0].Namespace, node, attacker, unused)
+		testLeak(t, node.Namespace, node, attacker, dns)
+	})
 	t.Run("network policies", func(t *testing.T) { testNetworkPolicy(t, b, pods[0], pods[1], service) })
 	b.kube(t, "demo", "delete", "service", "victim")
 	t.Run("forged VRRP", func(t *testing.T) { testForgedAdverts(t, b, attacker, master, endpoint) })
@@ -197,19 +202,19 @@ func testIntrusion(t *testing.T, attacker machine, victim, other webPod, service
 	attack(false)
 }
 
-// testLeaks routes an unused cluster IP to a neighbor, which stands in for the default gateway.
-func testLeaks(t *testing.T, neighbor machine, pod webPod) {
-	const unused = "10.111.255.254"
-	neighbor.Shell(t, `ip address add "$1/32" dev eth0`, unused)
-	defer neighbor.Shell(t, `ip address delete "$1/32" dev eth0`, unused)
-	pod.node.Shell(t, `ip route add "$1" via "$2"`, unused, neighbor.address)
-	defer pod.node.Shell(t, `ip route delete "$1"`, unused)
+// testLeak routes a cluster IP from a node to a neighbor, which stands in for the default gateway.
+// kube-proxy has no rules for the port that it sends to.
+func testLeak(t *testing.T, from wiretest.Namespace, node, neighbor machine, clusterIP string) {
+	neighbor.Shell(t, `ip address add "$1/32" dev eth0`, clusterIP)
+	defer neighbor.Shell(t, `ip address delete "$1/32" dev eth0`, clusterIP)
+	node.Shell(t, `ip route add "$1" via "$2"`, clusterIP, neighbor.address)
+	defer node.Shell(t, `ip route delete "$1"`, clusterIP)
 
-	leak := wiretest.Datagram{From: pod.Namespace, To: neighbor.Namespace, Destination: unused, Port: 9}
-	leak.Expect(t, "a pod's packet leaves the node", false)
-	pod.node.exec(t, "nft delete table inet pleiad")
-	leak.Expect(t, "a pod's packet leaves a node without a firewall", true)
-	pod.node.exec(t, "systemctl start pleiad-firewall")
+	leak := wiretest.Datagram{From: from, To: neighbor.Namespace, Destination: clusterIP, Port: 9}
+	leak.Expect(t, "a packet for "+clusterIP+" leaves the node", false)
+	node.exec(t, "nft delete table inet pleiad")
+	leak.Expect(t, "a packet for "+clusterIP+" leaves a node without a firewall", true)
+	node.exec(t, "systemctl start pleiad-firewall")
 }
 
 const onlyFriends = `
