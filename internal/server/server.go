@@ -24,8 +24,8 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// gcPercent is lower than Go's default, because most of a large server's heap is the store's cache,
-// which does not need as much again for garbage.
+// gcPercent trades CPU time for memory. Go's default of 100 lets the heap grow to twice its live
+// size, which is hundreds of megabytes in a large installation.
 const gcPercent = 50
 
 // Run starts a server and runs it until ctx is cancelled. It then waits up to DrainTimeout

@@ -1,6 +1,6 @@
 # Combines Ginkgo's JSON reports of several runs.
 
-# left_out has the tests that need an image which we cannot build, and that image.
+# left_out maps each test that cannot run here to the image that it needs.
 def left_out:
   {"ImageVolume should succeed with pod and pull policy of Always": "kitten, based on Alpine Linux"};
 

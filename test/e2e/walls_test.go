@@ -144,7 +144,7 @@ EOF`
 // identity gets no certificate of another node.
 func testImpersonation(t *testing.T, b *box, worker machine) {
 	own := strings.TrimSpace(worker.exec(t, "uname -n"))
-	eventually(t, "no bootstrap token exists", time.Minute, func() (bool, string) { // kubeadm's has expired
+	eventually(t, "no bootstrap token exists", time.Minute, func() (bool, string) { // Kubernetes deletes kubeadm's expired one
 		got := b.kube(t, "demo", "get", "secrets", "-n", "kube-system", "--field-selector", "type=bootstrap.kubernetes.io/token", "-o", "name")
 		return got == "", got
 	})
