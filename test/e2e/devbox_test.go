@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/wiretest"
 )
@@ -50,9 +51,11 @@ func env(t *testing.T, name string) string {
 func newBox(t *testing.T, number int, serverFlags ...string) *box {
 	t.Helper()
 	b := &box{
-		dir: filepath.Join(fastDir(t), "box"), pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_NODE_IMAGE"), swarmImage: env(t, "PLEIAD_SWARM_IMAGE"),
+		pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_NODE_IMAGE"), swarmImage: env(t, "PLEIAD_SWARM_IMAGE"),
 		bridge: fmt.Sprintf("ple2e%d", number), address: netip.MustParsePrefix(fmt.Sprintf("100.64.%d.1/24", 40+2*number)), port: 19443 + 100*number,
 	}
+	b.removeLeftovers(t)
+	b.dir = filepath.Join(fastDir(t), "box")
 	b.confine(t)
 	t.Cleanup(func() {
 		b.logFailure(t)
@@ -64,6 +67,20 @@ func newBox(t *testing.T, number int, serverFlags ...string) *box {
 	b.run(t, time.Minute, "flavor", "create", "-n", "small", "-k", "vm", "-c", "vm.cpu 1.25 COUNT, vm.memory 1.5 GB")
 	b.run(t, time.Minute, "flavor", "create", "-n", "tiny", "-k", "vm", "-c", "vm.cpu 0.75 COUNT, vm.memory 1.5 GB")
 	return b
+}
+
+// removeLeftovers removes the box of a test that was killed, because it still has the bridge.
+func (b *box) removeLeftovers(t *testing.T) {
+	t.Helper()
+	daemons := must(lxdhost.Users(b.bridge))
+	if len(daemons) == 0 {
+		return
+	}
+	dir := filepath.Dir(daemons[0])
+	t.Logf("removing the devbox that an earlier test left in %s", dir)
+	b.run(t, 5*time.Minute, "devbox", "down", "--dir", dir)
+	_ = unix.Unmount(filepath.Dir(dir), unix.MNT_DETACH) // it is not always in memory
+	check(t, os.Remove(filepath.Dir(dir)))
 }
 
 // fastDir returns a temporary directory, in memory if the machine has enough. Nodes read and write
@@ -88,6 +105,7 @@ func fastDir(t *testing.T) string {
 func (b *box) confine(t *testing.T) {
 	t.Helper()
 	const script = `nft add table ip "$1"
+nft flush table ip "$1"
 nft add chain ip "$1" leaving '{ type filter hook postrouting priority filter; }'
 for uplink in $(ip -o -4 route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'); do
   nft add rule ip "$1" leaving oifname "$uplink" ip saddr "$2" drop

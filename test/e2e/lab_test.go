@@ -1,18 +1,18 @@
 package e2e
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere/vspheretest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/test/vcenter"
@@ -32,6 +32,7 @@ func newLab(t *testing.T) lab {
 	}
 	t.Cleanup(func() { check(t, os.RemoveAll(b.dir)) })
 	check(t, os.Chmod(b.dir, 0o711)) // containers must reach their files
+	lxdtest.RemoveDaemons(t, b.bridge)
 	b.confine(t)
 	standIn, err := vcenter.Start(t.Context(), vcenter.Options{Dir: b.dir, Image: b.image, Bridge: b.bridge, Address: b.address})
 	check(t, err)
@@ -39,12 +40,14 @@ func newLab(t *testing.T) lab {
 
 	data, ready := filepath.Join(b.dir, "server"), filepath.Join(b.dir, "server.ready")
 	listen := netip.AddrPortFrom(b.address.Addr(), uint16(b.port))
-	server, err := process.Start(filepath.Join(b.dir, "server.log"), nil, b.pleiad, "server",
+	// The shell stops the server when its input closes, which also happens if this test is killed.
+	server := exec.Command("sh", "-c", `"$@" >"$0" 2>&1 & read -r _; kill $!; wait`, filepath.Join(b.dir, "server.log"), b.pleiad, "server",
 		"--data-dir", data, "--listen", listen.String(), "--advertise", listen.Addr().String(), "--ready-file", ready)
-	check(t, err)
+	input := must(server.StdinPipe())
+	check(t, server.Start())
 	t.Cleanup(func() {
 		b.logFailure(t)
-		check(t, server.Stop(context.Background(), syscall.SIGTERM, time.Minute))
+		check(t, errors.Join(input.Close(), server.Wait()))
 	})
 	var fingerprint []byte
 	eventually(t, "the server is ready", 2*time.Minute, func() (bool, string) {

@@ -74,6 +74,9 @@ func (c Config) checkConflicts() error {
 	}
 	for _, i := range ifaces {
 		if i.Name == c.Bridge {
+			if users, _ := Users(c.Bridge); len(users) > 0 {
+				return fmt.Errorf("bridge %s belongs to the daemon in %s: take it down, or choose another name for the bridge", c.Bridge, users[0])
+			}
 			return fmt.Errorf("interface %s already exists: choose another name for the bridge", c.Bridge)
 		}
 		addrs, err := i.Addrs()

@@ -59,8 +59,15 @@ func TestUpAndDown(t *testing.T) {
 	if _, err := lxdhost.Up(t.Context(), overlapping, nil); err == nil || !strings.Contains(err.Error(), "overlaps") {
 		t.Errorf("Up with an overlapping network: got error %v", err)
 	}
+	overlapping.Bridge = first.Config.Bridge
+	if _, err := lxdhost.Up(t.Context(), overlapping, nil); err == nil || !strings.Contains(err.Error(), first.Config.Dir) {
+		t.Errorf("Up with the bridge of another daemon: got error %v, want that daemon's directory in it", err)
+	}
 
 	second := lxdtest.StartSecond(t, first)
+	if got, err := lxdhost.Users(first.Config.Bridge); err != nil || !slices.Equal(got, []string{first.Config.Dir, second.Config.Dir}) {
+		t.Errorf("got users %q and error %v, want both daemons", got, err)
+	}
 	a := runVM(t, first, image, "100.64.212.10")
 	b := runVM(t, second, image, "")
 	checkReachable(t, a)

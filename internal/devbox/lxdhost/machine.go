@@ -100,6 +100,20 @@ func lockMachine() (*os.File, error) {
 	}
 }
 
+// Users returns the directories of the daemons that use a bridge, whether they run or not. The
+// daemon that created the bridge comes first.
+func Users(bridge string) (dirs []string, err error) {
+	err = withMachine(func(m *machine) error {
+		for _, dir := range m.Users {
+			if st, err := readState(dir); err == nil && st.Config.Bridge == bridge {
+				dirs = append(dirs, dir)
+			}
+		}
+		return nil
+	})
+	return dirs, err
+}
+
 // prepareMachine makes the machine ready for a daemon, and registers the daemon.
 func prepareMachine(ctx context.Context, c Config, progress func(string)) error {
 	return withMachine(func(m *machine) error {

@@ -17,6 +17,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -110,6 +111,9 @@ func start(t testing.TB, c lxdhost.Config, parent string) Host {
 	if testing.Short() {
 		t.Skip("needs LXD")
 	}
+	if c.CreateBridge {
+		RemoveDaemons(t, c.Bridge)
+	}
 	// The paths of t.TempDir are too long for sockets.
 	dir, err := os.MkdirTemp(parent, "pllxd")
 	if err != nil {
@@ -133,6 +137,21 @@ func start(t testing.TB, c lxdhost.Config, parent string) Host {
 		t.Fatalf("start LXD: %v", err)
 	}
 	return Host{Daemon: d, Config: c}
+}
+
+// RemoveDaemons removes a bridge and the daemons on it, which a test that was killed leaves behind.
+func RemoveDaemons(t testing.TB, bridge string) {
+	t.Helper()
+	dirs, err := lxdhost.Users(bridge)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range slices.Backward(dirs) {
+		t.Logf("removing the daemon that an earlier test left in %s", dir)
+		if err := lxdhost.Down(t.Context(), dir, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // parentDir returns where to create a daemon's directory: in memory if there is enough.
