@@ -5,9 +5,9 @@
 //
 // A [Collection] holds the objects of one type. It is declared once, as a
 // package-level variable, with a [Schema] that defines the object's id, its unique
-// keys and its indexes. Objects are stored as JSON, encrypted with AES-256-GCM (see
-// [Sealer]) and tagged with the version of their schema. Lists are sorted by id, so
-// time-ordered ids (UUIDv7) list objects in order of creation.
+// keys and its indexes. Objects are stored as JSON, compressed if they are large,
+// encrypted with AES-256-GCM (see [Sealer]) and tagged with the version of their schema.
+// Lists are sorted by id, so time-ordered ids (UUIDv7) list objects in order of creation.
 //
 // # Reads
 //

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -144,10 +145,19 @@ func TestMinFreeReserve(t *testing.T) {
 	must(t, s, func(tx *Tx) error { return accounts.Delete(tx, "a") })
 }
 
+// noise returns text of about this size that compression hardly shrinks.
+func noise(size int) string {
+	var b strings.Builder
+	for b.Len() < size {
+		b.WriteString(rand.Text())
+	}
+	return b.String()
+}
+
 // TestQuota checks the error when etcd exceeds its quota.
 func TestQuota(t *testing.T) {
 	s := open(t, startExternal(t, 1, 1<<20).options(t))
-	load := strings.Repeat("x", 200<<10)
+	load := noise(200 << 10)
 	var err error
 	for i := 0; err == nil && i < 500; i++ {
 		_, err = s.Update(testContext(t), "", func(tx *Tx) error {
@@ -192,7 +202,7 @@ func TestDiskFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.etcd.minFree = 0 // otherwise the store may notice the full disk before etcd does
-	load := strings.Repeat("x", 900<<10)
+	load := noise(900 << 10)
 	stored := 0
 	for ; err == nil; stored++ {
 		_, err = s.Update(testContext(t), "", func(tx *Tx) error {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/klauspost/compress/zstd"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -53,8 +54,19 @@ type Sealer interface {
 // Nonces are random, so a key is good for 2^32 values: more than a year at 100 writes per
 // second. Rotate the key before that.
 const (
-	sealFormat = 1
-	nonceSize  = 12
+	formatPlain      = 1
+	formatCompressed = 2 // with zstd, before the encryption
+	nonceSize        = 12
+	// compressFrom is the size from which compression pays. etcd copies each value several times,
+	// and keeps its old versions for minutes.
+	compressFrom = 1 << 10
+)
+
+// The options are valid. A small window keeps each encoder small.
+var (
+	compressor, _ = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(64<<10),
+		zstd.WithEncoderConcurrency(4), zstd.WithEncoderCRC(false))
+	decompressor, _ = zstd.NewReader(nil)
 )
 
 func seal(s Sealer, key string, version int, plain []byte) ([]byte, error) {
@@ -62,8 +74,12 @@ func seal(s Sealer, key string, version int, plain []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	format := byte(formatPlain)
+	if len(plain) >= compressFrom {
+		format, plain = formatCompressed, compressor.EncodeAll(plain, nil)
+	}
 	out := make([]byte, 0, 1+binary.MaxVarintLen64+len(id)+nonceSize+len(plain)+aead.Overhead())
-	out = append(out, sealFormat)
+	out = append(out, format)
 	out = binary.AppendUvarint(out, uint64(version))
 	out = append(out, id[:]...)
 	header := len(out)
@@ -75,7 +91,7 @@ func seal(s Sealer, key string, version int, plain []byte) ([]byte, error) {
 // sealHeader parses the unauthenticated header of a sealed value and returns the schema
 // version, the key id and the header's size.
 func sealHeader(sealed []byte) (version int, id KeyID, size int, err error) {
-	if len(sealed) == 0 || sealed[0] != sealFormat {
+	if len(sealed) == 0 || sealed[0] != formatPlain && sealed[0] != formatCompressed {
 		return 0, id, 0, fmt.Errorf("%w: unknown format", ErrCorrupt)
 	}
 	v, n := binary.Uvarint(sealed[1:])
@@ -109,6 +125,11 @@ func unseal(s Sealer, key string, sealed []byte) (version int, plain []byte, err
 	plain, err = aead.Open(nil, nonce, box, additional(sealed[:header], key))
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w: authentication failed", ErrCorrupt)
+	}
+	if sealed[0] == formatCompressed {
+		if plain, err = decompressor.DecodeAll(plain, nil); err != nil {
+			return 0, nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
+		}
 	}
 	return version, plain, nil
 }

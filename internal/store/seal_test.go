@@ -52,6 +52,22 @@ func TestSeal(t *testing.T) {
 	}
 }
 
+func TestSealCompressesLargeValues(t *testing.T) {
+	f := newKeyFile(t)
+	plain := bytes.Repeat([]byte(`{"id":"a"},`), 50_000)
+	sealed, err := seal(f, "k", 1, plain)
+	if err != nil || len(sealed) > len(plain)/10 {
+		t.Fatalf("got %d bytes and error %v, want at most a tenth of %d", len(sealed), err, len(plain))
+	}
+	if _, got, err := unseal(f, "k", sealed); err != nil || !bytes.Equal(got, plain) {
+		t.Errorf("got %d bytes and error %v, want the original %d", len(got), err, len(plain))
+	}
+	sealed[0] = formatPlain
+	if _, _, err := unseal(f, "k", sealed); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("changed format: got error %v, want ErrCorrupt", err)
+	}
+}
+
 func TestKeyFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	f := keyFile(t, path)
