@@ -151,12 +151,20 @@ const (
 
 // Hash returns a hash of the step's content.
 func (s Step) Hash() string {
-	b, err := json.Marshal(s)
-	if err != nil { // cannot happen: JSON can encode all fields of a Step
+	h := sha256.New()
+	// Every decision hashes all steps, and json.Marshal would copy them.
+	if err := json.NewEncoder(withoutNewline{h}).Encode(s); err != nil { // cannot happen: JSON can encode all fields of a Step
 		panic(err)
 	}
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:8])
+	return hex.EncodeToString(h.Sum(nil)[:8])
+}
+
+// withoutNewline drops the newline that a json.Encoder writes after a value.
+type withoutNewline struct{ io.Writer }
+
+func (w withoutNewline) Write(p []byte) (int, error) {
+	_, err := w.Writer.Write(bytes.TrimSuffix(p, []byte("\n")))
+	return len(p), err
 }
 
 // Hash returns a hash of the plan's content.

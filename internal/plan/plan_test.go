@@ -89,6 +89,14 @@ func TestParseAndValidateRefuseInvalidPlans(t *testing.T) {
 	}
 }
 
+// The agents of older images calculate the same hashes as the controller.
+func TestHashIsStable(t *testing.T) {
+	step := Step{ID: "a", Title: "<\n", Files: []File{{Path: "/a", Mode: "0600", Content: []byte("x")}}}
+	if got, want := step.Hash(), "e807c782295d2500"; got != want {
+		t.Errorf("got hash %s, want %s", got, want)
+	}
+}
+
 func TestHashDependsOnContent(t *testing.T) {
 	p := sample()
 	seen := map[string]string{p.Hash(): "the unchanged plan"}
