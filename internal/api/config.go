@@ -56,8 +56,8 @@ type Config struct {
 	Metrics *prometheus.Registry
 	// Healthy returns an error if the server cannot do its work.
 	Healthy func(context.Context) error
-	// Stopping ends event streams and long polls when it is closed.
-	Stopping <-chan struct{}
+	// Life ends when the server begins to stop. Event streams and long polls end with it.
+	Life context.Context
 	// HeartbeatInterval is how often nodes should send heartbeats; 0 means 10 seconds.
 	HeartbeatInterval time.Duration
 }

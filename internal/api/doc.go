@@ -29,7 +29,7 @@
 // # Concurrency
 //
 // The handler is safe for concurrent use and keeps no goroutine longer than the
-// request. Event streams and long polls end when Config.Stopping is closed, so
+// request. Event streams and long polls end with Config.Life, so
 // that they do not delay the shutdown of the http.Server. All other requests have
 // a deadline, except uploads and backups, which only have to make progress.
 package api

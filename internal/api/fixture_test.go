@@ -114,11 +114,11 @@ type fixture struct {
 	ops    *calls
 	node   *fakeNodes
 	log    *bytes.Buffer
-	stop   chan struct{}
+	stop   context.CancelFunc
 	ca     *authority
 }
 
-func newConfig(c *calls, nodes *fakeNodes, log io.Writer, stop chan struct{}) Config {
+func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) Config {
 	return Config{
 		Services: Services{
 			Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
@@ -138,10 +138,10 @@ func newConfig(c *calls, nodes *fakeNodes, log io.Writer, stop chan struct{}) Co
 			}
 			return "", errors.New("not a node")
 		},
-		Info:     model.Info{BaseVersion: "1.1.1", FullVersion: "1.1.1+test", NetworkType: "PHYSICAL"},
-		Auth:     model.AuthInfo{Enabled: true},
-		Logger:   slog.New(slog.NewJSONHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		Stopping: stop,
+		Info:   model.Info{BaseVersion: "1.1.1", FullVersion: "1.1.1+test", NetworkType: "PHYSICAL"},
+		Auth:   model.AuthInfo{Enabled: true},
+		Logger: slog.New(slog.NewJSONHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Life:   life,
 	}
 }
 
@@ -158,8 +158,9 @@ func (l *lockedWriter) Write(p []byte) (int, error) {
 }
 
 func newFixture(t testing.TB) *fixture {
-	f := &fixture{t: t, ops: &calls{}, node: &fakeNodes{}, log: &bytes.Buffer{}, stop: make(chan struct{}), ca: newAuthority(t)}
-	f.api = newServer(newConfig(f.ops, f.node, &lockedWriter{w: f.log}, f.stop))
+	life, stop := context.WithCancel(t.Context())
+	f := &fixture{t: t, ops: &calls{}, node: &fakeNodes{}, log: &bytes.Buffer{}, stop: stop, ca: newAuthority(t)}
+	f.api = newServer(newConfig(life, f.ops, f.node, &lockedWriter{w: f.log}))
 	f.Server = httptest.NewUnstartedServer(f.api.handler())
 	f.Server.EnableHTTP2 = true
 	f.Server.TLS = &tls.Config{ClientAuth: tls.VerifyClientCertIfGiven, ClientCAs: f.ca.pool}

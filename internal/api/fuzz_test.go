@@ -38,7 +38,7 @@ func FuzzNodeBodies(f *testing.F) {
 		f.Add(i, []byte(`{"NODEID":"2","nodeId":"1"} {}`))
 	}
 	node := &fakeNodes{}
-	handler := unlimited(newConfig(&calls{}, node, &strings.Builder{}, nil))
+	handler := unlimited(newConfig(f.Context(), &calls{}, node, &strings.Builder{}))
 	connection := &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{{Subject: pkix.Name{CommonName: "node-1"}}}}}
 	f.Fuzz(func(t *testing.T, target int, body []byte) {
 		if target < 0 || target >= len(paths) {
@@ -69,7 +69,7 @@ func FuzzStrangers(f *testing.F) {
 	f.Add("GET", "/v1//flavors?pageSize=%zz", "Basic YWRtaW46YWRtaW4=", "\x00")
 	f.Add("TRACE", "/v1/tenants;a=b", "Bearer \xff admin", strings.Repeat("x", 65))
 	ops, log := &calls{}, &strings.Builder{}
-	api := newServer(newConfig(ops, &fakeNodes{}, log, nil))
+	api := newServer(newConfig(f.Context(), ops, &fakeNodes{}, log))
 	handler := api.handler()
 	isPublic, routes := map[string]bool{}, http.NewServeMux()
 	for _, rt := range api.routes {

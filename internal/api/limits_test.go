@@ -59,7 +59,7 @@ func TestStrangersCannotBlockRenewals(t *testing.T) {
 
 // A list that finds nothing for its caller still has to examine every object.
 func TestLongScansCount(t *testing.T) {
-	c, now := newConfig(&calls{}, &fakeNodes{}, io.Discard, nil), time.Now()
+	c, now := newConfig(t.Context(), &calls{}, &fakeNodes{}, io.Discard), time.Now()
 	c.Authenticator = namedTokens{}
 	for i := range scanSize {
 		add(&c, tasks, fmt.Sprintf("z%04d", i), model.Task{})

@@ -78,7 +78,7 @@ func TestNodePlanStopping(t *testing.T) {
 		r := n.do("GET", wire.PathPlan+"?wait=1m", "", nil)
 		answered <- r.StatusCode
 	}()
-	close(f.stop)
+	f.stop()
 	if status := <-answered; status != http.StatusNoContent {
 		t.Errorf("got status %d, want 204", status)
 	}

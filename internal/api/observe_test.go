@@ -108,7 +108,7 @@ func FuzzBodies(f *testing.F) {
 	f.Add(0, []byte(`{"name":1e999}`))
 	f.Add(0, []byte("{\"name\":\"\xff\"}"))
 	f.Add(1, []byte(`{"name":"a","limits":[[[[{}]]]]}`))
-	handler := unlimited(newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil))
+	handler := unlimited(newConfig(f.Context(), &calls{}, &fakeNodes{}, &strings.Builder{}))
 	f.Fuzz(func(t *testing.T, target int, body []byte) {
 		if target < 0 || target >= len(targets) {
 			return
@@ -141,7 +141,7 @@ func FuzzPageLink(f *testing.F) {
 	_, token, _ := strings.Cut(c.link(), "=")
 	f.Add(token, "3")
 	f.Add("", "0")
-	handler := New(newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil))
+	handler := New(newConfig(f.Context(), &calls{}, &fakeNodes{}, &strings.Builder{}))
 	f.Fuzz(func(t *testing.T, link, size string) {
 		r := httptest.NewRequest("GET", "/v1/flavors", nil)
 		q := r.URL.Query()

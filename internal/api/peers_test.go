@@ -34,8 +34,8 @@ func (fakePeers) ExportImage(id string, w io.Writer) error {
 // replicaFixture is a server that accepts the certificates of replicas. current is its
 // Config.Current.
 func replicaFixture(t *testing.T, current func(context.Context) error) *fixture {
-	f := &fixture{t: t, ops: &calls{}, node: &fakeNodes{}, log: &bytes.Buffer{}, stop: make(chan struct{}), ca: newAuthority(t)}
-	config := newConfig(f.ops, f.node, &lockedWriter{w: f.log}, f.stop)
+	f := &fixture{t: t, ops: &calls{}, node: &fakeNodes{}, log: &bytes.Buffer{}, ca: newAuthority(t)}
+	config := newConfig(t.Context(), f.ops, f.node, &lockedWriter{w: f.log})
 	config.ReplicaCertificate = func(c *x509.Certificate) bool { return strings.HasPrefix(c.Subject.CommonName, "replica") }
 	config.Peers, config.Current = fakePeers{}, current
 	f.api = newServer(config)

@@ -49,7 +49,7 @@ func TestPausedSystem(t *testing.T) {
 // Tenants and projects are shown with information from other objects. The stored objects
 // stay unchanged.
 func TestRelated(t *testing.T) {
-	config := newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil)
+	config := newConfig(t.Context(), &calls{}, &fakeNodes{}, &strings.Builder{})
 	lines := []model.QuotaLineItem{{Key: "vm", Value: 3, Unit: model.UnitCount}}
 	used := []model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}}
 	itemsOf(config, deployments)[0].Auth.SecurityGroups = []string{"operators"}
@@ -88,7 +88,7 @@ func TestRelated(t *testing.T) {
 
 // The list of port groups contains each network of the hosts once, even across pages.
 func TestPortGroups(t *testing.T) {
-	config := newConfig(&calls{}, &fakeNodes{}, &strings.Builder{}, nil)
+	config := newConfig(t.Context(), &calls{}, &fakeNodes{}, &strings.Builder{})
 	all := memory[model.Host]{id: hosts.id}
 	for _, h := range []struct{ id, tag, networks string }{{"1", "CLOUD", "br0 br2"}, {"2", "MGMT", "br1 br0"}, {"3", "CLOUD", ""}} {
 		all.items = append(all.items, &model.Host{Meta: model.Meta{ID: h.id}, UsageTags: []string{h.tag},

@@ -84,7 +84,7 @@ func add[T any](c *Config, n *noun[T], id string, v T) {
 
 func newSociety() *society {
 	s := &society{ops: &calls{watch: completedTask}, callers: []string{"no-role", "system-group", "tenant-group", "project-group"}}
-	c := newConfig(s.ops, &fakeNodes{}, io.Discard, nil)
+	c := newConfig(context.Background(), s.ops, &fakeNodes{}, io.Discard)
 	c.Logger, c.Authenticator = nil, namedTokens{fakeTokens{s.ops}}
 	c.Audit = s
 	c.Current = func(ctx context.Context) error {

@@ -58,6 +58,9 @@ func newServer(cfg Config) *server {
 	if cfg.HeartbeatInterval == 0 {
 		cfg.HeartbeatInterval = 10 * time.Second
 	}
+	if cfg.Life == nil {
+		cfg.Life = context.Background()
+	}
 	if cfg.Metrics == nil {
 		cfg.Metrics = prometheus.NewRegistry()
 	}
@@ -96,17 +99,10 @@ var errStopping = errors.New("the server is stopping")
 // must call release.
 func (s *server) untilStopping(ctx context.Context) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	var watch sync.WaitGroup
-	watch.Go(func() {
-		select {
-		case <-s.Stopping:
-			cancel(errStopping)
-		case <-ctx.Done():
-		}
-	})
+	stop := context.AfterFunc(s.Life, func() { cancel(errStopping) })
 	return ctx, func() {
+		stop()
 		cancel(nil)
-		watch.Wait()
 	}
 }
 

@@ -84,7 +84,7 @@ func TestEvents(t *testing.T) {
 // The stream and the watch end when the server stops or the client disconnects.
 func TestEventsEnd(t *testing.T) {
 	for name, end := range map[string]func(*fixture, *http.Response){
-		"server": func(f *fixture, _ *http.Response) { close(f.stop) },
+		"server": func(f *fixture, _ *http.Response) { f.stop() },
 		"client": func(_ *fixture, r *http.Response) { r.Body.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {

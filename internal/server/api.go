@@ -39,12 +39,12 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 			BaseVersion: o.Version, FullVersion: o.Version + "+" + o.Commit, GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
 			Drivers: o.Connectors.Names(), DriverSettings: settings, ClusterTypes: o.Kinds.Types(),
 		},
-		Auth:     model.AuthInfo{Enabled: true, Providers: providers.List()},
-		Logger:   o.Logger,
-		Page:     o.Page,
-		Metrics:  registry,
-		Healthy:  health.check,
-		Stopping: ctx.Done(),
+		Auth:    model.AuthInfo{Enabled: true, Providers: providers.List()},
+		Logger:  o.Logger,
+		Page:    o.Page,
+		Metrics: registry,
+		Healthy: health.check,
+		Life:    ctx,
 	}
 }
 

@@ -121,7 +121,7 @@ func newIdentity(t testing.TB) *control.Identity {
 func config(ctx context.Context, st *store.Store, c *control.Controller) api.Config {
 	return api.Config{
 		Services: api.ServicesOf(c),
-		Store:    st, Status: c.Status, Nodes: c.Nodes, Authenticator: admin{}, Stopping: ctx.Done(),
+		Store:    st, Status: c.Status, Nodes: c.Nodes, Authenticator: admin{}, Life: ctx,
 		NodeFromCertificate: func(*x509.Certificate) (string, error) { return "", errors.New("not a node") },
 		Info:                model.Info{BaseVersion: "1.1.1", FullVersion: "1.1.1+test", NetworkType: "PHYSICAL"},
 		Auth:                model.AuthInfo{Enabled: true},
