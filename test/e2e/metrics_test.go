@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // busy uses five times the CPU that it requests.
@@ -45,4 +47,8 @@ func testMetrics(t *testing.T, b *box) {
 		return err == nil && strings.Contains(out, `"desiredReplicas":2`), out
 	})
 	t.Logf("CPU and memory of the add-ons' pods:\n%s", b.kube(t, "demo", "top", "pods", "-A", "--selector", "tier!=control-plane,app!=busy"))
+	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", "demo") {
+		status := b.machine(t, v).exec(t, `grep -E '^(VmRSS|RssAnon):' /proc/$(systemctl show --value -p MainPID pleiad-agent)/status`)
+		t.Logf("memory of the agent on %s: %s", v.Name, strings.Join(strings.Fields(status), " "))
+	}
 }
