@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -64,6 +65,40 @@ func testRollback(t *testing.T, b *box) {
 		t.Errorf("got the containers %s, want %s to keep running", got, running)
 	}
 	b.kube(t, "demo", "delete", "configmap", "later")
+}
+
+// testRecovery restores a cluster of one node that runs the README's application: first in place,
+// and then into a new cluster after deleting it.
+func testRecovery(t *testing.T, b *box, cluster string) {
+	volume := get[model.Disk](t, b, "disk", "show", cluster+"/default/web")
+	b.run(t, 5*time.Minute, "cluster", "backup", "create", cluster, "--name", "web")
+	b.run(t, 8*time.Minute, "cluster", "backup", "restore", "web")
+	awaitStarts(t, b, cluster, 2)
+
+	b.run(t, 5*time.Minute, "cluster", "delete", cluster, "--keep-volumes")
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "heir", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--from-backup", "web")
+	b.run(t, time.Minute, "disk", "assign", volume.ID, "--cluster", "heir")
+	awaitStarts(t, b, "heir", 3)
+	b.run(t, 5*time.Minute, "cluster", "delete", "heir", "--delete-volumes")
+	b.run(t, time.Minute, "cluster", "backup", "delete", "web")
+}
+
+// awaitStarts waits until the README's application answers over TLS. Its page has a line for each
+// time that it started with its volume.
+func awaitStarts(t *testing.T, b *box, cluster string, want int) {
+	t.Helper()
+	c, began := get[model.Cluster](t, b, "cluster", "show", cluster), time.Now()
+	address := c.AddOn("ingress").Addresses[0]
+	client := ingressClient(t, b, cluster, address)
+	eventually(t, "the application has started "+model.Count(want, "time"), 8*time.Minute, func() (bool, string) {
+		page, err := fetch(client, "https://"+address)
+		if strings.Count(page, "started on") >= want {
+			return true, ""
+		}
+		pods, _ := b.tryKube(t, cluster, "", "get", "pods", "-A")
+		return false, fmt.Sprint(page, " ", err, "\n", pods)
+	})
+	t.Logf("the application in %s answered after %.1f s", cluster, time.Since(began).Seconds())
 }
 
 // checkSaved checks that a cluster can decrypt the secret, and runs the deployment.

@@ -19,10 +19,10 @@ import (
 func example(name string) string { return string(must(os.ReadFile("../../examples/" + name))) }
 
 // ingressClient returns a client that sends all requests to the ingress, and trusts only the cluster's CA.
-func ingressClient(t *testing.T, b *box, address string) *http.Client {
+func ingressClient(t *testing.T, b *box, cluster, address string) *http.Client {
 	t.Helper()
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(b.run(t, time.Minute, "cluster", "ca", "demo")))
+	roots.AppendCertsFromPEM([]byte(b.run(t, time.Minute, "cluster", "ca", cluster)))
 	return &http.Client{Timeout: time.Minute, Transport: &http.Transport{
 		TLSClientConfig:   &tls.Config{RootCAs: roots},
 		DisableKeepAlives: true, // Go would retry a request that fails on a reused connection
@@ -43,7 +43,7 @@ func awaitPage(t *testing.T, client *http.Client, url, want string) {
 
 // testIngress switches the example from blue to green under load.
 func testIngress(t *testing.T, b *box) {
-	client := ingressClient(t, b, b.enable(t, "ingress", "--set", "ingress.domains=green.example.com").Addresses[0])
+	client := ingressClient(t, b, "demo", b.enable(t, "ingress", "--set", "ingress.domains=green.example.com").Addresses[0])
 	defer b.apply(t, example("blue-green.yaml"))()
 	b.kube(t, "demo", "create", "ingress", "green", "--rule", "green.example.com/*=green:80")
 	defer b.kube(t, "demo", "delete", "ingress", "green")
@@ -115,7 +115,7 @@ func (l *load) count(n int) map[string]int {
 func testWebExample(t *testing.T, b *box) {
 	b.enable(t, "storage")
 	address := b.enable(t, "ingress").Addresses[0]
-	client, began := ingressClient(t, b, address), time.Now()
+	client, began := ingressClient(t, b, "demo", address), time.Now()
 	defer b.apply(t, example("web.yaml"))()
 	awaitPage(t, client, "https://"+address, "started on")
 	t.Logf("the example answered %.1f s after it was applied", time.Since(began).Seconds())

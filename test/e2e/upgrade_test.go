@@ -24,7 +24,7 @@ func TestUpgrade(t *testing.T) {
 	b.enable(t, "hello", "--set", "hello.name=Ada")
 	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
 	address := b.enable(t, "ingress").Addresses[0]
-	client, url := ingressClient(t, b, address), "https://"+address
+	client, url := ingressClient(t, b, "demo", address), "https://"+address
 	b.apply(t, example("web.yaml"))
 	awaitPage(t, client, url, "started on")
 	before := must(fetch(client, url))

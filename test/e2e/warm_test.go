@@ -8,8 +8,9 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// testWarmClusters claims a cluster with the default add-ons, and runs the README's application on it.
 func testWarmClusters(t *testing.T, b *box) {
-	const settings = " --type KUBERNETES --worker-count 0 --vm-flavor small --add-on none"
+	const settings = " --type KUBERNETES --worker-count 0 --vm-flavor small"
 	b.run(t, time.Minute, strings.Fields("warm-pool create --name ready"+settings)...)
 	eventually(t, "the pool is filled", 10*time.Minute, func() (bool, string) {
 		pool := get[model.WarmPool](t, b, "warm-pool", "show", "ready")
@@ -31,6 +32,13 @@ func testWarmClusters(t *testing.T, b *box) {
 		return len(get[[]model.Cluster](t, b, "warm-pool", "list-clusters", "ready")) == 1, "no cluster"
 	})
 	b.run(t, 5*time.Minute, "warm-pool", "delete", "ready")
-	b.kube(t, "instant", "create", "namespace", "outlives-the-pool")
-	b.run(t, 5*time.Minute, "cluster", "delete", "instant")
+
+	// The add-ons must use the new owner's quota and the new name's certificate.
+	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "instant")
+	b.kube(t, "instant", "apply", "-f", "../../examples/web.yaml")
+	awaitStarts(t, b, "instant", 1)
+	if got := get[model.Disk](t, b, "disk", "show", "instant/default/web"); got.ProjectID != claimed.ProjectID {
+		t.Errorf("got a volume in project %s, want %s", got.ProjectID, claimed.ProjectID)
+	}
+	t.Run("its volume survives a restore and the cluster", func(t *testing.T) { testRecovery(t, b, "instant") })
 }
