@@ -140,6 +140,15 @@ func TestClusterCreateFlags(t *testing.T) {
 	}
 }
 
+func TestWarmPoolRefusesFlagsOfOneCluster(t *testing.T) {
+	c := loggedIn(t, newTestServer(t))
+	for _, flag := range []string{"--dry-run", "--from-backup=" + goneID, "--batchSize=2"} {
+		if _, stderr, code := c.run("", "warm-pool", "create", "-n", "small", "-k", "KUBERNETES", "-c", "1", flag); code != ExitUsage {
+			t.Errorf("%s: got exit %d and %q, want exit %d", flag, code, stderr, ExitUsage)
+		}
+	}
+}
+
 func TestHostAndSubnetCreateFlags(t *testing.T) {
 	server := newTestServer(t)
 	server.zones.put(model.Zone{Meta: meta("rack-1", "first")})

@@ -64,6 +64,10 @@ func clusterCreate(s *session) *cobra.Command {
 		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the cluster")
 	})
 	addClusterFlags(s, c, &flags, &spec)
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
+		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup whose objects the cluster starts with")
+		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
+	})
 	noWaitFlag(c, &flags.noWait)
 	c.Flags().BoolVar(&spec.Cold, "cold", false, "build the cluster even if a warm one fits")
 	flagGroup(c, "Network", func(f *pflag.FlagSet) {
@@ -75,7 +79,7 @@ func clusterCreate(s *session) *cobra.Command {
 	s.scope.addFlags(c, inProject)
 	clusterBackups.completeFlag(s, c, "from-backup")
 	clusters.completeFlag(s, c, "etcd-of")
-	addPhotonFlags(c, flags.properties)
+	addPhotonFlags(c, flags.properties, &spec)
 	return c
 }
 
@@ -85,8 +89,6 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 		f.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster, such as KUBERNETES or SWARM")
 		f.IntVarP(&flags.workers, "worker-count", "c", 1, "`NUMBER` of workers")
 		f.IntVar(&flags.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
-		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup whose objects the cluster starts with")
-		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
 	})
 	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
@@ -97,7 +99,6 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 		f.StringVar(&spec.Version, "version", "", "required `VERSION` of the cluster software (default: the version of the image)")
 		f.StringVar(&spec.AntiAffinity, "anti-affinity", "", "`MODE`: strict never places two nodes of a role on the same host; preferred avoids it (default preferred)")
 		f.BoolVar(&flags.converged, "converged", false, "run workloads on the control plane nodes, too")
-		f.IntVar(&spec.WorkerBatchExpansionSize, "batchSize", 0, "`NUMBER` of workers to add at a time")
 	})
 	flags.addOns.add(s, c)
 	flagGroup(c, "Network", func(f *pflag.FlagSet) {
@@ -123,7 +124,7 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 }
 
 // addPhotonFlags adds the flags that "cluster create" has only for compatibility with Photon.
-func addPhotonFlags(c *cobra.Command, properties map[string]*string) {
+func addPhotonFlags(c *cobra.Command, properties map[string]*string, spec *model.ClusterCreateSpec) {
 	alias(c, "worker-count", "slave-count/s")
 	alias(c, "control-plane", "number-of-masters")
 	alias(c, "etcd", "number-of-etcds")
@@ -133,6 +134,8 @@ func addPhotonFlags(c *cobra.Command, properties map[string]*string) {
 		properties[p.property] = c.Flags().String(p.flag, "", "extended property "+p.property)
 		must(c.Flags().MarkHidden(p.flag))
 	}
+	c.Flags().IntVar(&spec.WorkerBatchExpansionSize, "batchSize", 0, "no effect: all workers are created at once")
+	must(c.Flags().MarkHidden("batchSize"))
 	refuse(c, "Nodes run no SSH server; an agent manages them", "ssh-key")
 	refuse(c, "Only Harbor needs it, which Pleiad does not offer", "admin-password")
 }
