@@ -140,6 +140,14 @@ func TestClusterCreateFlags(t *testing.T) {
 	}
 }
 
+func TestCopyHasNoDefaultWorkerCount(t *testing.T) {
+	server := newTestServer(t)
+	loggedIn(t, server).mustRun("", "-n", "cluster", "create", "-n", "copy", "-k", "KUBERNETES", "--from-backup", goneID)
+	if got := lastRequest[model.ClusterCreateSpec](t, server.requests); got.WorkerCount != nil {
+		t.Errorf("got %d workers, want the server to decide", *got.WorkerCount)
+	}
+}
+
 func TestWarmPoolRefusesFlagsOfOneCluster(t *testing.T) {
 	c := loggedIn(t, newTestServer(t))
 	for _, flag := range []string{"--dry-run", "--from-backup=" + goneID, "--batchSize=2"} {

@@ -33,6 +33,9 @@ var clusterBackups = resource[model.ClusterBackup, client.Backups]{
 	details: slices.Concat(backupColumns, []column[model.ClusterBackup]{
 		{"Cluster ID", func(b model.ClusterBackup) string { return b.ClusterID }},
 		{"Version", func(b model.ClusterBackup) string { return b.Version }},
+		{"Pools", func(b model.ClusterBackup) string {
+			return joined(b.Pools, ", ", func(p model.Pool) string { return fmt.Sprintf("%s (%d)", p.Name, p.Count) })
+		}},
 		{"Stored on", func(b model.ClusterBackup) string { return model.Count(len(b.Replicas), "server") }},
 	}),
 	list:   client.Backups.List,

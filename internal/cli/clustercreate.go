@@ -65,7 +65,7 @@ func clusterCreate(s *session) *cobra.Command {
 	})
 	addClusterFlags(s, c, &flags, &spec)
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
-		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup whose objects the cluster starts with")
+		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup to start from; without --worker-count, also with its pools")
 		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
 	})
 	noWaitFlag(c, &flags.noWait)
@@ -151,7 +151,10 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	if err != nil {
 		return err
 	}
-	if !c.Flags().Changed("worker-count") {
+	switch {
+	case c.Flags().Changed("worker-count"):
+		spec.WorkerCount = &f.workers
+	case f.backup == "": // without a number, a copy gets the original's pools
 		var answer string
 		if err := s.prompt.ask(question{flag: "worker-count", prompt: "Worker count", value: &answer, fallback: "1"}); err != nil {
 			return err
@@ -159,9 +162,10 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 		if f.workers, err = strconv.Atoi(answer); err != nil {
 			return usagef("--worker-count must be a number (was %q)", answer)
 		}
+		spec.WorkerCount = &f.workers
 	}
 	spec.Type = strings.ToUpper(spec.Type)
-	spec.WorkerCount, spec.ControlPlaneCount = &f.workers, &f.controlPlane
+	spec.ControlPlaneCount = &f.controlPlane
 	if c.Flags().Changed("converged") {
 		spec.Converged = &f.converged
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -190,6 +191,63 @@ func TestClusterBackupOutlivesItsCluster(t *testing.T) {
 	w.Done(w.s.Clusters.DeleteCluster(t.Context(), id))
 	w.Done(w.s.Backups.DeleteBackup(t.Context(), backup))
 	controltest.Same(t, before, w.Dump())
+}
+
+func TestCopyMergesAddOnValues(t *testing.T) {
+	w := newBackupWorld(t, 64)
+	w.Image = imageWithShippedAddOns(w.World, w.s)
+	w.setComponents(map[string]string{"etcd-backup": "v1.0.0"})
+	spec := controltest.ClusterSpec("demo", 0)
+	spec.ImageID, spec.AddOnValues = w.Image, model.AddOnValues{"load-balancer": {"addresses": "2", "bgpASN": "7"}, "ingress": {"replicas": "3"}}
+	spec.BackupID = w.Done(w.backUp(w.create(spec)))
+	for _, c := range []struct {
+		addOns []string
+		set    map[string]string
+		want   string
+	}{
+		{nil, nil, "map[ingress:map[replicas:3] load-balancer:map[addresses:2 bgpASN:7]]"},
+		{nil, map[string]string{"addresses": "1"}, "map[ingress:map[replicas:3] load-balancer:map[addresses:1 bgpASN:7]]"},
+		{[]string{"load-balancer"}, map[string]string{"bgpASN": ""}, "map[load-balancer:map[addresses:2]]"},
+		{[]string{"ingress"}, nil, "map[ingress:map[replicas:3] load-balancer:map[addresses:2 bgpASN:7]]"},
+	} {
+		spec.AddOns, spec.AddOnValues = c.addOns, model.AddOnValues{"load-balancer": c.set}
+		p, err := w.s.Clusters.PreviewCluster(t.Context(), w.Project, spec)
+		got := model.AddOnValues{}
+		for _, a := range p.Cluster.AddOns {
+			if a.Values != nil {
+				got[a.Name] = a.Values
+			}
+		}
+		if err != nil || fmt.Sprint(got) != c.want {
+			t.Errorf("with %v and %v: got %v, %v, want %s", c.addOns, c.set, got, err, c.want)
+		}
+	}
+}
+
+func TestCopyGetsPools(t *testing.T) {
+	w, ctx := newBackupWorld(t, 64), t.Context()
+	id := w.create(controltest.ClusterSpec("demo", 0))
+	zone := w.Done(w.s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "rack-2"}))
+	w.Done(w.s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "db", Count: new(2), Taints: []model.Taint{{Key: "db", Effect: "NoSchedule"}}}))
+	w.Done(w.s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "spare", Count: new(0), ZoneID: zone}))
+	original, spec := getCluster(w.World, id), controltest.ClusterSpec("copy", 0)
+	spec.BackupID, spec.WorkerCount = w.Done(w.backUp(id)), nil
+	w.Done(w.s.Clusters.DeleteCluster(ctx, id))
+
+	id = w.create(spec)
+	if got := getCluster(w.World, id); !reflect.DeepEqual(got.Pools, original.Pools) || !got.Converged || len(poolNodes(w.World, "db")) != 2 {
+		t.Errorf("got pools %+v and converged %t, want %+v with their nodes and true", got.Pools, got.Converged, original.Pools)
+	}
+	w.AuditHosts()
+	w.Done(w.s.Clusters.DeleteCluster(ctx, id))
+
+	w.Done(w.s.Hosts.DeleteZone(ctx, zone))
+	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, spec)
+	controltest.Refused(t, err, model.CodeAvailabilityZoneNotFound)
+	spec.WorkerCount = new(1)
+	if got := getCluster(w.World, w.create(spec)); len(got.Pools) != 1 || got.WorkerCount != 1 {
+		t.Errorf("got pools %+v, want only the requested worker", got.Pools)
+	}
 }
 
 func TestClusterBackupRebuildsLostMaster(t *testing.T) {

@@ -23,6 +23,8 @@ type ClusterBackup struct {
 	Version     string      `json:"version" example:"v1.37.1"`
 	PodCIDR     string      `json:"podCidr,omitempty"`
 	ServiceCIDR string      `json:"serviceCidr,omitempty"`
+	Pools       []Pool      `json:"pools,omitempty" doc:"Pools of workers that the cluster had."`
+	Converged   bool        `json:"converged,omitempty" doc:"Whether its control plane nodes ran workloads."`
 	Scheduled   bool        `json:"scheduled,omitempty" doc:"Scheduled backups expire. The others stay until they are deleted."`
 	Size        int64       `json:"size" doc:"Bytes, compressed."`
 	Replicas    []string    `json:"replicas,omitempty" doc:"Servers that have the file."`

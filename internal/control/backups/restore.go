@@ -1,7 +1,6 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -100,43 +99,6 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 	cl.State, cl.TaskID, cl.ErrorReason, cl.Backup = model.ClusterResizing, task.ID, "", nil
 	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
 	return errors.Join(err, tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
-}
-
-// Complete implements clusters.Backups.
-func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) error {
-	b, hidden, err := completed(c.Store, projectID, spec.BackupID)
-	if err != nil {
-		return err
-	}
-	if spec.AddOns == nil {
-		spec.AddOns = slices.AppendSeq([]string{}, maps.Keys(hidden.AddOns))
-		if len(spec.AddOnValues) == 0 {
-			spec.AddOnValues = hidden.AddOns
-		}
-	}
-	if spec.ImageID == "" {
-		spec.Version = cmp.Or(spec.Version, b.Version)
-	}
-	spec.PodCIDR, spec.ServiceCIDR = cmp.Or(spec.PodCIDR, b.PodCIDR), cmp.Or(spec.ServiceCIDR, b.ServiceCIDR)
-	return nil
-}
-
-// Inherit implements clusters.Backups.
-func (c *Core) Inherit(tx *store.Tx, cl *model.Cluster) (map[string]kind.Secret, error) {
-	b, hidden, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
-	if err != nil {
-		return nil, err
-	}
-	if b.Type != cl.Type {
-		return nil, model.Errorf(model.CodeInvalidEntity, "type must be %s, as in backup %s (was %s)", b.Type, b.Name, cl.Type)
-	}
-	k, image, err := c.restorer(cl)
-	if err != nil {
-		return nil, err
-	}
-	hidden.removeAddOns(cl, image)
-	_, err = k.PlanRestore(kind.View{Cluster: cl, Image: image}, b, hidden.Origin)
-	return hidden.Origin.Secrets, err
 }
 
 // removeAddOns makes a cluster remove the add-ons that only the backup has.

@@ -112,6 +112,11 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	}
 	cl.Pools = []model.Pool{{Name: "workers", NodeGroup: model.NodeGroup{
 		Count: cl.WorkerCount, Flavor: cmp.Or(spec.WorkerFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}}}
+	if spec.BackupID != "" {
+		if err := r.Backups.CopySettings(cl, r.image.Node, &spec); err != nil {
+			return err
+		}
+	}
 	r.kind.Default(cl)
 	if err := r.kind.Validate(cl, r.image.Node); err != nil {
 		return err
