@@ -28,6 +28,8 @@ type resource[T, C any] struct {
 	ref func(T) ref
 	// otherNames returns further names that an object can be found by; may be nil.
 	otherNames func(T) []string
+	// outdated reports whether an object's other names yield to those of other objects; may be nil.
+	outdated func(T) bool
 	// columns are shown in lists, details for a single object. details defaults to columns.
 	columns, details []column[T]
 	// scripted replaces the values of some columns, by title, in the output for scripts.
@@ -269,14 +271,21 @@ func (r resource[T, C]) hasName(v T, name string) bool {
 
 // pick returns the one object that has the given id or name.
 func (r resource[T, C]) pick(wanted string, all []T) (ref, error) {
-	var found []ref
+	var found, outdated []ref
 	for _, item := range all {
 		if r.ref(item).ID == wanted {
 			return r.ref(item), nil
 		}
-		if r.hasName(item, wanted) {
+		switch {
+		case !r.hasName(item, wanted):
+		case r.ref(item).Name != wanted && r.outdated != nil && r.outdated(item):
+			outdated = append(outdated, r.ref(item))
+		default:
 			found = append(found, r.ref(item))
 		}
+	}
+	if len(found) == 0 {
+		found = outdated
 	}
 	switch len(found) {
 	case 1:

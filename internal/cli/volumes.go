@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,8 +83,12 @@ func diskUnassign(s *session) *cobra.Command {
 	})
 }
 
+func ownerText(d model.Disk) string { return cmp.Or(d.ClusterName, d.ClusterID) }
+
+func released(d model.Disk) bool { return d.Claim != "" && d.ClusterID == "" }
+
 func claimText(d model.Disk) string {
-	if d.Claim != "" && d.ClusterID == "" {
+	if released(d) {
 		return d.Claim + " (released)"
 	}
 	return d.Claim

@@ -29,3 +29,18 @@ func TestVolumesOfCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestClaimNamesTheCurrentVolume(t *testing.T) {
+	server := newTestServer(t)
+	c := loggedIn(t, server)
+	for _, d := range []model.Disk{
+		{Meta: meta(goneID, "pvc-old")},
+		{Meta: meta("00000000-0000-4000-8000-0000000000f2", "pvc-new"), ClusterID: clusterID, ClusterName: "owner"},
+	} {
+		d.ProjectID, d.Claim = projectID, "demo/shop/db"
+		server.disks.put(d)
+		if got := c.mustRun("", "disk", "show", d.Claim); !strings.Contains(got, d.Name) || !strings.Contains(got, d.ClusterName) {
+			t.Errorf("got %q, want disk %s with the cluster %q", got, d.Name, d.ClusterName)
+		}
+	}
+}

@@ -25,11 +25,12 @@ type Disk struct {
 	Host      string   `json:"host,omitempty" doc:"Name of the host, or its address if it has no name."`
 	HostID    string   `json:"hostId,omitempty"`
 	Volume    string   `json:"volume,omitempty" doc:"Id of the disk on its host."`
-	// ClusterID is set while the disk is a volume of a cluster. Claim outlives the cluster.
-	ClusterID string `json:"clusterId,omitempty" doc:"Cluster that manages the disk as one of its volumes."`
-	Claim     string `json:"claim,omitempty" doc:"CLUSTER/NAMESPACE/NAME of the claim or volume snapshot that the disk was created for."`
-	SourceID  string `json:"sourceId,omitempty" doc:"Disk that this one was copied from. It may have been deleted since."`
-	Snapshot  bool   `json:"snapshot,omitempty" doc:"Whether the disk is a snapshot, which can be cloned but not attached or resized."`
+	// ClusterID and ClusterName are set while the disk is a volume of a cluster. Claim outlives the cluster.
+	ClusterID   string `json:"clusterId,omitempty" doc:"Cluster that manages the disk as one of its volumes."`
+	ClusterName string `json:"clusterName,omitempty"`
+	Claim       string `json:"claim,omitempty" doc:"CLUSTER/NAMESPACE/NAME of the claim or volume snapshot that the disk was created for. CLUSTER is the last one that had the disk."`
+	SourceID    string `json:"sourceId,omitempty" doc:"Disk that this one was copied from. It may have been deleted since."`
+	Snapshot    bool   `json:"snapshot,omitempty" doc:"Whether the disk is a snapshot, which can be cloned but not attached or resized."`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
 	GrowingFromGB int `json:"growingFromGb,omitempty"`
 	// Moving is the target while the disk is being copied to the host of a VM.

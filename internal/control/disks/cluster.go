@@ -3,6 +3,7 @@ package disks
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
@@ -40,8 +41,29 @@ func (s *Service) AssignDisk(ctx context.Context, id string, op model.DiskAssign
 		if err := checkCluster(tx, d); err != nil {
 			return err
 		}
+		if err := nameCluster(tx, d); err != nil {
+			return err
+		}
 		return errors.Join(tasks.SetProject(tx, task, d.ProjectID), store.Disks.Put(tx, d), store.Tasks.Put(tx, task))
 	})
+}
+
+// nameCluster updates the cluster's name in a disk that has changed hands. The rest of the claim
+// stays, because a copy of a cluster has the same claims.
+func nameCluster(tx *store.Tx, d *model.Disk) error {
+	if d.ClusterID == "" {
+		d.ClusterName = ""
+		return nil
+	}
+	cl, err := store.Clusters.Get(tx, d.ClusterID)
+	if err != nil {
+		return err
+	}
+	d.ClusterName = cl.Name
+	if _, claim, ok := strings.Cut(d.Claim, "/"); ok {
+		d.Claim = cl.Name + "/" + claim
+	}
+	return nil
 }
 
 // checkCluster checks that the cluster of a disk, if it has one, can get another volume.
@@ -77,7 +99,7 @@ func ReleaseVolumes(ctx context.Context, b tasks.Base, w tasks.Writer, cl *model
 				return store.IgnoreNotFound(err)
 			}
 			if !cl.DeleteVolumes {
-				d.ClusterID = ""
+				d.ClusterID, d.ClusterName = "", ""
 				return store.Disks.Put(tx, d)
 			}
 			return beginDelete(tx, b, d, b.NewTask(opDelete, model.Entity{ID: d.ID, Kind: Kind}, opDelete))

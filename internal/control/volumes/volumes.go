@@ -102,7 +102,7 @@ func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model
 		return nil, err
 	}
 	d := &model.Disk{
-		Meta: s.NewMeta(disks.Kind, spec.Name), ProjectID: cl.ProjectID, ClusterID: cl.ID,
+		Meta: s.NewMeta(disks.Kind, spec.Name), ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
 		Flavor: spec.Flavor, CapacityGB: spec.CapacityGB, Snapshot: spec.Snapshot,
 	}
 	if spec.Claim != "" {

@@ -239,11 +239,14 @@ func TestClusterDeletion(t *testing.T) {
 	l := newLab(t)
 	id := l.attached(0)
 	l.Done(l.s.Clusters.DeleteCluster(l.ctx, l.cl.ID))
-	if d := l.disk(id); d.State != model.DiskDetached || d.ClusterID != "" || d.Claim != "demo/shop/db" {
+	if d := l.disk(id); d.State != model.DiskDetached || d.ClusterID != "" || d.ClusterName != "" || d.Claim != "demo/shop/db" {
 		t.Fatalf("got %+v, want a detached disk with its claim and without a cluster", d)
 	}
 	l.cl, l.workers = l.createCluster("next")
 	l.Done(l.s.Disks.AssignDisk(l.ctx, id, model.DiskAssignOperation{ClusterID: l.cl.ID}))
+	if d := l.disk(id); d.ClusterName != "next" || d.Claim != "next/shop/db" {
+		t.Errorf("got cluster %q and claim %q, want next and next/shop/db", d.ClusterName, d.Claim)
+	}
 	l.check(l.attach(id, 0))
 	l.create(model.VolumeCreateSpec{Name: "monday", SourceID: id, Snapshot: true})
 	kept := l.Done(l.s.Disks.CopyDisk(l.ctx, id, model.DiskCopySpec{Name: "kept"}))
