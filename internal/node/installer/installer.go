@@ -125,7 +125,10 @@ func (in *Installer) remove(ctx context.Context, name string, inv inventory) err
 func (in *Installer) applyObject(ctx context.Context, o object) error {
 	deadline := time.Now().Add(in.Patience)
 	for {
-		err := in.API.apply(ctx, o.ref, o.content)
+		content, err := in.API.adaptClaim(ctx, o)
+		if err == nil {
+			err = in.API.apply(ctx, o.ref, content)
+		}
 		if !isTemporary(err) || time.Now().After(deadline) {
 			return err
 		}

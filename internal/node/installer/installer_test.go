@@ -157,3 +157,44 @@ func TestDefaultAddOnsRender(t *testing.T) {
 		}
 	}
 }
+
+func TestClaimKeepsClassAndSize(t *testing.T) {
+	claim := func(class, size string) string {
+		return fmt.Sprintf(`{"spec":{"resources":{"requests":{"storage":%q}},"storageClassName":%s}}`, size, class)
+	}
+	wanted := claim(`"pleiad"`, "10Gi")
+	for existing, want := range map[string]string{
+		"":                       wanted,
+		claim("null", "10Gi"):    wanted,
+		claim(`"pleiad"`, "10G"): wanted,
+		claim(`"pleiad"`, "1Ti"): claim(`"pleiad"`, "1Ti"),
+		claim(`"gold"`, "512Mi"): claim(`"gold"`, "10Gi"),
+	} {
+		c := &cluster{objects: map[string]string{"data": existing}}
+		server := httptest.NewServer(c)
+		in := Installer{API: newAPI(server.URL, nil)}
+		err := in.applyObject(t.Context(), object{ref: ref{"v1", "PersistentVolumeClaim", "a", "data"}, content: []byte(wanted)})
+		server.Close()
+		if got := c.objects["data"]; err != nil || got != want {
+			t.Errorf("with %s: got %s, %v, want %s", existing, got, err, want)
+		}
+	}
+}
+
+func TestMonitoringStoreLeavesRoomForMetrics(t *testing.T) {
+	text, err := os.ReadFile("../../../nodeimage/kubernetes/addons/monitoring-store/manifests/30-store.yaml.tmpl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for size, want := range map[int64]string{1: "512MiB", 5: "2560MiB", 10: "5GiB"} {
+		values := map[string]any{"sizeGb": size, "logsGb": int64(5), "retentionDays": int64(7), "alertmanager": ""}
+		manifest, executeErr := execute("store", text, addon.Facts{Values: values, Addresses: []string{"192.0.2.9"}})
+		objects, parseErr := parse(manifest)
+		if err := cmp.Or(executeErr, parseErr); err != nil {
+			t.Fatal(err)
+		}
+		if got := string(objects[1].content); !strings.Contains(got, `"-retention.maxDiskSpaceUsageBytes=`+want+`"`) {
+			t.Errorf("with %d GB: got %s, want a limit of %s for logs", size, got, want)
+		}
+	}
+}

@@ -59,6 +59,7 @@ var functions = template.FuncMap{
 	"sha256": func(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) },
 	"join":   func(separator string, list []string) string { return strings.Join(list, separator) },
 	"split":  func(separator, s string) []string { return strings.Split(s, separator) },
+	"mul":    func(a, b int64) int64 { return a * b },
 	"has":    func(item string, list []string) bool { return slices.Contains(list, item) },
 }
 
