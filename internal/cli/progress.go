@@ -33,6 +33,15 @@ func (d *progressDisplay) showTask(task model.Task, label string) (show func(mod
 	return v.show, p.close
 }
 
+// showWarnings prints the warnings of a task, also for scripts.
+func (d *progressDisplay) showWarnings(task model.Task) {
+	for _, step := range task.Steps {
+		for _, w := range step.Warnings {
+			fmt.Fprintln(d.w, "Warning:", oneLine(w.Error()))
+		}
+	}
+}
+
 // taskView draws the progress of a task in place.
 type taskView struct {
 	label string

@@ -173,3 +173,12 @@ func TestTexts(t *testing.T) {
 		}
 	}
 }
+
+func TestTaskWarnings(t *testing.T) {
+	var out strings.Builder
+	w := taskWaiter{progress: &progressDisplay{w: &out, quiet: true}}
+	task := model.Task{State: model.TaskCompleted, Steps: []model.Step{{Warnings: []model.Error{{Code: "Code", Message: "cause", Action: "action"}}}}}
+	if _, err := w.follow(t.Context(), task, ""); err != nil || out.String() != "Warning: Code: cause (action)\n" {
+		t.Errorf("got %q, %v, want the warning", out.String(), err)
+	}
+}

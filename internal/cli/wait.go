@@ -35,6 +35,7 @@ func (w *taskWaiter) follow(ctx context.Context, task model.Task, label string) 
 	if !task.State.Finished() {
 		task, err = w.watch(ctx, task, label)
 	}
+	w.progress.showWarnings(task)
 	if err == nil && task.State == model.TaskError {
 		err = newTaskError(task)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/backups"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
@@ -152,6 +153,24 @@ func TestClusterBackupIsRestoredInPlace(t *testing.T) {
 			w.Audit()
 			w.AuditHosts()
 		})
+	}
+}
+
+func TestRestoreWarnsOfNewerVolumes(t *testing.T) {
+	w := newBackupWorld(t, 64)
+	cl := getCluster(w.World, w.create(controltest.ClusterSpec("demo", 1)))
+	createVolume := func(name string) {
+		if _, err := w.s.Volumes.Create(t.Context(), cl, model.VolumeCreateSpec{Name: name, Claim: "shop/" + name, CapacityGB: 1}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	createVolume("older")
+	backup := w.Done(w.backUp(cl.ID))
+	createVolume("newer")
+	w.Done(w.restore(cl.ID, backup))
+	events, err := (&history.Service{Store: w.Store}).Events(cl.ID)
+	if got := fmt.Sprint(events); err != nil || !strings.Contains(got, "shop/newer") || strings.Contains(got, "shop/older") {
+		t.Errorf("got the history %s, %v, want it to name only the newer volume", got, err)
 	}
 }
 

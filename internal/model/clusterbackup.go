@@ -8,6 +8,9 @@ import (
 // CodeBackupNotFound means that a cluster backup, or its file, does not exist.
 const CodeBackupNotFound Code = "BackupNotFound"
 
+// CodeVolumesWithoutClaim warns of volumes that a restored cluster no longer knows.
+const CodeVolumesWithoutClaim Code = "VolumesWithoutClaim"
+
 // ConditionBackedUp says whether a cluster's last backup succeeded.
 const ConditionBackedUp = "BackedUp"
 

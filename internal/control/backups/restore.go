@@ -1,10 +1,13 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/clusters"
@@ -89,6 +92,9 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 	if err != nil {
 		return err
 	}
+	if task.Steps[0].Warnings, err = newerVolumes(tx, b); err != nil {
+		return err
+	}
 	canceled := model.Errorf(model.CodeConcurrentTask, "the cluster is being restored from backup %s", b.Name).With("task", task.ID)
 	if cl.Backup != nil {
 		err = errors.Join(remove(tx, cl.Backup.BackupID), c.EndOpen(tx, cl.Backup.BackupID, opCreate, canceled))
@@ -99,6 +105,28 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 	cl.State, cl.TaskID, cl.ErrorReason, cl.Backup = model.ClusterResizing, task.ID, "", nil
 	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
 	return errors.Join(err, tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
+}
+
+// newerVolumes warns of the volumes whose claims a backup does not have. They stay with the cluster,
+// because restoring a later backup brings their claims back.
+func newerVolumes(r store.Reader, b *model.ClusterBackup) ([]model.Error, error) {
+	const maxNamed = 20
+	volumes, _, err := store.Disks.List(r, store.Query{Index: "clusterId", Value: b.ClusterID})
+	var names []string
+	for _, d := range volumes {
+		if d.ID > b.ID && !d.Deleting { // ids grow with time
+			names = append(names, fmt.Sprintf("%s (%s)", d.ID, cmp.Or(d.Claim, d.Name)))
+		}
+	}
+	if len(names) == 0 {
+		return nil, err
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+	}
+	warning := model.Errorf(model.CodeVolumesWithoutClaim, "volumes that are newer than backup %s lose their claims, but still use quota: %s", b.Name, strings.Join(names, ", ")).
+		WithAction("create a PersistentVolume for each, or remove it with 'pleiad disk unassign' and 'pleiad disk delete'")
+	return []model.Error{*warning}, nil
 }
 
 // removeAddOns makes a cluster remove the add-ons that only the backup has.

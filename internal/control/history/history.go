@@ -89,6 +89,11 @@ func eventsOf(t *model.Task) []model.ClusterEvent {
 	}
 	end := start
 	end.Time, end.Message = t.EndTime, "completed"
+	for _, s := range t.Steps {
+		for _, w := range s.Warnings {
+			end.Level, end.Message = "warning", end.Message+"; "+w.Message
+		}
+	}
 	if t.State == model.TaskError {
 		end.Level, end.Message = "error", "failed"
 		if i := slices.IndexFunc(t.Steps, func(s model.Step) bool { return len(s.Errors) > 0 }); i >= 0 {
