@@ -81,7 +81,9 @@ func TestPools(t *testing.T) {
 	refused(model.CodeInvalidEntity)(s.Pools.ResizePool(ctx, id, "db", model.PoolResizeOperation{Count: new(3), Autoscaling: &model.Autoscaling{Max: 2}}))
 	refused(model.CodePoolNotFound)(s.Pools.DeletePool(ctx, id, "x", false))
 	refused(model.CodeInvalidEntity)(s.Pools.DeletePool(ctx, id, "workers", false))
-	refused(model.CodeInvalidEntity)(s.Clusters.ResizeCluster(ctx, id, workers(1))) // fewer than the other pools have
+	if _, err := s.Clusters.ResizeCluster(ctx, id, workers(1)); !errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) || !strings.Contains(err.Error(), "db has 2") {
+		t.Errorf("got %v, want a refusal that names the other pool", err)
+	}
 
 	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(4)))
 	expect("workers", 2)
@@ -89,8 +91,11 @@ func TestPools(t *testing.T) {
 	expect("db", 1)
 	w.Done(s.Pools.DeletePool(ctx, id, "db", false))
 	expect("db", 0)
-	w.Done(s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "db", Count: new(0)}))
+	empty := w.Done(s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "rack-3"}))
+	w.Done(s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "db", Count: new(0), ZoneID: empty}))
+	refused(model.CodeContainerNotEmpty)(s.Hosts.DeleteZone(ctx, empty))
 	w.Done(s.Pools.DeletePool(ctx, id, "db", false))
+	w.Done(s.Hosts.DeleteZone(ctx, empty))
 	if cl := fetch(w, store.Clusters, id); len(cl.Pools) != 1 || cl.WorkerCount != 2 {
 		t.Errorf("got pools %v and %d workers, want one pool of 2", cl.Pools, cl.WorkerCount)
 	}

@@ -225,6 +225,12 @@ var (
 				}
 				return []string{c.Restore.BackupID}
 			},
+			"zone": func(c *model.Cluster) (ids []string) {
+				for _, p := range c.Pools {
+					ids = append(ids, p.ZoneID)
+				}
+				return ids
+			},
 			"flavor": func(c *model.Cluster) []string {
 				names := []string{c.ControlPlane.Flavor, c.ControlPlane.DiskFlavor, c.Service.Flavor, c.Service.DiskFlavor}
 				for _, p := range c.Pools {

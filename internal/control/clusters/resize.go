@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -147,6 +149,14 @@ func (r *resize) chooseGroup(op model.ClusterResizeOperation) error {
 	if asked.name == model.ServiceGroup && now == 0 {
 		return model.Errorf(model.CodeInvalidEntity, "%s: cluster %s has no etcd nodes of its own", asked.field, r.before.Name).
 			WithAction("create a cluster with etcd nodes: they cannot be added to a cluster that has none")
+	}
+	if pools := r.before.Pools; asked.name == pools[0].Name && 0 <= count && count < asked.min {
+		var others []string
+		for _, p := range pools[1:] {
+			others = append(others, fmt.Sprintf("%s has %d", p.Name, p.Count))
+		}
+		return model.Errorf(model.CodeInvalidEntity, "%s must be at least %d (was %d): it is the total of all pools, and only pool %s changes; %s",
+			asked.field, asked.min, count, asked.name, strings.Join(others, ", ")).WithAction("shrink another pool with 'pleiad cluster pool resize'")
 	}
 	if count < asked.min || count > asked.max {
 		return model.Errorf(model.CodeInvalidEntity, "%s must be %d to %d (was %d)", asked.field, asked.min, asked.max, count)

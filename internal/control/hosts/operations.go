@@ -149,7 +149,7 @@ func (s *Service) CreateZone(ctx context.Context, spec model.ZoneCreateSpec) (*m
 	})
 }
 
-// DeleteZone deletes an availability zone without hosts.
+// DeleteZone deletes an availability zone that no host or pool uses.
 func (s *Service) DeleteZone(ctx context.Context, id string) (*model.Task, error) {
 	task := s.CompletedTask("DELETE_ZONE", model.Entity{ID: id, Kind: "availability-zone"})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
@@ -160,6 +160,12 @@ func (s *Service) DeleteZone(ctx context.Context, id string) (*model.Task, error
 			return err
 		} else if n > 0 {
 			return tasks.NotEmpty("availability-zone", id, model.Count(n, "host"))
+		}
+		if n, err := store.Clusters.Count(tx, store.Query{Index: "zone", Value: id}); err != nil {
+			return err
+		} else if n > 0 {
+			return tasks.NotEmpty("availability-zone", id, "pools of "+model.Count(n, "cluster")).
+				WithAction("delete them with 'pleiad cluster pool delete'")
 		}
 		return errors.Join(store.Zones.Delete(tx, id), store.Tasks.Put(tx, task))
 	})
