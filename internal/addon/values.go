@@ -58,6 +58,15 @@ func Values(a *model.AddOn, set map[string]string) (map[string]any, error) {
 	return values, nil
 }
 
+// Effective returns the text of all values of an add-on: those that are set, and the defaults of the others.
+func Effective(a *model.AddOn, set map[string]string) map[string]string {
+	values := make(map[string]string, len(a.Values))
+	for _, v := range a.Values {
+		values[v.Name] = cmp.Or(set[v.Name], v.Default)
+	}
+	return values
+}
+
 // Addresses returns the number of floating addresses that an add-on with valid values needs.
 func Addresses(a *model.AddOn, set map[string]string) int {
 	if n, err := strconv.Atoi(text(a, set, addressesValue)); err == nil {

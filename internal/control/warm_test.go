@@ -207,5 +207,13 @@ func TestWarmClusterWithAddOns(t *testing.T) {
 		t.Errorf("got add-ons %+v, want one with addresses", cl.AddOns)
 	}
 	w.awaitFilled(1)
+	for addresses, warm := range map[string]bool{"4": true, "5": false} { // 4 is the default
+		spec := controltest.ClusterSpec("with-"+addresses, 1)
+		spec.AddOnValues = model.AddOnValues{"load-balancer": {"addresses": addresses}}
+		if got := w.create(spec, warm).AddOn("load-balancer").Values["addresses"]; got != addresses {
+			t.Errorf("got the value %q, want %s", got, addresses)
+		}
+		w.awaitFilled(1)
+	}
 	w.AuditHosts()
 }

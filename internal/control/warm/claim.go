@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/monitoring"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -36,7 +37,11 @@ func unique(cl *model.Cluster) string {
 
 // fits reports whether a cluster is what a request would build. It ignores the fields that may
 // differ instead of listing the others, so that a new setting can never be dropped by a claim.
-func fits(cl, want *model.Cluster) bool {
+func fits(r store.Reader, cl, want *model.Cluster) bool {
+	img, err := store.Images.Get(r, want.ImageID)
+	if err != nil {
+		return false
+	}
 	settings := func(cl *model.Cluster) ([]byte, error) {
 		c := cl.Clone()
 		c.Meta, c.ProjectID, c.Warm, c.Reserved, c.ExtendedProperties = model.Meta{}, "", false, nil, nil
@@ -47,6 +52,9 @@ func fits(cl, want *model.Cluster) bool {
 		}
 		c.AddOns = nil
 		for _, a := range cl.AddOns {
+			if offered := img.Node.AddOn(a.Name); offered != nil {
+				a.Values = addon.Effective(offered, a.Values)
+			}
 			c.AddOns = append(c.AddOns, model.ClusterAddOn{Name: a.Name, Values: a.Values, Removing: a.Removing})
 		}
 		return json.Marshal(c)
@@ -77,7 +85,7 @@ func (s *Service) Claim(ctx context.Context, p *model.Project, want *model.Clust
 			return nil, err
 		}
 		for _, cl := range all {
-			if !available(cl) || !fits(cl, want) {
+			if !available(cl) || !fits(s.Store, cl, want) {
 				continue
 			}
 			task := s.NewTask("CREATE_CLUSTER", model.Entity{ID: cl.ID, Kind: "cluster"}, stepClaim)
@@ -95,7 +103,7 @@ func (s *Service) Claim(ctx context.Context, p *model.Project, want *model.Clust
 // claim moves a cluster, its nodes and its quota to the project of want.
 func (s *Service) claim(tx *store.Tx, id string, want *model.Cluster) error {
 	cl, err := store.Clusters.Get(tx, id)
-	if err != nil || !available(cl) || !fits(cl, want) {
+	if err != nil || !available(cl) || !fits(s.Store, cl, want) {
 		return cmp.Or(store.IgnoreNotFound(err), errTaken)
 	}
 	pool, err1 := store.WarmPools.Get(tx, cl.ProjectID)
@@ -114,6 +122,9 @@ func (s *Service) claim(tx *store.Tx, id string, want *model.Cluster) error {
 		if err := store.VMs.Put(tx, v); err != nil {
 			return err
 		}
+	}
+	for i, a := range want.AddOns {
+		cl.AddOns[i].Values = a.Values // a value that is set stays when an upgrade changes its default
 	}
 	properties := maps.Clone(want.ExtendedProperties)
 	maps.Copy(properties, cl.ExtendedProperties)

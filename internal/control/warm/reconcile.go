@@ -121,7 +121,7 @@ func (r *Reconciler) takeStock(pool *model.WarmPool) (s stock, err error) {
 		misplaced := func(tenantID string) bool {
 			return errors.Is(r.Ledger.CheckTransfer(nodes, tenantID), ledger.ErrNotAdmitted)
 		}
-		if s.kept == pool.Size || refused != nil || !fits(cl, want) || misplaced(project.Occupant()) || r.longBroken(cl) {
+		if s.kept == pool.Size || refused != nil || !fits(r.Store, cl, want) || misplaced(project.Occupant()) || r.longBroken(cl) {
 			s.unwanted = append(s.unwanted, cl.ID)
 			continue
 		}
