@@ -284,6 +284,16 @@ func TestClusterBackupRebuildsLostMaster(t *testing.T) {
 	w.Audit()
 }
 
+func TestClusterBackupNameIsTaken(t *testing.T) {
+	w, ctx := newBackupWorld(t, 64), t.Context()
+	id, spec := w.create(controltest.ClusterSpec("demo", 0)), model.ClusterBackupCreateSpec{Name: "b1"}
+	first := w.Done(w.s.Backups.CreateBackup(ctx, id, spec))
+	_, err := w.s.Backups.CreateBackup(ctx, id, spec)
+	controltest.Refused(t, err, model.CodeNameTaken)
+	w.Done(w.s.Backups.DeleteBackup(ctx, first))
+	w.Done(w.s.Backups.CreateBackup(ctx, id, spec))
+}
+
 func TestClusterBackupSchedule(t *testing.T) {
 	w := newBackupWorld(t, 64)
 	id := w.create(controltest.ClusterSpec("demo", 0))

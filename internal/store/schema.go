@@ -370,6 +370,7 @@ var ClusterBackups = NewCollection("cluster-backups", Schema[model.ClusterBackup
 	Index: map[string]func(*model.ClusterBackup) []string{
 		"projectId": func(b *model.ClusterBackup) []string { return []string{b.ProjectID} },
 		"clusterId": func(b *model.ClusterBackup) []string { return []string{b.ClusterID} },
+		"name":      func(b *model.ClusterBackup) []string { return []string{Key(b.ProjectID, b.Name)} },
 		"manual": func(b *model.ClusterBackup) []string { // by project
 			if b.Scheduled {
 				return nil

@@ -77,6 +77,13 @@ func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model
 			return model.Errorf(model.CodeQuotaError, "the project has reached the limit of %d manual backups", maxManual).
 				WithAction("delete some with 'pleiad cluster backup delete'")
 		}
+		// Names are not a unique key, because a generated name must never be refused.
+		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "name", Value: store.Key(b.ProjectID, b.Name)}); err != nil {
+			return err
+		} else if n > 0 && spec.Name != "" {
+			return model.Errorf(model.CodeNameTaken, "the project already has a backup named %s", b.Name).
+				WithAction("choose another name, or delete it with 'pleiad cluster backup delete %s'", b.Name)
+		}
 		return errors.Join(s.begin(tx, b, hidden, nodeID), tasks.SetProject(tx, task, b.ProjectID), store.Tasks.Put(tx, task))
 	})
 }
