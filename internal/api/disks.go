@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -36,8 +37,23 @@ func diskRoutes(s *server) {
 	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", "Create a persistent disk"), projects, s.Disks.CreateDisk)
 	get(s, disks.op("getDisk", "GET /v1/disks/{id}", "Show a persistent disk"), disks)
 	change(s, disks.op("resizeDisk", "POST /v1/disks/{id}/resize", "Enlarge a persistent disk"), disks, s.Disks.ResizeDisk)
-	change(s, disks.op("copyDisk", "POST /v1/disks/{id}/copy", "Create a clone or a snapshot of a persistent disk"), disks, s.Disks.CopyDisk)
-	change(s, disks.op("assignDisk", "POST /v1/disks/{id}/assign", "Make a persistent disk a volume of a cluster, or take it back"), disks, s.Disks.AssignDisk)
+	change(s, disks.op("copyDisk", "POST /v1/disks/{id}/copy", "Create a clone or a snapshot of a persistent disk"), disks, guardVolumes(s, s.Disks.CopyDisk))
+	change(s, disks.op("assignDisk", "POST /v1/disks/{id}/assign", "Make a persistent disk a volume of a cluster, or take it back"), disks, guardVolumes(s, s.Disks.AssignDisk))
 	act(s, disks.op("deleteDisk", "DELETE /v1/disks/{id}", "Delete a persistent disk that is not attached to a VM"), disks, s.Disks.DeleteDisk)
 	listIn(s, disks.op("listDiskTasks", "GET /v1/disks/{id}/tasks", "List the tasks of a persistent disk"), disks, "entityId", tasks, "state")
+}
+
+// guardVolumes lets only a cluster's owners apply an operation to its volumes. Contributors
+// could otherwise read the data of namespaces that the cluster closes to them.
+func guardVolumes[S any](s *server, do func(context.Context, string, S) (*model.Task, error)) func(context.Context, string, S) (*model.Task, error) {
+	return func(ctx context.Context, id string, spec S) (*model.Task, error) {
+		d, err := disks.get(ctx, s.objects, id)
+		if err == nil && d.ClusterID != "" {
+			err = rightsOf(ctx).require(ctx, need(policy.Grant, clusters), d.ClusterID)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return do(ctx, id, spec)
+	}
 }

@@ -110,6 +110,7 @@ func newSociety() *society {
 	add(&c, projects, "sibling", model.Project{TenantID: "tenant", RoleBindings: bind("sibling", model.RoleOwner)})
 	add(&c, subnets, "of-tenant", model.Subnet{TenantID: "tenant"})
 	add(&c, subnets, "of-project", model.Subnet{TenantID: "tenant", ProjectID: "project"})
+	add(&c, disks, "volume", model.Disk{ProjectID: "project", ClusterID: "cluster"})
 	add(&c, images, "private", model.Image{ProjectID: "project"})
 	add(&c, tasks, "ticket", model.Task{Operation: model.GetMKSTicket, ProjectID: "project", RequestedBy: "vm-owner"})
 
@@ -187,6 +188,8 @@ func TestEveryRouteForEveryRole(t *testing.T) {
 	}
 	s.walk(t, "GET /v1/images/private", "", projectReaders, http.StatusOK)
 	s.walk(t, "DELETE /v1/images/private", "", projectWriters, http.StatusCreated)
+	s.walk(t, "POST /v1/disks/volume/copy", `{"name":"a"}`, projectOwners, http.StatusCreated)
+	s.walk(t, "POST /v1/disks/volume/assign", `{}`, projectOwners, http.StatusCreated)
 	s.walk(t, "GET /v1/tasks/ticket", "", admins+" vm-owner", http.StatusOK)
 	s.walk(t, "GET /v1/tasks/networks-vm", "", vmReaders, http.StatusOK)
 	s.walk(t, "HEAD /v1/clusters/cluster", "", clusterReaders, http.StatusOK)

@@ -280,8 +280,8 @@ var rules = map[string]rule{
 	"GET /v1/disks/{id}/tasks":   need(policy.View, disks),
 	"DELETE /v1/disks/{id}":      need(policy.Delete, disks),
 	"POST /v1/disks/{id}/resize": need(policy.Change, disks),
-	"POST /v1/disks/{id}/copy":   need(policy.Use, disks),
-	"POST /v1/disks/{id}/assign": need(policy.Use, disks),
+	"POST /v1/disks/{id}/copy":   need(policy.Use, disks), // see also guardVolumes
+	"POST /v1/disks/{id}/assign": need(policy.Use, disks), // see also guardVolumes
 
 	"POST /v1/projects/{id}/monitoring/credentials": need(policy.Connect, projects),
 	"GET /cluster/v1/metrics":                       {audience: monitoringStore},
