@@ -38,11 +38,16 @@ type Authenticator interface {
 	Login(ctx context.Context, source string, spec model.LoginSpec) (model.Token, error)
 }
 
+// ObjectQuery names an object in a query. It is exported because huma ignores other embedded types.
+type ObjectQuery struct {
+	Kind string `query:"kind" default:"deployment" doc:"Kind of the object. The deployment is the system."`
+	ID   string `query:"object" doc:"Id of the object."`
+}
+
 // question is the input of can-i.
 type question struct {
 	Permission policy.Permission `query:"permission" required:"true" enum:"find,view,connect,use,console,create,change,delete,grant,audit,administer"`
-	Kind       string            `query:"kind" default:"deployment" doc:"Kind of the object. The deployment is the system."`
-	ID         string            `query:"object" doc:"Id of the object."`
+	ObjectQuery
 }
 
 func authRoutes(s *server) {
@@ -73,6 +78,11 @@ func authRoutes(s *server) {
 			decision, err := decide(ctx, s, in)
 			return answered(ctx, s, decision, err)
 		})
+	huma.Register(s.huma, operation("listAccess", "GET /v1/auth/access", accessTag, "List the roles that apply to an object"),
+		func(ctx context.Context, in *ObjectQuery) (*answer[model.Access], error) {
+			access, err := review(ctx, s, in)
+			return answered(ctx, s, access, err)
+		})
 
 	// Photon's clients log in at this endpoint of Lightwave.
 	s.handle("POST /openidconnect/token", route{}, func(w http.ResponseWriter, r *http.Request) { lightwaveToken(s, w, r) })
@@ -96,15 +106,40 @@ func logIn(ctx context.Context, s *server, spec model.LoginSpec) (model.Token, e
 	return token, err
 }
 
-func decide(ctx context.Context, s *server, q *question) (model.Decision, error) {
-	needed := onSystem(q.Permission)
-	if q.Kind != policy.System {
-		if needed.on = s.locators[q.Kind]; needed.on == nil {
-			return model.Decision{}, model.Errorf(model.CodeInvalidQueryParams, "kind must be one of %s (was %q)",
-				strings.Join(slices.Sorted(maps.Keys(s.locators)), ", "), clip(q.Kind))
-		}
+// locatorOf returns the noun of a kind, or nil for the system.
+func locatorOf(s *server, kind string) (locator, error) {
+	if kind == policy.System {
+		return nil, nil
 	}
-	err := rightsOf(ctx).require(ctx, needed, q.ID)
+	if on := s.locators[kind]; on != nil {
+		return on, nil
+	}
+	return nil, model.Errorf(model.CodeInvalidQueryParams, "kind must be one of %s (was %q)",
+		strings.Join(slices.Sorted(maps.Keys(s.locators)), ", "), clip(kind))
+}
+
+func review(ctx context.Context, s *server, q *ObjectQuery) (model.Access, error) {
+	on, err := locatorOf(s, q.Kind)
+	if err != nil {
+		return model.Access{}, err
+	}
+	caller := rightsOf(ctx)
+	if err := caller.require(ctx, need(policy.View, on), q.ID); err != nil {
+		return model.Access{}, err
+	}
+	if on == nil {
+		return policy.Review(caller.Caller, caller.systemObject()), nil
+	}
+	at, err := on.locate(ctx, s.objects, q.ID)
+	return policy.Review(caller.Caller, caller.object(ctx, at)), err
+}
+
+func decide(ctx context.Context, s *server, q *question) (model.Decision, error) {
+	on, err := locatorOf(s, q.Kind)
+	if err != nil {
+		return model.Decision{}, err
+	}
+	err = rightsOf(ctx).require(ctx, need(q.Permission, on), q.ID)
 	if errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) {
 		return model.Decision{Refusal: model.AsError(err)}, nil
 	}

@@ -190,6 +190,8 @@ func TestEveryRouteForEveryRole(t *testing.T) {
 	s.walk(t, "DELETE /v1/images/private", "", projectWriters, http.StatusCreated)
 	s.walk(t, "POST /v1/disks/volume/copy", `{"name":"a"}`, projectOwners, http.StatusCreated)
 	s.walk(t, "POST /v1/disks/volume/assign", `{}`, projectOwners, http.StatusCreated)
+	s.walk(t, "GET /v1/auth/access?kind=cluster&object=cluster", "", clusterReaders, http.StatusOK)
+	s.walk(t, "GET /v1/auth/access", "", staff, http.StatusOK)
 	s.walk(t, "GET /v1/tasks/ticket", "", admins+" vm-owner", http.StatusOK)
 	s.walk(t, "GET /v1/tasks/networks-vm", "", vmReaders, http.StatusOK)
 	s.walk(t, "HEAD /v1/clusters/cluster", "", clusterReaders, http.StatusOK)
@@ -238,6 +240,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 	const vm = `{"name":"a","flavor":"f","attachedDisks":[{"name":"d","kind":"ephemeral","flavor":"f","bootDisk":true}],"sourceImageId":`
 	requests := [][2]string{
 		{"GET /v1/auth/can-i?permission=view&kind=cluster&object={id}", ""},
+		{"GET /v1/auth/access?kind=cluster&object={id}", ""},
 		{"GET /v1/tasks/networks-{id}", ""},
 		{"POST /v1/projects/project/vms", vm + `"{id}"}`},
 		{"POST /v1/projects/project/vms", vm + `"image","affinities":[{"kind":"disk","id":"{id}"}]}`},
@@ -316,6 +319,7 @@ func TestWhatAnswersReveal(t *testing.T) {
 		{"project-viewer", "POST /v1/projects/project/vms", "ask an owner of project web (project-owner) for the role contributor on project web", "tenant"},
 		{"project-owner", "DELETE /v1/projects/project", "for the role owner on tenant acme", "system"},
 		{"tenant-owner", "GET /metrics", "ask a system administrator for the role auditor on the system", "system-"},
+		{"project-viewer", "GET /v1/auth/access?kind=vm&object=vm", `"from":"project/web","inherited":true,"securityGroup":true}],"hidden":["tenant/acme","system"]`, "tenant-"},
 		{"admin", "GET /v1/users", "disabled", "password"},
 		{"admin", "GET /v1/auth/tokens", "subject", "hash"},
 		{"admin", "GET /v1/auth/tokens/token", "subject", "upstream"},

@@ -231,6 +231,7 @@ var table = []struct {
 	{"POST /v1/auth/login", anyone, "", `{}`},
 	{"POST /v1/auth/login/start", anyone, "", `{"provider":"a"}`},
 	{"GET /v1/auth/whoami", allUsers, "", ""},
+	{"GET /v1/auth/access", allUsers, "/v1/auth/access?kind=image&object=image", ""},
 	{"GET /v1/auth/can-i", allUsers, "/v1/auth/can-i?permission=view", ""},
 	{"POST /v1/auth/password", allUsers, "", `{"password":"a","newPassword":"b"}`},
 	{"POST /v1/auth/rotate_signing_key", admins, "", ""},

@@ -46,6 +46,7 @@ var rules = map[string]rule{
 	"GET /v1/info":                     anyUser,
 	"GET /v1/auth/whoami":              anyUser,
 	"GET /v1/auth/can-i":               anyUser,
+	"GET /v1/auth/access":              anyUser, // its handler requires view on the object
 	"POST /v1/auth/password":           anyUser,
 	"GET /v1/status":                   onSystem(policy.View),
 	"GET /v1/system/info":              onSystem(policy.View),

@@ -17,9 +17,22 @@ const objectHelp = "OBJECT is system, or NOUN/NAME for a tenant, project, cluste
 
 var bindingColumns = []column[model.RoleBinding]{
 	{"Principal", func(b model.RoleBinding) string { return b.Principal }},
-	{"Roles", func(b model.RoleBinding) string {
-		return joined(b.Roles, ",", func(r model.Role) string { return string(r) })
+	{"Roles", rolesText},
+}
+
+var grantColumns = []column[model.Grant]{
+	{"Principal", func(g model.Grant) string { return g.Principal }},
+	{"Roles", func(g model.Grant) string { return rolesText(g.RoleBinding) }},
+	{"From", func(g model.Grant) string {
+		if g.SecurityGroup {
+			return g.From + " (security group)"
+		}
+		return g.From
 	}},
+}
+
+func rolesText(b model.RoleBinding) string {
+	return joined(b.Roles, ",", func(r model.Role) string { return string(r) })
 }
 
 // guarded is an object that has role bindings.
@@ -72,16 +85,11 @@ func guardedCommand(s *session, use, short, example string, run func(context.Con
 func init() { register(forTenants, accessCommand) }
 
 func accessCommand(s *session) *cobra.Command {
-	change := func(name, short, action string) *cobra.Command {
+	type sender func(context.Context, *client.Client, guarded, string, model.Role) (*model.Task, error)
+	change := func(name, short string, send sender) *cobra.Command {
 		c := guardedCommand(s, name+" PRINCIPAL ROLE OBJECT", short, "access "+name+` 'corp\developers' contributor project/web`,
-			func(ctx context.Context, _ *client.Client, g guarded, args []string) error {
-				d := model.RoleBindingDelta{Principal: args[0], Action: action, Role: model.Role(args[1])}
-				if action == "REMOVE" {
-					if err := requireBinding(ctx, g, d, args[2]); err != nil {
-						return err
-					}
-				}
-				task, err := g.client.ChangeRoleBinding(ctx, g.ID, d)
+			func(ctx context.Context, api *client.Client, g guarded, args []string) error {
+				task, err := send(ctx, api, g, args[0], model.Role(args[1]))
 				if err != nil {
 					return err
 				}
@@ -93,26 +101,61 @@ PRINCIPAL is the name of a local user, PROVIDER:USER, PROVIDER\GROUP, or the pri
 service account. "pleiad auth whoami" shows users their own.`
 		return c
 	}
-	list := guardedCommand(s, "list OBJECT", "List the role bindings of an object", "access list project/web",
-		func(ctx context.Context, _ *client.Client, g guarded, _ []string) error {
-			bindings, err := g.client.RoleBindings(ctx, g.ID)
+	list := guardedCommand(s, "list OBJECT", "List who has a role on an object", "access list project/web",
+		func(ctx context.Context, api *client.Client, g guarded, _ []string) error {
+			access, err := api.Auth.Access(ctx, g.Entity)
 			if err != nil {
 				return err
 			}
-			return printList(s.out, bindingColumns, bindings, nil)
+			if len(access.Hidden) > 0 {
+				fmt.Fprintf(s.env.Stderr, "Roles on %s also apply, but you may not view them.\n", strings.Join(access.Hidden, ", "))
+			}
+			return printList(s.out, grantColumns, access.Grants, nil)
 		})
-	list.Long += "\nSecurity groups, and roles on the objects that contain it, apply in addition."
+	list.Long += "\nThe list includes security groups, and roles on the objects that contain it."
 	return groupCommand("access", "Manage who has which role", list,
-		change("grant", "Grant a role on an object and everything in it", "ADD"), change("revoke", "Revoke a role on an object", "REMOVE"))
+		change("grant", "Grant a role on an object and everything in it", grantRole), change("revoke", "Revoke a role on an object", revokeRole))
 }
 
-// requireBinding keeps a misspelled revocation from looking like a success.
-func requireBinding(ctx context.Context, g guarded, d model.RoleBindingDelta, object string) error {
-	bindings, err := g.client.RoleBindings(ctx, g.ID)
-	if err != nil || slices.ContainsFunc(bindings, func(b model.RoleBinding) bool { return b.Principal == d.Principal && slices.Contains(b.Roles, d.Role) }) {
-		return err
+func grantRole(ctx context.Context, _ *client.Client, g guarded, principal string, role model.Role) (*model.Task, error) {
+	return g.client.ChangeRoleBinding(ctx, g.ID, model.RoleBindingDelta{Principal: principal, Action: "ADD", Role: role})
+}
+
+// revokeRole removes the role binding and the security group that give a principal a role. It fails
+// if there is neither, so that a misspelled revocation does not look like a success.
+func revokeRole(ctx context.Context, api *client.Client, g guarded, principal string, role model.Role) (task *model.Task, err error) {
+	access, err := api.Auth.Access(ctx, g.Entity)
+	if err != nil {
+		return nil, err
 	}
-	return fmt.Errorf("%s was not granted the role %s on %s; see \"pleiad access list %[3]s\"", d.Principal, d.Role, object)
+	var isBound, isGroup bool
+	var inheritedFrom string
+	otherGroups := []string{}
+	for _, grant := range access.Grants {
+		switch matches := grant.Principal == principal && slices.Contains(grant.Roles, role); {
+		case matches && grant.Inherited:
+			inheritedFrom = grant.From
+		case matches && grant.SecurityGroup:
+			isGroup = true
+		case matches:
+			isBound = true
+		case grant.SecurityGroup && !grant.Inherited:
+			otherGroups = append(otherGroups, grant.Principal)
+		}
+	}
+	if !isBound && !isGroup {
+		if inheritedFrom != "" {
+			return nil, fmt.Errorf("%s inherits the role %s from %s; revoke it there", principal, role, inheritedFrom)
+		}
+		return nil, fmt.Errorf("%s was not granted the role %s on this object; see \"pleiad access list\"", principal, role)
+	}
+	if groups, ok := g.client.(grouped); ok && isGroup {
+		task, err = groups.SetSecurityGroups(ctx, g.ID, otherGroups)
+	}
+	if err == nil && isBound {
+		task, err = g.client.ChangeRoleBinding(ctx, g.ID, model.RoleBindingDelta{Principal: principal, Action: "REMOVE", Role: role})
+	}
+	return task, err
 }
 
 func authCanI(s *session) *cobra.Command {

@@ -42,6 +42,12 @@ func (a Auth) CanI(ctx context.Context, permission string, object model.Entity) 
 	return get[model.Decision](ctx, a.c, at("auth", "can-i")+"?"+query.Encode())
 }
 
+// Access lists the roles that apply to an object, including inherited ones and security groups.
+func (a Auth) Access(ctx context.Context, object model.Entity) (*model.Access, error) {
+	query := url.Values{"kind": {object.Kind}, "object": {object.ID}}
+	return get[model.Access](ctx, a.c, at("auth", "access")+"?"+query.Encode())
+}
+
 // ChangePassword changes the caller's password, which ends all their sessions.
 func (a Auth) ChangePassword(ctx context.Context, spec model.PasswordChangeSpec) (*model.Task, error) {
 	return a.c.create(ctx, at("auth", "password"), spec)

@@ -78,6 +78,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Auth.StartLogin(ctx, model.LoginStartSpec{}); return err },
 		func() error { _, err := c.Auth.Login(ctx, model.LoginSpec{}); return err },
 		func() error { _, err := c.Auth.WhoAmI(ctx); return err },
+		func() error { _, err := c.Auth.Access(ctx, model.Entity{}); return err },
 		func() error { _, err := c.Auth.CanI(ctx, "view", model.Entity{}); return err },
 		func() error { _, err := c.Auth.ChangePassword(ctx, model.PasswordChangeSpec{}); return err },
 		func() error { _, err := c.Auth.RotateSigningKey(ctx); return err },

@@ -51,3 +51,17 @@ func ChangeRoles(before []RoleBinding, d RoleBindingDelta) []RoleBinding {
 	}
 	return after
 }
+
+// Access says who has a role on an object.
+type Access struct {
+	Grants []Grant  `json:"grants"`
+	Hidden []string `json:"hidden,omitempty" doc:"Objects whose roles also apply, but which the caller may not view."`
+}
+
+// Grant is a role binding, and where it comes from.
+type Grant struct {
+	RoleBinding
+	From          string `json:"from" example:"tenant/acme" doc:"Object that has the binding: system, or NOUN/NAME."`
+	Inherited     bool   `json:"inherited,omitempty" doc:"Whether the binding is on an object that contains this one."`
+	SecurityGroup bool   `json:"securityGroup,omitempty" doc:"Whether the principal has the role as a security group."`
+}

@@ -79,7 +79,7 @@ func ValidateBindings(noun string, bindings []model.RoleBinding) error {
 
 // SystemScope returns the scope of the system. As in Photon, its security groups are administrators.
 func SystemScope(d *model.Deployment) Scope {
-	s := Scope{Noun: System, Bindings: slices.Clip(d.RoleBindings)}
+	s := Scope{Noun: System, Bindings: slices.Clip(d.RoleBindings), Groups: len(d.Auth.SecurityGroups)}
 	for _, name := range d.Auth.SecurityGroups {
 		s.Bindings = append(s.Bindings, Bind(name, model.RoleAdministrator))
 	}
@@ -88,12 +88,12 @@ func SystemScope(d *model.Deployment) Scope {
 
 // TenantScope returns the scope of a tenant. Its security groups are owners.
 func TenantScope(t *model.Tenant) Scope {
-	return Scope{"tenant", t.Name, withGroups(t.RoleBindings, t.SecurityGroups, model.RoleOwner)}
+	return Scope{"tenant", t.Name, withGroups(t.RoleBindings, t.SecurityGroups, model.RoleOwner), len(t.SecurityGroups)}
 }
 
 // ProjectScope returns the scope of a project. Its security groups are contributors.
 func ProjectScope(p *model.Project) Scope {
-	return Scope{"project", p.Name, withGroups(p.RoleBindings, p.SecurityGroups, model.RoleContributor)}
+	return Scope{"project", p.Name, withGroups(p.RoleBindings, p.SecurityGroups, model.RoleContributor), len(p.SecurityGroups)}
 }
 
 func withGroups(bindings []model.RoleBinding, groups []model.SecurityGroup, role model.Role) []model.RoleBinding {
@@ -107,4 +107,28 @@ func withGroups(bindings []model.RoleBinding, groups []model.SecurityGroup, role
 // Bind returns a binding with one role.
 func Bind(principal string, role model.Role) model.RoleBinding {
 	return model.RoleBinding{Principal: principal, Roles: []model.Role{role}}
+}
+
+// Review lists the roles that apply to an object, as far as the caller may view their scopes.
+func Review(c model.Caller, o Object) model.Access {
+	access := model.Access{Grants: []model.Grant{}}
+	for i, s := range o.Scopes {
+		from, scope := s.Noun+"/"+s.Name, Object{Noun: s.Noun, Scopes: o.Scopes[i:]}
+		if s.Noun == System {
+			from = "system"
+		}
+		visible := Allows(c, View, scope)
+		if o.Shared && s.Noun == o.Noun { // its bindings may name users of other tenants
+			visible = Allows(c, Grant, o) || Allows(c, View, Object{Noun: System, Scopes: o.Scopes[i+1:]})
+		}
+		if !visible {
+			access.Hidden = append(access.Hidden, from)
+			continue
+		}
+		for j, b := range s.Bindings {
+			access.Grants = append(access.Grants,
+				model.Grant{RoleBinding: b, From: from, Inherited: s.Noun != o.Noun, SecurityGroup: j >= len(s.Bindings)-s.Groups})
+		}
+	}
+	return access
 }

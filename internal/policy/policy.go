@@ -39,6 +39,8 @@ const System = "deployment"
 type Scope struct {
 	Noun, Name string
 	Bindings   []model.RoleBinding
+	// Groups is how many of the bindings stand for security groups. These come last.
+	Groups int
 }
 
 // Object is what a decision is about.
