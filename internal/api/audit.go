@@ -102,31 +102,22 @@ func (n *note) describeRequest() {
 	e.Operation = cmp.Or(e.Operation, n.route.operation, n.route.pattern)
 }
 
-// auditBody records the parts of a body that decide who has access, and never a secret.
-// It refuses a body that it cannot record in full, because padding could hide a grant.
+// auditBody records the detail of a request. It refuses a body whose detail it cannot record in
+// full, because padding could hide a grant.
 func auditBody(ctx context.Context, body any) error {
 	n := noteOf(ctx)
-	switch b := body.(type) {
-	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation:
-	case model.ClusterUpdateSpec:
-		return nil // the URL of a proxy may contain a password
-	case model.ClusterCreateSpec:
-		if b.BackupID == "" {
-			return nil
-		}
-		body = model.ClusterRestoreOperation{BackupID: b.BackupID}
-	case model.UserUpdateSpec:
-		body = map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
-	default:
-		if n.route.permission != policy.Grant {
-			return nil
-		}
+	detail := detailOf(body)
+	if detail == nil && n.route.permission == policy.Grant {
+		detail = body
+	}
+	if detail == nil {
+		return nil
 	}
 	const limit = 16 << 10
-	text, _ := json.Marshal(body) // it was decoded from JSON
+	text, _ := json.Marshal(detail) // it was decoded from JSON
 	if len(text) > limit {
-		return model.Errorf(model.CodeRequestTooLarge, "a change of access must have at most %d bytes to fit into the audit log (was %d)", limit, len(text)).
-			WithAction("grant the roles one at a time")
+		return model.Errorf(model.CodeRequestTooLarge, "this change must have at most %d bytes to fit into the audit log (was %d)", limit, len(text)).
+			WithAction("split it into several requests")
 	}
 	n.entry.Detail = string(text)
 	return nil

@@ -1,0 +1,132 @@
+package api
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// omitted replaces a value that could be a secret.
+const omitted = "(omitted)"
+
+// detailOf returns the parts of a body that matter for security, or nil. They never include a
+// secret, even if the body is invalid: refused requests are audited too.
+func detailOf(body any) any {
+	switch b := body.(type) {
+	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation,
+		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus:
+		return body
+	case model.UserUpdateSpec:
+		return map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
+	case model.HostCreateSpec:
+		return map[string]any{"address": redactHost(b.Address), "tenantId": b.TenantID}
+	case model.HostUpdateSpec:
+		return struct {
+			TenantID           *string  `json:"tenantId,omitempty"`
+			Fingerprint        string   `json:"fingerprint,omitempty"`
+			CredentialsChanged bool     `json:"credentialsChanged,omitempty"`
+			MetadataKeys       []string `json:"metadataKeys,omitempty"`
+		}{b.TenantID, b.Fingerprint, b.Username != "" || b.Password != "", slices.Sorted(maps.Keys(b.Metadata))}
+	case model.DeploymentUpdateSpec:
+		return model.DeploymentUpdateSpec{
+			PrometheusURL: ifSet(b.PrometheusURL, redactURL), Egress: redactEgress(b.Egress), SeparateTenants: b.SeparateTenants,
+		}
+	case model.ClusterUpdateSpec:
+		return model.ClusterUpdateSpec{Egress: redactEgress(b.Egress)}
+	case model.AddOnChange:
+		return model.AddOnChange{Enable: b.Enable, Disable: b.Disable, Values: redactValues(b.Values)}
+	case model.WarmPoolCreateSpec:
+		return detailOf(b.ClusterCreateSpec)
+	case model.ClusterCreateSpec:
+		e := b.Egress
+		if b.BackupID == "" && e.IsZero() && b.AddOns == nil && len(b.AddOnValues) == 0 {
+			return nil
+		}
+		e = model.Egress{TrustBundle: bundleDigest(e.TrustBundle), Proxy: redactProxy(e.Proxy), RegistryMirrors: redactMirrors(e.RegistryMirrors)}
+		return struct {
+			BackupID    string            `json:"backupId,omitempty"`
+			Egress      model.Egress      `json:"egress,omitzero"`
+			AddOns      []string          `json:"addOns,omitzero"`
+			AddOnValues model.AddOnValues `json:"addOnValues,omitempty"`
+		}{b.BackupID, e, b.AddOns, redactValues(b.AddOnValues)}
+	}
+	return nil
+}
+
+func redactEgress(e model.EgressUpdate) model.EgressUpdate {
+	return model.EgressUpdate{
+		TrustBundle: ifSet(e.TrustBundle, bundleDigest), Proxy: ifSet(e.Proxy, redactProxy), RegistryMirrors: ifSet(e.RegistryMirrors, redactMirrors),
+	}
+}
+
+// bundleDigest stands in for a trust bundle, which is long and may contain a key by mistake.
+func bundleDigest(bundle string) string {
+	if bundle == "" {
+		return ""
+	}
+	return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(bundle)))
+}
+
+func redactProxy(p model.Proxy) model.Proxy {
+	return model.Proxy{HTTPProxy: redactURL(p.HTTPProxy), HTTPSProxy: redactURL(p.HTTPSProxy), NoProxy: mapped(p.NoProxy, redactHost)}
+}
+
+func redactMirrors(mirrors []model.RegistryMirror) []model.RegistryMirror {
+	return mapped(mirrors, func(m model.RegistryMirror) model.RegistryMirror {
+		return model.RegistryMirror{Registry: redactHost(m.Registry), Endpoints: mapped(m.Endpoints, redactURL)}
+	})
+}
+
+// redactHost omits an address with a user, a query or a fragment. It keeps no part of it,
+// because a password can contain any of the separators.
+func redactHost(s string) string {
+	if strings.ContainsAny(s, "@?#") {
+		return omitted
+	}
+	return s
+}
+
+func redactURL(s string) string {
+	if u, err := url.Parse(s); s != "" && (err != nil || u.Host == "") {
+		return omitted
+	}
+	return redactHost(s)
+}
+
+// redactValues keeps the names of add-ons' values, and those values that are booleans or small numbers.
+func redactValues(all model.AddOnValues) model.AddOnValues {
+	out := model.AddOnValues{}
+	for addOn, values := range all {
+		out[addOn] = map[string]string{}
+		for name, v := range values {
+			if _, err := strconv.ParseInt(v, 10, 16); err != nil && v != "" && v != "true" && v != "false" {
+				v = omitted
+			}
+			out[addOn][name] = v
+		}
+	}
+	return out
+}
+
+// ifSet applies f to an optional value.
+func ifSet[T any](v *T, f func(T) T) *T {
+	if v == nil {
+		return nil
+	}
+	return new(f(*v))
+}
+
+// mapped returns a copy of a list with f applied to each element.
+func mapped[T any](list []T, f func(T) T) []T {
+	out := slices.Clone(list)
+	for i, v := range out {
+		out[i] = f(v)
+	}
+	return out
+}
