@@ -158,10 +158,36 @@ func revokeRole(ctx context.Context, api *client.Client, g guarded, principal st
 	return task, err
 }
 
+// findAsked returns the object that can-i asks about. The permission to create an object is one
+// on the object that will contain it.
+func findAsked(ctx context.Context, s *session, api *client.Client, permission policy.Permission, object string) (model.Entity, error) {
+	switch noun, name, _ := strings.Cut(object, "/"); {
+	case permission == policy.Create && slices.Contains([]string{clusters.noun, vms.noun, disks.noun}, noun):
+		project, err := s.scope.project(ctx)
+		return model.Entity{Kind: projects.noun, ID: project.ID}, err
+	case permission == policy.Create && object == projects.noun:
+		tenant, err := s.scope.tenant(ctx)
+		return model.Entity{Kind: tenants.noun, ID: tenant.ID}, err
+	case noun == disks.noun && name != "":
+		disk, err := disks.resolve(ctx, s, name)
+		return model.Entity{Kind: "persistent-disk", ID: disk.ID}, err
+	}
+	g, err := findGuarded(ctx, s, api, object)
+	return g.Entity, err
+}
+
 func authCanI(s *session) *cobra.Command {
-	c := guardedCommand(s, "can-i PERMISSION OBJECT", "Check whether you have a permission", "auth can-i delete cluster/web",
-		func(ctx context.Context, api *client.Client, g guarded, args []string) error {
-			decision, err := api.Auth.CanI(ctx, args[0], g.Entity)
+	c := &cobra.Command{
+		Use: "can-i PERMISSION OBJECT", Short: "Check whether you have a permission", Args: args(2, 2),
+		Long: "Check whether you have a permission.\n\n" + objectHelp +
+			"\nIt can also be disk/NAME or, after create, just project, cluster, vm or disk.",
+		Example: "  pleiad auth can-i delete cluster/web\n  pleiad auth can-i create cluster",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			object, err := findAsked(ctx, s, api, policy.Permission(args[0]), args[1])
+			if err != nil {
+				return err
+			}
+			decision, err := api.Auth.CanI(ctx, args[0], object)
 			switch {
 			case err != nil:
 			case !decision.Allowed:
@@ -173,7 +199,9 @@ func authCanI(s *session) *cobra.Command {
 				s.out.say("yes")
 			}
 			return err
-		})
+		}),
+	}
+	s.scope.addFlags(c, inProject)
 	c.Long += "\nPERMISSION is one of " + joined(policy.Permissions, ", ", func(p policy.Permission) string { return string(p) }) +
 		".\nThe exit code is 0 for yes and 1 for no."
 	return c

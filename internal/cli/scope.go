@@ -2,7 +2,7 @@ package cli
 
 import (
 	"context"
-	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -37,7 +37,7 @@ func (r *scopeResolver) addFlags(c *cobra.Command, in scope) {
 	})
 }
 
-// tenant returns the tenant given by --tenant, or the current one.
+// tenant returns the tenant given by --tenant, else the current one, else the only one.
 func (r *scopeResolver) tenant(ctx context.Context) (ref, error) {
 	api, err := r.conn.api()
 	if err != nil {
@@ -47,29 +47,23 @@ func (r *scopeResolver) tenant(ctx context.Context) (ref, error) {
 	if err != nil {
 		return ref{}, err
 	}
-	if r.tenantName == "" {
-		if c.Tenant == nil {
-			return ref{}, errors.New("no tenant is set; set one with \"pleiad tenant set NAME\", or use --tenant")
-		}
+	if r.tenantName == "" && c.Tenant != nil {
 		return *c.Tenant, nil
 	}
 	all, err := api.Tenants.List(ctx)
 	if err != nil {
 		return ref{}, err
 	}
-	return tenants.pick(r.tenantName, all)
+	return tenants.choose(r.tenantName, all)
 }
 
-// project returns the project given by --project, or the current one.
+// project returns the project given by --project, else the current one, else the only one.
 func (r *scopeResolver) project(ctx context.Context) (ref, error) {
 	c, err := r.config.load()
 	if err != nil {
 		return ref{}, err
 	}
-	if r.projectName == "" {
-		if c.Project == nil || r.tenantName != "" {
-			return ref{}, errors.New("no project is set; set one with \"pleiad project set NAME\", or use --project")
-		}
+	if r.projectName == "" && r.tenantName == "" && c.Project != nil {
 		return *c.Project, nil
 	}
 	tenant, err := r.tenant(ctx)
@@ -84,7 +78,25 @@ func (r *scopeResolver) project(ctx context.Context) (ref, error) {
 	if err != nil {
 		return ref{}, err
 	}
-	return projects.pick(r.projectName, all)
+	return projects.choose(r.projectName, all)
+}
+
+// choose is like pick. Without a name, it returns the only tenant or project that the user can see.
+func (r resource[T, C]) choose(wanted string, all []T) (ref, error) {
+	const maxChoices = 10
+	switch {
+	case wanted != "":
+		return r.pick(wanted, all)
+	case len(all) == 1:
+		return r.ref(all[0]), nil
+	case len(all) == 0:
+		return ref{}, fmt.Errorf("no %s is set, and you can see none; create one, or ask its owner for a role", r.noun)
+	}
+	choices := joined(all[:min(len(all), maxChoices)], ", ", func(v T) string { return r.ref(v).Name })
+	if len(all) > maxChoices {
+		choices += ", …"
+	}
+	return ref{}, fmt.Errorf("no %s is set; choose one of %s with \"pleiad %[1]s set NAME\", or use --%[1]s", r.noun, choices)
 }
 
 // owner returns the id of the project or else the tenant that the flags name, if any.

@@ -102,6 +102,8 @@ func TestCompany(t *testing.T) {
 		root.does("-n resource-ticket create -n gold -l vm\t10\tCOUNT", "")
 		root.does("-n project create -n web -r gold -p 50", "")
 	}
+	ci.env["PLEIAD_TOKEN"] = root.does("-n auth show-login-token", "")
+	ci.cannot("cluster list", "no tenant is set; choose one of rival, acme")
 	root.does(`access grant sso\dev owner project/web`, "")
 
 	sso.SetGroups("dev")
@@ -127,7 +129,10 @@ func TestCompany(t *testing.T) {
 	ada.does("target login", "with your browser")
 	ada.does("tenant list", "(?s)acme.*Total: 1")
 	ada.cannot("tenant set rival", "there is no tenant")
-	ada.does("tenant set acme", "")
+	ada.does("project list", "web")
+	ada.does("auth can-i create cluster", "yes")
+	ada.cannot("auth can-i create project", "role owner on tenant acme")
+	ada.cannot("auth can-i delete disk/data", `there is no .*disk "data"`)
 	ada.does("project set web", "")
 	ada.does("auth can-i create project/web", "yes")
 	ada.cannot("auth can-i delete project/web", `(?s)^no\n.*permission "delete".*role owner on tenant acme`)
