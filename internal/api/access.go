@@ -2,12 +2,14 @@ package api
 
 import (
 	"context"
+	"math"
 	"net/http"
 	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // Roles is the service that manages role bindings.
@@ -69,8 +71,39 @@ func roleRoutes[T any](s *server, name string, n *noun[T], bindings func(T) []mo
 		})
 	change(s, whilePaused(n.op("modify"+name+"Iam", "PATCH "+path, "Add or remove a role")), n,
 		func(ctx context.Context, id string, d model.RoleBindingDelta) (*model.Task, error) {
+			if d.Verify && d.Action == "ADD" {
+				if err := verifyPrincipal(ctx, s, d.Principal); err != nil {
+					return nil, err
+				}
+			}
 			return s.Roles.SetRoles(ctx, "MODIFY_IAM_POLICY", n.kind, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) })
 		})
+}
+
+// verifyPrincipal refuses a principal that nobody has. Its role would have no effect until
+// someone else gets the name.
+func verifyPrincipal(ctx context.Context, s *server, principal string) error {
+	everything := Query{Limit: math.MaxInt32}
+	issued, err := tokens.source(s.objects).List(ctx, everything)
+	if err != nil || slices.ContainsFunc(issued, func(t *model.TokenRecord) bool { return t.Subject == principal && t.RevokedTime == 0 }) {
+		return err // the subject of a token needs no user
+	}
+	var providers []string
+	for _, p := range s.Auth.Providers {
+		providers = append(providers, p.Name)
+	}
+	if err := policy.ValidatePrincipal(principal, providers); err != nil || !policy.IsLocal(principal) {
+		return err
+	}
+	local, err := users.source(s.objects).List(ctx, everything)
+	if err != nil || slices.ContainsFunc(local, func(u *model.User) bool { return u.Name == principal }) {
+		return err
+	}
+	action := "check the name, or ask an administrator to create the user first"
+	if len(providers) > 0 {
+		action += "; for a user of an identity provider, write " + policy.User(providers[0], principal)
+	}
+	return model.Errorf(model.CodeInvalidEntity, "there is no local user %q", principal).WithAction("%s", action)
 }
 
 // inheritGroups puts the groups of the deployment and of the parent before an object's

@@ -118,7 +118,7 @@ service account. "pleiad auth whoami" shows users their own.`
 }
 
 func grantRole(ctx context.Context, _ *client.Client, g guarded, principal string, role model.Role) (*model.Task, error) {
-	return g.client.ChangeRoleBinding(ctx, g.ID, model.RoleBindingDelta{Principal: principal, Action: "ADD", Role: role})
+	return g.client.ChangeRoleBinding(ctx, g.ID, model.RoleBindingDelta{Principal: principal, Action: "ADD", Role: role, Verify: true})
 }
 
 // revokeRole removes the role binding and the security group that give a principal a role. It fails

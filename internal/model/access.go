@@ -28,6 +28,8 @@ type RoleBindingDelta struct {
 	Principal string `json:"principal" minLength:"1" maxLength:"255"`
 	Action    string `json:"action" enum:"ADD,REMOVE"`
 	Role      Role   `json:"role" enum:"owner,contributor,viewer,administrator,operator,auditor"`
+	// Verify is optional because Photon's clients send principals in other forms.
+	Verify bool `json:"verify,omitempty" doc:"Refuse to add a principal that is malformed, or whose provider or local user does not exist."`
 }
 
 // ChangeRoles returns a copy of the bindings with the change applied.

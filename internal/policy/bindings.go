@@ -57,6 +57,38 @@ func ValidateName(field, name string) error {
 	return nil
 }
 
+// ValidatePrincipal checks that a user, a group or a service account can have this principal.
+func ValidatePrincipal(principal string, providers []string) error {
+	refuse := func(why, action string, args ...any) error {
+		return model.Errorf(model.CodeInvalidEntity, "principal '%s' %s", model.Clip(principal), why).WithAction(action, args...)
+	}
+	const forms = `write NAME for a local user, PROVIDER:USER or PROVIDER\GROUP`
+	if IsLocal(principal) {
+		lower := strings.ToLower(principal)
+		switch at := strings.LastIndexByte(lower, '@'); {
+		case namePattern.MatchString(principal):
+			return nil
+		case namePattern.MatchString(lower):
+			return refuse("is not in lower case", "did you mean %s?", lower)
+		case at > 0 && slices.Contains(providers, lower[at+1:]):
+			return refuse("is a login name", "did you mean %s?", User(lower[at+1:], lower[:at]))
+		}
+		return refuse("is not a valid name", forms)
+	}
+	i := strings.IndexAny(principal, `:\`)
+	switch provider, name := principal[:i], principal[i+1:]; {
+	case name == "" || name != strings.TrimSpace(name):
+		return refuse("is not a valid name", forms)
+	case provider == serviceAccounts && (principal[i] != ':' || strings.Count(name, "/") != 2):
+		return refuse("is not a valid service account", "write %s", ServiceAccount("TENANT", "PROJECT", "NAME"))
+	case provider == serviceAccounts || slices.Contains(providers, provider):
+		return nil
+	case len(providers) == 0:
+		return refuse("names an identity provider, but the server has none", "ask an operator to set --identity-providers")
+	}
+	return refuse("names an unknown identity provider", "use one of: %s", strings.Join(providers, ", "))
+}
+
 // MaxBindings is the largest number of role bindings, and of security groups, on one object.
 const MaxBindings = 200
 

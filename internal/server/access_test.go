@@ -136,7 +136,13 @@ func TestCompany(t *testing.T) {
 	ada.does("project set web", "")
 	ada.does("auth can-i create project/web", "yes")
 	ada.cannot("auth can-i delete project/web", `(?s)^no\n.*permission "delete".*role owner on tenant acme`)
-	ada.cannot("access grant bob administrator project/web", "must be viewer, contributor or owner")
+	ada.cannot("access grant root administrator project/web", "must be viewer, contributor or owner")
+	for principal, want := range map[string]string{
+		"bob": `(?s)no local user "bob".*sso:bob`, "Root": "mean root", "ada@sso": "mean sso:ada", "a+b": "not a valid name",
+		`ssso\dev`: "one of: sso", "sso:": "not a valid name", "serviceaccount:ci": "TENANT/PROJECT/NAME",
+	} {
+		ada.cannot("access grant "+principal+" viewer project/web", want)
+	}
 	ada.cannot("audit list", "AccessForbidden")
 
 	ada.does("service-account create ci --role viewer", "")

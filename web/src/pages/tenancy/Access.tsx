@@ -30,7 +30,12 @@ export function Access({ noun, of }: { noun: "tenants" | "projects"; of: Tenant 
         title={t.access.grant}
         verb={t.access.grant}
         send={(values) =>
-          change({ action: "ADD", principal: values("principal"), role: values("role") as Change["role"] })
+          change({
+            action: "ADD",
+            principal: values("principal"),
+            role: values("role") as Change["role"],
+            verify: true,
+          })
         }
       >
         <Input label={t.access.principal} name="principal" hint={t.access.principalHint} required />
