@@ -29,10 +29,23 @@ var auditEntries = &noun[model.AuditEntry]{
 	source:      stored(store.AuditEntries),
 	head:        func(v *model.AuditEntry) head { return headOf(&v.Meta) },
 	filters: map[string]func(*model.AuditEntry) []string{
-		"user":      value(func(v *model.AuditEntry) string { return v.User }),
+		"user":      usersOf,
 		"operation": value(func(v *model.AuditEntry) string { return v.Operation }),
 		"object":    func(v *model.AuditEntry) []string { return []string{v.Object.ID, v.ObjectName} },
 	},
+}
+
+// usersOf returns the user of an entry. A failed login has none, so it counts for the name that was
+// tried, and for the principal that this name would have in a directory.
+func usersOf(e *model.AuditEntry) []string {
+	if e.User != "" || e.Operation != "login" {
+		return []string{e.User}
+	}
+	name := strings.ToLower(e.Detail)
+	if at := strings.LastIndexByte(name, '@'); at >= 0 {
+		return []string{name, policy.User(name[at+1:], name[:at])}
+	}
+	return []string{name}
 }
 
 func auditRoutes(s *server) {

@@ -34,8 +34,9 @@ func auditCommand(s *session) *cobra.Command {
 		Long:    "List changes, logins and downloads of credentials. --output json adds the ids of the token,\nthe request, the task and the replica.",
 		Example: "  pleiad audit list --user ada --since 24h",
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			if age, err := time.ParseDuration(since); err == nil {
-				since = time.Now().Add(-age).Format(time.RFC3339)
+			since, err := parseSince(since, time.Now())
+			if err != nil {
+				return err
 			}
 			all, err := api.Audit.List(ctx, client.Filter{Field: "user", Value: user}, client.Filter{Field: "since", Value: since},
 				client.Filter{Field: "operation", Value: operation}, client.Filter{Field: "object", Value: object})
@@ -46,9 +47,29 @@ func auditCommand(s *session) *cobra.Command {
 		}),
 	}
 	f := list.Flags()
-	f.StringVarP(&user, "user", "u", "", "list only requests of this `PRINCIPAL`")
-	f.StringVar(&since, "since", "", "list only entries since this `TIME`, such as 24h or 2027-01-31T08:00:00Z")
-	f.StringVar(&operation, "operation", "", "list only this `OPERATION`, such as getKubeconfig")
+	f.StringVarP(&user, "user", "u", "", "list only requests and failed logins of this `PRINCIPAL`")
+	f.StringVar(&since, "since", "", "list only entries since this `TIME`, such as 24h, 7d, 2027-01-31 (UTC) or 2027-01-31T08:00:00Z")
+	f.StringVar(&operation, "operation", "", "list only this `OPERATION`, such as createClusterCredential")
 	f.StringVar(&object, "object", "", "list only requests about the object with this id or `NAME`")
 	return groupCommand("audit", "Show the audit log", list)
+}
+
+// parseSince converts an age, a date or a time to the API's format.
+func parseSince(text string, now time.Time) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	if age, err := time.ParseDuration(text); err == nil {
+		return now.Add(-age).Format(time.RFC3339), nil
+	}
+	number, inDays := strings.CutSuffix(text, "d")
+	if days, err := strconv.ParseUint(number, 10, 16); inDays && err == nil {
+		return now.AddDate(0, 0, -int(days)).Format(time.RFC3339), nil
+	}
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t.Format(time.RFC3339Nano), nil
+		}
+	}
+	return "", usagef("--since must be like 24h, 7d, 2027-01-31 or 2027-01-31T08:00:00Z (was %q)", text)
 }

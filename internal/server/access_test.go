@@ -174,6 +174,8 @@ func TestCompany(t *testing.T) {
 
 	root.does("audit list --user sso:ada@example.com --since 1h", `127.0.0.1 +modifyProjectIam +project/web +201 +{"principal":"bob"`)
 	root.does("audit list --operation login", "LoginFailed +root")
+	root.does("audit list --user root --since 7d", "LoginFailed +root")
+	root.does("audit list --since 2999-01-01", "Total: 0")
 	root.does("audit list --object bob", "(?s)createUser.*deleteUser")
 	root.does("audit list --since 2999-01-01T00:00:00Z", "Total: 0")
 	exported, err := os.ReadFile(o.AuditLog)

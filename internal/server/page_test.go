@@ -41,6 +41,10 @@ func TestSignIn(t *testing.T) {
 	b.gets("GET /clusters/1", "^200 the page", "Sec-Fetch-Mode", "navigate")
 	b.gets("GET /clusters/1", "^401")
 	b.gets(signInAs("nobody"), "^401.*LoginFailed")
+	b.gets(signInAs("Eve@corp"), "^401.*LoginFailed")
+	admin := r.person(t)
+	admin.does("target login --token-file "+filepath.Join(r.dir, "admin.token"), "")
+	admin.does("audit list --user corp:eve", "LoginFailed +Eve@corp")
 	b.gets(signInAs("bob@corp"), "^403", "Sec-Fetch-Site", "cross-site")
 	c := b.send(signInAs("bob@corp")).Cookies()[0]
 	if !c.HttpOnly || !c.Secure || c.SameSite != http.SameSiteStrictMode || !strings.HasPrefix(c.Name, "__Host-") {
