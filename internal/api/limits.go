@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -44,6 +45,13 @@ func (l *limits) admitUser(n *note, change bool) error {
 
 func (l *limits) admitLogin(n *note) error {
 	return l.admit(n, "address "+n.network(), &l.open, &l.logins, 1)
+}
+
+// failRegistration counts a refused registration, and returns the error to answer with. Only
+// failures count, because thousands of nodes can register from one address at once.
+func (l *limits) failRegistration(n *note, cause error) error {
+	key := "failed registrations from address " + n.network()
+	return cmp.Or(throttle.Refusal(key, l.logins.Take(key, 1, l.now())), cause)
 }
 
 // admitNode charges a node for a body before it is read. Each route has its own allowance,

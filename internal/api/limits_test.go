@@ -57,6 +57,18 @@ func TestStrangersCannotBlockRenewals(t *testing.T) {
 	checkStatus(f, f.do("POST", "/v1/auth/login", "", `{"refreshToken":"x"}`), http.StatusCreated)
 }
 
+func TestOnlyFailedRegistrationsCount(t *testing.T) {
+	f := frozen(t)
+	f.api.limits.logins.Burst = 1
+	for _, c := range []struct {
+		token string
+		want  int
+	}{{"once", http.StatusOK}, {"bad", http.StatusUnauthorized}, {"bad", http.StatusTooManyRequests}, {"once", http.StatusOK}} {
+		checkStatus(f, f.do("POST", wire.PathRegister, "", `{"token":"`+c.token+`","csr":"x"}`), c.want)
+	}
+	checkStatus(f, f.do("POST", "/v1/auth/login", "", "{}"), http.StatusCreated)
+}
+
 // A list that finds nothing for its caller still has to examine every object.
 func TestLongScansCount(t *testing.T) {
 	c, now := newConfig(t.Context(), &calls{}, &fakeNodes{}, io.Discard), time.Now()

@@ -76,6 +76,9 @@ func (a agents) register(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		certificate, ca, err = a.s.Nodes.Register(r.Context(), in.Token, []byte(in.CSR))
 	}
+	if err != nil && model.AsError(err).Code.Status() < http.StatusInternalServerError {
+		err = a.s.limits.failRegistration(noteOf(r.Context()), err)
+	}
 	a.answer(w, r, wire.Credentials{Certificate: string(certificate), CA: string(ca)}, err)
 }
 
