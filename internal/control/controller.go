@@ -191,6 +191,7 @@ func New(cfg Config) *Controller {
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record})
+	runner.Register(audit.Failures{Recorder: recorder})
 	runner.Register(deployment.Housekeeping(base, cmp.Or(cfg.AuditRetention, audit.DefaultRetention))...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })

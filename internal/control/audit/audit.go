@@ -27,6 +27,7 @@ const (
 	// entrySize is the length of detail that counts as one more entry.
 	entrySize = 512
 
+	noun         = "audit-entry"
 	storeTimeout = 10 * time.Second
 )
 
@@ -48,7 +49,7 @@ func (r *Recorder) Begin(ctx context.Context, e *model.AuditEntry) context.Conte
 
 func (r *Recorder) identify(e *model.AuditEntry) {
 	if e.ID == "" {
-		e.Meta, e.Replica = r.NewMeta("audit-entry", ""), r.Replica
+		e.Meta, e.Replica = r.NewMeta(noun, ""), r.Replica
 	}
 }
 
