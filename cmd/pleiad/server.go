@@ -73,6 +73,7 @@ another place than your backups.`,
 	f.StringVar(&o.AuditLog, "audit-log", "", "`FILE` to append audit entries to as JSON lines, or syslog[:SOCKET]")
 	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups in `GB`")
 	f.DurationVar(&o.AuditRetention, "audit-retention", audit.DefaultRetention, "`DURATION` for which the store keeps audit entries")
+	f.Uint32Var(&o.AuditMaxEntries, "audit-max-entries", audit.DefaultMaxEntries, "`NUMBER` of audit entries beyond which the store drops some early")
 	etcdFlags(f, &o)
 	return c
 }

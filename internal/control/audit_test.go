@@ -2,8 +2,12 @@ package control_test
 
 import (
 	"errors"
+	"log/slog"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -43,5 +47,28 @@ func TestFailedTaskIsAuditedOnce(t *testing.T) {
 	all := auditLog(w)
 	if e := all[0]; len(all) != 1 || e.User != "ada" || e.TaskID != requested.ID || e.Error != model.CodeHostUnreachable {
 		t.Errorf("got %d entries, the first %+v; want one about ada's task", len(all), e)
+	}
+}
+
+func TestAuditLimitWarns(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	var log strings.Builder
+	cfg := w.Config("a")
+	cfg.AuditMaxEntries, cfg.Logger = 2, slog.New(slog.NewTextHandler(&log, nil))
+	c := control.New(cfg)
+	for _, age := range []time.Duration{audit.DefaultRetention, 0, 0, 0} {
+		if err := c.Audit.Record(t.Context(), model.AuditEntry{User: "ada"}); err != nil {
+			t.Fatal(err)
+		}
+		w.Clock.Advance(age + time.Second)
+	}
+	s := controltest.Run(c)
+	controltest.Await(w, store.AuditEntries, "two entries to be left", func() bool { return len(auditLog(w)) == 2 })
+	if err := s.Halt(); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(log.String(), "dropped=1 limit=2") {
+		t.Errorf("got the log %s, want a warning about one entry", &log)
 	}
 }

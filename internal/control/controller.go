@@ -74,6 +74,8 @@ type Config struct {
 	Providers idp.Providers
 	// AuditRetention is how long the store keeps audit entries; 0 means audit.DefaultRetention.
 	AuditRetention time.Duration
+	// AuditMaxEntries is how many audit entries the store keeps; 0 means audit.DefaultMaxEntries.
+	AuditMaxEntries int
 	// AuditExport gets this replica's audit entries. It is optional.
 	AuditExport io.Writer
 }
@@ -192,7 +194,9 @@ func New(cfg Config) *Controller {
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record})
 	runner.Register(audit.Failures{Recorder: recorder})
-	runner.Register(deployment.Housekeeping(base, cmp.Or(cfg.AuditRetention, audit.DefaultRetention))...)
+	runner.Register(deployment.Housekeeping(base, audit.Limits{
+		Retention: cmp.Or(cfg.AuditRetention, audit.DefaultRetention), MaxEntries: cmp.Or(cfg.AuditMaxEntries, audit.DefaultMaxEntries),
+	})...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
 

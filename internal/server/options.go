@@ -55,6 +55,8 @@ type Options struct {
 	AuditLog string
 	// AuditRetention is how long the store keeps audit entries; 0 means 90 days.
 	AuditRetention time.Duration
+	// AuditMaxEntries is how many audit entries the store keeps; 0 means 100,000.
+	AuditMaxEntries uint32
 	// BackupLimitGB is the total size of each project's cluster backups; 0 means 10.
 	BackupLimitGB uint32
 	// DrainTimeout is how long the server waits for open requests when it stops; 0 means

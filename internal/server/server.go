@@ -90,7 +90,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
-		Providers: providers, AuditRetention: o.AuditRetention, AuditExport: export,
+		Providers: providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,
 		// Files without a record are deleted, so each installation has its own directory.
 		BackupDir: filepath.Join(o.DataDir, "backups", identity.control().ID), BackupLimit: int64(o.BackupLimitGB) << 30,
 	})

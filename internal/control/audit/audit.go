@@ -22,8 +22,8 @@ import (
 const (
 	// DefaultRetention is how long the store keeps an entry.
 	DefaultRetention = 90 * 24 * time.Hour
-	// MaxEntries limits the entries in the store, all of which every replica holds in memory.
-	MaxEntries = 100_000
+	// DefaultMaxEntries limits the entries in the store, all of which every replica holds in memory.
+	DefaultMaxEntries = 100_000
 	// entrySize is the length of detail that counts as one more entry.
 	entrySize = 512
 
@@ -76,6 +76,28 @@ func (r *Recorder) Record(ctx context.Context, e model.AuditEntry) error {
 		return err
 	}
 	return nil
+}
+
+// Limits say how long the store keeps entries, and how many.
+type Limits struct {
+	Retention  time.Duration
+	MaxEntries int
+}
+
+// Exceeding returns the ids of the entries to delete, and warns if some have not expired yet.
+func (l Limits) Exceeding(b tasks.Base, all []*model.AuditEntry) []string {
+	before := b.Now() - l.Retention.Milliseconds()
+	ids := Obsolete(all, before, l.MaxEntries)
+	early := len(ids)
+	for _, e := range all {
+		if e.CreatedTime < before {
+			early--
+		}
+	}
+	if early > 0 {
+		b.Log.Warn("dropping audit entries before the end of their retention; raise --audit-max-entries", "dropped", early, "limit", l.MaxEntries)
+	}
+	return ids
 }
 
 // Obsolete returns the ids of the entries to delete: those created before a time, and any

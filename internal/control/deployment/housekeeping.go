@@ -45,10 +45,10 @@ const (
 )
 
 // Housekeeping returns the periodic jobs that prune old records and reseal the store.
-func Housekeeping(base tasks.Base, auditRetention time.Duration) []reconcile.Noun {
+func Housekeeping(base tasks.Base, auditLimits audit.Limits) []reconcile.Noun {
 	return []reconcile.Noun{
 		job{PruneTasks, func(ctx context.Context, w *reconcile.Writer) (time.Duration, error) {
-			return pruneInterval, prune(ctx, base, w, auditRetention)
+			return pruneInterval, prune(ctx, base, w, auditLimits)
 		}},
 		job{Reseal, func(ctx context.Context, w *reconcile.Writer) (time.Duration, error) {
 			more, err := w.Reseal(ctx, resealBatch)
@@ -78,7 +78,7 @@ func (j job) Reconcile(ctx context.Context, w *reconcile.Writer, _ string) (time
 }
 
 // prune deletes old tasks, tokens and audit entries, so that the store does not grow forever.
-func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditRetention time.Duration) error {
+func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditLimits audit.Limits) error {
 	if paused, err := BackgroundPaused(base.Store); err != nil || paused {
 		return err
 	}
@@ -96,7 +96,7 @@ func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditReten
 			return ids
 		}),
 		deleteSelected(ctx, base, w, store.AuditEntries, func(all []*model.AuditEntry) []string {
-			return audit.Obsolete(all, now-auditRetention.Milliseconds(), audit.MaxEntries)
+			return auditLimits.Exceeding(base, all)
 		}))
 }
 
