@@ -397,6 +397,27 @@ func TestClusterBackupDistrustsNodes(t *testing.T) {
 	}
 }
 
+func TestManualBackupsDoNotStarveTheSchedule(t *testing.T) {
+	w := newBackupWorld(t, 64)
+	id := w.create(controltest.ClusterSpec("demo", 0))
+	manual := w.Done(w.backUp(id))
+	w.Stop()
+	w.Update(func(tx *store.Tx) error {
+		b, err := store.ClusterBackups.Get(tx, manual)
+		if err != nil {
+			return err
+		}
+		b.Size = backups.DefaultLimit / 2
+		return store.ClusterBackups.Put(tx, b)
+	})
+	w.Clock.Advance(30 * time.Minute) // too early for the schedule, but not for a retry
+	w.s = w.Start()
+	if got := controltest.Describe(w.Finished(w.backUp(id))); !strings.Contains(got, "limit for manual backups") {
+		t.Fatalf("got %s, want the limit for manual backups", got)
+	}
+	controltest.Await(w.World, store.ClusterBackups, "a scheduled backup", func() bool { return len(w.completed()) == 2 })
+}
+
 func TestClusterBackupIsReplicated(t *testing.T) {
 	w := newBackupWorld(t, 64)
 	backup := w.Done(w.backUp(w.create(controltest.ClusterSpec("demo", 0))))

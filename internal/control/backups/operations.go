@@ -230,7 +230,11 @@ func (c *Core) end(tx *store.Tx, b *model.ClusterBackup, cause *model.Error) err
 	if cause == nil {
 		c.setCondition(cl, "True", "Completed", "the last backup is "+b.Name)
 	} else {
+		since := max(model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Time, cl.CreatedTime)
 		c.setCondition(cl, "False", string(cause.Code), cause.Error())
+		if !b.Scheduled { // its failure must not postpone the next scheduled backup
+			cl.Conditions[len(cl.Conditions)-1].Time = since
+		}
 	}
 	return store.Clusters.Put(tx, cl)
 }

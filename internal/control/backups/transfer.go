@@ -35,9 +35,11 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 }
 
 // reserve counts a backup against its project's limit. It records the size before it adds up all
-// sizes, so that concurrent uploads see each other.
+// sizes, so that concurrent uploads see each other. Manual backups get only half of the limit,
+// because contributors, who cannot delete them, could otherwise leave no room for scheduled ones.
 func (s *Service) reserve(ctx context.Context, nodeID, id string, size int64) error {
 	var projectID string
+	var scheduled bool
 	err := s.Update(ctx, func(tx *store.Tx) error {
 		b, err := assigned(tx, nodeID, id)
 		if err != nil {
@@ -47,23 +49,36 @@ func (s *Service) reserve(ctx context.Context, nodeID, id string, size int64) er
 			return model.Errorf(model.CodeInvalidEntity, "Content-Length must be %d, as in the first attempt (was %d)", b.Size, size)
 		}
 		b.Size, projectID = min(size, s.Limit), b.ProjectID // a false size must not overflow the sum
+		scheduled = b.Scheduled
 		return store.ClusterBackups.Put(tx, b)
 	})
 	if err != nil {
 		return err
 	}
 	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "projectId", Value: projectID})
-	var used int64
-	for _, b := range all {
-		if b.ID != id {
-			used += b.Size
-		}
-	}
-	if err != nil || size <= s.Limit-used {
+	if err != nil {
 		return err
 	}
-	cause := model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit is %d MiB, and %d MiB are in use", (size-1)>>20+1, s.Limit>>20, used>>20).
-		WithAction("delete backups, keep fewer with 'pleiad cluster backup schedule', or ask an operator to raise --backup-limit")
+	var used, manual int64
+	for _, b := range all {
+		if b.ID == id {
+			continue
+		}
+		if used += b.Size; !b.Scheduled {
+			manual += b.Size
+		}
+	}
+	var cause *model.Error
+	switch needed := (size-1)>>20 + 1; {
+	case size > s.Limit-used:
+		cause = model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit is %d MiB, and %d MiB are in use", needed, s.Limit>>20, used>>20).
+			WithAction("delete backups, keep fewer with 'pleiad cluster backup schedule', or ask an operator to raise --backup-limit")
+	case !scheduled && size > s.Limit/2-manual:
+		cause = model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit for manual backups is %d MiB, and they use %d MiB", needed, s.Limit/2>>20, manual>>20).
+			WithAction("delete manual backups, or ask an operator to raise --backup-limit")
+	default:
+		return nil
+	}
 	return errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, id, cause) }))
 }
 
