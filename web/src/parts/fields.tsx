@@ -21,8 +21,18 @@ export function NameInput(props: Partial<ComponentProps<typeof Input>>) {
   );
 }
 
+/** NumberInput selects its text on focus, so that typing replaces the number. */
 export function NumberInput({ initial, ...rest }: ComponentProps<typeof Input> & { initial?: number }) {
-  return <Input type="number" required min={0} defaultValue={initial?.toString()} {...rest} />;
+  return (
+    <Input
+      type="number"
+      required
+      min={0}
+      defaultValue={initial?.toString()}
+      onFocus={(event) => event.currentTarget.select()}
+      {...rest}
+    />
+  );
 }
 
 export const optionsOf = (objects: Live[]) => objects.map((object): Option => [object.id, object.name]);

@@ -93,17 +93,24 @@ export function Segments({
   label,
   hint,
   options,
+  name,
   value,
   onValue,
-}: FieldProps & { options: Option[]; value: string }) {
-  const name = useId();
+}: FieldProps & { options: Option[]; name?: string; value: string }) {
+  const id = useId();
   return (
     <fieldset class="field">
       <legend>{label}</legend>
       <div class="segments">
         {options.map(([option, text]) => (
           <label key={option}>
-            <input type="radio" name={name} checked={option === value} onChange={() => onValue?.(option)} />
+            <input
+              type="radio"
+              name={name ?? id}
+              value={option}
+              checked={option === value}
+              onChange={() => onValue?.(option)}
+            />
             {text}
           </label>
         ))}

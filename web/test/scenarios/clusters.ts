@@ -188,4 +188,24 @@ export default [
       await tenant.close();
     },
   },
+  {
+    name: "the resize dialog replaces the number, and says what will happen",
+    as: "contributor",
+    async run(page) {
+      await visit(page, "/clusters", "storefront");
+      await button(page, "Resize").click();
+      const dialog = page.getByRole("dialog");
+      await see(dialog, "Currently 5");
+      await page.keyboard.type("8");
+      await see(dialog, "Adds 3 nodes");
+      await fill(dialog, { Nodes: "0" });
+      await see(dialog, "Removes all 5 workers");
+      await checkAccessibility(page, "dialog");
+      await fill(dialog, { Group: "Control plane" });
+      await seeCount(dialog.getByRole("radio"), 3);
+      await fill(dialog, { 1: true });
+      await see(dialog, "Removes 2 nodes");
+      await checkAccessibility(page, "dialog");
+    },
+  },
 ] satisfies Scenario[];

@@ -10,6 +10,7 @@ import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, Select, type Values } from "../../ui/Form";
 import { Facts } from "../../ui/Page";
 import { canChangeNow } from "./actions";
+import { WorkerCount } from "./sizes";
 
 type Pool = Schema["Pool"];
 
@@ -108,6 +109,8 @@ function PoolSize({ cluster, pool }: { cluster: Cluster; pool?: Pool }) {
           <NumberInput label={t.pool.min} name="min" initial={pool?.autoscaling?.min ?? count} />
           <NumberInput label={t.pool.max} name="max" min={1} initial={pool?.autoscaling?.max ?? count + 2} />
         </div>
+      ) : pool ? (
+        <WorkerCount now={count} />
       ) : (
         <NumberInput label={t.field.nodes} name="count" initial={count} />
       )}

@@ -4,13 +4,14 @@ import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { images, volumesOf, type Cluster } from "../../api/store";
 import { compare } from "../../lists";
-import { NumberInput, versionOptions } from "../../parts/fields";
+import { versionOptions } from "../../parts/fields";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Select, type Values } from "../../ui/Form";
 import { kubeconfigAction } from "./Connect";
 import { resizePool } from "./Pools";
+import { CountChoice, WorkerCount } from "./sizes";
 
 export const canChangeNow = (cluster: Cluster) =>
   can("change", cluster) &&
@@ -59,22 +60,26 @@ export function deleteClusterAction(cluster: Cluster): Action {
 function ResizeCluster({ cluster }: { cluster: Cluster }) {
   const resize = (body: Schema["ClusterResizeOperation"]) =>
     api.POST("/v1/clusters/{id}/resize", { ...on(cluster), body });
+  const quorums = [1, 3, 5];
+  const separateEtcd = cluster.etcd?.count || cluster.etcdClusterId;
   const groups = [
     ...cluster.pools.map((pool) => ({
       title: cluster.pools.length > 1 ? t.pool.named(pool.name) : t.cluster.workers,
-      count: pool.count,
+      field: <WorkerCount now={pool.count} autofocus />,
       send: (count: number) => resizePool(cluster, pool, { count }),
     })),
     {
       title: t.cluster.controlPlane,
-      count: cluster.controlPlane.count,
+      field: (
+        <CountChoice now={cluster.controlPlane.count} choices={separateEtcd ? [1, 2, 3, 4, 5] : quorums} />
+      ),
       send: (n: number) => resize({ newControlPlaneCount: n }),
     },
   ];
   if (cluster.etcd?.count)
     groups.push({
       title: t.cluster.etcd,
-      count: cluster.etcd.count,
+      field: <CountChoice now={cluster.etcd.count} choices={quorums} />,
       send: (n) => resize({ newEtcdCount: n }),
     });
 
@@ -94,14 +99,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
           value={index}
           onValue={setIndex}
         />
-        <NumberInput
-          key={index}
-          label={t.field.nodes}
-          name="count"
-          initial={group.count}
-          hint={t.currently(group.count)}
-          autofocus
-        />
+        <div key={index}>{group.field}</div>
       </div>
     </FormDialog>
   );
