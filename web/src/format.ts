@@ -1,4 +1,5 @@
 // Numbers, sizes and times as people read them.
+import type { Problem } from "./api/client";
 import { t } from "./text";
 
 export const GiB = 2 ** 30;
@@ -22,6 +23,16 @@ export function bytes(n: number): string {
 
 export const cpus = (milliCpu: number) => number(milliCpu / 1000);
 
+const unitSizes: Record<string, number> = { B: 1, KB: 2 ** 10, MB: 2 ** 20, GB: GiB };
+
+/** amount formats a value in one of the units of quotas. */
+export function amount(value: number, unit: string): string {
+  const size = unitSizes[unit];
+  return size ? bytes(value * size) : number(value);
+}
+
+export const resourceName = (key: string) => t.quota.resources[key] ?? key;
+
 export function duration(ms: number): string {
   const seconds = Math.max(ms, 0) / 1000;
   const minutes = Math.floor(seconds / 60);
@@ -42,6 +53,20 @@ export function fromNow(ms: number): string {
 
 /** sentence capitalizes a message of the server, unless it starts with a name like "demo-worker-0". */
 export const sentence = (message: string) => message.replace(/^(?!etcd)[a-z]+( |$)/, capitalize);
+
+/** causeOf returns the message of an error. It rewords quota errors with the page's names for resources. */
+export function causeOf({ code, message, data = {} }: Problem): string {
+  const { key, keys = "", limit, usage, newUsage } = data;
+  if (code !== "QuotaError" || !key || !limit || !usage || !newUsage) return sentence(message);
+
+  const format = (text: string) => amount(parseFloat(text), text.split(" ")[1] ?? ""); // "50 COUNT"
+  const cause =
+    newUsage === usage
+      ? t.quota.belowUse(resourceName(key), format(limit), format(usage))
+      : t.quota.short(resourceName(key), format(newUsage), format(limit));
+  const others = keys.split(",").slice(1).map(resourceName);
+  return others.length > 0 ? `${cause} ${t.quota.alsoShort(others.join(", "))}` : cause;
+}
 
 const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 

@@ -32,6 +32,8 @@ export const t = {
   noMatch: (query: string) => `Nothing matches “${query}”`,
   none: "None yet",
   notLoaded: { message: "This part of the page did not load", action: "Reload the page" },
+  numberRule: (whole: boolean, min: Value, max?: Value) =>
+    `Enter a ${whole ? "whole " : ""}number ${max === undefined ? `of at least ${min}` : `from ${min} to ${max}`}`,
   outOf: (part: Value, whole: Value) => `${part} of ${whole}`,
   paused: "An operator has paused Pleiad. You can look around, but not change anything.",
   resize: "Resize",
@@ -153,6 +155,11 @@ export const t = {
       `${used} used · ${reserved} reserved · ${free} free`,
     fits: (needed: string, left: string) => `Needs ${needed}, leaves ${left} free`,
     exceeds: (needed: string, excess: string) => `Needs ${needed}, which is ${excess} over the limit`,
+    short: (resource: string, needed: string, limit: string) =>
+      `Not enough quota for ${resource}: the total would be ${needed}, but the limit is ${limit}.`,
+    belowUse: (resource: string, limit: string, used: string) =>
+      `The limit for ${resource} cannot be ${limit}, with ${used} already taken.`,
+    alsoShort: (resources: string) => `Also over the limit: ${resources}.`,
     units: { COUNT: "", B: " in bytes", KB: " in KiB", MB: " in MiB", GB: " in GiB" },
     resources: {
       "vm.cpu": "CPUs",
@@ -217,6 +224,7 @@ export const t = {
     tolerates: (n: number) =>
       n === 0 ? "Enough for development and tests" : `Survives the loss of ${count(n, "node")}`,
     fits: (nodes: number) => `There is room for ${count(nodes, "node")}`,
+    invalid: "Correct the marked field",
     fromBackup: (name: string) => `The cluster will start from the backup ${name}`,
     noProject: "To create a cluster, you must be a contributor or an owner of a project",
     noType: "An operator must first run “pleiad deployment enable-cluster-type”",
@@ -239,6 +247,8 @@ export const t = {
     min: "Minimum",
     max: "Maximum",
     range: (min: number, max: number) => `${min} to ${count(max, "node")}`,
+    keptInRange: (range: string) => `Autoscaling keeps this pool at ${range}.`,
+    changeRange: "Change the range",
     labels: "Labels",
     labelsHint: "For example: tier=batch, disk=ssd",
     taints: "Taints",
@@ -401,6 +411,7 @@ export const t = {
     ready: "Ready",
     claimed: "Claimed",
     size: "Clusters to keep ready",
+    controlPlaneRule: "Enter 1, 3 or 5",
     deleteHelp: "This deletes the waiting clusters. Claimed ones are not affected.",
   },
   orphan: {

@@ -112,6 +112,7 @@ function CreateWarmPool() {
           min={1}
           max={5}
           step={2}
+          rule={t.warmPool.controlPlaneRule}
           initial={1}
         />
         <NumberInput label={t.cluster.workers} name="workers" initial={2} />

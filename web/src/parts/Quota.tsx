@@ -1,24 +1,15 @@
 import type { Schema } from "../api/client";
-import { bytes, GiB, number } from "../format";
+import { amount, resourceName } from "../format";
 import { sortBy } from "../lists";
 import { t } from "../text";
 import { Meter } from "../ui/Meter";
 
 export type QuotaLine = Schema["QuotaLineItem"];
 
-const unitSizes: Record<string, number> = { B: 1, KB: 2 ** 10, MB: 2 ** 20, GB: GiB };
-
-export function amount(value: number, unit: string): string {
-  const size = unitSizes[unit];
-  return size ? bytes(value * size) : number(value);
-}
-
 export function costOf(cost: QuotaLine[], key: string) {
   const line = cost.find((line) => line.key === key);
   return line && amount(line.value, line.unit);
 }
-
-export const resourceName = (key: string) => t.quota.resources[key] ?? key;
 
 /** inUsualOrder puts the well-known resources first. */
 export function inUsualOrder<T extends { key: string }>(lines: T[]): T[] {

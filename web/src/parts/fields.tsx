@@ -21,13 +21,21 @@ export function NameInput(props: Partial<ComponentProps<typeof Input>>) {
   );
 }
 
+interface NumberProps extends ComponentProps<typeof Input> {
+  initial?: number;
+  min?: number;
+  max?: number;
+}
+
 /** NumberInput selects its text on focus, so that typing replaces the number. */
-export function NumberInput({ initial, ...rest }: ComponentProps<typeof Input> & { initial?: number }) {
+export function NumberInput({ initial, min = 0, max, ...rest }: NumberProps) {
   return (
     <Input
       type="number"
       required
-      min={0}
+      min={min}
+      max={max}
+      rule={t.numberRule(rest.step !== "any", min, max)}
       defaultValue={initial?.toString()}
       onFocus={(event) => event.currentTarget.select()}
       {...rest}

@@ -43,7 +43,7 @@ interface FormProps {
   send: (values: Values) => Promise<unknown>;
 }
 
-/** FormDialog closes when its request succeeds, and shows the error otherwise. */
+/** FormDialog closes when its request succeeds. Otherwise it shows the error until the input changes. */
 export function FormDialog({
   title,
   description,
@@ -53,14 +53,14 @@ export function FormDialog({
   children,
 }: RenderableProps<FormProps>) {
   const [typed, setTyped] = useState("");
-  const { busy, problem, onSubmit } = useSubmit(async (values) => {
+  const { busy, problem, onSubmit, clearProblem } = useSubmit(async (values) => {
     const self = current.value;
     await send(values);
     if (current.value === self) closeDialog();
   });
   return (
     <Dialog label={title}>
-      <form class="stack" onSubmit={onSubmit}>
+      <form class="stack" onSubmit={onSubmit} onInput={problem && clearProblem}>
         <header>
           <h2>{title}</h2>
           {description && <p class="muted">{description}</p>}

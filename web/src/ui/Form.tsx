@@ -40,17 +40,29 @@ function Field({ id, label, hint, children }: RenderableProps<FieldProps & { id:
   );
 }
 
-export function Input({ label, hint, onValue, ...rest }: FieldProps & ComponentProps<"input">) {
+interface InputProps extends FieldProps, ComponentProps<"input"> {
+  /** What a valid value looks like. It replaces the hint while the value is invalid. */
+  rule?: string;
+}
+
+export function Input({ label, hint, rule, onValue, ...rest }: InputProps) {
   const id = useId();
+  const [invalid, setInvalid] = useState(false);
+  function onInput({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
+    setInvalid(!input.validity.valid);
+    onValue?.(input.value);
+  }
   return (
-    <Field id={id} label={label} hint={hint}>
+    <Field id={id} label={label} hint={invalid ? <span data-tone="bad">{rule ?? hint}</span> : hint}>
       <input
         id={id}
         aria-describedby={`${id}-hint`}
         autocomplete="off"
         autocapitalize="none"
         spellcheck={false}
-        onInput={(event) => onValue?.(event.currentTarget.value)}
+        aria-invalid={invalid}
+        onInput={onInput}
+        onInvalid={() => setInvalid(true)}
         {...rest}
       />
     </Field>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import type { Problem } from "../api/client";
-import { sentence } from "../format";
+import { causeOf, sentence } from "../format";
 import { t } from "../text";
 import { ToneIcon, type Tone } from "./Status";
 
@@ -28,7 +28,7 @@ export function Notice({
 export function ProblemNotice({ problem, tone = "bad" }: { problem?: Problem; tone?: Tone }) {
   if (!problem) return null;
   return (
-    <Notice tone={tone} title={sentence(problem.message)}>
+    <Notice tone={tone} title={causeOf(problem)}>
       {problem.data?.log && (
         <pre class="log" role="group" aria-label={t.task.log} tabIndex={0}>
           {problem.data.log}

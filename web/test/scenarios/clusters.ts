@@ -69,7 +69,10 @@ export default [
       await fill(page, { Project: "acme / sandbox" });
       await see(card(page, "Cost"), "over the limit");
       await button(page, "Create cluster").click();
-      await see(page.getByRole("alert"), /quota/i);
+      await see(
+        page.getByRole("alert"),
+        "Not enough quota for VMs: the total would be 3, but the limit is 2.",
+      );
       await checkAccessibility(page);
 
       await fill(page, { Project: "acme / web" });
@@ -101,6 +104,15 @@ export default [
       await see(pool, "slow=yes:NoExecute");
       await act(pool, "Resize", { Autoscaling: true, Maximum: "4" });
       await see(pool, "1 to 4 nodes");
+
+      await seeState(page, "Ready");
+      await button(page, "Resize").first().click();
+      await fill(page.getByRole("dialog"), { Group: "batch" });
+      await see(page, "Autoscaling keeps this pool");
+      await fill(page.getByRole("dialog"), { Nodes: "9" });
+      await see(page, "Enter a whole number from 1 to 4");
+      await link(page, "Change the range").click();
+
       await act(pool, "Delete", { Type: "batch" });
       await seeGone(pool);
       await remove(page, "pooled");
@@ -206,6 +218,27 @@ export default [
       await fill(dialog, { 1: true });
       await see(dialog, "Removes 2 nodes");
       await checkAccessibility(page, "dialog");
+    },
+  },
+  {
+    name: "forms mark invalid input at the field, and drop an error when the input changes",
+    as: "contributor",
+    async run(page) {
+      await page.goto("/clusters/new");
+      await fill(page, { Workers: "2.5" });
+      await page.getByLabel("Workers").and(page.locator("[aria-invalid=true]")).waitFor();
+      await see(page, "Enter a whole number from 0 to 1000");
+      await see(page, "Correct the marked field");
+      await checkAccessibility(page);
+
+      await visit(page, "/clusters", "storefront");
+      await button(page, "Resize").click();
+      const dialog = page.getByRole("dialog");
+      await fill(dialog, { Nodes: "100" });
+      await button(dialog, "Resize").click();
+      await see(dialog.getByRole("alert"), /Not enough quota for VMs.*Also over the limit: CPUs/);
+      await fill(dialog, { Nodes: "6" });
+      await seeGone(dialog.getByRole("alert"));
     },
   },
 ] satisfies Scenario[];

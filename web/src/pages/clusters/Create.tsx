@@ -101,15 +101,19 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
   useLayoutEffect(clearProblem, [id, fields]);
   const backup = backups.get(spec.backupId);
 
+  // The server would describe an invalid field in the API's terms, so its answer is left out then.
+  const [valid, setValid] = useState(true);
+  const verdict = valid ? preview : { problem: { message: text.invalid } };
+
   const side = (
     <>
       <Card title={spec.name} aside={<span class="muted">{term(spec.type)}</span>}>
         <Button type="submit" variant="primary" aria-busy={busy}>
           {text.title}
         </Button>
-        {problem ? <ProblemNotice problem={problem} /> : <Verdict {...preview} />}
+        {problem ? <ProblemNotice problem={problem} /> : <Verdict {...verdict} />}
       </Card>
-      {preview.value && (
+      {valid && preview.value && (
         <Card title={text.cost} aside={<MeterLegend extra={text.thisCluster} />}>
           <QuotaMeters quota={preview.value.quota.filter((use) => use.requested)} />
         </Card>
@@ -120,7 +124,7 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
     </>
   );
   return (
-    <form onSubmit={onSubmit}>
+    <form onSubmit={onSubmit} onInput={(event) => setValid(event.currentTarget.matches(":valid"))}>
       <Split side={side}>
         {backup && <Notice tone="good" title={text.fromBackup(backup.name)} />}
         <div class="card">

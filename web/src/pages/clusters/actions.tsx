@@ -65,7 +65,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
   const groups = [
     ...cluster.pools.map((pool) => ({
       title: cluster.pools.length > 1 ? t.pool.named(pool.name) : t.cluster.workers,
-      field: <WorkerCount now={pool.count} autofocus />,
+      field: <WorkerCount now={pool.count} range={pool.autoscaling} autofocus />,
       send: (count: number) => resizePool(cluster, pool, { count }),
     })),
     {
@@ -99,7 +99,9 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
           value={index}
           onValue={setIndex}
         />
-        <div key={index}>{group.field}</div>
+        <div key={index} class="stack">
+          {group.field}
+        </div>
       </div>
     </FormDialog>
   );

@@ -1,21 +1,41 @@
 // The fields that change the size of a group of nodes. Both say what the change will do.
 import { useState } from "preact/hooks";
+import type { Schema } from "../../api/client";
 import { NumberInput } from "../../parts/fields";
 import { t } from "../../text";
+import { closeDialog } from "../../ui/Dialog";
 import { Segments } from "../../ui/Form";
 
-export function WorkerCount({ now, autofocus }: { now: number; autofocus?: boolean }) {
+interface WorkerProps {
+  now: number;
+  /** The range of a pool that scales automatically. */
+  range?: Schema["Autoscaling"];
+  autofocus?: boolean;
+}
+
+export function WorkerCount({ now, range, autofocus }: WorkerProps) {
   const [count, setCount] = useState(now);
   return (
-    <NumberInput
-      label={t.field.nodes}
-      name="count"
-      initial={now}
-      max={1000}
-      hint={<Effect from={now} to={count} />}
-      onValue={(value) => setCount(value ? Number(value) : now)}
-      autofocus={autofocus}
-    />
+    <>
+      <NumberInput
+        label={t.field.nodes}
+        name="count"
+        initial={now}
+        min={range?.min}
+        max={range?.max || 1000}
+        hint={<Effect from={now} to={count} />}
+        onValue={(value) => setCount(value ? Number(value) : now)}
+        autofocus={autofocus}
+      />
+      {range?.max ? (
+        <p class="muted">
+          {t.pool.keptInRange(t.pool.range(range.min ?? 0, range.max))}{" "}
+          <a href="?tab=pools" onClick={closeDialog}>
+            {t.pool.changeRange}
+          </a>
+        </p>
+      ) : null}
+    </>
   );
 }
 

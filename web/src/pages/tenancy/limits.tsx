@@ -2,8 +2,9 @@
 import { Gauge } from "lucide-preact";
 import { api, on } from "../../api/client";
 import { can, type Live } from "../../api/collection";
+import { resourceName } from "../../format";
 import { NumberInput } from "../../parts/fields";
-import { inUsualOrder, resourceName, type QuotaLine } from "../../parts/Quota";
+import { inUsualOrder, type QuotaLine } from "../../parts/Quota";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
