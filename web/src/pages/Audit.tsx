@@ -1,5 +1,5 @@
 import { ScrollText } from "lucide-preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { answer, api, nextPage, on, type Schema } from "../api/client";
 import { auditEntries, replicas, tasks, type AuditEntry } from "../api/store";
 import { canOnSystem } from "../api/stream";
@@ -8,6 +8,7 @@ import { sortBy } from "../lists";
 import { factsFrom, optional, stateColumn } from "../parts/columns";
 import { entityLink, linkTo } from "../parts/links";
 import { NotFound, Nothing, section, type Section } from "../parts/section";
+import { param, setParam } from "../router";
 import { t } from "../text";
 import { Actions } from "../ui/Actions";
 import { Button } from "../ui/Button";
@@ -68,25 +69,37 @@ function AuditLog() {
   );
 }
 
-/** AuditSearch searches the whole log on the server, one page at a time. */
+const searchFields = ["user", "object", "since"];
+
+/** AuditSearch searches the whole log on the server, one page at a time. The address has the query. */
 function AuditSearch() {
   const [found, setFound] = useState<Schema["ResourceListAuditEntry"]>();
   const { busy, problem, onSubmit } = useSubmit(async (values) => {
+    for (const name of searchFields) setParam(name, values(name));
     const since = values("since") && new Date(values("since")).toISOString();
     const query = { since, user: values("user"), object: values("object") };
     setFound(await answer(api.GET("/v1/audit", { params: { query } })));
   });
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    if (searchFields.some(param)) form.current?.requestSubmit();
+  }, []);
   async function loadMore(shown: Schema["ResourceListAuditEntry"]) {
     const page = await answer(api.GET("/v1/audit", { params: { query: nextPage(shown) } }));
     setFound({ ...page, items: [...shown.items, ...page.items] });
   }
   return (
     <>
-      <form class="card" onSubmit={onSubmit}>
+      <form ref={form} class="card" onSubmit={onSubmit}>
         <div class="columns">
-          <Input label={t.field.user} name="user" />
-          <Input label={t.field.object} name="object" placeholder={t.audit.objectHint} />
-          <Input label={t.audit.since} name="since" type="datetime-local" />
+          <Input label={t.field.user} name="user" defaultValue={param("user")} />
+          <Input
+            label={t.field.object}
+            name="object"
+            defaultValue={param("object")}
+            placeholder={t.audit.objectHint}
+          />
+          <Input label={t.audit.since} name="since" defaultValue={param("since")} type="datetime-local" />
         </div>
         <ProblemNotice problem={problem} />
         <div>

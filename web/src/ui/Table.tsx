@@ -28,12 +28,18 @@ interface Order {
   direction: "ascending" | "descending";
 }
 
+/** The query parameter "sort" is the title of a column, after a minus for the descending order. */
+function orderInAddress(): Order {
+  const sort = param("sort");
+  return { title: sort.replace(/^-/, ""), direction: sort.startsWith("-") ? "descending" : "ascending" };
+}
+
 /** Table is a sortable table. It renders only the rows near the screen, so it can have any number. */
 export function Table<T extends { id: string }>({ label, rows, columns, empty }: Props<T>) {
-  const [order, setOrder] = useState<Order>();
   if (rows.length === 0) return typeof empty === "string" ? <Empty title={empty} /> : <>{empty}</>;
 
-  const key = columns.find((column) => column.title === order?.title)?.value;
+  const order = orderInAddress();
+  const key = columns.find((column) => column.title === order.title)?.value;
   const sorted = key ? sortBy(rows, key) : rows;
   return (
     <div class="table">
@@ -41,11 +47,14 @@ export function Table<T extends { id: string }>({ label, rows, columns, empty }:
         <thead>
           <tr aria-rowindex={1}>
             {columns.map((column) => (
-              <Heading key={column.title} column={column} order={order} onOrder={setOrder} />
+              <Heading key={column.title} column={column} order={order} />
             ))}
           </tr>
         </thead>
-        <Body rows={order?.direction === "descending" ? sorted.toReversed() : sorted} columns={columns} />
+        <Body
+          rows={key && order.direction === "descending" ? sorted.toReversed() : sorted}
+          columns={columns}
+        />
       </table>
     </div>
   );
@@ -93,21 +102,13 @@ export function FilterInput() {
   );
 }
 
-function Heading<T>({
-  column,
-  order,
-  onOrder,
-}: {
-  column: Column<T>;
-  order?: Order;
-  onOrder: (order: Order) => void;
-}) {
+function Heading<T>({ column, order }: { column: Column<T>; order: Order }) {
   const { title, layout } = column;
-  const direction = order?.title === title ? order.direction : undefined;
-  const next = direction === "ascending" ? "descending" : "ascending";
+  const direction = order.title === title ? order.direction : undefined;
+  const next = direction === "ascending" ? `-${title}` : title;
   return (
     <th scope="col" class={layout} aria-sort={direction}>
-      <button type="button" onClick={() => onOrder({ title, direction: next })}>
+      <button type="button" onClick={() => setParam("sort", next)}>
         {title}
         {direction && (direction === "ascending" ? <ArrowUp /> : <ArrowDown />)}
       </button>

@@ -77,7 +77,7 @@ export default [
     },
   },
   {
-    name: "lists sort and filter, and the back button and a reload keep the filter",
+    name: "lists sort and filter, and the back button and a reload keep both",
     as: "operator",
     async run(page) {
       await page.goto("/tenants");
@@ -91,6 +91,7 @@ export default [
       await page.goBack();
       await title(page, "Tenants").waitFor();
       await seeCount(rows(page), 1);
+      await see(page.locator("[aria-sort=descending]"), "Name");
     },
   },
   {
@@ -139,6 +140,37 @@ export default [
       await page.reload();
       await title(page, "Disks").waitFor();
       assert.equal(await page.evaluate(() => getComputedStyle(document.body).colorScheme), "dark");
+    },
+  },
+  {
+    name: "the back button restores the form for a new cluster, and a search of the audit log",
+    as: "administrator",
+    async run(page) {
+      await page.goto("/clusters/new");
+      await page.getByText("More options").click();
+      await fill(page, {
+        Name: "kept",
+        Project: "globex",
+        Workers: "4",
+        "Worker size": "large",
+        Require: true,
+        Storage: true,
+      });
+      await see(page, "--add-on");
+      const command = await card(page, "On the command line").innerText();
+      await link(menu(page), "Audit log").click();
+      await page.goBack();
+      assert.equal(await card(page, "On the command line").innerText(), command);
+      assert.equal(await page.getByLabel("Worker size").inputValue(), "large");
+      assert.ok(await page.getByRole("checkbox", { name: "Require separate hosts" }).isChecked());
+
+      await page.goto("/audit?tab=search");
+      await fill(page, { User: users.administrator });
+      await button(page.getByRole("main"), "Search").click();
+      await rows(page).getByRole("link").first().click();
+      await page.goBack();
+      await see(rows(page), users.administrator);
+      assert.equal(await page.getByRole("textbox", { name: "User" }).inputValue(), users.administrator);
     },
   },
 ] satisfies Scenario[];

@@ -16,7 +16,7 @@ import {
 } from "../../parts/fields";
 import { QuotaMeters } from "../../parts/Quota";
 import { showCreated } from "../../parts/section";
-import { navigate, param } from "../../router";
+import { navigate, param, setParam } from "../../router";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { Button } from "../../ui/Button";
@@ -76,16 +76,42 @@ function unusedName(projectId: string): string {
   return `cluster-${n}`;
 }
 
+/** specInAddress reads what saveInAddress has written, so that the back button restores the form. */
+function specInAddress(defaultType: string): Spec {
+  const saved = (name: keyof Spec) => param(name) || undefined;
+  return {
+    name: param("name"),
+    type: saved("type") ?? defaultType,
+    imageId: saved("imageId"),
+    controlPlaneCount: Number(saved("controlPlaneCount") ?? 1),
+    workerCount: Number(saved("workerCount") ?? 2),
+    workerVmFlavor: saved("workerVmFlavor"),
+    masterVmFlavor: saved("masterVmFlavor"),
+    vmNetworkId: saved("vmNetworkId"),
+    antiAffinity: saved("antiAffinity") === "strict" ? "strict" : undefined,
+    addOns: saved("addOns")
+      ?.split(",")
+      .filter((name) => name !== "none"),
+    backupId: param("backup") || undefined,
+  };
+}
+
+function saveInAddress(fields: Partial<Spec>) {
+  for (const [name, value = ""] of Object.entries(fields))
+    setParam(name, Array.isArray(value) ? value.join(",") || "none" : String(value));
+}
+
 function ClusterForm({ initialProject, type }: { initialProject: string; type: string }) {
   const [id, setProject] = useState(initialProject);
-  const [fields, setFields] = useState<Spec>({
-    name: "",
-    type,
-    controlPlaneCount: 1,
-    workerCount: 2,
-    backupId: param("backup") || undefined,
-  });
-  const change = (changed: Partial<Spec>) => setFields((old) => ({ ...old, ...changed }));
+  const [fields, setFields] = useState(() => specInAddress(type));
+  function chooseProject(chosen: string) {
+    setProject(chosen);
+    setParam("project", chosen);
+  }
+  function change(changed: Partial<Spec>) {
+    setFields((old) => ({ ...old, ...changed }));
+    saveInAddress(changed);
+  }
   const spec = { ...fields, name: fields.name || unusedName(id) };
   const request = { ...on({ id }), body: spec };
 
@@ -136,13 +162,10 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
               autofocus
               onValue={(name) => change({ name })}
             />
-            <Select label={t.field.project} options={projectOptions()} value={id} onValue={setProject} />
+            <Select label={t.field.project} options={projectOptions()} value={id} onValue={chooseProject} />
           </div>
           <SizeFields planned={preview.value?.cluster} spec={spec} change={change} />
-          <details>
-            <summary>{text.more}</summary>
-            <MoreFields change={change} />
-          </details>
+          <MoreFields spec={spec} change={change} />
         </div>
         <AddOnFields planned={preview.value?.cluster} spec={spec} change={change} />
       </Split>
@@ -203,6 +226,7 @@ function SizeFields({ spec, change, planned }: FieldsProps) {
           label={text.workerFlavor}
           hint={worker && sizeOf(worker)}
           options={orDefault(flavorOptions("vm"))}
+          value={spec.workerVmFlavor ?? ""}
           onValue={(name) => change({ workerVmFlavor: name || undefined })}
         />
       </div>
@@ -210,27 +234,34 @@ function SizeFields({ spec, change, planned }: FieldsProps) {
   );
 }
 
-function MoreFields({ change }: Pick<FieldsProps, "change">) {
+function MoreFields({ spec, change }: FieldsProps) {
+  const [initiallyOpen] = useState(Boolean(spec.masterVmFlavor || spec.vmNetworkId || spec.antiAffinity));
   return (
-    <div class="stack">
-      <div class="columns">
-        <Select
-          label={text.controlPlaneFlavor}
-          options={orDefault(flavorOptions("vm"))}
-          onValue={(name) => change({ masterVmFlavor: name || undefined })}
-        />
-        <Select
-          label={t.field.subnet}
-          options={orDefault(optionsOf(subnets.all))}
-          onValue={(id) => change({ vmNetworkId: id || undefined })}
+    <details open={initiallyOpen}>
+      <summary>{text.more}</summary>
+      <div class="stack">
+        <div class="columns">
+          <Select
+            label={text.controlPlaneFlavor}
+            options={orDefault(flavorOptions("vm"))}
+            value={spec.masterVmFlavor ?? ""}
+            onValue={(name) => change({ masterVmFlavor: name || undefined })}
+          />
+          <Select
+            label={t.field.subnet}
+            options={orDefault(optionsOf(subnets.all))}
+            value={spec.vmNetworkId ?? ""}
+            onValue={(id) => change({ vmNetworkId: id || undefined })}
+          />
+        </div>
+        <Checkbox
+          label={text.strict}
+          hint={text.strictHint}
+          checked={spec.antiAffinity === "strict"}
+          onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : undefined })}
         />
       </div>
-      <Checkbox
-        label={text.strict}
-        hint={text.strictHint}
-        onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : undefined })}
-      />
-    </div>
+    </details>
   );
 }
 
