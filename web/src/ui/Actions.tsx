@@ -1,5 +1,7 @@
 import type { LucideIcon } from "lucide-preact";
+import { useLayoutEffect } from "preact/hooks";
 import { Button, type Variant } from "./Button";
+import { keepFocus } from "./focus";
 import { toastError } from "./Toasts";
 
 /** An Action is something that the user can do, with a button or from the command palette. */
@@ -26,15 +28,18 @@ export function Actions({ actions }: { actions: Action[] }) {
       {actions
         .filter((action) => action.when)
         .map((action) => (
-          <Button
-            key={action.label}
-            icon={action.icon}
-            variant={action.variant}
-            onClick={() => perform(action)}
-          >
-            {action.label}
-          </Button>
+          <ActionButton key={action.label} action={action} />
         ))}
     </div>
+  );
+}
+
+function ActionButton({ action }: { action: Action }) {
+  // An action often changes the object's state, which removes its own button.
+  useLayoutEffect(() => keepFocus, []);
+  return (
+    <Button icon={action.icon} variant={action.variant} onClick={() => perform(action)}>
+      {action.label}
+    </Button>
   );
 }

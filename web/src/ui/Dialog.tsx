@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { path } from "../router";
 import { t } from "../text";
 import { Button } from "./Button";
+import { keepFocus } from "./focus";
 import { Input, useSubmit, type Values } from "./Form";
 import { ProblemNotice } from "./Notice";
 
@@ -23,7 +24,10 @@ export function Dialog({ label, children }: RenderableProps<{ label: string }>) 
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
-    return () => dialog?.close();
+    return () => {
+      keepFocus(); // The button that opened the dialog may be gone.
+      dialog?.close();
+    };
   }, []);
   // A press on the backdrop has the dialog itself as its target.
   const onMouseDown = (event: Event) => event.target === ref.current && closeDialog();
