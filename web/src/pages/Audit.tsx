@@ -5,7 +5,7 @@ import { auditEntries, replicas, tasks, type AuditEntry } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { dateTime, term } from "../format";
 import { sortBy } from "../lists";
-import { factsFrom, optional, stateColumn } from "../parts/columns";
+import { factsFrom, optional, secondary, stateColumn } from "../parts/columns";
 import { entityLink, linkTo } from "../parts/links";
 import { NotFound, Nothing, section, type Section } from "../parts/section";
 import { param, setParam } from "../router";
@@ -37,16 +37,20 @@ const columns: Column<AuditEntry>[] = [
     cell: (entry) => <a href={auditEntries.href(entry.id)}>{term(entry.operation)}</a>,
   },
   stateColumn(outcome),
-  optional(t.field.user, (entry) => entry.user),
-  optional(
-    t.field.object,
-    (entry) => entry.objectName,
-    (entry) => entry.object && entityLink(entry.object, entry.objectName),
+  secondary(optional(t.field.user, (entry) => entry.user)),
+  secondary(
+    optional(
+      t.field.object,
+      (entry) => entry.objectName,
+      (entry) => entry.object && entityLink(entry.object, entry.objectName),
+    ),
   ),
-  optional(
-    t.audit.time,
-    (entry) => entry.createdTime,
-    (entry) => dateTime(entry.createdTime),
+  secondary(
+    optional(
+      t.audit.time,
+      (entry) => entry.createdTime,
+      (entry) => dateTime(entry.createdTime),
+    ),
   ),
 ];
 

@@ -2,7 +2,7 @@ import { ListChecks } from "lucide-preact";
 import { answer, api, on } from "../api/client";
 import { tasks, type Task } from "../api/store";
 import { term } from "../format";
-import { commonFacts, factsFrom, optional, stateColumn, timeColumn } from "../parts/columns";
+import { commonFacts, factsFrom, optional, secondary, stateColumn, timeColumn } from "../parts/columns";
 import { entityLink, entityName, linkTo } from "../parts/links";
 import { newestFirst, Progress } from "../parts/Progress";
 import { ListPage, NotFound, section, type Section } from "../parts/section";
@@ -29,13 +29,15 @@ const columns: Column<Task>[] = [
     cell: (task) => linkTo(tasks, task.id, term(task.operation)),
   },
   stateColumn(taskState),
-  optional(
-    t.field.object,
-    (task) => entityName(task.entity),
-    (task) => entityLink(task.entity),
+  secondary(
+    optional(
+      t.field.object,
+      (task) => entityName(task.entity),
+      (task) => entityLink(task.entity),
+    ),
   ),
-  optional(t.field.user, (task) => task.requestedBy ?? t.product),
-  timeColumn(t.field.started, (task) => task.queuedTime),
+  secondary(optional(t.field.user, (task) => task.requestedBy ?? t.product)),
+  secondary(timeColumn(t.field.started, (task) => task.queuedTime)),
   optional(
     t.task.duration,
     (task) => (task.endTime ?? Date.now()) - task.queuedTime,

@@ -14,6 +14,9 @@ export function optional<T>(title: string, value: Column<T>["value"], cell?: Col
   return { title, value, cell, layout: "optional" };
 }
 
+/** secondary keeps a column in narrow tables. Its values must make sense without the heading. */
+export const secondary = <T,>(column: Column<T>): Column<T> => ({ ...column, layout: "secondary" });
+
 export function nameColumn(collection: Collection): Column<Live> {
   return {
     title: t.field.name,
@@ -37,16 +40,20 @@ export function timeColumn<T>(title: string, timeOf: (row: T) => number | undefi
 
 export const createdColumn = timeColumn<{ createdTime?: number }>(t.field.created, (row) => row.createdTime);
 
-export const projectColumn = optional<{ projectId: string }>(
-  t.field.project,
-  (row) => projectName(row.projectId),
-  (row) => projectLink(row.projectId),
+export const projectColumn = secondary(
+  optional<{ projectId: string }>(
+    t.field.project,
+    (row) => projectName(row.projectId),
+    (row) => projectLink(row.projectId),
+  ),
 );
 
-export const hostColumn = optional<{ host?: string; hostId?: string }>(
-  t.field.host,
-  (row) => row.host,
-  (row) => linkTo(hosts, row.hostId, row.host),
+export const hostColumn = secondary(
+  optional<{ host?: string; hostId?: string }>(
+    t.field.host,
+    (row) => row.host,
+    (row) => linkTo(hosts, row.hostId, row.host),
+  ),
 );
 
 export function commonFacts({ id, createdTime }: { id: string; createdTime?: number }): Fact[] {

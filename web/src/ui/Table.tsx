@@ -12,8 +12,8 @@ export interface Column<T> {
   /** The value for sorting and filtering. It is also what the cell shows by default. */
   value: (row: T) => string | number | undefined;
   cell?: (row: T) => ComponentChildren;
-  /** Wide columns get more space, and narrow tables hide the optional ones. */
-  layout?: "wide" | "optional";
+  /** Wide columns get more space. Narrow tables hide optional ones, and put secondary ones on a second line. */
+  layout?: "wide" | "optional" | "secondary";
 }
 
 interface Props<T> {
@@ -116,15 +116,19 @@ function Heading<T>({ column, order }: { column: Column<T>; order: Order }) {
   );
 }
 
-const rowHeight = 44; // pixels
 const spareRows = 15; // above and below the screen
 
 function Body<T extends { id: string }>({ rows, columns }: Pick<Props<T>, "rows" | "columns">) {
   const body = useRef<HTMLTableSectionElement>(null);
   const [rowsAbove, setRowsAbove] = useState(0);
+  const [rowHeight, setRowHeight] = useState(44); // pixels; narrow tables have taller rows
   useLayoutEffect(() => {
-    const measure = () =>
-      setRowsAbove(Math.floor(-(body.current?.getBoundingClientRect().top ?? 0) / rowHeight));
+    function measure() {
+      const row = body.current?.querySelector<HTMLElement>("[aria-rowindex]");
+      if (!body.current || !row?.offsetHeight) return;
+      setRowHeight(row.offsetHeight);
+      setRowsAbove(Math.floor(-body.current.getBoundingClientRect().top / row.offsetHeight));
+    }
     addEventListener("scroll", measure);
     return () => removeEventListener("scroll", measure);
   }, []);
@@ -146,7 +150,7 @@ function Body<T extends { id: string }>({ rows, columns }: Pick<Props<T>, "rows"
 /** Row is a component of its own so that scrolling does not render the unchanged rows again. */
 function Row<T>({ row, index, columns }: { row: T; index: number; columns: Column<T>[] }) {
   return (
-    <tr aria-rowindex={index + 2} style={{ height: rowHeight }}>
+    <tr aria-rowindex={index + 2}>
       {columns.map(({ title, layout, value, cell = value }) => (
         <td key={title} class={layout}>
           {cell(row)}

@@ -174,6 +174,19 @@ export default [
       assert.equal(await page.getByRole("textbox", { name: "User" }).inputValue(), users.administrator);
     },
   },
+  {
+    name: "on a phone, rows show their most important details on a second line",
+    as: "administrator",
+    async run(page) {
+      await page.setViewportSize(narrow);
+      await page.goto("/audit");
+      await see(rows(page), users.administrator);
+      await page.goto("/tasks?q=storefront");
+      await see(rows(page), "storefront");
+      await visit(page, "/clusters", "storefront");
+      await see(rows(page), "Control plane");
+    },
+  },
 ] satisfies Scenario[];
 
 function seeFocus(element: Locator) {

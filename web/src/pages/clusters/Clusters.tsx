@@ -4,7 +4,7 @@ import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { clusters, images, nodesOf, subnets, vms, volumesOf, type Cluster, type VM } from "../../api/store";
 import { term } from "../../format";
-import { commonFacts, hostColumn, nameColumn, optional, stateColumn } from "../../parts/columns";
+import { commonFacts, hostColumn, nameColumn, optional, secondary, stateColumn } from "../../parts/columns";
 import { Conditions } from "../../parts/Conditions";
 import { linkTo, projectLink } from "../../parts/links";
 import { Progress, useTasks } from "../../parts/Progress";
@@ -98,7 +98,7 @@ function Summary({ cluster }: { cluster: Cluster }) {
 const nodeColumns: Column<VM>[] = [
   nameColumn(vms),
   stateColumn(vmState),
-  optional(t.field.role, (vm) => term(vm.role ?? "")),
+  secondary(optional(t.field.role, (vm) => term(vm.role ?? ""))),
   hostColumn,
   addressColumn,
 ];
