@@ -22,8 +22,21 @@ export function nameColumn(collection: Collection): Column<Live> {
     title: t.field.name,
     layout: "wide",
     value: (row) => row.name,
-    cell: (row) => linkTo(collection, row.id),
+    cell: (row) => <NameLink href={collection.href(row.id)} name={row.name} />,
   };
+}
+
+const keptEnding = 10; // characters, enough for "-worker-12"
+
+/** NameLink shortens a name in the middle, because the names of a cluster's nodes differ only at the end. */
+function NameLink({ href, name }: { href: string; name: string }) {
+  // Without the label, screen readers would read the two parts as two words.
+  return (
+    <a href={href} aria-label={name}>
+      <span class="name-start">{name.slice(0, -keptEnding)}</span>
+      <span>{name.slice(-keptEnding)}</span>
+    </a>
+  );
 }
 
 export function stateColumn<T>(stateOf: (row: T) => string): Column<T> {

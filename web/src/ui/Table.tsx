@@ -151,11 +151,14 @@ function Body<T extends { id: string }>({ rows, columns }: Pick<Props<T>, "rows"
 function Row<T>({ row, index, columns }: { row: T; index: number; columns: Column<T>[] }) {
   return (
     <tr aria-rowindex={index + 2}>
-      {columns.map(({ title, layout, value, cell = value }) => (
-        <td key={title} class={layout}>
-          {cell(row)}
-        </td>
-      ))}
+      {columns.map(({ title, layout, value, cell = value }) => {
+        const text = value(row);
+        return (
+          <td key={title} class={layout} title={typeof text === "string" ? text : undefined}>
+            {cell(row)}
+          </td>
+        );
+      })}
     </tr>
   );
 }

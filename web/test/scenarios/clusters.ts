@@ -241,4 +241,20 @@ export default [
       await seeGone(dialog.getByRole("alert"));
     },
   },
+  {
+    name: "nodes with long names can be told apart",
+    as: "contributor",
+    async run(page) {
+      const name = "payments-production-europe-west";
+      await createCluster(page, name);
+      const cell = page.getByTitle(`${name}-worker-1`, { exact: true });
+      const outer = (await cell.boundingBox())!;
+      const ending = (await cell.getByText("worker-1").boundingBox())!;
+      assert.ok(
+        ending.x > outer.x && ending.x + ending.width <= outer.x + outer.width + 1,
+        "the ending is cut off",
+      );
+      await remove(page, name);
+    },
+  },
 ] satisfies Scenario[];

@@ -129,7 +129,7 @@ export default [
       await button(other, "Back to the list").click();
       await act(other, "Create flavor", { Name: "during-outage" });
       await other.close();
-      assert.deepEqual(await page.getByText("-outage").allInnerTexts(), ["before-outage"]);
+      assert.deepEqual(await page.getByRole("link", { name: "-outage" }).allInnerTexts(), ["before-outage"]);
 
       proxy.restore();
       await link(page, "during-outage").waitFor();
