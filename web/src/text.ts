@@ -151,6 +151,7 @@ export const t = {
     taken: "Quota used",
     assigned: "Quota assigned",
     unlimited: "No limit",
+    required: "Required, because the tenant has a limit",
     parts: (used: string, reserved: string, free: string) =>
       `${used} used · ${reserved} reserved · ${free} free`,
     fits: (needed: string, left: string) => `Needs ${needed}, leaves ${left} free`,

@@ -63,6 +63,11 @@ export default [
       await see(page, "0 of 80");
       await act(page, "Create project", { Name: "lab", Share: "50" });
       await see(card(page, "Quota"), "0 of 40");
+      await button(page, "Change quota").click();
+      await see(page, "Required, because the tenant has a limit");
+      await fill(page.getByRole("dialog"), { CPUs: "", VMs: "49.5" });
+      await seeCount(page.locator("[aria-invalid=true]"), 2);
+      await button(page, "Cancel").click();
       await act(page, "Change quota", { CPUs: "10" });
       await see(card(page, "Quota"), "0 of 10");
       await remove(page, "lab");

@@ -64,8 +64,9 @@ export const projectColumns: Column<Project>[] = [
 
 function ProjectPage({ of: project }: { of: Project }) {
   const { id, live } = project;
+  const { limits, tenantTicketId } = project.resourceTicket;
   const actions: Action[] = [
-    quotaAction(project, project.resourceTicket.limits, "projects"),
+    quotaAction(project, limits, "projects", tickets.get(tenantTicketId)?.limits),
     deleteAction(project, t.project.deleteHelp, () => api.DELETE("/v1/projects/{id}", on(project))),
     { ...createClusterAction(`?project=${id}`), variant: "primary", when: can("create", project) },
   ];

@@ -21,31 +21,40 @@ const usual: Limit[] = [
   { key: "floating-ip", unit: "COUNT" },
 ];
 
-function withUsual(limits: Limit[]): Limit[] {
-  return inUsualOrder([...limits, ...usual.filter(({ key }) => !limits.some((limit) => limit.key === key))]);
+/** withUsual adds the required and the usual keys that have no limit yet. */
+function withUsual(limits: Limit[], required: Limit[]): Limit[] {
+  const all = [...limits, ...required.map(({ key, unit }) => ({ key, unit })), ...usual];
+  return inUsualOrder(all.filter(({ key }, i) => all.findIndex((limit) => limit.key === key) === i));
 }
 
-export function LimitFields({ limits = [] }: { limits?: QuotaLine[] }) {
+/** LimitFields has a field for each limit. Only the keys in required cannot be left empty. */
+export function LimitFields({ limits = [], required = [] }: { limits?: QuotaLine[]; required?: Limit[] }) {
   return (
     <div class="columns">
-      {withUsual(limits).map(({ key, unit, value }) => (
-        <NumberInput
-          key={key}
-          name={key}
-          label={resourceName(key) + t.quota.units[unit]}
-          initial={value}
-          placeholder={t.quota.unlimited}
-          step="any"
-          required={false}
-        />
-      ))}
+      {withUsual(limits, required).map(({ key, unit, value }) => {
+        const needed = required.some((limit) => limit.key === key);
+        // A project's share in percent can give it a fraction, which must stay valid.
+        const whole = unit === "COUNT" && Number.isInteger(value ?? 0);
+        return (
+          <NumberInput
+            key={key}
+            name={key}
+            label={resourceName(key) + t.quota.units[unit]}
+            initial={value}
+            hint={needed && t.quota.required}
+            placeholder={needed ? undefined : t.quota.unlimited}
+            step={whole ? 1 : "any"}
+            required={needed}
+          />
+        );
+      })}
     </div>
   );
 }
 
 /** limitsFrom reads the values of LimitFields. */
-export function limitsFrom(values: Values, limits: QuotaLine[] = []): QuotaLine[] {
-  return withUsual(limits)
+export function limitsFrom(values: Values, limits: QuotaLine[] = [], required: Limit[] = []): QuotaLine[] {
+  return withUsual(limits, required)
     .filter(({ key }) => values(key))
     .map((limit) => ({ ...limit, value: Number(values(limit.key)) }));
 }
@@ -54,9 +63,10 @@ export function quotaAction(
   object: Live,
   limits: QuotaLine[],
   noun: "projects" | "resource-tickets",
+  required: Limit[] = [],
 ): Action {
   const send = (values: Values) =>
-    api.PATCH(`/v1/${noun}/{id}`, { ...on(object), body: { limits: limitsFrom(values, limits) } });
+    api.PATCH(`/v1/${noun}/{id}`, { ...on(object), body: { limits: limitsFrom(values, limits, required) } });
   return {
     label: t.quota.change,
     icon: Gauge,
@@ -64,7 +74,7 @@ export function quotaAction(
     run: () =>
       openDialog(
         <FormDialog title={t.quota.change} verb={t.save} send={send}>
-          <LimitFields limits={limits} />
+          <LimitFields limits={limits} required={required} />
         </FormDialog>,
       ),
   };
