@@ -76,6 +76,7 @@ export function term(constant: string): string {
   if (known) return known;
   const words = constant
     .replace(/([a-z])([A-Z])/g, "$1 $2")
+    .replace(/([A-Z])([A-Z][a-z]{2})/g, "$1 $2")
     .replace(/[_-]/g, " ")
     .toLowerCase();
   return capitalize(words.replace(/\b(vm|ca|iso|dns)(?=s?\b)/g, (word) => word.toUpperCase()));

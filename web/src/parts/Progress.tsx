@@ -28,6 +28,10 @@ async function listTasks(query?: { entityId?: string; pageLink?: string }): Prom
   return [...page.items, ...(await listTasks(nextPage(page)))];
 }
 
+/** stepName tells a cluster's step that creates all its VMs from the creation of a single VM. */
+const stepName = (task: Task, step: string) =>
+  task.entity.kind === "cluster" && step === "CREATE_VM" ? t.task.createNodes : term(step);
+
 /** Progress shows the steps of a task with their times and errors. */
 export function Progress({
   task,
@@ -41,7 +45,7 @@ export function Progress({
           <Item
             key={step.sequence}
             state={isOpen(step) && !isOpen(task) ? "STOPPED" : taskState(step)}
-            title={term(step.operation)}
+            title={stepName(task, step.operation)}
             text={step.state === "STARTED" && step.progress}
             aside={<Elapsed of={{ endTime: task.endTime, ...step }} />}
           >

@@ -196,6 +196,10 @@ export default [
       await visit(page, "/hosts", name);
       await seeState(page, "Ready");
       await see(card(page, "Recent activity"), "Drain host");
+      const auditor = await lab.open("auditor");
+      await auditor.goto("/audit");
+      await see(rows(auditor), "Drain host");
+      await auditor.close();
       await remove(tenant, "nomad");
       await tenant.close();
     },
