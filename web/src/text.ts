@@ -353,6 +353,8 @@ export const t = {
     summary: "Each square is a VM, in the color of its tenant.",
     empty: "No hosts yet. Register one with “pleiad host create”.",
     capacity: "Capacity",
+    reserved: (share: string) => `${share} reserved`,
+    inUse: (amount: string) => `${amount} in use now`,
     noZone: "No zone",
     hypervisor: "Hypervisor",
     kernel: "Kernel",

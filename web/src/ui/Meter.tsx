@@ -10,12 +10,14 @@ interface Props {
   /** The amount that is reserved or requested in addition to the used one. */
   extra?: number;
   format?: (value: number) => string;
+  /** The text above the bar. Default: the total out of the limit. */
+  figure?: string;
   caption?: string;
 }
 
-export function Meter({ label, limit, used, extra = 0, format = number, caption }: Props) {
+export function Meter({ label, limit, used, extra = 0, format = number, figure, caption }: Props) {
   const total = used + extra;
-  const summary = t.outOf(format(total), format(limit));
+  const summary = figure ?? t.outOf(format(total), format(limit));
   const width = (value: number) => ({ width: `${(100 * value) / Math.max(limit, total, 1)}%` });
   const tone = total > limit ? "bad" : total > nearlyFull * limit ? "warn" : "busy";
   return (

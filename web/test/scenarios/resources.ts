@@ -112,4 +112,15 @@ export default [
       await link(page, "Prometheus").and(page.locator("[href^='https://prometheus.example']")).waitFor();
     },
   },
+  {
+    name: "the host map labels its figures, and finds the hosts of a tenant",
+    as: "operator",
+    async run(page) {
+      await page.goto("/hosts?q=initech");
+      const host = page.getByRole("article").first();
+      await see(host, "initech");
+      await see(host, /\d of \d+ reserved/);
+      await see(host, "in use now");
+    },
+  },
 ] satisfies Scenario[];

@@ -34,13 +34,16 @@ function colorOf(tenant?: Tenant) {
   };
 }
 
+function searchText(host: Host): string {
+  const owners = new Set([tenants.get(host.tenantId), ...vmsOn(host.id).map((vm) => tenantOf(vm.projectId))]);
+  return [host.name, zoneOf(host), term(hostState(host)), ...[...owners].map((tenant) => tenant?.name)].join(
+    " ",
+  );
+}
+
 /** HostMap shows the hosts of each zone, with a square for each VM in the color of its tenant. */
 export function HostMap() {
-  const found = search(
-    hosts.all,
-    param("q"),
-    (host) => `${host.name} ${zoneOf(host)} ${term(hostState(host))}`,
-  );
+  const found = search(hosts.all, param("q"), searchText);
   return (
     <>
       <div class="toolbar">
@@ -151,6 +154,8 @@ export function HostMeters({ of }: { of: Host[] }) {
             limit={limit}
             used={used}
             extra={Math.max(reserved - used, 0)}
+            figure={t.host.reserved(t.outOf(format(reserved), format(limit)))}
+            caption={t.host.inUse(format(used))}
           />
         );
       })}
