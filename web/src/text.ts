@@ -367,6 +367,7 @@ export const t = {
     drain: "Drain",
     drainHelp: (nodes: number) =>
       `Pleiad stops placing VMs here, and moves ${count(nodes, "cluster node")} to other hosts. The clusters keep running.`,
+    blocked: (n: number) => `${count(n, "VM")} cannot move`,
     standalone: (n: number) =>
       `${count(n, "standalone VM")} cannot move. The drain ends only when the host is empty.`,
   },

@@ -6,7 +6,10 @@ export type Tone = "good" | "busy" | "warn" | "bad" | "idle";
 const states: [Tone, string[]][] = [
   ["good", ["READY", "STARTED", "COMPLETED", "ATTACHED", "OK", "INFO", "True", "Available"]],
   ["busy", ["CREATING", "RESIZING", "PENDING_DELETE", "IN_PROGRESS", "DRAINING", "LEAVING", "Pending"]],
-  ["warn", ["SUSPENDED", "MAINTENANCE", "DEGRADED", "WARNING", "False", "NotReady", "NoReport"]],
+  [
+    "warn",
+    ["SUSPENDED", "MAINTENANCE", "DRAIN_BLOCKED", "DEGRADED", "WARNING", "False", "NotReady", "NoReport"],
+  ],
   ["bad", ["ERROR", "RECOVERABLE_ERROR", "FATAL_ERROR", "UNREACHABLE", "GONE", "REFUSED", "Failed"]],
 ];
 

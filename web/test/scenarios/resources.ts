@@ -4,6 +4,7 @@ import {
   act,
   button,
   card,
+  checkAccessibility,
   fill,
   link,
   menu,
@@ -121,6 +122,20 @@ export default [
       await see(host, "initech");
       await see(host, /\d of \d+ reserved/);
       await see(host, "in use now");
+    },
+  },
+  {
+    name: "a drain that a standalone VM blocks warns, and links to the VM",
+    as: "operator",
+    async run(page) {
+      await visit(page, "/vms", "warehouse");
+      await card(page, "Details").locator("[href^='/hosts/']").click();
+      await act(page, "Drain");
+      await seeState(page, "Drain blocked");
+      await link(page.locator(".notice[data-tone=warn]"), "warehouse").waitFor();
+      await checkAccessibility(page);
+      await button(page, "Return to service").press("Enter");
+      await seeState(page, "Ready");
     },
   },
 ] satisfies Scenario[];

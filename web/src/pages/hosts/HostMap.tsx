@@ -21,7 +21,7 @@ import { Meter, MeterLegend } from "../../ui/Meter";
 import { Empty } from "../../ui/Page";
 import { Status, toneOf } from "../../ui/Status";
 import { FilterInput } from "../../ui/Table";
-import { drainActions } from "./actions";
+import { drainActions, DrainBlockers } from "./actions";
 
 const maxMachines = 36; // squares on one host's tile
 const seriesColors = 8; // see style.css
@@ -116,6 +116,7 @@ function Machines({ host }: { host: Host }) {
         {all.length > maxMachines && <small>+{number(all.length - maxMachines)}</small>}
         {all.length === 0 && vms.synced && <small>{t.vm.empty}</small>}
       </div>
+      <DrainBlockers host={host} />
       <small>{drainOf(host)?.steps[0]?.progress}</small>
       <div class="toolbar">
         <ul class="legend">

@@ -16,7 +16,7 @@ import { MeterLegend } from "../../ui/Meter";
 import { Card, Facts, Page, Split } from "../../ui/Page";
 import { Table } from "../../ui/Table";
 import { vmSection } from "../vms/VMs";
-import { drainActions, suspendAction } from "./actions";
+import { drainActions, DrainBlockers, suspendAction } from "./actions";
 import { HostMap, HostMeters, zoneOf } from "./HostMap";
 
 export const hostSection: Section<Schema["Host"]> = section({
@@ -67,6 +67,7 @@ function HostPage({ of: host }: { of: Host }) {
       state={hostState(host)}
       actions={[...drainActions(host), suspendAction(host)]}
     >
+      <DrainBlockers host={host} />
       {drain && <Progress task={drain} />}
       <Usage noun="hosts" id={host.id} />
       <Split side={side}>

@@ -1,8 +1,9 @@
 import { ArrowRightFromLine, Pause, Play } from "lucide-preact";
 import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
-import { vmsOn, type Host } from "../../api/store";
-import { drainOf } from "../../parts/states";
+import { projectName, vms, vmsOn, type Host } from "../../api/store";
+import { linkTo } from "../../parts/links";
+import { drainBlockers, drainOf } from "../../parts/states";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -48,5 +49,20 @@ function Drain({ host }: { host: Host }) {
     >
       {nodes < all.length && <Notice tone="warn" title={t.host.standalone(all.length - nodes)} />}
     </FormDialog>
+  );
+}
+
+/** DrainBlockers links to the first few VMs that hold up a drain. */
+export function DrainBlockers({ host }: { host: Host }) {
+  const blockers = drainBlockers(host);
+  if (blockers.length === 0) return null;
+  return (
+    <Notice tone="warn" title={t.host.blocked(blockers.length)}>
+      {blockers.slice(0, 5).map((vm) => (
+        <p key={vm.id}>
+          {linkTo(vms, vm.id)} · {projectName(vm.projectId)}
+        </p>
+      ))}
+    </Notice>
   );
 }
