@@ -41,11 +41,18 @@ export const t = {
   resume: "Resume",
   save: "Save",
   signOut: "Sign out",
+  stillHas: (name: string, objects: string) => `You cannot delete ${name} while it has ${objects}`,
   toggleTheme: "Switch between light and dark",
   typeToConfirm: (name: string) => `Type “${name}” to confirm`,
   unreachable: { message: "The server did not answer", action: "Check your connection and try again" },
   yes: "Yes",
 
+  counts: {
+    clusters: (n: number) => count(n, "cluster"),
+    disks: (n: number) => count(n, "persistent disk"),
+    projects: (n: number) => count(n, "project"),
+    vms: (n: number) => count(n, "VM"),
+  },
   connection: {
     live: "Live",
     lost: "Reconnecting",
@@ -287,6 +294,7 @@ export const t = {
     stop: "Stop",
     restart: "Restart",
     stopHelp: "This interrupts everything that runs on the VM.",
+    stopFirst: (name: string) => `You must stop ${name} before you can delete it`,
     deleteHelp: "This deletes the VM and its boot disk. You cannot undo it.",
   },
   console: {

@@ -61,12 +61,9 @@ function DiskPage({ of: disk }: { of: Disk }) {
       when: can("use", disk) && exists,
       run: () => openDialog(<CloneDisk disk={disk} />),
     },
-    deleteAction(
-      disk,
-      t.disk.deleteHelp,
-      () => api.DELETE("/v1/disks/{id}", on(disk)),
-      disk.vms.length === 0,
-    ),
+    deleteAction(disk, t.disk.deleteHelp, () => api.DELETE("/v1/disks/{id}", on(disk)), {
+      when: disk.vms.length === 0,
+    }),
   ];
   return (
     <Page

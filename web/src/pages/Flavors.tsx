@@ -7,7 +7,15 @@ import { amount, resourceName, term } from "../format";
 import { commonFacts, factsFrom, nameColumn, optional, stateColumn } from "../parts/columns";
 import { NameInput, NumberInput, sizeOf } from "../parts/fields";
 import { inUsualOrder, type QuotaLine } from "../parts/Quota";
-import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  section,
+  showCreated,
+  stillHas,
+  type Section,
+} from "../parts/section";
 import { VMTable } from "../parts/tables";
 import { t } from "../text";
 import { FormDialog, openDialog } from "../ui/Dialog";
@@ -39,7 +47,10 @@ const columns: Column<Flavor>[] = [
 ];
 
 function FlavorPage({ of: flavor }: { of: Flavor }) {
-  const remove = deleteAction(flavor, t.flavor.deleteHelp, () => api.DELETE("/v1/flavors/{id}", on(flavor)));
+  const users = vms.all.filter((vm) => flavor.kind === "vm" && vm.flavor === flavor.name);
+  const remove = deleteAction(flavor, t.flavor.deleteHelp, () => api.DELETE("/v1/flavors/{id}", on(flavor)), {
+    blocker: stillHas(flavor, { vms: users }),
+  });
   return (
     <Page title={flavor.name} parent={flavorSection} state={flavor.state} actions={[remove]}>
       <div class="columns">
@@ -53,7 +64,7 @@ function FlavorPage({ of: flavor }: { of: Flavor }) {
         />
       </div>
       {flavor.kind === "vm" && <h2>{t.vm.title}</h2>}
-      {flavor.kind === "vm" && <VMTable rows={vms.all.filter((vm) => vm.flavor === flavor.name)} />}
+      {flavor.kind === "vm" && <VMTable rows={users} />}
     </Page>
   );
 }

@@ -4,7 +4,7 @@ import { images, vms, type Image } from "../api/store";
 import { bytes, term } from "../format";
 import { commonFacts, createdColumn, factsFrom, nameColumn, optional, stateColumn } from "../parts/columns";
 import { Conditions } from "../parts/Conditions";
-import { deleteAction, detail, ListPage, section, type Section } from "../parts/section";
+import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../parts/section";
 import { software, VMTable } from "../parts/tables";
 import { t } from "../text";
 import { Copyable } from "../ui/Copy";
@@ -37,7 +37,10 @@ const columns: Column<Image>[] = [
 
 function ImagePage({ of: image }: { of: Image }) {
   const components = image.nodeImage?.components;
-  const remove = deleteAction(image, t.image.deleteHelp, () => api.DELETE("/v1/images/{id}", on(image)));
+  const users = vms.all.filter((vm) => vm.sourceImageId === image.id);
+  const remove = deleteAction(image, t.image.deleteHelp, () => api.DELETE("/v1/images/{id}", on(image)), {
+    blocker: stillHas(image, { vms: users }),
+  });
   return (
     <Page title={image.name} parent={imageSection} state={image.state} actions={[remove]}>
       {Object.entries(image.hosts ?? {}).map(([id, copy]) => (
@@ -58,7 +61,7 @@ function ImagePage({ of: image }: { of: Image }) {
         <Conditions of={image} />
       </div>
       <h2>{t.vm.title}</h2>
-      <VMTable rows={vms.all.filter((vm) => vm.sourceImageId === image.id)} />
+      <VMTable rows={users} />
     </Page>
   );
 }

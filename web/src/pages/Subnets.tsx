@@ -4,7 +4,7 @@ import { can } from "../api/collection";
 import { projectName, subnets, tenants, vms, type Subnet } from "../api/store";
 import { number } from "../format";
 import { commonFacts, factsFrom, nameColumn, optional } from "../parts/columns";
-import { deleteAction, detail, ListPage, section, type Section } from "../parts/section";
+import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../parts/section";
 import { VMTable } from "../parts/tables";
 import { t } from "../text";
 import type { Action } from "../ui/Actions";
@@ -36,6 +36,7 @@ const columns: Column<Subnet>[] = [
 ];
 
 function SubnetPage({ of: subnet }: { of: Subnet }) {
+  const users = vms.all.filter((vm) => vm.networks?.some((network) => network.subnetId === subnet.id));
   const actions: Action[] = [
     {
       label: t.subnet.makeDefault,
@@ -43,7 +44,9 @@ function SubnetPage({ of: subnet }: { of: Subnet }) {
       when: can("change", subnet) && !subnet.isDefault,
       run: () => api.POST("/v1/subnets/{id}/set_default", on(subnet)),
     },
-    deleteAction(subnet, t.subnet.deleteHelp, () => api.DELETE("/v1/subnets/{id}", on(subnet))),
+    deleteAction(subnet, t.subnet.deleteHelp, () => api.DELETE("/v1/subnets/{id}", on(subnet)), {
+      blocker: stillHas(subnet, { vms: users }),
+    }),
   ];
   return (
     <Page
@@ -64,9 +67,7 @@ function SubnetPage({ of: subnet }: { of: Subnet }) {
         ]}
       />
       <h2>{t.vm.title}</h2>
-      <VMTable
-        rows={vms.all.filter((vm) => vm.networks?.some((network) => network.subnetId === subnet.id))}
-      />
+      <VMTable rows={users} />
     </Page>
   );
 }

@@ -9,6 +9,7 @@ import { navigate } from "../router";
 import { t } from "../text";
 import { Actions, type Action } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
+import { Notice } from "../ui/Notice";
 import { Empty, Loading, Page } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
@@ -116,12 +117,26 @@ export function NotFound({ deleted, back = "/" }: { deleted?: string; back?: str
   );
 }
 
+interface DeleteOptions {
+  when?: boolean;
+  /** Why the server will probably refuse. The user can still try, because the page knows less. */
+  blocker?: string | false;
+}
+
+/** stillHas describes the objects that prevent a deletion, given their lists by noun. */
+export function stillHas(object: Live, contents: Partial<Record<keyof typeof t.counts, unknown[]>>) {
+  const counts = Object.entries(contents)
+    .filter(([, list]) => list.length > 0)
+    .map(([noun, list]) => t.counts[noun as keyof typeof t.counts](list.length));
+  return counts.length > 0 && t.stillHas(object.name, counts.join(", "));
+}
+
 /** deleteAction asks for the object's name before it sends the request. */
 export function deleteAction(
   object: Live,
   description: string,
   send: () => Promise<unknown>,
-  when = true,
+  { when = true, blocker }: DeleteOptions = {},
 ): Action {
   return {
     label: t.delete,
@@ -135,7 +150,9 @@ export function deleteAction(
           verb={t.delete}
           destroys={object.name}
           send={send}
-        />,
+        >
+          {blocker && <Notice tone="warn" title={blocker} />}
+        </FormDialog>,
       ),
   };
 }

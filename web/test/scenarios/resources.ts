@@ -138,4 +138,19 @@ export default [
       await seeState(page, "Ready");
     },
   },
+  {
+    name: "the dialog for a deletion says up front what prevents it",
+    as: "administrator",
+    async run(page) {
+      for (const [path, name, blocker] of [
+        ["/tenants", "globex", "while it has 1 project"],
+        ["/vms", "postgres", "while it has 1 persistent disk"],
+      ] as const) {
+        await visit(page, path, name);
+        await button(page, "Delete").click();
+        await see(page.getByRole("dialog"), blocker);
+        await checkAccessibility(page, "dialog");
+      }
+    },
+  },
 ] satisfies Scenario[];

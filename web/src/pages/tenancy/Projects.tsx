@@ -17,7 +17,15 @@ import { nameColumn, optional } from "../../parts/columns";
 import { NameInput, NumberInput } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
 import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
-import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  section,
+  showCreated,
+  stillHas,
+  type Section,
+} from "../../parts/section";
 import { ClusterTable, DiskTable, VMTable } from "../../parts/tables";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
@@ -67,7 +75,9 @@ function ProjectPage({ of: project }: { of: Project }) {
   const { limits, tenantTicketId } = project.resourceTicket;
   const actions: Action[] = [
     quotaAction(project, limits, "projects", tickets.get(tenantTicketId)?.limits),
-    deleteAction(project, t.project.deleteHelp, () => api.DELETE("/v1/projects/{id}", on(project))),
+    deleteAction(project, t.project.deleteHelp, () => api.DELETE("/v1/projects/{id}", on(project)), {
+      blocker: stillHas(project, { clusters: clustersIn(id), vms: vmsIn(id), disks: disksIn(id) }),
+    }),
     { ...createClusterAction(`?project=${id}`), variant: "primary", when: can("create", project) },
   ];
   return (

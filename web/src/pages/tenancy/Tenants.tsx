@@ -7,7 +7,15 @@ import { sum } from "../../lists";
 import { nameColumn, optional } from "../../parts/columns";
 import { NameInput } from "../../parts/fields";
 import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
-import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  section,
+  showCreated,
+  stillHas,
+  type Section,
+} from "../../parts/section";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -45,7 +53,9 @@ const columns: Column<Tenant>[] = [
 
 function TenantPage({ of: tenant }: { of: Tenant }) {
   const actions = [
-    deleteAction(tenant, t.tenant.deleteHelp, () => api.DELETE("/v1/tenants/{id}", on(tenant))),
+    deleteAction(tenant, t.tenant.deleteHelp, () => api.DELETE("/v1/tenants/{id}", on(tenant)), {
+      blocker: stillHas(tenant, { projects: projectsOf(tenant.id) }),
+    }),
     createProjectAction(ticketsOf(tenant.id)),
   ];
   return (

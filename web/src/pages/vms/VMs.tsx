@@ -8,7 +8,15 @@ import { Conditions } from "../../parts/Conditions";
 import { flavorOptions, NameInput, optionsOf, projectOptions } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
 import { Activity, failureOf, useTasks } from "../../parts/Progress";
-import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  section,
+  showCreated,
+  stillHas,
+  type Section,
+} from "../../parts/section";
 import { vmState } from "../../parts/states";
 import { vmColumns } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
@@ -64,8 +72,18 @@ function vmActions(vm: VM): Action[] {
     { label: t.resume, icon: Play, when: is("SUSPENDED"), run: power("resume") },
     { label: t.vm.restart, icon: RotateCw, when: is("STARTED"), run: confirm("restart") },
     { label: t.vm.stop, icon: Square, when: is("STARTED"), run: confirm("stop") },
-    deleteAction(vm, t.vm.deleteHelp, () => api.DELETE("/v1/vms/{id}", on(vm))),
+    deleteAction(vm, t.vm.deleteHelp, () => api.DELETE("/v1/vms/{id}", on(vm)), {
+      blocker: deleteBlocker(vm),
+    }),
   ];
+}
+
+function deleteBlocker(vm: VM) {
+  // A VM that its host has lost can always be deleted.
+  if (vm.conditions?.some((c) => c.type === "Present" && c.status === "False")) return false;
+  const attached = vm.attachedDisks.filter((disk) => disk.kind === "persistent-disk");
+  const running = vm.state === "STARTED" || vm.state === "SUSPENDED";
+  return stillHas(vm, { disks: attached }) || (running && t.vm.stopFirst(vm.name));
 }
 
 function Summary({ vm }: { vm: VM }) {
