@@ -264,8 +264,12 @@ func TestDeletionRefusals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := c.del(ctx, c.id)
-			if e := controltest.Refused(t, err, c.code); len(e.Message) > 300 {
+			e := controltest.Refused(t, err, c.code)
+			if len(e.Message) > 300 {
 				t.Errorf("got a message of %d bytes, want at most 300", len(e.Message))
+			}
+			if c.code == model.CodeContainerNotEmpty && strings.Contains(e.Message, c.id) {
+				t.Errorf("got %q, want the object's name instead of its id", e.Message)
 			}
 			controltest.Same(t, before, w.Dump())
 			if n := countTasks(w); n != tasks {

@@ -153,18 +153,19 @@ func (s *Service) CreateZone(ctx context.Context, spec model.ZoneCreateSpec) (*m
 func (s *Service) DeleteZone(ctx context.Context, id string) (*model.Task, error) {
 	task := s.CompletedTask("DELETE_ZONE", model.Entity{ID: id, Kind: "availability-zone"})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if _, err := store.Lookup(tx, store.Zones, id, model.CodeAvailabilityZoneNotFound); err != nil {
+		z, err := store.Lookup(tx, store.Zones, id, model.CodeAvailabilityZoneNotFound)
+		if err != nil {
 			return err
 		}
 		if n, err := store.Hosts.Count(tx, store.Query{Index: "zone", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
-			return tasks.NotEmpty("availability-zone", id, model.Count(n, "host"))
+			return tasks.NotEmpty("availability-zone", z.Meta, model.Count(n, "host"))
 		}
 		if n, err := store.Clusters.Count(tx, store.Query{Index: "zone", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
-			return tasks.NotEmpty("availability-zone", id, "pools of "+model.Count(n, "cluster")).
+			return tasks.NotEmpty("availability-zone", z.Meta, "pools of "+model.Count(n, "cluster")).
 				WithAction("delete them with 'pleiad cluster pool delete'")
 		}
 		return errors.Join(store.Zones.Delete(tx, id), store.Tasks.Put(tx, task))
@@ -216,7 +217,8 @@ func (s *Service) DeleteHost(ctx context.Context, id string) (*model.Task, error
 
 // checkEmpty refuses a host that has VMs or persistent disks, or is the gateway of a subnet.
 func checkEmpty(r store.Reader, id string) error {
-	if _, err := store.Lookup(r, store.Hosts, id, model.CodeHostNotFound); err != nil {
+	h, err := store.Lookup(r, store.Hosts, id, model.CodeHostNotFound)
+	if err != nil {
 		return err
 	}
 	if n, err := store.VMs.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
@@ -234,7 +236,7 @@ func checkEmpty(r store.Reader, id string) error {
 	if n, err := store.Disks.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
 		return err
 	} else if n > 0 {
-		return tasks.NotEmpty("host", id, model.Count(n, "persistent disk"))
+		return tasks.NotEmpty("host", h.Meta, model.Count(n, "persistent disk"))
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 			return err
 		}
 		if clusters+vms > 0 {
-			return tasks.NotEmpty("image", id, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
+			return tasks.NotEmpty("image", img.Meta, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
 		}
 		img.State = model.StatePendingDelete
 		err = s.ChangeOpen(tx, id, opCreate, func(t *model.Task) {

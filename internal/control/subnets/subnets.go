@@ -63,13 +63,14 @@ func (s *Service) CreateSubnet(ctx context.Context, spec model.SubnetCreateSpec)
 func (s *Service) DeleteSubnet(ctx context.Context, id string) (*model.Task, error) {
 	task := s.CompletedTask("DELETE_NETWORK", model.Entity{ID: id, Kind: "subnet"})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if _, err := store.Lookup(tx, store.Subnets, id, model.CodeNetworkNotFound); err != nil {
+		n, err := store.Lookup(tx, store.Subnets, id, model.CodeNetworkNotFound)
+		if err != nil {
 			return err
 		}
 		if used, err := users(tx, id); err != nil {
 			return err
 		} else if used != "" {
-			return tasks.NotEmpty("subnet", id, used)
+			return tasks.NotEmpty("subnet", n.Meta, used)
 		}
 		canceled := model.Errorf(model.CodeConcurrentTask, "the subnet was deleted").With("task", task.ID)
 		return errors.Join(s.EndOpen(tx, id, opCreate, canceled), store.Subnets.Delete(tx, id), store.Tasks.Put(tx, task))

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -73,8 +74,8 @@ func InBatches[T any](all []T, do func(batch []T) error) error {
 }
 
 // NotEmpty returns the error for deleting an object that still contains others.
-func NotEmpty(kind, id, has string) *model.Error {
-	return model.Errorf(model.CodeContainerNotEmpty, "%s %s still has %s", kind, id, has).
-		With("kind", kind).With("id", id).With("message", has).
+func NotEmpty(kind string, object model.Meta, has string) *model.Error {
+	return model.Errorf(model.CodeContainerNotEmpty, "%s %s still has %s", kind, cmp.Or(object.Name, object.ID), has).
+		With("kind", kind).With("id", object.ID).With("message", has).
 		WithAction("delete them first")
 }

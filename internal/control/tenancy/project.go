@@ -174,20 +174,20 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 			return err
 		}
 		if clusters+vms+disks > 0 {
-			return tasks.NotEmpty("project", id, fmt.Sprintf("%s, %s and %s", model.Count(clusters, "cluster"), model.Count(vms, "VM"), model.Count(disks, "disk")))
+			return tasks.NotEmpty("project", p.Meta, fmt.Sprintf("%s, %s and %s", model.Count(clusters, "cluster"), model.Count(vms, "VM"), model.Count(disks, "disk")))
 		}
 		if images+accounts > 0 {
-			return tasks.NotEmpty("project", id, model.Count(images, "image")+" and "+model.Count(accounts, "service account"))
+			return tasks.NotEmpty("project", p.Meta, model.Count(images, "image")+" and "+model.Count(accounts, "service account"))
 		}
 		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "manual", Value: id}); err != nil {
 			return err
 		} else if n > 0 { // scheduled backups are deleted with the project
-			return tasks.NotEmpty("project", id, model.Count(n, "manual backup"))
+			return tasks.NotEmpty("project", p.Meta, model.Count(n, "manual backup"))
 		}
 		if n, err := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
-			return tasks.NotEmpty("project", id, model.Count(n, "subnet")).WithAction("ask an operator to delete them first")
+			return tasks.NotEmpty("project", p.Meta, model.Count(n, "subnet")).WithAction("ask an operator to delete them first")
 		}
 		ticket, err := ticketOf(tx, p)
 		if err != nil {

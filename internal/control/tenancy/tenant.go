@@ -44,26 +44,27 @@ func (s *Service) DeleteTenant(ctx context.Context, id string) (*model.Task, err
 	task := s.CompletedTask("DELETE_TENANT", model.Entity{ID: id, Kind: "tenant"})
 	task.TenantID = id
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if _, err := store.Lookup(tx, store.Tenants, id, model.CodeTenantNotFound); err != nil {
+		t, err := store.Lookup(tx, store.Tenants, id, model.CodeTenantNotFound)
+		if err != nil {
 			return err
 		}
 		if n, err := store.Projects.Count(tx, store.Query{Index: "tenantId", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
-			return tasks.NotEmpty("tenant", id, model.Count(n, "project"))
+			return tasks.NotEmpty("tenant", t.Meta, model.Count(n, "project"))
 		}
 		subnets, err1 := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id})
 		hosts, err2 := store.Hosts.Count(tx, store.Query{Index: "tenantId", Value: id})
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		} else if subnets+hosts > 0 {
-			return tasks.NotEmpty("tenant", id, model.Count(subnets, "subnet")+" and "+model.Count(hosts, "dedicated host")).
+			return tasks.NotEmpty("tenant", t.Meta, model.Count(subnets, "subnet")+" and "+model.Count(hosts, "dedicated host")).
 				WithAction("delete its subnets, and release its hosts with \"host update --tenant ''\"")
 		}
 		if n, err := store.WarmPools.Count(tx, store.Query{Index: "tenantId", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
-			return tasks.NotEmpty("tenant", id, model.Count(n, "warm pool"))
+			return tasks.NotEmpty("tenant", t.Meta, model.Count(n, "warm pool"))
 		}
 		tickets, _, err := store.ResourceTickets.List(tx, store.Query{Index: "tenantId", Value: id})
 		if err != nil {

@@ -63,7 +63,7 @@ func (s *Service) DeleteResourceTicket(ctx context.Context, id string) (*model.T
 		if n, err := store.Projects.Count(tx, store.Query{Index: "ticket", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
-			return tasks.NotEmpty("resource-ticket", id, model.Count(n, "project"))
+			return tasks.NotEmpty("resource-ticket", t.Meta, model.Count(n, "project"))
 		}
 		return errors.Join(store.ResourceTickets.Delete(tx, id), store.Tasks.Put(tx, task))
 	})
