@@ -112,7 +112,7 @@ func TestEvents(t *testing.T) {
 		`"limit":5,"used":1,"reserved":0,"free":4`, `"limit":10,"used":1,"reserved":4,"free":5`)
 	s.admin.does("-n cluster resize demo 1", "")
 	e.await(`"free":250`, `"limit":5,"used":2,"reserved":0,"free":3`, `"RESIZE_CLUSTER","state":"COMPLETED"`)
-	s.gets("GET /v1/clusters/"+s.cluster+"/history", `RESIZE_CLUSTER","message":"completed.*CREATE_CLUSTER","message":"started`)
+	s.gets("GET /v1/clusters/"+s.cluster+"/history", `RESIZE_CLUSTER","message":"completed \(pool \w+ from 0 to 1 node\).*CREATE_CLUSTER","message":"started`)
 	s.admin.does("access revoke bob viewer tenant/acme", "")
 	e.await(`"kind":"cluster","delete":\["` + s.cluster)
 

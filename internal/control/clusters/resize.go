@@ -176,6 +176,24 @@ func (r *resize) resizesWorkers() bool { return r.before.Pool(r.group) != nil }
 
 func (r *resize) setSteps(names ...string) {
 	r.task.Steps = r.NewTask(opResize, r.task.Entity, names...).Steps
+	if r.more != 0 {
+		r.task.Steps[0].Options = map[string]string{model.OptionChange: r.describe()}
+	}
+}
+
+// describe returns the change for the cluster's history: "control plane from 1 to 3 nodes".
+func (r *resize) describe() string {
+	name, from := "pool "+r.group, 0
+	switch r.group {
+	case "":
+		name = "control plane"
+	case model.ServiceGroup:
+		name = "etcd"
+	}
+	if g := r.before.Group(r.group); g != nil {
+		from = g.Count
+	}
+	return fmt.Sprintf("%s from %d to %s", name, from, model.Count(from+r.more, "node"))
 }
 
 // commit stores the changed cluster in a transaction.

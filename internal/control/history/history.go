@@ -83,19 +83,23 @@ func (s *Service) Events(clusterID string) ([]model.ClusterEvent, error) {
 
 // eventsOf returns the start and the end of a task, or only the end if it had just one step.
 func eventsOf(t *model.Task) []model.ClusterEvent {
-	start := model.ClusterEvent{Time: t.QueuedTime, Type: "task", Level: "info", Subject: t.Operation, Message: "started", TaskID: t.ID, User: t.RequestedBy}
+	change := ""
+	if len(t.Steps) > 0 && t.Steps[0].Options[model.OptionChange] != "" {
+		change = " (" + t.Steps[0].Options[model.OptionChange] + ")"
+	}
+	start := model.ClusterEvent{Time: t.QueuedTime, Type: "task", Level: "info", Subject: t.Operation, Message: "started" + change, TaskID: t.ID, User: t.RequestedBy}
 	if !t.State.Finished() {
 		return []model.ClusterEvent{start}
 	}
 	end := start
-	end.Time, end.Message = t.EndTime, "completed"
+	end.Time, end.Message = t.EndTime, "completed"+change
 	for _, s := range t.Steps {
 		for _, w := range s.Warnings {
 			end.Level, end.Message = "warning", end.Message+"; "+w.Message
 		}
 	}
 	if t.State == model.TaskError {
-		end.Level, end.Message = "error", "failed"
+		end.Level, end.Message = "error", "failed"+change
 		if i := slices.IndexFunc(t.Steps, func(s model.Step) bool { return len(s.Errors) > 0 }); i >= 0 {
 			end.Message += ": " + t.Steps[i].Errors[0].Message
 		}

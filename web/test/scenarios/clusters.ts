@@ -53,6 +53,15 @@ export default [
 
       await link(tabs(page), "History").click();
       await see(card(page, "History"), "Upgrade cluster");
+      await act(page, "Resize", { Nodes: "2" });
+      for (const [change, step] of [
+        [/Completed.*from 1 to 3 nodes/, "Create the nodes"],
+        [/Completed.*from 3 to 2 nodes/, "Drain and remove the nodes"],
+      ] as const) {
+        await link(page.getByRole("listitem").filter({ hasText: change }), "Resize cluster").click();
+        await see(card(page, "Steps"), step);
+        await page.goBack();
+      }
 
       await button(page, "Delete").click();
       await fill(page, { Type: "another-name" });
