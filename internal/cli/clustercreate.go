@@ -95,6 +95,7 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 		f.StringVarP(&spec.ControlPlaneFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes (default: --vm-flavor)")
 		f.StringVarP(&spec.WorkerFlavor, "worker-vm-flavor", "W", "", "`FLAVOR` of the workers (default: --vm-flavor)")
 		f.StringVarP(&spec.DiskFlavor, "disk-flavor", "d", "", "`FLAVOR` of the nodes' disks")
+		f.IntVar(&spec.DiskSizeGB, "disk-size", 0, "size of each node's root disk in `GB` (default 8)")
 		f.StringVarP(&flags.image, "image-id", "i", "", "`ID|NAME` of the node image (default: the one that the cluster type is enabled with)")
 		f.StringVar(&spec.Version, "version", "", "required `VERSION` of the cluster software (default: the version of the image)")
 		f.StringVar(&spec.AntiAffinity, "anti-affinity", "", "`MODE`: strict never places two nodes of a role on the same host; preferred avoids it (default preferred)")

@@ -26,10 +26,11 @@ func vmCreate(s *session) *cobra.Command {
 		Long: `Create a VM. Start it with "pleiad vm start".
 
 --disks lists the disks of the VM. "NAME FLAVOR boot=true" is the disk that it boots from,
-"NAME FLAVOR GB" an empty one. They are deleted with the VM. Use a persistent disk for data
-that must outlive it: see "pleiad disk create" and "pleiad vm attach-disk".`,
+"NAME FLAVOR GB" an empty one. The boot disk has 8 GB unless you write "NAME FLAVOR GB boot=true".
+The disks are deleted with the VM. Use a persistent disk for data that must outlive it: see
+"pleiad disk create" and "pleiad vm attach-disk".`,
 		Example: `  pleiad vm create --name web-1 --flavor small --image debian-12 --boot-disk-flavor ssd
-  pleiad vm create --name db-1 --flavor large --image debian-12 --disks 'root ssd boot=true, scratch ssd 20'`,
+  pleiad vm create --name db-1 --flavor large --image debian-12 --disks 'root ssd 40 boot=true, scratch ssd 20'`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 			project, err := s.scope.project(ctx)
 			if err != nil {
@@ -61,7 +62,7 @@ that must outlive it: see "pleiad disk create" and "pleiad vm attach-disk".`,
 		f.StringVarP(&spec.Flavor, "flavor", "f", "", "`FLAVOR` of the VM")
 		f.StringVarP(&flags.image, "image", "i", "", "`ID|NAME` of the image that the VM boots from")
 		f.StringVarP(&flags.bootFlavor, "boot-disk-flavor", "b", "", "`FLAVOR` of the boot disk, unless --disks has one")
-		f.StringVarP(&flags.disks, "disks", "d", "", "`DISKS`, comma separated: \"NAME FLAVOR boot=true\" or \"NAME FLAVOR GB\"")
+		f.StringVarP(&flags.disks, "disks", "d", "", "`DISKS`, comma separated: \"NAME FLAVOR [GB] boot=true\" or \"NAME FLAVOR GB\"")
 		f.StringVarP(&flags.networks, "networks", "w", "", "`SUBNETS`, comma separated, one for each network interface (default: the default subnet)")
 	})
 	flagGroup(c, "Configuration of the guest", func(f *pflag.FlagSet) {
@@ -130,15 +131,14 @@ func parseDisks(text string) ([]model.AttachedDiskCreateSpec, error) {
 	var disks []model.AttachedDiskCreateSpec
 	for _, item := range splitList(text) {
 		words := strings.Fields(item)
-		if len(words) != 3 {
-			return nil, usagef("--disks: each must be NAME FLAVOR boot=true, or NAME FLAVOR GB (was %q)", item)
+		boot := len(words) > 2 && words[len(words)-1] == "boot=true"
+		if len(words) != 3 && (len(words) != 4 || !boot) {
+			return nil, usagef("--disks: each must be NAME FLAVOR [GB] boot=true, or NAME FLAVOR GB (was %q)", item)
 		}
-		disk := model.AttachedDiskCreateSpec{Name: words[0], Flavor: words[1], Kind: model.FlavorEphemeralDisk}
-		if words[2] == "boot=true" {
-			disk.BootDisk = true
-		} else if gb, err := strconv.Atoi(words[2]); err == nil && gb > 0 {
+		disk := model.AttachedDiskCreateSpec{Name: words[0], Flavor: words[1], Kind: model.FlavorEphemeralDisk, BootDisk: boot}
+		if gb, err := strconv.Atoi(words[2]); err == nil && gb > 0 {
 			disk.CapacityGB = gb
-		} else {
+		} else if !boot || len(words) == 4 {
 			return nil, usagef("--disks: the third word must be boot=true, or a number of GB (was %q)", words[2])
 		}
 		disks = append(disks, disk)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/tasks"
-	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -68,7 +67,7 @@ func TestFullDatastore(t *testing.T) {
 	if e := controltest.Refused(t, err, model.CodeNotEnoughDatastore); !strings.Contains(e.Message, "at most 1 GB free") {
 		t.Errorf("got %v, want it to report at most 1 GB free", e)
 	}
-	free(vms.RootDiskGB * controltest.GiB)
+	free(model.RootDiskGB * controltest.GiB)
 	stepper.Sessions.Drop(w.Hosts[0]) // free replaced the simulated host, so reconnect
 	stepper.Check(w.Hosts[0])
 	_, err = stepper.Clusters.CreateCluster(tasks.ForStaff(t.Context()), w.Project, controltest.ClusterSpec("demo", 1))

@@ -217,3 +217,26 @@ func TestWarmClusterWithAddOns(t *testing.T) {
 	}
 	w.AuditHosts()
 }
+
+func TestRootDiskSize(t *testing.T) {
+	w, ctx := newWarmWorld(t, 1), t.Context()
+	spec := controltest.ClusterSpec("large", 1)
+	spec.DiskSizeGB = 7
+	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, spec)
+	controltest.Refused(t, err, model.CodeInvalidEntity)
+
+	spec.DiskSizeGB = 10
+	cl := w.create(spec, false)
+	if want := (model.QuotaLineItem{Key: "ephemeral-disk.capacity", Value: 20, Unit: model.UnitGB}); !slices.Contains(cl.Reserved, want) {
+		t.Errorf("got the reservation %v, want it to contain %v", cl.Reserved, want)
+	}
+	w.Done(w.s.Clusters.ResizeCluster(ctx, cl.ID, workers(2)))
+	for _, v := range listNodes(w.World, cl.ID) {
+		if v.Reserved.Disk != 10*controltest.GiB {
+			t.Errorf("%s: got a root disk of %d bytes, want 10 GiB", v.Name, v.Reserved.Disk)
+		}
+	}
+
+	spec.Name, spec.DiskSizeGB = "default", model.RootDiskGB
+	w.create(spec, true)
+}

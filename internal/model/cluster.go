@@ -33,6 +33,10 @@ const StrictAntiAffinity = "strict"
 // MaxWorkers is the maximum number of workers in a cluster.
 const MaxWorkers = 1000
 
+// RootDiskGB is the size of a VM's root disk unless the request says otherwise. It is also the
+// size of node images, and so the minimum for nodes.
+const RootDiskGB = 8
+
 // Cluster is a cluster of VMs. State, Endpoint, Conditions and ExtendedProperties are
 // observed; the other fields are what the user asked for.
 type Cluster struct {
@@ -67,6 +71,7 @@ type Cluster struct {
 	// Pools are the workers. WorkerCount is their total, a field of Photon's API.
 	Pools       []Pool `json:"pools"`
 	WorkerCount int    `json:"workerCount"`
+	DiskSizeGB  int    `json:"diskSizeGb,omitempty" doc:"Size of each node's root disk. It is 8 if omitted."`
 
 	SubnetID           string            `json:"subnetId,omitempty"`
 	PodCIDR            string            `json:"podCidr,omitempty"`
@@ -120,6 +125,9 @@ func (c *Cluster) Group(pool string) *NodeGroup {
 	}
 	return nil
 }
+
+// NodeDiskGB returns the size of each node's root disk.
+func (c *Cluster) NodeDiskGB() int { return max(c.DiskSizeGB, RootDiskGB) }
 
 // Clone returns a copy whose node groups can be changed independently.
 func (c *Cluster) Clone() *Cluster {

@@ -17,7 +17,7 @@ import (
 	"github.com/vmware/govmomi/vim25/types"
 	"github.com/vmware/govmomi/vmdk"
 
-	"github.com/pleiad/pleiad/internal/control/vms"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 const (
@@ -65,8 +65,8 @@ func TestImport(t *testing.T) {
 	run(t, dir, "sha256sum", "--check", "--strict", "node.mf")
 	disk, err := vmdk.Stat(filepath.Join(dir, diskFile)) // fails unless it is stream-optimized
 	check(t, err)
-	if disk.Capacity != vms.RootDiskGB<<30 {
-		t.Errorf("got a VMDK of %d bytes, want %d GiB, so that nodes can be linked clones", disk.Capacity, vms.RootDiskGB)
+	if disk.Capacity != model.RootDiskGB<<30 {
+		t.Errorf("got a VMDK of %d bytes, want %d GiB, so that nodes can be linked clones", disk.Capacity, model.RootDiskGB)
 	}
 
 	simulator.Test(func(ctx context.Context, c *vim25.Client) {

@@ -72,12 +72,16 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 		ImageID: r.image.ID, Version: cmp.Or(spec.Version, r.image.Node.Version), PodCIDR: spec.PodCIDR, ServiceCIDR: spec.ServiceCIDR,
 		ControlPlane:       model.NodeGroup{Count: 1, Flavor: cmp.Or(spec.ControlPlaneFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor},
 		WorkerCount:        1,
+		DiskSizeGB:         spec.DiskSizeGB,
 		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity, Warm: r.project.WarmFor != "",
 	}
 	r.cluster = cl
 	if spec.BackupID != "" {
 		cl.Restore = &model.RunningRestore{BackupID: spec.BackupID, StartedTime: r.Now(), Copy: true}
 		cl.MaintenanceTime = r.Now() // reinstalls the add-ons that are in the backup
+	}
+	if cl.DiskSizeGB != 0 && cl.DiskSizeGB < model.RootDiskGB {
+		return model.Errorf(model.CodeInvalidEntity, "diskSizeGb must be %d or more (was %d)", model.RootDiskGB, cl.DiskSizeGB)
 	}
 	if err := checkProperties(cl.ExtendedProperties); err != nil {
 		return err

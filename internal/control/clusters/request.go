@@ -12,7 +12,6 @@ import (
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
-	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -178,7 +177,7 @@ func (r *request) sumCosts() (errs shortages) {
 		})
 		if n.DiskFlavor != "" {
 			add(&cost, model.FlavorEphemeralDisk, n.DiskFlavor, "diskFlavor of role "+n.Role, func(f *model.Flavor) (quota.Set, error) {
-				return quota.DiskCost(f.Kind, f.Name, f.Cost, vms.RootDiskGB)
+				return quota.DiskCost(f.Kind, f.Name, f.Cost, r.cluster.NodeDiskGB())
 			})
 		}
 		r.costs = append(r.costs, cost)
@@ -196,7 +195,7 @@ func (r *request) placement() placement.Request {
 	for i, n := range r.nodes {
 		resources := quota.Capacity(r.costs[i])
 		if resources.Disk == 0 {
-			resources.Disk = vms.RootDiskGB << 30
+			resources.Disk = int64(r.cluster.NodeDiskGB()) << 30
 		}
 		node := placement.Node{
 			Name: n.Name, Resources: resources, Networks: [][]string{r.subnet.PortGroups.Names},

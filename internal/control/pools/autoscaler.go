@@ -12,7 +12,6 @@ import (
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
-	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -139,7 +138,7 @@ func (a *Autoscaler) flavorsOf(cl *model.Cluster) (map[string]model.Capacity, er
 		if err != nil {
 			return nil, err
 		}
-		flavors[p.Flavor] = quota.Capacity(cost).Add(model.Capacity{Disk: vms.RootDiskGB << 30})
+		flavors[p.Flavor] = quota.Capacity(cost).Add(model.Capacity{Disk: int64(cl.NodeDiskGB()) << 30})
 	}
 	return flavors, nil
 }

@@ -19,9 +19,6 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// RootDiskGB is the size of a VM's root disk unless the request says otherwise.
-const RootDiskGB = 8
-
 // maxEnvironment limits the total bytes of a VM's environment and, separately, of its metadata.
 const maxEnvironment = 64 << 10
 
@@ -189,7 +186,7 @@ func (r *request) addDisks(spec model.VMCreateSpec) error {
 		disk := model.AttachedDisk{ID: tasks.NewID(), Name: s.Name, Kind: model.FlavorEphemeralDisk, Flavor: s.Flavor,
 			State: model.DiskAttached, CapacityGB: s.CapacityGB, BootDisk: s.BootDisk}
 		if disk.BootDisk && disk.CapacityGB == 0 {
-			disk.CapacityGB = RootDiskGB
+			disk.CapacityGB = model.RootDiskGB
 		}
 		if !disk.BootDisk {
 			disk.Path = defaultPath(disk.Name)

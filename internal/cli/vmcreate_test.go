@@ -1,0 +1,16 @@
+package cli
+
+import "testing"
+
+func TestBootDiskSize(t *testing.T) {
+	for text, want := range map[string]int{"root ssd boot=true": 0, "root ssd 40 boot=true": 40} {
+		if got, err := parseDisks(text); err != nil || !got[0].BootDisk || got[0].CapacityGB != want {
+			t.Errorf("%s: got %+v, %v; want a boot disk with the size %d", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"root ssd 40 50", "root ssd much boot=true", "root boot=true"} {
+		if got, err := parseDisks(text); err == nil {
+			t.Errorf("%s: got %+v, want an error", text, got)
+		}
+	}
+}
