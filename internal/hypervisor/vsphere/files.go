@@ -140,8 +140,12 @@ func (f files) createDisk(ctx context.Context, name string, size int64) error {
 
 // copyDisk merges a disk and its parents into a new one, and replaces an earlier copy.
 func (f files) copyDisk(from, to string) starter {
+	var format types.BaseVirtualDiskSpec
+	if !f.vim.IsVC() { // vCenter does not implement the choice of a format
+		format = &thinFormat
+	}
 	return func(ctx context.Context) (*object.Task, error) {
-		return object.NewVirtualDiskManager(f.vim).CopyVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, &thinFormat, true)
+		return object.NewVirtualDiskManager(f.vim).CopyVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, format, true)
 	}
 }
 

@@ -79,6 +79,9 @@ func (m *diskMethods) ExtendVirtualDiskTask(ctx *simulator.Context, req *types.E
 
 func (m *diskMethods) CopyVirtualDiskTask(ctx *simulator.Context, req *types.CopyVirtualDisk_Task) soap.HasFault {
 	ref := m.run(ctx, req.This, func() (types.AnyType, types.BaseMethodFault) {
+		if req.DestSpec != nil && !m.s.options.ESXi {
+			return nil, &types.NotImplemented{}
+		}
 		source, err := os.Stat(extent(m.s.local(req.SourceName)))
 		if err != nil {
 			return nil, fileFault(err)
