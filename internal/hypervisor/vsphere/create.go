@@ -294,7 +294,7 @@ func (c *creation) addRootDisk(ctx context.Context, v *instance, hw *hardware) e
 		root.Parent = thinDisk(parent)
 		return hw.addDisk(root, c.imageDisk().CapacityInKB<<10)
 	}
-	err := c.run(ctx, c.recorded(files.copyDisk(fileOf(c.imageDisk()), root.FileName)))
+	err := files.copyDisk(ctx, fileOf(c.imageDisk()), root.FileName)
 	if err == nil && c.grows() {
 		err = files.extendDisk(ctx, root.FileName, c.spec.Resources.Disk)
 	}
@@ -314,7 +314,7 @@ func (c *creation) ensureParent(ctx context.Context) (string, error) {
 		if err := files.makeDir(ctx, dir); err != nil {
 			return err
 		}
-		if err := c.run(ctx, c.recorded(files.copyDisk(fileOf(c.imageDisk()), partial))); err != nil {
+		if err := files.copyDisk(ctx, fileOf(c.imageDisk()), partial); err != nil {
 			return err
 		}
 		return ignore[*types.FileAlreadyExists](files.moveDisk(ctx, partial, parent))

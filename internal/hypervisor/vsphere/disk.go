@@ -182,7 +182,7 @@ func (k disks) copy(ctx context.Context, spec hypervisor.DiskSpec, home string) 
 		return driverkit.OnlyDetached("vSphere", "copy")
 	}
 	partial := path.Join(path.Dir(home), partialName(spec.ID))
-	err = k.run(ctx, files(k).copyDisk(source.home, partial))
+	err = files(k).copyDisk(ctx, source.home, partial)
 	if err == nil {
 		err = files(k).renewUUID(ctx, partial)
 	}

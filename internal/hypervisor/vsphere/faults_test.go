@@ -184,3 +184,22 @@ func TestLongTasks(t *testing.T) {
 		})
 	})
 }
+
+func TestInterruptedCopies(t *testing.T) {
+	onBoth(t, vspheretest.Options{Machines: 1}, func(l *lab, vCenter bool) {
+		d := l.ready()
+		disk := newDisk()
+		disk.Source = l.createDisk(d).ID
+		l.ok(files{d.host}.createDisk(l.ctx, "[LocalDS_0] "+disksDir+"/"+partialName(disk.ID), 1<<20))
+		l.ok(d.CreateDisk(l.ctx, disk))
+		if vCenter {
+			return
+		}
+		for _, d := range []*Driver{d, l.connect("clone=full")} {
+			spec := l.spec("patient")
+			l.Inject("CopyVirtualDisk_Task", vspheretest.Fault{LoseAnswer: true})
+			l.refused(l.tryCreate(d, spec), model.CodeHostUnreachable)
+			l.create(d, spec)
+		}
+	})
+}

@@ -139,14 +139,22 @@ func (f files) createDisk(ctx context.Context, name string, size int64) error {
 }
 
 // copyDisk merges a disk and its parents into a new one, and replaces an earlier copy.
-func (f files) copyDisk(from, to string) starter {
+func (f files) copyDisk(ctx context.Context, from, to string) error {
 	var format types.BaseVirtualDiskSpec
 	if !f.vim.IsVC() { // vCenter does not implement the choice of a format
 		format = &thinFormat
 	}
-	return func(ctx context.Context) (*object.Task, error) {
-		return object.NewVirtualDiskManager(f.vim).CopyVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, format, true)
+	start := func(ctx context.Context) (*object.Task, error) {
+		return object.NewVirtualDiskManager(f.vim).CopyVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, format, false)
 	}
+	if err := f.run(ctx, start); !is[*types.FileAlreadyExists](err) {
+		return err
+	}
+	// vSphere ignores the flag that should overwrite the destination.
+	if err := f.removeDisk(ctx, to); err != nil {
+		return err
+	}
+	return f.run(ctx, start)
 }
 
 func (f files) moveDisk(ctx context.Context, from, to string) error {

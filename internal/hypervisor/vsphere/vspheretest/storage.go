@@ -86,7 +86,7 @@ func (m *diskMethods) CopyVirtualDiskTask(ctx *simulator.Context, req *types.Cop
 		if err != nil {
 			return nil, fileFault(err)
 		}
-		if _, failure := m.write(req.DestName, source.Size(), req.Force != nil && *req.Force); failure != nil {
+		if _, failure := m.write(req.DestName, source.Size(), false); failure != nil { // vSphere ignores Force
 			return nil, failure
 		}
 		// Unlike io.Copy, cp skips the holes of a large disk.
