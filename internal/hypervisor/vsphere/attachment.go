@@ -90,6 +90,11 @@ func (v *instance) sendHome(ctx context.Context, a attachment, disk *types.Virtu
 	if a.Stray != "" {
 		files := files{v.host}
 		if err := files.moveDisk(ctx, a.Stray, a.Home); err != nil {
+			if isFault(err) { // an earlier attempt may still be moving it
+				if err := files.settleDisks(ctx); err != nil {
+					return err
+				}
+			}
 			// If the file is gone, this or an earlier attempt has moved it.
 			if _, gone := files.diskUUID(ctx, a.Stray); !is[*types.FileNotFound](gone) {
 				return err

@@ -157,21 +157,26 @@ func (c *creation) create(ctx context.Context) (*instance, error) {
 		create, m.Apart, m.Folders = c.clone, c.spec.Apart, folderNames(c.spec)
 	}
 	v, failed := create(ctx, m)
-	if !is[*types.DuplicateName](failed) && !is[*types.FileAlreadyExists](failed) && !is[*types.AlreadyExists](failed) {
+	if !isTaken(failed) {
 		return v, failed
 	}
-	// The name may be taken by an earlier attempt whose answer was lost, and which still runs.
-	var source mo.VirtualMachine
-	if err := c.get(ctx, c.image.state.Self, &source, "recentTask"); err != nil {
-		return nil, err
-	}
-	if err := c.settle(ctx, source.RecentTask...); err != nil {
+	if err := c.settleClones(ctx, c.image.state.Self); err != nil {
 		return nil, err
 	}
 	if v, err := c.existing(ctx); v != nil || err != nil {
 		return v, err
 	}
 	return nil, failed
+}
+
+// settleClones waits for the tasks of a template. A clone's name may be taken by an earlier
+// attempt that still runs.
+func (h *host) settleClones(ctx context.Context, template reference) error {
+	var source mo.VirtualMachine
+	if err := h.get(ctx, template, &source, "recentTask"); err != nil {
+		return err
+	}
+	return h.settle(ctx, source.RecentTask...)
 }
 
 func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {

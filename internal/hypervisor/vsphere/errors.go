@@ -39,6 +39,11 @@ func ignore[F types.BaseMethodFault](err error) error {
 // isFault reports whether vSphere answered with an error, so that the outcome is known.
 func isFault(err error) bool { return is[types.BaseMethodFault](err) }
 
+// isTaken reports whether a new VM's name or directory exists already.
+func isTaken(err error) bool {
+	return is[*types.DuplicateName](err) || is[*types.FileAlreadyExists](err) || is[*types.AlreadyExists](err)
+}
+
 func isConnectionError(err error) bool {
 	_, request := errors.AsType[*url.Error](err)
 	_, socket := errors.AsType[*net.OpError](err)

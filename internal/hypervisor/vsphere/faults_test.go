@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+	"github.com/vmware/govmomi/object"
 	"github.com/vmware/govmomi/simulator"
 	"github.com/vmware/govmomi/vim25/types"
 	"golang.org/x/sync/errgroup"
@@ -202,4 +203,48 @@ func TestInterruptedCopies(t *testing.T) {
 			l.create(d, spec)
 		}
 	})
+}
+
+// moveDisk is like Storage vMotion for the first persistent disk of a VM.
+func (l *lab) moveDisk(d *Driver, vmID, to string) {
+	l.Helper()
+	v := must(d.find(l.ctx, vmID, withConfig))
+	disk := disksOf(v.devices())[1]
+	l.ok(files{d.host}.moveDisk(l.ctx, fileOf(disk), to))
+	disk.Backing.(*types.VirtualDiskFlatVer2BackingInfo).FileName = to
+	l.ok(v.save(l.ctx, edit(disk)))
+}
+
+func TestRetriesAwaitRunningTasks(t *testing.T) {
+	l := startLab(t, vspheretest.Options{Machines: 1})
+	d := l.ready()
+	// converge loses the answer to a long task, and ends the task once the retry has run into it.
+	converge := func(method string, call func() error) {
+		l.Helper()
+		hold, calls := make(chan struct{}), l.count(method)
+		l.Inject(method, vspheretest.Fault{Hold: hold, LoseAnswer: true})
+		l.refused(call(), model.CodeHostUnreachable)
+		retried := make(chan error, 1)
+		go func() { retried <- call() }()
+		l.waitFor("the retry", func() bool { return calls() == 2 || len(retried) > 0 })
+		polls := l.count("RetrievePropertiesEx")
+		l.waitFor("the retry to wait", func() bool { return polls() > 3 || len(retried) > 0 })
+		close(hold)
+		l.ok(<-retried)
+	}
+
+	golden := l.createForeign(d, d.folder.ref, "golden")
+	l.ok(must(object.NewSearchIndex(d.vim).FindByUuid(l.ctx, nil, golden, true, new(true))).(*object.VirtualMachine).MarkAsTemplate(l.ctx))
+	image := hypervisor.Image{ID: uuid.NewString()}
+	converge("CloneVM_Task", func() error { return d.EnsureImage(l.ctx, image, payload(partTemplate, []byte("golden"))) })
+
+	disk, copied := l.createDisk(d), newDisk()
+	copied.Source = disk.ID
+	converge("CopyVirtualDisk_Task", func() error { return d.CreateDisk(l.ctx, copied) })
+
+	id := l.create(d, l.spec("user")).ID
+	l.ok(d.AttachDisk(l.ctx, id, disk))
+	l.moveDisk(d, id, "[LocalDS_0] elsewhere/moved.vmdk")
+	converge("MoveVirtualDisk_Task", func() error { return d.DetachDisk(l.ctx, id, disk.ID) })
+	l.equal("disks", len(must(d.Disks(l.ctx))), 2)
 }

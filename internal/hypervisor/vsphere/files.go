@@ -147,7 +147,10 @@ func (f files) copyDisk(ctx context.Context, from, to string) error {
 	start := func(ctx context.Context) (*object.Task, error) {
 		return object.NewVirtualDiskManager(f.vim).CopyVirtualDisk(ctx, from, f.datacenter, to, f.datacenter, format, false)
 	}
-	if err := f.run(ctx, start); !is[*types.FileAlreadyExists](err) {
+	if err := f.run(ctx, start); !is[*types.FileAlreadyExists](err) && !is[*types.FileLocked](err) {
+		return err
+	}
+	if err := f.settleDisks(ctx); err != nil {
 		return err
 	}
 	// vSphere ignores the flag that should overwrite the destination.
@@ -155,6 +158,20 @@ func (f files) copyDisk(ctx context.Context, from, to string) error {
 		return err
 	}
 	return f.run(ctx, start)
+}
+
+// settleDisks waits for the running tasks on disk files, one of which an earlier attempt may
+// have started. It waits for all of them, because a task does not name its files.
+func (f files) settleDisks(ctx context.Context) error {
+	var recent []mo.Task
+	err := f.collect(ctx, []reference{*f.vim.ServiceContent.TaskManager}, follow("TaskManager.recentTask"), "Task", &recent, "info")
+	var running []reference
+	for _, t := range recent {
+		if !hasEnded(t.Info) && strings.HasPrefix(t.Info.DescriptionId, "VirtualDiskManager.") {
+			running = append(running, t.Self)
+		}
+	}
+	return cmp.Or(err, f.settle(ctx, running...))
 }
 
 func (f files) moveDisk(ctx context.Context, from, to string) error {

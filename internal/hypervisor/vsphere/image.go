@@ -194,9 +194,19 @@ func (im images) copyTemplate(ctx context.Context, at site, m mark, image hyperv
 			spec.Config.DeviceChange = append(spec.Config.DeviceChange, removal(device))
 		}
 	}
-	return im.build(ctx, m, func(ctx context.Context) (*object.Task, error) {
+	v, failed := im.build(ctx, m, func(ctx context.Context) (*object.Task, error) {
 		return object.NewVirtualMachine(im.vim, ref).Clone(ctx, at.folder, uniqueName(m.Name, m.ID), spec)
 	})
+	if !isTaken(failed) {
+		return v, failed
+	}
+	if err := im.settleClones(ctx, ref); err != nil {
+		return nil, err
+	}
+	if v, err = im.find(ctx, m.ID, withConfig); err != nil {
+		return nil, cmp.Or(ignoreNotFound(err), failed)
+	}
+	return v, nil
 }
 
 // findTemplate accepts neither VMs nor our own templates, which may belong to other tenants.

@@ -87,12 +87,16 @@ func (s *session) wait(ctx context.Context, ref reference) (types.AnyType, error
 	var t mo.Task
 	err := poll(ctx, func() (bool, error) {
 		err := s.get(ctx, ref, &t, "info")
-		return t.Info.State == types.TaskInfoStateSuccess || t.Info.State == types.TaskInfoStateError, err
+		return hasEnded(t.Info), err
 	})
 	if err == nil && t.Info.Error != nil {
 		err = task.Error{LocalizedMethodFault: t.Info.Error}
 	}
 	return t.Info.Result, err
+}
+
+func hasEnded(t types.TaskInfo) bool {
+	return t.State == types.TaskInfoStateSuccess || t.State == types.TaskInfoStateError
 }
 
 // settle waits until tasks have ended, even if they failed or vSphere has forgotten them.

@@ -87,7 +87,7 @@ type Fault struct {
 	Error types.BaseMethodFault
 	// LoseAnswer closes the connection after the call has had its effect.
 	LoseAnswer bool
-	// Hold keeps a task of a VM running until it is closed.
+	// Hold keeps a task of a VM, or the copy or move of a disk, running until it is closed.
 	Hold <-chan struct{}
 }
 

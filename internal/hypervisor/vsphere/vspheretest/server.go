@@ -97,6 +97,7 @@ type Server struct {
 	leases    map[string]*lease
 	tagging   tagging
 	cloning   map[string]bool      // by folder and name
+	locked    map[string]bool      // disks, by path
 	policies  map[reference]string // by VM
 }
 
@@ -105,7 +106,7 @@ func Start(o Options) (_ *Server, err error) {
 	o.Password = cmp.Or(o.Password, Password)
 	s := &Server{
 		options: o, calls: map[string]int{}, faults: map[string]Fault{}, free: map[string]int64{},
-		leases: map[string]*lease{}, cloning: map[string]bool{}, policies: map[reference]string{},
+		leases: map[string]*lease{}, cloning: map[string]bool{}, locked: map[string]bool{}, policies: map[reference]string{},
 	}
 	s.closing, s.cancel = context.WithCancel(context.Background())
 	defer func() {

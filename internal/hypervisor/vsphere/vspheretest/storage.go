@@ -78,7 +78,7 @@ func (m *diskMethods) ExtendVirtualDiskTask(ctx *simulator.Context, req *types.E
 }
 
 func (m *diskMethods) CopyVirtualDiskTask(ctx *simulator.Context, req *types.CopyVirtualDisk_Task) soap.HasFault {
-	ref := m.run(ctx, req.This, func() (types.AnyType, types.BaseMethodFault) {
+	ref := m.runOnDisk(ctx, req.This, req.DestName, func() (types.AnyType, types.BaseMethodFault) {
 		if req.DestSpec != nil && !m.s.options.ESXi {
 			return nil, &types.NotImplemented{}
 		}
@@ -93,6 +93,34 @@ func (m *diskMethods) CopyVirtualDiskTask(ctx *simulator.Context, req *types.Cop
 		return req.DestName, fileFault(exec.Command("cp", extent(m.s.local(req.SourceName)), extent(m.s.local(req.DestName))).Run())
 	})
 	return &methods.CopyVirtualDisk_TaskBody{Res: &types.CopyVirtualDisk_TaskResponse{Returnval: ref}}
+}
+
+func (m *diskMethods) MoveVirtualDiskTask(ctx *simulator.Context, req *types.MoveVirtualDisk_Task) soap.HasFault {
+	ref := m.runOnDisk(ctx, req.This, req.DestName, func() (types.AnyType, types.BaseMethodFault) {
+		return await(m.s, ctx.Map.Get(req.This).(*simulator.VirtualDiskManager).MoveVirtualDiskTask(m.s.internal(), req))
+	})
+	return &methods.MoveVirtualDisk_TaskBody{Res: &types.MoveVirtualDisk_TaskResponse{Returnval: ref}}
+}
+
+// runOnDisk returns a task that writes a disk. While it is held, other such tasks fail.
+func (m *diskMethods) runOnDisk(ctx *simulator.Context, manager reference, name string, do work) reference {
+	s, hold := m.s, m.s.current.Hold
+	if s.locked[name] {
+		return m.run(ctx, manager, func() (types.AnyType, types.BaseMethodFault) { return nil, &types.FileLocked{} })
+	}
+	if hold == nil {
+		return m.run(ctx, manager, do)
+	}
+	s.locked[name] = true
+	ref, finish := m.newTask(ctx, manager, do)
+	s.tasks.Go(func() {
+		select {
+		case <-hold:
+			s.Edit(func(*simulator.Registry) { delete(s.locked, name); finish() })
+		case <-s.closing.Done():
+		}
+	})
+	return ref
 }
 
 // serveFile reads or writes a file on a datastore.
