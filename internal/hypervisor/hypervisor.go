@@ -276,6 +276,9 @@ type Target struct {
 	// Password is a password, or a trust token that the host issued.
 	Password string
 	Metadata map[string]string
+	// Identity is the first one that a registered host reported. A driver that marks VMs with the
+	// host's identity keeps using it, and reports it as FirstIdentity if the identity has changed.
+	Identity string
 }
 
 // Description tells callers what they need to know about a hypervisor before they

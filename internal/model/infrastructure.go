@@ -169,8 +169,10 @@ type HostFacts struct {
 	// fs.inotify.max_user_instances.
 	Limits map[string]int64 `json:"limits,omitempty"`
 	// Identity is the same for every address and spelling that leads to this host.
-	Identity  string    `json:"identity,omitempty"`
-	Isolation Isolation `json:"isolation,omitempty" enum:"container,vm" doc:"Whether VMs share the host's kernel or have their own."`
+	Identity string `json:"identity,omitempty"`
+	// FirstIdentity is set if Identity has changed, and the host still marks its VMs with this one.
+	FirstIdentity string    `json:"firstIdentity,omitempty"`
+	Isolation     Isolation `json:"isolation,omitempty" enum:"container,vm" doc:"Whether VMs share the host's kernel or have their own."`
 	// ImageFormats narrows the payload formats of the host's driver, if it is set.
 	ImageFormats []string `json:"imageFormats,omitempty"`
 	Machines     int      `json:"machines,omitempty" doc:"Number of physical machines over which the hypervisor spreads VMs, if it has several."`

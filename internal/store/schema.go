@@ -73,7 +73,7 @@ var (
 		},
 		Index: map[string]func(*model.Host) []string{
 			"zone":     func(h *model.Host) []string { return []string{h.AvailabilityZone} },
-			"identity": func(h *model.Host) []string { return []string{h.Facts.Identity} },
+			"identity": func(h *model.Host) []string { return []string{h.Facts.Identity, h.Facts.FirstIdentity} },
 			"tenantId": func(h *model.Host) []string { return []string{h.TenantID} },
 		},
 	})

@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ func (p *Sessions) newLogin(h *model.Host, password string) login {
 	return login{connector: p.connectors[h.Driver], Target: hypervisor.Target{
 		Name: h.Name, Address: h.Address, Fingerprint: h.Fingerprint, Username: h.Username, Metadata: h.Metadata,
 		Certificate: p.certificate, Key: p.key, Password: password,
+		Identity: cmp.Or(h.Facts.FirstIdentity, h.Facts.Identity),
 	}}
 }
 

@@ -95,7 +95,7 @@ func setScope(tx *store.Tx, h *model.Host, scope string, facts model.HostFacts) 
 	if scope == h.Scope {
 		return nil
 	}
-	if facts.Identity == "" || facts.Identity != h.Facts.Identity {
+	if facts.Identity == "" || facts.Identity != h.Facts.Identity && facts.Identity != h.Facts.FirstIdentity {
 		return model.Errorf(model.CodeInvalidEntity, "metadata: the settings %q select another host than %s", scope, h.Title()).
 			WithAction("register another host, then evacuate and delete this one")
 	}

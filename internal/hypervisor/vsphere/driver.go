@@ -46,7 +46,9 @@ type host struct {
 	// compute is a cluster or a single machine. pod is a datastore cluster, if one is set.
 	compute, rootPool, pool, folder, pod entity
 	policy                               string // the ID of the storage policy, if one is set
-	identity                             string
+	// identity changes when the resource pool is recreated. firstIdentity does not, so that the
+	// host still finds its VMs and images.
+	identity, firstIdentity string
 
 	cached atomic.Pointer[resources]
 	turn   atomic.Uint32 // rotates through the machines
@@ -83,7 +85,7 @@ func cleanUp(ctx context.Context, f func(context.Context) error) {
 }
 
 // key tells this host's objects from those of other hosts with the same vCenter or datastores.
-func (h *host) key() string { return digest(h.identity) }
+func (h *host) key() string { return digest(h.firstIdentity) }
 
 // profile returns the storage policy for new VMs and disks.
 func (h *host) profile() []types.BaseVirtualMachineProfileSpec {

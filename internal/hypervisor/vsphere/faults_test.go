@@ -248,3 +248,26 @@ func TestRetriesAwaitRunningTasks(t *testing.T) {
 	converge("MoveVirtualDisk_Task", func() error { return d.DetachDisk(l.ctx, id, disk.ID) })
 	l.equal("disks", len(must(d.Disks(l.ctx))), 2)
 }
+
+func TestRecreatedPool(t *testing.T) {
+	l := startLab(t, vspheretest.Options{Machines: 1})
+	admin := l.connect()
+	createPool := func() *object.ResourcePool {
+		return must(object.NewResourcePool(admin.vim, admin.pool.ref).Create(l.ctx, "k8s", types.DefaultResourceConfigSpec()))
+	}
+	pool, d := createPool(), l.ready("resource-pool=k8s")
+	id := l.create(d, l.spec("survivor")).ID
+	target := l.target("resource-pool=k8s")
+	target.Identity = must(d.Facts(l.ctx)).Identity
+	l.ok(admin.run(l.ctx, pool.Destroy))
+	createPool()
+
+	d = must(l.tryConnect(target))
+	facts := must(d.Facts(l.ctx))
+	l.equal("first identity", facts.FirstIdentity, target.Identity)
+	l.equal("identity has changed", facts.Identity != target.Identity, true)
+	l.equal("VMs", len(must(d.VMs(l.ctx))), 1)
+	l.create(d, l.spec("newcomer")) // needs the template
+	l.ok(d.DeleteVM(l.ctx, id))
+	l.equal("remains of the VM", l.having("^vm .*survivor"), "[]")
+}

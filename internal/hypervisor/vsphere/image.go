@@ -80,7 +80,7 @@ func (d *Driver) DeleteImage(ctx context.Context, imageID string) error {
 // because a template is unusable while its machine is down, which is when clusters need new nodes.
 func (im images) templateIDs(imageID string) (ids []string) {
 	for n := range 3 {
-		ids = append(ids, derivedID(im.identity, imageID, strconv.Itoa(n)))
+		ids = append(ids, derivedID(im.firstIdentity, imageID, strconv.Itoa(n)))
 	}
 	return ids
 }

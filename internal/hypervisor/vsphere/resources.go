@@ -208,6 +208,10 @@ func (d *Driver) Facts(ctx context.Context) (facts model.HostFacts, err error) {
 		facts = r.facts(pool.Runtime)
 		about := d.vim.ServiceContent.About
 		facts.Hypervisor, facts.Identity = about.Name+" "+about.Version, d.identity
+		if d.firstIdentity != d.identity {
+			facts.FirstIdentity = d.firstIdentity
+			facts.Notes = append(facts.Notes, "the resource pool is not the one that was registered; the host keeps its earlier VMs if they are in "+d.compute.path)
+		}
 		if !d.vim.IsVC() {
 			facts.ImageFormats = []string{partOVA, partVMDK}
 		}

@@ -225,6 +225,7 @@ func (h *host) identify(ctx context.Context) error {
 		server = m.Summary.Hardware.Uuid
 	}
 	h.identity = "vsphere:" + server + "/" + h.pool.ref.Value
+	h.firstIdentity = cmp.Or(h.firstIdentity, h.identity)
 	return nil
 }
 
