@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/vmware/govmomi/object"
+	"github.com/vmware/govmomi/vim25/mo"
 	"github.com/vmware/govmomi/vim25/types"
 )
 
@@ -74,10 +75,17 @@ func (v *instance) detach(ctx context.Context, a attachment) error {
 // sendHome removes a disk, if it is not nil, and moves its file home if it is elsewhere.
 func (v *instance) sendHome(ctx context.Context, a attachment, disk *types.VirtualDisk) error {
 	others := slices.DeleteFunc(slices.Clone(v.mark.Disks), func(b attachment) bool { return b.Home == a.Home })
+	file := a.Stray
+	if disk != nil {
+		file = fileOf(disk)
+	}
+	var err error
+	if a.Home, err = (disks{v.host}).currentHome(ctx, a.Home, file); err != nil {
+		return err
+	}
 	if disk != nil {
 		v.mark.Disks = others
 		// Directories cannot be compared with home, because vSAN replaces their names by IDs.
-		file := fileOf(disk)
 		if path.Base(file) == path.Base(a.Home) && splitPath(file).Datastore == splitPath(a.Home).Datastore && path.Dir(file) != v.dir() {
 			return v.save(ctx, removal(disk))
 		}
@@ -87,7 +95,7 @@ func (v *instance) sendHome(ctx context.Context, a attachment, disk *types.Virtu
 			return err
 		}
 	}
-	if a.Stray != "" {
+	if a.Stray != "" && a.Stray != a.Home {
 		files := files{v.host}
 		if err := files.moveDisk(ctx, a.Stray, a.Home); err != nil {
 			if isFault(err) { // an earlier attempt may still be moving it
@@ -103,6 +111,21 @@ func (v *instance) sendHome(ctx context.Context, a attachment, disk *types.Virtu
 	}
 	v.mark.Disks = others
 	return v.save(ctx)
+}
+
+// currentHome returns where a disk belongs. If the datastore of its home was renamed or retired,
+// that is the datastore that has its file.
+func (k disks) currentHome(ctx context.Context, home, file string) (string, error) {
+	was, now := splitPath(home), splitPath(file)
+	if file == "" || was.Datastore == now.Datastore {
+		return home, nil
+	}
+	r, err := k.refresh(ctx)
+	if err != nil || slices.ContainsFunc(r.datastores, func(ds mo.Datastore) bool { return ds.Name == was.Datastore }) {
+		return home, err
+	}
+	now.Path = was.Path
+	return now.String(), nil
 }
 
 // releaseDisks detaches all disks that must outlive the VM.

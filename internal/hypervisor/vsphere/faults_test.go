@@ -271,3 +271,22 @@ func TestRecreatedPool(t *testing.T) {
 	l.ok(d.DeleteVM(l.ctx, id))
 	l.equal("remains of the VM", l.having("^vm .*survivor"), "[]")
 }
+
+func TestDiskOutlivesItsDatastore(t *testing.T) {
+	l := startLab(t, vspheretest.Options{Machines: 1, Datastores: 2})
+	d, remaining := l.ready(), l.connect("datastore=LocalDS_1")
+	spec := l.spec("user")
+	spec.Datastore = "LocalDS_1"
+	l.create(d, spec)
+	for _, renamed := range []bool{true, false} {
+		disk, file := l.createDisk(d), "[LocalDS_1] elsewhere/moved.vmdk"
+		if renamed {
+			file = "[LocalDS_1] " + disksDir + "/us_" + disk.ID + ".vmdk"
+		}
+		l.ok(d.AttachDisk(l.ctx, spec.ID, disk))
+		l.moveDisk(d, spec.ID, file)
+		l.ok(remaining.DetachDisk(l.ctx, spec.ID, disk.ID))
+		l.equal("disks", must(remaining.Disks(l.ctx)), []hypervisor.Disk{{ID: disk.ID, Owner: "us"}})
+		l.ok(remaining.DeleteDisk(l.ctx, disk.ID))
+	}
+}
