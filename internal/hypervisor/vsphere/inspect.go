@@ -16,6 +16,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
 )
 
 const (
@@ -193,7 +194,11 @@ func (h *host) checkClocks(ctx context.Context, r *resources) (found []model.Fin
 		if err != nil {
 			found = append(found, finding(model.SeverityWarning, action, "cannot read the clock of %s: %v", m.Name, err))
 		} else if skew := max(asked.Sub(*now), time.Until(*now)); skew > maxSkew {
-			found = append(found, finding(model.SeverityWarning, action, "the clock of %s is off by %s", m.Name, skew.Round(time.Second)))
+			severity := model.SeverityWarning
+			if skew >= pki.Skew {
+				severity = model.SeverityError
+			}
+			found = append(found, finding(severity, action, "the clock of %s is off by %s", m.Name, skew.Round(time.Second)))
 		}
 	}
 	return found

@@ -157,7 +157,13 @@ func TestSettings(t *testing.T) {
 		defer l.SetClocks(0)
 		set(l, func(m *simulator.HostSystem) *[]reference { return &m.Network }, nil)
 		l.finds(l.target(first, "networks=DC0_DVPG0"), "WARNING.*DRS is off", "WARNING.*LocalDS_0 is full",
-			"WARNING.*DC0_DVPG0 is missing on DC0_C0_H0$", "clock of DC0_C0_H0 is off", "clock of DC0_C0_H1 is off")
+			"WARNING.*DC0_DVPG0 is missing on DC0_C0_H0$", "ERROR.*clock of DC0_C0_H0 is off", "ERROR.*clock of DC0_C0_H1 is off")
+	})
+
+	l.run("clocks that are slightly off are a warning", func(l *lab) {
+		l.SetClocks(time.Minute)
+		defer l.SetClocks(0)
+		l.finds(l.target(first), "WARNING.*clock of DC0_C0_H0 is off", "WARNING.*clock of DC0_C0_H1 is off")
 	})
 
 	l.run("hosts share disks, but not VMs or images", func(l *lab) {
