@@ -2,14 +2,17 @@ package control_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/hosts"
+	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/orphans"
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -176,5 +179,29 @@ func TestSweepStartsStoppedVMs(t *testing.T) {
 		if vm.Power != hypervisor.Running {
 			t.Errorf("VM %s: got power %s, want running", vm.Name, vm.Power)
 		}
+	}
+}
+
+// The host stays in service, and what it cannot list does not count as deleted.
+func TestUnavailableDatastore(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t)
+	facts := sim.DefaultFacts(8, 64*controltest.GiB, 100*controltest.GiB)
+	facts.Datastores = append(facts.Datastores, model.HostDatastore{Name: "stopped", Unavailable: true})
+	w.Fleet.AddHost("h1", facts)
+	id := w.Done(s.Hosts.CreateHost(t.Context(), controltest.HostSpec("h1")))
+	w.Update(func(tx *store.Tx) error {
+		u, err := ledger.HostUsages.Get(tx, id)
+		if err != nil {
+			return err
+		}
+		u.Datastores = map[string]int64{"stopped": controltest.GiB}
+		return errors.Join(ledger.HostUsages.Put(tx, u), store.Orphans.Put(tx, &model.Orphan{Meta: model.Meta{ID: "disk"}, HostID: id}))
+	})
+	w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w.Stop()
+	w.Step().Check(id)
+	if got := listOrphans(w); len(got) != 1 {
+		t.Errorf("got orphans %v, want the one that may be on the unavailable datastore", got)
 	}
 }

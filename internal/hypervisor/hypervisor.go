@@ -72,7 +72,7 @@ type Driver interface {
 	// has that size, and returns Unsupported if it is larger.
 	GrowDisk(ctx context.Context, id string, size int64) error
 	// Disks lists all persistent disks of Pleiad on this host, including those of other
-	// installations.
+	// installations. It may omit those on datastores that Facts reports as unavailable.
 	Disks(ctx context.Context) ([]Disk, error)
 	// AttachDisk attaches a disk to a VM on the same host. A running VM sees it immediately.
 	// It succeeds if the disk is already attached to this VM, fails if it is attached to

@@ -201,7 +201,8 @@ type HostDatastore struct {
 	Capacity int64  `json:"capacity" doc:"Bytes."`
 	Free     int64  `json:"free" doc:"Bytes."`
 	// SharedID is the same on all hosts that have this storage, and empty for local storage.
-	SharedID string `json:"sharedId,omitempty"`
+	SharedID    string `json:"sharedId,omitempty"`
+	Unavailable bool   `json:"unavailable,omitempty" doc:"Whether the host cannot use the datastore now, or list the disks on it."`
 }
 
 // Datastore is storage on one host, or storage that hosts share.

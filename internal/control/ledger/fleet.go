@@ -125,6 +125,9 @@ func (l *Ledger) Datastores(h *model.Host) []placement.Datastore {
 		}
 		// Other data also fills a datastore, so reservations are capped by its free space. Space that
 		// our disks already occupy counts twice, which errs on the safe side.
+		if d.Unavailable {
+			d.Capacity = used // it may report none, and must not make the whole host look overfull
+		}
 		all = append(all, placement.Datastore{Name: d.Name, SharedID: d.SharedID, Capacity: min(d.Capacity, used+d.Free), Used: used})
 	}
 	return all

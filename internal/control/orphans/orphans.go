@@ -91,7 +91,7 @@ func (r *Sweeper) Sweep(ctx context.Context, w *reconcile.Writer, hostID string)
 	orphans, _, lerr := store.Orphans.List(r.Store, store.Query{Index: "hostId", Value: hostID})
 	err = errors.Join(err, lerr)
 	for _, o := range orphans {
-		if !here[o.ID] {
+		if !here[o.ID] && (o.VM != nil || s.seesAllDisks()) {
 			err = errors.Join(err, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return ledger.ForgetOrphan(tx, o.ID) }))
 		}
 	}
@@ -195,11 +195,16 @@ func (s *sweep) disks(ctx context.Context) (map[string]bool, error) {
 	left, _, err := store.Disks.List(s.Store, store.Query{Index: "left", Value: s.host.ID})
 	errs = append(errs, err)
 	for _, d := range left {
-		if !here[d.Left.Volume] {
+		if !here[d.Left.Volume] && s.seesAllDisks() {
 			errs = append(errs, s.Disks.ForgetLeft(ctx, s.w, d))
 		}
 	}
 	return here, errors.Join(errs...)
+}
+
+// seesAllDisks reports whether a disk that the host does not list is gone.
+func (s *sweep) seesAllDisks() bool {
+	return !slices.ContainsFunc(s.host.Facts.Datastores, func(d model.HostDatastore) bool { return d.Unavailable })
 }
 
 // isEphemeral reports whether a disk was created with a VM, which has its only record.

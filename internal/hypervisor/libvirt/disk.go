@@ -36,7 +36,7 @@ func ensureDisk(r *request, spec hypervisor.DiskSpec, create func(pool, volumeNa
 		}
 		err = deleteUnused(r, v)
 	}
-	if ignoreNotFound(err) != nil {
+	if ignoreNotFound(err) != nil && !isStoppedPool(err) { // only the disk's own pool can have it
 		return err
 	}
 	p, err := r.pool(spec.Datastore)
@@ -148,7 +148,7 @@ func (d *Driver) Disks(ctx context.Context) (disks []hypervisor.Disk, err error)
 	err = d.call(ctx, "list its disks", queryTimeout, func(r *request) error {
 		volumes, err := r.volumes(ofDisk, acceptStale)
 		if len(volumes) == 0 {
-			return err
+			return ignoreStoppedPool(err)
 		}
 		domains, err := r.domains()
 		for _, v := range volumes {

@@ -34,6 +34,11 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		facts.Capacity = facts.LargestVM
 		for _, name := range d.settings.pools {
 			p, err := r.pool(name)
+			if isStoppedPool(err) {
+				facts.Datastores = append(facts.Datastores, model.HostDatastore{Name: name, Type: p.poolType, SharedID: p.sharedID, Unavailable: true})
+				facts.Notes = append(facts.Notes, fmt.Sprintf("storage pool %s is stopped; run 'virsh pool-start %[1]s' on the host", name))
+				continue
+			}
 			if err != nil {
 				return err
 			}
@@ -51,9 +56,9 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		facts.Networks = usable(networks)
 		// A host that cannot run the probe, such as a full one, must stay manageable.
 		if accel, err := r.acceleration(patience); err != nil {
-			facts.Notes = []string{"it is not known yet whether KVM works: " + err.Error()}
+			facts.Notes = append(facts.Notes, "it is not known yet whether KVM works: "+err.Error())
 		} else if accel.note != "" {
-			facts.Notes = []string{accel.note}
+			facts.Notes = append(facts.Notes, accel.note)
 		}
 		return nil
 	})

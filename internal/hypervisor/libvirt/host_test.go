@@ -36,6 +36,7 @@ func TestHost(t *testing.T) {
 		{"interrupted transfers", testInterrupted},
 		{"forged addresses", testFilter},
 		{"full pool", testFullPool},
+		{"stopped pool", testStoppedPool},
 		{"shared pool", testSharedPool},
 		{"probe of KVM", testProbe},
 	} {
@@ -222,6 +223,32 @@ func testFullPool(t *testing.T, l *lab) {
 	fails(t, err, model.CodeInsufficientCapacity, "no room")
 	l.Shell(t, "rm /var/small/filler")
 	create(t, d, spec)
+}
+
+func testStoppedPool(t *testing.T, l *lab) {
+	l.Shell(t, "mkdir /var/spare; virsh 'pool-define-as spare dir --target /var/spare; pool-start spare'")
+	d, ctx := open(t, l.target("pools=default;spare")), t.Context()
+	hidden, other := newDisk(), newDisk()
+	hidden.Datastore = "spare"
+	must(t, d.CreateDisk(ctx, hidden))
+	l.Shell(t, "virsh pool-destroy spare")
+
+	facts, err := d.Facts(ctx)
+	must(t, err)
+	equal(t, "spare", facts.Datastores[1], model.HostDatastore{Name: "spare", Type: "dir", Unavailable: true})
+	contains(t, facts.Notes[0], "virsh pool-start spare")
+	fails(t, d.DeleteDisk(ctx, hidden.ID), model.CodeHypervisorError, "not started storage pool spare")
+	fails(t, d.CreateDisk(ctx, hidden), model.CodeHypervisorError, "not started storage pool spare")
+	must(t, d.CreateDisk(ctx, other))
+	disks, err := d.Disks(ctx)
+	must(t, err)
+	equal(t, "disks", len(disks), 1)
+	must(t, d.DeleteDisk(ctx, other.ID))
+	must(t, d.DeleteVM(ctx, create(t, d, l.spec(t, d))))
+
+	l.Shell(t, "virsh pool-start spare")
+	must(t, d.DeleteDisk(ctx, hidden.ID))
+	equal(t, "files", l.Shell(t, "ls /var/spare"), "")
 }
 
 func testSharedPool(t *testing.T, l *lab) {

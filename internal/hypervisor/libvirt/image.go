@@ -28,10 +28,10 @@ func findImage(r *request, id string) (volume, int64, error) {
 // EnsureImage implements hypervisor.Driver. VMs in all pools use the copy in the first one.
 func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open func() (hypervisor.Payload, error)) error {
 	return d.change(ctx, "store image", image.ID, transferTimeout, func(r *request) error {
-		if _, _, err := findImage(r, image.ID); !errors.Is(err, hypervisor.ErrNotFound) {
+		if _, _, err := findImage(r, image.ID); !errors.Is(err, hypervisor.ErrNotFound) && !isStoppedPool(err) {
 			return err
 		}
-		if err := deleteImage(r, image.ID); err != nil { // interrupted uploads
+		if err := deleteImage(r, image.ID); ignoreStoppedPool(err) != nil { // interrupted uploads
 			return err
 		}
 		return driverkit.WithPayload(image, open, func(payload hypervisor.Payload) error {

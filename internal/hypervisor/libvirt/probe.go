@@ -215,6 +215,7 @@ func runTestVM(r *request, domainType string) (err error) {
 // probes. The time in their IDs tells them from those that another replica is using.
 func newProbeVolume(r *request) (volumeName, error) {
 	volumes, err := r.volumes(ofProbe, acceptStale)
+	err = ignoreStoppedPool(err)
 	for _, v := range volumes {
 		if id, _ := uuid.Parse(v.id); time.Since(time.Unix(id.Time().UnixTime())) > 2*changeTimeout {
 			err = errors.Join(err, r.deleteVolume(v.StorageVol))

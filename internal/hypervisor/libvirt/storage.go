@@ -46,9 +46,22 @@ func (r *request) pool(name string) (pool, error) {
 	}
 	active, err := r.StoragePoolIsActive(ref)
 	if err == nil && active == 0 {
-		err = r.errorf("has not started storage pool %s", name).WithAction("run 'virsh pool-start %s' on the host", name)
+		err = r.errorf("has not started storage pool %s", name).With(stoppedPool, name).
+			WithAction("run 'virsh pool-start %s' on the host", name)
 	}
 	return pool{StoragePool: ref, poolType: doc.Type, sharedID: sharedID(doc, s.shared)}, err
+}
+
+// stoppedPool is the key in an error's data that names a pool that is not active.
+const stoppedPool = "stoppedPool"
+
+func isStoppedPool(err error) bool { return err != nil && model.AsError(err).Data[stoppedPool] != "" }
+
+func ignoreStoppedPool(err error) error {
+	if isStoppedPool(err) {
+		return nil
+	}
+	return err
 }
 
 // sharedID identifies storage that several hosts have. The UUID of a pool cannot, because each
@@ -131,11 +144,17 @@ type volume struct {
 	volumeName
 }
 
-// volumes lists the volumes of a noun in all pools.
+// volumes lists the volumes of a noun in all pools. If a pool is stopped, it returns that error
+// together with the volumes of the others.
 func (r *request) volumes(noun string, f freshness) ([]volume, error) {
 	var found []volume
+	var stopped error
 	for _, name := range r.driver.settings.pools {
 		p, err := r.pool(name)
+		if isStoppedPool(err) {
+			stopped = err
+			continue
+		}
 		shared := p.sharedID != ""
 		if err == nil && shared && noun == ofDisk { // other hosts create and delete disks, too
 			err = r.refresh(p.StoragePool, f)
@@ -155,13 +174,17 @@ func (r *request) volumes(noun string, f freshness) ([]volume, error) {
 			}
 		}
 	}
-	return found, nil
+	return found, stopped
 }
 
-// volumesOf lists the volumes of one image, VM or disk.
+// volumesOf lists the volumes of one image, VM or disk, which are all in one pool. It fails if
+// that may be a stopped one.
 func (r *request) volumesOf(noun, id string) ([]volume, error) {
 	all, err := r.volumes(noun, awaitFresh)
-	return slices.DeleteFunc(all, func(v volume) bool { return v.id != id }), err
+	if all = slices.DeleteFunc(all, func(v volume) bool { return v.id != id }); len(all) > 0 {
+		return all, nil
+	}
+	return nil, err
 }
 
 // volumeXML describes a sparse volume. If backing is set, the volume is an overlay of that file.

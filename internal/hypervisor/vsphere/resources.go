@@ -246,7 +246,7 @@ func (r *resources) facts(pool types.ResourcePoolRuntimeInfo) model.HostFacts {
 	for _, ds := range r.datastores {
 		f.Capacity.Disk += ds.Summary.Capacity
 		f.Datastores = append(f.Datastores, model.HostDatastore{
-			Name: unescape(ds.Name), Type: ds.Summary.Type, Capacity: ds.Summary.Capacity, Free: free(ds),
+			Name: unescape(ds.Name), Type: ds.Summary.Type, Capacity: ds.Summary.Capacity, Free: free(ds), Unavailable: !ds.Summary.Accessible,
 			// Even a local datastore is shared by the resource pools of its machine. vCenter and
 			// ESXi spell the URL differently.
 			SharedID: strings.Trim(strings.TrimPrefix(ds.Summary.Url, "ds:"), "/"),
