@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/orphans"
+	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
@@ -203,5 +204,21 @@ func TestUnavailableDatastore(t *testing.T) {
 	w.Step().Check(id)
 	if got := listOrphans(w); len(got) != 1 {
 		t.Errorf("got orphans %v, want the one that may be on the unavailable datastore", got)
+	}
+}
+
+func TestStalledVMIsResumed(t *testing.T) {
+	t.Parallel()
+	w, s := setUpForVMs(t, "h1")
+	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w.Done(s.VMs.StartVM(t.Context(), id))
+	w.Stop()
+	stepper := w.Step()
+	w.Fleet.Host("h1").Stall(id, "the pool is full")
+	for _, want := range []string{"the pool is full", ""} {
+		stepper.Check(w.Hosts[0])
+		if got := model.ConditionOf(getVM(w, id).Conditions, vms.ConditionRunning); got.Message != want {
+			t.Errorf("got condition %+v, want the message %q", got, want)
+		}
 	}
 }

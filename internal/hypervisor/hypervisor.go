@@ -254,6 +254,9 @@ type VM struct {
 	Name  string
 	Owner string
 	Power PowerState
+	// Stalled says why the host has paused a VM by itself, and what to do. Power is then Other.
+	// StartVM resumes the VM, and the host pauses it again if the cause remains.
+	Stalled string
 	// Addresses are the VM's addresses that the host knows, except loopback and link-local ones.
 	Addresses []string
 	// Booted is when the VM was last powered on, or zero if the host does not know.

@@ -121,6 +121,9 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		}
 		here[vm.ID] = true
 		v, err := store.VMs.Get(s.Store, vm.ID) // read again, so that a new VM is not mistaken for an orphan
+		if err == nil && v.HostID == s.host.ID {
+			errs = append(errs, s.noteStall(ctx, v, vm.Stalled))
+		}
 		switch {
 		case errors.Is(err, store.ErrNotFound):
 			errs = append(errs, s.orphan(ctx, "VM", vm, func() error { return vms.Remove(ctx, s.driver, vm.ID) }))
@@ -128,9 +131,13 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 			errs = append(errs, err)
 		case v.HostID != s.host.ID:
 			s.Log.Warn("a VM was moved to another host; move it back so that Pleiad can manage it", "vm", v.ID, "from", v.Host, "to", s.host.Title())
+		case shouldRun(v) && vm.Stalled != "":
+			// Only trying shows whether the cause is gone. A node's silence keeps counting, so that
+			// it is replaced if this does not help.
+			errs = append(errs, s.VMs.PowerOn(ctx, s.driver, v.ID))
 		case v.IsNode() && v.State == model.VMStarted && vm.Power == hypervisor.Running:
 			errs = append(errs, s.noteRestart(ctx, v, vm.Booted.UnixMilli()))
-		case v.State == model.VMStarted && !v.Deleting && !v.PowerOff && v.TaskID == "" && vm.Power == hypervisor.Stopped:
+		case shouldRun(v) && vm.Power == hypervisor.Stopped:
 			s.Log.Info("starting a VM that should run but is stopped", "vm", v.ID, "host", s.host.Title())
 			errs = append(errs, s.VMs.Restart(ctx, s.w, s.driver, v))
 		case v.State == model.VMSuspended && v.TaskID == "" && vm.Power == hypervisor.Stopped:
@@ -143,6 +150,25 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		}
 	}
 	return here, errors.Join(append(errs, s.setPresent(ctx, known, here))...)
+}
+
+func shouldRun(v *model.VM) bool {
+	return v.State == model.VMStarted && !v.Deleting && !v.PowerOff && v.TaskID == ""
+}
+
+// noteStall records why the host has paused a VM. An empty reason removes the record.
+func (s *sweep) noteStall(ctx context.Context, v *model.VM, why string) error {
+	if model.ConditionOf(v.Conditions, vms.ConditionRunning).Message == why {
+		return nil
+	}
+	return vms.Change(ctx, s.w, v.ID, func(v *model.VM) {
+		v.Conditions = slices.DeleteFunc(v.Conditions, func(c model.Condition) bool { return c.Type == vms.ConditionRunning })
+		if why != "" {
+			v.Conditions = model.SetCondition(v.Conditions, model.Condition{
+				Type: vms.ConditionRunning, Status: "False", Reason: "PausedByHost", Message: why, Time: s.Now(),
+			})
+		}
+	})
 }
 
 // noteRestart records that the hypervisor has restarted a silent node, which gives the node time

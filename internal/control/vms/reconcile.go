@@ -27,6 +27,8 @@ const (
 	conditionCreated = "Created"
 	// ConditionPresent is False while the host of a started VM says that it has no such VM.
 	ConditionPresent = "Present"
+	// ConditionRunning exists, and is False, while the host has paused a started VM by itself.
+	ConditionRunning = "Running"
 	// ConditionPoweredOff is False while a VM that must not run cannot be powered off.
 	ConditionPoweredOff = "PoweredOff"
 	// StrandedAfter is how long a host can be unreachable before its pending nodes are created
@@ -358,11 +360,16 @@ func (r *Reconciler) Restart(ctx context.Context, w *reconcile.Writer, d hypervi
 		return r.beginStart(ctx, w, was)
 	}
 	r.Tracker.ResetSilence(was.ID, r.Now()) // measure its silence from now
-	if err := d.StartVM(ctx, was.ID); err != nil {
+	return r.PowerOn(ctx, d, was.ID)
+}
+
+// PowerOn starts or resumes a VM that should run, without a task.
+func (r *Reconciler) PowerOn(ctx context.Context, d hypervisor.Driver, id string) error {
+	if err := d.StartVM(ctx, id); err != nil {
 		return err
 	}
-	v, err := store.VMs.Get(r.Store, was.ID)
-	if err != nil || !v.PowerOff {
+	v, err := store.VMs.Get(r.Store, id)
+	if err != nil || !v.PowerOff && v.State != model.VMStopped {
 		return store.IgnoreNotFound(err)
 	}
 	return d.StopVM(ctx, v.ID, stopGrace) // a power-off was requested in the meantime

@@ -52,8 +52,10 @@ func (d *domain) view() hypervisor.VM {
 		vm.Power = hypervisor.Running
 	case d.state == rpc.DomainShutoff:
 		vm.Power = hypervisor.Stopped
-	case d.state == rpc.DomainPaused && d.reason == int32(rpc.DomainPausedUser): // not by a full pool, say
+	case d.state == rpc.DomainPaused && d.reason == int32(rpc.DomainPausedUser):
 		vm.Power = hypervisor.Suspended
+	case d.state == rpc.DomainPaused && d.reason == int32(rpc.DomainPausedIoerror):
+		vm.Stalled = "QEMU paused the VM after an I/O error; if its storage pool is full, free some space or enlarge the pool"
 	}
 	return vm
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	rpc "github.com/digitalocean/go-libvirt"
 	"libvirt.org/go/libvirtxml"
 )
 
@@ -99,4 +100,9 @@ func TestProberRemembersOnlyResults(t *testing.T) {
 		equal(t, "type", got.domainType, want)
 	}
 	equal(t, "runs", runs, 2)
+}
+
+func TestPausedByIOError(t *testing.T) {
+	vm := (&domain{state: rpc.DomainPaused, reason: int32(rpc.DomainPausedIoerror)}).view()
+	contains(t, vm.Stalled, "I/O error")
 }

@@ -247,7 +247,7 @@ func (h *Host) onVM(ctx context.Context, op, id string, effect func(*vm)) error 
 func (d *driver) StartVM(ctx context.Context, id string) error {
 	return d.host.onVM(ctx, "StartVM", id, func(v *vm) {
 		was := v.power
-		v.power = hypervisor.Running
+		v.power, v.stalled = hypervisor.Running, ""
 		if was != hypervisor.Stopped {
 			return
 		}

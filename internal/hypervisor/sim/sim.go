@@ -178,6 +178,7 @@ type vm struct {
 	spec    hypervisor.VMSpec
 	power   hypervisor.PowerState
 	booted  time.Time
+	stalled string // why the host has paused it
 	console string
 	disc    string             // the disc in its drive
 	cancel  context.CancelFunc // stops the agent; nil if none is running
@@ -232,6 +233,13 @@ func (h *Host) SetPower(id string, power hypervisor.PowerState, booted time.Time
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.vms[id].power, h.vms[id].booted = power, booted
+}
+
+// Stall pauses a VM as a host does after an I/O error.
+func (h *Host) Stall(id, why string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.vms[id].power, h.vms[id].stalled = hypervisor.Other, why
 }
 
 // Remove deletes a VM, and reports whether the VM existed.
@@ -357,7 +365,9 @@ func (v *vm) print(text string) {
 
 func (v *vm) view() hypervisor.VM {
 	view := hypervisor.VM{ID: v.spec.ID, Name: v.spec.Name, Owner: v.spec.Owner, Power: v.power, Booted: v.booted}
-	if v.power == hypervisor.Other {
+	if v.power == hypervisor.Other && v.stalled != "" {
+		view.Stalled = v.stalled
+	} else if v.power == hypervisor.Other {
 		view.Owner = "" // the tags of an inaccessible VM cannot be read
 	}
 	for _, n := range v.spec.Networks {
