@@ -36,7 +36,10 @@ var clusters = resource[model.Cluster, client.Clusters]{
 		{"Properties", func(c model.Cluster) string { return pairsText(c.ExtendedProperties) }},
 		{"Conditions", func(c model.Cluster) string { return conditionsText(c.Conditions) }},
 		{"Current task", func(c model.Cluster) string { return c.TaskID }},
-	}, egressColumns(func(c model.Cluster) model.Egress { return c.Egress }), []column[model.Cluster]{{"Add-ons", addOnsText}}),
+	}, egressColumns(func(c model.Cluster) model.Egress { return c.Egress }), []column[model.Cluster]{
+		{"Add-ons", addOnsText},
+		{"Root disks", func(c model.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
+	}),
 	state:  func(c model.Cluster) string { return string(c.State) },
 	list:   client.Clusters.List,
 	get:    client.Clusters.Get,

@@ -245,7 +245,9 @@ func TestCopyMergesAddOnValues(t *testing.T) {
 
 func TestCopyGetsPools(t *testing.T) {
 	w, ctx := newBackupWorld(t, 64), t.Context()
-	id := w.create(controltest.ClusterSpec("demo", 0))
+	large := controltest.ClusterSpec("demo", 0)
+	large.DiskSizeGB = 12
+	id := w.create(large)
 	zone := w.Done(w.s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "rack-2"}))
 	w.Done(w.s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "db", Count: new(2), Taints: []model.Taint{{Key: "db", Effect: "NoSchedule"}}}))
 	w.Done(w.s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "spare", Count: new(0), ZoneID: zone}))
@@ -256,6 +258,8 @@ func TestCopyGetsPools(t *testing.T) {
 	id = w.create(spec)
 	if got := getCluster(w.World, id); !reflect.DeepEqual(got.Pools, original.Pools) || !got.Converged || len(poolNodes(w.World, "db")) != 2 {
 		t.Errorf("got pools %+v and converged %t, want %+v with their nodes and true", got.Pools, got.Converged, original.Pools)
+	} else if got.DiskSizeGB != 12 {
+		t.Errorf("got root disks of %d GB, want the original's 12", got.DiskSizeGB)
 	}
 	w.AuditHosts()
 	w.Done(w.s.Clusters.DeleteCluster(ctx, id))

@@ -28,6 +28,7 @@ type ClusterBackup struct {
 	ServiceCIDR string      `json:"serviceCidr,omitempty"`
 	Pools       []Pool      `json:"pools,omitempty" doc:"Pools of workers that the cluster had."`
 	Converged   bool        `json:"converged,omitempty" doc:"Whether its control plane nodes ran workloads."`
+	DiskSizeGB  int         `json:"diskSizeGb,omitempty" doc:"Size of its nodes' root disks. It is 8 if omitted."`
 	Scheduled   bool        `json:"scheduled,omitempty" doc:"Scheduled backups expire. The others stay until they are deleted."`
 	Size        int64       `json:"size" doc:"Bytes, compressed."`
 	Replicas    []string    `json:"replicas,omitempty" doc:"Servers that have the file."`

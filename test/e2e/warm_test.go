@@ -10,7 +10,7 @@ import (
 
 // testWarmClusters claims a cluster with the default add-ons, and runs the README's application on it.
 func testWarmClusters(t *testing.T, b *box) {
-	const settings = " --type KUBERNETES --worker-count 0 --vm-flavor small"
+	const settings = " --type KUBERNETES --worker-count 0 --vm-flavor small --disk-size 12"
 	b.run(t, time.Minute, strings.Fields("warm-pool create --name ready"+settings)...)
 	eventually(t, "the pool is filled", 10*time.Minute, func() (bool, string) {
 		pool := get[model.WarmPool](t, b, "warm-pool", "show", "ready")

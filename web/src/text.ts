@@ -227,6 +227,8 @@ export const t = {
     workersHint: "You can change this at any time",
     workerFlavor: "Worker size",
     controlPlaneFlavor: "Control plane size",
+    diskSize: "Root disk of each node in GiB",
+    diskSizeHint: "Holds the system, container images and logs",
     strict: "Require separate hosts",
     strictHint: "Two nodes with the same role never share a host",
     tolerates: (n: number) =>

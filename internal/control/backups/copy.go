@@ -25,6 +25,7 @@ func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) error {
 		spec.Version = cmp.Or(spec.Version, b.Version)
 	}
 	spec.PodCIDR, spec.ServiceCIDR = cmp.Or(spec.PodCIDR, b.PodCIDR), cmp.Or(spec.ServiceCIDR, b.ServiceCIDR)
+	spec.DiskSizeGB = cmp.Or(spec.DiskSizeGB, b.DiskSizeGB)
 	return nil
 }
 

@@ -161,7 +161,7 @@ func (c *Core) plan(cl *model.Cluster) (_ *model.ClusterBackup, _ *secret, nodeI
 	b := &model.ClusterBackup{
 		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.Clock().UTC().Format("20060102-150405"))),
 		State: model.StateCreating, ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
-		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR, Converged: cl.Converged,
+		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR, Converged: cl.Converged, DiskSizeGB: cl.DiskSizeGB,
 	}
 	for _, p := range cl.Pools {
 		p.Numbers = nil // a copy numbers its own nodes

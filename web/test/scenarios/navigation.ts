@@ -154,6 +154,7 @@ export default [
         Project: "globex",
         Workers: "4",
         "Worker size": "large",
+        "Root disk": "20",
         Require: true,
         Storage: true,
       });

@@ -87,6 +87,7 @@ function specInAddress(defaultType: string): Spec {
     workerCount: Number(saved("workerCount") ?? 2),
     workerVmFlavor: saved("workerVmFlavor"),
     masterVmFlavor: saved("masterVmFlavor"),
+    diskSizeGb: Number(saved("diskSizeGb")) || undefined,
     vmNetworkId: saved("vmNetworkId"),
     antiAffinity: saved("antiAffinity") === "strict" ? "strict" : undefined,
     addOns: saved("addOns")
@@ -165,7 +166,7 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
             <Select label={t.field.project} options={projectOptions()} value={id} onValue={chooseProject} />
           </div>
           <SizeFields planned={preview.value?.cluster} spec={spec} change={change} />
-          <MoreFields spec={spec} change={change} />
+          <MoreFields planned={preview.value?.cluster} spec={spec} change={change} />
         </div>
         <AddOnFields planned={preview.value?.cluster} spec={spec} change={change} />
       </Split>
@@ -234,8 +235,10 @@ function SizeFields({ spec, change, planned }: FieldsProps) {
   );
 }
 
-function MoreFields({ spec, change }: FieldsProps) {
-  const [initiallyOpen] = useState(Boolean(spec.masterVmFlavor || spec.vmNetworkId || spec.antiAffinity));
+function MoreFields({ spec, change, planned }: FieldsProps) {
+  const [initiallyOpen] = useState(
+    Boolean(spec.masterVmFlavor || spec.diskSizeGb || spec.vmNetworkId || spec.antiAffinity),
+  );
   return (
     <details open={initiallyOpen}>
       <summary>{text.more}</summary>
@@ -254,6 +257,16 @@ function MoreFields({ spec, change }: FieldsProps) {
             onValue={(id) => change({ vmNetworkId: id || undefined })}
           />
         </div>
+        <NumberInput
+          label={text.diskSize}
+          initial={spec.diskSizeGb}
+          placeholder={String(planned?.diskSizeGb ?? 8)}
+          required={false}
+          min={8}
+          max={65536}
+          hint={text.diskSizeHint}
+          onValue={(n) => change({ diskSizeGb: Number(n) || undefined })}
+        />
         <Checkbox
           label={text.strict}
           hint={text.strictHint}

@@ -22,6 +22,7 @@ export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec
     "image-id": spec.imageId,
     "master-vm-flavor": spec.masterVmFlavor,
     "worker-vm-flavor": spec.workerVmFlavor,
+    "disk-size": spec.diskSizeGb,
     "subnet-id": spec.vmNetworkId,
     "anti-affinity": spec.antiAffinity,
     "add-on": spec.addOns && (spec.addOns.join(",") || "none"),
