@@ -1,0 +1,143 @@
+// Package settings fills the server's flags from a YAML file and the environment. The flags are the
+// only definition of a setting: its key in the file is the flag's name, and Variable names it in the
+// environment. A flag wins over the environment, and the environment wins over the file.
+package settings
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+const (
+	// DefaultFile is the file of the settings. It need not exist.
+	DefaultFile = "/etc/pleiad/server.yaml"
+	// FileVariable names another file. PLEIAD_CONFIG belongs to the command line.
+	FileVariable = "PLEIAD_SERVER_CONFIG"
+)
+
+// Variable returns the environment variable of a flag: PLEIAD_DATA_DIR for data-dir.
+func Variable(flag string) string {
+	return "PLEIAD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// Sources are the places outside the command line that have settings.
+type Sources struct {
+	getenv  func(string) string
+	entries []entry
+}
+
+// Read reads the named file, or else that of FileVariable, or else DefaultFile.
+func Read(file string, getenv func(string) string) (Sources, error) {
+	file = cmp.Or(file, getenv(FileVariable))
+	entries, err := readFile(cmp.Or(file, DefaultFile))
+	if file == "" && errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return Sources{getenv, entries}, err
+}
+
+// Validate reports all keys of the file that are not among the flags.
+func (s Sources) Validate(flags *pflag.FlagSet) error {
+	var unknown []error
+	for _, e := range s.entries {
+		if f := flags.Lookup(e.key); f != nil && f.Name == e.key {
+			continue
+		}
+		hint := `the keys are the flags that "pleiad server --help" lists`
+		if similar := closest(e.key, flags); similar != "" {
+			hint = fmt.Sprintf("did you mean %q?", similar)
+		}
+		unknown = append(unknown, fmt.Errorf("%s: unknown key %q; %s", e.place(), e.key, hint))
+	}
+	return errors.Join(unknown...)
+}
+
+// Apply sets the flags that the command line has not set. An empty variable counts as unset.
+func (s Sources) Apply(flags *pflag.FlagSet) error {
+	var wrong []error
+	for _, e := range s.entries {
+		if f := flags.Lookup(e.key); f != nil && !f.Changed {
+			wrong = append(wrong, e.assign(f))
+		}
+	}
+	flags.VisitAll(func(f *pflag.Flag) {
+		if text := s.getenv(Variable(f.Name)); text != "" && !f.Changed && set(f, text) != nil {
+			wrong = append(wrong, fmt.Errorf("%s must be %s (was %q)", Variable(f.Name), expected(f), text))
+		}
+	})
+	return errors.Join(wrong...)
+}
+
+// set replaces the value of a flag. Commas separate the items of a list.
+func set(f *pflag.Flag, text string) error {
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return list.Replace(strings.Fields(strings.ReplaceAll(text, ",", " ")))
+	}
+	if value, ok := yamlBooleans[strings.ToLower(text)]; ok && f.Value.Type() == "bool" {
+		text = strconv.FormatBool(value)
+	}
+	return f.Value.Set(text)
+}
+
+var yamlBooleans = map[string]bool{"yes": true, "on": true, "no": false, "off": false}
+
+// expected describes the values of a flag. A flag with a type of its own can describe itself.
+func expected(f *pflag.Flag) string {
+	if own, ok := f.Value.(interface{ Expected() string }); ok {
+		return own.Expected()
+	}
+	switch f.Value.Type() {
+	case "bool":
+		return "true or false"
+	case "duration":
+		return "a duration such as 90m or 720h"
+	case "uint32":
+		return "a whole number from 0 to 4294967295"
+	case "stringSlice":
+		return "a list of texts"
+	}
+	return "text"
+}
+
+// closest returns the flag that a wrong key probably means, or "".
+func closest(key string, flags *pflag.FlagSet) (name string) {
+	letters := strings.NewReplacer("-", "", "_", "", ".", "").Replace
+	key = strings.TrimPrefix(letters(strings.ToLower(key)), "pleiad")
+	best := len(key)/3 + 2
+	flags.VisitAll(func(f *pflag.Flag) {
+		other := letters(f.Name)
+		d := distance(key, other)
+		if len(key) >= 4 && (strings.HasPrefix(other, key) || strings.HasPrefix(key, other)) {
+			d = min(d, 1)
+		}
+		if d < best {
+			name, best = f.Name, d
+		}
+	})
+	return name
+}
+
+// distance returns the Levenshtein distance of two words.
+func distance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			if a[i] != b[j] {
+				diagonal++
+			}
+			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}
