@@ -236,6 +236,13 @@ export const t = {
     fits: (nodes: number) => `There is room for ${count(nodes, "node")}`,
     invalid: "Correct the marked field",
     fromBackup: (name: string) => `The cluster will start from the backup ${name}`,
+    restorePools: "Restore the node pools of the backup",
+    losesPools: (names: string[]) =>
+      names.length === 0
+        ? "The workers will not have the settings of the backup's pool"
+        : `The cluster will not have the ${names.length === 1 ? "pool" : "pools"} ${names.join(", ")}`,
+    losesPoolsEffect:
+      "Its workers get no labels, taints or autoscaling. Workloads that need them will not run.",
     noProject: "To create a cluster, you must be a contributor or an owner of a project",
     noType: "An operator must first run “pleiad deployment enable-cluster-type”",
   },

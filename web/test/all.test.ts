@@ -5,6 +5,7 @@ import { play } from "./scenario";
 import clusters from "./scenarios/clusters";
 import navigation from "./scenarios/navigation";
 import resources from "./scenarios/resources";
+import restore from "./scenarios/restore";
 import sessions from "./scenarios/sessions";
 
 // `npm test PATTERN` runs only the scenarios whose names match.
@@ -15,7 +16,7 @@ describe("web page", () => {
   before(async () => (lab = await startLab("-demo")));
   after(() => lab?.stop());
 
-  for (const scenario of [...navigation, ...sessions, ...clusters, ...resources]) {
+  for (const scenario of [...navigation, ...sessions, ...clusters, ...resources, ...restore]) {
     if (only.test(scenario.name)) it(scenario.name, () => play(scenario, lab!));
   }
 });

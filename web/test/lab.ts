@@ -39,7 +39,7 @@ export async function startLab(...flags: string[]) {
         viewport: wide,
         ...options,
       });
-      page.setDefaultTimeout(60_000);
+      page.setDefaultTimeout(Number(process.env.PLEIAD_WEB_TIMEOUT ?? 60_000));
       if (role)
         await page.request.post("/v1/session", {
           data: { username: users[role], password: server.password },

@@ -27,6 +27,7 @@ import { Notice, ProblemNotice } from "../../ui/Notice";
 import { Card, Empty, Loading, Page, Split } from "../../ui/Page";
 import { useAsync } from "../../ui/useAsync";
 import { addOnsOf } from "./AddOns";
+import { BackupPools } from "./BackupPools";
 import { createCommand } from "./command";
 
 type Spec = Schema["ClusterCreateSpec"];
@@ -40,8 +41,12 @@ interface FieldsProps {
 
 const text = t.createCluster;
 const enabledTypes = () => session.value?.clusterTypes ?? [];
-const imageOf = (spec: Spec) =>
-  spec.imageId ?? enabledTypes().find(({ type }) => type === spec.type)?.imageId;
+
+/** imageOf returns the image that the server will use. A backup brings its own version. */
+const imageOf = (spec: Spec, planned?: Schema["Cluster"]) =>
+  spec.imageId ??
+  (spec.backupId ? planned?.imageId : undefined) ??
+  enabledTypes().find(({ type }) => type === spec.type)?.imageId;
 
 export function createClusterAction(query = ""): Action {
   return {
@@ -79,12 +84,13 @@ function unusedName(projectId: string): string {
 /** specInAddress reads what saveInAddress has written, so that the back button restores the form. */
 function specInAddress(defaultType: string): Spec {
   const saved = (name: keyof Spec) => param(name) || undefined;
+  const workers = saved("workerCount") ?? (param("backup") ? undefined : "2");
   return {
     name: param("name"),
     type: saved("type") ?? defaultType,
     imageId: saved("imageId"),
     controlPlaneCount: Number(saved("controlPlaneCount") ?? 1),
-    workerCount: Number(saved("workerCount") ?? 2),
+    workerCount: workers ? Number(workers) : undefined,
     workerVmFlavor: saved("workerVmFlavor"),
     masterVmFlavor: saved("masterVmFlavor"),
     diskSizeGb: Number(saved("diskSizeGb")) || undefined,
@@ -168,6 +174,13 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
           <SizeFields planned={preview.value?.cluster} spec={spec} change={change} />
           <MoreFields planned={preview.value?.cluster} spec={spec} change={change} />
         </div>
+        {backup?.pools && (
+          <BackupPools
+            pools={backup.pools}
+            workerCount={spec.workerCount}
+            onChange={(workerCount) => change({ workerCount, workerVmFlavor: undefined })}
+          />
+        )}
         <AddOnFields planned={preview.value?.cluster} spec={spec} change={change} />
       </Split>
     </form>
@@ -190,6 +203,7 @@ const orDefault = (options: Option[]): Option[] => [["", t.default], ...options]
 
 function SizeFields({ spec, change, planned }: FieldsProps) {
   const worker = flavors.all.find(({ kind, name }) => kind === "vm" && name === planned?.pools[0]?.flavor);
+  const restoresPools = spec.workerCount === undefined && backups.get(spec.backupId)?.pools;
   return (
     <>
       {enabledTypes().length > 1 && (
@@ -204,7 +218,7 @@ function SizeFields({ spec, change, planned }: FieldsProps) {
         <Select
           label={t.field.version}
           options={versionOptions(spec.type)}
-          value={imageOf(spec)}
+          value={imageOf(spec, planned)}
           onValue={(imageId) => change({ imageId, addOns: undefined })}
         />
         <Segments
@@ -215,22 +229,24 @@ function SizeFields({ spec, change, planned }: FieldsProps) {
           onValue={(n) => change({ controlPlaneCount: Number(n) })}
         />
       </div>
-      <div class="columns">
-        <NumberInput
-          label={t.cluster.workers}
-          initial={spec.workerCount}
-          max={1000}
-          hint={text.workersHint}
-          onValue={(n) => change({ workerCount: Number(n) })}
-        />
-        <Select
-          label={text.workerFlavor}
-          hint={worker && sizeOf(worker)}
-          options={orDefault(flavorOptions("vm"))}
-          value={spec.workerVmFlavor ?? ""}
-          onValue={(name) => change({ workerVmFlavor: name || undefined })}
-        />
-      </div>
+      {!restoresPools && (
+        <div class="columns">
+          <NumberInput
+            label={t.cluster.workers}
+            initial={spec.workerCount}
+            max={1000}
+            hint={text.workersHint}
+            onValue={(n) => change({ workerCount: Number(n) })}
+          />
+          <Select
+            label={text.workerFlavor}
+            hint={worker && sizeOf(worker)}
+            options={orDefault(flavorOptions("vm"))}
+            value={spec.workerVmFlavor ?? ""}
+            onValue={(name) => change({ workerVmFlavor: name || undefined })}
+          />
+        </div>
+      )}
     </>
   );
 }
@@ -279,7 +295,7 @@ function MoreFields({ spec, change, planned }: FieldsProps) {
 }
 
 function AddOnFields({ spec, change, planned }: FieldsProps) {
-  const catalog = addOnsOf(imageOf(spec));
+  const catalog = addOnsOf(imageOf(spec, planned));
   if (catalog.length === 0) return null;
 
   const defaults = spec.backupId ? (planned?.addOns ?? []) : catalog.filter((addOn) => addOn.default);

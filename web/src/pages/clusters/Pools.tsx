@@ -52,29 +52,29 @@ export function Pools({ cluster }: { cluster: Cluster }) {
   );
 }
 
+export const rangeOf = ({ autoscaling: range }: Pool) =>
+  range?.max ? t.pool.range(range.min ?? 0, range.max) : undefined;
+
+export const labelsOf = ({ labels = {} }: Pool) =>
+  Object.entries(labels)
+    .map((pair) => pair.join("="))
+    .join(", ");
+
+export const taintsOf = ({ taints = [] }: Pool) =>
+  taints.map(({ key, value, effect }) => `${key}${value ? `=${value}` : ""}:${effect}`).join(", ");
+
 function PoolCard(props: Props) {
   const { cluster, pool } = props;
-  const range = pool.autoscaling;
   return (
     <Facts
       title={t.pool.named(pool.name)}
       facts={[
         [t.field.nodes, pool.count],
-        [t.pool.autoscaling, range?.max ? t.pool.range(range.min ?? 0, range.max) : term("OFF")],
+        [t.pool.autoscaling, rangeOf(pool) ?? term("OFF")],
         [t.field.flavor, pool.flavor],
         [t.field.zone, pool.zone],
-        [
-          t.pool.labels,
-          Object.entries(pool.labels ?? {})
-            .map((pair) => pair.join("="))
-            .join(", "),
-        ],
-        [
-          t.pool.taints,
-          pool.taints
-            ?.map(({ key, value, effect }) => `${key}${value ? `=${value}` : ""}:${effect}`)
-            .join(", "),
-        ],
+        [t.pool.labels, labelsOf(pool)],
+        [t.pool.taints, taintsOf(pool)],
       ]}
     >
       <Actions

@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import type { Scenario } from "../scenario";
+import {
+  act,
+  button,
+  card,
+  checkAccessibility,
+  createCluster,
+  fill,
+  link,
+  remove,
+  rows,
+  see,
+  seeState,
+  tabs,
+  visit,
+} from "../steps";
+
+export default [
+  {
+    name: "a cluster that is restored from a backup gets the backup's node pools",
+    as: "owner",
+    async run(page) {
+      await createCluster(page, "original");
+      await link(tabs(page), "Node pools").click();
+      await act(page, "Add pool", { Name: "batch", Labels: "tier=batch", Autoscaling: true });
+      await see(card(page, "Pool batch"), "1 to 3 nodes");
+      await seeState(page, "Ready");
+      await link(tabs(page), "Backups").click();
+      await button(page, "Back up now").click();
+      await rows(page).filter({ hasText: "Manual" }).getByRole("link").first().click();
+
+      await button(page, "Restore into a new cluster").click();
+      await fill(page, { Name: "recovered" });
+      await see(page, "There is room");
+      assert.doesNotMatch(await card(page, "On the command line").innerText(), /--worker-count/);
+      await see(card(page, "Node pools"), /batch.*1 to 3 nodes.*tier=batch/);
+      await checkAccessibility(page);
+
+      await fill(page, { "Restore the node pools": false });
+      await see(page, "The cluster will not have the pool batch");
+      await see(page, "--worker-count 3");
+      await fill(page, { "Restore the node pools": true });
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+      await link(tabs(page), "Node pools").click();
+      await see(card(page, "Pool batch"), "tier=batch");
+      await see(card(page, "Pool batch"), "1 to 3 nodes");
+
+      await link(tabs(page), "Overview").click();
+      await remove(page, "recovered");
+      await visit(page, "/clusters", "original");
+      await remove(page, "original");
+    },
+  },
+] satisfies Scenario[];
