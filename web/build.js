@@ -1,13 +1,15 @@
 // Builds the page into dist/, which the server embeds. With --development, the build includes the
 // style guide and goes to .cache/development/. With --watch, it is repeated after every change.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
-import { brotliCompressSync, gzipSync } from "node:zlib";
+// With --check, it writes nothing, and fails unless dist/ matches the source.
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join, relative } from "node:path";
+import { brotliCompressSync, brotliDecompressSync, gunzipSync, gzipSync } from "node:zlib";
 import * as esbuild from "esbuild";
 
 const development = process.argv.includes("--development");
 const dir = development ? ".cache/development" : "dist";
 const budget = 150_000; // gzipped bytes that a browser loads for the first page
+const largestFile = 400_000; // bytes; dist/ is part of the repository
 
 const context = await esbuild.context({
   entryPoints: ["src/main.tsx", "src/style.css"],
@@ -30,9 +32,7 @@ else await context.rebuild().finally(context.dispose);
 
 function writeSite({ errors, outputFiles, metafile: { outputs } = {} }) {
   if (errors.length > 0) return;
-  rmSync(dir, { recursive: true, force: true });
-  mkdirSync(join(dir, "assets"), { recursive: true });
-  for (const file of outputFiles) write(file.path, file.contents);
+  const files = new Map(outputFiles.map((file) => [relative(".", file.path), Buffer.from(file.contents)]));
 
   const withImports = (path) => [
     path,
@@ -44,20 +44,59 @@ function writeSite({ errors, outputFiles, metafile: { outputs } = {} }) {
     "<!-- assets -->",
     initial.map(tag).join("\n    "),
   );
-  write(join(dir, "index.html"), html);
-  write(join(dir, "licenses.txt"), licenses());
+  files.set(join(dir, "index.html"), Buffer.from(html));
+  files.set(join(dir, "licenses.txt"), Buffer.from(licenses()));
+  update(files);
   if (development) return;
 
-  const size = initial.reduce((n, path) => n + gzipSync(readFileSync(path)).length, gzipSync(html).length);
+  for (const [path, { length }] of files)
+    if (length > largestFile) throw new Error(`${path} has ${length} bytes, limit is ${largestFile}`);
+
+  const size = initial.reduce((n, path) => n + gzipSync(files.get(path)).length, gzipSync(html).length);
   if (size > budget) throw new Error(`the first page loads ${size} bytes, limit is ${budget}`);
   console.log(`web: the first page loads ${size} bytes with gzip, limit is ${budget}`);
 }
 
-function write(path, contents) {
-  writeFileSync(path, contents);
-  if (development || path.endsWith(".woff2")) return;
-  writeFileSync(`${path}.gz`, gzipSync(contents));
-  writeFileSync(`${path}.br`, brotliCompressSync(contents));
+/**
+ * update makes the directory hold exactly the given files and their compressed copies. It compares
+ * copies by their contents, because versions of Node.js compress differently.
+ */
+function update(files) {
+  const wanted = new Map([...files].flatMap(([path, contents]) => copiesOf(path, contents)));
+  const present = existsSync(dir) ? filesIn(dir) : [];
+  const extra = present.filter((path) => !wanted.has(path));
+  const stale = [...wanted].filter(([path, copy]) => !holds(path, copy));
+  const wrong = [...extra, ...stale.map(([path]) => path)];
+  if (process.argv.includes("--check") && wrong.length > 0)
+    throw new Error(`web/dist does not match its source (${wrong.join(", ")}); run "make web"`);
+
+  mkdirSync(join(dir, "assets"), { recursive: true });
+  for (const path of extra) rmSync(path);
+  for (const [path, { contents, encode }] of stale) writeFileSync(path, encode(contents));
+}
+
+function copiesOf(path, contents) {
+  const plain = [path, { contents, encode: Buffer.from, decode: Buffer.from }];
+  if (development || path.endsWith(".woff2")) return [plain];
+  return [
+    plain,
+    [`${path}.gz`, { contents, encode: gzipSync, decode: gunzipSync }],
+    [`${path}.br`, { contents, encode: brotliCompressSync, decode: brotliDecompressSync }],
+  ];
+}
+
+function holds(path, { contents, decode }) {
+  try {
+    return decode(readFileSync(path)).equals(contents);
+  } catch {
+    return false; // The file is missing or damaged.
+  }
+}
+
+function filesIn(path) {
+  return readdirSync(path, { withFileTypes: true }).flatMap((entry) =>
+    entry.isDirectory() ? filesIn(join(path, entry.name)) : join(path, entry.name),
+  );
 }
 
 function tag(path) {
