@@ -30,7 +30,7 @@ var refusedCommands = map[string]string{
 }
 
 // TestPhotonCommands checks that every command and flag of Photon's CLI works or has
-// a documented reason, and that docs/photon-commands.md is up to date.
+// a documented reason, and that docs/reference/photon-commands.md is up to date.
 func TestPhotonCommands(t *testing.T) {
 	list, err := os.ReadFile(filepath.Join("testdata", "photon-commands.txt"))
 	if err != nil {
@@ -56,7 +56,7 @@ func TestPhotonCommands(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", f[1], state, note)
 	}
-	name := filepath.Join("..", "..", "docs", "photon-commands.md")
+	name := filepath.Join("..", "..", "docs", "reference", "photon-commands.md")
 	if *update {
 		if err := os.WriteFile(name, []byte(b.String()), 0o644); err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestPhotonCommands(t *testing.T) {
 		return
 	}
 	if doc, err := os.ReadFile(name); err != nil || string(doc) != b.String() {
-		t.Errorf("docs/photon-commands.md is out of date (%v); run the test with -update and check the difference", err)
+		t.Errorf("docs/reference/photon-commands.md is out of date (%v); run the test with -update and check the difference", err)
 	}
 }
 
