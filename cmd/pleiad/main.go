@@ -1,13 +1,11 @@
 // Command pleiad contains the server, the builder of node images, the devbox, and
 // the command line for users. This package only connects the parts: it names the available
-// kinds of cluster and drivers.
+// kinds of cluster and drivers. On macOS and Windows the program is only the command line.
 package main
 
 import (
 	"context"
 	"os"
-
-	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/cli"
 )
@@ -18,9 +16,4 @@ var version, commit string
 func main() {
 	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Version: version}
 	os.Exit(cli.Run(context.Background(), env, os.Args[1:], commands()...))
-}
-
-// commands returns the commands that do not talk to a server.
-func commands() []*cobra.Command {
-	return []*cobra.Command{serverCommand(), restoreCommand(), devboxCommand()}
 }

@@ -1,12 +1,5 @@
 // Package backup writes the content of a store to a file, and restores a store from it.
-//
-// # The file format
-//
-// A backup consists of lines of JSON. The first line is the [Header]. Then there is one line
-// per key of the store, all at the same revision: {"k":key,"v":value in base64}. Values are
-// copied from etcd, so objects are encrypted, and the sealing key is not in the file. The last
-// line is the [Trailer] with the SHA-256 of everything before it; a truncated or damaged file
-// is therefore always detected. Leased keys and image files are not part of a backup.
+// Package backupfile defines the file's format.
 //
 // The functions of this package start no goroutines and share no state.
 package backup
@@ -19,7 +12,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
 	"slices"
@@ -27,57 +19,26 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/pleiad/pleiad/internal/backup/backupfile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 // Format is the format that this program writes, and the newest that it can read.
-const Format = 1
-
-// maxLine is the maximum length of a line in bytes. etcd accepts values of up to 9 MiB.
-const maxLine = 64 << 20
+const Format = backupfile.Format
 
 // Errors to compare with errors.Is.
 var (
-	// ErrDamaged means that the file is truncated, was modified, or is not a backup.
-	ErrDamaged = errors.New("the backup is damaged")
-	// ErrNewer means that a newer version wrote the file.
-	ErrNewer = errors.New("the backup was written by a newer version of pleiad: restore it with that version")
+	ErrDamaged = backupfile.ErrDamaged
+	ErrNewer   = backupfile.ErrNewer
 )
 
-// Header is the first line of a backup.
-type Header struct {
-	Format int `json:"pleiadBackup"`
-	// Installation is the id of the installation. Version is the version of pleiad that wrote
-	// the backup.
-	Installation string         `json:"installation"`
-	Version      string         `json:"version"`
-	Revision     store.Revision `json:"revision"`
-	Time         time.Time      `json:"time"`
-	// Keys are the ids of the sealing keys that a restore needs.
-	Keys []string `json:"keys"`
-}
-
-// Trailer is the last line of a backup.
-type Trailer struct {
-	Pairs int `json:"pairs"`
-	// Objects is the number of objects per collection.
-	Objects map[string]int `json:"objects"`
-	SHA256  string         `json:"sha256"`
-}
-
-// Summary describes a complete backup.
-type Summary struct {
-	Header
-	Trailer
-	Bytes int64 `json:"bytes"`
-}
-
-type line struct {
-	Key   string   `json:"k,omitempty"`
-	Value []byte   `json:"v,omitempty"`
-	End   *Trailer `json:"end,omitempty"`
-}
+// The parts of a backup.
+type (
+	Header  = backupfile.Header[store.Revision]
+	Trailer = backupfile.Trailer
+	Summary = backupfile.Summary[store.Revision]
+)
 
 // Write writes a backup of the store's current state. It uses Installation, Version and Time of
 // head. If it returns an error, the output is incomplete and must not be used.
@@ -106,9 +67,9 @@ func Write(ctx context.Context, w io.Writer, s *store.Store, head Header) error 
 	if err := write(head); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}
-	err = s.Export(ctx, contents.Revision, func(p store.Pair) error { return write(line{Key: p.Key, Value: p.Value}) })
+	err = s.Export(ctx, contents.Revision, func(p store.Pair) error { return write(backupfile.Line{Key: p.Key, Value: p.Value}) })
 	if err == nil {
-		err = write(line{End: &Trailer{contents.Pairs, contents.Objects, hex.EncodeToString(sum.Sum(nil))}})
+		err = write(backupfile.Line{End: &Trailer{Pairs: contents.Pairs, Objects: contents.Objects, SHA256: hex.EncodeToString(sum.Sum(nil))}})
 	}
 	if err = errors.Join(err, out.Flush()); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
@@ -119,78 +80,12 @@ func Write(ctx context.Context, w io.Writer, s *store.Store, head Header) error 
 // Read reads a backup and calls pair, unless that is nil, for each key and value in it. The
 // backup is complete only if Read returns no error. The error may wrap ErrDamaged or ErrNewer.
 func Read(r io.Reader, pair func(store.Pair) error) (Summary, error) {
-	in := &lines{r: bufio.NewReaderSize(r, 256<<10), sum: sha256.New()}
-	var s Summary
-	first, err := in.next()
-	if err != nil {
-		return s, err
+	if pair == nil {
+		return backupfile.Read[store.Revision](r, nil)
 	}
-	if err := json.Unmarshal(first, &s.Header); err != nil || s.Format < 1 {
-		return s, fmt.Errorf("%w: the first line is not a backup header", ErrDamaged)
-	}
-	if s.Format > Format {
-		return s, fmt.Errorf("%w (format %d, this version supports up to %d)", ErrNewer, s.Format, Format)
-	}
-	for pairs := 0; ; pairs++ {
-		before := hex.EncodeToString(in.sum.Sum(nil))
-		text, err := in.next()
-		if err != nil {
-			return s, err
-		}
-		var l line
-		if err := json.Unmarshal(text, &l); err != nil || (l.End == nil) == (l.Key == "") {
-			return s, fmt.Errorf("%w: line %d is invalid", ErrDamaged, pairs+2)
-		}
-		if l.End != nil {
-			s.Trailer, s.Bytes = *l.End, in.bytes
-			if s.SHA256 != before || s.Pairs != pairs {
-				return s, fmt.Errorf("%w: wrong checksum or number of keys", ErrDamaged)
-			}
-			return s, in.end()
-		}
-		if pair == nil {
-			continue
-		}
-		if err := pair(store.Pair{Key: l.Key, Value: l.Value}); err != nil {
-			return s, err
-		}
-	}
-}
-
-// lines reads lines, and computes their total size and checksum.
-type lines struct {
-	r     *bufio.Reader
-	sum   hash.Hash
-	bytes int64
-	buf   []byte
-}
-
-// next returns the next line, which is valid until the next call.
-func (l *lines) next() ([]byte, error) {
-	l.buf = l.buf[:0]
-	for {
-		part, err := l.r.ReadSlice('\n')
-		l.buf = append(l.buf, part...)
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil, fmt.Errorf("%w: it is truncated after %d bytes", ErrDamaged, l.bytes+int64(len(l.buf)))
-		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
-			return nil, fmt.Errorf("read the backup: %w", err)
-		case len(l.buf) > maxLine:
-			return nil, fmt.Errorf("%w: a line is longer than %d bytes", ErrDamaged, maxLine)
-		case err == nil:
-			l.sum.Write(l.buf)
-			l.bytes += int64(len(l.buf))
-			return l.buf, nil
-		}
-	}
-}
-
-func (l *lines) end() error {
-	if _, err := l.r.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%w: there is data after the last line", ErrDamaged)
-	}
-	return nil
+	return backupfile.Read[store.Revision](r, func(key string, value []byte) error {
+		return pair(store.Pair{Key: key, Value: value})
+	})
 }
 
 // Check reads a backup and returns an error if it cannot be restored with these keys: because it

@@ -13,9 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/backup"
+	"github.com/pleiad/pleiad/internal/backup/backupfile"
 	"github.com/pleiad/pleiad/internal/client"
 )
+
+type backupSummary = backupfile.Summary[int64]
 
 func init() { register(forOperators, backupCommand) }
 
@@ -38,29 +40,29 @@ copy of the server's key file elsewhere. "pleiad restore" restores a backup.`,
 			if err != nil {
 				return err
 			}
-			return printObject(s.out, []column[backup.Summary]{
-				{"File", func(backup.Summary) string { return args[0] }},
-				{"Time", func(b backup.Summary) string { return b.Time.Format(time.RFC3339) }},
-				{"Installation", func(b backup.Summary) string { return b.Installation }},
-				{"Version", func(b backup.Summary) string { return b.Version }},
-				{"Revision", func(b backup.Summary) string { return strconv.FormatInt(int64(b.Revision), 10) }},
-				{"Sealing keys", func(b backup.Summary) string { return strings.Join(b.Keys, ", ") }},
-				{"Objects", func(b backup.Summary) string {
+			return printObject(s.out, []column[backupSummary]{
+				{"File", func(backupSummary) string { return args[0] }},
+				{"Time", func(b backupSummary) string { return b.Time.Format(time.RFC3339) }},
+				{"Installation", func(b backupSummary) string { return b.Installation }},
+				{"Version", func(b backupSummary) string { return b.Version }},
+				{"Revision", func(b backupSummary) string { return strconv.FormatInt(b.Revision, 10) }},
+				{"Sealing keys", func(b backupSummary) string { return strings.Join(b.Keys, ", ") }},
+				{"Objects", func(b backupSummary) string {
 					n := 0
 					for _, count := range b.Objects {
 						n += count
 					}
 					return strconv.Itoa(n)
 				}},
-				{"Size(Byte)", func(b backup.Summary) string { return strconv.FormatInt(b.Bytes, 10) }},
-				{"SHA-256", func(b backup.Summary) string { return b.SHA256 }},
+				{"Size(Byte)", func(b backupSummary) string { return strconv.FormatInt(b.Bytes, 10) }},
+				{"SHA-256", func(b backupSummary) string { return b.SHA256 }},
 			}, summary)
 		}),
 	}
 }
 
 // saveBackup writes a backup to the file at path. If the backup is incomplete, the file stays as it is.
-func saveBackup(body io.Reader, path string) (summary backup.Summary, err error) {
+func saveBackup(body io.Reader, path string) (summary backupSummary, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // creates it with mode 0600
 	if err != nil {
 		return summary, err
@@ -70,7 +72,7 @@ func saveBackup(body io.Reader, path string) (summary backup.Summary, err error)
 			_ = os.Remove(f.Name()) // the first error is the one to report
 		}
 	}()
-	summary, err = backup.Read(io.TeeReader(body, f), nil)
+	summary, err = backupfile.Read[int64](io.TeeReader(body, f), nil)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return summary, fmt.Errorf("back up the store: %w", err)
 	}

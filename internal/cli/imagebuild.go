@@ -1,3 +1,5 @@
+//go:build linux
+
 package cli
 
 import (
@@ -63,6 +65,9 @@ reuse its results.`,
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
 }
+
+// nodeManifest describes a system that has the Debian package of a cluster type and version.
+var nodeManifest = nodeimage.Manifest
 
 // builtImage is the output of "image build".
 type builtImage struct {

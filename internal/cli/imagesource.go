@@ -8,7 +8,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/nodeimage"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -59,7 +58,7 @@ func (src imageSource) manifest() (archive.Manifest, error) {
 	if src.clusterType == "" {
 		return archive.PlainManifest(), nil
 	}
-	return nodeimage.Manifest(src.clusterType, src.version)
+	return nodeManifest(src.clusterType, src.version)
 }
 
 func (src imageSource) payload() (archive.Payload, error) {

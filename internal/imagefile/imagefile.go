@@ -1,3 +1,5 @@
+//go:build linux
+
 // Package imagefile stores the files of uploaded images in a directory of the
 // server. The payloads of each image are extracted, ready for streaming to hosts.
 //
@@ -8,7 +10,8 @@
 //
 // Export and Import copy an image from the Store of one server to that of another.
 //
-// A Store is safe for concurrent use if each upload has a unique id.
+// A Store is safe for concurrent use if each upload has a unique id. It exists only on
+// Linux; the functions that inspect a file are also for the command line on other systems.
 package imagefile
 
 import (

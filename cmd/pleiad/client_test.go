@@ -1,0 +1,49 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/pleiad/pleiad/"
+
+// clientPackages are the packages of this module that the program may link on macOS and Windows,
+// in addition to those under internal/cli.
+var clientPackages = []string{
+	"cmd/pleiad", "internal/addon", "internal/backup/backupfile", "internal/client", "internal/imagefile", "internal/kind",
+	"internal/kubeconfig", "internal/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy", "internal/quota",
+	"internal/version", "nodeimage/archive",
+}
+
+// clientModules are the other modules that it may link.
+var clientModules = []string{
+	"github.com/go-jose/go-jose/v4", "github.com/golang-jwt/jwt/v5", "github.com/google/uuid",
+	"github.com/inconshreveable/mousetrap", "github.com/klauspost/compress", "github.com/lima-vm/go-qcow2reader",
+	"github.com/spf13/cobra", "github.com/spf13/pflag", "go.yaml.in/yaml/v2", "golang.org/x/oauth2",
+	"golang.org/x/sys", "golang.org/x/term", "golang.org/x/text", "sigs.k8s.io/yaml",
+}
+
+func TestOtherSystemsLinkOnlyTheClient(t *testing.T) {
+	for _, system := range []string{"darwin", "windows"} {
+		list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{$.ImportPath}} {{.Path}}{{end}}", ".")
+		list.Env, list.Stderr = append(os.Environ(), "GOOS="+system, "GOARCH=amd64", "CGO_ENABLED=0"), t.Output()
+		out, err := list.Output()
+		if err != nil || !strings.Contains(string(out), module+"internal/cli ") {
+			t.Fatalf("%s: got %q, %v; want a list with internal/cli", system, out, err)
+		}
+		for line := range strings.Lines(string(out)) {
+			path, from, _ := strings.Cut(strings.TrimSpace(line), " ")
+			own, isOwn := strings.CutPrefix(path, module)
+			allowed := slices.Contains(clientModules, from)
+			if isOwn {
+				allowed = slices.Contains(clientPackages, own) || strings.HasPrefix(own+"/", "internal/cli/")
+			}
+			if !allowed {
+				t.Errorf("%s: the program links %s, want only the client's packages", system, path)
+			}
+		}
+	}
+}

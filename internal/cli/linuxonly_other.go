@@ -1,0 +1,23 @@
+//go:build !linux
+
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/nodeimage/archive"
+)
+
+// The parts of the command line that need the image builder or the store.
+
+func imageBuild(*session) *cobra.Command { return LinuxOnly("build", "Build a node image") }
+
+func sealKeyAdd(*session) *cobra.Command { return LinuxOnly("add", "Add a key to a server's key file") }
+
+func sealKeyRetire(*session) *cobra.Command {
+	return LinuxOnly("retire", "Remove a key from a server's key file")
+}
+
+func nodeManifest(string, string) (archive.Manifest, error) {
+	return archive.Manifest{}, needsLinux("--cluster-type")
+}
