@@ -19,6 +19,34 @@ type HostReport struct {
 	Role *HostRole `json:"role,omitempty"`
 	// Time is the host's clock in milliseconds since the Unix epoch, or 0 if it is unknown.
 	Time int64 `json:"time,omitempty"`
+
+	// Networks come from the driver, if it knows their addresses. The controller adds the other
+	// networks, the datastores and the subnets.
+	Networks   []HostNetwork    `json:"networks,omitempty" doc:"Networks that VMs can be attached to."`
+	Datastores []HostDatastore  `json:"datastores,omitempty"`
+	Subnets    []SubnetProposal `json:"subnets,omitempty" doc:"Subnets that would work on this host, the best first."`
+}
+
+// HostNetwork is a network of a host, with as much of its IPv4 settings as the host knows.
+type HostNetwork struct {
+	Name          string         `json:"name"`
+	Address       string         `json:"address,omitempty" example:"10.0.0.1/24" doc:"The host's own address, with the length of the prefix."`
+	Gateway       string         `json:"gateway,omitempty"`
+	DNS           []string       `json:"dns,omitempty"`
+	DHCPRanges    []AddressRange `json:"dhcpRanges,omitempty" doc:"Addresses that the host's DHCP server hands out."`
+	UsedAddresses []string       `json:"usedAddresses,omitempty" doc:"Addresses that other machines are known to use."`
+}
+
+// AddressRange is a range of IP addresses, including both ends.
+type AddressRange struct {
+	Start string `json:"start"`
+	End   string `json:"end"`
+}
+
+// SubnetProposal is a subnet that an operator can create as it is.
+type SubnetProposal struct {
+	Spec SubnetCreateSpec `json:"spec"`
+	Note string           `json:"note,omitempty" doc:"What to check before accepting the proposal."`
 }
 
 // Finding is the result of one check.

@@ -39,6 +39,7 @@ type Flavor struct {
 	CreatedTime int64           `json:"createdTime,omitempty"`
 	State       State           `json:"state"`
 	Cost        []QuotaLineItem `json:"cost"`
+	Automatic   bool            `json:"automatic,omitempty" doc:"Whether Pleiad created the flavor by itself. While nothing uses it, a new flavor with its name replaces it."`
 }
 
 // Image is a disk or node image, uploaded once and replicated to hosts.
@@ -137,6 +138,10 @@ type Host struct {
 	Facts       HostFacts   `json:"facts,omitzero"`
 	Conditions  []Condition `json:"conditions,omitempty"`
 	TenantID    string      `json:"tenantId,omitempty" doc:"Tenant that the host is dedicated to."`
+
+	CPUOvercommit float64 `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU, if the host has a setting of its own."`
+	// EffectiveCPUOvercommit is set only in answers.
+	EffectiveCPUOvercommit float64 `json:"effectiveCpuOvercommit,omitempty" doc:"The host's setting, or else the deployment's, or else 4."`
 }
 
 // Capacity is an amount of CPU, memory and storage.
@@ -335,6 +340,12 @@ type Deployment struct {
 	PrometheusURL   string        `json:"prometheusUrl,omitempty" doc:"Prometheus that the web page links to."`
 	SeparateTenants bool          `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time."`
 	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
+
+	DisabledClusterTypes []ClusterType `json:"disabledClusterTypes,omitempty" doc:"Types that an operator has disabled. A new node image does not enable them."`
+
+	CPUOvercommit float64 `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, if it is set."`
+	// EffectiveCPUOvercommit is set only in answers.
+	EffectiveCPUOvercommit float64 `json:"effectiveCpuOvercommit,omitempty" doc:"The setting, or else 4."`
 }
 
 // AuthInfo tells clients how to authenticate.
@@ -345,13 +356,16 @@ type AuthInfo struct {
 	// SecurityGroups apply to the whole deployment.
 	SecurityGroups []string           `json:"securityGroups,omitempty"`
 	Providers      []IdentityProvider `json:"providers,omitempty"`
+	// SetupRequired is set only in the answer of /v1/auth.
+	SetupRequired bool `json:"setupRequired,omitempty" doc:"Whether nobody can administer the installation by signing in."`
 }
 
 // ClusterConfiguration enables a cluster type, and sets its default node image.
 type ClusterConfiguration struct {
 	Meta
-	Type    ClusterType `json:"type"`
-	ImageID string      `json:"imageId"`
+	Type      ClusterType `json:"type"`
+	ImageID   string      `json:"imageId"`
+	Automatic bool        `json:"automatic,omitempty" doc:"Whether the only node image enabled the type, rather than an operator."`
 }
 
 // Secret holds passwords, tokens and private keys. It has the id of the object it belongs

@@ -60,6 +60,7 @@ type HostCreateSpec struct {
 	Driver           string            `json:"driver,omitempty" maxLength:"64" doc:"One of the drivers that /v1/info lists. Default: the server's default driver."`
 	Fingerprint      string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate."`
 	TenantID         string            `json:"tenantId,omitempty" maxLength:"64" doc:"Dedicates the host to a tenant, whose new VMs then run only on its dedicated hosts."`
+	CPUOvercommit    float64           `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU, 1 to 64. Default: the deployment's setting."`
 }
 
 // HostUpdateSpec changes the credentials, the expected certificate and the settings of a host.
@@ -70,6 +71,8 @@ type HostUpdateSpec struct {
 	Fingerprint string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate. Unchanged if omitted."`
 	Metadata    map[string]string `json:"metadata,omitempty" doc:"Entries to change. An empty value removes the entry. Settings that identify the host cannot change."`
 	TenantID    *string           `json:"tenantId,omitempty" maxLength:"64" doc:"Tenant to dedicate the host to, or empty for none. Unchanged if omitted."`
+
+	CPUOvercommit *float64 `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU, 1 to 64. 0 returns to the deployment's setting. Unchanged if omitted."`
 }
 
 // SubnetCreateSpec creates a subnet.
@@ -106,6 +109,7 @@ type DeploymentUpdateSpec struct {
 	PrometheusURL   *string      `json:"prometheusUrl,omitempty" maxLength:"2048" doc:"Prometheus that the web page links to. Empty removes it. Unchanged if omitted."`
 	Egress          EgressUpdate `json:"egress" required:"false"`
 	SeparateTenants *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
+	CPUOvercommit   *float64     `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted."`
 }
 
 // ClusterUpdateSpec changes settings of a cluster.

@@ -29,6 +29,7 @@ type Task struct {
 	Operation  string    `json:"operation" example:"CREATE_CLUSTER"`
 	State      TaskState `json:"state"`
 	Entity     Entity    `json:"entity"`
+	EntityName string    `json:"entityName,omitempty" doc:"Name of the object when the task was created."`
 	QueuedTime int64     `json:"queuedTime"`
 	// StartedTime and EndTime are 0 until the task has started or ended.
 	StartedTime int64 `json:"startedTime,omitempty"`
