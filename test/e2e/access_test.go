@@ -29,13 +29,10 @@ func startDirectory(t *testing.T) (*idptest.LDAP, string) {
 // logIn returns the box as a user of the directory sees it.
 func (b *box) logIn(t *testing.T, name string) *box {
 	t.Helper()
-	fingerprint, err := os.ReadFile(filepath.Join(b.dir, "server.ready"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	fingerprint := get[model.CAStatus](t, b, "ca", "show").Fingerprint
 	user := *b
 	user.config = filepath.Join(t.TempDir(), "config.json")
-	user.run(t, time.Minute, "target", "set", b.url(t), "--fingerprint", strings.TrimSpace(string(fingerprint)))
+	user.run(t, time.Minute, "target", "set", b.url(t), "--fingerprint", fingerprint)
 	user.run(t, time.Minute, "target", "login", "--username", name+"@corp", "--password", idptest.Password)
 	return &user
 }

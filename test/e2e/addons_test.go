@@ -15,6 +15,7 @@ import (
 //
 // If PLEIAD_DEVBOX is the directory of a running devbox, the subtests use its cluster "demo".
 func TestAddOns(t *testing.T) {
+	skipIfShort(t)
 	dir := os.Getenv("PLEIAD_DEVBOX")
 	var b *box
 	if dir != "" {
@@ -30,14 +31,18 @@ func TestAddOns(t *testing.T) {
 	t.Run("ingress", func(t *testing.T) { testIngress(t, b) })
 	t.Run("metrics", func(t *testing.T) { testMetrics(t, b) })
 	t.Run("storage", func(t *testing.T) { testStorage(t, b) })
-	t.Run("the README's example", func(t *testing.T) { testWebExample(t, b) })
+	t.Run("the tour's example", func(t *testing.T) { testWebExample(t, b) })
 	t.Run("monitoring", func(t *testing.T) { testMonitoring(t, b) })
 
 	// These come last, because they take parts of the cluster away.
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })
 
 	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
-	t.Run("warm clusters", func(t *testing.T) { testWarmClusters(t, b) })
+	t.Run("warm clusters", func(t *testing.T) {
+		testWarmClusters(t, b)
+		testRecovery(t, b, "instant")
+		testInheritance(t, b, "instant")
+	})
 	t.Run("backups", func(t *testing.T) { testBackups(t, b) })   // it replaces the master
 	t.Run("failover", func(t *testing.T) { testFailover(t, b) }) // it destroys a worker
 

@@ -67,14 +67,16 @@ func testRollback(t *testing.T, b *box) {
 	b.kube(t, "demo", "delete", "configmap", "later")
 }
 
-// testRecovery restores a cluster of one node that runs the README's application: first in place,
-// and then into a new cluster after deleting it.
+// testRecovery restores in place a cluster of one node that runs the tour's application. It leaves the backup "web".
 func testRecovery(t *testing.T, b *box, cluster string) {
-	volume := get[model.Disk](t, b, "disk", "show", cluster+"/default/web")
 	b.run(t, 5*time.Minute, "cluster", "backup", "create", cluster, "--name", "web")
 	b.run(t, 8*time.Minute, "cluster", "backup", "restore", "web")
 	awaitStarts(t, b, cluster, 2)
+}
 
+// testInheritance deletes the cluster of testRecovery, and restores its backup and its volume into a new one.
+func testInheritance(t *testing.T, b *box, cluster string) {
+	volume := get[model.Disk](t, b, "disk", "show", cluster+"/default/web")
 	b.run(t, 5*time.Minute, "cluster", "delete", cluster, "--keep-volumes")
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "heir", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--from-backup", "web")
 	b.run(t, time.Minute, "disk", "assign", volume.ID, "--cluster", "heir")
@@ -83,7 +85,7 @@ func testRecovery(t *testing.T, b *box, cluster string) {
 	b.run(t, time.Minute, "cluster", "backup", "delete", "web")
 }
 
-// awaitStarts waits until the README's application answers over TLS. Its page has a line for each
+// awaitStarts waits until the tour's application answers over TLS. Its page has a line for each
 // time that it started with its volume.
 func awaitStarts(t *testing.T, b *box, cluster string, want int) {
 	t.Helper()

@@ -12,12 +12,13 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// certificateValidity is so short that cluster certificates expire during TestCluster.
+// certificateValidity is so short that cluster certificates expire during a test.
 const certificateValidity = 8 * time.Minute
 
 // TestCluster runs several clusters on two hosts. One of them waits minutes for a frozen node
 // to be replaced and for its certificates to expire; the other tests run in the meantime.
 func TestCluster(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	directory, providers := startDirectory(t)
 	b := newBox(t, 0, "--identity-providers", providers, "--certificate-validity", certificateValidity.String())
@@ -49,7 +50,7 @@ func TestCluster(t *testing.T) {
 		})
 		t.Run("a swarm", func(t *testing.T) {
 			t.Parallel()
-			testSwarm(t, b)
+			testSwarmRepair(t, b, testSwarm(t, b))
 		})
 	})
 	t.Run("a node that hangs is replaced", func(t *testing.T) {
@@ -108,7 +109,7 @@ func testClusterInUse(t *testing.T, b *box) {
 	t.Run("nodes load thousands of firewall rules", func(t *testing.T) { testManyPorts(t, b) })
 	t.Run("attacks fail", func(t *testing.T) { testWalls(t, b) })
 	t.Run("it grows and shrinks while it is used", func(t *testing.T) { testResize(t, b) })
-	b.refuse(t, "ContainerNotEmpty", "project", "delete", get[[]model.Project](t, b, "project", "list")[0].ID)
+	b.refuse(t, "ContainerNotEmpty", "project", "delete", get[model.Cluster](t, b, "cluster", "show", "demo").ProjectID)
 	b.kube(t, "demo", "delete", "deployment/web", "service/web")
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +19,7 @@ import (
 // to three nodes, nodes lose power, the node with the API's address is deleted on its host, a
 // host is evacuated, the control plane shrinks, and all nodes move to another image.
 func TestControlPlane(t *testing.T) {
+	skipIfShort(t)
 	b := newBox(t, 1)
 	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, b) })
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })
@@ -30,42 +32,12 @@ func TestControlPlane(t *testing.T) {
 	worker := b.kube(t, "demo", "get", "nodes", "-l", "!node-role.kubernetes.io/control-plane", "-o", "jsonpath={.items[0].metadata.name}")
 
 	cluster := get[model.Cluster](t, b, "cluster", "show", "demo")
-	watch := watchAPI(t, cluster.Endpoint)
-	b.run(t, 8*time.Minute, "cluster", "resize", "demo", "--control-plane", "3")
-	t.Logf("while the control plane grew the longest API outage was %.1f s", watch().Seconds())
-	masters := func() []string {
-		return strings.Fields(b.kube(t, "demo", "get", "nodes", "-l", "node-role.kubernetes.io/control-plane", "-o",
-			`jsonpath={range .items[?(@.status.conditions[-1].status=="True")]}{.metadata.name} {end}`))
-	}
-	if got := masters(); len(got) != 3 {
-		t.Fatalf("got masters %v, want 3", got)
-	}
+	resizeControlPlane(t, b, cluster, 3)
 	testPowerLoss(t, b, "demo", "demo-master-1", worker)
-
-	holder := addressHolder(t, b, cluster.Endpoint)
-	began := time.Now()
-	watch = watchAPI(t, cluster.Endpoint)
-	b.destroy(t, holder)
-	if _, err := b.tryKube(t, "demo", "", "create", "namespace", "after"); err != nil {
-		eventually(t, "kubectl writes again", 20*time.Second, func() (bool, string) {
-			out, err := b.tryKube(t, "demo", "", "create", "namespace", "after")
-			return err == nil || strings.Contains(out, "AlreadyExists"), out
-		})
-	}
-	t.Logf("the API accepted writes %.1f s after the node with its address was deleted; its longest outage was %.1f s",
-		time.Since(began).Seconds(), watch().Seconds())
-	b.awaitHealthy(t, "demo", 4, holder.ID)
-	t.Logf("the master was replaced after %.0f s", time.Since(began).Seconds())
-	if got := masters(); len(got) != 3 || slices.Contains(got, holder.Name) {
-		t.Errorf("got masters %v, want 3 without %s", got, holder.Name)
-	}
-	eventually(t, "Kubernetes removes the pods of the deleted node", 3*time.Minute, func() (bool, string) {
-		members := b.kube(t, "demo", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].metadata.name}")
-		return len(strings.Fields(members)) == 3, members
-	})
+	destroyAddressHolder(t, b, cluster)(t)
 
 	const second = "host-1"
-	watch = watchAPI(t, cluster.Endpoint)
+	watch := watchAPI(t, cluster.Endpoint)
 	b.run(t, 10*time.Minute, "host", "enter-maintenance", second)
 	t.Logf("during the evacuation the longest API outage was %.1f s", watch().Seconds())
 	if left := b.instances(t, 1); left != "" {
@@ -77,12 +49,7 @@ func TestControlPlane(t *testing.T) {
 	}
 	b.run(t, time.Minute, "host", "exit-maintenance", second)
 
-	watch = watchAPI(t, cluster.Endpoint)
-	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "--control-plane", "1")
-	t.Logf("while the control plane shrank the longest API outage was %.1f s", watch().Seconds())
-	if got := masters(); len(got) != 1 {
-		t.Errorf("got masters %v, want 1", got)
-	}
+	resizeControlPlane(t, b, cluster, 1)
 	watch = watchAPI(t, cluster.Endpoint)
 	testImageChange(t, b, "demo", b.image)
 	t.Logf("while the nodes were changed to another image the longest API outage was %.1f s", watch().Seconds())
@@ -91,6 +58,51 @@ func TestControlPlane(t *testing.T) {
 	b.run(t, time.Minute, "image", "delete", "again")
 	deleteOwnSubnet(t, b, network)
 	checkNothingLeft(t, b)
+}
+
+// masters returns the names of a cluster's Ready control plane nodes.
+func masters(t *testing.T, b *box, cluster string) []string {
+	t.Helper()
+	return strings.Fields(b.kube(t, cluster, "get", "nodes", "-l", "node-role.kubernetes.io/control-plane", "-o",
+		`jsonpath={range .items[?(@.status.conditions[-1].status=="True")]}{.metadata.name} {end}`))
+}
+
+func resizeControlPlane(t *testing.T, b *box, cluster model.Cluster, nodes int) {
+	watch := watchAPI(t, cluster.Endpoint)
+	b.run(t, 8*time.Minute, "cluster", "resize", cluster.Name, "--control-plane", strconv.Itoa(nodes))
+	t.Logf("while the control plane was resized to %d the longest API outage was %.1f s", nodes, watch().Seconds())
+	if got := masters(t, b, cluster.Name); len(got) != nodes {
+		t.Fatalf("got masters %v, want %d", got, nodes)
+	}
+}
+
+// destroyAddressHolder deletes the one of three masters that has the API's address, and then creates the
+// namespace "after". The returned test waits until the master is replaced, which takes over a minute.
+func destroyAddressHolder(t *testing.T, b *box, cluster model.Cluster) func(*testing.T) {
+	nodes := len(get[[]model.VM](t, b, "cluster", "list-vms", cluster.Name))
+	holder := addressHolder(t, b, cluster)
+	began := time.Now()
+	watch := watchAPI(t, cluster.Endpoint)
+	b.destroy(t, holder)
+	if _, err := b.tryKube(t, cluster.Name, "", "create", "namespace", "after"); err != nil {
+		eventually(t, "kubectl writes again", 20*time.Second, func() (bool, string) {
+			out, err := b.tryKube(t, cluster.Name, "", "create", "namespace", "after")
+			return err == nil || strings.Contains(out, "AlreadyExists"), out
+		})
+	}
+	t.Logf("the API accepted writes %.1f s after the node with its address was deleted; its longest outage was %.1f s",
+		time.Since(began).Seconds(), watch().Seconds())
+	return func(t *testing.T) {
+		b.awaitHealthy(t, cluster.Name, nodes, holder.ID)
+		t.Logf("the master was replaced after %.0f s at most", time.Since(began).Seconds())
+		if got := masters(t, b, cluster.Name); len(got) != 3 || slices.Contains(got, holder.Name) {
+			t.Errorf("got masters %v, want 3 without %s", got, holder.Name)
+		}
+		eventually(t, "Kubernetes removes the pods of the deleted node", 3*time.Minute, func() (bool, string) {
+			members := b.kube(t, cluster.Name, "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "jsonpath={.items[*].metadata.name}")
+			return len(strings.Fields(members)) == 3, members
+		})
+	}
 }
 
 // testPowerLoss powers nodes off. They must come back with their addresses and not be replaced.
@@ -133,9 +145,9 @@ func testPowerLoss(t *testing.T, b *box, cluster string, names ...string) {
 
 // addressHolder returns the node that holds a cluster's floating address, according to the
 // neighbor table of the bridge.
-func addressHolder(t *testing.T, b *box, endpoint string) model.VM {
+func addressHolder(t *testing.T, b *box, cluster model.Cluster) model.VM {
 	t.Helper()
-	u, err := url.Parse(endpoint)
+	u, err := url.Parse(cluster.Endpoint)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,12 +155,12 @@ func addressHolder(t *testing.T, b *box, endpoint string) model.VM {
 	if err != nil {
 		t.Fatalf("ip neighbour: %v: %s", err, out)
 	}
-	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", "demo") {
+	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", cluster.Name) {
 		if strings.Contains(string(out), v.Networks[0].MACAddress) {
 			return v
 		}
 	}
-	t.Fatalf("no node has the address of %s: %s", endpoint, out)
+	t.Fatalf("no node has the address of %s: %s", cluster.Endpoint, out)
 	return model.VM{}
 }
 

@@ -1,8 +1,11 @@
 // Package e2e tests Pleiad as its users run it: the real program, LXD daemons as hosts,
-// and Kubernetes and Docker Swarm clusters on them. Run it as root with `make e2e`.
-// TestVSphere uses the stand-in for vSphere in test/vcenter instead of LXD hosts.
+// and Kubernetes and Docker Swarm clusters on them. TestVSphere uses the stand-in for vSphere
+// in test/vcenter instead of LXD hosts.
+//
+// `make e2e-short` runs TestClaims, which tries each feature once, and most of TestVSphere.
+// `make e2e` runs the long tests, which repeat these steps in harder cases. Both need root.
 //
 // An idle Kubernetes node takes a tenth of a core, so tests share clusters. Two cores carry about ten
 // nodes, and a devbox can take over 10 GB of memory, so only one runs at a time. TestVSphere runs next
-// to TestCluster, which spends minutes waiting.
+// to TestClaims or TestCluster, which spend minutes waiting.
 package e2e

@@ -14,27 +14,30 @@ import (
 // testServerKills creates, grows and shrinks a cluster while it kills the server repeatedly.
 // No VM may be lost or duplicated, and no task may fail.
 func testServerKills(t *testing.T, b *box, name string, createFlags ...string) {
-	for _, step := range []struct {
-		nodes, kills int
-		args         []string
-	}{
-		{2, 4, append([]string{"create", "-n", name, "-k", "KUBERNETES", "--add-on", "none", "-c", "1", "-v", "small"}, createFlags...)},
-		{3, 2, []string{"resize", name, "2"}},
-		{2, 2, []string{"resize", name, "1"}},
-	} {
-		b.run(t, time.Minute, append([]string{"cluster"}, append(step.args, "--no-wait")...)...)
-		for range step.kills {
-			restartServer(t, b)
-		}
-		eventually(t, "the task ends", 5*time.Minute, func() (bool, string) {
-			c := get[model.Cluster](t, b, "cluster", "show", name)
-			return c.TaskID == "", string(c.State)
-		})
-		b.awaitHealthy(t, name, step.nodes)
-		there := len(strings.Fields(b.instances(t, 0))) + len(strings.Fields(b.instances(t, 1)))
-		if orphans := get[[]model.Orphan](t, b, "orphans", "list"); there != step.nodes || len(orphans) > 0 {
-			t.Errorf("after %v: got %d instances and orphans %v, want %d and no orphans", step.args, there, orphans, step.nodes)
-		}
+	createUnderKills(t, b, name, createFlags...)
+	changeUnderKills(t, b, name, 3, 2, "resize", name, "2")
+	changeUnderKills(t, b, name, 2, 2, "resize", name, "1")
+}
+
+// createUnderKills creates a cluster with one worker and no add-ons while it kills the server repeatedly.
+func createUnderKills(t *testing.T, b *box, name string, flags ...string) {
+	changeUnderKills(t, b, name, 2, 4, append([]string{"create", "-n", name, "-k", "KUBERNETES", "--add-on", "none", "-c", "1", "-v", "small"}, flags...)...)
+}
+
+// changeUnderKills runs "cluster ARGS" on the box's only cluster, which must then have this number of nodes.
+func changeUnderKills(t *testing.T, b *box, name string, nodes, kills int, args ...string) {
+	b.run(t, time.Minute, append([]string{"cluster"}, append(args, "--no-wait")...)...)
+	for range kills {
+		restartServer(t, b)
+	}
+	eventually(t, "the task ends", 5*time.Minute, func() (bool, string) {
+		c := get[model.Cluster](t, b, "cluster", "show", name)
+		return c.TaskID == "", string(c.State)
+	})
+	b.awaitHealthy(t, name, nodes)
+	there := len(strings.Fields(b.instances(t, 0))) + len(strings.Fields(b.instances(t, 1)))
+	if orphans := get[[]model.Orphan](t, b, "orphans", "list"); there != nodes || len(orphans) > 0 {
+		t.Errorf("after %v: got %d instances and orphans %v, want %d and no orphans", args, there, orphans, nodes)
 	}
 	for _, task := range get[[]model.Task](t, b, "task", "list") {
 		if (task.Operation == "CREATE_CLUSTER" || task.Operation == "RESIZE_CLUSTER") && task.State != model.TaskCompleted {
@@ -51,12 +54,12 @@ func freezeWorker(t *testing.T, b *box) (worker model.VM, since time.Time) {
 	return worker, time.Now()
 }
 
-// testSharedEtcd runs two clusters on the etcd nodes of one. It deletes an etcd node and the
-// other cluster's only master on their hosts. Both must be replaced without loss of data.
-func testSharedEtcd(t *testing.T, b *box) {
-	b.run(t, 5*time.Minute, "cluster", "create", "-n", "lender", "-k", "KUBERNETES", "--add-on", "none", "-c", "1", "--etcd", "3", "--etcd-vm-flavor", "tiny", "-v", "small")
+// shareEtcd creates the cluster "lender" with the given flags, and the cluster "borrower" on its etcd nodes.
+// It checks that the two are kept apart.
+func shareEtcd(t *testing.T, b *box, flags ...string) (lender, borrower model.Cluster) {
+	b.run(t, 5*time.Minute, append([]string{"cluster", "create", "-n", "lender", "-k", "KUBERNETES", "--add-on", "none", "--etcd-vm-flavor", "tiny", "-v", "small"}, flags...)...)
 	b.run(t, 5*time.Minute, "cluster", "create", "-n", "borrower", "-k", "KUBERNETES", "--add-on", "none", "-c", "0", "--etcd-of", "lender", "-v", "small")
-	lender, borrower := get[model.Cluster](t, b, "cluster", "show", "lender"), get[model.Cluster](t, b, "cluster", "show", "borrower")
+	lender, borrower = get[model.Cluster](t, b, "cluster", "show", "lender"), get[model.Cluster](t, b, "cluster", "show", "borrower")
 	for _, name := range []string{"lender", "borrower"} {
 		b.kube(t, name, "create", "namespace", "of-"+name)
 	}
@@ -67,7 +70,13 @@ func testSharedEtcd(t *testing.T, b *box) {
 	t.Run("nodes are unprivileged", func(t *testing.T) { testUnprivileged(t, b, "lender") })
 	t.Run("a token is for one cluster", func(t *testing.T) { testTokenScope(t, b, "lender", "borrower") })
 	t.Run("a cluster sees its own keys only", func(t *testing.T) { testEtcdPermissions(t, b, borrower.ID) })
+	return lender, borrower
+}
 
+// testSharedEtcd runs two clusters on the etcd nodes of one. It deletes an etcd node and the
+// other cluster's only master on their hosts. Both must be replaced without loss of data.
+func testSharedEtcd(t *testing.T, b *box) {
+	lender, borrower := shareEtcd(t, b, "-c", "1", "--etcd", "3")
 	began := time.Now()
 	gone := []model.VM{b.node(t, "lender", "lender-etcd-1"), b.node(t, "borrower", "borrower-master-0")}
 	watch := watchAPI(t, lender.Endpoint)

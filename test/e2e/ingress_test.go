@@ -111,7 +111,7 @@ func (l *load) count(n int) map[string]int {
 	return counts
 }
 
-// testWebExample runs the README's application.
+// testWebExample runs the tour's application.
 func testWebExample(t *testing.T, b *box) {
 	b.enable(t, "storage")
 	address := b.enable(t, "ingress").Addresses[0]

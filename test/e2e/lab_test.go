@@ -42,7 +42,8 @@ func newLab(t *testing.T) lab {
 	listen := netip.AddrPortFrom(b.address.Addr(), uint16(b.port))
 	// The shell stops the server when its input closes, which also happens if this test is killed.
 	server := exec.Command("sh", "-c", `"$@" >"$0" 2>&1 & read -r _; kill $!; wait`, filepath.Join(b.dir, "server.log"), b.pleiad, "server",
-		"--data-dir", data, "--listen", listen.String(), "--advertise", listen.Addr().String(), "--ready-file", ready)
+		"--data-dir", data, "--listen", listen.String(), "--advertise", listen.Addr().String(), "--ready-file", ready,
+		"--certificate-validity", certificateValidity.String())
 	input := must(server.StdinPipe())
 	check(t, server.Start())
 	t.Cleanup(func() {

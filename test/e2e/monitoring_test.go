@@ -15,24 +15,8 @@ import (
 func testMonitoring(t *testing.T, b *box) {
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "edge", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--add-on", "monitoring")
 	defer b.run(t, 5*time.Minute, "cluster", "delete", "edge")
-	began := time.Now()
-	address := b.enable(t, "monitoring-store", "--set", "monitoring-store.sizeGb=1").Addresses[0]
 	defer removeMonitoring(t, b)
-	await := func(want string, args ...string) (out string) {
-		t.Helper()
-		eventually(t, fmt.Sprintf("%q prints %q", args, want), 6*time.Minute, func() (bool, string) {
-			stdout, stderr, err := b.try(t, 2*time.Minute, append([]string{"monitoring"}, args...)...)
-			out = stdout
-			return err == nil && strings.Contains(stdout, want), stdout + stderr
-		})
-		return out
-	}
-
-	for _, cluster := range []string{"demo", "edge"} {
-		await("kube-system/etcd-"+cluster+"-master", "logs", "cluster:="+cluster+" kubernetes.container_name:=etcd")
-		await(cluster+"-master", "query", fmt.Sprintf("kubelet_running_pods{cluster=%q}", cluster))
-	}
-	t.Logf("the store had metrics and logs of both clusters after %.0f s", time.Since(began).Seconds())
+	address := startMonitoring(t, b, "demo", "edge")
 	b.machine(t, b.node(t, "edge", "edge-master-0")).exec(t, "systemctl stop pleiad-agent")
 
 	token, _ := base64.StdEncoding.DecodeString(b.kube(t, "edge", "-n", "pleiad-monitoring", "get", "secret", "store", "-o", "jsonpath={.data.token}"))
@@ -48,16 +32,40 @@ func testMonitoring(t *testing.T, b *box) {
 			t.Errorf("%s calls %s: got status %s, want %s", c.who, c.path, got, c.want)
 		}
 	}
-	await("forgery", "logs", "cluster:=edge _msg:=forgery")
+	awaitMonitoring(t, b, "forgery", "logs", "cluster:=edge _msg:=forgery")
 
 	for _, expression := range dashboardQueries(t, b) {
-		await("{", "query", expression)
+		awaitMonitoring(t, b, "{", "query", expression)
 	}
-	if got := await("Cluster edge has lost its quorum", "alerts"); strings.Contains(got, "overdue") {
+	if got := awaitMonitoring(t, b, "Cluster edge has lost its quorum", "alerts"); strings.Contains(got, "overdue") {
 		t.Errorf("got alerts\n%s\nwant none about certificates", got)
 	}
-	t.Logf("memory in MiB:\n%s", await("{", "query",
+	t.Logf("memory in MiB:\n%s", awaitMonitoring(t, b, "{", "query",
 		`round(max by (container) (container_memory_working_set_bytes{namespace=~"pleiad-monitoring.*", container!=""}) / 2^20)`))
+}
+
+// startMonitoring runs the store in the cluster "demo", and returns its address once it has the
+// metrics and logs of the given clusters.
+func startMonitoring(t *testing.T, b *box, clusters ...string) (address string) {
+	began := time.Now()
+	address = b.enable(t, "monitoring-store", "--set", "monitoring-store.sizeGb=1").Addresses[0]
+	for _, cluster := range clusters {
+		awaitMonitoring(t, b, "kube-system/etcd-"+cluster+"-master", "logs", "cluster:="+cluster+" kubernetes.container_name:=etcd")
+		awaitMonitoring(t, b, cluster+"-master", "query", fmt.Sprintf("kubelet_running_pods{cluster=%q}", cluster))
+	}
+	t.Logf("the store had metrics and logs of %v after %.0f s", clusters, time.Since(began).Seconds())
+	return address
+}
+
+// awaitMonitoring runs "monitoring ARGS" until its output contains want, and returns that output.
+func awaitMonitoring(t *testing.T, b *box, want string, args ...string) (out string) {
+	t.Helper()
+	eventually(t, fmt.Sprintf("%q prints %q", args, want), 6*time.Minute, func() (bool, string) {
+		stdout, stderr, err := b.try(t, 2*time.Minute, append([]string{"monitoring"}, args...)...)
+		out = stdout
+		return err == nil && strings.Contains(stdout, want), stdout + stderr
+	})
+	return out
 }
 
 func removeMonitoring(t *testing.T, b *box) {

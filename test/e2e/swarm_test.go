@@ -19,9 +19,9 @@ import (
 )
 
 // testSwarm replays a session that a user of Photon Controller published in 2015: upload an
-// image, create a swarm, run a service, add a worker. It continues with what Photon could not
-// do: remove a worker, replace a lost manager, and change the image.
-func testSwarm(t *testing.T, b *box) {
+// image, create a swarm, run a service, add a worker. It then removes a worker, which Photon
+// could not do, and returns a client of the swarm "Swarm2".
+func testSwarm(t *testing.T, b *box) *docker {
 	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", "photon-swarm-vm", "-i", "EAGER")
 	images := get[[]model.Image](t, b, "image", "list")
 	image := images[slices.IndexFunc(images, func(i model.Image) bool { return i.Name == "photon-swarm-vm" })]
@@ -47,23 +47,7 @@ func testSwarm(t *testing.T, b *box) {
 	d.run(t, "service", "create", "--name", "web", "--replicas", "2", "--no-resolve-image", "--stop-grace-period", "1s", "--endpoint-mode", "dnsrr",
 		"--publish", "mode=host,published=8000,target=80", busyboxInDocker,
 		"busybox", "sh", "-c", "busybox mkdir /www; busybox echo at your service >/www/index.html; exec busybox httpd -f -h /www")
-	awaitService := func(want int) {
-		t.Helper()
-		client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-		eventually(t, "the service answers", time.Minute, func() (bool, string) {
-			var answers []string
-			for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", id) {
-				if resp, err := client.Get("http://" + v.Networks[0].IPAddress + ":8000/"); err == nil {
-					body, err := io.ReadAll(resp.Body)
-					if errors.Join(err, resp.Body.Close()) == nil && string(body) == "at your service\n" {
-						answers = append(answers, v.Name)
-					}
-				}
-			}
-			return len(answers) == want, strings.Join(answers, " ")
-		})
-	}
-	awaitService(2)
+	awaitSwarmService(t, b, 2)
 
 	used := d.run(t, "swarm", "join-token", "--quiet", "worker")
 	b.run(t, time.Minute, "cluster", "resize", id, "3", "--no-wait")
@@ -80,8 +64,31 @@ func testSwarm(t *testing.T, b *box) {
 	}
 	b.run(t, 5*time.Minute, "cluster", "resize", id, "2")
 	d.awaitNodes(t, "swarm2-manager-0", "swarm2-worker-0", "swarm2-worker-1")
-	awaitService(2)
+	awaitSwarmService(t, b, 2)
+	return d
+}
 
+// awaitSwarmService waits until the service "web" answers on this number of nodes of "Swarm2".
+func awaitSwarmService(t *testing.T, b *box, want int) {
+	t.Helper()
+	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	eventually(t, "the service answers", time.Minute, func() (bool, string) {
+		var answers []string
+		for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", "Swarm2") {
+			if resp, err := client.Get("http://" + v.Networks[0].IPAddress + ":8000/"); err == nil {
+				body, err := io.ReadAll(resp.Body)
+				if errors.Join(err, resp.Body.Close()) == nil && string(body) == "at your service\n" {
+					answers = append(answers, v.Name)
+				}
+			}
+		}
+		return len(answers) == want, strings.Join(answers, " ")
+	})
+}
+
+// testSwarmRepair replaces a lost manager of the swarm that testSwarm has left, changes its image, and deletes it.
+func testSwarmRepair(t *testing.T, b *box, d *docker) {
+	id := get[model.Cluster](t, b, "cluster", "show", "Swarm2").ID
 	b.run(t, 5*time.Minute, "cluster", "resize", id, "--control-plane", "3")
 	vms := get[[]model.VM](t, b, "cluster", "list-vms", id)
 	lost := vms[slices.IndexFunc(vms, func(v model.VM) bool { return v.Name == "swarm2-manager-0" })]
@@ -95,7 +102,7 @@ func testSwarm(t *testing.T, b *box) {
 	b.awaitHealthy(t, "Swarm2", 5, lost.ID)
 	t.Logf("the manager was replaced after %.0f s", time.Since(began).Seconds())
 	d.awaitNodes(t, "swarm2-manager-1", "swarm2-manager-2", "swarm2-manager-3", "swarm2-worker-0", "swarm2-worker-1")
-	awaitService(2)
+	awaitSwarmService(t, b, 2)
 	b.run(t, 5*time.Minute, "cluster", "resize", id, "--control-plane", "1")
 
 	d.run(t, "service", "rm", "web") // new nodes do not have its image

@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TestUpgrade moves a cluster with the README's application to an image with a newer add-on.
+// TestUpgrade moves a cluster with the tour's application to an image with a newer add-on.
 func TestUpgrade(t *testing.T) {
 	cache := os.Getenv("PLEIAD_IMAGE_CACHE")
 	if cache == "" {

@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/test/vcenter"
 )
 
-// TestVSphere follows docs/vsphere.md on three hosts: the clusters east and west of a vCenter,
+// TestVSphere follows docs/hosts/vsphere.md on three hosts: the clusters east and west of a vCenter,
 // and the standalone ESXi edge.
 func TestVSphere(t *testing.T) {
 	t.Parallel()
@@ -32,6 +32,7 @@ func TestVSphere(t *testing.T) {
 		{"the cluster grows into a third zone", testThirdZone},
 		{"only a deleted node is replaced", testVSphereRepair},
 		{"a vCenter cluster is evacuated", testVSphereEvacuation},
+		{"its certificates are renewed", testVSphereRenewal},
 		{"nothing is left", testVSphereCleanup},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { step.run(t, l) }) {
@@ -165,6 +166,7 @@ func testThirdZone(t *testing.T, l lab) {
 
 // testVSphereRepair moves a disk during the minute in which Pleiad waits for the deleted node.
 func testVSphereRepair(t *testing.T, l lab) {
+	skipIfShort(t)
 	before := get[[]model.VM](t, l.box, "cluster", "list-vms", "demo")
 	moved, deleted := l.workerOn(t, "west"), l.workerOn(t, "east")
 	check(t, l.VCenter.MigrateVM(moved.ID))
@@ -227,14 +229,22 @@ func testVSphereDisk(t *testing.T, l lab) {
 }
 
 func testVSphereEvacuation(t *testing.T, l lab) {
-	leaving := l.workerOn(t, "west")
+	leaving, nodes := l.workerOn(t, "west"), len(get[[]model.VM](t, l.box, "cluster", "list-vms", "demo"))
 	l.run(t, 8*time.Minute, "host", "enter-maintenance", "west")
-	l.awaitHealthy(t, "demo", 3, leaving.ID)
+	l.awaitHealthy(t, "demo", nodes, leaving.ID)
 	l.awaitReady(t)
 	if got := get[[]model.VM](t, l.box, "host", "list-vms", "west"); len(got) != 0 {
 		t.Errorf("got VMs %v on the evacuated host, want none", got)
 	}
 	l.awaitSessions(t, 1)
+}
+
+// testVSphereRenewal first removes the workers, because it waits for minutes next to other tests.
+func testVSphereRenewal(t *testing.T, l lab) {
+	l.run(t, 5*time.Minute, "cluster", "resize", "demo", "0")
+	tasks := get[[]model.Task](t, l.box, "cluster", "tasks", "demo")
+	creation := tasks[slices.IndexFunc(tasks, func(task model.Task) bool { return task.Operation == "CREATE_CLUSTER" })]
+	testRenewal(t, l.box, "demo", time.UnixMilli(creation.QueuedTime))
 }
 
 func testVSphereCleanup(t *testing.T, l lab) {

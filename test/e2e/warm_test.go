@@ -8,7 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// testWarmClusters claims a cluster with the default add-ons, and runs the README's application on it.
+// testWarmClusters claims the cluster "instant" with the default add-ons, and runs the tour's application on it.
 func testWarmClusters(t *testing.T, b *box) {
 	const settings = " --type KUBERNETES --worker-count 0 --vm-flavor small --disk-size 12"
 	b.run(t, time.Minute, strings.Fields("warm-pool create --name ready"+settings)...)
@@ -40,5 +40,4 @@ func testWarmClusters(t *testing.T, b *box) {
 	if got := get[model.Disk](t, b, "disk", "show", "instant/default/web"); got.ProjectID != claimed.ProjectID {
 		t.Errorf("got a volume in project %s, want %s", got.ProjectID, claimed.ProjectID)
 	}
-	t.Run("its volume survives a restore and the cluster", func(t *testing.T) { testRecovery(t, b, "instant") })
 }
