@@ -1,5 +1,5 @@
-# `make devbox` starts Pleiad and a cluster on this machine. `make test` runs all tests.
-# As root on Debian 12, both install what they need. `make help` lists the other targets.
+# `make devbox` starts Pleiad and a cluster on this machine. `make test` tests every feature.
+# As root on Debian 12 or 13, both install what they need. `make help` lists the other targets.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -73,18 +73,27 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
+QUICK_TESTS := packages build lint unit web-test fuzz-short conformance faults machine-image image swarm-image kvm-short e2e-short
+SLOW_TESTS := e2e test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
+
 .PHONY: test
-test: ## run all tests, and print how long each part took
-	@hack/timed packages build lint unit web-test fuzz-short conformance faults machine-image image swarm-image kvm-short e2e
+test: ## test every feature once, and print how long each part took
+	@hack/timed $(QUICK_TESTS)
+
+.PHONY: test-all
+test-all: export SOAK ?= 10m
+test-all: ## run test and every slow target, which takes hours and leaves a devbox
+	@hack/timed $(QUICK_TESTS) $(SLOW_TESTS)
 
 .PHONY: packages
 packages: ## install all Debian packages that building and testing need
-	@hack/install go web browser test run image disk kvm
+	@hack/install go web lint browser test run image disk kvm
 
 .PHONY: lint
-lint: ## run gofmt, go vet and staticcheck, and verify the modules
-	@hack/install go
+lint: web ## run the linters, and verify the modules
+	@hack/install go lint
 	hack/lint
+	hack/lint-new
 
 # lint has already run vet, and GOGC trades memory for CPU time. Without the GORACE option,
 # each program would sleep for a second before it exits.
@@ -148,11 +157,17 @@ faults: ## kill controllers at every step, and parts of a three-server installat
 E2E = PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
   go test -vet=off -count=1 -parallel 3 -timeout 70m -v ./test/e2e
 
-.PHONY: e2e
-e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
-e2e: machine-image image swarm-image ## test real clusters on real LXD daemons
+e2e-short e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+
+.PHONY: e2e-short
+e2e-short: machine-image image swarm-image ## try each feature once on real clusters
 	@hack/install run test
 	$(TEST) -count=1 -short ./test/ova
+	$(E2E) -short
+
+.PHONY: e2e
+e2e: machine-image image swarm-image ## test real clusters in long and repeated cases
+	@hack/install run test
 	$(E2E)
 
 kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
@@ -164,25 +179,25 @@ kvm-short: machine-image ## boot the node image on libvirt until its agent regis
 	$(TEST) -count=1 -timeout 20m -v -run TestNodeRegisters ./test/kvm
 
 .PHONY: test-kvm
-test-kvm: machine-image ## test real VMs, and a cluster on libvirt; not part of test
+test-kvm: machine-image ## test real VMs, and a cluster on libvirt
 	@hack/install run test kvm lxd-vm
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
 
 .PHONY: test-template
 test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
-test-template: image ## test a cluster from a Debian system with the node package; not part of test
+test-template: image ## test a cluster from a Debian system with the node package
 	@hack/install run test
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
 	$(E2E) -run TestOwnTemplate
 
 .PHONY: test-upgrade
 test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
-test-upgrade: image ## test the upgrade of a cluster's add-ons; not part of test
+test-upgrade: image ## test the upgrade of a cluster's add-ons
 	@hack/install run test
 	$(E2E) -run TestUpgrade
 
 .PHONY: conformance-kubernetes
-conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox; not part of test
+conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox
 	@hack/install conformance
 	test/conformance/build $(KUBERNETES) dist/conformance-$(KUBERNETES)
 	test/conformance/run dist/conformance-$(KUBERNETES)
@@ -198,7 +213,7 @@ fuzz-short: ## run every fuzz target for a second
 
 .PHONY: soak
 soak: export PLEIAD_SOAK = $(or $(SOAK),1h)
-soak: ## inject random faults for SOAK (1h); see CONTRIBUTING.md
+soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
 	@hack/install go test
 	$(TEST) -count=1 -timeout 0 -run TestQuorum ./internal/kind/kubernetes
 	$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL)
