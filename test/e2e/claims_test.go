@@ -104,6 +104,7 @@ func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
 	awaitLockout := team.dismiss(t, directory)
 	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
 
+	t.Run("the tour", func(t *testing.T) { followTour(t, b) })
 	t.Run("load balancer", func(t *testing.T) { testLoadBalancer(t, b) })
 	t.Run("ingress", func(t *testing.T) { testIngress(t, b) })
 	t.Run("storage", func(t *testing.T) { testStorage(t, b) })

@@ -236,6 +236,7 @@ func (b *box) kubectl(t *testing.T, config, stdin string, args ...string) (strin
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(b.dir, "bin", "kubectl"), append([]string{"--kubeconfig", config}, args...)...)
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(b.pleiad)+":"+os.Getenv("PATH")) // kubeconfigs run pleiad
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	return string(out), err

@@ -22,6 +22,16 @@ const (
 	restOfTour = "\n## Delete the cluster\n"
 )
 
+// TestTour follows the whole tour. TestClaims follows its first part.
+func TestTour(t *testing.T) {
+	skipIfShort(t)
+	b := newBox(t, 5)
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2")
+	followTour(t, b)
+	followRestOfTour(t, b)
+	checkNothingLeft(t, b)
+}
+
 // followTour runs the first part of the tour. It needs a READY cluster "demo" with the default
 // add-ons and its first two workers, and leaves that cluster in place.
 func followTour(t *testing.T, b *box) {
