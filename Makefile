@@ -10,9 +10,10 @@ export PATH := $(PATH):/usr/local/go/bin
 export CGO_ENABLED := 0
 export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-COMMIT  := $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
-LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+LDFLAGS := -s -w
+
+# The servers that tests start must not read the settings of an installed one.
+export PLEIAD_SERVER_CONFIG := /dev/null
 
 KUBERNETES := v1.37.1
 IMAGE := dist/kubernetes-$(KUBERNETES).tar
@@ -35,16 +36,21 @@ $(WEB_PACKAGES): web/package-lock.json
 	@hack/install web
 	npm --prefix web ci
 
-web/dist/index.html: $(WEB_PACKAGES) web/build.js internal/api/testdata/openapi.json $(shell find web/src web/test)
+# The built page is committed, so that building the program needs no Node.js.
+.PHONY: web
+web: $(WEB_PACKAGES) ## check the types of the web page, and build it into web/dist
 	$(NPM) run build
 
-.PHONY: web
-web: web/dist/index.html ## check the types of the web page, and build it
-
 .PHONY: build
-build: web ## build the program: bin/pleiad
+build: ## build the program: bin/pleiad
 	@hack/install go
 	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
+
+.PHONY: portable
+portable: ## compile the command line for macOS and Windows
+	@hack/install go
+	GOGC=400 GOOS=darwin GOARCH=arm64 go build -ldflags "$(LDFLAGS)" -o bin/darwin/ ./cmd/pleiad
+	GOGC=400 GOOS=windows GOARCH=amd64 go build -ldflags "$(LDFLAGS)" -o bin/windows/ ./cmd/pleiad
 
 .PHONY: image
 image: build ## build the Kubernetes node image
@@ -64,6 +70,22 @@ swarm-image: build ## build the Docker Swarm node image
 	@mkdir -p $(dir $(SWARM_IMAGE))
 	bin/pleiad image build swarm --version $(SWARM) --file $(SWARM_IMAGE) --cache-dir $(CACHE)
 
+.PHONY: release
+release: $(WEB_PACKAGES) ## build the archives and packages of a release into dist/
+	@hack/install go
+	$(NPM) run check
+	hack/release
+
+.PHONY: release-images
+release-images: machine-image swarm-image ## add the node images to the release in dist/
+	hack/release images $(MACHINE_IMAGE) $(SWARM_IMAGE)
+
+.PHONY: docs
+docs: ## rewrite the generated pages of the manual
+	$(TEST) ./cmd/pleiad ./test/manual -run Reference -update
+	$(TEST) ./internal/cli -run PhotonCommands -update
+	$(TEST) ./internal/api/compat -run Compat -update
+
 .PHONY: devbox
 devbox: image ## start Pleiad and a cluster on this machine
 	@hack/install run
@@ -73,8 +95,8 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-QUICK_TESTS := packages build lint unit web-test fuzz-short conformance faults machine-image image swarm-image kvm-short e2e-short
-SLOW_TESTS := e2e test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
+QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults machine-image image swarm-image kvm-short e2e-short
+SLOW_TESTS := e2e test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -90,8 +112,9 @@ packages: ## install all Debian packages that building and testing need
 	@hack/install go web lint browser test run image disk kvm
 
 .PHONY: lint
-lint: web ## run the linters, and verify the modules
+lint: $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
 	@hack/install go lint
+	$(NPM) run check
 	hack/lint
 	hack/lint-new
 
@@ -104,7 +127,8 @@ RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
 
 # These packages start no goroutines, and run ten times faster without the race detector.
-PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/kind/... ./test/house/...
+PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... \
+  ./internal/kind/... ./test/house/... ./test/manual/...
 
 # The target faults runs all tests of this package with the race detector.
 CONTROL := ./internal/control
@@ -182,6 +206,16 @@ kvm-short: machine-image ## boot the node image on libvirt until its agent regis
 test-kvm: machine-image ## test real VMs, and a cluster on libvirt
 	@hack/install run test kvm lxd-vm
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
+
+.PHONY: release-test
+release-test: build ## check the contents of the packages
+	@hack/install release
+	PLEIAD=$(CURDIR)/bin/pleiad $(TEST) -count=1 -run TestRelease ./test/install
+
+.PHONY: test-install
+test-install: image ## build clusters from the package on Debian 13, and from go install
+	@hack/install run test release install-test
+	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
 
 .PHONY: test-template
 test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb

@@ -28,9 +28,9 @@ const (
 // rooms lists the packages in order. Each may import only those on earlier lines, so imports
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
-	{"internal/model"},
+	{"internal/model", "internal/version", "internal/settings"},
 	{"internal/quota", "internal/policy", "internal/throttle"},
-	{"internal/placement", "internal/addon"},
+	{"internal/placement", "internal/addon", "internal/setup"},
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/floating", "internal/kind/autoscale"},
@@ -40,6 +40,7 @@ var rooms = [][]string{
 	{"internal/pki"},
 	{"internal/idp", "internal/kubeconfig", "web"},
 	{"internal/wiretest", "internal/porttest", "internal/atomicfile"},
+	{"internal/localserver"},
 	{"nodeimage/archive"},
 	{"internal/store"},
 	{"internal/backup"},
@@ -77,7 +78,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/model", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/plan", "internal/kind"}
+var pure = []string{"internal/model", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
 // readsScripts is exempt from purity, because it reads the scenario files for tests.
 const readsScripts = "internal/kind/kindtest"
