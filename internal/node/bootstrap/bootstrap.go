@@ -4,7 +4,7 @@
 //
 // The controller renders a Bootstrap as cloud-init user data (UserData). The agent reads it
 // from the user data, or from the file that cloud-init writes. The package does no I/O and
-// imports only the standard library and model, because both sides use it. The token is
+// imports no other package of Pleiad than model, because both sides use it. The token is
 // secret: never log a whole document.
 package bootstrap
 
@@ -15,6 +15,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+
+	"sigs.k8s.io/yaml"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -72,7 +74,7 @@ type writeFile struct {
 var header = []byte("#cloud-config\n")
 
 // UserData renders a Bootstrap as a cloud-config document that writes it to Path with mode 0600. It
-// is JSON, which is valid YAML and avoids quoting problems in cloud-init and ParseUserData.
+// is JSON, which is valid YAML. The agents in older node images accept nothing else.
 func UserData(b Bootstrap) ([]byte, error) {
 	if err := b.Validate(); err != nil {
 		return nil, err
@@ -99,7 +101,7 @@ func UserData(b Bootstrap) ([]byte, error) {
 }
 
 // ParseUserData extracts and validates the Bootstrap in user data. It returns ErrNotOurs if
-// there is none.
+// there is none. It accepts any YAML, because LXD 5.21.4 and later re-encode the document.
 func ParseUserData(data []byte) (Bootstrap, error) {
 	if len(data) > MaxSize {
 		return Bootstrap{}, fmt.Errorf("user data is larger than %d bytes", MaxSize)
@@ -109,8 +111,7 @@ func ParseUserData(data []byte) (Bootstrap, error) {
 		return Bootstrap{}, ErrNotOurs
 	}
 	var c cloudConfig
-	if err := json.Unmarshal(body, &c); err != nil {
-		// Other cloud-config documents are YAML, but usually not JSON.
+	if err := yaml.Unmarshal(body, &c); err != nil {
 		return Bootstrap{}, ErrNotOurs
 	}
 	for _, f := range c.WriteFiles {
