@@ -67,7 +67,7 @@ func (c *Connector) Connect(ctx context.Context, t hypervisor.Target) (hyperviso
 // even if it was just rejected.
 func (c *Connector) open(ctx context.Context, t hypervisor.Target, retry bool) (*host, error) {
 	h := &host{Host: driverkit.HostOf(t), settings: t.Metadata, firstIdentity: t.Identity}
-	return h, h.call(ctx, "accept our login", loginTimeout, func(ctx context.Context) error {
+	return h, h.call(ctx, "open a session", loginTimeout, func(ctx context.Context) error {
 		key := credential{address: driverkit.WithPort(strings.ToLower(t.Address), "443"), username: t.Username, password: t.Password}
 		pin, err := c.confirm(ctx, key.address, t.Fingerprint)
 		if err != nil {

@@ -181,7 +181,7 @@ func (h *host) settleClones(ctx context.Context, template reference) error {
 
 func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 	var peers map[reference]int
-	if m.Apart != "" && !c.resources.hasDRS() {
+	if m.Apart != "" && !c.resources.placesVMs() {
 		// Each VM of the group must see where the previous one is.
 		unlock, err := c.locks.Lock(ctx, "apart "+m.Apart)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestGuideMatchesDriver(t *testing.T) {
-	data, err := os.ReadFile("../../../docs/vsphere.md")
+	data, err := os.ReadFile("../../../docs/hosts/vsphere.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/vmware/govmomi/object"
 	"github.com/vmware/govmomi/vim25/methods"
 	"github.com/vmware/govmomi/vim25/mo"
-	"github.com/vmware/govmomi/vim25/types"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
@@ -20,6 +19,7 @@ import (
 )
 
 const (
+	oldestVersion = 7
 	// minFree is the space below which a datastore counts as full.
 	minFree = 4 << 30
 	// maxSkew is how far a machine's clock may be off. A VM boots with that time, and rejects
@@ -77,12 +77,12 @@ func (h *host) inspect(ctx context.Context, report *model.HostReport) error {
 		return err
 	}
 	if len(missing) > 0 {
-		report.Role = Role(h.vim.IsVC())
+		report.Role = role(h.vim.IsVC(), h.majorVersion())
 	}
 	addFindings(report, "privileges", "none is missing", missing...)
 	addFindings(report, "machines", fmt.Sprintf("%d available", len(r.machines)), append(r.checkMachines(), h.checkServer(r)...)...)
 	addFindings(report, "datastores", strings.Join(datastoreEntities(r.datastores).names(), ", "), r.checkDatastores()...)
-	addFindings(report, "networks", strings.Join(r.networks.names(), ", "), r.checkPresence("network", r.networks)...)
+	addFindings(report, "networks", strings.Join(r.networks.names(), ", "), append(r.checkPresence("network", r.networks), r.checkSwitches(ctx, h)...)...)
 	addFindings(report, "port groups", "none allows promiscuous mode, MAC address changes or forged transmits; forged IP addresses and ARP are not filtered", r.checkPortGroups(ctx, h)...)
 	if h.vim.IsVC() {
 		addFindings(report, "machine clocks", "all within "+maxSkew.String(), h.checkClocks(ctx, r)...)
@@ -112,10 +112,16 @@ func settingFindings(s *selection) (found []model.Finding) {
 	return found
 }
 
+// majorVersion returns the server's major version, or 0 if it has none.
+func (h *host) majorVersion() int {
+	major, _, _ := strings.Cut(h.vim.ServiceContent.About.Version, ".")
+	n, _ := strconv.Atoi(major)
+	return n
+}
+
 func (h *host) checkServer(r *resources) (found []model.Finding) {
 	about := h.vim.ServiceContent.About
-	major, _, _ := strings.Cut(about.Version, ".")
-	if n, err := strconv.Atoi(major); err == nil && n < 7 {
+	if n := h.majorVersion(); n > 0 && n < oldestVersion {
 		found = append(found, finding(model.SeverityError, "upgrade to version 7 or later", "%s %s is too old", about.Name, about.Version))
 	}
 	if !h.vim.IsVC() && len(r.machines) > 0 && r.machines[0].Summary.ManagementServerIp != "" {
@@ -137,7 +143,7 @@ func (r *resources) checkMachines() (found []model.Finding) {
 	case len(r.machines) < 2:
 	case !r.hasDRS():
 		found = append(found, finding(model.SeverityWarning, "turn on DRS", "DRS is off: Pleiad spreads new VMs over the machines, but nothing keeps them apart later"))
-	case r.cluster.DrsConfig.DefaultVmBehavior == types.DrsBehaviorManual:
+	case !r.placesVMs():
 		found = append(found, finding(model.SeverityWarning, "automate DRS", "DRS is in manual mode, so it does not move VMs apart by itself"))
 	}
 	return found

@@ -12,6 +12,29 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// checkSwitches finds the distributed port groups whose switch the account may not read. vSphere
+// then omits the switch, without which no VM can be connected.
+func (r *resources) checkSwitches(ctx context.Context, h *host) (found []model.Finding) {
+	const action = "give the account the role Read-only on the distributed switch, or on its folder with propagation"
+	var refs []reference
+	for _, n := range r.networks {
+		refs = append(refs, n.ref)
+	}
+	var groups []mo.DistributedVirtualPortgroup
+	if err := h.collect(ctx, refs, nil, "DistributedVirtualPortgroup", &groups, "name", "config.distributedVirtualSwitch"); err != nil {
+		return []model.Finding{finding(model.SeverityWarning, action, "cannot read the distributed switches: %v", err)}
+	}
+	groups = slices.DeleteFunc(groups, func(g mo.DistributedVirtualPortgroup) bool { return g.Config.DistributedVirtualSwitch != nil })
+	severity := model.SeverityWarning
+	if h.settings[settingNetworks.Key] != "" || len(groups) == len(r.networks) {
+		severity = model.SeverityError
+	}
+	for _, g := range groups {
+		found = append(found, finding(severity, action, "VMs cannot use port group %s: the account does not have System.Read on its switch", unescape(g.Name)))
+	}
+	return found
+}
+
 // checkPortGroups warns about port groups on which a VM can pose as another or read its traffic.
 func (r *resources) checkPortGroups(ctx context.Context, h *host) (found []model.Finding) {
 	const action = "set all three security options of the port group to Reject; nodes need none of them"

@@ -18,6 +18,7 @@ var grants = []struct {
 	on         func(*host, *resources) entities
 	privileges []string
 	vCenter    bool   // ESXi does not need them
+	since      int    // the first major version that has them, if older ones do not
 	onlyFor    string // the feature that fails without them, if Pleiad can do without it
 }{
 	{on: onFolder, privileges: []string{
@@ -64,6 +65,7 @@ var grants = []struct {
 	{on: onDatacenter, vCenter: true, onlyFor: "consoles and discs", privileges: []string{"Datastore.Browse", "Datastore.FileManagement"}},
 	{on: onCompute, onlyFor: "consoles and discs", privileges: []string{"Host.Config.SystemManagement"}},
 	{on: onRoot, vCenter: true, onlyFor: "storage policies", privileges: []string{"StorageProfile.View"}},
+	{on: onRootWithPolicy, vCenter: true, since: 8, onlyFor: "storage policies", privileges: []string{"StorageProfile.Apply"}},
 	{on: onFolder, vCenter: true, onlyFor: "tags", privileges: []string{"InventoryService.Tagging.ObjectAttachable"}},
 	{on: onRoot, vCenter: true, onlyFor: "tags", privileges: []string{
 		"InventoryService.Tagging.AttachTag",
@@ -81,6 +83,13 @@ func onPool(h *host, _ *resources) entities       { return entities{h.pool} }
 func onDatastores(_ *host, r *resources) entities { return datastoreEntities(r.datastores) }
 func onNetworks(_ *host, r *resources) entities   { return r.networks }
 
+func onRootWithPolicy(h *host, r *resources) entities {
+	if h.policy == "" {
+		return nil
+	}
+	return onRoot(h, r)
+}
+
 func onDatacenter(h *host, _ *resources) entities {
 	return entities{{h.datacenter.Reference(), h.datacenter.InventoryPath}}
 }
@@ -96,11 +105,14 @@ func onDRSCluster(h *host, r *resources) entities {
 	return entities{h.compute}
 }
 
-// Role returns a role with all privileges that the driver needs in vCenter or on ESXi.
-func Role(vCenter bool) *model.HostRole {
+// Role returns a role with the privileges that the driver needs in every supported version of
+// vCenter or ESXi. vSphere refuses a role with privileges of a later version.
+func Role(vCenter bool) *model.HostRole { return role(vCenter, oldestVersion) }
+
+func role(vCenter bool, version int) *model.HostRole {
 	var all []string
 	for _, g := range grants {
-		if vCenter || !g.vCenter {
+		if (vCenter || !g.vCenter) && g.since <= version {
 			all = append(all, g.privileges...)
 		}
 	}
@@ -125,7 +137,7 @@ func (h *host) checkPrivileges(ctx context.Context, r *resources) (found []model
 		for _, e := range objects {
 			req.Entity = append(req.Entity, e.ref)
 		}
-		if len(objects) == 0 || g.vCenter && !h.vim.IsVC() {
+		if len(objects) == 0 || g.vCenter && !h.vim.IsVC() || g.since > h.majorVersion() {
 			continue
 		}
 		res, err := methods.HasPrivilegeOnEntities(ctx, h.vim, &req)

@@ -180,8 +180,13 @@ func (r *resources) datastore(name string) (mo.Datastore, error) {
 
 func (r *resources) hasDRS() bool { return isTrue(r.cluster.DrsConfig.Enabled) }
 
+// placesVMs reports whether DRS chooses the machine when a VM starts. In manual mode it only recommends one.
+func (r *resources) placesVMs() bool {
+	return r.hasDRS() && r.cluster.DrsConfig.DefaultVmBehavior != types.DrsBehaviorManual
+}
+
 // chooseMachine returns a machine that has the datastores and networks, and the fewest peers.
-// Where DRS is on, it chooses again when the VM starts.
+// Where DRS places VMs, it chooses again when the VM starts.
 func (h *host) chooseMachine(r *resources, peers map[reference]int, needs ...reference) (reference, error) {
 	candidates := having(r.machines, needs...)
 	if len(candidates) == 0 {

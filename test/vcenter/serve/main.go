@@ -1,5 +1,5 @@
 // Command serve runs a simulated vCenter and ESXi host until it is interrupted, so that you can
-// follow docs/vsphere.md without vSphere. SIGUSR1 renews the certificate of the vCenter.
+// follow docs/hosts/vsphere.md without vSphere. SIGUSR1 renews the certificate of the vCenter.
 package main
 
 import (
