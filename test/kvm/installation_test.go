@@ -38,7 +38,7 @@ func install(t *testing.T, number int) *installation {
 	t.Helper()
 	in := &installation{dir: t.TempDir(), host: libvirttest.StartHost(t, number)}
 	listen := in.host.Address + ":16543"
-	server, err := process.Start(filepath.Join(in.dir, "server.log"), nil, env(t, "PLEIAD"), "server",
+	server, err := process.Start(filepath.Join(in.dir, "server.log"), []string{"PLEIAD_SERVER_CONFIG=" + os.DevNull}, env(t, "PLEIAD"), "server",
 		"--data-dir", filepath.Join(in.dir, "server"), "--listen", listen, "--advertise", in.host.Address,
 		"--ready-file", filepath.Join(in.dir, "ready"))
 	if err != nil {
@@ -83,7 +83,8 @@ func (in *installation) shell(t *testing.T, script string, args ...string) strin
 	defer cancel()
 	const prelude = `pleiad() { "$PLEIAD" -n "$@"; }; `
 	cmd := exec.CommandContext(ctx, "sh", append([]string{"-exc", prelude + script, "sh"}, args...)...)
-	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+filepath.Join(in.dir, "config.json"))
+	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+filepath.Join(in.dir, "config.json"),
+		"PATH="+filepath.Dir(env(t, "PLEIAD"))+":"+os.Getenv("PATH"))
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = in.dir, &stderr, time.Minute
 	out, err := cmd.Output()

@@ -100,10 +100,7 @@ func definition(spec hypervisor.VMSpec, domainType string, files vmFiles, networ
 		devices.Disks = append(devices.Disks, dataDisk(driveUnit+1+uint(i), file, spec.Disks[i].ID))
 	}
 	devices.Controllers = append(devices.Controllers, libvirtxml.DomainController{Type: "scsi", Index: new(uint), Model: "virtio-scsi"})
-	devices.Serials = []libvirtxml.DomainSerial{{
-		Source: &libvirtxml.DomainChardevSource{Pty: &libvirtxml.DomainChardevSourcePty{}},
-		Log:    &libvirtxml.DomainChardevLog{File: consoleFile(spec.ID), Append: "on"},
-	}}
+	devices.Serials = serialConsole(spec.ID)
 	devices.RNGs = []libvirtxml.DomainRNG{{
 		Model: "virtio", Backend: &libvirtxml.DomainRNGBackend{Random: &libvirtxml.DomainRNGBackendRandom{Device: "/dev/urandom"}},
 	}}
@@ -123,6 +120,13 @@ func definition(spec hypervisor.VMSpec, domainType string, files vmFiles, networ
 		dom.Description += key + ": " + spec.Tags[key] + "\n"
 	}
 	return dom
+}
+
+func serialConsole(id string) []libvirtxml.DomainSerial {
+	return []libvirtxml.DomainSerial{{
+		Source: &libvirtxml.DomainChardevSource{Pty: &libvirtxml.DomainChardevSourcePty{}},
+		Log:    &libvirtxml.DomainChardevLog{File: consoleFile(id), Append: "on"},
+	}}
 }
 
 func nic(n model.VMNetwork, to network) libvirtxml.DomainInterface {

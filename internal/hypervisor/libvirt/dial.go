@@ -142,7 +142,7 @@ func (d dialer) startSSH(ctx context.Context, tcp net.Conn) (net.Conn, error) {
 	conn, err := d.dialSocket(ctx, ssh.NewClient(session, channels, requests).DialContext)
 	if err != nil {
 		return nil, d.host.Unreachable("open "+strings.Join(d.sockets, " or "), err).
-			WithAction("check that libvirtd is running, that %s is in the group libvirt, and that sshd allows forwarding", user)
+			WithAction("check that libvirtd is running, that %s is in the group libvirt, that sshd allows forwarding, and that SELinux lets sshd open the socket (ausearch -m avc -ts recent); or connect with TLS", user)
 	}
 	return conn, nil
 }

@@ -26,6 +26,7 @@ func TestHost(t *testing.T) {
 		test func(*testing.T, *lab)
 	}{
 		{"inspection", testInspect},
+		{"test VM of the inspection", testTrial},
 		{"TLS", testTLS},
 		{"SSH", testSSH},
 		{"what the operator sees", testOperatorView},

@@ -16,7 +16,8 @@ import (
 )
 
 // Inspect implements hypervisor.Inspector. It creates and deletes an empty file in each pool,
-// because libvirt has no other way to tell whether we may write, or what time it is.
+// because libvirt has no other way to tell whether we may write, or what time it is. It also
+// starts a paused test VM.
 func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostReport, error) {
 	d, err := connect(ctx, t)
 	if err != nil {
@@ -30,7 +31,7 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 			in.fail("settings", "use its settings", err)
 		}
 		// The pools come last, so that the host's time is recent.
-		return cmp.Or(in.checkHypervisor(), in.checkNetworks(), in.checkPools())
+		return cmp.Or(in.checkHypervisor(), in.checkNetworks(), in.checkStart(), in.checkPools())
 	})
 	return in.report, err
 }
@@ -114,6 +115,9 @@ func (in *inspection) checkNetworks() error {
 		return err
 	}
 	candidates, names := append(usable(all), bridges(in.request)...), usable(allowed)
+	for _, name := range names {
+		in.report.Networks = append(in.report.Networks, describeNetwork(in.request, name, allowed[name]))
+	}
 	in.offer(networksSetting, candidates, len(names) == 0)
 	for _, name := range in.driver.settings.networks {
 		if err := checkNetwork(in.request, name, allowed); err != nil {
