@@ -89,7 +89,7 @@ func verifyPrincipal(ctx context.Context, s *server, principal string) error {
 		return err // the subject of a token needs no user
 	}
 	var providers []string
-	for _, p := range s.Auth.Providers {
+	for _, p := range s.authInfo().Providers {
 		providers = append(providers, p.Name)
 	}
 	if err := policy.ValidatePrincipal(principal, providers); err != nil || !policy.IsLocal(principal) {

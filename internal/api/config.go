@@ -37,6 +37,10 @@ type Config struct {
 	Info model.Info
 	// Auth is the answer of /v1/auth.
 	Auth model.AuthInfo
+	// Providers lists the identity providers, which a reload can change. If nil, Auth has them.
+	Providers func() []model.IdentityProvider
+	// CompanyCAs returns what verifies the company's certificate, in PEM. It is optional.
+	CompanyCAs func() []byte
 
 	// ReplicaCertificate reports whether a client certificate belongs to another
 	// replica. The listener has verified its chain. If nil, no replica has access.

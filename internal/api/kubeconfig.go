@@ -97,7 +97,7 @@ func newKubeconfig(ctx context.Context, s *server, in *kubeconfigInput) (k Kubec
 	content, err := kubeconfig.Render(c.Subject+"@"+cl.Name, &c, map[string]any{"auth-provider": map[string]any{
 		"name": "oidc",
 		"config": map[string]any{
-			"idp-issuer-url": in.origin + kubectlIssuer, "idp-certificate-authority-data": trust.Bundle(),
+			"idp-issuer-url": in.origin + kubectlIssuer, "idp-certificate-authority-data": s.withCompanyCAs(trust.Bundle()),
 			"client-id": cl.ID, "id-token": c.Token, "refresh-token": token.AccessToken,
 		},
 	}})

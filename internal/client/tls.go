@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // ErrFingerprint means that the server's certificate chain does not contain the pinned CA.
@@ -73,6 +74,7 @@ func (p *pins) tlsConfig(roots *x509.CertPool, host string) *tls.Config {
 	// fingerprint. VerifyConnection takes the CA from the chain and then verifies as
 	// usual. Unlike VerifyPeerCertificate, it also runs for resumed sessions.
 	config.InsecureSkipVerify = true
+	config.NextProtos = []string{pki.OwnCAProtocol, "h2", "http/1.1"}
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		pin, next := p.get()
 		for _, certificate := range state.PeerCertificates {
@@ -125,6 +127,7 @@ func FetchCertificate(ctx context.Context, endpoint string) (Certificate, error)
 		port = "443"
 	}
 	dialer := tls.Dialer{Config: &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, ServerName: u.Hostname()}}
+	dialer.Config.NextProtos = []string{pki.OwnCAProtocol, "h2", "http/1.1"}
 	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
 		return Certificate{}, fmt.Errorf("%s: %w", u, err)

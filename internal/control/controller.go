@@ -71,7 +71,7 @@ type Config struct {
 	// BackupLimit is the total size of each project's backups in bytes; 0 means backups.DefaultLimit.
 	BackupLimit int64
 	// Providers are the identity providers that users can log in with.
-	Providers idp.Providers
+	Providers idp.Source
 	// AuditRetention is how long the store keeps audit entries; 0 means audit.DefaultRetention.
 	AuditRetention time.Duration
 	// AuditMaxEntries is how many audit entries the store keeps; 0 means audit.DefaultMaxEntries.

@@ -102,6 +102,6 @@ func (a *Authenticator) ask(ctx context.Context, r *model.TokenRecord) (*model.T
 	}
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
-	id, err := a.providers.Confirm(ctx, provider, idp.Identity{Name: name, Upstream: r.Upstream})
+	id, err := a.providers.Current().Confirm(ctx, provider, idp.Identity{Name: name, Upstream: r.Upstream})
 	return sessionOf(provider, id), a.providerError(provider, err)
 }

@@ -32,7 +32,7 @@ func (a *Authenticator) oidc(name, redirectURI string) (*idp.OIDC, error) {
 	if redirectURI != "" && !validRedirect.MatchString(redirectURI) {
 		return nil, model.Errorf(model.CodeInvalidEntity, "redirectUri must have the form http://127.0.0.1:PORT/callback")
 	}
-	if p := a.providers.OIDC[name]; p != nil {
+	if p := a.providers.Current().OIDC[name]; p != nil {
 		return p, nil
 	}
 	return nil, model.Errorf(model.CodeInvalidEntity, "there is no OpenID Connect provider %q", model.Clip(name)).
@@ -67,8 +67,9 @@ func (a *Authenticator) Login(ctx context.Context, source string, spec model.Log
 		return a.startSession(ctx, sessionOf(spec.Provider, id), nil)
 	}
 	name := strings.ToLower(spec.Username)
-	if at := strings.LastIndexByte(name, '@'); at >= 0 && a.providers.LDAP[name[at+1:]] != nil {
-		return a.loginToDirectory(ctx, name[at+1:], name[:at], spec.Password, source)
+	directories := a.providers.Current().LDAP
+	if at := strings.LastIndexByte(name, '@'); at >= 0 && directories[name[at+1:]] != nil {
+		return a.loginToDirectory(ctx, directories[name[at+1:]], name[at+1:], name[:at], spec.Password, source)
 	}
 	u, err := a.checkPassword(ctx, name, spec.Password, source)
 	if err != nil {
@@ -77,10 +78,10 @@ func (a *Authenticator) Login(ctx context.Context, source string, spec model.Log
 	return a.startSession(ctx, &model.TokenRecord{Subject: u.Name}, u)
 }
 
-func (a *Authenticator) loginToDirectory(ctx context.Context, provider, name, password, source string) (model.Token, error) {
+func (a *Authenticator) loginToDirectory(ctx context.Context, directory *idp.LDAP, provider, name, password, source string) (model.Token, error) {
 	var id idp.Identity
 	err := a.guess(name+"@"+provider, source, func() (err error) {
-		if id, err = a.providers.LDAP[provider].Login(ctx, name, password); errors.Is(err, idp.ErrRefused) {
+		if id, err = directory.Login(ctx, name, password); errors.Is(err, idp.ErrRefused) {
 			a.Log.Info("login refused", "provider", provider, "cause", err)
 			return wrongPassword() // the cause would reveal which users exist
 		}

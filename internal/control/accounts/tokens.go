@@ -36,7 +36,7 @@ const (
 type Authenticator struct {
 	tasks.Base
 	tasks.Writer
-	providers  idp.Providers
+	providers  idp.Source
 	keys       keys
 	hasher     hasher
 	confirming singleflight.Group
@@ -45,7 +45,10 @@ type Authenticator struct {
 }
 
 // NewAuthenticator returns an Authenticator. firstKey signs until the first rotation.
-func NewAuthenticator(base tasks.Base, w tasks.Writer, firstKey *pki.Tokens, providers idp.Providers) *Authenticator {
+func NewAuthenticator(base tasks.Base, w tasks.Writer, firstKey *pki.Tokens, providers idp.Source) *Authenticator {
+	if providers == nil {
+		providers = idp.Providers{}
+	}
 	return &Authenticator{
 		Base: base, Writer: w, providers: providers, keys: keys{base, firstKey}, hasher: make(hasher, 2),
 		guesses:         throttle.Rate{Burst: 50, Interval: 10 * time.Second},
