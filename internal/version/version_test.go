@@ -28,3 +28,11 @@ func TestEveryKindOfBuildHasAVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestRevisionFromTheLinker(t *testing.T) {
+	revision = "0123456789abcdef0123456789abcdef01234567-dirty"
+	defer func() { revision = "" }()
+	if got, want := String(), Number+"+0123456789ab.dirty"; got != want || len(Commit()) != 40 {
+		t.Errorf("got %s and the commit %s, want %s and 40 digits", got, Commit(), want)
+	}
+}
