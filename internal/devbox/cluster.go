@@ -112,5 +112,7 @@ func (o *Options) nodesReady(ctx context.Context, kubeconfig string) error {
 }
 
 func (o *Options) kubectlCommand(ctx context.Context, kubeconfig string, args ...string) *exec.Cmd {
-	return exec.CommandContext(ctx, o.path("bin", "kubectl"), append([]string{"--kubeconfig", kubeconfig}, args...)...)
+	cmd := exec.CommandContext(ctx, o.path("bin", "kubectl"), append([]string{"--kubeconfig", kubeconfig}, args...)...)
+	cmd.Env = o.environment()
+	return cmd
 }

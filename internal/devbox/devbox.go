@@ -1,4 +1,4 @@
-// Package devbox runs a complete Pleiad on one machine: LXD daemons as hosts, a server, and
+// Package devbox runs a complete Pleiad on one machine: LXD or Incus daemons as hosts, a server, and
 // everything that an operator and a tenant would set up with the command line, including a
 // running cluster.
 //
@@ -108,10 +108,12 @@ func Up(ctx context.Context, o Options) error {
 		return err
 	}
 	daemons := make([]*lxdhost.Daemon, o.Hosts)
+	var kind lxdhost.Kind // all hosts run the same program as the first
 	for i := range o.Hosts {
-		if daemons[i], err = o.host(ctx, i); err != nil {
-			return fmt.Errorf("LXD daemon %d: %w", i+1, err)
+		if daemons[i], err = o.host(ctx, i, kind); err != nil {
+			return fmt.Errorf("daemon %d: %w", i+1, err)
 		}
+		kind = daemons[i].Kind
 	}
 	if err := o.server(ctx, &st); err != nil {
 		return err
@@ -127,10 +129,10 @@ func Up(ctx context.Context, o Options) error {
 	return nil
 }
 
-// host makes sure that an LXD daemon runs. The first one creates the bridge, and the others use it.
-func (o *Options) host(ctx context.Context, i int) (*lxdhost.Daemon, error) {
+// host makes sure that a daemon runs. The first one creates the bridge, and the others use it.
+func (o *Options) host(ctx context.Context, i int, kind lxdhost.Kind) (*lxdhost.Daemon, error) {
 	c := lxdhost.Config{
-		Dir: o.hostDir(i), Bridge: o.Bridge,
+		Kind: kind, Dir: o.hostDir(i), Bridge: o.Bridge,
 		HTTPSAddress: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(o.Port+1+i)).String(),
 		Nodes:        true,
 		PoolSize:     poolSize,
@@ -141,7 +143,7 @@ func (o *Options) host(ctx context.Context, i int) (*lxdhost.Daemon, error) {
 	start := time.Now()
 	d, err := lxdhost.Up(ctx, c, func(s string) { o.say("  %s", s) })
 	if err == nil && d.Started {
-		o.say("LXD daemon %d of %d started (%.1f s)", i+1, o.Hosts, time.Since(start).Seconds())
+		o.say("%s daemon %d of %d started (%.1f s)", d.Kind.Title(), i+1, o.Hosts, time.Since(start).Seconds())
 	}
 	return d, err
 }
@@ -170,7 +172,8 @@ func (o *Options) server(ctx context.Context, st *state) error {
 	}
 	command := append([]string{o.Exe, "server", "--data-dir", o.path("server"), "--listen", listen,
 		"--advertise", o.Address.Addr().String(), "--ready-file", ready, "--allow-local-containers"}, o.ServerFlags...)
-	st.Server, err = process.Start(o.path("server.log"), nil, command...)
+	// The machine's configuration file belongs to an installed server.
+	st.Server, err = process.Start(o.path("server.log"), []string{"PLEIAD_SERVER_CONFIG=" + os.DevNull}, command...)
 	if err != nil {
 		return fmt.Errorf("start the server: %w", err)
 	}
@@ -217,7 +220,7 @@ func Down(ctx context.Context, dir string, out io.Writer) error {
 		if _, err := os.Stat(o.hostDir(i)); err != nil {
 			continue
 		}
-		fmt.Fprintf(out, "removing LXD daemon %d\n", i+1)
+		fmt.Fprintf(out, "removing daemon %d\n", i+1)
 		errs = append(errs, lxdhost.Down(ctx, o.hostDir(i), say))
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -16,8 +16,8 @@ func TestDownAfterFailedUp(t *testing.T) {
 	var out bytes.Buffer
 	// The first daemon fails because the bridge has no name.
 	o := Options{Dir: t.TempDir(), Hosts: 2, Address: DefaultAddress, Port: 1, Out: &out}
-	if err := Up(t.Context(), o); err == nil || !strings.Contains(err.Error(), "LXD daemon 1") {
-		t.Fatalf("got error %v from Up, want one for LXD daemon 1", err)
+	if err := Up(t.Context(), o); err == nil || !strings.Contains(err.Error(), "daemon 1") {
+		t.Fatalf("got error %v from Up, want one for daemon 1", err)
 	}
 	for i := range o.Hosts { // as if Up had failed later
 		if err := os.MkdirAll(o.hostDir(i), 0o711); err != nil {
@@ -28,7 +28,7 @@ func TestDownAfterFailedUp(t *testing.T) {
 	if err := Down(t.Context(), o.Dir, &out); err != nil {
 		t.Fatal(err)
 	}
-	if want := "removing LXD daemon 2\nremoving LXD daemon 1\n"; out.String() != want {
+	if want := "removing daemon 2\nremoving daemon 1\n"; out.String() != want {
 		t.Errorf("got output %q from Down, want %q", &out, want)
 	}
 	if _, err := os.Stat(o.Dir); err == nil {

@@ -96,6 +96,9 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 	if err := o.kubectl(ctx, image); err != nil {
 		return err
 	}
+	if err := o.linkProgram(); err != nil {
+		return err
+	}
 	subnets, err := o.list(ctx, "subnet", "list")
 	if err != nil {
 		return err
@@ -261,6 +264,22 @@ func (o *Options) kubectl(ctx context.Context, imageID string) error {
 	return os.WriteFile(marker, nil, 0o600)
 }
 
+// linkProgram lets kubectl find the program under the name that kubeconfigs use.
+func (o *Options) linkProgram() error {
+	link := o.path("bin", "pleiad")
+	if err := os.RemoveAll(link); err != nil {
+		return err
+	}
+	return os.Symlink(o.Exe, link)
+}
+
+// environment returns the variables for pleiad and kubectl. They ignore the servers that the user
+// has configured.
+func (o *Options) environment() []string {
+	return append(os.Environ(), "PATH="+o.path("bin")+":"+os.Getenv("PATH"),
+		"PLEIAD_CONFIG="+configFile(o.Dir), "PLEIAD_TARGET=", "PLEIAD_FINGERPRINT=", "PLEIAD_TOKEN=")
+}
+
 // run runs a pleiad command, and shows the command and its output like a terminal.
 func (o *Options) run(ctx context.Context, args ...string) error {
 	shown := make([]string, len(args))
@@ -292,8 +311,7 @@ func (o *Options) quiet(ctx context.Context, out io.Writer, args ...string) erro
 
 func (o *Options) command(ctx context.Context, args []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, o.Exe, args...)
-	// Ignore the servers that the user has configured.
-	cmd.Env = append(os.Environ(), "PLEIAD_CONFIG="+configFile(o.Dir), "PLEIAD_TARGET=", "PLEIAD_FINGERPRINT=", "PLEIAD_TOKEN=")
+	cmd.Env = o.environment()
 	return cmd
 }
 

@@ -10,6 +10,9 @@ import (
 
 // Config describes a daemon.
 type Config struct {
+	// Kind is the daemon's program. If it is empty, an existing daemon keeps its own, and a new one
+	// gets the one in KindVariable or the one that is installed.
+	Kind Kind
 	// Dir holds all of the daemon's files. The path must be absolute and at most 60 bytes long,
 	// because the daemon creates sockets below it.
 	Dir string
@@ -112,10 +115,19 @@ func (c Config) Ranges() (staticFirst, staticLast, dhcpFirst, dhcpLast netip.Add
 
 // environment returns the daemon's environment variables.
 func (c Config) environment() []string {
-	env := []string{"LXD_DIR=" + c.lxdDir()}
+	// Both daemons download a list of instance types when they start. LXD has no setting against
+	// that, so they get a proxy on a port where nothing can listen.
+	env := []string{"HTTPS_PROXY=http://127.0.0.1:0", "NO_PROXY=", "no_proxy="}
+	firmware := "LXD_OVMF_PATH="
+	if c.Kind == Incus {
+		env = append(env, "INCUS_DIR="+c.lxdDir(), "INCUS_SOCKET=", "INCUS_SKIP_INSTANCE_TYPES=true")
+		firmware = "INCUS_EDK2_PATH="
+	} else {
+		env = append(env, "LXD_DIR="+c.lxdDir())
+	}
 	if !c.VirtualMachines {
-		// LXD probes QEMU when it starts, which can take seconds. Without firmware, QEMU exits at once.
-		env = append(env, "LXD_OVMF_PATH="+filepath.Join(c.Dir, "no-firmware"))
+		// The daemon probes QEMU when it starts, which can take seconds. Without firmware, QEMU exits at once.
+		env = append(env, firmware+filepath.Join(c.Dir, "no-firmware"))
 	}
 	return env
 }

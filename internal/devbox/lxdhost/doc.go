@@ -1,4 +1,4 @@
-// Package lxdhost starts LXD daemons for the devbox and for tests, and removes them again.
+// Package lxdhost starts LXD or Incus daemons for the devbox and for tests, and removes them again.
 //
 // Each daemon has a directory of its own for its LXD_DIR, pool, log and state. It runs next to
 // any LXD or Incus that the machine has, needs no systemd, and keeps running after the command

@@ -46,9 +46,9 @@ func Down(ctx context.Context, dir string, progress func(string)) error {
 		defer client.Close()
 		links = append(links, containerLinks(ctx, client)...)
 		if err := cleanUp(ctx, client, st.Config, progress); err != nil {
-			progress(fmt.Sprintf("LXD could not remove everything, removing the rest without it: %v", err))
+			progress(fmt.Sprintf("%s could not remove everything, removing the rest without it: %v", st.Config.Kind.Title(), err))
 		}
-		progress("stopping LXD in " + dir)
+		progress("stopping " + st.Config.Kind.Title() + " in " + dir)
 		if err := st.Daemon.Stop(ctx, syscall.SIGTERM, 20*time.Second); err != nil {
 			return err
 		}

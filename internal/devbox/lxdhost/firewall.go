@@ -17,7 +17,8 @@ import (
 // (Docker's FORWARD policy, ufw, firewalld), allowBridge inserts rules at the start of its
 // chains that accept the bridge's traffic. Our comment identifies these rules.
 
-const lxdTable = "lxd" // inet lxd, shared by all LXD daemons of a machine
+// isDaemonTable reports whether a table is the one that all LXD or all Incus daemons of a machine share.
+func isDaemonTable(name string) bool { return programs[Kind(name)] != nil }
 
 // nftChain and nftRule are parts of nft's JSON output.
 type nftChain struct {
@@ -104,9 +105,9 @@ func removeRules(ctx context.Context, owners ...string) error {
 			fmt.Fprintf(&script, "delete rule %s %s %s handle %d\n", r.Family, r.Table, r.Chain, r.Handle)
 		}
 	}
-	left, deletions := 0, "" // a chain can be deleted only when no other jumps to it
+	used, deletions := map[string]bool{}, "" // a chain can be deleted only when no other jumps to it
 	for _, c := range chains {
-		if c.Table != lxdTable {
+		if !isDaemonTable(c.Table) {
 			continue
 		}
 		// LXD's chains have names such as fwd.lxdbr0 and in.INSTANCE.eth0.
@@ -114,17 +115,17 @@ func removeRules(ctx context.Context, owners ...string) error {
 			fmt.Fprintf(&script, "flush chain %s %s %s\n", c.Family, c.Table, c.Name)
 			deletions += fmt.Sprintf("delete chain %s %s %s\n", c.Family, c.Table, c.Name)
 		} else {
-			left++
+			used[c.Table] = true
 		}
 	}
-	if err := runNFT(ctx, script.String()+deletions); err != nil || left > 0 {
+	if err := runNFT(ctx, script.String()+deletions); err != nil {
 		return err
 	}
 	// Deleting a network through LXD leaves its empty table behind.
-	return removeEmptyTable(ctx)
+	return removeEmptyTables(ctx, used)
 }
 
-func removeEmptyTable(ctx context.Context) error {
+func removeEmptyTables(ctx context.Context, used map[string]bool) error {
 	out, err := outputNFT(ctx, "-j", "list", "tables")
 	if err != nil {
 		return err
@@ -139,7 +140,7 @@ func removeEmptyTable(ctx context.Context) error {
 	}
 	var script strings.Builder
 	for _, o := range listing.NFTables {
-		if o.Table != nil && o.Table.Name == lxdTable {
+		if o.Table != nil && isDaemonTable(o.Table.Name) && !used[o.Table.Name] {
 			fmt.Fprintf(&script, "delete table %s %s\n", o.Table.Family, o.Table.Name)
 		}
 	}

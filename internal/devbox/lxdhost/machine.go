@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -133,8 +134,20 @@ func prepareMachine(ctx context.Context, c Config, progress func(string)) error 
 				}
 			}
 		}
+		loadBridgeFilter(ctx, progress)
 		return m.startLXCFS(ctx, progress)
 	})
+}
+
+// loadBridgeFilter loads the module that address filters need. The daemons do not load it.
+func loadBridgeFilter(ctx context.Context, progress func(string)) {
+	if _, err := os.Stat("/proc/sys/net/bridge"); err == nil {
+		return
+	}
+	progress("loading the kernel module br_netfilter, which stays loaded until the next boot")
+	if out, err := exec.CommandContext(ctx, "modprobe", "br_netfilter").CombinedOutput(); err != nil {
+		progress(fmt.Sprintf("nodes may not start, because modprobe failed: %v: %s", err, strings.TrimSpace(string(out))))
+	}
 }
 
 // restoreMachine removes a daemon from the registry. After the last daemon it restores the
@@ -216,7 +229,7 @@ func (m *machine) raise(key string, want int64, progress func(string)) error {
 	if err := m.remember(key); err != nil {
 		return err
 	}
-	progress(fmt.Sprintf("raising %s of this machine from %d to %d until its last LXD daemon is taken down", strings.ReplaceAll(key, "/", "."), have, want))
+	progress(fmt.Sprintf("raising %s of this machine from %d to %d until its last daemon is taken down", strings.ReplaceAll(key, "/", "."), have, want))
 	m.Set[key] = strconv.FormatInt(want, 10)
 	return writeSysctl(key, m.Set[key])
 }

@@ -28,7 +28,7 @@ func processesOf(lxdDir string) ([]process.Process, error) {
 			continue // the process has exited, or is a kernel thread
 		}
 		switch filepath.Base(strings.TrimSuffix(exe, " (deleted)")) {
-		case "lxd", "dnsmasq":
+		case "lxd", "incusd", "dnsmasq":
 		default:
 			continue
 		}

@@ -2,6 +2,7 @@ package lxdhost
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,7 @@ var ErrNotRunning = errors.New("no LXD daemon is running")
 
 // Daemon is a running daemon.
 type Daemon struct {
+	Kind Kind
 	// Socket is the path of its unix socket; hypervisor addresses write it unix:PATH.
 	Socket string
 	// HTTPSAddress is the address that it listens on, empty if it uses only its socket.
@@ -60,8 +62,14 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 		return nil, err
 	}
 	st, err := readState(c.Dir)
+	c.Kind = cmp.Or(c.Kind, st.Config.Kind)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
+		if c.Kind == "" {
+			if c.Kind, err = chooseKind(); err != nil {
+				return nil, err
+			}
+		}
 		st = state{Config: c}
 	case err != nil:
 		return nil, err
@@ -72,6 +80,10 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 			// Somebody may have reset the machine's settings; checking them is cheap.
 			return d, errors.Join(prepareMachine(ctx, c, progress), allowBridge(ctx, c))
 		}
+	}
+	program, err := c.Kind.program()
+	if err != nil {
+		return nil, err
 	}
 	if err := checkRequirements(); err != nil {
 		return nil, err
@@ -91,12 +103,12 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 		return nil, err
 	}
 	if !st.Daemon.Alive() {
-		progress("starting LXD in " + c.Dir)
+		progress("starting " + c.Kind.Title() + " in " + c.Dir)
 		// The path of the log file in the arguments lets processesOf find the process.
 		st.Daemon, err = process.Start(c.log(), c.environment(),
-			"lxd", "--group", "root", "--logfile", filepath.Join(c.lxdDir(), "daemon.log"))
+			program, "--group", "root", "--logfile", filepath.Join(c.lxdDir(), "daemon.log"))
 		if err != nil {
-			return nil, fmt.Errorf("start LXD: %w", err)
+			return nil, fmt.Errorf("start %s: %w", c.Kind.Title(), err)
 		}
 		if err := writeJSON(c.stateFile(), st); err != nil {
 			return nil, err
@@ -149,7 +161,7 @@ func find(ctx context.Context, st state) (*Daemon, error) {
 		return nil, fmt.Errorf("read the storage pool of LXD in %s: %w", c.Dir, err)
 	}
 	return &Daemon{
-		Socket: c.socket(), HTTPSAddress: c.HTTPSAddress,
+		Kind: c.Kind, Socket: c.socket(), HTTPSAddress: c.HTTPSAddress,
 		Fingerprint: server.Environment.CertificateFingerprint,
 		Pool:        poolName, PoolDriver: pool.Driver, PID: st.Daemon.PID,
 	}, nil
@@ -174,9 +186,9 @@ func (d *Daemon) TrustToken(ctx context.Context, name string) (string, error) {
 func waitReady(ctx context.Context, st state) error {
 	client := lxdapi.Unix(st.Config.socket())
 	defer client.Close()
-	err := process.WaitFor(ctx, "LXD", 90*time.Second, func() (bool, error) {
+	err := process.WaitFor(ctx, st.Config.Kind.Title(), 90*time.Second, func() (bool, error) {
 		if !st.Daemon.Alive() {
-			return false, errors.New("LXD exited")
+			return false, errors.New(st.Config.Kind.Title() + " exited")
 		}
 		_, err := client.Do(ctx, http.MethodGet, "/internal/ready", nil)
 		return err == nil, nil
@@ -190,9 +202,9 @@ func waitReady(ctx context.Context, st state) error {
 // checkRequirements checks that the machine has everything that LXD needs.
 func checkRequirements() error {
 	if os.Geteuid() != 0 {
-		return errors.New("LXD must run as root")
+		return errors.New("LXD and Incus must run as root")
 	}
-	for tool, pkg := range map[string]string{"lxd": "lxd", "lxcfs": "lxcfs", "nft": "nftables", "dnsmasq": "dnsmasq-base", "unsquashfs": "squashfs-tools"} {
+	for tool, pkg := range map[string]string{"lxcfs": "lxcfs", "nft": "nftables", "dnsmasq": "dnsmasq-base", "unsquashfs": "squashfs-tools"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			return fmt.Errorf("%s is missing: install the package %s", tool, pkg)
 		}
@@ -246,6 +258,7 @@ func readState(dir string) (state, error) {
 	if err := json.Unmarshal(data, &st); err != nil {
 		return st, fmt.Errorf("read the state of %s: %w", dir, err)
 	}
+	st.Config.Kind = cmp.Or(st.Config.Kind, LXD) // earlier versions stored none
 	return st, nil
 }
 

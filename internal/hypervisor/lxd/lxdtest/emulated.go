@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 )
 
 // emulation has scripts that run in place of programs, whose path they find in $real. They
@@ -47,6 +49,6 @@ func StartEmulatedHost(t testing.TB, bridge string) Host {
 	t.Setenv("LXD_EXEC_PATH", filepath.Join(dir, "lxd"))
 	t.Setenv("LXD_SECURITY_APPARMOR", "false") // QEMU's profile does not allow scripts
 	c := withBridge(bridge)
-	c.VirtualMachines, c.PoolSize = true, 30<<30
+	c.Kind, c.VirtualMachines, c.PoolSize = lxdhost.LXD, true, 30<<30
 	return start(t, c, "/var/tmp")
 }

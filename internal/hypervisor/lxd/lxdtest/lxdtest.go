@@ -1,7 +1,8 @@
 // Package lxdtest gives tests a real LXD daemon and an image that boots within a second.
 //
 // Both need root and the Debian packages lxd, squashfs-tools and nftables. Tests that use
-// them fail if these are missing. Only -short skips them.
+// them fail if these are missing. Only -short skips them. With PLEIAD_DEVBOX_DAEMON=incus, the
+// daemon is Incus. To test another version, put its program first on the PATH.
 package lxdtest
 
 import (
@@ -100,10 +101,18 @@ func withBridge(bridge string) lxdhost.Config {
 	return lxdhost.Config{Bridge: fmt.Sprintf("pltest%d", a[2]), CreateBridge: true, Address: prefix}
 }
 
+// StartIncus is like StartHost, but always starts Incus.
+func StartIncus(t testing.TB, bridge string) Host {
+	t.Helper()
+	c := withBridge(bridge)
+	c.Kind = lxdhost.Incus
+	return start(t, c, parentDir())
+}
+
 // StartSecond starts a daemon on the bridge of another one.
 func StartSecond(t testing.TB, first Host) Host {
 	t.Helper()
-	return start(t, lxdhost.Config{Bridge: first.Config.Bridge}, parentDir())
+	return start(t, lxdhost.Config{Kind: first.Kind, Bridge: first.Config.Bridge}, parentDir())
 }
 
 func start(t testing.TB, c lxdhost.Config, parent string) Host {
