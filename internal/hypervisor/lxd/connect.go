@@ -3,8 +3,11 @@ package lxd
 import (
 	"context"
 	"crypto/tls"
+	"errors"
+	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +17,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-const defaultPort = "8443"
+const (
+	defaultPort = "8443"
+	authTrusted = "trusted"
+)
 
 // Connector connects to LXD and Incus daemons.
 type Connector struct{}
@@ -85,8 +91,8 @@ func connect(ctx context.Context, t hypervisor.Target, s settings) (*Driver, str
 
 // login makes sure that an LXD or Incus daemon answers and trusts us.
 func (d *Driver) login(ctx context.Context, t hypervisor.Target) error {
-	trusted, err := d.trusted(ctx)
-	if err != nil || trusted {
+	server, err := d.server(ctx)
+	if err != nil || server.Auth == authTrusted {
 		return err
 	}
 	if len(t.Certificate) == 0 {
@@ -99,28 +105,39 @@ func (d *Driver) login(ctx context.Context, t hypervisor.Target) error {
 	if isToken && !token.ExpiresAt.IsZero() && time.Now().After(token.ExpiresAt) {
 		return d.host.unauthorized("the trust token has expired")
 	}
-	request := map[string]any{"type": "client", "name": "pleiad"}
-	if isToken {
-		request["name"] = token.ClientName
-		request["trust_token"] = t.Password
-	}
-	// LXD before 5.21 expects a token in the password field.
-	request["password"] = t.Password
 	err = d.call(ctx, "add our certificate", queryTimeout, func(ctx context.Context) error {
-		_, err := d.api.Do(ctx, http.MethodPost, lxdapi.Path("certificates"), request)
+		path, request := trustRequest(server, t.Password)
+		_, err := d.api.Do(ctx, http.MethodPost, path, request)
+		if refusal, ok := errors.AsType[*lxdapi.Error](err); ok {
+			return d.host.unauthorized(fmt.Sprintf("it rejected the trust token or password (%v); a token works only once", refusal))
+		}
 		return err
 	})
-	if e := model.AsError(err); err != nil && (e.Code == model.CodeHypervisorError || e.Code == model.CodeHostUnauthorized) {
-		return d.host.unauthorized("it rejected the trust token or password; a token works only once")
-	}
 	if err != nil {
 		return err
 	}
-	trusted, err = d.trusted(ctx)
-	if err == nil && !trusted {
+	server, err = d.server(ctx)
+	if err == nil && server.Auth != authTrusted {
 		err = d.host.unauthorized("it accepted the trust token or password but does not trust our certificate")
 	}
 	return err
+}
+
+// trustRequest returns the request that makes a daemon trust the certificate of our connection.
+func trustRequest(server lxdapi.Server, secret string) (path string, request map[string]any) {
+	token, isToken := lxdapi.ParseTrustToken(secret)
+	switch {
+	case !isToken:
+		return lxdapi.Path("certificates"), map[string]any{"type": "client", "name": "pleiad", "password": secret}
+	case token.Type != "":
+		return lxdapi.Path("auth", "identities", "tls"), map[string]any{"trust_token": secret}
+	}
+	request = map[string]any{"type": "client", "name": token.ClientName, "trust_token": secret}
+	// Older versions of LXD expect the token as a password, and LXD 6 refuses any password.
+	if !slices.Contains(server.APIExtensions, extensionTrustToken) {
+		request["password"] = secret
+	}
+	return lxdapi.Path("certificates"), request
 }
 
 func (h host) unauthorized(why string) error {
@@ -128,8 +145,8 @@ func (h host) unauthorized(why string) error {
 		With("address", h.Address).WithAction("create a token on the host (lxc config trust add --name pleiad, or incus config trust add pleiad) and pass it as the host's password; for a registered host with 'pleiad host update ID --password-file FILE'")
 }
 
-// trusted checks that the server is LXD or Incus and asks whether it trusts us.
-func (d *Driver) trusted(ctx context.Context) (bool, error) {
+// server checks that the server is LXD or Incus, and returns its description.
+func (d *Driver) server(ctx context.Context) (lxdapi.Server, error) {
 	var server lxdapi.Server
 	var unexpected error
 	err := d.call(ctx, "report its version", queryTimeout, func(ctx context.Context) error {
@@ -141,12 +158,12 @@ func (d *Driver) trusted(ctx context.Context) (bool, error) {
 		return err
 	})
 	if err != nil {
-		return false, err
+		return server, err
 	}
 	if unexpected != nil || server.APIVersion != "1.0" || len(server.APIExtensions) == 0 {
-		return false, d.host.notLXD()
+		return server, d.host.notLXD()
 	}
-	return server.Auth == "trusted", nil
+	return server, nil
 }
 
 func (h host) notLXD() error {

@@ -12,11 +12,7 @@ import (
 
 // containerConfig returns the configuration that only system containers have.
 func containerConfig(spec hypervisor.VMSpec, s settings, p platform) map[string]string {
-	workload := model.WorkloadPrograms
-	if spec.Node {
-		workload = cmp.Or(spec.Workload, model.WorkloadPods)
-	}
-	config, lxc := privileges(workload, s, p)
+	config, lxc := privileges(workloadOf(spec), s, p)
 	for k, v := range spec.Environment {
 		config["environment."+k] = v
 	}
@@ -33,6 +29,13 @@ func containerConfig(spec hypervisor.VMSpec, s settings, p platform) map[string]
 		config["raw.lxc"] = strings.Join(lxc, "\n")
 	}
 	return config
+}
+
+func workloadOf(spec hypervisor.VMSpec) model.Workload {
+	if !spec.Node {
+		return model.WorkloadPrograms
+	}
+	return cmp.Or(spec.Workload, model.WorkloadPods)
 }
 
 // privileges returns the settings of LXD and of LXC that a workload needs in addition to those

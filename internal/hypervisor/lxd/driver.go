@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io/fs"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -60,11 +62,15 @@ func (h host) explain(action string, err error) error {
 	if errors.As(err, &notTLS) || errors.As(err, &alert) || errors.Is(err, http.ErrSchemeMismatch) {
 		return h.notLXD()
 	}
+	if strings.HasPrefix(h.Address, "unix:") && errors.Is(err, fs.ErrPermission) {
+		return h.Unreachable(action, withoutURL(err)).
+			WithAction("add the user that runs the Pleiad server to the group lxd or incus-admin, and restart the server")
+	}
 	if !isAnswer(err) {
 		return h.Unreachable(action, withoutURL(err))
 	}
 	if lxdapi.HasStatus(err, http.StatusForbidden, http.StatusUnauthorized) {
-		return h.unauthorized("it no longer trusts our certificate, or restricts its permissions")
+		return h.unauthorized("it no longer trusts our certificate, or restricts its permissions (" + err.Error() + ")")
 	}
 	return h.Failed(action, err)
 }

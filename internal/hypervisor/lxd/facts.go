@@ -39,6 +39,9 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 				facts.Notes = append(facts.Notes, f.Message)
 			}
 		}
+		for _, f := range p.checkCluster() {
+			facts.Notes = append(facts.Notes, f.Message)
+		}
 		facts.CreatesNetworks, facts.Tunnels = true, d.settings.tunnelInterface != ""
 		local := d.local && onThisMachine(p.Environment)
 		if local || d.socket {

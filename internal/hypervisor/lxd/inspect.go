@@ -3,7 +3,7 @@ package lxd
 import (
 	"context"
 	"fmt"
-	"os"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -36,9 +36,18 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 		if err != nil {
 			return err
 		}
-		report.Findings = append(p.findings(s), checkDatastores(facts.Datastores), checkNetworks(facts.Networks))
+		if report.Networks, err = describeNetworks(ctx, d.api, facts.Networks); err != nil {
+			return err
+		}
+		local := d.local && onThisMachine(p.Environment)
+		report.Findings = slices.Concat(p.checkCluster(), p.findings(s), p.checkNextHops(s, report.Networks),
+			[]model.Finding{checkDatastores(facts.Datastores), checkNetworks(facts.Networks), checkBridgeFilter(local, readSysctl)})
 		if s.isolation == model.IsolationContainer {
-			report.Findings = append(report.Findings, checkKernel(d.local && onThisMachine(p.Environment))...)
+			pools, err := storagePools(ctx, d.api)
+			if err != nil {
+				return err
+			}
+			report.Findings = append(append(report.Findings, p.checkZFS(pools)...), checkKernel(local))
 		}
 		if t.Metadata[settingIsolation] == "" && p.checkQEMU().Severity == model.SeverityOK {
 			choice := choices[0]
@@ -83,12 +92,12 @@ const (
 )
 
 // checkKernel checks the settings that LXD's API does not report.
-func checkKernel(local bool) []model.Finding {
-	if !local {
-		return []model.Finding{checkSocketBuffer(0)}
+func checkKernel(local bool) model.Finding {
+	var size int64
+	if local {
+		size, _ = readSysctl(socketBufferKey) // older kernels hide it in network namespaces
 	}
-	size, _ := readSysctl(socketBufferKey) // older kernels hide it in network namespaces
-	return []model.Finding{checkLocalModules(), checkSocketBuffer(size)}
+	return checkSocketBuffer(size)
 }
 
 // checkSocketBuffer takes the buffer's size in bytes, or 0 if it is unknown.
@@ -104,12 +113,25 @@ func checkSocketBuffer(size int64) model.Finding {
 	return passed(check, fmt.Sprintf("%s is %d", socketBufferKey, size))
 }
 
-// checkLocalModules looks for the one module that the kernel does not load on demand.
-func checkLocalModules() model.Finding {
-	if _, err := os.Stat("/proc/sys/net/bridge"); err != nil {
-		return warning("kernel modules", "br_netfilter is not loaded, and Kubernetes nodes cannot load it", "run 'modprobe br_netfilter' on the host")
+// checkBridgeFilter looks for br_netfilter, which neither the kernel nor the daemon loads on demand.
+// The address filters of containers and virtual machines need it, and so do pods in containers.
+func checkBridgeFilter(local bool, sysctl func(key string) (int64, error)) model.Finding {
+	const (
+		check  = "kernel modules"
+		key    = "net.bridge.bridge-nf-call-ip6tables"
+		effect = "nodes on filtered subnets do not start"
+		load   = "run 'modprobe br_netfilter' on the host, and add br_netfilter to a file in /etc/modules-load.d"
+	)
+	if !local {
+		return warning(check, "cannot see whether br_netfilter is loaded; without it, "+effect, load)
 	}
-	return passed("kernel modules", "br_netfilter is loaded")
+	switch on, err := sysctl(key); {
+	case err != nil:
+		return warning(check, "br_netfilter is not loaded, so "+effect+", and Kubernetes nodes in containers cannot load it", load)
+	case on == 0:
+		return warning(check, key+" is 0, so "+effect, "run 'sysctl -w "+key+"=1' on the host, and add the setting to /etc/sysctl.d")
+	}
+	return passed(check, "br_netfilter is loaded")
 }
 
 func passed(check, message string) model.Finding {

@@ -338,9 +338,7 @@ func waitBusy(ctx context.Context, c *lxdapi.Client, name string) (bool, error) 
 	for _, operations := range byStatus {
 		for _, op := range operations {
 			// Interactive sessions (exec, console) are operations as well, but block nothing.
-			if op.Class != "task" || op.StatusCode.Ended() || !slices.ContainsFunc(op.Resources["instances"], func(url string) bool {
-				return strings.HasSuffix(url, "/"+name)
-			}) {
+			if op.Class != "task" || op.StatusCode.Ended() || !op.Concerns(lxdapi.Path("instances", name)) {
 				continue
 			}
 			busy = true

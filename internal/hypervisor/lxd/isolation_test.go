@@ -3,6 +3,7 @@ package lxd_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -40,6 +41,11 @@ func testInspect(t *testing.T, host lxdtest.Host) {
 		if clock := time.UnixMilli(report.Time); want == nil && time.Since(clock).Abs() > time.Hour {
 			t.Errorf("got time %s, want this machine's", clock)
 		}
+	}
+	report, err := lxd.Connector{}.Inspect(t.Context(), withIsolation(host, "container"))
+	const bridge = "{pltest215 100.64.215.1/24 100.64.215.1 [100.64.215.1] [{100.64.215.192 100.64.215.254}]"
+	if got := fmt.Sprint(report.Networks); err != nil || !strings.Contains(got, bridge) {
+		t.Errorf("got networks %s, %v, want %s among them", got, err, bridge)
 	}
 	facts, err := connect(t, withIsolation(host, "")).Facts(t.Context())
 	if err != nil || facts.Identity != host.Fingerprint || facts.Isolation != model.IsolationContainer || slices.Contains(facts.ImageFormats, "qcow2") {

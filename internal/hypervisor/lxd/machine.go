@@ -34,16 +34,18 @@ const (
 )
 
 // machineConfig returns the configuration that only virtual machines have.
-func machineConfig(spec hypervisor.VMSpec, s settings) map[string]string {
+func machineConfig(spec hypervisor.VMSpec, s settings, p platform) map[string]string {
 	// LXD appends these lines to its own meta-data, whose host name is the instance's name.
 	metaData := "local-hostname: " + toJSON(spec.Name)
 	if len(spec.Environment) > 0 {
 		metaData += "\nenvironment: " + toJSON(spec.Environment)
 	}
-	config := map[string]string{
-		"security.secureboot": "false", // the boot loader of node images is not signed
-		"user.meta-data":      metaData,
-		keyNetworkConfig:      string(cloudinit.NetworkConfig(spec)),
+	config := map[string]string{"user.meta-data": metaData, keyNetworkConfig: string(cloudinit.NetworkConfig(spec))}
+	// The boot loader of node images is not signed.
+	if p.has(extensionBootMode) {
+		config["boot.mode"] = "uefi-nosecureboot"
+	} else {
+		config["security.secureboot"] = "false"
 	}
 	if s.consoleLog {
 		config[keyQEMU] = consoleToQEMULog

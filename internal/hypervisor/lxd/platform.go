@@ -15,8 +15,21 @@ import (
 // as warnings, and the version of control groups not at all.
 type platform struct {
 	lxdapi.Environment
-	warnings []lxdapi.Warning
+	extensions []string
+	warnings   []lxdapi.Warning
 }
+
+// API extensions that change what a daemon accepts or does.
+const (
+	extensionTrustToken = "explicit_trust_token"
+	extensionBootMode   = "instance_boot_mode"
+	// A daemon that can add SSH keys to user data re-encodes it, even if there are no keys.
+	extensionSSHKeys = "cloud_init_ssh_keys"
+)
+
+func (p platform) has(extension string) bool { return slices.Contains(p.extensions, extension) }
+
+func (p platform) isIncus() bool { return p.Server == "incus" }
 
 func readPlatform(ctx context.Context, c *lxdapi.Client) (platform, error) {
 	var server lxdapi.Server
@@ -27,7 +40,7 @@ func readPlatform(ctx context.Context, c *lxdapi.Client) (platform, error) {
 	if isAnswer(err) {
 		err = nil // a restricted client may not read them
 	}
-	return platform{server.Environment, warnings}, err
+	return platform{server.Environment, server.APIExtensions, warnings}, err
 }
 
 // warning returns the message of the current warning of a type, or "".
@@ -45,24 +58,38 @@ func (p platform) hasAppArmor() bool { return p.warning("AppArmor support has be
 // missingController returns the consequence of a missing control group controller, or "" if
 // the host has it.
 func (p platform) missingController(name string) string {
-	return p.warning("Couldn't find the CGroup " + name + " controller")
+	missing := " find the CGroup " + name + " controller"
+	return cmp.Or(p.warning("Couldn't"+missing), p.warning("Could not"+missing))
 }
 
 // appArmorBlocksPods reports whether the daemon's AppArmor profile keeps runc 1.3.3 and later
 // from starting pods: it mistakes runc's writes to /proc/sys for writes to /sys. No added
 // rule can override the denial. See issue 4968 of opencontainers/runc.
 func (p platform) appArmorBlocksPods() bool {
-	if p.Server == "incus" {
-		return p.hasAppArmor() && olderThan(p.ServerVersion, 6, 19)
+	// No API extension announces the fix.
+	v := parseVersion(p.ServerVersion)
+	fixed := v.atLeast(6, 6) || v.hasPatch(5, 21, 5) || v.hasPatch(5, 0, 6)
+	if p.isIncus() {
+		fixed = v.atLeast(6, 19) || v.hasPatch(6, 0, 6)
 	}
-	return p.hasAppArmor() && olderThan(p.ServerVersion, 6, 7)
+	return p.hasAppArmor() && !fixed
 }
 
-// olderThan compares the first two numbers of a version. A version without them counts as old.
-func olderThan(version string, major, minor int) bool {
-	var a, b int
-	_, err := fmt.Sscanf(version, "%d.%d", &a, &b)
-	return err != nil || a < major || a == major && b < minor
+// version has the first three numbers of a version. Missing ones are 0.
+type version struct{ major, minor, patch int }
+
+func parseVersion(text string) (v version) {
+	_, _ = fmt.Sscanf(text, "%d.%d.%d", &v.major, &v.minor, &v.patch)
+	return v
+}
+
+func (v version) atLeast(major, minor int) bool {
+	return v.major > major || v.major == major && v.minor >= minor
+}
+
+// hasPatch reports whether v is this patch release, or a later one of the same series.
+func (v version) hasPatch(major, minor, patch int) bool {
+	return v.major == major && v.minor == minor && v.patch >= patch
 }
 
 // findings returns what the operator should know about running VMs with these settings.
@@ -71,11 +98,21 @@ func (p platform) findings(s settings) []model.Finding {
 		return []model.Finding{p.checkQEMU()}
 	}
 	list := []model.Finding{p.checkPrivileges(s), p.checkAppArmor(), p.checkControlGroups()}
-	if olderThan(p.KernelVersion, 5, 11) {
+	if !parseVersion(p.KernelVersion).atLeast(5, 11) {
 		list = append(list, warning("kernel", "Linux "+p.KernelVersion+" may not let unprivileged nodes mount overlayfs",
 			"upgrade to Linux 5.11 or later"))
 	}
 	return list
+}
+
+// checkCluster is not among the findings, because those would take a registered host out of service.
+func (p platform) checkCluster() (problems []model.Finding) {
+	if p.ServerClustered {
+		problems = append(problems, failed("cluster",
+			"the daemon is a member of a cluster, which Pleiad does not support: the cluster would put VMs on members whose capacity and networks Pleiad does not know",
+			"register daemons that are not clustered, each as its own host"))
+	}
+	return problems
 }
 
 func (p platform) checkQEMU() model.Finding {
@@ -105,7 +142,7 @@ func (p platform) checkAppArmor() model.Finding {
 			"enable AppArmor and restart the daemon")
 	case p.appArmorBlocksPods():
 		return warning("AppArmor", "Kubernetes nodes run without AppArmor, because the profile of "+p.Server+" "+p.ServerVersion+" can keep pods from starting",
-			"upgrade to LXD 6.7, Incus 6.19 or later")
+			"upgrade to LXD 5.0.6, 5.21.5 or 6.6, or to Incus 6.0.6 or 6.19")
 	}
 	return passed("AppArmor", "AppArmor confines all containers")
 }

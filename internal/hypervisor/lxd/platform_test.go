@@ -20,7 +20,7 @@ var (
 )
 
 func daemon(server, version string, warnings ...lxdapi.Warning) platform {
-	return platform{lxdapi.Environment{Server: server, ServerVersion: version, KernelVersion: "6.1.0-37-amd64", Driver: "lxc"}, warnings}
+	return platform{Environment: lxdapi.Environment{Server: server, ServerVersion: version, KernelVersion: "6.1.0-37-amd64", Driver: "lxc"}, warnings: warnings}
 }
 
 func TestPrivileges(t *testing.T) {

@@ -72,6 +72,10 @@ func claimRoutes(ctx context.Context, c *lxdapi.Client, routes string, add func(
 	const attempts, pause = 60, 500 * time.Millisecond
 	for attempt := 1; ; attempt++ {
 		err := add()
+		if nextHopRefused(err) {
+			return model.Errorf(model.CodeUnsupported, "the daemon cannot pass the floating addresses %s, because the bridge has no address in their subnet: %v", routes, err).
+				WithAction(actionNextHop)
+		}
 		if !routeExists(err) || attempt == attempts {
 			return err
 		}
@@ -125,10 +129,42 @@ func updateNIC(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, set
 	})
 }
 
-func routeExists(err error) bool {
+func routeExists(err error) bool { return routeFailed(err, "file exists") }
+
+// nextHopRefused recognizes the kernel's answer if the host has no route to the instance's address.
+func nextHopRefused(err error) bool {
+	return routeFailed(err, "network is unreachable") || routeFailed(err, "invalid gateway")
+}
+
+func routeFailed(err error, reason string) bool {
 	if !isAnswer(err) {
 		return false
 	}
 	message := strings.ToLower(err.Error())
-	return strings.Contains(message, "route") && strings.Contains(message, "file exists")
+	return strings.Contains(message, "route") && strings.Contains(message, reason)
+}
+
+const actionNextHop = "give the bridge an address in the subnet, use an unfiltered subnet, or run Incus 6.0 or LXD on the host"
+
+// checkNextHops warns that Incus 7 makes the instance's address the next hop of its routes. No
+// API extension announces that, and no setting turns it off.
+func (p platform) checkNextHops(s settings, networks []model.HostNetwork) []model.Finding {
+	if !p.isIncus() || !parseVersion(p.ServerVersion).atLeast(7, 0) {
+		return nil
+	}
+	var bare []string
+	for _, n := range networks {
+		if n.Address == "" {
+			bare = append(bare, n.Name)
+		}
+	}
+	if s.tunnelInterface != "" {
+		bare = append(bare, "those that Pleiad extends from another host")
+	}
+	if len(bare) == 0 {
+		return nil
+	}
+	return []model.Finding{warning("floating addresses",
+		"Incus "+p.ServerVersion+" cannot start control plane nodes on a filtered subnet of these bridges, which have no IPv4 address: "+strings.Join(bare, ", "),
+		actionNextHop)}
 }

@@ -27,8 +27,13 @@ const (
 
 const (
 	keyUserData      = "cloud-init.user-data"
+	keyVendorData    = "cloud-init.vendor-data"
 	keyNetworkConfig = "cloud-init.network-config"
 )
+
+// defaultUsers is vendor data that repeats cloud-init's default. If only the vendor data has
+// users, LXD serves the user data as it is. The agents in older node images depend on that.
+const defaultUsers = "#cloud-config\nusers: [default]\n"
 
 var (
 	idPattern    = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9-]{0,54}$`) // a valid host name with our prefix
@@ -55,8 +60,15 @@ func instanceOf(ctx context.Context, c *lxdapi.Client, s settings, spec hypervis
 		// After a power failure the controller decides which VMs start, and where.
 		"boot.autostart": "false",
 	}
+	p, err := readPlatform(ctx, c)
+	if err != nil {
+		return post, err
+	}
 	if len(spec.UserData) > 0 {
 		post.Config[keyUserData] = string(spec.UserData)
+	}
+	if spec.Node && p.has(extensionSSHKeys) {
+		post.Config[keyVendorData] = defaultUsers
 	}
 	for k, v := range spec.Tags {
 		post.Config[keyTag+k] = v
@@ -76,11 +88,10 @@ func instanceOf(ctx context.Context, c *lxdapi.Client, s settings, spec hypervis
 		root["size"] = byteSize(max(spec.Resources.Disk, least))
 		// Without LXD's agent, a guest can read its user data only from a NoCloud seed.
 		post.Devices["seed"] = map[string]string{"type": "disk", "source": "cloud-init:config"}
-		maps.Copy(post.Config, machineConfig(spec, s))
+		maps.Copy(post.Config, machineConfig(spec, s, p))
 	} else {
-		p, err := readPlatform(ctx, c)
-		if err != nil {
-			return post, err
+		if workloadOf(spec) == model.WorkloadPods && !p.runsPods(*pool) {
+			return post, model.Errorf(model.CodeUnsupported, "%s", p.whyNoPods(*pool)).WithAction(actionOldZFS)
 		}
 		if spec.Resources.Disk > 0 && hasSizeLimits(pool) {
 			root["size"] = byteSize(spec.Resources.Disk)

@@ -23,7 +23,8 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 			}
 			return start(ctx, d.api, inst)
 		})
-		if err == nil || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
+		_, explained := errors.AsType[*model.Error](err)
+		if explained || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
 			return err
 		}
 		log, logErr := readText(ctx, d.api, lxdapi.Path("instances", instanceName(id), "logs", logFile))

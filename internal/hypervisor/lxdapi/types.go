@@ -4,6 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -31,6 +33,20 @@ type Operation struct {
 	Err        string              `json:"err"`
 }
 
+// Concerns reports whether the operation works on the object with an API path. LXD 6.7 and later
+// name that object in the metadata, and may leave it out of the resources.
+func (op Operation) Concerns(path string) bool {
+	entity, _ := op.Metadata["entity_url"].(string)
+	urls := []string{entity}
+	for _, listed := range op.Resources {
+		urls = append(urls, listed...)
+	}
+	return slices.ContainsFunc(urls, func(url string) bool {
+		url, _, _ = strings.Cut(url, "?")
+		return url == path
+	})
+}
+
 // Server describes a daemon.
 type Server struct {
 	APIVersion    string      `json:"api_version"`
@@ -41,14 +57,19 @@ type Server struct {
 
 // Environment is where a daemon runs. Only trusted clients see it.
 type Environment struct {
-	Server                 string `json:"server"` // lxd or incus
-	ServerVersion          string `json:"server_version"`
-	ServerPID              int    `json:"server_pid"`
-	Driver                 string `json:"driver"` // such as "lxc | qemu"
-	KernelArchitecture     string `json:"kernel_architecture"`
-	KernelVersion          string `json:"kernel_version"`
-	CertificateFingerprint string `json:"certificate_fingerprint"`
+	Server                 string          `json:"server"` // lxd or incus
+	ServerVersion          string          `json:"server_version"`
+	ServerPID              int             `json:"server_pid"`
+	Driver                 string          `json:"driver"` // such as "lxc | qemu"
+	KernelArchitecture     string          `json:"kernel_architecture"`
+	KernelVersion          string          `json:"kernel_version"`
+	CertificateFingerprint string          `json:"certificate_fingerprint"`
+	ServerClustered        bool            `json:"server_clustered"`
+	StorageDrivers         []StorageDriver `json:"storage_supported_drivers"`
 }
+
+// StorageDriver is a type of storage pool that a host supports, such as zfs 2.2.2-0ubuntu9.
+type StorageDriver struct{ Name, Version string }
 
 // Warning is a problem that a daemon has found on its host.
 type Warning struct {
@@ -108,6 +129,11 @@ type NetworkState struct {
 		Address string `json:"address"`
 		Netmask string `json:"netmask"` // length of the prefix
 	} `json:"addresses"`
+}
+
+// Lease is an address on a managed network, from DHCP or from an instance's configuration.
+type Lease struct {
+	Address string `json:"address"`
 }
 
 // ACL has rules for the traffic that enters and leaves networks.
@@ -228,6 +254,8 @@ type TrustToken struct {
 	Addresses   []string  `json:"addresses"`
 	Secret      string    `json:"secret"`
 	ExpiresAt   time.Time `json:"expires_at"`
+	// Type is set if the token belongs to a pending identity of LXD.
+	Type string `json:"type,omitempty"`
 }
 
 // TrustTokenOf returns the token that an operation of class "token" holds.
@@ -246,7 +274,10 @@ func TrustTokenOf(op Operation) (TrustToken, error) {
 	if err != nil {
 		return TrustToken{}, fmt.Errorf("unexpected trust token: %w", err)
 	}
-	return TrustToken{issued.Request.Name, issued.Fingerprint, issued.Addresses, issued.Secret, issued.ExpiresAt}, nil
+	return TrustToken{
+		ClientName: issued.Request.Name, Fingerprint: issued.Fingerprint, Addresses: issued.Addresses,
+		Secret: issued.Secret, ExpiresAt: issued.ExpiresAt,
+	}, nil
 }
 
 // ParseTrustToken decodes a token, and reports whether the text is one.
