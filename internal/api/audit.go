@@ -28,6 +28,7 @@ var auditEntries = &noun[model.AuditEntry]{
 	description: description{tag: accessTag, kind: "audit-entry", path: "/v1/audit", notFound: model.CodeAuditEntryNotFound},
 	source:      stored(store.AuditEntries),
 	head:        func(v *model.AuditEntry) head { return headOf(&v.Meta) },
+	complete:    func(v *model.AuditEntry) { v.User = cmp.Or(v.User, v.AttemptedUser) },
 	filters: map[string]func(*model.AuditEntry) []string{
 		"user":      usersOf,
 		"operation": value(func(v *model.AuditEntry) string { return v.Operation }),
@@ -39,7 +40,7 @@ var auditEntries = &noun[model.AuditEntry]{
 // tried, and for the principal that this name would have in a directory.
 func usersOf(e *model.AuditEntry) []string {
 	if e.User != "" || e.Operation != "login" {
-		return []string{e.User}
+		return []string{cmp.Or(e.User, e.AttemptedUser)}
 	}
 	name := strings.ToLower(e.Detail)
 	if at := strings.LastIndexByte(name, '@'); at >= 0 {

@@ -32,10 +32,12 @@ func detailOf(body any) any {
 			Fingerprint        string   `json:"fingerprint,omitempty"`
 			CredentialsChanged bool     `json:"credentialsChanged,omitempty"`
 			MetadataKeys       []string `json:"metadataKeys,omitempty"`
-		}{b.TenantID, b.Fingerprint, b.Username != "" || b.Password != "", slices.Sorted(maps.Keys(b.Metadata))}
+			CPUOvercommit      *float64 `json:"cpuOvercommit,omitempty"`
+		}{b.TenantID, b.Fingerprint, b.Username != "" || b.Password != "", slices.Sorted(maps.Keys(b.Metadata)), b.CPUOvercommit}
 	case model.DeploymentUpdateSpec:
 		return model.DeploymentUpdateSpec{
 			PrometheusURL: ifSet(b.PrometheusURL, redactURL), Egress: redactEgress(b.Egress), SeparateTenants: b.SeparateTenants,
+			CPUOvercommit: b.CPUOvercommit,
 		}
 	case model.ClusterUpdateSpec:
 		return model.ClusterUpdateSpec{Egress: redactEgress(b.Egress)}

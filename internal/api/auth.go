@@ -101,6 +101,9 @@ func logIn(ctx context.Context, s *server, spec model.LoginSpec) (model.Token, e
 	}
 	token, err := s.Authenticator.Login(ctx, n.network(), spec)
 	n.caller, n.entry.TokenID = token.Subject, token.ID
+	if token.Subject == "" {
+		n.entry.AttemptedUser = clip(spec.Username)
+	}
 	undecided := errors.Is(err, model.ErrorOf(model.CodeLoginPending)) || errors.Is(err, model.ErrorOf(model.CodeTooManyRequests))
 	n.audited = !undecided && (!renewal || token.ID != "")
 	return token, err

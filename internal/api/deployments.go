@@ -24,6 +24,7 @@ var deployments = &noun[model.Deployment]{
 	head:        func(v *model.Deployment) head { return headOf(&v.Meta) },
 	complete: func(v *model.Deployment) {
 		orEmpty(&v.ImageDatastores)
+		v.EffectiveCPUOvercommit = model.OvercommitOf(v, nil)
 		configurations := make([]model.ClusterConfiguration, len(v.ClusterConfigurations))
 		for i, c := range v.ClusterConfigurations {
 			c.Kind = "clusterConfig"
@@ -58,8 +59,9 @@ func deploymentRoutes(s *server) {
 		inDeployment(s, func(ctx context.Context, names model.ResourceList[string]) (*model.Task, error) {
 			return s.Deployments.SetImageDatastores(ctx, names.Items)
 		}))
-	act(s, d.op("pauseSystem", "POST /v1/deployments/{id}/pause_system", "Pause the system: refuse all changes"), d, onDeployment(s, s.Deployments.PauseSystem))
-	act(s, whilePaused(d.op("pauseBackgroundTasks", "POST /v1/deployments/{id}/pause_background_tasks", "Stop deleting old tasks and removing orphans")), d,
+	act(s, d.op("pauseSystem", "POST /v1/deployments/{id}/pause_system", "Pause the system: refuse all changes, and pause the background tasks too"), d, onDeployment(s, s.Deployments.PauseSystem))
+	act(s, whilePaused(d.op("pauseBackgroundTasks", "POST /v1/deployments/{id}/pause_background_tasks",
+		"Stop cleanup, scheduled backups, automatic restores, autoscaling and the filling of warm pools")), d,
 		onDeployment(s, s.Deployments.PauseBackgroundTasks))
 	act(s, whilePaused(d.op("resumeSystem", "POST /v1/deployments/{id}/resume_system", "Resume a paused system")), d, onDeployment(s, s.Deployments.ResumeSystem))
 }

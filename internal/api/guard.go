@@ -103,7 +103,7 @@ func (s *server) refusePaused(rt route, r *http.Request) error {
 		return err
 	}
 	return model.Errorf(model.CodeSystemPaused, "the system is paused: it accepts no changes").
-		WithAction("an administrator can resume it with POST /v1/deployments/%s/resume_system", d.ID)
+		WithAction("ask an operator to run 'pleiad deployment resume'")
 }
 
 // setDeadlines sets the deadlines to read the rest of a request and to write the answer.

@@ -33,6 +33,11 @@ var hosts = &noun[model.Host]{
 	source:      stored(store.Hosts),
 	head:        func(v *model.Host) head { return headOf(&v.Meta) },
 	complete:    func(v *model.Host) { orEmpty(&v.UsageTags) },
+	relate: func(ctx context.Context, from objects, v *model.Host) error {
+		d, err := theDeployment(ctx, from)
+		v.EffectiveCPUOvercommit = model.OvercommitOf(d, v)
+		return err
+	},
 }
 
 func hostRoutes(s *server) {

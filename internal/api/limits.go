@@ -14,7 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/throttle"
 )
 
-// limits keep one caller from using up a replica's memory, CPU or store. docs/security.md lists them.
+// limits keep one caller from using up a replica's memory, CPU or store. docs/reference/limits.md lists them.
 type limits struct {
 	now func() time.Time
 

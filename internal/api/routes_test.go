@@ -32,6 +32,11 @@ var table = []struct {
 	{"GET /v1/openapi.json", anyone, "", ""},
 	{"GET /v1/openapi.yaml", anyone, "", ""},
 
+	{"GET /v1/setup", allUsers, "", ""},
+	{"POST /v1/setup", anyone, "", `{"token":"t","name":"ada","password":"p"}`},
+	{"POST /v1/setup/check", anyone, "", `{"token":"t"}`},
+	{"POST /v1/setup/links", admins, "", ""},
+
 	{"POST /v1/session", anyone, "", `{"username":"ada","password":"p"}`},
 	{"GET /v1/session", allUsers, "", ""},
 	{"DELETE /v1/session", allUsers, "", ""},

@@ -55,6 +55,11 @@ var rules = map[string]rule{
 	"GET /v1/system/seal-keys":         onSystem(policy.Administer),
 	"POST /v1/auth/rotate_signing_key": onSystem(policy.Administer),
 
+	"GET /v1/setup":        anyUser, // its handler shows only what the caller may know
+	"POST /v1/setup":       {audience: login},
+	"POST /v1/setup/check": {audience: login},
+	"POST /v1/setup/links": onSystem(policy.Administer),
+
 	"POST /v1/session":         {audience: login},
 	"GET /v1/session/start":    {audience: login},
 	"GET /v1/session/callback": {audience: login},

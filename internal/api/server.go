@@ -76,6 +76,7 @@ func newServer(cfg Config) *server {
 		s.locators[n.noun.describe().kind] = n.noun
 	}
 	systemRoutes(s)
+	setupRoutes(s)
 	authRoutes(s)
 	sessionRoutes(s)
 	kubeconfigRoutes(s)

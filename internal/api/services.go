@@ -6,7 +6,7 @@ import (
 	controlvms "github.com/pleiad/pleiad/internal/control/vms"
 )
 
-// nouns lists everything the API serves. See docs/adding-a-noun.md.
+// nouns lists everything the API serves. See docs/develop/adding-a-noun.md.
 var nouns = []entry{
 	{tenants, tenantRoutes},
 	{resourceTickets, resourceTicketRoutes},
@@ -67,6 +67,8 @@ type Services struct {
 	Accounts        Accounts
 	Monitoring      Monitoring
 	Authority       Authority
+	SetupLinks      SetupLinks
+	Prerequisites   Prerequisites
 }
 
 // ServicesOf returns the services of a controller.
@@ -102,5 +104,7 @@ func ServicesOf(c *control.Controller) Services {
 		Accounts:        c.Accounts,
 		Monitoring:      c.Monitoring,
 		Authority:       c.Authority,
+		SetupLinks:      c.Accounts,
+		Prerequisites:   c.Clusters,
 	}
 }

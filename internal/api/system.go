@@ -18,7 +18,7 @@ type Available struct{}
 
 func systemRoutes(s *server) {
 	read(s, operation("getAuth", "GET /v1/auth", systemTag, "Show how to authenticate"),
-		func(context.Context) (model.AuthInfo, error) { return s.authInfo(), nil })
+		func(context.Context) (model.AuthInfo, error) { return publicAuthInfo(s) })
 	read(s, operation("getAvailable", "GET /v1/available", systemTag, "Check that the API is available"),
 		func(context.Context) (Available, error) { return Available{}, nil })
 	read(s, operation("getInfo", "GET /v1/info", systemTag, "Show the version of the server"),

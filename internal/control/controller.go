@@ -179,7 +179,7 @@ func New(cfg Config) *Controller {
 	}
 	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
-	core.Backups = backupCore
+	core.Backups, imageReconciler.Types = backupCore, core
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 	monitor := &monitoring.Service{Base: base, Nodes: nodes}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
@@ -209,12 +209,12 @@ func New(cfg Config) *Controller {
 	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
 	return &Controller{
 		Tenancy:    tenancy,
-		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth},
+		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
 		Audit:      recorder,
 		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
-		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger},
+		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger, Types: core},
 		VMs:        vmService,
 		Disks:      diskService,
 		Volumes:    &volumes.Service{Base: base, Disks: diskService, VMs: vmService, Tenancy: tenancy},
@@ -241,7 +241,7 @@ func New(cfg Config) *Controller {
 // that it started has stopped.
 func (c *Controller) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.Replicas.Run} {
+	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.Accounts.Run, c.Replicas.Run} {
 		wg.Go(func() { run(ctx) })
 	}
 	wg.Wait()

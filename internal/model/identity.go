@@ -157,13 +157,15 @@ type Decision struct {
 // AuditEntry records a request that changes something or hands out credentials.
 type AuditEntry struct {
 	Meta
-	User      string `json:"user" doc:"Principal of the caller. Empty if a login failed."`
-	TokenID   string `json:"tokenId,omitempty"`
-	Source    string `json:"source,omitempty" doc:"IP address that the request came from."`
-	Replica   string `json:"replica"`
-	RequestID string `json:"requestId,omitempty"`
-	Operation string `json:"operation" example:"deleteCluster"`
-	Object    Entity `json:"object,omitzero"`
+	User string `json:"user" doc:"Principal of the caller. If a login failed, the name that was tried."`
+	// AttemptedUser is stored instead of User, so that strangers cannot use up a user's share of the log.
+	AttemptedUser string `json:"attemptedUser,omitempty" doc:"Name that a caller claimed without proving it."`
+	TokenID       string `json:"tokenId,omitempty"`
+	Source        string `json:"source,omitempty" doc:"IP address that the request came from."`
+	Replica       string `json:"replica"`
+	RequestID     string `json:"requestId,omitempty"`
+	Operation     string `json:"operation" example:"deleteCluster"`
+	Object        Entity `json:"object,omitzero"`
 	// ObjectName keeps the entry readable after the object is gone.
 	ObjectName string `json:"objectName,omitempty"`
 	Detail     string `json:"detail,omitempty" doc:"The roles, token or login name concerned."`

@@ -57,7 +57,7 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	if n.Resources.Memory > largest.Memory {
 		return lackMemory, candidate{}
 	}
-	if n.Resources.MilliCPU > largest.MilliCPU {
+	if n.Resources.MilliCPU > max(largest.MilliCPU, 0) { // a disk fits on a host whose CPUs are overbooked
 		return lackCPU, candidate{}
 	}
 	store, storeShare := at.datastore(n, e)

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -68,7 +69,8 @@ func (f *Fleet) Set(h Host) {
 			f.shared[s.SharedID] = s.Used
 		}
 	}
-	e.milliCPU = int64(float64(h.Capacity.MilliCPU) * f.policy.CPUOvercommit)
+	h.CPUOvercommit = cmp.Or(h.CPUOvercommit, f.policy.CPUOvercommit)
+	e.milliCPU = h.VirtualMilliCPU()
 }
 
 // zoneNamed returns the zone and creates it if necessary.

@@ -18,6 +18,8 @@ type tally struct {
 	limits []string // without duplicates
 	// The largest free amounts among the hosts that do not have enough.
 	memory, milliCPU, disk int64
+	// overbooked is set if a higher CPU overcommitment would help.
+	overbooked bool
 }
 
 // refuse explains why no host can take the node. It uses the filter that made the decision,
@@ -34,6 +36,7 @@ func (at *attempt) refuse(n *Node, hosts []*entry) *model.Error {
 			t.memory = max(t.memory, e.Cap(at.free(e)).Memory)
 		case lackCPU:
 			t.milliCPU = max(t.milliCPU, e.Cap(at.free(e)).MilliCPU)
+			t.overbooked = t.overbooked || e.Cap(n.Resources).MilliCPU == n.Resources.MilliCPU
 		case lackStorage:
 			for i := range e.Datastores {
 				if n.allows(e.Datastores[i]) {
@@ -93,6 +96,9 @@ var names = [reasons]string{
 
 func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	code, action := verdict(t)
+	if t.overbooked {
+		action += "; or raise the CPU overcommitment with 'pleiad deployment update --cpu-overcommit N', or with 'pleiad host update' for one host"
+	}
 	err := model.Errorf(code, "there is no host for node %s (%s)", n.Name, size(n.Resources)).WithAction("%s", action)
 	err.With("node", n.Name).With("hosts", strconv.Itoa(hosts))
 	if hosts == 0 {

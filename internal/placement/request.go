@@ -108,6 +108,8 @@ type Host struct {
 	// Storage is counted by datastore, so Capacity.Disk is ignored.
 	Capacity, Used model.Capacity
 	Datastores     []Datastore
+	// CPUOvercommit replaces that of the policy, unless it is 0.
+	CPUOvercommit float64
 	// MaxVMs is the number of VMs that the host's kernel limits allow, or 0 if unlimited.
 	// Limit names the kernel limit for messages, e.g. "fs.inotify.max_user_instances 128".
 	MaxVMs int
@@ -125,6 +127,9 @@ type Host struct {
 	// that kernel too.
 	SharedKernel, RunsServer bool
 }
+
+// VirtualMilliCPU returns the CPU that VMs can reserve on the host, or 0 without CPUOvercommit.
+func (h *Host) VirtualMilliCPU() int64 { return int64(float64(h.Capacity.MilliCPU) * h.CPUOvercommit) }
 
 // Cap reduces CPUs and memory to what a single VM can have on the host.
 func (h *Host) Cap(c model.Capacity) model.Capacity {
@@ -159,4 +164,4 @@ type Policy struct {
 
 // DefaultPolicy overcommits CPU by a factor of 4, because cluster nodes are idle most of
 // the time, and sharing a CPU, unlike memory, does not make anything fail.
-var DefaultPolicy = Policy{CPUOvercommit: 4, ImagePrice: 0.1}
+var DefaultPolicy = Policy{CPUOvercommit: model.DefaultCPUOvercommit, ImagePrice: 0.1}

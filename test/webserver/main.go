@@ -31,6 +31,7 @@ var (
 	listen   = flag.String("listen", "127.0.0.1:0", "`ADDRESS` to serve HTTPS on")
 	page     = flag.String("page", "web/dist", "`DIRECTORY` of the built page; it is read for each request")
 	demo     = flag.Bool("demo", false, "add some clusters, VMs, disks, an orphan and a day of usage")
+	empty    = flag.Bool("empty", false, "start a new installation, without users, hosts or images")
 	clusters = flag.Int("clusters", 0, "`NUMBER` of further clusters with ten nodes each, in acme/web")
 	step     = flag.Duration("step", 20*time.Millisecond, "`TIME` that a node takes for each step")
 )
@@ -61,6 +62,9 @@ func run() error {
 	if err := os.WriteFile(providers, []byte(sso.Config), 0o600); err != nil {
 		return err
 	}
+	if *empty {
+		providers = ""
+	}
 	w := newWorld()
 	defer w.fleet.Close()
 
@@ -68,7 +72,7 @@ func run() error {
 	g.Go(func() error {
 		return server.Run(ctx, server.Options{
 			DataDir: dir, Listen: *listen, Advertise: []string{"127.0.0.1"}, UnsafeNoFsync: true, DrainTimeout: time.Second,
-			Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": w.fleet},
+			Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": connector{w.fleet}},
 			IdentityProviders: providers, Page: os.DirFS(*page), Version: "dev",
 			Logger:  slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 			Started: func(c *control.Controller) { w.Controller = c },
@@ -80,20 +84,30 @@ func run() error {
 
 // announce fills the server, and then says how to use it.
 func announce(ctx context.Context, w *world, dir, address string) error {
-	if err := fill(ctx, w); err != nil {
-		return err
-	}
-	w.filled.Store(true)
 	token, err := os.ReadFile(filepath.Join(dir, "admin.token"))
 	if err != nil {
 		return err
 	}
 	roles := map[string]any{}
-	for _, u := range users {
-		roles[u.name] = u.role
+	greeting := map[string]any{"url": "https://" + address, "token": strings.TrimSpace(string(token)), "password": idptest.Password, "users": roles}
+	if *empty {
+		link, err := w.Accounts.NewSetupLink(ctx)
+		if err != nil {
+			return err
+		}
+		greeting["setupLink"] = "https://" + address + "/setup#" + link.Token
+	} else {
+		if err := fill(ctx, w); err != nil {
+			return err
+		}
+		for _, u := range users {
+			roles[u.name] = u.role
+		}
+		greeting["oidc"] = map[string]string{"provider": "sso", "username": "ada@example.com"}
 	}
-	return json.NewEncoder(os.Stdout).Encode(map[string]any{
-		"url": "https://" + address, "token": strings.TrimSpace(string(token)), "password": idptest.Password, "users": roles,
-		"oidc": map[string]string{"provider": "sso", "username": "ada@example.com"},
-	})
+	w.filled.Store(true)
+	if err := offerSpares(w, dir, greeting); err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(greeting)
 }

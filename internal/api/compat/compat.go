@@ -75,5 +75,5 @@ func (e endpoint) refuse() *model.Error {
 	if code == "" {
 		code = model.CodeInvalidOperation
 	}
-	return model.Errorf(code, "%s", e.refusal).WithAction("see docs/photon-compatibility.md for alternatives")
+	return model.Errorf(code, "%s", e.refusal).WithAction("see docs/reference/photon-compatibility.md for alternatives")
 }

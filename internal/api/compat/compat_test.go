@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/api/compat"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/photon-compatibility.md")
+var update = flag.Bool("update", false, "rewrite docs/reference/photon-compatibility.md")
 
 type row = compat.Row
 
@@ -45,7 +45,7 @@ func contracts(t testing.TB) []contract {
 }
 
 // TestCompat sends a request for every documented endpoint of Photon to a complete server,
-// and checks that docs/photon-compatibility.md matches the answers.
+// and checks that docs/reference/photon-compatibility.md matches the answers.
 func TestCompat(t *testing.T) {
 	w := newWorld(t)
 	w.createAll()

@@ -14,5 +14,5 @@
 // endpoints of 1.2.1 that are identical to Pleiad's.
 //
 // The tests send every request in the table to a complete server, and generate
-// docs/photon-compatibility.md from the results.
+// docs/reference/photon-compatibility.md from the results.
 package compat

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// document collects the content of docs/photon-compatibility.md.
+// document collects the content of docs/reference/photon-compatibility.md.
 type document struct {
 	// Rows of tables.
 	answers      []string // fields of answers of 1.1.1
@@ -77,7 +77,7 @@ func (d *document) text() string {
 // check compares the document with the file, or updates the file.
 func (d *document) check(t *testing.T) {
 	t.Helper()
-	name := filepath.Join("..", "..", "..", "docs", "photon-compatibility.md")
+	name := filepath.Join("..", "..", "..", "docs", "reference", "photon-compatibility.md")
 	if *update {
 		if err := os.WriteFile(name, []byte(d.text()), 0o644); err != nil {
 			t.Fatal(err)
@@ -86,7 +86,7 @@ func (d *document) check(t *testing.T) {
 	}
 	current, err := os.ReadFile(name)
 	if err != nil || string(current) != d.text() {
-		t.Errorf("docs/photon-compatibility.md is outdated (%v): run "+
+		t.Errorf("docs/reference/photon-compatibility.md is outdated (%v): run "+
 			"\"go test ./internal/api/compat -run Compat -update\" and check git diff", err)
 	}
 }

@@ -44,7 +44,7 @@ type endpoint struct {
 // Reasons for refusals.
 const (
 	noNSX       = "Pleiad does not manage NSX: subnets use the networks of the hosts"
-	noMigration = "Pleiad needs no migration: the servers share one store and are upgraded one by one"
+	noMigration = "Pleiad needs no migration: the servers share one store. To upgrade, stop all servers and start the new version"
 	noDeploy    = "the deployment is the server itself, so the API cannot create or remove it"
 	noRouters   = "Pleiad has no routers: subnets use the networks of the hosts and their routing"
 	noFloating  = "Pleiad has no floating IPs for VMs: use the addresses that a VM has in its subnets"
@@ -271,12 +271,12 @@ const (
 	groupRoles       = "The groups are administrators of the deployment, owners of a tenant, or contributors to a project."
 	lightwave        = "Names this server, which also serves Lightwave's /afd/vecs/ssl and /openidconnect/token."
 	noManagement     = "Always empty, since Pleiad has no management VMs."
-	imageFiles       = "Accepts OVAs and stream-optimized VMDKs, which run on vSphere hosts, and the other formats in [images.md](images.md). An invalid OVA or VMDK is refused as UnsupportedImageFileType. The settings of an image stay empty."
+	imageFiles       = "Accepts OVAs and stream-optimized VMDKs, which run on vSphere hosts, and the other formats in [Images](../hosts/images.md). An invalid OVA or VMDK is refused as UnsupportedImageFileType. The settings of an image stay empty."
 	storedDatastores = "The names are stored and shown, but have no effect: the server keeps the images and copies them to the datastores of the VMs."
 	tenantQuota      = "The quota of a tenant is its resource ticket with the name quota. Projects use it unless they name another ticket."
 	deleteHost       = "Also deletes a READY host if it has no VMs."
 	namedOnce        = "Names must be unique, since commands accept names instead of ids. They have at most 63 characters."
 	noPassword       = "The answer never contains the password."
 	noVirtual        = "Always empty, since there are no virtual subnets."
-	pausedBackground = "The controller deletes no old tasks and removes no orphans until the system is resumed."
+	pausedBackground = "Until the system is resumed, the controller deletes no old tasks, removes no orphans, takes no scheduled backups of clusters, restores no lost control planes, does not autoscale, and does not fill warm pools."
 )

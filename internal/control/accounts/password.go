@@ -55,9 +55,18 @@ func (h hasher) derive(ctx context.Context, password string, p model.PasswordHas
 	}
 }
 
-func wrongPassword() error {
-	return model.Errorf(model.CodeLoginFailed, "the user name or the password is wrong").
-		WithAction("try again; users of a directory log in as NAME@PROVIDER")
+// wrongPassword refuses a login. Its advice depends on the installation, and never on the user.
+func (a *Authenticator) wrongPassword() error {
+	providers := a.providers.Current()
+	if users, err := store.Users.Count(a.Store, store.Query{}); err == nil && users == 0 && len(providers.List()) == 0 {
+		return model.Errorf(model.CodeLoginFailed, "this server has no users yet").
+			WithAction("open the setup link that the server printed when it started, or run 'pleiad setup' on its machine")
+	}
+	e := model.Errorf(model.CodeLoginFailed, "the user name or the password is wrong")
+	if len(providers.LDAP) > 0 {
+		return e.WithAction("try again; users of a directory log in as NAME@PROVIDER")
+	}
+	return e.WithAction("try again, or ask an administrator for a new password")
 }
 
 // guess runs a password check unless there were too many. A single address reaches its own
@@ -88,7 +97,7 @@ func (a *Authenticator) checkPassword(ctx context.Context, name, password, sourc
 	return u, a.guess(name, source, func() error {
 		key, err := a.hasher.derive(ctx, password, u.Password)
 		if err == nil && subtle.ConstantTimeCompare(key, u.Password.Key) != 1 {
-			return wrongPassword()
+			return a.wrongPassword()
 		}
 		return err
 	})

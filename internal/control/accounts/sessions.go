@@ -83,7 +83,7 @@ func (a *Authenticator) loginToDirectory(ctx context.Context, directory *idp.LDA
 	err := a.guess(name+"@"+provider, source, func() (err error) {
 		if id, err = directory.Login(ctx, name, password); errors.Is(err, idp.ErrRefused) {
 			a.Log.Info("login refused", "provider", provider, "cause", err)
-			return wrongPassword() // the cause would reveal which users exist
+			return a.wrongPassword() // the cause would reveal which users exist
 		}
 		return a.providerError(provider, err)
 	})
@@ -131,7 +131,7 @@ func (a *Authenticator) startSession(ctx context.Context, r *model.TokenRecord, 
 		tx.Frees()
 		if local != nil { // the password may have been changed while it was being checked
 			if u, err := store.Users.Get(tx, local.ID); err != nil || u.Disabled || !bytes.Equal(u.Password.Salt, local.Password.Salt) {
-				return wrongPassword()
+				return a.wrongPassword()
 			}
 		}
 		return store.Tokens.Put(tx, r)

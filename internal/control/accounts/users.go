@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
@@ -17,6 +18,7 @@ type Service struct {
 	tasks.Writer
 	Tenancy *tenancy.Service
 	Auth    *Authenticator
+	Audit   *audit.Recorder
 }
 
 // CreateUser creates a local user, and revokes the tokens that were issued for the name before.

@@ -111,7 +111,7 @@ func (w *watch) take() (b Batch) {
 }
 
 func (w *watch) start() {
-	follow(w, store.Deployments, "deployment", roles(policy.SystemScope))
+	follow(w, store.Deployments, "deployment", roles(policy.SystemScope), overcommit)
 	follow(w, store.Tenants, "tenant", roles(policy.TenantScope))
 	follow(w, store.ResourceTickets, "resource-ticket", shownIn("tenant", func(t *model.ResourceTicket) string { return t.TenantID }))
 	follow(w, store.Projects, "project", roles(policy.ProjectScope),
@@ -169,4 +169,9 @@ func roles[T any](scope func(*T) policy.Scope) effect[T] {
 	return func(b *Batch, e store.Event[T]) {
 		b.All = b.All || !reflect.DeepEqual(scope(cmp.Or(e.Old, none)).Bindings, scope(cmp.Or(e.New, none)).Bindings)
 	}
+}
+
+// overcommit is the effect of the deployment's CPU overcommitment, which is shown with each host.
+func overcommit(b *Batch, e store.Event[model.Deployment]) {
+	b.All = b.All || model.OvercommitOf(e.Old, nil) != model.OvercommitOf(e.New, nil)
 }

@@ -3,12 +3,12 @@ package clusters
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/tasks"
-	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -23,22 +23,16 @@ func (s *Service) EnableClusterType(ctx context.Context, spec model.ClusterConfi
 		if err != nil {
 			return err
 		}
-		for _, f := range k.Flavors() {
-			if _, err := store.Flavors.Find(tx, "name", store.Key(f.Kind, f.Name)); err == nil {
-				continue
-			} else if !errors.Is(err, store.ErrNotFound) {
-				return err
-			}
-			if err := store.Flavors.Put(tx, tenancy.NewFlavor(f, s.Now())); err != nil {
-				return err
-			}
+		if err := s.addFlavors(tx, k, false); err != nil {
+			return err
 		}
+		dep.DisabledClusterTypes = slices.DeleteFunc(dep.DisabledClusterTypes, func(t model.ClusterType) bool { return t == k.Type() })
 		for i, conf := range dep.ClusterConfigurations {
-			if conf.Type == k.Type() && conf.ImageID == img.ID {
+			if conf.Type == k.Type() && conf.ImageID == img.ID && !conf.Automatic {
 				return model.Errorf(model.CodeClusterTypeAlreadyEnabled, "cluster type %s is already enabled with this image", k.Type()).
 					With("type", string(k.Type()))
 			} else if conf.Type == k.Type() {
-				dep.ClusterConfigurations[i].ImageID = img.ID // for new clusters only
+				dep.ClusterConfigurations[i].ImageID, dep.ClusterConfigurations[i].Automatic = img.ID, false // for new clusters only
 				return nil
 			}
 		}
@@ -61,7 +55,7 @@ func (s *Service) DisableClusterType(ctx context.Context, spec model.ClusterConf
 		if len(kept) == len(dep.ClusterConfigurations) {
 			return notEnabled(k.Type())
 		}
-		dep.ClusterConfigurations = kept
+		dep.ClusterConfigurations, dep.DisabledClusterTypes = kept, append(dep.DisabledClusterTypes, k.Type())
 		return nil
 	})
 }
@@ -87,7 +81,7 @@ func (s *Service) configure(ctx context.Context, operation, clusterType string, 
 
 func notEnabled(t model.ClusterType) error {
 	return model.Errorf(model.CodeClusterTypeNotConfigured, "cluster type %s is not enabled", t).
-		With("type", string(t)).WithAction("ask an operator to enable it with 'deployment enable-cluster-type'")
+		With("type", string(t)).WithAction("ask an operator to enable it with 'pleiad deployment enable-cluster-type'")
 }
 
 // nodeImage returns an image after checking that it is a usable node image for the cluster type.
@@ -121,7 +115,9 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 		return nil, err
 	}
 	r := &request{Core: s.Core, project: p}
-	if err := r.plan(spec); err != nil {
+	if err := r.plan(spec); len(r.absent) > 0 {
+		return nil, r.refuseIncomplete(ctx)
+	} else if err != nil {
 		return nil, err
 	}
 	if err := r.check(ctx); err != nil {

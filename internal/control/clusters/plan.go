@@ -45,13 +45,14 @@ func checkProperties(properties map[string]string) error {
 // Plan returns the cluster that a spec describes. It reserves and stores nothing.
 func (c *Core) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Cluster, error) {
 	r := &request{Core: c, project: p}
-	if err := r.plan(spec); err != nil {
-		return nil, err
+	if err := r.plan(spec); err != nil || len(r.absent) > 0 {
+		return nil, cmp.Or(r.absent.err(), err)
 	}
 	return r.cluster, r.sumCosts().err()
 }
 
-// plan validates a spec and builds the new cluster and its nodes from it.
+// plan validates a spec and builds the new cluster and its nodes from it. If the cluster type or
+// a subnet is missing, it gets as far as it can, and the caller must check r.absent.
 func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return err
@@ -64,7 +65,10 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 			return err
 		}
 	}
-	if r.image, err = r.chooseImage(spec); err != nil {
+	if r.image, err = r.chooseImage(spec); errors.Is(err, model.ErrorOf(model.CodeClusterTypeNotConfigured)) {
+		r.without(model.SetupClusterType, err)
+		r.image = &model.Image{Node: &model.NodeImage{}}
+	} else if err != nil {
 		return err
 	}
 	cl := &model.Cluster{
@@ -116,6 +120,29 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	}
 	cl.Pools = []model.Pool{{Name: "workers", NodeGroup: model.NodeGroup{
 		Count: cl.WorkerCount, Flavor: cmp.Or(spec.WorkerFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}}}
+	if err := r.listNodes(spec); err != nil {
+		return err
+	}
+	if err := r.chooseSubnet(spec.SubnetID); err != nil || !r.hasRange() {
+		return err
+	}
+	cl.AdditionalSubnetIDs = spec.AdditionalSubnetIDs
+	if err := r.findAdditional(); err != nil {
+		return err
+	}
+	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)])
+	return r.chooseEndpoint(endpoint, spec.EndpointInRange)
+}
+
+// listNodes lets the kind complete and validate the cluster, and list its nodes.
+func (r *request) listNodes(spec model.ClusterCreateSpec) (err error) {
+	cl := r.cluster
+	if r.image.ID == "" { // a kind validates against an image, so the nodes are only an estimate
+		if r.kind.Default(cl); cl.ControlPlane.Count <= model.MaxWorkers {
+			r.nodes = r.kind.Nodes(cl)
+		}
+		return nil
+	}
 	if spec.BackupID != "" {
 		if err := r.Backups.CopySettings(cl, r.image.Node, &spec); err != nil {
 			return err
@@ -129,16 +156,11 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 		return err
 	}
 	r.nodes = r.kind.Nodes(cl)
-	if err := r.chooseSubnet(spec.SubnetID); err != nil {
-		return err
-	}
-	cl.AdditionalSubnetIDs = spec.AdditionalSubnetIDs
-	if err := r.findAdditional(); err != nil {
-		return err
-	}
-	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)])
-	return r.chooseEndpoint(endpoint, spec.EndpointInRange)
+	return nil
 }
+
+// hasRange reports whether the request has a subnet with addresses for its nodes.
+func (r *request) hasRange() bool { return r.subnet != nil && r.subnet.CIDR != "" }
 
 // chooseImage returns the image that was requested, one of the requested version, or the one
 // that the cluster type is enabled with.
@@ -227,13 +249,17 @@ func (r *request) chooseSubnet(id string) (err error) {
 	if id != "" {
 		r.subnet, err = subnets.Lookup(r.Store, r.project, id)
 	} else {
-		r.subnet, err = subnets.Default(r.Store, r.project, "vmNetworkId")
+		r.subnet, err = subnets.Default(r.Store, r.project)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		r.cluster.SubnetID, err = r.subnet.ID, checkRanges(r.cluster, r.subnet)
 	}
-	r.cluster.SubnetID = r.subnet.ID
-	return checkRanges(r.cluster, r.subnet)
+	noDefault := id == "" && errors.Is(err, model.ErrorOf(model.CodeNetworkNotFound))
+	if noDefault || r.subnet != nil && !r.hasRange() {
+		r.without(model.SetupSubnet, err)
+		return nil
+	}
+	return err
 }
 
 // findAdditional looks up and validates the cluster's additional subnets.
@@ -264,7 +290,7 @@ func (r *request) findAdditional() error {
 func checkRanges(cl *model.Cluster, s *model.Subnet) error {
 	if s.CIDR == "" {
 		return model.Errorf(model.CodeInvalidNetworkConfig, "subnet %s has no range of addresses, which cluster nodes need", s.Name).
-			WithAction("set one with 'pleiad subnet update %s --cidr CIDR', or name another subnet", s.Name)
+			WithAction("choose another subnet, or ask an operator to run 'pleiad subnet update %s --cidr CIDR'", s.Name)
 	}
 	ranges := []struct{ field, cidr string }{
 		{"the subnet's privateIpCidr", s.CIDR}, {"podCidr", cl.PodCIDR}, {"serviceCidr", cl.ServiceCIDR},

@@ -18,13 +18,22 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	if err := r.plan(spec); err != nil {
 		return p, err
 	}
-	missing := r.sumCosts()
+	missing, err := r.prerequisites(ctx)
+	if err != nil {
+		return p, err
+	}
+	hasHost := len(missing) == 0 || model.AsError(missing[0]).Data["step"] != model.SetupHost
+	unpriced := r.sumCosts()
+	missing = append(missing, unpriced...)
 	_, ofAddOns := addons.Needs(r.image.Node, r.cluster)
 	if r.cost, err = r.cost.Add(ofAddOns); err != nil {
 		return p, err
 	}
-	if len(missing) == 0 {
-		missing = shortages{ledger.CheckQuota(r.project, r.cost), r.Ledger.CheckCapacity(ctx, r.placement())}
+	if len(unpriced) == 0 {
+		missing = append(missing, ledger.CheckQuota(r.project, r.cost))
+	}
+	if len(unpriced) == 0 && hasHost {
+		missing = append(missing, r.Ledger.CheckCapacity(ctx, r.placement()))
 	}
 	missing = append(missing, r.checkAddresses())
 	for _, address := range r.given {
@@ -33,7 +42,7 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	if _, err := store.Clusters.Find(s.Store, "name", store.Key(projectID, spec.Name)); err == nil {
 		missing = append(missing, model.Errorf(model.CodeNameTaken, "the project already has a cluster named %s", spec.Name).WithAction("choose another name"))
 	}
-	p = model.ClusterPreview{Cluster: *r.cluster, Cost: r.cost.Lines(), Shortages: []model.Error{}}
+	p = model.ClusterPreview{Cluster: *r.cluster, Cost: r.cost.Lines(), Nodes: []model.NodePreview{}, Shortages: []model.Error{}}
 	p.Cluster.ID, p.Cluster.CreatedTime = "", 0
 	for _, err := range missing {
 		if err != nil {

@@ -35,6 +35,7 @@ type request struct {
 	flavors    map[string]*model.Flavor // by kind and name
 	costs      []quota.Set              // cost per node
 	cost       quota.Set                // total cost
+	absent     shortages                // what operators must provide first; see without
 }
 
 // check returns one error that lists every unmet requirement, so that the user can fix them all
@@ -127,6 +128,9 @@ func (s shortages) err() error {
 
 // checkAddresses returns an error if a subnet has too few free addresses.
 func (r *request) checkAddresses() error {
+	if !r.hasRange() {
+		return nil
+	}
 	needed := len(r.nodes)
 	for _, s := range r.additional {
 		if err := r.Ledger.CheckAddresses(s, needed); err != nil {
@@ -155,7 +159,9 @@ func (r *request) sumCosts() (errs shortages) {
 		if !known {
 			var err error
 			if f, err = tenancy.FlavorNamed(r.Store, flavorKind, name, field); err != nil {
-				errs.add(err)
+				if f = r.flavorAbsent(flavorKind, name); f == nil {
+					errs.add(err)
+				}
 			}
 			r.flavors[at] = f // nil if it does not exist, so that it is reported once
 		}
@@ -198,9 +204,12 @@ func (r *request) placement() placement.Request {
 			resources.Disk = int64(r.cluster.NodeDiskGB()) << 30
 		}
 		node := placement.Node{
-			Name: n.Name, Resources: resources, Networks: [][]string{r.subnet.PortGroups.Names},
+			Name: n.Name, Resources: resources,
 			Image: placement.Image{ID: r.image.ID, Architecture: r.image.Node.Architecture, Formats: r.image.Formats},
 			Tags:  []string{model.UsageCloud},
+		}
+		if r.subnet != nil {
+			node.Networks = [][]string{r.subnet.PortGroups.Names}
 		}
 		for _, s := range r.additional {
 			node.Networks = append(node.Networks, s.PortGroups.Names)

@@ -22,8 +22,8 @@ type Service struct {
 	tasks.Writer
 }
 
-// PauseSystem makes the API refuse changes. Tasks that are running continue, and clusters
-// are still repaired.
+// PauseSystem makes the API refuse changes, and stops what PauseBackgroundTasks stops. Tasks that
+// are running continue, and lost nodes are still replaced.
 func (s *Service) PauseSystem(ctx context.Context) (*model.Task, error) {
 	return s.change(ctx, "PAUSE_SYSTEM", func(d *model.Deployment) error {
 		d.State = model.StatePaused
@@ -31,7 +31,7 @@ func (s *Service) PauseSystem(ctx context.Context) (*model.Task, error) {
 	})
 }
 
-// PauseBackgroundTasks stops pruning tasks and removing orphans.
+// PauseBackgroundTasks stops the work that BackgroundPaused lists.
 func (s *Service) PauseBackgroundTasks(ctx context.Context) (*model.Task, error) {
 	return s.change(ctx, "PAUSE_BACKGROUND_TASKS", func(d *model.Deployment) error {
 		if d.State != model.StatePaused { // a full pause already covers background tasks
@@ -49,8 +49,9 @@ func (s *Service) ResumeSystem(ctx context.Context) (*model.Task, error) {
 	})
 }
 
-// BackgroundPaused reports whether the system is paused in either way: old tasks are not
-// pruned then, and orphans are not removed.
+// BackgroundPaused reports whether the system is paused in either way. That stops the pruning of
+// tasks, the removal of orphans, scheduled backups, automatic restores, autoscaling, and the
+// filling of warm pools.
 func BackgroundPaused(r store.Reader) (bool, error) {
 	d, err := store.Deployments.Get(r, ID)
 	if err != nil {
@@ -74,6 +75,12 @@ func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpd
 		}
 		if spec.SeparateTenants != nil {
 			d.SeparateTenants = *spec.SeparateTenants
+		}
+		if spec.CPUOvercommit != nil {
+			d.CPUOvercommit = *spec.CPUOvercommit
+			if err := model.ValidateCPUOvercommit(d.CPUOvercommit); err != nil {
+				return err
+			}
 		}
 		d.Egress, err = spec.Egress.Of(d.Egress)
 		return err

@@ -71,7 +71,7 @@ func (s *Service) examine(ctx context.Context, h model.Host, l login) (report, e
 	r.examineTenants(s.Store, &h)
 	r.addError("registration", model.SeverityWarning, checkUnique(s.Store, &h))
 	s.examineDatastores(&r, &h)
-	err = errors.Join(s.examineSubnets(&r, &h), s.examineImages(&r, &h))
+	err = errors.Join(s.examineSubnets(&r, &h), s.examineImages(&r, &h), s.offer(&r, &h))
 	return r, err
 }
 

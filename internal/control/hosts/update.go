@@ -20,6 +20,14 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 	if err != nil {
 		return nil, err
 	}
+	if spec.CPUOvercommit != nil {
+		if err := model.ValidateCPUOvercommit(*spec.CPUOvercommit); err != nil {
+			return nil, err
+		}
+	}
+	if onlyOvercommit(spec) {
+		return task, s.setOvercommit(ctx, task, *spec.CPUOvercommit)
+	}
 	after := before
 	after.Username, after.Password = cmp.Or(spec.Username, before.Username), cmp.Or(spec.Password, before.Password)
 	after.Fingerprint = cmp.Or(normalizeFingerprint(spec.Fingerprint), before.Fingerprint)
@@ -53,6 +61,9 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 			if err := cmp.Or(checkTenant(tx, *spec.TenantID), ledger.Dedicate(tx, h, *spec.TenantID)); err != nil {
 				return err
 			}
+		}
+		if spec.CPUOvercommit != nil {
+			h.CPUOvercommit = *spec.CPUOvercommit
 		}
 		h.Username, h.Fingerprint, h.PresentedFingerprint = after.Username, after.Fingerprint, ""
 		// Marking the host reachable wakes everything that waits for it.

@@ -36,6 +36,9 @@ func (s *Service) newHost(spec model.HostCreateSpec) (*model.Host, error) {
 	if err := checkSpelling(driver.Settings, spec.Metadata); err != nil {
 		return nil, err
 	}
+	if err := model.ValidateCPUOvercommit(spec.CPUOvercommit); err != nil {
+		return nil, err
+	}
 	if spec.Name != "" {
 		if err := model.ValidateName("name", spec.Name); err != nil {
 			return nil, err
@@ -50,6 +53,7 @@ func (s *Service) newHost(spec model.HostCreateSpec) (*model.Host, error) {
 		Meta: s.NewMeta("host", spec.Name), Address: spec.Address, Driver: spec.Driver, Username: spec.Username,
 		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata, TenantID: spec.TenantID,
 		Fingerprint: normalizeFingerprint(spec.Fingerprint), State: model.HostCreating, Scope: scopeOf(driver.Settings, spec.Metadata),
+		CPUOvercommit: spec.CPUOvercommit,
 	}, nil
 }
 

@@ -111,7 +111,7 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 			return err
 		}
 		for _, conf := range dep.ClusterConfigurations {
-			if conf.ImageID == id {
+			if conf.ImageID == id && !conf.Automatic {
 				return model.Errorf(model.CodeInvalidImageState, "cluster type %s is enabled with image %s", conf.Type, img.Name).
 					With("id", id).WithAction("disable the cluster type first")
 			}
@@ -126,6 +126,9 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 			return tasks.NotEmpty("image", img.Meta, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
 		}
 		img.State = model.StatePendingDelete
+		if err := s.Types.ImageChanged(tx, img); err != nil {
+			return err
+		}
 		err = s.ChangeOpen(tx, id, opCreate, func(t *model.Task) {
 			tasks.Fail(t, stepReplicate, model.Errorf(model.CodeConcurrentTask, "the image is being deleted").With("task", task.ID), s.Now())
 		})

@@ -18,7 +18,6 @@ import (
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
@@ -91,7 +90,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 			continue
 		case img.IsOn(h.ID):
 			have++
-		case img.ReplicationType != "EAGER" || !r.canRun(h, img):
+		case img.ReplicationType != "EAGER" || !ledger.Runs(r.Connectors, h, img):
 			continue
 		case img.ProjectID != "": // a tenant's data goes only to the hosts of its VMs
 			continue
@@ -105,15 +104,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return 0, ctx.Err() // the server is stopping; the next owner continues
 	}
 	return 0, errors.Join(failed, r.recordProgress(ctx, w, id, have, want, failed))
-}
-
-// canRun reports whether a host supports an image's architecture and one of its formats.
-func (r *Reconciler) canRun(h *model.Host, img *model.Image) bool {
-	needs := placement.Image{Formats: img.Formats}
-	if img.Node != nil {
-		needs.Architecture = img.Node.Architecture
-	}
-	return needs.RunsOn(h.Facts.Architecture, ledger.ImageFormats(r.Connectors, h))
 }
 
 // copyToAll copies an image to hosts, a few at a time, trying each once. It returns the number
@@ -191,7 +181,12 @@ func (r *Reconciler) recordProgress(ctx context.Context, w *reconcile.Writer, id
 			percent = fmt.Sprintf("%d%%", 100*have/want)
 		}
 		img.SeedingProgress, img.ReplicationProgress = percent, percent
-		img.State = model.StateReady
+		if img.State != model.StateReady {
+			img.State = model.StateReady
+			if err := r.Types.ImageChanged(tx, img); err != nil {
+				return err
+			}
+		}
 		r.Files.setCondition(img)
 		if err := store.Images.Put(tx, img); err != nil {
 			return err

@@ -23,12 +23,19 @@ const (
 	stepReplicate = "REPLICATE_IMAGE"
 )
 
+// ClusterTypes follows the node images.
+type ClusterTypes interface {
+	// ImageChanged is called in the transaction that makes an image READY or starts deleting it.
+	ImageChanged(tx *store.Tx, img *model.Image) error
+}
+
 // Service carries out operations on images.
 type Service struct {
 	tasks.Base
 	tasks.Writer
 	Files  *Files
 	Ledger *ledger.Ledger
+	Types  ClusterTypes
 }
 
 // Run keeps this replica's image files in sync with the store until ctx ends.
@@ -40,6 +47,7 @@ type Reconciler struct {
 	Sessions   *hosts.Sessions
 	Connectors hypervisor.Connectors
 	Files      *Files
+	Types      ClusterTypes
 }
 
 // Copies reads and updates the records of which hosts have which images.

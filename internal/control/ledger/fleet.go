@@ -27,7 +27,18 @@ func (l *Ledger) Run(ctx context.Context) {
 	usages := HostUsages.Watch(ctx, l.Store, present)
 	images := store.Images.Watch(ctx, l.Store, present)
 	replicas := store.Replicas.Watch(ctx, l.Store, store.WatchOptions{})
+	deployments := store.Deployments.Watch(ctx, l.Store, store.WatchOptions{})
 	var wg sync.WaitGroup
+	wg.Go(func() {
+		for e := range deployments {
+			if model.OvercommitOf(e.Old, nil) == model.OvercommitOf(e.New, nil) {
+				continue
+			}
+			if err := l.Refresh(); err != nil {
+				l.Log.Error("cannot list hosts", "error", err)
+			}
+		}
+	})
 	wg.Go(func() {
 		for e := range replicas {
 			if e.Old != nil && e.New != nil && e.Old.State == e.New.State && slices.Equal(e.Old.MachineIDs, e.New.MachineIDs) {
@@ -93,7 +104,7 @@ func (l *Ledger) readHost(id string) {
 	p := placement.Host{
 		ID: id, Zone: h.AvailabilityZone, Tags: h.UsageTags, State: h.State,
 		Architecture: h.Facts.Architecture, Networks: h.Facts.Networks,
-		Capacity: h.Facts.Capacity, Used: u.Used, VMs: u.Nodes,
+		Capacity: h.Facts.Capacity, Used: u.Used, VMs: u.Nodes, CPUOvercommit: l.overcommit(id),
 		Silent: h.Unreachable() != nil, Formats: ImageFormats(l.drivers, h), Datastores: l.Datastores(h),
 		Machines: h.Facts.Machines, LargestVM: h.Facts.LargestVM, DedicatedTo: u.DedicatedTo, Occupant: u.Occupant,
 		SharedKernel: h.Facts.Isolation != model.IsolationVM, RunsServer: CheckServers(l.Store, h) != nil,
@@ -139,4 +150,26 @@ func ImageFormats(drivers hypervisor.Connectors, h *model.Host) []string {
 		return d.Describe().ImageFormats
 	}
 	return h.Facts.ImageFormats
+}
+
+// Runs reports whether a host supports an image's architecture and one of its formats.
+func Runs(drivers hypervisor.Connectors, h *model.Host, img *model.Image) bool {
+	needs := placement.Image{Formats: img.Formats}
+	if img.Node != nil {
+		needs.Architecture = img.Node.Architecture
+	}
+	return needs.RunsOn(h.Facts.Architecture, ImageFormats(drivers, h))
+}
+
+// Runs is the function Runs with the ledger's drivers.
+func (l *Ledger) Runs(h *model.Host, img *model.Image) bool { return Runs(l.drivers, h, img) }
+
+// overcommit returns the current CPU overcommitment of a host.
+func (l *Ledger) overcommit(hostID string) float64 {
+	h, _ := store.Hosts.Get(l.Store, hostID) // nil stands for no setting
+	deployments, _, _ := store.Deployments.List(l.Store, store.Query{Limit: 1})
+	if len(deployments) == 0 {
+		return model.OvercommitOf(nil, h)
+	}
+	return model.OvercommitOf(deployments[0], h)
 }

@@ -35,7 +35,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 			u.Occupant = h.OccupantWith(p.TenantID)
 			u.Nodes++
 		}
-		if !fits(h, u) {
+		if !l.fits(h, u, p.Resources.MilliCPU > 0) {
 			return errHostFull
 		}
 		if err := HostUsages.Put(tx, u); err != nil {
@@ -55,10 +55,14 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 	return nil
 }
 
-// fits reports whether a usage is within a host's capacity.
-func fits(h placement.Host, u *model.HostUsage) bool {
-	cpu := int64(float64(h.Capacity.MilliCPU) * placement.DefaultPolicy.CPUOvercommit)
-	if u.Used.MilliCPU > cpu || u.Used.Memory > h.Capacity.Memory || (h.MaxVMs > 0 && u.Nodes > h.MaxVMs) {
+// fits reports whether a usage is within a host's capacity. CPU counts only if it grows, because
+// an operator can lower the overcommitment below what is in use.
+func (l *Ledger) fits(h placement.Host, u *model.HostUsage, moreCPU bool) bool {
+	h.CPUOvercommit = l.overcommit(h.ID) // the fleet may be stale
+	if moreCPU && u.Used.MilliCPU > h.VirtualMilliCPU() {
+		return false
+	}
+	if u.Used.Memory > h.Capacity.Memory || (h.MaxVMs > 0 && u.Nodes > h.MaxVMs) {
 		return false
 	}
 	for _, d := range h.Datastores {
@@ -81,7 +85,7 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return err
 	}
 	u.Used = u.Used.Sub(v.Reserved).Add(to)
-	if !fits(h, u) || h.Cap(to) != to {
+	if !l.fits(h, u, to.MilliCPU > v.Reserved.MilliCPU) || h.Cap(to) != to {
 		return full
 	}
 	return HostUsages.Put(tx, u)

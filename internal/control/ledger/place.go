@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -123,8 +124,19 @@ func (l *Ledger) CheckCapacity(ctx context.Context, r placement.Request) (err er
 	if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
 		return err
 	}
+	if places, err := l.fleet.Choose(r, nil); err == nil && !slices.ContainsFunc(places, l.hasOldOvercommit) {
+		return nil
+	}
+	if err := l.Refresh(); err != nil { // the fleet may not know of a new host or setting yet
+		return err
+	}
 	_, err = l.fleet.Choose(r, nil)
 	return l.refusal(ctx, r, err)
+}
+
+func (l *Ledger) hasOldOvercommit(p placement.Placement) bool {
+	h, _ := l.fleet.Host(p.HostID)
+	return h.CPUOvercommit != l.overcommit(p.HostID)
 }
 
 // refusal keeps the details about hosts from tenants, who also read what reconcilers write into

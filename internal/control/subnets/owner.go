@@ -11,6 +11,9 @@ import (
 // owners returns the owners whose subnets a project may use, the closest first.
 func owners(p *model.Project) []string { return []string{p.ID, p.Occupant(), model.SystemOwner} }
 
+// MayUse reports whether a project may use a subnet.
+func MayUse(p *model.Project, n *model.Subnet) bool { return slices.Contains(owners(p), n.Owner()) }
+
 // Lookup returns a subnet that a project may use. One that belongs to others gets the same error
 // as one that does not exist.
 func Lookup(r store.Reader, p *model.Project, id string) (*model.Subnet, error) {
@@ -18,7 +21,7 @@ func Lookup(r store.Reader, p *model.Project, id string) (*model.Subnet, error) 
 	if store.IgnoreNotFound(err) != nil {
 		return nil, err
 	}
-	if err != nil || !slices.Contains(owners(p), n.Owner()) {
+	if err != nil || !MayUse(p, n) {
 		return nil, model.Errorf(model.CodeNetworkNotFound, "project %s has no subnet %q", p.Name, model.Clip(id)).
 			With("id", model.Clip(id)).WithAction("choose a subnet of the project, of its tenant or of the system")
 	}
@@ -29,8 +32,8 @@ func Lookup(r store.Reader, p *model.Project, id string) (*model.Subnet, error) 
 }
 
 // Default returns the default subnet of the closest owner that has subnets, so that a project with
-// its own never gets a shared one by accident. field names the omitted request field.
-func Default(r store.Reader, p *model.Project, field string) (*model.Subnet, error) {
+// its own never gets a shared one by accident.
+func Default(r store.Reader, p *model.Project) (*model.Subnet, error) {
 	for _, owner := range owners(p) {
 		all, _, err := store.Subnets.List(r, store.Query{Index: "owner", Value: owner})
 		if err != nil {
@@ -43,8 +46,8 @@ func Default(r store.Reader, p *model.Project, field string) (*model.Subnet, err
 			break
 		}
 	}
-	return nil, model.Errorf(model.CodeNetworkNotFound, "%s is missing, and there is no default subnet", field).
-		WithAction("name a subnet, or create one with 'subnet create'")
+	return nil, model.Errorf(model.CodeNetworkNotFound, "no subnet is chosen, and there is no default subnet").
+		WithAction("choose one that 'pleiad subnet list' shows, or ask an operator to run 'pleiad subnet create'")
 }
 
 // completeOwner verifies that the owner of a new subnet exists, and adds the tenant of a project.

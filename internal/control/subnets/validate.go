@@ -38,6 +38,10 @@ func complete(s *model.SubnetCreateSpec) error {
 	if err != nil || !p.Addr().Is4() || p.Bits() > 30 || p != p.Masked() {
 		return bad("privateIpCidr", "must be an IPv4 network of /30 or larger, like 100.64.10.0/24 (was %q)", model.Clip(s.CIDR))
 	}
+	if reserved := model.ReservedRange(p); reserved != "" {
+		return model.Errorf(model.CodeInvalidNetworkConfig, "privateIpCidr (%s) contains %s, which VMs cannot use", p, reserved).
+			WithAction("choose the addresses of the hosts' network; 'pleiad host check' proposes some")
+	}
 	inside := func(field, v string) (netip.Addr, error) {
 		a, err := netip.ParseAddr(v)
 		if err != nil || !p.Contains(a) {

@@ -222,7 +222,7 @@ func (r *request) flavor(kind, name, field string) (*model.Flavor, error) {
 // chooseSubnets finds the subnets of the VM's interfaces.
 func (r *request) chooseSubnets(p *model.Project, ids []string) error {
 	if len(ids) == 0 {
-		s, err := subnets.Default(r.Store, p, "subnets")
+		s, err := subnets.Default(r.Store, p)
 		if err != nil {
 			return err
 		}

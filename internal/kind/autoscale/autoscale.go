@@ -3,7 +3,7 @@
 // nodes, and a node is removed once its pods have fit elsewhere for the pool's idle time.
 //
 // The cluster's leader runs Command, Parse reads its output, and Decide applies the rules. The
-// package is pure. See docs/node-pools.md.
+// package is pure. See docs/use/node-pools.md.
 package autoscale
 
 import (

@@ -1,0 +1,32 @@
+package hosts
+
+import (
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/setup"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// offer adds the host's own values to a report, and the subnets that would work on it.
+func (s *Service) offer(r *report, h *model.Host) error {
+	described := r.Networks
+	r.Networks, r.Datastores = nil, h.Facts.Datastores
+	for _, name := range h.Facts.Networks { // the host's settings can exclude some that the driver describes
+		n := model.HostNetwork{Name: name}
+		if i := slices.IndexFunc(described, func(n model.HostNetwork) bool { return n.Name == name }); i >= 0 {
+			n = described[i]
+		}
+		r.Networks = append(r.Networks, n)
+	}
+	existing, _, err := store.Subnets.List(s.Store, store.Query{})
+	if err != nil {
+		return err
+	}
+	gatewayID := ""
+	if h.IsRegistered() && h.Facts.CreatesNetworks {
+		gatewayID = h.ID
+	}
+	r.Subnets = setup.ProposeSubnets(r.Networks, existing, gatewayID)
+	return nil
+}
