@@ -8,12 +8,10 @@ import (
 	"os"
 
 	"github.com/pleiad/pleiad/internal/cli"
+	"github.com/pleiad/pleiad/internal/version"
 )
 
-// Set by the linker when built with make.
-var version, commit string
-
 func main() {
-	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Version: version}
+	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Version: version.String()}
 	os.Exit(cli.Run(context.Background(), env, os.Args[1:], commands()...))
 }

@@ -73,5 +73,6 @@ see "pleiad orphan list". A backup contains no image files; upload them again.`,
 	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store (default: seal.key in the data directory)")
 	f.BoolVar(&check, "check", false, "only check that the backup can be restored with this key")
 	etcdFlags(f, &o)
+	useSettings(c)
 	return c
 }

@@ -1,4 +1,4 @@
-# Alert rules for Pleiad's /metrics, scraped as the job "pleiad". See docs/monitoring.md.
+# Alert rules for Pleiad's /metrics, scraped as the job "pleiad". See docs/operate/monitoring.md.
 groups:
 - name: pleiad
   rules:

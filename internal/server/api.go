@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -9,13 +10,12 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
-	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 // apiConfig connects the API to the services of the controller.
-func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c *control.Controller, providers idp.Providers) api.Config {
+func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c *control.Controller, f *files) api.Config {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registry.MustRegister(c.Monitoring.Metrics())
@@ -36,15 +36,18 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 		Nodes: c.Nodes, NodeFromCertificate: nodeFromCertificate,
 		ReplicaCertificate: isReplica, Peers: c.Images.Files, Current: c.Replicas.Current,
 		Info: model.Info{
-			BaseVersion: o.Version, FullVersion: o.Version + "+" + o.Commit, GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
+			BaseVersion: o.Version, FullVersion: strings.TrimSuffix(o.Version+"+"+o.Commit, "+"), GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
 			Drivers: o.Connectors.Names(), DriverSettings: settings, ClusterTypes: o.Kinds.Types(),
 		},
-		Auth:    model.AuthInfo{Enabled: true, Providers: providers.List()},
+		Auth:    model.AuthInfo{Enabled: true},
 		Logger:  o.Logger,
 		Page:    o.Page,
 		Metrics: registry,
 		Healthy: health.check,
 		Life:    ctx,
+
+		Providers:  func() []model.IdentityProvider { return f.providers.Current().List() },
+		CompanyCAs: func() []byte { return f.company.Load().trustAnchors() },
 	}
 }
 

@@ -50,7 +50,7 @@ func (s *servingCertificate) load(ca *pki.Authority) bool {
 		return false
 	}
 	names, err := s.names()
-	if err != nil || slices.ContainsFunc(names, func(n string) bool { return cert.Leaf.VerifyHostname(n) != nil }) {
+	if err != nil || !hasNames(cert.Leaf, names) {
 		return false
 	}
 	if _, err := cert.Leaf.Verify(x509.VerifyOptions{Roots: ca.Pool(), CurrentTime: s.identity.clock()}); err != nil {
@@ -58,6 +58,20 @@ func (s *servingCertificate) load(ca *pki.Authority) bool {
 	}
 	s.current, s.renewAt = &cert, cert.Leaf.NotAfter.Add(-pki.LeafValidity/3)
 	return true
+}
+
+// refresh replaces the certificate if it no longer has all names.
+func (s *servingCertificate) refresh() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	names, err := s.names()
+	if err == nil && !hasNames(s.current.Leaf, names) {
+		s.renewAt = time.Time{}
+	}
+}
+
+func hasNames(leaf *x509.Certificate, names []string) bool {
+	return !slices.ContainsFunc(names, func(n string) bool { return leaf.VerifyHostname(n) != nil })
 }
 
 // get returns the certificate for a connection, and renews it if necessary. If that fails,

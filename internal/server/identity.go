@@ -54,11 +54,10 @@ func loadIdentity(ctx context.Context, st *store.Store, clock func() time.Time) 
 			return err
 		}
 		secret = fresh
-		return errors.Join(store.Secrets.Put(tx, fresh), store.Deployments.Put(tx, &model.Deployment{
-			Meta:  model.Meta{ID: deployment.ID, Kind: "deployment", CreatedTime: clock().UnixMilli()},
-			State: model.StateReady, ImageDatastores: []string{}, Auth: model.AuthInfo{Enabled: true},
-			ClusterConfigurations: []model.ClusterConfiguration{},
-		}))
+		if err := store.Secrets.Put(tx, fresh); err != nil {
+			return err
+		}
+		return deployment.Create(tx, clock().UnixMilli())
 	})
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@
 package server
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -42,6 +43,13 @@ type Options struct {
 	// server. Nodes prefer the first. The server's certificate contains all of them. If
 	// empty, the server advertises all addresses of the machine.
 	Advertise []string
+	// TLSCert and TLSKey are the PEM files of a company's certificate for people. They are optional.
+	TLSCert, TLSKey string
+	// TLSListen is the address of a second listener. If it is set, only that one presents the
+	// company's certificate.
+	TLSListen string
+	// Downloads is the directory with the command line for users, and its index. It is optional.
+	Downloads string
 	// EtcdEndpoints lists the URLs of an external etcd. If empty, the server runs its own.
 	EtcdEndpoints []string
 	// EtcdCA, EtcdCert and EtcdKey are the files for TLS connections to an external etcd.
@@ -79,6 +87,9 @@ type Options struct {
 	// Ready is called when the server accepts requests, with its address and the SHA-256
 	// fingerprint of its CA. It is optional.
 	Ready func(address, fingerprint string)
+	// Supervise runs after Ready in a goroutine of its own. It must return once its context ends,
+	// which happens when the server begins to stop. It is optional.
+	Supervise func(context.Context, *Running)
 }
 
 // machineIDs identifies the machine that must be kept free of tenants' containers, if any.

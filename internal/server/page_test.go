@@ -83,13 +83,16 @@ type site struct {
 	controller    *control.Controller
 	admin         *person
 	cluster, node string
+	running       <-chan *Running
 }
 
 func newSite(t *testing.T) *site {
 	s, fleet := &site{}, sim.New()
 	t.Cleanup(fleet.Close)
 	fleet.Agent = (&simnode.Nodes{Dial: func(context.Context) (simnode.Controller, error) { return s.controller.Nodes, nil }}).Run
-	r := startWith(t, fleet, Options{Advertise: []string{"127.0.0.1"}, Started: func(c *control.Controller) { s.controller = c }})
+	o := Options{Advertise: []string{"127.0.0.1"}, Started: func(c *control.Controller) { s.controller = c }}
+	s.running = supervise(&o)
+	r := startWith(t, fleet, o)
 	s.admin, s.browser = r.createCluster(t, fleet), r.browser(t)
 	s.admin.does("project set web", "")
 	first := func(command string) string { return strings.Fields(s.admin.does("-n "+command, ""))[0] }

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +19,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/localserver"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -35,8 +35,19 @@ func Run(ctx context.Context, o Options) (err error) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
+	// These checks come first, so that a mistake in the settings leaves nothing behind.
+	files := &files{}
+	if err := errors.Join(files.load(&o), o.probePorts(ctx)); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
 		return fmt.Errorf("data directory: %w", err)
+	}
+	var export io.Writer
+	if o.AuditLog != "" {
+		if export, err = audit.Exporter(o.AuditLog); err != nil {
+			return fmt.Errorf("audit log: %w", err)
+		}
 	}
 	id, release, err := replicaID(o.DataDir)
 	if err != nil {
@@ -46,20 +57,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	if o.DrainTimeout == 0 {
 		o.DrainTimeout = defaultDrainTimeout
 	}
-	providers, err := o.providers()
-	if err != nil {
-		return fmt.Errorf("identity providers: %w", err)
-	}
-	var export io.Writer
-	if o.AuditLog != "" {
-		if export, err = audit.Exporter(o.AuditLog); err != nil {
-			return fmt.Errorf("audit log: %w", err)
-		}
-	}
 	at, err := o.storeOptions()
 	if err != nil {
 		return err
 	}
+	files.followEtcdCertificate(at.TLS)
 	st, err := store.Open(ctx, at)
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
@@ -74,11 +76,12 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	listener, err := net.Listen("tcp", o.Listen)
+	sockets, err := o.listen(ctx)
 	if err != nil {
-		return fmt.Errorf("listen on %s: %w", o.Listen, err)
+		return err
 	}
-	defer listener.Close()
+	defer sockets.close()
+	listener := sockets.main
 	port := listener.Addr().(*net.TCPAddr).Port
 	endpoints, err := o.nodeEndpoints(port)
 	if err != nil {
@@ -90,22 +93,26 @@ func Run(ctx context.Context, o Options) (err error) {
 		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
-		Providers: providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,
+		Providers: &files.providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,
 		// Files without a record are deleted, so each installation has its own directory.
 		BackupDir: filepath.Join(o.DataDir, "backups", identity.control().ID), BackupLimit: int64(o.BackupLimitGB) << 30,
 	})
-	if err := writeAdminToken(ctx, controller, filepath.Join(o.DataDir, "admin.token"), name, o.Logger); err != nil {
+	if err := writeAdminToken(ctx, controller, filepath.Join(o.DataDir, localserver.TokenFile), name, o.Logger); err != nil {
 		return fmt.Errorf("administrator's token: %w", err)
 	}
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	handler := api.New(apiConfig(ctx, o, st, identity, controller, providers))
-	certificate, err := newServingCertificate(identity, filepath.Join(o.DataDir, "server.pem"), o.names, o.Logger)
+	offered, err := openDownloads(o.Downloads, o.Version)
+	if err != nil {
+		o.Logger.Warn("cannot offer the command line for download", "directory", o.Downloads, "error", err)
+	}
+	handler := offered.before(api.New(apiConfig(ctx, o, st, identity, controller, files)))
+	running, err := o.announce(ctx, controller, identity, files, sockets, endpoints)
 	if err != nil {
 		return err
 	}
-	tlsConfig, fingerprint := certificate.tlsConfig(), certificate.issuer()
+	tlsConfig, fingerprint := running.certificate.tlsConfig(), running.certificate.issuer()
 	var open sync.WaitGroup // requests
 	srv := api.NewHTTPServer(counted(&open, identity.withCurrentCAs(handler)), tlsConfig, o.Logger)
 	requests, cancelRequests := context.WithCancel(context.WithoutCancel(ctx))
@@ -118,11 +125,13 @@ func Run(ctx context.Context, o Options) (err error) {
 			cancel(err)
 		}
 	})
-	wg.Go(func() {
-		if err := srv.Serve(tls.NewListener(listener, tlsConfig)); !errors.Is(err, http.ErrServerClosed) {
-			cancel(fmt.Errorf("serve: %w", err))
-		}
-	})
+	for _, l := range sockets.withTLS(tlsConfig, files) {
+		wg.Go(func() {
+			if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+				cancel(fmt.Errorf("serve: %w", err))
+			}
+		})
+	}
 	wg.Go(func() {
 		select {
 		case err := <-st.Failed():
@@ -137,6 +146,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	o.Logger.Info("serving", "address", listener.Addr().String(), "caSha256", fingerprint, "nodes", endpoints)
 	if o.Ready != nil {
 		o.Ready(listener.Addr().String(), fingerprint)
+	}
+	if o.Supervise != nil {
+		wg.Go(func() { o.Supervise(ctx, running) })
 	}
 	<-ctx.Done()
 	cause := context.Cause(ctx)
@@ -154,6 +166,30 @@ func Run(ctx context.Context, o Options) (err error) {
 		return nil
 	}
 	return cause
+}
+
+// announce writes the files that tell people how to reach the server: its certificate, its URLs and
+// the setup link.
+func (o *Options) announce(ctx context.Context, c *control.Controller, id *identity, f *files, sockets listeners, endpoints []string) (*Running, error) {
+	// Clients that pin Pleiad's CA can use the names of the company's certificate too.
+	names := func() ([]string, error) {
+		own, err := o.names()
+		return append(own, f.company.Load().names()...), err
+	}
+	certificate, err := newServingCertificate(id, filepath.Join(o.DataDir, localserver.CertificateFile), names, o.Logger)
+	if err != nil {
+		return nil, err
+	}
+	publicURL := sockets.publicURL(o.Advertise, endpoints, f.company.Load())
+	if err := localserver.Announce(o.DataDir, sockets.localURL(), publicURL); err != nil {
+		o.Logger.Warn(`cannot record the server's URL for "pleiad setup"`, "error", err)
+	}
+	r := &Running{SetupLinkFile: filepath.Join(o.DataDir, setupLinkFile), files: f, certificate: certificate}
+	// A server with a full disk must still start, and admin.token works without a link.
+	if r.SetupLink, err = writeSetupLink(ctx, c, r.SetupLinkFile, publicURL); err != nil {
+		o.Logger.Error(`cannot create the setup link; run "pleiad setup link"`, "error", err)
+	}
+	return r, nil
 }
 
 // counted returns a handler that adds its open requests to a WaitGroup.

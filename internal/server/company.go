@@ -1,0 +1,220 @@
+package server
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/pleiad/pleiad/internal/pki"
+)
+
+// companyCertificate is a certificate that people's machines already trust. Its methods accept
+// nil, which means that the server has none.
+type companyCertificate struct {
+	tls.Certificate
+	// anchors verify the certificate, in PEM.
+	anchors []byte
+}
+
+// loadCompanyCertificate reads and validates TLSCert and TLSKey. It returns nil if they are not set.
+func (o *Options) loadCompanyCertificate(now time.Time) (*companyCertificate, error) {
+	switch {
+	case o.TLSCert == "" && o.TLSKey == "" && o.TLSListen == "":
+		return nil, nil
+	case o.TLSCert == "" || o.TLSKey == "":
+		return nil, errors.New("a company's certificate needs both tls-cert and tls-key; they can name the same file")
+	}
+	chain, err := readChain(o.TLSCert)
+	if err != nil {
+		return nil, fmt.Errorf("tls-cert: %w", err)
+	}
+	key, err := readKey(o.TLSKey)
+	if err != nil {
+		return nil, fmt.Errorf("tls-key: %w", err)
+	}
+	at := slices.IndexFunc(chain, func(c *x509.Certificate) bool {
+		public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+		return ok && public.Equal(key.Public())
+	})
+	if at < 0 {
+		return nil, fmt.Errorf("the certificate in %s does not match the key in %s; use the key that the certificate was requested with", o.TLSCert, o.TLSKey)
+	}
+	chain = slices.Concat(chain[at:at+1], chain[:at], chain[at+1:]) // some CAs deliver the root first
+	if err := o.validateLeaf(chain[0], now); err != nil {
+		return nil, fmt.Errorf("the certificate in %s %w", o.TLSCert, err)
+	}
+	c := &companyCertificate{tls.Certificate{PrivateKey: key, Leaf: chain[0]}, anchorsOf(chain, now)}
+	for _, link := range chain {
+		c.Certificate.Certificate = append(c.Certificate.Certificate, link.Raw)
+	}
+	return c, nil
+}
+
+// validateLeaf returns the end of a sentence that says why clients could not use a certificate.
+func (o *Options) validateLeaf(leaf *x509.Certificate, now time.Time) error {
+	forServers := len(leaf.ExtKeyUsage) == 0 ||
+		slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny)
+	switch {
+	case now.After(leaf.NotAfter):
+		return fmt.Errorf("expired at %s; renew it, or remove tls-cert and tls-key to use Pleiad's own", leaf.NotAfter.Format(time.RFC3339))
+	case now.Add(pki.Skew).Before(leaf.NotBefore):
+		return fmt.Errorf("is not valid before %s; check this machine's clock", leaf.NotBefore.Format(time.RFC3339))
+	case !forServers:
+		return errors.New("is not for servers; request one with the extended key usage serverAuth")
+	case len(leaf.DNSNames) == 0 && len(leaf.IPAddresses) == 0:
+		return errors.New("has no subject alternative name, which browsers require; request one with the server's host name")
+	case len(leaf.DNSNames) == 0 && o.TLSListen == "":
+		return errors.New("has only IP addresses, and the server selects it by host name; set tls-listen to serve it on a port of its own")
+	}
+	return nil
+}
+
+// readPEM returns the blocks of a file, which can have a byte order mark or be in UTF-16.
+func readPEM(file string) (blocks []*pem.Block, err error) {
+	content, err := os.ReadFile(file)
+	if errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("%w; let the server's user read it", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if content, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), content); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
+		blocks = append(blocks, block)
+	}
+	return blocks, nil
+}
+
+func readChain(file string) (chain []*x509.Certificate, err error) {
+	blocks, err := readPEM(file)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range blocks {
+		if b.Type != "CERTIFICATE" {
+			continue
+		}
+		c, err := x509.ParseCertificate(b.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		chain = append(chain, c)
+	}
+	if len(chain) == 0 {
+		return nil, fmt.Errorf("%s contains no PEM certificate; convert a DER or PKCS #12 file with openssl", file)
+	}
+	return chain, nil
+}
+
+// readKey parses the key itself, because crypto/tls cannot tell a wrong key from a wrong order of certificates.
+func readKey(file string) (crypto.Signer, error) {
+	blocks, err := readPEM(file)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range blocks {
+		var key any
+		switch {
+		case b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED"):
+			return nil, fmt.Errorf(`the key in %s has a passphrase; remove it with "openssl pkey"`, file)
+		case b.Type == "PRIVATE KEY":
+			key, err = x509.ParsePKCS8PrivateKey(b.Bytes)
+		case b.Type == "RSA PRIVATE KEY":
+			key, err = x509.ParsePKCS1PrivateKey(b.Bytes)
+		case b.Type == "EC PRIVATE KEY":
+			key, err = x509.ParseECPrivateKey(b.Bytes)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		if signer, ok := key.(crypto.Signer); ok {
+			return signer, nil
+		}
+	}
+	return nil, fmt.Errorf("%s contains no PEM private key", file)
+}
+
+// anchorsOf returns the certificates that a client without other roots needs to verify a chain. They
+// include the root if this machine knows it, because a renewal can bring another intermediate CA.
+func anchorsOf(chain []*x509.Certificate, now time.Time) []byte {
+	intermediates := x509.NewCertPool()
+	for _, c := range chain[1:] {
+		intermediates.AddCert(c)
+	}
+	anchors := slices.Clone(chain[1:])
+	verified, _ := chain[0].Verify(x509.VerifyOptions{Intermediates: intermediates, CurrentTime: now}) // this machine need not trust it
+	for _, path := range verified {
+		anchors = append(anchors, path[len(path)-1])
+	}
+	if len(anchors) == 0 {
+		anchors = chain
+	}
+	var out bytes.Buffer
+	for _, c := range anchors {
+		out.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
+	}
+	return out.Bytes()
+}
+
+func (c *companyCertificate) trustAnchors() []byte {
+	if c == nil {
+		return nil
+	}
+	return c.anchors
+}
+
+func (c *companyCertificate) covers(name string) bool {
+	return c != nil && name != "" && c.Leaf.VerifyHostname(name) == nil
+}
+
+// names returns the host names and addresses in the certificate.
+func (c *companyCertificate) names() (names []string) {
+	if c == nil {
+		return nil
+	}
+	names = slices.Clone(c.Leaf.DNSNames)
+	for _, ip := range c.Leaf.IPAddresses {
+		names = append(names, ip.String())
+	}
+	return names
+}
+
+// tlsConfig returns the configuration of a listener. It is own, except that people get the company's
+// certificate: all of them on a listener that is dedicated to them, and otherwise those who ask for
+// one of its host names.
+func (f *files) tlsConfig(own *tls.Config, dedicated bool) *tls.Config {
+	config := own.Clone()
+	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		c := f.company.Load()
+		forPeople := dedicated || c.covers(hello.ServerName) && !isNodeOrReplica(hello)
+		if c == nil || !forPeople || slices.Contains(hello.SupportedProtos, pki.OwnCAProtocol) {
+			return own.GetConfigForClient(hello)
+		}
+		// People have no client certificates, so browsers must not ask them to choose one.
+		return &tls.Config{
+			MinVersion: own.MinVersion, NextProtos: own.NextProtos, SessionTicketsDisabled: true,
+			Certificates: []tls.Certificate{c.Certificate},
+		}, nil
+	}
+	return config
+}
+
+// isNodeOrReplica recognizes agents, storage drivers and replicas, which trust only Pleiad's CA and
+// can use the same host name as people. In every release they offer only TLS 1.3, whereas browsers,
+// kubectl and curl also offer 1.2. A client that pretends gains nothing: both certificates are public.
+func isNodeOrReplica(hello *tls.ClientHelloInfo) bool {
+	return !slices.Contains(hello.SupportedVersions, tls.VersionTLS12)
+}
