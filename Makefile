@@ -10,7 +10,7 @@ export PATH := $(PATH):/usr/local/go/bin
 export CGO_ENABLED := 0
 export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 
-LDFLAGS := -s -w
+LDFLAGS := -s -w -X github.com/pleiad/pleiad/internal/version.revision=$(shell hack/revision)
 
 # The servers that tests start must not read the settings of an installed one.
 export PLEIAD_SERVER_CONFIG := /dev/null
@@ -95,7 +95,7 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults machine-image image swarm-image kvm-short e2e-short
+QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults machine-image image swarm-image kvm-short e2e-quick
 SLOW_TESTS := e2e test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
@@ -181,13 +181,13 @@ faults: ## kill controllers at every step, and parts of a three-server installat
 E2E = PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
   go test -vet=off -count=1 -parallel 3 -timeout 70m -v ./test/e2e
 
-e2e-short e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+e2e-quick e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
-.PHONY: e2e-short
-e2e-short: machine-image image swarm-image ## try each feature once on real clusters
+.PHONY: e2e-quick
+e2e-quick: machine-image image swarm-image ## try each feature once on real clusters
 	@hack/install run test
 	$(TEST) -count=1 -short ./test/ova
-	$(E2E) -short
+	$(E2E) -quick
 
 .PHONY: e2e
 e2e: machine-image image swarm-image ## test real clusters in long and repeated cases

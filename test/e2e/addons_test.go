@@ -15,7 +15,7 @@ import (
 //
 // If PLEIAD_DEVBOX is the directory of a running devbox, the subtests use its cluster "demo".
 func TestAddOns(t *testing.T) {
-	skipIfShort(t)
+	skipIfQuick(t)
 	dir := os.Getenv("PLEIAD_DEVBOX")
 	var b *box
 	if dir != "" {

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,9 +11,12 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-func skipIfShort(t *testing.T) {
+// quick is not Go's -short, with which the helpers of these tests skip everything that needs root.
+var quick = flag.Bool("quick", false, "run TestClaims instead of the long tests")
+
+func skipIfQuick(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
+	if *quick {
 		t.Skip("takes minutes: run it with `make e2e`")
 	}
 }
@@ -20,8 +24,8 @@ func skipIfShort(t *testing.T) {
 // TestClaims tries each feature once, on one devbox and on as few clusters as possible. A new
 // feature gets a step on one of these clusters; its harder cases belong in the long tests.
 func TestClaims(t *testing.T) {
-	if !testing.Short() {
-		t.Skip("the long tests include its steps: run it with `make e2e-short`")
+	if !*quick {
+		t.Skip("the long tests include its steps: run it with `make e2e-quick`")
 	}
 	t.Parallel()
 	directory, providers := startDirectory(t)

@@ -18,7 +18,7 @@ const certificateValidity = 8 * time.Minute
 // TestCluster runs several clusters on two hosts. One of them waits minutes for a frozen node
 // to be replaced and for its certificates to expire; the other tests run in the meantime.
 func TestCluster(t *testing.T) {
-	skipIfShort(t)
+	skipIfQuick(t)
 	t.Parallel()
 	directory, providers := startDirectory(t)
 	b := newBox(t, 0, "--identity-providers", providers, "--certificate-validity", certificateValidity.String())
@@ -249,7 +249,7 @@ func testService(t *testing.T, b *box, vms []model.VM) {
 
 // testResize adds a worker, and then removes one whose pods must move to another node.
 func testResize(t *testing.T, b *box) {
-	skipIfShort(t) // the tour resizes a cluster too
+	skipIfQuick(t) // the tour resizes a cluster too
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "3")
 	nodes := func() []string {
 		return strings.Fields(b.kube(t, "demo", "get", "nodes", "-o",

@@ -19,7 +19,7 @@ import (
 // to three nodes, nodes lose power, the node with the API's address is deleted on its host, a
 // host is evacuated, the control plane shrinks, and all nodes move to another image.
 func TestControlPlane(t *testing.T) {
-	skipIfShort(t)
+	skipIfQuick(t)
 	b := newBox(t, 1)
 	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, b) })
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })

@@ -2,7 +2,7 @@
 // and Kubernetes and Docker Swarm clusters on them. TestVSphere uses the stand-in for vSphere
 // in test/vcenter instead of LXD hosts.
 //
-// `make e2e-short` runs TestClaims, which tries each feature once, and most of TestVSphere.
+// `make e2e-quick` runs TestClaims, which tries each feature once, and most of TestVSphere.
 // `make e2e` runs the long tests, which repeat these steps in harder cases. Both need root.
 //
 // An idle Kubernetes node takes a tenth of a core, so tests share clusters. Two cores carry about ten

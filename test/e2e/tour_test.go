@@ -24,7 +24,7 @@ const (
 
 // TestTour follows the whole tour. TestClaims follows its first part.
 func TestTour(t *testing.T) {
-	skipIfShort(t)
+	skipIfQuick(t)
 	b := newBox(t, 5)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2")
 	followTour(t, b)

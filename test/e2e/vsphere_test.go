@@ -166,7 +166,7 @@ func testThirdZone(t *testing.T, l lab) {
 
 // testVSphereRepair moves a disk during the minute in which Pleiad waits for the deleted node.
 func testVSphereRepair(t *testing.T, l lab) {
-	skipIfShort(t)
+	skipIfQuick(t)
 	before := get[[]model.VM](t, l.box, "cluster", "list-vms", "demo")
 	moved, deleted := l.workerOn(t, "west"), l.workerOn(t, "east")
 	check(t, l.VCenter.MigrateVM(moved.ID))
