@@ -109,7 +109,7 @@ test-all: ## run test and every slow target, which takes hours and leaves a devb
 
 .PHONY: packages
 packages: ## install all Debian packages that building and testing need
-	@hack/install go web lint browser test run image disk kvm
+	@hack/install go web lint browser test release run lxd incus image disk kvm
 
 .PHONY: lint
 lint: $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
@@ -169,7 +169,7 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 
 .PHONY: conformance
 conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons
-	@hack/install go test run image kvm
+	@hack/install go test run lxd incus image kvm
 	$(RACE) -count=1 -timeout 20m $(CONFORMANCE)
 
 .PHONY: faults
@@ -185,13 +185,13 @@ e2e-quick e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
 .PHONY: e2e-quick
 e2e-quick: machine-image image swarm-image ## try each feature once on real clusters
-	@hack/install run test
+	@hack/install run lxd test
 	$(TEST) -count=1 -short ./test/ova
 	$(E2E) -quick
 
 .PHONY: e2e
 e2e: machine-image image swarm-image ## test real clusters in long and repeated cases
-	@hack/install run test
+	@hack/install run lxd test
 	$(E2E)
 
 kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
@@ -199,12 +199,12 @@ kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
 .PHONY: kvm-short
 kvm-short: machine-image ## boot the node image on libvirt until its agent registers
-	@hack/install run test kvm
+	@hack/install run lxd test kvm
 	$(TEST) -count=1 -timeout 20m -v -run TestNodeRegisters ./test/kvm
 
 .PHONY: test-kvm
 test-kvm: machine-image ## test real VMs, and a cluster on libvirt
-	@hack/install run test kvm lxd-vm
+	@hack/install run lxd test kvm lxd-vm
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
 
 .PHONY: release-test
@@ -214,20 +214,20 @@ release-test: build ## check the contents of the packages
 
 .PHONY: test-install
 test-install: image ## build clusters from the package on Debian 13, and from go install
-	@hack/install run test release install-test
+	@hack/install run lxd test release install-test
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
 
 .PHONY: test-template
 test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
 test-template: image ## test a cluster from a Debian system with the node package
-	@hack/install run test
+	@hack/install run lxd test
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
 	$(E2E) -run TestOwnTemplate
 
 .PHONY: test-upgrade
 test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-upgrade: image ## test the upgrade of a cluster's add-ons
-	@hack/install run test
+	@hack/install run lxd test
 	$(E2E) -run TestUpgrade
 
 .PHONY: conformance-kubernetes
@@ -254,10 +254,10 @@ soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
 
 .PHONY: bench
 bench: image swarm-image ## run the benchmarks and compare them with their baselines
-	@hack/install run test
+	@hack/install run lxd test
 	hack/bench
 
 .PHONY: bench-scale
 bench-scale: image ## measure 1,000 clusters and 10,000 nodes on simulated hosts
-	@hack/install run test
+	@hack/install run lxd test
 	hack/bench -parts fleet,replicas -raw dist/bench-scale.txt
