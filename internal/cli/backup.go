@@ -2,10 +2,8 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/backup/backupfile"
+	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/client"
 )
 
@@ -63,25 +62,14 @@ copy of the server's key file elsewhere. "pleiad restore" restores a backup.`,
 
 // saveBackup writes a backup to the file at path. If the backup is incomplete, the file stays as it is.
 func saveBackup(body io.Reader, path string) (summary backupSummary, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // creates it with mode 0600
-	if err != nil {
-		return summary, err
-	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(f.Name()) // the first error is the one to report
+	err = privatefile.Replace(path, func(w io.Writer) error {
+		if summary, err = backupfile.Read[int64](io.TeeReader(body, w), nil); err != nil {
+			return fmt.Errorf("back up the store: %w", err)
 		}
-	}()
-	summary, err = backupfile.Read[int64](io.TeeReader(body, f), nil)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return summary, fmt.Errorf("back up the store: %w", err)
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return summary, err
-	}
-	dir, err := os.Open(filepath.Dir(path))
+		return nil
+	})
 	if err != nil {
 		return summary, err
 	}
-	return summary, errors.Join(dir.Sync(), dir.Close())
+	return summary, privatefile.SyncDir(filepath.Dir(path))
 }

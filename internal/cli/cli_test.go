@@ -262,7 +262,7 @@ func TestDockerEnv(t *testing.T) {
 	if json.Unmarshal([]byte(stdout), &env) != nil || env.CertPath != other {
 		t.Errorf("got %s, want the path %s", stdout, other)
 	}
-	if got, err := exec.Command("sh", "-c", "printf %s "+shellQuoted(other)).Output(); err != nil || string(got) != other {
+	if got, err := exec.Command("sh", "-c", c.mustRun("", "cluster", "docker-env", id, "--dir", other)+`printf %s "$DOCKER_CERT_PATH"`).Output(); err != nil || string(got) != other {
 		t.Errorf("the shell reads %q, %v; want %q", got, err, other)
 	}
 }

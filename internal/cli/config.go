@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/cli/privatefile"
 )
 
 // ref identifies an object. Name is empty if it is not known.
@@ -41,26 +42,10 @@ type config struct {
 	Project *ref `json:"project,omitempty"`
 }
 
-// configPath returns the path of the context file.
-func configPath(getenv func(string) string) (string, error) {
-	if path := getenv("PLEIAD_CONFIG"); path != "" {
-		return path, nil
-	}
-	dir := getenv("XDG_CONFIG_HOME")
-	if !filepath.IsAbs(dir) { // the XDG specification says to ignore relative paths
-		home := getenv("HOME")
-		if home == "" {
-			return "", errors.New("there is no place for the context file: set PLEIAD_CONFIG, XDG_CONFIG_HOME or HOME")
-		}
-		dir = filepath.Join(home, ".config")
-	}
-	return filepath.Join(dir, "pleiad", "config.json"), nil
-}
-
 // loadConfig reads the context file. It returns an empty config if the file does not exist.
 func loadConfig(path string) (config, error) {
 	var c config
-	b, err := os.ReadFile(path)
+	b, err := readText(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
 	}
@@ -79,39 +64,10 @@ func (c config) save(path string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeSecret(path, append(b, '\n')); err != nil {
+	if err := privatefile.Write(path, append(b, '\n')); err != nil {
 		return fmt.Errorf("write the context file: %w", err)
 	}
 	return nil
-}
-
-// writeSecret atomically replaces the file at path. Only the user can read it.
-// Missing directories are created with mode 0700.
-func writeSecret(path string, content []byte) (err error) {
-	dir := filepath.Dir(path)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+"-*") // creates it with mode 0600
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(f.Name())
-		}
-	}()
-	_, err = f.Write(content)
-	if err == nil {
-		err = f.Sync()
-	}
-	if closed := f.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }
 
 // contextFile reads and changes the context file. It reads the file on first use,
@@ -127,7 +83,7 @@ func (cf *contextFile) load() (*config, error) {
 	if cf.loaded != nil {
 		return cf.loaded, nil
 	}
-	path, err := configPath(cf.getenv)
+	path, err := thisMachine(cf.getenv).ContextFile()
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +102,7 @@ func (cf *contextFile) load() (*config, error) {
 	if fingerprint := cf.getenv("PLEIAD_FINGERPRINT"); fingerprint != "" {
 		c.Fingerprint, c.NextFingerprint = fingerprint, ""
 	}
-	if token := cf.getenv("PLEIAD_TOKEN"); token != "" {
+	if token := strings.TrimSpace(cf.getenv("PLEIAD_TOKEN")); token != "" {
 		c.Token, c.RefreshToken = token, ""
 	}
 	cf.path, cf.loaded = path, &c
@@ -155,7 +111,7 @@ func (cf *contextFile) load() (*config, error) {
 
 // change changes the context file. It does not write the overrides from the environment.
 func (cf *contextFile) change(f func(*config)) error {
-	path, err := configPath(cf.getenv)
+	path, err := thisMachine(cf.getenv).ContextFile()
 	if err != nil {
 		return err
 	}

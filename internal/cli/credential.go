@@ -8,18 +8,20 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 const (
+	// program is the name under which kubectl finds this program on the PATH.
+	program          = "pleiad"
 	pluginAPIVersion = "client.authentication.k8s.io/v1"
 	// renewBefore keeps a credential from expiring on its way to the cluster.
 	renewBefore = 30 * time.Second
@@ -49,14 +51,11 @@ func (b *breakGlass) credential(ctx context.Context, api *client.Client, id stri
 
 // pluginUser returns a kubeconfig's user that runs clusterCredential with the loaded context file.
 func pluginUser(cf *contextFile, id string) (map[string]any, error) {
-	program, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
 	path, err := filepath.Abs(cf.path)
 	return map[string]any{"exec": map[string]any{
 		"apiVersion":      pluginAPIVersion,
 		"command":         program,
+		"installHint":     fmt.Sprintf("Install the %s command line from %s, and put it on your PATH.", program, cf.loaded.Target),
 		"args":            []string{"cluster", "credential", cf.loaded.Target, id},
 		"env":             []map[string]string{{"name": "PLEIAD_CONFIG", "value": path}},
 		"interactiveMode": "Never",
@@ -113,9 +112,14 @@ type cachedCredential struct {
 	execStatus
 }
 
-// credentialDir returns the directory of the caches, next to the loaded context file.
+// cacheDir returns the directory for the short-lived credentials of the loaded context file.
+func (cf *contextFile) cacheDir() string {
+	return cmp.Or(thisMachine(cf.getenv).CacheDir(cf.path), filepath.Dir(cf.path))
+}
+
+// credentialDir returns the directory of kubectl's credentials.
 func (cf *contextFile) credentialDir() string {
-	return filepath.Join(filepath.Dir(cf.path), "cluster-credentials")
+	return filepath.Join(cf.cacheDir(), "cluster-credentials")
 }
 
 func cacheFor(s *session, id string) credentialCache {
@@ -129,7 +133,7 @@ func cacheFor(s *session, id string) credentialCache {
 
 func (c credentialCache) load() (status execStatus, ok bool) {
 	var cached cachedCredential
-	content, err := os.ReadFile(c.path)
+	content, err := privatefile.Read(c.path)
 	ok = err == nil && json.Unmarshal(content, &cached) == nil && cached.Login == c.login && time.Now().Before(cached.Renew)
 	return cached.execStatus, ok
 }
@@ -138,7 +142,7 @@ func (c credentialCache) load() (status execStatus, ok bool) {
 func (c credentialCache) save(credential *model.ClusterCredential) {
 	content, err := json.Marshal(cachedCredential{c.login, execStatusOf(credential)})
 	if err == nil {
-		err = writeSecret(c.path, content)
+		err = privatefile.Write(c.path, content)
 	}
 	if err != nil {
 		c.log.Warn("cannot cache the credential", "error", err)

@@ -9,7 +9,7 @@
 //
 // Results go to standard output. Questions, progress and errors go to standard
 // error, so that results can be piped. Secrets are read from a prompt without echo
-// or from a file. They are written only to the context file, which has mode 0600.
+// or from a file. They are written only to the context file, which only its owner can read.
 //
 // A command tree serves one command line and is not safe for concurrent use.
 package cli

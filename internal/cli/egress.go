@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -49,7 +48,7 @@ func (f *egressFlags) update(c *cobra.Command, current model.Egress) (u model.Eg
 	if given("trust-bundle") {
 		bundle := ""
 		if f.trustBundle != "" {
-			content, err := os.ReadFile(f.trustBundle)
+			content, err := readText(f.trustBundle)
 			if err != nil {
 				return u, err
 			}

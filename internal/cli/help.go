@@ -41,7 +41,8 @@ code, message, data and action.`,
 
   PLEIAD_CONFIG       Path of the context file, which stores the target, the access
                       token, and the current tenant and project
-                      (default ~/.config/pleiad/config.json)
+                      (default: pleiad/config.json in ~/.config on Linux, in
+                      ~/Library/Application Support on macOS, in %APPDATA% on Windows)
   PLEIAD_TARGET       URL of the server, instead of the one in the context file
   PLEIAD_FINGERPRINT  SHA-256 of the CA of that server
   PLEIAD_TOKEN        Access token, instead of the one in the context file`,

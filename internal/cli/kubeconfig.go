@@ -2,15 +2,13 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
@@ -28,20 +26,7 @@ func clusterKubeconfig(s *session) *cobra.Command {
 		if found.Type != model.Kubernetes {
 			return usagef("cluster %s is of type %s; only clusters of type %s have a kubeconfig", found.Name, found.Type, model.Kubernetes)
 		}
-		credential, err := emergency.credential(ctx, api, found.ID)
-		if err != nil {
-			return err
-		}
-		name := "break-glass"
-		user := map[string]any{"client-certificate-data": []byte(credential.Certificate), "client-key-data": []byte(credential.Key)}
-		if emergency.reason == "" {
-			name = credential.Subject
-			if user, err = pluginUser(s.config, found.ID); err != nil {
-				return err
-			}
-			cacheFor(s, found.ID).save(credential) // so that a new role applies at once
-		}
-		content, err := kubeconfig.Render(name+"@"+found.Name, credential, user)
+		content, err := s.kubeconfig(ctx, api, found, emergency)
 		if err != nil {
 			return err
 		}
@@ -50,27 +35,22 @@ func clusterKubeconfig(s *session) *cobra.Command {
 			return err
 		}
 		if file == "" {
-			if file, err = kubectlFile(s.env.Getenv); err != nil {
-				return err
+			if file, err = thisMachine(s.env.Getenv).KubectlFile(); err != nil {
+				return fmt.Errorf("%w; use --file", err)
 			}
 		}
 		if merge {
-			old, err := os.ReadFile(file)
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
-			if content, err = mergeKubeconfig(old, content); err != nil {
-				return fmt.Errorf("%s: %w", file, err)
-			}
+			err = mergeIntoFile(ctx, file, content)
+		} else {
+			err = privatefile.Write(file, content)
 		}
-		if err := writeSecret(file, content); err != nil {
-			return err
+		if err == nil {
+			s.out.say("Wrote %s", file)
 		}
-		s.out.say("Wrote %s", file)
-		return nil
+		return err
 	})
-	c.Long = `Get your kubeconfig for a cluster. It contains no secret: kubectl runs this program to get
-short-lived tokens with the rights of your role, as long as you are logged in.
+	c.Long = `Get your kubeconfig for a cluster. It contains no secret: kubectl runs pleiad from your PATH
+to get short-lived tokens with the rights of your role, as long as you are logged in.
 
 With --break-glass, it contains a secret certificate instead, which works without Pleiad.
 
@@ -85,18 +65,25 @@ KUBECONFIG, or ~/.kube/config. It replaces only the entries named USER@CLUSTER.`
 	return c
 }
 
-// kubectlFile returns the file that kubectl writes to.
-func kubectlFile(getenv func(string) string) (string, error) {
-	for _, path := range filepath.SplitList(getenv("KUBECONFIG")) {
-		if path != "" {
-			return path, nil
-		}
+// kubeconfig returns the user's kubeconfig for a cluster.
+func (s *session) kubeconfig(ctx context.Context, api *client.Client, cluster *model.Cluster, emergency breakGlass) ([]byte, error) {
+	credential, err := emergency.credential(ctx, api, cluster.ID)
+	if err != nil {
+		return nil, err
 	}
-	home := getenv("HOME")
-	if home == "" {
-		return "", errors.New("neither KUBECONFIG nor HOME is set; use --file")
+	if emergency.reason != "" {
+		user := map[string]any{"client-certificate-data": []byte(credential.Certificate), "client-key-data": []byte(credential.Key)}
+		return kubeconfig.Render("break-glass@"+cluster.Name, credential, user)
 	}
-	return filepath.Join(home, ".kube", "config"), nil
+	user, err := pluginUser(s.config, cluster.ID)
+	if err != nil {
+		return nil, err
+	}
+	cacheFor(s, cluster.ID).save(credential) // so that a new role applies at once
+	if thisMachine(s.env.Getenv).MissingFromPath(program) {
+		fmt.Fprintf(s.env.Stderr, "Warning: this kubeconfig makes kubectl run %q, which is not on your PATH. Install this program there under that name.\n", program)
+	}
+	return kubeconfig.Render(credential.Subject+"@"+cluster.Name, credential, user)
 }
 
 // mergeKubeconfig adds the clusters, users and contexts of added to old and makes

@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,27 +116,14 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, loginTimeout, errors.New("the login was not completed in time"))
 	defer cancel()
-	if browser := l.browser(); browser != "" && !l.deviceCode {
+	if browser := thisMachine(l.env.Getenv).Browser(); browser != nil && !l.deviceCode {
 		return l.withBrowser(ctx, api, browser)
 	}
 	return l.withDeviceCode(ctx, api)
 }
 
-// browser returns the program that opens a URL, or "" if there is no desktop.
-func (l *login) browser() string {
-	switch getenv := l.env.Getenv; {
-	case getenv("BROWSER") != "":
-		return getenv("BROWSER")
-	case runtime.GOOS == "darwin":
-		return "open"
-	case getenv("DISPLAY") != "" || getenv("WAYLAND_DISPLAY") != "":
-		return "xdg-open"
-	}
-	return ""
-}
-
 // withBrowser runs the authorization code flow with PKCE, as RFC 8252 describes it.
-func (l *login) withBrowser(ctx context.Context, api *client.Client, browser string) (*model.Token, error) {
+func (l *login) withBrowser(ctx context.Context, api *client.Client, browser []string) (*model.Token, error) {
 	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", l.port))
 	if err != nil {
 		return nil, err
@@ -155,7 +141,7 @@ func (l *login) withBrowser(ctx context.Context, api *client.Client, browser str
 	}
 	fmt.Fprintf(l.env.Stderr, "Log in with your browser at %s\n", oneLine(prompt.URL))
 	// The browser may outlive this command. If it does not start, the user has the URL.
-	if cmd := exec.Command(browser, prompt.URL); cmd.Start() == nil {
+	if cmd := exec.Command(browser[0], append(browser[1:], prompt.URL)...); cmd.Start() == nil {
 		_ = cmd.Process.Release()
 	}
 	code, err := awaitCode(ctx, listener, state)

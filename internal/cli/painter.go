@@ -81,10 +81,11 @@ func cut(line string, width int) string {
 	return string(runes[:width-1]) + "…"
 }
 
-// terminal returns a function for the size of the terminal w. ok is false if w is not a terminal.
+// terminal returns a function for the size of the terminal w. ok is false if w is not a terminal
+// that can redraw lines.
 func terminal(w io.Writer) (size func() (width, height int), ok bool) {
 	f, isFile := w.(*os.File)
-	if !isFile || !term.IsTerminal(int(f.Fd())) {
+	if !isFile || !term.IsTerminal(int(f.Fd())) || !enableEscapes(f) {
 		return nil, false
 	}
 	return func() (int, int) {

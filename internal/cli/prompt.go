@@ -219,7 +219,7 @@ func (p *prompter) scanLine() (string, error) {
 	for {
 		n, err := p.in.Read(b[:])
 		if n == 1 && b[0] == '\n' {
-			return strings.TrimSpace(line.String()), nil
+			return trimAnswer(line.String()), nil
 		}
 		if n == 1 {
 			line.WriteByte(b[0])
@@ -229,7 +229,7 @@ func (p *prompter) scanLine() (string, error) {
 			continue
 		}
 		if errors.Is(err, io.EOF) {
-			if answer := strings.TrimSpace(line.String()); answer != "" {
+			if answer := trimAnswer(line.String()); answer != "" {
 				return answer, nil
 			}
 			return "", errNoAnswer
@@ -240,10 +240,13 @@ func (p *prompter) scanLine() (string, error) {
 	}
 }
 
+// trimAnswer also removes the byte order mark that Windows PowerShell writes into pipes.
+func trimAnswer(line string) string { return strings.TrimSpace(strings.TrimPrefix(line, "\ufeff")) }
+
 // readSecret reads a secret from a file, or asks for it without echo.
 func (p *prompter) readSecret(file, fileFlag, prompt string) (string, error) {
 	if file != "" {
-		b, err := os.ReadFile(file)
+		b, err := readText(file)
 		if err != nil {
 			return "", fmt.Errorf("--%s: %w", fileFlag, err)
 		}

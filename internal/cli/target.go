@@ -2,7 +2,7 @@ package cli
 
 import (
 	"context"
-	"crypto/x509"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/url"
@@ -123,8 +123,8 @@ func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck
 		}
 		defer api.Close()
 		err = api.System.Available(ctx)
-		var unknown x509.UnknownAuthorityError
-		if !errors.As(err, &unknown) {
+		var untrusted *tls.CertificateVerificationError // each system reports an unknown CA differently
+		if !errors.As(err, &untrusted) {
 			return "", err
 		}
 	}

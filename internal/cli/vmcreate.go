@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"os"
 	"strconv"
 	"strings"
 
@@ -117,7 +116,7 @@ func (f vmFlags) fill(ctx context.Context, s *session, spec *model.VMCreateSpec)
 		return err
 	}
 	if f.userData != "" {
-		document, err := os.ReadFile(f.userData)
+		document, err := readText(f.userData)
 		if err != nil {
 			return err
 		}
