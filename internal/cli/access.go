@@ -70,7 +70,7 @@ func quotaCommand[T any, C limited](s *session, r resource[T, C]) *cobra.Command
 }
 
 func limitsQuestion(limits *string) question {
-	return question{flag: "limits", prompt: "Limits (key value unit, …)", value: limits}
+	return question{flag: "limits", prompt: "Limits, such as " + strings.Trim(exampleLimits, "'"), value: limits, missing: "--limits is required, such as --limits " + exampleLimits}
 }
 
 // parseLimits parses --limits and returns the limits by key.

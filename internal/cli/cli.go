@@ -72,9 +72,12 @@ func newRoot(env Env, extra []*cobra.Command) (*cobra.Command, *session) {
 		Version: env.Version,
 		Long: `Pleiad turns hypervisor hosts into self-service Kubernetes and Docker Swarm clusters.
 
-To get started, choose a server with "pleiad target set URL" and log in with
+Is the server new? "pleiad setup" leads you from there to your first cluster.
+
+To use a server that is set up, choose it with "pleiad target set URL" and log in with
 "pleiad target login".`,
-		Example: `  pleiad cluster create --name demo --type KUBERNETES --worker-count 2
+		Example: `  sudo pleiad setup
+  pleiad cluster create --name demo --type KUBERNETES --worker-count 2
   pleiad cluster kubeconfig demo --merge`,
 		SilenceErrors:    true,
 		SilenceUsage:     true,

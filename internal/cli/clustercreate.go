@@ -46,7 +46,7 @@ func clusterCreate(s *session) *cobra.Command {
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 		project, err := s.scope.project(ctx)
 		if err != nil {
-			return err
+			return explainMissing(ctx, api, spec.Type, err)
 		}
 		if err := flags.fill(ctx, s, c, &spec); err != nil {
 			return err
@@ -66,7 +66,7 @@ func clusterCreate(s *session) *cobra.Command {
 	addClusterFlags(s, c, &flags, &spec)
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup to start from; without --worker-count, also with its pools")
-		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and all shortages, and create nothing")
+		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and everything that is missing, and create nothing")
 	})
 	noWaitFlag(c, &flags.noWait)
 	c.Flags().BoolVar(&spec.Cold, "cold", false, "build the cluster even if a warm one fits")

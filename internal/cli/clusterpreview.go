@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -31,10 +32,14 @@ func previewCluster(ctx context.Context, out *printer, api *client.Client, proje
 		return err
 	}
 	if len(p.Shortages) > 0 {
-		return fmt.Errorf("the request would be refused:\n%s", joined(p.Shortages, "\n", func(e model.Error) string { return "  " + e.Error() }))
+		return fmt.Errorf("the request would be refused:\n%s", joined(p.Shortages, "\n", shortageText))
 	}
 	out.say("\nCluster %s (%s) can be created. Nothing was changed.", spec.Name, p.Cluster.Version)
 	return nil
+}
+
+func shortageText(e model.Error) string {
+	return listEntry(fmt.Sprintf("%s (%s)", e.Message, e.Code), cmp.Or(e.Data["command"], e.Action))
 }
 
 func printPreview(out *printer, p *model.ClusterPreview) error {
@@ -43,6 +48,8 @@ func printPreview(out *printer, p *model.ClusterPreview) error {
 		return out.printDocument(p)
 	case out.format == formatBare:
 		return printList(out, previewQuotaColumns, p.Quota, nil)
+	case len(p.Nodes) == 0: // without an image, the server cannot plan any
+		return nil
 	}
 	if err := printTable(out.w, previewNodeColumns, p.Nodes); err != nil {
 		return err

@@ -37,6 +37,8 @@ type config struct {
 	Token           string `json:"token,omitempty"`
 	// RefreshToken renews Token. It is empty if the user logged in with a token.
 	RefreshToken string `json:"refreshToken,omitempty"`
+	// Username is the name that the user last logged in with, if it was with a password.
+	Username string `json:"username,omitempty"`
 	// Tenant and Project are the current ones; nil if none is set.
 	Tenant  *ref `json:"tenant,omitempty"`
 	Project *ref `json:"project,omitempty"`

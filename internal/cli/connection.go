@@ -20,7 +20,7 @@ type connection struct {
 	client  *client.Client // nil until first used
 }
 
-var errNoTarget = errors.New("no target is set; set one with \"pleiad target set URL\"")
+var errNoTarget = errors.New("no target is set; set one with \"pleiad target set URL\", or set up a new server with \"pleiad setup\"")
 
 // api returns the client for the target.
 func (cn *connection) api() (*client.Client, error) {

@@ -44,6 +44,9 @@ var deployments = resource[model.Deployment, client.Deployments]{
 	}, egressColumns(func(d model.Deployment) model.Egress { return d.Egress }), []column[model.Deployment]{
 		{"Separate tenants", func(d model.Deployment) string { return strconv.FormatBool(d.SeparateTenants) }},
 	}),
+	forPeople: []column[model.Deployment]{{"CPU overcommit", func(d model.Deployment) string {
+		return overcommitText(d.CPUOvercommit, d.EffectiveCPUOvercommit, "default")
+	}}},
 	list: all(client.Deployments.List),
 	get:  client.Deployments.Get,
 }
@@ -132,12 +135,15 @@ func deploymentUpdate(s *session) *cobra.Command {
 	var flags egressFlags
 	var separate bool
 	var prometheus string
+	var overcommit float64
 	c := &cobra.Command{
-		Use: "update [ID]", Short: "Change outbound access or the separation of tenants", Args: args(0, 1),
+		Use: "update [ID]", Short: "Change the settings of the installation", Args: args(0, 1),
 		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
-registry mirrors. Settings without a flag stay as they are. An empty value removes a setting.`,
+registry mirrors, and how VMs share hosts. Settings without a flag stay as they are. An empty
+value removes a setting.`,
 		Example: `  pleiad deployment update --trust-bundle company.pem --https-proxy http://proxy.example:3128 --no-proxy .example,10.0.0.0/8
-  pleiad deployment update --trust-bundle ''`,
+  pleiad deployment update --trust-bundle ''
+  pleiad deployment update --cpu-overcommit 8`,
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		id, err := resolveDeployment(ctx, api, args)
@@ -156,6 +162,9 @@ registry mirrors. Settings without a flag stay as they are. An empty value remov
 		if c.Flags().Changed("prometheus-url") {
 			spec.PrometheusURL, egress = &prometheus, flags.update
 		}
+		if c.Flags().Changed(overcommitFlag) {
+			spec.CPUOvercommit, egress = &overcommit, flags.update
+		}
 		if spec.Egress, err = egress(c, d.Egress); err != nil {
 			return err
 		}
@@ -167,6 +176,7 @@ registry mirrors. Settings without a flag stay as they are. An empty value remov
 	})
 	flags.add(c, ownFlags)
 	c.Flags().StringVar(&prometheus, "prometheus-url", "", "`URL` of a Prometheus that the web page links to; empty for none")
+	addOvercommitFlag(c.Flags(), &overcommit, fmt.Sprintf("the default of %d", model.DefaultCPUOvercommit))
 	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	return c
 }
@@ -190,7 +200,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 			}
 			spec := model.ClusterConfigurationSpec{Type: strings.ToUpper(clusterType)}
 			if enable {
-				if err := s.prompt.ask(question{flag: "image-id", prompt: "Node image (id or name)", value: &image}); err != nil {
+				if err := askForNodeImage(ctx, s, spec.Type, &image); err != nil {
 					return err
 				}
 				found, err := images.resolve(ctx, s, image)
@@ -216,6 +226,33 @@ func clusterTypeCommand(s *session, parent, name, short string,
 	return c
 }
 
+// askForNodeImage asks for a node image of a type, unless the user has named one.
+func askForNodeImage(ctx context.Context, s *session, clusterType string, image *string) error {
+	if *image != "" {
+		return nil
+	}
+	all, err := images.listAll(ctx, s)
+	if err != nil {
+		return err
+	}
+	q := question{flag: "image-id", prompt: "Node image (id or name)", value: image}
+	switch usable := nodeImages(all, clusterType); len(usable) {
+	case 0:
+		return withAction(usagef("there is no node image of type %s", clusterType),
+			`download one of the release or build one with "pleiad image build", and upload it with "pleiad image create FILE"`)
+	case 1:
+		q.fallback = usable[0].Name
+	default:
+		names := joined(usable, ", ", func(i model.Image) string { return i.Name })
+		q.prompt, q.missing = "Node image (one of "+names+")", "--image-id is required; choose one of "+names
+	}
+	return s.prompt.ask(q)
+}
+
+// pausedWork is the end of the help of both kinds of pause.
+const pausedWork = `scheduled backups of clusters, automatic restores of lost control planes, autoscaling, filling
+warm pools, and the removal of old tasks and orphans. "pleiad deployment resume" ends the pause.`
+
 // deploymentSettings returns the commands that pause the system and change its settings.
 func deploymentSettings(s *session) []*cobra.Command {
 	groups := &cobra.Command{
@@ -228,9 +265,12 @@ func deploymentSettings(s *session) []*cobra.Command {
 			})
 		}),
 	}
+	pause := deploymentAction(s, "pause", "Refuse all changes until the system is resumed", client.Deployments.Pause)
+	pause.Long = "Refuse all changes until the system is resumed. This also stops the background work:\n" + pausedWork
+	background := deploymentAction(s, "pause-background-tasks", "Pause backups, autoscaling and other background work", client.Deployments.PauseBackgroundTasks)
+	background.Long = "Pause the background work, while users can still make changes. This stops\n" + pausedWork
 	return []*cobra.Command{
-		deploymentAction(s, "pause", "Refuse all changes until the system is resumed", client.Deployments.Pause),
-		deploymentAction(s, "pause-background-tasks", "Pause the removal of old tasks and orphans", client.Deployments.PauseBackgroundTasks),
+		pause, background,
 		deploymentAction(s, "resume", "Resume a paused system", client.Deployments.Resume),
 		syncHosts(s), deploymentDatastores(s), groups,
 	}

@@ -32,6 +32,9 @@ func (s *session) report(cmd *cobra.Command, err error) int {
 			return code
 		}
 	}
+	if d.Code != "" {
+		d.Message = nameFlags(cmd, d.Message)
+	}
 	d.write(s.env.Stderr)
 	if code == ExitUsage {
 		fmt.Fprintf(s.env.Stderr, "See \"%s --help\".\n", cmd.CommandPath())
@@ -78,6 +81,16 @@ type errorDocument struct {
 	task *taskError
 }
 
+// advisedError is an error with the action that the user should take next.
+type advisedError struct {
+	error
+	action string
+}
+
+func (e advisedError) Unwrap() error { return e.error }
+
+func withAction(err error, action string) error { return advisedError{err, action} }
+
 func describeError(err error) errorDocument {
 	d := errorDocument{Message: err.Error()}
 	var refusal *client.ResponseError
@@ -100,6 +113,9 @@ func describeError(err error) errorDocument {
 		d.Message = context + d.Message
 	case errors.Is(err, client.ErrFingerprint):
 		d.Action = "if the server's CA was replaced on purpose, confirm the new one with \"pleiad target set\""
+	}
+	if advised, ok := errors.AsType[advisedError](err); ok && !errors.Is(err, client.ErrFingerprint) {
+		d.Action = advised.action
 	}
 	return d
 }

@@ -102,13 +102,20 @@ func flagSections(c *cobra.Command) []flagSection {
 	return sections
 }
 
+// onlyGroups reports whether a command with subcommands does nothing itself.
+func onlyGroups(c *cobra.Command) bool {
+	return !c.HasParent() || !c.LocalNonPersistentFlags().HasAvailableFlags() || c.Example == ""
+}
+
 // printUsage prints everything in a command's help but its description.
 func printUsage(c *cobra.Command) error {
 	var b strings.Builder
+	b.WriteString("Usage:\n")
+	if !c.HasAvailableSubCommands() || !onlyGroups(c) {
+		fmt.Fprintf(&b, "  %s\n", c.UseLine())
+	}
 	if c.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "Usage:\n  %s COMMAND\n", c.CommandPath())
-	} else {
-		fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
+		fmt.Fprintf(&b, "  %s COMMAND\n", c.CommandPath())
 	}
 	if c.Example != "" {
 		fmt.Fprintf(&b, "\nExamples:\n%s\n", c.Example)

@@ -73,6 +73,9 @@ var hosts = resource[model.Host, client.Hosts]{
 		{"Notes", func(h model.Host) string { return strings.Join(h.Facts.Notes, "\n") }},
 		{"Dedicated to", func(h model.Host) string { return h.TenantID }},
 	},
+	forPeople: []column[model.Host]{{"CPU overcommit", func(h model.Host) string {
+		return overcommitText(h.CPUOvercommit, h.EffectiveCPUOvercommit, "the installation's setting")
+	}}},
 	list:   all(client.Hosts.All),
 	get:    client.Hosts.Get,
 	remove: client.Hosts.Delete,
@@ -133,6 +136,7 @@ func hostUpdate(s *session) *cobra.Command {
 	var spec model.HostUpdateSpec
 	var passwordFile, tenant string
 	var metadata metadataFlag
+	var overcommit float64
 	var c *cobra.Command
 	c = hosts.objectCommand(s, "update", "Change the credentials or settings of a host", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := hosts.find(ctx, s, args[0])
@@ -148,14 +152,17 @@ func hostUpdate(s *session) *cobra.Command {
 				return err
 			}
 		}
-		unchanged := spec.TenantID == nil && spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
+		if c.Flags().Changed(overcommitFlag) {
+			spec.CPUOvercommit = &overcommit
+		}
+		unchanged := spec.TenantID == nil && spec.CPUOvercommit == nil && spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
 		if passwordFile != "" || unchanged && s.prompt.interactive {
 			if spec.Password, err = s.prompt.readSecret(passwordFile, "password-file", hostSecretPrompt); err != nil {
 				return err
 			}
 		}
 		if unchanged && spec.Password == "" {
-			return usagef("nothing to change: use --password-file, --username, --fingerprint, --metadata or --tenant")
+			return usagef("nothing to change: use --password-file, --username, --fingerprint, --metadata, --cpu-overcommit or --tenant")
 		}
 		task, err := api.Hosts.Update(ctx, found.ID, spec)
 		if err != nil {
@@ -167,12 +174,13 @@ func hostUpdate(s *session) *cobra.Command {
 certificate that it expects, or the driver's settings. The server tries them first and stores
 only what works. Other hosts at the same address get a new certificate or password too, if
 they had the same old one.`
-	c.Example += " --password-file token"
+	c.Example += " --password-file token\n" + c.Example + " --cpu-overcommit 8"
 	f := c.Flags()
 	f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as")
 	f.StringVar(&passwordFile, "password-file", "", "`FILE` with the password or trust token")
 	f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate")
 	f.StringVar(&tenant, "tenant", "", "`ID|NAME` of the tenant to dedicate the host to; an empty value releases it")
+	addOvercommitFlag(f, &overcommit, "the installation's setting")
 	metadata.add(f, "`KEY=VALUE` settings to change, comma separated; an empty value removes one")
 	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))
 	return c

@@ -37,6 +37,9 @@ server from then on.`,
 		case len(args) == 1 || h.spec.Address == "":
 			return none, usagef("either name a registered host, or describe a new one with --address and other flags")
 		}
+		if err := h.checkDriver(ctx, api); err != nil {
+			return none, err
+		}
 		if err := h.complete(s.prompt); err != nil {
 			return none, err
 		}
@@ -47,17 +50,22 @@ server from then on.`,
 		if err != nil {
 			return err
 		}
-		if err := printReport(s.out, report); err != nil {
+		if err := printReport(s.out, report, ""); err != nil {
 			return err
 		}
-		failed := slices.DeleteFunc(report.Findings, func(f model.Finding) bool { return f.Severity != model.SeverityError })
-		if len(failed) > 0 {
-			return model.Errorf(model.CodeHostCheckFailed, "the check found %s", model.Count(len(failed), "error"))
-		}
-		return nil
+		return reportFailure(report)
 	})
 	h.add(s, c)
 	return c
+}
+
+// reportFailure returns an error if a check has found any.
+func reportFailure(report model.HostReport) error {
+	failed := slices.DeleteFunc(slices.Clone(report.Findings), func(f model.Finding) bool { return f.Severity != model.SeverityError })
+	if len(failed) > 0 {
+		return model.Errorf(model.CodeHostCheckFailed, "the check found %s", model.Count(len(failed), "error"))
+	}
+	return nil
 }
 
 var findingColumns = []column[model.Finding]{
@@ -66,7 +74,8 @@ var findingColumns = []column[model.Finding]{
 	{"Details", func(f model.Finding) string { return f.Message }},
 }
 
-func printReport(p *printer, report model.HostReport) error {
+// printReport prints the result of a check. prefix starts the names of the flags that describe a host.
+func printReport(p *printer, report model.HostReport, prefix string) error {
 	switch {
 	case p.format.structured():
 		return p.printDocument(report)
@@ -88,10 +97,16 @@ func printReport(p *printer, report model.HostReport) error {
 		return err
 	}
 	if len(report.Choices) > 0 {
-		p.say("\nValues for --metadata:")
+		p.say("\nValues for --%smetadata:", prefix)
 	}
 	for _, choice := range report.Choices {
 		p.say("  %s: %s", choice.Key, oneLine(strings.Join(choice.Values, ", ")))
+	}
+	if len(report.Subnets) > 0 && prefix == "" {
+		p.say("\nSubnets that would work:")
+		for _, proposal := range report.Subnets {
+			p.say("  %s", oneLine(subnetText(proposal.Spec)))
+		}
 	}
 	if report.Role != nil {
 		p.say("\nThis command creates a role with all the privileges that Pleiad needs:\n\n%s", printable(report.Role.Command))

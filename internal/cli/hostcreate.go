@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,13 +19,60 @@ type hostFlags struct {
 	spec                          model.HostCreateSpec
 	metadata                      metadataFlag
 	tags, isolation, passwordFile string
+	// prefix starts the names of the flags.
+	prefix string
+	// brief limits the questions to required settings.
+	brief bool
+}
+
+const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM) or vsphere (default lxd)"
+
+// driversOf names the drivers for hypervisors that people know by other names.
+var driversOf = map[string]string{"kvm": "libvirt", "qemu": "libvirt", "incus": "lxd", "esxi": "vsphere", "vcenter": "vsphere", "vmware": "vsphere"}
+
+// addressHints say what the address of a host looks like, by driver.
+var addressHints = map[string]string{
+	"lxd":     ", such as 10.0.0.11:8443",
+	"libvirt": ", such as qemu+ssh://pleiad@10.0.0.11/system",
+	"vsphere": " (vCenter or ESXi)",
+}
+
+const trustTokenHint = `Create a trust token on the host with "lxc config trust add --name pleiad" or "incus config trust add pleiad".`
+
+// checkDriver refuses an unknown driver before the user is asked for a password.
+func (h *hostFlags) checkDriver(ctx context.Context, api *client.Client) error {
+	if h.spec.Driver == "" {
+		return nil
+	}
+	info, err := api.System.Version(ctx)
+	if err != nil || len(info.Drivers) == 0 || slices.Contains(info.Drivers, h.spec.Driver) {
+		return err
+	}
+	unknown := model.Errorf(model.CodeInvalidEntity, "--%sdriver must be one of %s (was %q)", h.prefix, strings.Join(info.Drivers, ", "), h.spec.Driver)
+	if name := strings.ToLower(h.spec.Driver); slices.Contains(info.Drivers, cmp.Or(driversOf[name], name)) {
+		return unknown.WithAction("use --%sdriver %s", h.prefix, cmp.Or(driversOf[name], name))
+	}
+	return unknown
+}
+
+// register starts to register the host in a deployment, by default the only one.
+func (h *hostFlags) register(ctx context.Context, s *session, api *client.Client, deployment string) (_ *model.Task, err error) {
+	if h.spec.AvailabilityZone, err = zones.optionalID(ctx, s, h.spec.AvailabilityZone); err != nil {
+		return nil, err
+	}
+	if deployment == "" {
+		if deployment, err = resolveDeployment(ctx, api, nil); err != nil {
+			return nil, err
+		}
+	}
+	return api.Hosts.Create(ctx, deployment, h.spec)
 }
 
 func (h *hostFlags) add(s *session, c *cobra.Command) {
 	spec := &h.spec
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVar(&spec.Name, "name", "", "`NAME` of the host in lists and messages (default: show its address)")
-		f.StringVar(&spec.Driver, "driver", "", "`DRIVER` of the hypervisor (default: the server's default driver)")
+		f.StringVar(&spec.Driver, "driver", "", driverUsage)
 		f.StringVarP(&spec.Address, "address", "i", "", "`ADDRESS`: a name or IP address with an optional port, unix:PATH, or a URI")
 		f.StringVarP(&spec.Username, "username", "u", "", "`USER` to log in as, if the hypervisor has users")
 		f.StringVar(&h.passwordFile, "password-file", "", "`FILE` with the password or trust token")
@@ -59,7 +107,10 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 	}
 	// Sockets need no password, and the transports that URIs name use our key.
 	needed := !strings.HasPrefix(spec.Address, "unix:") && (!strings.Contains(spec.Address, "://") || spec.Username != "")
-	if needed && h.passwordFile == "" && spec.Driver != "" && p.attended() {
+	switch asking := needed && h.passwordFile == "" && p.attended(); {
+	case asking && spec.Driver == "lxd":
+		fmt.Fprintln(p.out, trustTokenHint)
+	case asking && spec.Driver != "":
 		if err := p.ask(question{prompt: "User name", value: &spec.Username, optional: true}); err != nil {
 			return err
 		}
@@ -69,7 +120,7 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 		if spec.Username != "" {
 			prompt = "Password of " + spec.Username
 		}
-		spec.Password, err = p.readSecret(h.passwordFile, "password-file", prompt)
+		spec.Password, err = p.readSecret(h.passwordFile, h.prefix+"password-file", prompt)
 	}
 	return err
 }
@@ -95,7 +146,7 @@ func (h *hostFlags) check(ctx context.Context, p *prompter, api *client.Client) 
 // guide offers the host's choices one at a time, and then the zones. A user who gave --metadata
 // is asked only for required settings.
 func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) error {
-	askAll := len(h.metadata) == 0 && !p.assumeYes
+	askAll := len(h.metadata) == 0 && !p.assumeYes && !h.brief
 	asked := map[string]bool{}
 	for changed := true; changed; {
 		report, err := h.check(ctx, p, api)
@@ -135,18 +186,21 @@ func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) 
 
 // ask completes the spec of a host that will be registered.
 func (h *hostFlags) ask(ctx context.Context, p *prompter, api *client.Client) error {
+	if err := h.checkDriver(ctx, api); err != nil {
+		return err
+	}
 	if h.spec.Address == "" && h.spec.Driver == "" && p.attended() {
 		info, err := api.System.Version(ctx)
 		if err != nil {
 			return err
 		}
-		h.spec.Driver, err = p.choose(model.HostChoice{HostSetting: model.HostSetting{Key: "driver", Help: "type of hypervisor"}, Values: info.Drivers, Required: true})
+		h.spec.Driver, err = p.choose(model.HostChoice{HostSetting: model.HostSetting{Key: "driver", Help: "type of hypervisor; lxd is also for Incus, libvirt is for KVM"}, Values: info.Drivers, Required: true})
 		if err != nil {
 			return err
 		}
 	}
 	err := p.ask(
-		question{flag: "address", prompt: "Host address", value: &h.spec.Address},
+		question{flag: h.prefix + "address", prompt: "Host address" + addressHints[h.spec.Driver], value: &h.spec.Address},
 		question{flag: "tag", prompt: "Host usage tags (CLOUD, MGMT, IMAGE; comma separated)", value: &h.tags, fallback: model.UsageCloud})
 	if err != nil {
 		return err
@@ -178,17 +232,7 @@ machine can see its value while the command runs.`,
 			if err := h.ask(ctx, s.prompt, api); err != nil {
 				return err
 			}
-			if h.spec.AvailabilityZone, err = zones.optionalID(ctx, s, h.spec.AvailabilityZone); err != nil {
-				return err
-			}
-			if deployment == "" {
-				d, err := theDeployment(ctx, api)
-				if err != nil {
-					return err
-				}
-				deployment = d.ID
-			}
-			task, err := api.Hosts.Create(ctx, deployment, h.spec)
+			task, err := h.register(ctx, s, api, deployment)
 			if err != nil {
 				return err
 			}
@@ -196,6 +240,7 @@ machine can see its value while the command runs.`,
 		}),
 	}
 	h.add(s, c)
+	addOvercommitFlag(c.Flags(), &h.spec.CPUOvercommit, "the installation's setting")
 	c.Flags().StringVar(&tenant, "tenant", "", "`ID|NAME` of the tenant to dedicate the host to")
 	c.Flags().StringVarP(&deployment, "deployment-id", "d", "", "`ID` of the deployment, of which there is only one")
 	must(c.Flags().MarkHidden("deployment-id"))

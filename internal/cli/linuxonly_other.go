@@ -21,3 +21,9 @@ func sealKeyRetire(*session) *cobra.Command {
 func nodeManifest(string, string) (archive.Manifest, error) {
 	return archive.Manifest{}, needsLinux("--cluster-type")
 }
+
+// No server runs on other systems, so "setup" finds none and has no use for sudo.
+
+func findLocalServer(func(string) string) (*localServer, error) { return nil, nil }
+
+func leaveSudo(func(string) string) (*sudoCaller, error) { return nil, nil }

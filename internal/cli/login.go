@@ -43,7 +43,8 @@ func targetLogin(s *session) *cobra.Command {
 		Use: "login [TOKEN]", Short: "Log in to the server", Args: args(0, 1),
 		Long: `Log in to the server. If it has an OpenID Connect provider, this opens your browser, or shows
 a code if there is no browser. Local users log in with --username NAME, users of a directory
-with --username NAME@PROVIDER. A session renews itself and lasts 12 hours.
+with --username NAME@PROVIDER. A session renews itself and lasts 12 hours. The next login
+asks for the password of the same user.
 
 Programs log in with a token. The server writes the first administrator's token to the file
 admin.token. A token also works as an argument, as in Photon, but other users of this machine
@@ -67,7 +68,9 @@ can see it while the command runs.`,
 				return err
 			}
 			others := s.conn.discoverServers(ctx, tried)
-			if err := s.config.remember(func(c *config) { c.Token, c.RefreshToken, c.Others = t.AccessToken, t.RefreshToken, others }); err != nil {
+			if err := s.config.remember(func(c *config) {
+				c.Token, c.RefreshToken, c.Others, c.Username = t.AccessToken, t.RefreshToken, others, l.username
+			}); err != nil {
 				return err
 			}
 			s.out.say("Login successful")
@@ -96,7 +99,7 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 		return &model.Token{AccessToken: l.token}, nil
 	case l.username != "":
 		if l.password == "" {
-			if l.password, err = l.prompt.readSecret(l.passwordFile, "password-file", "Password"); err != nil {
+			if l.password, err = l.prompt.readSecret(l.passwordFile, "password-file", "Password of "+l.username); err != nil {
 				return nil, err
 			}
 		}
@@ -110,8 +113,12 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 			l.provider = info.Providers[i].Name
 		}
 	}
+	if last := l.config.loaded.Username; last != "" && l.provider == "" && l.tokenFile == "" && l.prompt.attended() {
+		l.username = last
+		return l.getToken(ctx, api)
+	}
 	if l.provider == "" {
-		token, err := l.prompt.readSecret(l.tokenFile, "token-file", "Access token")
+		token, err := l.prompt.readSecret(l.tokenFile, "token-file", "Access token (to log in with a password, use --username)")
 		return &model.Token{AccessToken: token}, err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, loginTimeout, errors.New("the login was not completed in time"))

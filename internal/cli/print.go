@@ -59,7 +59,7 @@ func (p *printer) printTask(task model.Task) error {
 	if task.EndTime > 0 && task.QueuedTime > 0 {
 		duration = " in " + durationText(betweenMillis(task.QueuedTime, task.EndTime))
 	}
-	_, err := fmt.Fprintf(p.w, "%s completed for '%s' entity %s%s\n", task.Operation, task.Entity.Kind, task.Entity.ID, duration)
+	_, err := fmt.Fprintf(p.w, "%s%s\n", outcomeText(task), duration)
 	return err
 }
 

@@ -50,8 +50,8 @@ func projectCreate(s *session) *cobra.Command {
 	var r reservation
 	c := &cobra.Command{
 		Use: "create [NAME]", Short: "Create a project", Args: args(0, 1),
-		Long:    "Create a project. It reserves a part of one of the tenant's resource tickets.",
-		Example: "  pleiad project create web --resource-ticket gold --percent 50",
+		Long:    "Create a project. It reserves a part of the tenant's quota: a percentage, or exact limits.\nA tenant with several quotas has a resource ticket for each.",
+		Example: "  pleiad project create web --percent 50\n  pleiad project create web --resource-ticket gold --limits " + exampleLimits,
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			if len(args) == 1 {
 				name = args[0]
@@ -133,7 +133,9 @@ func (r *reservation) lines(s *session) ([]model.QuotaLineItem, error) {
 	case r.percent != 0:
 		return []model.QuotaLineItem{{Key: quota.KeyPercent, Value: r.percent, Unit: model.UnitCount}}, nil
 	}
-	if err := s.prompt.ask(limitsQuestion(&r.limits)); err != nil {
+	q := limitsQuestion(&r.limits)
+	q.missing = "--percent or --limits is required, such as --percent 100 or --limits " + exampleLimits
+	if err := s.prompt.ask(q); err != nil {
 		return nil, err
 	}
 	return parseLines("limits", r.limits)

@@ -39,6 +39,8 @@ type question struct {
 	fallback string
 	// optional questions may be answered with an empty line.
 	optional bool
+	// missing replaces the error that says that the flag is required.
+	missing string
 }
 
 // ask asks for the values that are still empty. If nobody can answer, a required
@@ -55,7 +57,7 @@ func (p *prompter) ask(questions ...question) error {
 			case err != nil && !errors.Is(err, errNoAnswer):
 				return err
 			case err != nil && required:
-				return usagef("--%s is required", q.flag)
+				return usagef("%s", cmp.Or(q.missing, "--"+q.flag+" is required"))
 			case answer == "":
 				answer = q.fallback
 			}
@@ -95,9 +97,7 @@ func (p *prompter) choose(c model.HostChoice) (string, error) {
 		return "", nil
 	}
 	fmt.Fprintf(p.out, "%s: %s\n", c.Key, c.Help)
-	for i, value := range c.Values {
-		fmt.Fprintf(p.out, "  %d) %s\n", i+1, oneLine(value))
-	}
+	p.listValues(c.Values)
 	q := question{prompt: "Number or name", optional: !c.Required}
 	if c.List {
 		q.prompt = "Numbers or names, comma separated"
@@ -115,6 +115,27 @@ func (p *prompter) choose(c model.HostChoice) (string, error) {
 		if value := pickValues(c, answer); value != "" {
 			return value, nil
 		}
+	}
+}
+
+// pick offers some values, of which the first is the default.
+func (p *prompter) pick(heading string, values []string) (string, error) {
+	fmt.Fprintln(p.out, heading)
+	p.listValues(values)
+	for {
+		answer, err := p.readLine(question{prompt: "Number", fallback: "1"}.text())
+		if err != nil {
+			return "", err
+		}
+		if value := pickValues(model.HostChoice{Values: values}, cmp.Or(answer, "1")); value != "" {
+			return value, nil
+		}
+	}
+}
+
+func (p *prompter) listValues(values []string) {
+	for i, value := range values {
+		fmt.Fprintf(p.out, "  %d) %s\n", i+1, oneLine(value))
 	}
 }
 

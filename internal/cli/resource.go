@@ -39,6 +39,8 @@ type resource[T, C any] struct {
 	name *column[T]
 	// optional columns are appended in human-readable output, unless they are empty.
 	optional []column[T]
+	// forPeople are appended to the details in human-readable output.
+	forPeople []column[T]
 	// state returns an object's state, for the totals below the table; may be nil.
 	state func(T) string
 
@@ -151,6 +153,9 @@ func (r resource[T, C]) printAll(p *printer, items []T) error {
 func (r resource[T, C]) print(p *printer, v T) error {
 	if r.details == nil {
 		return printObject(p, r.forOutput(p, r.columns, v), v)
+	}
+	if p.format == formatTable {
+		return printObject(p, r.forOutput(p, slices.Concat(r.details, r.forPeople), v), v)
 	}
 	return printObject(p, r.forOutput(p, r.details, v), v)
 }

@@ -81,6 +81,9 @@ func (r *scopeResolver) project(ctx context.Context) (ref, error) {
 	return projects.choose(r.projectName, all)
 }
 
+// creationFlags are the flags that a first tenant and a first project need.
+var creationFlags = map[string]string{"tenant": "--limits " + exampleLimits, "project": "--percent 100"}
+
 // choose is like pick. Without a name, it returns the only tenant or project that the user can see.
 func (r resource[T, C]) choose(wanted string, all []T) (ref, error) {
 	const maxChoices = 10
@@ -90,7 +93,8 @@ func (r resource[T, C]) choose(wanted string, all []T) (ref, error) {
 	case len(all) == 1:
 		return r.ref(all[0]), nil
 	case len(all) == 0:
-		return ref{}, fmt.Errorf("no %s is set, and you can see none; create one, or ask its owner for a role", r.noun)
+		return ref{}, withAction(fmt.Errorf("no %s is set, and %w", r.noun, errNoneVisible),
+			fmt.Sprintf("create one with \"pleiad %s create NAME %s\", or ask an owner to give you a role with \"pleiad access grant\"", r.noun, creationFlags[r.noun]))
 	}
 	choices := joined(all[:min(len(all), maxChoices)], ", ", func(v T) string { return r.ref(v).Name })
 	if len(all) > maxChoices {

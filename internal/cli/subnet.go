@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -78,10 +79,14 @@ that. Without them, VMs get their addresses by DHCP.`,
     --gateway 10.0.0.1 --range 10.0.0.100-10.0.0.199
   pleiad subnet create --name web --tenant acme --project web --host lxd-1 --cidr 10.7.0.0/24`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			networks := question{flag: "portgroups", prompt: "Networks of the hosts (comma separated)", value: &portGroups, optional: spec.HostID != ""}
+			if portGroups == "" && !networks.optional {
+				offerNetworks(ctx, api, &networks)
+			}
 			err := s.prompt.ask(
 				question{flag: "name", prompt: "Subnet name", value: &spec.Name},
 				question{flag: "description", prompt: "Description of subnet", value: &spec.Description, optional: true},
-				question{flag: "portgroups", prompt: "PortGroups of subnet (comma separated)", value: &portGroups, optional: spec.HostID != ""})
+				networks)
 			if err != nil {
 				return err
 			}
@@ -118,6 +123,25 @@ that. Without them, VMs get their addresses by DHCP.`,
 	alias(c, "dns", "dns-server-addresses/s")
 	refuse(c, noVirtualNetworks, "router/r", "type/t", "routingType", "size", "staticIpSize/f", "projectId")
 	return c
+}
+
+// offerNetworks adds the networks of the hosts to the question for them, if the user may see hosts.
+func offerNetworks(ctx context.Context, api *client.Client, q *question) {
+	all, err := api.Hosts.All(ctx)
+	if err != nil {
+		return
+	}
+	var names []string
+	for _, h := range all {
+		names = append(names, h.Facts.Networks...)
+	}
+	slices.Sort(names)
+	switch list := oneLine(strings.Join(slices.Compact(names), ", ")); {
+	case len(all) == 0:
+		q.missing = `--portgroups is required, and there is no host whose networks it could name; register one with "pleiad host create"`
+	case list != "":
+		q.prompt, q.missing = "Networks of the hosts (any of "+list+")", "--portgroups is required; the hosts have the networks "+list
+	}
 }
 
 // parseRange splits START-END. The server checks whether both are in the subnet.

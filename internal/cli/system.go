@@ -19,7 +19,7 @@ func init() {
 
 func systemCommand(s *session) *cobra.Command {
 	status := &cobra.Command{
-		Use: "status", Short: "Show the health of the system", Args: args(0, 0),
+		Use: "status", Short: "Show the health of the system, and what its setup still needs", Args: args(0, 0),
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 			status, err := api.System.Status(ctx)
 			if err != nil {
@@ -36,8 +36,14 @@ func systemCommand(s *session) *cobra.Command {
 					return err
 				}
 			}
+			defer s.sayMissing(ctx, api)
 			return printList(s.out, []column[model.ComponentStatus]{
-				{"Component", func(c model.ComponentStatus) string { return c.Component }},
+				{"Component", func(c model.ComponentStatus) string {
+					if c.Component == "photon-controller" && s.out.format == formatTable { // the name that Photon's clients expect
+						return "server"
+					}
+					return c.Component
+				}},
 				{"Status", func(c model.ComponentStatus) string { return c.Status }},
 				{"Message", func(c model.ComponentStatus) string { return c.Message }},
 			}, status.Components, nil)

@@ -11,6 +11,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+var errInterrupted = errors.New("interrupted")
+
 // taskWaiter waits for the server's tasks and reports their progress and results.
 type taskWaiter struct {
 	conn     *connection
@@ -62,7 +64,7 @@ func (w *taskWaiter) watch(ctx context.Context, task model.Task, label string) (
 		return task, nil
 	}
 	if ctx.Err() != nil {
-		err = errors.New("interrupted")
+		err = errInterrupted
 	}
 	return task, fmt.Errorf("%w; the task is still running, follow it with \"pleiad task monitor %s\"", err, task.ID)
 }

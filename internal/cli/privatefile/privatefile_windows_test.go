@@ -21,10 +21,12 @@ func TestOthersHaveNoAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, entries, _ := strings.Cut(got.String(), "(")
-	for entry := range strings.SplitSeq(entries, "(") {
-		if !strings.HasSuffix(entry, ";"+user.User.Sid.String()+")") && !strings.HasSuffix(entry, ";SY)") { // Wine adds the system
-			t.Errorf("got %s, want access only for %s", got, user.User.Sid)
-		}
+	want, err := windows.SecurityDescriptorFromString("D:(A;;FA;;;" + user.User.Sid.String() + ")")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, gotEntries, _ := strings.Cut(got.String(), "(")
+	if _, wantEntries, _ := strings.Cut(want.String(), "("); gotEntries != wantEntries {
+		t.Errorf("got %s, want the entries of %s", got, want)
 	}
 }

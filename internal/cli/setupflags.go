@@ -1,0 +1,171 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
+)
+
+// setupFlags are the flags of "setup", the content of the files that they name, and the answers
+// that complete them.
+type setupFlags struct {
+	linkFile, fingerprint string
+	link                  setupLink
+
+	admin, adminPasswordFile, adminPassword string
+
+	host   hostFlags
+	subnet subnetChoice
+	image  nodeImageFile
+
+	tenant, project, limits string
+
+	cluster, kubeconfigFile string
+	workers                 int
+	addOns                  addOnFlags
+}
+
+// The names that "setup" proposes.
+const (
+	firstSubnet  = "nodes"
+	firstTenant  = "main"
+	firstProject = "main"
+	firstCluster = "first"
+)
+
+func (o *setupFlags) addFlags(s *session, c *cobra.Command) {
+	flagGroup(c, "Administrator", func(f *pflag.FlagSet) {
+		f.StringVar(&o.admin, "admin", "", "`NAME` of the first administrator, whom the command logs in as")
+		f.StringVar(&o.adminPasswordFile, "admin-password-file", "", "`FILE` with the administrator's password")
+		f.StringVar(&o.linkFile, "link-file", "", "`FILE` with the setup link, if this is not the server's machine")
+		f.StringVar(&o.fingerprint, "fingerprint", "", "`SHA256` of the CA of the server in the link")
+	})
+	o.host.prefix, o.host.tags = "host-", model.UsageCloud
+	flagGroup(c, "Host", func(f *pflag.FlagSet) {
+		spec := &o.host.spec
+		f.StringVar(&spec.Driver, "host-driver", "", driverUsage)
+		f.StringVar(&spec.Address, "host-address", "", "`ADDRESS`: a name or IP address with an optional port, unix:PATH, or a URI")
+		f.StringVar(&spec.Name, "host-name", "", "`NAME` of the host in lists and messages")
+		f.StringVar(&spec.Username, "host-username", "", "`USER` to log in as, if the hypervisor has users")
+		f.StringVar(&o.host.passwordFile, "host-password-file", "", "`FILE` with the password or trust token")
+		f.StringVar(&spec.Fingerprint, "host-fingerprint", "", "`SHA256` of the host's certificate or SSH key")
+		f.StringArrayVar((*[]string)(&o.host.metadata), "host-metadata", nil, "`KEY=VALUE` settings of the driver, comma separated")
+		addOvercommitFlag(f, &spec.CPUOvercommit, "the installation's setting")
+	})
+	must(c.RegisterFlagCompletionFunc("host-driver", completeSupported(s, func(i *model.Info) []string { return i.Drivers })))
+	flagGroup(c, "Subnet", func(f *pflag.FlagSet) {
+		f.StringVar(&o.subnet.network, "network", "", "`NAME` of the host's network for the nodes (default: the best one)")
+		f.StringVar(&o.subnet.cidr, "cidr", "", "`CIDR` of that network (default: as the host knows it)")
+		f.StringVar(&o.subnet.addresses, "range", "", "`START-END` of the addresses that nothing but Pleiad's VMs uses")
+		f.StringVar(&o.subnet.gateway, "gateway", "", "`ADDRESS` of the gateway")
+		f.StringVar(&o.subnet.dns, "dns", "", "`ADDRESSES` of DNS servers, comma separated")
+	})
+	flagGroup(c, "Cluster", func(f *pflag.FlagSet) {
+		f.StringVar(&o.image.path, "image", "", "`FILE` of a node image; it decides the type of the cluster")
+		f.StringVar(&o.tenant, "tenant", "", "`NAME` of the tenant (default "+firstTenant+")")
+		f.StringVar(&o.project, "project", "", "`NAME` of the project (default "+firstProject+")")
+		f.StringVar(&o.limits, "limits", "", "`LIMITS` of both as KEY VALUE UNIT, comma separated (default: the hosts' memory)")
+		f.StringVar(&o.cluster, "cluster", "", "`NAME` of the cluster; empty for none (default "+firstCluster+")")
+		f.IntVar(&o.workers, "worker-count", 1, "`NUMBER` of workers")
+		f.StringSliceVar(&o.addOns.names, "add-on", nil, "`NAMES` of add-ons, comma separated, or none (default: the image's default add-ons)")
+		f.StringVar(&o.kubeconfigFile, "kubeconfig", "", "`FILE` to add the kubeconfig to (default: the one that kubectl uses)")
+	})
+}
+
+// minPassword is the server's rule. Checking it early saves a script a partial setup.
+const minPassword = 12
+
+// readInput validates the flags and reads all files, which may need root. It then gives up root.
+func (u *setup) readInput() (err error) {
+	if err := u.validate(); err != nil {
+		return err
+	}
+	if err := u.readFiles(); err != nil {
+		return err
+	}
+	if u.local, u.noAccess = findLocalServer(u.env.Getenv); u.noAccess != nil {
+		u.log.logger().Warn("cannot use this machine's server", "error", u.noAccess)
+	}
+	caller, err := leaveSudo(u.env.Getenv)
+	if err != nil || caller == nil {
+		return err
+	}
+	u.caller = caller.name
+	getenv := u.env.Getenv
+	u.env.Getenv = func(name string) string {
+		if name == "HOME" {
+			return caller.home
+		}
+		return getenv(name)
+	}
+	u.config.getenv, u.config.loaded = u.env.Getenv, nil
+	return nil
+}
+
+// sudoCaller is the user who ran this program with sudo.
+type sudoCaller struct{ name, home string }
+
+// validate checks what needs neither a file nor the server.
+func (o *setupFlags) validate() (err error) {
+	for _, name := range [][2]string{{"--host-name", o.host.spec.Name}, {"--tenant", o.tenant}, {"--project", o.project}, {"--cluster", o.cluster}} {
+		if err := model.ValidateName(name[0], name[1]); name[1] != "" && err != nil {
+			return usageError{errors.New(model.AsError(err).Message)}
+		}
+	}
+	switch {
+	case o.workers < 0:
+		return usagef("--worker-count must be 0 or more (was %d)", o.workers)
+	case o.adminPasswordFile != "" && o.admin == "":
+		return usagef("--admin-password-file needs --admin")
+	}
+	if o.fingerprint != "" {
+		if o.fingerprint, err = pki.ParseFingerprint(o.fingerprint); err != nil {
+			return usagef("--%w", err)
+		}
+	}
+	if o.limits != "" {
+		if _, err := parseLimits(o.limits); err != nil {
+			return err
+		}
+	}
+	_, err = o.host.metadata.parse()
+	return cmp.Or(err, model.ValidateCPUOvercommit(o.host.spec.CPUOvercommit), o.subnet.validate())
+}
+
+func (u *setup) readFiles() (err error) {
+	var link string
+	for _, secret := range []struct {
+		flag, file string
+		value      *string
+	}{
+		{"admin-password-file", u.adminPasswordFile, &u.adminPassword},
+		{"host-password-file", u.host.passwordFile, &u.host.spec.Password},
+		{"link-file", u.linkFile, &link},
+	} {
+		if secret.file == "" {
+			continue
+		}
+		if *secret.value, err = u.prompt.readSecret(secret.file, secret.flag, ""); err != nil {
+			return err
+		}
+	}
+	if u.adminPassword != "" && utf8.RuneCountInString(u.adminPassword) < minPassword {
+		return usagef("--admin-password-file: the password must have at least %d characters", minPassword)
+	}
+	if link != "" {
+		if u.link, err = parseSetupLink(link); err != nil {
+			return fmt.Errorf("--link-file: %w", err)
+		}
+	}
+	if u.image.path != "" {
+		return u.image.open()
+	}
+	return nil
+}

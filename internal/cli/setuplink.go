@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// setupLink is the link that creates the first administrator.
+type setupLink struct{ target, token string }
+
+func (l setupLink) String() string { return l.target + "/setup#" + l.token }
+
+var linkPattern = regexp.MustCompile(`https://[^\s#]+/setup#[A-Za-z0-9_.~=-]+`)
+
+// parseSetupLink finds the last link in a text, such as a server's output. Its errors do not repeat
+// the text, which is a secret.
+func parseSetupLink(text string) (setupLink, error) {
+	if all := linkPattern.FindAllString(text, -1); len(all) > 0 {
+		if u, err := url.Parse(all[len(all)-1]); err == nil && u.Hostname() != "" {
+			return setupLink{"https://" + u.Host, strings.TrimRight(u.Fragment, ".")}, nil
+		}
+	}
+	return setupLink{}, withAction(errors.New("this is not a setup link of the form https://HOST:PORT/setup#TOKEN"), newLinkAdvice)
+}
+
+const newLinkAdvice = `run "sudo pleiad setup link" on the server's machine to get a link`
+
+// localServer is the server on this machine.
+type localServer struct {
+	url, publicURL, fingerprint string
+	// token is the content of admin.token, or "" if the operator has removed that file.
+	token string
+}
+
+func setupLinkCommand(s *session) *cobra.Command {
+	type printed struct {
+		Link        string `json:"link"`
+		ExpiresTime int64  `json:"expiresTime"`
+	}
+	return &cobra.Command{
+		Use: "link", Short: "Print a new link that creates the first administrator", Args: args(0, 0),
+		Long: `Print a new link that creates the first administrator, in a browser or with "pleiad setup" on
+another machine. The link is a secret and works once. There are no more links once an
+administrator can sign in.
+
+Run the command with sudo on the server's machine, or log in with admin.token first.`,
+		Example: "  sudo pleiad setup link",
+		RunE: func(c *cobra.Command, _ []string) error {
+			server, public, err := s.serverForLink()
+			if err != nil {
+				return err
+			}
+			api, err := s.conn.newClient(server)
+			if err != nil {
+				return err
+			}
+			defer api.Close()
+			var issued *model.SetupLink
+			if issued, err = api.NewSetupLink(c.Context()); err != nil {
+				return err
+			}
+			link := setupLink{public, issued.Token}.String()
+			if s.out.format.structured() {
+				return s.out.printDocument(printed{link, issued.ExpiresTime})
+			}
+			if s.out.format == formatTable {
+				fmt.Fprintf(s.env.Stderr, "This link creates the first administrator. It works once, until %s.\n", timeText(issued.ExpiresTime))
+			}
+			_, err = fmt.Fprintln(s.out.w, link)
+			return err
+		},
+	}
+}
+
+// serverForLink returns this machine's server or else the target, and its URL for other machines.
+func (s *session) serverForLink() (_ config, public string, _ error) {
+	local, noAccess := findLocalServer(s.env.Getenv)
+	if local != nil && local.token != "" && !s.config.overridden() {
+		return config{Target: local.url, Fingerprint: local.fingerprint, Token: local.token}, local.publicURL, nil
+	}
+	c, err := s.config.load()
+	switch {
+	case err != nil:
+		return config{}, "", err
+	case c.Token == "" && noAccess != nil:
+		return config{}, "", noAccess
+	case c.Target == "":
+		return config{}, "", withAction(errors.New("this machine has no server, and no target is set"), newLinkAdvice)
+	}
+	return *c, c.Target, nil
+}
+
+// overridden reports whether the environment chooses the server or the login.
+func (cf *contextFile) overridden() bool {
+	return cf.getenv("PLEIAD_TARGET") != "" || cf.getenv("PLEIAD_TOKEN") != ""
+}
