@@ -1,5 +1,5 @@
 // Package addon validates the descriptions of add-ons, and decides which add-ons a cluster has
-// and with which values. See docs/adding-an-add-on.md for the format.
+// and with which values. See docs/develop/adding-an-add-on.md for the format.
 //
 // The package is pure: it does no I/O, reads no clock and starts no goroutine.
 package addon

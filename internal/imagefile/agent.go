@@ -35,7 +35,7 @@ func CheckAgent(file io.ReaderAt) error {
 	}
 	if !found {
 		return unsupported("the qcow2 disk does not contain the Pleiad agent").
-			WithAction("install the package from 'pleiad image build --format deb' in it; see docs/images.md")
+			WithAction("install the package from 'pleiad image build --format deb' in it; see docs/hosts/images.md")
 	}
 	return nil
 }

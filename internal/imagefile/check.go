@@ -48,7 +48,7 @@ func check(r io.Reader, format archive.Format, node bool) error {
 	case archive.VMDK:
 		if node {
 			return unsupported("a VMDK cannot declare that it has the Pleiad agent").
-				WithAction("use an OVA or a template with the property %s; see docs/images.md", agentProperty)
+				WithAction("use an OVA or a template with the property %s; see docs/hosts/images.md", agentProperty)
 		}
 		return checkVMDK(r)
 	case archive.Template:

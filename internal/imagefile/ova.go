@@ -55,7 +55,7 @@ func checkOVA(r io.Reader, node bool) error {
 	}
 	if node && !slices.Contains(slices.Concat(e.System.Properties, e.System.Settings), ovfKey{agentProperty}) {
 		return unsupported("the OVA does not declare the Pleiad agent, which cluster nodes need").
-			WithAction("install the package from 'pleiad image build --format deb' in the VM, add the vApp property %s, and export it again; see docs/images.md", agentProperty)
+			WithAction("install the package from 'pleiad image build --format deb' in the VM, add the vApp property %s, and export it again; see docs/hosts/images.md", agentProperty)
 	}
 	for missing := e.Files; ; {
 		h, err := entries.Next()
