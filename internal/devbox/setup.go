@@ -89,6 +89,9 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 			return err
 		}
 	}
+	if err := o.overcommit(ctx); err != nil {
+		return err
+	}
 	image, err := o.image(ctx)
 	if err != nil {
 		return err
@@ -113,6 +116,15 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 		}
 	}
 	return o.enable(ctx, image)
+}
+
+// overcommit makes room for several clusters on two cores, unless the operator has set a value.
+func (o *Options) overcommit(ctx context.Context) error {
+	deployments, err := o.list(ctx, "deployment", "list")
+	if err != nil || len(deployments) == 0 || deployments[0]["cpuOvercommit"] != nil {
+		return err
+	}
+	return o.run(ctx, "deployment", "update", "--cpu-overcommit", "16")
 }
 
 // image uploads the node image, unless the server has it, and returns its ID.
