@@ -109,6 +109,9 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 		if err != nil {
 			return nil, err
 		}
+		if info.SetupRequired && l.prompt.attended() {
+			fmt.Fprintln(l.env.Stderr, `No administrator can sign in to this server yet; "pleiad setup" creates one.`)
+		}
 		if i := slices.IndexFunc(info.Providers, func(p model.IdentityProvider) bool { return p.Type == "oidc" }); i >= 0 {
 			l.provider = info.Providers[i].Name
 		}

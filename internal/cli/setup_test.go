@@ -48,6 +48,7 @@ func TestSetupFromFlags(t *testing.T) {
 		"--range must be in 100.64.30.0/24":    {"--range", "100.64.31.10-100.64.31.20"},
 		"--cidr must be an IPv4 network":       {"--cidr", "100.64.30.1/24"},
 		"--cpu-overcommit must be 1 to 64":     {"--cpu-overcommit", "0.5"},
+		"--add-on must be one of none":         {"--add-on", "ingres"},
 		"not a kubeconfig":                     {"--kubeconfig", short},
 		"not a setup link":                     {"--link-file", short},
 		"--worker-count must be 0 or more":     {"--worker-count=-1"},
@@ -133,6 +134,25 @@ func TestSetupOffersTheHostsSubnet(t *testing.T) {
 	wantAll(t, c.mustRun("", "subnet", "show", "vmnet"), "100.64.30.0/24", "100.64.30.50 to 100.64.30.60", "100.64.30.1\n", "100.64.30.2\n")
 }
 
+func TestSetupContinuesManualWork(t *testing.T) {
+	t.Parallel()
+	in := startInstallation(t)
+	c := in.withToken(t)
+	c.mustRun("", "-n", "host", "create", "--address", "plain")
+	c.mustRun("", "-n", "image", "create", in.image, "--name", "mine")
+	c.mustRun("", "-n", "deployment", "disable-cluster-type")
+	c.mustRun("", "-n", "tenant", "create", "acme")
+	c.mustRun("", "-n", "resource-ticket", "create", "--name", "gold", "--limits", "vm 9 COUNT")
+	line := []string{"-n", "setup", "--admin", "ada", "--admin-password-file", in.password}
+	wantAll(t, c.mustFail("", line...), "pass --cidr")
+	if got := c.mustRun("", "-n", "user", "list"); got != "" {
+		t.Errorf("got users %q, want none after a refusal", got)
+	}
+	c.mustRun("", append(line, "--cidr", "100.64.32.0/24")...)
+	wantAll(t, c.mustRun("", "project", "show", "main"), "gold")
+	wantAll(t, c.mustRun("", "cluster", "show", "first"), "READY", "100.64.32.")
+}
+
 // TestSetupUnderSudo runs the test's program again, because setup gives up root for good.
 func TestSetupUnderSudo(t *testing.T) {
 	if line := os.Getenv("SETUP_LINE"); line != "" {
@@ -188,6 +208,7 @@ func TestMessagesOfANewServer(t *testing.T) {
 		t.Errorf("got %q, want the output for scripts to stay as it is", got)
 	}
 	wantAll(t, c.mustFail("", dryRun...), commands...)
+	fails("target login", "pleiad setup")
 	fails("cluster list", "pleiad tenant create NAME --limits")
 	fails("-n deployment enable-cluster-type", "no node image", "pleiad image create")
 	fails("-n subnet create --name nodes", "pleiad host create")

@@ -100,8 +100,11 @@ func (u *setup) readInput() (err error) {
 	u.caller = caller.name
 	getenv := u.env.Getenv
 	u.env.Getenv = func(name string) string {
-		if name == "HOME" {
+		switch name {
+		case "HOME":
 			return caller.home
+		case "PATH": // sudo has replaced it, so it says nothing about the user's
+			return ""
 		}
 		return getenv(name)
 	}
@@ -164,8 +167,11 @@ func (u *setup) readFiles() (err error) {
 			return fmt.Errorf("--link-file: %w", err)
 		}
 	}
-	if u.image.path != "" {
-		return u.image.open()
+	if u.image.path == "" {
+		return nil
 	}
-	return nil
+	if err := u.image.open(); err != nil {
+		return err
+	}
+	return u.image.checkAddOns(u.addOns.names)
 }

@@ -40,12 +40,29 @@ func (u *setup) checkPlan(ctx context.Context) error {
 	if err := u.checkKubeconfig(); err != nil {
 		return err
 	}
+	return u.checkHostAndSubnet(ctx, known)
+}
+
+// checkHostAndSubnet checks a new host, and that the flags are enough for a first subnet.
+func (u *setup) checkHostAndSubnet(ctx context.Context, known []model.Host) error {
 	isNew, err := u.hostIsNew(ctx, known)
-	if err != nil || !isNew {
+	if err != nil {
 		return err
 	}
-	report, err := u.checkHost(ctx)
-	if err != nil || u.done(model.SetupSubnet) {
+	existing, err := u.api.Subnets.List(ctx)
+	if err != nil {
+		return err
+	}
+	var report model.HostReport
+	switch {
+	case isNew:
+		report, err = u.checkHost(ctx)
+	case len(existing) == 0 && u.done(model.SetupHost):
+		report, err = u.inspectHost(ctx)
+	default:
+		return nil
+	}
+	if err != nil || len(existing) > 0 {
 		return err
 	}
 	_, _, err = u.subnet.complete(report)

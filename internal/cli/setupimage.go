@@ -52,6 +52,20 @@ func (n *nodeImageFile) open() (err error) {
 	return nil
 }
 
+// checkAddOns refuses the names of add-ons that the image does not have.
+func (n *nodeImageFile) checkAddOns(names []string) error {
+	offered := []string{"none"}
+	for _, a := range n.manifest.AddOns {
+		offered = append(offered, a.Name)
+	}
+	for _, name := range names {
+		if !slices.Contains(offered, name) {
+			return usagef("--add-on must be one of %s (was %q)", strings.Join(offered, ", "), name)
+		}
+	}
+	return nil
+}
+
 func (n *nodeImageFile) close() {
 	if n.file != nil {
 		_ = n.file.Close()
@@ -115,7 +129,7 @@ func (u *setup) ensureImage(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case image != nil:
+	case image != nil && (u.image.file != nil || u.done(model.SetupImage)):
 		u.out.say("Nothing to upload: the server has image %s", image.Name)
 	default:
 		if image, err = u.uploadImage(ctx); err != nil {
@@ -123,12 +137,20 @@ func (u *setup) ensureImage(ctx context.Context) error {
 		}
 	}
 	u.result.image = image
-	d, err := theDeployment(ctx, u.api)
+	status, err := u.api.SetupStatus(ctx, image.Node.ClusterType)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(d.ClusterConfigurations, func(c model.ClusterConfiguration) bool { return string(c.Type) == image.Node.ClusterType }) {
+	u.status = status
+	if !u.done(model.SetupImage) { // such as an image in a format that no host supports
+		return u.blocked(model.SetupImage)
+	}
+	if u.done(model.SetupClusterType) {
 		return nil
+	}
+	d, err := theDeployment(ctx, u.api)
+	if err != nil {
+		return err
 	}
 	task, err := u.api.Deployments.EnableClusterType(ctx, d.ID, model.ClusterConfigurationSpec{Type: image.Node.ClusterType, ImageID: image.ID})
 	_, err = u.await(ctx, task, err)
