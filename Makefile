@@ -96,7 +96,7 @@ devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
 QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults machine-image image swarm-image kvm-short e2e-quick
-SLOW_TESTS := e2e test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
+SLOW_TESTS := e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -178,7 +178,7 @@ faults: ## kill controllers at every step, and parts of a three-server installat
 	$(RACE) -count=1 -parallel 4 -timeout 20m $(CONTROL)
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
-E2E = PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
+E2E = PLEIAD_DEVBOX_DAEMON=lxd PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
   go test -vet=off -count=1 -parallel 3 -timeout 70m -v ./test/e2e
 
 e2e-quick e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
@@ -216,6 +216,12 @@ release-test: build ## check the contents of the packages
 test-install: image ## build clusters from the package on Debian 13, and from go install
 	@hack/install run lxd test release install-test
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
+
+.PHONY: test-incus
+test-incus: image ## test the driver and a real cluster on Incus
+	@hack/install run incus test
+	PLEIAD_DEVBOX_DAEMON=incus $(TEST) -count=1 -run 'TestOnTheHost|TestConnectAndTrust' ./internal/hypervisor/lxd
+	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 20m -v ./test/incus
 
 .PHONY: test-template
 test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
