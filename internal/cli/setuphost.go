@@ -140,11 +140,11 @@ func (u *setup) ensureHost(ctx context.Context) error {
 	case !isNew && len(known) > 0:
 		return u.blocked(model.SetupHost)
 	}
-	if u.prompt.interactive {
-		u.host.brief = u.host.spec.Address != ""
-		if err := u.host.ask(ctx, u.prompt, u.api); err != nil {
-			return err
-		}
+	u.host.brief = u.host.spec.Address != ""
+	if err := u.host.ask(ctx, u.prompt, u.api); err != nil {
+		return err
+	}
+	if u.prompt.interactive { // checkPlan has checked a script's host
 		if _, err := u.checkHost(ctx); err != nil {
 			return err
 		}
