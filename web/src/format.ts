@@ -31,6 +31,10 @@ export function amount(value: number, unit: string): string {
   return size ? bytes(value * size) : number(value);
 }
 
+/** inUnit converts a quota's value to another unit. */
+export const inUnit = ({ value, unit }: { value: number; unit: string }, wanted: string) =>
+  (value * (unitSizes[unit] ?? 1)) / (unitSizes[wanted] ?? 1);
+
 export const resourceName = (key: string) => t.quota.resources[key] ?? key;
 
 export function duration(ms: number): string {

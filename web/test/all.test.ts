@@ -1,22 +1,43 @@
-// The scenarios share one server and one browser. None depends on what another one changes.
-import { after, before, describe, it } from "node:test";
+// The scenarios share one server and one browser, unless they need an empty installation. None depends on what another one changes.
+import { after, describe, it } from "node:test";
 import { startLab, type Lab } from "./lab";
-import { play } from "./scenario";
+import { play, type Scenario } from "./scenario";
+import accounts from "./scenarios/accounts";
 import clusters from "./scenarios/clusters";
+import explanations from "./scenarios/explanations";
+import lists from "./scenarios/lists";
 import navigation from "./scenarios/navigation";
+import operations from "./scenarios/operations";
 import resources from "./scenarios/resources";
 import restore from "./scenarios/restore";
 import sessions from "./scenarios/sessions";
+import setup from "./scenarios/setup";
 
 // `npm test PATTERN` runs only the scenarios whose names match.
 const only = new RegExp(process.argv[2] ?? "");
 
-describe("web page", () => {
-  let lab: Lab | undefined;
-  before(async () => (lab = await startLab("-demo")));
-  after(() => lab?.stop());
+const scenarios: Scenario[] = [
+  navigation,
+  sessions,
+  setup,
+  operations,
+  accounts,
+  clusters,
+  restore,
+  resources,
+  lists,
+  explanations,
+].flat();
 
-  for (const scenario of [...navigation, ...sessions, ...clusters, ...resources, ...restore]) {
-    if (only.test(scenario.name)) it(scenario.name, () => play(scenario, lab!));
+describe("web page", () => {
+  let shared: Promise<Lab> | undefined;
+  after(async () => (await shared)?.stop());
+
+  for (const scenario of scenarios.filter(({ name }) => only.test(name))) {
+    it(scenario.name, async () => {
+      if (!scenario.empty) return play(scenario, await (shared ??= startLab("-demo")));
+      const lab = await startLab("-empty");
+      await play(scenario, lab).finally(lab.stop);
+    });
   }
 });

@@ -3,6 +3,7 @@ import { execSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { chromium, type BrowserContextOptions } from "playwright-core";
+import type { Plan } from "./wizard";
 
 export const users = {
   administrator: "grace",
@@ -54,6 +55,10 @@ interface Greeting {
   url: string;
   password: string;
   oidc: { provider: string };
+  /** Only an empty installation has one. */
+  setupLink: string;
+  imageFile: string;
+  host: { address: string; username: string; password: string };
 }
 
 async function startServer(flags: string[]) {
@@ -69,7 +74,8 @@ async function startServer(flags: string[]) {
   throw new Error(`${program} exited before it printed its address`);
 }
 
-async function startBrowser() {
+/** startBrowser starts a Chromium that can reach only the given host. */
+export async function startBrowser(host = "127.0.0.1") {
   return chromium.launch({
     executablePath: process.env.CHROMIUM ?? execSync("command -v chromium").toString().trim(),
     args: [
@@ -84,7 +90,19 @@ async function startBrowser() {
       "--disable-sync",
       "--no-first-run",
       "--no-proxy-server",
-      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+      `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${host}`,
     ],
   });
+}
+
+/** planFor returns what a user enters to set up an empty lab. */
+export function planFor({ setupLink, password, host, imageFile }: Lab): Plan {
+  return {
+    link: setupLink,
+    username: users.administrator,
+    password,
+    host: { Address: host.address, Username: host.username, Password: host.password },
+    hostSettings: { Name: "rack-1", Pool: "fast" },
+    imageFile,
+  };
 }

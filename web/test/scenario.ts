@@ -6,6 +6,8 @@ export interface Scenario {
   name: string;
   /** The role of the user who is signed in at the start, if any. */
   as?: Role;
+  /** Whether it needs a new, empty installation of its own. */
+  empty?: boolean;
   run(page: Page, lab: Lab): Promise<void>;
 }
 

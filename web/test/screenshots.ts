@@ -1,7 +1,8 @@
 // Takes screenshots of every page, light and dark, wide and narrow, and copies a few to the docs.
 import { copyFile, mkdir } from "node:fs/promises";
-import { narrow, startLab, wide } from "./lab";
+import { narrow, planFor, startLab, wide } from "./lab";
 import { createCluster, settle, tour } from "./steps";
+import { setUp } from "./wizard";
 
 const dir = ".cache/screenshots";
 const published = {
@@ -9,9 +10,10 @@ const published = {
   "create-cluster-light-wide": "create",
   "new-cluster-dark-wide": "cluster",
   "hosts-dark-wide": "hosts",
+  "setup-subnet-light-wide": "setup",
 };
 
-const lab = await startLab("-demo", "-step", "200ms", "-page", ".cache/development");
+let lab = await startLab("-empty", "-page", ".cache/development");
 let page = await lab.open();
 
 async function shoot(name: string) {
@@ -29,6 +31,13 @@ async function shoot(name: string) {
   }
 }
 
+await page.goto("/");
+await shoot("New server");
+await setUp(page, planFor(lab), shoot);
+await lab.stop();
+
+lab = await startLab("-demo", "-step", "200ms", "-page", ".cache/development");
+page = await lab.open();
 await page.goto("/");
 await shoot("Sign in");
 

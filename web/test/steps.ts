@@ -2,6 +2,7 @@
 import axe from "axe-core";
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
+import { narrow, wide } from "./lab";
 
 type Scope = Page | Locator;
 
@@ -39,9 +40,9 @@ export async function visit(page: Page, path: string, name: string) {
 /** fill sets fields by their labels. It chooses the first option that contains the value. */
 export async function fill(scope: Scope, fields: Record<string, string | boolean>) {
   for (const [label, value] of Object.entries(fields)) {
-    const field = scope.getByLabel(new RegExp(`^${label}`)).and(scope.locator("input, select"));
+    const field = scope.getByLabel(new RegExp(`^${label}`)).and(scope.locator("input, select, textarea"));
     if (typeof value === "boolean") await field.setChecked(value);
-    else if (await field.evaluate((element) => element.tagName === "INPUT")) await field.fill(value);
+    else if (await field.evaluate((element) => element.tagName !== "SELECT")) await field.fill(value);
     else
       await field.selectOption(
         await field.locator("option", { hasText: value }).first().getAttribute("value"),
@@ -91,6 +92,33 @@ export async function checkAccessibility(page: Page, selector = "html") {
   assert.equal(violations.length, 0, `${page.url()} has violations:\n${violations.join("\n")}`);
 }
 
+/** checkEveryLook checks the accessibility wide and light, and then narrow and dark. */
+export async function checkEveryLook(page: Page, name: string) {
+  await checkAccessibility(page);
+  await page.setViewportSize(narrow);
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page
+    .waitForFunction(() => {
+      const { style, scrollWidth } = document.documentElement;
+      return style.colorScheme === "dark" && scrollWidth <= innerWidth;
+    })
+    .catch(() => assert.fail(`${name} is wider than a phone, or not dark`));
+  await checkAccessibility(page);
+  await page.setViewportSize(wide);
+  await page.emulateMedia({ colorScheme: "light" });
+}
+
+/** actOnRow is like act, for an action in the menu of a list's row. */
+export async function actOnRow(
+  page: Page,
+  row: string,
+  name: string,
+  fields: Record<string, string | boolean> = {},
+) {
+  await button(page, `Actions for ${row}`).click();
+  await act(page.getByRole("dialog"), name, fields);
+}
+
 /** tour stops at every section of the menu, at its first object, and at each of that object's tabs. */
 export async function tour(page: Page, stop: (name: string) => Promise<unknown>) {
   async function stopAtTabs(name: string) {
@@ -108,7 +136,7 @@ export async function tour(page: Page, stop: (name: string) => Promise<unknown>)
   for (const section of await menu(page).getByRole("link").allInnerTexts()) {
     await link(menu(page), section).click();
     await stopAtTabs(section);
-    if (section === "Overview") continue;
+    if (["Overview", "Users", "Settings", "Account"].includes(section)) continue;
     await link(menu(page), section).click();
     await page.locator("td a, h3 a").first().click();
     await stopAtTabs(`${section} detail`);

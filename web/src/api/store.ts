@@ -4,6 +4,7 @@ import { Collection, type Live, type Stored } from "./collection";
 
 export type Backup = Live<Schema["ClusterBackup"]>;
 export type Cluster = Live<Schema["Cluster"]>;
+export type Deployment = Live<Schema["Deployment"]>;
 export type Disk = Live<Schema["Disk"]>;
 export type Flavor = Live<Schema["Flavor"]>;
 export type Host = Live<Schema["Host"]>;
@@ -33,6 +34,7 @@ function collect<T extends Stored>(kind: string, path = "", nameOf?: (object: T)
 export const auditEntries = collect<AuditEntry>("audit-entry", "/audit");
 export const backups = collect<Schema["ClusterBackup"]>("backup", "/backups");
 export const clusters = collect<Schema["Cluster"]>("cluster", "/clusters");
+export const deployments = collect<Schema["Deployment"]>("deployment");
 export const disks = collect<Schema["Disk"]>("persistent-disk", "/disks");
 export const flavors = collect<Schema["Flavor"]>("flavor", "/flavors");
 export const hosts = collect<Schema["Host"]>("host", "/hosts", (host) => host.name ?? host.address);

@@ -52,6 +52,13 @@ function requestVMs() {
   requestAnimationFrame(() => setTimeout(connect));
 }
 
+/** withNewSession keeps the page open while replace ends the session and starts another. */
+export async function withNewSession(replace: () => Promise<unknown>) {
+  source?.close();
+  clearTimeout(timer);
+  await replace().finally(connect);
+}
+
 export async function signOut() {
   await api.DELETE("/v1/session");
   source?.close();

@@ -14,10 +14,11 @@ import { perform, type Action } from "../ui/Actions";
 import { closeDialog, Dialog, openDialog } from "../ui/Dialog";
 import { pageActions } from "../ui/Page";
 import { toggleTheme } from "../ui/theme";
-import { allowedSections } from "./sections";
+import { allowedPages, allowedSections } from "./sections";
 
 interface Command extends Pick<Action, "label" | "icon" | "run"> {
   context: string;
+  keywords?: string;
 }
 
 const maxPerSection = 6;
@@ -106,8 +107,9 @@ function findCommands(query: string): Command[] {
         run: () => navigate(collection.href(id)),
       })),
   );
-  return sortBy([...search(commands(), query, (command) => command.label), ...objects], (command) =>
-    rank(command.label),
+  return sortBy(
+    [...search(commands(), query, (command) => `${command.label} ${command.keywords ?? ""}`), ...objects],
+    (command) => rank(command.label),
   );
 }
 
@@ -121,13 +123,14 @@ function searchText({ id, name, networks }: Searchable, query: string): string {
 function commands(): Command[] {
   const offered = pageActions.value.filter((action) => action.when);
   const here = sortBy(offered, (action) => Number(action.variant !== "primary"));
-  const anywhere = allowedSections()
+  const anywhere = allowedPages()
     .flatMap(({ create }) => create?.() ?? [])
     .filter((action) => action.when && !here.some(({ label }) => label === action.label));
   return [
     ...here.map((action) => ({ ...action, context: t.palette.thisPage })),
     ...anywhere.map((action) => ({ ...action, context: t.palette.command })),
-    ...[overview, ...allowedSections()].map((page) => ({
+    ...[{ ...overview, keywords: "" }, ...allowedPages()].map((page) => ({
+      keywords: page.keywords,
       label: page.title,
       icon: page.icon,
       context: t.palette.page,

@@ -1,8 +1,10 @@
 import { useErrorBoundary, useLayoutEffect } from "preact/hooks";
 import { problemOf } from "../api/client";
-import { connection, session } from "../api/stream";
+import { canOnSystem, connection, session } from "../api/stream";
 import { CreateCluster } from "../pages/clusters/Create";
+import { AddHost } from "../pages/hosts/AddHost";
 import { Overview } from "../pages/Overview";
+import { settingsPage } from "../pages/settings/Settings";
 import { NotFound } from "../parts/section";
 import { path } from "../router";
 import { t } from "../text";
@@ -12,7 +14,7 @@ import { Notice, ProblemNotice } from "../ui/Notice";
 import { Page } from "../ui/Page";
 import { Toasts } from "../ui/Toasts";
 import { openPalette } from "./Palette";
-import { allowedSections } from "./sections";
+import { allowedPages, allowedSections } from "./sections";
 import { Sidebar } from "./Sidebar";
 
 export function Shell() {
@@ -29,7 +31,15 @@ export function Shell() {
       <main id="main" tabIndex={-1}>
         <div class="banners" role="status">
           {connection.value === "lost" && <Notice tone="warn" title={t.connection.banner} />}
-          {session.value?.paused && <Notice tone="warn" title={t.paused} />}
+          {session.value?.paused && (
+            <Notice tone="warn" title={t.paused}>
+              {canOnSystem("change") && path.value !== settingsPage.path && (
+                <p>
+                  <a href={settingsPage.path}>{t.settings.open}</a>
+                </p>
+              )}
+            </Notice>
+          )}
         </div>
         <Route key={path.value} />
       </main>
@@ -52,12 +62,14 @@ function Route() {
 
   if (path.value === "/") return <Overview />;
   if (path.value === "/clusters/new") return <CreateCluster />;
+  if (path.value === "/hosts/new" && canOnSystem("create")) return <AddHost />;
   if (path.value === "/styleguide" && StyleGuide) return <StyleGuide />;
 
   const [, noun, id] = path.value.split("/");
-  const found = allowedSections().find((candidate) => candidate.path === `/${noun}`);
-  if (!found) return <NotFound />;
-  return id ? <found.Detail id={id} /> : <found.List />;
+  const named = (candidate: { path: string }) => candidate.path === `/${noun}`;
+  const [page, section] = [allowedPages().find(named), allowedSections().find(named)];
+  if (id) return section ? <section.Detail id={id} /> : <NotFound />;
+  return page ? <page.List /> : <NotFound />;
 }
 
 function onShortcut(event: KeyboardEvent) {

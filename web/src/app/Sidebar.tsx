@@ -36,9 +36,11 @@ export function Sidebar() {
         {navigation().map(({ title, sections }) => (
           <div key={title}>
             {title ? <small>{title}</small> : <Entry to={overview} />}
-            {sections.map((entry) => (
-              <Entry key={entry.path} to={entry} />
-            ))}
+            {sections
+              .filter((entry) => entry.listed?.() ?? true)
+              .map((entry) => (
+                <Entry key={entry.path} to={entry} />
+              ))}
           </div>
         ))}
       </nav>

@@ -8,10 +8,11 @@ import { Button } from "../ui/Button";
 import { Input, useSubmit } from "../ui/Form";
 import { ProblemNotice } from "../ui/Notice";
 import { useAsync } from "../ui/useAsync";
+import { SetupRequired } from "./FirstAdministrator";
 
 /** SignIn keeps the address, so that a deep link leads to its page afterwards. */
 export function SignIn() {
-  const providers = useAsync(() => answer(api.GET("/v1/auth")), []).value?.providers ?? [];
+  const { providers = [], setupRequired } = useAsync(() => answer(api.GET("/v1/auth")), []).value ?? {};
   const directories = providers.filter(({ type }) => type === "ldap").map(({ name }) => name);
   const [providerError] = useState(param("signInError"));
   useLayoutEffect(() => {
@@ -32,6 +33,7 @@ export function SignIn() {
           <h1>{t.signIn.title}</h1>
           <p class="muted">{t.signIn.summary}</p>
         </div>
+        {setupRequired && <SetupRequired />}
         <Input
           label={t.signIn.username}
           name="username"

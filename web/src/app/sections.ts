@@ -1,3 +1,4 @@
+import { accountPage } from "../pages/account/Account";
 import { auditSection } from "../pages/Audit";
 import { backupSection } from "../pages/Backups";
 import { clusterSection } from "../pages/clusters/Clusters";
@@ -7,22 +8,36 @@ import { hostSection } from "../pages/hosts/Hosts";
 import { imageSection } from "../pages/Images";
 import { orphanSection } from "../pages/Orphans";
 import { replicaSection } from "../pages/Replicas";
+import { settingsPage } from "../pages/settings/Settings";
+import { setupPage } from "../pages/setup/Setup";
 import { subnetSection } from "../pages/Subnets";
 import { taskSection } from "../pages/Tasks";
 import { projectSection } from "../pages/tenancy/Projects";
 import { tenantSection } from "../pages/tenancy/Tenants";
+import { usersPage } from "../pages/Users";
 import { vmSection } from "../pages/vms/VMs";
 import { warmPoolSection } from "../pages/WarmPools";
-import type { Section } from "../parts/section";
+import type { Destination, Section } from "../parts/section";
 import { t } from "../text";
 
-const groups: { title?: string; sections: Section[] }[] = [
-  { sections: [clusterSection, vmSection, diskSection, backupSection, projectSection] },
+const groups: { title?: string; sections: Destination[] }[] = [
+  { sections: [setupPage, clusterSection, vmSection, diskSection, backupSection, projectSection] },
   {
     title: t.nav.infrastructure,
     sections: [hostSection, imageSection, subnetSection, flavorSection, warmPoolSection, orphanSection],
   },
-  { title: t.nav.system, sections: [tenantSection, taskSection, auditSection, replicaSection] },
+  {
+    title: t.nav.system,
+    sections: [
+      tenantSection,
+      usersPage,
+      settingsPage,
+      accountPage,
+      taskSection,
+      auditSection,
+      replicaSection,
+    ],
+  },
 ];
 
 /** navigation returns the sections that the user's role has access to, in groups. */
@@ -33,4 +48,6 @@ export function navigation() {
   }));
 }
 
-export const allowedSections = () => navigation().flatMap((group) => group.sections);
+export const allowedPages = () => navigation().flatMap((group) => group.sections);
+
+export const allowedSections = () => allowedPages().filter((page): page is Section => "collection" in page);

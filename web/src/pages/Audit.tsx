@@ -1,6 +1,6 @@
-import { ScrollText } from "lucide-preact";
+import { Download, ScrollText } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { answer, api, nextPage, on, type Schema } from "../api/client";
+import { allPages, answer, api, nextPage, on, type Schema } from "../api/client";
 import { auditEntries, replicas, tasks, type AuditEntry } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { dateTime, term } from "../format";
@@ -12,10 +12,11 @@ import { param, setParam } from "../router";
 import { t } from "../text";
 import { Actions } from "../ui/Actions";
 import { Button } from "../ui/Button";
-import { Input, useSubmit } from "../ui/Form";
+import { Input, Suggestions, useSubmit } from "../ui/Form";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Loading, Page, Tabs } from "../ui/Page";
-import { FilterTable, Table, type Column } from "../ui/Table";
+import { save } from "../ui/save";
+import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
 
 export const auditSection: Section<AuditEntry> = section({
@@ -37,7 +38,11 @@ const columns: Column<AuditEntry>[] = [
     cell: (entry) => <a href={auditEntries.href(entry.id)}>{term(entry.operation)}</a>,
   },
   stateColumn(outcome),
-  secondary(optional(t.field.user, (entry) => entry.user)),
+  secondary(
+    optional(t.field.user, (entry) =>
+      entry.attemptedUser ? t.audit.unverified(entry.attemptedUser) : entry.user || t.audit.anonymous,
+    ),
+  ),
   secondary(
     optional(
       t.field.object,
@@ -73,15 +78,25 @@ function AuditLog() {
   );
 }
 
-const searchFields = ["user", "object", "since"];
+const searchFields = ["user", "operation", "object", "since"];
+
+function queryInAddress() {
+  const since = param("since") && new Date(param("since")).toISOString();
+  return { since, user: param("user"), operation: param("operation"), object: param("object") };
+}
+
+/** exportFound saves all entries that match the search, one JSON object on each line. */
+async function exportFound() {
+  const all = await allPages((next) => api.GET("/v1/audit", { params: { query: next ?? queryInAddress() } }));
+  save("audit.jsonl", all.map((entry) => `${JSON.stringify(entry)}\n`).join(""), "application/jsonl");
+}
 
 /** AuditSearch searches the whole log on the server, one page at a time. The address has the query. */
 function AuditSearch() {
   const [found, setFound] = useState<Schema["ResourceListAuditEntry"]>();
   const { busy, problem, onSubmit } = useSubmit(async (values) => {
     for (const name of searchFields) setParam(name, values(name));
-    const since = values("since") && new Date(values("since")).toISOString();
-    const query = { since, user: values("user"), object: values("object") };
+    const query = queryInAddress();
     setFound(await answer(api.GET("/v1/audit", { params: { query } })));
   });
   const form = useRef<HTMLFormElement>(null);
@@ -97,6 +112,13 @@ function AuditSearch() {
       <form ref={form} class="card" onSubmit={onSubmit}>
         <div class="columns">
           <Input label={t.field.user} name="user" defaultValue={param("user")} />
+          <Suggestions
+            label={t.field.operation}
+            name="operation"
+            defaultValue={param("operation")}
+            placeholder={t.audit.operationHint}
+            values={[...new Set(auditEntries.all.map((entry) => entry.operation))].sort()}
+          />
           <Input
             label={t.field.object}
             name="object"
@@ -106,13 +128,20 @@ function AuditSearch() {
           <Input label={t.audit.since} name="since" defaultValue={param("since")} type="datetime-local" />
         </div>
         <ProblemNotice problem={problem} />
-        <div>
+        <div class="actions">
           <Button type="submit" variant="primary" aria-busy={busy}>
             {t.tabs.search}
           </Button>
+          <Actions
+            actions={[
+              { label: t.audit.export, icon: Download, when: Boolean(found?.items.length), run: exportFound },
+            ]}
+          />
         </div>
       </form>
-      {found && <Table label={t.audit.title} rows={found.items} columns={columns} empty={t.audit.empty} />}
+      {found && (
+        <FilterTable label={t.audit.title} rows={found.items} columns={columns} empty={t.audit.empty} />
+      )}
       {found && (
         <Actions
           actions={[{ label: t.audit.more, when: Boolean(found.nextPageLink), run: () => loadMore(found) }]}

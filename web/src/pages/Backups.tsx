@@ -31,7 +31,14 @@ export const backupSection: Section<Schema["ClusterBackup"]> = section({
   ...t.backup,
   icon: Archive,
   collection: backups,
-  List: () => <ListPage of={backupSection} columns={columns} rows={latestFirst(backups.all)} />,
+  List: () => (
+    <ListPage
+      of={backupSection}
+      columns={columns}
+      rows={latestFirst(backups.all)}
+      actionsOf={backupActions}
+    />
+  ),
   Detail: detail(backups, BackupPage),
 });
 
@@ -54,9 +61,9 @@ const columns: Column<Backup>[] = [
   createdColumn,
 ];
 
-function BackupPage({ of: backup }: { of: Backup }) {
+function backupActions(backup: Backup): Action[] {
   const usable = backup.state === "READY" && can("use", backup);
-  const actions: Action[] = [
+  return [
     {
       label: t.backup.restore,
       icon: ArchiveRestore,
@@ -70,8 +77,19 @@ function BackupPage({ of: backup }: { of: Backup }) {
     },
     deleteAction(backup, t.backup.deleteHelp, () => api.DELETE("/v1/backups/{id}", on(backup))),
   ];
+}
+
+function BackupPage({ of: backup }: { of: Backup }) {
+  const clusterGone = clusters.synced && !clusters.get(backup.clusterId);
+  const summary = can("use", backup) ? clusterGone && t.backup.clusterGone : t.backup.ownersOnly;
   return (
-    <Page title={backup.name} parent={backupSection} state={backup.state} actions={actions}>
+    <Page
+      title={backup.name}
+      parent={backupSection}
+      state={backup.state}
+      summary={summary}
+      actions={backupActions(backup)}
+    >
       <Facts
         facts={[
           ...factsFrom([projectColumn, ...columns], backup),

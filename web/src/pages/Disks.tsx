@@ -2,12 +2,13 @@ import { CopyPlus, HardDrive, Plug, Plus, Scaling, Unplug } from "lucide-preact"
 import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { clusters, disks, vms, vmsIn, type Disk, type VM } from "../api/store";
+import { failureOf } from "../api/tasks";
 import { term } from "../format";
 import { commonFacts, factsFrom, hostColumn } from "../parts/columns";
 import { Conditions } from "../parts/Conditions";
 import { flavorOptions, NameInput, NumberInput, optionsOf, projectOptions } from "../parts/fields";
 import { linkTo } from "../parts/links";
-import { Activity, failureOf, useTasks } from "../parts/Progress";
+import { Activity, useTasks } from "../parts/Progress";
 import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../parts/section";
 import { diskColumns } from "../parts/tables";
 import { navigate } from "../router";
@@ -17,6 +18,7 @@ import { FormDialog, openDialog } from "../ui/Dialog";
 import { Checkbox, Select, type Values } from "../ui/Form";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
+import { MissingFlavor } from "./Flavors";
 
 export const diskSection: Section<Schema["Disk"]> = section({
   ...t.disk,
@@ -28,15 +30,15 @@ export const diskSection: Section<Schema["Disk"]> = section({
     when: projectOptions().length > 0,
     run: () => openDialog(<CreateDisk />),
   }),
-  List: () => <ListPage of={diskSection} columns={diskColumns} />,
+  List: () => <ListPage of={diskSection} columns={diskColumns} actionsOf={diskActions} />,
   Detail: detail(disks, DiskPage),
 });
 
-function DiskPage({ of: disk }: { of: Disk }) {
-  const history = useTasks(disk.id);
+function diskActions(disk: Disk): Action[] {
+  if (disk.clusterId) return [];
   const vm = vms.get(disk.vms[0]);
   const exists = disk.state === "ATTACHED" || disk.state === "DETACHED";
-  const actions: Action[] = [
+  return [
     {
       label: t.disk.attach,
       icon: Plug,
@@ -65,13 +67,17 @@ function DiskPage({ of: disk }: { of: Disk }) {
       when: disk.vms.length === 0,
     }),
   ];
+}
+
+function DiskPage({ of: disk }: { of: Disk }) {
+  const history = useTasks(disk.id);
   return (
     <Page
       title={disk.name}
       parent={diskSection}
       state={disk.state}
       summary={disk.clusterId && t.disk.managed}
-      actions={disk.clusterId ? [] : actions}
+      actions={diskActions(disk)}
     >
       <ProblemNotice problem={disk.error ?? failureOf(history[0])} />
       <div class="columns">
@@ -165,6 +171,7 @@ function CreateDisk() {
   }
   return (
     <FormDialog title={t.disk.add} verb={t.create} send={send}>
+      <MissingFlavor kind="persistent-disk" />
       <div class="columns">
         <NameInput />
         <Select label={t.field.project} name="project" options={projectOptions()} />

@@ -3,9 +3,9 @@ import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../api/client";
 import { flavors, vms, type Flavor } from "../api/store";
 import { canOnSystem } from "../api/stream";
-import { amount, resourceName, term } from "../format";
+import { amount, resourceName, sentence, term } from "../format";
 import { commonFacts, factsFrom, nameColumn, optional, stateColumn } from "../parts/columns";
-import { NameInput, NumberInput, sizeOf } from "../parts/fields";
+import { flavorOptions, NameInput, NumberInput, sizeOf } from "../parts/fields";
 import { inUsualOrder, type QuotaLine } from "../parts/Quota";
 import {
   deleteAction,
@@ -18,8 +18,10 @@ import {
 } from "../parts/section";
 import { VMTable } from "../parts/tables";
 import { t } from "../text";
+import { Actions } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
 import { Select, type Values } from "../ui/Form";
+import { Notice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
 
@@ -31,9 +33,9 @@ export const flavorSection: Section<Schema["Flavor"]> = section({
     label: t.flavor.add,
     icon: Plus,
     when: canOnSystem("create"),
-    run: () => openDialog(<CreateFlavor />),
+    run: () => openDialog(<CreateFlavor initialKind="vm" />),
   }),
-  List: () => <ListPage of={flavorSection} columns={columns} />,
+  List: () => <ListPage of={flavorSection} columns={columns} actionsOf={flavorActions} />,
   Detail: detail(flavors, FlavorPage),
 });
 
@@ -44,15 +46,20 @@ const columns: Column<Flavor>[] = [
   stateColumn((flavor) => flavor.state),
   optional(t.field.type, (flavor) => term(flavor.kind)),
   optional<Flavor>(t.field.size, sizeOf),
+  optional(t.flavor.purpose, (flavor) => sentence(t.flavor.purposes[flavor.name] ?? "")),
+];
+
+const vmsOf = (flavor: Flavor) => vms.all.filter((vm) => flavor.kind === "vm" && vm.flavor === flavor.name);
+
+const flavorActions = (flavor: Flavor) => [
+  deleteAction(flavor, t.flavor.deleteHelp, () => api.DELETE("/v1/flavors/{id}", on(flavor)), {
+    blocker: stillHas(flavor, { vms: vmsOf(flavor) }),
+  }),
 ];
 
 function FlavorPage({ of: flavor }: { of: Flavor }) {
-  const users = vms.all.filter((vm) => flavor.kind === "vm" && vm.flavor === flavor.name);
-  const remove = deleteAction(flavor, t.flavor.deleteHelp, () => api.DELETE("/v1/flavors/{id}", on(flavor)), {
-    blocker: stillHas(flavor, { vms: users }),
-  });
   return (
-    <Page title={flavor.name} parent={flavorSection} state={flavor.state} actions={[remove]}>
+    <Page title={flavor.name} parent={flavorSection} state={flavor.state} actions={flavorActions(flavor)}>
       <div class="columns">
         <Facts facts={[...factsFrom(columns, flavor), ...commonFacts(flavor)]} />
         <Facts
@@ -64,13 +71,28 @@ function FlavorPage({ of: flavor }: { of: Flavor }) {
         />
       </div>
       {flavor.kind === "vm" && <h2>{t.vm.title}</h2>}
-      {flavor.kind === "vm" && <VMTable rows={users} />}
+      {flavor.kind === "vm" && <VMTable rows={vmsOf(flavor)} />}
     </Page>
   );
 }
 
-function CreateFlavor() {
-  const [kind, setKind] = useState<Flavor["kind"]>("vm");
+/** MissingFlavor explains an empty list of flavors in a form. */
+export function MissingFlavor({ kind }: { kind: Flavor["kind"] }) {
+  if (flavorOptions(kind).length > 0) return null;
+  const run = () => openDialog(<CreateFlavor initialKind={kind} />);
+  return (
+    <Notice tone="warn" title={t.flavor.missing(term(kind))}>
+      {canOnSystem("create") ? (
+        <Actions actions={[{ label: t.flavor.add, when: true, run }]} />
+      ) : (
+        <p>{t.flavor.askOperator}</p>
+      )}
+    </Notice>
+  );
+}
+
+function CreateFlavor({ initialKind }: { initialKind: Flavor["kind"] }) {
+  const [kind, setKind] = useState(initialKind);
   function send(values: Values) {
     const cost: QuotaLine[] = [{ key: kind, value: 1, unit: "COUNT" }];
     if (kind === "vm") {
@@ -86,6 +108,7 @@ function CreateFlavor() {
         <Select
           label={t.field.type}
           options={kinds.map((k) => [k, term(k)])}
+          value={kind}
           onValue={(k) => setKind(k as Flavor["kind"])}
         />
         {kind === "vm" && <NumberInput label={t.field.cpu} name="cpu" min={1} initial={2} />}

@@ -1,22 +1,47 @@
-import { Disc3 } from "lucide-preact";
+import { Disc3, Upload } from "lucide-preact";
 import { api, on, type Schema } from "../api/client";
 import { images, vms, type Image } from "../api/store";
+import { canOnSystem } from "../api/stream";
+import { upload } from "../api/upload";
 import { bytes, term } from "../format";
 import { commonFacts, createdColumn, factsFrom, nameColumn, optional, stateColumn } from "../parts/columns";
 import { Conditions } from "../parts/Conditions";
+import { projectLink } from "../parts/links";
+import { SetupHint } from "../parts/missing";
 import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../parts/section";
 import { software, VMTable } from "../parts/tables";
+import { navigate } from "../router";
 import { t } from "../text";
+import type { Action } from "../ui/Actions";
 import { Copyable } from "../ui/Copy";
+import { openDialog } from "../ui/Dialog";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
+import { UploadDialog, UploadProgress } from "./images/Upload";
+import { forNewClustersAction, isForNewClusters } from "./settings/ClusterTypes";
+import { Access } from "./tenancy/Access";
 
 export const imageSection: Section<Schema["Image"]> = section({
   ...t.image,
   icon: Disc3,
   collection: images,
-  List: () => <ListPage of={imageSection} columns={columns} />,
+  create: () => ({
+    label: t.image.upload,
+    icon: Upload,
+    when: canOnSystem("create") && !upload.value,
+    run() {
+      navigate(images.path); // The list shows the progress.
+      // A change of the page closes dialogs, so this one must open after it.
+      setTimeout(openDialog, 0, <UploadDialog />);
+    },
+  }),
+  Hint: SetupHint,
+  List: () => (
+    <ListPage of={imageSection} columns={columns} actionsOf={imageActions}>
+      <UploadProgress />
+    </ListPage>
+  ),
   Detail: detail(images, ImagePage),
 });
 
@@ -26,6 +51,7 @@ const columns: Column<Image>[] = [
   optional(t.image.contents, ({ nodeImage: node }) =>
     node ? software({ type: node.clusterType, version: node.version }) : t.image.plain,
   ),
+  optional(t.clusterType.inUse, (image) => (isForNewClusters(image) ? t.default : undefined)),
   optional(
     t.field.size,
     (image) => image.size,
@@ -35,14 +61,21 @@ const columns: Column<Image>[] = [
   createdColumn,
 ];
 
+const vmsOf = (image: Image) => vms.all.filter((vm) => vm.sourceImageId === image.id);
+
+function imageActions(image: Image): Action[] {
+  return [
+    forNewClustersAction(image),
+    deleteAction(image, t.image.deleteHelp, () => api.DELETE("/v1/images/{id}", on(image)), {
+      blocker: stillHas(image, { vms: vmsOf(image) }),
+    }),
+  ];
+}
+
 function ImagePage({ of: image }: { of: Image }) {
   const components = image.nodeImage?.components;
-  const users = vms.all.filter((vm) => vm.sourceImageId === image.id);
-  const remove = deleteAction(image, t.image.deleteHelp, () => api.DELETE("/v1/images/{id}", on(image)), {
-    blocker: stillHas(image, { vms: users }),
-  });
   return (
-    <Page title={image.name} parent={imageSection} state={image.state} actions={[remove]}>
+    <Page title={image.name} parent={imageSection} state={image.state} actions={imageActions(image)}>
       {Object.entries(image.hosts ?? {}).map(([id, copy]) => (
         <ProblemNotice key={id} problem={copy.error} />
       ))}
@@ -50,6 +83,7 @@ function ImagePage({ of: image }: { of: Image }) {
         <Facts
           facts={[
             ...factsFrom(columns, image),
+            [t.subnet.owner, image.projectId ? projectLink(image.projectId) : t.image.allUsers],
             [t.image.replication, term(image.replicationType)],
             [t.image.formats, image.formats?.join(", ")],
             [t.tabs.addOns, image.nodeImage?.addOns?.map((addOn) => addOn.name).join(", ")],
@@ -60,8 +94,9 @@ function ImagePage({ of: image }: { of: Image }) {
         {components && <Facts title={t.image.components} facts={Object.entries(components)} />}
         <Conditions of={image} />
       </div>
+      {image.projectId && <Access noun="images" of={image} />}
       <h2>{t.vm.title}</h2>
-      <VMTable rows={users} />
+      <VMTable rows={vmsOf(image)} />
     </Page>
   );
 }

@@ -4,6 +4,7 @@ import { canOnSystem } from "../api/stream";
 import { number, term } from "../format";
 import { sortBy } from "../lists";
 import { linkTo } from "../parts/links";
+import { isSettingUp, Missing } from "../parts/missing";
 import { Activity, newestFirst } from "../parts/Progress";
 import { QuotaMeters } from "../parts/Quota";
 import { Nothing, type Section } from "../parts/section";
@@ -20,6 +21,7 @@ import { diskSection } from "./Disks";
 import { HostMeters } from "./hosts/HostMap";
 import { hostSection } from "./hosts/Hosts";
 import { replicaSection } from "./Replicas";
+import { SetupCard } from "./setup/Setup";
 import { fullness } from "./tenancy/Projects";
 import { vmSection } from "./vms/VMs";
 
@@ -42,7 +44,7 @@ export function Overview() {
   }
   const side = (
     <>
-      {staff && (
+      {staff && hosts.all.length > 0 && (
         <Card title={t.host.capacity}>
           <HostMeters of={hosts.all} />
           <MeterLegend extra={t.quota.reserved} />
@@ -61,7 +63,7 @@ export function Overview() {
         {staff && <Stat of={replicaSection} states={replicas.all.map((replica) => replica.state)} />}
       </div>
       <Split side={side}>
-        <TopClusters />
+        {isSettingUp() ? <SetupCard /> : <TopClusters />}
         <Quotas />
       </Split>
     </Page>
@@ -98,7 +100,11 @@ function TopClusters() {
         label={t.cluster.title}
         rows={rows}
         columns={clusterColumns.slice(0, 4)}
-        empty={<Nothing in={clusterSection} />}
+        empty={
+          <Nothing in={clusterSection}>
+            <Missing />
+          </Nothing>
+        }
       />
     </Card>
   );

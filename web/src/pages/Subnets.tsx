@@ -1,21 +1,49 @@
-import { Network, Star } from "lucide-preact";
+import { Network, Pencil, Plus, Star } from "lucide-preact";
 import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { projectName, subnets, tenants, vms, type Subnet } from "../api/store";
+import { canOnSystem } from "../api/stream";
 import { number } from "../format";
 import { commonFacts, factsFrom, nameColumn, optional } from "../parts/columns";
-import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../parts/section";
+import { SetupHint } from "../parts/missing";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  section,
+  showCreated,
+  stillHas,
+  type Section,
+} from "../parts/section";
 import { VMTable } from "../parts/tables";
 import { t } from "../text";
 import type { Action } from "../ui/Actions";
+import { FormDialog, openDialog } from "../ui/Dialog";
 import { Facts, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
+import { ChangeSubnet, createSubnet, SubnetFields } from "./subnets/forms";
 
 export const subnetSection: Section<Schema["Subnet"]> = section({
   ...t.subnet,
   icon: Network,
   collection: subnets,
-  List: () => <ListPage of={subnetSection} columns={columns} />,
+  create: () => ({
+    label: t.subnet.add,
+    icon: Plus,
+    when: canOnSystem("create"),
+    run: () =>
+      openDialog(
+        <FormDialog
+          title={t.subnet.add}
+          verb={t.create}
+          send={(values) => showCreated(subnets, createSubnet(values))}
+        >
+          <SubnetFields />
+        </FormDialog>,
+      ),
+  }),
+  Hint: SetupHint,
+  List: () => <ListPage of={subnetSection} columns={columns} actionsOf={subnetActions} />,
   Detail: detail(subnets, SubnetPage),
 });
 
@@ -35,9 +63,17 @@ const columns: Column<Subnet>[] = [
   optional(t.default, (subnet) => (subnet.isDefault ? t.yes : t.no)),
 ];
 
-function SubnetPage({ of: subnet }: { of: Subnet }) {
-  const users = vms.all.filter((vm) => vm.networks?.some((network) => network.subnetId === subnet.id));
-  const actions: Action[] = [
+const vmsOf = (subnet: Subnet) =>
+  vms.all.filter((vm) => vm.networks?.some((network) => network.subnetId === subnet.id));
+
+function subnetActions(subnet: Subnet): Action[] {
+  return [
+    {
+      label: t.subnet.change,
+      icon: Pencil,
+      when: can("change", subnet),
+      run: () => openDialog(<ChangeSubnet subnet={subnet} />),
+    },
     {
       label: t.subnet.makeDefault,
       icon: Star,
@@ -45,16 +81,19 @@ function SubnetPage({ of: subnet }: { of: Subnet }) {
       run: () => api.POST("/v1/subnets/{id}/set_default", on(subnet)),
     },
     deleteAction(subnet, t.subnet.deleteHelp, () => api.DELETE("/v1/subnets/{id}", on(subnet)), {
-      blocker: stillHas(subnet, { vms: users }),
+      blocker: stillHas(subnet, { vms: vmsOf(subnet) }),
     }),
   ];
+}
+
+function SubnetPage({ of: subnet }: { of: Subnet }) {
   return (
     <Page
       title={subnet.name}
       parent={subnetSection}
       state={subnet.state}
       summary={subnet.description}
-      actions={actions}
+      actions={subnetActions(subnet)}
     >
       <Facts
         facts={[
@@ -67,7 +106,7 @@ function SubnetPage({ of: subnet }: { of: Subnet }) {
         ]}
       />
       <h2>{t.vm.title}</h2>
-      <VMTable rows={users} />
+      <VMTable rows={vmsOf(subnet)} />
     </Page>
   );
 }

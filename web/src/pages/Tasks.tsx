@@ -32,8 +32,8 @@ const columns: Column<Task>[] = [
   secondary(
     optional(
       t.field.object,
-      (task) => entityName(task.entity),
-      (task) => entityLink(task.entity),
+      (task) => entityName(task.entity, task.entityName),
+      (task) => entityLink(task.entity, entityName(task.entity, task.entityName)),
     ),
   ),
   secondary(optional(t.field.user, (task) => task.requestedBy ?? t.product)),

@@ -14,8 +14,6 @@ import { isOpen, taskState } from "./states";
 
 export const newestFirst = <T extends Task>(list: T[]) => sortBy(list, (task) => -task.queuedTime);
 
-export const failureOf = (task?: Task) => task?.steps.flatMap((step) => step.errors ?? [])[0];
-
 /** useTasks returns all tasks of an object, the newest first. */
 export function useTasks(entityId: string): Task[] {
   const { value: older = [] } = useAsync(() => listTasks({ entityId }), [entityId]);
@@ -74,7 +72,7 @@ export function Activity({ list }: { list: Task[] }) {
             key={task.id}
             state={taskState(task)}
             title={<a href={tasks.href(task.id)}>{term(task.operation)}</a>}
-            text={`${entityName(task.entity)} · ${task.requestedBy ?? t.product}`}
+            text={`${entityName(task.entity, task.entityName)} · ${task.requestedBy ?? t.product}`}
             aside={
               <small>
                 <Time at={task.queuedTime} />

@@ -47,6 +47,7 @@ export function Usage({ noun, id }: { noun: "hosts" | "vms" | "clusters"; id: st
     <Card title={t.usage.title} aside={controls}>
       <ProblemNotice problem={problem} tone="warn" />
       {series ? <Charts series={series} /> : !problem && <Loading />}
+      {series && <small>{t.usage.capacity}</small>}
     </Card>
   );
 }

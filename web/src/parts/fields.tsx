@@ -43,6 +43,30 @@ export function NumberInput({ initial, min = 0, max, ...rest }: NumberProps) {
   );
 }
 
+export function OvercommitInput({
+  initial,
+  inherited,
+  hint,
+}: {
+  initial?: number;
+  inherited?: number;
+  hint: string;
+}) {
+  return (
+    <NumberInput
+      label={t.overcommit.label}
+      name="overcommit"
+      initial={initial}
+      placeholder={inherited?.toString()}
+      hint={hint}
+      required={false}
+      step="any"
+      min={1}
+      max={64}
+    />
+  );
+}
+
 export const optionsOf = (objects: Live[]) => objects.map((object): Option => [object.id, object.name]);
 
 /** projectOptions lists the projects in which the user may create things, the roomiest first. */
@@ -57,7 +81,10 @@ export function projectOptions(): Option[] {
 export function flavorOptions(kind: Flavor["kind"]): Option[] {
   return flavors.all
     .filter((flavor) => flavor.kind === kind && flavor.state === "READY")
-    .map((flavor) => [flavor.name, [flavor.name, sizeOf(flavor)].filter(Boolean).join(" · ")]);
+    .map((flavor) => [
+      flavor.name,
+      [flavor.name, sizeOf(flavor), t.flavor.purposes[flavor.name]].filter(Boolean).join(" · "),
+    ]);
 }
 
 export function sizeOf({ cost }: Pick<Flavor, "cost">): string {

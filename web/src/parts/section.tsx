@@ -13,20 +13,31 @@ import { Notice } from "../ui/Notice";
 import { Empty, Loading, Page } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
+import { useSelection } from "./selection";
 
-/** A Section is an entry of the navigation: the list of a noun, and a page for each object. */
-export interface Section<T extends Stored = Stored> {
+/** A Destination is a page that the navigation and the command palette lead to. */
+export interface Destination {
   title: string;
-  summary: string;
-  empty: string;
   icon: LucideIcon;
   path: string;
-  collection: Collection<T>;
   List: FunctionComponent;
-  Detail: FunctionComponent<{ id: string }>;
+  /** Further words that find it in the command palette. */
+  keywords?: string;
   /** Whether the user's role has access. Default: true. */
   allowed?: () => boolean;
+  /** Whether the navigation shows it. Default: true. */
+  listed?: () => boolean;
   create?: () => Action;
+}
+
+/** A Section is an entry of the navigation: the list of a noun, and a page for each object. */
+export interface Section<T extends Stored = Stored> extends Destination {
+  summary: string;
+  empty: string;
+  collection: Collection<T>;
+  Detail: FunctionComponent<{ id: string }>;
+  /** What an empty list says about the next step. */
+  Hint?: FunctionComponent;
 }
 
 export function section<T extends Stored>(fields: Omit<Section<T>, "path">): Section<T> {
@@ -37,18 +48,30 @@ export function ListPage<T extends Stored>({
   of,
   columns,
   rows = of.collection.all,
-}: {
+  actionsOf,
+  children,
+}: RenderableProps<{
   of: Section<T>;
   columns: Column<Live<T>>[];
   rows?: Live<T>[];
-}) {
+  actionsOf?: (object: Live<T>) => Action[];
+}>) {
+  const { column, toolbar } = useSelection(actionsOf ?? (() => []));
+  const withTools = actionsOf && rows.some((row) => can("delete", row));
   return (
     <Page
       title={of.title}
       summary={of.summary}
       actions={of.create && [{ ...of.create(), variant: "primary" }]}
     >
-      <FilterTable label={of.title} rows={rows} columns={columns} empty={<Nothing in={of} />} />
+      {children}
+      <FilterTable
+        label={of.title}
+        rows={rows}
+        columns={withTools ? [...columns, column] : columns}
+        toolbar={toolbar}
+        empty={<Nothing in={of}>{of.Hint && <of.Hint />}</Nothing>}
+      />
     </Page>
   );
 }
@@ -66,10 +89,17 @@ export function Nothing({ in: section, children }: RenderableProps<{ in: Section
 // The answer to a request can arrive before the stream has the new object.
 let justCreated: string | undefined;
 
+/** showObject goes to the page of an object that the stream may not have delivered yet. */
+export function showObject(collection: Collection, id: string) {
+  justCreated = id;
+  navigate(collection.href(id));
+}
+
 /** showCreated goes to the page of the object that a request creates. */
 export async function showCreated(collection: Collection, request: Promise<{ data?: Task }>) {
-  justCreated = (await answer(request)).entity.id;
-  navigate(collection.href(justCreated));
+  const task = await answer(request);
+  showObject(collection, task.entity.id);
+  return task;
 }
 
 /**
@@ -142,6 +172,7 @@ export function deleteAction(
     label: t.delete,
     icon: Trash2,
     when: when && can("delete", object),
+    bulk: { send, description, destroys: true },
     run: () =>
       openDialog(
         <FormDialog

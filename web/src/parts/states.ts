@@ -10,20 +10,29 @@ export function clusterState(cluster: Cluster): string {
   return cluster.state === "READY" && failing ? "DEGRADED" : cluster.state;
 }
 
+const hasFailed = (cluster?: Cluster) => cluster?.state.endsWith("_ERROR") ?? false;
+
+/** nodeTrouble says why a running node is not healthy. */
+function nodeTrouble(vm: VM): string | undefined {
+  const cluster = clusters.get(vm.clusterId);
+  const blamed = hasFailed(cluster) && cluster?.errorReason?.split(/[^\w-]+/).includes(vm.name);
+  return vm.state === "STARTED" && blamed ? "Failed" : undefined;
+}
+
 export function vmState(vm: VM): string {
   if (vm.deleting) return "PENDING_DELETE";
-  return vm.leaving ? "LEAVING" : vm.state;
+  return vm.leaving && canMove(vm) ? "LEAVING" : (nodeTrouble(vm) ?? vm.state);
 }
 
 export const drainOf = (host: Host) =>
   tasksOf(host.id).find((task) => task.operation === "ENTER_MAINTENANCE_MODE" && isOpen(task));
 
-/** drainBlockers returns the VMs that a drain cannot move: standalone ones, and nodes of failed clusters. */
-export function drainBlockers(host: Host): VM[] {
-  if (!drainOf(host)) return [];
-  const stays = (vm: VM) => !vm.clusterId || clusters.get(vm.clusterId)?.state.endsWith("_ERROR");
-  return vmsOn(host.id).filter((vm) => !vm.deleting && stays(vm));
-}
+/** canMove is false for the VMs that a drain cannot move: standalone ones, and nodes of failed clusters. */
+export const canMove = (vm: VM) => Boolean(vm.clusterId) && !hasFailed(clusters.get(vm.clusterId));
+
+export const immovableOn = (host: Host) => vmsOn(host.id).filter((vm) => !vm.deleting && !canMove(vm));
+
+export const drainBlockers = (host: Host) => (drainOf(host) ? immovableOn(host) : []);
 
 export function hostState(host: Host): string {
   if (host.conditions?.some((c) => c.type === "Reachable" && c.status === "False")) return "UNREACHABLE";

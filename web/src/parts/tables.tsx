@@ -1,11 +1,13 @@
 // The columns of the nouns that appear on several pages.
-import { clusters, disks, vms, type Cluster, type Disk, type VM } from "../api/store";
+import { CircleArrowUp } from "lucide-preact";
+import { clusters, disks, images, vms, type Cluster, type Disk, type VM } from "../api/store";
 import { bytes, GiB, term } from "../format";
+import { compare } from "../lists";
 import { t } from "../text";
 import { Loading } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { createdColumn, hostColumn, nameColumn, optional, projectColumn, stateColumn } from "./columns";
-import { sizeOf } from "./fields";
+import { sizeOf, versionOptions } from "./fields";
 import { linkTo } from "./links";
 import { clusterState, vmState } from "./states";
 
@@ -14,12 +16,27 @@ const nodeCount = (cluster: Cluster) =>
 
 export const software = ({ type, version }: Pick<Cluster, "type" | "version">) => `${term(type)} ${version}`;
 
+function Version({ cluster }: { cluster: Cluster }) {
+  const newest = images.get(versionOptions(cluster.type)[0]?.[0])?.nodeImage?.version ?? "";
+  const label = t.cluster.upgradeTo(newest);
+  return (
+    <div class="upgrade">
+      <span>{software(cluster)}</span>
+      {compare(newest, cluster.version) > 0 && (
+        <i role="img" aria-label={label} title={label}>
+          <CircleArrowUp />
+        </i>
+      )}
+    </div>
+  );
+}
+
 export const clusterColumns: Column<Cluster>[] = [
   nameColumn(clusters),
   stateColumn(clusterState),
   projectColumn,
   optional(t.field.nodes, nodeCount),
-  optional(t.field.version, software),
+  optional<Cluster>(t.field.version, software, (cluster) => <Version cluster={cluster} />),
   createdColumn,
 ];
 
@@ -31,6 +48,11 @@ export const vmColumns: Column<VM>[] = [
   nameColumn(vms),
   stateColumn(vmState),
   projectColumn,
+  optional(
+    t.field.cluster,
+    (vm) => clusters.get(vm.clusterId)?.name,
+    (vm) => linkTo(clusters, vm.clusterId),
+  ),
   hostColumn,
   addressColumn,
   optional<VM>(t.field.size, sizeOf),

@@ -12,6 +12,8 @@ export interface Action {
   run: () => unknown;
   icon?: LucideIcon;
   variant?: Variant;
+  /** How to do it without its own dialog, for several objects at once. */
+  bulk?: { send: () => Promise<unknown>; description?: string; destroys?: boolean };
 }
 
 export async function perform(action: Pick<Action, "run">) {

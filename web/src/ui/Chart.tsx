@@ -28,7 +28,7 @@ export default function Chart(props: Props) {
 
   useLayoutEffect(() => {
     const element = box.current!;
-    const chart = (plot.current = new uPlot(options(element, props, setCursor), [[], []], element));
+    const chart = (plot.current = new uPlot(options(element, props, setCursor), [[], [], []], element));
     const observer = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }));
     observer.observe(element);
     return () => {
@@ -38,8 +38,8 @@ export default function Chart(props: Props) {
   }, [theme.value]);
 
   useLayoutEffect(() => {
-    plot.current?.setData([times, values]);
-  }, [times, values, theme.value]);
+    plot.current?.setData([times, values, times.map(() => limit || null)]);
+  }, [times, values, limit, theme.value]);
 
   const known = values.filter((value) => value !== null);
   const shown = values[cursor] ?? known.at(-1);
@@ -68,11 +68,13 @@ function options(
     height,
     ms: 1,
     legend: { show: false },
-    cursor: { y: false, drag: { x: false }, sync: { key: "usage" } },
-    scales: { y: { range: (_, _min, max) => [0, 1.2 * max || 1] } },
+    cursor: { y: false, points: { show: false }, drag: { x: false }, sync: { key: "usage" } },
+    scales: { y: { range: (_, _min, max) => [0, 1.05 * max || 1] } },
     series: [
       {},
       { stroke: accentColor, width: 1.5, fill: `color-mix(in srgb, ${accentColor} 12%, transparent)` },
+      // The capacity is a series, so the scale includes it, and a nearly empty disk looks empty.
+      { stroke: color, width: 1, dash: [4, 4], points: { show: false } },
     ],
     axes: [
       { ...axis, size: 24, space: 60, grid: { show: false }, values: (_, all) => all.map(timeOfDay) },

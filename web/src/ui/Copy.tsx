@@ -19,3 +19,13 @@ export function Copyable({ text, block }: { text: string; block?: boolean }) {
     </div>
   );
 }
+
+/** SameCommand shows the command that does the same as a form, whose name may differ from the button's. */
+export function SameCommand({ text }: { text: string }) {
+  return (
+    <details>
+      <summary>{t.createCluster.command}</summary>
+      <Copyable block text={text} />
+    </details>
+  );
+}

@@ -38,6 +38,21 @@ export function Dialog({ label, children }: RenderableProps<{ label: string }>) 
   );
 }
 
+/** InfoDialog shows something, and has nothing to submit. */
+export function InfoDialog({ title, children }: RenderableProps<{ title: string }>) {
+  return (
+    <Dialog label={title}>
+      <div class="stack">
+        <h2>{title}</h2>
+        {children}
+        <footer class="actions">
+          <Button onClick={closeDialog}>{t.close}</Button>
+        </footer>
+      </div>
+    </Dialog>
+  );
+}
+
 interface FormProps {
   title: string;
   description?: string;

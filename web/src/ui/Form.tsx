@@ -6,16 +6,21 @@ import { problemOf, type Problem } from "../api/client";
 /** Values returns the value of a form's field by its name. */
 export type Values = (name: string) => string;
 
+export function valuesOf(form: HTMLFormElement): Values {
+  const data = new FormData(form);
+  return (name) => String(data.get(name) ?? "");
+}
+
 /** useSubmit sends a form once at a time, and keeps the error of the last attempt. */
 export function useSubmit(send: (values: Values) => Promise<unknown>) {
   const [state, setState] = useState<{ busy?: boolean; problem?: Problem }>({});
   async function onSubmit(event: SubmitEvent) {
     event.preventDefault();
     if (state.busy) return;
-    const data = new FormData(event.target as HTMLFormElement);
+    const values = valuesOf(event.target as HTMLFormElement);
     setState({ busy: true });
     try {
-      await send((name) => String(data.get(name) ?? ""));
+      await send(values);
       setState({});
     } catch (error) {
       setState({ problem: problemOf(error) });
@@ -66,6 +71,37 @@ export function Input({ label, hint, rule, onValue, ...rest }: InputProps) {
         {...rest}
       />
     </Field>
+  );
+}
+
+export function Textarea({ label, hint, onValue, ...rest }: FieldProps & ComponentProps<"textarea">) {
+  const id = useId();
+  return (
+    <Field id={id} label={label} hint={hint}>
+      <textarea
+        id={id}
+        aria-describedby={`${id}-hint`}
+        rows={6}
+        spellcheck={false}
+        onInput={(event) => onValue?.(event.currentTarget.value)}
+        {...rest}
+      />
+    </Field>
+  );
+}
+
+/** Suggestions is an Input that offers values, and accepts others too. */
+export function Suggestions({ values, ...rest }: InputProps & { values: string[] }) {
+  const id = useId();
+  return (
+    <>
+      <Input list={id} {...rest} />
+      <datalist id={id}>
+        {values.map((value) => (
+          <option key={value} value={value} />
+        ))}
+      </datalist>
+    </>
   );
 }
 

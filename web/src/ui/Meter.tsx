@@ -1,5 +1,6 @@
 import { number } from "../format";
 import { t } from "../text";
+import type { Tone } from "./Status";
 
 const nearlyFull = 0.9;
 
@@ -13,15 +14,17 @@ interface Props {
   /** The text above the bar. Default: the total out of the limit. */
   figure?: string;
   caption?: string;
+  /** Default: a warning when the bar is nearly full. */
+  tone?: Tone;
 }
 
-export function Meter({ label, limit, used, extra = 0, format = number, figure, caption }: Props) {
+export function Meter({ label, limit, used, extra = 0, format = number, figure, caption, tone }: Props) {
   const total = used + extra;
   const summary = figure ?? t.outOf(format(total), format(limit));
   const width = (value: number) => ({ width: `${(100 * value) / Math.max(limit, total, 1)}%` });
-  const tone = total > limit ? "bad" : total > nearlyFull * limit ? "warn" : "busy";
+  const fullness = total > limit ? "bad" : total > nearlyFull * limit ? "warn" : "busy";
   return (
-    <div class="meter" data-tone={tone}>
+    <div class="meter" data-tone={tone ?? fullness}>
       <span>{label}</span>
       <span class="figure">{summary}</span>
       <div

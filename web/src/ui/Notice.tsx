@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import type { Problem } from "../api/client";
 import { causeOf, sentence } from "../format";
 import { t } from "../text";
+import { Copyable } from "./Copy";
 import { ToneIcon, type Tone } from "./Status";
 
 export function Notice({
@@ -35,6 +36,7 @@ export function ProblemNotice({ problem, tone = "bad" }: { problem?: Problem; to
         </pre>
       )}
       {problem.action && <p>{sentence(problem.action)}</p>}
+      {problem.data?.command && <Copyable block text={problem.data.command} />}
     </Notice>
   );
 }

@@ -4,11 +4,22 @@ import { term } from "../format";
 export type Tone = "good" | "busy" | "warn" | "bad" | "idle";
 
 const states: [Tone, string[]][] = [
-  ["good", ["READY", "STARTED", "COMPLETED", "ATTACHED", "OK", "INFO", "True", "Available"]],
+  ["good", ["READY", "STARTED", "COMPLETED", "ATTACHED", "OK", "ACTIVE", "INFO", "True", "Available"]],
   ["busy", ["CREATING", "RESIZING", "PENDING_DELETE", "IN_PROGRESS", "DRAINING", "LEAVING", "Pending"]],
   [
     "warn",
-    ["SUSPENDED", "MAINTENANCE", "DRAIN_BLOCKED", "DEGRADED", "WARNING", "False", "NotReady", "NoReport"],
+    [
+      "SUSPENDED",
+      "PAUSED",
+      "BACKGROUND_PAUSED",
+      "MAINTENANCE",
+      "DRAIN_BLOCKED",
+      "DEGRADED",
+      "WARNING",
+      "False",
+      "NotReady",
+      "NoReport",
+    ],
   ],
   ["bad", ["ERROR", "RECOVERABLE_ERROR", "FATAL_ERROR", "UNREACHABLE", "GONE", "REFUSED", "Failed"]],
 ];

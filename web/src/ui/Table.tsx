@@ -13,7 +13,7 @@ export interface Column<T> {
   value: (row: T) => string | number | undefined;
   cell?: (row: T) => ComponentChildren;
   /** Wide columns get more space. Narrow tables hide optional ones, and put secondary ones on a second line. */
-  layout?: "wide" | "optional" | "secondary";
+  layout?: "wide" | "optional" | "secondary" | "tools";
 }
 
 interface Props<T> {
@@ -42,7 +42,7 @@ export function Table<T extends { id: string }>({ label, rows, columns, empty }:
   const key = columns.find((column) => column.title === order.title)?.value;
   const sorted = key ? sortBy(rows, key) : rows;
   return (
-    <div class="table">
+    <div class="table" style={{ "--longest": longestName(rows, columns) }}>
       <table aria-label={label} aria-rowcount={rows.length + 1}>
         <thead>
           <tr aria-rowindex={1}>
@@ -60,9 +60,17 @@ export function Table<T extends { id: string }>({ label, rows, columns, empty }:
   );
 }
 
+/** longestName lets the wide column grow, so that names are cut only if there is no room. */
+function longestName<T>(rows: T[], columns: Column<T>[]): number {
+  const wide = columns.find((column) => column.layout === "wide");
+  return rows.reduce((longest, row) => Math.max(longest, String(wide?.value(row) ?? "").length), 0);
+}
+
 /** FilterTable is a Table with a search field, whose text is part of the address. */
-export function FilterTable<T extends { id: string }>(props: Props<T>) {
-  const { rows, columns } = props;
+export function FilterTable<T extends { id: string }>(
+  props: Props<T> & { toolbar?: (found: T[]) => ComponentChildren },
+) {
+  const { rows, columns, toolbar } = props;
   if (rows.length === 0) return <Table {...props} />;
 
   const query = param("q");
@@ -76,6 +84,7 @@ export function FilterTable<T extends { id: string }>(props: Props<T>) {
     <>
       <div class="toolbar">
         <FilterInput />
+        {toolbar?.(found)}
         <span class="figure" role="status">
           {t.outOf(number(found.length), number(rows.length))}
         </span>
@@ -104,6 +113,12 @@ export function FilterInput() {
 
 function Heading<T>({ column, order }: { column: Column<T>; order: Order }) {
   const { title, layout } = column;
+  if (layout === "tools")
+    return (
+      <th scope="col" class={layout}>
+        <span class="unseen">{title}</span>
+      </th>
+    );
   const direction = order.title === title ? order.direction : undefined;
   const next = direction === "ascending" ? `-${title}` : title;
   return (

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { problemOf, type Problem } from "../api/client";
+import { problemOf, writes, type Problem } from "../api/client";
 
 /**
  * useAsync calls load once the inputs have not changed for delay milliseconds. It keeps the
@@ -22,4 +22,9 @@ export function useAsync<T>(load: () => Promise<T>, inputs: unknown[], delay = 0
     };
   }, inputs);
   return result;
+}
+
+/** useFetched is for objects that the stream does not have. It reloads them after the user's changes. */
+export function useFetched<T>(load: () => Promise<T>, inputs: unknown[] = []) {
+  return useAsync(load, [...inputs, writes.value]);
 }

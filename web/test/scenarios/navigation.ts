@@ -6,6 +6,7 @@ import {
   button,
   card,
   checkAccessibility,
+  checkEveryLook,
   fill,
   link,
   menu,
@@ -24,20 +25,7 @@ export default [
     name: "every page is accessible, both wide and light and narrow and dark",
     as: "administrator",
     async run(page) {
-      await tour(page, async (name) => {
-        await checkAccessibility(page);
-        await page.setViewportSize(narrow);
-        await page.emulateMedia({ colorScheme: "dark" });
-        await page
-          .waitForFunction(() => {
-            const { style, scrollWidth } = document.documentElement;
-            return style.colorScheme === "dark" && scrollWidth <= innerWidth;
-          })
-          .catch(() => assert.fail(`${name} is wider than a phone, or not dark`));
-        await checkAccessibility(page);
-        await page.setViewportSize(wide);
-        await page.emulateMedia({ colorScheme: "light" });
-      });
+      await tour(page, (name) => checkEveryLook(page, name));
     },
   },
   {
@@ -153,7 +141,7 @@ export default [
         Name: "kept",
         Project: "globex",
         Workers: "4",
-        "Worker size": "large",
+        "Worker flavor": "large",
         "Root disk": "20",
         Require: true,
         Storage: true,
@@ -163,7 +151,7 @@ export default [
       await link(menu(page), "Audit log").click();
       await page.goBack();
       assert.equal(await card(page, "On the command line").innerText(), command);
-      assert.equal(await page.getByLabel("Worker size").inputValue(), "large");
+      assert.equal(await page.getByLabel("Worker flavor").inputValue(), "large");
       assert.ok(await page.getByRole("checkbox", { name: "Require separate hosts" }).isChecked());
 
       await page.goto("/audit?tab=search");

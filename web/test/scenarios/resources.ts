@@ -24,7 +24,6 @@ export default [
     async run(page) {
       await page.goto("/vms");
       await act(page, "Create VM", { Name: "scratch", Image: "debian", Flavor: "medium" });
-      await button(page, "Start").click();
       await seeState(page, "Running");
 
       await link(tabs(page), "Console").click();

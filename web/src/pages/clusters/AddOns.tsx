@@ -6,6 +6,7 @@ import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Input, type Values } from "../../ui/Form";
+import { Notice } from "../../ui/Notice";
 import { Card } from "../../ui/Page";
 import { Status } from "../../ui/Status";
 
@@ -97,13 +98,24 @@ function Configure(props: Props) {
   );
 }
 
+/** dependentsOf returns the installed add-ons that require one, directly or through another. */
+function dependentsOf(cluster: Cluster, name: string): string[] {
+  const direct = addOnsOf(cluster.imageId).filter(
+    (addOn) => addOn.requires?.includes(name) && installation({ cluster, addOn }),
+  );
+  return [...new Set(direct.flatMap((addOn) => [addOn.name, ...dependentsOf(cluster, addOn.name)]))];
+}
+
 function Disable({ cluster, addOn }: Props) {
+  const dependents = dependentsOf(cluster, addOn.name);
   return (
     <FormDialog
       title={t.addOn.disableTitle(addOn.name)}
       description={t.addOn.disableHelp}
       verb={t.addOn.disable}
-      send={() => changeAddOns(cluster, { disable: [addOn.name] })}
-    />
+      send={() => changeAddOns(cluster, { disable: [addOn.name, ...dependents] })}
+    >
+      {dependents.length > 0 && <Notice tone="warn" title={t.addOn.alsoDisables(dependents.join(", "))} />}
+    </FormDialog>
   );
 }

@@ -7,6 +7,7 @@ import { term } from "../../format";
 import { commonFacts, hostColumn, nameColumn, optional, secondary, stateColumn } from "../../parts/columns";
 import { Conditions } from "../../parts/Conditions";
 import { linkTo, projectLink } from "../../parts/links";
+import { Missing } from "../../parts/missing";
 import { Progress, useTasks } from "../../parts/Progress";
 import { detail, ListPage, section, type Section } from "../../parts/section";
 import { clusterState, vmState } from "../../parts/states";
@@ -31,7 +32,8 @@ export const clusterSection: Section<Schema["Cluster"]> = section({
   icon: Boxes,
   collection: clusters,
   create: createClusterAction,
-  List: () => <ListPage of={clusterSection} columns={clusterColumns} />,
+  Hint: Missing,
+  List: () => <ListPage of={clusterSection} columns={clusterColumns} actionsOf={clusterActions} />,
   Detail: detail(clusters, ClusterPage, (cluster) => api.GET("/v1/clusters/{id}", on(cluster))),
 });
 
@@ -104,7 +106,7 @@ const nodeColumns: Column<VM>[] = [
 ];
 
 /** CurrentTask shows the task that runs or has failed. It stays after it ends, so nothing jumps. */
-function CurrentTask({ cluster }: { cluster: Cluster }) {
+export function CurrentTask({ cluster }: { cluster: Cluster }) {
   const all = useTasks(cluster.id);
   const watched = useRef<string>();
   watched.current = cluster.taskId ?? watched.current;
@@ -115,7 +117,13 @@ function CurrentTask({ cluster }: { cluster: Cluster }) {
     cluster.state === "FATAL_ERROR"
       ? deleteClusterAction(cluster)
       : { ...resumeAction(cluster), label: t.cluster.resumeHere };
-  const next = <Actions actions={[remedy]} />;
+  const withoutConsole = failed && nodesOf(cluster.id).some((vm) => !can("console", vm));
+  const next = (
+    <>
+      {withoutConsole && <small>{t.cluster.ownersConsole}</small>}
+      <Actions actions={[remedy]} />
+    </>
+  );
   if (task) return <Progress task={task}>{next}</Progress>;
   return cluster.errorReason ? (
     <Notice tone="bad" title={cluster.errorReason}>

@@ -7,6 +7,7 @@ import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
 import { Card } from "../../ui/Page";
+import { save } from "../../ui/save";
 import { toast } from "../../ui/Toasts";
 import { scopeFlags } from "./command";
 
@@ -20,6 +21,7 @@ export function Connect({ cluster }: { cluster: Cluster }) {
       <Card title={text.title}>
         <p class="muted">{text.withCLI}</p>
         <Copyable block text={`pleiad cluster ${verb} ${target}`} />
+        <CommandLineLinks cluster={cluster} />
       </Card>
     );
   }
@@ -28,7 +30,20 @@ export function Connect({ cluster }: { cluster: Cluster }) {
       <p class="muted">{text.steps}</p>
       <Copyable block text={`kubectl get nodes --kubeconfig \\\n  ~/Downloads/${fileName(cluster)}`} />
       <small>{text.lifetime}</small>
+      <p class="muted">{text.merge}</p>
+      <Copyable block text={`pleiad cluster kubeconfig --merge \\\n  ${target}`} />
+      <CommandLineLinks cluster={cluster} />
     </Card>
+  );
+}
+
+function CommandLineLinks({ cluster }: { cluster: Cluster }) {
+  const text = t.cluster.connect;
+  return (
+    <p class="muted">
+      <a href="/account?tab=commandLine">{text.getCLI}</a>. {text.ci}{" "}
+      <a href={`/account?tab=serviceAccounts&project=${cluster.projectId}`}>{text.serviceAccount}</a>.
+    </p>
   );
 }
 
@@ -40,7 +55,7 @@ export function kubeconfigAction(cluster: Cluster): Action {
     when: hasKubeconfig(cluster) && can("connect", cluster),
     async run() {
       const file = await answer(api.POST("/v1/clusters/{id}/kubeconfig", on(cluster)));
-      save(fileName(cluster), file.content);
+      save(fileName(cluster), file.content, "application/yaml");
       toast(t.cluster.connect.downloaded(dateTime(file.expiresTime)));
     },
   };
@@ -50,11 +65,3 @@ const hasKubeconfig = (cluster: Cluster) =>
   cluster.type === "KUBERNETES" && Boolean(cluster.hardened && cluster.endpoint);
 
 const fileName = (cluster: Cluster) => `${cluster.name}.yaml`;
-
-function save(name: string, content: string) {
-  const link = document.createElement("a");
-  link.download = name;
-  link.href = URL.createObjectURL(new Blob([content], { type: "application/yaml" }));
-  link.click();
-  URL.revokeObjectURL(link.href);
-}

@@ -14,6 +14,7 @@ import {
   sizeOf,
   versionOptions,
 } from "../../parts/fields";
+import { Missing } from "../../parts/missing";
 import { QuotaMeters } from "../../parts/Quota";
 import { showCreated } from "../../parts/section";
 import { navigate, param, setParam } from "../../router";
@@ -68,7 +69,9 @@ export function CreateCluster() {
       {projectId && first ? (
         <ClusterForm initialProject={projectId} type={first.type} />
       ) : (
-        <Empty icon={Boxes} title={projectId ? text.noType : text.noProject} />
+        <Empty icon={Boxes} title={projectId ? text.noType : text.noProject}>
+          <Missing />
+        </Empty>
       )}
     </Page>
   );
@@ -187,7 +190,7 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
   );
 }
 
-function Verdict({ value, problem }: { value?: Schema["ClusterPreview"]; problem?: Problem }) {
+export function Verdict({ value, problem }: { value?: Schema["ClusterPreview"]; problem?: Problem }) {
   return (
     <div class="stack" role="status">
       <ProblemNotice problem={problem} tone="warn" />

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
 import { zones, type Cluster } from "../../api/store";
 import { term } from "../../format";
+import { words } from "../../lists";
 import { flavorOptions, NameInput, NumberInput, optionsOf } from "../../parts/fields";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
@@ -110,7 +111,7 @@ function PoolSize({ cluster, pool }: { cluster: Cluster; pool?: Pool }) {
           <NumberInput label={t.pool.max} name="max" min={1} initial={pool?.autoscaling?.max ?? count + 2} />
         </div>
       ) : pool ? (
-        <WorkerCount now={count} />
+        <WorkerCount now={count} nodes={{ cluster, group: pool }} />
       ) : (
         <NumberInput label={t.field.nodes} name="count" initial={count} />
       )}
@@ -122,8 +123,6 @@ function sizeFrom(values: Values, pool?: Pool) {
   if (values("count")) return { count: Number(values("count")), autoscaling: {} };
   return { autoscaling: { ...pool?.autoscaling, min: Number(values("min")), max: Number(values("max")) } };
 }
-
-const words = (text: string) => text.match(/[^\s,]+/g) ?? [];
 
 /** parsePair reads kubectl's notation KEY[=VALUE][:EFFECT]. The server validates the parts. */
 function parsePair(word: string): Required<Schema["Taint"]> {

@@ -1,14 +1,18 @@
 import { CircleArrowUp, Play, Scaling, Trash2 } from "lucide-preact";
+import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { images, volumesOf, type Cluster } from "../../api/store";
+import { shellWord } from "../../format";
 import { compare } from "../../lists";
 import { versionOptions } from "../../parts/fields";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
+import { SameCommand } from "../../ui/Copy";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Select, type Values } from "../../ui/Form";
+import { scopeFlags } from "./command";
 import { kubeconfigAction } from "./Connect";
 import { resizePool } from "./Pools";
 import { CountChoice, WorkerCount } from "./sizes";
@@ -52,6 +56,11 @@ export function deleteClusterAction(cluster: Cluster): Action {
     label: t.delete,
     icon: Trash2,
     when: can("delete", cluster) && cluster.state !== "PENDING_DELETE",
+    bulk: {
+      send: () => deleteCluster(cluster, "keep"),
+      description: [t.cluster.deleteHelp, t.cluster.keptBackups, t.cluster.volumesStay].join(" "),
+      destroys: true,
+    },
     run: () => openDialog(<DeleteCluster cluster={cluster} />),
   };
 }
@@ -65,13 +74,19 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
   const groups = [
     ...cluster.pools.map((pool) => ({
       title: cluster.pools.length > 1 ? t.pool.named(pool.name) : t.cluster.workers,
-      field: <WorkerCount now={pool.count} range={pool.autoscaling} autofocus />,
+      field: (
+        <WorkerCount now={pool.count} nodes={{ cluster, group: pool }} range={pool.autoscaling} autofocus />
+      ),
       send: (count: number) => resizePool(cluster, pool, { count }),
     })),
     {
       title: t.cluster.controlPlane,
       field: (
-        <CountChoice now={cluster.controlPlane.count} choices={separateEtcd ? [1, 2, 3, 4, 5] : quorums} />
+        <CountChoice
+          now={cluster.controlPlane.count}
+          nodes={{ cluster, group: cluster.controlPlane }}
+          choices={separateEtcd ? [1, 2, 3, 4, 5] : quorums}
+        />
       ),
       send: (n: number) => resize({ newControlPlaneCount: n }),
     },
@@ -79,7 +94,9 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
   if (cluster.etcd?.count)
     groups.push({
       title: t.cluster.etcd,
-      field: <CountChoice now={cluster.etcd.count} choices={quorums} />,
+      field: (
+        <CountChoice now={cluster.etcd.count} nodes={{ cluster, group: cluster.etcd }} choices={quorums} />
+      ),
       send: (n) => resize({ newEtcdCount: n }),
     });
 
@@ -99,9 +116,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
           value={index}
           onValue={setIndex}
         />
-        <div key={index} class="stack">
-          {group.field}
-        </div>
+        <Fragment key={index}>{group.field}</Fragment>
       </div>
     </FormDialog>
   );
@@ -129,16 +144,20 @@ function Upgrade({ cluster }: { cluster: Cluster }) {
         options={otherVersions(cluster)}
         hint={t.currently(cluster.version)}
       />
+      <SameCommand
+        text={`pleiad cluster change-version ${shellWord(cluster.name)} ${scopeFlags(cluster.projectId)} --image-id IMAGE`}
+      />
     </FormDialog>
   );
 }
 
+function deleteCluster({ id }: Cluster, volumes: "keep" | "delete") {
+  return api.DELETE("/v1/clusters/{id}", { params: { path: { id }, query: { volumes } } });
+}
+
 function DeleteCluster({ cluster }: { cluster: Cluster }) {
   const volumes = volumesOf(cluster.id).length;
-  const send = (values: Values) =>
-    api.DELETE("/v1/clusters/{id}", {
-      params: { path: { id: cluster.id }, query: { volumes: values("deleteVolumes") ? "delete" : "keep" } },
-    });
+  const send = (values: Values) => deleteCluster(cluster, values("deleteVolumes") ? "delete" : "keep");
   return (
     <FormDialog
       title={t.deleteTitle(cluster.name)}
@@ -147,6 +166,9 @@ function DeleteCluster({ cluster }: { cluster: Cluster }) {
       destroys={cluster.name}
       send={send}
     >
+      <p class="muted">
+        {t.cluster.keptBackups} {volumes === 0 && t.cluster.noVolumes}
+      </p>
       {volumes > 0 && (
         <Checkbox
           name="deleteVolumes"

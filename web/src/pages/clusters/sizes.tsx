@@ -5,15 +5,17 @@ import { NumberInput } from "../../parts/fields";
 import { t } from "../../text";
 import { closeDialog } from "../../ui/Dialog";
 import { Segments } from "../../ui/Form";
+import { ResizeCost, type Nodes } from "./ResizeCost";
 
 interface WorkerProps {
   now: number;
+  nodes: Nodes;
   /** The range of a pool that scales automatically. */
   range?: Schema["Autoscaling"];
   autofocus?: boolean;
 }
 
-export function WorkerCount({ now, range, autofocus }: WorkerProps) {
+export function WorkerCount({ now, nodes, range, autofocus }: WorkerProps) {
   const [count, setCount] = useState(now);
   return (
     <>
@@ -28,28 +30,32 @@ export function WorkerCount({ now, range, autofocus }: WorkerProps) {
         autofocus={autofocus}
       />
       {range?.max ? (
-        <p class="muted">
+        <p class="muted full-row">
           {t.pool.keptInRange(t.pool.range(range.min ?? 0, range.max))}{" "}
           <a href="?tab=pools" onClick={closeDialog}>
             {t.pool.changeRange}
           </a>
         </p>
       ) : null}
+      <ResizeCost nodes={nodes} added={count - now} />
     </>
   );
 }
 
-export function CountChoice({ now, choices }: { now: number; choices: number[] }) {
+export function CountChoice({ now, nodes, choices }: { now: number; nodes: Nodes; choices: number[] }) {
   const [count, setCount] = useState(now);
   return (
-    <Segments
-      label={t.field.nodes}
-      name="count"
-      options={choices.map((n) => [String(n), String(n)])}
-      hint={<Effect from={now} to={count} />}
-      value={String(count)}
-      onValue={(value) => setCount(Number(value))}
-    />
+    <>
+      <Segments
+        label={t.field.nodes}
+        name="count"
+        options={choices.map((n) => [String(n), String(n)])}
+        hint={<Effect from={now} to={count} />}
+        value={String(count)}
+        onValue={(value) => setCount(Number(value))}
+      />
+      <ResizeCost nodes={nodes} added={count - now} />
+    </>
   );
 }
 

@@ -139,6 +139,11 @@ const resources = [
   ["disk", t.field.disk, bytes],
 ] as const;
 
+/** reservable returns how much of a resource VMs can reserve. Only CPUs are overcommitted. */
+export function reservable(host: Host, key: (typeof resources)[number][0]): number {
+  return (host.facts?.capacity[key] ?? 0) * (key === "milliCpu" ? (host.effectiveCpuOvercommit ?? 1) : 1);
+}
+
 /** HostMeters adds up what hosts use now, and what their VMs have reserved beyond that. */
 export function HostMeters({ of }: { of: Host[] }) {
   return (
@@ -146,7 +151,8 @@ export function HostMeters({ of }: { of: Host[] }) {
       {resources.map(([key, label, format]) => {
         const used = sum(of, (host) => host.live.load?.[key] ?? 0);
         const reserved = sum(of, (host) => host.live.reserved?.[key] ?? 0);
-        const limit = sum(of, (host) => host.facts?.capacity[key] ?? 0);
+        const physical = sum(of, (host) => host.facts?.capacity[key] ?? 0);
+        const limit = sum(of, (host) => reservable(host, key));
         return (
           <Meter
             key={key}
@@ -156,7 +162,9 @@ export function HostMeters({ of }: { of: Host[] }) {
             used={used}
             extra={Math.max(reserved - used, 0)}
             figure={t.host.reserved(t.outOf(format(reserved), format(limit)))}
-            caption={t.host.inUse(format(used))}
+            caption={t.host.inUse(
+              limit === physical ? format(used) : t.outOf(format(used), format(physical)),
+            )}
           />
         );
       })}

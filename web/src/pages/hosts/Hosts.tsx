@@ -1,4 +1,4 @@
-import { Server } from "lucide-preact";
+import { Plus, Server } from "lucide-preact";
 import type { Schema } from "../../api/client";
 import { hosts, tenants, vmsOn, type Host } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
@@ -6,27 +6,49 @@ import { bytes } from "../../format";
 import { commonFacts, hostColumn } from "../../parts/columns";
 import { Conditions } from "../../parts/Conditions";
 import { linkTo } from "../../parts/links";
+import { SetupHint } from "../../parts/missing";
 import { Activity, Progress, useTasks } from "../../parts/Progress";
 import { detail, Nothing, section, type Section } from "../../parts/section";
 import { drainOf, hostState } from "../../parts/states";
 import { vmColumns } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
+import { navigate } from "../../router";
 import { t } from "../../text";
+import { Actions, type Action } from "../../ui/Actions";
 import { MeterLegend } from "../../ui/Meter";
 import { Card, Facts, Page, Split } from "../../ui/Page";
 import { Table } from "../../ui/Table";
 import { vmSection } from "../vms/VMs";
 import { drainActions, DrainBlockers, suspendAction } from "./actions";
+import { settingActions, upkeepActions } from "./changes";
 import { HostMap, HostMeters, zoneOf } from "./HostMap";
+
+const addHostAction = (): Action => ({
+  label: t.host.add,
+  icon: Plus,
+  when: canOnSystem("create"),
+  run: () => navigate("/hosts/new"),
+});
 
 export const hostSection: Section<Schema["Host"]> = section({
   ...t.host,
   icon: Server,
   collection: hosts,
   allowed: () => canOnSystem("view"),
+  create: addHostAction,
   List: () => (
-    <Page title={t.host.title} summary={t.host.summary}>
-      {hosts.all.length > 0 ? <HostMap /> : <Nothing in={hostSection} />}
+    <Page
+      title={t.host.title}
+      summary={t.host.summary}
+      actions={[{ ...addHostAction(), variant: "primary" }]}
+    >
+      {hosts.all.length > 0 ? (
+        <HostMap />
+      ) : (
+        <Nothing in={hostSection}>
+          <SetupHint />
+        </Nothing>
+      )}
     </Page>
   ),
   Detail: detail(hosts, HostPage),
@@ -46,6 +68,10 @@ function HostPage({ of: host }: { of: Host }) {
           [t.field.zone, zoneOf(host)],
           [t.field.address, host.address],
           [t.host.hypervisor, host.facts?.hypervisor ?? host.driver],
+          [
+            t.overcommit.short,
+            host.effectiveCpuOvercommit && t.overcommit.value(host.effectiveCpuOvercommit),
+          ],
           [t.host.kernel, host.facts?.kernel],
           [t.host.dedicatedTo, linkTo(tenants, host.tenantId)],
           [
@@ -56,7 +82,9 @@ function HostPage({ of: host }: { of: Host }) {
           [t.host.notes, host.facts?.notes?.map((note) => <p>{note}</p>)],
           ...commonFacts(host),
         ]}
-      />
+      >
+        <Actions actions={settingActions(host)} />
+      </Facts>
       <Activity list={history} />
     </>
   );
@@ -65,7 +93,7 @@ function HostPage({ of: host }: { of: Host }) {
       title={host.name}
       parent={hostSection}
       state={hostState(host)}
-      actions={[...drainActions(host), suspendAction(host)]}
+      actions={[...drainActions(host), suspendAction(host), ...upkeepActions(host)]}
     >
       <DrainBlockers host={host} />
       {drain && <Progress task={drain} />}
@@ -75,7 +103,7 @@ function HostPage({ of: host }: { of: Host }) {
           <Table
             label={t.vm.title}
             rows={vmsOn(host.id)}
-            columns={vmColumns.filter((column) => column !== hostColumn)}
+            columns={vmColumns.filter((column) => column !== hostColumn && column.title !== t.field.cluster)}
             empty={<Nothing in={vmSection} />}
           />
         </Card>

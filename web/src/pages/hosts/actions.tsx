@@ -1,11 +1,13 @@
 import { ArrowRightFromLine, Pause, Play } from "lucide-preact";
 import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
-import { projectName, vms, vmsOn, type Host } from "../../api/store";
+import { clusters, projectName, vms, vmsOn, type Host, type VM } from "../../api/store";
+import { shellWord } from "../../format";
 import { linkTo } from "../../parts/links";
-import { drainBlockers, drainOf } from "../../parts/states";
+import { canMove, drainBlockers, drainOf, immovableOn } from "../../parts/states";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
+import { SameCommand } from "../../ui/Copy";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Notice } from "../../ui/Notice";
 
@@ -38,31 +40,39 @@ export function drainActions(host: Host): Action[] {
 }
 
 function Drain({ host }: { host: Host }) {
-  const all = vmsOn(host.id);
-  const nodes = all.filter((vm) => vm.clusterId).length;
+  const moving = vmsOn(host.id).filter((vm) => !vm.deleting && canMove(vm));
   return (
     <FormDialog
       title={`${t.host.drain} ${host.name}`}
-      description={t.host.drainHelp(nodes)}
+      description={t.host.drainHelp(moving.length)}
       verb={t.host.drain}
       send={() => api.POST("/v1/hosts/{id}/enter_maintenance", on(host))}
     >
-      {nodes < all.length && <Notice tone="warn" title={t.host.standalone(all.length - nodes)} />}
+      <Immovable list={immovableOn(host)} />
+      <SameCommand text={`pleiad host enter-maintenance ${shellWord(host.name)}`} />
     </FormDialog>
   );
 }
 
-/** DrainBlockers links to the first few VMs that hold up a drain. */
-export function DrainBlockers({ host }: { host: Host }) {
-  const blockers = drainBlockers(host);
-  if (blockers.length === 0) return null;
+export const DrainBlockers = ({ host }: { host: Host }) => <Immovable list={drainBlockers(host)} />;
+
+const maxListed = 5;
+
+/** Immovable links to the first few VMs that hold up a drain, and says why they do. */
+function Immovable({ list }: { list: VM[] }) {
+  if (list.length === 0) return null;
   return (
-    <Notice tone="warn" title={t.host.blocked(blockers.length)}>
-      {blockers.slice(0, 5).map((vm) => (
+    <Notice tone="warn" title={t.host.blocked(list.length)}>
+      {list.slice(0, maxListed).map((vm) => (
         <p key={vm.id}>
           {linkTo(vms, vm.id)} · {projectName(vm.projectId)}
+          <small>
+            {vm.clusterId ? t.host.failedNode(clusters.get(vm.clusterId)?.name ?? "") : t.host.standalone}
+          </small>
         </p>
       ))}
+      {list.length > maxListed && <p>{t.host.andMore(list.length - maxListed)}</p>}
+      <p>{t.host.untilEmpty}</p>
     </Notice>
   );
 }

@@ -1,7 +1,7 @@
 import { Plus, X } from "lucide-preact";
 import { api, on, type Schema } from "../../api/client";
-import { can } from "../../api/collection";
-import type { Project, Tenant } from "../../api/store";
+import { can, type Live } from "../../api/collection";
+import type { Project } from "../../api/store";
 import { term } from "../../format";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
@@ -13,10 +13,24 @@ import { Table } from "../../ui/Table";
 
 type Change = Schema["RoleBindingDelta"];
 
-const roles: Change["role"][] = ["viewer", "contributor", "owner"];
+const objectRoles: Change["role"][] = ["viewer", "contributor", "owner"];
+export const systemRoles: Change["role"][] = ["auditor", "operator", "administrator"];
 
-/** Access lists who has a role on a tenant or project, and lets its owners change that. */
-export function Access({ noun, of }: { noun: "tenants" | "projects"; of: Tenant | Project }) {
+const nouns = {
+  tenants: { title: t.tabs.access, roles: objectRoles, hint: t.access.roleHint },
+  projects: { title: t.tabs.access, roles: objectRoles, hint: t.access.roleHint },
+  images: { title: t.tabs.access, roles: objectRoles, hint: t.access.imageRoleHint },
+  deployments: { title: t.access.system, roles: systemRoles, hint: t.access.systemRoleHint },
+};
+
+interface Props {
+  noun: keyof typeof nouns;
+  of: Live & Pick<Project, "roleBindings" | "securityGroups">;
+}
+
+/** Access lists who has a role on an object, and lets its owners change that. */
+export function Access({ noun, of }: Props) {
+  const { title, roles, hint } = nouns[noun];
   const change = (body: Change) => api.PATCH(`/v1/${noun}/{id}/iam`, { ...on(of), body });
   const when = can("grant", of);
   const groups = of.securityGroups?.map((group) => group.name).join(", ");
@@ -42,7 +56,7 @@ export function Access({ noun, of }: { noun: "tenants" | "projects"; of: Tenant 
         <Select
           label={t.field.role}
           name="role"
-          hint={t.access.roleHint}
+          hint={hint}
           options={roles.map((role) => [role, term(role)])}
         />
       </FormDialog>,
@@ -58,12 +72,12 @@ export function Access({ noun, of }: { noun: "tenants" | "projects"; of: Tenant 
 
   return (
     <Card
-      title={t.tabs.access}
+      title={title}
       aside={<Actions actions={[{ label: t.access.grant, icon: Plus, when, run: grant }]} />}
     >
       {groups && <p class="muted">{t.access.groups(groups)}</p>}
       <Table
-        label={t.tabs.access}
+        label={title}
         rows={rows}
         empty={t.access.empty}
         columns={[

@@ -16,6 +16,7 @@ import {
 import { nameColumn, optional } from "../../parts/columns";
 import { NameInput, NumberInput } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
+import { SetupHint } from "../../parts/missing";
 import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
 import {
   deleteAction,
@@ -43,6 +44,7 @@ export const projectSection: Section<Schema["Project"]> = section({
   icon: Folder,
   collection: projects,
   create: () => createProjectAction(tickets.all),
+  Hint: SetupHint,
   List: () => (
     <ListPage
       of={projectSection}
@@ -123,11 +125,11 @@ function CreateProject({ usable }: { usable: Ticket[] }) {
       <NameInput />
       <div class="columns">
         <Select
-          label={t.project.ticket}
+          label={t.field.tenant}
           name="ticket"
           options={usable.map(({ tenantId, name }, i) => [
             String(i),
-            `${tenants.get(tenantId)?.name} / ${name}`,
+            [tenants.get(tenantId)?.name, name !== "quota" && name].filter(Boolean).join(" / "),
           ])}
         />
         <NumberInput

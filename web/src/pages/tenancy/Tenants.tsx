@@ -6,6 +6,7 @@ import { canOnSystem } from "../../api/stream";
 import { sum } from "../../lists";
 import { nameColumn, optional } from "../../parts/columns";
 import { NameInput } from "../../parts/fields";
+import { SetupHint } from "../../parts/missing";
 import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
 import {
   deleteAction,
@@ -24,7 +25,7 @@ import { MeterLegend, Share } from "../../ui/Meter";
 import { Card, Page } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
 import { Access } from "./Access";
-import { LimitFields, limitsFrom, quotaAction } from "./limits";
+import { createTenant, LimitFields, quotaAction } from "./limits";
 import { createProjectAction, fullness, projectColumns } from "./Projects";
 
 export const tenantSection: Section<Schema["Tenant"]> = section({
@@ -37,6 +38,7 @@ export const tenantSection: Section<Schema["Tenant"]> = section({
     when: canOnSystem("administer"),
     run: () => openDialog(<CreateTenant />),
   }),
+  Hint: SetupHint,
   List: () => <ListPage of={tenantSection} columns={columns} />,
   Detail: detail(tenants, TenantPage),
 });
@@ -84,15 +86,7 @@ function TenantPage({ of: tenant }: { of: Tenant }) {
 }
 
 function CreateTenant() {
-  function send(values: Values) {
-    const quotaItems = Object.fromEntries(
-      limitsFrom(values).map(({ key, unit, value }) => [key, { unit, limit: value }]),
-    );
-    return showCreated(
-      tenants,
-      api.POST("/v1/tenants", { body: { name: values("name"), quota: { quotaItems } } }),
-    );
-  }
+  const send = (values: Values) => showCreated(tenants, createTenant(values));
   const suggested: QuotaLine[] = [
     { key: "vm.cpu", value: 64, unit: "COUNT" },
     { key: "vm.memory", value: 128, unit: "GB" },

@@ -59,6 +59,14 @@ export function limitsFrom(values: Values, limits: QuotaLine[] = [], required: L
     .map((limit) => ({ ...limit, value: Number(values(limit.key)) }));
 }
 
+/** createTenant sends the values of a NameInput and of LimitFields. */
+export function createTenant(values: Values) {
+  const quotaItems = Object.fromEntries(
+    limitsFrom(values).map(({ key, unit, value }) => [key, { unit, limit: value }]),
+  );
+  return api.POST("/v1/tenants", { body: { name: values("name"), quota: { quotaItems } } });
+}
+
 export function quotaAction(
   object: Live,
   limits: QuotaLine[],

@@ -1,32 +1,27 @@
-import { Monitor, Play, Plus, RotateCw, Square } from "lucide-preact";
+import { Monitor, Play, Plus, RotateCw, Scaling, Square } from "lucide-preact";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
-import { clusters, disks, images, vms, type VM } from "../../api/store";
+import { disks, images, vms, type VM } from "../../api/store";
+import { failureOf } from "../../api/tasks";
 import { bytes, GiB, term } from "../../format";
 import { commonFacts, factsFrom } from "../../parts/columns";
 import { Conditions } from "../../parts/Conditions";
-import { flavorOptions, NameInput, optionsOf, projectOptions } from "../../parts/fields";
+import { projectOptions } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
-import { Activity, failureOf, useTasks } from "../../parts/Progress";
-import {
-  deleteAction,
-  detail,
-  ListPage,
-  section,
-  showCreated,
-  stillHas,
-  type Section,
-} from "../../parts/section";
+import { Activity, useTasks } from "../../parts/Progress";
+import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../../parts/section";
 import { vmState } from "../../parts/states";
 import { vmColumns } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
+import { param, setParam } from "../../router";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
-import { Select, type Values } from "../../ui/Form";
+import { Segments } from "../../ui/Form";
 import { lazy } from "../../ui/lazy";
 import { ProblemNotice } from "../../ui/Notice";
 import { Facts, Page, Tabs } from "../../ui/Page";
+import { CreateVM, ResizeVM } from "./forms";
 
 const Console = lazy(() => import("./Console"));
 
@@ -40,21 +35,45 @@ export const vmSection: Section<Schema["VM"]> = section({
     when: projectOptions().length > 0,
     run: () => openDialog(<CreateVM />),
   }),
-  List: () => <ListPage of={vmSection} columns={vmColumns} />,
+  List: VMList,
   Detail: detail(vms, VMPage, (vm) => api.GET("/v1/vms/{id}", on(vm))),
 });
 
-function VMPage({ of: vm }: { of: VM }) {
-  // Only its cluster changes a node.
-  const actions = vm.clusterId || vm.deleting ? [] : vmActions(vm);
+function VMList() {
+  const shown = param("show");
+  const rows = shown ? vms.all.filter((vm) => Boolean(vm.clusterId) === (shown === "nodes")) : vms.all;
   return (
-    <Page title={vm.name} parent={vmSection} state={vmState(vm)} actions={actions}>
+    <ListPage of={vmSection} columns={vmColumns} rows={rows} actionsOf={vmActions}>
+      <div class="actions">
+        <Segments
+          label={t.vm.show}
+          options={Object.entries(t.vm.kinds)}
+          value={shown || "all"}
+          onValue={(kind) => setParam("show", kind === "all" ? "" : kind)}
+        />
+      </div>
+    </ListPage>
+  );
+}
+
+function VMPage({ of: vm }: { of: VM }) {
+  // The permissions are empty until the stream has delivered the VM.
+  const withoutConsole = vm.clusterId && can("view", vm) && !can("console", vm);
+  return (
+    <Page
+      title={vm.name}
+      parent={vmSection}
+      state={vmState(vm)}
+      summary={withoutConsole && t.cluster.ownersConsole}
+      actions={vmActions(vm)}
+    >
       <Tabs overview={<Summary vm={vm} />} console={can("console", vm) && <Console id={vm.id} />} />
     </Page>
   );
 }
 
 function vmActions(vm: VM): Action[] {
+  if (vm.clusterId || vm.deleting) return []; // Only its cluster changes a node.
   const is = (state: string) => can("change", vm) && !vm.taskId && vm.state === state;
   const power = (verb: "start" | "stop" | "restart" | "resume") => () =>
     api.POST(`/v1/vms/{id}/${verb}`, on(vm));
@@ -68,10 +87,28 @@ function vmActions(vm: VM): Action[] {
       />,
     );
   return [
-    { label: t.vm.start, icon: Play, when: is("STOPPED"), run: power("start") },
+    {
+      label: t.vm.start,
+      icon: Play,
+      when: is("STOPPED"),
+      run: power("start"),
+      bulk: { send: power("start") },
+    },
     { label: t.resume, icon: Play, when: is("SUSPENDED"), run: power("resume") },
     { label: t.vm.restart, icon: RotateCw, when: is("STARTED"), run: confirm("restart") },
-    { label: t.vm.stop, icon: Square, when: is("STARTED"), run: confirm("stop") },
+    {
+      label: t.vm.stop,
+      icon: Square,
+      when: is("STARTED"),
+      run: confirm("stop"),
+      bulk: { send: power("stop"), description: t.vm.stopHelp },
+    },
+    {
+      label: t.resize,
+      icon: Scaling,
+      when: is("STOPPED") || is("STARTED"),
+      run: () => openDialog(<ResizeVM vm={vm} />),
+    },
     deleteAction(vm, t.vm.deleteHelp, () => api.DELETE("/v1/vms/{id}", on(vm)), {
       blocker: deleteBlocker(vm),
     }),
@@ -95,9 +132,9 @@ function Summary({ vm }: { vm: VM }) {
       <div class="columns">
         <Facts
           facts={[
-            [t.field.cluster, linkTo(clusters, vm.clusterId)],
             [t.field.role, vm.role && term(vm.role)],
             ...factsFrom(vmColumns, vm),
+            [t.vm.power, vmState(vm) !== vm.state && term(vm.state)],
             [t.field.flavor, vm.flavor],
             [t.field.image, linkTo(images, vm.sourceImageId)],
             [
@@ -115,33 +152,5 @@ function Summary({ vm }: { vm: VM }) {
         <Activity list={history} />
       </div>
     </>
-  );
-}
-
-function CreateVM() {
-  function send(values: Values) {
-    const body: Schema["VMCreateSpec"] = {
-      name: values("name"),
-      flavor: values("flavor"),
-      sourceImageId: values("image"),
-      attachedDisks: [{ name: "boot", kind: "ephemeral-disk", flavor: values("diskFlavor"), bootDisk: true }],
-    };
-    return showCreated(vms, api.POST("/v1/projects/{id}/vms", { ...on({ id: values("project") }), body }));
-  }
-  return (
-    <FormDialog title={t.vm.add} verb={t.create} send={send}>
-      <NameInput />
-      <div class="columns">
-        <Select label={t.field.project} name="project" options={projectOptions()} />
-        <Select
-          label={t.field.image}
-          name="image"
-          required
-          options={optionsOf(images.all.filter((image) => image.state === "READY" && can("use", image)))}
-        />
-        <Select label={t.field.flavor} name="flavor" required options={flavorOptions("vm")} />
-        <Select label={t.vm.bootDisk} name="diskFlavor" required options={flavorOptions("ephemeral-disk")} />
-      </div>
-    </FormDialog>
   );
 }

@@ -1,0 +1,80 @@
+import { useState } from "preact/hooks";
+import { upload, uploadImage, uploadProblem } from "../../api/upload";
+import { bytes } from "../../format";
+import { t } from "../../text";
+import { Button } from "../../ui/Button";
+import { FormDialog } from "../../ui/Dialog";
+import { Input } from "../../ui/Form";
+import { InlineForm } from "../../ui/InlineForm";
+import { Meter } from "../../ui/Meter";
+import { ProblemNotice } from "../../ui/Notice";
+import { toast } from "../../ui/Toasts";
+
+const text = t.image;
+
+/** useUploadFields returns the fields for a file and its name, and the function that starts the upload. */
+function useUploadFields() {
+  const [file, setFile] = useState<File>();
+  const [typed, setTyped] = useState("");
+  const name = typed.trim() || (file?.name ?? "");
+  const fields = (
+    <>
+      <Input
+        label={text.file}
+        type="file"
+        hint={text.fileHint}
+        required
+        onChange={(event) => setFile(event.currentTarget.files?.[0])}
+      />
+      <Input label={t.field.name} placeholder={file?.name} value={typed} onValue={setTyped} />
+    </>
+  );
+  function start() {
+    if (file) void uploadImage(file, name).then((stored) => stored && toast(text.uploaded(name)));
+    return Promise.resolve();
+  }
+  return { fields, start };
+}
+
+export function UploadDialog() {
+  const { fields, start } = useUploadFields();
+  return (
+    <FormDialog title={text.upload} verb={text.upload} send={start}>
+      {fields}
+    </FormDialog>
+  );
+}
+
+export function UploadForm() {
+  const { fields, start } = useUploadFields();
+  return (
+    <>
+      <UploadProgress />
+      {!upload.value && (
+        <InlineForm verb={text.upload} send={start}>
+          {fields}
+        </InlineForm>
+      )}
+    </>
+  );
+}
+
+/** UploadProgress shows the running upload, or why the last one failed. */
+export function UploadProgress() {
+  if (!upload.value) return <ProblemNotice problem={uploadProblem.value} />;
+  const { name, sent, size, cancel } = upload.value;
+  const sending = sent < size;
+  return (
+    <div class="card">
+      <Meter
+        label={text.uploading(name)}
+        tone="busy"
+        used={sent}
+        limit={size}
+        format={bytes}
+        caption={sending ? text.continues : text.storing}
+      />
+      <div class="actions">{sending && <Button onClick={cancel}>{text.cancelUpload}</Button>}</div>
+    </div>
+  );
+}

@@ -1,0 +1,88 @@
+import { Pause, Play, Settings as Icon } from "lucide-preact";
+import { api, theDeployment } from "../../api/client";
+import { deployments, type Deployment } from "../../api/store";
+import { canOnSystem } from "../../api/stream";
+import { OvercommitInput } from "../../parts/fields";
+import type { Destination } from "../../parts/section";
+import { t } from "../../text";
+import type { Action } from "../../ui/Actions";
+import { FormDialog, openDialog } from "../../ui/Dialog";
+import { Checkbox, type Values } from "../../ui/Form";
+import { Loading, Page } from "../../ui/Page";
+import { ClusterTypes } from "./ClusterTypes";
+import { Outbound } from "./Outbound";
+import { changeSettings, Setting } from "./Setting";
+
+const text = t.settings;
+
+export const settingsPage: Destination = {
+  ...text,
+  path: "/settings",
+  icon: Icon,
+  allowed: () => canOnSystem("view"),
+  List: Settings,
+};
+
+function Settings() {
+  const [deployment] = deployments.all;
+  if (!deployment) return <Loading />;
+  return (
+    <Page
+      title={text.title}
+      summary={text.summary}
+      state={deployment.state}
+      actions={pauseActions(deployment)}
+    >
+      <div class="stack narrow">
+        <ClusterTypes />
+        <Overcommit deployment={deployment} />
+        <Outbound egress={deployment.egress ?? {}} />
+      </div>
+    </Page>
+  );
+}
+
+function pauseActions({ state }: Deployment): Action[] {
+  const pause = (values: Values) =>
+    api.POST(
+      `/v1/deployments/{id}/${values("background") ? "pause_background_tasks" : "pause_system"}`,
+      theDeployment,
+    );
+  return [
+    {
+      label: text.pause,
+      icon: Pause,
+      when: canOnSystem("change") && state === "READY",
+      run: () =>
+        openDialog(
+          <FormDialog title={text.pauseTitle} description={text.pauseHelp} verb={text.pause} send={pause}>
+            <Checkbox label={text.backgroundOnly} hint={text.backgroundOnlyHint} name="background" />
+          </FormDialog>,
+        ),
+    },
+    {
+      label: t.resume,
+      icon: Play,
+      variant: "primary",
+      when: canOnSystem("change") && state.endsWith("PAUSED"),
+      run: () => api.POST("/v1/deployments/{id}/resume_system", theDeployment),
+    },
+  ];
+}
+
+function Overcommit({
+  deployment: { cpuOvercommit, effectiveCpuOvercommit = 4 },
+}: {
+  deployment: Deployment;
+}) {
+  return (
+    <Setting
+      title={t.overcommit.title}
+      help={t.overcommit.help}
+      fields={<OvercommitInput initial={cpuOvercommit} inherited={4} hint={t.overcommit.hint} />}
+      send={(values) => changeSettings({ cpuOvercommit: Number(values("overcommit")) })}
+    >
+      <p>{t.overcommit.value(effectiveCpuOvercommit)}</p>
+    </Setting>
+  );
+}

@@ -1,0 +1,4 @@
+export type Value = string | number;
+export type Dictionary = Record<string, string>;
+
+export const count = (n: number, noun: string) => `${n} ${noun}${n === 1 ? "" : "s"}`;
