@@ -73,7 +73,7 @@ func (u *setup) run(ctx context.Context) error {
 	if err := u.readInput(); err != nil {
 		return err
 	}
-	if err := u.connect(ctx); err != nil {
+	if err := (loginStep{u}).connect(ctx); err != nil {
 		return err
 	}
 	if err := u.checkPlan(ctx); err != nil {
@@ -83,8 +83,12 @@ func (u *setup) run(ctx context.Context) error {
 		title string
 		run   func(context.Context) error
 	}{
-		{"Administrator", u.ensureAdministrator}, {"Host", u.ensureHost}, {"Subnet", u.ensureSubnet},
-		{"Node image", u.ensureImage}, {"Tenant and project", u.ensureProject}, {"Cluster", u.ensureCluster},
+		{"Administrator", loginStep{u}.ensureAdministrator},
+		{"Host", hostStep{u}.ensureHost},
+		{"Subnet", subnetStep{u}.ensureSubnet},
+		{"Node image", imageStep{u}.ensureImage},
+		{"Tenant and project", projectStep{u}.ensureProject},
+		{"Cluster", clusterStep{u}.ensureCluster},
 	}
 	for i, step := range steps {
 		u.out.say("\n[%d/%d] %s", i+1, len(steps), step.title)

@@ -35,7 +35,10 @@ func findOrName[T, C any](u *setup, r resource[T, C], all []T, name *string, pre
 	return &all[i], nil
 }
 
-func (u *setup) ensureProject(ctx context.Context) error {
+// projectStep creates a tenant with a quota, and a project.
+type projectStep struct{ *setup }
+
+func (u projectStep) ensureProject(ctx context.Context) error {
 	c := u.config.loaded
 	if err := u.ensureTenant(ctx); err != nil {
 		return err
@@ -44,7 +47,7 @@ func (u *setup) ensureProject(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	project, err := findOrName(u, projects, all, &u.project, c.Project, firstProject)
+	project, err := findOrName(u.setup, projects, all, &u.project, c.Project, firstProject)
 	switch {
 	case err != nil:
 		return err
@@ -59,7 +62,7 @@ func (u *setup) ensureProject(ctx context.Context) error {
 	return u.saveContext()
 }
 
-func (u *setup) ensureTenant(ctx context.Context) error {
+func (u projectStep) ensureTenant(ctx context.Context) error {
 	all, err := u.api.Tenants.List(ctx)
 	if err != nil {
 		return err
@@ -67,7 +70,7 @@ func (u *setup) ensureTenant(ctx context.Context) error {
 	if len(all) == 0 && u.prompt.interactive {
 		u.out.say("A tenant is a company or a department with a quota. Its clusters belong to projects.")
 	}
-	tenant, err := findOrName(u, tenants, all, &u.tenant, u.config.loaded.Tenant, firstTenant)
+	tenant, err := findOrName(u.setup, tenants, all, &u.tenant, u.config.loaded.Tenant, firstTenant)
 	if err != nil {
 		return err
 	}
@@ -82,7 +85,7 @@ func (u *setup) ensureTenant(ctx context.Context) error {
 
 // createProject gives the project --limits, or else all of the tenant's quota. It first gives the
 // tenant a quota if it has none.
-func (u *setup) createProject(ctx context.Context) (id string, err error) {
+func (u projectStep) createProject(ctx context.Context) (id string, err error) {
 	granted, err := u.api.ResourceTickets.List(ctx, u.result.TenantID)
 	if err != nil {
 		return "", err
@@ -112,7 +115,7 @@ func (u *setup) createProject(ctx context.Context) (id string, err error) {
 }
 
 // firstLimits returns --limits, or else a limit that lets the tenant fill the hosts.
-func (u *setup) firstLimits(ctx context.Context) ([]model.QuotaLineItem, error) {
+func (u projectStep) firstLimits(ctx context.Context) ([]model.QuotaLineItem, error) {
 	if u.limits != "" {
 		return parseLines("limits", u.limits)
 	}
@@ -126,7 +129,10 @@ func (u *setup) firstLimits(ctx context.Context) ([]model.QuotaLineItem, error) 
 
 func (u *setup) wantsCluster() bool { return u.cluster != "" || !u.given("cluster") }
 
-func (u *setup) ensureCluster(ctx context.Context) error {
+// clusterStep creates the first cluster, or continues its creation.
+type clusterStep struct{ *setup }
+
+func (u clusterStep) ensureCluster(ctx context.Context) error {
 	if !u.wantsCluster() {
 		u.out.say("Skipped: --cluster is empty")
 		return nil
@@ -135,7 +141,7 @@ func (u *setup) ensureCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := findOrName(u, clusters, all, &u.cluster, nil, firstCluster)
+	cluster, err := findOrName(u.setup, clusters, all, &u.cluster, nil, firstCluster)
 	if err != nil {
 		return err
 	}
@@ -158,7 +164,7 @@ func (u *setup) ensureCluster(ctx context.Context) error {
 	return err
 }
 
-func (u *setup) createCluster(ctx context.Context) (_ *model.Task, err error) {
+func (u clusterStep) createCluster(ctx context.Context) (_ *model.Task, err error) {
 	if !u.given("worker-count") {
 		var answer string
 		if err := u.prompt.ask(question{prompt: "Number of workers", value: &answer, fallback: strconv.Itoa(u.workers)}); err != nil {

@@ -123,7 +123,10 @@ func (u *setup) checkHost(ctx context.Context) (report model.HostReport, err err
 	return report, errors.Join(printReport(&printer{w: u.env.Stderr}, shown, u.host.prefix), failure)
 }
 
-func (u *setup) ensureHost(ctx context.Context) error {
+// hostStep registers the first host.
+type hostStep struct{ *setup }
+
+func (u hostStep) ensureHost(ctx context.Context) error {
 	if err := u.awaitEarlier(ctx, "CREATE_HOST"); err != nil {
 		return err
 	}

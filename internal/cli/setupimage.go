@@ -121,7 +121,10 @@ func (u *setup) existingImage(ctx context.Context) (found *model.Image, _ error)
 	return found, nil
 }
 
-func (u *setup) ensureImage(ctx context.Context) error {
+// imageStep uploads the node image, and enables its cluster type.
+type imageStep struct{ *setup }
+
+func (u imageStep) ensureImage(ctx context.Context) error {
 	if err := u.awaitEarlier(ctx, "CREATE_IMAGE"); err != nil {
 		return err
 	}
@@ -167,7 +170,7 @@ func unusedImageName(all []model.Image, m *archive.Manifest) string {
 	return name
 }
 
-func (u *setup) uploadImage(ctx context.Context) (*model.Image, error) {
+func (u imageStep) uploadImage(ctx context.Context) (*model.Image, error) {
 	n := u.image
 	if n.file == nil {
 		u.out.say(`Nodes start from a node image. Download one of the release, or build one with "pleiad image build".`)

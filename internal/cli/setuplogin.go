@@ -11,8 +11,11 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// loginStep finds the server, creates its first administrator, and logs in.
+type loginStep struct{ *setup }
+
 // connect chooses the server, and logs in if that is possible without a password.
-func (u *setup) connect(ctx context.Context) error {
+func (u loginStep) connect(ctx context.Context) error {
 	current, err := u.config.load()
 	if err != nil {
 		return err
@@ -45,7 +48,7 @@ func (u *setup) connect(ctx context.Context) error {
 }
 
 // chooseServer prefers the server of a link, then that of this machine, then the target.
-func (u *setup) chooseServer(ctx context.Context, current config) (_ config, err error) {
+func (u loginStep) chooseServer(ctx context.Context, current config) (_ config, err error) {
 	switch {
 	case u.link.target != "":
 	case u.local != nil && !u.config.overridden():
@@ -66,7 +69,7 @@ func (u *setup) chooseServer(ctx context.Context, current config) (_ config, err
 	return config{Target: u.link.target, Fingerprint: pin}, err
 }
 
-func (u *setup) askForLink() error {
+func (u loginStep) askForLink() error {
 	text, err := u.prompt.readSecret("", "link-file", "Setup link that the server printed (hidden)")
 	if err == nil {
 		u.link, err = parseSetupLink(text)
@@ -87,7 +90,7 @@ func (u *setup) publicURL() string {
 }
 
 // useToken connects with a token. It leaves u.status nil unless the token is an operator's.
-func (u *setup) useToken(ctx context.Context, token, refreshToken string) (err error) {
+func (u loginStep) useToken(ctx context.Context, token, refreshToken string) (err error) {
 	u.conn.close()
 	u.conn.client, u.status = nil, nil
 	u.config.loaded.Token, u.config.loaded.RefreshToken = token, refreshToken
@@ -119,7 +122,7 @@ func (u *setup) saveContext() error {
 	return u.config.change(func(c *config) { *c = *u.config.loaded })
 }
 
-func (u *setup) ensureAdministrator(ctx context.Context) error {
+func (u loginStep) ensureAdministrator(ctx context.Context) error {
 	auth, err := u.api.Auth.Info(ctx)
 	if err != nil {
 		return err
@@ -150,7 +153,7 @@ func (u *setup) ensureAdministrator(ctx context.Context) error {
 	return nil
 }
 
-func (u *setup) createAdministrator(ctx context.Context) error {
+func (u loginStep) createAdministrator(ctx context.Context) error {
 	if u.status == nil {
 		if err := u.checkLink(ctx); err != nil {
 			return err
@@ -186,7 +189,7 @@ func (u *setup) createAdministrator(ctx context.Context) error {
 }
 
 // checkLink refuses a link that no longer works, before the user has typed a password.
-func (u *setup) checkLink(ctx context.Context) error {
+func (u loginStep) checkLink(ctx context.Context) error {
 	if u.link.token == "" {
 		if !u.prompt.interactive {
 			return cmp.Or(u.noAccess, usagef("the server has no administrator; pass its setup link with --link-file"))
@@ -198,7 +201,7 @@ func (u *setup) checkLink(ctx context.Context) error {
 	return u.api.CheckSetupLink(ctx, u.link.token)
 }
 
-func (u *setup) logIn(ctx context.Context) error {
+func (u loginStep) logIn(ctx context.Context) error {
 	err := u.prompt.ask(question{
 		prompt: "Name of an administrator", value: &u.admin, fallback: u.config.loaded.Username,
 		missing: `the server already has an administrator; log in with "pleiad target login", or pass --admin and --admin-password-file`,

@@ -84,7 +84,10 @@ func subnetText(spec model.SubnetCreateSpec) string {
 	return text
 }
 
-func (u *setup) ensureSubnet(ctx context.Context) error {
+// subnetStep creates the subnet for the nodes.
+type subnetStep struct{ *setup }
+
+func (u subnetStep) ensureSubnet(ctx context.Context) error {
 	if err := u.awaitEarlier(ctx, "CREATE_NETWORK"); err != nil {
 		return err
 	}
@@ -150,7 +153,7 @@ func (u *setup) inspectHost(ctx context.Context) (none model.HostReport, _ error
 }
 
 // askForSubnet offers the host's proposals, and then asks for what the chosen one leaves open.
-func (u *setup) askForSubnet(host model.HostReport) error {
+func (u subnetStep) askForSubnet(host model.HostReport) error {
 	c := &u.subnet
 	proposal, err := u.pickProposal(host.Subnets)
 	if err != nil {
@@ -183,7 +186,7 @@ func (u *setup) askForSubnet(host model.HostReport) error {
 }
 
 // pickProposal returns the proposal for --network or the one that the user picks, or nil.
-func (u *setup) pickProposal(all []model.SubnetProposal) (*model.SubnetProposal, error) {
+func (u subnetStep) pickProposal(all []model.SubnetProposal) (*model.SubnetProposal, error) {
 	i := slices.IndexFunc(all, func(p model.SubnetProposal) bool { return slices.Contains(p.Spec.PortGroups.Names, u.subnet.network) })
 	if u.subnet.network == "" && len(all) > 0 {
 		var offered []string
@@ -202,7 +205,7 @@ func (u *setup) pickProposal(all []model.SubnetProposal) (*model.SubnetProposal,
 	return &all[i], nil
 }
 
-func (u *setup) askForNetwork(networks []model.HostNetwork) (err error) {
+func (u subnetStep) askForNetwork(networks []model.HostNetwork) (err error) {
 	c := &u.subnet
 	if c.network == "" && len(networks) > 0 {
 		if c.network, err = u.prompt.pick("Which network of the host should the nodes be on?", networkNames(networks)); err != nil {
