@@ -37,7 +37,7 @@ func TestClaims(t *testing.T) {
 	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, web) })
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, web) })
 	web.run(t, time.Minute, "deployment", "update", "--separate-tenants=false")
-	lab := web.newProject(t, "lab")
+	lab := newProject(t, web, "lab")
 	company, ca := newCompany(t, lab), newCompanyCA(t, "own")
 	createUnderKills(t, lab, "plain", "--trust-bundle", ca.file, "--registry-mirror", company.mirror())
 
@@ -78,7 +78,7 @@ func sideBySide(t *testing.T, name string, tests map[string]func(*testing.T)) {
 
 // newProject returns the box as the administrator sees it after choosing a new project. Its quota is
 // separate, so that parallel tests do not see each other's usage.
-func (b *box) newProject(t *testing.T, name string) *box {
+func newProject(t *testing.T, b *box, name string) *box {
 	t.Helper()
 	other := *b
 	other.config = filepath.Join(b.dir, name+".json")
