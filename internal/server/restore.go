@@ -18,6 +18,9 @@ func Restore(ctx context.Context, o Options, file string) (backup.Summary, error
 		return backup.Summary{}, err
 	}
 	if len(o.EtcdEndpoints) == 0 {
+		if err := refuseRoot(o.DataDir); err != nil {
+			return backup.Summary{}, err
+		}
 		if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
 			return backup.Summary{}, err
 		}

@@ -37,7 +37,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	// These checks come first, so that a mistake in the settings leaves nothing behind.
 	files := &files{}
-	if err := errors.Join(files.load(&o), o.probePorts(ctx)); err != nil {
+	if err := errors.Join(files.load(&o), o.probePorts(ctx), refuseRoot(o.DataDir)); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(o.DataDir, 0o700); err != nil {
