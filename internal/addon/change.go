@@ -90,7 +90,8 @@ func enabledAfter(image *model.NodeImage, c *model.Cluster, change model.AddOnCh
 		}
 		for _, other := range enabled {
 			if slices.Contains(image.AddOn(other).Requires, name) {
-				return nil, model.Errorf(model.CodeInvalidEntity, "cannot disable add-on %s: %s requires it", name, other).WithAction("disable both")
+				return nil, model.Errorf(model.CodeInvalidEntity, "cannot disable add-on %s: %s requires it", name, other).
+					WithAction("disable %s too, or keep %s enabled", other, name)
 			}
 		}
 	}

@@ -92,6 +92,7 @@ func reauthorize(s *server, r *http.Request) (*rights, error) {
 	if err != nil {
 		return nil, err
 	}
+	noteOf(r.Context()).noteRights(caller)
 	return caller, caller.require(r.Context(), rt.rule, r.PathValue("id"))
 }
 
@@ -123,6 +124,7 @@ func authorize(s *server, rt route, r *http.Request, caller *rights, id string) 
 	ctx := controltasks.RequestedBy(context.WithValue(r.Context(), rightsKey{}, caller), caller.Subject)
 	n := noteOf(ctx)
 	n.caller = caller.Subject
+	n.noteRights(caller)
 	audited := !isRead(r) && !rt.readOnly || rt.permission == policy.Use || rt.permission == policy.Console || rt.permission == policy.Administer
 	if !caller.all {
 		if err := s.limits.admitUser(n, audited); err != nil {

@@ -181,20 +181,22 @@ func (s *server) userError(ctx context.Context, err error) *model.Error {
 	noteOf(ctx).entry.Error = model.AsError(err).Code
 	var e *model.Error
 	if errors.As(err, &e) {
-		if e.Data == nil {
-			shown := *e
+		shown := *e
+		if shown.Action = noteOf(ctx).adviceFor(e); e.Data == nil {
 			shown.Data = map[string]string{}
-			e = &shown
 		}
-		return e
+		return &shown
 	}
 	id := requestID(ctx)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		s.log.WarnContext(ctx, "request abandoned", "request", id, "error", err)
+		if errors.Is(err, context.Canceled) { // nobody reads the answer
+			return model.AsError(err).With("requestId", id)
+		}
 	} else {
 		s.log.ErrorContext(ctx, "internal error", "request", id, "error", err)
 	}
-	return model.AsError(err).With("requestId", id)
+	return s.internalError(ctx, err)
 }
 
 // adapter registers huma's operations as routes.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -29,6 +30,8 @@ type note struct {
 	route  route
 	caller string
 	source netip.Addr
+	// administrator and operator say what the caller may do on the system.
+	administrator, operator bool
 	// entry is recorded if audited is set.
 	entry   model.AuditEntry
 	audited bool
@@ -62,6 +65,7 @@ func (s *server) handler() http.Handler {
 		}
 		r = r.WithContext(context.WithValue(r.Context(), noteKey{}, n))
 		out := &recorder{ResponseWriter: w, answering: func(status int) *model.Error { return s.audit(r.Context(), status) }}
+		out.reveal = func(body []byte) []byte { return s.revealCauses(n, w.Header(), body) }
 		// The connection may still have the deadlines of an earlier request.
 		setDeadlines(out, start.Add(bodyTimeout), start.Add(answerTimeout))
 		out.Header().Set("REQUEST-ID", n.id)
@@ -75,7 +79,7 @@ func (s *server) handler() http.Handler {
 				s.log.Error("panic while serving a request", "request", n.id, "route", n.route.pattern,
 					"panic", cause, "stack", string(debug.Stack()))
 				if out.status == 0 {
-					s.refuse(out, r, model.AsError(nil).With("requestId", n.id))
+					s.refuse(out, r, s.internalError(r.Context(), fmt.Errorf("panic: %v", cause)))
 					cause = nil
 				}
 			}
@@ -192,6 +196,8 @@ type recorder struct {
 	// answering is called once, before anything is sent. If it fails, its error replaces the answer.
 	answering func(status int) *model.Error
 	withheld  *model.Error
+	// reveal adds what only this caller may see to a part of the body.
+	reveal func([]byte) []byte
 }
 
 func (w *recorder) WriteHeader(status int) {
@@ -217,9 +223,9 @@ func (w *recorder) Write(p []byte) (int, error) {
 	if w.withheld != nil {
 		return len(p), nil // an error would make the handler abort the connection
 	}
-	n, err := w.ResponseWriter.Write(p)
+	n, err := w.ResponseWriter.Write(w.reveal(p))
 	w.bytes += int64(n)
-	return n, err
+	return min(n, len(p)), err
 }
 
 // Hijack keeps a WebSocket from opening after its answer was withheld.

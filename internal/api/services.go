@@ -69,6 +69,8 @@ type Services struct {
 	Authority       Authority
 	SetupLinks      SetupLinks
 	Prerequisites   Prerequisites
+	// Causes is optional. Without it, only the log has the causes of internal errors.
+	Causes Causes
 }
 
 // ServicesOf returns the services of a controller.
@@ -106,5 +108,6 @@ func ServicesOf(c *control.Controller) Services {
 		Authority:       c.Authority,
 		SetupLinks:      c.Accounts,
 		Prerequisites:   c.Clusters,
+		Causes:          c.Causes,
 	}
 }

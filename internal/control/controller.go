@@ -131,6 +131,8 @@ type Controller struct {
 	Ledger *ledger.Ledger
 	// Sessions holds the connections to hosts.
 	Sessions *hosts.Sessions
+	// Causes explains internal errors to administrators.
+	Causes *tasks.Causes
 
 	base tasks.Base
 }
@@ -147,7 +149,8 @@ func New(cfg Config) *Controller {
 	if cfg.Workers == 0 {
 		cfg.Workers = 32
 	}
-	base := tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger}
+	causes := tasks.NewCauses(cfg.Store, cfg.Clock, cfg.Logger, cfg.Identity.ID)
+	base := tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Causes: causes}
 	users := tasks.NewUserWriter(cfg.Store)
 	runner := reconcile.New(reconcile.Config{
 		Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Endpoints: cfg.NodeEndpoints, Workers: cfg.Workers,
@@ -233,6 +236,7 @@ func New(cfg Config) *Controller {
 		History:    &history.Service{Store: cfg.Store},
 		Changes:    &changes.Service{Store: cfg.Store, InContact: runner.InContact, Measured: meter.Measured},
 		Sessions:   sessions,
+		Causes:     causes,
 		base:       base,
 	}
 }
@@ -241,7 +245,7 @@ func New(cfg Config) *Controller {
 // that it started has stopped.
 func (c *Controller) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.Accounts.Run, c.Replicas.Run} {
+	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
 		wg.Go(func() { run(ctx) })
 	}
 	wg.Wait()

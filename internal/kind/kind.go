@@ -212,7 +212,9 @@ type Decision struct {
 	AddOns map[string]AddOnStatus
 	// Conditions are set on the cluster.
 	Conditions []model.Condition
-	Ready      bool
+	// NotReady has the names of the wanted nodes that do not work yet, or any more.
+	NotReady []string
+	Ready    bool
 	// Failed is the first reason why the cluster's task cannot continue without help.
 	Failed *model.Error
 }

@@ -37,6 +37,9 @@ const MaxWorkers = 1000
 // size of node images, and so the minimum for nodes.
 const RootDiskGB = 8
 
+// MaxNotReadyNodes limits Cluster.NotReadyNodes, which is stored again whenever a node gets ready.
+const MaxNotReadyNodes = 100
+
 // Cluster is a cluster of VMs. State, Endpoint, Conditions and ExtendedProperties are
 // observed; the other fields are what the user asked for.
 type Cluster struct {
@@ -89,6 +92,8 @@ type Cluster struct {
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`
 	Conditions  []Condition `json:"conditions,omitempty"`
+	// NotReadyNodes is observed too. A node that is not Ready can have a VM that is running.
+	NotReadyNodes []string `json:"notReadyNodes,omitempty" doc:"Names of the first 100 nodes that are not Ready."`
 	// Reserved is the part of the project's quota that the cluster uses. It is returned
 	// when the cluster is deleted.
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`

@@ -171,7 +171,7 @@ func verdict(t *tally) (model.Code, string) {
 	case t.count[unavailable] > 0:
 		return model.CodeInsufficientCapacity, "ask an operator to add a host, or to run 'host check' on the existing ones"
 	}
-	return model.CodeNoSuchResource, "add a host"
+	return model.CodeNoSuchResource, "ask an operator to add a host with 'pleiad host create'"
 }
 
 func size(c model.Capacity) string {

@@ -73,7 +73,7 @@ func refuse(limits, usage, request Set, keys []string) *model.Error {
 		With("limit", limit.String()).
 		With("usage", Amount{usage[first].n, limit.unit}.String()).
 		With("newUsage", Amount{usage[first].n + request[first].n, limit.unit}.String()).
-		WithAction("request less, delete unused objects, or raise the limit")
+		WithAction("request less, delete unused objects, or raise the limit: a tenant's owners can for its projects, and administrators for a tenant")
 }
 
 // Relimit returns usage under new limits, each key in the unit of its limit. The error is a

@@ -186,7 +186,7 @@ func TestCheckNamesEveryExceededLimit(t *testing.T) {
 		Message: "quota exceeded: vm.cpu needs 5, limit is 4 (3 in use, 2 requested); " +
 			"vm.memory needs 4097 MB, limit is 4 GB (4 GB in use, 1 MB requested)",
 		Data:   map[string]string{"key": "vm.cpu", "keys": "vm.cpu,vm.memory", "limit": "4 COUNT", "usage": "3 COUNT", "newUsage": "5 COUNT"},
-		Action: "request less, delete unused objects, or raise the limit",
+		Action: "request less, delete unused objects, or raise the limit: a tenant's owners can for its projects, and administrators for a tenant",
 	}
 	if d := cmp.Diff(want, model.AsError(err)); d != "" {
 		t.Error(d)

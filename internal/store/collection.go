@@ -28,6 +28,8 @@ type Schema[T any] struct {
 	Leased bool
 	// Author records in a new object on whose behalf it is created. It is optional.
 	Author func(v *T, user string)
+	// Complete fills in fields of a new object from other objects. It is optional.
+	Complete func(tx *Tx, v *T)
 	// Upgrade converts the JSON of an older version to the current one. A replica stops when
 	// it reads a newer version than it knows.
 	Upgrade func(version int, raw []byte) ([]byte, error)
@@ -35,9 +37,10 @@ type Schema[T any] struct {
 
 // Collection contains all objects of one type. Declare it as a package-level variable.
 type Collection[T any] struct {
-	sch    *schema
-	id     func(*T) string
-	author func(*T, string)
+	sch      *schema
+	id       func(*T) string
+	author   func(*T, string)
+	complete func(*Tx, *T)
 }
 
 // schema is a Schema without its type parameter, for the cache and transactions.
@@ -101,7 +104,7 @@ func NewCollection[T any](name string, s Schema[T]) *Collection[T] {
 		return keys
 	}
 	registry[name] = sch
-	return &Collection[T]{sch: sch, id: s.ID, author: s.Author}
+	return &Collection[T]{sch: sch, id: s.ID, author: s.Author, complete: s.Complete}
 }
 
 // Key composes a unique key from parts that may contain any characters; different parts
@@ -230,6 +233,9 @@ func (c *Collection[T]) Put(tx *Tx, v *T) error {
 		if old == nil {
 			c.author(v, tx.author)
 		}
+	}
+	if c.complete != nil && tx.peek(c.sch, id) == nil {
+		c.complete(tx, v)
 	}
 	raw, err := json.Marshal(v)
 	if err != nil {

@@ -253,8 +253,9 @@ var (
 	// Tasks have an index "entityId" with the id of the object they work on. Index "open" is
 	// the same for unfinished tasks only.
 	Tasks = NewCollection("tasks", Schema[model.Task]{
-		ID:     func(t *model.Task) string { return t.ID },
-		Author: func(t *model.Task, user string) { t.RequestedBy = user },
+		ID:       func(t *model.Task) string { return t.ID },
+		Author:   func(t *model.Task, user string) { t.RequestedBy = user },
+		Complete: nameEntity,
 		Index: map[string]func(*model.Task) []string{
 			"entityId": func(t *model.Task) []string { return []string{t.Entity.ID} },
 			"open": func(t *model.Task) []string {

@@ -116,7 +116,7 @@ func (r *Reconciler) updateFilter(ctx context.Context, w *reconcile.Writer, cl *
 	}
 	network.Floating = wanted
 	if err := r.setFilter(ctx, v, network); err != nil {
-		cause := model.AsError(err)
+		cause := r.Explain(err)
 		return errors.Join(err, record(string(cause.Code), "cannot update the address filter: "+cause.Message))
 	}
 	return vms.Change(ctx, w, v.ID, func(v *model.VM) {

@@ -73,7 +73,7 @@ func (c *Core) copyPools(cl *model.Cluster, b *model.ClusterBackup) error {
 	for _, p := range cl.Pools {
 		cl.WorkerCount += p.Count
 		if err := c.checkPool(p); err != nil {
-			cause := model.AsError(err)
+			cause := c.Explain(err)
 			return model.Errorf(cause.Code, "cannot recreate pool %s of backup %s: %s", p.Name, b.Name, cause.Message).
 				WithAction("set the number of workers to create the cluster without the backup's pools")
 		}

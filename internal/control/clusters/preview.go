@@ -46,7 +46,7 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	p.Cluster.ID, p.Cluster.CreatedTime = "", 0
 	for _, err := range missing {
 		if err != nil {
-			p.Shortages = append(p.Shortages, *model.AsError(err))
+			p.Shortages = append(p.Shortages, *s.Explain(err))
 		}
 	}
 	for _, n := range r.nodes {

@@ -116,28 +116,28 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	switch cl.State {
 	case model.ClusterPendingDelete:
-		return 0, r.delete(ctx, w, cl)
+		return 0, r.showRetry(ctx, w, id, r.delete(ctx, w, cl))
 	case model.ClusterFatalError:
 		return 0, nil
 	}
 	k := r.Kinds[cl.Type]
 	view, err := r.View(cl)
-	if err != nil {
-		return 0, err
+	if err == nil {
+		view.AddOnInputs, err = r.addOnInputs(cl)
 	}
-	if view.AddOnInputs, err = r.addOnInputs(cl); err != nil {
-		return 0, err
+	if err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
 	}
 	d := k.Decide(view)
 	if len(d.Issue) > 0 {
 		// New secrets change the decision, so issue requeues the cluster.
-		return 0, r.issue(ctx, w, cl.ID, d.Issue)
+		return 0, r.showRetry(ctx, w, id, r.issue(ctx, w, cl.ID, d.Issue))
 	}
 	if cl.TaskID != "" {
 		r.addConsole(ctx, view, d.Failed)
 	}
 	if err := r.apply(ctx, w, cl, d); err != nil {
-		return 0, err
+		return 0, r.showRetry(ctx, w, id, err)
 	}
 	for _, n := range k.Nodes(cl) {
 		if node := view.NodeNamed(n.Name); node != nil && r.VMs.IsStranded(node.VM) {

@@ -20,13 +20,19 @@ import (
 func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
 	for _, l := range lost {
 		from, to, err := r.ReplaceNode(ctx, w, cl.ID, l, nil)
-		cause := model.AsError(err)
+		cause := r.Explain(err)
 		switch {
 		case err == nil:
 			r.Log.Warn("replacing a node", "cluster", cl.ID, "node", l.NodeID, "by", to, "why", l.Why)
 			continue
-		case cause.Code == model.CodeInternalError || cause.Code == model.CodeConcurrentTask:
+		case cause.Code == model.CodeConcurrentTask || ctx.Err() != nil:
 			return err
+		}
+		var retry error
+		if cause.Code == model.CodeInternalError {
+			if retry = err; model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced).Reason == string(cause.Code) {
+				return retry // a message that varies would wake the cluster again and again
+			}
 		}
 		cond := model.Condition{Type: model.ConditionNodesReplaced, Status: "False", Reason: string(cause.Code), Time: r.Now(),
 			Message: fmt.Sprintf("%s cannot be replaced: %s", from, cause.Error())}
@@ -42,7 +48,7 @@ func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *
 			cl.Conditions = model.SetCondition(before, cond)
 			return errors.Join(history.NoteConditions(tx, cl, before), store.Clusters.Put(tx, cl))
 		})
-		if err != nil {
+		if err = errors.Join(retry, err); err != nil {
 			return err
 		}
 	}

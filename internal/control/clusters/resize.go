@@ -285,7 +285,7 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 	}
 	if len(named) > 0 {
 		return model.Errorf(model.CodeInvalidEntity, "nodes: cluster %s has no node %q in the group being resized", r.before.Name, model.Clip(named[0])).
-			WithAction("see 'cluster list-vms' for its nodes")
+			WithAction("see 'pleiad cluster list-vms' for its nodes")
 	}
 	slices.SortFunc(candidates, candidate.removedBefore)
 	if group := r.after.Group(r.group); group != nil {

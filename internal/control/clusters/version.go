@@ -70,7 +70,7 @@ func changeable(r store.Reader, cl *model.Cluster) error {
 func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*model.VM, to *model.Image) error {
 	if cl.ImageID == to.ID && !outdated(here, to.ID) {
 		return model.Errorf(model.CodeInvalidEntity, "newImageId: all nodes of cluster %s already have image %s", cl.Name, to.Name).
-			With("id", to.ID).WithAction("name another image, see 'image list'")
+			With("id", to.ID).WithAction("name another image, see 'pleiad image list'")
 	}
 	after := cl.Clone()
 	after.ImageID, after.Version = to.ID, to.Node.Version

@@ -112,7 +112,7 @@ func (s *Service) SetImageDatastores(ctx context.Context, names []string) (*mode
 		for _, name := range names {
 			if !slices.ContainsFunc(known, func(k *model.Datastore) bool { return k.Name == name || k.ID == name }) {
 				return model.Errorf(model.CodeDatastoreNotFound, "no host has a datastore %q", model.Clip(name)).With("id", model.Clip(name)).
-					WithAction("choose one that 'datastore list' shows")
+					WithAction("choose one that 'pleiad datastore list' shows")
 			}
 		}
 		d.ImageDatastores = names

@@ -92,7 +92,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.D
 	if ctx.Err() != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
 	}
-	cause := causeOf(d, err)
+	cause := r.causeOf(d, err)
 	if !hosts.IsRefused(err) && r.Now()-d.CreatedTime <= hosts.CreateDeadline.Milliseconds() {
 		return errors.Join(err, r.setCondition(ctx, w, d.ID, "Created", cause))
 	}
@@ -120,12 +120,12 @@ func (r *Reconciler) createOn(ctx context.Context, host hypervisor.Driver, d *mo
 }
 
 // causeOf explains an error of a disk's host to the user.
-func causeOf(d *model.Disk, err error) *model.Error {
+func (r *Reconciler) causeOf(d *model.Disk, err error) *model.Error {
 	if errors.Is(err, hypervisor.ErrNotFound) {
 		return model.Errorf(model.CodeDiskNotFound, "host %s no longer has the content for disk %s", d.Host, d.Name).With("id", d.ID).
 			WithAction("ask an operator to check the host's storage")
 	}
-	return model.AsError(err)
+	return r.Explain(err)
 }
 
 // spec describes a disk to its host.
@@ -145,7 +145,7 @@ func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, d *model.D
 	case errors.Is(ctx.Err(), context.Canceled):
 		return err
 	}
-	cause := model.AsError(err)
+	cause := r.Explain(err)
 	// The condition's timestamp marks the first failure.
 	if since := model.ConditionOf(d.Conditions, hosts.ConditionDeleted).Time; since == 0 || r.Now()-since < hosts.OrphanAfter.Milliseconds() {
 		return errors.Join(err, r.setCondition(ctx, w, d.ID, hosts.ConditionDeleted, cause))

@@ -70,7 +70,7 @@ func (r *Reconciler) grow(ctx context.Context, w *reconcile.Writer, d *model.Dis
 		if errors.Is(ctx.Err(), context.Canceled) {
 			return err
 		}
-		cause = causeOf(d, err)
+		cause = r.causeOf(d, err)
 		failing := cmp.Or(model.ConditionOf(d.Conditions, conditionResized).Time, r.Now())
 		if !hosts.IsRefused(err) && r.Now()-failing < resizeDeadline.Milliseconds() {
 			return errors.Join(err, r.setCondition(ctx, w, d.ID, conditionResized, cause))

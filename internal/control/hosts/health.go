@@ -149,7 +149,7 @@ func (r *Reconciler) refuse(tx *store.Tx, h *model.Host, cause error) error {
 	if err := forget(tx, r.Images, h.ID); err != nil {
 		return store.IgnoreNotFound(err)
 	}
-	return r.EndOpen(tx, h.ID, "CREATE_HOST", explain(h, cause))
+	return r.EndOpen(tx, h.ID, "CREATE_HOST", explain(r.Base, h, cause))
 }
 
 // check asks a host for its facts and records what changed. A host that does not answer
@@ -169,7 +169,7 @@ func (r *Reconciler) check(ctx context.Context, w *reconcile.Writer, h *model.Ho
 		if ctx.Err() != nil && errors.Is(context.Cause(ctx), context.Canceled) {
 			return 0, err
 		}
-		cause := explain(h, err)
+		cause := explain(r.Base, h, err)
 		reachable.Status, reachable.Reason, reachable.Message = "False", string(cause.Code), cause.Message
 		r.Sessions.Drop(h.ID)
 		again = retryInterval

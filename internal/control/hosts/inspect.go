@@ -33,7 +33,7 @@ func (s *Service) CheckHost(ctx context.Context, id string) (model.HostReport, e
 	}
 	r, err := s.examine(ctx, *h, l)
 	if err != nil {
-		r.addError("connection", model.SeverityError, explain(h, err))
+		r.addError("connection", model.SeverityError, explain(s.Base, h, err))
 	}
 	return r.HostReport, nil
 }
@@ -47,7 +47,7 @@ func (s *Service) CheckNewHost(ctx context.Context, spec model.HostCreateSpec) (
 	}
 	r, err := s.examine(ctx, *h, s.Sessions.newLogin(h, spec.Password))
 	if err != nil {
-		return model.HostReport{}, explain(h, err)
+		return model.HostReport{}, explain(s.Base, h, err)
 	}
 	return r.HostReport, nil
 }

@@ -68,7 +68,7 @@ func hostInState(tx *store.Tx, id, operation string, states ...model.HostState) 
 	}
 	return nil, model.Errorf(model.CodeStateError, "host %s is %s; for %s it must be %v", h.Title(), h.State, operation, states).
 		With("id", id).With("kind", "host").With("operation", operation).With("state", string(h.State)).
-		WithAction("see 'host show' for its state")
+		WithAction("see 'pleiad host show' for its state")
 }
 
 // EnterMaintenance evacuates a host: no VM is placed on it any more, and its cluster nodes
@@ -87,7 +87,7 @@ func (s *Service) EnterMaintenance(ctx context.Context, id string) (*model.Task,
 		}
 		if open {
 			return model.Errorf(model.CodeConcurrentTask, "host %s is already being evacuated", h.Title()).
-				With("id", id).WithAction("follow its task, see 'host tasks'")
+				With("id", id).WithAction("follow its task, see 'pleiad host tasks'")
 		}
 		h.State = model.HostSuspended
 		// Request a check, because an already suspended host has no state change to wake it.
@@ -173,7 +173,7 @@ func (r *Reconciler) evacuate(ctx context.Context, w *reconcile.Writer, id strin
 	})
 }
 
-// remaining describes what is left on a host, and what keeps the first VM there.
+// remaining describes what is left on a host, and what keeps the VMs there.
 func (r *Reconciler) remaining(vms []*model.VM, disks []*model.Disk, orphans int) string {
 	progress := model.Count(len(vms)+orphans, "VM") + " left"
 	if len(disks) > 0 {
@@ -182,28 +182,43 @@ func (r *Reconciler) remaining(vms []*model.VM, disks []*model.Disk, orphans int
 	if orphans > 0 {
 		progress += fmt.Sprintf(", %d of them orphans, see 'orphans list'", orphans)
 	}
+	const most = 10
+	var reasons []string
 	for _, v := range vms {
-		if !v.IsNode() && !v.Deleting {
-			return fmt.Sprintf("%s; VM %s belongs to no cluster and must be deleted by its owner", progress, v.Name)
-		}
-		cl, err := store.Clusters.Get(r.Store, v.ClusterID)
-		if err != nil {
-			continue
-		}
-		if cond := model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced); cond.Status == "False" {
-			return fmt.Sprintf("%s; in cluster %s %s", progress, cl.Name, cond.Message)
-		}
-		if cl.State != model.ClusterReady {
-			return fmt.Sprintf("%s; node %s waits for cluster %s, which is %s", progress, v.Name, cl.Name, cl.State)
-		}
-		for _, cond := range cl.Conditions {
-			if cond.Status != "True" || strings.Contains(cond.Message, "; ") { // the message describes work in progress
-				return fmt.Sprintf("%s; in cluster %s: %s", progress, cl.Name, cond.Message)
-			}
+		if why := r.whyItStays(v); why != "" && !slices.Contains(reasons, why) && len(reasons) < most {
+			reasons = append(reasons, why)
+			progress += "; " + why
 		}
 	}
 	if len(vms) == 0 && len(disks) > 0 {
 		progress += fmt.Sprintf("; disk %s stays until it is deleted, or attached to a VM on another host", disks[0].Name)
 	}
 	return progress
+}
+
+// whyItStays says what keeps a VM on a host that is being evacuated, or returns "".
+func (r *Reconciler) whyItStays(v *model.VM) string {
+	if !v.IsNode() && !v.Deleting {
+		return fmt.Sprintf("VM %s belongs to no cluster and must be deleted by its owner", v.Name)
+	}
+	cl, err := store.Clusters.Get(r.Store, v.ClusterID)
+	if err != nil {
+		return ""
+	}
+	if cond := model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced); cond.Status == "False" {
+		return fmt.Sprintf("in cluster %s %s", cl.Name, cond.Message)
+	}
+	if cl.State != model.ClusterReady {
+		why := fmt.Sprintf("node %s waits for cluster %s, which is %s", v.Name, cl.Name, cl.State)
+		if cl.State == model.ClusterRecoverableError {
+			why += " and must be resumed or deleted"
+		}
+		return why
+	}
+	for _, cond := range cl.Conditions {
+		if cond.Status != "True" || strings.Contains(cond.Message, "; ") { // the message describes work in progress
+			return fmt.Sprintf("in cluster %s: %s", cl.Name, cond.Message)
+		}
+	}
+	return ""
 }

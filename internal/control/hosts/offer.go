@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"net/url"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -27,6 +28,24 @@ func (s *Service) offer(r *report, h *model.Host) error {
 	if h.IsRegistered() && h.Facts.CreatesNetworks {
 		gatewayID = h.ID
 	}
-	r.Subnets = setup.ProposeSubnets(r.Networks, existing, gatewayID)
-	return nil
+	servers, err := s.serverAddresses()
+	networks := slices.Clone(r.Networks)
+	for i, n := range networks { // a server can be a VM on one of them
+		networks[i].UsedAddresses = slices.Concat(n.UsedAddresses, servers)
+	}
+	r.Subnets = setup.ProposeSubnets(networks, existing, gatewayID)
+	return err
+}
+
+// serverAddresses returns the host parts of the replicas' endpoints.
+func (s *Service) serverAddresses() (addresses []string, _ error) {
+	replicas, _, err := store.Replicas.List(s.Store, store.Query{})
+	for _, r := range replicas {
+		for _, endpoint := range r.Endpoints {
+			if u, err := url.Parse(endpoint); err == nil {
+				addresses = append(addresses, u.Hostname())
+			}
+		}
+	}
+	return addresses, err
 }

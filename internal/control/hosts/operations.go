@@ -46,12 +46,12 @@ func secretToStore(connectors hypervisor.Connectors, h *model.Host, password str
 }
 
 // explain converts the error of a call to a host into an error for users.
-func explain(h *model.Host, err error) *model.Error {
+func explain(b tasks.Base, h *model.Host, err error) *model.Error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return model.Errorf(model.CodeHostUnreachable, "%s did not answer in time", h.Address).
 			WithAction("check the address, and that the hypervisor's API listens there")
 	}
-	cause := *model.AsError(err)
+	cause := *b.Explain(err)
 	switch seen := presented(err); {
 	case seen == "":
 	case h.IsRegistered():

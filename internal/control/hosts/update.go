@@ -38,12 +38,12 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 			return nil, err
 		}
 		if err := after.admit(try, s.Clock); err != nil {
-			return nil, explain(h, err)
+			return nil, explain(s.Base, h, err)
 		}
 	}
 	var facts model.HostFacts
 	if after.Fingerprint, facts, err = after.facts(try); err != nil {
-		return nil, explain(h, err)
+		return nil, explain(s.Base, h, err)
 	}
 	err = s.Update(ctx, func(tx *store.Tx) error {
 		h, err := store.Lookup(tx, store.Hosts, id, model.CodeHostNotFound)

@@ -194,7 +194,7 @@ func (r *Reconciler) recordProgress(ctx context.Context, w *reconcile.Writer, id
 		return r.ChangeOpen(tx, id, opCreate, func(t *model.Task) {
 			progress := onHosts(have, want)
 			if failed != nil {
-				progress += ": " + model.AsError(failed).Message
+				progress += ": " + r.Explain(failed).Message
 			}
 			tasks.SetStep(t, stepReplicate, model.TaskCompleted, progress, nil, r.Now())
 			tasks.Finish(t, r.Now())
@@ -234,7 +234,7 @@ func (r *Reconciler) Ensure(ctx context.Context, w *reconcile.Writer, imageID st
 	case err == nil:
 		return recordCopy(ctx, w, img.ID, h.ID, model.ImageCopy{State: model.StateReady})
 	case hosts.IsRefused(err) && !img.IsOn(h.ID):
-		return errors.Join(err, recordCopy(ctx, w, img.ID, h.ID, model.ImageCopy{State: model.StateError, Error: model.AsError(err)}))
+		return errors.Join(err, recordCopy(ctx, w, img.ID, h.ID, model.ImageCopy{State: model.StateError, Error: r.Explain(err)}))
 	}
 	return err
 }

@@ -296,7 +296,7 @@ func (s *sweep) orphan(ctx context.Context, what string, vm hypervisor.VM, remov
 		return err
 	}
 	if err := remove(); err != nil {
-		cause := model.AsError(err)
+		cause := s.Explain(err)
 		return errors.Join(err, s.w.Update(ctx, func(tx *store.Tx) error {
 			o, err := store.Orphans.Get(tx, vm.ID)
 			if err != nil {

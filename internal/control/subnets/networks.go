@@ -186,7 +186,7 @@ func (r *Networks) record(tx *store.Tx, hostID, subnetID string, failure error) 
 	case err != nil || n.State != model.StateCreating || n.HostID != hostID:
 		return err
 	case failure != nil:
-		return errors.Join(store.Subnets.Delete(tx, n.ID), r.EndOpen(tx, n.ID, opCreate, model.AsError(failure)))
+		return errors.Join(store.Subnets.Delete(tx, n.ID), r.EndOpen(tx, n.ID, opCreate, r.Explain(failure)))
 	}
 	n.State = model.StateReady
 	return errors.Join(store.Subnets.Put(tx, n), r.EndOpen(tx, n.ID, opCreate, nil))

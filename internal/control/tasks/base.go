@@ -16,6 +16,8 @@ type Base struct {
 	Store store.Source
 	Clock func() time.Time
 	Log   *slog.Logger
+	// Causes keeps the texts of internal errors. It may be nil.
+	Causes Explainer
 }
 
 // Now returns the time in milliseconds since the Unix epoch, as objects store it.

@@ -102,7 +102,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		if err == nil || errors.Is(ctx.Err(), context.Canceled) {
 			break
 		}
-		cause := model.AsError(err)
+		cause := r.Explain(err)
 		// The condition's timestamp marks the first failure.
 		if since := model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Time; since > 0 && r.Now()-since >= hosts.OrphanAfter.Milliseconds() {
 			r.Log.Warn("cannot delete VM; it becomes an orphan", "vm", v.ID, "host", v.Host, "error", err)
@@ -113,7 +113,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		err = r.create(ctx, w, v)
 	case v.PowerOff && v.State == model.VMStarted:
 		if err = r.powerOff(ctx, w, v); err != nil {
-			err = errors.Join(err, r.setCondition(ctx, w, v.ID, ConditionPoweredOff, model.AsError(err)))
+			err = errors.Join(err, r.setCondition(ctx, w, v.ID, ConditionPoweredOff, r.Explain(err)))
 		}
 	}
 	if hosts.Failed(err) {
@@ -138,7 +138,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 	if ctx.Err() != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
 	}
-	cause := model.AsError(err)
+	cause := r.Explain(err)
 	// Count from the first failure, because a slow image copy or clone is not one.
 	failing := cmp.Or(model.ConditionOf(v.Conditions, conditionCreated).Time, r.Now())
 	if hosts.IsFinal(cause.Code) || r.Now()-failing > hosts.CreateDeadline.Milliseconds() {

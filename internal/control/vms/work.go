@@ -205,9 +205,9 @@ func (j *job) run(ctx context.Context, op operation) error {
 	case ctx.Err() != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return err // the server is stopping, or the task was cancelled
 	case !hosts.IsRefused(err) && j.Now()-j.task.QueuedTime < WorkDeadline.Milliseconds():
-		return errors.Join(err, j.report(context.WithoutCancel(ctx), model.AsError(err).Message))
+		return errors.Join(err, j.report(context.WithoutCancel(ctx), j.Explain(err).Message))
 	}
-	cause := model.AsError(err)
+	cause := j.Explain(err)
 	if errors.Is(err, hypervisor.ErrNotFound) {
 		cause = model.Errorf(model.CodeVMNotFound, "host %s no longer has VM %s, or the disk", j.vm.Host, j.vm.Name).With("id", j.vm.ID).
 			WithAction("check the host; if the VM or disk is gone, delete it in Pleiad too")

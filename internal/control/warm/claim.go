@@ -46,7 +46,7 @@ func fits(r store.Reader, cl, want *model.Cluster) bool {
 		c := cl.Clone()
 		c.Meta, c.ProjectID, c.Warm, c.Reserved, c.ExtendedProperties = model.Meta{}, "", false, nil, nil
 		c.State, c.TaskID, c.ErrorReason, c.Endpoint, c.Conditions, c.MaintenanceTime = "", "", "", "", nil, 0
-		c.DiskSizeGB = c.NodeDiskGB()
+		c.DiskSizeGB, c.NotReadyNodes = c.NodeDiskGB(), nil
 		c.ControlPlane.Numbers, c.Service.Numbers = nil, nil
 		for i := range c.Pools {
 			c.Pools[i].Numbers = nil

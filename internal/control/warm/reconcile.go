@@ -92,7 +92,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		spec.Name = "warm-" + strings.ToLower(rand.Text()[:6])
 		_, err := service.CreateCluster(tasks.ForStaff(ctx), id, spec)
 		if err != nil && model.AsError(err).Code == model.CodeInternalError {
-			return 0, err
+			s.problem = err
+			return 0, errors.Join(err, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) }))
 		}
 		s.problem = cmp.Or(err, s.problem)
 	}
@@ -181,7 +182,7 @@ func (r *Reconciler) record(tx *store.Tx, was *model.WarmPool, s stock) error {
 	if s.ready == pool.Size {
 		c.Status, c.Reason = "True", "AllReady"
 	} else if s.problem != nil {
-		cause := model.AsError(s.problem)
+		cause := r.Explain(s.problem)
 		c.Reason, c.Message = string(cause.Code), c.Message+"; "+cause.Message
 	}
 	pool.Ready, pool.Reserved, pool.Conditions = s.ready, project.ResourceTicket.Usage, model.SetCondition(pool.Conditions, c)

@@ -48,6 +48,11 @@ func (s *status) report(d *kind.Decision) {
 		s.nodes.etcd.every(func(n *node) bool { return n.up && n.AllDone() })
 	d.Progress = s.progress(published, failed)
 	d.Conditions = s.conditions()
+	for _, n := range s.nodes.wanted {
+		if !n.ready() || s.unready.has(n) || !n.Health.Responsive() {
+			d.NotReady = append(d.NotReady, n.Spec.Name)
+		}
+	}
 }
 
 // failure is why the cluster's task cannot continue, and the operation that failed.

@@ -193,7 +193,7 @@ func TestFailure(t *testing.T) {
 		{name: "silent, will be replaced", node: was, replaceable: true},
 		{name: "failed once", node: told(vm("a"), steps("x"), 1, plan.StepFailed)},
 		{name: "no attempts left", node: told(vm("a"), steps("x"), maxAttempts, plan.StepFailed), code: model.CodeNodeStepFailed,
-			says: "node a: Do x: exit status 1", next: "5 attempts failed; fix the cause shown in the log, then go on"},
+			says: "node a: Do x: exit status 1", next: "5 attempts failed; fix the cause, then go on; an owner of the cluster can read more on the node's console"},
 		{name: "attempts reset", node: retried},
 	}
 	for _, tt := range tests {

@@ -90,14 +90,14 @@ func (s *State) Failure(replaceable bool, next string) *model.Error {
 		}
 		return model.Errorf(model.CodeNodeNotReporting, "node %s %s %s", name, what, FormatMinutes(silence)).
 			With("node", name).
-			WithAction("check on the console of VM %s on host %s whether it can reach this server's advertised address", vm.ID, vm.Host)
+			WithAction("an owner of the cluster can check on the console of VM %s on host %s whether it can reach this server's advertised address", vm.ID, vm.Host)
 	}
 	res := s.FailedStep()
 	if res == nil || res.Attempts < maxAttempts || s.retried() {
 		return nil
 	}
 	return s.Node.Report.Failure(name, s.Plan).
-		WithAction("%d attempts failed; fix the cause shown in the log, then %s", res.Attempts, next)
+		WithAction("%d attempts failed; fix the cause, then %s; an owner of the cluster can read more on the node's console", res.Attempts, next)
 }
 
 // retried reports whether the attempts have been reset, but the node's report does not show

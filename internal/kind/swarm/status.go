@@ -43,6 +43,11 @@ func (s *status) report(d *kind.Decision) {
 		s.nodes.wanted.every((*node).ready)
 	d.Progress = s.progress(failed)
 	d.Conditions = s.conditions()
+	for _, n := range s.nodes.wanted {
+		if !n.joined() || s.control.isDown(n) || !n.Health.Responsive() {
+			d.NotReady = append(d.NotReady, n.Spec.Name)
+		}
+	}
 }
 
 // failure is why the cluster's task cannot continue, and the operation that failed.
