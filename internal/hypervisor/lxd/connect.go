@@ -108,6 +108,10 @@ func (d *Driver) login(ctx context.Context, t hypervisor.Target) error {
 	err = d.call(ctx, "add our certificate", queryTimeout, func(ctx context.Context) error {
 		path, request := trustRequest(server, t.Password)
 		_, err := d.api.Do(ctx, http.MethodPost, path, request)
+		if lxdapi.HasStatus(err, http.StatusConflict) { // LXD 6 wants a unique name for each client
+			return d.host.Errorf(model.CodeHostUnauthorized, "could not add our certificate: %v", err).
+				WithAction("create a token with a name that 'lxc config trust list' does not show, or remove that entry")
+		}
 		if refusal, ok := errors.AsType[*lxdapi.Error](err); ok {
 			return d.host.unauthorized(fmt.Sprintf("it rejected the trust token or password (%v); a token works only once", refusal))
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/uuid"
+
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/conformance"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
@@ -36,7 +38,7 @@ func TestConformanceHTTPS(t *testing.T) {
 // newTarget returns a target with a new certificate and a trust token for it.
 func newTarget(t *testing.T, host lxdtest.Host) hypervisor.Target {
 	t.Helper()
-	token, err := host.TrustToken(t.Context(), "test")
+	token, err := host.TrustToken(t.Context(), "test-"+uuid.NewString()) // LXD 6 wants unique names
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,12 @@ import (
 // tunnelPort differs from the VXLAN ports of flannel and Docker, whose packets must pass the ACL.
 const tunnelPort = "8473"
 
+const (
+	keyMTU = "bridge.mtu"
+	// smallMTU is the most that LXD 6.8 and later allow on a bridge with tunnels.
+	smallMTU = "1400"
+)
+
 var _ hypervisor.Networks = (*Driver)(nil)
 
 // EnsureNetwork implements hypervisor.Networks with a bridge and an ACL of the same name.
@@ -42,11 +48,25 @@ func (d *Driver) EnsureNetwork(ctx context.Context, spec hypervisor.NetworkSpec)
 		if err != nil {
 			return err
 		}
-		return ensure(ctx, d.api, "networks", spec.Name, bridge, func(now lxdapi.Network) bool {
-			maps.DeleteFunc(now.Config, func(key, _ string) bool { return strings.HasPrefix(key, "volatile.") })
-			return maps.Equal(now.Config, bridge.Config)
-		})
+		if d.settings.tunnelInterface != "" && current.Config[keyMTU] == smallMTU {
+			bridge.Config[keyMTU] = smallMTU
+		}
+		return ensureBridge(ctx, d.api, bridge)
 	})
+}
+
+// ensureBridge falls back to the smaller MTU if the daemon refuses the usual one.
+func ensureBridge(ctx context.Context, c *lxdapi.Client, bridge lxdapi.Network) error {
+	upToDate := func(now lxdapi.Network) bool {
+		maps.DeleteFunc(now.Config, func(key, _ string) bool { return strings.HasPrefix(key, "volatile.") })
+		return maps.Equal(now.Config, bridge.Config)
+	}
+	err := ensure(ctx, c, "networks", bridge.Name, bridge, upToDate)
+	if isAnswer(err) && strings.Contains(err.Error(), "Maximum MTU") {
+		bridge.Config[keyMTU] = smallMTU
+		err = ensure(ctx, c, "networks", bridge.Name, bridge, upToDate)
+	}
+	return err
 }
 
 // ensure creates an object, or replaces it unless it is up to date.
@@ -91,7 +111,7 @@ func subjects(ranges []string) (all []string) {
 func bridgeOf(spec hypervisor.NetworkSpec, s settings) lxdapi.Network {
 	config := map[string]string{
 		keyOwner:       spec.Owner,
-		"bridge.mtu":   "1450", // leaves room for tunnels, even if they are added later
+		keyMTU:         "1450", // leaves room for tunnels, even if they are added later
 		"ipv4.address": "none",
 		"ipv6.address": "none",
 

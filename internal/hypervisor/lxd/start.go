@@ -31,7 +31,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 		if logErr != nil || log == "" {
 			return startError(err, "")
 		}
-		return model.AsError(d.host.explain(action, startError(err, log))).With("log", last(log, 2000))
+		return model.AsError(d.host.explain(action, startError(err, log))).With("log", last(logWarning.ReplaceAllString(log, ""), 2000))
 	})
 }
 
@@ -50,6 +50,9 @@ func start(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {
 // logError matches an error in LXC's log. The reason follows the time, the module and the
 // place in LXC's source.
 var logError = regexp.MustCompile(`(?m)^lxc \S+ \S+ ERROR +\S+ - \S+ - (.+)$`)
+
+// logWarning matches a warning in LXC's log. The cleanup after a failed start can log dozens.
+var logWarning = regexp.MustCompile(`(?m)^lxc \S+ \S+ WARN .*\n`)
 
 // qemuError matches the error for a virtual machine, in which the reason follows QEMU's command line.
 var qemuError = regexp.MustCompile(`Failed to run: forklimits .*?: (?:: )?(.+)`)

@@ -8,6 +8,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
@@ -197,5 +198,35 @@ func TestRefusalHasTheDaemonsReason(t *testing.T) {
 	s.answers["GET /1.0/resources"] = refusal{http.StatusForbidden, "certificate is restricted"}
 	if _, err := (lxd.Connector{}).Inspect(t.Context(), s.target); err == nil || !strings.Contains(err.Error(), "certificate is restricted") {
 		t.Errorf("got error %v, want the daemon's reason", err)
+	}
+}
+
+func TestTunnelsWithSmallerMTU(t *testing.T) {
+	s := newStub(t, "lxd 6.9")
+	s.target.Metadata["tunnel-interface"] = "br0"
+	s.answers["POST /1.0/network-acls"] = nil
+	s.answers["POST /1.0/networks"] = func(body object) any {
+		if body["config"].(object)["bridge.mtu"] != "1400" {
+			return refusal{http.StatusBadRequest, "Maximum MTU for a bridge with tunnels is 1400"}
+		}
+		s.answers["GET /1.0/networks/red"] = body
+		return nil
+	}
+	d := connect(t, s.target).(hypervisor.Networks)
+	for range 2 { // the stub refuses any update
+		if err := d.EnsureNetwork(t.Context(), hypervisor.NetworkSpec{Name: "red", Owner: "here"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestTokenWithTakenName(t *testing.T) {
+	s := newStub(t, "lxd 6.9", "explicit_trust_token")
+	s.server["auth"] = "untrusted"
+	s.answers["POST /1.0/certificates"] = refusal{http.StatusConflict, "Certificate already exists"}
+	s.target.Certificate, s.target.Key = newCertificate(t)
+	s.target.Password = lxdapi.TrustToken{ClientName: "pleiad", Secret: "right"}.String()
+	if e := connectFails(t, s.target, model.CodeHostUnauthorized); !strings.Contains(e.Action, "trust list") {
+		t.Errorf("got action %q, want the advice to use another name", e.Action)
 	}
 }
