@@ -51,22 +51,20 @@ export async function addHost(page: Page, plan: Pick<Plan, "host" | "hostSetting
   await arrive(button(main, "Check host"));
   await fill(main, plan.host);
   await button(main, "Check host").click();
-  const [trust, findings] = [
-    button(main, "Trust this host"),
-    main.getByRole("group", { name: "Results of the check" }),
-  ];
-  await arrive(trust.or(findings));
+  const trust = button(main, "Trust this host");
+  const checked = main.getByLabel("Name", { exact: true });
+  await arrive(trust.or(checked));
   if (await trust.isVisible()) {
     await stop("Setup certificate");
     await trust.click();
-    await arrive(findings);
+    await arrive(checked);
   }
   const submit = main.locator("[type=submit]:not([aria-busy=true])");
   for (const [label, value] of Object.entries(plan.hostSettings ?? {})) {
     await fill(main, { [label]: value });
     await arrive(submit); // A choice starts another check.
   }
-  if ((await submit.innerText()) !== "Add host") throw new Error(await findings.innerText());
+  if ((await submit.innerText()) !== "Add host") throw new Error(await main.locator("form").innerText());
   await stop("Setup host");
   await submit.click();
 }

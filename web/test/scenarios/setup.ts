@@ -3,6 +3,8 @@ import { readFile } from "node:fs/promises";
 import { planFor } from "../lab";
 import type { Scenario } from "../scenario";
 import {
+  act,
+  actOnRow,
   button,
   card,
   checkAccessibility,
@@ -33,6 +35,14 @@ export default [
       await seeGone(link(menu(page), "Setup"));
       await link(menu(page), "Overview").click();
       await see(card(page, "Quota of main / default"), "4 of 128"); // 32 CPUs, overcommitted
+
+      await link(menu(page), "Flavors").click();
+      await actOnRow(page, "default-disk", "Delete", { Type: "default-disk" });
+      await link(menu(page), "Disks").click();
+      await button(page, "Create disk").click();
+      await see(page, "There is no flavor of the type “Persistent disk” yet");
+      await act(page.getByRole("dialog"), "Create flavor", { Name: "fast" });
+      await see(card(page, "Details"), "Persistent disk");
     },
   },
   {

@@ -9,7 +9,7 @@ type Report = Schema["HostReport"];
 export const hasErrors = (report: Report) => report.findings.some((finding) => finding.severity === "ERROR");
 
 /** Findings shows the result of a host check: the problems, and on request what passed. */
-export function Findings({ report }: { report: Report }) {
+export function Findings({ report, brief }: { report: Report; brief?: boolean }) {
   const withSeverity = (wanted: string) => report.findings.filter(({ severity }) => severity === wanted);
   const [problems, passed] = [[...withSeverity("ERROR"), ...withSeverity("WARNING")], withSeverity("OK")];
   return (
@@ -22,7 +22,7 @@ export function Findings({ report }: { report: Report }) {
         </>
       )}
       {passed.length > 0 && (
-        <details open={problems.length === 0}>
+        <details open={!brief && problems.length === 0}>
           <summary>{t.addHost.passed(passed.length)}</summary>
           <List findings={passed} />
         </details>

@@ -132,6 +132,8 @@ function DriverForm({ driver, settings, onAdded }: Props) {
   const choices = check.report?.choices ?? [];
   const otherSettings = settings.filter(({ key }) => !choices.some((choice) => choice.key === key));
   const usable = check.report && !check.problem && !hasErrors(check.report);
+  // Without a required choice, the findings say only that it is missing.
+  const mustChoose = choices.some(({ key, required }) => required && !answers.metadata?.[key]);
   const fingerprint = unconfirmed(check.problem, answers);
 
   function specWith(given: Answers): Spec {
@@ -216,7 +218,7 @@ function DriverForm({ driver, settings, onAdded }: Props) {
             metadata={answers.metadata}
             onChange={(metadata) => setAnswers({ ...answers, metadata })}
           />
-          {!check.problem && <Findings report={check.report} />}
+          {!check.problem && !mustChoose && <Findings report={check.report} brief />}
         </>
       )}
       <ProblemNotice problem={problem} />
