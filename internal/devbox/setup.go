@@ -99,7 +99,7 @@ func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error
 	if err := o.kubectl(ctx, image); err != nil {
 		return err
 	}
-	if err := o.linkProgram(); err != nil {
+	if err := linkProgram(o.Exe, o.path("bin")); err != nil {
 		return err
 	}
 	subnets, err := o.list(ctx, "subnet", "list")
@@ -277,12 +277,12 @@ func (o *Options) kubectl(ctx context.Context, imageID string) error {
 }
 
 // linkProgram lets kubectl find the program under the name that kubeconfigs use.
-func (o *Options) linkProgram() error {
-	link := o.path("bin", "pleiad")
+func linkProgram(exe, dir string) error {
+	link := filepath.Join(dir, "pleiad")
 	if err := os.RemoveAll(link); err != nil {
 		return err
 	}
-	return os.Symlink(o.Exe, link)
+	return os.Symlink(exe, link)
 }
 
 // environment returns the variables for pleiad and kubectl. They ignore the servers that the user

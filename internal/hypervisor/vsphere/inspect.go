@@ -12,6 +12,7 @@ import (
 	"github.com/vmware/govmomi/object"
 	"github.com/vmware/govmomi/vim25/methods"
 	"github.com/vmware/govmomi/vim25/mo"
+	"github.com/vmware/govmomi/vim25/types"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
@@ -77,7 +78,7 @@ func (h *host) inspect(ctx context.Context, report *model.HostReport) error {
 		return err
 	}
 	if len(missing) > 0 {
-		report.Role = role(h.vim.IsVC(), h.majorVersion())
+		report.Role = role(h.vim.IsVC(), majorVersion(h.vim.ServiceContent.About))
 	}
 	addFindings(report, "privileges", "none is missing", missing...)
 	addFindings(report, "machines", fmt.Sprintf("%d available", len(r.machines)), append(r.checkMachines(), h.checkServer(r)...)...)
@@ -113,15 +114,15 @@ func settingFindings(s *selection) (found []model.Finding) {
 }
 
 // majorVersion returns the server's major version, or 0 if it has none.
-func (h *host) majorVersion() int {
-	major, _, _ := strings.Cut(h.vim.ServiceContent.About.Version, ".")
+func majorVersion(about types.AboutInfo) int {
+	major, _, _ := strings.Cut(about.Version, ".")
 	n, _ := strconv.Atoi(major)
 	return n
 }
 
 func (h *host) checkServer(r *resources) (found []model.Finding) {
 	about := h.vim.ServiceContent.About
-	if n := h.majorVersion(); n > 0 && n < oldestVersion {
+	if n := majorVersion(about); n > 0 && n < oldestVersion {
 		found = append(found, finding(model.SeverityError, "upgrade to version 7 or later", "%s %s is too old", about.Name, about.Version))
 	}
 	if !h.vim.IsVC() && len(r.machines) > 0 && r.machines[0].Summary.ManagementServerIp != "" {

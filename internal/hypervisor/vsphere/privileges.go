@@ -137,7 +137,7 @@ func (h *host) checkPrivileges(ctx context.Context, r *resources) (found []model
 		for _, e := range objects {
 			req.Entity = append(req.Entity, e.ref)
 		}
-		if len(objects) == 0 || g.vCenter && !h.vim.IsVC() || g.since > h.majorVersion() {
+		if len(objects) == 0 || g.vCenter && !h.vim.IsVC() || g.since > majorVersion(h.vim.ServiceContent.About) {
 			continue
 		}
 		res, err := methods.HasPrivilegeOnEntities(ctx, h.vim, &req)
