@@ -107,7 +107,7 @@ func ServicesOf(c *control.Controller) Services {
 		Monitoring:      c.Monitoring,
 		Authority:       c.Authority,
 		SetupLinks:      c.Accounts,
-		Prerequisites:   c.Clusters,
+		Prerequisites:   c.Clusters.Types(),
 		Causes:          c.Causes,
 	}
 }

@@ -182,7 +182,7 @@ func New(cfg Config) *Controller {
 	}
 	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
-	core.Backups, imageReconciler.Types = backupCore, core
+	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 	monitor := &monitoring.Service{Base: base, Nodes: nodes}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
@@ -217,7 +217,7 @@ func New(cfg Config) *Controller {
 		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
 		Subnets:    &subnets.Service{Base: base, Writer: users},
 		Hosts:      hostService,
-		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger, Types: core},
+		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger, Types: core.Types()},
 		VMs:        vmService,
 		Disks:      diskService,
 		Volumes:    &volumes.Service{Base: base, Disks: diskService, VMs: vmService, Tenancy: tenancy},

@@ -3,108 +3,23 @@ package clusters
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
-	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/tasks"
-	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// EnableClusterType allows tenants to create clusters of a type from an image. It creates the
-// default flavors of such clusters unless they already exist.
+// EnableClusterType allows tenants to create clusters of a type from an image.
 func (s *Service) EnableClusterType(ctx context.Context, spec model.ClusterConfigurationSpec) (*model.Task, error) {
-	return s.configure(ctx, "CONFIGURE_CLUSTER", spec.Type, func(tx *store.Tx, k kind.Kind, dep *model.Deployment) error {
-		img, err := nodeImage(tx, spec.ImageID, k.Type())
-		if err != nil {
-			return err
-		}
-		if err := s.addFlavors(tx, k, false); err != nil {
-			return err
-		}
-		dep.DisabledClusterTypes = slices.DeleteFunc(dep.DisabledClusterTypes, func(t model.ClusterType) bool { return t == k.Type() })
-		for i, conf := range dep.ClusterConfigurations {
-			if conf.Type == k.Type() && conf.ImageID == img.ID && !conf.Automatic {
-				return model.Errorf(model.CodeClusterTypeAlreadyEnabled, "cluster type %s is already enabled with this image", k.Type()).
-					With("type", string(k.Type()))
-			} else if conf.Type == k.Type() {
-				dep.ClusterConfigurations[i].ImageID, dep.ClusterConfigurations[i].Automatic = img.ID, false // for new clusters only
-				return nil
-			}
-		}
-		dep.ClusterConfigurations = append(dep.ClusterConfigurations, model.ClusterConfiguration{
-			Meta: s.NewMeta("clusterConfig", ""), Type: k.Type(), ImageID: img.ID,
-		})
-		return nil
-	})
+	return s.Types().Enable(ctx, s.Writer, spec)
 }
 
 // DisableClusterType refuses new clusters of a type. Existing ones stay.
 func (s *Service) DisableClusterType(ctx context.Context, spec model.ClusterConfigurationSpec) (*model.Task, error) {
-	return s.configure(ctx, "DELETE_CLUSTER_CONFIGURATION", spec.Type, func(_ *store.Tx, k kind.Kind, dep *model.Deployment) error {
-		kept := []model.ClusterConfiguration{}
-		for _, conf := range dep.ClusterConfigurations {
-			if conf.Type != k.Type() {
-				kept = append(kept, conf)
-			}
-		}
-		if len(kept) == len(dep.ClusterConfigurations) {
-			return notEnabled(k.Type())
-		}
-		dep.ClusterConfigurations, dep.DisabledClusterTypes = kept, append(dep.DisabledClusterTypes, k.Type())
-		return nil
-	})
-}
-
-// configure changes the deployment's enabled cluster types.
-func (s *Service) configure(ctx context.Context, operation, clusterType string, change func(*store.Tx, kind.Kind, *model.Deployment) error) (*model.Task, error) {
-	k, err := s.kindNamed(clusterType)
-	if err != nil {
-		return nil, err
-	}
-	task := s.CompletedTask(operation, model.Entity{ID: deployment.ID, Kind: "deployment"})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		dep, err := store.Lookup(tx, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
-		if err != nil {
-			return err
-		}
-		if err := change(tx, k, dep); err != nil {
-			return err
-		}
-		return errors.Join(store.Deployments.Put(tx, dep), store.Tasks.Put(tx, task))
-	})
-}
-
-func notEnabled(t model.ClusterType) error {
-	return model.Errorf(model.CodeClusterTypeNotConfigured, "cluster type %s is not enabled", t).
-		With("type", string(t)).WithAction("ask an operator to enable it with 'pleiad deployment enable-cluster-type'")
-}
-
-// nodeImage returns an image after checking that it is a usable node image for the cluster type.
-func nodeImage(r store.Reader, id string, t model.ClusterType) (*model.Image, error) {
-	img, err := store.Lookup(r, store.Images, id, model.CodeImageNotFound)
-	if err != nil {
-		return nil, err
-	}
-	return img, checkNodeImage(img, t)
-}
-
-func checkNodeImage(img *model.Image, t model.ClusterType) error {
-	switch {
-	case img.State == model.StatePendingDelete:
-		return model.Errorf(model.CodeInvalidImageState, "image %s is being deleted", img.Name).With("id", img.ID)
-	case img.State == model.StateError:
-		return model.Errorf(model.CodeInvalidImageState, "the hosts have refused image %s", img.Name).
-			With("id", img.ID).WithAction("see why with 'pleiad image show %s', then delete it and create it again", img.ID)
-	case img.Node == nil || !strings.EqualFold(img.Node.ClusterType, string(t)):
-		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
-			With("id", img.ID).WithAction("build one with 'pleiad image build'")
-	}
-	return nil
+	return s.Types().Disable(ctx, s.Writer, spec)
 }
 
 // CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and

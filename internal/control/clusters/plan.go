@@ -57,7 +57,7 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return err
 	}
-	if r.kind, err = r.kindNamed(spec.Type); err != nil {
+	if r.kind, err = r.Types().KindNamed(spec.Type); err != nil {
 		return err
 	}
 	if spec.BackupID != "" {
@@ -176,7 +176,7 @@ func (r *request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error
 		}
 	}
 	if id == "" {
-		return nil, notEnabled(r.kind.Type())
+		return nil, deployment.NotEnabled(r.kind.Type())
 	}
 	switch {
 	case spec.ImageID != "":
@@ -187,12 +187,12 @@ func (r *request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error
 			return nil, err
 		}
 		for _, img := range images {
-			if checkNodeImage(img, r.kind.Type()) == nil && img.Node.Version == spec.Version {
+			if deployment.CheckNodeImage(img, r.kind.Type()) == nil && img.Node.Version == spec.Version {
 				id = img.ID
 			}
 		}
 	}
-	return nodeImage(r.Store, id, r.kind.Type())
+	return deployment.NodeImage(r.Store, id, r.kind.Type())
 }
 
 // chooseService decides which nodes run the service of the cluster's kind. The only service

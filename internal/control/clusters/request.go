@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
@@ -245,7 +246,7 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...s
 			return err
 		}
 	}
-	if _, err := nodeImage(tx, r.image.ID, cl.Type); err != nil {
+	if _, err := deployment.NodeImage(tx, r.image.ID, cl.Type); err != nil {
 		return err
 	}
 	if _, err := store.Lookup(tx, store.Subnets, r.subnet.ID, model.CodeNetworkNotFound); err != nil {

@@ -78,7 +78,7 @@ func (c *Core) lookup(id string, allows func(*model.Cluster) error) (*model.Clus
 	if err := allows(cl); err != nil {
 		return nil, nil, nil, err
 	}
-	k, err := c.kindNamed(string(cl.Type))
+	k, err := c.Types().KindNamed(string(cl.Type))
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -2,12 +2,9 @@ package clusters
 
 import (
 	"context"
-	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/nodes"
@@ -64,13 +61,9 @@ type Reconciler struct {
 	CertificateValidity time.Duration
 }
 
-func (c *Core) kindNamed(name string) (kind.Kind, error) {
-	k := c.Kinds[model.ClusterType(strings.ToUpper(name))]
-	if k == nil {
-		known := fmt.Sprint(slices.Sorted(maps.Keys(c.Kinds)))
-		return nil, model.Errorf(model.CodeInvalidEntity, "type must be one of %s (was %q)", strings.Trim(known, "[]"), model.Clip(name))
-	}
-	return k, nil
+// Types returns the deployment's cluster types.
+func (c *Core) Types() deployment.Types {
+	return deployment.Types{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger}
 }
 
 // nodesOf returns the VMs of a cluster by name.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -40,7 +41,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
 			return concurrentChange(now)
 		}
-		img, err := nodeImage(tx, op.NewImageID, k.Type())
+		img, err := deployment.NodeImage(tx, op.NewImageID, k.Type())
 		if err != nil {
 			return err
 		}
