@@ -70,6 +70,6 @@ func TestSetupIsLimitedLikeLogins(t *testing.T) {
 	for range f.api.limits.logins.Burst {
 		checkStatus(f, f.do("POST", "/v1/setup/check", "", `{"token":"t"}`), http.StatusOK)
 	}
-	f.refused(f.do("POST", "/v1/setup/check", "", `{"token":"t"}`), http.StatusTooManyRequests, model.CodeTooManyRequests)
-	f.refused(f.do("POST", "/v1/setup", "", `{"token":"t","name":"a","password":"p"}`), http.StatusTooManyRequests, model.CodeTooManyRequests)
+	_ = f.refused(f.do("POST", "/v1/setup/check", "", `{"token":"t"}`), http.StatusTooManyRequests, model.CodeTooManyRequests)
+	_ = f.refused(f.do("POST", "/v1/setup", "", `{"token":"t","name":"a","password":"p"}`), http.StatusTooManyRequests, model.CodeTooManyRequests)
 }

@@ -100,7 +100,7 @@ func TestEveryoneSharesOneNameWithACompanyCertificate(t *testing.T) {
 	defer fleet.Close()
 	fleet.Agent = func(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 		select {
-		case booted <- []byte(spec.UserData):
+		case booted <- spec.UserData:
 		case <-ctx.Done():
 		}
 	}

@@ -71,7 +71,7 @@ func errorOf(step model.SetupStep, e *model.Error) *model.Error {
 	}
 	e.Message, e.Action = step.Message, step.Action
 	if step.Command != "" {
-		e.With("command", step.Command).WithAction("run: %s", step.Command)
+		e = e.With("command", step.Command).WithAction("run: %s", step.Command)
 	}
 	return e.With("step", step.ID)
 }
