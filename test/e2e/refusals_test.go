@@ -43,7 +43,7 @@ func testRefusals(t *testing.T, b *box) {
 		want string
 		args []string
 	}{
-		"no control plane":                   {"controlPlaneCount must be 1 or more", create("--control-plane", "0")},
+		"no control plane":                   {"--control-plane must be 1 or more", create("--control-plane", "0")},
 		"even control plane":                 {"must have 1, 3 or 5 nodes", create("--control-plane", "2")},
 		"too many workers":                   {"1000", create("-c", "1001")},
 		"unknown type":                       {"type must be one of", []string{"cluster", "create", "-n", "refused", "-k", "MAINFRAME"}},
