@@ -121,6 +121,7 @@ func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })
 	t.Run("in use", func(t *testing.T) { testClusterInUse(t, b) })
 	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
+	t.Run("an address fails over", func(t *testing.T) { testFailover(t, b) }) // it destroys a worker
 	t.Run("a user who has left the group is locked out", awaitLockout)
 	b.run(t, 5*time.Minute, "cluster", "delete", "demo", "--delete-volumes")
 	deleteOwnSubnet(t, b, network)
@@ -147,6 +148,8 @@ func testLifecycle(t *testing.T, b *box) {
 	b.run(t, 5*time.Minute, "cluster", "delete", "lender")
 
 	t.Run("warm clusters", func(t *testing.T) { testWarmClusters(t, b) })
-	t.Run("backups", func(t *testing.T) { testRecovery(t, b, "instant") })
-	b.run(t, 5*time.Minute, "cluster", "delete", "instant", "--delete-volumes")
+	t.Run("backups", func(t *testing.T) {
+		testRecovery(t, b, "instant")
+		testInheritance(t, b, "instant")
+	})
 }

@@ -239,9 +239,9 @@ func testVSphereEvacuation(t *testing.T, l lab) {
 	l.awaitSessions(t, 1)
 }
 
-// testVSphereRenewal first removes the workers, because it waits for minutes next to other tests.
+// testVSphereRenewal first removes all workers but one, because it waits for minutes next to other tests.
 func testVSphereRenewal(t *testing.T, l lab) {
-	l.run(t, 5*time.Minute, "cluster", "resize", "demo", "0")
+	l.run(t, 5*time.Minute, "cluster", "resize", "demo", "1")
 	tasks := get[[]model.Task](t, l.box, "cluster", "tasks", "demo")
 	creation := tasks[slices.IndexFunc(tasks, func(task model.Task) bool { return task.Operation == "CREATE_CLUSTER" })]
 	testRenewal(t, l.box, "demo", time.UnixMilli(creation.QueuedTime))
