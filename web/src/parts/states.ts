@@ -12,11 +12,13 @@ export function clusterState(cluster: Cluster): string {
 
 const hasFailed = (cluster?: Cluster) => cluster?.state.endsWith("_ERROR") ?? false;
 
-/** nodeTrouble says why a running node is not healthy. */
+/** nodeTrouble says why a running node is not healthy. While its cluster changes, that is to be expected. */
 function nodeTrouble(vm: VM): string | undefined {
   const cluster = clusters.get(vm.clusterId);
-  const blamed = hasFailed(cluster) && cluster?.errorReason?.split(/[^\w-]+/).includes(vm.name);
-  return vm.state === "STARTED" && blamed ? "Failed" : undefined;
+  if (vm.state !== "STARTED" || !cluster?.notReadyNodes?.includes(vm.name)) return undefined;
+  if (!hasFailed(cluster)) return cluster.state === "READY" ? "NotReady" : "Pending";
+  const blamed = cluster.errorReason?.split(/[^\w-]+/).includes(vm.name);
+  return blamed ? "Failed" : "NotReady";
 }
 
 export function vmState(vm: VM): string {

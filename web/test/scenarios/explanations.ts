@@ -25,6 +25,7 @@ export default [
       await see(page, "Only owners of the project can open a node's console");
       const node = rows(page).filter({ hasText: "master-0" });
       await see(node, "Failed");
+      await see(rows(page).filter({ hasText: "worker-0" }), "Not ready");
       await node.getByRole("link").first().click();
       await seeState(page, "Failed");
 

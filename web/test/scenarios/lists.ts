@@ -59,6 +59,8 @@ export default [
 
       await actOnRow(page, name, "Delete", { Type: name });
       await seeGone(link(page, name));
+      await link(menu(page), "Tasks").click();
+      await see(rows(page).filter({ hasText: "Delete flavor" }), name);
     },
   },
   {
