@@ -213,8 +213,8 @@ release-test: build ## check the contents of the packages
 	PLEIAD=$(CURDIR)/bin/pleiad $(TEST) -count=1 -run TestRelease ./test/install
 
 .PHONY: test-install
-test-install: image ## build clusters from the package on Debian 13, and from go install
-	@hack/install run lxd test release install-test
+test-install: image $(WEB_PACKAGES) ## build clusters from the package on Debian 13, and from go install
+	@hack/install run lxd test release browser install-test
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
 
 .PHONY: test-incus

@@ -27,6 +27,7 @@ func TestInstall(t *testing.T) {
 	system := filepath.Join(t.TempDir(), "debian")
 	run(t, "./debian.sh", system)
 	t.Run("package", func(t *testing.T) { testPackage(t, system) })
+	t.Run("package and page", func(t *testing.T) { testPage(t, system) })
 	t.Run("go install", func(t *testing.T) { testGoInstall(t, system) })
 }
 
