@@ -1,5 +1,5 @@
-// Package web embeds the web page. Its TypeScript source is in this directory, and `make`
-// builds it into dist.
+// Package web embeds the web page. Its TypeScript source is in this directory, and `make web`
+// builds it into dist. That result is committed, because `go install` runs no build step.
 package web
 
 import (
@@ -7,17 +7,11 @@ import (
 	"io/fs"
 )
 
-// The pattern also matches dist-missing, so that the package compiles without dist.
-//
-//go:embed dist*
+//go:embed dist
 var embedded embed.FS
 
-// Files returns the built page, or one that says how to build it.
+// Files returns the built page.
 func Files() fs.FS {
-	dir := "dist"
-	if _, err := fs.Stat(embedded, "dist/index.html"); err != nil {
-		dir = "dist-missing"
-	}
-	files, _ := fs.Sub(embedded, dir) // fails only for an invalid name
+	files, _ := fs.Sub(embedded, "dist") // fails only for an invalid name
 	return files
 }
