@@ -60,11 +60,12 @@ export default [
         Subnet: "nodes",
         "Public SSH key": key,
       });
-      const sent = (await request).postDataJSON() as { userData: string; subnets: string[] };
+      const sent = (await request).postDataJSON() as { userData: string; subnets: string[]; flavor: string };
       assert.equal(sent.userData, `#cloud-config\nssh_authorized_keys:\n  - "${key}"\n`);
       assert.equal(sent.subnets.length, 1);
+      assert.doesNotMatch(sent.flavor, /^cluster-/); // Other scenarios add flavors, so the name varies.
       await seeState(page, "Running");
-      for (const fact of ["20 GiB", "medium", "debian-12"]) await see(card(page, "Details"), fact);
+      for (const fact of ["20 GiB", sent.flavor, "debian-12"]) await see(card(page, "Details"), fact);
 
       await act(page, "Stop");
       await seeState(page, "Stopped");

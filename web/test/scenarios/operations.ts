@@ -65,6 +65,7 @@ export default [
       });
       await see(details, "10 of 10");
       await act(page, "Change", { Name: "renamed" });
+      await title(page, "renamed").waitFor();
       await remove(page, "renamed");
 
       await link(menu(page), "Images").click();

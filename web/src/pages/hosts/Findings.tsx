@@ -1,5 +1,5 @@
 import type { Schema } from "../../api/client";
-import { sentence, term } from "../../format";
+import { sentence } from "../../format";
 import { t } from "../../text";
 import { Copyable } from "../../ui/Copy";
 import { Item } from "../../ui/Item";
@@ -35,7 +35,7 @@ function List({ findings }: { findings: Report["findings"] }) {
   return (
     <ul class="items">
       {findings.map(({ check, severity, message, action }) => (
-        <Item key={check + message} state={severity} title={term(check)} text={sentence(message)}>
+        <Item key={check + message} state={severity} title={sentence(check)} text={sentence(message)}>
           {action && <span>{sentence(action)}</span>}
         </Item>
       ))}
