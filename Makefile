@@ -95,8 +95,9 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults machine-image image swarm-image kvm-short e2e-quick
-SLOW_TESTS := e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
+QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults-quick \
+  machine-image image swarm-image kvm-short e2e-quick
+SLOW_TESTS := faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -130,7 +131,7 @@ CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./i
 PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... \
   ./internal/kind/... ./test/house/... ./test/manual/...
 
-# The target faults runs all tests of this package with the race detector.
+# The targets faults-quick and faults run all tests of this package.
 CONTROL := ./internal/control
 
 .PHONY: unit
@@ -172,8 +173,15 @@ conformance: ## test the store and the drivers against real etcd, LXD and libvir
 	@hack/install go test run lxd incus image kvm
 	$(RACE) -count=1 -timeout 20m $(CONFORMANCE)
 
+.PHONY: faults-quick
+faults-quick: ## kill controllers at every step, and parts of a three-server installation
+	@hack/install go test
+	$(TEST) -count=1 -parallel 8 -timeout 20m $(CONTROL)
+	$(RACE) -count=1 -run '^TestSoak$$' $(CONTROL)
+	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
+
 .PHONY: faults
-faults: ## kill controllers at every step, and parts of a three-server installation
+faults: ## like faults-quick, but all with the race detector
 	@hack/install go test
 	$(RACE) -count=1 -parallel 4 -timeout 20m $(CONTROL)
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
