@@ -95,9 +95,9 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test conformance faults-quick \
-  machine-image image swarm-image kvm-short e2e-quick
-SLOW_TESTS := faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
+QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test \
+  conformance-quick faults-quick machine-image image swarm-image kvm-short e2e-quick
+SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -131,13 +131,14 @@ CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./i
 PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... \
   ./internal/kind/... ./test/house/... ./test/manual/...
 
-# The targets faults-quick and faults run all tests of this package.
+# The tests of this package kill controllers at every step, which takes minutes with the race detector.
 CONTROL := ./internal/control
 
 .PHONY: unit
 unit: ## run the unit tests
 	@hack/install go test image
-	$(TEST) -short -parallel 8 $(CONTROL) $(PURE)
+	$(TEST) -parallel 8 $(CONTROL)
+	$(TEST) -short -parallel 8 $(PURE)
 	$(TEST) -run Release ./internal/store
 	$(RACE) -short $$(go list ./cmd/... ./internal/... ./nodeimage/... ./test/bench/... | \
 	  grep -vxF "$$(go list $(CONTROL) $(PURE) $(CONFORMANCE))")
@@ -168,20 +169,25 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 	@hack/install browser
 	$(NPM) run screenshots
 
+# The suite also uses HTTPS when it runs on Incus. These tests mostly wait, so three can share two cores.
+.PHONY: conformance-quick
+conformance-quick: ## like conformance, without the second run on LXD
+	@hack/install go test run lxd incus image kvm
+	$(RACE) -count=1 -p 3 -timeout 20m -skip '^TestConformanceHTTPS$$' $(CONFORMANCE)
+
 .PHONY: conformance
 conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons
 	@hack/install go test run lxd incus image kvm
 	$(RACE) -count=1 -timeout 20m $(CONFORMANCE)
 
 .PHONY: faults-quick
-faults-quick: ## kill controllers at every step, and parts of a three-server installation
+faults-quick: ## inject random faults, and two into a three-server installation
 	@hack/install go test
-	$(TEST) -count=1 -parallel 8 -timeout 20m $(CONTROL)
 	$(RACE) -count=1 -run '^TestSoak$$' $(CONTROL)
-	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
+	$(RACE) -count=1 -timeout 20m -v ./test/faults -quick
 
 .PHONY: faults
-faults: ## like faults-quick, but all with the race detector
+faults: ## kill controllers at every step, and each part of a three-server installation
 	@hack/install go test
 	$(RACE) -count=1 -parallel 4 -timeout 20m $(CONTROL)
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"slices"
 	"syscall"
@@ -12,6 +13,8 @@ import (
 
 // users is the number of concurrent users.
 const users = 4
+
+var quick = flag.Bool("quick", false, "inject only the hardest faults")
 
 // TestFaultsUnderLoad injects and repairs one fault at a time while users work, and logs their
 // longest wait. No task may fail, and the store must match the hosts afterwards.
@@ -27,24 +30,28 @@ func TestFaultsUnderLoad(t *testing.T) {
 		name           string
 		inject, repair func()
 		gone           bool // the other servers should report the victim as gone
+		hard           bool
 	}{
-		{"kill -9 of a server", func() { _ = victim.kill(syscall.SIGKILL) }, func() { victim.start() }, true},
+		{"kill -9 of a server", func() { _ = victim.kill(syscall.SIGKILL) }, func() { victim.start() }, true, false},
 		{"kill -9 of a server and an etcd member", func() {
 			_ = victim.kill(syscall.SIGKILL)
 			_ = in.etcd[0].kill(syscall.SIGKILL)
 		}, func() {
 			in.etcd[0].start()
 			victim.start()
-		}, true},
+		}, true, true},
 		{"graceful shutdown of a server", func() {
 			if err := victim.kill(syscall.SIGTERM); err != nil {
 				t.Errorf("after SIGTERM: got %v, want a clean exit", err)
 			}
-		}, func() { victim.start() }, true},
-		{"a server cut off from etcd", func() { victim.disconnect(toEtcd) }, func() { victim.reconnect(toEtcd) }, true},
-		{"a server cut off from the hosts", func() { victim.disconnect(toHosts) }, func() { victim.reconnect(toHosts) }, false},
-		{"a server cut off from users and nodes", func() { victim.disconnect(toUsers) }, func() { victim.reconnect(toUsers) }, false},
+		}, func() { victim.start() }, true, false},
+		{"a server cut off from etcd", func() { victim.disconnect(toEtcd) }, func() { victim.reconnect(toEtcd) }, true, true},
+		{"a server cut off from the hosts", func() { victim.disconnect(toHosts) }, func() { victim.reconnect(toHosts) }, false, false},
+		{"a server cut off from users and nodes", func() { victim.disconnect(toUsers) }, func() { victim.reconnect(toUsers) }, false, false},
 	} {
+		if *quick && !f.hard {
+			continue
+		}
 		f.inject()
 		t.Logf("%s: no user waited longer than %v", f.name, l.waitForTasks(4))
 		if f.gone {
@@ -57,6 +64,9 @@ func TestFaultsUnderLoad(t *testing.T) {
 		victim = in.servers[(slices.Index(in.servers, victim)+1)%servers]
 	}
 	for i, m := range in.etcd {
+		if *quick {
+			break // one of the faults above has killed a member
+		}
 		_ = m.kill(syscall.SIGKILL)
 		t.Logf("kill -9 of etcd member %d: no user waited longer than %v", i, l.waitForTasks(3))
 		m.start()
