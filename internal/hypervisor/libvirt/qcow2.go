@@ -28,7 +28,7 @@ func storeQCOW2(r *request, p pool, name volumeName, content io.Reader) error {
 			WithAction("make a self-contained file with 'qemu-img convert -O qcow2', and upload that")
 	}
 	clear(header[:len(imagefile.QCOW2Magic)])
-	v, err := r.store(p, name, io.MultiReader(bytes.NewReader(header), content))
+	v, err := r.store(p, name, r.whileItFits(p, io.MultiReader(bytes.NewReader(header), content)))
 	if err != nil {
 		return err
 	}

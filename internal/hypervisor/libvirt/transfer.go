@@ -24,9 +24,38 @@ func (r *request) store(p pool, name volumeName, content io.Reader) (volume, err
 	}
 	// libvirt often loses the reason why it could not write.
 	if space, spaceErr := r.datastore(p); spaceErr == nil && space.Free < 1<<20 {
-		err = r.driver.host.Errorf(model.CodeInsufficientCapacity, "has no room left in storage pool %s", p.Name).WithAction(makeRoom)
+		err = r.poolIsFull(p)
 	}
 	return v, cmp.Or(err, r.deleteVolume(v.StorageVol))
+}
+
+func (r *request) poolIsFull(p pool) error {
+	return r.driver.host.Errorf(model.CodeInsufficientCapacity, "has no room left in storage pool %s", p.Name).WithAction(makeRoom)
+}
+
+// whileItFits makes content fail before it fills the pool, because libvirtd 11.3 crashes when an
+// upload runs out of space. If the pool does not tell its free space, content stays unlimited.
+func (r *request) whileItFits(p pool, content io.Reader) io.Reader {
+	space, err := r.datastore(p)
+	if err != nil {
+		return content
+	}
+	return &boundedReader{r: content, left: space.Free, exceeded: r.poolIsFull(p)}
+}
+
+// boundedReader fails, instead of ending, when its source is too long.
+type boundedReader struct {
+	r        io.Reader
+	left     int64
+	exceeded error
+}
+
+func (b *boundedReader) Read(p []byte) (int, error) {
+	n, err := b.r.Read(p)
+	if b.left -= int64(n); b.left < 0 {
+		return 0, b.exceeded
+	}
+	return n, err
 }
 
 // upload writes content to the start of a volume. It uses another connection, because the
