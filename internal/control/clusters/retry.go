@@ -14,7 +14,7 @@ import (
 const conditionReconciled = "Reconciled"
 
 // showRetry records an error that keeps a decision from being made or stored, because the cluster
-// would otherwise just stand still. It returns err, so that the work is retried.
+// would otherwise show no reason for its lack of progress. It returns err, so that the work is retried.
 func (r *Reconciler) showRetry(ctx context.Context, w *reconcile.Writer, id string, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err
