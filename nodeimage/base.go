@@ -59,11 +59,7 @@ func (b *builder) sources(ctx context.Context) ([]string, error) {
 	if b.options.Mirror != "" {
 		return mirrorSources(b.options.Mirror, suite)
 	}
-	all, err := machineSources("/")
-	if err != nil {
-		return nil, err
-	}
-	return chooseSources(all, suite, b.arch)
+	return sourcesFor("/", suite, b.arch)
 }
 
 func (b *builder) bootstrap(ctx context.Context, root, hook string, sources []string, step *step) (string, error) {
