@@ -44,10 +44,20 @@ func insightRoutes(s *server) {
 
 	o = clusters.op("previewCluster", "POST /v1/projects/{id}/cluster-previews", "Show what a request for a cluster would do, without storing anything")
 	o = withRoute(whilePaused(withBody(o)), func(rt *route) { rt.readOnly = true })
-	huma.Register(s.huma, o, func(ctx context.Context, in *byIDWithSpec[model.ClusterCreateSpec]) (*answer[model.ClusterPreview], error) {
+	huma.Register(s.huma, o, func(ctx context.Context, in *previewInput) (*answer[model.ClusterPreview], error) {
 		p, err := previewCluster(ctx, s, in.ID, in.Body)
+		if err == nil && !in.Incomplete {
+			err = p.Incomplete
+		}
 		return answered(ctx, s, p, err)
 	})
+}
+
+// previewInput is the input of a cluster's preview.
+type previewInput struct {
+	ID         string `path:"id"`
+	Incomplete bool   `query:"incomplete" doc:"List a missing cluster type or subnet among the shortages, instead of answering with an error."`
+	Body       model.ClusterCreateSpec
 }
 
 func previewCluster(ctx context.Context, s *server, projectID string, spec model.ClusterCreateSpec) (p model.ClusterPreview, err error) {

@@ -25,7 +25,7 @@ func (k Clusters) Create(ctx context.Context, projectID string, spec model.Clust
 
 // Preview shows what Create would do, and changes nothing.
 func (k Clusters) Preview(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.ClusterPreview, error) {
-	return post[model.ClusterPreview](ctx, k.c, at("projects", projectID, "cluster-previews"), spec)
+	return post[model.ClusterPreview](ctx, k.c, at("projects", projectID, "cluster-previews")+"?incomplete=true", spec)
 }
 
 // Update changes the given settings of a cluster and keeps the others.

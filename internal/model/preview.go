@@ -7,6 +7,9 @@ type ClusterPreview struct {
 	Cost      []QuotaLineItem `json:"cost"`
 	Quota     []QuotaUse      `json:"quota"`
 	Shortages []Error         `json:"shortages" doc:"All reasons why the request would be refused now."`
+
+	// Incomplete is the error of a request that has no cluster type or subnet to plan with, or nil.
+	Incomplete error `json:"-"`
 }
 
 // NodePreview is a node that a request would create.

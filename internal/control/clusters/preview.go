@@ -44,6 +44,9 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	}
 	p = model.ClusterPreview{Cluster: *r.cluster, Cost: r.cost.Lines(), Nodes: []model.NodePreview{}, Shortages: []model.Error{}}
 	p.Cluster.ID, p.Cluster.CreatedTime = "", 0
+	if len(r.absent) > 0 {
+		p.Incomplete = r.refuseIncomplete(ctx)
+	}
 	for _, err := range missing {
 		if err != nil {
 			p.Shortages = append(p.Shortages, *s.Explain(err))

@@ -1,6 +1,6 @@
 import { Boxes, Plus } from "lucide-preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { answer, api, on, type Problem, type Schema } from "../../api/client";
+import { api, on, type Problem, type Schema } from "../../api/client";
 import { backups, clusters, clustersIn, flavors, projects, subnets } from "../../api/store";
 import { session } from "../../api/stream";
 import { term } from "../../format";
@@ -30,6 +30,7 @@ import { useAsync } from "../../ui/useAsync";
 import { addOnsOf } from "./AddOns";
 import { BackupPools } from "./BackupPools";
 import { createCommand } from "./command";
+import { previewCluster } from "./preview";
 
 type Spec = Schema["ClusterCreateSpec"];
 
@@ -123,16 +124,11 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
     saveInAddress(changed);
   }
   const spec = { ...fields, name: fields.name || unusedName(id) };
-  const request = { ...on({ id }), body: spec };
 
   // The project is an input because its quota changes when others create or delete something.
-  const preview = useAsync(
-    () => answer(api.POST("/v1/projects/{id}/cluster-previews", request)),
-    [fields, spec.name, projects.get(id)],
-    120,
-  );
+  const preview = useAsync(() => previewCluster(id, spec), [fields, spec.name, projects.get(id)], 120);
   const { busy, problem, onSubmit, clearProblem } = useSubmit(() =>
-    showCreated(clusters, api.POST("/v1/projects/{id}/clusters", request)),
+    showCreated(clusters, api.POST("/v1/projects/{id}/clusters", { ...on({ id }), body: spec })),
   );
   useLayoutEffect(clearProblem, [id, fields]);
   const backup = backups.get(spec.backupId);

@@ -1,6 +1,6 @@
 // The last step of the setup: create a cluster, watch it come up, and connect to it.
 import { useState } from "preact/hooks";
-import { answer, api, on } from "../../api/client";
+import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
 import { clusters, projects, type Cluster } from "../../api/store";
 import { canOnSystem, session } from "../../api/stream";
@@ -18,6 +18,7 @@ import { useAsync } from "../../ui/useAsync";
 import { CurrentTask } from "../clusters/Clusters";
 import { Connect, kubeconfigAction } from "../clusters/Connect";
 import { Verdict } from "../clusters/Create";
+import { previewCluster } from "../clusters/preview";
 
 const text = t.setup;
 
@@ -47,7 +48,7 @@ function ClusterForm({ initialProject, types }: { initialProject: string; types:
     body: { name, type, workerCount, controlPlaneCount: 1 },
   });
   const preview = useAsync(
-    () => answer(api.POST("/v1/projects/{id}/cluster-previews", request("first"))),
+    () => previewCluster(id, request("first").body),
     [type, workerCount, projects.get(id)],
     120,
   );
