@@ -236,15 +236,9 @@ func (m *machine) raise(key string, want int64, progress func(string)) error {
 
 // startLXCFS starts lxcfs unless it is running. It shows containers their own memory and CPUs.
 func (m *machine) startLXCFS(ctx context.Context, progress func(string)) error {
-	mounts, err := mountsUnder(lxcfsMount)
-	if err != nil || (len(mounts) > 0 && (m.LXCFS.PID == 0 || m.LXCFS.Alive())) {
+	running, err := unmountDead(lxcfsMount)
+	if err != nil || running {
 		return err
-	}
-	// An lxcfs that was killed leaves a dead mount.
-	for _, at := range mounts {
-		if err := unix.Unmount(at, unix.MNT_DETACH); err != nil {
-			return fmt.Errorf("unmount %s: %w", at, err)
-		}
 	}
 	if err := os.MkdirAll(lxcfsMount, 0o755); err != nil {
 		return err
