@@ -13,7 +13,7 @@ import (
 
 // makeTemplate installs the node package $1 in a new Debian system with cloud-init, as
 // docs/hosts/images.md describes, and packs it as an LXD image. It uses this machine's mirror.
-const makeTemplate = `mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Codename: bookworm' | head -n 1)
+const makeTemplate = `mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
 apt-config dump Acquire::http Acquire::https >apt.conf
 mmdebstrap --quiet --variant=minbase --aptopt=apt.conf --include="cloud-init,netplan.io,$(dpkg-deb --field "$1" Depends)" bookworm rootfs "$mirror"
 dpkg --root rootfs --install "$1"
