@@ -33,8 +33,8 @@ var rooms = [][]string{
 	{"internal/placement", "internal/addon", "internal/setup"},
 	{"internal/plan"},
 	{"internal/kind"},
-	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/floating", "internal/kind/autoscale"},
-	{"internal/kind/egress", "internal/kind/firewall"},
+	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
+	{"internal/kind/egress", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/kubernetes", "internal/kind/swarm"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},

@@ -34,6 +34,11 @@ const (
 	StepRelease = "release"
 )
 
+const stepConfigure = "endpoint"
+
+// peerIndent precedes each peer in the configuration.
+const peerIndent = "\n    "
+
 // Files on a node.
 const (
 	ConfigFile = "/etc/keepalived/keepalived.conf.in"
@@ -96,10 +101,10 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 	}
 	address := node.Address()
 	config := fmt.Sprintf(keepalivedTemplate, node.VM.Name, CheckFile, routerID, address,
-		strings.Join(names, "\n    "), netip.PrefixFrom(endpoint, prefixOf(subnet)), track)
+		strings.Join(names, peerIndent), netip.PrefixFrom(endpoint, prefixOf(subnet)), track)
 	sum := sha256.Sum256([]byte(config + check))
 	return []plan.Step{
-		{ID: "endpoint", Title: "Configure the API's floating address", Files: []plan.File{
+		{ID: stepConfigure, Title: "Configure the API's floating address", Files: []plan.File{
 			{Path: CheckFile, Mode: "0700", Content: []byte(check)},
 			{Path: ConfigFile, Mode: "0644", Content: []byte(config)},
 		}},

@@ -109,6 +109,7 @@ type Interpreter struct {
 //	resize N                 changes the number of workers
 //	image VERSION            changes the cluster to an image with this version
 //	nodes                    prints the existing nodes with their versions
+//	peers                    prints the peers of each node that was told to run keepalived
 //	end-task                 ends the task, and sends the plans that result from that
 //	wait DURATION            advances the time
 //	missing NODE             the host reports that the VM does not exist
@@ -150,6 +151,8 @@ func (in Interpreter) Execute(name string, args []string) ([]string, error) {
 		}
 		slices.Sort(out)
 		return out, nil
+	case "peers":
+		return w.peers(), nil
 	case "end-task":
 		c.State, c.TaskID = model.ClusterReady, ""
 		w.Decide()

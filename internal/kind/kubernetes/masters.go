@@ -100,7 +100,9 @@ func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
 		steps = append(steps, n.Once(prunePodsStep(p.quorum.voters(masters))), etcdStep())
 	}
 	steps = append(steps, manifestsStep(), apiStep(n.Address()))
-	steps = append(steps, p.holdSteps(n)...)
+	if p.holders().Admits(&n.State) {
+		steps = append(steps, p.holdSteps(n)...)
+	}
 	return append(steps, markStep())
 }
 
@@ -120,14 +122,19 @@ func (p *masterPlanner) extendLeaderPlan(leaving nodeList) {
 
 // holdSteps returns the steps for a node that may hold the API's address.
 func (p *masterPlanner) holdSteps(n *node) []plan.Step {
-	var peers []netip.Addr
-	for _, o := range p.control.masters {
-		if o.up && !o.released() && o.Address() != n.Address() {
-			peers = append(peers, o.Address())
+	check := fmt.Sprintf(checkScript, pkiDir+"/ca.crt", netip.AddrPortFrom(n.Address(), apiPort))
+	return floating.Hold(*n.Node, p.control.endpoint, p.view.Subnet, p.holders().Peers(&n.State), check)
+}
+
+// holders returns the nodes that share the API's address.
+func (p *masterPlanner) holders() floating.Group {
+	var g floating.Group
+	for _, n := range p.nodes.all {
+		if n.Spec.Role == RoleMaster && n.Node != nil {
+			g = append(g, floating.Member{State: &n.State, Up: n.up})
 		}
 	}
-	check := fmt.Sprintf(checkScript, pkiDir+"/ca.crt", netip.AddrPortFrom(n.Address(), apiPort))
-	return floating.Hold(*n.Node, p.control.endpoint, p.view.Subnet, peers, check)
+	return g
 }
 
 // checkScript succeeds while the node's API server is ready.

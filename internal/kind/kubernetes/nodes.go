@@ -32,6 +32,12 @@ func (n *node) established() bool {
 	return n.Node != nil && !n.Node.VM.Deleting && n.ready()
 }
 
+// canTakeOver reports whether the node can do the work of one that it replaces, which on the
+// control plane includes holding the API's address.
+func (n *node) canTakeOver() bool {
+	return n.established() && (n.Spec.Role != RoleMaster || n.ToldTo(floating.StepHold))
+}
+
 // released reports whether the control plane node was told to release the API's address.
 func (n *node) released() bool { return n.ToldTo(floating.StepRelease) }
 

@@ -122,7 +122,7 @@ func (r *removal) leaving() nodeList {
 			gone = append(gone, n)
 		case n.Node.VM.PowerOff, n.Health.LongSilent() && r.quorum.mayStop(n): // wait until it is powered off
 		case r.waitsForReplacement(n) && !n.Health.LongSilent() && (n.up || n.Spec.Role == RoleWorker) &&
-			!r.nodes.kube.every((*node).established): // wait for its replacement
+			!r.nodes.kube.every((*node).canTakeOver): // wait for its replacement
 		default:
 			alive = append(alive, n)
 		}

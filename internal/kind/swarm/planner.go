@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"net/netip"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -93,7 +92,7 @@ func (p *planner) steps(n *node, join *plan.Step) []plan.Step {
 		case !n.up:
 		case slices.Contains(p.removal.leaving(), n): // release the address before the manager is demoted
 			steps = append(steps, floating.Release())
-		default:
+		case p.holders().Admits(&n.State):
 			steps = append(steps, p.holdSteps(n)...)
 		}
 	}
@@ -107,13 +106,18 @@ exec curl --silent --fail --max-time 2 --output /dev/null --unix-socket /run/doc
 
 // holdSteps returns the steps for a manager that may hold the API's address.
 func (p *planner) holdSteps(n *node) []plan.Step {
-	var peers []netip.Addr
-	for _, o := range p.control.managers {
-		if o.up && o.Spec.Name != n.Spec.Name && !o.ToldTo(floating.StepRelease) {
-			peers = append(peers, o.Address())
+	return floating.Hold(*n.Node, p.control.endpoint, p.view.Subnet, p.holders().Peers(&n.State), pingScript)
+}
+
+// holders returns the nodes that share the API's address.
+func (p *planner) holders() floating.Group {
+	var g floating.Group
+	for _, n := range p.nodes.all {
+		if n.Spec.Role == RoleManager && n.Node != nil {
+			g = append(g, floating.Member{State: &n.State, Up: n.up})
 		}
 	}
-	return floating.Hold(*n.Node, p.control.endpoint, p.view.Subnet, peers, pingScript)
+	return g
 }
 
 // observations makes the leader observe the swarm's nodes, more often while one is silent. To

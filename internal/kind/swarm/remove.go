@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -46,7 +47,7 @@ func (r *removal) leaving() nodeList {
 		case n.Health.Gone():
 			gone = append(gone, n)
 		case n.Node.VM.PowerOff, n.Health.LongSilent() && r.quorum.mayStop(n): // wait until it is powered off
-		case n.Health.MoveReason() != "" && n.joined() && !n.Health.LongSilent() && !r.nodes.allJoined(): // wait for its replacement
+		case n.Health.MoveReason() != "" && n.joined() && !n.Health.LongSilent() && !r.replaced(n): // wait for its replacement
 		default:
 			alive = append(alive, n)
 		}
@@ -56,6 +57,13 @@ func (r *removal) leaving() nodeList {
 	}
 	out := append(gone, alive...)
 	return out[:min(len(out), nodestate.MaxLeaving)]
+}
+
+// replaced reports whether the wanted nodes can do the work of n, which for a manager includes
+// holding the API's address.
+func (r *removal) replaced(n *node) bool {
+	lacksAddress := func(o *node) bool { return o.Spec.Role == RoleManager && !o.ToldTo(floating.StepHold) }
+	return r.nodes.allJoined() && (n.Spec.Role != RoleManager || !slices.ContainsFunc(r.nodes.wanted, lacksAddress))
 }
 
 // steps returns the leader's steps to remove nodes, and to reactivate nodes that are
