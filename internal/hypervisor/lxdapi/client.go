@@ -142,7 +142,12 @@ func Update[T any](ctx context.Context, c *Client, path string, edit func(*T) (c
 // Do sends a request with a JSON body, which may be nil, and waits for its operation. It
 // returns the operation's result, or nil if the request was synchronous.
 func (c *Client) Do(ctx context.Context, method, path string, body any) (map[string]any, error) {
-	return c.run(ctx, method, path, body, nil)
+	for attempt := 1; ; attempt++ {
+		result, err := c.run(ctx, method, path, body, nil)
+		if attempt == maxAttempts || !lostInterface(err) {
+			return result, err
+		}
+	}
 }
 
 // Upload posts a stream and waits for the operation that processes it.
