@@ -169,21 +169,16 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 	@hack/install browser
 	$(NPM) run screenshots
 
-# This test runs alone: Incus cannot create a bridge while any interface of the machine disappears.
-INCUS_CONFORMANCE = $(RACE) -count=1 -timeout 20m -run '^TestConformanceIncus$$' ./internal/hypervisor/lxd
-
 # The suite also uses HTTPS when it runs on Incus. These tests mostly wait, so three can share two cores.
 .PHONY: conformance-quick
 conformance-quick: ## like conformance, without the second run on LXD
 	@hack/install go test run lxd incus image kvm
-	$(RACE) -count=1 -p 3 -timeout 20m -skip '^TestConformance(HTTPS|Incus)$$' $(CONFORMANCE)
-	$(INCUS_CONFORMANCE)
+	$(RACE) -count=1 -p 3 -timeout 20m -skip '^TestConformanceHTTPS$$' $(CONFORMANCE)
 
 .PHONY: conformance
 conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons
 	@hack/install go test run lxd incus image kvm
-	$(RACE) -count=1 -timeout 20m -skip '^TestConformanceIncus$$' $(CONFORMANCE)
-	$(INCUS_CONFORMANCE)
+	$(RACE) -count=1 -timeout 20m $(CONFORMANCE)
 
 .PHONY: faults-quick
 faults-quick: ## inject random faults, and two into a three-server installation
