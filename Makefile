@@ -70,6 +70,9 @@ swarm-image: build ## build the Docker Swarm node image
 	@mkdir -p $(dir $(SWARM_IMAGE))
 	bin/pleiad image build swarm --version $(SWARM) --file $(SWARM_IMAGE) --cache-dir $(CACHE)
 
+.PHONY: images
+images: machine-image image swarm-image ## build all node images
+
 .PHONY: release
 release: $(WEB_PACKAGES) ## build the archives and packages of a release into dist/
 	@hack/install go
@@ -95,8 +98,9 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-QUICK_TESTS := packages build portable lint unit web-test fuzz-short release-test \
-  conformance-quick faults-quick machine-image image swarm-image kvm-short e2e-quick
+# The images are built while the other tests wait.
+QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short release-test \
+  conformance-quick faults-quick images kvm-short e2e-quick
 SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
@@ -198,13 +202,13 @@ E2E = PLEIAD_DEVBOX_DAEMON=lxd PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(C
 e2e-quick e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
 .PHONY: e2e-quick
-e2e-quick: machine-image image swarm-image ## try each feature once on real clusters
+e2e-quick: images ## try each feature once on real clusters
 	@hack/install run lxd test
 	$(TEST) -count=1 -short ./test/ova
 	$(E2E) -quick
 
 .PHONY: e2e
-e2e: machine-image image swarm-image ## test real clusters in long and repeated cases
+e2e: images ## test real clusters in long and repeated cases
 	@hack/install run lxd test
 	$(E2E)
 

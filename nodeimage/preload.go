@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// startTimeout limits how long containerd may take to start.
-const startTimeout = time.Minute
+// startTimeout limits how long containerd may take to start, also in a build at low priority.
+const startTimeout = 5 * time.Minute
 
 // containerdStore is where a node keeps its container images.
 const containerdStore = "var/lib/containerd"
