@@ -21,8 +21,8 @@ import (
 
 // Two projects request 1,000 clusters concurrently, with capacity for 20. One project hits its quota
 // and the other fills the hosts. Rejected clients retry when capacity is freed; successful ones delete
-// their cluster, READY or not. The test ends after 60 successes (all 1,000 in a soak). No limit may be
-// exceeded at any revision, and nothing may leak.
+// their cluster, READY or not, once their project has met its limit. The test ends after 60 successes
+// (all 1,000 in a soak). No limit may be exceeded at any revision, and nothing may leak.
 func TestContention(t *testing.T) {
 	controltest.Slow(t) // and not parallel, because its goroutines would starve other tests
 	const asked, wanted = 1000, 60
@@ -46,17 +46,26 @@ func TestContention(t *testing.T) {
 	small := w.Done(s.Tenancy.CreateProject(ctx, w.Tenant, model.ProjectCreateSpec{Name: "small",
 		ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: rest}}))
 	before := w.Dump()
-	stop := watchLimits(w)
+	versions, stop := watchLimits(w)
 
 	// Each deletion wakes three clients, so that they compete for the freed capacity.
 	again, gone := make(chan struct{}, 3*asked), make(chan struct{}, asked)
 	waitCtx, cancel := context.WithTimeout(ctx, 4*controltest.Timeout)
 	defer cancel()
-	var refusals [2]atomic.Int64
+	ofMemory, ofQuota := newShortage(), newShortage()
 	var served atomic.Int64
+	contended := func() bool {
+		bothMet := ofMemory.refusals.Load() > 0 && ofQuota.refusals.Load() > 0
+		return bothMet && served.Load() >= wanted && versions.Load() >= wanted
+	}
 	enough := make(chan struct{})
+	finish := sync.OnceFunc(func() { close(enough) })
 	serve := func(i int, r *rand.Rand) error {
-		project, spec := []string{w.Project, small}[i%2], controltest.ClusterSpec(fmt.Sprintf("c%d", i), r.IntN(2))
+		project, limit := w.Project, ofMemory
+		if i%2 == 1 {
+			project, limit = small, ofQuota
+		}
+		spec := controltest.ClusterSpec(fmt.Sprintf("c%d", i), r.IntN(2))
 		var task *model.Task
 		for {
 			var err error
@@ -68,9 +77,9 @@ func TestContention(t *testing.T) {
 			case e.Code == model.CodeConcurrentTask: // lost the race on every attempt
 				continue
 			case e.Code == model.CodeQuotaError && project == small && e.Data["key"] == "vm.memory" && strings.Contains(e.Message, "limit is 30 GB"):
-				refusals[0].Add(1)
+				ofQuota.refuse()
 			case e.Code == model.CodeNotEnoughMemory && strings.Contains(e.Message, "memory"):
-				refusals[1].Add(1)
+				ofMemory.refuse()
 			default:
 				return err
 			}
@@ -92,6 +101,11 @@ func TestContention(t *testing.T) {
 				return err
 			}
 		}
+		select {
+		case <-limit.met: // otherwise deletions can keep up with creations, and nothing runs short
+		case <-waitCtx.Done():
+			return errors.New("timed out waiting for the project to meet its limit")
+		}
 		task, err := s.Clusters.DeleteCluster(ctx, task.Entity.ID)
 		if err != nil {
 			return err
@@ -106,8 +120,9 @@ func TestContention(t *testing.T) {
 			again <- struct{}{}
 		}
 		gone <- struct{}{}
-		if served.Add(1) == wanted && !soaking() {
-			close(enough)
+		served.Add(1)
+		if contended() && !soaking() {
+			finish()
 		}
 		return nil
 	}
@@ -136,12 +151,26 @@ func TestContention(t *testing.T) {
 		}
 	}
 	w.AuditHosts()
-	versions := stop()
+	stop()
 	controltest.Same(t, before, w.Dump())
 	t.Logf("%d of %d served, refused for quota %d times, for memory %d times; %d versions of ledgers seen, %d audits",
-		served.Load(), asked, refusals[0].Load(), refusals[1].Load(), versions, audited)
-	if refusals[0].Load() == 0 || refusals[1].Load() == 0 || served.Load() < wanted || versions < wanted {
+		served.Load(), asked, ofQuota.refusals.Load(), ofMemory.refusals.Load(), versions.Load(), audited)
+	if !contended() {
 		t.Errorf("too little contention: want both types of refusal, and at least %d clusters and ledger versions", wanted)
+	}
+}
+
+// A shortage counts the refusals at one limit, and closes met at the first.
+type shortage struct {
+	refusals atomic.Int64
+	met      chan struct{}
+}
+
+func newShortage() *shortage { return &shortage{met: make(chan struct{})} }
+
+func (s *shortage) refuse() {
+	if s.refusals.Add(1) == 1 {
+		close(s.met)
 	}
 }
 
@@ -222,10 +251,10 @@ func TestLargestCluster(t *testing.T) {
 	}
 }
 
-// watchLimits checks that no host or project exceeds its limit at any revision. The stop function
-// returns the number of versions checked.
-func watchLimits(w *controltest.World) (stop func() int64) {
-	var seen atomic.Int64
+// watchLimits checks that no host or project exceeds its limit at any revision, and counts the versions
+// that it has seen.
+func watchLimits(w *controltest.World) (seen *atomic.Int64, stop func()) {
+	seen = new(atomic.Int64)
 	hosts := map[string]*model.Host{}
 	all, _, err := store.Hosts.List(w.Store, store.Query{})
 	if err != nil {
@@ -266,8 +295,5 @@ func watchLimits(w *controltest.World) (stop func() int64) {
 		seen.Add(1)
 	}
 	w.Witness.OnValue.Store(&onValue)
-	return func() int64 {
-		w.Witness.OnValue.Store(nil)
-		return seen.Load()
-	}
+	return seen, func() { w.Witness.OnValue.Store(nil) }
 }

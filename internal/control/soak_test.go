@@ -119,7 +119,7 @@ func (s *storm) run() {
 	s.SetUp(s.Start(), controltest.Memory(30), names...)
 	before := s.Dump()
 	s.SetHook(s.fault)
-	stopWatching := watchLimits(s.World)
+	_, stopWatching := watchLimits(s.World)
 
 	ctx, cancel := context.WithTimeout(context.Background(), 4*controltest.Timeout)
 	defer cancel()
