@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"unicode/utf8"
 
 	"sigs.k8s.io/yaml"
 
@@ -16,16 +17,23 @@ import (
 )
 
 const (
-	maxAddOns    = 32 // in an image
-	maxAddresses = 64 // of an add-on
+	maxAddOns    = 32  // in an image
+	maxAddresses = 64  // of an add-on
+	maxLine      = 256 // characters
 )
 
 var (
 	namePattern = regexp.MustCompile(`^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$`)
 	// fieldPattern matches the names that a template can use as fields.
 	fieldPattern = regexp.MustCompile(`^[a-z][A-Za-z0-9]{0,31}$`)
-	linePattern  = regexp.MustCompile(`^\PC{1,256}$`)
+	linePattern  = regexp.MustCompile(`^\PC+$`)
 )
+
+// isLine reports whether s is one line of text. A length in the pattern would slow down the start of
+// every command, because the pattern's large character class is copied for each repetition.
+func isLine(s string) bool {
+	return utf8.RuneCountInString(s) <= maxLine && linePattern.MatchString(s)
+}
 
 // Parse reads the addon.yaml in the folder with the given name.
 func Parse(name string, data []byte) (model.AddOn, error) {
@@ -69,7 +77,7 @@ func validate(a model.AddOn) error {
 	switch {
 	case !namePattern.MatchString(a.Name) || a.Name == "none":
 		return fmt.Errorf(`name must match %s and must not be "none"`, namePattern)
-	case !linePattern.MatchString(a.Version) || !linePattern.MatchString(a.Description):
+	case !isLine(a.Version) || !isLine(a.Description):
 		return errors.New("version and description must each be one line of 1 to 256 characters")
 	case a.Addresses < 0 || a.Addresses > maxAddresses:
 		return fmt.Errorf("addresses must be 0 to %d (was %d)", maxAddresses, a.Addresses)
@@ -102,7 +110,7 @@ func validateValue(v model.AddOnValue) error {
 	switch {
 	case !slices.Contains([]string{typeString, typeInteger, typeBoolean, typeList}, v.Type):
 		return fmt.Errorf("type must be string, integer, boolean or list (was %q)", model.Clip(v.Type))
-	case !linePattern.MatchString(v.Description):
+	case !isLine(v.Description):
 		return errors.New("description must be one line of 1 to 256 characters")
 	case v.Name == addressesValue && (v.Type != typeInteger || v.Minimum < 0 || v.Maximum > maxAddresses):
 		return fmt.Errorf("must be an integer with limits between 0 and %d", maxAddresses)

@@ -14,6 +14,7 @@ const head = "version: v1\ndescription: d\n"
 
 func TestParseRefuses(t *testing.T) {
 	for text, want := range map[string]string{
+		"version: v1\ndescription: " + strings.Repeat("é", 257): "description",
 		"version: v1":                                                    "description",
 		head + "colour: red":                                             "colour",
 		head + "addresses: 65":                                           "addresses must be 0 to 64",
