@@ -1,9 +1,12 @@
 package lxdhost
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,7 +18,7 @@ func TestUnmountDead(t *testing.T) {
 	dir := t.TempDir()
 	expect := func(wantWorking bool, wantMounts int) {
 		t.Helper()
-		working, err := unmountDead(dir)
+		working, err := unmountDead(t.Context(), dir)
 		mounts, _ := mountsUnder(dir)
 		if err != nil || working != wantWorking || len(mounts) != wantMounts {
 			t.Errorf("got working=%t, %v and the mounts %q; want working=%t and %d mounts", working, err, mounts, wantWorking, wantMounts)
@@ -34,6 +37,12 @@ func TestUnmountDead(t *testing.T) {
 		t.Fatal(err)
 	}
 	mount("fuse", fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0", device.Fd()))
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	if _, err := unmountDead(ctx, dir); !errors.Is(err, context.DeadlineExceeded) { // nobody reads the device
+		t.Errorf("got %v for a mount that hangs, want a timeout", err)
+	}
+
 	device.Close() // as when its program is killed
 	expect(false, 0)
 

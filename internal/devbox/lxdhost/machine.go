@@ -236,7 +236,7 @@ func (m *machine) raise(key string, want int64, progress func(string)) error {
 
 // startLXCFS starts lxcfs unless it is running. It shows containers their own memory and CPUs.
 func (m *machine) startLXCFS(ctx context.Context, progress func(string)) error {
-	running, err := unmountDead(lxcfsMount)
+	running, err := unmountDead(ctx, lxcfsMount)
 	if err != nil || running {
 		return err
 	}
