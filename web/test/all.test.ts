@@ -1,4 +1,5 @@
-// The scenarios share one server and one browser, unless they need an empty installation. None depends on what another one changes.
+// The scenarios of a lane share one server and one browser, unless they need an empty installation.
+// None depends on what another one changes.
 import { after, describe, it } from "node:test";
 import { startLab, type Lab } from "./lab";
 import { play, type Scenario } from "./scenario";
@@ -16,20 +17,19 @@ import setup from "./scenarios/setup";
 // `npm test PATTERN` runs only the scenarios whose names match.
 const only = new RegExp(process.argv[2] ?? "");
 
-const scenarios: Scenario[] = [
-  navigation,
-  sessions,
-  setup,
-  operations,
-  accounts,
-  clusters,
-  restore,
-  resources,
-  lists,
-  explanations,
-].flat();
+// The lanes run side by side, so that one computes while the other waits. Keep them about equally long.
+const lanes: Record<string, Scenario[]> = {
+  "getting around, and administration": [navigation, sessions, setup, operations, accounts].flat(),
+  "clusters and other resources": [clusters, restore, resources, lists, explanations].flat(),
+};
 
-describe("web page", () => {
+describe("web page", { concurrency: true }, () => {
+  for (const [name, scenarios] of Object.entries(lanes)) {
+    describe(name, { concurrency: false }, () => runLane(scenarios));
+  }
+});
+
+function runLane(scenarios: Scenario[]) {
   let shared: Promise<Lab> | undefined;
   after(async () => (await shared)?.stop());
 
@@ -40,4 +40,4 @@ describe("web page", () => {
       await play(scenario, lab).finally(lab.stop);
     });
   }
-});
+}

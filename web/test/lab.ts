@@ -76,8 +76,10 @@ async function startServer(flags: string[]) {
 
 /** startBrowser starts a Chromium that can reach only the given host. */
 export async function startBrowser(host = "127.0.0.1") {
+  // The headless shell has no browser window, which saves a quarter of the CPU time.
+  const find = "command -v chromium-headless-shell || command -v chromium";
   return chromium.launch({
-    executablePath: process.env.CHROMIUM ?? execSync("command -v chromium").toString().trim(),
+    executablePath: process.env.CHROMIUM ?? execSync(find).toString().trim(),
     args: [
       "--ignore-certificate-errors",
       "--disable-gpu",
