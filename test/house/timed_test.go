@@ -1,0 +1,62 @@
+package house
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// In timedMakefile, "reader" ends only if another target writes to its pipe at the same time.
+const timedMakefile = `
+pipe: ; @mkfifo fifo
+writer: pipe ; @echo greeting >fifo; echo written
+sleeper: pipe ; @echo greeting >fifo; exec sleep 3600
+reader: pipe ; @cat fifo
+broken: ; @echo its reason; exit 1
+`
+
+// TestTimed checks the script behind `make test`, which must not lose the failure of any target.
+func TestTimed(t *testing.T) {
+	script, err := os.ReadFile(filepath.Join(root(t), "hack", "timed"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		targets, want string
+		passes        bool
+	}{
+		"a job runs in the background":     {"pipe writer& reader writer", `greeting\n.*written\n.*total`, true},
+		"a failure ends the run":           {"broken pipe", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
+		"a job fails":                      {"broken& pipe broken", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
+		"a failure stops the job":          {"pipe sleeper& reader broken", `broken +\w+ +FAILED\n +total`, false},
+		"a job that nobody awaits fails":   {"broken& pipe", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
+		"a job fails before the next runs": {"pipe broken& writer& reader", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			if err := os.Mkdir(filepath.Join(dir, "hack"), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			for file, content := range map[string][]byte{"hack/timed": script, "Makefile": []byte(timedMakefile)} {
+				if err := os.WriteFile(filepath.Join(dir, file), content, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			defer cancel()
+			cmd := exec.CommandContext(ctx, "bash", append([]string{filepath.Join(dir, "hack", "timed")}, strings.Fields(c.targets)...)...)
+			cmd.Env = append(os.Environ(), "MAKEFLAGS=")
+			cmd.WaitDelay = time.Second
+			out, err := cmd.CombinedOutput()
+			if ctx.Err() != nil || (err == nil) != c.passes || !regexp.MustCompile("(?s)"+c.want).Match(out) {
+				t.Errorf("got error %v and\n%s\nwant success=%t and %q", err, out, c.passes, c.want)
+			}
+		})
+	}
+}
