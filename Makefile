@@ -98,9 +98,9 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-# The images are built while the other tests wait.
-QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short release-test \
-  conformance-quick faults-quick images kvm-short e2e-quick
+# The images and the packages are built while the other tests wait.
+QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short conformance-quick faults-quick \
+  images 'release-test&' kvm-short release-test e2e-quick
 SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
 
 .PHONY: test
@@ -173,11 +173,15 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 	@hack/install browser
 	$(NPM) run screenshots
 
-# The suite also uses HTTPS when it runs on Incus. These tests mostly wait, so three can share two cores.
+# Other tests cover these: the suite also uses HTTPS on Incus, the store's suite also runs on three etcd
+# members, and unit checks the releases' stores.
+REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|^TestUpgradeOfRelease$$
+
+# These tests mostly wait, so three can share two cores.
 .PHONY: conformance-quick
-conformance-quick: ## like conformance, without the second run on LXD
+conformance-quick: ## like conformance, without the repeated cases
 	@hack/install go test run lxd incus image kvm
-	$(RACE) -count=1 -p 3 -timeout 20m -skip '^TestConformanceHTTPS$$' $(CONFORMANCE)
+	$(RACE) -count=1 -p 3 -timeout 20m -skip '$(REPEATED)' $(CONFORMANCE)
 
 .PHONY: conformance
 conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons

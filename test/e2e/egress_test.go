@@ -304,14 +304,15 @@ func (n *companyNodes) awaitSettings(t *testing.T) {
 // testCARotation adds a second CA to the trust bundle, and then removes the first.
 func (n *companyNodes) testCARotation(t *testing.T, c *company, first, second companyCA) {
 	t.Helper()
-	both := filepath.Join(t.TempDir(), "both.pem")
-	if err := os.WriteFile(both, append(first.Certificate(), second.Certificate()...), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n.b.run(t, time.Minute, "deployment", "update", "--trust-bundle", both)
-	n.awaitSettings(t)
 	c.serveWith(t, second)
-	n.checkPull(t, c.address+"/library/app:3")
+	t.Run("nodes trust two CAs", func(t *testing.T) {
+		skipIfQuick(t)
+		both := filepath.Join(t.TempDir(), "both.pem")
+		check(t, os.WriteFile(both, append(first.Certificate(), second.Certificate()...), 0o600))
+		n.b.run(t, time.Minute, "deployment", "update", "--trust-bundle", both)
+		n.awaitSettings(t)
+		n.checkPull(t, c.address+"/library/app:3")
+	})
 	n.b.run(t, time.Minute, "deployment", "update", "--trust-bundle", second.file)
 	n.awaitSettings(t)
 	n.checkPull(t, c.address+"/library/app:4")
