@@ -101,7 +101,7 @@ devbox-down: ## remove the devbox
 # The images and the packages are built while the other tests wait.
 QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short conformance-quick faults-quick \
   images 'release-test&' kvm-short release-test e2e-quick
-SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz soak conformance-kubernetes
+SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -277,8 +277,8 @@ fuzz-short: ## run every fuzz target for a second
 soak: export PLEIAD_SOAK = $(or $(SOAK),1h)
 soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
 	@hack/install go test
-	$(TEST) -count=1 -timeout 0 -run TestQuorum ./internal/kind/kubernetes
 	$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL)
+	$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum' ./internal/kind/...
 
 .PHONY: bench
 bench: image swarm-image ## run the benchmarks and compare them with their baselines

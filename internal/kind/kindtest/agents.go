@@ -67,6 +67,8 @@ func (a *Agents) RunSteps(n *kind.Node, steps int) {
 			continue
 		}
 		if n.Image != nil && n.Image.Version == badVersion && i >= 2+3*n.VM.Number {
+			// Every step has a timeout, so a real agent also reports one that hangs.
+			now.Results = append(now.Results, plan.StepResult{ID: s.ID, Hash: s.Hash(), State: plan.StepFailed, Attempts: 1, Error: "bad image"})
 			break
 		}
 		if steps <= 0 {

@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"math/rand/v2"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
@@ -10,10 +9,7 @@ import (
 
 // TestConverges runs clusters through random histories.
 func TestConverges(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	for run := range uint64(15) {
-		r := rand.New(rand.NewPCG(seed, run))
+	for run, r := range kindtest.Histories(t, 15) {
 		w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: r.IntN(4),
 			ControlPlane: model.NodeGroup{Count: 1 + 2*r.IntN(3)},
 			Service:      model.NodeGroup{Count: []int{0, 1, 3}[run%3]}})

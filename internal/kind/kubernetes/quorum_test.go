@@ -3,13 +3,13 @@ package kubernetes
 import (
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -32,14 +32,7 @@ type history struct {
 // TestQuorum checks that no decision costs etcd its quorum, as long as the simulated
 // failures leave it one, and that the cluster becomes ready when the failures end.
 func TestQuorum(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	runs := uint64(3) // every third run has dedicated etcd nodes
-	if os.Getenv("PLEIAD_SOAK") != "" {
-		runs = 200
-	}
-	for run := range runs {
-		r := rand.New(rand.NewPCG(seed, run))
+	for run, r := range kindtest.Histories(t, 3) { // every third run has dedicated etcd nodes
 		h := &history{t: t, r: r, cut: map[*model.VM]bool{}, dead: map[*model.VM]bool{}, heard: map[*model.VM]int64{},
 			world: newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: r.IntN(3),
 				ControlPlane: model.NodeGroup{Count: 1 + 2*r.IntN(3)}, Service: model.NodeGroup{Count: []int{0, 0, 3}[run%3]}})}

@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"math/rand/v2"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
@@ -12,10 +11,7 @@ import (
 // has been rotated, there must be only one swarm, and no manager may be removed that the
 // swarm needs for its quorum.
 func TestConverges(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	for run := range uint64(9) {
-		r := rand.New(rand.NewPCG(seed, run))
+	for _, r := range kindtest.Histories(t, 9) {
 		w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: r.IntN(4),
 			ControlPlane: model.NodeGroup{Count: 1 + 2*r.IntN(3)}})
 		w.trackEffects(t)
