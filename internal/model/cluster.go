@@ -1,8 +1,10 @@
 package model
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
+	"time"
 )
 
 // ClusterType names a type of cluster.
@@ -36,6 +38,9 @@ const MaxWorkers = 1000
 // RootDiskGB is the size of a VM's root disk unless the request says otherwise. It is also the
 // size of node images, and so the minimum for nodes.
 const RootDiskGB = 8
+
+// DefaultDrainTimeout leaves a database under a disruption budget the time to move.
+const DefaultDrainTimeout = 30 * time.Minute
 
 // MaxNotReadyNodes limits Cluster.NotReadyNodes, which is stored again whenever a node gets ready.
 const MaxNotReadyNodes = 100
@@ -101,9 +106,12 @@ type Cluster struct {
 	BackupSchedule BackupSchedule  `json:"backupSchedule,omitzero"`
 	Backup         *RunningBackup  `json:"runningBackup,omitempty"`
 	Restore        *RunningRestore `json:"runningRestore,omitempty"`
-	// ForceDrain removes nodes without regard to disruption budgets and to pods that no
-	// controller would recreate.
+	// ForceDrain removes nodes without regard to disruption budgets.
 	ForceDrain bool `json:"forceDrain,omitempty"`
+	// DrainTimeoutSeconds applies to the running task, like ForceDrain. Use DrainTimeout to read it.
+	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" doc:"How long the task waits for the drain of a node before it fails. It is 1800 if omitted."`
+	// UpgradeCanceled keeps nodes of another image from being replaced for that reason.
+	UpgradeCanceled bool `json:"upgradeCanceled,omitempty" doc:"Whether a change of version was canceled, so that nodes of the previous image stay."`
 	// DeleteVolumes is set when the cluster is being deleted together with its volumes.
 	DeleteVolumes bool `json:"deleteVolumes,omitempty"`
 	// TaskID is the running task, if any.
@@ -133,6 +141,11 @@ func (c *Cluster) Group(pool string) *NodeGroup {
 
 // NodeDiskGB returns the size of each node's root disk.
 func (c *Cluster) NodeDiskGB() int { return max(c.DiskSizeGB, RootDiskGB) }
+
+// DrainTimeout returns how long the cluster's task waits for the drain of a node.
+func (c *Cluster) DrainTimeout() time.Duration {
+	return cmp.Or(time.Duration(c.DrainTimeoutSeconds)*time.Second, DefaultDrainTimeout)
+}
 
 // Clone returns a copy whose node groups can be changed independently.
 func (c *Cluster) Clone() *Cluster {

@@ -55,8 +55,14 @@ type Condition struct {
 	Status  string `json:"status" enum:"True,False,Unknown"`
 	Reason  string `json:"reason,omitempty" doc:"One word for programs."`
 	Message string `json:"message,omitempty" doc:"A sentence for people."`
+	Action  string `json:"action,omitempty" doc:"What a user can do about a problem, or what Pleiad does about it."`
 	// Time is when Status last changed.
 	Time int64 `json:"time" doc:"When the status last changed, milliseconds since the Unix epoch."`
+	// ObserverID is the node that keeps checking the condition. It reports only changes, so its
+	// heartbeats confirm the last result.
+	ObserverID string `json:"observerId,omitempty" doc:"Id of the VM that checks the condition. It is omitted if the server does."`
+	// ObservedTime is set when the condition is read. Storing it would cost a write for each check.
+	ObservedTime int64 `json:"observedTime,omitempty" doc:"When the status was last confirmed, milliseconds since the Unix epoch."`
 }
 
 // ConditionOf returns the condition of the given type, or the zero Condition if there is

@@ -52,7 +52,11 @@ type Step struct {
 	// ID is unique within the plan. It stays the same when the content changes.
 	ID string `json:"id"`
 	// Title describes the step to users.
-	Title   string   `json:"title,omitempty"`
+	Title string `json:"title,omitempty"`
+	// Lane names the sequence that the step belongs to. A step waits only for the earlier steps of
+	// its own lane. Lane is not part of the step's hash, so a step can move to another lane without
+	// running again. The agents of images of revision 0 refuse a plan that names a lane.
+	Lane    string   `json:"lane,omitempty"`
 	Files   []File   `json:"files,omitempty"`
 	Command *Command `json:"command,omitempty"`
 	Service *Service `json:"service,omitempty"`
@@ -152,6 +156,7 @@ const (
 // Hash returns a hash of the step's content.
 func (s Step) Hash() string {
 	h := sha256.New()
+	s.Lane = ""
 	// Every decision hashes all steps, and json.Marshal would copy them.
 	if err := json.NewEncoder(withoutNewline{h}).Encode(s); err != nil { // cannot happen: JSON can encode all fields of a Step
 		panic(err)
@@ -173,6 +178,9 @@ func (p Plan) Hash() string {
 	fmt.Fprintln(h, p.NodeID)
 	for _, s := range p.Steps {
 		fmt.Fprintln(h, s.ID, s.Hash())
+		if s.Lane != "" {
+			fmt.Fprintln(h, "lane", s.Lane)
+		}
 	}
 	for _, o := range p.Observe {
 		fmt.Fprintf(h, "%s %q %d\n", o.ID, o.Argv, o.IntervalSeconds)
