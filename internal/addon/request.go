@@ -53,4 +53,8 @@ type Status struct {
 	Error string `json:",omitempty"`
 	// NotReady describes the objects that do not work.
 	NotReady []string `json:",omitempty"`
+	// Drift describes what another run of the installer would mend: objects that are missing or have
+	// been changed, or a conflict that has gone. It never reads the same before and after a run.
+	// The installers of older images do not report it.
+	Drift string `json:",omitempty"`
 }

@@ -122,13 +122,46 @@ func (in installer) extendPlans() map[string]kind.AddOnStatus {
 	}
 	leader.Append(plan.Step{ID: "request-add-ons", Title: "Write the settings of the add-ons",
 		Files: []plan.File{{Path: addon.RequestFile, Mode: "0600", Content: mustJSON(requests)}}})
+	// Any change to an earlier step changes this one, too. That applies a new request, and
+	// interrupts a slow installer when the leader has more urgent work.
+	env := append([]string{"PLAN=" + plan.Plan{Steps: leader.Plan.Steps}.Hash()}, in.driftEnv(requests)...)
 	leader.Append(plan.Step{ID: stepInstall, Title: "Apply the add-ons", Command: &plan.Command{
-		// Any change to an earlier step changes this one, too. That applies a new request, and
-		// interrupts a slow installer when the leader has more urgent work.
-		Argv: []string{installerProgram, "apply"}, Env: []string{"PLAN=" + plan.Plan{Steps: leader.Plan.Steps}.Hash()}, TimeoutSeconds: 600}})
+		Argv: []string{installerProgram, "apply"}, Env: env, TimeoutSeconds: 600}})
 	leader.Plan.Observe = append(leader.Plan.Observe,
 		plan.Observation{ID: addon.Observation, Argv: []string{installerProgram, "status"}, IntervalSeconds: interval})
 	return in.status(requests)
+}
+
+// driftEnv returns a variable that identifies the latest drift, or nil if there has never been any.
+// A new value runs the installer again. The value stays when the drift has been mended, and while
+// the installer is running, when the leader reports work that is half done.
+func (in installer) driftEnv(requests []addon.Request) []string {
+	const prefix = "DRIFT="
+	leader := in.control.leader
+	seen, _ := in.observed()
+	drift := map[string]string{}
+	for _, r := range requests {
+		if s := seen[r.Name]; s.Revision == r.Revision && s.Drift != "" {
+			drift[r.Name] = s.Drift
+		}
+	}
+	last := leader.Node.Report.Result(stepInstall)
+	if running := last != nil && last.State == plan.StepRunning; len(drift) > 0 && !running {
+		return []string{prefix + shortHash(drift)}
+	}
+	if told := leader.Told(stepInstall); told != nil {
+		return slices.DeleteFunc(slices.Clone(told.Command.Env), func(v string) bool { return !strings.HasPrefix(v, prefix) })
+	}
+	return nil
+}
+
+// observed returns the installer's latest status, and whether it could be read.
+func (in installer) observed() (seen map[string]addon.Status, ok bool) {
+	output, ok := in.control.leader.Node.Report.Saw(addon.Observation)
+	if !ok || json.Unmarshal([]byte(output), &seen) != nil {
+		return nil, false
+	}
+	return seen, true
 }
 
 func (in installer) request(a model.ClusterAddOn) addon.Request {
@@ -177,8 +210,8 @@ func (in installer) status(requests []addon.Request) map[string]kind.AddOnStatus
 	if !slices.ContainsFunc(report.Observed, func(o plan.Observed) bool { return o.ID == addon.Observation }) {
 		return nil
 	}
-	var seen map[string]addon.Status
-	if output, ok := report.Saw(addon.Observation); !ok || json.Unmarshal([]byte(output), &seen) != nil {
+	seen, ok := in.observed()
+	if !ok {
 		return in.allAre(model.AddOnUnknown, "the health check failed on "+in.control.leader.Spec.Name)
 	}
 	all := map[string]kind.AddOnStatus{}
@@ -197,6 +230,8 @@ func (in installer) statusOf(r addon.Request, seen addon.Status) (s kind.AddOnSt
 		if res := in.control.leader.Node.Report.Result(stepInstall); res != nil && res.Error != "" {
 			s.Health.Message += "; last attempt: " + res.Error
 		}
+	case seen.Drift != "":
+		s.Health = addon.Health(model.AddOnNotReady, seen.Drift)
 	case seen.Error != "":
 		s.Health = addon.Health(model.AddOnFailed, seen.Error)
 	case r.Remove:
