@@ -18,16 +18,17 @@ const (
 type verb string
 
 const (
-	idle  verb = "idle"  // nothing: every step is done, or there is no plan
-	start verb = "start" // run decision.step
+	start verb = "start" // run the step
 	keep  verb = "keep"  // let the running step continue
 	stop  verb = "stop"  // interrupt the running step, as the plan no longer contains it
-	wait  verb = "wait"  // a step failed; retry it at decision.until
+	wait  verb = "wait"  // the step failed; retry it at decision.until
 )
 
-// decision is the next action.
+// decision is the next action for one step.
 type decision struct {
-	verb    verb
+	verb verb
+	id   string
+	// step and attempt say what to start.
 	step    plan.Step
 	attempt int
 	// cleanup is set if the previous run of this step did not succeed.
@@ -35,20 +36,23 @@ type decision struct {
 	until   time.Time
 }
 
-// applier decides which step runs next. It is a pure state machine: its caller passes the time and
+// applier decides which steps run next. It is a pure state machine: its caller passes the time and
 // the outcomes of steps. setPlan and next may be called at any time. For each step that next
 // starts, the caller must call began and later ended.
 //
 // The rules:
 //
-//   - The next step is the first one in the plan that is not done. A step is done if its last run
+//   - The next step of a lane is its first one that is not done. A step is done if its last run
 //     succeeded with its current content.
-//   - A running command continues as long as its own step is unchanged, even if an earlier step has
-//     changed. A running probe, which has no effects, is interrupted in that case.
+//   - A step starts only if no step of its lane is running, and no earlier run of itself.
+//   - A running command continues as long as its own step is unchanged, even if an earlier step of its
+//     lane has changed. A running probe, which has no effects, is interrupted in that case.
+//   - A running step that moves to another lane counts as running there. One that is changed or
+//     removed holds up its former lane until it has ended.
 //   - A step is cleaned up before it runs if its last run failed or was interrupted, even if the
 //     content was different or the step was missing from the plan in the meantime.
-//   - A new plan ends the delay before a retry. If its Retry has changed, the attempts of failed
-//     steps are counted from zero again.
+//   - A new plan ends the delay before a retry if the steps of that lane have changed. If its Retry
+//     has changed, it ends all delays, and the attempts of failed steps are counted from zero again.
 type applier struct {
 	plan   plan.Plan
 	hash   string   // the plan's hash; empty if there is no plan
@@ -57,18 +61,15 @@ type applier struct {
 	// results contains the last run of each step by id. An interrupted step remains in state
 	// StepRunning.
 	results map[string]plan.StepResult
-	running *runningStep
-	retryAt time.Time
-}
-
-type runningStep struct {
-	id, hash string
-	probe    bool
+	// running contains the lane of each running step by id. The hash is in results.
+	running map[string]string
+	// retryAt contains the end of the delay of failed steps by id.
+	retryAt map[string]time.Time
 }
 
 // newApplier continues with the saved plan and results. p is nil if there is no saved plan.
 func newApplier(p *plan.Plan, results []plan.StepResult) *applier {
-	a := &applier{results: map[string]plan.StepResult{}}
+	a := &applier{results: map[string]plan.StepResult{}, running: map[string]string{}, retryAt: map[string]time.Time{}}
 	for _, r := range results {
 		a.results[r.ID] = r
 	}
@@ -82,22 +83,25 @@ func newApplier(p *plan.Plan, results []plan.StepResult) *applier {
 // setPlan replaces the plan.
 func (a *applier) setPlan(p plan.Plan) {
 	if p.Retry != a.plan.Retry {
-		for id, r := range a.results {
-			if r.State == plan.StepFailed {
-				r.Attempts = 0
-				a.results[id] = r
-			}
-		}
+		a.resetAttempts()
 	}
-	a.plan, a.hash, a.retryAt = p, p.Hash(), time.Time{}
-	a.hashes = a.hashes[:0]
-	present := make(map[string]bool, len(p.Steps))
+	before := a.lanes()
+	a.plan, a.hash, a.hashes = p, p.Hash(), a.hashes[:0]
 	for _, s := range p.Steps {
 		a.hashes = append(a.hashes, s.Hash())
-		present[s.ID] = true
+	}
+	after := a.lanes()
+	maps.DeleteFunc(a.retryAt, func(id string, _ time.Time) bool {
+		i := a.index(id)
+		return i < 0 || !slices.Equal(before[p.Steps[i].Lane], after[p.Steps[i].Lane])
+	})
+	for id := range a.running {
+		if i := a.index(id); a.ranAsPlanned(i) {
+			a.running[id] = p.Steps[i].Lane
+		}
 	}
 	for id, r := range a.results {
-		if present[id] {
+		if a.index(id) >= 0 {
 			continue
 		}
 		if r.State == plan.StepDone {
@@ -109,26 +113,59 @@ func (a *applier) setPlan(p plan.Plan) {
 	}
 }
 
-// next returns the next action.
-func (a *applier) next(now time.Time) decision {
-	first := a.firstUndone()
-	if r := a.running; r != nil {
-		at := a.index(r.id, r.hash)
-		if at < 0 || (r.probe && at != first) {
-			return decision{verb: stop}
+// resetAttempts lets failed steps start over at once.
+func (a *applier) resetAttempts() {
+	clear(a.retryAt)
+	for id, r := range a.results {
+		if r.State == plan.StepFailed {
+			r.Attempts = 0
+			a.results[id] = r
 		}
-		return decision{verb: keep}
 	}
-	if first < 0 {
-		return decision{verb: idle}
+}
+
+// next returns a decision for each running step, and then for the next step of each lane that is
+// free. It returns none if every step is done, or there is no plan.
+func (a *applier) next(now time.Time) []decision {
+	var decisions []decision
+	busy := map[string]bool{}
+	for _, id := range slices.Sorted(maps.Keys(a.running)) {
+		busy[a.running[id]] = true
+		decisions = append(decisions, a.keepOrStop(id))
 	}
-	d := decision{verb: start, step: a.plan.Steps[first], attempt: 1}
-	last, ran := a.results[d.step.ID]
-	d.cleanup = ran && last.State != plan.StepDone
-	if ran && last.Hash == a.hashes[first] {
+	for _, lane := range a.plan.Lanes() {
+		first := a.firstUndone(lane)
+		if first < 0 || busy[lane] {
+			continue
+		}
+		if _, running := a.running[a.plan.Steps[first].ID]; !running {
+			decisions = append(decisions, a.startOrWait(first, now))
+		}
+	}
+	return decisions
+}
+
+// keepOrStop decides about a running step.
+func (a *applier) keepOrStop(id string) decision {
+	i := a.index(id)
+	if !a.ranAsPlanned(i) {
+		return decision{verb: stop, id: id}
+	}
+	if s := a.plan.Steps[i]; s.Probe != nil && i != a.firstUndone(s.Lane) {
+		return decision{verb: stop, id: id}
+	}
+	return decision{verb: keep, id: id}
+}
+
+// startOrWait decides about step i, which is the next one of a free lane.
+func (a *applier) startOrWait(i int, now time.Time) decision {
+	s := a.plan.Steps[i]
+	last, ran := a.results[s.ID]
+	d := decision{verb: start, id: s.ID, step: s, attempt: 1, cleanup: ran && last.State != plan.StepDone}
+	if a.ranAsPlanned(i) {
 		d.attempt = last.Attempts + 1
-		if last.State == plan.StepFailed && now.Before(a.retryAt) {
-			return decision{verb: wait, until: a.retryAt}
+		if until := a.retryAt[s.ID]; last.State == plan.StepFailed && now.Before(until) {
+			return decision{verb: wait, id: s.ID, until: until}
 		}
 	}
 	return d
@@ -137,7 +174,8 @@ func (a *applier) next(now time.Time) decision {
 // began records that the step in d has started.
 func (a *applier) began(d decision, now time.Time) {
 	hash := d.step.Hash()
-	a.running = &runningStep{id: d.step.ID, hash: hash, probe: d.step.Probe != nil}
+	a.running[d.id] = d.step.Lane
+	delete(a.retryAt, d.id)
 	r := plan.StepResult{ID: d.step.ID, Hash: hash, State: plan.StepRunning, Started: now.UnixMilli(), Attempts: d.attempt}
 	if last := a.results[d.step.ID]; last.Hash == hash {
 		r.Error = last.Error
@@ -155,13 +193,20 @@ type outcome struct {
 	output          string
 }
 
-// ended records the end of the running step. cutOff is set if the step was interrupted; if it then
+// message returns the reason for a failure, followed by the program's own message.
+func (o outcome) message() string {
+	if o.detail == "" {
+		return o.err.Error()
+	}
+	return o.err.Error() + ": " + o.detail
+}
+
+// ended records the end of a running step. cutOff is set if the step was interrupted; if it then
 // failed, it counts as not finished rather than as failed. retryIn is the delay after a failure.
-func (a *applier) ended(o outcome, cutOff bool, now time.Time, retryIn time.Duration) {
-	id := a.running.id
+func (a *applier) ended(id string, o outcome, cutOff bool, now time.Time, retryIn time.Duration) {
 	r := a.results[id]
-	a.running = nil
-	present := slices.ContainsFunc(a.plan.Steps, func(s plan.Step) bool { return s.ID == id })
+	delete(a.running, id)
+	present := a.index(id) >= 0
 	if o.err == nil && !present {
 		delete(a.results, id)
 		return
@@ -173,11 +218,8 @@ func (a *applier) ended(o outcome, cutOff bool, now time.Time, retryIn time.Dura
 	if o.err == nil {
 		r.State, r.Output, r.Error = plan.StepDone, o.output, ""
 	} else {
-		r.State, r.Error, r.LogTail = plan.StepFailed, o.err.Error(), o.logTail
-		if o.detail != "" {
-			r.Error += ": " + o.detail
-		}
-		a.retryAt = now.Add(retryIn)
+		r.State, r.Error, r.LogTail = plan.StepFailed, o.message(), o.logTail
+		a.retryAt[id] = now.Add(retryIn)
 	}
 	a.results[id] = r
 }
@@ -195,29 +237,39 @@ func (a *applier) journal() []plan.StepResult {
 func (a *applier) report() []plan.StepResult {
 	var out []plan.StepResult
 	for i, s := range a.plan.Steps {
-		if r, ok := a.results[s.ID]; ok && r.Hash == a.hashes[i] {
-			out = append(out, r)
+		if a.ranAsPlanned(i) {
+			out = append(out, a.results[s.ID])
 		}
 	}
 	return out
 }
 
-// firstUndone returns the index of the first step that is not done, or -1.
-func (a *applier) firstUndone() int {
+// lanes returns the hashes of the steps of each lane.
+func (a *applier) lanes() map[string][]string {
+	lanes := map[string][]string{}
 	for i, s := range a.plan.Steps {
-		if r := a.results[s.ID]; r.State != plan.StepDone || r.Hash != a.hashes[i] {
+		lanes[s.Lane] = append(lanes[s.Lane], a.hashes[i])
+	}
+	return lanes
+}
+
+// firstUndone returns the index of the lane's first step that is not done, or -1.
+func (a *applier) firstUndone(lane string) int {
+	for i, s := range a.plan.Steps {
+		done := a.ranAsPlanned(i) && a.results[s.ID].State == plan.StepDone
+		if s.Lane == lane && !done {
 			return i
 		}
 	}
 	return -1
 }
 
-// index returns the index of the step with this id and content, or -1.
-func (a *applier) index(id, hash string) int {
-	for i, s := range a.plan.Steps {
-		if s.ID == id && a.hashes[i] == hash {
-			return i
-		}
-	}
-	return -1
+// index returns the index of the step with this id, or -1.
+func (a *applier) index(id string) int {
+	return slices.IndexFunc(a.plan.Steps, func(s plan.Step) bool { return s.ID == id })
+}
+
+// ranAsPlanned reports whether the last run of step i had its current content. It is false for -1.
+func (a *applier) ranAsPlanned(i int) bool {
+	return i >= 0 && a.results[a.plan.Steps[i].ID].Hash == a.hashes[i]
 }

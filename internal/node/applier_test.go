@@ -2,6 +2,7 @@ package node
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -16,15 +17,18 @@ import (
 
 // The scripts in testdata/applier consist of these lines:
 //
-//	plan [retry=WORD] ID:CONTENT[?]…
+//	plan [retry=WORD] [LANE/]ID:CONTENT[?]…
 //	                     set a plan; steps marked with ? are probes, others commands
-//	do WHAT              what next must return: idle, keep, stop, wait or
-//	                     start ID ATTEMPT [cleanup], which also starts the step
-//	done | fail | cut    the running step succeeds, fails or is interrupted
+//	do WHAT[, WHAT]…     what next must return: idle, or for each decision keep, stop or wait
+//	                     with an ID, or start ID ATTEMPT [cleanup], which also starts the step
+//	done | fail | cut [ID]
+//	                     a running step succeeds, fails or is interrupted
 //	tick DURATION        time passes; failed steps are retried after one second
 //	crash                restart the agent with its journal
 //	report ID:STATE…     what the report must contain
 //	# a comment
+//
+// Scripts without lanes leave out the ID where it is optional, and after keep, stop and wait.
 func TestApplierScripts(t *testing.T) {
 	paths, err := filepath.Glob("testdata/applier/*.txt")
 	if err != nil || len(paths) < 5 {
@@ -43,6 +47,7 @@ func runScript(t *testing.T, path string) {
 	defer f.Close()
 	a := newApplier(nil, nil)
 	now := time.Unix(1_000_000, 0)
+	latest, lanes := "", false
 	lines := bufio.NewScanner(f)
 	for n := 1; lines.Scan(); n++ {
 		words := strings.Fields(lines.Text())
@@ -54,23 +59,32 @@ func runScript(t *testing.T, path string) {
 			t.Helper()
 			t.Fatalf("%s:%d: %s: %s", path, n, lines.Text(), fmt.Sprintf(format, args...))
 		}
+		id := latest
+		if len(args) > 0 {
+			id = args[0]
+		}
 		switch words[0] {
 		case "plan":
 			a.setPlan(scriptPlan(args))
+			lanes = lanes || strings.Contains(lines.Text(), "/")
 		case "do":
-			d := a.next(now)
-			if got, want := scriptWord(d), strings.Join(args, " "); got != want {
+			var said []string
+			for _, d := range a.next(now) {
+				said = append(said, scriptWord(d, lanes))
+				if d.verb == start {
+					a.began(d, now)
+					latest = d.id
+				}
+			}
+			if got := cmp.Or(strings.Join(said, ", "), "idle"); got != strings.Join(args, " ") {
 				fail("got %q", got)
 			}
-			if d.verb == start {
-				a.began(d, now)
-			}
 		case "done":
-			a.ended(outcome{}, false, now, 0)
+			a.ended(id, outcome{}, false, now, 0)
 		case "fail":
-			a.ended(outcome{err: errors.New("it broke"), detail: "badly", logTail: "log"}, false, now, time.Second)
+			a.ended(id, outcome{err: errors.New("it broke"), detail: "badly", logTail: "log"}, false, now, time.Second)
 		case "cut":
-			a.ended(outcome{err: errCutOff}, true, now, time.Second)
+			a.ended(id, outcome{err: errCutOff}, true, now, time.Second)
 		case "tick":
 			d, err := time.ParseDuration(args[0])
 			if err != nil {
@@ -113,6 +127,9 @@ func scriptPlan(args []string) plan.Plan {
 		arg, probe := strings.CutSuffix(arg, "?")
 		id, content, _ := strings.Cut(arg, ":")
 		s := plan.Step{ID: id}
+		if lane, rest, ok := strings.Cut(id, "/"); ok {
+			s.Lane, s.ID = lane, rest
+		}
 		if probe {
 			s.Probe = &plan.Probe{Exec: []string{content}}
 		} else {
@@ -123,10 +140,13 @@ func scriptPlan(args []string) plan.Plan {
 	return p
 }
 
-func scriptWord(d decision) string {
+func scriptWord(d decision, withID bool) string {
 	s := string(d.verb)
+	if withID || d.verb == start {
+		s += " " + d.id
+	}
 	if d.verb == start {
-		s += " " + d.step.ID + " " + strconv.Itoa(d.attempt)
+		s += " " + strconv.Itoa(d.attempt)
 		if d.cleanup {
 			s += " cleanup"
 		}
@@ -134,21 +154,23 @@ func scriptWord(d decision) string {
 	return s
 }
 
-// FuzzApplier checks the rules of the applier with random plans, outcomes and crashes.
+// FuzzApplier checks the rules of the applier with random plans, lanes, outcomes and crashes.
 func FuzzApplier(f *testing.F) {
 	f.Add([]byte("\x00\x01\x02\x03\x04\x05\x06\x07"))
 	f.Add([]byte{0, 3, 10, 1, 3, 0, 200, 3, 2, 3, 4, 0, 7, 3, 5, 1, 1, 1})
+	f.Add([]byte{25, 21, 3, 0, 0, 21, 3, 1, 10, 25, 3, 4, 3, 9, 1, 200, 3, 0, 2, 0, 35, 63, 3, 0, 3, 255})
 	f.Fuzz(func(t *testing.T, script []byte) {
 		a := newApplier(nil, nil)
 		now := time.Unix(1_000_000, 0)
+		running := map[string]string{} // the hashes of the running steps
 		for i := 0; i+1 < len(script) && i < 400; i += 2 {
-			arg := script[i+1]
-			switch script[i] % 5 {
-			case 0: // set a plan with up to three steps, each with one of three contents
+			op, arg := script[i], script[i+1]
+			switch op % 5 {
+			case 0: // set a plan with up to three steps, each with one of three contents and in one of two lanes
 				var words []string
 				for j, id := range []string{"a", "b", "c"} {
 					if bits := arg >> (2 * j) & 3; bits != 0 {
-						words = append(words, fmt.Sprintf("%s:%d", id, bits))
+						words = append(words, fmt.Sprintf("%s/%s:%s", []string{"", "x"}[op/5>>j&1], id, []string{"1", "2", "3?"}[bits-1]))
 					}
 				}
 				a.setPlan(scriptPlan(words))
@@ -157,41 +179,71 @@ func FuzzApplier(f *testing.F) {
 			case 2:
 				p := a.plan
 				a = newApplier(&p, a.journal())
+				clear(running)
 			default:
-				before := len(a.journal())
-				d := a.next(now)
-				switch {
-				case d.verb == start:
-					last, ran := a.results[d.step.ID]
-					if ran && last.State == plan.StepDone && last.Hash == d.step.Hash() {
-						t.Fatal("a step that is done was started again")
+				decisions := a.next(now)
+				checkDecisions(t, a, decisions, running, now)
+				for j, d := range decisions {
+					switch fate := arg >> (2 * j) & 3; {
+					case d.verb == start:
+						a.began(d, now)
+						running[d.id] = d.step.Hash()
+					case d.verb == wait || fate < 2: // the step keeps waiting or running
+					case fate == 2:
+						a.ended(d.id, outcome{}, d.verb == stop, now, 0)
+						delete(running, d.id)
+					default:
+						a.ended(d.id, outcome{err: errCutOff}, d.verb == stop, now, time.Second)
+						delete(running, d.id)
 					}
-					if d.cleanup != (ran && last.State != plan.StepDone) {
-						t.Fatalf("got cleanup %v, want it only after an unsuccessful run", d.cleanup)
-					}
-					a.began(d, now)
-				case d.verb == stop:
-					a.ended(outcome{err: errCutOff}, true, now, 0)
-				case d.verb == keep && arg%2 == 0:
-					a.ended(outcome{}, false, now, 0)
-				case d.verb == keep:
-					a.ended(outcome{err: errCutOff}, false, now, time.Second)
-				case d.verb == wait:
-					if !d.until.After(now) {
-						t.Fatal("the time of the retry has passed, want the step to start")
-					}
-				case d.verb == idle:
-					rep := plan.Report{Results: a.report()}
-					if !rep.AllDone(a.plan) {
-						t.Fatal("the applier is idle before all steps are done")
-					}
-				}
-				if after := len(a.journal()); after > before+1 {
-					t.Fatalf("got %d new journal entries for one decision, want at most 1", after-before)
 				}
 			}
 		}
 	})
+}
+
+// checkDecisions checks that no step starts out of turn, and that no lane is held up without a reason.
+func checkDecisions(t *testing.T, a *applier, decisions []decision, running map[string]string, now time.Time) {
+	t.Helper()
+	rep := plan.Report{Results: a.report()}
+	verbs := map[string]verb{}
+	for _, d := range decisions {
+		verbs[d.id] = d.verb
+		if _, runs := running[d.id]; runs != (d.verb == keep || d.verb == stop) {
+			t.Fatalf("got %s for step %s, but the running steps are %v", d.verb, d.id, running)
+		}
+		if last, ran := a.results[d.id]; d.verb == start && d.cleanup != (ran && last.State != plan.StepDone) {
+			t.Fatalf("got cleanup %v, want it only after an unsuccessful run", d.cleanup)
+		}
+		if d.verb == wait && !d.until.After(now) {
+			t.Fatal("the time of the retry has passed, want the step to start")
+		}
+	}
+	if len(verbs) != len(decisions) {
+		t.Fatalf("got decisions %+v, want at most one for each step", decisions)
+	}
+	busy, behind, outdated := map[string]bool{}, map[string]bool{}, len(running)
+	for _, s := range a.plan.Steps {
+		if running[s.ID] != s.Hash() {
+			continue
+		}
+		busy[s.Lane] = true
+		outdated--
+		if s.Command != nil && verbs[s.ID] != keep {
+			t.Fatalf("got %q for the unchanged command %s, want it to continue", verbs[s.ID], s.ID)
+		}
+	}
+	for _, s := range a.plan.Steps {
+		turn := !rep.Done(s) && !busy[s.Lane] && !behind[s.Lane]
+		chosen := verbs[s.ID] == start || verbs[s.ID] == wait
+		if chosen && !turn {
+			t.Fatalf("got %s for step %s, which is done or must wait for its lane", verbs[s.ID], s.ID)
+		}
+		if turn && !chosen && outdated == 0 {
+			t.Fatalf("got no decision for step %s, which is the next one of a free lane", s.ID)
+		}
+		behind[s.Lane] = behind[s.Lane] || !rep.Done(s)
+	}
 }
 
 // While a step is retried, its report contains the last error.
@@ -202,14 +254,14 @@ func TestLastErrorStays(t *testing.T) {
 		{State: plan.StepRunning, Attempts: 1},
 		{State: plan.StepRunning, Attempts: 2, Error: "it broke"},
 	} {
-		a.began(a.next(now), now)
+		a.began(a.next(now)[0], now)
 		if got := a.report()[0]; got.State != want.State || got.Attempts != want.Attempts || got.Error != want.Error {
 			t.Errorf("got result %+v, want %+v", got, want)
 		}
-		a.ended(outcome{err: errors.New("it broke")}, false, now, 0)
+		a.ended("x", outcome{err: errors.New("it broke")}, false, now, 0)
 	}
-	a.began(a.next(now), now)
-	a.ended(outcome{}, false, now, 0)
+	a.began(a.next(now)[0], now)
+	a.ended("x", outcome{}, false, now, 0)
 	if got := a.report()[0]; got.State != plan.StepDone || got.Error != "" {
 		t.Errorf("after a success: got result %+v, want no error", got)
 	}

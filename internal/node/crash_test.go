@@ -172,7 +172,14 @@ func (r *reality) boot(t *testing.T, fuse int, p plan.Plan) plan.Report {
 // end every step must be done. A step must not run again after its end was saved, and must
 // be cleaned up before it runs again.
 func TestCrashes(t *testing.T) {
-	p := plan.Plan{NodeID: testNode, Steps: []plan.Step{command("a", "a"), command("b", "b"), command("c", "c")}}
+	for name, lane := range map[string]string{"one lane": "", "two lanes": "x"} {
+		t.Run(name, func(t *testing.T) {
+			crashEverywhere(t, plan.Plan{NodeID: testNode, Steps: []plan.Step{command("a", "a"), inLane(lane, command("b", "b")), command("c", "c")}})
+		})
+	}
+}
+
+func crashEverywhere(t *testing.T, p plan.Plan) {
 	const forever = 1 << 30
 	fresh := func() *reality {
 		return &reality{begun: map[string]int{}, ended: map[string]int{}, cleaned: map[string]int{}}
@@ -208,8 +215,8 @@ func TestCrashes(t *testing.T) {
 								s.ID, r.begun[s.ID], r.ended[s.ID], r.cleaned[s.ID], r.trace)
 						}
 					}
-					if total > len(p.Steps)+2 {
-						t.Errorf("got %d runs of %d steps with two crashes, want at most %d: %q", total, len(p.Steps), len(p.Steps)+2, r.trace)
+					if most := len(p.Steps) + 2*len(p.Lanes()); total > most {
+						t.Errorf("got %d runs of %d steps with two crashes, want at most %d: %q", total, len(p.Steps), most, r.trace)
 					}
 					// After its end is saved, a step does not run again.
 					r.trace = nil

@@ -10,8 +10,9 @@
 //   - identity.go registers the node and renews its certificate.
 //   - client.go sends requests to the controllers over mutual TLS. The node accepts no
 //     connections.
-//   - applier.go decides which step of the plan is next. It is a pure state machine.
-//   - engine.go runs the steps through executor.go.
+//   - applier.go decides which step of each lane is next. It is a pure state machine.
+//   - engine.go runs the steps through executor.go, each in a goroutine of its own.
+//   - observer.go runs the plan's observations.
 //   - loops.go fetches plans, and sends reports and heartbeats.
 //
 // A step with unchanged content runs only once, unless it fails or is interrupted. The agent

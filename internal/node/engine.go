@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,12 +19,13 @@ type journal interface {
 }
 
 // performer runs a step. It must return soon after ctx ends, and leave nothing of the step running.
+// It must be safe for concurrent use.
 type performer interface {
 	perform(ctx context.Context, s plan.Step, cleanup bool) outcome
 }
 
 // engine runs the steps that its applier chooses. It writes the journal before and after each step,
-// so a crash repeats at most the step that was running.
+// so a crash repeats at most the steps that were running.
 type engine struct {
 	nodeID    string
 	journal   journal
@@ -32,7 +34,10 @@ type engine struct {
 	// changed is called when there is something new to report. It must not block.
 	changed func()
 
-	offers chan offer
+	offers  chan offer
+	endings chan ending
+	// cuts interrupt the running steps, by id. Only the goroutine of run uses them.
+	cuts map[string]context.CancelFunc
 
 	mu      sync.Mutex // guards the fields below
 	applier *applier
@@ -44,8 +49,19 @@ type offer struct {
 	reply chan error
 }
 
+// ending is how the run of a step has ended.
+type ending struct {
+	id string
+	outcome
+	// cutOff is set if the step was interrupted.
+	cutOff bool
+}
+
 func newEngine(nodeID string, j journal, p performer, a *applier, log *slog.Logger, changed func()) *engine {
-	return &engine{nodeID: nodeID, journal: j, performer: p, applier: a, log: log, changed: changed, offers: make(chan offer)}
+	return &engine{
+		nodeID: nodeID, journal: j, performer: p, applier: a, log: log, changed: changed,
+		offers: make(chan offer), endings: make(chan ending), cuts: map[string]context.CancelFunc{},
+	}
 }
 
 // offer passes a plan from a controller to the engine. It returns when the plan is saved, or an
@@ -85,59 +101,61 @@ func (e *engine) fill(r *plan.Report) {
 	r.NodeID, r.PlanHash, r.Refused, r.Results = e.nodeID, e.applier.hash, e.refused, e.applier.report()
 }
 
-// run applies plans until ctx ends. Then it interrupts the running step, waits for it and returns.
+// run applies plans until ctx ends. That interrupts the running steps; run waits for them and returns.
 func (e *engine) run(ctx context.Context) {
-	var cut context.CancelFunc // interrupts the running step; nil if there is none
-	done := make(chan outcome, 1)
-	cutOff := false
-	for {
-		e.mu.Lock()
-		d := e.applier.next(time.Now())
-		e.mu.Unlock()
-
-		var retry <-chan time.Time
-		switch d.verb {
-		case start:
-			if ctx.Err() != nil {
-				return
-			}
-			if !e.begin(d) {
-				continue // the step has failed because its start could not be saved
-			}
-			cut, cutOff = e.launch(ctx, d, done), false
-			continue
-		case stop:
-			cutOff = true
-			cut()
-		case wait:
-			retry = time.After(time.Until(d.until))
-		}
-
-		quit := ctx.Done()
-		if ctx.Err() != nil {
-			if cut == nil {
-				return
-			}
-			cutOff, quit = true, nil // the step's context has ended too; wait for its outcome
-		}
+	for ctx.Err() == nil {
+		retry := e.advance(ctx)
 		select {
 		case o := <-e.offers:
 			o.reply <- e.take(o.plan)
-		case o := <-done:
-			cut()
-			cut = nil
-			e.end(o, cutOff)
+		case ended := <-e.endings:
+			e.end(ended)
 		case <-retry:
-		case <-quit:
+		case <-ctx.Done():
 		}
+	}
+	for len(e.cuts) > 0 {
+		e.end(<-e.endings)
 	}
 }
 
-// launch runs a step in the background, and returns a function that interrupts it.
-func (e *engine) launch(ctx context.Context, d decision, done chan<- outcome) context.CancelFunc {
-	ctx, cut := context.WithCancel(ctx)
-	go func() { done <- e.performer.perform(ctx, d.step, d.cleanup) }()
-	return cut
+// advance carries out the applier's decisions. The returned channel fires when the next retry is due,
+// and is nil if there is none.
+func (e *engine) advance(ctx context.Context) <-chan time.Time {
+	e.mu.Lock()
+	decisions := e.applier.next(time.Now())
+	e.mu.Unlock()
+	var retries []time.Time
+	for _, d := range decisions {
+		switch d.verb {
+		case start:
+			if !e.launch(ctx, d) {
+				retries = append(retries, time.Now()) // the applier knows the delay
+			}
+		case stop:
+			e.cuts[d.id]()
+		case wait:
+			retries = append(retries, d.until)
+		case keep:
+		}
+	}
+	if len(retries) == 0 {
+		return nil
+	}
+	return time.After(time.Until(slices.MinFunc(retries, time.Time.Compare)))
+}
+
+// launch runs a step in the background. It returns false if the step has failed without running.
+func (e *engine) launch(ctx context.Context, d decision) bool {
+	ctx, e.cuts[d.id] = context.WithCancel(ctx)
+	if !e.begin(d) {
+		return false
+	}
+	go func() {
+		o := e.performer.perform(ctx, d.step, d.cleanup)
+		e.endings <- ending{id: d.id, outcome: o, cutOff: ctx.Err() != nil}
+	}()
+	return true
 }
 
 // take checks and saves a plan, and switches to it.
@@ -166,22 +184,24 @@ func (e *engine) begin(d decision) bool {
 	entries := e.applier.journal()
 	e.mu.Unlock()
 	if err := e.journal.saveResults(entries); err != nil {
-		e.end(outcome{err: fmt.Errorf("cannot save the start of the step: %w", err)}, false)
+		e.end(ending{id: d.id, outcome: outcome{err: fmt.Errorf("cannot save the start of the step: %w", err)}})
 		return false
 	}
-	e.log.Info("step started", "step", d.step.ID, "title", d.step.Title, "attempt", d.attempt, "cleanup", d.cleanup)
+	e.log.Info("step started", "step", d.id, "lane", d.step.Lane, "title", d.step.Title, "attempt", d.attempt, "cleanup", d.cleanup)
 	e.changed()
 	return true
 }
 
-// end records the outcome of the running step.
-func (e *engine) end(o outcome, cutOff bool) {
+// end records the outcome of a running step.
+func (e *engine) end(ended ending) {
+	id, o, cutOff := ended.id, ended.outcome, ended.cutOff
+	e.cuts[id]()
+	delete(e.cuts, id)
 	now := time.Now()
 	e.mu.Lock()
-	id := e.applier.running.id
 	r := e.applier.results[id]
 	retryIn := jitter(doubled(retryBase, retryMax, r.Attempts))
-	e.applier.ended(o, cutOff, now, retryIn)
+	e.applier.ended(id, o, cutOff, now, retryIn)
 	entries := e.applier.journal()
 	e.mu.Unlock()
 

@@ -16,7 +16,7 @@ import (
 // FuzzState starts an agent with arbitrary state files. It must continue with what is
 // valid, report the rest, and never panic.
 func FuzzState(f *testing.F) {
-	p := scriptPlan([]string{"a:1", "b:2", "c:3?"})
+	p := scriptPlan([]string{"a:1", "x/b:2", "c:3?"})
 	raw, err := json.Marshal(p)
 	if err != nil {
 		f.Fatal(err)
@@ -58,9 +58,10 @@ func FuzzState(f *testing.F) {
 		a := newApplier(saved, journal)
 		now := time.Unix(1_000_000, 0)
 		for range 3 {
-			d := a.next(now)
-			if d.verb == start && (saved == nil || d.step.ID == "") {
-				t.Fatalf("started step %+v, which is not in plan %+v", d.step, saved)
+			for _, d := range a.next(now) {
+				if d.verb == start && (saved == nil || d.step.ID == "") {
+					t.Fatalf("started step %+v, which is not in plan %+v", d.step, saved)
+				}
 			}
 			now = now.Add(time.Hour)
 		}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -73,7 +74,8 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 		result := plan.Observed{ID: r.ID, Output: out.Stdout}
 		o.mu.Lock()
 		if err != nil {
-			result.Output, result.Error = r.seen.Output, err.Error()
+			// Messages contain times and ports, and each new one would be a write to the controller's store.
+			result.Output, result.Error = r.seen.Output, cmp.Or(r.seen.Error, failed(err, out).message())
 		}
 		changed := !r.done || result != r.seen
 		r.seen, r.done = result, true

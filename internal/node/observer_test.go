@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,12 +19,13 @@ func TestObservations(t *testing.T) {
 		var fails atomic.Bool
 		w.programs.set("look", func(context.Context, Cmd) (Output, error) {
 			if fails.Load() {
-				return Output{}, errExit
+				return Output{Tail: "connecting\nrefused at " + time.Now().Format(time.TimeOnly) + "\n"}, errExit
 			}
 			return Output{Stdout: fmt.Sprintf("%d nodes", sees.Load())}, nil
 		})
 		w.programs.set("hang", block)
 		p := w.plan(command("hangs", "hang"))
+		p.Steps[0].Command.TimeoutSeconds = 3600
 		p.Observe = []plan.Observation{{ID: "nodes", Argv: []string{"look", "around"}, IntervalSeconds: 10}}
 		w.ctl.give(p)
 		w.start()
@@ -38,9 +40,16 @@ func TestObservations(t *testing.T) {
 		w.ctl.await(saw("2 nodes", true))
 		fails.Store(true)
 		rep := w.ctl.await(saw("2 nodes", false))
-		if o := rep.Observed[0]; o.Error != "look: exit status 1" {
-			t.Errorf("got result %+v, want the command's error", o)
+		if o := rep.Observed[0]; !strings.HasPrefix(o.Error, "look: exit status 1: refused at ") {
+			t.Errorf("got result %+v, want the command's error with its cause", o)
 		}
+		w.ctl.do(func() { w.ctl.reports = nil })
+		<-time.After(time.Minute)
+		w.ctl.do(func() {
+			if n := len(w.ctl.reports); n != 0 {
+				t.Errorf("got %d more reports while the observation kept failing, want none", n)
+			}
+		})
 		fails.Store(false)
 		w.ctl.await(saw("2 nodes", true))
 

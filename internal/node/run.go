@@ -27,7 +27,7 @@ type Options struct {
 }
 
 // Run runs the agent until ctx ends, which should happen on SIGTERM. It then stops the running
-// step with all its processes; the step runs again at the next start. Run returns an error only if
+// steps with all their processes; they run again at the next start. Run returns an error only if
 // it cannot read or write its state or the network configuration, or if another agent is running.
 // It retries everything else.
 func Run(ctx context.Context, o Options) (err error) {

@@ -1,11 +1,12 @@
 // Package plan defines what the controller tells a node to do (Plan), and what the node
 // reports back (Report).
 //
-// A Plan is a list of steps that the node's agent runs in order. Each step has an id and a hash of
-// its content. The agent does not repeat a step that has succeeded with the same hash. So the
-// controller can send a plan again after a crash, append steps, or change a step in the middle:
-// then the agent runs only the changed steps again. If a step fails, the agent stops there and
-// retries later. Its Report says which step failed, and why, with the end of the logs.
+// A Plan is a list of steps. The node's agent runs the steps of one lane in order, and different
+// lanes side by side. Each step has an id and a hash of its content. The agent does not repeat a step
+// that has succeeded with the same hash. So the controller can send a plan again after a crash,
+// append steps, or change a step in the middle: then the agent runs only the changed steps again. If
+// a step fails, its lane stops there and retries later. The Report says which step failed, and why,
+// with the end of the logs.
 //
 // The package is pure: it does no I/O, reads no clock and starts no goroutine. A plan may contain
 // private keys. It is stored encrypted, sent only to its own node, and must never be logged.
@@ -20,6 +21,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -146,6 +148,7 @@ const (
 	MaxOutput  = 16 << 10 // bytes of a command's output in a report
 	MaxLogTail = 16 << 10 // bytes of a log in a report
 	MaxSteps   = 200      // steps in a plan
+	MaxLanes   = 8        // lanes in a plan, including the one without a name
 	// MaxObserved is the number of bytes of an observation's output in a report.
 	MaxObserved = 256 << 10
 	// MaxObservations is the number of observations in a plan.
@@ -191,6 +194,17 @@ func (p Plan) Hash() string {
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
+// Lanes returns the names of the plan's lanes, in the order of their first steps.
+func (p Plan) Lanes() []string {
+	var lanes []string
+	for _, s := range p.Steps {
+		if !slices.Contains(lanes, s.Lane) {
+			lanes = append(lanes, s.Lane)
+		}
+	}
+	return lanes
+}
+
 // Parse decodes and validates a plan. It refuses unknown fields: a node that ignored them
 // would not do what was asked, and would calculate other hashes than the controller.
 func Parse(data []byte) (Plan, error) {
@@ -216,6 +230,9 @@ func Parse(data []byte) (Plan, error) {
 func (p Plan) Validate() error {
 	if len(p.Steps) > MaxSteps {
 		return fmt.Errorf("plan has %d steps, at most %d are allowed", len(p.Steps), MaxSteps)
+	}
+	if lanes := len(p.Lanes()); lanes > MaxLanes {
+		return fmt.Errorf("plan has %d lanes, at most %d are allowed", lanes, MaxLanes)
 	}
 	seen := make(map[string]bool, len(p.Steps))
 	for _, s := range p.Steps {

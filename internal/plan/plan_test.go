@@ -18,10 +18,35 @@ func sample() Plan {
 			Cleanup: []string{"h"}, TimeoutSeconds: 5, Report: true}, LogUnits: []string{"i"}, LogFiles: []string{"/j*"}},
 		{ID: "service", Service: &Service{Unit: "u", State: "restarted", Enable: true}},
 		{ID: "http", Probe: &Probe{HTTP: &HTTPProbe{URL: "https://x", CAFile: "/ca"}, IntervalMillis: 100, TimeoutSeconds: 9}},
-		{ID: "tcp", Probe: &Probe{TCP: "1.2.3.4:5"}},
+		{ID: "tcp", Lane: "checks", Probe: &Probe{TCP: "1.2.3.4:5"}},
 		{ID: "dns", Probe: &Probe{DNS: &DNSProbe{Server: "1.2.3.4", Name: "a.b"}}},
 		{ID: "exec", Probe: &Probe{Exec: []string{"true"}}},
 	}}
+}
+
+// inLanes returns a plan with two steps in each of n lanes, one of which has no name.
+func inLanes(n int) Plan {
+	var p Plan
+	for i := range 2 * n {
+		s := step(fmt.Sprint(i))
+		s.Lane = strings.Repeat("x", i%n)
+		p.Steps = append(p.Steps, s)
+	}
+	return p
+}
+
+func TestLanes(t *testing.T) {
+	if got, want := inLanes(3).Lanes(), []string{"", "x", "xx"}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got lanes %q, want %q", got, want)
+	}
+	if err := inLanes(MaxLanes).Validate(); err != nil {
+		t.Errorf("a plan with %d lanes: got %v, want no error", MaxLanes, err)
+	}
+	moved := step("a")
+	moved.Lane = "other"
+	if got, want := moved.Hash(), step("a").Hash(); got != want {
+		t.Errorf("a step in another lane: got hash %s, want %s", got, want)
+	}
 }
 
 func TestParseReadsMarshalledPlan(t *testing.T) {
@@ -50,6 +75,7 @@ func TestParseAndValidateRefuseInvalidPlans(t *testing.T) {
 		return Plan{Steps: []Step{s}}
 	}
 	for want, p := range map[string]Plan{
+		"9 lanes, at most 8":                  inLanes(MaxLanes + 1),
 		"at most 200":                         many,
 		`step id "" is empty`:                 {Steps: []Step{step("")}},
 		`step id "x" is empty or a duplicate`: {Steps: []Step{step("x"), step("x")}},
@@ -103,6 +129,7 @@ func TestHashDependsOnContent(t *testing.T) {
 	for name, change := range map[string]func(*Plan){
 		"node":    func(p *Plan) { p.NodeID = "n2" },
 		"order":   func(p *Plan) { p.Steps[0], p.Steps[1] = p.Steps[1], p.Steps[0] },
+		"lane":    func(p *Plan) { p.Steps[0].Lane = "x" },
 		"fewer":   func(p *Plan) { p.Steps = p.Steps[1:] },
 		"id":      func(p *Plan) { p.Steps[0].ID = "x" },
 		"content": func(p *Plan) { p.Steps[0].Files[0].Content = []byte{0, 1, 254} },

@@ -68,7 +68,8 @@ type Observed struct {
 	ID string `json:"id"`
 	// Output is what the command printed when it last succeeded, up to MaxObserved bytes.
 	Output string `json:"output"`
-	// Error is why the last run failed, or empty if it succeeded.
+	// Error is empty if the last run succeeded. While runs fail, it is why the first of them failed,
+	// so that times and ports in the command's messages cause no new reports.
 	Error string `json:"error,omitempty"`
 }
 

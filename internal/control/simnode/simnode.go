@@ -47,8 +47,9 @@ type Nodes struct {
 	Dial func(ctx context.Context) (Controller, error)
 	// Boot, if set, runs before a node registers. The node is silent while Boot blocks.
 	Boot func(ctx context.Context, node bootstrap.Bootstrap)
-	// Do, if set, executes a step, after the earlier steps have been reported. An error fails the step;
-	// use a *Failure to attach a log.
+	// Do, if set, executes a step, after the earlier steps of its lane have been reported. An error fails
+	// the step; use a *Failure to attach a log. Lanes call Do concurrently. ctx ends when the node stops, or
+	// when a new plan changes or removes the step.
 	Do func(ctx context.Context, node bootstrap.Bootstrap, step plan.Step) error
 	// Observe, if set, returns the observations to include in each report.
 	Observe func() []plan.Observed
@@ -90,8 +91,9 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	if !n.report(ctx, boot, d, "") { // announce the node
 		return
 	}
-	hash := ""
-	for {
+	a, ctx := newAgent(ctx, n, boot, d)
+	defer a.stop()
+	for hash := ""; ; {
 		var next *plan.Plan
 		if !n.retry(ctx, func(c Controller) (err error) {
 			next, err = c.Plan(ctx, boot.NodeID, hash, pollWait)
@@ -103,9 +105,7 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 			continue
 		}
 		hash = next.Hash()
-		if !n.apply(ctx, boot, d, *next, hash) {
-			return
-		}
+		a.follow(ctx, *next, hash)
 	}
 }
 
@@ -163,46 +163,6 @@ func (n *Nodes) register(ctx context.Context, boot bootstrap.Bootstrap, d *disk)
 	return d.registered
 }
 
-// apply runs a plan's steps in order and reports the results; without Do it sends a single report. It
-// returns false if the node should stop.
-func (n *Nodes) apply(ctx context.Context, boot bootstrap.Bootstrap, d *disk, p plan.Plan, hash string) bool {
-	d.results = slices.DeleteFunc(d.results, func(r plan.StepResult) bool {
-		return !slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.ID == r.ID && s.Hash() == r.Hash })
-	})
-	if p.Retry != d.retry {
-		d.retry = p.Retry
-		for i := range d.results {
-			if d.results[i].State == plan.StepFailed {
-				d.results[i].Attempts = 0
-			}
-		}
-	}
-	for _, s := range p.Steps {
-		result := d.result(s)
-		for result.State != plan.StepDone && result.Attempts < Attempts {
-			result.Attempts++
-			result.State, result.Error, result.LogTail = plan.StepDone, "", ""
-			if n.Do == nil {
-				break
-			}
-			if err := n.Do(ctx, boot, s); err != nil {
-				result.State, result.Error = plan.StepFailed, err.Error()
-				if f, ok := errors.AsType[*Failure](err); ok {
-					result.LogTail = f.Log
-				}
-			}
-			if ctx.Err() != nil || !n.report(ctx, boot, d, hash) {
-				return false
-			}
-		}
-		if result.State != plan.StepDone {
-			return n.report(ctx, boot, d, hash)
-		}
-	}
-	d.addOns = observeAddOns(p)
-	return n.report(ctx, boot, d, hash)
-}
-
 func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, hash string) bool {
 	d.reports++
 	r := plan.Report{NodeID: boot.NodeID, Agent: boot.NodeID, Serial: d.reports, PlanHash: hash, Results: slices.Clone(d.results),
@@ -212,17 +172,6 @@ func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, h
 	}
 	r.Observed = slices.Concat(r.Observed, d.addOns)
 	return n.retry(ctx, func(c Controller) error { return c.Report(ctx, boot.NodeID, r) })
-}
-
-// result returns the step's result, creating it if needed. The pointer is valid until the next call.
-func (d *disk) result(s plan.Step) *plan.StepResult {
-	hash := s.Hash()
-	i := slices.IndexFunc(d.results, func(r plan.StepResult) bool { return r.ID == s.ID })
-	if i < 0 {
-		i = len(d.results)
-		d.results = append(d.results, plan.StepResult{ID: s.ID, Hash: hash})
-	}
-	return &d.results[i]
 }
 
 // retry repeats a call until it succeeds. It returns false if ctx ends or the controller rejects the
