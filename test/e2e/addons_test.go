@@ -32,6 +32,9 @@ func TestAddOns(t *testing.T) {
 	t.Run("metrics", func(t *testing.T) { testMetrics(t, b) })
 	t.Run("storage", func(t *testing.T) { testStorage(t, b) })
 	t.Run("the tour's example", func(t *testing.T) { testWebExample(t, b) })
+	t.Run("slow upload", func(t *testing.T) { testSlowUpload(t, b) })
+	t.Run("add-on conflict", func(t *testing.T) { testAddOnConflict(t, b) })
+	t.Run("add-on put back", func(t *testing.T) { testAddOnPutBack(t, b) })
 	t.Run("monitoring", func(t *testing.T) { testMonitoring(t, b) })
 
 	// These come last, because they take parts of the cluster away.

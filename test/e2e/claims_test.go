@@ -121,6 +121,8 @@ func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })
 	t.Run("in use", func(t *testing.T) { testClusterInUse(t, b) })
 	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
+	t.Run("add-on conflict", func(t *testing.T) { testAddOnConflict(t, b) })
+	t.Run("add-on put back", func(t *testing.T) { testAddOnPutBack(t, b) })
 	t.Run("an address fails over", func(t *testing.T) { testFailover(t, b) }) // it destroys a worker
 	t.Run("a user who has left the group is locked out", awaitLockout)
 	b.run(t, 5*time.Minute, "cluster", "delete", "demo", "--delete-volumes")

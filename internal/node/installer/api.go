@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"path"
@@ -76,9 +77,11 @@ type refusal struct {
 
 func (r *refusal) Error() string { return cmp.Or(r.message, http.StatusText(r.code)) }
 
-func isNotFound(err error) bool {
+func isNotFound(err error) bool { return hasCode(err, http.StatusNotFound) }
+
+func hasCode(err error, code int) bool {
 	r, ok := errors.AsType[*refusal](err)
-	return ok && r.code == http.StatusNotFound
+	return ok && r.code == code
 }
 
 // isTemporary includes "not found", because a new type is served a moment after its definition.
@@ -87,11 +90,19 @@ func isTemporary(err error) bool {
 	return ok && (r.code == http.StatusNotFound || r.code == http.StatusTooManyRequests || r.code > http.StatusInternalServerError)
 }
 
+const acceptJSON = "application/json"
+
 func (a *API) do(ctx context.Context, method, path string, body []byte, answer any) error {
+	return a.send(ctx, method, path, acceptJSON, body, answer)
+}
+
+func (a *API) send(ctx context.Context, method, path, accept string, body []byte, answer any) error {
 	req, err := http.NewRequestWithContext(ctx, method, a.url+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
+	req.Header.Set("Accept", accept)
+	req.Header.Set("Content-Type", "application/json")
 	if method == http.MethodPatch {
 		req.Header.Set("Content-Type", "application/apply-patch+yaml")
 	}
@@ -100,6 +111,7 @@ func (a *API) do(ctx context.Context, method, path string, body []byte, answer a
 		return err
 	}
 	defer resp.Body.Close()
+	defer io.Copy(io.Discard, resp.Body) //nolint:errcheck // only so that the connection is reused
 	if resp.StatusCode < http.StatusMultipleChoices {
 		return json.NewDecoder(resp.Body).Decode(answer)
 	}
@@ -112,21 +124,34 @@ func (a *API) do(ctx context.Context, method, path string, body []byte, answer a
 
 // call sends a request for one object.
 func (a *API) call(ctx context.Context, method string, r ref, query string, body []byte, answer any) error {
-	prefix := "/apis/" + r.APIVersion
-	if r.APIVersion == "v1" {
-		prefix = "/api/v1"
-	}
-	res, err := a.resource(ctx, prefix, r.Kind)
+	target, err := a.objectPath(ctx, r)
 	if err != nil {
 		return err
 	}
+	return a.do(ctx, method, target+query, body, answer)
+}
+
+// prefix returns the path of the object's API.
+func (r ref) prefix() string {
+	if r.APIVersion == "v1" {
+		return "/api/v1"
+	}
+	return "/apis/" + r.APIVersion
+}
+
+func (a *API) objectPath(ctx context.Context, r ref) (string, error) {
+	prefix := r.prefix()
+	res, err := a.resource(ctx, prefix, r.Kind)
+	if err != nil {
+		return "", err
+	}
 	if res.Namespaced != (r.Namespace != "") {
-		return errScope
+		return "", errScope
 	}
 	if res.Namespaced {
 		prefix += "/namespaces/" + url.PathEscape(r.Namespace)
 	}
-	return a.do(ctx, method, path.Join(prefix, res.Name, url.PathEscape(r.Name))+query, body, answer)
+	return path.Join(prefix, res.Name, url.PathEscape(r.Name)), nil
 }
 
 func (a *API) resource(ctx context.Context, prefix, kind string) (resource, error) {
@@ -138,10 +163,12 @@ func (a *API) resource(ctx context.Context, prefix, kind string) (resource, erro
 		return resource{}, err
 	}
 	for _, res := range list.Resources {
-		if res.Kind == kind && !strings.Contains(res.Name, "/") { // not a subresource
-			a.resources[prefix+"/"+kind] = res
-			return res, nil
+		if !strings.Contains(res.Name, "/") { // not a subresource
+			a.resources[prefix+"/"+res.Kind] = res
 		}
+	}
+	if res, ok := a.resources[prefix+"/"+kind]; ok {
+		return res, nil
 	}
 	return resource{}, &refusal{http.StatusNotFound, "the cluster has no such type in " + prefix}
 }
@@ -150,13 +177,23 @@ func (a *API) get(ctx context.Context, r ref, answer any) error {
 	return a.call(ctx, http.MethodGet, r, "", nil, answer)
 }
 
-func (a *API) apply(ctx context.Context, r ref, content []byte) error {
-	return a.call(ctx, http.MethodPatch, r, "?fieldManager=pleiad-addons&force=true", content, &struct{}{})
+// apply returns the object as the cluster has stored it.
+func (a *API) apply(ctx context.Context, r ref, content []byte) (*live, error) {
+	target, err := a.objectPath(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	var l live
+	if err := a.send(ctx, http.MethodPatch, target+"?force=true&fieldManager="+fieldManager, accept(r, acceptMetadata), content, &l); err != nil {
+		return nil, err
+	}
+	return &l, nil
 }
 
-// delete succeeds if the object does not exist.
-func (a *API) delete(ctx context.Context, r ref) error {
-	if err := a.call(ctx, http.MethodDelete, r, "?propagationPolicy=Background", nil, &struct{}{}); !isNotFound(err) && !errors.Is(err, errScope) {
+// delete deletes the object with this UID. It succeeds if there is none, even if another has its name.
+func (a *API) delete(ctx context.Context, r ref, uid string) error {
+	options := fmt.Appendf(nil, `{"propagationPolicy": "Background", "preconditions": {"uid": %q}}`, uid)
+	if err := a.call(ctx, http.MethodDelete, r, "", options, &struct{}{}); !isNotFound(err) && !hasCode(err, http.StatusConflict) {
 		return err
 	}
 	return nil

@@ -26,14 +26,19 @@ func checksOf(objects []object) (checks []check) {
 	return checks
 }
 
-// Status returns the result of the last request for each add-on, with its current health.
+// Status returns the result of the last request for each add-on, with its current health and
+// drift. It changes nothing.
 func (in *Installer) Status(ctx context.Context) (map[string]addon.Status, error) {
 	results, err := in.results()
 	if err != nil {
 		return nil, err
 	}
 	all := map[string]addon.Status{}
+	cluster := newSurvey(in.API)
 	for name, res := range results {
+		if res.Drift, err = cluster.drift(ctx, res); err != nil {
+			return nil, err
+		}
 		for _, c := range res.Checks {
 			var s state
 			problem := "does not exist"
@@ -53,9 +58,12 @@ func (in *Installer) Status(ctx context.Context) (map[string]addon.Status, error
 
 // state has the fields of an object that show its health.
 type state struct {
-	Metadata struct{ Generation int }
-	Spec     struct{ Replicas int }
-	Status   struct {
+	Metadata struct {
+		Generation        int
+		DeletionTimestamp string
+	}
+	Spec   struct{ Replicas int }
+	Status struct {
 		ObservedGeneration                                              int
 		Replicas, UpdatedReplicas, AvailableReplicas                    int
 		DesiredNumberScheduled, UpdatedNumberScheduled, NumberAvailable int
@@ -65,6 +73,9 @@ type state struct {
 
 // problem returns what is wrong with the object, or "".
 func (c check) problem(s state) string {
+	if s.Metadata.DeletionTimestamp != "" {
+		return "is being deleted"
+	}
 	if c.Condition != "" {
 		return s.conditionProblem(c.Condition)
 	}

@@ -1,6 +1,10 @@
 // Package installer applies the manifests of add-ons to a Kubernetes cluster, deletes the objects
 // that they no longer have, and checks their health. It runs on the cluster's leader, and can be
 // interrupted and repeated at any point.
+//
+// The installer marks what it creates, and changes or deletes nothing else. It refuses an add-on
+// whose objects' names are taken, before it writes anything. Status reports what has happened to
+// the marked objects since, and the next Apply puts them back.
 package installer
 
 import (
@@ -32,7 +36,10 @@ type Installer struct {
 // result is what Apply remembers about a request.
 type result struct {
 	addon.Status
-	Checks []check
+	Checks  []check
+	Watches []watch
+	// Run counts how often the add-on has been applied on this node.
+	Run int
 }
 
 // Apply carries out all requests, even if some of them fail.
@@ -56,98 +63,95 @@ func (in *Installer) Apply(ctx context.Context) error {
 	}
 	var errs []error
 	for _, r := range requests {
-		res := result{Status: addon.Status{Revision: r.Revision}}
+		var res result
+		last, w := results[r.Name], owner{r.Name, installed[r.Name]}
 		switch {
 		case r.Remove:
-			err = in.remove(ctx, r.Name, installed[r.Name])
+			err = in.remove(ctx, w, last)
 		case r.Facts != nil:
-			res.Checks, err = in.install(ctx, r, installed[r.Name])
+			res, err = in.install(ctx, w, r)
 		default:
 			continue
 		}
 		if err != nil {
-			res.Error = fmt.Sprintf("%.400s", err) // all results must fit into one report
+			res.Error = clip(err.Error())
 			errs = append(errs, fmt.Errorf("%s: %w", r.Name, err))
 		}
+		res.Revision, res.Run = r.Revision, last.Run+1
 		results[r.Name] = res
 		errs = append(errs, writeJSON(in.ResultFile, results))
 	}
 	return errors.Join(errs...)
 }
 
-func (in *Installer) install(ctx context.Context, r addon.Request, before inventory) ([]check, error) {
+// install applies an add-on. A conflict is a result and not an error, because retries cannot
+// resolve it: Status reports when it has gone.
+func (in *Installer) install(ctx context.Context, w owner, r addon.Request) (result, error) {
 	objects, err := render(in.AddOns, r.Name, *r.Facts)
 	if err != nil {
-		return nil, err
+		return result{}, err
 	}
-	var during, after inventory
-	var changed []object
-	obsolete := slices.Clone(before.Objects)
-	for _, o := range objects {
-		obsolete = slices.DeleteFunc(obsolete, o.same)
-		if !o.kept() {
-			after.Objects = append(after.Objects, o.ref)
+	d, err := w.divide(ctx, newSurvey(in.API), append([]object{{ref: inventoryRef(r.Name)}}, objects...))
+	if err != nil {
+		return result{}, err
+	}
+	if d.conflicts != nil {
+		return d.refusal(), nil
+	}
+	record, own := d.claimed[0], d.claimed[1:]
+	digest := func(c claimed) string {
+		return fmt.Sprintf("%.16x-%d-%s", sha256.Sum256(c.content), r.Refresh, c.existing.fingerprint(c.ref))
+	}
+	var after inventory
+	var changed []*claimed
+	obsolete := slices.Clone(w.inventory.Objects)
+	for i, c := range own {
+		obsolete = slices.DeleteFunc(obsolete, c.same)
+		if !c.kept() {
+			after.Objects = append(after.Objects, c.ref)
 		}
-		digest := fmt.Sprintf("%.16x-%d", sha256.Sum256(o.content), r.Refresh)
-		after.Applied = append(after.Applied, digest)
-		if slices.Contains(before.Applied, digest) {
-			during.Applied = append(during.Applied, digest)
+		if c.existing != nil && slices.Contains(w.inventory.Applied, digest(c)) {
+			after.Applied = append(after.Applied, digest(c))
 		} else {
-			changed = append(changed, o)
+			changed = append(changed, &own[i])
 		}
 	}
-	if len(changed) == 0 && len(obsolete) == 0 {
-		return checksOf(objects), nil
-	}
-	during.Objects = slices.Concat(obsolete, after.Objects)
-	if err := in.API.saveInventory(ctx, r.Name, during); err != nil {
-		return nil, err
-	}
-	for _, o := range changed {
-		if err := in.applyObject(ctx, o); err != nil {
-			return nil, fmt.Errorf("%s: %w", o.ref, err)
+	if changed != nil {
+		during := inventory{Objects: slices.Concat(obsolete, after.Objects), Applied: after.Applied}
+		if record.existing, err = in.API.saveInventory(ctx, r.Name, during, record.existing); err != nil {
+			return result{}, err
 		}
 	}
-	if err := in.deleteAll(ctx, obsolete); err != nil {
-		return nil, err
+	for _, c := range changed {
+		if c.existing, err = in.applyObject(ctx, r.Name, *c); err != nil {
+			return result{}, fmt.Errorf("%s: %w", c.ref, err)
+		}
+		after.Applied = append(after.Applied, digest(*c))
 	}
-	return checksOf(objects), in.API.saveInventory(ctx, r.Name, after)
+	if err := in.API.deleteOwn(ctx, w, obsolete); err != nil {
+		return result{}, err
+	}
+	slices.Sort(after.Applied) // so that a run without changes writes nothing
+	if record.existing, err = in.API.saveInventory(ctx, r.Name, after, record.existing); err != nil {
+		return result{}, err
+	}
+	res := result{Checks: checksOf(objects), Watches: d.shared}
+	for _, c := range append(own, record) {
+		res.Watches = append(res.Watches, watchOwn(c.object, c.existing))
+	}
+	return res, nil
 }
 
-func (in *Installer) remove(ctx context.Context, name string, inv inventory) error {
-	inv.Applied = nil // the add-on may be enabled again before all its objects are gone
-	if err := in.API.saveInventory(ctx, name, inv); err != nil {
-		return err
-	}
-	return in.deleteAll(ctx, append([]ref{inventoryRef(name)}, inv.Objects...))
-}
-
-func (in *Installer) applyObject(ctx context.Context, o object) error {
-	deadline := time.Now().Add(in.Patience)
-	for {
-		content, err := in.API.adaptClaim(ctx, o)
-		if err == nil {
-			err = in.API.apply(ctx, o.ref, content)
-		}
-		if !isTemporary(err) || time.Now().After(deadline) {
-			return err
-		}
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
-			return err
+// remove deletes an add-on's objects, and then its inventory. The last result names the objects
+// even if someone has just deleted the inventory.
+func (in *Installer) remove(ctx context.Context, w owner, last result) error {
+	refs := append([]ref{inventoryRef(w.name)}, w.inventory.Objects...)
+	for _, watched := range last.Watches {
+		if watched.Fingerprint != "" && !slices.Contains(refs, watched.Object) {
+			refs = append(refs, watched.Object)
 		}
 	}
-}
-
-// deleteAll deletes objects, the last one first.
-func (in *Installer) deleteAll(ctx context.Context, refs []ref) error {
-	for _, r := range slices.Backward(refs) {
-		if err := in.API.delete(ctx, r); err != nil {
-			return fmt.Errorf("delete %s: %w", r, err)
-		}
-	}
-	return nil
+	return in.API.deleteOwn(ctx, w, refs)
 }
 
 func (in *Installer) results() (map[string]result, error) {

@@ -38,14 +38,16 @@ func (c *cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			all = append(all, resource{strings.ToLower(kind) + "s", kind, true})
 		}
 		_ = json.NewEncoder(w).Encode(map[string]any{"resources": all})
-	case name == "configmaps":
-		items := slices.DeleteFunc(slices.Collect(maps.Values(c.objects)), func(o string) bool { return !strings.Contains(o, inventoryLabel) })
+	case r.URL.Query().Has("labelSelector"): // the installer asks for the objects that a list omits
+		items := slices.DeleteFunc(slices.Collect(maps.Values(c.objects)), func(o string) bool {
+			return name != "configmaps" || !strings.Contains(o, inventoryLabel)
+		})
 		fmt.Fprintf(w, `{"items": [%s]}`, strings.Join(items, ","))
 	case strings.Contains(string(body), "invalid"):
 		http.Error(w, fmt.Sprintf(`{"message": %q}`, body), http.StatusUnprocessableEntity)
 	case r.Method == http.MethodPatch:
 		c.objects[name] = string(body)
-		fmt.Fprint(w, "{}")
+		fmt.Fprint(w, c.objects[name])
 	case c.objects[name] == "":
 		http.NotFound(w, r)
 	case r.Method == http.MethodDelete:
@@ -102,19 +104,17 @@ func TestLifecycle(t *testing.T) {
 	}
 
 	status := apply("config-1 data first key pleiad-add-on-app pleiad-add-on-bad web", addon.Request{Name: "bad", Facts: &addon.Facts{}}, app(1, 0))
-	if got, want := fmt.Sprint(status), "map[app:{r  [Deployment a/web has 0 of 2 pods available]} bad:{ Secret a/second: Unprocessable Entity []}]"; got != want {
+	if got, want := fmt.Sprint(status), "map[app:{r  [Deployment a/web has 0 of 2 pods available] } bad:{ Secret a/second: Unprocessable Entity [] }]"; got != want {
 		t.Errorf("got status %s, want %s", got, want)
 	}
 	const upgraded = "config-2 data key pleiad-add-on-app web"
 	apply(upgraded, app(2, 0))
 	apply(upgraded, addon.Request{Name: "app"})
 
-	if err := newAPI(server.URL, nil).delete(t.Context(), ref{"apps/v2", "Deployment", "a", "web"}); err != nil {
+	if err := newAPI(server.URL, nil).delete(t.Context(), ref{"apps/v2", "Deployment", "a", "web"}, ""); err != nil {
 		t.Fatal(err)
 	}
-	if got := apply("config-2 data key pleiad-add-on-app", app(2, 0))["app"].NotReady; !slices.Equal(got, []string{"Deployment a/web does not exist"}) {
-		t.Errorf("got %q, want the missing Deployment", got)
-	}
+	apply(upgraded, app(2, 0))
 	apply(upgraded, app(2, 1))
 	apply("data key", addon.Request{Name: "app", Remove: true})
 }
@@ -158,6 +158,26 @@ func TestDefaultAddOnsRender(t *testing.T) {
 	}
 }
 
+func TestIngressTimeouts(t *testing.T) {
+	addOns := os.DirFS("../../../nodeimage/kubernetes/addons")
+	a := must(addon.Parse("ingress", must(fs.ReadFile(addOns, "ingress/addon.yaml"))))
+	values := must(addon.Values(&a, map[string]string{"responseTimeoutSeconds": "30"}))
+	objects := must(render(addOns, "ingress", addon.Facts{Values: values, Addresses: []string{"192.0.2.9"}, Certificates: map[string]addon.Certificate{"default": {}}}))
+	for _, want := range []string{
+		"web.transport.respondingTimeouts.readTimeout=600s", "websecure.transport.respondingTimeouts.readTimeout=600s",
+		"writeTimeout=0s", "idleTimeout=180s", "responseHeaderTimeout=30s",
+	} {
+		if got := string(objects[len(objects)-1].content); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s in it", got, want)
+		}
+	}
+	for name, value := range map[string]string{"readTimeoutSeconds": "-1", "writeTimeoutSeconds": "5m", "idleTimeoutSeconds": "0"} {
+		if _, err := addon.Values(&a, map[string]string{name: value}); err == nil {
+			t.Errorf("got no error for %s=%s, want one", name, value)
+		}
+	}
+}
+
 func TestClaimKeepsClassAndSize(t *testing.T) {
 	claim := func(class, size string) string {
 		return fmt.Sprintf(`{"spec":{"resources":{"requests":{"storage":%q}},"storageClassName":%s}}`, size, class)
@@ -172,10 +192,9 @@ func TestClaimKeepsClassAndSize(t *testing.T) {
 	} {
 		c := &cluster{objects: map[string]string{"data": existing}}
 		server := httptest.NewServer(c)
-		in := Installer{API: newAPI(server.URL, nil)}
-		err := in.applyObject(t.Context(), object{ref: ref{"v1", "PersistentVolumeClaim", "a", "data"}, content: []byte(wanted)})
+		content, err := newAPI(server.URL, nil).adaptClaim(t.Context(), object{ref: ref{"v1", "PersistentVolumeClaim", "a", "data"}, content: []byte(wanted)})
 		server.Close()
-		if got := c.objects["data"]; err != nil || got != want {
+		if got := string(content); err != nil || got != want {
 			t.Errorf("with %s: got %s, %v, want %s", existing, got, err, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"time"
 )
 
 // inventoryLabel marks the ConfigMaps with inventories. Its value is the add-on's name.
@@ -18,6 +19,8 @@ type inventory struct {
 	// Applied has the digests of the objects that need not be applied again. Even an unchanged
 	// definition of a type is expensive for the API server.
 	Applied []string
+
+	created time.Time
 }
 
 func inventoryRef(name string) ref {
@@ -28,8 +31,12 @@ func inventoryRef(name string) ref {
 func (a *API) inventories(ctx context.Context) (map[string]inventory, error) {
 	var list struct {
 		Items []struct {
-			Metadata struct{ Labels map[string]string }
-			Data     struct{ Inventory string }
+			Metadata struct {
+				Name              string
+				CreationTimestamp time.Time
+				Labels            map[string]string
+			}
+			Data struct{ Inventory string }
 		}
 	}
 	if err := a.do(ctx, http.MethodGet, "/api/v1/namespaces/kube-system/configmaps?labelSelector="+inventoryLabel, nil, &list); err != nil {
@@ -38,28 +45,29 @@ func (a *API) inventories(ctx context.Context) (map[string]inventory, error) {
 	all := map[string]inventory{}
 	for _, item := range list.Items {
 		name := item.Metadata.Labels[inventoryLabel]
-		var inv inventory
-		if err := json.Unmarshal([]byte(item.Data.Inventory), &inv); err != nil {
-			return nil, fmt.Errorf("%s: %w", inventoryRef(name), err)
+		if item.Metadata.Name != inventoryRef(name).Name { // a user's copy
+			continue
 		}
+		var inv inventory
+		if json.Unmarshal([]byte(item.Data.Inventory), &inv) != nil {
+			inv = inventory{} // someone has damaged it, and the next run writes it again
+		}
+		inv.created = item.Metadata.CreationTimestamp
 		all[name] = inv
 	}
 	return all, nil
 }
 
-func (a *API) saveInventory(ctx context.Context, name string, inv inventory) error {
+// saveInventory writes an inventory over the existing ConfigMap, which is nil if there is none.
+func (a *API) saveInventory(ctx context.Context, name string, inv inventory, existing *live) (*live, error) {
 	text, err := json.Marshal(inv)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	r := inventoryRef(name)
-	content, err := json.Marshal(map[string]any{
+	return a.applyOver(ctx, r, document{
 		"apiVersion": r.APIVersion, "kind": r.Kind,
-		"metadata": map[string]any{"name": r.Name, "labels": map[string]string{inventoryLabel: name}},
+		"metadata": map[string]any{"name": r.Name, "labels": map[string]string{inventoryLabel: name, ownerLabel: name}},
 		"data":     map[string]string{"inventory": string(text)},
-	})
-	if err != nil {
-		return err
-	}
-	return a.apply(ctx, r, content)
+	}, existing)
 }

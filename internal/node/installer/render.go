@@ -42,12 +42,14 @@ func (r ref) same(o ref) bool {
 // object is one document of a manifest.
 type object struct {
 	ref
-	annotations map[string]string
-	content     []byte // JSON
+	labels, annotations map[string]string
+	content             []byte // JSON
 }
 
-func (o object) kept() bool {
-	return slices.Contains(keptKinds, o.Kind) || o.annotations[annotationKeep] == "true"
+func (o object) kept() bool { return isKept(o.ref, o.annotations) }
+
+func isKept(r ref, annotations map[string]string) bool {
+	return slices.Contains(keptKinds, r.Kind) || annotations[annotationKeep] == "true"
 }
 
 var functions = template.FuncMap{
@@ -143,8 +145,8 @@ func parseDocument(document string) (*object, error) {
 	var head *struct {
 		APIVersion, Kind string
 		Metadata         struct {
-			Namespace, Name string
-			Annotations     map[string]string
+			Namespace, Name     string
+			Labels, Annotations map[string]string
 		}
 	}
 	if err := json.Unmarshal(content, &head); err != nil || head == nil {
@@ -153,5 +155,5 @@ func parseDocument(document string) (*object, error) {
 	if head.APIVersion == "" || head.Kind == "" || head.Metadata.Name == "" {
 		return nil, errors.New("apiVersion, kind and metadata.name are required")
 	}
-	return &object{ref{head.APIVersion, head.Kind, head.Metadata.Namespace, head.Metadata.Name}, head.Metadata.Annotations, content}, nil
+	return &object{ref{head.APIVersion, head.Kind, head.Metadata.Namespace, head.Metadata.Name}, head.Metadata.Labels, head.Metadata.Annotations, content}, nil
 }
