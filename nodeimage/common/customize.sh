@@ -14,7 +14,7 @@ ln -sf ../run/systemd/resolve/stub-resolv.conf "$root/etc/resolv.conf"
 for name in \
 	apt-daily.service apt-daily.timer apt-daily-upgrade.service apt-daily-upgrade.timer \
 	dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer logrotate.timer motd-news.timer \
-	man-db.timer getty@tty1.service getty-static.service systemd-logind.service systemd-networkd-wait-online.service systemd-binfmt.service \
+	man-db.timer getty@tty1.service getty-static.service systemd-networkd-wait-online.service systemd-binfmt.service \
 	proc-sys-fs-binfmt_misc.automount proc-sys-fs-binfmt_misc.mount systemd-modules-load.service \
 	dev-hugepages.mount dev-mqueue.mount sys-kernel-debug.mount sys-kernel-tracing.mount sys-kernel-config.mount \
 	sys-fs-fuse-connections.mount systemd-firstboot.service systemd-pstore.service systemd-timesyncd.service \

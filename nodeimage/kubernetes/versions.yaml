@@ -28,7 +28,7 @@ base:
 
 # systemd units that every node starts at boot. Debian also enables those in
 # `disabled`, but the agent starts them when the node needs them.
-units: [containerd.service, kubelet.service, network-policy.service, pleiad-agent.service]
+units: [containerd.service, k8s-node-shutdown.service, kubelet.service, network-policy.service, pleiad-agent.service]
 disabled: [keepalived.service, nftables.service]
 
 # Empty directories for files that are written later.

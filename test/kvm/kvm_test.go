@@ -46,6 +46,7 @@ func testControlPlane(t *testing.T, in *installation) {
 	if _, err := fmt.Sscanf(capacity+" "+image, "%d %d", &rootBytes, &imageBytes); err != nil || rootBytes <= imageBytes {
 		t.Errorf("got a root file system of %s bytes, want more than the image's %s bytes", capacity, image)
 	}
+	t.Run("the node has the defaults of a VM", func(t *testing.T) { testDefaults(t, in) })
 	t.Run("a pod uses a volume", func(t *testing.T) { testVolume(t, in) })
 	in.shell(t, "pleiad cluster delete demo --delete-volumes")
 }

@@ -177,9 +177,10 @@ type kubeletAuthorization struct {
 
 // newKubeletConfiguration returns the configuration of all kubelets. It spells out kubeadm's
 // defaults, because workers do not use kubeadm. The other settings are needed in system containers,
-// which may have cgroups v1, see the host's swap, share its disk, and cannot lower an OOM score;
-// they are harmless in virtual machines. ResolvConf is the list of real DNS servers, because the
-// address of systemd-resolved's stub would make CoreDNS query itself.
+// which may have cgroups v1, see the host's swap, share its disk, and cannot lower an OOM score.
+// They would leave a virtual machine unprotected, so the node image overrides them at boot (see
+// pleiad-node-defaults). ResolvConf is the list of real DNS servers, because the address of
+// systemd-resolved's stub would make CoreDNS query itself.
 func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 	k := kubeletConfiguration{
 		typeMeta:                    typeMeta{"kubelet.config.k8s.io/v1beta1", "KubeletConfiguration"},

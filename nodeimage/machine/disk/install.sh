@@ -30,9 +30,9 @@ chroot "$root" sh -c 'apt-get --quiet --yes -o Dpkg::Use-Pty=0 -o Dpkg::Options:
 rm -rf "$root/usr/sbin/policy-rc.d" "$root"/var/cache/apt/* "$root"/var/log/*.log "$root/var/log/apt"
 : >"$root/etc/machine-id"
 
-# Undo what the base does for containers. systemd-logind handles the power button.
+# Undo what the base does for containers.
 rm -r "$unit/systemd-udev-trigger.service.d"
-chroot "$root" systemctl --quiet unmask systemd-logind.service systemd-modules-load.service systemd-timesyncd.service
+chroot "$root" systemctl --quiet unmask systemd-modules-load.service systemd-timesyncd.service
 chroot "$root" systemctl --quiet enable systemd-timesyncd.service
 # No account has a password, and container runtimes load their AppArmor profiles themselves.
 chroot "$root" systemctl --quiet mask serial-getty@.service apparmor.service
