@@ -82,6 +82,8 @@ type Options struct {
 	Logger     *slog.Logger
 	// Page has the files of the web page. It is optional.
 	Page fs.FS
+	// release lets tests run a server as another release; see store.Options.Release.
+	release string
 	// Started is called before Ready. It is optional, and lets simulated nodes bypass HTTPS.
 	Started func(*control.Controller)
 	// Ready is called when the server accepts requests, with its address and the SHA-256
@@ -116,7 +118,7 @@ func (o *Options) storeOptions() (store.Options, error) {
 	}
 	return store.Options{
 		DataDir: filepath.Join(o.DataDir, "store"), Endpoints: o.EtcdEndpoints, TLS: etcdTLS,
-		Sealer: sealer, Logger: o.Logger, UnsafeNoFsync: o.UnsafeNoFsync,
+		Sealer: sealer, Logger: o.Logger, UnsafeNoFsync: o.UnsafeNoFsync, Release: o.release,
 	}, nil
 }
 

@@ -19,13 +19,14 @@ const (
 	presenceTTL  = 15 * time.Second
 )
 
-// announcer tells the other servers, through etcd, which keys this server has. A store
-// with an embedded etcd has only one server, so it announces nothing.
+// announcer tells the other servers, through etcd, which keys and which release this server
+// has. A store with an embedded etcd has only one server, so it announces nothing.
 type announcer struct {
-	life   *lifecycle
-	etcd   *backend
-	sealer Sealer
-	name   string
+	life    *lifecycle
+	etcd    *backend
+	sealer  Sealer
+	name    string
+	release string
 
 	mu        sync.Mutex
 	session   *concurrency.Session // nil with an embedded etcd
@@ -36,6 +37,17 @@ type announcer struct {
 type keyList struct {
 	Server string   `json:"server"`
 	Keys   []string `json:"keys"`
+	// Release is empty in the announcements of v0.3.0 and v0.4.0.
+	Release string `json:"release"`
+}
+
+// announced decodes an announcement. An invalid one has neither keys nor a release.
+func announced(value []byte) keyList {
+	var list keyList
+	if err := json.Unmarshal(value, &list); err != nil {
+		return keyList{Server: list.Server}
+	}
+	return list
 }
 
 func (a *announcer) begin(ctx context.Context) error {
@@ -87,7 +99,7 @@ func (a *announcer) ended() <-chan struct{} {
 // publish writes the announcement. The caller must hold mu.
 func (a *announcer) publish(ctx context.Context) error {
 	keys := a.sealer.Keys()
-	list := keyList{Server: a.name}
+	list := keyList{Server: a.name, Release: a.release}
 	for _, id := range keys {
 		list.Keys = append(list.Keys, id.String())
 	}
@@ -128,8 +140,7 @@ func (a *announcer) serversWithout(ctx context.Context, id KeyID) (servers []str
 		return nil, 0, a.life.outage(fmt.Errorf("store: etcd does not answer: %w", err))
 	}
 	for _, kv := range resp.Kvs {
-		var list keyList
-		if err := json.Unmarshal(kv.Value, &list); err != nil || !slices.Contains(list.Keys, id.String()) {
+		if list := announced(kv.Value); !slices.Contains(list.Keys, id.String()) {
 			servers = append(servers, list.Server)
 		}
 	}

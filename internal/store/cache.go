@@ -36,14 +36,17 @@ type entry struct {
 	id  string
 	val any
 	mod int64 // revision of its last change
+	// stored is the object's JSON if it has fields that this program does not know.
+	stored []byte
 }
 
 // change is the new state of an object, as read from etcd.
 type change struct {
-	sch *schema
-	id  string
-	val any // nil when deleted
-	mod int64
+	sch    *schema
+	id     string
+	val    any // nil when deleted
+	mod    int64
+	stored []byte // as in entry
 }
 
 func newCache() *cache {
@@ -115,7 +118,7 @@ func (t *table) apply(c change) any {
 			e = &entry{id: c.id}
 			t.byID[c.id] = e
 		}
-		e.val, e.mod = c.val, c.mod
+		e.val, e.mod, e.stored = c.val, c.mod, c.stored
 	} else {
 		delete(t.byID, c.id)
 	}
@@ -167,7 +170,7 @@ func (c *cache) replace(l loaded) {
 	for sch, t := range old {
 		for _, e := range t.all {
 			if tables[sch].byID[e.id] == nil {
-				c.publish(change{sch, e.id, nil, rev}, e.val)
+				c.publish(change{sch: sch, id: e.id, mod: rev}, e.val)
 			}
 		}
 	}
@@ -179,9 +182,9 @@ func (c *cache) replace(l loaded) {
 			}
 			switch {
 			case before == nil:
-				c.publish(change{sch, e.id, e.val, e.mod}, nil)
+				c.publish(change{sch: sch, id: e.id, val: e.val, mod: e.mod}, nil)
 			case before.mod != e.mod:
-				c.publish(change{sch, e.id, e.val, e.mod}, before.val)
+				c.publish(change{sch: sch, id: e.id, val: e.val, mod: e.mod}, before.val)
 			}
 		}
 	}

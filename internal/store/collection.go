@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,6 +55,9 @@ type schema struct {
 	uniques map[string]bool    // names of the unique keys
 	indexes map[string]bool
 	leased  bool
+
+	// decodeExactly is like decode, but fails on unknown fields.
+	decodeExactly func([]byte) (v any, ok bool)
 }
 
 // registry contains all collections of the program, as Open has to decode every object it
@@ -77,6 +81,11 @@ func NewCollection[T any](name string, s Schema[T]) *Collection[T] {
 			return nil, err
 		}
 		return v, nil
+	}
+	sch.decodeExactly = func(raw []byte) (any, bool) {
+		v, d := new(T), json.NewDecoder(bytes.NewReader(raw))
+		d.DisallowUnknownFields()
+		return v, d.Decode(v) == nil
 	}
 	uniqueNames, indexNames := slices.Sorted(maps.Keys(s.Unique)), slices.Sorted(maps.Keys(s.Index))
 	for _, n := range uniqueNames {
@@ -266,20 +275,32 @@ func (c *Collection[T]) Delete(tx *Tx, id string) error {
 
 // open decrypts and decodes the value of an object's key (without prefix).
 func (sch *schema) open(s Sealer, key string, sealed []byte) (any, error) {
+	v, _, err := sch.openWhole(s, key, sealed)
+	return v, err
+}
+
+// openWhole is like open. It also returns the object's JSON if that has unknown fields.
+func (sch *schema) openWhole(s Sealer, key string, sealed []byte) (v any, stored []byte, err error) {
 	version, raw, err := unseal(s, key, sealed)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	switch {
 	case version > sch.version:
-		return nil, fmt.Errorf("written by a newer version of pleiad (schema version %d, this one supports %d): upgrade this server",
+		return nil, nil, fmt.Errorf("written by a newer version of pleiad (schema version %d, this one supports %d): upgrade this server",
 			version, sch.version)
 	case version < sch.version && sch.upgrade == nil:
-		return nil, errors.New("written by an older version of pleiad that cannot be upgraded")
+		return nil, nil, errors.New("written by an older version of pleiad that cannot be upgraded")
 	case version < sch.version:
 		if raw, err = sch.upgrade(version, raw); err != nil {
-			return nil, fmt.Errorf("upgrade from schema version %d: %w", version, err)
+			return nil, nil, fmt.Errorf("upgrade from schema version %d: %w", version, err)
 		}
+	default:
+		if v, ok := sch.decodeExactly(raw); ok {
+			return v, nil, nil
+		}
+		stored = raw
 	}
-	return sch.decode(raw)
+	v, err = sch.decode(raw)
+	return v, stored, err
 }

@@ -419,7 +419,11 @@ func (c *committer) operations(l *layer) (conditions []clientv3.Cmp, writes []cl
 		if st.lease != 0 {
 			leased = append(leased, clientv3.WithLease(st.lease))
 		}
-		value, err := seal(sealer, k.String(), k.sch.version, st.raw)
+		raw, err := st.original.merge(st.raw)
+		if err != nil {
+			return nil, nil, nil, fmt.Errorf("store: %s: %w", k, err)
+		}
+		value, err := seal(sealer, k.String(), k.sch.version, raw)
 		if err != nil {
 			return nil, nil, nil, err
 		}

@@ -41,6 +41,14 @@
 // they were written under. When a process restarts and opens a session with the same id,
 // its previous session ends immediately.
 //
+// # Upgrades
+//
+// Servers of different releases can share a store. Each announces its release, and the store
+// is marked with the oldest one that runs. The mark only rises. A release before it cannot open
+// the store or restore its backups, and stops if it is running. While an older server remains,
+// it keeps the fields that it does not know when it rewrites an object, and ignores unknown
+// collections.
+//
 // # Keys in etcd
 //
 // All keys start with a configurable prefix. Keys are not encrypted.
@@ -50,7 +58,9 @@
 //   - g/<collection>/[<index>/<bucket>] is the version key of a group of lists.
 //   - s/<id> belongs to a session.
 //   - l/<name>/<lease> belongs to a session that owns a name or waits for it, or lists
-//     the sealing keys of a server.
+//     the sealing keys and the release of a server.
+//   - o/availability-zones/!needs-pleiad-<release> is the mark. Its place makes v0.3.0 and
+//     v0.4.0 refuse it.
 //   - seal holds a check value, encrypted with the key in use (see [Fenced.Rotate]).
 //   - restoring exists while a restore is incomplete.
 //

@@ -33,6 +33,10 @@ var (
 	ErrKeyMissing = errors.New("store: sealing key missing")
 	// ErrCorrupt means that a stored value is not what the store wrote.
 	ErrCorrupt = errors.New("store: corrupt value")
+	// ErrNewer means that a newer release has taken over the store.
+	ErrNewer = errors.New("store: written by a newer version")
+	// ErrOlderServers means that servers are running which this release cannot share the store with.
+	ErrOlderServers = errors.New("store: older servers are running")
 	// ErrNotEmpty means that Restore found existing data.
 	ErrNotEmpty = errors.New("store: there is a store already")
 	// ErrRestoring means that a restore is still running or was interrupted.

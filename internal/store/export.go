@@ -8,6 +8,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/version"
 )
 
 // Pair is a key without the store's prefix, and its value as stored in etcd: objects are
@@ -36,11 +38,11 @@ const markerKey = "restoring"
 // call. It reads all values.
 func (s *Store) Contents(ctx context.Context) (Contents, error) {
 	c := Contents{Objects: map[string]int{}, Sealed: map[KeyID]int{}}
-	rev, err := s.pairs(ctx, 0, func(p Pair) error {
+	rev, err := s.pairs(ctx, 0, "", func(p Pair) error {
 		c.Pairs++
 		if collection, ok := p.collection(); ok {
 			c.Objects[collection]++
-		} else if p.Key != sealKey {
+		} else if p.Key != sealKey && !p.isMark() {
 			return nil
 		}
 		id, err := sealedWith(p.Value)
@@ -54,16 +56,27 @@ func (s *Store) Contents(ctx context.Context) (Contents, error) {
 	return c, err
 }
 
-// Export calls fn with every pair of the store at a revision that Contents returned, sorted
-// by key. It must finish before etcd compacts that revision; an embedded etcd keeps revisions
-// for ten minutes.
+// Export calls fn with every pair of the store at a revision that Contents returned. The mark
+// comes first, so that an older release refuses it before a value that it takes for corrupt. The
+// others are sorted by key. Export must finish before etcd compacts that revision; an embedded
+// etcd keeps revisions for ten minutes.
 func (s *Store) Export(ctx context.Context, at Revision, fn func(Pair) error) error {
-	_, err := s.pairs(ctx, int64(at), fn)
+	if _, err := s.pairs(ctx, int64(at), markKeys, fn); err != nil {
+		return err
+	}
+	_, err := s.pairs(ctx, int64(at), "", func(p Pair) error {
+		if p.isMark() {
+			return nil
+		}
+		return fn(p)
+	})
 	return err
 }
 
-func (s *Store) pairs(ctx context.Context, rev int64, fn func(Pair) error) (int64, error) {
-	return s.etcd.scan(ctx, rev, s.etcd.prefix, clientv3.GetPrefixRangeEnd(s.etcd.prefix), func(kv *mvccpb.KeyValue) error {
+// pairs calls fn with the pairs whose keys start with under.
+func (s *Store) pairs(ctx context.Context, rev int64, under string, fn func(Pair) error) (int64, error) {
+	from := s.etcd.prefix + under
+	return s.etcd.scan(ctx, rev, from, clientv3.GetPrefixRangeEnd(from), func(kv *mvccpb.KeyValue) error {
 		p := Pair{strings.TrimPrefix(string(kv.Key), s.etcd.prefix), kv.Value}
 		if kv.Lease != 0 || p.Key == markerKey {
 			return nil
@@ -76,12 +89,17 @@ func (s *Store) pairs(ctx context.Context, rev int64, fn func(Pair) error) (int6
 func (p Pair) collection() (name string, ok bool) {
 	rest, ok := strings.CutPrefix(p.Key, "o/")
 	name, _, _ = strings.Cut(rest, "/")
-	return name, ok
+	return name, ok && !p.isMark()
 }
+
+func (p Pair) isMark() bool { return strings.HasPrefix(p.Key, markKeys) }
 
 // Check returns an error if this program could not use a store with this pair: because the
 // sealing key is missing, the value is corrupt, or a newer version wrote it.
 func (p Pair) Check(s Sealer) error {
+	if err := checkMark(p.Key, version.Number); err != nil {
+		return err
+	}
 	if err := p.check(s); err != nil {
 		return fmt.Errorf("store: %s: %w", p.Key, err)
 	}
@@ -91,6 +109,10 @@ func (p Pair) Check(s Sealer) error {
 func (p Pair) check(s Sealer) error {
 	if p.Key == sealKey {
 		return checkSealed(s, p.Value)
+	}
+	if p.isMark() {
+		_, _, err := unseal(s, p.Key, p.Value)
+		return err
 	}
 	if strings.HasPrefix(p.Key, "u/") || strings.HasPrefix(p.Key, "g/") {
 		return nil

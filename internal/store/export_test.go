@@ -46,6 +46,18 @@ func Pairs(s Sealer, name, id string, v any) ([]Pair, error) {
 	return pairs, err
 }
 
+// OldestPeer is the oldest release that can run beside this one.
+const OldestPeer = oldestPeer
+
+// SchemaVersions returns the schema version of an object's pair, and the current one of its collection.
+func SchemaVersions(p Pair) (stored, current int) {
+	if name, ok := p.collection(); ok && registry[name] != nil {
+		stored, _, _, _ = sealHeader(p.Value)
+		current = registry[name].version
+	}
+	return stored, current
+}
+
 // CheckValue returns the pair with the check value.
 func CheckValue(s Sealer) (Pair, error) {
 	value, err := sealCheck(s)

@@ -16,12 +16,13 @@ import (
 
 // reflector keeps a cache up to date: it loads all objects from etcd and then watches them.
 type reflector struct {
-	log    *slog.Logger
-	life   *lifecycle
-	etcd   *backend
-	sealer Sealer
-	cache  *cache
-	shared interner
+	log     *slog.Logger
+	life    *lifecycle
+	etcd    *backend
+	sealer  Sealer
+	cache   *cache
+	shared  interner
+	release string
 }
 
 // watched returns the range of keys that the cache follows: all objects, and the check value.
@@ -29,8 +30,8 @@ func (r *reflector) watched() (from, to string) {
 	return r.etcd.prefix + "o/", r.etcd.prefix + sealKey + "\x00"
 }
 
-// decoded is a decoded key-value pair. Both fields are zero for an object of an unknown
-// collection, which a newer version of Pleiad may have written.
+// decoded is a decoded key-value pair. Both fields are zero for the mark, and for an object of an
+// unknown collection, which a newer version of Pleiad may have written.
 type decoded struct {
 	change change // change.sch is nil if the key is not an object's
 	seals  inUse  // seals.rev is 0 if the key is not the check value's
@@ -49,6 +50,9 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 		d.seals.id, err = sealedWith(kv.Value)
 		return d, err
 	}
+	if strings.HasPrefix(key, markKeys) {
+		return d, checkMark(key, r.release)
+	}
 	rest, ok := strings.CutPrefix(key, "o/")
 	if !ok {
 		return d, nil
@@ -61,7 +65,7 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 	}
 	d.change = change{sch: sch, id: id, mod: kv.ModRevision}
 	if !deleted {
-		if d.change.val, err = sch.open(r.sealer, key, kv.Value); err != nil {
+		if d.change.val, d.change.stored, err = sch.openWhole(r.sealer, key, kv.Value); err != nil {
 			return d, fmt.Errorf("store: %s: %w", key, err)
 		}
 		r.shared.compact(reflect.ValueOf(d.change.val))

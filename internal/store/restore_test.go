@@ -85,7 +85,7 @@ func testRestore(t *testing.T, options func(testing.TB) Options) {
 		t.Fatal(err)
 	}
 	id, _, _ := s.keys.sealer.Sealing()
-	if c.Objects["test-accounts"] != n || c.Objects["secrets"] != 1 || c.Sealed[id] != n+2 || len(c.Sealed) != 1 {
+	if c.Objects["test-accounts"] != n || c.Objects["secrets"] != 1 || c.Sealed[id] != n+1+ownValues || len(c.Sealed) != 1 {
 		t.Errorf("got contents %+v", c)
 	}
 	// This object is newer than the exported revision.

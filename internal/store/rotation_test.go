@@ -12,6 +12,9 @@ import (
 	"testing"
 )
 
+// ownValues are the check value and the mark, which the store seals in addition to the objects.
+const ownValues = 2
+
 // rotator returns a fenced writer to rotate with.
 func rotator(t *testing.T, s *Store) *Fenced {
 	t.Helper()
@@ -64,7 +67,7 @@ func testRotation(t *testing.T, options func(testing.TB) Options) {
 		put(t, s, fmt.Sprintf("%03d", i), i)
 	}
 	first := rotation(t, s)
-	if first.InUse != first.Wanted || first.Sealed[first.InUse] != n+1 || len(first.Sealed) != 1 || len(first.Pending) != 0 {
+	if first.InUse != first.Wanted || first.Sealed[first.InUse] != n+ownValues || len(first.Sealed) != 1 || len(first.Pending) != 0 {
 		t.Fatalf("before the rotation: got %+v", first)
 	}
 	old := first.InUse
@@ -112,7 +115,7 @@ func testRotation(t *testing.T, options func(testing.TB) Options) {
 	}
 	stop()
 	writers.Wait()
-	if r := rotation(t, s); r.InUse != fresh || len(r.Sealed) != 1 || r.Sealed[fresh] != n+1 {
+	if r := rotation(t, s); r.InUse != fresh || len(r.Sealed) != 1 || r.Sealed[fresh] != n+ownValues {
 		t.Fatalf("after the rotation: got %+v", r)
 	}
 	if more, err := f.Rotate(testContext(t), 40); more || err != nil {
@@ -176,7 +179,7 @@ func TestRotationWithTwoServers(t *testing.T) {
 		t.Fatalf("when all servers have the key: got %+v", r)
 	}
 	put(t, other, "c", 1)
-	if r = rotation(t, other); r.InUse != fresh || r.Sealed[fresh] != 4 {
+	if r = rotation(t, other); r.InUse != fresh || r.Sealed[fresh] != 3+ownValues {
 		t.Errorf("on the other server: got %+v", r)
 	}
 	// A third server has another key file.

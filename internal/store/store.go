@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"strings"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/version"
 )
 
 // Revision is a revision of etcd. Each commit creates a new one.
@@ -33,6 +35,8 @@ type Options struct {
 	// segments of etcd's log. Below it, writes fail with model.CodeStorageFull. Writes that
 	// help to free space may use three quarters of it.
 	MinFree uint64
+	// Release is the release that opens the store; version.Number if empty.
+	Release string
 	// UnsafeNoFsync disables fsync in the embedded etcd: a crash may lose commits. For tests only.
 	UnsafeNoFsync bool
 }
@@ -57,29 +61,35 @@ type Store struct {
 	syncer    *syncer
 	announcer *announcer
 	keys      *keyManager
+	guard     *releaseGuard
 }
 
 // newStore returns a store that is not connected yet. The options must be complete.
 func newStore(o Options) *Store {
 	s := &Store{log: o.Logger, life: newLifecycle(o.Logger), cache: newCache()}
 	s.etcd = &backend{life: s.life, prefix: o.Prefix, maxOps: o.MaxTxnOps, minFree: o.MinFree}
-	s.reflector = &reflector{log: s.log, life: s.life, etcd: s.etcd, sealer: o.Sealer, cache: s.cache}
+	s.reflector = &reflector{log: s.log, life: s.life, etcd: s.etcd, sealer: o.Sealer, cache: s.cache, release: o.Release}
 	s.committer = &committer{
 		log: s.log, life: s.life, etcd: s.etcd, sealer: o.Sealer, cache: s.cache,
 		reflector: s.reflector, groups: map[string]*group{},
 	}
 	s.syncer = &syncer{life: s.life, etcd: s.etcd, reflector: s.reflector}
-	s.announcer = &announcer{life: s.life, etcd: s.etcd, sealer: o.Sealer}
+	s.announcer = &announcer{life: s.life, etcd: s.etcd, sealer: o.Sealer, release: o.Release}
 	s.keys = &keyManager{
 		log: s.log, life: s.life, etcd: s.etcd, sealer: o.Sealer, cache: s.cache,
 		reflector: s.reflector, announcer: s.announcer,
+	}
+	s.guard = &releaseGuard{
+		log: s.log, life: s.life, etcd: s.etcd, sealer: o.Sealer, cache: s.cache,
+		reflector: s.reflector, release: o.Release,
 	}
 	return s
 }
 
 // Open opens the store and loads it into memory. It takes at most a minute; ctx limits
 // only Open itself, not the life of the store. The error wraps ErrKeyMissing if the
-// Sealer does not have the key of the stored data, and ErrCorrupt if a value is invalid.
+// Sealer does not have the key of the stored data, ErrCorrupt if a value is invalid, and
+// ErrNewer or ErrOlderServers if this release must not use the store.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
@@ -97,6 +107,15 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s.etcd.ready.Store(true)
 	s.life.background.Go(s.reflector.run)
+	// The mark comes last: if this release cannot load the store, the previous one can still use it.
+	marked, err := s.guard.advance(ctx)
+	if err != nil {
+		s.announcer.end()
+		return nil, errors.Join(err, s.Close())
+	}
+	if !marked {
+		s.life.background.Go(s.guard.run)
+	}
 	s.life.background.Go(s.keys.run)
 	return s, nil
 }
@@ -114,6 +133,9 @@ func (o *Options) complete() error {
 	}
 	if !strings.HasSuffix(o.Prefix, "/") {
 		return fmt.Errorf("store: prefix %q does not end with a slash", o.Prefix)
+	}
+	if o.Release == "" {
+		o.Release = version.Number
 	}
 	if o.MinFree == 0 {
 		o.MinFree = 256 << 20
@@ -134,6 +156,9 @@ func (s *Store) prepare(ctx context.Context) error {
 	if err := s.keys.verify(ctx); err != nil {
 		return s.life.outage(err)
 	}
+	if err := s.guard.check(ctx); err != nil {
+		return err
+	}
 	if s.etcd.maxOps == 0 {
 		var err error
 		if s.etcd.maxOps, err = acceptedOps(ctx, s.etcd.client, s.etcd.prefix); err != nil {
@@ -141,7 +166,7 @@ func (s *Store) prepare(ctx context.Context) error {
 		}
 	}
 	// Announce our keys before reading which key is in use, so that no other server can
-	// switch to a key that we do not have.
+	// switch to a key that we do not have. The same goes for our release and the mark.
 	if err := s.announcer.begin(ctx); err != nil {
 		return s.life.outage(err)
 	}
@@ -162,7 +187,7 @@ func (s *Store) Close() error {
 }
 
 // Failed yields one error when the store can no longer work, because the embedded etcd
-// died or a value is invalid. The process must then stop.
+// died, a value is invalid, or a newer release has marked the store. The process must then stop.
 func (s *Store) Failed() <-chan error { return s.life.failed }
 
 // Shared reports whether other processes may write to this etcd.

@@ -96,7 +96,7 @@ func open(t testing.TB, o Options) *Store {
 // external etcd. Its cache is not updated until start is called.
 func replica(t testing.TB, s *Store) (r *Store, start func()) {
 	t.Helper()
-	r = newStore(Options{Logger: s.log, Sealer: s.keys.sealer, Prefix: s.etcd.prefix, MaxTxnOps: s.etcd.maxOps})
+	r = newStore(Options{Logger: s.log, Sealer: s.keys.sealer, Prefix: s.etcd.prefix, MaxTxnOps: s.etcd.maxOps, Release: s.guard.release})
 	r.etcd.client, r.etcd.maxBytes = s.etcd.client, s.etcd.maxBytes
 	if err := r.prepare(testContext(t)); err != nil {
 		t.Fatal(err)

@@ -35,6 +35,7 @@ type state struct {
 	raw           []byte // JSON, created from val on demand
 	unique, index []string
 	lease         clientv3.LeaseID // 0 means none
+	original      *original        // nil unless the stored object has unknown fields
 }
 
 func (st *state) json() ([]byte, error) {
@@ -157,6 +158,9 @@ func (t *Tx) read(sch *schema, id string, e *entry) *state {
 	var r read
 	if e != nil {
 		r = read{&state{val: e.val, unique: sch.unique(e.val), index: sch.index(e.val)}, e.mod}
+		if e.stored != nil {
+			r.state.original = &original{stored: e.stored, known: e.val}
+		}
 	}
 	t.own.reads[k] = r
 	return r.state
@@ -318,6 +322,7 @@ func (t *Tx) set(sch *schema, id string, st *state) error {
 		if bytes.Equal(before, st.raw) {
 			return nil
 		}
+		st.original = old.original
 	}
 	for _, u := range is.unique {
 		if holder := t.find(sch, u); holder != "" && holder != id {

@@ -35,7 +35,7 @@ func (c *Collection[T]) Watch(ctx context.Context, from Source, o WatchOptions) 
 	s.cache.mu.Lock()
 	if o.Present {
 		for _, e := range s.cache.tables[c.sch].all {
-			sub.add(change{c.sch, e.id, e.val, e.mod}, nil)
+			sub.add(change{sch: c.sch, id: e.id, val: e.val, mod: e.mod}, nil)
 		}
 	}
 	s.cache.subs[sub] = struct{}{}

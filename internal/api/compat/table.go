@@ -44,7 +44,7 @@ type endpoint struct {
 // Reasons for refusals.
 const (
 	noNSX       = "Pleiad does not manage NSX: subnets use the networks of the hosts"
-	noMigration = "Pleiad needs no migration: the servers share one store. To upgrade, stop all servers and start the new version"
+	noMigration = "Pleiad needs no migration: the servers share one store. To upgrade, restart them one by one with the new version"
 	noDeploy    = "the deployment is the server itself, so the API cannot create or remove it"
 	noRouters   = "Pleiad has no routers: subnets use the networks of the hosts and their routing"
 	noFloating  = "Pleiad has no floating IPs for VMs: use the addresses that a VM has in its subnets"
