@@ -101,7 +101,7 @@ devbox-down: ## remove the devbox
 # The images and the packages are built while the other tests wait.
 QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short conformance-quick faults-quick \
   images 'release-test&' kvm-short release-test e2e-quick
-SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-template test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-server-upgrade test-template test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -257,6 +257,12 @@ test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-upgrade: image ## test the upgrade of a cluster's add-ons
 	@hack/install run lxd test
 	$(E2E) -run TestUpgrade
+
+.PHONY: test-server-upgrade
+test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
+test-server-upgrade: build ## upgrade the last release's server under a running cluster
+	@hack/install image run lxd test
+	$(E2E) -run TestServerUpgrade
 
 .PHONY: conformance-kubernetes
 conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox

@@ -1,0 +1,186 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// lastRelease is the commit of v0.4.0.
+const lastRelease = "f0e5c9a"
+
+// calmPeriod is how long the nodes are watched after the upgrade, because a new server can act with a delay.
+const calmPeriod = 2 * time.Minute
+
+// TestServerUpgrade replaces the last release's server under a cluster that runs a workload.
+func TestServerUpgrade(t *testing.T) {
+	cache := os.Getenv("PLEIAD_IMAGE_CACHE")
+	if cache == "" {
+		t.Skip("builds the last release, which takes minutes: run it with `make test-server-upgrade`")
+	}
+	today := env(t, "PLEIAD")
+	b := newReleasedBox(t, cache)
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small",
+		"--trust-bundle", newCompanyCA(t, "company").file)
+	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
+	b.apply(t, fmt.Sprintf(web, b.busybox(t)))
+	b.kube(t, "demo", "rollout", "status", "deployment/web", "--timeout=100s")
+	b.awaitHealthy(t, "demo", 3)
+	nodes := idleNodes(t, b, "demo")
+	healthy := get[model.Cluster](t, b, "cluster", "show", "demo").Conditions
+	workload := func() string {
+		return b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].status.containerStatuses[*].containerID}")
+	}
+	containers := workload()
+
+	b.pleiad = today
+	if out := b.up(t); !strings.Contains(out, "restarting the server") {
+		t.Fatalf("got\n%s\nwant the devbox to restart its server", out)
+	}
+	awaitObserved(t, b, healthy)
+	calm := time.Now().Add(calmPeriod)
+	eventually(t, "the nodes have been watched long enough", 2*calmPeriod, func() (bool, string) {
+		for _, n := range nodes {
+			n.checkUndisturbed(t, b)
+		}
+		if c := get[model.Cluster](t, b, "cluster", "show", "demo"); c.State != model.ClusterReady || c.TaskID != "" {
+			t.Errorf("got a %s cluster with task %q, want READY without a task", c.State, c.TaskID)
+		}
+		return t.Failed() || time.Now().After(calm), ""
+	})
+	if t.Failed() {
+		return
+	}
+	awaitObserved(t, b, healthy)
+
+	// The new worker has the old image, and so the old agent.
+	b.run(t, 8*time.Minute, "cluster", "resize", "demo", "3")
+	b.kube(t, "demo", "wait", "--for=condition=Ready", "node/demo-worker-2", "--timeout=100s")
+	b.run(t, 8*time.Minute, "cluster", "resize", "demo", "2", "--node", "demo-worker-2")
+	b.run(t, 5*time.Minute, "cluster", "backup", "create", "demo", "--name", "upgraded")
+	if backup := get[model.ClusterBackup](t, b, "cluster", "backup", "show", "upgraded"); backup.Size == 0 {
+		t.Errorf("got backup %+v, want one with content", backup)
+	}
+	if got := workload(); got != containers {
+		t.Errorf("got the workload's containers %s after a resize and a backup, want %s", got, containers)
+	}
+}
+
+// newReleasedBox starts the devbox of the last release, with that release's node image.
+func newReleasedBox(t *testing.T, cache string) *box {
+	t.Helper()
+	program, image := os.Getenv("PLEIAD_RELEASED"), os.Getenv("PLEIAD_RELEASED_IMAGE")
+	dir := t.TempDir()
+	if program == "" {
+		program = filepath.Join(dir, "pleiad")
+		source := t.TempDir()
+		runIn(t, "../..", "git", "archive", "--output", filepath.Join(source, "source.tar"), lastRelease)
+		runIn(t, source, "tar", "-xf", "source.tar")
+		runIn(t, source, "go", "build", "-buildvcs=false", "-o", program, "./cmd/pleiad")
+	}
+	if image == "" {
+		image = filepath.Join(dir, "kubernetes.tar")
+		(&box{dir: dir, pleiad: program}).run(t, 40*time.Minute, "image", "build", "kubernetes", "--file", image, "--cache-dir", cache)
+	}
+	t.Setenv("PLEIAD", program)
+	t.Setenv("PLEIAD_NODE_IMAGE", image)
+	// That devbox does not keep LXD from downloading a list of instance types.
+	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:0")
+	t.Setenv("NO_PROXY", "100.64.0.0/10")
+	return newBox(t, 9)
+}
+
+func runIn(t *testing.T, dir, program string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+}
+
+// awaitObserved waits until the new server has decided, and confirms the conditions that were True.
+func awaitObserved(t *testing.T, b *box, before []model.Condition) {
+	t.Helper()
+	eventually(t, "the new server has observed the cluster", 3*time.Minute, func() (bool, string) {
+		c := get[model.Cluster](t, b, "cluster", "show", "demo")
+		observed := slices.ContainsFunc(c.Conditions, func(now model.Condition) bool { return now.ObserverID != "" })
+		worse := slices.ContainsFunc(c.Conditions, func(now model.Condition) bool {
+			return now.Status != "True" && model.ConditionOf(before, now.Type).Status == "True"
+		})
+		return observed && !worse && c.State == model.ClusterReady, fmt.Sprintf("%s %+v", c.State, c.Conditions)
+	})
+}
+
+// watchedNode is a node, and what ran on it before the upgrade.
+type watchedNode struct {
+	name, instance string
+	host           int
+	before         nodeActivity
+}
+
+type nodeActivity struct {
+	containers []string
+	// units has an id for each start of a unit.
+	units string
+	steps []plan.StepResult
+}
+
+// idleNodes waits until the agents of a cluster have done their plans, and records what runs on the nodes.
+func idleNodes(t *testing.T, b *box, cluster string) (nodes []*watchedNode) {
+	t.Helper()
+	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", cluster) {
+		n := &watchedNode{name: v.Name}
+		n.host, n.instance = b.instanceOf(t, v)
+		eventually(t, v.Name+" has done its plan", 3*time.Minute, func() (bool, string) {
+			p, err := plan.Parse([]byte(n.exec(t, b, "cat", "/var/lib/pleiad/plan.json")))
+			check(t, err)
+			n.before = n.activity(t, b)
+			done := (&plan.Report{Results: n.before.steps}).AllDone(p)
+			return done && len(n.before.containers) > 0, fmt.Sprintf("%+v", n.before)
+		})
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+func (n *watchedNode) exec(t *testing.T, b *box, command ...string) string {
+	t.Helper()
+	return b.lxc(t, n.host, append([]string{"exec", n.instance, "--"}, command...)...)
+}
+
+func (n *watchedNode) activity(t *testing.T, b *box) (a nodeActivity) {
+	t.Helper()
+	a.containers = strings.Fields(n.exec(t, b, "crictl", "ps", "--quiet"))
+	a.units = n.exec(t, b, "systemctl", "show", "--property", "Id,InvocationID", "containerd", "kubelet", "keepalived", "pleiad-agent")
+	check(t, json.Unmarshal([]byte(n.exec(t, b, "cat", "/var/lib/pleiad/results.json")), &a.steps))
+	return a
+}
+
+func (n *watchedNode) checkUndisturbed(t *testing.T, b *box) {
+	t.Helper()
+	now := n.activity(t, b)
+	for _, id := range n.before.containers {
+		if !slices.Contains(now.containers, id) {
+			t.Errorf("%s: container %.13s has stopped; the node has\n%s", n.name, id, n.exec(t, b, "crictl", "ps", "--all"))
+		}
+	}
+	if now.units != n.before.units {
+		t.Errorf("%s: got the units\n%s\nwant them without a restart:\n%s", n.name, now.units, n.before.units)
+	}
+	before := &plan.Report{Results: n.before.steps}
+	for _, s := range now.steps {
+		if first := before.Result(s.ID); first != nil && (s.Started != first.Started || s.Hash != first.Hash) {
+			t.Errorf("%s: step %s ran again: got %+v, want %+v", n.name, s.ID, s, *first)
+		}
+	}
+}
