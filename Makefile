@@ -284,7 +284,7 @@ soak: export PLEIAD_SOAK = $(or $(SOAK),1h)
 soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
 	@hack/install go test
 	$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL)
-	$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum' ./internal/kind/...
+	$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum|TestTellsTheTruth' ./internal/kind/...
 
 .PHONY: bench
 bench: image swarm-image ## run the benchmarks and compare them with their baselines

@@ -13,7 +13,6 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -178,7 +177,7 @@ func (rel *release) manifest(kind, arch string) archive.Manifest {
 	m := archive.Manifest{
 		FormatVersion: archive.FormatVersion, Kind: kind, Version: rel.version, Architecture: arch,
 		Components: map[string]string{"debian": rel.recipe.Base.Suite}, Images: rel.references(),
-		AddOns: rel.recipe.describeAddOns(), Revision: model.NodeRevision,
+		AddOns: rel.recipe.describeAddOns(),
 	}
 	for _, c := range rel.components {
 		m.Components[c.Name] = c.Version

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -84,7 +85,7 @@ func TestResizeIn(t *testing.T) {
 	controltest.Same(t, before, w.Dump())
 }
 
-// A failed drain fails the resize and keeps the worker. The user can then force the resize or return
+// A drain that waits for too long fails the resize and keeps the worker. The user can then force the resize or return
 // to the old size.
 func TestResizeInThatFails(t *testing.T) {
 	t.Parallel()
@@ -107,7 +108,13 @@ func TestResizeInThatFails(t *testing.T) {
 			ctx := context.Background()
 			id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
 			op := workers(1)
-			e := failedStep(t, w.Finished(s.Clusters.ResizeCluster(ctx, id, op)))
+			task, err := s.Clusters.ResizeCluster(ctx, id, op)
+			controltest.Await(w, nodes.Reports, "the drain to fail", func() bool {
+				r, err := nodes.Reports.Get(w.Store, listNodes(w, id)[0].ID)
+				return err == nil && slices.ContainsFunc(r.Results, func(r plan.StepResult) bool { return r.State == plan.StepFailed })
+			})
+			advanceWithHeartbeats(w, s, id, model.DefaultDrainTimeout)
+			e := failedStep(t, w.Finished(task, err))
 			if e.Code != model.CodeNodeStepFailed || e.Data["log"] != budget || e.Action == "" {
 				t.Errorf("got %+v, want NodeStepFailed with the drain log and an action", e)
 			}

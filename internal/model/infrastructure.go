@@ -86,13 +86,11 @@ type NodeImage struct {
 	ContainerImages map[string]string `json:"containerImages,omitempty"`
 	// AddOns are the add-ons that clusters of this image can enable.
 	AddOns []AddOn `json:"addOns,omitempty"`
-	// Revision is the NodeRevision of the release that built the image.
-	Revision int `json:"revision,omitempty" doc:"Generation of Pleiad's own programs and settings in the image."`
 }
 
 // NodeRevision rises when a release changes Pleiad's own part of node images in a way that servers
-// or users must know about. Images of v0.4.0 and earlier have revision 0. In those of revision 1,
-// the agent runs the lanes of a plan side by side.
+// or users must know about. Each agent reports it; those of v0.4.0 and earlier have revision 0. From
+// revision 1, the agent runs the lanes of a plan side by side, and nodes have safe defaults.
 const NodeRevision = 1
 
 // ImageSetting is a setting of an image with its default value.

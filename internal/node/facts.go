@@ -63,6 +63,7 @@ type surveyor struct {
 func (s *surveyor) facts() plan.Facts {
 	f := plan.Facts{
 		AgentVersion: s.version,
+		Revision:     model.NodeRevision,
 		BootID:       s.line("/proc/sys/kernel/random/boot_id"),
 		Hostname:     s.line("/proc/sys/kernel/hostname"),
 		Kernel:       s.line("/proc/sys/kernel/osrelease"),

@@ -31,13 +31,15 @@ type StepResult struct {
 
 // Facts describe a node, as found by its agent.
 type Facts struct {
-	AgentVersion string   `json:"agentVersion"`
-	BootID       string   `json:"bootId"`
-	Hostname     string   `json:"hostname"`
-	Kernel       string   `json:"kernel"`
-	Addresses    []string `json:"addresses,omitempty"`
-	CPUs         int      `json:"cpus"`
-	Memory       int64    `json:"memory" doc:"Bytes."`
+	AgentVersion string `json:"agentVersion"`
+	// Revision is the agent's model.NodeRevision.
+	Revision  int      `json:"revision,omitempty"`
+	BootID    string   `json:"bootId"`
+	Hostname  string   `json:"hostname"`
+	Kernel    string   `json:"kernel"`
+	Addresses []string `json:"addresses,omitempty"`
+	CPUs      int      `json:"cpus"`
+	Memory    int64    `json:"memory" doc:"Bytes."`
 	// Features are the kernel features that a cluster type may need and the node has, e.g.
 	// ip_vs, br_netfilter, overlay.
 	Features []string `json:"features,omitempty"`
@@ -104,6 +106,13 @@ type Enrollment struct {
 func (r *Report) Done(s Step) bool {
 	res := r.Result(s.ID)
 	return res != nil && res.State == StepDone && res.Hash == s.Hash()
+}
+
+// Completed reports whether the node has completed any version of a step. It is for steps that have
+// one meaning, whichever release has worded them.
+func (r *Report) Completed(id string) bool {
+	res := r.Result(id)
+	return res != nil && res.State == StepDone
 }
 
 // Result returns the result of a step, or nil if there is none. It works on a nil Report.

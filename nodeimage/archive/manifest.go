@@ -102,8 +102,6 @@ type Manifest struct {
 	Images map[string]string `json:"images"`
 	// AddOns describes the add-ons in the image.
 	AddOns []model.AddOn `json:"addOns,omitzero"`
-	// Revision is the model.NodeRevision of the builder.
-	Revision int `json:"revision,omitempty"`
 	// Payloads lists the entries after the manifest, in order.
 	Payloads []Payload `json:"payloads"`
 }

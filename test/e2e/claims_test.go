@@ -131,6 +131,7 @@ func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
 
 // testLifecycle tries what happens to clusters over the years, beginning with the cluster "plain".
 func testLifecycle(t *testing.T, b *box) {
+	t.Run("CoreDNS and a Node are deleted", func(t *testing.T) { testDeletions(t, b, "plain") })
 	t.Run("a master is lost", func(t *testing.T) {
 		b.run(t, 5*time.Minute, "cluster", "resize", "plain", "0")
 		cluster := get[model.Cluster](t, b, "cluster", "show", "plain")

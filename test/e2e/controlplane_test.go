@@ -197,7 +197,9 @@ func (b *box) awaitHealthy(t *testing.T, cluster string, nodes int, without ...s
 		state := string(c.State)
 		for _, cond := range c.Conditions {
 			// The mesh needs IP_VS in the kernel, and a backup that a fault interrupted is retried minutes later.
-			ok = ok && (cond.Status == "True" || cond.Type == "RoutingMesh" || cond.Type == model.ConditionBackedUp)
+			// Containers see the disk of this machine, and nodes of an earlier release are not up to date.
+			excused := slices.Contains([]string{"RoutingMesh", model.ConditionBackedUp}, cond.Type) || cond.Reason == "DiskNearlyFull" || cond.Reason == "OlderNodes"
+			ok = ok && (cond.Status == "True" || excused)
 			state += "; " + cond.Type + "=" + cond.Status + " " + cond.Message
 		}
 		return ok, state

@@ -35,6 +35,7 @@ var rooms = [][]string{
 	{"internal/kind"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
 	{"internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
+	{"internal/kind/lifecycle"},
 	{"internal/kind/kubernetes", "internal/kind/swarm"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},

@@ -52,7 +52,7 @@ func (s *Service) CreateImage(ctx context.Context, name, replication string, bod
 	if m := f.Manifest; m.Kind != archive.Plain {
 		img.Node = &model.NodeImage{
 			ClusterType: m.Kind, Version: m.Version, Architecture: kernelArchitecture(m.Architecture),
-			Components: m.Components, ContainerImages: m.Images, AddOns: m.AddOns, Revision: m.Revision,
+			Components: m.Components, ContainerImages: m.Images, AddOns: m.AddOns,
 		}
 	}
 	tasks.SetStep(task, stepUpload, model.TaskCompleted, fmt.Sprintf("%d MB", f.Size>>20), nil, s.Now())

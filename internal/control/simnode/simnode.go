@@ -166,7 +166,7 @@ func (n *Nodes) register(ctx context.Context, boot bootstrap.Bootstrap, d *disk)
 func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, hash string) bool {
 	d.reports++
 	r := plan.Report{NodeID: boot.NodeID, Agent: boot.NodeID, Serial: d.reports, PlanHash: hash, Results: slices.Clone(d.results),
-		Facts: plan.Facts{AgentVersion: "sim", Hostname: boot.Hostname}}
+		Facts: plan.Facts{AgentVersion: "sim", Revision: model.NodeRevision, Hostname: boot.Hostname}}
 	if n.Observe != nil {
 		r.Observed = n.Observe()
 	}

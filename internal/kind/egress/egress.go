@@ -99,7 +99,9 @@ func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*
 		switch {
 		case none && len(has.steps) == 0:
 			gets = settings{}
-		case n.Node.Plan == nil || has.same(wanted) || !has.doneBy(n):
+		case has.same(wanted):
+			gets = has
+		case n.Node.Plan == nil || !has.doneBy(n):
 		case busy < r.MaxRestarts && n.Health.Responsive() && !n.Health.Gone() && mayRestart(n):
 			busy++
 		default:
@@ -114,10 +116,10 @@ func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*
 			continue
 		}
 		total++
-		switch at := n.FirstPending(); {
+		switch {
 		case !waits && gets.doneBy(n) && (!n.Planned(StepMirrors) || n.Done(StepMirrors)):
 			current++
-		case activity == "" && !waits && at >= 0:
+		case activity == "" && !waits && n.Current() != nil:
 			activity = "; " + n.Activity("")
 		}
 	}
@@ -130,7 +132,7 @@ func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*
 }
 
 // steps returns the steps for the current settings, which may be empty. Any change of these
-// steps, even of a title, restarts the container runtimes of all nodes that have them.
+// steps, even of the first one's title, restarts the container runtimes of all nodes that have them.
 func steps(v kind.View, r Runtime) []plan.Step {
 	var keep []string
 	var files []plan.File
@@ -221,7 +223,7 @@ func settingsOf(n *nodestate.State, wanted settings) settings {
 	var steps []plan.Step
 	for _, id := range []string{StepFiles, StepApply, StepBack} {
 		if s := n.Told(id); s != nil {
-			steps = append(steps, *s)
+			steps = append(steps, nodestate.InLane("", *s)...)
 		}
 	}
 	if reflect.DeepEqual(steps, wanted.steps) {
@@ -230,8 +232,10 @@ func settingsOf(n *nodestate.State, wanted settings) settings {
 	return newSettings(steps)
 }
 
-// same reports whether s and o have the same content.
-func (s settings) same(o settings) bool { return slices.Equal(s.hashes, o.hashes) }
+// same reports whether s and o have the same content, whatever their titles.
+func (s settings) same(o settings) bool {
+	return slices.Equal(s.hashes, o.hashes) || slices.EqualFunc(s.steps, o.steps, nodestate.SameWork)
+}
 
 // doneBy reports whether a node has completed all steps.
 func (s settings) doneBy(n *nodestate.State) bool {

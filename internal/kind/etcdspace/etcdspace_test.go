@@ -16,11 +16,11 @@ const (
 
 func TestCondition(t *testing.T) {
 	for output, want := range map[string]struct{ status, reason, words string }{
-		roomy:                             {"True", "", "less than 80% of its quota of 2 GiB"},
-		roomy + "ended 5 1 it went wrong": {"True", "", "2 GiB."},
+		roomy:                             {"True", "EnoughRoom", "less than 80% of its quota of 2 GiB"},
+		roomy + "ended 5 1 it went wrong": {"True", "EnoughRoom", "2 GiB"},
 		nearlyFull:                        {"False", "NearlyFull", "85% of its quota of 2 GiB"},
-		nearlyFull + "ended 5 1 no room":  {"False", "NearlyFull", "stopped: no room."},
-		roomy + "disk 90 etcd\n":          {"False", "DiskNearlyFull", "90% full."},
+		nearlyFull + "ended 5 1 no room":  {"False", "NearlyFull", "stopped: no room"},
+		roomy + "disk 90 etcd\n":          {"False", "DiskNearlyFull", "90% full"},
 		roomy + "disk 90 other\n":         {"False", "DiskNearlyFull", "other files"},
 		full:                              {"False", "NoSpace", "refuses writes"},
 		roomy + "alarm NOSPACE\n":         {"False", "NoSpace", "refuses writes"},

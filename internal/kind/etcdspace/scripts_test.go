@@ -214,7 +214,7 @@ func (c *cluster) leader() *embed.Etcd {
 func TestScriptsWithRealEtcd(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
-	c.expect("", "quota of 4 MiB") // with the real df
+	c.expect("EnoughRoom", "quota of 4 MiB") // with the real df
 	c.setDisk(1<<20, 1<<20)
 	before := c.observe()
 	c.fill(50, 32<<10, oneKey)
@@ -231,7 +231,7 @@ func TestScriptsWithRealEtcd(t *testing.T) {
 	}
 	c.expect("DiskNearlyFull", "no room for the copy")
 	c.setDisk(1<<30, 1<<20) // nearly full, but with room for the whole quota
-	c.expect("", "")
+	c.expect("EnoughRoom", "")
 
 	t.Log("History nearly fills the quota.")
 	c.fill(85, 32<<10, oneKey)
@@ -240,7 +240,7 @@ func TestScriptsWithRealEtcd(t *testing.T) {
 	if got := c.remedy(); len(got) != 3 || leader == c.leader() && got[2] != address(leader) {
 		t.Errorf("got %v defragmented, want three members with %s last", got, address(leader))
 	}
-	c.expect("", "")
+	c.expect("EnoughRoom", "")
 	if step := Remedy(c.files, c.observe(), c.told, c.now.UnixMilli()); step != nil {
 		t.Error("got a remedy after the last one has helped, want none")
 	}

@@ -18,6 +18,9 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
+// Step is the id of the step that loads the rules.
+const Step = "firewall"
+
 // rulesTemplate takes the cluster's addresses, its internal ranges and its VXLAN port. Containers
 // must not send to that port either, because masquerading would give them a node's address.
 const rulesTemplate = `add table inet pleiad
@@ -110,7 +113,7 @@ func (r Rules) Protect(n *nodestate.State) {
 	for _, w := range n.Node.VM.Networks {
 		argv = append(argv, w.IPAddress)
 	}
-	n.Prepend(plan.Step{ID: "firewall", Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r}})
+	n.Prepend(plan.Step{ID: Step, Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r}})
 }
 
 // ranges joins consecutive addresses, which keeps the plans of a large cluster small.

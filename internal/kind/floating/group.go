@@ -1,11 +1,12 @@
 package floating
 
 import (
-	"bytes"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -34,17 +35,28 @@ func (g Group) Peers(n *nodestate.State) []netip.Addr {
 	return peers
 }
 
+// Hold returns the steps that let n hold the address with its peers. A node keeps the steps that it
+// has done while its peers stay the same, whichever release has written them.
+func (g Group) Hold(n *nodestate.State, endpoint netip.Addr, subnet *model.Subnet, check string) []plan.Step {
+	peers := g.Peers(n)
+	listed := slices.DeleteFunc(activePeers(n), func(a netip.Addr) bool { return a == endpoint || a.IsLoopback() })
+	if n.Did(StepHold) && slices.Equal(listed, peers) {
+		return []plan.Step{*n.Told(stepConfigure), *n.Told(StepHold)}
+	}
+	return Hold(*n.Node, endpoint, subnet, peers, check)
+}
+
 // Admits reports whether n may run keepalived: it already does, or each working node that runs it
 // has n as a peer.
 func (g Group) Admits(n *nodestate.State) bool {
 	return n.ToldTo(StepHold) || !slices.ContainsFunc(g, func(m Member) bool {
-		return m.ToldTo(StepHold) && m.works() && !m.advertisesTo(n.Address())
+		return m.ToldTo(StepHold) && m.works() && !slices.Contains(activePeers(m.State), n.Address())
 	})
 }
 
 func (m Member) mayHold() bool {
 	if m.ToldTo(StepRelease) {
-		return !m.Node.Report.Done(Release()) && !m.Health.Gone()
+		return !m.Completed(StepRelease) && !m.Health.Gone()
 	}
 	return m.Up
 }
@@ -56,8 +68,11 @@ func (m Member) works() bool {
 }
 
 func (m Member) failsBeforeHold() bool {
+	if m.Node.Report.Refused != "" {
+		return true
+	}
 	for _, step := range m.Node.Plan.Steps {
-		if r := m.Node.Report.Result(step.ID); r != nil && r.State == plan.StepFailed {
+		if r := m.Node.Report.Result(step.ID); step.Lane == "" && r != nil && (r.State == plan.StepFailed || r.Error != "") {
 			return true
 		}
 		if step.ID == StepHold {
@@ -67,14 +82,17 @@ func (m Member) failsBeforeHold() bool {
 	return false
 }
 
-// advertisesTo reports whether the node has activated a configuration with this peer.
-func (m Member) advertisesTo(peer netip.Addr) bool {
-	configure, hold := m.Told(stepConfigure), m.Told(StepHold)
-	if configure == nil || hold == nil || !m.Node.Report.Done(*hold) {
-		return false
+// activePeers returns the peers in the configuration that the node has activated.
+func activePeers(n *nodestate.State) (peers []netip.Addr) {
+	if !n.Did(StepHold) {
+		return nil
 	}
-	line := []byte(peerIndent + peer.String() + "\n")
-	return slices.ContainsFunc(configure.Files, func(f plan.File) bool {
-		return f.Path == ConfigFile && bytes.Contains(f.Content, line)
-	})
+	_, rest, _ := strings.Cut(string(n.ToldFile(stepConfigure, ConfigFile)), "unicast_peer {")
+	list, _, _ := strings.Cut(rest, "}")
+	for text := range strings.FieldsSeq(list) {
+		if a, err := netip.ParseAddr(text); err == nil {
+			peers = append(peers, a)
+		}
+	}
+	return peers
 }

@@ -2,9 +2,11 @@ package kindtest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -15,6 +17,9 @@ type Agents struct {
 	// Effect simulates the effects of a step outside of its node in a random history, and
 	// reports whether the step succeeds. It may be nil.
 	Effect func(n *kind.Node, s plan.Step) bool
+
+	// Older makes the agents those of a release without lanes.
+	Older bool
 
 	view *kind.View
 }
@@ -32,7 +37,7 @@ func (a *Agents) run(name, until string, failed *plan.StepResult) error {
 	if n == nil || n.Plan == nil {
 		return fmt.Errorf("%s has no plan", name)
 	}
-	was, now := n.Report, &plan.Report{NodeID: n.VM.ID, PlanHash: n.Plan.Hash()}
+	was, now := n.Report, a.newReport(n)
 	reached := false
 	for _, s := range n.Plan.Steps {
 		last := s.ID == until
@@ -55,32 +60,48 @@ func (a *Agents) run(name, until string, failed *plan.StepResult) error {
 	return nil
 }
 
-// RunSteps runs the next few steps of a node's plan.
+// newReport returns a report without results.
+func (a *Agents) newReport(n *kind.Node) *plan.Report {
+	r := &plan.Report{NodeID: n.VM.ID}
+	if n.Plan != nil {
+		r.PlanHash = n.Plan.Hash()
+	}
+	if !a.Older {
+		r.Facts.Revision = model.NodeRevision
+	}
+	return r
+}
+
+// RunSteps runs the next few steps of a node's plan. A step that cannot be done holds up its lane.
 func (a *Agents) RunSteps(n *kind.Node, steps int) {
 	if n.Plan == nil {
 		return
 	}
-	was, now := n.Report, &plan.Report{NodeID: n.VM.ID, PlanHash: n.Plan.Hash()}
+	was, now := n.Report, a.newReport(n)
+	held := map[string]bool{}
 	for i, s := range n.Plan.Steps {
-		if was.Done(s) {
+		switch {
+		case was.Done(s):
 			now.Results = append(now.Results, *was.Result(s.ID))
-			continue
-		}
-		if n.Image != nil && n.Image.Version == badVersion && i >= 2+3*n.VM.Number {
+		case held[s.Lane]: // keep the results of later steps
+		case a.fails(n, i):
 			// Every step has a timeout, so a real agent also reports one that hangs.
 			now.Results = append(now.Results, plan.StepResult{ID: s.ID, Hash: s.Hash(), State: plan.StepFailed, Attempts: 1, Error: "bad image"})
-			break
+			held[s.Lane] = true
+		case steps <= 0 || a.Effect != nil && !a.Effect(n, s):
+			held[s.Lane] = true
+		default:
+			steps--
+			now.Results = append(now.Results, a.done(s))
 		}
-		if steps <= 0 {
-			continue // keep the results of later steps
-		}
-		if steps--; a.Effect != nil && !a.Effect(n, s) {
-			steps = 0
-			continue
-		}
-		now.Results = append(now.Results, a.done(s))
 	}
 	n.Report = now
+}
+
+// fails reports whether a step fails because the node has a bad image, which keeps it from finishing
+// its own set-up.
+func (*Agents) fails(n *kind.Node, step int) bool {
+	return n.Image != nil && n.Image.Version == badVersion && step >= 2+3*n.VM.Number && n.Plan.Steps[step].Lane == ""
 }
 
 // done returns the result of a step that succeeded.
@@ -94,8 +115,11 @@ func (a *Agents) done(s plan.Step) plan.StepResult {
 
 // Observe sets the output of a node's observation.
 func (a *Agents) Observe(name, id string, lines []string) {
-	n := a.view.NodeNamed(name)
+	setObserved(a.view.NodeNamed(name), plan.Observed{ID: id, Output: strings.Join(lines, "\n")})
+}
+
+func setObserved(n *kind.Node, seen plan.Observed) {
 	r := *n.Report
-	r.Observed = []plan.Observed{{ID: id, Output: strings.Join(lines, "\n")}}
+	r.Observed = append(slices.DeleteFunc(slices.Clone(r.Observed), func(o plan.Observed) bool { return o.ID == seen.ID }), seen)
 	n.Report = &r
 }

@@ -39,8 +39,6 @@ type Releases struct {
 	// NewSteps has the ids of the steps that running nodes may get, each with the reason why it
 	// disturbs nothing.
 	NewSteps map[string]string
-	// KnownFailures are the recordings to skip, as RELEASE/NAME.
-	KnownFailures []string
 }
 
 // Check lets the kind take over each recorded cluster in dir. It fails if a node would repeat a step,
@@ -50,15 +48,8 @@ func (r Releases) Check(t *testing.T, dir string) {
 	for _, file := range recordings(t, dir) {
 		name := filepath.Base(filepath.Dir(file)) + "/" + strings.TrimSuffix(filepath.Base(file), recordingSuffix)
 		t.Run(name, func(t *testing.T) {
-			problems := r.takeOver(t, readRecording(t, file))
-			report := strings.Join(problems, "\n")
-			switch known := slices.Contains(r.KnownFailures, name); {
-			case known && len(problems) == 0:
-				t.Error("got no disturbance; remove the cluster from the known failures")
-			case known:
-				t.Skipf("known failure:\n%s", report)
-			case len(problems) > 0:
-				t.Errorf("the running cluster is disturbed:\n%s", report)
+			if problems := r.takeOver(t, readRecording(t, file)); len(problems) > 0 {
+				t.Errorf("the running cluster is disturbed:\n%s", strings.Join(problems, "\n"))
 			}
 		})
 	}

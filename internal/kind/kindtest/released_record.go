@@ -38,10 +38,9 @@ func (r Releases) Record(t *testing.T, imageFile string, build func(*Recorder)) 
 	} else {
 		files := recordings(t, ReleasesDir)
 		rec.image = readRecording(t, files[len(files)-1]).Image
-		rec.image.Revision = model.NodeRevision
 	}
 	build(rec)
-	r.NewSteps, r.KnownFailures = nil, nil
+	r.NewSteps = nil
 	r.Check(t, root)
 	if imageFile != "" && !t.Failed() {
 		if err := os.CopyFS(ReleasesDir, os.DirFS(root)); err != nil {

@@ -115,6 +115,12 @@ type Interpreter struct {
 //	missing NODE             the host reports that the VM does not exist
 //	leave NODE               the node must leave its host
 //	content NODE STEP        prints the files of a step, or the arguments of its script
+//	sees NODE ID TEXT        an observation of the node prints this; a semicolon ends a line
+//	cannot-see NODE ID TEXT  an observation of the node fails
+//	lanes NODE               prints the steps that the node has yet to do, by lane, with their titles
+//	health                   decides, carries that out, and prints replacements and conditions that are not True
+//	older-agents             the agents are those of a release without lanes
+//	cancel-upgrade           cancels the change of the image
 //	egress KEY=VALUE...      replaces the settings for outbound access:
 //	                         trust=NAME,NAME proxy=URL direct=HOST,HOST REGISTRY=URL,URL
 func (in Interpreter) Execute(name string, args []string) ([]string, error) {
@@ -161,6 +167,14 @@ func (in Interpreter) Execute(name string, args []string) ([]string, error) {
 		d, err := time.ParseDuration(args[0])
 		w.View.Now += d.Milliseconds()
 		return nil, err
+	case "health":
+		return w.health()
+	case "older-agents":
+		w.Agents.Older = true
+		return nil, nil
+	case "cancel-upgrade":
+		c.State, c.TaskID, c.UpgradeCanceled = model.ClusterReady, "", true
+		return nil, nil
 	case "egress":
 		w.View.Egress = egress(args)
 		return nil, nil
@@ -170,8 +184,11 @@ func (in Interpreter) Execute(name string, args []string) ([]string, error) {
 			return nil, fmt.Errorf("node %s does not exist", a)
 		}
 	}
-	if name == "content" {
+	switch name {
+	case "content":
 		return content(w.Node(args[0]), args[1])
+	case "lanes":
+		return lanes(w.Node(args[0])), nil
 	}
 	return nil, in.executeOnNode(name, w.Node(args[0]), args)
 }
@@ -228,7 +245,7 @@ func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) er
 		}
 	case "reports":
 		for _, a := range args {
-			w.Node(a).Report = &plan.Report{NodeID: w.Node(a).VM.ID}
+			w.Node(a).Report = w.Agents.newReport(w.Node(a))
 		}
 	case "runs":
 		return w.Agents.Run(args[0], args[1])
@@ -245,6 +262,10 @@ func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) er
 	case "broken":
 		n.VM.State = model.VMError
 		n.VM.Error = model.Errorf(model.CodeHypervisorError, "%s", strings.Join(args[1:], " ")).WithAction("check the host")
+	case "sees":
+		w.Agents.Observe(args[0], args[1], strings.Split(strings.Join(args[2:], " "), "; "))
+	case "cannot-see":
+		setObserved(n, plan.Observed{ID: args[1], Error: strings.Join(args[2:], " ")})
 	case "missing":
 		n.Missing = true
 	case "leave":

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// usualSeed makes a test repeatable, so that it fails because of a change and not by chance. Its
-// histories include a control plane node that fails just before it starts keepalived.
+// usualSeed makes a test repeatable, so that it fails because of a change and not by chance.
 const usualSeed = 8382747757829543859
 
 // soakRuns is the number of histories in a soak.

@@ -11,12 +11,14 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// The leader installs add-ons from the manifests in its image. These are the last steps of its
-// plan, and the cluster never waits for them.
+// The leader installs add-ons from the manifests in its image. These steps have a lane of their
+// own, and the cluster never waits for them.
 
 const (
 	installerProgram  = "pleiad-addons"
@@ -27,8 +29,7 @@ const (
 // installer decides about a cluster's add-ons.
 type installer struct {
 	view    *kind.View
-	nodes   *nodeSet
-	control *controlPlane
+	cluster *lifecycle.Cluster
 }
 
 // secrets returns the requests for the tokens and certificates of the add-ons.
@@ -69,7 +70,7 @@ func (in installer) certificate(a model.ClusterAddOn, c model.AddOnCertificate) 
 func (in installer) verifiedKubelets() nodeList {
 	for _, a := range in.view.Cluster.AddOns {
 		if offered := in.view.Image.AddOn(a.Name); offered != nil && offered.KubeletCertificates {
-			return slices.DeleteFunc(slices.Clone(in.nodes.all), func(n *node) bool { return n.Spec.Role == RoleEtcd || !n.Address().IsValid() })
+			return slices.DeleteFunc(slices.Clone(in.cluster.All), func(n *node) bool { return n.Spec.Role == RoleEtcd || !n.Address().IsValid() })
 		}
 	}
 	return nil
@@ -97,7 +98,7 @@ func (in installer) kubeletServerStep(n *node) *plan.Step {
 
 // extendPlans adds the steps for add-ons to finished plans, and returns the add-ons' status.
 func (in installer) extendPlans() map[string]kind.AddOnStatus {
-	c, leader := in.view.Cluster, in.control.leader
+	c, leader := in.view.Cluster, in.cluster.Control.Leader
 	for _, n := range in.verifiedKubelets() {
 		if step := in.kubeletServerStep(n); step != nil && len(n.Plan.Steps) > 0 {
 			n.Prepend(*step)
@@ -106,7 +107,7 @@ func (in installer) extendPlans() map[string]kind.AddOnStatus {
 	switch {
 	case len(c.AddOns) == 0 || c.State == model.ClusterCreating:
 		return nil
-	case !in.control.apiUp() || !leader.Planned(stepSystem):
+	case leader == nil:
 		return in.allAre(model.AddOnUnknown, "the control plane is not available")
 	case leader.Health.Outdated():
 		return in.allAre(model.AddOnPending, "waiting for the control plane to be upgraded")
@@ -120,16 +121,23 @@ func (in installer) extendPlans() map[string]kind.AddOnStatus {
 			interval = 3
 		}
 	}
-	leader.Append(plan.Step{ID: "request-add-ons", Title: "Write the settings of the add-ons",
+	leader.Append(nodestate.LaneAddOns, plan.Step{ID: "request-add-ons", Title: "Write the settings of the add-ons",
 		Files: []plan.File{{Path: addon.RequestFile, Mode: "0600", Content: mustJSON(requests)}}})
-	// Any change to an earlier step changes this one, too. That applies a new request, and
-	// interrupts a slow installer when the leader has more urgent work.
-	env := append([]string{"PLAN=" + plan.Plan{Steps: leader.Plan.Steps}.Hash()}, in.driftEnv(requests)...)
-	leader.Append(plan.Step{ID: stepInstall, Title: "Apply the add-ons", Command: &plan.Command{
+	env := append([]string{"PLAN=" + installerTrigger(leader)}, in.driftEnv(requests)...)
+	leader.Append(nodestate.LaneAddOns, plan.Step{ID: stepInstall, Title: "Apply the add-ons", Command: &plan.Command{
 		Argv: []string{installerProgram, "apply"}, Env: env, TimeoutSeconds: 600}})
 	leader.Plan.Observe = append(leader.Plan.Observe,
 		plan.Observation{ID: addon.Observation, Argv: []string{installerProgram, "status"}, IntervalSeconds: interval})
 	return in.status(requests)
+}
+
+// installerTrigger returns a value that runs the installer again whenever the request changes. For
+// an agent without lanes, any other new work does that too, and so interrupts a slow installer.
+func installerTrigger(leader *node) string {
+	steps := slices.DeleteFunc(slices.Clone(leader.Plan.Steps), func(s plan.Step) bool {
+		return s.Lane != nodestate.LaneAddOns && (leader.HasLanes() || s.Lane == nodestate.LaneSystem)
+	})
+	return plan.Plan{Steps: nodestate.InLane("", steps...)}.Hash()
 }
 
 // driftEnv returns a variable that identifies the latest drift, or nil if there has never been any.
@@ -137,7 +145,7 @@ func (in installer) extendPlans() map[string]kind.AddOnStatus {
 // the installer is running, when the leader reports work that is half done.
 func (in installer) driftEnv(requests []addon.Request) []string {
 	const prefix = "DRIFT="
-	leader := in.control.leader
+	leader := in.cluster.Control.Leader
 	seen, _ := in.observed()
 	drift := map[string]string{}
 	for _, r := range requests {
@@ -157,7 +165,7 @@ func (in installer) driftEnv(requests []addon.Request) []string {
 
 // observed returns the installer's latest status, and whether it could be read.
 func (in installer) observed() (seen map[string]addon.Status, ok bool) {
-	output, ok := in.control.leader.Node.Report.Saw(addon.Observation)
+	output, ok := in.cluster.Control.Leader.Node.Report.Saw(addon.Observation)
 	if !ok || json.Unmarshal([]byte(output), &seen) != nil {
 		return nil, false
 	}
@@ -203,8 +211,8 @@ func (in installer) facts(a model.ClusterAddOn, offered *model.AddOn) *addon.Fac
 
 // status interprets the leader's report. It returns nil while the observation is starting.
 func (in installer) status(requests []addon.Request) map[string]kind.AddOnStatus {
-	report := in.control.leader.Node.Report
-	if !in.control.responsive() {
+	report := in.cluster.Control.Leader.Node.Report
+	if !in.cluster.Control.Responsive() {
 		return in.allAre(model.AddOnUnknown, "the control plane does not report")
 	}
 	if !slices.ContainsFunc(report.Observed, func(o plan.Observed) bool { return o.ID == addon.Observation }) {
@@ -212,11 +220,13 @@ func (in installer) status(requests []addon.Request) map[string]kind.AddOnStatus
 	}
 	seen, ok := in.observed()
 	if !ok {
-		return in.allAre(model.AddOnUnknown, "the health check failed on "+in.control.leader.Spec.Name)
+		return in.allAre(model.AddOnUnknown, "the health check failed on "+in.cluster.Control.Leader.Spec.Name)
 	}
 	all := map[string]kind.AddOnStatus{}
 	for _, r := range requests {
-		all[r.Name] = in.statusOf(r, seen[r.Name])
+		s := in.statusOf(r, seen[r.Name])
+		s.Health.ObserverID = in.cluster.Control.Leader.Node.VM.ID
+		all[r.Name] = s
 	}
 	return all
 }
@@ -226,8 +236,8 @@ func (in installer) statusOf(r addon.Request, seen addon.Status) (s kind.AddOnSt
 	case !r.Remove && r.Facts == nil:
 		s.Health = addon.Health(model.AddOnPending, in.view.AddOnInputs[r.Name].Waiting)
 	case seen.Revision != r.Revision:
-		s.Health = addon.Health(model.AddOnPending, "waiting for "+in.control.leader.Spec.Name+" to apply the change")
-		if res := in.control.leader.Node.Report.Result(stepInstall); res != nil && res.Error != "" {
+		s.Health = addon.Health(model.AddOnPending, "waiting for "+in.cluster.Control.Leader.Spec.Name+" to apply the change")
+		if res := in.cluster.Control.Leader.Node.Report.Result(stepInstall); res != nil && res.Error != "" {
 			s.Health.Message += "; last attempt: " + res.Error
 		}
 	case seen.Drift != "":

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -34,19 +36,19 @@ func (Kind) SupportsBackups(image *model.NodeImage) bool {
 // PlanBackup chooses the leader. A copy of the cluster inherits only the key that decrypts its
 // Secrets, so that no credential is valid in both.
 func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
-	s := newSituation(&v)
-	if !s.control.responsive() || !k.SupportsBackups(s.control.leader.Node.Image) {
+	c := newCluster(&v)
+	if !c.Control.Responsive() || !k.SupportsBackups(c.Control.Leader.Node.Image) {
 		return "", kind.Origin{}, model.Errorf(model.CodeStateError, "no control plane node of cluster %s can take a backup now", v.Cluster.Name).
 			WithAction("see the conditions in 'pleiad cluster show %s'", v.Cluster.Name)
 	}
 	origin := kind.Origin{Volumes: map[string][]string{}, Secrets: map[string]kind.Secret{secretEncryption: v.Secrets[secretEncryption]}}
-	for _, n := range s.nodes.registeredWorkers() {
+	for _, n := range registeredWorkers(c) {
 		origin.Nodes = append(origin.Nodes, n.Node.VM.ID)
 		if ids := volumesOf(n.Node.VM); ids != nil {
 			origin.Volumes[n.Node.VM.ID] = ids
 		}
 	}
-	return s.control.leader.Node.VM.ID, origin, nil
+	return c.Control.Leader.Node.VM.ID, origin, nil
 }
 
 func volumesOf(vm *model.VM) (ids []string) {
@@ -60,7 +62,7 @@ func volumesOf(vm *model.VM) (ids []string) {
 
 // BackupFailure gives up after a few attempts, or if the node is gone.
 func (Kind) BackupFailure(v kind.View) *model.Error {
-	for _, n := range newNodeSet(&v).all.withRole(RoleMaster) {
+	for _, n := range newCluster(&v).Control.Nodes {
 		steps := backupSteps(v.Cluster, n)
 		if steps == nil || n.Health.Gone() || n.Health.LongSilent() {
 			continue
@@ -77,9 +79,7 @@ func (Kind) BackupFailure(v kind.View) *model.Error {
 // appendBackupSteps adds the running backup to its node's plan, where a failure cannot affect the cluster.
 func appendBackupSteps(c *model.Cluster, masters nodeList) {
 	for _, n := range masters {
-		for _, step := range backupSteps(c, n) {
-			n.Append(step)
-		}
+		n.Append(nodestate.LaneBackup, backupSteps(c, n)...)
 	}
 }
 
@@ -90,7 +90,7 @@ func backupSteps(c *model.Cluster, n *node) []plan.Step {
 	}
 	servers := []string{loopbackURL}
 	if hasEtcdNodes(c) {
-		servers = n.toldServers()
+		servers = toldServers(n)
 	}
 	return []plan.Step{
 		{ID: stepSave, Title: "Save the cluster's objects", Command: &plan.Command{
@@ -114,10 +114,5 @@ func etcdClientEnv(servers []string) []string {
 		"ETCDCTL_CERT=" + pkiDir + "/apiserver-etcd-client.crt", "ETCDCTL_KEY=" + pkiDir + "/apiserver-etcd-client.key"}
 }
 
-// registeredWorkers returns the wanted workers that have been Ready. It does not need their plans.
-func (s *nodeSet) registeredWorkers() nodeList {
-	return slices.DeleteFunc(s.kube.withRole(RoleWorker), func(n *node) bool {
-		r := n.Node.Report.Result(stepReady)
-		return r == nil || r.State != plan.StepDone
-	})
-}
+// registeredWorkers returns the wanted workers that have been Ready.
+func registeredWorkers(c *lifecycle.Cluster) nodeList { return c.Workers.Where(lifecycle.IsMember) }

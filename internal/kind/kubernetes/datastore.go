@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -20,18 +21,16 @@ type datastore struct {
 	etcd *etcdCluster
 }
 
-// newDatastore finds the etcd nodes that the cluster uses, and their keeper.
-func newDatastore(v *kind.View, own *etcdCluster) *datastore {
+// newDatastore finds the etcd nodes that the cluster uses.
+func newDatastore(c *lifecycle.Cluster) *datastore {
+	v := c.View
 	d := &datastore{cluster: v.Cluster, external: hasEtcdNodes(v.Cluster)}
 	switch {
 	case v.Cluster.Service.Count > 0:
-		d.etcd = own
+		d.etcd = &etcdCluster{c}
 	case v.Provider != nil:
-		d.etcd = newEtcdCluster(v.Provider, newNodeSet(v.Provider))
-	default:
-		return d
+		d.etcd = &etcdCluster{newCluster(v.Provider)}
 	}
-	d.etcd.findKeeper()
 	return d
 }
 
@@ -41,7 +40,7 @@ func (d *datastore) credentials() (ca, client kind.Secret) {
 	if d.etcd == nil {
 		return kind.Secret{}, kind.Secret{}
 	}
-	secrets := d.etcd.view.Secrets
+	secrets := d.etcd.View.Secrets
 	return secrets[secretEtcdCA], secrets[etcdUserSecret(d.cluster.ID)]
 }
 
@@ -58,7 +57,7 @@ func (d *datastore) ready() bool {
 
 // hasUser reports whether the cluster's etcd user exists. The user is kept until the cluster is deleted.
 func (d *datastore) hasUser() bool {
-	k := d.etcd.keeper
+	k := d.etcd.Service.Leader
 	return d.cluster.Endpoint != "" || (k != nil && k.Node.Report.Done(d.etcd.usersStep(k)))
 }
 
@@ -67,7 +66,7 @@ func (d *datastore) hasUser() bool {
 // enough and all etcd members are up.
 func (d *datastore) serversOf(n *node, masters nodeList) []string {
 	urls, complete := d.etcd.servers()
-	told := n.toldServers()
+	told := toldServers(n)
 	if told == nil || slices.Equal(told, urls) {
 		return urls
 	}
@@ -80,8 +79,8 @@ func (d *datastore) serversOf(n *node, masters nodeList) []string {
 			before = false
 			continue
 		}
-		if has := o.Told(stepServers); o.up && o.Health.Responsive() && has != nil &&
-			(!o.Node.Report.Done(*has) || before && !d.goodEnough(o.toldServers(), urls)) {
+		if has := o.Told(stepServers); o.Up && o.Health.Responsive() && has != nil &&
+			(!o.Node.Report.Done(*has) || before && !d.goodEnough(toldServers(o), urls)) {
 			return told // another node restarts its API server first
 		}
 	}
@@ -100,8 +99,8 @@ func (d *datastore) goodEnough(told, urls []string) bool {
 			left++
 		}
 	}
-	return left >= min(2, len(urls)) && !slices.ContainsFunc(d.etcd.present, func(n *node) bool {
-		return !n.wanted && !n.Health.Gone() && slices.Contains(told, clientURL(n.Address()))
+	return left >= min(2, len(urls)) && !slices.ContainsFunc(d.etcd.Service.Nodes, func(n *node) bool {
+		return !n.Wanted && !n.Health.Gone() && slices.Contains(told, clientURL(n.Address()))
 	})
 }
 
@@ -123,7 +122,7 @@ func serversStep(address netip.Addr, servers []string) plan.Step {
 }
 
 // toldServers returns the list of etcd servers that the node last received, or nil.
-func (n *node) toldServers() []string {
+func toldServers(n *node) []string {
 	if told := n.Told(stepServers); told != nil && told.Command != nil && len(told.Command.Argv) > 0 {
 		return strings.Split(told.Command.Argv[len(told.Command.Argv)-1], ",")
 	}

@@ -1,11 +1,13 @@
 package kubernetes
 
 import (
-	"time"
+	"net/netip"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/firewall"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // Decide works out the plan that every node should have, and returns what has to change.
@@ -18,34 +20,22 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		return kind.Decision{Failed: model.AsError(err)}
 	}
 	s := newSituation(&v)
+	var d kind.Decision
+	requests := append(secretRequests(s.Cluster, s.endpoint), s.addOns.secrets()...)
+	d.Issue = v.Missing(requests)
+	issued := s.endpoint.IsValid() && len(d.Issue) == 0
+	if issued {
+		d.Forget = v.Outdated(requests)
+	}
+	system := newSystem(s.Cluster, img)
 	var egress []model.Condition
-	if s.canPlan {
-		s.setPlans(img)
-		egress = rollOut(v, s.nodes.all)
-		appendBackupSteps(v.Cluster, s.control.masters)
+	if issued && !s.store.waitsForCredentials() {
+		egress, d.AddOns = s.setPlans(img, system)
 	}
-	d := kind.Decision{
-		Issue:          s.missing,
-		Stop:           s.removal.stoppable(),
-		Remove:         s.removal.removable(),
-		Replace:        s.repair.replacements(),
-		Forget:         s.outdated,
-		ForgottenUsers: s.etcd.dropped(),
-	}
+	s.Cluster.Decide(&d)
 	s.restore.retire(&d)
-	rules := firewall.New(v, flannelPort, serviceAddress(v.Cluster, apiServiceIndex), serviceAddress(v.Cluster, dnsServiceIndex))
-	for _, n := range s.nodes.all {
-		if n.Spec.Role != RoleEtcd {
-			rules.Protect(&n.State)
-		}
-	}
-	if s.canPlan {
-		d.AddOns = s.addOns.extendPlans()
-	}
-	for _, n := range s.nodes.all {
-		n.Tell(&d)
-	}
-	s.status(egress).report(&d)
+	d.ForgottenUsers = s.etcd.dropped()
+	s.Report(&d, s.status(system, len(d.Issue) == 0, egress))
 	return d
 }
 
@@ -56,76 +46,42 @@ func imagesOf(v kind.View) (images, error) {
 	return newImages(v.Image)
 }
 
-// situation holds the components of one decision. Each field depends only on the fields above it.
+// situation holds the components of one decision.
 type situation struct {
-	view    *kind.View
-	nodes   *nodeSet
-	etcd    *etcdCluster // the cluster's own etcd nodes; it may have none
-	store   *datastore
-	control *controlPlane
-	addOns  installer
-	unready unreadyNodes
-	quorum  *quorum
-	removal *removal
-	repair  *repair
-	restore *restore
-
-	// missing are the secrets that can be requested now.
-	missing []kind.Request
-	// outdated are the names of the secrets of deleted nodes and clusters.
-	outdated []string
-	// canPlan is set if the API's address and all secrets exist. Until then there is no leader.
-	canPlan bool
+	*lifecycle.Cluster
+	// endpoint is the API's address, or the zero Addr if it is not known yet.
+	endpoint netip.Addr
+	etcd     etcdCluster // the cluster's own etcd nodes; it may have none
+	store    *datastore
+	addOns   installer
+	restore  restore
 }
 
 func newSituation(v *kind.View) *situation {
-	s := &situation{view: v, nodes: newNodeSet(v)}
-	s.etcd = newEtcdCluster(v, s.nodes)
-	s.store = newDatastore(v, s.etcd)
-	s.control = newControlPlane(v, s.nodes, s.store)
-	s.addOns = installer{view: v, nodes: s.nodes, control: s.control}
-
-	requests := secretRequests(v.Cluster, s.control, s.etcd, s.nodes.joining())
-	requests = append(requests, s.addOns.secrets()...)
-	s.missing = v.Missing(requests)
-	if s.control.endpoint.IsValid() && len(s.missing) == 0 {
-		s.outdated = v.Outdated(requests)
-		s.canPlan = !s.store.waitsForCredentials()
+	c := newCluster(v)
+	store := newDatastore(c)
+	return &situation{
+		Cluster: c, endpoint: v.Addresses[kind.EndpointAddress], etcd: etcdCluster{c}, store: store,
+		addOns: installer{view: v, cluster: c}, restore: restore{c, store},
 	}
-	if s.canPlan {
-		s.control.findLeader()
-	}
-	if s.control.responsive() {
-		s.unready = observedUnready(s.control.leader, time.UnixMilli(v.Now))
-	}
-
-	s.quorum = &quorum{nodes: s.nodes, external: s.store.external, unhealthy: s.etcd.unhealthy()}
-	s.removal = &removal{cluster: v.Cluster, nodes: s.nodes, etcd: s.etcd, control: s.control, quorum: s.quorum, unready: s.unready}
-	s.restore = &restore{view: v, nodes: s.nodes, control: s.control}
-	s.repair = &repair{cluster: v.Cluster, nodes: s.nodes, etcd: s.etcd, control: s.control, quorum: s.quorum, unready: s.unready}
-	return s
 }
 
-// setPlans sets the plans of all nodes. The order matters, because a node's progress is
-// measured against its plan.
-func (s *situation) setPlans(img images) {
-	etcd := &etcdPlanner{view: s.view, nodes: s.nodes, etcd: s.etcd, removal: s.removal}
-	masters := &masterPlanner{view: s.view, images: img, nodes: s.nodes, store: s.store, control: s.control,
-		quorum: s.quorum, removal: s.removal, restore: s.restore}
-	workers := newWorkerPlanner(s.view, s.nodes, s.control.endpoint)
-
-	etcd.setPlans()
-	workers.setPlans()
-	masters.setPlans()
-	if s.control.apiUp() {
-		workers.admit(s.nodes.joining())
-	}
+// setPlans sets the plans of all nodes, and returns what they show about outbound access and
+// add-ons. The order matters, because later parts extend the plans.
+func (s *situation) setPlans(img images, system *system) ([]model.Condition, map[string]kind.AddOnStatus) {
+	v := s.View
+	etcdPlanner{s.etcd}.setPlans()
+	newWorkerPlanner(s.Cluster, s.endpoint).setPlans()
+	(&masterPlanner{situation: s, images: img, system: system}).setPlans()
 	s.restore.extendWorkerPlans()
-}
-
-func (s *situation) status(egress []model.Condition) *status {
-	return &status{
-		view: s.view, nodes: s.nodes, etcd: s.etcd, store: s.store, control: s.control, quorum: s.quorum,
-		removal: s.removal, repair: s.repair, unready: s.unready, issued: len(s.missing) == 0, egress: egress,
+	egress := rollOut(*v, s.All)
+	rules := firewall.New(*v, flannelPort, serviceAddress(v.Cluster, apiServiceIndex), serviceAddress(v.Cluster, dnsServiceIndex))
+	for _, n := range s.InCharge(s.Control, s.All) {
+		rules.Protect(&n.State)
 	}
+	addOns := s.addOns.extendPlans()
+	appendBackupSteps(v.Cluster, s.Control.Nodes)
+	s.Mend(func(n *node) *plan.Step { return remedy(v, n) })
+	s.tendEtcd()
+	return egress, addOns
 }

@@ -3,9 +3,10 @@ package kubernetes
 import (
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -26,94 +27,52 @@ func hasEtcdNodes(c *model.Cluster) bool { return c.Service.Count > 0 || c.Provi
 func clientURL(a netip.Addr) string { return "https://" + netip.AddrPortFrom(a, 2379).String() }
 func peerURL(a netip.Addr) string   { return "https://" + netip.AddrPortFrom(a, 2380).String() }
 
-// etcdCluster is the state of the etcd on a cluster's dedicated nodes.
-type etcdCluster struct {
-	// view and nodes are those of the cluster that owns the etcd nodes.
-	view  *kind.View
-	nodes *nodeSet
-	// present are the etcd nodes that have an address, wanted ones first.
-	present nodeList
-	// keeper is the node that manages etcd's users and members, or nil if none can.
-	keeper *node
-}
+// etcdCluster is the etcd on the dedicated nodes of the cluster that owns them. The leader of
+// their group is the keeper.
+type etcdCluster struct{ *lifecycle.Cluster }
 
-func newEtcdCluster(v *kind.View, nodes *nodeSet) *etcdCluster {
-	return &etcdCluster{view: v, nodes: nodes, present: nodes.all.withRole(RoleEtcd)}
-}
-
-// findKeeper determines which nodes are up, and which is the keeper.
-func (e *etcdCluster) findKeeper() {
-	for _, n := range e.present {
-		// If etcd was started again with another configuration, earlier results do not count.
-		serve := n.Told(stepServe)
-		n.up = serve != nil && n.Node.Report.Done(*serve) && n.Node.Report.Done(servingStep(n.Address(), serve.Hash()))
+func etcdStanding(v *kind.View, n *node) lifecycle.Standing {
+	// If etcd was started again with another configuration, earlier results do not count.
+	serve := n.Told(stepServe)
+	up := n.Did(stepServe) && n.Did(stepServing) && nodestate.SameWork(*n.Told(stepServing), servingStep(n.Address(), serve.Hash()))
+	st := lifecycle.Standing{Known: serve != nil && etcdInUse(v), Member: up, Up: up, Voter: serve != nil, Leads: n.ToldTo(stepUsers)}
+	switch {
+	case up:
+		st.Admission = lifecycle.Joined
+	case serve != nil:
+		st.Admission = lifecycle.Joining
+	case n.Node.Report != nil:
+		st.Admission = lifecycle.Prepared
 	}
-	e.keeper = e.present.choose(stepUsers)
+	return st
 }
 
-// responsive reports whether there is a keeper that has reported recently.
-func (e *etcdCluster) responsive() bool { return e.keeper != nil && e.keeper.Health.Responsive() }
-
-// serving returns the number of wanted etcd nodes that are up.
-func (e *etcdCluster) serving() int { return e.nodes.etcd.count(func(n *node) bool { return n.up }) }
+// etcdInUse reports whether a control plane may have written to etcd.
+func etcdInUse(v *kind.View) bool {
+	return v.Cluster.Endpoint != "" || slices.ContainsFunc(v.Nodes, func(n kind.Node) bool { return n.Plan != nil && nodestate.HasStep(*n.Plan, stepInit) })
+}
 
 // complete reports whether all wanted etcd nodes are up.
-func (e *etcdCluster) complete() bool { return e.serving() == len(e.nodes.etcd) }
-
-// unhealthy returns the names of the etcd nodes that do not answer the keeper.
-func (e *etcdCluster) unhealthy() []string {
-	if !e.responsive() {
-		return nil
-	}
-	seen, _ := e.keeper.Node.Report.Saw(observeUnhealthy)
-	return strings.Fields(seen)
-}
-
-// inUse reports whether a control plane may have written to etcd.
-func (e *etcdCluster) inUse() bool {
-	return e.view.Cluster.Endpoint != "" || slices.ContainsFunc(e.nodes.all, func(n *node) bool { return n.ToldTo(stepInit) })
-}
+func (e etcdCluster) complete() bool { return e.Service.Wanted.Every(lifecycle.IsMember) }
 
 // servers returns the URLs of the etcd members that API servers should use. complete is
 // set if all wanted members are among them.
-func (e *etcdCluster) servers() (urls []string, complete bool) {
-	for _, n := range e.nodes.etcd {
-		if a := n.Address(); a.IsValid() && (n.up || !e.inUse()) {
+func (e etcdCluster) servers() (urls []string, complete bool) {
+	for _, n := range e.Service.Wanted {
+		if a := n.Address(); a.IsValid() && (n.Up || !etcdInUse(e.View)) {
 			urls = append(urls, clientURL(a))
 		}
 	}
-	return urls, len(urls) == len(e.nodes.etcd)
-}
-
-// nextToJoin returns the etcd node that may join now, or nil. Only one joins at a time, and
-// all members must be healthy, so lost ones are removed first.
-func (e *etcdCluster) nextToJoin() *node {
-	var next *node
-	for _, n := range e.present {
-		switch {
-		case n.up:
-			if !n.Health.Responsive() || n.Health.Gone() {
-				return nil
-			}
-		case n.ToldTo(stepServe):
-			return nil
-		case next == nil && n.wanted && n.Node.Report != nil:
-			next = n
-		}
-	}
-	if e.keeper == nil {
-		return nil
-	}
-	return next
+	return urls, len(urls) == len(e.Service.Wanted)
 }
 
 // clusterIDs returns the ids of the clusters that use this cluster's etcd nodes.
-func (e *etcdCluster) clusterIDs() []string {
-	return append([]string{e.view.Cluster.ID}, e.view.Users...)
+func (e etcdCluster) clusterIDs() []string {
+	return append([]string{e.View.Cluster.ID}, e.View.Users...)
 }
 
 // usersStep creates the users. It runs again if etcd was started with another configuration.
-func (e *etcdCluster) usersStep(n *node) plan.Step {
+func (e etcdCluster) usersStep(n *node) plan.Step {
 	var started []string
 	if serve := n.Told(stepServe); serve != nil {
 		started = []string{"STARTED=" + serve.Hash()}
@@ -122,8 +81,8 @@ func (e *etcdCluster) usersStep(n *node) plan.Step {
 }
 
 // dropped returns the deleted clusters whose data has been removed from etcd.
-func (e *etcdCluster) dropped() []string {
-	if gone := e.view.Cluster.FormerUsers; len(gone) > 0 && e.keeper != nil && e.keeper.Done(stepDrop) {
+func (e etcdCluster) dropped() []string {
+	if gone := e.View.Cluster.FormerUsers; len(gone) > 0 && e.Service.Up() && e.Service.Leader.Done(stepDrop) {
 		return gone
 	}
 	return nil

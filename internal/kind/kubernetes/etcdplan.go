@@ -5,9 +5,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -124,33 +126,29 @@ while [ $# -gt 0 ]; do
 done`
 
 // etcdPlanner sets the plans of a cluster's own etcd nodes.
-type etcdPlanner struct {
-	view    *kind.View
-	nodes   *nodeSet
-	etcd    *etcdCluster
-	removal *removal
-}
+type etcdPlanner struct{ etcdCluster }
 
-func (p *etcdPlanner) setPlans() {
-	next, leaving := p.etcd.nextToJoin(), p.removal.leavingEtcd()
-	for _, n := range p.etcd.present {
-		steps := []plan.Step{{ID: "files", Title: "Write certificates and etcd's unit", Files: p.files(n)}}
+func (p etcdPlanner) setPlans() {
+	g := p.Service
+	next, leaving := g.NextToJoin(), p.Leaving(g)
+	for _, n := range g.Nodes {
+		steps := []plan.Step{{ID: stepFiles, Title: "Write certificates and etcd's unit", Files: p.files(n)}}
 		steps = append(steps, p.startSteps(n, n == next)...)
 		var observe []plan.Observation
-		if n == p.etcd.keeper {
+		if n == g.Leader {
 			steps = append(steps, p.keeperSteps(leaving)...)
 			observe = p.healthObservation()
 		}
-		if n == leaving {
-			steps = append(steps, unusedStep(p.etcd.present))
+		if slices.Contains(leaving, n) {
+			steps = append(steps, unusedStep(g.Nodes))
 		}
 		n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: steps, Observe: observe})
 	}
 }
 
 // startSteps returns the steps that make the node a member, or nil while it waits for its turn.
-func (p *etcdPlanner) startSteps(n *node, mayJoin bool) []plan.Step {
-	switch inUse := p.etcd.inUse(); {
+func (p etcdPlanner) startSteps(n *node, mayJoin bool) []plan.Step {
+	switch inUse := etcdInUse(p.View); {
 	case n.ToldTo(stepFound) || !n.ToldTo(stepAdd) && !inUse:
 		found := p.foundStep(n)
 		if inUse { // it stays an initial member
@@ -168,22 +166,25 @@ func (p *etcdPlanner) startSteps(n *node, mayJoin bool) []plan.Step {
 }
 
 // keeperSteps returns the steps that manage the users and remove the leaving member, if any.
-func (p *etcdPlanner) keeperSteps(leaving *node) []plan.Step {
-	keeper := p.etcd.keeper
-	steps := []plan.Step{p.etcd.usersStep(keeper)}
-	if gone := p.view.Cluster.FormerUsers; len(gone) > 0 {
+func (p etcdPlanner) keeperSteps(leaving nodeList) []plan.Step {
+	keeper := p.Service.Leader
+	steps := []plan.Step{p.usersStep(keeper)}
+	if gone := p.View.Cluster.FormerUsers; len(gone) > 0 {
 		steps = append(steps, etcdctl(stepDrop, "Delete the etcd data of deleted clusters", loopbackURL, nil, dropScript, gone...))
 	}
-	if leaving != nil && (leaving.Health.Gone() || leaving.Health.LongSilent() || leaving.Node.Report.Done(unusedStep(p.etcd.present))) {
-		steps = append(steps, etcdctl(stepMember(leaving.Spec.Name), "Remove "+leaving.Spec.Name+" from etcd", clientURL(keeper.Address()),
-			[]string{"PLEIAD_VM=" + leaving.Node.VM.ID}, memberScript, peerURL(leaving.Address())))
+	for _, n := range leaving {
+		if n.Health.Gone() || n.Health.LongSilent() || n.Node.Report.Done(unusedStep(p.Service.Nodes)) {
+			remove := etcdctl(stepMember(n.Spec.Name), "Remove "+n.Spec.Name+" from etcd", clientURL(keeper.Address()),
+				[]string{"PLEIAD_VM=" + n.Node.VM.ID}, memberScript, peerURL(n.Address()))
+			steps = append(steps, nodestate.InLane(nodestate.LaneMembership, remove)...)
+		}
 	}
 	return steps
 }
 
 // files returns the files of an etcd node.
-func (p *etcdPlanner) files(n *node) []plan.File {
-	secret := func(name string) kind.Secret { return p.view.Secrets[name] }
+func (p etcdPlanner) files(n *node) []plan.File {
+	secret := func(name string) kind.Secret { return p.View.Secrets[name] }
 	files := []plan.File{
 		{Path: "/etc/systemd/system/etcd.service", Mode: "0644", Content: []byte(etcdUnit)},
 		{Path: etcdDir + "/ca.crt", Mode: "0644", Content: secret(secretEtcdCA).Certificate},
@@ -207,33 +208,33 @@ func (p *etcdPlanner) files(n *node) []plan.File {
 // foundStep configures an initial member. If the initial members change before anything has
 // been written, they form a new etcd. Its data directory is named after the members, so
 // that old data is not used.
-func (p *etcdPlanner) foundStep(n *node) plan.Step {
+func (p etcdPlanner) foundStep(n *node) plan.Step {
 	var all []string
-	for _, o := range p.nodes.etcd {
+	for _, o := range p.Service.Wanted {
 		if o.Address().IsValid() {
 			all = append(all, o.Spec.Name+"="+peerURL(o.Address()))
 		}
 	}
 	initial := strings.Join(all, ",")
 	sum := sha256.Sum256([]byte(initial))
-	token := p.view.Cluster.ID + "-" + hex.EncodeToString(sum[:4])
+	token := p.View.Cluster.ID + "-" + hex.EncodeToString(sum[:4])
 	return environmentStep(stepFound, n,
 		"ETCD_INITIAL_CLUSTER="+initial+"\nETCD_INITIAL_CLUSTER_STATE=new\nETCD_INITIAL_CLUSTER_TOKEN="+token+"\n", token)
 }
 
-func (p *etcdPlanner) addStep(n *node) plan.Step {
-	return etcdctl(stepAdd, "Join etcd", otherURLs(n, p.etcd.present), nil, addScript, n.Spec.Name, peerURL(n.Address()), memberEnv)
+func (p etcdPlanner) addStep(n *node) plan.Step {
+	return etcdctl(stepAdd, "Join etcd", otherURLs(n, p.Service.Nodes), nil, addScript, n.Spec.Name, peerURL(n.Address()), memberEnv)
 }
 
-func (p *etcdPlanner) promoteStep(n *node) plan.Step {
-	return etcdctl("promote", "Wait until the new member is up to date", otherURLs(n, p.etcd.present), nil, promoteScript, peerURL(n.Address()))
+func (p etcdPlanner) promoteStep(n *node) plan.Step {
+	return etcdctl("promote", "Wait until the new member is up to date", otherURLs(n, p.Service.Nodes), nil, promoteScript, peerURL(n.Address()))
 }
 
 // healthObservation makes the keeper check all working members.
-func (p *etcdPlanner) healthObservation() []plan.Observation {
+func (p etcdPlanner) healthObservation() []plan.Observation {
 	var urls, pairs []string
-	for _, n := range p.etcd.present {
-		if n.up {
+	for _, n := range p.Service.Nodes {
+		if n.Up {
 			urls = append(urls, clientURL(n.Address()))
 			pairs = append(pairs, n.Spec.Name, clientURL(n.Address()))
 		}
@@ -282,7 +283,7 @@ func etcdctl(id, title, endpoints string, env []string, script string, args ...s
 func otherURLs(n *node, nodes nodeList) string {
 	var urls []string
 	for _, o := range nodes {
-		if o != n && o.up {
+		if o != n && o.Up {
 			urls = append(urls, clientURL(o.Address()))
 		}
 	}
@@ -313,5 +314,5 @@ func unusedStep(nodes nodeList) plan.Step {
 		addresses = append(addresses, n.Address().String())
 	}
 	return plan.Step{ID: stepUnused, Title: "Wait until no API server uses this member", Command: &plan.Command{
-		Argv: append([]string{"sh", "-c", unusedScript, "sh"}, addresses...), TimeoutSeconds: 2 * drainTimeout}}
+		Argv: append([]string{"sh", "-c", unusedScript, "sh"}, addresses...), TimeoutSeconds: removalTimeout}}
 }

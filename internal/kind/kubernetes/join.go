@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -17,15 +18,15 @@ const maxJoining = 100
 
 // hasJoined reports whether a worker has joined, even if it now denies it. Its plan is the
 // record: it loses the credentials after the join, and a node cannot change its plan.
-func (n *node) hasJoined() bool {
+func hasJoined(n *node) bool {
 	joined := n.Told(stepJoined)
 	return joined != nil && (!n.ToldTo(stepCredentials) || n.Node.Report.Done(*joined))
 }
 
-// joining returns the workers that are joining, and those that are next.
-func (s *nodeSet) joining() (workers nodeList) {
-	for _, n := range s.kube.withRole(RoleWorker) {
-		if !n.hasJoined() && (n.ToldTo(stepKubelet) || len(workers) < maxJoining) {
+// joiningWorkers returns the workers that are joining, and those that are next.
+func joiningWorkers(c *lifecycle.Cluster) (workers nodeList) {
+	for _, n := range c.Workers {
+		if lifecycle.HasAddress(n) && !hasJoined(n) && (n.ToldTo(stepKubelet) || len(workers) < maxJoining) {
 			workers = append(workers, n)
 		}
 	}
@@ -42,10 +43,10 @@ func kubeletSecret(n *node) kind.Request {
 // kubeletCredentials returns a kubelet's kubeconfig and its first certificate. With a bootstrap
 // kubeconfig, the kubelet would be anonymous until the cluster has signed another certificate, and
 // would wait seconds before it repeats the requests that were refused.
-func kubeletCredentials(v *kind.View, n *node, endpoint netip.Addr) []plan.File {
+func kubeletCredentials(v *kind.View, n *node, server netip.Addr) []plan.File {
 	request := kubeletSecret(n)
 	first := v.Secrets[request.Name]
-	config := newKubeconfig(v.Cluster, endpointURL(endpoint), v.Secrets[secretCA], request.Certificate.CommonName,
+	config := newKubeconfig(v.Cluster, endpointURL(server), v.Secrets[secretCA], request.Certificate.CommonName,
 		kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert})
 	return []plan.File{
 		{Path: kubeletConf, Mode: "0600", Content: config.json()},

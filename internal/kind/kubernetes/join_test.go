@@ -55,7 +55,7 @@ func TestCertificateServesOneJoin(t *testing.T) {
 func TestWorkersJoinInBatches(t *testing.T) {
 	w := joining(t, maxJoining+1)
 	admitted := func() int {
-		return newNodeSet(&w.View).kube.count(func(n *node) bool { return n.ToldTo(stepJoined) })
+		return newCluster(&w.View).Workers.Count(func(n *node) bool { return n.ToldTo(stepJoined) })
 	}
 	if got := admitted(); got != maxJoining {
 		t.Errorf("got %d workers that may join, want %d", got, maxJoining)

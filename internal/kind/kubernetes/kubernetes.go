@@ -24,8 +24,8 @@
 // Then the founder waits for etcd, and the other nodes only for the API.
 //
 // After that, all control plane nodes are equal. One of them is the leader: it runs the
-// cluster-wide steps, such as installing the network or removing a node. For lost nodes, see
-// repair.go.
+// cluster-wide steps, such as installing the network or removing a node. Package lifecycle
+// chooses it, and decides about repair and removal from what software.go says about the nodes.
 //
 // For users' credentials, see access.go. For Pod Security, the audit log and the encryption of
 // secrets, see hardening.go.
@@ -59,12 +59,8 @@ const (
 	DefaultServiceCIDR = "10.96.0.0/12"
 )
 
-// Keys of extended properties, as in Photon. The first is read if a spec has no PodCIDR,
-// the second is published.
-const (
-	propertyContainerNetwork = "container_network"
-	propertyVersion          = "cluster_version"
-)
+// propertyContainerNetwork is Photon's extended property that is read if a spec has no PodCIDR.
+const propertyContainerNetwork = "container_network"
 
 // apiPort is the port of the API server on every control plane node.
 const apiPort = 6443

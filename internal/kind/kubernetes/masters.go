@@ -1,12 +1,14 @@
 package kubernetes
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/floating"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -14,127 +16,103 @@ import (
 
 // masterPlanner sets the plans of the control plane nodes.
 type masterPlanner struct {
-	view *kind.View
+	*situation
 	// images are the container images that the cluster should have.
-	images  images
-	nodes   *nodeSet
-	store   *datastore
-	control *controlPlane
-	quorum  *quorum
-	removal *removal
-	restore *restore
+	images images
+	system *system
 }
 
 func (p *masterPlanner) setPlans() {
-	next := p.control.nextToJoin()
-	for _, n := range p.control.masters {
-		n.SetPlan(p.planOf(n, n == next))
+	var next *node
+	if founderElects(p.Cluster) {
+		next = p.Control.NextToJoin()
 	}
-	// The steps for surplus nodes depend on the plans of all nodes.
-	leaving := p.removal.leaving()
-	if p.control.leader != nil {
-		p.extendLeaderPlan(leaving)
-	}
-	for _, n := range p.control.masters {
-		if n.released() || n.up && slices.Contains(leaving, n) || !n.wanted && p.removal.mayBeJoining(n) {
+	leaving := p.Leaving(p.Control)
+	for _, n := range p.Control.Nodes {
+		if released(n) || n.Up && slices.Contains(leaving, n) || n.Unsettled {
 			n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: []plan.Step{floating.Release()}})
+		} else {
+			n.SetPlan(p.planOf(n, n == next, leaving))
 		}
 	}
 }
 
 // planOf returns the plan of a node that is not being removed. mayJoin is set if it is the
 // node's turn to join etcd.
-func (p *masterPlanner) planOf(n *node, mayJoin bool) plan.Plan {
+func (p *masterPlanner) planOf(n *node, mayJoin bool, leaving nodeList) plan.Plan {
 	out := plan.Plan{NodeID: n.Node.VM.ID, Steps: append([]plan.Step{
-		{ID: "files", Title: "Write certificates and configuration", Files: p.files(n)},
+		{ID: stepFiles, Title: "Write certificates and configuration", Files: p.files(n)},
 		linkCertificateStep(),
-	}, runtimeSteps(*p.view, &n.State)...)}
+	}, runtimeSteps(*p.View, &n.State)...)}
 	if n.Node.VM.Hardened {
 		out.Steps = append(out.Steps, keyServerSteps()...)
 	}
 	switch {
-	case n.founder:
+	case n.Founder:
 		out.Steps = slices.Concat(out.Steps, p.restore.founderSteps(n), p.founderSteps(n))
-	case p.control.apiUp() || n.ToldTo(stepKubelet) || (p.store.external && p.control.everUp()):
+	case p.Control.Up() || n.ToldTo(stepKubelet) || (p.store.external && p.EverUp):
 		out.Steps = append(out.Steps, p.joinSteps(n, mayJoin)...)
 	}
-	runsAPI := nodestate.HasStep(out, stepInit) || nodestate.HasStep(out, stepAPI)
-	if runsAPI && p.store.external {
-		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.control.masters)))
+	if !nodestate.HasStep(out, stepInit) && !nodestate.HasStep(out, stepAPI) {
+		return out
 	}
-	if n == p.control.leader {
-		out.Steps = append(out.Steps, systemStep(*p.view, p.images, p.control.endpoint))
+	if p.store.external {
+		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.Control.Nodes)))
 	}
-	if runsAPI {
-		out.Steps = append(out.Steps, verify(*p.view, n.Spec.Name)...)
-		out.Steps = append(out.Steps, policySteps(*p.view, n.Node)...)
+	out.Steps = append(out.Steps, p.system.installStep(n)...)
+	if n == p.Control.Leader {
+		// An agent without lanes must do these before the final checks, which need a DNS server
+		// that may be missing, or on a node that is gone.
+		out.Steps = slices.Concat(out.Steps, p.system.putBackStep(n), removalSteps(p.Cluster, leaving))
 	}
+	out.Steps = slices.Concat(out.Steps, verify(*p.View, n.Spec.Name), policySteps(*p.View, n.Node))
 	out.Observe = p.observations(n, nodestate.HasStep(out, floating.StepHold))
 	return out
 }
 
 // founderSteps returns the steps that create the control plane, or nil while the founder waits.
 func (p *masterPlanner) founderSteps(n *node) []plan.Step {
-	if p.control.waits(n) {
+	if founderWaits(p.Cluster, p.store, n) {
 		return nil
 	}
 	steps := append(p.holdSteps(n), initStep())
-	if p.control.elects(n) {
+	if elects(p.Cluster, n) {
 		steps = append(steps, electStep())
 	}
 	return steps
 }
 
 // joinSteps returns the steps that add a node to the control plane. A node that must wait
-// only starts its kubelet.
+// only starts its kubelet. One that has been let in is never sent back.
 func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
-	steps := kubeletSteps(mustJSON(newKubeletConfiguration(p.view.Cluster)), *n.Node, registrationFlags(nil, p.taints()))
-	external, masters := p.store.external, p.control.masters
-	if external && !p.control.founderElects() || !external && !mayJoin && !n.ToldTo(stepEtcd) {
+	steps := kubeletSteps(mustJSON(newKubeletConfiguration(p.View.Cluster)), n, registrationFlags(nil, p.taints()))
+	external := p.store.external
+	if admitted := n.ToldTo(stepAPI) || mayJoin || external && founderElects(p.Cluster); !admitted {
 		return steps
 	}
-	if !n.Health.Outdated() && slices.ContainsFunc(masters, func(o *node) bool { return o.Health.Outdated() }) {
+	if p.joinsOlderNodes(n) {
 		steps = append(steps, uploadStep())
 	}
 	if !external {
-		steps = append(steps, n.Once(prunePodsStep(p.quorum.voters(masters))), etcdStep())
+		members := p.Control.Nodes.Where(func(o *node) bool { return o.Voter && !o.Health.Gone() })
+		steps = append(steps, n.Once(prunePodsStep(members.Names())), etcdStep())
 	}
 	steps = append(steps, manifestsStep(), apiStep(n.Address()))
-	if p.holders().Admits(&n.State) {
+	if p.Holders().Admits(&n.State) {
 		steps = append(steps, p.holdSteps(n)...)
 	}
 	return append(steps, markStep())
 }
 
-// extendLeaderPlan adds the steps that remove nodes.
-func (p *masterPlanner) extendLeaderPlan(leaving nodeList) {
-	steps := p.removal.steps(leaving)
-	// These steps come before the final checks, because the DNS server that the checks need
-	// may be on a node that is gone.
-	extended := p.control.leader.Plan
-	checks := slices.IndexFunc(extended.Steps, func(s plan.Step) bool { return s.ID == stepReady })
-	if checks < 0 {
-		checks = len(extended.Steps)
-	}
-	extended.Steps = slices.Concat(extended.Steps[:checks], steps, extended.Steps[checks:])
-	p.control.leader.SetPlan(extended)
+// joinsOlderNodes reports whether a node has the cluster's image while others do not.
+func (p *masterPlanner) joinsOlderNodes(n *node) bool {
+	return !n.Health.Outdated() && p.Control.Nodes.Any(func(o *node) bool { return o.Health.Outdated() })
 }
 
 // holdSteps returns the steps for a node that may hold the API's address.
 func (p *masterPlanner) holdSteps(n *node) []plan.Step {
 	check := fmt.Sprintf(checkScript, pkiDir+"/ca.crt", netip.AddrPortFrom(n.Address(), apiPort))
-	return floating.Hold(*n.Node, p.control.endpoint, p.view.Subnet, p.holders().Peers(&n.State), check)
-}
-
-// holders returns the nodes that share the API's address.
-func (p *masterPlanner) holders() floating.Group {
-	var g floating.Group
-	for _, n := range p.nodes.all {
-		if n.Spec.Role == RoleMaster && n.Node != nil {
-			g = append(g, floating.Member{State: &n.State, Up: n.up})
-		}
-	}
-	return g
+	return p.Holders().Hold(&n.State, p.endpoint, p.View.Subnet, check)
 }
 
 // checkScript succeeds while the node's API server is ready.
@@ -145,37 +123,28 @@ printf 'GET /readyz HTTP/1.0\r\n\r\n' |
 `
 
 func (p *masterPlanner) taints() []model.Taint {
-	if p.view.Cluster.Converged {
+	if p.View.Cluster.Converged {
 		return []model.Taint{}
 	}
 	return []model.Taint{{Key: masterTaint, Effect: "NoSchedule"}}
 }
 
-// observations returns the observations for a control plane node: its own API server and, for
-// the leader, all nodes, more often while one is silent. To save CPU there are none while a
-// cluster is being created.
+// observations returns the observations of a control plane node. A leader that has not installed
+// the cluster's own objects always looks at them.
 func (p *masterPlanner) observations(n *node, holdsAddress bool) []plan.Observation {
-	silent := slices.ContainsFunc(p.nodes.all, func(n *node) bool {
-		return n.Spec.Role != RoleEtcd && n.established() && n.Health.Silence() >= nodestate.SuspectAfter
-	})
-	if !n.up || p.view.Cluster.State == model.ClusterCreating && !silent {
+	leads := n == p.Control.Leader
+	if !n.Up || !p.Observing() && (!leads || n.ToldTo(stepSystem) && delayedNode(p.Cluster) == nil) {
 		return nil
 	}
-	var out []plan.Observation
+	out := selfObservation(p.Cluster, n)
 	if holdsAddress {
-		out = append(out, plan.Observation{ID: observeAPI, IntervalSeconds: 20, Argv: []string{"sh", "-c", apiScript}})
+		out = append(out, plan.Observation{ID: observeAPI, IntervalSeconds: lifecycle.ObserveEvery, Argv: []string{"sh", "-c", apiScript}})
 	}
-	if n != p.control.leader {
+	if !leads {
 		return out
 	}
-	out = append(out, podObservations(p.view.Cluster, n.Node)...)
-	interval := 30
-	if silent {
-		interval = 10
-	}
-	return append(out, plan.Observation{ID: observeNotReady, IntervalSeconds: interval, Argv: []string{
-		"kubectl", "--kubeconfig", adminConf, "--cache-dir", "/run/kubectl", "--request-timeout", "8s",
-		"get", "nodes", "-o", "go-template=" + notReadyTemplate}})
+	return slices.Concat(out, podObservations(p.View.Cluster, n.Node), obstacleObservations(p.Cluster),
+		[]plan.Observation{nodesObservation(p.Cluster), p.system.observation()})
 }
 
 // imagesOf returns the images that a node has, which may differ from the cluster's.
@@ -193,14 +162,14 @@ func (p *masterPlanner) imagesOf(n *node) images {
 // they did not exist. It omits the keys of two of the three CAs: a node only needs the
 // cluster's own, to sign kubelets' certificates.
 func (p *masterPlanner) files(n *node) []plan.File {
-	v, endpoint := p.view, p.control.endpoint
+	v, endpoint := p.View, p.endpoint
 	name, address := n.Spec.Name, n.Address()
 	own := func(what string) kind.Secret { return v.Secrets[nodeSecret(what, name, address)] }
 	etcdCA, etcdClient := v.Secrets[secretEtcdCA], v.Secrets[secretEtcdClient]
 	var servers []string
 	if p.store.external {
 		etcdCA, etcdClient = p.store.credentials()
-		servers = p.store.serversOf(n, p.control.masters)
+		servers = p.store.serversOf(n, p.Control.Nodes)
 	}
 
 	files := []plan.File{
@@ -241,10 +210,10 @@ func (p *masterPlanner) files(n *node) []plan.File {
 		config("/etc/kubernetes/controller-manager.conf", local, "system:kube-controller-manager", secretControllerManager),
 		config("/etc/kubernetes/scheduler.conf", local, "system:kube-scheduler", secretScheduler),
 	)
-	files = append(files, kubeletCredentials(v, n, endpoint)...)
+	files = append(files, kubeletCredentials(v, n, p.kubeletServer(n))...)
 	files = append(files, plan.File{Path: initConfigFile, Mode: "0600",
-		Content: initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, p.control.elects(n), servers)})
-	if n.founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
+		Content: keepInitConfig(n, initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, elects(p.Cluster, n), servers))})
+	if n.Founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
 		files = append(files, config("/etc/kubernetes/super-admin.conf", shared, "kubernetes-super-admin", secretSuperAdmin))
 	} else {
 		files = append(files, plan.File{Path: joinConfigFile, Mode: "0600", Content: joinConfig(name, address)})
@@ -253,4 +222,28 @@ func (p *masterPlanner) files(n *node) []plan.File {
 		files = slices.Concat(files, authenticationFiles(v), hardeningFiles(v))
 	}
 	return files
+}
+
+// kubeletServer returns the address of the API server that a node's kubelet uses for its whole life.
+// During an upgrade that is the node's own, because a kubelet must not be newer than its server.
+func (p *masterPlanner) kubeletServer(n *node) netip.Addr {
+	own := p.joinsOlderNodes(n) && !n.Founder
+	if told := n.ToldFile(stepFiles, kubeletConf); told != nil {
+		own = bytes.Contains(told, []byte(endpointURL(n.Address())))
+	}
+	if own {
+		return n.Address()
+	}
+	return p.endpoint
+}
+
+// keepInitConfig returns the configuration that a node already has if it describes the same
+// cluster. Its other documents are for setting up the node, and differ between releases.
+func keepInitConfig(n *node, config []byte) []byte {
+	told := n.ToldFile(stepFiles, initConfigFile)
+	clusterDocument := bytes.Split(config, []byte(documentSeparator))[1]
+	if n.Member && bytes.Contains(told, clusterDocument) {
+		return told
+	}
+	return config
 }

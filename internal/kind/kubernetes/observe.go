@@ -1,23 +1,39 @@
 package kubernetes
 
 import (
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/kind/floating"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// This file contains observations of nodes in addition to their agents' reports: the leader asks
-// Kubernetes which nodes are not Ready, and each control plane node checks its own API server.
+// This file contains observations of nodes in addition to their agents' reports: each node checks
+// itself, and the leader compares the nodes that Kubernetes has with those that it should have.
 
 const (
-	observeNotReady = "not-ready"
+	observeSelf     = "self"
 	observeAPI      = "api"
+	observeNotReady = "not-ready"
 )
 
-const notReadyTemplate = `{{range .items}}{{$name := .metadata.name}}{{$ready := "Unknown"}}{{$since := ""}}` +
-	`{{range .status.conditions}}{{if eq .type "Ready"}}{{$ready = .status}}{{$since = .lastTransitionTime}}{{end}}{{end}}` +
-	`{{if ne $ready "True"}}{{$name}} {{$since}}{{"\n"}}{{end}}{{end}}`
+// Lines of selfCheckScript and nodesScript.
+const (
+	seenDNSFails    = "dns"
+	seenCertificate = "certificate"
+	seenStopped     = "stopped "
+	seenMissing     = "missing"
+)
+
+// The programs that a node checks, by what their failure affects.
+var (
+	nodePrograms    = []string{"containerd", "kubelet"}
+	controlPrograms = []string{"kube-controller-manager", "kube-scheduler"}
+	systemPrograms  = []string{"flanneld", "kube-proxy"}
+)
+
+const addressProgram = "keepalived"
 
 // apiFails is the output of apiScript if the API server does not work.
 const apiFails = "fails"
@@ -29,28 +45,72 @@ const apiScript = `for i in 1 2 3; do
 done
 echo ` + apiFails
 
-// unreadyNodes maps the names of the nodes that are not Ready in Kubernetes to how long they
-// have been in that state.
-type unreadyNodes map[string]time.Duration
-
-// observedUnready returns the nodes that Kubernetes reports as not Ready to the leader.
-func observedUnready(leader *node, now time.Time) unreadyNodes {
-	seen, ok := leader.Node.Report.Saw(observeNotReady)
-	if !ok {
+// selfObservation returns a node's check of itself, or nil until it has passed all its first checks.
+func selfObservation(c *lifecycle.Cluster, n *node) []plan.Observation {
+	if !c.Observing() || !n.Completed(stepDNS) {
 		return nil
 	}
-	unready := unreadyNodes{}
-	for line := range strings.Lines(seen) {
-		name, since, _ := strings.Cut(strings.TrimSpace(line), " ")
-		unready[name] = 0
-		if at, err := time.Parse(time.RFC3339, since); err == nil {
-			unready[name] = now.Sub(at)
-		}
+	args := slices.Concat([]string{kubeletCert, serviceAddress(c.View.Cluster, dnsServiceIndex).String(), apiServiceName}, nodePrograms, systemPrograms)
+	if n.Spec.Role == RoleMaster {
+		args = append(args, controlPrograms...)
 	}
-	return unready
+	if n.Completed(floating.StepHold) || n.ToldTo(floating.StepHold) && n.Observes(observeSelf) {
+		args = append(args, addressProgram)
+	}
+	return []plan.Observation{{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: shell(selfCheckScript, args...)}}
 }
 
-func (u unreadyNodes) has(n *node) bool {
-	_, ok := u[n.Spec.Name]
-	return ok
+// nodesObservation asks only about members, so an older result cannot accuse a node that has just joined.
+func nodesObservation(c *lifecycle.Cluster) plan.Observation {
+	return adminObservation(observeNotReady, nodesScript, c.InCharge(c.Control, c.All).Where(lifecycle.IsMember).Names()...)
+}
+
+func (software) Symptoms(n *node) lifecycle.Symptoms {
+	if n.Spec.Role == RoleEtcd {
+		if n.Look(observeUnhealthy).Has(n.Spec.Name) { // only the keeper asks
+			return lifecycle.Symptoms{Unhealthy: true}
+		}
+		return lifecycle.Symptoms{}
+	}
+	s, self := lifecycle.Symptoms{Unhealthy: n.Look(observeAPI).Has(apiFails)}, n.Look(observeSelf)
+	switch program := stopped(self, slices.Concat(nodePrograms, controlPrograms, []string{addressProgram})); {
+	case self.Has(seenCertificate):
+		s.Cause, s.Permanent = "its kubelet's certificate has expired", true
+	case s.Unhealthy:
+		s.Cause = "its API server does not answer"
+	case program != "":
+		s.Cause = program + " is not running"
+	}
+	return s
+}
+
+// stopped returns the first of the programs that a node has seen not to run, or "".
+func stopped(self lifecycle.Sight, programs []string) string {
+	for _, p := range programs {
+		if self.Output != "" && self.Has(seenStopped+p) {
+			return p
+		}
+	}
+	return ""
+}
+
+func (software) Complaints(leader *node) (map[string]lifecycle.Complaint, lifecycle.Sight) {
+	complaints := map[string]lifecycle.Complaint{}
+	if leader.Spec.Role == RoleEtcd {
+		sight := leader.Look(observeUnhealthy)
+		for name := range strings.FieldsSeq(sight.Output) {
+			complaints[name] = lifecycle.Complaint{Text: "its etcd does not answer", Unhealthy: true}
+		}
+		return complaints, sight
+	}
+	sight := leader.Look(observeNotReady)
+	for line := range strings.Lines(sight.Output) {
+		name, state, _ := strings.Cut(strings.TrimSpace(line), " ")
+		complaint := lifecycle.Complaint{Reason: lifecycle.ReasonNotReady, Text: "Kubernetes reports it as not Ready"}
+		if state == seenMissing {
+			complaint = lifecycle.Complaint{Reason: lifecycle.ReasonMissing, Text: "Kubernetes has no Node for it", Permanent: true}
+		}
+		complaints[name] = complaint
+	}
+	return complaints, sight
 }

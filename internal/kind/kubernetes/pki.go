@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -31,17 +32,18 @@ const (
 )
 
 // secretRequests returns the requests for all secrets that can be issued now.
-func secretRequests(c *model.Cluster, control *controlPlane, etcd *etcdCluster, joining nodeList) []kind.Request {
-	requests := sharedSecrets(c, etcd.clusterIDs())
-	if control.endpoint.IsValid() {
-		for _, n := range control.masters {
-			requests = append(requests, masterSecrets(c, n.Spec.Name, n.Address(), control.endpoint)...)
+func secretRequests(c *lifecycle.Cluster, endpoint netip.Addr) []kind.Request {
+	requests := sharedSecrets(c.View.Cluster, etcdCluster{c}.clusterIDs())
+	if endpoint.IsValid() {
+		for _, n := range c.Control.Nodes {
+			requests = append(requests, masterSecrets(c.View.Cluster, n.Spec.Name, n.Address(), endpoint)...)
 		}
-		for _, n := range slices.Concat(control.masters, joining) {
+		expired := c.Workers.Where(func(n *node) bool { return needsCertificate(n) && hasJoined(n) })
+		for _, n := range slices.Concat(c.Control.Nodes, joiningWorkers(c), expired) {
 			requests = append(requests, kubeletSecret(n))
 		}
 	}
-	for _, n := range etcd.present {
+	for _, n := range c.Service.Nodes {
 		requests = append(requests, memberSecrets(n.Spec.Name, n.Address(), secretEtcdPeerCA)...)
 	}
 	return requests

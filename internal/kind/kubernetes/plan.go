@@ -11,6 +11,7 @@ import (
 
 // Ids of the steps that decisions depend on.
 const (
+	stepFiles       = "files"       // every node: write certificates and configuration
 	stepInit        = "init"        // founder: run kubeadm init
 	stepElect       = "elect"       // founder: enable leader election
 	stepKubelet     = "kubelet"     // other nodes: start the kubelet
@@ -18,7 +19,7 @@ const (
 	stepAPI         = "api"         // control plane: wait for the node's API server
 	stepCredentials = "credentials" // worker: write its first certificate
 	stepJoined      = "joined"      // worker: wait until its node is registered
-	stepSystem      = "addons"      // leader: install the network, kube-proxy and DNS
+	stepSystem      = "addons"      // founder: install the network, kube-proxy and DNS
 	stepReady       = "ready"       // every node: wait until it is Ready in Kubernetes
 	stepDNS         = "dns"         // every node: wait until the cluster's DNS works there
 )
@@ -36,6 +37,9 @@ const (
 	kubeletFirstCert = "/var/lib/kubelet/pki/kubelet-client-first.pem"
 	kubeletCert      = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 )
+
+// apiServiceName is the name that nodes look up to check the cluster's DNS.
+const apiServiceName = "kubernetes.default.svc." + clusterDomain + "."
 
 // Logs that are sent with a failure.
 var (
@@ -119,12 +123,6 @@ func markStep() plan.Step {
 		Command: &plan.Command{Argv: []string{"kubeadm", "init", "phase", "mark-control-plane", "--config", initConfigFile}}}
 }
 
-// systemStep passes the manifests on standard input, so that it runs again when one changes.
-func systemStep(v kind.View, img images, endpoint netip.Addr) plan.Step {
-	return plan.Step{ID: stepSystem, Title: "Install network, kube-proxy and DNS",
-		Command: applyCommand(renderSystem(v, img, endpoint)), LogFiles: podLogs}
-}
-
 func applyCommand(manifests []byte) *plan.Command {
 	return &plan.Command{
 		Argv: []string{"kubectl", "--kubeconfig", adminConf, "apply", "--server-side", "--force-conflicts",
@@ -133,14 +131,15 @@ func applyCommand(manifests []byte) *plan.Command {
 	}
 }
 
-// kubeletSteps configure and start the kubelet of a node that joins.
-func kubeletSteps(config []byte, node kind.Node, registration string) []plan.Step {
-	flags := fmt.Sprintf("--hostname-override=%s --node-ip=%s", node.VM.Name, node.Address()) + registration
+// kubeletSteps configure and start the kubelet of a node that joins. A running kubelet keeps its
+// configuration, which it reads only when it starts.
+func kubeletSteps(config []byte, n *node, registration string) []plan.Step {
+	flags := fmt.Sprintf("--hostname-override=%s --node-ip=%s", n.Spec.Name, n.Address()) + registration
 	return []plan.Step{
-		{ID: "configuration", Title: "Configure the kubelet", Files: []plan.File{
+		n.Once(plan.Step{ID: "configuration", Title: "Configure the kubelet", Files: []plan.File{
 			{Path: kubeletConfig, Mode: "0600", Content: config},
 			{Path: kubeletFlags, Mode: "0644", Content: fmt.Appendf(nil, "KUBELET_KUBEADM_ARGS=\"%s\"\n", flags)},
-		}},
+		}}),
 		startKubelet(),
 	}
 }
@@ -177,7 +176,7 @@ func dnsStep(c *model.Cluster) plan.Step {
 		Probe: &plan.Probe{
 			DNS: &plan.DNSProbe{
 				Server: netip.AddrPortFrom(serviceAddress(c, dnsServiceIndex), 53).String(),
-				Name:   "kubernetes.default.svc." + clusterDomain + ".",
+				Name:   apiServiceName,
 			},
 			TimeoutSeconds: 120,
 		},

@@ -140,11 +140,11 @@ func (Kind) Scale(v kind.View, flavors map[string]model.Capacity, memory kind.Sc
 			Condition: model.Condition{Type: model.ConditionAutoscaling, Status: "Unknown", Reason: "NotObserved", Message: why},
 		}
 	}
-	s := newSituation(&v)
-	if !s.control.responsive() {
+	c := newCluster(&v)
+	if !c.Control.Responsive() {
 		return unknown("the cluster has no leader that reports")
 	}
-	observed := s.control.leader.Node.Report.Observed
+	observed := c.Control.Leader.Node.Report.Observed
 	i := slices.IndexFunc(observed, func(o plan.Observed) bool { return o.ID == observePods })
 	if i < 0 {
 		return kind.Scaling{Memory: memory}
@@ -157,13 +157,13 @@ func (Kind) Scale(v kind.View, flavors map[string]model.Capacity, memory kind.Sc
 		return unknown("cannot list pods: " + err.Error())
 	}
 	names := map[string][]string{}
-	for _, n := range s.nodes.kube {
+	for _, n := range c.Workers {
 		names[n.Spec.Pool] = append(names[n.Spec.Pool], n.Spec.Name)
 	}
 	var pools []autoscale.Pool
 	for _, p := range v.Cluster.Pools {
 		p.Labels = poolLabels(p)
-		if p.Autoscales() && (v.Cluster.State != model.ClusterReady || len(s.nodes.surplus) > 0) {
+		if p.Autoscales() && (v.Cluster.State != model.ClusterReady || len(c.Surplus) > 0) {
 			p.Autoscaling.Min = p.Count // a cluster in trouble may only grow
 		}
 		pools = append(pools, autoscale.Pool{Pool: p, Nodes: names[p.Name], Capacity: flavors[p.Flavor]})

@@ -4,10 +4,13 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/etcdspace"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -15,13 +18,7 @@ import (
 
 var record = flag.String("record", "", "record this release's clusters, with the node image in this `file`")
 
-// knownFailures repeat the steps that v0.4.0 has changed.
-var knownFailures = []string{
-	"v0.3.0/1+0", "v0.3.0/1+2", "v0.3.0/3+2", "v0.3.0/etcd", "v0.3.0/etcd-founder-replaced",
-	"v0.3.0/etcd-provider", "v0.3.0/etcd-user", "v0.3.0/founder-replaced", "v0.3.0/grown", "v0.3.0/restricted",
-}
-
-var releases = kindtest.Releases{Kind: Kind{}, Observe: healthyOutput, KnownFailures: knownFailures}
+var releases = kindtest.Releases{Kind: Kind{}, Observe: healthyOutput}
 
 func TestReleasedClustersAreLeftAlone(t *testing.T) { releases.Check(t, kindtest.ReleasesDir) }
 
@@ -93,10 +90,14 @@ func recordOptions(t *testing.T, r *kindtest.Recorder) {
 }
 
 // healthyOutput returns what an observation prints in a healthy cluster. Most list only problems.
-func healthyOutput(_ *kind.View, n *kind.Node, o plan.Observation) string {
+func healthyOutput(v *kind.View, n *kind.Node, o plan.Observation) string {
 	switch o.ID {
 	case observeAPI:
 		return "serves\n"
+	case observeSystem:
+		return strings.Join(systemLines(dnsDeployment+":replicas="+strconv.Itoa(newSystemValues(v, images{}).DNSReplicas)), "\n")
+	case etcdspace.ObservationID:
+		return "quota 2147483648 0\n"
 	case addon.Observation:
 		return appliedAddOns(n)
 	}

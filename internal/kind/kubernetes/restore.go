@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -78,12 +79,12 @@ func (k Kind) PlanRestore(v kind.View, b *model.ClusterBackup, origin kind.Origi
 			WithAction("leave it out")
 	}
 	s := newSituation(&v)
-	if etcd := s.store.etcd; c.Endpoint != "" && etcd != nil && (!etcd.responsive() || etcd.keeper.unhealthy()) {
-		return nil, model.Errorf(model.CodeStateError, "the etcd nodes of cluster %s do not work", etcd.view.Cluster.Name).
+	if etcd := s.store.etcd; c.Endpoint != "" && etcd != nil && (!etcd.Service.Responsive() || etcd.Service.Leader.Unhealthy()) {
+		return nil, model.Errorf(model.CodeStateError, "the etcd nodes of cluster %s do not work", etcd.View.Cluster.Name).
 			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
 	}
 	kept := map[string]bool{}
-	for _, n := range s.nodes.registeredWorkers() {
+	for _, n := range registeredWorkers(s.Cluster) {
 		kept[n.Node.VM.ID] = survives(n.Node.VM, origin)
 	}
 	for _, n := range v.Nodes {
@@ -104,16 +105,16 @@ func survives(vm *model.VM, origin kind.Origin) bool {
 // Lost reports the loss of the only node that has the cluster's data. If its host is silent, the
 // controller itself may be cut off, so the workers must confirm that the API is down.
 func (Kind) Lost(v kind.View) string {
-	nodes := newNodeSet(&v)
-	n := loneMaster(v.Cluster, nodes)
+	c := newCluster(&v)
+	n := loneMaster(c)
 	if n == nil {
 		return ""
 	}
 	if why := n.Health.LostReason(""); why != "" {
 		return n.Spec.Name + " is lost: " + why
 	}
-	witnesses := slices.DeleteFunc(nodes.registeredWorkers(), func(w *node) bool { return !w.Health.Responsive() })
-	confirmed := len(witnesses) > 0 && witnesses.every(func(w *node) bool {
+	witnesses := registeredWorkers(c).Where(func(w *node) bool { return w.Health.Responsive() })
+	confirmed := len(witnesses) > 0 && witnesses.Every(func(w *node) bool {
 		seen, _ := w.Node.Report.Saw(observeEndpoint)
 		return strings.TrimSpace(seen) == apiFails
 	})
@@ -125,8 +126,8 @@ func (Kind) Lost(v kind.View) string {
 }
 
 // loneMaster returns the control plane node that is the only member of etcd, or nil.
-func loneMaster(c *model.Cluster, nodes *nodeSet) *node {
-	if masters := nodes.all.withRole(RoleMaster); len(masters) == 1 && !hasEtcdNodes(c) && c.Endpoint != "" {
+func loneMaster(c *lifecycle.Cluster) *node {
+	if masters := c.Control.Nodes; len(masters) == 1 && !c.Stateless && c.View.Cluster.Endpoint != "" {
 		return masters[0]
 	}
 	return nil
@@ -134,32 +135,31 @@ func loneMaster(c *model.Cluster, nodes *nodeSet) *node {
 
 // restore carries out Cluster.Restore. Its methods do nothing if there is none.
 type restore struct {
-	view    *kind.View
-	nodes   *nodeSet
-	control *controlPlane
+	*lifecycle.Cluster
+	store *datastore
 }
 
 // founderSteps returns the steps that come before kubeadm init.
-func (r *restore) founderSteps(n *node) []plan.Step {
-	running := r.view.Cluster.Restore
+func (r restore) founderSteps(n *node) []plan.Step {
+	running := r.View.Cluster.Restore
 	if running == nil {
 		return nil
 	}
 	steps := []plan.Step{{ID: stepDownload, Title: "Download the backup",
 		Transfer: &plan.Transfer{BackupID: running.BackupID, Path: backupFile, TimeoutSeconds: backupTimeout}}}
-	if r.control.store.external && r.control.waits(n) { // the old API servers still write there
+	if r.store.external && founderWaits(r.Cluster, r.store, n) { // the old API servers still write there
 		return steps
 	}
 	return append(steps, n.Once(r.loadStep(n)))
 }
 
-func (r *restore) loadStep(n *node) plan.Step {
-	c, skip := r.view.Cluster, transientKeys
+func (r restore) loadStep(n *node) plan.Step {
+	c, skip := r.View.Cluster, transientKeys
 	if c.Restore.Copy {
 		skip = slices.Concat(skip, identityKeys)
 	}
 	var kept []string
-	for _, w := range r.nodes.registeredWorkers() {
+	for _, w := range registeredWorkers(r.Cluster) {
 		kept = append(kept, w.Spec.Name)
 	}
 	load := &plan.Command{
@@ -167,8 +167,8 @@ func (r *restore) loadStep(n *node) plan.Step {
 		// Never replace the data of a running API server.
 		Creates: "/etc/kubernetes/manifests/kube-apiserver.yaml", TimeoutSeconds: backupTimeout,
 	}
-	if store := r.control.store; store.external {
-		load.Env = etcdClientEnv(store.serversOf(n, r.control.masters))
+	if store := r.store; store.external {
+		load.Env = etcdClientEnv(store.serversOf(n, r.Control.Nodes))
 	} else {
 		// The last revision of the old etcd is unknown, but none writes 100 times a millisecond.
 		revision := 100 * c.Restore.StartedTime
@@ -180,24 +180,24 @@ func (r *restore) loadStep(n *node) plan.Step {
 
 // extendWorkerPlans connects the workers to a restored control plane. While the only control plane
 // node is silent, it also makes them check the API for Lost.
-func (r *restore) extendWorkerPlans() {
-	c := r.view.Cluster
+func (r restore) extendWorkerPlans() {
+	c := r.View.Cluster
 	var extra plan.Plan
-	if c.Restore != nil && !c.Restore.Copy && r.control.everUp() {
+	if c.Restore != nil && !c.Restore.Copy && r.EverUp {
 		restart := plan.Step{ID: "kubelet", Title: "Restart the kubelet", Service: &plan.Service{Unit: "kubelet.service", State: "restarted"}}
 		for _, step := range []plan.Step{restart, dnsStep(c)} {
 			step.ID = "restored/" + step.ID
 			extra.Steps = append(extra.Steps, step)
 		}
 	}
-	if n := loneMaster(c, r.nodes); n != nil && n.Node.HostSilent && n.Health.LongSilent() {
+	if n := loneMaster(r.Cluster); n != nil && n.Node.HostSilent && n.Health.LongSilent() {
 		extra.Observe = []plan.Observation{{ID: observeEndpoint, IntervalSeconds: 30, Argv: []string{"sh", "-c",
 			"timeout 20 kubectl --kubeconfig " + kubeletConf + " get --raw /version 2>/dev/null || echo " + apiFails}}}
 	}
 	if extra.Steps == nil && extra.Observe == nil {
 		return
 	}
-	for _, n := range r.nodes.registeredWorkers() {
+	for _, n := range registeredWorkers(r.Cluster) {
 		p := n.Plan
 		p.Steps, p.Observe = append(p.Steps, extra.Steps...), append(p.Observe, extra.Observe...)
 		n.SetPlan(p)
@@ -205,15 +205,15 @@ func (r *restore) extendWorkerPlans() {
 }
 
 // retire replaces the retired nodes. Once the founder is prepared, it powers them off and deletes them.
-func (r *restore) retire(d *kind.Decision) {
+func (r restore) retire(d *kind.Decision) {
 	last := stepLoad
-	if r.control.store.external {
+	if r.store.external {
 		last = stepDownload
 	}
-	prepared := r.control.everUp() || slices.ContainsFunc(r.control.masters, func(n *node) bool { return n.Done(last) })
-	for _, n := range r.nodes.retired {
+	prepared := r.EverUp || slices.ContainsFunc(r.Control.Nodes, func(n *node) bool { return n.Done(last) })
+	for _, n := range r.Retired {
 		switch vm := n.Node.VM; {
-		case n.wanted:
+		case n.Wanted:
 			d.Replace = append(d.Replace, kind.Replacement{NodeID: vm.ID, Why: "the cluster is restored from a backup"})
 		case !prepared || vm.Deleting:
 		case n.Health.Gone():
@@ -222,20 +222,4 @@ func (r *restore) retire(d *kind.Decision) {
 			d.Stop = append(d.Stop, vm.ID)
 		}
 	}
-}
-
-// withoutRetired splits the retired nodes off a view.
-func withoutRetired(v kind.View, specs []kind.NodeSpec) (_ kind.View, retired nodeList) {
-	if v.Cluster.Restore == nil {
-		return v, nil
-	}
-	isRetired := func(n kind.Node) bool { return slices.Contains(v.Cluster.Restore.Retired, n.VM.ID) }
-	wanted, surplus := nodestate.Of(specs, v)
-	for i, state := range slices.Concat(wanted, surplus) {
-		if state.Node != nil && isRetired(*state.Node) {
-			retired = append(retired, &node{State: state, wanted: i < len(wanted)})
-		}
-	}
-	v.Nodes = slices.DeleteFunc(slices.Clone(v.Nodes), isRetired)
-	return v, retired
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/model"
@@ -22,9 +21,11 @@ var update = flag.Bool("update", false, "write the output of the scenarios to te
 //	ended NAME               deletes a cluster that used this one's etcd nodes
 //	masters N                changes the number of control plane nodes
 //	etcd N                   changes the number of etcd nodes
-//	unready NODE DURATION... Kubernetes has reported these nodes as not Ready for this time,
-//	                         which may be omitted
+//	unready NODE...          Kubernetes reports these nodes as not Ready
 //	api-fails NODE...        the API servers of these nodes do not answer
+//	objects NODE CHANGE...   the node sees the cluster's own objects, with these changes: -ID is missing,
+//	                         and ID:WORD,WORD has these settings
+//	applies NODE             prints what the node puts back, and the settings that belong to users
 //	unhealthy NODE...        the etcd of these nodes does not answer
 //
 // For the commands of backups, see world.backupCommand.
@@ -72,17 +73,13 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 		w.Resize(map[string]string{"etcd": model.ServiceGroup}[name], count)
 		return nil, err
 	case "unready":
-		var lines []string
-		for _, a := range args {
-			if d, err := time.ParseDuration(a); err == nil {
-				lines[len(lines)-1] += " " + time.UnixMilli(w.View.Now).Add(-d).UTC().Format(time.RFC3339)
-			} else {
-				lines = append(lines, a)
-			}
-		}
-		w.Agents.Observe(newSituation(&w.View).control.leader.Spec.Name, observeNotReady, lines)
+		w.Agents.Observe(newCluster(&w.View).Control.Leader.Spec.Name, observeNotReady, args)
+	case "objects":
+		w.Agents.Observe(args[0], observeSystem, systemLines(args[1:]...))
+	case "applies":
+		return applied(w.Node(args[0])), nil
 	case "unhealthy":
-		w.Agents.Observe(newSituation(&w.View).etcd.keeper.Spec.Name, observeUnhealthy, args)
+		w.Agents.Observe(newCluster(&w.View).Service.Leader.Spec.Name, observeUnhealthy, args)
 	case "api-fails":
 		for _, a := range args {
 			w.Agents.Observe(a, observeAPI, []string{apiFails})

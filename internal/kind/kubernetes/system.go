@@ -2,62 +2,209 @@ package kubernetes
 
 import (
 	"bytes"
-	"embed"
+	"encoding/json"
 	"fmt"
-	"net/netip"
+	"slices"
+	"strconv"
 	"strings"
-	"text/template"
+	"sync"
+	"time"
 
-	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
-//go:embed manifests/*.yaml
-var manifestFiles embed.FS
+// The founder installs the network, kube-proxy, DNS and users' roles. From then on the leader
+// watches these objects, and applies them again whenever one has changed. The Corefile, the number
+// of DNS servers and the resources of the pods belong to users, and so does an object that they have
+// created in the place of one of ours.
 
-var manifests = template.Must(template.New("").Option("missingkey=error").ParseFS(manifestFiles, "manifests/*.yaml"))
+const (
+	observeSystem = "system"
+	stepPutBack   = "put-back"
 
-// systemManifests are applied in this order: what a node needs to be Ready comes first.
-var systemManifests = []string{"flannel.yaml", "kube-proxy.yaml", "network-policy.yaml", "coredns.yaml", "roles.yaml"}
+	// systemMark is the label of the objects in manifests.
+	systemMark = "pleiad.io/system"
 
-// systemValues are the values for the templates in manifests.
-type systemValues struct {
-	images
-	PodCIDR      string
-	DNSAddress   netip.Addr
-	DNSReplicas  int
-	Domain       string
-	Upstream     string
-	EndpointURL  string
-	EndpointHost string
-	EndpointPort int
+	dnsDeployment = "Deployment/coredns"
+	dnsService    = "Service/kube-dns"
+	dnsCorefile   = "ConfigMap/coredns"
+
+	conditionSystem = "SystemReady"
+)
+
+// systemIdentities are the objects without their content, which is the same for all clusters.
+var systemIdentities = sync.OnceValue(func() []systemObject { return systemValues{}.objects() })
+
+// system decides about the cluster's own objects.
+type system struct {
+	cluster *lifecycle.Cluster
+	values  systemValues
+	sight   lifecycle.Sight
+	// live has the settings of each object that exists, as systemScript prints them.
+	live map[string]map[string]string
 }
 
-// renderSystem returns the manifests of the network, kube-proxy, DNS and users' roles in one YAML stream.
-func renderSystem(v kind.View, img images, endpoint netip.Addr) []byte {
-	values := systemValues{
-		images:       img,
-		PodCIDR:      v.Cluster.PodCIDR,
-		DNSAddress:   serviceAddress(v.Cluster, dnsServiceIndex),
-		DNSReplicas:  min(2, v.Cluster.ControlPlane.Count+generalWorkers(v.Cluster)),
-		Domain:       clusterDomain,
-		Upstream:     "/etc/resolv.conf", // the node's own DNS servers
-		EndpointURL:  endpointURL(endpoint),
-		EndpointHost: endpoint.String(),
-		EndpointPort: apiPort,
-	}
-	if v.Subnet != nil && len(v.Subnet.DNS) > 0 {
-		values.Upstream = strings.Join(v.Subnet.DNS, " ")
-	}
-	var out bytes.Buffer
-	for i, name := range systemManifests {
-		if i > 0 {
-			out.WriteString("---\n")
-		}
-		// The templates are part of the program and the values are plain, so an error is a
-		// bug that the package's tests find.
-		if err := manifests.ExecuteTemplate(&out, name, values); err != nil {
-			panic(fmt.Sprintf("rendering %s: %v", name, err))
+func newSystem(c *lifecycle.Cluster, img images) *system {
+	s := &system{cluster: c, values: newSystemValues(c.View, img), sight: c.Control.Look(observeSystem), live: map[string]map[string]string{}}
+	for line := range strings.Lines(s.sight.Output) {
+		id, words, _ := strings.Cut(strings.TrimSpace(line), " ")
+		s.live[id] = map[string]string{}
+		for word := range strings.FieldsSeq(words) {
+			key, value, _ := strings.Cut(word, "=")
+			s.live[id][key] = value
 		}
 	}
-	return out.Bytes()
+	return s
+}
+
+// installStep returns the step with which a founder installs the objects, or nil. It stays in the
+// plan of the first leader. A restored cluster has the objects already, with its users' changes.
+func (s *system) installStep(n *node) []plan.Step {
+	c := s.cluster
+	founds := n.Founder && !c.EverUp && !c.Control.Up() && c.View.Cluster.Restore == nil
+	switch {
+	case n == c.Control.Leader && n.Did(stepSystem):
+		return []plan.Step{*n.Told(stepSystem)}
+	case founds, n == c.Control.Leader && n.ToldTo(stepSystem):
+		return []plan.Step{{ID: stepSystem, Title: "Install network, kube-proxy and DNS", Command: applyCommand(s.values.render()), LogFiles: podLogs}}
+	}
+	return nil
+}
+
+// observation starts again when a user asks for maintenance.
+func (s *system) observation() plan.Observation {
+	var references []string
+	for _, o := range systemIdentities() {
+		references = append(references, o.reference)
+	}
+	return adminObservation(observeSystem, systemScript, strings.Join(references, documentSeparator), strconv.FormatInt(s.cluster.View.Cluster.MaintenanceTime, 10))
+}
+
+// putBackStep returns the leader's step that applies the objects as they were last observed, or nil.
+// The step runs again whenever the observation changes.
+func (s *system) putBackStep(leader *node) []plan.Step {
+	if !s.sight.Current() {
+		if told := leader.Told(stepPutBack); told != nil {
+			return nodestate.InLane(nodestate.LaneSystem, *told)
+		}
+		return nil
+	}
+	var forced, defaults []string
+	for _, o := range s.withUsersSettings().objects() {
+		switch {
+		case !s.applies(leader, o.id):
+		case o.id == dnsCorefile:
+			defaults = append(defaults, o.manifest)
+		default:
+			forced = append(forced, o.manifest)
+		}
+	}
+	if len(forced)+len(defaults) == 0 {
+		return nil
+	}
+	// An object that is deleted again before the next observation would not change the output.
+	round := s.cluster.View.Cluster.MaintenanceTime
+	if len(s.missing()) > 0 {
+		round = s.cluster.View.Now / time.Minute.Milliseconds()
+	}
+	return []plan.Step{{ID: stepPutBack, Title: "Put back network, kube-proxy and DNS", Lane: nodestate.LaneSystem, Command: &plan.Command{
+		Argv:  shell(putBackScript, s.observation().Argv...),
+		Env:   []string{asAdmin, "SEEN=" + strings.TrimRight(s.sight.Output, "\n"), "DEFAULTS=" + strings.Join(defaults, documentSeparator), fmt.Sprint("ROUND=", round)},
+		Stdin: []byte(strings.Join(forced, documentSeparator)),
+	}}}
+}
+
+// applies reports whether the leader applies an object. A cluster that an earlier release installed
+// keeps its existing objects until it has a new leader, so that a new server restarts no pod.
+func (s *system) applies(leader *node, id string) bool {
+	live, exists := s.live[id]
+	installed := leader.Told(stepSystem)
+	switch {
+	case !exists:
+		return true
+	case live["ours"] == "":
+		return false
+	case installed == nil || bytes.Contains(installed.Command.Stdin, []byte(systemMark)):
+		return true
+	}
+	return id == dnsDeployment && !s.usersScaleDNS() && live["replicas"] != strconv.Itoa(s.values.DNSReplicas)
+}
+
+// usersScaleDNS reports whether a user has set the number of DNS servers. None at all is a mishap.
+func (s *system) usersScaleDNS() bool {
+	return s.live[dnsDeployment]["scaled"] != "" && s.live[dnsDeployment]["replicas"] != "0"
+}
+
+func (s *system) withUsersSettings() systemValues {
+	values := s.values
+	if s.usersScaleDNS() {
+		values.DNSReplicas = 0
+	}
+	values.Resources = map[string]string{}
+	for _, id := range []string{dnsDeployment, "DaemonSet/flannel"} {
+		if live, exists := s.live[id]; exists {
+			_, name, _ := strings.Cut(id, "/")
+			values.Resources[name] = resourcesJSON(live)
+		}
+	}
+	return values
+}
+
+// resourcesJSON turns settings such as limits.memory=1Gi into the resources of a container.
+func resourcesJSON(settings map[string]string) string {
+	resources := map[string]map[string]string{}
+	for key, amount := range settings {
+		if bound, resource, ok := strings.Cut(key, "."); ok {
+			if resources[bound] == nil {
+				resources[bound] = map[string]string{}
+			}
+			resources[bound][resource] = amount
+		}
+	}
+	text, _ := json.Marshal(resources) // it has only strings
+	return string(text)
+}
+
+// missing returns the objects that were seen not to exist.
+func (s *system) missing() (ids []string) {
+	for _, o := range systemIdentities() {
+		if _, exists := s.live[o.id]; !exists && s.sight.Current() {
+			ids = append(ids, o.id)
+		}
+	}
+	return ids
+}
+
+// missingForDNS returns a missing object without which DNS cannot work, or "".
+func (s *system) missingForDNS() string {
+	missing := s.missing()
+	if i := slices.IndexFunc(missing, func(id string) bool { return id == dnsDeployment || id == dnsService }); i >= 0 {
+		return missing[i]
+	}
+	return ""
+}
+
+func (s *system) conditions() []model.Condition {
+	return s.cluster.Observed(conditionSystem, s.sight, func(string) model.Condition {
+		cond := model.Condition{Type: conditionSystem, Status: "False", Action: "wait: Pleiad puts it back"}
+		c := s.cluster
+		result, missing := c.Control.Leader.Node.Report.Result(stepPutBack), s.missing()
+		lacking := c.InCharge(c.Control, c.Wanted).First(func(n *node) bool { return resolvesNames(n) && stopped(n.Look(observeSelf), systemPrograms) != "" })
+		switch {
+		case result != nil && result.Error != "":
+			cond.Reason, cond.Message = "ApplyFailed", "the cluster's own objects cannot be applied: "+result.Error
+			cond.Action = "remove what refuses them; Pleiad keeps trying"
+		case len(missing) > 0:
+			cond.Reason, cond.Message = "ObjectsMissing", "missing: "+strings.Join(missing, ", ")
+		case lacking != nil:
+			cond.Reason, cond.Message = "NotRunning", stopped(lacking.Look(observeSelf), systemPrograms)+" is not running on "+lacking.Spec.Name
+			cond.Action = "see 'kubectl -n kube-system get pods,events'"
+		default:
+			return model.Condition{Type: conditionSystem, Status: "True", Reason: "Installed", Message: "the network, kube-proxy, DNS and users' roles are in place"}
+		}
+		return cond
+	})
 }

@@ -2,67 +2,61 @@ package kubernetes
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // workerPlanner sets the plans of the workers.
 type workerPlanner struct {
+	cluster  *lifecycle.Cluster
 	view     *kind.View
-	nodes    *nodeSet
 	endpoint netip.Addr
 	// The contents of the files that all workers have in common.
 	ca, networkConfig, kubeletConfig []byte
 }
 
-func newWorkerPlanner(v *kind.View, nodes *nodeSet, endpoint netip.Addr) *workerPlanner {
+func newWorkerPlanner(c *lifecycle.Cluster, endpoint netip.Addr) *workerPlanner {
 	return &workerPlanner{
-		view:          v,
-		nodes:         nodes,
+		cluster:       c,
+		view:          c.View,
 		endpoint:      endpoint,
-		ca:            v.Secrets[secretCA].Certificate,
+		ca:            c.View.Secrets[secretCA].Certificate,
 		networkConfig: networkConfig(),
-		kubeletConfig: mustJSON(newKubeletConfiguration(v.Cluster)),
+		kubeletConfig: mustJSON(newKubeletConfiguration(c.View.Cluster)),
 	}
 }
 
 // setPlans sets the workers' plans. A plan includes the join steps if the worker has already
-// received them.
+// received them, or if the API is up and the worker's certificate exists.
 func (p *workerPlanner) setPlans() {
-	for _, n := range p.nodes.kube.withRole(RoleWorker) {
-		n.SetPlan(p.planOf(n, n.ToldTo(stepKubelet)))
-	}
-}
-
-// admit adds the join steps to the plans of workers whose certificates exist.
-func (p *workerPlanner) admit(workers nodeList) {
-	for _, n := range workers {
-		if !n.Planned(stepKubelet) {
-			n.SetPlan(p.planOf(n, true))
-		}
+	next := joiningWorkers(p.cluster)
+	for _, n := range p.cluster.Workers.Where(lifecycle.HasAddress) {
+		n.SetPlan(p.planOf(n, n.ToldTo(stepKubelet) || p.cluster.Control.Up() && slices.Contains(next, n)))
 	}
 }
 
 // planOf returns the plan that prepares a worker and, if join is set, lets it join the cluster.
 func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 	steps := append([]plan.Step{
-		{ID: "files", Title: "Write certificates and configuration", Files: []plan.File{
+		n.Once(plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: []plan.File{
 			{Path: pkiDir + "/ca.crt", Mode: "0644", Content: p.ca},
 			{Path: networkConfFile, Mode: "0644", Content: p.networkConfig},
-		}},
+		}}),
 	}, runtimeSteps(*p.view, &n.State)...)
 	if join {
-		if !n.hasJoined() {
+		if !hasJoined(n) {
 			steps = append(steps, p.credentialsStep(n), linkCertificateStep())
 		}
 		pool := p.view.Cluster.Pool(n.Spec.Pool)
-		steps = append(steps, kubeletSteps(p.kubeletConfig, *n.Node, registrationFlags(poolLabels(*pool), pool.Taints))...)
+		steps = append(steps, kubeletSteps(p.kubeletConfig, n, registrationFlags(poolLabels(*pool), pool.Taints))...)
 		steps = append(steps, n.Once(p.joinedStep(n)))
 		steps = append(steps, verify(*p.view, n.Spec.Name)...)
 		steps = append(steps, policySteps(*p.view, n.Node)...)
 	}
-	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps}
+	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps, Observe: selfObservation(p.cluster, n)}
 }
 
 func (p *workerPlanner) credentialsStep(n *node) plan.Step {

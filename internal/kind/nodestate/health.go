@@ -32,7 +32,7 @@ const (
 )
 
 // Health uses a node's VM and the time of its last report to determine whether the node is
-// alive, and whether it must be replaced. All methods but Outdated require that the node
+// alive, and whether it must be replaced. All methods but Outdated and AwaitsUpgrade require that the node
 // exists.
 type Health struct {
 	node *kind.Node
@@ -65,22 +65,6 @@ func (h Health) LongSilent() bool {
 func (h Health) Stoppable() bool {
 	vm := h.node.VM
 	return !vm.Deleting && !vm.PowerOff && vm.State == model.VMStarted && h.LongSilent()
-}
-
-// ReportSilence updates a condition about nodes if this one has been silent for a while, and
-// reports whether it did. lost returns why the node is lost, or "".
-func (h Health) ReportSilence(nodes *model.Condition, lost func() string) bool {
-	silence := h.Silence()
-	if silence < 2*SuspectAfter {
-		return false
-	}
-	nodes.Status, nodes.Reason = "Unknown", "NodeSilent"
-	nodes.Message = fmt.Sprintf("node %s has not reported for %s", h.node.VM.Name, FormatMinutes(silence))
-	if why := lost(); why != "" {
-		nodes.Status, nodes.Reason = "False", "NodeLost"
-		nodes.Message = fmt.Sprintf("node %s is lost: %s", h.node.VM.Name, why)
-	}
-	return true
 }
 
 // Gone reports whether the node has stopped, or is marked for power-off on an unresponsive
@@ -140,7 +124,7 @@ func (h Health) Unexcused(outage time.Duration) time.Duration {
 func (h Health) BrokenReason() string {
 	switch silence := h.Silence(); {
 	case h.node.VM.Deleting:
-	case h.Outdated():
+	case h.AwaitsUpgrade():
 		return h.MoveReason()
 	case h.view.Cluster.TaskID != "":
 	case h.node.VM.State == model.VMError && h.age() >= brokenAfter:
@@ -156,13 +140,16 @@ func (h Health) Outdated() bool {
 	return h.node != nil && h.node.VM.SourceImageID != h.view.Cluster.ImageID
 }
 
+// AwaitsUpgrade reports whether the node must be replaced because it is outdated.
+func (h Health) AwaitsUpgrade() bool { return h.Outdated() && !h.view.Cluster.UpgradeCanceled }
+
 // MoveReason returns why a healthy node must be replaced, or "" if it can stay. It keeps running
 // until its replacement is ready.
 func (h Health) MoveReason() string {
 	switch vm := h.node.VM; {
 	case vm.Leaving:
 		return "it must leave host " + vm.Host
-	case !h.Outdated():
+	case !h.AwaitsUpgrade():
 		return ""
 	case h.node.Image != nil && h.node.Image.Version != h.view.Cluster.Version:
 		return fmt.Sprintf("it has version %s, the cluster needs %s", h.node.Image.Version, h.view.Cluster.Version)

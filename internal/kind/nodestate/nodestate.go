@@ -1,9 +1,8 @@
 // Package nodestate compares a cluster's nodes with their plans and reports, for all kinds.
 //
-// A kind embeds State in its own node type and sets the plan that each node should have
-// (SetPlan). It can then ask which steps the node has done, why it failed, and whether it
-// needs a new plan. State.Health tells whether the node is silent, missing or lost. The kind
-// still decides what a plan contains, which node leads, and how many nodes may be unavailable.
+// A kind sets the plan that each node should have (SetPlan). It can then ask which steps the node
+// has done, why it failed, and whether it needs a new plan. State.Health tells whether the node is
+// silent, missing or lost. Package lifecycle decides what that means for the cluster.
 //
 // The package is pure and does not change the view, so it is safe for concurrent use.
 package nodestate
@@ -17,10 +16,6 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/plan"
 )
-
-// MaxLeaving is the number of nodes that a kind removes at once. Each needs up to three
-// steps in a plan, which has at most plan.MaxSteps.
-const MaxLeaving = 40
 
 // State describes a node that the spec asks for, or a surplus one that still exists.
 type State struct {
@@ -37,8 +32,8 @@ type State struct {
 	hashes []string
 	// task is the id of the cluster's running task, or "".
 	task string
-	// prepended and appended are the numbers of steps that Prepend and Append have added to Plan.
-	prepended, appended int
+	// prepended is the number of steps that Prepend has added to Plan.
+	prepended int
 }
 
 func newState(spec kind.NodeSpec, n *kind.Node, v *kind.View) State {
@@ -72,11 +67,11 @@ func (s *State) Address() netip.Addr {
 	return s.Node.Address()
 }
 
-// SetPlan sets the node's desired plan.
+// SetPlan sets the node's desired plan. The steps then belong to s.
 func (s *State) SetPlan(p plan.Plan) {
-	s.Plan, s.hashes, s.prepended, s.appended = p, make([]string, 0, len(p.Steps)), 0, 0
-	for _, st := range p.Steps {
-		s.hashes = append(s.hashes, st.Hash())
+	s.Plan, s.hashes, s.prepended = p, make([]string, len(p.Steps)), 0
+	for i := range p.Steps {
+		s.hashes[i] = s.keepTitle(&p.Steps[i])
 	}
 	s.setRetry()
 }
@@ -84,16 +79,33 @@ func (s *State) SetPlan(p plan.Plan) {
 // Prepend adds a first step that counts as pending only after it has failed. It is for a step that
 // changes on all nodes at once, which must not make the cluster wait for those that are down.
 func (s *State) Prepend(step plan.Step) {
-	s.Plan.Steps, s.hashes = append([]plan.Step{step}, s.Plan.Steps...), append([]string{step.Hash()}, s.hashes...)
+	hash := s.keepTitle(&step)
+	s.Plan.Steps, s.hashes = append([]plan.Step{step}, s.Plan.Steps...), append([]string{hash}, s.hashes...)
 	s.prepended++
 	s.setRetry()
 }
 
-// Append adds a last step that never counts as pending or failed. The node retries it, but the
-// cluster does not depend on it.
-func (s *State) Append(step plan.Step) {
-	s.Plan.Steps, s.hashes = append(slices.Clip(s.Plan.Steps), step), append(s.hashes, step.Hash())
-	s.appended++
+// Append adds steps in a lane to the end of the plan.
+func (s *State) Append(lane string, steps ...plan.Step) {
+	for _, step := range InLane(lane, steps...) {
+		hash := s.keepTitle(&step)
+		s.Plan.Steps, s.hashes = append(slices.Clip(s.Plan.Steps), step), append(s.hashes, hash)
+	}
+}
+
+// keepTitle gives a step the title under which the node knows it, if nothing else differs, and
+// returns its hash. Agents hash the title, so a release that rewords one would repeat the step.
+func (s *State) keepTitle(step *plan.Step) string {
+	if told := s.Told(step.ID); told != nil && told.Title != step.Title && SameWork(*told, *step) {
+		step.Title = told.Title
+	}
+	return step.Hash()
+}
+
+// SameWork reports whether two steps differ at most in their titles.
+func SameWork(a, b plan.Step) bool {
+	a.Title = b.Title
+	return a.Hash() == b.Hash()
 }
 
 func (s *State) setRetry() {
@@ -108,27 +120,25 @@ func (s *State) setRetry() {
 
 // Tell adds the node's desired plan to the decision, unless the node already has it.
 func (s *State) Tell(d *kind.Decision) {
-	if s.Node == nil || len(s.Plan.Steps) == 0 || (s.Node.Plan != nil && s.has(*s.Node.Plan)) {
+	if s.Node == nil || len(s.Plan.Steps) == 0 {
+		return
+	}
+	p := s.forAgent()
+	if s.Node.Plan != nil && samePlan(*s.Node.Plan, p) {
 		return
 	}
 	if d.Apply == nil {
 		d.Apply = map[string]plan.Plan{}
 	}
-	d.Apply[s.Node.VM.ID] = s.Plan
+	d.Apply[s.Node.VM.ID] = p
 }
 
-// has reports whether p equals the node's desired plan.
-func (s *State) has(p plan.Plan) bool {
-	if p.NodeID != s.Plan.NodeID || p.Retry != s.Plan.Retry || len(p.Steps) != len(s.Plan.Steps) || !reflect.DeepEqual(p.Observe, s.Plan.Observe) {
-		return false
-	}
-	for i, step := range s.Plan.Steps {
-		// Usually the steps are equal, and DeepEqual is cheaper than a hash.
-		if !reflect.DeepEqual(p.Steps[i], step) && (p.Steps[i].ID != step.ID || p.Steps[i].Hash() != s.hashes[i]) {
-			return false
-		}
-	}
-	return true
+func samePlan(a, b plan.Plan) bool {
+	return a.NodeID == b.NodeID && a.Retry == b.Retry && reflect.DeepEqual(a.Observe, b.Observe) &&
+		slices.EqualFunc(a.Steps, b.Steps, func(a, b plan.Step) bool {
+			// Usually the steps are equal, and DeepEqual is cheaper than a hash.
+			return reflect.DeepEqual(a, b) || a.ID == b.ID && a.Lane == b.Lane && a.Hash() == b.Hash()
+		})
 }
 
 // result returns the node's result for a step of its desired plan, or nil if the current
@@ -152,28 +162,34 @@ func (s *State) Done(id string) bool {
 	return i >= 0 && s.doneAt(i)
 }
 
-// FirstPending returns the index of the first step that the node has not completed, or -1.
-func (s *State) FirstPending() int {
-	for i := range len(s.Plan.Steps) - s.appended {
-		if !s.doneAt(i) && (i >= s.prepended || s.result(i) != nil && s.result(i).Error != "") {
-			return i
-		}
+// Current returns the step that the node is working on, or nil if the cluster waits for none. If
+// several lanes are busy, a step that has failed comes first.
+func (s *State) Current() *plan.Step {
+	if i := s.current(); i >= 0 {
+		return &s.Plan.Steps[i]
 	}
-	return -1
+	return nil
 }
 
-// AllDone reports whether the node has a plan and has completed all its steps.
-func (s *State) AllDone() bool { return len(s.Plan.Steps) > 0 && s.FirstPending() < 0 }
+func (s *State) current() int {
+	pending := s.pending()
+	if i := slices.IndexFunc(pending, s.failing); i >= 0 {
+		return pending[i]
+	}
+	if len(pending) == 0 {
+		return -1
+	}
+	return pending[0]
+}
+
+// AllDone reports whether the node has a plan and has completed all steps that the cluster waits for.
+func (s *State) AllDone() bool { return len(s.Plan.Steps) > 0 && s.current() < 0 }
 
 // FailedStep returns the result of the node's current step if it has failed and is not
 // running again, otherwise nil.
 func (s *State) FailedStep() *plan.StepResult {
-	i := s.FirstPending()
-	if i < 0 {
-		return nil
-	}
-	if r := s.result(i); r != nil && r.State == plan.StepFailed {
-		return r
+	if i := s.current(); i >= 0 && s.failing(i) && s.result(i).State == plan.StepFailed {
+		return s.result(i)
 	}
 	return nil
 }
@@ -197,13 +213,36 @@ func (s *State) Told(id string) *plan.Step {
 	return &s.Node.Plan.Steps[i]
 }
 
+// Did reports whether the node has completed this step of the plan that it last received.
+func (s *State) Did(id string) bool {
+	told := s.Told(id)
+	return told != nil && s.Node.Report.Done(*told)
+}
+
+// Completed reports whether the node exists and has completed any version of this step.
+func (s *State) Completed(id string) bool { return s.Node != nil && s.Node.Report.Completed(id) }
+
 // Once returns the version of the step that the node has already completed, if any, so that a
 // change does not run it again. Otherwise it returns step.
 func (s *State) Once(step plan.Step) plan.Step {
-	if told := s.Told(step.ID); told != nil && s.Node.Report.Done(*told) {
-		return *told
+	if !s.Did(step.ID) {
+		return step
 	}
-	return step
+	told := *s.Told(step.ID)
+	told.Lane = step.Lane
+	return told
+}
+
+// ToldFile returns the content of a file in the plan that the node last received, or nil.
+func (s *State) ToldFile(step, path string) []byte {
+	if told := s.Told(step); told != nil {
+		for _, f := range told.Files {
+			if f.Path == path {
+				return f.Content
+			}
+		}
+	}
+	return nil
 }
 
 // HasStep reports whether the plan contains this step.

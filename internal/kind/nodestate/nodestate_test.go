@@ -78,8 +78,8 @@ func TestPlanAgainstReport(t *testing.T) {
 		{"a step was changed", changed, 0, false, false},
 	} {
 		s.SetPlan(tt.p)
-		if s.FirstPending() != tt.pending || s.AllDone() != (tt.pending < 0) || (s.FailedStep() != nil) != tt.failed || s.Done("x") != tt.x {
-			t.Errorf("%s: got pending %d, failed %v, x done %v; want %d, %v, %v", tt.name, s.FirstPending(), s.FailedStep(), s.Done("x"), tt.pending, tt.failed, tt.x)
+		if s.current() != tt.pending || s.AllDone() != (tt.pending < 0) || (s.FailedStep() != nil) != tt.failed || s.Done("x") != tt.x {
+			t.Errorf("%s: got pending %d, failed %v, x done %v; want %d, %v, %v", tt.name, s.current(), s.FailedStep(), s.Done("x"), tt.pending, tt.failed, tt.x)
 		}
 	}
 	if !s.Planned("z") || s.Planned("old") || s.ToldTo("z") || !s.ToldTo("old") || s.Told("y").ID != "y" || s.Done("no") {

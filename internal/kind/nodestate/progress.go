@@ -23,12 +23,14 @@ func (s *State) Activity(idle string) string {
 	case len(s.Plan.Steps) == 0:
 		return name + " is waiting for its plan"
 	}
-	i := s.FirstPending()
+	i := s.current()
 	if i < 0 {
 		return name + " " + idle
 	}
 	at := name + ": " + s.Plan.Steps[i].Title
 	switch r := s.result(i); {
+	case s.failing(i) && isPatient(s.Plan.Steps[i]):
+		return at + ": " + ownWords(r.Error)
 	case r != nil && r.State == plan.StepFailed:
 		return fmt.Sprintf("%s: attempt %d failed: %s", at, r.Attempts, r.Error)
 	case r != nil && r.Attempts > 1 && r.Error != "":
@@ -92,12 +94,27 @@ func (s *State) Failure(replaceable bool, next string) *model.Error {
 			With("node", name).
 			WithAction("an owner of the cluster can check on the console of VM %s on host %s whether it can reach this server's advertised address", vm.ID, vm.Host)
 	}
-	res := s.FailedStep()
-	if res == nil || res.Attempts < maxAttempts || s.retried() {
-		return nil
+	for _, i := range s.pending() {
+		if r := s.result(i); r != nil && r.State == plan.StepFailed {
+			if err := s.stepFailure(s.Plan.Steps[i], r, next); err != nil {
+				return err
+			}
+		}
 	}
-	return s.Node.Report.Failure(name, s.Plan).
-		WithAction("%d attempts failed; fix the cause, then %s; an owner of the cluster can read more on the node's console", res.Attempts, next)
+	return nil
+}
+
+// stepFailure returns an error if a step that has failed is out of attempts, or out of time.
+func (s *State) stepFailure(step plan.Step, r *plan.StepResult, next string) *model.Error {
+	failure := func() *model.Error { return s.Node.Report.Failure(s.Spec.Name, plan.Plan{Steps: []plan.Step{step}}) }
+	timeout := s.Health.view.Cluster.DrainTimeout()
+	switch {
+	case isPatient(step) && s.Age(step) >= timeout:
+		return failure().WithAction("it has waited for %s, and keeps trying; remove the obstacle, or %s", timeout, next)
+	case !isPatient(step) && r.Attempts >= maxAttempts && !s.retried():
+		return failure().WithAction("%d attempts failed; fix the cause, then %s; an owner of the cluster can read more on the node's console", r.Attempts, next)
+	}
+	return nil
 }
 
 // retried reports whether the attempts have been reset, but the node's report does not show

@@ -30,7 +30,7 @@ exit 1`
 func (p *planner) rollOut() []model.Condition {
 	var nodes []*nodestate.State
 	managers := map[*nodestate.State]*node{}
-	for _, n := range p.nodes.all {
+	for _, n := range p.All {
 		if len(n.Plan.Steps) == 0 || n.Planned(stepLeave) {
 			continue
 		}
@@ -40,12 +40,12 @@ func (p *planner) rollOut() []model.Condition {
 		}
 	}
 	runtime := egress.Runtime{Unit: engineUnit, ReadyScript: rejoinedScript, MaxRestarts: 1}
-	return egress.RollOut(*p.view, runtime, nodes, func(n *nodestate.State) bool {
-		if !p.control.responsive() { // only a leader can restart stopped tasks
+	return egress.RollOut(*p.View, runtime, nodes, func(n *nodestate.State) bool {
+		if !p.Control.Responsive() { // only a leader can restart stopped tasks
 			return false
 		}
 		manager := managers[n]
-		return manager == nil || p.quorum.mayRestart(manager)
+		return manager == nil || p.Control.MayRestart(manager)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/egress"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -106,11 +107,6 @@ for n; do
   echo "$list" | grep -qxF "$n Ready" || { echo "$n is not Ready" >&2; exit 1; }
 done`
 
-	// downScript prints the names for which no node is Ready. A node that left and joined
-	// again appears twice in the list.
-	downScript = `list=$(docker node ls --format '{{.Hostname}} {{.Status}}') || exit 1
-echo "$list" | awk '{ up[$1] += $2 == "Ready" } END { for (name in up) if (!up[name]) print name }' | sort`
-
 	// idsScript is the start of the scripts that take the name of a node. There may be no node with
 	// this name, or additional ones that have left. Failing to ask the swarm is an error.
 	idsScript = `set -e
@@ -147,8 +143,11 @@ done
 for id in $(ids "$1" .); do docker node update --availability "$2" "$id" >/dev/null; done`
 
 	// leaveScript waits until a manager has been demoted. A node that joined after it was
-	// demoted is a manager again and must be demoted once more.
+	// demoted is a manager again and must be demoted once more. One that is locked
+	// cannot learn that it was demoted, and one whose Engine has stopped has nothing to leave.
 	leaveScript = `swarm() { docker info --format "{{.Swarm.$1}}"; }
+systemctl is-active --quiet docker.service || exit 0
+[ "$(swarm LocalNodeState)" != locked ] || exec docker swarm leave --force
 for i in $(seq 60); do
   docker swarm leave >/dev/null 2>&1
   [ "$(swarm LocalNodeState)" != inactive ] || exit 0
@@ -182,7 +181,7 @@ type daemon struct {
 func (p *planner) engineSteps(n *node) []plan.Step {
 	config := daemon{
 		Hosts:     []string{"unix:///run/docker.sock"},
-		Mirrors:   mirrors(p.view.Egress),
+		Mirrors:   mirrors(p.View.Egress),
 		LogDriver: "json-file", LogOpts: map[string]string{"max-size": "10m", "max-file": "3"},
 	}
 	var files []plan.File
@@ -190,9 +189,9 @@ func (p *planner) engineSteps(n *node) []plan.Step {
 		config.Hosts = append(config.Hosts, fmt.Sprintf("tcp://0.0.0.0:%d", apiPort))
 		config.TLSVerify = true
 		config.TLSCACert, config.TLSCert, config.TLSKey = tlsDir+"/ca.pem", tlsDir+"/cert.pem", tlsDir+"/key.pem"
-		own := p.view.Secrets[certificateOf(n)]
+		own := p.View.Secrets[certificateOf(n)]
 		files = append(files,
-			plan.File{Path: config.TLSCACert, Mode: "0644", Content: p.view.Secrets[secretCA].Certificate},
+			plan.File{Path: config.TLSCACert, Mode: "0644", Content: p.View.Secrets[secretCA].Certificate},
 			plan.File{Path: config.TLSCert, Mode: "0644", Content: own.Certificate},
 			plan.File{Path: config.TLSKey, Mode: "0600", Content: own.Key})
 	}
@@ -210,7 +209,7 @@ func (p *planner) engineSteps(n *node) []plan.Step {
 
 func (p *planner) initStep(n *node) plan.Step {
 	return script(stepInit, "Create the swarm", initScript, n.Address().String(),
-		p.view.Cluster.PodCIDR, fmt.Sprint(networkBits), availability(p.view.Cluster, n))
+		p.View.Cluster.PodCIDR, fmt.Sprint(networkBits), availability(p.View.Cluster, n))
 }
 
 // availability returns "active" if the swarm may place tasks on the node from the start,
@@ -235,7 +234,7 @@ func (p *planner) joinStep(n *node, token string, remotes []string) plan.Step {
 	return plan.Step{ID: stepJoin, Title: "Join the swarm", LogUnits: engineUnits, Command: &plan.Command{
 		Argv: []string{"sh", "-c", joinScript}, TimeoutSeconds: 2 * drainSeconds,
 		Stdin: mustJSON(joinRequest{ListenAddr: a, AdvertiseAddr: a, DataPathAddr: a, RemoteAddrs: remotes,
-			JoinToken: token, Availability: availability(p.view.Cluster, n)})}}
+			JoinToken: token, Availability: availability(p.View.Cluster, n)})}}
 }
 
 // serveStep waits until a manager works: it returns the list of nodes only to clients with
@@ -252,14 +251,14 @@ func serveStep(n *node) plan.Step {
 // it runs again for new ones.
 func (p *planner) tokenStep() plan.Step {
 	sum := sha256.New()
-	for _, n := range p.nodes.wanted {
+	for _, n := range p.Wanted {
 		if n.Node != nil {
 			fmt.Fprintln(sum, n.Node.VM.ID)
 		}
 	}
 	step := script(stepTokens, "Read the join tokens", tokensScript)
 	step.Command.Report = true
-	if p.nodes.allJoined() {
+	if p.Wanted.Every(lifecycle.IsMember) && !p.Wanted.Any(mustRejoin) {
 		step = script(stepRotate, "Rotate the join tokens", rotateScript)
 	}
 	step.Command.Env = []string{"NODES=" + hex.EncodeToString(sum.Sum(nil)[:8])}
@@ -269,7 +268,7 @@ func (p *planner) tokenStep() plan.Step {
 // nodesStep waits until the swarm reports all nodes as Ready.
 func (p *planner) nodesStep() plan.Step {
 	argv := []string{"sh", "-c", nodesScript, "sh"}
-	for _, n := range p.nodes.wanted {
+	for _, n := range p.Wanted {
 		argv = append(argv, n.Spec.Name)
 	}
 	return plan.Step{ID: stepNodes, Title: "Wait until all nodes are Ready", LogUnits: engineUnits,

@@ -11,17 +11,10 @@ import (
 
 var record = flag.String("record", "", "record this release's clusters, with the node image in this `file`")
 
-// knownFailures repeat the steps that v0.4.0 has changed.
-var knownFailures = []string{
-	"v0.3.0/1+2", "v0.3.0/1+2-restricted", "v0.3.0/3+2", "v0.3.0/3+2-restricted", "v0.3.0/founder-replaced",
-	"v0.3.0/grown", "v0.3.0/restricted-later",
-}
-
 var releases = kindtest.Releases{
-	Kind:          Kind{},
-	Prepare:       func(w *kindtest.World) { w.Agents.Output = (&world{World: w}).output },
-	Observe:       healthyOutput,
-	KnownFailures: knownFailures,
+	Kind:    Kind{},
+	Prepare: func(w *kindtest.World) { w.Agents.Output = (&world{World: w}).output },
+	Observe: healthyOutput,
 }
 
 func TestReleasedClustersAreLeftAlone(t *testing.T) { releases.Check(t, kindtest.ReleasesDir) }

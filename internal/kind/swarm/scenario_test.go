@@ -57,9 +57,7 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 	case "force":
 		w.View.Cluster.ForceDrain = true
 	case "down":
-		control := newControlPlane(&w.View, newNodeSet(&w.View))
-		control.findLeader()
-		w.Agents.Observe(control.leader.Spec.Name, observeDown, args)
+		w.Agents.Observe(newCluster(&w.View).Control.Leader.Spec.Name, observeDown, args)
 	case "kernel":
 		for i := range w.View.Nodes {
 			r := *w.View.Nodes[i].Report

@@ -80,7 +80,7 @@ func TestScripts(t *testing.T) {
 		{name: "join fails", script: joinScript, files: map[string]string{"state": "pending"}, fails: true, out: "no such manager"},
 		{name: "all nodes are Ready", script: nodesScript, args: []string{"a", "b"}, files: map[string]string{"nodes": "1 a Ready\n2 b Down\n3 b Ready\n"}},
 		{name: "one node is not Ready", script: nodesScript, args: []string{"a", "b"}, files: map[string]string{"nodes": "1 a Ready\n2 ab Ready\n3 b Down\n"}, fails: true, out: "b is not Ready"},
-		{name: "list nodes that are down", script: downScript, out: "b\nd",
+		{name: "list nodes that are down", script: downScript, args: []string{"a", "b", "c", "d", "e"}, out: "b\nd\ne missing",
 			files: map[string]string{"nodes": "1 a Ready\n2 d Unknown\n3 b Down\n4 c Down\n5 c Ready\n"}},
 		{name: "drain", script: drainScript, args: []string{"a", "60"}, files: map[string]string{"nodes": "1 a Ready\n2 aa Ready\n",
 			"tasks-1": "Running 5 minutes ago web.1\nShutdown 5 minutes ago web.2\n", "after": "echo 'Shutdown 1 second ago web.1' >tasks-1"},
@@ -116,6 +116,16 @@ func TestScripts(t *testing.T) {
 		{name: "node has not rejoined yet", script: rejoinedScript, files: map[string]string{"daemon.json": "", "state": "pending", "control": "false"}, fails: true, out: "the node is pending"},
 		{name: "the Engine does not answer", script: rejoinedScript, files: map[string]string{"daemon.json": ""}, fails: true, out: "state"},
 		{name: "leave", script: leaveScript, files: map[string]string{"state": "active", "control": "false", "may-leave": ""}, log: "swarm leave"},
+		{name: "leave while locked", script: leaveScript, files: map[string]string{"state": "locked", "control": "false"}, log: "swarm leave --force"},
+		{name: "leave without an Engine", script: leaveScript, files: map[string]string{"stopped": ""}},
+		{name: "a healthy manager", script: selfCheckScript, args: []string{"manager", "unit"}, files: map[string]string{"state": "active", "control": "true", "nodes": ""}},
+		{name: "a manager that has no quorum", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "active", "control": "true"}, out: seenNoQuorum},
+		{name: "a demoted manager", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "active", "control": "false"}, out: seenDemoted},
+		{name: "a locked manager", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "locked", "control": "false"}, out: seenLocked},
+		{name: "a manager without keepalived", script: selfCheckScript, args: []string{"manager", "unit"},
+			files: map[string]string{"state": "active", "control": "true", "nodes": "", "stopped": ""}, out: seenAddress},
+		{name: "a worker that has left", script: selfCheckScript, args: []string{"worker"}, files: map[string]string{"state": "inactive", "control": "false"}, out: seenLeft},
+		{name: "a worker without an Engine", script: selfCheckScript, args: []string{"worker"}, out: seenEngine},
 		{name: "leave again", script: leaveScript, files: map[string]string{"state": "inactive", "control": "false"}, log: "swarm leave"},
 		{name: "leave after being promoted", script: leaveScript, files: map[string]string{"state": "active", "control": "true"},
 			log: "swarm leave\nnode demote own\nswarm leave"},
@@ -131,6 +141,7 @@ func TestScripts(t *testing.T) {
 			write("docker", fakeDocker)
 			write("sleep", fakeSleep)
 			write("curl", fakeCurl)
+			write("systemctl", "#!/bin/sh\n[ ! -e \"$(dirname \"$0\")/stopped\" ]\n")
 			for name, text := range tt.files {
 				write(name, text)
 			}

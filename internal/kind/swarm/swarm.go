@@ -11,8 +11,8 @@
 //     ever sent to a node remains valid.
 //   - Managers join one after the other, since each joins the swarm's Raft group. Workers
 //     join as soon as there is a manager.
-//   - Surplus nodes are drained, managers are demoted, and then the nodes leave. Lost
-//     nodes are removed and replaced.
+//   - Surplus nodes are drained, managers are demoted, and then the nodes leave. Package
+//     lifecycle decides when, and about repair, from what software.go says about the nodes.
 //
 // A cluster is READY when the swarm reports every node as Ready, and each manager answers
 // over TLS and has a quorum.
@@ -44,9 +44,6 @@ const (
 	networkBits = 24
 	poolBits    = 8
 )
-
-// propertyVersion is the key of the published version, as in Photon.
-const propertyVersion = "cluster_version"
 
 // Ports of the Engine: Docker's API, and the communication between nodes.
 const (

@@ -3,11 +3,15 @@ kind: ServiceAccount
 metadata:
   name: coredns
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: system:coredns
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [services, pods, namespaces]
@@ -20,6 +24,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: system:coredns
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -34,6 +40,8 @@ kind: ConfigMap
 metadata:
   name: coredns
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 data:
   Corefile: |
     .:53 {
@@ -66,6 +74,7 @@ metadata:
   name: kube-dns
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: kube-dns
     kubernetes.io/cluster-service: "true"
     kubernetes.io/name: CoreDNS
@@ -96,9 +105,12 @@ metadata:
   name: coredns
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: kube-dns
 spec:
-  replicas: {{.DNSReplicas}}
+  {{- with .DNSReplicas}}
+  replicas: {{.}}
+  {{- end}}
   strategy:
     rollingUpdate:
       maxSurge: 0
@@ -163,12 +175,7 @@ spec:
           initialDelaySeconds: 60
           timeoutSeconds: 5
           failureThreshold: 5
-        resources:
-          requests:
-            cpu: 50m
-            memory: 70Mi
-          limits:
-            memory: 170Mi
+        resources: {{or .Resources.coredns "{requests: {cpu: 50m, memory: 70Mi}, limits: {memory: 170Mi}}"}}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

@@ -3,11 +3,15 @@ kind: ServiceAccount
 metadata:
   name: flannel
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: flannel
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -20,6 +24,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: flannel
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -35,6 +41,7 @@ metadata:
   name: flannel
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: flannel
 data:
   net-conf.json: |
@@ -50,6 +57,7 @@ metadata:
   name: flannel
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: flannel
 spec:
   selector:
@@ -95,10 +103,7 @@ spec:
           value: "{{.EndpointHost}}"
         - name: KUBERNETES_SERVICE_PORT
           value: "{{.EndpointPort}}"
-        resources:
-          requests:
-            cpu: 50m
-            memory: 50Mi
+        resources: {{or .Resources.flannel "{requests: {cpu: 50m, memory: 50Mi}}"}}
         securityContext:
           capabilities:
             add: [NET_ADMIN, NET_RAW]

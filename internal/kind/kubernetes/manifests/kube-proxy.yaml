@@ -3,11 +3,15 @@ kind: ServiceAccount
 metadata:
   name: kube-proxy
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: kubeadm:node-proxier
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -23,6 +27,7 @@ metadata:
   name: kube-proxy
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     app: kube-proxy
 data:
   # The zeros leave the kernel's connection tracking unchanged, because a system container
@@ -68,6 +73,7 @@ metadata:
   name: kube-proxy
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: kube-proxy
 spec:
   selector:

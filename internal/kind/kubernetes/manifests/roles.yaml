@@ -3,6 +3,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:owners
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -19,6 +21,8 @@ kind: RoleBinding
 metadata:
   name: pleiad:contributors
   namespace: default
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -32,6 +36,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:viewers
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -48,6 +54,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: pleiad:view-infrastructure
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [nodes, persistentvolumes]
@@ -60,6 +68,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:view-infrastructure
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

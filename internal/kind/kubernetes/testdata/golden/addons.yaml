@@ -3,11 +3,15 @@ kind: ServiceAccount
 metadata:
   name: flannel
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: flannel
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [nodes]
@@ -20,6 +24,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: flannel
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -35,6 +41,7 @@ metadata:
   name: flannel
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: flannel
 data:
   net-conf.json: |
@@ -50,6 +57,7 @@ metadata:
   name: flannel
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: flannel
 spec:
   selector:
@@ -95,10 +103,7 @@ spec:
           value: "100.64.10.9"
         - name: KUBERNETES_SERVICE_PORT
           value: "6443"
-        resources:
-          requests:
-            cpu: 50m
-            memory: 50Mi
+        resources: {requests: {cpu: 50m, memory: 50Mi}}
         securityContext:
           capabilities:
             add: [NET_ADMIN, NET_RAW]
@@ -127,11 +132,15 @@ kind: ServiceAccount
 metadata:
   name: kube-proxy
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: kubeadm:node-proxier
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -147,6 +156,7 @@ metadata:
   name: kube-proxy
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     app: kube-proxy
 data:
   # The zeros leave the kernel's connection tracking unchanged, because a system container
@@ -192,6 +202,7 @@ metadata:
   name: kube-proxy
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: kube-proxy
 spec:
   selector:
@@ -246,6 +257,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: pleiad:network-policy
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [namespaces, pods]
@@ -258,6 +271,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:network-policy
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -272,11 +287,15 @@ kind: ServiceAccount
 metadata:
   name: coredns
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: system:coredns
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [services, pods, namespaces]
@@ -289,6 +308,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: system:coredns
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -303,6 +324,8 @@ kind: ConfigMap
 metadata:
   name: coredns
   namespace: kube-system
+  labels:
+    pleiad.io/system: "true"
 data:
   Corefile: |
     .:53 {
@@ -335,6 +358,7 @@ metadata:
   name: kube-dns
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: kube-dns
     kubernetes.io/cluster-service: "true"
     kubernetes.io/name: CoreDNS
@@ -365,6 +389,7 @@ metadata:
   name: coredns
   namespace: kube-system
   labels:
+    pleiad.io/system: "true"
     k8s-app: kube-dns
 spec:
   replicas: 2
@@ -432,12 +457,7 @@ spec:
           initialDelaySeconds: 60
           timeoutSeconds: 5
           failureThreshold: 5
-        resources:
-          requests:
-            cpu: 50m
-            memory: 70Mi
-          limits:
-            memory: 170Mi
+        resources: {requests: {cpu: 50m, memory: 70Mi}, limits: {memory: 170Mi}}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -458,6 +478,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:owners
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -474,6 +496,8 @@ kind: RoleBinding
 metadata:
   name: pleiad:contributors
   namespace: default
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -487,6 +511,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:viewers
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -503,6 +529,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: pleiad:view-infrastructure
+  labels:
+    pleiad.io/system: "true"
 rules:
 - apiGroups: [""]
   resources: [nodes, persistentvolumes]
@@ -515,6 +543,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: pleiad:view-infrastructure
+  labels:
+    pleiad.io/system: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

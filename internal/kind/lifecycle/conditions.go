@@ -1,0 +1,101 @@
+package lifecycle
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Reasons of the condition NodesReady for the complaints of a cluster.
+const (
+	ReasonNotReady = "NodeNotReady"
+	ReasonDown     = "NodeDown"
+	ReasonMissing  = "NodeMissing"
+)
+
+const conditionUpToDate = "UpToDate"
+
+const (
+	actionSilent = "check that the node runs and reaches the server; Pleiad replaces it once it is lost"
+	actionRemedy = "wait: Pleiad tries to mend the node, and replaces it if it stays unusable for 10 minutes"
+)
+
+func (c *Cluster) controlPlaneCondition() model.Condition {
+	g := c.Control
+	cond := model.Condition{Type: "ControlPlaneReady", Status: "False", Reason: "Starting", Message: c.ControlPlaneStatus()}
+	silent := g.Wanted.First(func(n *Node) bool { return n.Up && !n.Health.Responsive() })
+	switch {
+	case !g.Up() && c.EverUp:
+		cond.Reason, cond.Action = "Lost", "start the control plane's hosts; if its nodes are gone, restore a backup or create a new cluster"
+	case !g.Up():
+	case !g.Responsive():
+		cond.Status, cond.Reason, cond.Action = "Unknown", "NodeSilent", actionSilent
+	case g.Leader.Unhealthy():
+		cond.Reason, cond.Action = "NotServing", cmp.Or(g.Leader.Symptoms.Advice, "read the console of "+g.Leader.Spec.Name+" if it does not recover")
+	case g.Serving() < len(g.Wanted):
+		cond.Reason = "NodesMissing"
+		if n := g.Wanted.First((*Node).Troubled); n != nil {
+			cond.Action = cmp.Or(n.Symptoms.Advice, actionRemedy)
+		}
+	case silent != nil:
+		cond.Status, cond.Reason, cond.Message, cond.Action = "Unknown", "NodeSilent", silent.silence(), actionSilent
+	default:
+		cond.Status, cond.Reason = "True", "Initialised"
+	}
+	return c.Confirm(cond, g.Sight) // the leader asks through the API's address, as users do
+}
+
+// nodesCondition describes the worst of the nodes: one that is lost, troubled, joining, or silent.
+func (c *Cluster) nodesCondition(obstacle string) model.Condition {
+	nodes := c.InCharge(c.Control, c.Wanted)
+	cond := nodestate.CountCondition("NodesReady", nodes.Count(ready), len(nodes), "nodes are Ready")
+	silent := c.Wanted.Where(func(n *Node) bool {
+		return n.Node != nil && n.Node.Report != nil && n.Health.Silence() >= 2*nodestate.SuspectAfter
+	})
+	lost := silent.First(func(n *Node) bool { return lostReason(n) != "" })
+	troubled := nodes.First(func(n *Node) bool { return n.Troubled() && !slices.Contains(silent, n) })
+	joining := nodes.First(func(n *Node) bool { return !n.Member && n.Node != nil && n.Node.Report != nil })
+	switch {
+	case lost != nil:
+		cond.Status, cond.Reason, cond.Message = "False", "NodeLost", fmt.Sprintf("node %s is lost: %s", lost.Spec.Name, lostReason(lost))
+		cond.Action = "wait for its replacement; the condition NodesReplaced says if there is no room"
+	case troubled != nil:
+		cond.Reason, cond.Action = cmp.Or(troubled.Complaint.Reason, ReasonNotReady), cmp.Or(troubled.Symptoms.Advice, actionRemedy)
+		cond.Message += "; " + troubled.Spec.Name + ": " + troubled.trouble()
+	case len(silent) > 0:
+		cond.Status, cond.Reason, cond.Message, cond.Action = "Unknown", "NodeSilent", "node "+silent[0].silence(), actionSilent
+	case joining != nil:
+		cond.Message += "; " + c.Activity(joining)
+	case len(c.Surplus) > 0 && cond.Status == "True":
+		cond.Message += "; " + c.removalStatus()
+	}
+	if cond.Status == "False" && obstacle != "" {
+		cond.Message += "; " + obstacle
+	}
+	return c.Confirm(cond, c.Control.Sight, ReasonNotReady, ReasonDown, ReasonMissing)
+}
+
+// upToDateConditions tells the owner about work on nodes that only they can start. There is no
+// condition if there has never been any.
+func (c *Cluster) upToDateConditions() []model.Condition {
+	cond := model.Condition{Type: conditionUpToDate, Status: "False"}
+	spec := c.View.Cluster
+	kept := c.Wanted.Count(func(n *Node) bool { return spec.UpgradeCanceled && n.Health.Outdated() })
+	older := c.Wanted.Count(func(n *Node) bool { return n.Member && n.Node.Report.Facts.Revision < model.NodeRevision })
+	switch {
+	case kept > 0:
+		cond.Reason, cond.Message = "UpgradeCanceled", fmt.Sprintf("the change of version was canceled, and %d of %d nodes have another image", kept, len(c.Wanted))
+		cond.Action = "finish or undo it with 'pleiad cluster change-version'"
+	case older > 0:
+		cond.Reason, cond.Message = "OlderNodes", fmt.Sprintf("%d of %d nodes have the agent and the settings of an earlier release of Pleiad", older, len(c.Wanted))
+		cond.Action = "when it suits you, run 'pleiad cluster change-version' with an image that this release has built"
+	case model.ConditionOf(spec.Conditions, conditionUpToDate).Type != "":
+		cond.Status, cond.Reason, cond.Message = "True", "AllNodes", "all nodes have the agent and the settings of this release of Pleiad"
+	default:
+		return nil
+	}
+	return []model.Condition{cond}
+}

@@ -1,0 +1,82 @@
+package lifecycle
+
+import (
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// StepRemedy is the id of the step that mends a node in place. It also records when the trouble began.
+const StepRemedy = "remedy"
+
+const (
+	// selfHealing is how long a node gets to recover by itself, as it does after a reboot.
+	selfHealing = 30 * time.Second
+	// secondRemedy is when a remedy is first repeated. The pauses then double.
+	secondRemedy = 2 * time.Minute
+
+	roundVariable = "ROUND"
+)
+
+// Mend adds a remedy to the plan of each troubled member. remedy returns a command, or nil if there
+// is nothing to try yet.
+func (c *Cluster) Mend(remedy func(*Node) *plan.Step) {
+	for _, n := range c.Wanted {
+		if !n.Member || len(n.Plan.Steps) == 0 || n.absent() {
+			continue
+		}
+		told := n.Told(StepRemedy)
+		switch {
+		case n.Troubled() && n.Health.Responsive():
+			n.Append(nodestate.LaneRepair, n.nextRemedy(remedy))
+		case told != nil && (c.unconfirmed(n) || !n.hasTried(*told)): // half a remedy could leave a service stopped
+			n.Append(nodestate.LaneRepair, *told)
+		}
+	}
+}
+
+// unconfirmed reports whether it is not known that a node has recovered.
+func (c *Cluster) unconfirmed(n *Node) bool { return n.Troubled() || !c.wardenOf(n).Sight.Current() }
+
+// nextRemedy returns the step for the current round. It changes only when the next round begins.
+func (n *Node) nextRemedy(remedy func(*Node) *plan.Step) plan.Step {
+	age := n.TroubledFor()
+	step, round := plan.Step{Title: "Wait for the node to recover", Command: &plan.Command{Argv: []string{"true"}}}, 0
+	if age >= selfHealing || n.Symptoms.Permanent || n.Complaint.Permanent {
+		if r := remedy(n); r != nil {
+			step, round = *r, 1+bits.Len64(uint64(age/secondRemedy))
+		}
+	}
+	if told := n.Told(StepRemedy); told != nil {
+		if was, err := strconv.Atoi(nodestate.Variable(told, roundVariable)); err == nil && was >= round {
+			return *told
+		}
+	}
+	step.ID = StepRemedy
+	return n.Timed(nodestate.WithVariable(step, roundVariable, strconv.Itoa(round)), age)
+}
+
+// hasTried reports whether the node has finished an attempt of a step.
+func (n *Node) hasTried(step plan.Step) bool {
+	r := n.Node.Report.Result(step.ID)
+	return r != nil && r.Hash == step.Hash() && (r.State == plan.StepDone || r.Error != "")
+}
+
+// TroubledFor returns how long the node has been troubled. Only the time since its agent could be
+// given a remedy counts, so that a node that was switched off gets one before it is replaced.
+func (n *Node) TroubledFor() time.Duration {
+	if told := n.Told(StepRemedy); told != nil {
+		return n.Age(*told)
+	}
+	return 0
+}
+
+// trouble says what is wrong with a troubled node, in the words of the cluster and of the node.
+func (n *Node) trouble() string {
+	return strings.Join(slices.DeleteFunc([]string{n.Complaint.Text, n.Symptoms.Cause}, func(s string) bool { return s == "" }), ", and ")
+}

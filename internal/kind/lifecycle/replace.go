@@ -1,0 +1,106 @@
+package lifecycle
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+)
+
+// replaceTroubledAfter is how long the remedies get before a node whose agent answers is replaced.
+const replaceTroubledAfter = 10 * time.Minute
+
+// replacements returns the nodes to replace now, as many as the cluster can spare at once.
+func (c *Cluster) replacements() []kind.Replacement {
+	out := c.failedOf(c.Control)
+	out = append(out, c.failedWorkers()...)
+	out = append(out, c.failedOf(c.Service)...)
+	if len(out) > 0 || !c.atRest() {
+		return out
+	}
+	// Other nodes go one at a time. If a cause is not in the nodes, the first successor fails as well,
+	// and the cluster does not come to rest.
+	for _, reason := range []func(*Node) string{incurableReason, moveReason} {
+		if n := c.Wanted.First(func(n *Node) bool { return reason(n) != "" }); n != nil {
+			return replace(n, reason(n))
+		}
+	}
+	return nil
+}
+
+// atRest reports whether no node is joining or leaving, and the leaders report.
+func (c *Cluster) atRest() bool {
+	return len(c.Surplus) == 0 && c.Wanted.Every(IsMember) && c.Control.Responsive() && (len(c.Service.Wanted) == 0 || c.Service.Responsive())
+}
+
+// failedOf returns at most one failed node of a group. One that has served needs a quorum without
+// it, and waits until the last lost one has left.
+func (c *Cluster) failedOf(g *Group) []kind.Replacement {
+	orphaned := g == c.Control && !g.Up() && c.Stateless && c.EverUp
+	vacating := c.Surplus.Any(func(n *Node) bool { return n.group == g && n.absent() })
+	for _, n := range g.Wanted {
+		lost, broken := lostReason(n), brokenReason(n)
+		switch {
+		case lost == "" && broken == "":
+		case orphaned && n.Health.Inactive():
+			return replace(n, cmp.Or(lost, broken))
+		case g.Responsive() && (broken != "" || !vacating && g.HoldsWithout(n)):
+			return replace(n, cmp.Or(lost, broken))
+		}
+	}
+	return nil
+}
+
+// failedWorkers returns the workers that never worked, and lost ones while fewer than a fifth of
+// all are joining.
+func (c *Cluster) failedWorkers() (out []kind.Replacement) {
+	if !c.Control.Responsive() {
+		return nil
+	}
+	budget := max(1, len(c.Workers)/5) - (len(c.Workers) - c.Workers.Count(IsMember))
+	for _, n := range c.Workers {
+		if why := brokenReason(n); why != "" {
+			out = append(out, replace(n, why)...)
+		} else if why := lostReason(n); why != "" && budget > 0 {
+			out = append(out, replace(n, why)...)
+			budget--
+		}
+	}
+	return out
+}
+
+func replace(n *Node, why string) []kind.Replacement {
+	return []kind.Replacement{{NodeID: n.Node.VM.ID, Why: why}}
+}
+
+// lostReason returns why a member is lost, or "".
+func lostReason(n *Node) string {
+	if !n.Member {
+		return ""
+	}
+	return n.Health.LostReason(n.Complaint.Text)
+}
+
+// brokenReason returns why a node that has never been a member must be replaced, or "".
+func brokenReason(n *Node) string {
+	if n.Node == nil || n.Member {
+		return ""
+	}
+	return n.Health.BrokenReason()
+}
+
+// incurableReason returns why a node whose agent answers must be replaced, or "". A symptom alone is
+// not enough, unless the node has stopped serving and its group can spare it.
+func incurableReason(n *Node) string {
+	failing := n.Complaint.Text != ""
+	if n.Unhealthy() {
+		failing = n.group.HoldsWithout(n)
+	}
+	if !failing || !n.Health.Responsive() || n.Health.Unexcused(n.TroubledFor()) < replaceTroubledAfter {
+		return ""
+	}
+	return "it has not recovered in " + nodestate.FormatMinutes(n.TroubledFor()) + ": " + n.trouble()
+}
+
+func moveReason(n *Node) string { return n.Health.MoveReason() }
