@@ -77,6 +77,10 @@ func (a *fakeNodes) Register(_ context.Context, token string, csr []byte) (certi
 	return append([]byte("signed "), csr...), []byte("ca"), nil
 }
 
+func (a *fakeNodes) Readmit(context.Context, []byte, []byte) (certificate, ca []byte, err error) {
+	return nil, nil, model.Errorf(model.CodeInvalidAuthToken, "the certificate is invalid")
+}
+
 func (a *fakeNodes) Renew(_ context.Context, id string, csr []byte) (certificate, ca []byte, err error) {
 	return []byte("renewed " + id + " " + string(csr)), []byte("ca"), nil
 }

@@ -21,6 +21,8 @@ type Nodes interface {
 	// Register checks a one-time token. It returns the certificate of the node and the
 	// CAs that the node trusts, as PEM.
 	Register(ctx context.Context, token string, csrPEM []byte) (certificatePEM, caPEM []byte, err error)
+	// Readmit is like Register, for a node whose certificate has expired.
+	Readmit(ctx context.Context, expiredPEM, csrPEM []byte) (certificatePEM, caPEM []byte, err error)
 	// Renew returns the next certificate of a node.
 	Renew(ctx context.Context, nodeID string, csrPEM []byte) (certificatePEM, caPEM []byte, err error)
 	// Plan waits until the plan of a node has another hash, and returns it. If that takes
@@ -73,7 +75,11 @@ func (a agents) register(w http.ResponseWriter, r *http.Request) {
 		err = model.Errorf(model.CodeInvalidEntity, "token and csr must be given")
 	}
 	var certificate, ca []byte
-	if err == nil {
+	switch {
+	case err != nil:
+	case in.Certificate != "":
+		certificate, ca, err = a.s.Nodes.Readmit(r.Context(), []byte(in.Certificate), []byte(in.CSR))
+	default:
 		certificate, ca, err = a.s.Nodes.Register(r.Context(), in.Token, []byte(in.CSR))
 	}
 	if err != nil && model.AsError(err).Code.Status() < http.StatusInternalServerError {

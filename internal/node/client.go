@@ -89,6 +89,14 @@ func (c *Client) Use(cert tls.Certificate, roots *x509.CertPool) {
 	c.dropLocked()
 }
 
+// useNone makes the client present no certificate, and sets the CAs to trust.
+func (c *Client) useNone(roots *x509.CertPool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.cert, c.roots = nil, roots
+	c.dropLocked()
+}
+
 // SetControllers replaces the list of controllers, and reports whether it has changed. The
 // controller that answered last remains the first choice. Those from the bootstrap document
 // are the last resort.

@@ -318,7 +318,7 @@ func (c *controller) register(w http.ResponseWriter, r *http.Request) {
 	case !again && time.Now().After(c.tokens[req.Token]):
 		answerError(w, model.Errorf(model.CodeExpiredAuthToken, "the token has expired").WithAction("recreate the node"))
 	default:
-		if !again {
+		if !again || req.Certificate != "" {
 			before = plan.Enrollment{NodeID: node, KeyHash: key, Certificate: c.ca.issue(c.t, node, csr.PublicKey, c.certLife).Raw}
 			c.enrolled[node] = before
 		}

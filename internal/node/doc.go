@@ -7,7 +7,7 @@
 //   - source.go reads the bootstrap document from the hypervisor, without waiting for
 //     cloud-init. guest.go and instance.go do so in VMs: from guestinfo or a NoCloud seed.
 //   - network.go sets the host name and the addresses.
-//   - identity.go registers the node and renews its certificate.
+//   - identity.go registers the node and renews its certificate, even after it has expired.
 //   - client.go sends requests to the controllers over mutual TLS. The node accepts no
 //     connections.
 //   - applier.go decides which step of each lane is next. It is a pure state machine.

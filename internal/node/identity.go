@@ -22,6 +22,10 @@ import (
 	"github.com/pleiad/pleiad/internal/node/wire"
 )
 
+// clockCheck is how often the agent checks whether a renewal is due. Timers do not
+// advance while a VM is suspended.
+const clockCheck = time.Minute
+
 // identity is the node's key and certificate. The key is saved before its first use. So if
 // the answer to a registration is lost, the agent can repeat it with the same key, which
 // the controller accepts.
@@ -33,8 +37,9 @@ type identity struct {
 
 	key *ecdsa.PrivateKey
 	csr string
-	// leaf is the certificate in use; nil before registration.
-	leaf *x509.Certificate
+	// leaf is the latest certificate, and roots are the CAs that came with it; nil before registration.
+	leaf  *x509.Certificate
+	roots *x509.CertPool
 	// saved has the fingerprints of the CAs on disk. outdated triggers a renewal.
 	saved    atomic.Pointer[[]string]
 	outdated chan struct{}
@@ -109,18 +114,37 @@ func (id *identity) resume() (bool, error) {
 	}
 	if err := id.use(wire.Credentials{Certificate: string(cert), CA: string(ca)}); err != nil {
 		id.log.Warn("cannot use the saved certificate; registering again", "error", err)
+		id.resumeExpired(wire.Credentials{Certificate: string(cert), CA: string(ca)})
 		return false, nil
 	}
 	id.noteSaved(string(ca))
 	return true, nil
 }
 
-// register requests the first certificate. It retries until it succeeds or ctx ends.
+// resumeExpired keeps credentials whose only fault is their age. They identify the node, and their
+// CAs may have replaced the one in the bootstrap document.
+func (id *identity) resumeExpired(cred wire.Credentials) {
+	certs, err := parseCertificates(cred.Certificate)
+	if err != nil {
+		return
+	}
+	if cert, roots, err := id.verify(cred, certs[0].NotAfter); err == nil {
+		id.leaf, id.roots = cert.Leaf, roots
+	}
+}
+
+// register requests the first certificate, or one in place of an expired one. It retries until it
+// succeeds or ctx ends.
 func (id *identity) register(ctx context.Context) {
+	request := wire.RegisterRequest{Token: id.boot.Token, CSR: id.csr}
+	if id.leaf != nil {
+		request.Certificate = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: id.leaf.Raw}))
+		id.client.useNone(id.roots) // controllers refuse an expired certificate in the handshake
+	}
 	out := outage{log: id.log, what: "registration"}
 	for wait := newBackoff(); ; {
 		start := time.Now()
-		cred, err := id.client.Register(ctx, wire.RegisterRequest{Token: id.boot.Token, CSR: id.csr})
+		cred, err := id.client.Register(ctx, request)
 		if err == nil {
 			err = id.take(cred)
 		}
@@ -144,13 +168,11 @@ func (id *identity) keepRenewed(ctx context.Context) {
 	out := outage{log: id.log, what: "renewal of the node's certificate"}
 	// The old certificate remains valid for a long time, so retry slowly.
 	wait := &backoff{base: time.Second, max: 5 * time.Minute}
-	for {
-		life := id.leaf.NotAfter.Sub(id.leaf.NotBefore)
-		select {
-		case <-time.After(time.Until(id.leaf.NotBefore.Add(life / 3 * 2))):
-		case <-id.outdated:
-		case <-ctx.Done():
-			return
+	for id.awaitRenewal(ctx) {
+		if time.Now().After(id.leaf.NotAfter) {
+			id.log.Warn("the node's certificate has expired; registering again")
+			id.register(ctx)
+			continue
 		}
 		cred, err := id.client.Renew(ctx, wire.RenewRequest{CSR: id.csr})
 		if err == nil {
@@ -172,6 +194,21 @@ func (id *identity) keepRenewed(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// awaitRenewal waits until the certificate is due or the CAs have changed. It returns false if ctx ends first.
+func (id *identity) awaitRenewal(ctx context.Context) bool {
+	due := id.leaf.NotBefore.Add(id.leaf.NotAfter.Sub(id.leaf.NotBefore) / 3 * 2)
+	for time.Now().Before(due) {
+		select {
+		case <-time.After(min(time.Until(due), clockCheck)):
+		case <-id.outdated:
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return ctx.Err() == nil
 }
 
 // take validates credentials, uses them and saves them. It saves the certificate last, because that
@@ -218,23 +255,34 @@ func (id *identity) follow(cas []string) {
 	}
 }
 
-// use checks that the certificate is valid, for this key and node, and issued by a trusted CA. Then
-// the client uses it for its requests.
+// use makes the client use the credentials for its requests, if they are valid now.
 func (id *identity) use(cred wire.Credentials) error {
+	cert, roots, err := id.verify(cred, time.Now())
+	if err != nil {
+		return err
+	}
+	id.leaf, id.roots = cert.Leaf, roots
+	id.client.Use(*cert, roots)
+	return nil
+}
+
+// verify checks that the certificate is valid at a time, for this key and node, and issued by one of
+// the CAs that came with it.
+func (id *identity) verify(cred wire.Credentials, at time.Time) (*tls.Certificate, *x509.CertPool, error) {
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(cred.CA)) {
-		return errors.New("CA: no PEM certificate")
+		return nil, nil, errors.New("CA: no PEM certificate")
 	}
 	certs, err := parseCertificates(cred.Certificate)
 	if err != nil {
-		return fmt.Errorf("certificate: %w", err)
+		return nil, nil, fmt.Errorf("certificate: %w", err)
 	}
 	leaf := certs[0]
 	if !id.key.PublicKey.Equal(leaf.PublicKey) {
-		return errors.New("certificate: it belongs to another key")
+		return nil, nil, errors.New("certificate: it belongs to another key")
 	}
 	if leaf.Subject.CommonName != id.boot.NodeID {
-		return fmt.Errorf("certificate: it belongs to %q, not to node %s", leaf.Subject.CommonName, id.boot.NodeID)
+		return nil, nil, fmt.Errorf("certificate: it belongs to %q, not to node %s", leaf.Subject.CommonName, id.boot.NodeID)
 	}
 	intermediates := x509.NewCertPool()
 	tc := tls.Certificate{PrivateKey: id.key, Leaf: leaf}
@@ -243,13 +291,11 @@ func (id *identity) use(cred wire.Credentials) error {
 		tc.Certificate = append(tc.Certificate, c.Raw)
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{
-		Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		Roots: roots, Intermediates: intermediates, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}); err != nil {
-		return fmt.Errorf("certificate: %w", err)
+		return nil, nil, fmt.Errorf("certificate: %w", err)
 	}
-	id.leaf = leaf
-	id.client.Use(tc, roots)
-	return nil
+	return &tc, roots, nil
 }
 
 // requireBootstrapCA checks that the first bundle contains the CA from the bootstrap document.

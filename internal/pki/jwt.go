@@ -113,6 +113,16 @@ func (t *Tokens) PublicKey() ([]byte, error) {
 // and returns its claims. If several checks fail, the error is the first of ErrTokenMalformed,
 // ErrTokenSignature, ErrTokenAudience and ErrTokenExpired. It never contains the token.
 func (t *Tokens) Verify(token, audience string) (Claims, error) {
+	return t.verify(token, audience, false)
+}
+
+// VerifyIgnoringExpiry is like Verify, but accepts a token that has expired. Such a token only
+// says whom it was issued to; the caller needs other proof.
+func (t *Tokens) VerifyIgnoringExpiry(token, audience string) (Claims, error) {
+	return t.verify(token, audience, true)
+}
+
+func (t *Tokens) verify(token, audience string, ignoreExpiry bool) (Claims, error) {
 	if len(token) > tokenLimit {
 		return Claims{}, ErrTokenMalformed
 	}
@@ -132,10 +142,11 @@ func (t *Tokens) Verify(token, audience string) (Claims, error) {
 	if c.Audience[0] != audience {
 		return Claims{}, ErrTokenAudience
 	}
-	if errors.Is(err, jwt.ErrTokenExpired) {
+	expired := errors.Is(err, jwt.ErrTokenExpired)
+	if expired && !ignoreExpiry {
 		return Claims{}, ErrTokenExpired
 	}
-	if err != nil {
+	if err != nil && !expired {
 		return Claims{}, ErrTokenMalformed
 	}
 	return Claims{Subject: c.Subject, Audience: audience, ID: c.ID, Expires: c.ExpiresAt.Time}, nil

@@ -127,6 +127,9 @@ func nodeFromCertificate(c *x509.Certificate) (string, error) {
 	if !slices.Contains(c.Subject.Organization, nodes.Organization) || c.Subject.CommonName == "" {
 		return "", model.Errorf(model.CodeAccessForbidden, "the certificate does not belong to a node")
 	}
+	if time.Now().After(c.NotAfter) { // the connection has outlived it
+		return "", model.Errorf(model.CodeAccessForbidden, "the certificate has expired")
+	}
 	return c.Subject.CommonName, nil
 }
 

@@ -68,7 +68,8 @@ func (s *Service) tokens() (*pki.Tokens, error) {
 }
 
 // Register gives a node its certificate. The token is valid for one key: if the answer was
-// lost, the same request gets the same certificate.
+// lost, the same request gets the same certificate. An expired token works only for a node
+// whose certificate has expired too; see readmit.go.
 func (s *Service) Register(ctx context.Context, token string, csrPEM []byte) (certificate, ca []byte, err error) {
 	tokens, err := s.tokens()
 	if err != nil {
@@ -77,8 +78,7 @@ func (s *Service) Register(ctx context.Context, token string, csrPEM []byte) (ce
 	claims, err := tokens.Verify(token, pki.AudienceNode)
 	switch {
 	case errors.Is(err, pki.ErrTokenExpired):
-		return nil, nil, model.Errorf(model.CodeExpiredAuthToken, "the node's token has expired").
-			WithAction("delete the VM; a new one gets a new token")
+		return s.readmitByToken(ctx, token, csrPEM)
 	case err != nil:
 		return nil, nil, model.Errorf(model.CodeInvalidAuthToken, "the node's token is invalid: %v", err)
 	}

@@ -2,8 +2,8 @@
 // documents and size limits. Plans and reports are defined in package plan.
 //
 // Nodes send requests over HTTPS; controllers never connect to nodes. A registration is
-// authorised by the one-time token in its body, all other requests by the client
-// certificate that the registration returned. Errors are returned as model.Error, with the
+// authorised by the one-time token or the expired certificate in its body, all other requests
+// by the client certificate that the registration returned. Errors are returned as model.Error, with the
 // HTTP status of their code.
 //
 // The package contains only plain data.
@@ -36,11 +36,14 @@ const (
 )
 
 // RegisterRequest requests a node's first certificate. It can be repeated with the same
-// key, but not with another one.
+// key, but not with another one. A node whose certificate has expired sends it again.
 type RegisterRequest struct {
 	Token string `json:"token"`
 	// CSR is a PEM certificate request. Its common name is the node's id.
 	CSR string `json:"csr"`
+	// Certificate is the node's expired certificate in PEM. If it is set, it identifies the node in
+	// place of the token, which does not outlast a rotation of the CA.
+	Certificate string `json:"certificate,omitempty"`
 }
 
 // RenewRequest requests a new certificate for the node that the client certificate identifies.
