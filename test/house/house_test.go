@@ -62,6 +62,7 @@ var rooms = [][]string{
 	{"internal/control/images"},
 	{"internal/control/vms"},
 	{"internal/control/addons", "internal/control/volumes"},
+	{"internal/control/admission"},
 	{"internal/control/orphans", "internal/control/clusters"},
 	{"internal/control/monitoring"},
 	{"internal/control/pools", "internal/control/warm", "internal/control/backups"},

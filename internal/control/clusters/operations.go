@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -22,6 +23,11 @@ func (s *Service) DisableClusterType(ctx context.Context, spec model.ClusterConf
 	return s.Types().Disable(ctx, s.Writer, spec)
 }
 
+// PreviewCluster shows what CreateCluster would do with a valid spec. It stores nothing.
+func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (model.ClusterPreview, error) {
+	return s.planner().Preview(ctx, projectID, spec)
+}
+
 // CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and
 // reserves all of it in one transaction before any VM is created.
 func (s *Service) CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error) {
@@ -29,30 +35,26 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 	if err != nil {
 		return nil, err
 	}
-	r := &request{Core: s.Core, project: p}
-	if err := r.plan(spec); len(r.absent) > 0 {
-		return nil, r.refuseIncomplete(ctx)
-	} else if err != nil {
+	r, err := s.planner().NewCluster(ctx, p, spec)
+	if err != nil {
 		return nil, err
 	}
-	if err := r.check(ctx); err != nil {
-		return nil, err
-	}
-	cl, k := r.cluster, r.kind
+	cl := r.Cluster()
+	k := s.Kinds[cl.Type]
 	if s.Claim != nil && !spec.Cold && spec.BackupID == "" && !cl.Warm {
 		if task, err := s.Claim(ctx, p, cl); task != nil || err != nil {
 			return task, err
 		}
 	}
-	cl.Reserved = r.cost.Lines()
+	cl.Reserved = r.Cost().Lines()
 	task := s.NewTask(opCreate, model.Entity{ID: cl.ID, Kind: "cluster"},
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
 	task.ProjectID, task.TenantID = projectID, p.TenantID
-	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.cost.String(), nil, s.Now())
+	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.Cost().String(), nil, s.Now())
 	cl.TaskID = task.ID
-	return task, r.place(ctx, func(places []placement.Placement) error {
+	return task, r.Place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(checkProvider(tx, cl), s.inherit(tx, cl), r.reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
+			return errors.Join(admission.CheckProvider(tx, cl), s.inherit(tx, cl), r.Reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
 		})
 	})
 }
@@ -67,7 +69,7 @@ func (s *Service) UpdateCluster(ctx context.Context, id string, spec model.Clust
 			return err
 		}
 		if cl.State == model.ClusterPendingDelete {
-			return stateError(cl, opUpdate, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+			return tasks.ClusterStateError(cl, opUpdate, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
 		}
 		if cl.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
 			return err
@@ -81,12 +83,6 @@ func (s *Service) UpdateCluster(ctx context.Context, id string, spec model.Clust
 		}
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
-}
-
-// stateError returns the error for an operation that a cluster's state does not allow.
-func stateError(cl *model.Cluster, operation, format string, args ...any) *model.Error {
-	return model.Errorf(model.CodeStateError, format, args...).
-		With("id", cl.ID).With("kind", "cluster").With("operation", operation).With("state", string(cl.State))
 }
 
 // TriggerMaintenance reconciles a cluster now. The time of the request is recorded in the
@@ -122,7 +118,7 @@ func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.T
 			return err
 		}
 		if cl.State == model.ClusterPendingDelete {
-			return stateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+			return tasks.ClusterStateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
 		}
 		users, err := serviceUsers(tx, id)
 		if err != nil {

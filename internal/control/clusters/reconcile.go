@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/control/disks"
 	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/control/hosts"
@@ -250,7 +251,7 @@ func (r *Reconciler) forget(tx *store.Tx, id string) error {
 	}
 	floating := addons.Leases(cl)
 	for _, name := range r.Kinds[cl.Type].Addresses(cl) {
-		if a := cl.ExtendedProperties[addressProperty(name)]; a != "" {
+		if a := cl.ExtendedProperties[admission.AddressProperty(name)]; a != "" {
 			floating = append(floating, model.Lease{SubnetID: cl.SubnetID, Address: a, OwnerID: id})
 		}
 	}

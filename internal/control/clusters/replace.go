@@ -80,18 +80,12 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 		return old.Name, "", err
 	}
 	addNodes(group, old.Pool, 1, here, orphans, "")
-	r := &request{Core: c, kind: k, project: p, cluster: after}
-	if err := r.extend(here); err != nil {
+	r, err := c.planner().MissingNodes(p, after, here)
+	if err != nil {
 		return old.Name, "", err
 	}
-	if len(r.nodes) != 1 { // other missing nodes are not replaced here
-		r.nodes = slices.DeleteFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Pool != old.Pool || before.Group(n.Pool).Has(n.Number) })
-	}
-	if err := r.sumCosts().err(); err != nil {
-		return old.Name, "", err
-	}
-	r.cost = nil // the new node inherits the lost node's quota
-	err = r.Ledger.Place(ctx, r.placement(), func(places []placement.Placement) error {
+	err = r.Replace(ctx, old.Pool, *before.Group(old.Pool), func(places []placement.Placement) error {
+		to = r.Nodes()[0].Name
 		return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			now, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
 			if err != nil {
@@ -111,13 +105,13 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			}
 			v.Cost = []model.QuotaLineItem{}
 			now.SetNodes(after)
-			message := fmt.Sprintf("%s replaces %s: %s", r.nodes[0].Name, old.Name, lost.Why)
+			message := fmt.Sprintf("%s replaces %s: %s", to, old.Name, lost.Why)
 			now.Conditions = model.SetCondition(now.Conditions, model.Condition{Type: model.ConditionNodesReplaced, Status: "True", Reason: "Replaced",
 				Message: message, Time: c.Now()})
-			return errors.Join(store.VMs.Put(tx, v), r.reserve(tx, places), store.Clusters.Put(tx, now), history.NoteNode(tx, v, message, c.Now()))
+			return errors.Join(store.VMs.Put(tx, v), r.Reserve(tx, places), store.Clusters.Put(tx, now), history.NoteNode(tx, v, message, c.Now()))
 		})
 	})
-	return old.Name, r.nodes[0].Name, err
+	return old.Name, to, err
 }
 
 func concurrentChange(cl *model.Cluster) error {

@@ -94,7 +94,7 @@ func settled(cl *model.Cluster, operation, participle string) error {
 	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {
 		return nil
 	}
-	return stateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
+	return tasks.ClusterStateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
 		WithAction("wait until its task ends, or delete it")
 }
 
@@ -245,19 +245,19 @@ func (r *resize) grow(ctx context.Context) error {
 			r.stay = append(r.stay, v.ID)
 		}
 	}
-	req := &request{Core: r.Core, kind: r.kind, project: r.project, cluster: r.after}
-	if err := req.extend(here); err != nil {
+	req, err := r.planner().MissingNodes(r.project, r.after, here)
+	if err != nil {
 		return err
 	}
-	if err := req.check(ctx); err != nil {
+	if err := req.Check(ctx); err != nil {
 		return err
 	}
-	r.after.Reserved = req.cost.Lines() // commit adds it to what the cluster has reserved
+	r.after.Reserved = req.Cost().Lines() // commit adds it to what the cluster has reserved
 	r.setSteps(append([]string{stepReserve, stepCreateVMs}, r.kind.Steps(r.after)...)...)
-	tasks.SetStep(r.task, stepReserve, model.TaskCompleted, req.cost.String(), nil, r.Now())
-	return req.place(ctx, func(places []placement.Placement) error {
+	tasks.SetStep(r.task, stepReserve, model.TaskCompleted, req.Cost().String(), nil, r.Now())
+	return req.Place(ctx, func(places []placement.Placement) error {
 		return r.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(req.reserve(tx, places), r.commit(tx))
+			return errors.Join(req.Reserve(tx, places), r.commit(tx))
 		})
 	})
 }

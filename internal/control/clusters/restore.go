@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -11,11 +12,7 @@ const OpRestore = "RESTORE_CLUSTER"
 
 // Backups lets a new cluster start from a backup.
 type Backups interface {
-	// Complete fills in the defaults that follow from the spec's backup.
-	Complete(projectID string, spec *model.ClusterCreateSpec) error
-	// CopySettings gives a planned cluster the backup's pools, unless the spec has a number of
-	// workers, and adds the backup's add-on values to those in the spec.
-	CopySettings(cl *model.Cluster, image *model.NodeImage, spec *model.ClusterCreateSpec) error
+	admission.Backups
 	// Inherit checks that the cluster fits its backup, and returns the secrets that it starts with.
 	Inherit(tx *store.Tx, cl *model.Cluster) (map[string]kind.Secret, error)
 }

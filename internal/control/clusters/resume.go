@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -73,6 +74,6 @@ func resumable(cl *model.Cluster) error {
 	if cl.State == model.ClusterRecoverableError {
 		return nil
 	}
-	return stateError(cl, opResume, "cluster %s is %s; there is nothing to resume", cl.Name, cl.State).
+	return tasks.ClusterStateError(cl, opResume, "cluster %s is %s; there is nothing to resume", cl.Name, cl.State).
 		WithAction("only a cluster in state RECOVERABLE_ERROR can be resumed")
 }

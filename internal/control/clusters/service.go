@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/ledger"
@@ -20,7 +21,7 @@ const noun = "cluster"
 
 // Operations and steps of the tasks of clusters. The kinds add steps of their own.
 const (
-	opCreate        = "CREATE_CLUSTER"
+	opCreate        = admission.OpCreate
 	opResize        = "RESIZE_CLUSTER"
 	opResume        = "RESUME_CLUSTER"
 	opDelete        = "DELETE_CLUSTER"
@@ -66,6 +67,15 @@ func (c *Core) Types() deployment.Types {
 	return deployment.Types{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger}
 }
 
+func (c *Core) planner() *admission.Planner {
+	return &admission.Planner{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger, Backups: c.Backups}
+}
+
+// Plan returns the cluster that a spec describes. It reserves and stores nothing.
+func (c *Core) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Cluster, error) {
+	return c.planner().Plan(p, spec)
+}
+
 // nodesOf returns the VMs of a cluster by name.
 func (c *Core) nodesOf(clusterID string) (map[string]*model.VM, error) {
 	all, _, err := store.VMs.List(c.Store, store.Query{Index: "clusterId", Value: clusterID})
@@ -78,6 +88,3 @@ func (c *Core) nodesOf(clusterID string) (map[string]*model.VM, error) {
 	}
 	return byName, nil
 }
-
-// addressProperty returns the extended property that holds a floating address of a kind.
-func addressProperty(name string) string { return name + "_ip" }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/hosts"
 	"github.com/pleiad/pleiad/internal/control/nodes"
@@ -81,7 +82,7 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 		return v, err
 	}
 	for _, name := range c.Kinds[cl.Type].Addresses(cl) {
-		if a, err := netip.ParseAddr(cl.ExtendedProperties[addressProperty(name)]); err == nil {
+		if a, err := netip.ParseAddr(cl.ExtendedProperties[admission.AddressProperty(name)]); err == nil {
 			v.Addresses[name] = a
 		}
 	}

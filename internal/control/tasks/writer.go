@@ -79,3 +79,9 @@ func NotEmpty(kind string, object model.Meta, has string) *model.Error {
 		With("kind", kind).With("id", object.ID).With("message", has).
 		WithAction("delete them first")
 }
+
+// ClusterStateError returns the error for an operation that a cluster's state does not allow.
+func ClusterStateError(cl *model.Cluster, operation, format string, args ...any) *model.Error {
+	return model.Errorf(model.CodeStateError, format, args...).
+		With("id", cl.ID).With("kind", "cluster").With("operation", operation).With("state", string(cl.State))
+}

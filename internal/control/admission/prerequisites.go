@@ -1,4 +1,4 @@
-package clusters
+package admission
 
 import (
 	"context"
@@ -8,17 +8,17 @@ import (
 
 // without notes that a request must do without the result of a setup step, so that planning can
 // continue and find everything else that is missing.
-func (r *request) without(step string, err error) {
+func (r *Request) without(step string, err error) {
 	r.absent = append(r.absent, model.AsError(err).With("step", step))
 }
 
 // prerequisites returns an error for each thing that operators must provide first.
-func (r *request) prerequisites(ctx context.Context) (shortages, error) {
-	return r.Types().Missing(ctx, r.kind.Type(), r.project, r.subnet, r.absent)
+func (r *Request) prerequisites(ctx context.Context) (shortages, error) {
+	return r.types().Missing(ctx, r.kind.Type(), r.project, r.subnet, r.absent)
 }
 
 // refuseIncomplete returns one error for all missing prerequisites of a request.
-func (r *request) refuseIncomplete(ctx context.Context) error {
+func (r *Request) refuseIncomplete(ctx context.Context) error {
 	missing, err := r.prerequisites(ctx)
 	if err != nil {
 		return err
@@ -29,7 +29,7 @@ func (r *request) refuseIncomplete(ctx context.Context) error {
 }
 
 // flavorAbsent returns the default flavor that enabling the cluster's type will create, or nil.
-func (r *request) flavorAbsent(flavorKind, name string) *model.Flavor {
+func (r *Request) flavorAbsent(flavorKind, name string) *model.Flavor {
 	for _, f := range r.kind.Flavors() {
 		if r.image.ID == "" && f.Kind == flavorKind && f.Name == name {
 			return &model.Flavor{Name: f.Name, Kind: f.Kind, Cost: f.Cost}

@@ -1,4 +1,4 @@
-package clusters
+package admission
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/subnets"
+	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -43,8 +44,8 @@ func checkProperties(properties map[string]string) error {
 }
 
 // Plan returns the cluster that a spec describes. It reserves and stores nothing.
-func (c *Core) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Cluster, error) {
-	r := &request{Core: c, project: p}
+func (c *Planner) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Cluster, error) {
+	r := &Request{Planner: c, project: p}
 	if err := r.plan(spec); err != nil || len(r.absent) > 0 {
 		return nil, cmp.Or(r.absent.err(), err)
 	}
@@ -53,11 +54,11 @@ func (c *Core) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Clus
 
 // plan validates a spec and builds the new cluster and its nodes from it. If the cluster type or
 // a subnet is missing, it gets as far as it can, and the caller must check r.absent.
-func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
+func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return err
 	}
-	if r.kind, err = r.Types().KindNamed(spec.Type); err != nil {
+	if r.kind, err = r.types().KindNamed(spec.Type); err != nil {
 		return err
 	}
 	if spec.BackupID != "" {
@@ -130,12 +131,12 @@ func (r *request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := r.findAdditional(); err != nil {
 		return err
 	}
-	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[addressProperty(kind.EndpointAddress)])
+	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[AddressProperty(kind.EndpointAddress)])
 	return r.chooseEndpoint(endpoint, spec.EndpointInRange)
 }
 
 // listNodes lets the kind complete and validate the cluster, and list its nodes.
-func (r *request) listNodes(spec model.ClusterCreateSpec) (err error) {
+func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 	cl := r.cluster
 	if r.image.ID == "" { // a kind validates against an image, so the nodes are only an estimate
 		if r.kind.Default(cl); cl.ControlPlane.Count <= model.MaxWorkers {
@@ -160,11 +161,11 @@ func (r *request) listNodes(spec model.ClusterCreateSpec) (err error) {
 }
 
 // hasRange reports whether the request has a subnet with addresses for its nodes.
-func (r *request) hasRange() bool { return r.subnet != nil && r.subnet.CIDR != "" }
+func (r *Request) hasRange() bool { return r.subnet != nil && r.subnet.CIDR != "" }
 
 // chooseImage returns the image that was requested, one of the requested version, or the one
 // that the cluster type is enabled with.
-func (r *request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error) {
+func (r *Request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error) {
 	dep, err := store.Lookup(r.Store, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
 	if err != nil {
 		return nil, err
@@ -197,7 +198,7 @@ func (r *request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error
 
 // chooseService decides which nodes run the service of the cluster's kind. The only service
 // that the API can name so far is etcd.
-func (r *request) chooseService(spec model.ClusterCreateSpec) error {
+func (r *Request) chooseService(spec model.ClusterCreateSpec) error {
 	if p, ok := r.kind.(kind.ServiceProvider); (!ok || p.Service() != "etcd") && (spec.EtcdCount > 0 || spec.EtcdClusterID != "") {
 		return model.Errorf(model.CodeUnsupported, "clusters of type %s have no etcd: etcdCount and etcdClusterId are not supported", r.kind.Type()).
 			WithAction("omit them")
@@ -208,12 +209,12 @@ func (r *request) chooseService(spec model.ClusterCreateSpec) error {
 		return model.Errorf(model.CodeInvalidEntity, "etcdVmFlavor requires etcdCount").WithAction("set the number of etcd nodes, too")
 	}
 	r.cluster.ProviderID = spec.EtcdClusterID
-	return checkProvider(r.Store, r.cluster)
+	return CheckProvider(r.Store, r.cluster)
 }
 
-// checkProvider verifies that the cluster named as provider has service nodes, has been ready,
+// CheckProvider verifies that the cluster named as provider has service nodes, has been ready,
 // and is not being deleted.
-func checkProvider(r store.Reader, cl *model.Cluster) error {
+func CheckProvider(r store.Reader, cl *model.Cluster) error {
 	if cl.ProviderID == "" {
 		return nil
 	}
@@ -228,14 +229,14 @@ func checkProvider(r store.Reader, cl *model.Cluster) error {
 		return model.Errorf(model.CodeInvalidEntity, "etcdClusterId: cluster %s has no etcd nodes of its own", other.Name).
 			WithAction("name a cluster that was created with etcd nodes")
 	case other.State == model.ClusterPendingDelete || other.Endpoint == "":
-		return stateError(other, opCreate, "etcdClusterId: cluster %s is %s; it must have been READY", other.Name, other.State).
+		return tasks.ClusterStateError(other, OpCreate, "etcdClusterId: cluster %s is %s; it must have been READY", other.Name, other.State).
 			WithAction("wait until it is READY")
 	}
 	return nil
 }
 
 // chooseEgress sets the cluster's own settings for outbound access.
-func (r *request) chooseEgress(spec model.ClusterCreateSpec) (err error) {
+func (r *Request) chooseEgress(spec model.ClusterCreateSpec) (err error) {
 	own := spec.Egress
 	if ca := r.cluster.ExtendedProperties[propertyRegistryCA]; ca != "" {
 		own.TrustBundle += "\n" + ca
@@ -245,7 +246,7 @@ func (r *request) chooseEgress(spec model.ClusterCreateSpec) (err error) {
 	return err
 }
 
-func (r *request) chooseSubnet(id string) (err error) {
+func (r *Request) chooseSubnet(id string) (err error) {
 	if id != "" {
 		r.subnet, err = subnets.Lookup(r.Store, r.project, id)
 	} else {
@@ -263,7 +264,7 @@ func (r *request) chooseSubnet(id string) (err error) {
 }
 
 // findAdditional looks up and validates the cluster's additional subnets.
-func (r *request) findAdditional() error {
+func (r *Request) findAdditional() error {
 	all := []*model.Subnet{r.subnet}
 	for _, id := range r.cluster.AdditionalSubnetIDs {
 		s, err := subnets.Lookup(r.Store, r.project, id)
@@ -329,7 +330,7 @@ func checkRanges(cl *model.Cluster, s *model.Subnet) error {
 
 // chooseEndpoint validates the address that the user chose for the cluster's API. The
 // reservation later checks that it is free.
-func (r *request) chooseEndpoint(given string, inRange bool) error {
+func (r *Request) chooseEndpoint(given string, inRange bool) error {
 	if given == "" {
 		return nil
 	}
@@ -352,6 +353,6 @@ func (r *request) chooseEndpoint(given string, inRange bool) error {
 			r.subnet.RangeStart, r.subnet.RangeEnd, r.subnet.Name, a).WithAction("choose a free address in that range, or leave it out")
 	}
 	r.given = map[string]string{kind.EndpointAddress: a.String()}
-	r.cluster.ExtendedProperties[addressProperty(kind.EndpointAddress)] = a.String()
+	r.cluster.ExtendedProperties[AddressProperty(kind.EndpointAddress)] = a.String()
 	return nil
 }

@@ -1,4 +1,4 @@
-package clusters
+package admission
 
 import (
 	"context"
@@ -9,10 +9,10 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// PreviewCluster shows what CreateCluster would do with a valid spec. It stores nothing.
-func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (p model.ClusterPreview, err error) {
-	r := &request{Core: s.Core}
-	if r.project, err = store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound); err != nil {
+// Preview shows what a valid spec would create, and what is missing for it. It stores nothing.
+func (c *Planner) Preview(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (p model.ClusterPreview, err error) {
+	r := &Request{Planner: c}
+	if r.project, err = store.Lookup(c.Store, store.Projects, projectID, model.CodeProjectNotFound); err != nil {
 		return p, err
 	}
 	if err := r.plan(spec); err != nil {
@@ -37,9 +37,9 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	}
 	missing = append(missing, r.checkAddresses())
 	for _, address := range r.given {
-		missing = append(missing, ledger.CheckGiven(s.Store, r.subnet, address))
+		missing = append(missing, ledger.CheckGiven(c.Store, r.subnet, address))
 	}
-	if _, err := store.Clusters.Find(s.Store, "name", store.Key(projectID, spec.Name)); err == nil {
+	if _, err := store.Clusters.Find(c.Store, "name", store.Key(projectID, spec.Name)); err == nil {
 		missing = append(missing, model.Errorf(model.CodeNameTaken, "the project already has a cluster named %s", spec.Name).WithAction("choose another name"))
 	}
 	p = model.ClusterPreview{Cluster: *r.cluster, Cost: r.cost.Lines(), Nodes: []model.NodePreview{}, Shortages: []model.Error{}}
@@ -49,12 +49,12 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 	}
 	for _, err := range missing {
 		if err != nil {
-			p.Shortages = append(p.Shortages, *s.Explain(err))
+			p.Shortages = append(p.Shortages, *c.Explain(err))
 		}
 	}
 	for _, n := range r.nodes {
 		p.Nodes = append(p.Nodes, model.NodePreview{Name: n.Name, Role: n.Role, Flavor: n.Flavor})
 	}
-	p.Quota, err = ledger.ProjectQuota(s.Store, r.project, r.cost)
+	p.Quota, err = ledger.ProjectQuota(c.Store, r.project, r.cost)
 	return p, err
 }

@@ -1,4 +1,4 @@
-package clusters
+package admission
 
 import (
 	"context"
@@ -20,9 +20,9 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// request describes new nodes of a cluster before they are stored.
-type request struct {
-	*Core
+// Request describes new nodes of a cluster before they are stored.
+type Request struct {
+	*Planner
 	kind    kind.Kind
 	project *model.Project
 
@@ -39,9 +39,9 @@ type request struct {
 	absent     shortages                // what operators must provide first; see without
 }
 
-// check returns one error that lists every unmet requirement, so that the user can fix them all
+// Check returns one error that lists every unmet requirement, so that the user can fix them all
 // at once. It reserves nothing.
-func (r *request) check(ctx context.Context) error {
+func (r *Request) Check(ctx context.Context) error {
 	missing := r.sumCosts()
 	priced := len(missing) == 0
 	if priced {
@@ -57,8 +57,8 @@ func (r *request) check(ctx context.Context) error {
 	return missing.err()
 }
 
-// place finds hosts for the nodes and calls commit with them.
-func (r *request) place(ctx context.Context, commit func([]placement.Placement) error) error {
+// Place finds hosts for the nodes and calls commit with them.
+func (r *Request) Place(ctx context.Context, commit func([]placement.Placement) error) error {
 	err := r.Ledger.Place(ctx, r.placement(), commit)
 	if errors.Is(err, store.ErrTooLarge) {
 		return model.Errorf(model.CodeInsufficientCapacity, "%d nodes at once do not fit into one transaction of the store's etcd", len(r.nodes)).
@@ -128,7 +128,7 @@ func (s shortages) err() error {
 }
 
 // checkAddresses returns an error if a subnet has too few free addresses.
-func (r *request) checkAddresses() error {
+func (r *Request) checkAddresses() error {
 	if !r.hasRange() {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (r *request) checkAddresses() error {
 }
 
 // sumCosts computes what the nodes cost, and returns an error for each flavor that does not exist.
-func (r *request) sumCosts() (errs shortages) {
+func (r *Request) sumCosts() (errs shortages) {
 	r.flavors = map[string]*model.Flavor{}
 	r.cost = quota.Set{}
 	add := func(total *quota.Set, flavorKind, name, field string, cost func(*model.Flavor) (quota.Set, error)) {
@@ -197,7 +197,7 @@ func (r *request) sumCosts() (errs shortages) {
 }
 
 // placement returns the placement request for the nodes.
-func (r *request) placement() placement.Request {
+func (r *Request) placement() placement.Request {
 	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers}
 	for i, n := range r.nodes {
 		resources := quota.Capacity(r.costs[i])
@@ -227,11 +227,11 @@ func (r *request) placement() placement.Request {
 }
 
 // spreadLabel returns the label by which placement spreads nodes like n over hosts.
-func (r *request) spreadLabel(n kind.NodeSpec) string { return r.cluster.ID + "/" + n.SpreadBy }
+func (r *Request) spreadLabel(n kind.NodeSpec) string { return r.cluster.ID + "/" + n.SpreadBy }
 
-// reserve takes quota, capacity and addresses in a transaction, and stores the nodes. It also
+// Reserve takes quota, capacity and addresses in a transaction, and stores the nodes. It also
 // leases the floating addresses listed in names.
-func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...string) error {
+func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...string) error {
 	cl := r.cluster
 	p, err := store.Lookup(tx, store.Projects, r.project.ID, model.CodeProjectNotFound)
 	if err != nil {
@@ -279,7 +279,7 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...s
 		return err
 	}
 	for i, name := range free {
-		cl.ExtendedProperties[addressProperty(name)] = addresses[len(created)+i].String()
+		cl.ExtendedProperties[AddressProperty(name)] = addresses[len(created)+i].String()
 	}
 	for i, v := range created {
 		if v.Pool == "" { // the control plane
@@ -294,15 +294,15 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement, names ...s
 }
 
 // floating returns the addresses that move between the cluster's control plane nodes.
-func (r *request) floating() (addresses []string) {
+func (r *Request) floating() (addresses []string) {
 	for _, name := range r.kind.Addresses(r.cluster) {
-		addresses = append(addresses, r.cluster.ExtendedProperties[addressProperty(name)])
+		addresses = append(addresses, r.cluster.ExtendedProperties[AddressProperty(name)])
 	}
 	return addresses
 }
 
 // leaseAdditional gives the VMs, whose ids are in owners, their addresses in the additional subnets.
-func (r *request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []string) error {
+func (r *Request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []string) error {
 	for i, s := range r.additional {
 		if _, err := store.Lookup(tx, store.Subnets, s.ID, model.CodeNetworkNotFound); err != nil {
 			return err
@@ -320,7 +320,7 @@ func (r *request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []st
 }
 
 // newVMs returns the VM records of the placed nodes, without addresses.
-func (r *request) newVMs(places []placement.Placement) []*model.VM {
+func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 	prefix := netip.MustParsePrefix(r.subnet.CIDR)
 	out := make([]*model.VM, len(r.nodes))
 	for i, n := range r.nodes {
@@ -365,7 +365,7 @@ func photonNodeType(clusterType, role string) string {
 
 // extend finds the nodes that an existing cluster is missing, and the existing nodes that
 // placement should keep them apart from.
-func (r *request) extend(here map[string]*model.VM) (err error) {
+func (r *Request) extend(here map[string]*model.VM) (err error) {
 	cl := r.cluster
 	if r.image, err = store.Lookup(r.Store, store.Images, cl.ImageID, model.CodeImageNotFound); err != nil {
 		return err
