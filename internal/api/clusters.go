@@ -20,7 +20,7 @@ type Clusters interface {
 	UpdateCluster(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error)
 	ResizeCluster(ctx context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error)
 	ChangeClusterVersion(ctx context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error)
-	ResumeCluster(ctx context.Context, id string) (*model.Task, error)
+	ResumeClusterWith(ctx context.Context, id string, drain model.DrainOptions) (*model.Task, error)
 	TriggerMaintenance(ctx context.Context, clusterID string) (*model.Task, error)
 	DeleteCluster(ctx context.Context, id string) (*model.Task, error)
 	DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error)
@@ -56,7 +56,7 @@ func clusterRoutes(s *server) {
 	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change settings of a cluster (omitted settings keep their value)"), n, s.Clusters.UpdateCluster)
 	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of worker, control plane or etcd nodes of a cluster"), n, s.Clusters.ResizeCluster)
 	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
-	act(s, n.op("resumeCluster", "POST /v1/clusters/{id}/resume", "Resume a failed cluster from the step that failed"), n, s.Clusters.ResumeCluster)
+	resumeClusterRoute(s)
 	act(s, n.op("triggerMaintenance", "POST /v1/clusters/{id}/trigger_maintenance", "Check a cluster now and repair it if necessary"), n, s.Clusters.TriggerMaintenance)
 	deleteClusterRoute(s)
 	listIn(s, n.op("listClusterVMs", "GET /v1/clusters/{id}/vms", "List the nodes of a cluster"), n, "clusterId", vms)
@@ -66,6 +66,28 @@ func clusterRoutes(s *server) {
 	roleRoutes(s, "Cluster", n, func(c model.Cluster) []model.RoleBinding { return c.RoleBindings })
 	credentialRoutes(s)
 	poolRoutes(s)
+}
+
+// DrainQuery is model.DrainOptions for routes without a body. Huma reads only exported types.
+type DrainQuery struct {
+	Force          bool `query:"force" doc:"Ignore disruption budgets."`
+	TimeoutSeconds int  `query:"drainTimeoutSeconds" minimum:"0" maximum:"86400" doc:"How long to wait for the drain of a node before the task fails. Default: 1800."`
+}
+
+func resumeClusterRoute(s *server) {
+	type input struct {
+		ID string `path:"id"`
+		DrainQuery
+	}
+	o := clusters.op("resumeCluster", "POST /v1/clusters/{id}/resume", "Resume a failed cluster from the step that failed")
+	o.Description += " Options that are omitted keep the values of the failed task."
+	o.DefaultStatus = http.StatusCreated
+	huma.Register(s.huma, o, func(ctx context.Context, in *input) (*answer[model.Task], error) {
+		if !validID(in.ID) {
+			return answerTask(ctx, s)(nil, clusters.missing(in.ID))
+		}
+		return answerTask(ctx, s)(s.Clusters.ResumeClusterWith(ctx, in.ID, model.DrainOptions(in.DrainQuery)))
+	})
 }
 
 func deleteClusterRoute(s *server) {

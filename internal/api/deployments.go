@@ -61,7 +61,7 @@ func deploymentRoutes(s *server) {
 		}))
 	act(s, d.op("pauseSystem", "POST /v1/deployments/{id}/pause_system", "Pause the system: refuse all changes, and pause the background tasks too"), d, onDeployment(s, s.Deployments.PauseSystem))
 	act(s, whilePaused(d.op("pauseBackgroundTasks", "POST /v1/deployments/{id}/pause_background_tasks",
-		"Stop cleanup, scheduled backups, automatic restores, autoscaling and the filling of warm pools")), d,
+		"Stop cleanup, automatic restores, autoscaling and the filling of warm pools, but not scheduled backups")), d,
 		onDeployment(s, s.Deployments.PauseBackgroundTasks))
 	act(s, whilePaused(d.op("resumeSystem", "POST /v1/deployments/{id}/resume_system", "Resume a paused system")), d, onDeployment(s, s.Deployments.ResumeSystem))
 }

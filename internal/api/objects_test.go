@@ -89,7 +89,7 @@ func testObjects() []Override {
 		one(clusterBackups, model.ClusterBackup{ProjectID: "project", ClusterID: "cluster"}),
 		one(disks, model.Disk{ProjectID: "project"}),
 		one(clusters, model.Cluster{ProjectID: "project"}),
-		one(tasks, model.Task{State: model.TaskStarted, TenantID: "tenant", Entity: model.Entity{ID: "cluster", Kind: "cluster"}}),
+		one(tasks, model.Task{Operation: model.OpResizeCluster, State: model.TaskStarted, TenantID: "tenant", Entity: model.Entity{ID: "cluster", Kind: "cluster"}}),
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 type Pools interface {
 	CreatePool(ctx context.Context, clusterID string, spec model.PoolCreateSpec) (*model.Task, error)
 	ResizePool(ctx context.Context, clusterID, name string, op model.PoolResizeOperation) (*model.Task, error)
-	DeletePool(ctx context.Context, clusterID, name string, force bool) (*model.Task, error)
+	DeletePoolWith(ctx context.Context, clusterID, name string, drain model.DrainOptions) (*model.Task, error)
 }
 
 type poolResize struct {
@@ -23,9 +23,9 @@ type poolResize struct {
 }
 
 type poolDelete struct {
-	ID    string `path:"id"`
-	Pool  string `path:"pool"`
-	Force bool   `query:"force" doc:"Ignore disruption budgets, and delete pods that no controller would recreate."`
+	ID   string `path:"id"`
+	Pool string `path:"pool"`
+	DrainQuery
 }
 
 func poolRoutes(s *server) {
@@ -59,7 +59,7 @@ func poolRoutes(s *server) {
 			return answerTask(ctx, s)(nil, n.missing(in.ID))
 		}
 		auditPool(ctx, in.Pool)
-		return answerTask(ctx, s)(s.Pools.DeletePool(ctx, in.ID, in.Pool, in.Force))
+		return answerTask(ctx, s)(s.Pools.DeletePoolWith(ctx, in.ID, in.Pool, model.DrainOptions(in.DrainQuery)))
 	})
 }
 

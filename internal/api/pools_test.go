@@ -16,8 +16,8 @@ func (f fakePools) CreatePool(_ context.Context, id string, s model.PoolCreateSp
 func (f fakePools) ResizePool(_ context.Context, id, name string, op model.PoolResizeOperation) (*model.Task, error) {
 	return f.record(fmt.Sprintf("ResizePool %s %s %v", id, name, op.Autoscaling))
 }
-func (f fakePools) DeletePool(_ context.Context, id, name string, force bool) (*model.Task, error) {
-	return f.record(fmt.Sprintf("DeletePool %s %s %t", id, name, force))
+func (f fakePools) DeletePoolWith(_ context.Context, id, name string, drain model.DrainOptions) (*model.Task, error) {
+	return f.record(fmt.Sprintf("DeletePool %s %s %v", id, name, drain))
 }
 func (f fakePools) CreateWarmPool(_ context.Context, s model.WarmPoolCreateSpec) (*model.Task, error) {
 	return f.record(fmt.Sprintf("CreateWarmPool %s %d", s.Name, s.Size))

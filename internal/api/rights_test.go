@@ -113,6 +113,9 @@ func newSociety() *society {
 	add(&c, disks, "volume", model.Disk{ProjectID: "project", ClusterID: "cluster"})
 	add(&c, images, "private", model.Image{ProjectID: "project"})
 	add(&c, tasks, "ticket", model.Task{Operation: model.GetMKSTicket, ProjectID: "project", RequestedBy: "vm-owner"})
+	for operation, entity := range taskEntities {
+		add(&c, tasks, operation, model.Task{Operation: operation, Entity: entity, ProjectID: "project", RequestedBy: "cluster-viewer"})
+	}
 
 	const foreign = "zforeign"
 	itemsOf(c, images)[0].Hosts = map[string]model.ImageCopy{foreign: {}}

@@ -302,6 +302,8 @@ var rules = map[string]rule{
 	"GET /v1/tasks":             anyUser,
 	"GET /v1/tasks/{id}":        need(policy.View, tasks),
 	"GET /v1/tasks/{id}/events": need(policy.View, tasks),
+
+	"POST /v1/tasks/{id}/cancel": need(policy.View, tasks), // see also requireStarter
 }
 
 // ruleOf returns the rule of a route that is being registered.

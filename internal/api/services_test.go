@@ -264,8 +264,8 @@ func (f fakeClusters) ResizeCluster(_ context.Context, id string, op model.Clust
 func (f fakeClusters) ChangeClusterVersion(_ context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error) {
 	return f.record("ChangeClusterVersion " + id + " " + op.NewImageID)
 }
-func (f fakeClusters) ResumeCluster(_ context.Context, id string) (*model.Task, error) {
-	return f.record("ResumeCluster " + id)
+func (f fakeClusters) ResumeClusterWith(_ context.Context, id string, drain model.DrainOptions) (*model.Task, error) {
+	return f.record(fmt.Sprintf("ResumeCluster %s %v", id, drain))
 }
 func (f fakeClusters) ChangeAddOns(_ context.Context, id string, c model.AddOnChange) (*model.Task, error) {
 	return f.record("ChangeAddOns " + id + " " + strings.Join(c.Enable, ","))
@@ -345,6 +345,9 @@ func (f fakeDisks) DeleteDisk(_ context.Context, id string) (*model.Task, error)
 	return f.record("DeleteDisk " + id)
 }
 
+func (f fakeTasks) CancelTask(_ context.Context, id string) (*model.Task, error) {
+	return f.record("CancelTask " + id)
+}
 func (f fakeTasks) WatchTask(ctx context.Context, _ string, changed func(model.Task) error) error {
 	return f.watch(ctx, changed)
 }

@@ -24,6 +24,8 @@ type Tasks interface {
 	// WatchTask calls changed with the current task, and again after each change, from
 	// one goroutine. It returns nil when the task has ended, or the error of changed or ctx.
 	WatchTask(ctx context.Context, id string, changed func(model.Task) error) error
+	// CancelTask ends a running task, and returns the task that undoes its work.
+	CancelTask(ctx context.Context, id string) (*model.Task, error)
 }
 
 var tasks = &noun[model.Task]{
@@ -104,6 +106,7 @@ func taskRoutes(s *server) {
 		return answerTask(ctx, s)(currentTask(ctx, s, in.ID))
 	})
 	eventsRoute(s, tasks.op("followTask", "GET /v1/tasks/{id}/events", "Follow a task"))
+	cancelRoute(s)
 }
 
 // stream is the output of an operation that writes its own answer.

@@ -144,10 +144,14 @@ func clusterResize(s *session) *cobra.Command {
 	var noWait bool
 	var controlPlane, etcd int
 	var op model.ClusterResizeOperation
+	var drain drainFlags
 	c := clusters.objectCommand(s, "resize", "Change the number of a cluster's nodes", nil)
 	c.Use, c.Args = "resize ID|NAME [WORKERS]", args(1, 2)
 	c.Long = `Change the number of a cluster's workers, control plane nodes or etcd nodes, and wait until
-the cluster is ready. Workers are drained before they are removed.`
+the cluster is ready. Nodes that are not Ready are removed first. A drain evicts all pods,
+including those without a controller, and keeps disruption budgets.
+
+A resize supersedes one that is still running. "pleiad task cancel" returns to the previous size.`
 	c.Example = `  pleiad cluster resize demo 5
   pleiad cluster resize demo 4 --node demo-worker-2
   pleiad cluster resize demo --control-plane 3`
@@ -173,11 +177,11 @@ the cluster is ready. Workers are drained before they are removed.`
 		if err != nil {
 			return err
 		}
-		if op.Force {
-			if err := s.prompt.confirm("resize cluster " + clusters.ref(*found).String() + " and delete pods that have no controller on the removed nodes"); err != nil {
-				return err
-			}
+		o, err := drain.confirmed(s, "resize cluster "+clusters.ref(*found).String())
+		if err != nil {
+			return err
 		}
+		op.Force, op.DrainTimeoutSeconds = o.Force, o.TimeoutSeconds
 		task, err := api.Clusters.Resize(ctx, found.ID, op)
 		if err != nil {
 			return err
@@ -187,7 +191,7 @@ the cluster is ready. Workers are drained before they are removed.`
 	c.Flags().IntVar(&controlPlane, "control-plane", 0, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
 	c.Flags().IntVar(&etcd, "etcd", 0, "`NUMBER` of separate etcd nodes: 1, 3 or 5")
 	c.Flags().StringSliceVar(&op.Nodes, "node", nil, "`ID|NAME` of a node to remove; may be repeated")
-	c.Flags().BoolVar(&op.Force, "force", false, forceDrainUsage)
+	drain.add(c)
 	noWaitFlag(c, &noWait)
 	return c
 }
@@ -195,7 +199,12 @@ the cluster is ready. Workers are drained before they are removed.`
 func clusterChangeVersion(s *session) *cobra.Command {
 	var noWait, harden bool
 	var image string
+	var drain drainFlags
 	c := clusters.objectCommand(s, "change-version", "Upgrade a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		o, err := drain.options()
+		if err != nil {
+			return err
+		}
 		found, err := clusters.find(ctx, s, args[0])
 		if err != nil {
 			return err
@@ -215,7 +224,9 @@ func clusterChangeVersion(s *session) *cobra.Command {
 			found.Name, found.Version, version, to.Name)); err != nil {
 			return err
 		}
-		task, err := api.Clusters.ChangeVersion(ctx, found.ID, model.ClusterChangeVersionOperation{NewImageID: to.ID, Harden: harden})
+		task, err := api.Clusters.ChangeVersion(ctx, found.ID, model.ClusterChangeVersionOperation{
+			NewImageID: to.ID, Harden: harden, Force: o.Force, DrainTimeoutSeconds: o.TimeoutSeconds,
+		})
 		if err != nil {
 			return err
 		}
@@ -228,6 +239,7 @@ plane comes first. Workers are drained. The cluster keeps serving.
 The hosts need room for one additional node. The project's quota does not.`
 	c.Example += " --image-id kubernetes-v1.37.1"
 	c.Flags().StringVarP(&image, "image-id", "i", "", "`ID|NAME` of the new node image")
+	drain.add(c)
 	noWaitFlag(c, &noWait)
 	images.completeFlag(s, c, "image-id")
 	c.Flags().BoolVar(&harden, "harden", false, "turn on Pod Security, the audit log and the encryption of secrets in a cluster from an earlier version of Pleiad")
@@ -236,17 +248,24 @@ The hosts need room for one additional node. The project's quota does not.`
 
 func clusterResume(s *session) *cobra.Command {
 	var noWait bool
+	var drain drainFlags
 	c := clusters.objectCommand(s, "resume", "Resume a failed cluster from the step that failed", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.resolve(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
-		task, err := api.Clusters.Resume(ctx, found.ID)
+		o, err := drain.confirmed(s, "resume cluster "+found.String())
+		if err != nil {
+			return err
+		}
+		task, err := api.Clusters.ResumeWith(ctx, found.ID, o)
 		if err != nil {
 			return err
 		}
 		return s.clusterTask(ctx, task, "Resuming", found.Name, noWait)
 	})
+	c.Long = "Resume a failed cluster from the step that failed. The drain options of the failed task\napply unless you set them."
+	drain.add(c)
 	noWaitFlag(c, &noWait)
 	return c
 }

@@ -250,8 +250,8 @@ func askForNodeImage(ctx context.Context, s *session, clusterType string, image 
 }
 
 // pausedWork is the end of the help of both kinds of pause.
-const pausedWork = `scheduled backups of clusters, automatic restores of lost control planes, autoscaling, filling
-warm pools, and the removal of old tasks and orphans. "pleiad deployment resume" ends the pause.`
+const pausedWork = `automatic restores of lost control planes, autoscaling, filling warm pools, and the removal of
+old tasks and orphans. Scheduled backups continue. "pleiad deployment resume" ends the pause.`
 
 // deploymentSettings returns the commands that pause the system and change its settings.
 func deploymentSettings(s *session) []*cobra.Command {
@@ -267,7 +267,7 @@ func deploymentSettings(s *session) []*cobra.Command {
 	}
 	pause := deploymentAction(s, "pause", "Refuse all changes until the system is resumed", client.Deployments.Pause)
 	pause.Long = "Refuse all changes until the system is resumed. This also stops the background work:\n" + pausedWork
-	background := deploymentAction(s, "pause-background-tasks", "Pause backups, autoscaling and other background work", client.Deployments.PauseBackgroundTasks)
+	background := deploymentAction(s, "pause-background-tasks", "Pause autoscaling, cleanup and other background work", client.Deployments.PauseBackgroundTasks)
 	background.Long = "Pause the background work, while users can still make changes. This stops\n" + pausedWork
 	return []*cobra.Command{
 		pause, background,

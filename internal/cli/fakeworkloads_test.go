@@ -62,7 +62,10 @@ func (f *fakeClusters) ChangeClusterVersion(_ context.Context, id string, op mod
 	return task, nil
 }
 
-func (f *fakeClusters) ResumeCluster(_ context.Context, id string) (*model.Task, error) {
+func (f *fakeClusters) ResumeClusterWith(_ context.Context, id string, drain model.DrainOptions) (*model.Task, error) {
+	if drain != (model.DrainOptions{}) {
+		return echoTask(drain)
+	}
 	return doneTask("RESUME_CLUSTER", "cluster", id), nil
 }
 
@@ -194,6 +197,10 @@ func (f *fakeDisks) DeleteDisk(_ context.Context, id string) (*model.Task, error
 }
 
 type fakeTasks struct{}
+
+func (f *fakeTasks) CancelTask(context.Context, string) (*model.Task, error) {
+	return doneTask(model.OpCancel, "cluster", clusterID), nil
+}
 
 // WatchTask reports each event of a cluster's creation.
 func (f *fakeTasks) WatchTask(_ context.Context, id string, changed func(model.Task) error) error {

@@ -19,6 +19,7 @@ var outcomes = map[string]string{
 	"ADD_TAG":                           "Tagged %s",
 	"ATTACH_DISK":                       "Attached the disk to %s",
 	"ATTACH_ISO":                        "Inserted the ISO into %s",
+	"CANCEL_TASK":                       "Canceled the task of %s",
 	"CHANGE_CLUSTER_ADD_ONS":            "Changed the add-ons of %s",
 	"CHANGE_CLUSTER_VERSION":            "Upgraded %s",
 	"CONFIGURE_CLUSTER":                 "Enabled the cluster type in %s",

@@ -165,22 +165,22 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 	})
 }
 
-const forceDrainUsage = "ignore disruption budgets, and delete pods that have no controller"
-
 func poolResize(s *session) *cobra.Command {
 	var op model.PoolResizeOperation
 	var scaling rangeFlags
+	var drain drainFlags
 	var fixed bool
 	c := &cobra.Command{
 		Use: "resize CLUSTER POOL [NODES]", Short: "Change the size or the range of a pool", Args: args(2, 3), ValidArgsFunction: completePool(s),
 		Long: `Change the size or the range of a pool, and wait until the cluster is ready. Settings without a
-flag stay as they are. Nodes are drained before they are removed.`,
+flag stay as they are. Nodes are drained before they are removed. A resize
+supersedes one that is still running.`,
 		Example: `  pleiad cluster pool resize demo db 5
   pleiad cluster pool resize demo workers --min 2 --max 10
   pleiad cluster pool resize demo workers 3 --fixed`,
 	}
 	c.Flags().StringSliceVar(&op.Nodes, "node", nil, "`ID|NAME` of a node to remove; may be repeated")
-	c.Flags().BoolVar(&op.Force, "force", false, forceDrainUsage)
+	drain.add(c)
 	scaling.add(c)
 	flagGroup(c, "Autoscaling", func(f *pflag.FlagSet) { f.BoolVar(&fixed, "fixed", false, "turn autoscaling off") })
 	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
@@ -205,11 +205,11 @@ flag stay as they are. Nodes are drained before they are removed.`,
 			}
 			op.Count = &count
 		}
-		if op.Force {
-			if err := s.prompt.confirm("resize pool " + args[0] + " and delete pods that have no controller on the removed nodes"); err != nil {
-				return nil, err
-			}
+		o, err := drain.confirmed(s, "resize pool "+args[0])
+		if err != nil {
+			return nil, err
 		}
+		op.Force, op.DrainTimeoutSeconds = o.Force, o.TimeoutSeconds
 		return api.Resize(ctx, cl.ID, args[0], op)
 	})
 }
@@ -219,11 +219,16 @@ func poolDelete(s *session) *cobra.Command {
 		Use: "delete CLUSTER POOL", Short: "Drain and delete a pool", Args: args(2, 2), ValidArgsFunction: completePool(s),
 		Example: "  pleiad cluster pool delete demo batch",
 	}
-	force := c.Flags().Bool("force", false, forceDrainUsage)
+	var drain drainFlags
+	drain.add(c)
 	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
+		o, err := drain.options()
+		if err != nil {
+			return nil, err
+		}
 		if err := s.prompt.confirm("delete pool " + args[0] + " of cluster " + cl.Name); err != nil {
 			return nil, err
 		}
-		return api.Delete(ctx, cl.ID, args[0], *force)
+		return api.DeleteWith(ctx, cl.ID, args[0], o)
 	})
 }

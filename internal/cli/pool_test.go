@@ -23,8 +23,8 @@ func (fakePools) ResizePool(_ context.Context, _, name string, op model.PoolResi
 	return echoTask(name, op)
 }
 
-func (fakePools) DeletePool(_ context.Context, _, name string, force bool) (*model.Task, error) {
-	return echoTask(name, force)
+func (fakePools) DeletePoolWith(_ context.Context, _, name string, drain model.DrainOptions) (*model.Task, error) {
+	return echoTask(name, drain)
 }
 
 func (fakePools) CreateWarmPool(_ context.Context, spec model.WarmPoolCreateSpec) (*model.Task, error) {

@@ -137,7 +137,7 @@ func TestPainter(t *testing.T) {
 	}
 }
 
-// TestInterruptedFollowing checks that an interrupt tells the user how to keep following the task.
+// TestInterruptedFollowing checks that an interrupt tells the user how to follow or cancel the task.
 func TestInterruptedFollowing(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
@@ -147,8 +147,8 @@ func TestInterruptedFollowing(t *testing.T) {
 	cancel()
 	task := createTask("ready")[0]
 	_, err := s.tasks.follow(ctx, task, "ready")
-	if err == nil || !strings.Contains(err.Error(), "pleiad task monitor "+task.ID) {
-		t.Errorf("got %v, want an error that names \"pleiad task monitor\"", err)
+	if err == nil || !strings.Contains(err.Error(), "pleiad task monitor "+task.ID) || !strings.Contains(err.Error(), "pleiad task cancel "+task.ID) {
+		t.Errorf("got %v, want an error that names \"pleiad task monitor\" and \"pleiad task cancel\"", err)
 	}
 }
 

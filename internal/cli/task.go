@@ -11,7 +11,7 @@ import (
 )
 
 var tasks = resource[model.Task, client.Tasks]{
-	noun: "task", short: "Show tasks and their progress", example: "ID",
+	noun: "task", short: "Show, follow and cancel tasks", example: "ID",
 	client: func(c *client.Client) client.Tasks { return c.Tasks },
 	ref:    func(t model.Task) ref { return ref{ID: t.ID} },
 	columns: []column[model.Task]{
@@ -49,7 +49,7 @@ func spanText(start, end int64) string {
 func init() { register(forEveryone, taskCommand) }
 
 func taskCommand(s *session) *cobra.Command {
-	return tasks.command(s, taskList(s), taskShow(s), taskMonitor(s))
+	return tasks.command(s, taskList(s), taskShow(s), taskMonitor(s), taskCancel(s))
 }
 
 func taskList(s *session) *cobra.Command {
@@ -126,4 +126,39 @@ func taskMonitor(s *session) *cobra.Command {
 			return s.tasks.finish(ctx, t, t.Entity.Kind+" "+t.Entity.ID)
 		}),
 	}
+}
+
+func taskCancel(s *session) *cobra.Command {
+	var noWait bool
+	c := &cobra.Command{
+		Use: "cancel ID", Short: "Cancel a running task", Args: args(1, 1),
+		Long: `Cancel a running task, and wait until its work is undone. A resize returns to the previous
+size, an upgrade stops, and the evacuation of a host ends. Canceling the creation of a cluster,
+VM, disk or backup deletes it. Deletions and restores cannot be canceled.`,
+		Example: "  pleiad task cancel 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			t, err := api.Tasks.Get(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			if effect, refusal := t.CancelEffect(); refusal == nil { // otherwise the server says why not
+				if err := s.prompt.confirm(fmt.Sprintf("cancel %s of %s and %s", t.Operation, entityText(*t), effect)); err != nil {
+					return err
+				}
+			}
+			undo, err := api.Tasks.Cancel(ctx, t.ID)
+			switch {
+			case err != nil:
+				return err
+			case !noWait:
+				return s.tasks.finish(ctx, undo, entityText(*undo))
+			case s.out.format != formatTable:
+				return s.out.printTask(*undo)
+			}
+			s.out.say("Canceled task %s. Follow the cleanup with \"pleiad task monitor %s\"", t.ID, undo.ID)
+			return nil
+		}),
+	}
+	c.Flags().BoolVar(&noWait, "no-wait", false, "return before the work is undone")
+	return c
 }

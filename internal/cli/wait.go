@@ -66,5 +66,9 @@ func (w *taskWaiter) watch(ctx context.Context, task model.Task, label string) (
 	if ctx.Err() != nil {
 		err = errInterrupted
 	}
-	return task, fmt.Errorf("%w; the task is still running, follow it with \"pleiad task monitor %s\"", err, task.ID)
+	next := fmt.Sprintf(`follow it with "pleiad task monitor %s"`, task.ID)
+	if _, refusal := task.CancelEffect(); refusal == nil {
+		next += fmt.Sprintf(` or cancel it with "pleiad task cancel %s"`, task.ID)
+	}
+	return task, fmt.Errorf("%w; the task is still running, %s", err, next)
 }

@@ -50,7 +50,12 @@ func (k Clusters) ChangeAddOns(ctx context.Context, id string, change model.AddO
 
 // Resume resumes a failed cluster from the step that failed.
 func (k Clusters) Resume(ctx context.Context, id string) (*model.Task, error) {
-	return k.c.create(ctx, at("clusters", id, "resume"), nil)
+	return k.ResumeWith(ctx, id, model.DrainOptions{})
+}
+
+// ResumeWith is like Resume. The options that are set override those of the failed task.
+func (k Clusters) ResumeWith(ctx context.Context, id string, drain model.DrainOptions) (*model.Task, error) {
+	return k.c.create(ctx, at("clusters", id, "resume")+drainQuery(drain), nil)
 }
 
 // TriggerMaintenance reconciles a cluster now.

@@ -49,7 +49,7 @@ func (d Deployments) Pause(ctx context.Context, id string) (*model.Task, error) 
 	return d.c.create(ctx, at("deployments", id, "pause_system"), nil)
 }
 
-// PauseBackgroundTasks stops the pruning of tasks and the removal of orphans.
+// PauseBackgroundTasks stops cleanup, automatic restores, autoscaling and the filling of warm pools.
 func (d Deployments) PauseBackgroundTasks(ctx context.Context, id string) (*model.Task, error) {
 	return d.c.create(ctx, at("deployments", id, "pause_background_tasks"), nil)
 }

@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"net/url"
+	"strconv"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -26,9 +28,25 @@ func (p Pools) Resize(ctx context.Context, clusterID, name string, op model.Pool
 
 // Delete drains and deletes a pool. With force, it ignores disruption budgets.
 func (p Pools) Delete(ctx context.Context, clusterID, name string, force bool) (*model.Task, error) {
-	path := at("clusters", clusterID, "pools", name)
-	if force {
-		path += "?force=true"
+	return p.DeleteWith(ctx, clusterID, name, model.DrainOptions{Force: force})
+}
+
+// DeleteWith is like Delete, with all options for draining.
+func (p Pools) DeleteWith(ctx context.Context, clusterID, name string, drain model.DrainOptions) (*model.Task, error) {
+	return p.c.remove(ctx, at("clusters", clusterID, "pools", name)+drainQuery(drain))
+}
+
+// drainQuery returns the end of a URL with the options that are set.
+func drainQuery(drain model.DrainOptions) string {
+	query := url.Values{}
+	if drain.Force {
+		query.Set("force", "true")
 	}
-	return p.c.remove(ctx, path)
+	if drain.TimeoutSeconds != 0 {
+		query.Set("drainTimeoutSeconds", strconv.Itoa(drain.TimeoutSeconds))
+	}
+	if len(query) == 0 {
+		return ""
+	}
+	return "?" + query.Encode()
 }

@@ -25,6 +25,11 @@ func (k Tasks) List(ctx context.Context, filters ...Filter) ([]model.Task, error
 	return all[model.Task](ctx, k.c, at("tasks"), filters...)
 }
 
+// Cancel ends a running task, and returns the task that undoes its work.
+func (k Tasks) Cancel(ctx context.Context, id string) (*model.Task, error) {
+	return k.c.create(ctx, at("tasks", id, "cancel"), nil)
+}
+
 // Wait waits until a task has ended and returns it. changed may be nil; it is
 // called for each change. If the task failed, the error is its first cause, a *model.Error.
 func (k Tasks) Wait(ctx context.Context, id string, changed func(model.Task)) (*model.Task, error) {

@@ -45,8 +45,8 @@ func (s *storm) converge(ctx context.Context) {
 	s.AuditHosts()
 	for _, task := range all {
 		for _, step := range task.Steps {
-			for _, e := range step.Errors { // only superseded tasks may fail
-				if e.Code != model.CodeConcurrentTask {
+			for _, e := range step.Errors { // only superseded and canceled tasks may fail
+				if e.Code != model.CodeConcurrentTask && e.Code != model.CodeTaskCanceled {
 					t.Errorf("a task failed:\n%s", controltest.Describe(task))
 				}
 			}

@@ -42,7 +42,7 @@ func chooseSeed(t *testing.T) uint64 {
 	return seed
 }
 
-// Users create, resize and delete clusters at random while hosts fail, controllers restart and events
+// Users create, resize and delete clusters, and cancel and supersede tasks, at random while hosts fail, controllers restart and events
 // are duplicated. Once the faults stop, the system must converge with nothing lost, duplicated or
 // leaked. The test runs twice, or for the duration in PLEIAD_SOAK. To repeat a run, use the seed in
 // its name.
@@ -364,15 +364,16 @@ func (s *storm) request(ctx context.Context, own string) error {
 		name = fmt.Sprintf("c%d", s.rand(stormUsers))
 	}
 	what, size, force, masters, etcd := s.rand(8), s.rand(4), s.rand(2) == 0, 1+2*s.rand(2), 1+2*s.rand(2)
+	cancel := s.rand(2) == 0
 	task, err := s.retry(ctx, func(c *controltest.Server) (*model.Task, error) {
-		id, has := "", 0
+		id, running, has := "", "", 0
 		all, _, err := store.Clusters.List(c.Nodes.Store, store.Query{})
 		if err != nil {
 			return nil, err
 		}
 		for _, cl := range all {
 			if cl.Name == name {
-				id, has = cl.ID, cl.Service.Count
+				id, running, has = cl.ID, cl.TaskID, cl.Service.Count
 			}
 		}
 		switch {
@@ -382,6 +383,8 @@ func (s *storm) request(ctx context.Context, own string) error {
 				spec.EtcdCount = etcd
 			}
 			return c.Clusters.CreateCluster(ctx, s.Project, spec)
+		case running != "" && cancel:
+			return c.CancelTask(ctx, running)
 		case what < 2:
 			return c.Clusters.DeleteCluster(ctx, id)
 		default:
@@ -393,7 +396,9 @@ func (s *storm) request(ctx context.Context, own string) error {
 			}
 			op.Force = force
 			task, err := c.Clusters.ResizeCluster(ctx, id, op)
-			if errors.Is(err, model.ErrorOf(model.CodeStateError)) {
+			if err == nil && running != "" {
+				s.record("superseded resizes")
+			} else if errors.Is(err, model.ErrorOf(model.CodeStateError)) {
 				s.awaitVMChanges(c.Nodes.Store) // the cluster is busy, so back off
 			}
 			return task, err
@@ -410,7 +415,13 @@ func (s *storm) request(ctx context.Context, own string) error {
 	} else {
 		s.record(task.Operation)
 	}
-	if err != nil || s.rand(3) == 0 {
+	if err != nil {
+		return nil
+	}
+	if s.rand(3) == 0 || task.Operation == model.OpResizeCluster && s.rand(2) == 0 {
+		if c, err := s.Dial(ctx); err == nil && s.rand(2) == 0 { // let the next request meet the task halfway
+			s.awaitVMChanges(c.(*controltest.Server).Nodes.Store)
+		}
 		return nil
 	}
 	_, err = s.retry(ctx, func(c *controltest.Server) (*model.Task, error) {

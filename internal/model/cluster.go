@@ -106,6 +106,8 @@ type Cluster struct {
 	BackupSchedule BackupSchedule  `json:"backupSchedule,omitzero"`
 	Backup         *RunningBackup  `json:"runningBackup,omitempty"`
 	Restore        *RunningRestore `json:"runningRestore,omitempty"`
+	// PreviousSize is set from the start of a resize until the cluster is ready again.
+	PreviousSize *ClusterSize `json:"previousSize,omitempty" doc:"Size to which canceling the resize returns the cluster."`
 	// ForceDrain removes nodes without regard to disruption budgets.
 	ForceDrain bool `json:"forceDrain,omitempty"`
 	// DrainTimeoutSeconds applies to the running task, like ForceDrain. Use DrainTimeout to read it.
@@ -119,6 +121,19 @@ type Cluster struct {
 	// MaintenanceTime is when a user last requested a refresh of the cluster.
 	MaintenanceTime int64         `json:"maintenanceTime,omitempty" doc:"When a refresh of the cluster was last requested, in milliseconds since the Unix epoch."`
 	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
+}
+
+// ClusterSize is the node groups of a cluster at some time.
+type ClusterSize struct {
+	ControlPlane NodeGroup `json:"controlPlane"`
+	Service      NodeGroup `json:"etcd,omitzero"`
+	Pools        []Pool    `json:"pools"`
+}
+
+// Group is like Cluster.Group, but returns an empty group for an unknown pool.
+func (s *ClusterSize) Group(pool string) NodeGroup {
+	c := Cluster{ControlPlane: s.ControlPlane, Service: s.Service, Pools: s.Pools}
+	return *cmp.Or(c.Group(pool), &NodeGroup{})
 }
 
 // ServiceGroup is the name of the group of service nodes. No pool may have this name.

@@ -24,7 +24,7 @@ const (
 
 	// States of a deployment only.
 	StatePaused           State = "PAUSED"            // changes are refused
-	StateBackgroundPaused State = "BACKGROUND_PAUSED" // cleanup, backups and scaling are suspended
+	StateBackgroundPaused State = "BACKGROUND_PAUSED" // cleanup, automatic restores and scaling are suspended
 )
 
 // Flavor is a size of VM or disk, and what it costs. Its Kind is one of FlavorVM,

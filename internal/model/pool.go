@@ -76,5 +76,7 @@ type PoolResizeOperation struct {
 	Count       *int         `json:"count,omitempty" minimum:"0" maximum:"1000" doc:"Number of nodes. Default: the current number, or the closest one in the range."`
 	Autoscaling *Autoscaling `json:"autoscaling,omitempty" doc:"New range, or an empty object for a fixed size. Unchanged if omitted."`
 	Nodes       []string     `json:"nodes,omitempty" maxItems:"1000" doc:"Names or ids of the nodes to remove first when the pool shrinks."`
-	Force       bool         `json:"force,omitempty" doc:"Ignore disruption budgets, and delete pods that no controller would recreate."`
+	Force       bool         `json:"force,omitempty" doc:"Ignore disruption budgets."`
+
+	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" minimum:"0" maximum:"86400" doc:"How long to wait for the drain of a node before the task fails. Default: 1800."`
 }

@@ -163,6 +163,9 @@ type ClusterCreateSpec struct {
 type ClusterChangeVersionOperation struct {
 	NewImageID string `json:"newImageId" minLength:"1" doc:"New node image."`
 	Harden     bool   `json:"harden,omitempty" doc:"Turn on Pod Security, the audit log and the encryption of secrets in a Kubernetes cluster from an earlier version of Pleiad."`
+	Force      bool   `json:"force,omitempty" doc:"Ignore disruption budgets."`
+
+	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" minimum:"0" maximum:"86400" doc:"How long to wait for the drain of a node before the task fails. Default: 1800."`
 }
 
 // ClusterResizeOperation changes the number of workers, of control plane nodes, or of etcd
@@ -175,7 +178,9 @@ type ClusterResizeOperation struct {
 	NewSlaveCount *int `json:"newSlaveCount,omitempty" deprecated:"true"`
 	// Nodes lists the nodes to remove first when the cluster shrinks.
 	Nodes []string `json:"nodes,omitempty" maxItems:"1000" doc:"Names or ids of the nodes to remove first when the cluster shrinks."`
-	Force bool     `json:"force,omitempty" doc:"Ignore disruption budgets, and delete pods that no controller would recreate."`
+	Force bool     `json:"force,omitempty" doc:"Ignore disruption budgets."`
+
+	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" minimum:"0" maximum:"86400" doc:"How long to wait for the drain of a node before the task fails. Default: 1800."`
 }
 
 // ResourceList is one page of a list.

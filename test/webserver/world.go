@@ -74,6 +74,9 @@ func (w *world) do(ctx context.Context, node bootstrap.Bootstrap, s plan.Step) e
 		return w.Backups.UploadBackup(ctx, node.NodeID, s.Transfer.BackupID, content.Size(), content)
 	case s.ID == "containerd" && w.fails(node):
 		return &simnode.Failure{Cause: "containerd.service did not start", Log: failureLog}
+	case strings.Contains(node.Hostname, "-stuck-"): // the nodes of a pool with this name never join
+		<-ctx.Done()
+		return ctx.Err()
 	case w.filled.Load():
 		return pause(ctx, *step)
 	}

@@ -286,6 +286,20 @@ export const t = {
     createNodes: "Create the nodes",
     duration: "Duration",
     log: "End of the log",
+    cancel: "Cancel task",
+    cancelTitle: (operation: string) => `Cancel “${operation}”`,
+    keep: "Let it run",
+    cancelEffects: {
+      CREATE_CLUSTER: "Pleiad deletes the cluster.",
+      RESIZE_CLUSTER: "The cluster returns to the size that it had when it was last ready.",
+      CHANGE_CLUSTER_VERSION:
+        "Pleiad stops replacing nodes. Those that it has replaced keep the new version.",
+      RESUME_CLUSTER: "Pleiad undoes a resize and stops an upgrade. Otherwise, the cluster stays failed.",
+      CREATE_BACKUP: "Pleiad discards the backup.",
+      CREATE_VM: "Pleiad deletes the VM.",
+      CREATE_DISK: "Pleiad deletes the disk.",
+      ENTER_MAINTENANCE_MODE: "The host returns to service. Nodes that have moved do not come back.",
+    } as Partial<Record<string, string>>,
   },
   audit: {
     title: "Audit log",

@@ -278,5 +278,5 @@ const (
 	namedOnce        = "Names must be unique, since commands accept names instead of ids. They have at most 63 characters."
 	noPassword       = "The answer never contains the password."
 	noVirtual        = "Always empty, since there are no virtual subnets."
-	pausedBackground = "Until the system is resumed, the controller deletes no old tasks, removes no orphans, takes no scheduled backups of clusters, restores no lost control planes, does not autoscale, and does not fill warm pools."
+	pausedBackground = "Until the system is resumed, the controller deletes no old tasks, removes no orphans, restores no lost control planes, does not autoscale, and does not fill warm pools. Scheduled backups continue."
 )

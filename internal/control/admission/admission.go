@@ -16,9 +16,6 @@ import (
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-// OpCreate is the operation that creates a cluster.
-const OpCreate = "CREATE_CLUSTER"
-
 // Backups lets a new cluster take its settings from a backup.
 type Backups interface {
 	// Complete fills in the defaults that follow from the spec's backup.

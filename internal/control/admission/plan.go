@@ -229,7 +229,7 @@ func CheckProvider(r store.Reader, cl *model.Cluster) error {
 		return model.Errorf(model.CodeInvalidEntity, "etcdClusterId: cluster %s has no etcd nodes of its own", other.Name).
 			WithAction("name a cluster that was created with etcd nodes")
 	case other.State == model.ClusterPendingDelete || other.Endpoint == "":
-		return tasks.ClusterStateError(other, OpCreate, "etcdClusterId: cluster %s is %s; it must have been READY", other.Name, other.State).
+		return tasks.ClusterStateError(other, model.OpCreateCluster, "etcdClusterId: cluster %s is %s; it must have been READY", other.Name, other.State).
 			WithAction("wait until it is READY")
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 
 const (
 	noun     = "backup"
-	opCreate = "CREATE_BACKUP"
+	opCreate = model.OpCreateBackup
 
 	// maxManual is how many backups a project can have in addition to the scheduled ones.
 	maxManual = 500
@@ -103,6 +103,28 @@ func (s *Service) DeleteBackup(ctx context.Context, id string) (*model.Task, err
 			err = remove(tx, id)
 		}
 		return errors.Join(err, tasks.SetProject(tx, task, b.ProjectID), store.Tasks.Put(tx, task))
+	})
+}
+
+// DiscardBackup drops a running backup without counting it as a failure. The service's writer must
+// come from Canceling.
+func (s *Service) DiscardBackup(ctx context.Context, id string) (*model.Task, error) {
+	task := s.CompletedTask(model.OpCancel, model.Entity{ID: id, Kind: noun})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		b, err := store.Lookup(tx, store.ClusterBackups, id, model.CodeBackupNotFound)
+		if err != nil {
+			return err
+		}
+		cl, err := store.Lookup(tx, store.Clusters, b.ClusterID, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if err := tasks.SetProject(tx, task, b.ProjectID); err != nil {
+			return err
+		}
+		cl.Backup = nil
+		return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl), remove(tx, id))
 	})
 }
 

@@ -17,6 +17,10 @@ import (
 const (
 	// firstAfter is the time from the creation of a cluster, a restore or a failure to the next backup.
 	firstAfter = 5 * time.Minute
+	// overdueAfter is how long a scheduled backup may take, from when it is due, before BackedUp is False.
+	overdueAfter = 5 * time.Minute
+	// reasonOverdue is the reason of BackedUp then.
+	reasonOverdue = "Overdue"
 	// deadline limits a backup from its request to the end of the upload.
 	deadline = 30 * time.Minute
 	// expireAfter is the age at which the scheduled backups of a deleted cluster expire.
@@ -53,6 +57,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			w.Wake(e.ID)
 		}
 	})
+	deployment.WakeClustersOnPause(w)
 	reconcile.Follow(w, store.Projects, func(e store.Event[model.Project]) {
 		if e.New == nil {
 			reconcile.WakeAll(w, store.ClusterBackups, clusterOf)
@@ -73,6 +78,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return time.Hour, r.expire(ctx, w, all)
 	case err != nil || !inService(cl):
 		return 0, store.IgnoreNotFound(err)
+	case r.isOverdue(cl) != showsOverdue(cl):
+		return time.Second, w.Update(ctx, func(tx *store.Tx) error { return r.showOverdue(tx, id) })
 	case cl.Backup != nil:
 		return time.Second, r.supervise(ctx, w, cl)
 	case cl.BackupSchedule.Disabled:
@@ -80,15 +87,42 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	k, v, err := r.view(cl)
 	if err != nil {
-		return 0, ignore(err, model.CodeUnsupported)
-	}
-	if paused, err := deployment.BackgroundPaused(r.Store); err != nil || paused {
-		return time.Minute, err
+		return overdueAfter, ignore(err, model.CodeUnsupported)
 	}
 	if why := k.Lost(v); why != "" {
 		return time.Minute, r.rebuild(ctx, w, cl, all, why)
 	}
 	return time.Minute, errors.Join(r.prune(ctx, w, cl, all), r.schedule(ctx, w, cl))
+}
+
+func showsOverdue(cl *model.Cluster) bool {
+	return model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Reason == reasonOverdue
+}
+
+// isOverdue reports whether the schedule is behind although no backup has failed.
+func (r *Reconciler) isOverdue(cl *model.Cluster) bool {
+	last := model.ConditionOf(cl.Conditions, model.ConditionBackedUp)
+	late := last.Status == "True" && r.since(last.Time) >= cl.BackupSchedule.Interval()+overdueAfter
+	return !cl.BackupSchedule.Disabled && (late || showsOverdue(cl))
+}
+
+// showOverdue reports an overdue backup, or withdraws the report if the schedule is off.
+func (r *Reconciler) showOverdue(tx *store.Tx, id string) error {
+	cl, err := store.Clusters.Get(tx, id)
+	if err != nil || r.isOverdue(cl) == showsOverdue(cl) {
+		return store.IgnoreNotFound(err)
+	}
+	last := model.ConditionOf(cl.Conditions, model.ConditionBackedUp)
+	if showsOverdue(cl) {
+		cl.Conditions = slices.DeleteFunc(cl.Conditions, func(c model.Condition) bool { return c.Type == last.Type })
+	} else {
+		cl.Conditions = model.SetCondition(cl.Conditions, model.Condition{
+			Type: last.Type, Status: "False", Reason: reasonOverdue, Time: r.Now(),
+			Message: "a scheduled backup is overdue; " + last.Message,
+			Action:  "Pleiad keeps trying; 'pleiad cluster backup create " + cl.Name + "' shows what is in the way",
+		})
+	}
+	return store.Clusters.Put(tx, cl)
 }
 
 // schedule starts a backup if one is due.
@@ -97,7 +131,7 @@ func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *mode
 	if last.Status == "True" {
 		wait = cl.BackupSchedule.Interval()
 	}
-	if r.since(max(last.Time, cl.CreatedTime)) < wait {
+	if r.since(max(last.Time, cl.CreatedTime)) < wait && !showsOverdue(cl) {
 		return nil
 	}
 	b, hidden, nodeID, err := r.plan(cl)
@@ -133,6 +167,12 @@ func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model
 	const failed = "cannot rebuild the control plane: "
 	if len(all) == 0 {
 		return r.report(ctx, w, cl.ID, failed, model.Errorf(model.CodeBackupNotFound, "the cluster has no backup"))
+	}
+	// Operators pause Pleiad to work on hosts, when a node can seem lost, and a restore discards data.
+	if paused, err := deployment.BackgroundPaused(r.Store); err != nil {
+		return err
+	} else if paused {
+		return r.report(ctx, w, cl.ID, failed, deployment.PausedError())
 	}
 	task, err := r.restore(ctx, w, cl, all[0].ID, why)
 	if err != nil {

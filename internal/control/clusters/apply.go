@@ -30,8 +30,15 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 			return fmt.Errorf("plan for node %s: %w", nodeID, err)
 		}
 		err := w.Update(ctx, func(tx *store.Tx) error {
-			if v, err := store.VMs.Get(tx, nodeID); err != nil || v.Deleting {
+			v, err := store.VMs.Get(tx, nodeID)
+			if err != nil || v.Deleting {
 				return store.IgnoreNotFound(err)
+			}
+			// A stale plan for the control plane could remove a node that a later task has taken back.
+			if v.Pool == "" {
+				if cl, err := store.Clusters.Get(tx, was.ID); err != nil || cl.TaskID != was.TaskID {
+					return store.IgnoreNotFound(err)
+				}
 			}
 			return nodes.Plans.Put(tx, &p)
 		})
@@ -113,7 +120,7 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 	conditions := cl.Conditions
 	r.describe(cl, d)
 	if cl.State == model.ClusterRecoverableError && d.Ready {
-		cl.State, cl.ErrorReason, cl.ForceDrain, cl.Restore = model.ClusterReady, "", false, nil
+		markReady(cl)
 	}
 	after, err := json.Marshal(cl)
 	if err != nil || bytes.Equal(before, after) {
@@ -188,9 +195,16 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, failed.Error(), ""
 	case d.Ready && count.started == count.total: // a node can be ready before its host confirms the start
 		tasks.End(task, nil, now)
-		cl.State, cl.ErrorReason, cl.TaskID, cl.ForceDrain, cl.Restore = model.ClusterReady, "", "", false, nil
+		markReady(cl)
 	}
 	return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl))
+}
+
+// markReady forgets what only the last task needed.
+func markReady(cl *model.Cluster) {
+	cl.State, cl.ErrorReason, cl.TaskID = model.ClusterReady, "", ""
+	cl.Restore, cl.PreviousSize = nil, nil
+	cl.SetDrain(model.DrainOptions{})
 }
 
 // vmCount says how many of the VMs that a cluster needs have started.
@@ -212,7 +226,7 @@ func (r *Reconciler) countVMs(cl *model.Cluster) (c vmCount, err error) {
 		case v == nil:
 		case v.State == model.VMStarted:
 			c.started++
-		case v.SourceImageID != cl.ImageID: // it is being replaced
+		case v.SourceImageID != cl.ImageID && !cl.UpgradeCanceled: // it is being replaced
 		case v.State == model.VMError && v.Error != nil && c.failed == nil:
 			e := *v.Error
 			e.Message = fmt.Sprintf("VM %s on host %s: %s", v.Name, v.Host, e.Message)

@@ -22,9 +22,12 @@ func TestRemovedBefore(t *testing.T) {
 		})},
 		{number: 0},
 		{number: 0, vm: vm(func(v *model.VM) { v.State = model.VMCreating })},
-		{number: 0, vm: vm(healthy), silent: 60_000},
+		{number: 0, vm: vm(healthy), added: true, notReady: true},
+		{number: 0, vm: vm(healthy), silent: true},
+		{number: 0, vm: vm(healthy), notReady: true},
 		{number: 0, vm: vm(func(v *model.VM) { v.Leaving = true })},
-		{number: 7, vm: vm(healthy), silent: 59_000},
+		{number: 0, vm: vm(healthy), added: true},
+		{number: 7, vm: vm(healthy)},
 		{number: 6, vm: vm(healthy)},
 	}
 	for i := range order[1:] {

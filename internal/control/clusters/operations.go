@@ -128,13 +128,39 @@ func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.T
 			return model.Errorf(model.CodeContainerNotEmpty, "other clusters use nodes of cluster %s: %s", cl.Name, strings.Join(users, ", ")).
 				With("id", id).With("kind", "cluster").WithAction("delete them first")
 		}
-		// Cancel any operation in progress.
-		for _, op := range []string{opCreate, opResize, opResume, opChangeVersion, OpRestore} {
-			if err := s.EndOpen(tx, id, op, model.Errorf(model.CodeConcurrentTask, "the cluster is being deleted").With("task", task.ID)); err != nil {
-				return err
-			}
+		if err := s.supersede(tx, cl, model.Errorf(model.CodeConcurrentTask, "the cluster is being deleted").With("task", task.ID)); err != nil {
+			return err
 		}
 		cl.State, cl.TaskID, cl.DeleteVolumes = model.ClusterPendingDelete, task.ID, volumes
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
+}
+
+// supersede ends a cluster's running task, if it has one.
+func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, cause *model.Error) error {
+	if cl.TaskID == "" {
+		return nil
+	}
+	return tasks.EndByID(tx, cl.TaskID, cause, c.Now())
+}
+
+// supersedable refuses an operation on a cluster that never became ready, or that has a task of
+// another operation. A task that undoes a canceled one gives way to any.
+func supersedable(r store.Reader, cl *model.Cluster, operation, participle string) error {
+	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {
+		return nil
+	}
+	refusal := tasks.ClusterStateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
+		WithAction("wait until its task ends, or delete it")
+	if cl.State != model.ClusterResizing {
+		return refusal
+	}
+	t, err := store.Lookup(r, store.Tasks, cl.TaskID, model.CodeTaskNotFound)
+	if err != nil || t.Operation == operation || t.Operation == model.OpCancel {
+		return err
+	}
+	if _, err := t.CancelEffect(); err == nil {
+		return refusal.WithAction("wait until its task ends, or cancel it with 'pleiad task cancel %s'", t.ID)
+	}
+	return refusal
 }

@@ -18,8 +18,14 @@ import (
 // replaceNodes replaces the nodes that a kind has given up on. If a replacement does not fit,
 // the next reconciliation retries it.
 func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
+	sameVersion := func(_ *store.Tx, now *model.Cluster) error {
+		if now.ImageID != cl.ImageID || now.UpgradeCanceled != cl.UpgradeCanceled {
+			return concurrentChange(now) // the reason for the replacement may be gone
+		}
+		return nil
+	}
 	for _, l := range lost {
-		from, to, err := r.ReplaceNode(ctx, w, cl.ID, l, nil)
+		from, to, err := r.ReplaceNode(ctx, w, cl.ID, l, sameVersion)
 		cause := r.Explain(err)
 		switch {
 		case err == nil:
@@ -79,7 +85,7 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 	if err != nil {
 		return old.Name, "", err
 	}
-	addNodes(group, old.Pool, 1, here, orphans, "")
+	addNodes(group, old.Pool, 1, here, orphans, func(*model.VM) bool { return false })
 	r, err := c.planner().MissingNodes(p, after, here)
 	if err != nil {
 		return old.Name, "", err
@@ -126,9 +132,20 @@ func (c *Core) orphansOf(clusterID string) ([]*model.Orphan, error) {
 	return orphans, err
 }
 
-// addNodes adds nodes to a group. It first takes back healthy nodes that were being removed and
-// use stayImage. New nodes get the lowest numbers that no node or orphan uses.
-func addNodes(group *model.NodeGroup, pool string, more int, here map[string]*model.VM, orphans []*model.Orphan, stayImage string) {
+// hasNode reports whether a cluster's spec asks for one of its VMs.
+func hasNode(cl *model.Cluster, v *model.VM) bool {
+	group := cl.Group(v.Pool)
+	return group != nil && group.Has(v.Number)
+}
+
+// inGoodOrder reports whether a VM runs, and nothing is about to stop it.
+func inGoodOrder(v *model.VM) bool {
+	return v.State == model.VMStarted && !v.Deleting && !v.PowerOff && !v.Leaving
+}
+
+// addNodes adds nodes to a group. It first takes back the nodes that were being removed and
+// can stay. New nodes get the lowest numbers that no node or orphan uses.
+func addNodes(group *model.NodeGroup, pool string, more int, here map[string]*model.VM, orphans []*model.Orphan, canStay func(*model.VM) bool) {
 	taken := map[int]bool{}
 	for _, o := range orphans {
 		taken[o.VM.Number] = taken[o.VM.Number] || o.VM.Pool == pool
@@ -139,7 +156,7 @@ func addNodes(group *model.NodeGroup, pool string, more int, here map[string]*mo
 			continue
 		}
 		taken[v.Number] = true
-		if v.SourceImageID == stayImage && len(v.Cost) > 0 && v.State == model.VMStarted && !v.Deleting && !v.PowerOff && !v.Leaving && !group.Has(v.Number) {
+		if canStay(v) && !group.Has(v.Number) {
 			back = append(back, v.Number)
 		}
 	}

@@ -1,16 +1,15 @@
 package clusters
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
-	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -19,9 +18,10 @@ import (
 
 // ResizeCluster changes the number of workers (in the first pool), control plane nodes or etcd
 // nodes while the cluster stays available. Growing reserves all new nodes before it creates
-// any. Shrinking releases each node's quota once the node is deleted.
+// any. Shrinking releases each node's quota once the node is deleted. It supersedes a running resize.
 func (s *Service) ResizeCluster(ctx context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error) {
-	return s.resize(ctx, id, op.Nodes, op.Force, func(r *resize) error { return r.chooseGroup(op) })
+	drain := model.DrainOptions{Force: op.Force, TimeoutSeconds: op.DrainTimeoutSeconds}
+	return s.resize(ctx, id, op.Nodes, drain, func(r *resize) error { return r.chooseGroup(op) })
 }
 
 // PoolChange adds, resizes or removes one pool.
@@ -32,13 +32,17 @@ type PoolChange struct {
 	Name  string
 	More  int
 	Nodes []string
-	Force bool
+	// Force and DrainTimeoutSeconds are those of model.DrainOptions.
+	Force               bool
+	DrainTimeoutSeconds int
 }
 
-// ChangePool is ResizeCluster for any pool. It fails if the cluster's nodes differ from before.
+// ChangePool is ResizeCluster for any pool. It fails if the cluster's nodes differ from before,
+// or if it has a task that before does not have.
 func (s *Service) ChangePool(ctx context.Context, before *model.Cluster, c PoolChange) (*model.Task, error) {
-	return s.resize(ctx, before.ID, c.Nodes, c.Force, func(r *resize) error {
-		if !r.before.SameNodes(before) {
+	drain := model.DrainOptions{Force: c.Force, TimeoutSeconds: c.DrainTimeoutSeconds}
+	return s.resize(ctx, before.ID, c.Nodes, drain, func(r *resize) error {
+		if changedSince(before, r.before) {
 			return concurrentChange(before)
 		}
 		r.group, r.more, r.after.Pools = c.Name, c.More, slices.Clone(c.Pools)
@@ -47,14 +51,15 @@ func (s *Service) ChangePool(ctx context.Context, before *model.Cluster, c PoolC
 	})
 }
 
-func (s *Service) resize(ctx context.Context, id string, named []string, force bool, choose func(*resize) error) (*model.Task, error) {
-	cl, k, p, err := s.lookup(id, resizable)
+func (s *Service) resize(ctx context.Context, id string, named []string, drain model.DrainOptions, choose func(*resize) error) (*model.Task, error) {
+	if err := drain.Validate(); err != nil {
+		return nil, err
+	}
+	r, err := s.newResize(id, opResize, func(cl *model.Cluster) error { return supersedable(s.Store, cl, opResize, "resized") })
 	if err != nil {
 		return nil, err
 	}
-	r := &resize{Service: s, kind: k, project: p, before: cl, after: cl.Clone(), task: s.NewTask(opResize, model.Entity{ID: id, Kind: "cluster"})}
-	r.after.ForceDrain, r.after.State, r.after.TaskID = force, model.ClusterResizing, r.task.ID
-	r.task.ProjectID, r.task.TenantID = p.ID, p.TenantID
+	r.drain = drain
 	if err := choose(r); err != nil {
 		return nil, err
 	}
@@ -86,16 +91,9 @@ func (c *Core) lookup(id string, allows func(*model.Cluster) error) (*model.Clus
 	return cl, k, p, err
 }
 
-func resizable(cl *model.Cluster) error { return settled(cl, opResize, "resized") }
-
-// settled refuses an operation on a cluster that has another task or never became ready. A
-// cluster whose last task failed is settled.
-func settled(cl *model.Cluster, operation, participle string) error {
-	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {
-		return nil
-	}
-	return tasks.ClusterStateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
-		WithAction("wait until its task ends, or delete it")
+// changedSince reports whether a cluster's nodes have changed, or another task has begun.
+func changedSince(before, now *model.Cluster) bool {
+	return !now.SameNodes(before) || now.TaskID != "" && now.TaskID != before.TaskID
 }
 
 // resize is a change of size that was requested and is not stored yet.
@@ -108,7 +106,21 @@ type resize struct {
 	group   string   // the pool that changes
 	more    int      // number of nodes to add; negative to remove nodes
 	stay    []string // ids of VMs whose removal is canceled
+	donors  []string // see quotaDonors
+	drain   model.DrainOptions
 	task    *model.Task
+}
+
+func (s *Service) newResize(id, operation string, allows func(*model.Cluster) error) (*resize, error) {
+	cl, k, p, err := s.lookup(id, allows)
+	if err != nil {
+		return nil, err
+	}
+	r := &resize{Service: s, kind: k, project: p, before: cl, after: cl.Clone(), task: s.NewTask(operation, model.Entity{ID: id, Kind: "cluster"})}
+	r.after.State, r.after.TaskID = model.ClusterResizing, r.task.ID
+	r.after.Reserved = nil // what the resize adds; nodes return their quota when they are gone
+	r.task.ProjectID, r.task.TenantID = p.ID, p.TenantID
+	return r, nil
 }
 
 // maxControlPlane bounds the nodes of a control plane or etcd, whatever the kind.
@@ -175,7 +187,7 @@ func (r *resize) chooseGroup(op model.ClusterResizeOperation) error {
 func (r *resize) resizesWorkers() bool { return r.before.Pool(r.group) != nil }
 
 func (r *resize) setSteps(names ...string) {
-	r.task.Steps = r.NewTask(opResize, r.task.Entity, names...).Steps
+	r.task.Steps = r.NewTask(r.task.Operation, r.task.Entity, names...).Steps
 	if r.more != 0 {
 		r.task.Steps[0].Options = map[string]string{model.OptionChange: r.describe()}
 	}
@@ -202,19 +214,24 @@ func (r *resize) commit(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	if err := resizable(now); err != nil {
-		return err
-	}
-	if !now.SameNodes(r.before) {
+	if changedSince(r.before, now) {
 		return concurrentChange(now)
 	}
 	for _, id := range r.stay {
-		if v, err := store.VMs.Get(tx, id); err != nil || v.Deleting {
+		if v, err := store.VMs.Get(tx, id); err != nil || !inGoodOrder(v) {
 			return concurrentChange(now)
 		}
 	}
+	superseded := model.Errorf(model.CodeConcurrentTask, "a later resize, task %s, has superseded this one", r.task.ID).
+		With("task", r.task.ID).WithAction("follow it with 'pleiad task monitor %s'", r.task.ID)
+	if err := r.supersede(tx, now, superseded); err != nil {
+		return err
+	}
+	if now.PreviousSize == nil {
+		now.PreviousSize = &model.ClusterSize{ControlPlane: now.ControlPlane, Service: now.Service, Pools: now.Pools}
+	}
 	now.SetNodes(r.after)
-	now.ForceDrain = r.after.ForceDrain
+	now.SetDrain(r.drain)
 	if now.Reserved, err = ledger.Sum(now.Reserved, r.after.Reserved); err != nil {
 		return err
 	}
@@ -229,22 +246,11 @@ func (r *resize) grow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// A control plane or etcd node that was leaving may have left etcd, so it cannot stay.
-	stayImage := ""
-	if r.resizesWorkers() {
-		stayImage = r.after.ImageID
-	}
 	orphans, err := r.orphansOf(r.before.ID)
 	if err != nil {
 		return err
 	}
-	addNodes(r.after.Group(r.group), r.group, r.more, here, orphans, stayImage)
-	group := r.before.Group(r.group)
-	for _, n := range r.kind.Nodes(r.after) {
-		if v := here[n.Name]; v != nil && n.Pool == r.group && group != nil && !group.Has(n.Number) {
-			r.stay = append(r.stay, v.ID)
-		}
-	}
+	addNodes(r.after.Group(r.group), r.group, r.more, here, orphans, r.canStay)
 	req, err := r.planner().MissingNodes(r.project, r.after, here)
 	if err != nil {
 		return err
@@ -252,88 +258,41 @@ func (r *resize) grow(ctx context.Context) error {
 	if err := req.Check(ctx); err != nil {
 		return err
 	}
-	r.after.Reserved = req.Cost().Lines() // commit adds it to what the cluster has reserved
-	r.setSteps(append([]string{stepReserve, stepCreateVMs}, r.kind.Steps(r.after)...)...)
+	return r.reserve(ctx, req, here)
+}
+
+// canStay reports whether a node that is being removed can be taken back. A control plane or etcd
+// node may have left etcd, so only a worker can.
+func (r *resize) canStay(v *model.VM) bool {
+	upToDate := v.SourceImageID == r.after.ImageID || r.after.UpgradeCanceled
+	return r.after.Pool(v.Pool) != nil && upToDate && len(v.Cost) > 0 && inGoodOrder(v)
+}
+
+// reserve stores the resize together with its new nodes.
+func (r *resize) reserve(ctx context.Context, req *admission.Request, here map[string]*model.VM) error {
+	steps, removes := append([]string{stepReserve, stepCreateVMs}, r.kind.Steps(r.after)...), false
+	for _, v := range here {
+		if !hasNode(r.after, v) {
+			removes = true
+		} else if !hasNode(r.before, v) {
+			r.stay = append(r.stay, v.ID)
+		}
+	}
+	if removes {
+		steps = append(steps, r.kind.Removal(r.after)...)
+	}
+	r.setSteps(steps...)
+	r.after.Reserved = req.Cost().Lines()
 	tasks.SetStep(r.task, stepReserve, model.TaskCompleted, req.Cost().String(), nil, r.Now())
 	return req.Place(ctx, func(places []placement.Placement) error {
 		return r.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(req.Reserve(tx, places), r.commit(tx))
+			if err := r.releaseQuota(tx); err != nil {
+				return err
+			}
+			if err := r.commit(tx); err != nil {
+				return err
+			}
+			return req.Reserve(tx, places)
 		})
 	})
-}
-
-// shrink chooses the nodes to remove, starting with those that the user named.
-func (r *resize) shrink(ctx context.Context, named []string) error {
-	here, err := r.nodesOf(r.before.ID)
-	if err != nil {
-		return err
-	}
-	named = slices.Clone(named)
-	var candidates []candidate
-	for _, n := range r.kind.Nodes(r.before) {
-		if n.Pool != r.group {
-			continue
-		}
-		c := candidate{number: n.Number, vm: here[n.Name]}
-		is := func(s string) bool { return s == n.Name || (c.vm != nil && s == c.vm.ID) }
-		c.named = slices.ContainsFunc(named, is)
-		named = slices.DeleteFunc(named, is)
-		if c.vm != nil {
-			c.silent = r.Tracker.Silent(c.vm.ID, r.Now())
-		}
-		candidates = append(candidates, c)
-	}
-	if len(named) > 0 {
-		return model.Errorf(model.CodeInvalidEntity, "nodes: cluster %s has no node %q in the group being resized", r.before.Name, model.Clip(named[0])).
-			WithAction("see 'pleiad cluster list-vms' for its nodes")
-	}
-	slices.SortFunc(candidates, candidate.removedBefore)
-	if group := r.after.Group(r.group); group != nil {
-		for _, c := range candidates[:-r.more] {
-			*group = group.Without(c.number)
-		}
-	}
-	img, err := store.Lookup(r.Store, store.Images, r.before.ImageID, model.CodeImageNotFound)
-	if err != nil {
-		return err
-	}
-	if err := r.kind.Validate(r.after, img.Node); err != nil {
-		return err
-	}
-	r.after.Reserved = nil // returned when the nodes are gone
-	r.setSteps(r.kind.Removal(r.after)...)
-	return r.Update(ctx, func(tx *store.Tx) error {
-		tx.Frees()
-		return r.commit(tx)
-	})
-}
-
-// candidate is a node that may be removed.
-type candidate struct {
-	number int
-	vm     *model.VM
-	named  bool
-	silent int64 // milliseconds
-}
-
-// removedBefore orders nodes for removal: first those that the user named, then missing,
-// stopped, silent and evacuating nodes, then the newest.
-func (c candidate) removedBefore(o candidate) int {
-	cost := func(c candidate) int {
-		switch {
-		case c.named:
-			return 0
-		case c.vm == nil || model.ConditionOf(c.vm.Conditions, vms.ConditionPresent).Status == "False":
-			return 1
-		case c.vm.State != model.VMStarted:
-			return 2
-		case c.silent >= 60_000:
-			return 3
-		case c.vm.Leaving:
-			return 4
-		default:
-			return 5
-		}
-	}
-	return cmp.Or(cmp.Compare(cost(c), cost(o)), cmp.Compare(o.number, c.number))
 }

@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -18,6 +19,14 @@ const registerDeadline = 5 * time.Minute
 // ResumeCluster resumes a failed cluster from the step that failed. VMs that could not be
 // created or never registered are replaced, and failed steps are retried at once.
 func (s *Service) ResumeCluster(ctx context.Context, id string) (*model.Task, error) {
+	return s.ResumeClusterWith(ctx, id, model.DrainOptions{})
+}
+
+// ResumeClusterWith is like ResumeCluster. The options that are set override those of the failed task.
+func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.DrainOptions) (*model.Task, error) {
+	if err := drain.Validate(); err != nil {
+		return nil, err
+	}
 	cl, k, p, err := s.lookup(id, resumable)
 	if err != nil {
 		return nil, err
@@ -56,7 +65,8 @@ func (s *Service) ResumeCluster(ctx context.Context, id string) (*model.Task, er
 			steps = append(steps, stepReplaceNodes)
 		}
 		task.Steps = s.NewTask(opResume, task.Entity, steps...).Steps
-		cl.TaskID, cl.ErrorReason = task.ID, ""
+		cl.TaskID, cl.ErrorReason, cl.UpgradeCanceled = task.ID, "", false
+		cl.SetDrain(model.DrainOptions{Force: drain.Force || cl.ForceDrain, TimeoutSeconds: cmp.Or(drain.TimeoutSeconds, cl.DrainTimeoutSeconds)})
 		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
 }

@@ -21,12 +21,12 @@ const noun = "cluster"
 
 // Operations and steps of the tasks of clusters. The kinds add steps of their own.
 const (
-	opCreate        = admission.OpCreate
-	opResize        = "RESIZE_CLUSTER"
-	opResume        = "RESUME_CLUSTER"
+	opCreate        = model.OpCreateCluster
+	opResize        = model.OpResizeCluster
+	opResume        = model.OpResumeCluster
 	opDelete        = "DELETE_CLUSTER"
 	opUpdate        = "UPDATE_CLUSTER"
-	opChangeVersion = "CHANGE_CLUSTER_VERSION"
+	opChangeVersion = model.OpChangeClusterVersion
 
 	stepReserve      = "RESERVE_RESOURCE"
 	stepCreateVMs    = "CREATE_VM"

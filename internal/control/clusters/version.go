@@ -18,8 +18,12 @@ import (
 // available. Nodes are replaced one at a time, control plane first. Each new node is ready
 // before the old one is removed, so the cluster needs room for one extra node.
 //
-// A new change cancels the one in progress, and may go back to the previous image.
+// A new change supersedes the one in progress, and may go back to the previous image.
 func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error) {
+	drain := model.DrainOptions{Force: op.Force, TimeoutSeconds: op.DrainTimeoutSeconds}
+	if err := drain.Validate(); err != nil {
+		return nil, err
+	}
 	cl, k, p, err := s.lookup(id, func(cl *model.Cluster) error { return changeable(s.Store, cl) })
 	if err != nil {
 		return nil, err
@@ -49,21 +53,18 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err := checkChange(tx, k, now, here, img); err != nil {
 			return err
 		}
-		err = s.EndOpen(tx, id, opChangeVersion, model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID))
+		err = s.supersede(tx, now, model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID))
 		now.ImageID, now.Version = img.ID, img.Node.Version
-		now.State, now.ErrorReason, now.TaskID, now.ForceDrain = model.ClusterResizing, "", task.ID, false
+		now.State, now.ErrorReason, now.TaskID = model.ClusterResizing, "", task.ID
+		now.UpgradeCanceled, now.PreviousSize = false, nil
+		now.SetDrain(drain)
 		return errors.Join(err, addons.Store(tx, s.Ledger, *now, model.AddOnChange{}), store.Tasks.Put(tx, task))
 	})
 }
 
 // changeable refuses to change a cluster that has another task or never became ready.
 func changeable(r store.Reader, cl *model.Cluster) error {
-	if cl.State == model.ClusterResizing {
-		if t, err := store.Tasks.Get(r, cl.TaskID); err == nil && t.Operation == opChangeVersion {
-			return nil
-		}
-	}
-	return settled(cl, opChangeVersion, "changed to another version")
+	return supersedable(r, cl, opChangeVersion, "changed to another version")
 }
 
 // checkChange verifies that every registered node can move from its current image to the new

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
@@ -50,14 +51,28 @@ func (s *Service) ResumeSystem(ctx context.Context) (*model.Task, error) {
 }
 
 // BackgroundPaused reports whether the system is paused in either way. That stops the pruning of
-// tasks, the removal of orphans, scheduled backups, automatic restores, autoscaling, and the
-// filling of warm pools.
+// tasks, the removal of orphans, automatic restores, autoscaling, and the filling of warm pools.
+// Scheduled backups continue.
 func BackgroundPaused(r store.Reader) (bool, error) {
 	d, err := store.Deployments.Get(r, ID)
 	if err != nil {
 		return false, store.IgnoreNotFound(err)
 	}
 	return d.State == model.StatePaused || d.State == model.StateBackgroundPaused, nil
+}
+
+// PausedError is the cause that conditions show for work that waits for the end of a pause.
+func PausedError() *model.Error {
+	return model.Errorf(model.CodeSystemPaused, "background tasks are paused").WithAction("ask an operator to run 'pleiad deployment resume'")
+}
+
+// WakeClustersOnPause wakes a reconciler for every cluster when a pause begins or ends.
+func WakeClustersOnPause(w *reconcile.Waker) {
+	reconcile.Follow(w, store.Deployments, func(e store.Event[model.Deployment]) {
+		if e.Old != nil && e.New != nil && e.Old.State != e.New.State {
+			reconcile.WakeAll(w, store.Clusters, func(c *model.Cluster) string { return c.ID })
+		}
+	})
 }
 
 // linkPattern matches URLs that are safe to show to all users.

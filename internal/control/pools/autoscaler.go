@@ -58,6 +58,7 @@ func (a *Autoscaler) Watch(w *reconcile.Waker) {
 			w.Wake(e.ID)
 		}
 	})
+	deployment.WakeClustersOnPause(w)
 	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
 		if v, err := store.VMs.Get(a.Store, e.ID); err == nil && v.Pool == "" { // the control plane observes
 			if cl, err := store.Clusters.Get(a.Store, v.ClusterID); err == nil && cl.Autoscales() {
@@ -76,9 +77,16 @@ func (a *Autoscaler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if err != nil || !cl.Autoscales() {
 		return 0, w.Update(ctx, func(tx *store.Tx) error { return forget(tx, id) })
 	}
+	paused, err := deployment.BackgroundPaused(a.Store)
+	if err != nil {
+		return 0, err
+	}
+	if paused != showsPause(cl) {
+		return interval, w.Update(ctx, func(tx *store.Tx) error { return a.showPause(tx, id, paused) })
+	}
 	k, ok := a.Kinds[cl.Type].(kind.Autoscaler)
-	if paused, err := deployment.BackgroundPaused(a.Store); err != nil || paused || !ok || cl.TaskID != "" || cl.Restore != nil {
-		return interval, err
+	if paused || !ok || cl.TaskID != "" || cl.Restore != nil {
+		return interval, nil
 	}
 	s, err := a.scale(ctx, w, k, cl)
 	if err != nil || s.Condition.Type == "" {
@@ -158,15 +166,36 @@ func (a *Autoscaler) record(tx *store.Tx, id string, s kind.Scaling) error {
 	return store.Clusters.Put(tx, cl)
 }
 
-// forget removes the memory and the condition of a cluster that no longer autoscales.
-func forget(tx *store.Tx, id string) error {
-	if err := memories.Delete(tx, id); err != nil {
-		return store.IgnoreNotFound(err)
-	}
+func showsPause(cl *model.Cluster) bool {
+	return model.ConditionOf(cl.Conditions, model.ConditionAutoscaling).Reason == string(model.CodeSystemPaused)
+}
+
+// showPause sets the condition that reports a pause, or removes it when the pause has ended.
+func (a *Autoscaler) showPause(tx *store.Tx, id string, paused bool) error {
 	cl, err := store.Clusters.Get(tx, id)
 	if err != nil {
 		return store.IgnoreNotFound(err)
 	}
-	cl.Conditions = slices.DeleteFunc(cl.Conditions, func(c model.Condition) bool { return c.Type == model.ConditionAutoscaling })
+	cl.Conditions = slices.DeleteFunc(cl.Conditions, isAutoscaling)
+	if paused {
+		cause := deployment.PausedError()
+		cl.Conditions = append(cl.Conditions, model.Condition{Type: model.ConditionAutoscaling, Status: "False",
+			Reason: string(cause.Code), Message: cause.Message, Action: cause.Action, Time: a.Now()})
+	}
+	return store.Clusters.Put(tx, cl)
+}
+
+func isAutoscaling(c model.Condition) bool { return c.Type == model.ConditionAutoscaling }
+
+// forget removes the memory and the condition of a cluster that no longer autoscales.
+func forget(tx *store.Tx, id string) error {
+	if err := store.IgnoreNotFound(memories.Delete(tx, id)); err != nil {
+		return err
+	}
+	cl, err := store.Clusters.Get(tx, id)
+	if err != nil || !slices.ContainsFunc(cl.Conditions, isAutoscaling) {
+		return store.IgnoreNotFound(err)
+	}
+	cl.Conditions = slices.DeleteFunc(cl.Conditions, isAutoscaling)
 	return store.Clusters.Put(tx, cl)
 }

@@ -98,11 +98,18 @@ func (s *Service) resize(ctx context.Context, before, after *model.Cluster, name
 		return nil, model.Errorf(model.CodeInvalidEntity, "nodes lists %s to remove, but the pool keeps %d of %d", model.Count(len(op.Nodes), "node"), count, p.Count).
 			WithAction("set count to %d", max(0, p.Count-len(op.Nodes)))
 	}
-	return s.Clusters.ChangePool(ctx, before, clusters.PoolChange{Pools: after.Pools, Name: name, More: count - p.Count, Nodes: op.Nodes, Force: op.Force})
+	return s.Clusters.ChangePool(ctx, before, clusters.PoolChange{
+		Pools: after.Pools, Name: name, More: count - p.Count, Nodes: op.Nodes, Force: op.Force, DrainTimeoutSeconds: op.DrainTimeoutSeconds,
+	})
 }
 
 // DeletePool drains and deletes the nodes of a pool. With force, it ignores disruption budgets.
 func (s *Service) DeletePool(ctx context.Context, clusterID, name string, force bool) (*model.Task, error) {
+	return s.DeletePoolWith(ctx, clusterID, name, model.DrainOptions{Force: force})
+}
+
+// DeletePoolWith is like DeletePool, with all options for draining.
+func (s *Service) DeletePoolWith(ctx context.Context, clusterID, name string, drain model.DrainOptions) (*model.Task, error) {
 	cl, err := s.clusterWith(clusterID, name)
 	if err != nil {
 		return nil, err
@@ -111,7 +118,9 @@ func (s *Service) DeletePool(ctx context.Context, clusterID, name string, force 
 		return nil, model.Errorf(model.CodeInvalidEntity, "pool %s is the cluster's first pool and cannot be deleted", name).WithAction("resize it to 0 instead")
 	}
 	rest := slices.DeleteFunc(slices.Clone(cl.Pools), func(p model.Pool) bool { return p.Name == name })
-	return s.Clusters.ChangePool(ctx, cl, clusters.PoolChange{Pools: rest, Name: name, More: -cl.Pool(name).Count, Force: force})
+	return s.Clusters.ChangePool(ctx, cl, clusters.PoolChange{
+		Pools: rest, Name: name, More: -cl.Pool(name).Count, Force: drain.Force, DrainTimeoutSeconds: drain.TimeoutSeconds,
+	})
 }
 
 // clusterWith returns a cluster if it has the pool.

@@ -86,7 +86,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return interval, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, id) })
 	}
 	if paused {
-		s.problem = model.Errorf(model.CodeStateError, "background tasks are paused")
+		s.problem = model.Errorf(model.CodeStateError, "background tasks are paused").WithAction("run 'pleiad deployment resume'")
 	} else if s.kept < pool.Size && s.creating < maxCreating {
 		service, spec := clusters.Service{Core: r.Core, Writer: w}, pool.Template
 		spec.Name = "warm-" + strings.ToLower(rand.Text()[:6])
@@ -183,7 +183,7 @@ func (r *Reconciler) record(tx *store.Tx, was *model.WarmPool, s stock) error {
 		c.Status, c.Reason = "True", "AllReady"
 	} else if s.problem != nil {
 		cause := r.Explain(s.problem)
-		c.Reason, c.Message = string(cause.Code), c.Message+"; "+cause.Message
+		c.Reason, c.Message, c.Action = string(cause.Code), c.Message+"; "+cause.Message, cause.Action
 	}
 	pool.Ready, pool.Reserved, pool.Conditions = s.ready, project.ResourceTicket.Usage, model.SetCondition(pool.Conditions, c)
 	return store.WarmPools.Put(tx, pool)

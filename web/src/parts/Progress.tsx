@@ -4,11 +4,13 @@ import { tasks, tasksOf, type Task } from "../api/store";
 import { term } from "../format";
 import { sortBy } from "../lists";
 import { t } from "../text";
+import { Actions } from "../ui/Actions";
 import { Item } from "../ui/Item";
 import { ProblemNotice } from "../ui/Notice";
 import { Card } from "../ui/Page";
 import { Elapsed, Time } from "../ui/Time";
 import { useAsync } from "../ui/useAsync";
+import { cancelAction } from "./cancel";
 import { entityName } from "./links";
 import { isOpen, taskState } from "./states";
 
@@ -36,6 +38,7 @@ export function Progress({
   title = term(task.operation),
   children,
 }: RenderableProps<{ task: Task; title?: string }>) {
+  const cancel = cancelAction(task);
   return (
     <Card title={title} aside={<Elapsed of={task} />}>
       <ol class="items">
@@ -56,6 +59,7 @@ export function Progress({
           </Item>
         ))}
       </ol>
+      {cancel.when && <Actions actions={[cancel]} />}
       {children}
     </Card>
   );

@@ -58,7 +58,7 @@ export const setupTexts = {
     pause: "Pause",
     pauseTitle: "Pause Pleiad",
     pauseHelp:
-      "Running clusters keep running. Pleiad stops its background work, including scheduled backups and autoscaling.",
+      "Clusters keep running, and scheduled backups continue. Pleiad stops autoscaling, automatic restores, the filling of warm pools and its cleanup.",
     backgroundOnly: "Pause only the background work",
     backgroundOnlyHint: "Users can still make changes",
     open: "Open the settings to resume",

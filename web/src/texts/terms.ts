@@ -38,6 +38,7 @@ export const terms: Dictionary = {
   Present: "Present on its host",
 
   // Tasks and their steps
+  CANCEL_TASK: "Undo a canceled task",
   CHANGE_CLUSTER_ADD_ONS: "Change add-ons",
   CHANGE_CLUSTER_VERSION: "Upgrade cluster",
   CHANGE_CLUSTER_VERSION_REPLACE_NODES: "Replace the nodes",

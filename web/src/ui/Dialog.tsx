@@ -57,6 +57,8 @@ interface FormProps {
   title: string;
   description?: string;
   verb: string;
+  /** The label of the button that closes the dialog. */
+  dismiss?: string;
   /** The name that the user must type, if the action destroys data. */
   destroys?: string;
   send: (values: Values) => Promise<unknown>;
@@ -67,6 +69,7 @@ export function FormDialog({
   title,
   description,
   verb,
+  dismiss = t.cancel,
   destroys,
   send,
   children,
@@ -88,7 +91,7 @@ export function FormDialog({
         {destroys && <Input label={t.typeToConfirm(destroys)} value={typed} onValue={setTyped} />}
         <ProblemNotice problem={problem} />
         <footer class="actions">
-          <Button onClick={closeDialog}>{t.cancel}</Button>
+          <Button onClick={closeDialog}>{dismiss}</Button>
           <Button
             type="submit"
             variant={destroys ? "danger" : "primary"}

@@ -124,6 +124,15 @@ export default [
 
       await act(pool, "Delete", { Type: "batch" });
       await seeGone(pool);
+
+      await seeState(page, "Ready");
+      await act(page, "Add pool", { Name: "stuck" });
+      await card(page, "Pool stuck").waitFor();
+      await link(tabs(page), "Overview").click();
+      await act(page, "Cancel task");
+      await see(page, "Undo a canceled task");
+      await seeState(page, "Ready");
+      await seeGone(rows(card(page, "Nodes")).filter({ hasText: "stuck" }));
       await remove(page, "pooled");
     },
   },

@@ -58,7 +58,7 @@ export default [
       await seeFocus(button(page, "Resize"));
       for (const key of ["Enter", "ArrowUp", "Enter"]) await keyboard.press(key);
       await seeCount(rows(card(page, "Nodes")), 4);
-      await seeFocus(title(page, "typed"));
+      await seeFocus(button(page, "Resize"));
 
       await command("delete");
       await keyboard.type("typed\n");

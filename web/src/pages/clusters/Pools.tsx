@@ -10,7 +10,8 @@ import { Actions } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, Select, type Values } from "../../ui/Form";
 import { Facts } from "../../ui/Page";
-import { canChangeNow } from "./actions";
+import { canResizeNow } from "./actions";
+import { drainFrom, DrainOptions } from "./drain";
 import { WorkerCount } from "./sizes";
 
 type Pool = Schema["Pool"];
@@ -38,7 +39,7 @@ export function Pools({ cluster }: { cluster: Cluster }) {
             {
               label: t.pool.add,
               icon: Plus,
-              when: canChangeNow(cluster),
+              when: canResizeNow(cluster),
               run: () => openDialog(<AddPool cluster={cluster} />),
             },
           ]}
@@ -80,10 +81,10 @@ function PoolCard(props: Props) {
     >
       <Actions
         actions={[
-          { label: t.resize, when: canChangeNow(cluster), run: () => openDialog(<ResizePool {...props} />) },
+          { label: t.resize, when: canResizeNow(cluster), run: () => openDialog(<ResizePool {...props} />) },
           {
             label: t.delete,
-            when: canChangeNow(cluster) && cluster.pools.length > 1,
+            when: canResizeNow(cluster) && cluster.pools.length > 1,
             run: () => openDialog(<DeletePool {...props} />),
           },
         ]}
@@ -168,9 +169,10 @@ function ResizePool({ cluster, pool }: Props) {
       title={t.resizeTitle(pool.name)}
       description={t.cluster.resizeHelp}
       verb={t.resize}
-      send={(values) => resizePool(cluster, pool, sizeFrom(values, pool))}
+      send={(values) => resizePool(cluster, pool, { ...sizeFrom(values, pool), ...drainFrom(values) })}
     >
       <PoolSize cluster={cluster} pool={pool} />
+      <DrainOptions />
     </FormDialog>
   );
 }
@@ -182,7 +184,13 @@ function DeletePool({ cluster, pool }: Props) {
       description={t.pool.deleteHelp}
       verb={t.delete}
       destroys={pool.name}
-      send={() => api.DELETE("/v1/clusters/{id}/pools/{pool}", onPool(cluster, pool))}
-    />
+      send={(values) =>
+        api.DELETE("/v1/clusters/{id}/pools/{pool}", {
+          params: { ...onPool(cluster, pool).params, query: drainFrom(values) },
+        })
+      }
+    >
+      <DrainOptions />
+    </FormDialog>
   );
 }

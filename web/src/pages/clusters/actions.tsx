@@ -3,7 +3,7 @@ import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
-import { images, volumesOf, type Cluster } from "../../api/store";
+import { images, tasks, volumesOf, type Cluster } from "../../api/store";
 import { shellWord } from "../../format";
 import { compare } from "../../lists";
 import { versionOptions } from "../../parts/fields";
@@ -14,6 +14,7 @@ import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Select, type Values } from "../../ui/Form";
 import { scopeFlags } from "./command";
 import { kubeconfigAction } from "./Connect";
+import { drainFrom, DrainOptions, type Drain } from "./drain";
 import { resizePool } from "./Pools";
 import { CountChoice, WorkerCount } from "./sizes";
 
@@ -21,12 +22,20 @@ export const canChangeNow = (cluster: Cluster) =>
   can("change", cluster) &&
   (cluster.state === "READY" || (cluster.state === "RECOVERABLE_ERROR" && Boolean(cluster.endpoint)));
 
+/** canResizeNow also allows a resize that supersedes the running one. */
+export function canResizeNow(cluster: Cluster) {
+  // A task can arrive after its cluster, and the button must not flicker in between.
+  const operation = tasks.get(cluster.taskId)?.operation ?? "RESIZE_CLUSTER";
+  const supersedes = cluster.state === "RESIZING" && ["RESIZE_CLUSTER", "CANCEL_TASK"].includes(operation);
+  return canChangeNow(cluster) || (supersedes && can("change", cluster));
+}
+
 export function clusterActions(cluster: Cluster): Action[] {
   return [
     {
       label: t.resize,
       icon: Scaling,
-      when: canChangeNow(cluster),
+      when: canResizeNow(cluster),
       run: () => openDialog(<ResizeCluster cluster={cluster} />),
     },
     {
@@ -47,8 +56,25 @@ export function resumeAction(cluster: Cluster): Action {
     icon: Play,
     variant: "primary",
     when: can("change", cluster) && cluster.state === "RECOVERABLE_ERROR",
-    run: () => api.POST("/v1/clusters/{id}/resume", on(cluster)),
+    // A cluster that has never served has nothing to drain.
+    run: () => (cluster.endpoint ? openDialog(<Resume cluster={cluster} />) : resume(cluster)),
   };
+}
+
+function resume({ id }: Cluster, query?: Drain) {
+  return api.POST("/v1/clusters/{id}/resume", { params: { path: { id }, query } });
+}
+
+function Resume({ cluster }: { cluster: Cluster }) {
+  return (
+    <FormDialog
+      title={t.cluster.resumeTitle(cluster.name)}
+      verb={t.resume}
+      send={(values) => resume(cluster, drainFrom(values))}
+    >
+      <DrainOptions resumed={cluster} />
+    </FormDialog>
+  );
 }
 
 export function deleteClusterAction(cluster: Cluster): Action {
@@ -77,7 +103,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
       field: (
         <WorkerCount now={pool.count} nodes={{ cluster, group: pool }} range={pool.autoscaling} autofocus />
       ),
-      send: (count: number) => resizePool(cluster, pool, { count }),
+      send: (count: number, drain: Drain) => resizePool(cluster, pool, { count, ...drain }),
     })),
     {
       title: t.cluster.controlPlane,
@@ -88,7 +114,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
           choices={separateEtcd ? [1, 2, 3, 4, 5] : quorums}
         />
       ),
-      send: (n: number) => resize({ newControlPlaneCount: n }),
+      send: (n: number, drain: Drain) => resize({ newControlPlaneCount: n, ...drain }),
     },
   ];
   if (cluster.etcd?.count)
@@ -97,7 +123,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
       field: (
         <CountChoice now={cluster.etcd.count} nodes={{ cluster, group: cluster.etcd }} choices={quorums} />
       ),
-      send: (n) => resize({ newEtcdCount: n }),
+      send: (n, drain) => resize({ newEtcdCount: n, ...drain }),
     });
 
   const [index, setIndex] = useState("0");
@@ -107,7 +133,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
       title={t.resizeTitle(cluster.name)}
       description={t.cluster.resizeHelp}
       verb={t.resize}
-      send={(values) => group.send(Number(values("count")))}
+      send={(values) => group.send(Number(values("count")), drainFrom(values))}
     >
       <div class="columns">
         <Select
@@ -118,19 +144,25 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
         />
         <Fragment key={index}>{group.field}</Fragment>
       </div>
+      <DrainOptions />
     </FormDialog>
   );
 }
 
 /** otherVersions includes older ones only for a failed cluster, which may need to roll back. */
-function otherVersions({ type, imageId, version, state }: Cluster) {
+function otherVersions({ type, imageId, version, state, upgradeCanceled }: Cluster) {
   const isOlder = (id: string) => compare(images.get(id)?.nodeImage?.version, version) < 0;
-  return versionOptions(type).filter(([id]) => id !== imageId && (state !== "READY" || !isOlder(id)));
+  return versionOptions(type).filter(
+    ([id]) => (id !== imageId || upgradeCanceled) && (state !== "READY" || !isOlder(id)),
+  );
 }
 
 function Upgrade({ cluster }: { cluster: Cluster }) {
   const send = (values: Values) =>
-    api.POST("/v1/clusters/{id}/change_version", { ...on(cluster), body: { newImageId: values("image") } });
+    api.POST("/v1/clusters/{id}/change_version", {
+      ...on(cluster),
+      body: { newImageId: values("image"), ...drainFrom(values) },
+    });
   return (
     <FormDialog
       title={t.cluster.upgradeTitle(cluster.name)}
@@ -144,6 +176,7 @@ function Upgrade({ cluster }: { cluster: Cluster }) {
         options={otherVersions(cluster)}
         hint={t.currently(cluster.version)}
       />
+      <DrainOptions />
       <SameCommand
         text={`pleiad cluster change-version ${shellWord(cluster.name)} ${scopeFlags(cluster.projectId)} --image-id IMAGE`}
       />

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// drainFlags are the flags of the commands that remove nodes.
+type drainFlags struct {
+	command *cobra.Command
+	force   bool
+	timeout time.Duration
+}
+
+func (d *drainFlags) add(c *cobra.Command) {
+	d.command = c
+	c.Flags().DurationVar(&d.timeout, "drain-timeout", 0, "`DURATION` to wait for the drain of a node before the task fails (default: 30m)")
+	c.Flags().BoolVar(&d.force, "force", false, "ignore disruption budgets")
+}
+
+// options validates the flags.
+func (d *drainFlags) options() (model.DrainOptions, error) {
+	if d.command.Flags().Changed("drain-timeout") && (d.timeout < time.Second || d.timeout > model.MaxDrainTimeout) {
+		return model.DrainOptions{}, usagef("--drain-timeout must be 1s to %.0fh (was %s)", model.MaxDrainTimeout.Hours(), d.timeout)
+	}
+	return model.DrainOptions{Force: d.force, TimeoutSeconds: int(d.timeout.Seconds())}, nil
+}
+
+// confirmed is like options, but asks before the action ignores disruption budgets.
+func (d *drainFlags) confirmed(s *session, action string) (model.DrainOptions, error) {
+	o, err := d.options()
+	if err == nil && o.Force {
+		err = s.prompt.confirm(action + " and delete pods without regard to their disruption budgets")
+	}
+	return o, err
+}

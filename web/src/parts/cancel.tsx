@@ -1,0 +1,37 @@
+import { CircleStop } from "lucide-preact";
+import { api, on } from "../api/client";
+import { can, type Live } from "../api/collection";
+import { backups, clusters, hosts, projects, type Task } from "../api/store";
+import { term } from "../format";
+import { t } from "../text";
+import type { Action } from "../ui/Actions";
+import { FormDialog, openDialog } from "../ui/Dialog";
+import { isOpen } from "./states";
+
+/** mayStart reports whether the user could have started the task, which the API requires to cancel it. */
+function mayStart({ operation, entity, projectId }: Task) {
+  if (operation === "CREATE_BACKUP") return can("change", clusters.get(backups.get(entity.id)?.clusterId));
+  if (operation.startsWith("CREATE_")) return can("create", projects.get(projectId));
+  const object: Live | undefined = entity.kind === "host" ? hosts.get(entity.id) : clusters.get(entity.id);
+  return can("change", object);
+}
+
+export function cancelAction(task: Task): Action {
+  const effect = t.task.cancelEffects[task.operation];
+  return {
+    label: t.task.cancel,
+    icon: CircleStop,
+    when: isOpen(task) && effect !== undefined && mayStart(task),
+    run: () => {
+      openDialog(
+        <FormDialog
+          title={t.task.cancelTitle(term(task.operation))}
+          description={effect}
+          verb={t.task.cancel}
+          dismiss={t.task.keep}
+          send={() => api.POST("/v1/tasks/{id}/cancel", on(task))}
+        />,
+      );
+    },
+  };
+}
