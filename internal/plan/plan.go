@@ -57,7 +57,7 @@ type Step struct {
 	Title string `json:"title,omitempty"`
 	// Lane names the sequence that the step belongs to. A step waits only for the earlier steps of
 	// its own lane. Lane is not part of the step's hash, so a step can move to another lane without
-	// running again. The agents of images of revision 0 refuse a plan that names a lane.
+	// running again. Only agents with Report.HasLanes accept a plan that names a lane.
 	Lane    string   `json:"lane,omitempty"`
 	Files   []File   `json:"files,omitempty"`
 	Command *Command `json:"command,omitempty"`

@@ -62,6 +62,9 @@ type Report struct {
 	Observed []Observed `json:"observed,omitempty"`
 }
 
+// HasLanes reports whether the agent runs the lanes of a plan side by side. It works on a nil Report.
+func (r *Report) HasLanes() bool { return r != nil && r.Facts.Revision >= 1 }
+
 // Before reports whether both reports are from the same agent process and r is the older one.
 func (r *Report) Before(o *Report) bool { return r.Agent == o.Agent && r.Serial < o.Serial }
 

@@ -135,7 +135,7 @@ func (in installer) extendPlans() map[string]kind.AddOnStatus {
 // an agent without lanes, any other new work does that too, and so interrupts a slow installer.
 func installerTrigger(leader *node) string {
 	steps := slices.DeleteFunc(slices.Clone(leader.Plan.Steps), func(s plan.Step) bool {
-		return s.Lane != nodestate.LaneAddOns && (leader.HasLanes() || s.Lane == nodestate.LaneSystem)
+		return s.Lane != nodestate.LaneAddOns && (leader.Node.Report.HasLanes() || s.Lane == nodestate.LaneSystem)
 	})
 	return plan.Plan{Steps: nodestate.InLane("", steps...)}.Hash()
 }

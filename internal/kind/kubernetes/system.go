@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,16 +104,24 @@ func (s *system) putBackStep(leader *node) []plan.Step {
 	if len(forced)+len(defaults) == 0 {
 		return nil
 	}
-	// An object that is deleted again before the next observation would not change the output.
-	round := s.cluster.View.Cluster.MaintenanceTime
-	if len(s.missing()) > 0 {
-		round = s.cluster.View.Now / time.Minute.Milliseconds()
-	}
 	return []plan.Step{{ID: stepPutBack, Title: "Put back network, kube-proxy and DNS", Lane: nodestate.LaneSystem, Command: &plan.Command{
 		Argv:  shell(putBackScript, s.observation().Argv...),
-		Env:   []string{asAdmin, "SEEN=" + strings.TrimRight(s.sight.Output, "\n"), "DEFAULTS=" + strings.Join(defaults, documentSeparator), fmt.Sprint("ROUND=", round)},
+		Env:   []string{asAdmin, "SEEN=" + strings.TrimRight(s.sight.Output, "\n"), "DEFAULTS=" + strings.Join(defaults, documentSeparator), "ROUND=" + s.round(leader)},
 		Stdin: []byte(strings.Join(forced, documentSeparator)),
 	}}}
+}
+
+// round returns a value that changes when the step must run again although the observation is the
+// same: an object that is deleted again before the next observation would not change its output.
+func (s *system) round(leader *node) string {
+	v := s.cluster.View
+	switch told := leader.Told(stepPutBack); {
+	case len(s.missing()) == 0:
+		return strconv.FormatInt(v.Cluster.MaintenanceTime, 10)
+	case told != nil && !leader.Did(stepPutBack):
+		return nodestate.Variable(told, "ROUND")
+	}
+	return strconv.FormatInt(v.Now/time.Minute.Milliseconds(), 10)
 }
 
 // applies reports whether the leader applies an object. A cluster that an earlier release installed

@@ -155,7 +155,7 @@ func (c *Cluster) suspects() bool {
 // Decide completes a decision once the kind has set all plans. It adds the plans that have changed,
 // and the nodes to stop, delete and replace.
 func (c *Cluster) Decide(d *kind.Decision) {
-	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), c.replacements()
+	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), replacer{c}.replacements()
 	settled := c.View.Cluster.State != model.ClusterCreating
 	for _, n := range c.All {
 		if n.Member && settled {

@@ -23,7 +23,19 @@ const (
 	actionRemedy = "wait: Pleiad tries to mend the node, and replaces it if it stays unusable for 10 minutes"
 )
 
-func (c *Cluster) controlPlaneCondition() model.Condition {
+// assessor derives the conditions that all clusters have.
+type assessor struct{ *Cluster }
+
+// conditions returns these conditions, around those of the kind.
+func (c assessor) conditions(s Status) []model.Condition {
+	all := slices.Concat([]model.Condition{c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)}, s.Conditions, c.upToDateConditions())
+	for i := range all {
+		all[i].Time = c.View.Now
+	}
+	return all
+}
+
+func (c assessor) controlPlaneCondition() model.Condition {
 	g := c.Control
 	cond := model.Condition{Type: "ControlPlaneReady", Status: "False", Reason: "Starting", Message: c.ControlPlaneStatus()}
 	silent := g.Wanted.First(func(n *Node) bool { return n.Up && !n.Health.Responsive() })
@@ -49,7 +61,7 @@ func (c *Cluster) controlPlaneCondition() model.Condition {
 }
 
 // nodesCondition describes the worst of the nodes: one that is lost, troubled, joining, or silent.
-func (c *Cluster) nodesCondition(obstacle string) model.Condition {
+func (c assessor) nodesCondition(obstacle string) model.Condition {
 	nodes := c.InCharge(c.Control, c.Wanted)
 	cond := nodestate.CountCondition("NodesReady", nodes.Count(ready), len(nodes), "nodes are Ready")
 	silent := c.Wanted.Where(func(n *Node) bool {
@@ -80,7 +92,7 @@ func (c *Cluster) nodesCondition(obstacle string) model.Condition {
 
 // upToDateConditions tells the owner about work on nodes that only they can start. There is no
 // condition if there has never been any.
-func (c *Cluster) upToDateConditions() []model.Condition {
+func (c assessor) upToDateConditions() []model.Condition {
 	cond := model.Condition{Type: conditionUpToDate, Status: "False"}
 	spec := c.View.Cluster
 	kept := c.Wanted.Count(func(n *Node) bool { return spec.UpgradeCanceled && n.Health.Outdated() })

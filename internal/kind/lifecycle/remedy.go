@@ -58,7 +58,7 @@ func (n *Node) nextRemedy(remedy func(*Node) *plan.Step) plan.Step {
 		}
 	}
 	step.ID = StepRemedy
-	return n.Timed(nodestate.WithVariable(step, roundVariable, strconv.Itoa(round)), age)
+	return n.Clock.Timed(nodestate.WithVariable(step, roundVariable, strconv.Itoa(round)), age)
 }
 
 // hasTried reports whether the node has finished an attempt of a step.
@@ -71,7 +71,7 @@ func (n *Node) hasTried(step plan.Step) bool {
 // given a remedy counts, so that a node that was switched off gets one before it is replaced.
 func (n *Node) TroubledFor() time.Duration {
 	if told := n.Told(StepRemedy); told != nil {
-		return n.Age(*told)
+		return n.Clock.Age(*told)
 	}
 	return 0
 }

@@ -11,8 +11,11 @@ import (
 // replaceTroubledAfter is how long the remedies get before a node whose agent answers is replaced.
 const replaceTroubledAfter = 10 * time.Minute
 
+// replacer decides which nodes to replace.
+type replacer struct{ *Cluster }
+
 // replacements returns the nodes to replace now, as many as the cluster can spare at once.
-func (c *Cluster) replacements() []kind.Replacement {
+func (c replacer) replacements() []kind.Replacement {
 	out := c.failedOf(c.Control)
 	out = append(out, c.failedWorkers()...)
 	out = append(out, c.failedOf(c.Service)...)
@@ -30,13 +33,13 @@ func (c *Cluster) replacements() []kind.Replacement {
 }
 
 // atRest reports whether no node is joining or leaving, and the leaders report.
-func (c *Cluster) atRest() bool {
+func (c replacer) atRest() bool {
 	return len(c.Surplus) == 0 && c.Wanted.Every(IsMember) && c.Control.Responsive() && (len(c.Service.Wanted) == 0 || c.Service.Responsive())
 }
 
 // failedOf returns at most one failed node of a group. One that has served needs a quorum without
 // it, and waits until the last lost one has left.
-func (c *Cluster) failedOf(g *Group) []kind.Replacement {
+func (c replacer) failedOf(g *Group) []kind.Replacement {
 	orphaned := g == c.Control && !g.Up() && c.Stateless && c.EverUp
 	vacating := c.Surplus.Any(func(n *Node) bool { return n.group == g && n.absent() })
 	for _, n := range g.Wanted {
@@ -54,7 +57,7 @@ func (c *Cluster) failedOf(g *Group) []kind.Replacement {
 
 // failedWorkers returns the workers that never worked, and lost ones while fewer than a fifth of
 // all are joining.
-func (c *Cluster) failedWorkers() (out []kind.Replacement) {
+func (c replacer) failedWorkers() (out []kind.Replacement) {
 	if !c.Control.Responsive() {
 		return nil
 	}

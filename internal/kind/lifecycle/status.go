@@ -49,10 +49,7 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 	if notReady := c.Wanted.Where(func(n *Node) bool { return !ready(n) || !n.Health.Responsive() }); len(notReady) > 0 {
 		d.NotReady = notReady.Names()
 	}
-	d.Conditions = slices.Concat([]model.Condition{c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)}, s.Conditions, c.upToDateConditions())
-	for i := range d.Conditions {
-		d.Conditions[i].Time = c.View.Now
-	}
+	d.Conditions = assessor{c}.conditions(s)
 }
 
 // Published reports whether the cluster's properties have its version.

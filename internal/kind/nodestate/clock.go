@@ -37,18 +37,21 @@ func WithVariable(step plan.Step, name, value string) plan.Step {
 	return step
 }
 
+// Clock is the time of a decision, in milliseconds since the Unix epoch.
+type Clock int64
+
 // Timed returns a command with a clock that has run for age.
-func (s *State) Timed(step plan.Step, age time.Duration) plan.Step {
-	return WithVariable(step, sinceVariable, strconv.FormatInt(s.Health.view.Now-age.Milliseconds(), 10))
+func (now Clock) Timed(step plan.Step, age time.Duration) plan.Step {
+	return WithVariable(step, sinceVariable, strconv.FormatInt(int64(now)-age.Milliseconds(), 10))
 }
 
 // Age returns how long the clock of a Timed command has run, or 0 if it has none.
-func (s *State) Age(step plan.Step) time.Duration {
+func (now Clock) Age(step plan.Step) time.Duration {
 	since, err := strconv.ParseInt(Variable(&step, sinceVariable), 10, 64)
 	if err != nil {
 		return 0
 	}
-	return time.Duration(s.Health.view.Now-since) * time.Millisecond
+	return time.Duration(int64(now)-since) * time.Millisecond
 }
 
 // Patient marks a command that fails while something in the cluster holds it up, such as a drain.
@@ -58,9 +61,9 @@ func (s *State) Patient(step plan.Step, turn string) plan.Step {
 	var age time.Duration
 	told, key := s.Told(step.ID), turn+"/"+s.task
 	if was := Variable(told, patientVariable); was == key || was != "" && (s.task == "" && strings.HasPrefix(was, key) || s.Did(step.ID)) {
-		key, age = was, s.Age(*told)
+		key, age = was, s.Clock.Age(*told)
 	}
-	return s.Timed(WithVariable(step, patientVariable, key), age)
+	return s.Clock.Timed(WithVariable(step, patientVariable, key), age)
 }
 
 func isPatient(step plan.Step) bool { return Variable(&step, patientVariable) != "" }

@@ -46,9 +46,6 @@ func (s *State) MoveTo(lane string, ids ...string) {
 	}
 }
 
-// HasLanes reports whether the node's agent runs lanes side by side.
-func (s *State) HasLanes() bool { return s.Node.Report != nil && s.Node.Report.Facts.Revision >= 1 }
-
 // heads returns the index of the first step of each lane that is not done and counts.
 func (s *State) heads(counts func(i int) bool) []int {
 	var heads []int
@@ -76,7 +73,7 @@ func (s *State) failing(i int) bool {
 // lanes stops at the first step that fails, so lanes that fail go last, and take turns there.
 func (s *State) forAgent() plan.Plan {
 	p := s.Plan
-	if s.HasLanes() || !slices.ContainsFunc(p.Steps, func(step plan.Step) bool { return step.Lane != "" }) {
+	if s.Node.Report.HasLanes() || !slices.ContainsFunc(p.Steps, func(step plan.Step) bool { return step.Lane != "" }) {
 		return p
 	}
 	var last []string
@@ -86,7 +83,7 @@ func (s *State) forAgent() plan.Plan {
 		}
 	}
 	if len(last) > 1 {
-		turn := s.Health.view.Now / turnLength.Milliseconds() % int64(len(last))
+		turn := int64(s.Clock) / turnLength.Milliseconds() % int64(len(last))
 		last = slices.Concat(last[turn:], last[:turn])
 	}
 	p.Steps = slices.Clone(p.Steps)

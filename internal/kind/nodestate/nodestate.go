@@ -27,6 +27,8 @@ type State struct {
 	Plan plan.Plan
 	// Health tells whether the node is alive.
 	Health Health
+	// Clock times the commands in the node's plans.
+	Clock Clock
 
 	// hashes are the hashes of the steps in Plan.
 	hashes []string
@@ -37,7 +39,7 @@ type State struct {
 }
 
 func newState(spec kind.NodeSpec, n *kind.Node, v *kind.View) State {
-	return State{Spec: spec, Node: n, Health: Health{node: n, view: v}, task: v.Cluster.TaskID}
+	return State{Spec: spec, Node: n, Health: Health{node: n, view: v}, Clock: Clock(v.Now), task: v.Cluster.TaskID}
 }
 
 // Of compares the nodes of a view with the specs. wanted are the nodes in specs, in the

@@ -107,19 +107,14 @@ func (s *State) Failure(replaceable bool, next string) *model.Error {
 // stepFailure returns an error if a step that has failed is out of attempts, or out of time.
 func (s *State) stepFailure(step plan.Step, r *plan.StepResult, next string) *model.Error {
 	failure := func() *model.Error { return s.Node.Report.Failure(s.Spec.Name, plan.Plan{Steps: []plan.Step{step}}) }
-	timeout := s.Health.view.Cluster.DrainTimeout()
+	timeout, told := s.Health.view.Cluster.DrainTimeout(), s.Node.Plan
+	// The attempts may have been reset, although the node's report does not show this yet.
+	retried := func() bool { return told == nil || told.Retry != s.Plan.Retry || s.Node.Report.PlanHash != told.Hash() }
 	switch {
-	case isPatient(step) && s.Age(step) >= timeout:
+	case isPatient(step) && s.Clock.Age(step) >= timeout:
 		return failure().WithAction("it has waited for %s, and keeps trying; remove the obstacle, or %s", timeout, next)
-	case !isPatient(step) && r.Attempts >= maxAttempts && !s.retried():
+	case !isPatient(step) && r.Attempts >= maxAttempts && !retried():
 		return failure().WithAction("%d attempts failed; fix the cause, then %s; an owner of the cluster can read more on the node's console", r.Attempts, next)
 	}
 	return nil
-}
-
-// retried reports whether the attempts have been reset, but the node's report does not show
-// this yet.
-func (s *State) retried() bool {
-	told := s.Node.Plan
-	return told == nil || told.Retry != s.Plan.Retry || s.Node.Report.PlanHash != told.Hash()
 }

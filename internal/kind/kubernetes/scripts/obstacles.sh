@@ -11,4 +11,4 @@ if [ -z "$known" ]; then
 fi
 ask get events --namespace kube-system --field-selector type=Warning -o go-template='
   {{- range .items}}{{or .lastTimestamp .eventTime}} {{.reason}} {{.involvedObject.kind}} {{.involvedObject.name}}: {{.message}}{{"\n"}}{{end}}' |
-  grep -E '^[^ ]+ (Failed|BackOff)' | sort | tail -n 20
+  grep -E '^[^ ]+ (Failed|FailedCreate|FailedScheduling|FailedCreatePodSandBox|FailedMount|BackOff) ' | sort | tail -n 20
