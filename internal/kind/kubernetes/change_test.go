@@ -103,3 +103,19 @@ func TestValidateChange(t *testing.T) {
 		}
 	}
 }
+
+// A kubelet must not be newer than its API server, and an old node may hold the API's address.
+func TestNewMasterUsesItsOwnAPIServer(t *testing.T) {
+	w := settledWith(t, 3, 0)
+	server := func(name string) string { return string(files(t, w.Node(name))[kubeletConf].Content) }
+	if got := server("demo-master-1"); !strings.Contains(got, "https://100.64.10.9:6443") {
+		t.Errorf("got %s before the upgrade, want the floating address", got)
+	}
+	w.ChangeImage("v9.9.0")
+	if err := w.RunAll(); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := server("demo-master-3"), endpointURL(w.Node("demo-master-3").Address()); !strings.Contains(got, want) {
+		t.Errorf("got %s after the upgrade, want %s", got, want)
+	}
+}

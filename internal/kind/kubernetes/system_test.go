@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // systemLines returns the output of systemScript, with changes as for the command "objects".
@@ -71,6 +73,30 @@ func TestSystemObjectsAreMarked(t *testing.T) {
 		}
 		if want := whole.Kind + "/" + whole.Metadata.Name; o.id != want || reference.Kind+"/"+reference.Metadata.Name != want {
 			t.Errorf("got id %s and reference %+v, want %s", o.id, reference, want)
+		}
+	}
+}
+
+// A new server must restart no pod of a cluster that an earlier release has installed.
+func TestOlderClusterGetsOnlyMissingObjects(t *testing.T) {
+	w := settled(t, 2)
+	w.View.Cluster.State, w.View.Cluster.TaskID = model.ClusterReady, ""
+	leader := w.Node("demo-master-0")
+	installed := step(t, leader, stepSystem).Command
+	installed.Stdin = bytes.ReplaceAll(installed.Stdin, []byte(systemMark), []byte("older"))
+	if err := w.Agents.Run(leader.VM.Name, "all"); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ change, want string }{
+		{"DaemonSet/flannel:version=uid/2", "nothing"},
+		{"-DaemonSet/flannel", "1 objects by force"},
+		{dnsDeployment + ":replicas=1", "1 objects by force"},
+		{dnsDeployment + ":replicas=1,scaled=user", "nothing"},
+	} {
+		w.Agents.Observe(leader.VM.Name, observeSystem, systemLines(tt.change))
+		w.Settle(t, 0)
+		if got := applied(leader)[0]; !strings.HasPrefix(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", tt.change, got, tt.want)
 		}
 	}
 }
