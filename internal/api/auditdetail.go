@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 // omitted replaces a value that could be a secret.
@@ -37,8 +38,14 @@ func detailOf(body any) any {
 	case model.DeploymentUpdateSpec:
 		return model.DeploymentUpdateSpec{
 			PrometheusURL: ifSet(b.PrometheusURL, redactURL), Egress: redactEgress(b.Egress), SeparateTenants: b.SeparateTenants,
-			CPUOvercommit: b.CPUOvercommit,
+			CPUOvercommit: b.CPUOvercommit, WebhookNetworks: ifSet(b.WebhookNetworks, func(all []string) []string { return mapped(all, redactHost) }),
 		}
+	case model.WebhookCreateSpec:
+		detail := map[string]any{"host": omitted, "signed": b.Secret != ""}
+		if u, err := webhook.CheckSpec(b); err == nil {
+			detail["host"] = u.Host
+		}
+		return detail
 	case model.ClusterUpdateSpec:
 		return model.ClusterUpdateSpec{Egress: redactEgress(b.Egress)}
 	case model.AddOnChange:

@@ -27,6 +27,11 @@ type Clusters interface {
 	IssueCredential(ctx context.Context, clusterID string, user model.ClusterUser) (model.ClusterCredential, error)
 }
 
+// Observer is the service that knows how recent the conditions of a cluster are.
+type Observer interface {
+	Observe(*model.Cluster) model.Cluster
+}
+
 var clusters = &noun[model.Cluster]{
 	description: description{tag: "clusters", kind: "cluster", path: "/v1/clusters", notFound: model.CodeClusterNotFound},
 	source:      clusterSource,
@@ -41,6 +46,12 @@ var clusters = &noun[model.Cluster]{
 		if v.ExtendedProperties == nil {
 			v.ExtendedProperties = map[string]string{}
 		}
+	},
+	relate: func(_ context.Context, from objects, v *model.Cluster) error {
+		if from.observer != nil {
+			*v = from.observer.Observe(v)
+		}
+		return nil
 	},
 }
 

@@ -13,6 +13,7 @@ import (
 	"maps"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,12 +106,19 @@ func newMirrors(kinds []string, lastEventID string) (all []*mirror, _ error) {
 	return all, nil
 }
 
+// observedTimes matches the times at which conditions were confirmed. They advance with every
+// heartbeat, which is not worth an event.
+var observedTimes = regexp.MustCompile(`,"observedTime":\d+`)
+
 // set notes the client's new item, which may be nil, and reports whether it had another one.
 func (m *mirror) set(id string, item json.RawMessage) (changed bool) {
 	old := m.hashes[id]
 	if item == nil {
 		delete(m.hashes, id)
 	} else {
+		if m.describe().kind == clusters.kind {
+			item = observedTimes.ReplaceAll(item, nil)
+		}
 		sum := sha256.Sum256(item)
 		m.hashes[id] = binary.BigEndian.Uint64(sum[:])
 	}
@@ -175,7 +183,8 @@ func (c *subscriber) update(ctx context.Context, b changes.Batch) error {
 			return err
 		case m.hashes == nil:
 			err = c.snapshot(ctx, m)
-		case b.All, b.Measured && kind == hosts.kind, len(m.hashes) > m.trimAt:
+		// A condition becomes stale, and fresh again, without a change in the store.
+		case b.All, b.Measured && kind == hosts.kind, b.Tick && kind == clusters.kind, len(m.hashes) > m.trimAt:
 			err = c.compareAll(ctx, m, slices.Collect(maps.Keys(b.IDs[kind])))
 		default:
 			err = c.compare(ctx, m, slices.Sorted(maps.Keys(b.IDs[kind])), Changes{})

@@ -87,6 +87,7 @@ func testObjects() []Override {
 		one(tokens, model.TokenRecord{ProjectID: "project", Subject: "ci", Hash: []byte("x"), Upstream: "hunter2"}),
 		one(auditEntries, model.AuditEntry{}),
 		one(clusterBackups, model.ClusterBackup{ProjectID: "project", ClusterID: "cluster"}),
+		one(webhooks, model.Webhook{ProjectID: "project", ClusterID: "cluster"}),
 		one(disks, model.Disk{ProjectID: "project"}),
 		one(clusters, model.Cluster{ProjectID: "project"}),
 		one(tasks, model.Task{Operation: model.OpResizeCluster, State: model.TaskStarted, TenantID: "tenant", Entity: model.Entity{ID: "cluster", Kind: "cluster"}}),

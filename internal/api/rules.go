@@ -260,6 +260,14 @@ var rules = map[string]rule{
 	"GET /node/v1/backups/{id}":             {audience: node},
 	"GET /replica/v1/backups/{id}":          {audience: replica},
 
+	"GET /v1/webhooks":                anyUser,
+	"POST /v1/webhooks":               onSystem(policy.Create),
+	"POST /v1/projects/{id}/webhooks": need(policy.Grant, projects), // it lets an outsider see the clusters' health
+	"POST /v1/clusters/{id}/webhooks": need(policy.Grant, clusters),
+	"GET /v1/webhooks/{id}":           need(policy.View, webhooks),
+	"POST /v1/webhooks/{id}/test":     need(policy.Change, webhooks),
+	"DELETE /v1/webhooks/{id}":        need(policy.Delete, webhooks),
+
 	"GET /v1/vms/{id}":               need(policy.View, vms),
 	"GET /v1/vms/{id}/subnets":       need(policy.View, vms),
 	"GET /v1/vms/{id}/tasks":         need(policy.View, vms),

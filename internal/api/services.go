@@ -25,6 +25,7 @@ var nouns = []entry{
 	{vms, vmRoutes},
 	{disks, diskRoutes},
 	{clusterBackups, clusterBackupRoutes},
+	{webhooks, webhookRoutes},
 	{tasks, taskRoutes},
 	{replicas, replicaRoutes},
 	{users, userRoutes},
@@ -55,6 +56,7 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
+	Webhooks        Webhooks
 	Volumes         Volumes
 	AddOnTokens     AddOnTokens
 	Tasks           Tasks
@@ -69,6 +71,8 @@ type Services struct {
 	Authority       Authority
 	SetupLinks      SetupLinks
 	Prerequisites   Prerequisites
+	// Observer is optional. Without it, conditions are shown as they are stored.
+	Observer Observer
 	// Causes is optional. Without it, only the log has the causes of internal errors.
 	Causes Causes
 }
@@ -94,6 +98,7 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,
+		Webhooks:        c.Webhooks,
 		Volumes:         c.Volumes,
 		AddOnTokens:     c.Clusters,
 		Tasks:           c,
@@ -108,6 +113,7 @@ func ServicesOf(c *control.Controller) Services {
 		Authority:       c.Authority,
 		SetupLinks:      c.Accounts,
 		Prerequisites:   c.Clusters.Types(),
+		Observer:        c.Observer,
 		Causes:          c.Causes,
 	}
 }

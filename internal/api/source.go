@@ -42,6 +42,8 @@ func ReadFrom[T any](s Source[T]) Override { return Override{s} }
 type objects struct {
 	store     *store.Store
 	overrides []Override
+	observer  Observer // may be nil
+	webhooks  Webhooks
 }
 
 // stored reads a noun from a collection of the store. indexes lists the collection's

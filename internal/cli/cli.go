@@ -20,6 +20,7 @@ const (
 	ExitError          = 1
 	ExitUsage          = 2
 	ExitUnknownCommand = 3
+	ExitUnhealthy      = 4
 )
 
 // Env is the environment of a command line.

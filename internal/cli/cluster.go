@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,17 +35,18 @@ var clusters = resource[model.Cluster, client.Clusters]{
 		{"Endpoint", func(c model.Cluster) string { return c.Endpoint }},
 		{"Error", func(c model.Cluster) string { return c.ErrorReason }},
 		{"Properties", func(c model.Cluster) string { return pairsText(c.ExtendedProperties) }},
-		{"Conditions", func(c model.Cluster) string { return conditionsText(c.Conditions) }},
+		{"Conditions", func(c model.Cluster) string { return observedText(c.Conditions, time.Now()) }},
 		{"Current task", func(c model.Cluster) string { return c.TaskID }},
 	}, egressColumns(func(c model.Cluster) model.Egress { return c.Egress }), []column[model.Cluster]{
 		{"Add-ons", addOnsText},
 		{"Root disks", func(c model.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
 	}),
-	state:  func(c model.Cluster) string { return string(c.State) },
-	list:   client.Clusters.List,
-	get:    client.Clusters.Get,
-	remove: client.Clusters.Delete,
-	tasks:  client.Clusters.Tasks,
+	scripted: map[string]func(model.Cluster) string{"Conditions": func(c model.Cluster) string { return conditionsText(c.Conditions) }},
+	state:    func(c model.Cluster) string { return string(c.State) },
+	list:     client.Clusters.List,
+	get:      client.Clusters.Get,
+	remove:   client.Clusters.Delete,
+	tasks:    client.Clusters.Tasks,
 }
 
 func clusterTypes(s *session) cobra.CompletionFunc {
@@ -54,9 +56,7 @@ func clusterTypes(s *session) cobra.CompletionFunc {
 func init() { register(forTenants, clusterCommand) }
 
 func clusterCommand(s *session) *cobra.Command {
-	listVMs := vmsOf(s, clusters, client.Clusters.VMs)
-	listVMs.Aliases = []string{"list_vms"}
-	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), listVMs, clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
+	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), clusterCheck(s), clusterVMs(s), clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
@@ -98,7 +98,7 @@ func clusterShow(s *session) *cobra.Command {
 			return printList(s.out, columns, controlPlane, nil)
 		}
 		s.out.say("")
-		return printTable(s.out.w, columns, controlPlane)
+		return printTable(s.out.w, append(columns, readinessColumn(found)), controlPlane)
 	})
 }
 

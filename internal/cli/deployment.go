@@ -46,7 +46,7 @@ var deployments = resource[model.Deployment, client.Deployments]{
 	}),
 	forPeople: []column[model.Deployment]{{"CPU overcommit", func(d model.Deployment) string {
 		return overcommitText(d.CPUOvercommit, d.EffectiveCPUOvercommit, "default")
-	}}},
+	}}, {"Webhook networks", func(d model.Deployment) string { return strings.Join(d.WebhookNetworks, ",") }}},
 	list: all(client.Deployments.List),
 	get:  client.Deployments.Get,
 }
@@ -136,6 +136,7 @@ func deploymentUpdate(s *session) *cobra.Command {
 	var separate bool
 	var prometheus string
 	var overcommit float64
+	var webhookNetworks string
 	c := &cobra.Command{
 		Use: "update [ID]", Short: "Change the settings of the installation", Args: args(0, 1),
 		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
@@ -165,6 +166,9 @@ value removes a setting.`,
 		if c.Flags().Changed(overcommitFlag) {
 			spec.CPUOvercommit, egress = &overcommit, flags.update
 		}
+		if c.Flags().Changed("webhook-networks") {
+			spec.WebhookNetworks, egress = new(append([]string{}, splitList(webhookNetworks)...)), flags.update
+		}
 		if spec.Egress, err = egress(c, d.Egress); err != nil {
 			return err
 		}
@@ -177,6 +181,7 @@ value removes a setting.`,
 	flags.add(c, ownFlags)
 	c.Flags().StringVar(&prometheus, "prometheus-url", "", "`URL` of a Prometheus that the web page links to; empty for none")
 	addOvercommitFlag(c.Flags(), &overcommit, fmt.Sprintf("the default of %d", model.DefaultCPUOvercommit))
+	c.Flags().StringVar(&webhookNetworks, "webhook-networks", "", "comma-separated `LIST` of private addresses and ranges that webhooks may connect to")
 	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	return c
 }

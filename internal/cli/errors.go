@@ -24,6 +24,8 @@ func (s *session) report(cmd *cobra.Command, err error) int {
 	case errors.Is(err, errCancelled):
 		fmt.Fprintln(s.env.Stderr, "Cancelled")
 		return ExitOK
+	case errors.Is(err, errUnhealthy):
+		return ExitUnhealthy
 	}
 	code := exitCode(err)
 	d := describeError(err)

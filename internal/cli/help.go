@@ -32,6 +32,7 @@ func helpTopics() []*cobra.Command {
   2  The command line is wrong or incomplete, or a confirmation is missing.
      Nothing was changed.
   3  The command does not exist.
+  4  "cluster check" found a problem. It is listed on standard output.
 
 The error is on standard error. With "-o json" it is a JSON object with the fields
 code, message, data and action.`,

@@ -14,7 +14,7 @@ import (
 var outcomes = map[string]string{
 	"ASSIGN": "Changed the cluster of %s", "CREATE": "Created %s", "DELETE": "Deleted %s", "RELEASE": "Released %s",
 	"RESIZE": "Resized %s", "RESTART": "Restarted %s", "RESTORE": "Restored %s", "RESUME": "Resumed %s", "REVOKE": "Revoked %s",
-	"START": "Started %s", "STOP": "Stopped %s", "SUSPEND": "Suspended %s", "UPDATE": "Updated %s",
+	"START": "Started %s", "STOP": "Stopped %s", "SUSPEND": "Suspended %s", "TEST": "Tested %s", "UPDATE": "Updated %s",
 
 	"ADD_TAG":                           "Tagged %s",
 	"ATTACH_DISK":                       "Attached the disk to %s",

@@ -185,6 +185,7 @@ func (s *testServer) config() api.Config {
 			VMs:             &fakeVMs{ids: ids, requests: s.requests},
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
+			Webhooks:        struct{ api.Webhooks }{},
 			Volumes:         struct{ api.Volumes }{},
 			Accounts:        struct{ api.Accounts }{},
 			Authority:       struct{ api.Authority }{},

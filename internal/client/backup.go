@@ -18,6 +18,11 @@ func (b Backups) List(ctx context.Context, projectID string) ([]model.ClusterBac
 	return all[model.ClusterBackup](ctx, b.c, at("projects", projectID, "backups"))
 }
 
+// OfCluster lists the backups of a cluster.
+func (b Backups) OfCluster(ctx context.Context, clusterID string) ([]model.ClusterBackup, error) {
+	return all[model.ClusterBackup](ctx, b.c, at("clusters", clusterID, "backups"))
+}
+
 // Create backs up a cluster.
 func (b Backups) Create(ctx context.Context, clusterID string, spec model.ClusterBackupCreateSpec) (*model.Task, error) {
 	return b.c.create(ctx, at("clusters", clusterID, "backups"), spec)

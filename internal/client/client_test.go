@@ -19,7 +19,7 @@ import (
 // withoutMethod has the operations that the command line does not need. Most exist for the web page.
 var withoutMethod = map[string]bool{
 	"signIn": true, "signOut": true, "getSession": true, "followObjects": true, "openConsole": true, "createKubeconfig": true,
-	"getHostUsage": true, "getVMUsage": true, "getClusterUsage": true, "getClusterHistory": true, "listClusterBackups": true,
+	"getHostUsage": true, "getVMUsage": true, "getClusterUsage": true, "getClusterHistory": true,
 }
 
 // TestMethodsCoverTheAPI checks that every other operation in the OpenAPI document has a method, and
@@ -132,6 +132,14 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Pools.Create(ctx, id, model.PoolCreateSpec{}); return err },
 		func() error { _, err := c.Pools.Resize(ctx, id, id, model.PoolResizeOperation{}); return err },
 		func() error { _, err := c.Pools.Delete(ctx, id, id, true); return err },
+		func() error { _, err := c.Backups.OfCluster(ctx, id); return err },
+		func() error { _, err := c.Webhooks.List(ctx); return err },
+		func() error { _, err := c.Webhooks.Get(ctx, id); return err },
+		func() error { _, err := c.Webhooks.CreateForSystem(ctx, model.WebhookCreateSpec{}); return err },
+		func() error { _, err := c.Webhooks.CreateForProject(ctx, id, model.WebhookCreateSpec{}); return err },
+		func() error { _, err := c.Webhooks.CreateForCluster(ctx, id, model.WebhookCreateSpec{}); return err },
+		func() error { _, err := c.Webhooks.Test(ctx, id); return err },
+		func() error { _, err := c.Webhooks.Delete(ctx, id); return err },
 		func() error { _, err := c.WarmPools.List(ctx); return err },
 		func() error { _, err := c.WarmPools.Get(ctx, id); return err },
 		func() error { _, err := c.WarmPools.Create(ctx, model.WarmPoolCreateSpec{}); return err },

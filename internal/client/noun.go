@@ -29,6 +29,7 @@ type Client struct {
 	Backups         Backups
 	VMs             VMs
 	Disks           Disks
+	Webhooks        Webhooks
 	Tasks           Tasks
 	Replicas        Replicas
 	Users           Users
@@ -69,6 +70,7 @@ func (c *Client) newNouns() {
 	c.Backups = Backups{reader[model.ClusterBackup](at("backups")), c}
 	c.VMs = VMs{newObjects[model.VM](at("vms")), roles(at("vms")), c}
 	c.Disks = Disks{newObjects[model.Disk](at("disks")), c}
+	c.Webhooks = Webhooks{reader[model.Webhook](at("webhooks")), c}
 	c.Tasks = Tasks{reader[model.Task](at("tasks")), c}
 	c.Replicas = Replicas{reader[model.Replica](at("replicas")), c}
 	c.Users = Users{reader[model.User](at("users")), c}

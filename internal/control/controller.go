@@ -23,6 +23,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/monitoring"
 	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/observer"
 	"github.com/pleiad/pleiad/internal/control/orphans"
 	"github.com/pleiad/pleiad/internal/control/pools"
 	"github.com/pleiad/pleiad/internal/control/reconcile"
@@ -33,6 +34,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/control/volumes"
 	"github.com/pleiad/pleiad/internal/control/warm"
+	"github.com/pleiad/pleiad/internal/control/webhooks"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/imagefile"
@@ -51,6 +53,8 @@ type Config struct {
 	Identity   *Identity
 	// NodeEndpoints are the URLs at which nodes reach this server.
 	NodeEndpoints []string
+	// StoreEndpoints are the URLs of an external etcd, which webhooks must not reach.
+	StoreEndpoints []string
 	// Replica identifies this process among those that share the store, and survives restarts.
 	// ReplicaName and Version are only displayed.
 	Replica, ReplicaName, Version string
@@ -115,6 +119,7 @@ type Controller struct {
 	Pools      *pools.Service
 	WarmPools  *warm.Service
 	Backups    *backups.Service
+	Webhooks   *webhooks.Service
 	Deployment *deployment.Service
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
@@ -123,6 +128,8 @@ type Controller struct {
 	Usage   *usage.Meter
 	History *history.Service
 	Changes *changes.Service
+	// Observer knows how recent the conditions of clusters are.
+	Observer *observer.Observer
 	// Nodes serves the agents of cluster nodes.
 	Nodes *nodes.Service
 	// Replicas tracks the servers that share the store, and runs the reconcilers.
@@ -184,7 +191,8 @@ func New(cfg Config) *Controller {
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
-	monitor := &monitoring.Service{Base: base, Nodes: nodes}
+	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive)
+	monitor := &monitoring.Service{Base: base, Nodes: nodes, Observer: observed}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
 		"storage":              volumes.Input(nodes),
 		monitoring.AgentsAddOn: monitor.AgentsInput,
@@ -192,15 +200,18 @@ func New(cfg Config) *Controller {
 	}
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
-		&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity})
+		observed.Track(&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity}))
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record})
+	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
+	runner.Register(webhooks.Announcer{Base: base, Observer: observed}, webhooks.Courier{Base: base, Sender: sender}, webhooks.Sweeper{Base: base})
 	runner.Register(audit.Failures{Recorder: recorder})
 	runner.Register(deployment.Housekeeping(base, audit.Limits{
 		Retention: cmp.Or(cfg.AuditRetention, audit.DefaultRetention), MaxEntries: cmp.Or(cfg.AuditMaxEntries, audit.DefaultMaxEntries),
 	})...)
 	runner.OnSession(nodes.ShareHeartbeats)
+	runner.OnSession(observed.Share)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
 
 	tenancy := &tenancy.Service{Base: base, Writer: users, Ledger: ledger}
@@ -229,6 +240,8 @@ func New(cfg Config) *Controller {
 		WarmPools:  warmPools,
 		Backups:    &backups.Service{Core: backupCore, Writer: users, Limit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit)},
 		Deployment: &deployment.Service{Base: base, Writer: users},
+		Observer:   observed,
+		Webhooks:   &webhooks.Service{Base: base, Writer: users, Sender: sender},
 		Nodes:      nodes,
 		Replicas:   runner,
 		Ledger:     ledger,

@@ -15,6 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/reconcile"
 	"github.com/pleiad/pleiad/internal/control/vms"
 	"github.com/pleiad/pleiad/internal/control/warm"
+	"github.com/pleiad/pleiad/internal/control/webhooks"
 )
 
 // A reconciler must have no way to write other than the fenced writer passed to Reconcile.
@@ -48,6 +49,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{}, &backups.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{},
+		&webhooks.Announcer{}, &webhooks.Courier{}, &webhooks.Sweeper{},
 	} {
 		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))
 	}

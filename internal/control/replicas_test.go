@@ -146,6 +146,11 @@ func TestReplicasShareHeartbeats(t *testing.T) {
 	w.Clock.Advance(time.Minute)
 	b.Nodes.Tracker.ResetSilence("a node that was just started", b.Deployment.Now()) // makes b publish immediately
 	pollUntil(t, "the heartbeat to reach replica a", func() bool { return a.Nodes.Tracker.Silent(boot.NodeID, a.Deployment.Now()) < 70_000 })
+	const started = "a node that was just started"
+	pollUntil(t, "the reset to reach replica a", func() bool { return a.Nodes.Tracker.Silent(started, a.Deployment.Now()) < 70_000 })
+	if at := a.Nodes.Tracker.LastHeartbeat(started); at != 0 {
+		t.Errorf("got a heartbeat at %d, want none from a reset", at)
+	}
 }
 
 // fakePeers serves the image files of in-process replicas, by endpoint.

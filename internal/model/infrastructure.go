@@ -346,6 +346,8 @@ type Deployment struct {
 	SeparateTenants bool          `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time."`
 	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
 
+	WebhookNetworks []string `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to."`
+
 	DisabledClusterTypes []ClusterType `json:"disabledClusterTypes,omitempty" doc:"Types that an operator has disabled. A new node image does not enable them."`
 
 	CPUOvercommit float64 `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, if it is set."`

@@ -110,6 +110,7 @@ type DeploymentUpdateSpec struct {
 	Egress          EgressUpdate `json:"egress" required:"false"`
 	SeparateTenants *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
 	CPUOvercommit   *float64     `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted."`
+	WebhookNetworks *[]string    `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to, at most 100. They replace all present ones. Unchanged if omitted."`
 }
 
 // ClusterUpdateSpec changes settings of a cluster.

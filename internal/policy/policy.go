@@ -100,6 +100,7 @@ var rules = map[string]rule{
 	"orphan":          infrastructure,
 	"subnet":          {View: readers, Change: operator, Delete: operator},
 	"backup":          {View: readers, Use: owner, Delete: owner}, // it has all secrets of its cluster
+	"webhook":         {View: owner | staff, Change: owner | operator, Delete: owner | operator},
 	"task":            {View: readers},
 	"service-account": {View: readers, Use: owner, Delete: owner},
 	"token":           {View: owner | auditor, Delete: owner},

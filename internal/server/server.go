@@ -91,7 +91,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	name := fmt.Sprintf("%s:%d", hostname, port)
 	controller := control.New(control.Config{
 		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
-		NodeEndpoints: endpoints, Replica: id, ReplicaName: name, Version: o.Version,
+		NodeEndpoints: endpoints, StoreEndpoints: o.EtcdEndpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
 		Providers: &files.providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,
 		// Files without a record are deleted, so each installation has its own directory.

@@ -250,6 +250,13 @@ var (
 		},
 	})
 
+	// Webhooks have unique names in their scope: Key(scope, name).
+	Webhooks = NewCollection("webhooks", Schema[model.Webhook]{
+		ID:     func(w *model.Webhook) string { return w.ID },
+		Unique: map[string]func(*model.Webhook) string{"name": func(w *model.Webhook) string { return Key(w.Scope(), w.Name) }},
+		Index:  map[string]func(*model.Webhook) []string{"scope": func(w *model.Webhook) []string { return []string{w.Scope()} }},
+	})
+
 	// Tasks have an index "entityId" with the id of the object they work on. Index "open" is
 	// the same for unfinished tasks only.
 	Tasks = NewCollection("tasks", Schema[model.Task]{

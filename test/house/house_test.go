@@ -30,7 +30,8 @@ const (
 var rooms = [][]string{
 	{"internal/model", "internal/version", "internal/settings"},
 	{"internal/quota", "internal/policy", "internal/throttle"},
-	{"internal/placement", "internal/addon", "internal/setup"},
+	{"internal/placement", "internal/addon", "internal/setup", "internal/health"},
+	{"internal/webhook"},
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
@@ -59,6 +60,8 @@ var rooms = [][]string{
 	{"internal/control/audit", "internal/control/usage", "internal/control/changes"},
 	{"internal/control/tenancy", "internal/control/subnets", "internal/control/hosts", "internal/control/nodes"},
 	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts", "internal/control/authority"},
+	{"internal/control/observer"},
+	{"internal/control/webhooks"},
 	{"internal/control/images"},
 	{"internal/control/vms"},
 	{"internal/control/addons", "internal/control/volumes"},
@@ -80,7 +83,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/model", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
+var pure = []string{"internal/model", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
 // readsScripts is exempt from purity, because it reads the scenario files for tests.
 const readsScripts = "internal/kind/kindtest"

@@ -2,6 +2,7 @@
 
 import { accessTexts } from "./texts/access";
 import { clusterTexts } from "./texts/clusters";
+import { healthTexts } from "./texts/health";
 import { infrastructureTexts } from "./texts/infrastructure";
 import { setupTexts } from "./texts/setup";
 import { terms } from "./texts/terms";
@@ -128,6 +129,7 @@ export const t = {
     usage: "Usage",
     vms: "VMs",
     volumes: "Volumes",
+    webhooks: "Webhooks",
   },
   field: {
     address: "Address",
@@ -330,6 +332,7 @@ export const t = {
 
   ...accessTexts,
   ...clusterTexts,
+  ...healthTexts,
   ...infrastructureTexts,
   ...setupTexts,
   terms,

@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 // ID is the id of the one deployment.
@@ -94,6 +95,11 @@ func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpd
 		if spec.CPUOvercommit != nil {
 			d.CPUOvercommit = *spec.CPUOvercommit
 			if err := model.ValidateCPUOvercommit(d.CPUOvercommit); err != nil {
+				return err
+			}
+		}
+		if spec.WebhookNetworks != nil {
+			if d.WebhookNetworks, err = webhook.CheckNetworks(*spec.WebhookNetworks); err != nil {
 				return err
 			}
 		}

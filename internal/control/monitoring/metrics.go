@@ -22,6 +22,7 @@ func describe(noun, name, help string, labels ...string) *prometheus.Desc {
 var (
 	clusterState     = describe("cluster", "cluster_state", "1 for the current state of a cluster.", "state")
 	clusterCondition = describe("cluster", "cluster_condition", "Whether a condition of a cluster is true.", "condition")
+	conditionUnknown = describe("cluster", "cluster_condition_unknown", "1 for a condition of a cluster that is neither true nor false.", "condition", "reason")
 	addOnAvailable   = describe("cluster", "cluster_add_on_available", "Whether an enabled add-on works.", "add_on")
 	clusterNodes     = describe("cluster", "cluster_nodes", "Number of nodes that a cluster should have.")
 	clusterNodesUp   = describe("cluster", "cluster_nodes_up", "Number of nodes whose agents report.")
@@ -110,10 +111,14 @@ func (s *Service) collectClusters(out chan<- prometheus.Metric, q store.Query) e
 		if cl.State == model.ClusterCreating || cl.State == model.ClusterPendingDelete {
 			continue // nobody expects it to be healthy
 		}
-		for _, c := range cl.Conditions {
+		observed := s.Observer.Observe(cl)
+		for _, c := range observed.Conditions {
 			g.set(clusterCondition, oneIf(c.Status == "True"), c.Type)
+			if c.Status == "Unknown" {
+				g.set(conditionUnknown, 1, c.Type, c.Reason)
+			}
 		}
-		for _, a := range cl.AddOns {
+		for _, a := range observed.AddOns {
 			g.set(addOnAvailable, oneIf(a.Health.Status == "True"), a.Name)
 		}
 		err = errors.Join(err, s.collectNodes(g, cl), s.collectCertificates(g, cl))

@@ -17,6 +17,7 @@ import (
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/clusters"
 	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/observer"
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -39,7 +40,8 @@ const (
 // Service serves the monitoring add-ons and their users.
 type Service struct {
 	tasks.Base
-	Nodes *nodes.Service
+	Nodes    *nodes.Service
+	Observer *observer.Observer
 }
 
 // hub is the cluster that runs a project's store.

@@ -3,6 +3,7 @@ package nodes
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/reconcile"
@@ -25,6 +26,8 @@ type heartbeats struct {
 	// Ages holds the seconds since each node's last heartbeat. Unlike timestamps, ages are not
 	// affected by clock skew between replicas.
 	Ages map[string]int64 `json:"ages"`
+	// Reset lists the nodes whose age counts from a restart of their VM, not from a heartbeat. It is sorted.
+	Reset []string `json:"reset,omitempty"`
 }
 
 var sharedHeartbeats = store.NewCollection("heard", store.Schema[heartbeats]{
@@ -60,6 +63,9 @@ func (s *Service) ShareHeartbeats(session *reconcile.Session) func(context.Conte
 				h := &heartbeats{ID: fmt.Sprintf("%s,%d", s.Replica, n), Ages: map[string]int64{}}
 				for _, id := range part {
 					h.Ages[id] = ages[id] / 1000
+					if s.Tracker.wasReset(id) {
+						h.Reset = append(h.Reset, id)
+					}
 				}
 				err := session.Update(ctx, func(tx *store.Tx) error { return sharedHeartbeats.Put(tx, h) })
 				if err != nil && ctx.Err() == nil {
@@ -90,7 +96,11 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		now := s.Now()
 		for id, age := range e.New.Ages {
-			s.Tracker.HeardElsewhere(id, now-age*1000)
+			if _, reset := slices.BinarySearch(e.New.Reset, id); reset {
+				s.Tracker.resetElsewhere(id, now-age*1000)
+			} else {
+				s.Tracker.HeardElsewhere(id, now-age*1000)
+			}
 		}
 	}
 	<-done

@@ -17,6 +17,7 @@ type Tracker struct {
 	started int64
 	heard   map[string]int64         // last contact with this replica
 	remote  map[string]int64         // last contact according to other replicas or the store
+	beats   map[string]int64         // last real contact with any replica; a reset does not count
 	waiting map[string]chan struct{} // closed when the node's plan changes
 }
 
@@ -24,7 +25,7 @@ type Tracker struct {
 func NewTracker(now int64) *Tracker {
 	return &Tracker{
 		urgent: make(chan struct{}, 1), started: now,
-		heard: map[string]int64{}, remote: map[string]int64{}, waiting: map[string]chan struct{}{},
+		heard: map[string]int64{}, remote: map[string]int64{}, beats: map[string]int64{}, waiting: map[string]chan struct{}{},
 	}
 }
 
@@ -39,12 +40,14 @@ func (t *Tracker) restart(now int64) {
 func (t *Tracker) Heard(id string, now int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.heard[id] = now
+	t.heard[id], t.beats[id] = now, max(t.beats[id], now)
 }
 
-// ResetSilence is like Heard, but notifies the other replicas immediately.
+// ResetSilence measures a node's silence from now, and notifies the other replicas immediately.
 func (t *Tracker) ResetSilence(id string, now int64) {
-	t.Heard(id, now)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.heard[id] = now
 	select {
 	case t.urgent <- struct{}{}:
 	default:
@@ -55,7 +58,29 @@ func (t *Tracker) ResetSilence(id string, now int64) {
 func (t *Tracker) HeardElsewhere(id string, at int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.remote[id], t.beats[id] = max(t.remote[id], at), max(t.beats[id], at)
+}
+
+// resetElsewhere records that another replica has reset a node's silence.
+func (t *Tracker) resetElsewhere(id string, at int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.remote[id] = max(t.remote[id], at)
+}
+
+// LastHeartbeat returns when a node last contacted any replica, or 0 if this replica does not know.
+// Unlike Silent, it ignores restarts of the server and of the node's VM.
+func (t *Tracker) LastHeartbeat(id string) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.beats[id]
+}
+
+// wasReset reports whether a node has been silent since its silence was reset on this replica.
+func (t *Tracker) wasReset(id string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.beats[id] < t.heard[id]
 }
 
 func (t *Tracker) forget(id string) {
@@ -63,6 +88,7 @@ func (t *Tracker) forget(id string) {
 	defer t.mu.Unlock()
 	delete(t.heard, id)
 	delete(t.remote, id)
+	delete(t.beats, id)
 }
 
 // Silent returns the milliseconds since a node's last heartbeat.

@@ -18,19 +18,29 @@ export function Conditions({
   return (
     <Card title={t.health}>
       <ul class="items">
-        {sortBy(of.conditions, (c) => term(c.type)).map(({ type, status, message = "", time }) => (
-          <Item
-            key={type}
-            state={starting && status === "False" ? "QUEUED" : status}
-            title={term(type)}
-            text={sentence(message)}
-            aside={
-              <small>
-                <Time at={time} />
-              </small>
-            }
-          />
-        ))}
+        {sortBy(of.conditions, (c) => term(c.type)).map(
+          ({ type, status, message = "", action, time, observedTime }) => (
+            <Item
+              key={type}
+              state={starting && status === "False" ? "QUEUED" : status}
+              title={term(type)}
+              text={sentence(message)}
+              aside={
+                <small>
+                  {observedTime && `${t.condition.changed} `}
+                  <Time at={time} />
+                </small>
+              }
+            >
+              {action && <span>{sentence(action)}</span>}
+              {observedTime && (
+                <small>
+                  {t.condition.checked} <Time at={observedTime} />
+                </small>
+              )}
+            </Item>
+          ),
+        )}
       </ul>
     </Card>
   );

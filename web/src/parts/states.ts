@@ -6,16 +6,29 @@ export const isOpen = (task: { state: string }) => task.state === "QUEUED" || ta
 export const taskState = (task: { state: string }) => (task.state === "STARTED" ? "IN_PROGRESS" : task.state);
 
 export function clusterState(cluster: Cluster): string {
-  const failing = cluster.conditions?.some((c) => c.type.endsWith("Ready") && c.status === "False");
-  return cluster.state === "READY" && failing ? "DEGRADED" : cluster.state;
+  if (cluster.state !== "READY") return cluster.state;
+  const has = (status: string) =>
+    cluster.conditions?.some((c) => c.type.endsWith("Ready") && c.status === status);
+  if (has("False")) return "DEGRADED";
+  return has("Unknown") ? "Unknown" : "READY";
 }
 
 const hasFailed = (cluster?: Cluster) => cluster?.state.endsWith("_ERROR") ?? false;
 
-/** nodeTrouble says why a running node is not healthy. While its cluster changes, that is to be expected. */
-function nodeTrouble(vm: VM): string | undefined {
+/** The server lists at most this many nodes that are not ready. */
+const maxNotReady = 100;
+
+/** readiness is the state of a node in its cluster. While the cluster changes, an unready node is to be expected. */
+function readiness(vm: VM): string | undefined {
   const cluster = clusters.get(vm.clusterId);
-  if (vm.state !== "STARTED" || !cluster?.notReadyNodes?.includes(vm.name)) return undefined;
+  if (!cluster || vm.state === "CREATING" || vm.state === "ERROR") return undefined;
+  const { notReadyNodes = [], conditions = [] } = cluster;
+  if (vm.state === "STARTED") {
+    const status = conditions.find((c) => c.type === "NodesReady")?.status ?? "Unknown";
+    if (status === "Unknown" && cluster.state !== "CREATING") return "Unknown";
+    const unlisted = status !== "Unknown" && !notReadyNodes.includes(vm.name);
+    if (unlisted) return notReadyNodes.length < maxNotReady ? "READY" : "Unknown";
+  }
   if (!hasFailed(cluster)) return cluster.state === "READY" ? "NotReady" : "Pending";
   const blamed = cluster.errorReason?.split(/[^\w-]+/).includes(vm.name);
   return blamed ? "Failed" : "NotReady";
@@ -23,7 +36,7 @@ function nodeTrouble(vm: VM): string | undefined {
 
 export function vmState(vm: VM): string {
   if (vm.deleting) return "PENDING_DELETE";
-  return vm.leaving && canMove(vm) ? "LEAVING" : (nodeTrouble(vm) ?? vm.state);
+  return vm.leaving && canMove(vm) ? "LEAVING" : (readiness(vm) ?? vm.state);
 }
 
 export const drainOf = (host: Host) =>

@@ -32,10 +32,13 @@ export const terms: Dictionary = {
   DNSReady: "DNS",
   EgressCurrent: "Outbound access",
   EtcdReady: "etcd",
+  EtcdSpace: "Space in etcd",
   Hardened: "Hardening",
   NodesReady: "Nodes",
   NodesReplaced: "Repairs",
   Present: "Present on its host",
+  SystemReady: "System components",
+  UpToDate: "Node image",
 
   // Tasks and their steps
   CANCEL_TASK: "Undo a canceled task",

@@ -19,6 +19,7 @@ const states: [Tone, string[]][] = [
       "False",
       "NotReady",
       "NoReport",
+      "Unknown",
     ],
   ],
   ["bad", ["ERROR", "RECOVERABLE_ERROR", "FATAL_ERROR", "UNREACHABLE", "GONE", "REFUSED", "Failed"]],

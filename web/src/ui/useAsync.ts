@@ -28,3 +28,13 @@ export function useAsync<T>(load: () => Promise<T>, inputs: unknown[], delay = 0
 export function useFetched<T>(load: () => Promise<T>, inputs: unknown[] = []) {
   return useAsync(load, [...inputs, writes.value]);
 }
+
+/** useTick returns a number that grows every interval milliseconds. As an input, it repeats a load. */
+export function useTick(interval: number) {
+  const [tick, setTick] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTick((n) => n + 1), interval);
+    return () => clearInterval(timer);
+  }, [interval]);
+  return tick;
+}

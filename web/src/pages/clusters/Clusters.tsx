@@ -13,12 +13,14 @@ import { detail, ListPage, section, type Section } from "../../parts/section";
 import { clusterState, vmState } from "../../parts/states";
 import { addressColumn, clusterColumns, DiskTable, software } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
+import { Webhooks } from "../../parts/Webhooks";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
 import { Notice } from "../../ui/Notice";
 import { Card, Facts, Loading, Page, Split, Tabs } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
+import { useAsync, useTick } from "../../ui/useAsync";
 import { ClusterBackups, supportsBackups } from "../Backups";
 import { clusterActions, deleteClusterAction, resumeAction } from "./actions";
 import { AddOns, addOnsOf } from "./AddOns";
@@ -54,6 +56,7 @@ function ClusterPage({ of: cluster }: { of: Cluster }) {
         volumes={volumes.length > 0 && <DiskTable rows={volumes} />}
         backups={supportsBackups(cluster) && <ClusterBackups cluster={cluster} />}
         history={<ClusterHistory cluster={cluster} />}
+        webhooks={can("grant", cluster) && <Webhooks scope={{ clusterId: cluster.id }} editable />}
       />
     </Page>
   );
@@ -84,7 +87,7 @@ function Summary({ cluster }: { cluster: Cluster }) {
   return (
     <Split side={side}>
       <CurrentTask cluster={cluster} />
-      <Conditions of={cluster} starting={cluster.state === "CREATING"} />
+      <Health cluster={cluster} />
       <Card title={t.field.nodes}>
         <Table
           label={t.field.nodes}
@@ -95,6 +98,17 @@ function Summary({ cluster }: { cluster: Cluster }) {
       </Card>
     </Split>
   );
+}
+
+/** Health shows the conditions. The stream omits mere confirmations, so it fetches their times. */
+function Health({ cluster }: { cluster: Cluster }) {
+  const fetched = useAsync(() => api.GET("/v1/clusters/{id}", on(cluster)), [cluster.id, useTick(20_000)]);
+  const conditions = cluster.conditions?.map((condition) => {
+    const { observedTime = 0 } =
+      fetched.value?.data?.conditions?.find((c) => c.type === condition.type) ?? {};
+    return observedTime > (condition.observedTime ?? 0) ? { ...condition, observedTime } : condition;
+  });
+  return <Conditions of={{ conditions }} starting={cluster.state === "CREATING"} />;
 }
 
 const nodeColumns: Column<VM>[] = [

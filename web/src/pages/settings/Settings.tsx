@@ -4,10 +4,11 @@ import { deployments, type Deployment } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
 import { OvercommitInput } from "../../parts/fields";
 import type { Destination } from "../../parts/section";
+import { Webhooks } from "../../parts/Webhooks";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
-import { Checkbox, type Values } from "../../ui/Form";
+import { Checkbox, Input, type Values } from "../../ui/Form";
 import { Loading, Page } from "../../ui/Page";
 import { ClusterTypes } from "./ClusterTypes";
 import { Outbound } from "./Outbound";
@@ -37,6 +38,8 @@ function Settings() {
         <ClusterTypes />
         <Overcommit deployment={deployment} />
         <Outbound egress={deployment.egress ?? {}} />
+        <Webhooks scope={{}} editable={canOnSystem("create")} />
+        <WebhookNetworks networks={deployment.webhookNetworks?.join(", ")} />
       </div>
     </Page>
   );
@@ -68,6 +71,32 @@ function pauseActions({ state }: Deployment): Action[] {
       run: () => api.POST("/v1/deployments/{id}/resume_system", theDeployment),
     },
   ];
+}
+
+function WebhookNetworks({ networks }: { networks?: string }) {
+  return (
+    <Setting
+      title={t.webhook.networks}
+      help={t.webhook.networksHelp}
+      fields={
+        <Input
+          label={t.webhook.networksField}
+          name="networks"
+          hint={t.webhook.networksHint}
+          defaultValue={networks}
+        />
+      }
+      send={(values) =>
+        changeSettings({
+          webhookNetworks: values("networks")
+            .split(/[\s,]+/)
+            .filter(Boolean),
+        })
+      }
+    >
+      {networks && <p>{networks}</p>}
+    </Setting>
+  );
 }
 
 function Overcommit({

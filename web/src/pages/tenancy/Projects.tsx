@@ -28,6 +28,7 @@ import {
   type Section,
 } from "../../parts/section";
 import { ClusterTable, DiskTable, VMTable } from "../../parts/tables";
+import { Webhooks } from "../../parts/Webhooks";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -94,6 +95,7 @@ function ProjectPage({ of: project }: { of: Project }) {
         vms={<VMTable rows={vmsIn(id)} />}
         disks={<DiskTable rows={disksIn(id)} />}
         access={can("view", project) && <Access noun="projects" of={project} />}
+        webhooks={can("grant", project) && <Webhooks scope={{ projectId: id }} editable />}
       />
     </Page>
   );

@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/health"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// errUnhealthy only sets the exit code: the command has printed the problems.
+var errUnhealthy = errors.New("a cluster has a problem")
+
+func clusterCheck(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "check", "List what is wrong with clusters, and what to do", func(ctx context.Context, api *client.Client, args []string) error {
+		all, err := clustersToCheck(ctx, s, args)
+		if err != nil {
+			return err
+		}
+		reports := []health.Report{}
+		for _, cl := range all {
+			facts, err := factsOf(ctx, api, &cl)
+			if err != nil {
+				return fmt.Errorf("check cluster %s: %w", cl.Name, err)
+			}
+			reports = append(reports, health.Check(facts))
+		}
+		if err := printReports(s.out, reports); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(reports, func(r health.Report) bool { return !r.Healthy }) {
+			return errUnhealthy
+		}
+		return nil
+	})
+	c.Use, c.Args = "check [ID|NAME]", args(0, 1)
+	c.Long = `Check the task, conditions, add-ons, nodes and backups of a cluster, or of all clusters in the
+project. The exit code is 4 if there is a problem. Notes do not count as problems.
+
+With -n, each finding is a line: cluster, severity, kind, subject, message and action.`
+	c.Example = "  pleiad cluster check\n  pleiad cluster check demo -o json"
+	return c
+}
+
+func clustersToCheck(ctx context.Context, s *session, args []string) ([]model.Cluster, error) {
+	if len(args) == 0 {
+		return clusters.listAll(ctx, s)
+	}
+	found, err := clusters.find(ctx, s, args[0])
+	if err != nil {
+		return nil, err
+	}
+	return []model.Cluster{*found}, nil
+}
+
+func factsOf(ctx context.Context, api *client.Client, cl *model.Cluster) (f health.Facts, err error) {
+	f.Now, f.Cluster = time.Now().UnixMilli(), cl
+	if f.Nodes, err = api.Clusters.VMs(ctx, cl.ID); err != nil {
+		return f, err
+	}
+	if cl.TaskID != "" || cl.State != model.ClusterReady {
+		if f.Tasks, err = api.Clusters.Tasks(ctx, cl.ID); err != nil {
+			return f, err
+		}
+	}
+	image, err := api.Images.Get(ctx, cl.ImageID)
+	if errors.Is(err, model.ErrorOf(model.CodeImageNotFound)) {
+		return f, nil // a role on the cluster does not show its project's own images
+	} else if err != nil {
+		return f, err
+	}
+	f.Image = image.Node
+	f.Backups, err = api.Backups.OfCluster(ctx, cl.ID)
+	return f, err
+}
+
+func printReports(p *printer, reports []health.Report) error {
+	if p.format.structured() {
+		return p.printDocument(reports)
+	}
+	if len(reports) == 0 {
+		p.say("The project has no clusters")
+	}
+	for _, r := range reports {
+		p.say("Cluster %s %s", r.Name, verdictText(r))
+		for _, f := range r.Findings {
+			if p.format == formatBare {
+				if _, err := fmt.Fprintf(p.w, "%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, f.Severity, f.Kind, oneLine(f.Subject), oneLine(f.Message), oneLine(f.Action)); err != nil {
+					return err
+				}
+			}
+			p.say("  %-8s %s: %s\n           Next: %s", f.Severity, oneLine(f.Subject), oneLine(f.Message), oneLine(f.Action))
+		}
+	}
+	return nil
+}
+
+func verdictText(r health.Report) string {
+	problems := 0
+	for _, f := range r.Findings {
+		if f.Severity == health.Problem {
+			problems++
+		}
+	}
+	if problems == 0 {
+		return "is healthy"
+	}
+	return "has " + model.Count(problems, "problem")
+}
+
+// observedText is like conditionsText, and adds the age of each condition and its action.
+func observedText(conditions []model.Condition, now time.Time) string {
+	var lines []string
+	for _, c := range conditions {
+		line := conditionsText([]model.Condition{c})
+		if c.ObservedTime > 0 {
+			line += fmt.Sprintf(" (checked %s ago)", max(now.Sub(time.UnixMilli(c.ObservedTime)), 0).Round(time.Second))
+		}
+		lines = append(lines, line)
+		if c.Action != "" {
+			lines = append(lines, "  Next: "+c.Action)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// clusterVMs lists the nodes of a cluster. People also get their readiness.
+func clusterVMs(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "list-vms", "List the VMs of a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		nodes, err := api.Clusters.VMs(ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		shown := vms
+		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found))
+		return shown.printAll(s.out, nodes)
+	})
+	c.Aliases = []string{"list_vms"}
+	return c
+}
+
+func readinessColumn(cl *model.Cluster) column[model.VM] {
+	return column[model.VM]{"Readiness", func(v model.VM) string { return string(health.ReadinessOf(cl, &v)) }}
+}

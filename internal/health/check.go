@@ -1,0 +1,209 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const (
+	// slowStep is how long a step of a task may run before it counts as waiting.
+	slowStep = 5 * time.Minute
+	// backupGrace covers the wait for a cluster's first backup, and the time that a backup takes.
+	backupGrace = 15 * time.Minute
+	// backupComponent is the program that a node image needs for backups.
+	backupComponent = "etcd-backup"
+)
+
+// Facts are what Check needs to know about a cluster.
+type Facts struct {
+	// Now is in milliseconds since the Unix epoch.
+	Now int64
+	// Cluster is the result of Observe.
+	Cluster *model.Cluster
+	Nodes   []model.VM
+	// Tasks are the cluster's tasks, the oldest first.
+	Tasks []model.Task
+	// Backups may include those of other clusters.
+	Backups []model.ClusterBackup
+	// Image is nil if it is not known.
+	Image *model.NodeImage
+}
+
+// Finding is one thing that is wrong with a cluster, or worth knowing.
+type Finding struct {
+	Severity Severity `json:"severity"`
+	// Kind is task, condition, add-on, node or backup.
+	Kind string `json:"kind"`
+	// Subject is the task's operation, the condition's type, or the name of the add-on or node.
+	Subject string `json:"subject"`
+	Message string `json:"message"`
+	Action  string `json:"action"`
+}
+
+// Report is the result of a check.
+type Report struct {
+	ID      string `json:"id"`
+	Name    string `json:"name"`
+	Healthy bool   `json:"healthy"`
+	// Findings has the problems first.
+	Findings []Finding `json:"findings"`
+}
+
+// Check lists what is wrong with a cluster, and what to do about it.
+func Check(f Facts) Report {
+	all := f.task()
+	// Nobody expects a cluster to work before it is built, or while it is being deleted.
+	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) {
+		all = slices.Concat(all, f.conditions(), f.addOns(), f.nodes(), f.backups())
+	}
+	r := Report{ID: f.Cluster.ID, Name: f.Cluster.Name, Healthy: true, Findings: []Finding{}}
+	for _, severity := range []Severity{Problem, Note} {
+		for _, finding := range all {
+			if finding.Severity == severity {
+				r.Findings = append(r.Findings, finding)
+				r.Healthy = r.Healthy && severity != Problem
+			}
+		}
+	}
+	return r
+}
+
+func (f Facts) since(at int64) time.Duration { return time.Duration(f.Now-at) * time.Millisecond }
+
+func (f Facts) task() []Finding {
+	cl := f.Cluster
+	if cl.State == model.ClusterRecoverableError || cl.State == model.ClusterFatalError {
+		return []Finding{f.failure()}
+	}
+	if cl.TaskID == "" && cl.State == model.ClusterReady {
+		return nil
+	}
+	running := Finding{Note, "task", string(cl.State), "in progress", named(cl, "see 'pleiad cluster tasks CLUSTER'")}
+	if cl.State == model.ClusterCreating || cl.State == model.ClusterPendingDelete {
+		running.Severity = Problem // it cannot be used
+	}
+	at := slices.IndexFunc(f.Tasks, func(t model.Task) bool { return t.ID == cl.TaskID })
+	if at < 0 {
+		return []Finding{running}
+	}
+	task := f.Tasks[at]
+	running.Subject, running.Action = task.Operation, "follow it with 'pleiad task monitor "+task.ID+"'"
+	var waits []string
+	for _, s := range task.Steps {
+		if s.State != model.TaskStarted {
+			continue
+		}
+		waits = append(waits, cmp.Or(s.Progress, s.Operation))
+		if f.since(cmp.Or(s.StartedTime, s.QueuedTime)) > slowStep {
+			running.Severity, running.Message = Problem, "waiting"
+			running.Action = "remove what it waits for, and follow it with 'pleiad task monitor " + task.ID + "'"
+		}
+	}
+	if len(waits) > 0 {
+		running.Message += ": " + strings.Join(waits, "; ")
+	}
+	return []Finding{running}
+}
+
+// failure describes the task that has left the cluster in an error state.
+func (f Facts) failure() Finding {
+	cl := f.Cluster
+	failed := Finding{Problem, "task", string(cl.State), "failed: " + cl.ErrorReason, named(cl, "remove the cause, and run 'pleiad cluster resume CLUSTER'")}
+	if cl.State == model.ClusterFatalError {
+		failed.Action = "delete the cluster, and create it again"
+	}
+	for _, task := range slices.Backward(f.Tasks) {
+		for _, s := range task.Steps {
+			for _, cause := range s.Errors {
+				if strings.Contains(cl.ErrorReason, cause.Message) {
+					failed.Subject, failed.Message, failed.Action = task.Operation, "failed: "+cause.Message, cmp.Or(cause.Action, failed.Action)
+					return failed
+				}
+			}
+		}
+	}
+	return failed
+}
+
+func (f Facts) conditions() (all []Finding) {
+	for _, c := range f.Cluster.Conditions {
+		severity := SeverityOf(c.Type)
+		if c.Status == True || severity == Note && Stale(c) {
+			continue
+		}
+		all = append(all, Finding{severity, "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)})
+	}
+	slices.SortFunc(all, func(a, b Finding) int { return strings.Compare(a.Subject, b.Subject) })
+	return all
+}
+
+func (f Facts) addOns() (all []Finding) {
+	for _, a := range f.Cluster.AddOns {
+		h := a.Health
+		if h.Status == True {
+			continue
+		}
+		finding := Finding{Problem, "add-on", a.Name, strings.TrimSuffix(h.Reason+": "+h.Message, ": "),
+			cmp.Or(h.Action, named(f.Cluster, "look at its pods, and at its values in 'pleiad cluster add-on list CLUSTER'"))}
+		if changing := a.Removing || h.Reason == model.AddOnPending; changing && f.since(h.Time) <= slowStep {
+			finding.Severity, finding.Action = Note, "wait for the change"
+		}
+		all = append(all, finding)
+	}
+	return all
+}
+
+func (f Facts) nodes() (all []Finding) {
+	for _, n := range f.Nodes {
+		if n.Deleting || n.PowerOff || ReadinessOf(f.Cluster, &n) != NodeNotReady {
+			continue // it is being removed, or the condition NodesReady says why nothing is known
+		}
+		finding := Finding{Problem, "node", n.Name, "not Ready", named(f.Cluster, actionRepair)}
+		if n.State != model.VMStarted {
+			finding.Message += "; its VM is " + string(n.State)
+		}
+		if n.Error != nil {
+			finding.Message, finding.Action = finding.Message+": "+n.Error.Message, cmp.Or(n.Error.Action, finding.Action)
+		}
+		all = append(all, finding)
+	}
+	return all
+}
+
+func (f Facts) backups() []Finding {
+	cl := f.Cluster
+	if f.Image == nil || f.Image.Components[backupComponent] == "" {
+		return nil
+	}
+	if cl.BackupSchedule.Disabled {
+		return []Finding{{Note, "backup", "Backups", "scheduled backups are off", named(cl, "turn them on with 'pleiad cluster backup schedule CLUSTER'")}}
+	}
+	var newest int64
+	for _, b := range f.Backups {
+		if b.ClusterID == cl.ID && b.State == model.StateReady {
+			newest = max(newest, b.CreatedTime)
+		}
+	}
+	finding := Finding{Problem, "backup", "Backups", "the cluster has no backup", named(cl, actionBackUp)}
+	interval := cl.BackupSchedule.Interval()
+	switch {
+	case newest == 0 && f.since(cl.CreatedTime) > backupGrace:
+		return []Finding{finding}
+	case newest > 0 && f.since(newest) > interval+backupGrace:
+		finding.Message = fmt.Sprintf("the newest backup is %s old, but one is due every %s", spanText(f.since(newest)), spanText(interval))
+		return []Finding{finding}
+	}
+	return nil
+}
+
+func spanText(d time.Duration) string {
+	if d < 2*time.Hour {
+		return model.Count(int(d.Minutes()), "minute")
+	}
+	return model.Count(int(d.Hours()), "hour")
+}
