@@ -143,7 +143,7 @@ func TestCancelResize(t *testing.T) {
 	w.cancel(grow)
 	w.checkReady(slices.Clone(original)...)
 	_, err := w.s.CancelTask(ctx, grow.ID)
-	controltest.Refused(t, err, model.CodeStateError)
+	_ = controltest.Refused(t, err, model.CodeStateError)
 
 	w.cancel(w.stick("drain/demo-worker-1", w.resize(workers(1))))
 	if w.checkReady(slices.Clone(original)...); listNodes(w.World, w.id)[2].ID != vmID {
@@ -198,7 +198,7 @@ func TestLaterResizeSupersedes(t *testing.T) {
 	w.stick("drain/", w.resize(workers(1)))
 	idle.SetNodes(getCluster(w.World, w.id))
 	_, err = w.s.Clusters.ChangePool(t.Context(), idle, clusters.PoolChange{Pools: idle.Pools, Name: "workers", More: 1})
-	controltest.Refused(t, err, model.CodeConcurrentTask)
+	_ = controltest.Refused(t, err, model.CodeConcurrentTask)
 }
 
 func TestCancelChangeOfVersion(t *testing.T) {
@@ -234,7 +234,7 @@ func TestDrainOptions(t *testing.T) {
 	op := workers(0)
 	for _, op.DrainTimeoutSeconds = range []int{-1, 86401} {
 		_, err := w.resize(op)()
-		controltest.Refused(t, err, model.CodeInvalidEntity)
+		_ = controltest.Refused(t, err, model.CodeInvalidEntity)
 	}
 	op.DrainTimeoutSeconds = 600
 	task := w.stick("drain/", w.resize(op))
@@ -341,7 +341,7 @@ func TestCancelLosesAgainstCompletion(t *testing.T) {
 	created, late := all[0], *w.s.Clusters
 	late.Writer = late.Canceling(late.Writer, created.ID)
 	_, err = late.Undo(t.Context(), created)
-	controltest.Refused(t, err, model.CodeStateError)
+	_ = controltest.Refused(t, err, model.CodeStateError)
 	w.checkReady("master-0")
 }
 
@@ -376,5 +376,5 @@ func TestCancelBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = w.s.CancelTask(t.Context(), task.ID)
-	controltest.Refused(t, err, model.CodeStateError)
+	_ = controltest.Refused(t, err, model.CodeStateError)
 }
