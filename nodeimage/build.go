@@ -57,6 +57,9 @@ type Options struct {
 	CacheDir string
 	// AddOns are the directories of add-ons to include with the built-in ones.
 	AddOns []string
+	// AgentPath is a statically linked pleiad program of this release that nodes run as their
+	// agent. The default is to compile pleiad-agent, which needs less memory.
+	AgentPath string
 	// AgentVersion is the version that the nodes' agent reports. The default is "dev".
 	AgentVersion string
 	// Refresh rebuilds the Debian base and the disk with the current packages.
@@ -168,6 +171,11 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	}
 	if o.Formats, err = chooseFormats(o.Formats, b.arch); err != nil {
 		return nil, err
+	}
+	if o.AgentPath != "" {
+		if err := b.useAgent(ctx, o.AgentPath); err != nil {
+			return nil, err
+		}
 	}
 	if os.Geteuid() != 0 {
 		return nil, errors.New("must be root to set file owners and mount file systems: run as root or with sudo")

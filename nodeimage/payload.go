@@ -166,6 +166,9 @@ func (b *builder) verifyAgent(ctx context.Context, cat command) error {
 // compileAgent builds the agent. It changes with every version of Pleiad, so it goes into the
 // payloads, and the earlier stages stay in the cache.
 func (b *builder) compileAgent(ctx context.Context) error {
+	if b.options.AgentPath != "" {
+		return nil
+	}
 	files, err := moduleFiles(nil, ownModule)
 	if err != nil {
 		return err

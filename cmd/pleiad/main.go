@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"os"
+	"path/filepath"
 
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/version"
@@ -13,5 +14,14 @@ import (
 
 func main() {
 	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Version: version.String()}
-	os.Exit(cli.Run(context.Background(), env, os.Args[1:], commands()...))
+	os.Exit(cli.Run(context.Background(), env, arguments(os.Args), commands()...))
+}
+
+// arguments returns the command line to run. Nodes start their agent as pleiad-agent, also
+// if "image build --agent" has put this program in its place.
+func arguments(argv []string) []string {
+	if filepath.Base(argv[0]) == "pleiad-agent" {
+		return append([]string{"agent"}, argv[1:]...)
+	}
+	return argv[1:]
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	controltasks "github.com/pleiad/pleiad/internal/control/tasks"
@@ -125,7 +126,7 @@ func authorize(s *server, rt route, r *http.Request, caller *rights, id string) 
 	n := noteOf(ctx)
 	n.caller = caller.Subject
 	n.noteRights(caller)
-	audited := !isRead(r) && !rt.readOnly || rt.permission == policy.Use || rt.permission == policy.Console || rt.permission == policy.Administer
+	audited := !isRead(r) && !rt.readOnly || slices.Contains(auditedReads, rt.permission)
 	if !caller.all {
 		if err := s.limits.admitUser(n, audited); err != nil {
 			return nil, err
@@ -142,6 +143,9 @@ func authorize(s *server, rt route, r *http.Request, caller *rights, id string) 
 	}
 	return ctx, s.refusePaused(rt, r)
 }
+
+// auditedReads are the permissions whose GET routes hand out secrets or open consoles.
+var auditedReads = []policy.Permission{policy.Use, policy.Connect, policy.Console, policy.Administer}
 
 func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 

@@ -135,7 +135,12 @@ func credentialRoutes(s *server) {
 }
 
 // issueCredential issues a credential for the caller's role, and describes it in the audit log.
-func issueCredential(ctx context.Context, s *server, id string, glass *model.BreakGlassSpec) (c model.ClusterCredential, err error) {
+func issueCredential(ctx context.Context, s *server, id string, glass *model.BreakGlassSpec) (model.ClusterCredential, error) {
+	return issueCredentialAs(ctx, s, id, model.ClusterUser{BreakGlass: glass})
+}
+
+// issueCredentialAs is like issueCredential, with the options in user.
+func issueCredentialAs(ctx context.Context, s *server, id string, user model.ClusterUser) (c model.ClusterCredential, err error) {
 	at, err := clusters.locate(ctx, s.objects, id)
 	if err != nil {
 		return c, err
@@ -146,13 +151,14 @@ func issueCredential(ctx context.Context, s *server, id string, glass *model.Bre
 	} else if caller.allows(ctx, policy.Use, at) {
 		role = model.RoleContributor
 	}
-	if c, err = s.Clusters.IssueCredential(ctx, id, model.ClusterUser{Caller: caller.Caller, Role: role, BreakGlass: glass}); err != nil {
+	user.Caller, user.Role = caller.Caller, role
+	if c, err = s.Clusters.IssueCredential(ctx, id, user); err != nil {
 		return c, err
 	}
 	entry := &noteOf(ctx).entry
 	entry.Detail = fmt.Sprintf("credential %s as %s until %s", c.ID, role, time.UnixMilli(c.ExpiresTime).UTC().Format(time.RFC3339))
-	if glass != nil {
-		entry.Detail += fmt.Sprintf(", reason %q", glass.Reason)
+	if user.BreakGlass != nil {
+		entry.Detail += fmt.Sprintf(", reason %q", user.BreakGlass.Reason)
 	}
 	return c, nil
 }

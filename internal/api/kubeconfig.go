@@ -80,9 +80,19 @@ func newKubeconfig(ctx context.Context, s *server, in *kubeconfigInput) (k Kubec
 		return k, model.Errorf(model.CodeUnsupported, "cluster %s accepts only certificates, which only the command line can renew", cl.Name).
 			WithAction("run 'pleiad cluster %s %s'", command, cl.Name)
 	}
-	trust, err := s.Authority.Trust()
+	user, expires, err := renewingUser(ctx, s, in, cl, c.Token)
 	if err != nil {
 		return k, err
+	}
+	content, err := kubeconfig.Render(c.Subject+"@"+cl.Name, &c, user)
+	return Kubeconfig{cl.Name + ".kubeconfig", string(content), expires}, err
+}
+
+// renewingUser returns a kubeconfig's user whose token kubectl renews, and when that ends.
+func renewingUser(ctx context.Context, s *server, in *kubeconfigInput, cl *model.Cluster, firstToken string) (user map[string]any, expires int64, err error) {
+	trust, err := s.Authority.Trust()
+	if err != nil {
+		return nil, 0, err
 	}
 	// A cookie is good for the whole session, but a stolen access token must not buy more time.
 	holder := rightsOf(ctx).Caller
@@ -91,17 +101,16 @@ func newKubeconfig(ctx context.Context, s *server, in *kubeconfigInput) (k Kubec
 	}
 	token, err := s.Browsers.IssueClusterToken(ctx, holder, cl)
 	if err != nil {
-		return k, err
+		return nil, 0, err
 	}
 	noteOf(ctx).entry.Detail += ", renewed with token " + token.ID
-	content, err := kubeconfig.Render(c.Subject+"@"+cl.Name, &c, map[string]any{"auth-provider": map[string]any{
+	return map[string]any{"auth-provider": map[string]any{
 		"name": "oidc",
 		"config": map[string]any{
 			"idp-issuer-url": in.origin + kubectlIssuer, "idp-certificate-authority-data": s.withCompanyCAs(trust.Bundle()),
-			"client-id": cl.ID, "id-token": c.Token, "refresh-token": token.AccessToken,
+			"client-id": cl.ID, "id-token": firstToken, "refresh-token": token.AccessToken,
 		},
-	}})
-	return Kubeconfig{cl.Name + ".kubeconfig", string(content), token.ExpiresTime}, err
+	}}, token.ExpiresTime, nil
 }
 
 // renewCredential treats the holder of a kubeconfig like a user who asks for a credential.

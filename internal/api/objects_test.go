@@ -89,7 +89,7 @@ func testObjects() []Override {
 		one(clusterBackups, model.ClusterBackup{ProjectID: "project", ClusterID: "cluster"}),
 		one(webhooks, model.Webhook{ProjectID: "project", ClusterID: "cluster"}),
 		one(disks, model.Disk{ProjectID: "project"}),
-		one(clusters, model.Cluster{ProjectID: "project"}),
+		one(clusters, model.Cluster{Type: model.Kubernetes, ProjectID: "project"}),
 		one(tasks, model.Task{Operation: model.OpResizeCluster, State: model.TaskStarted, TenantID: "tenant", Entity: model.Entity{ID: "cluster", Kind: "cluster"}}),
 	}
 }

@@ -122,7 +122,7 @@ func newSociety() *society {
 	itemsOf(c, images)[0].RoleBindings = []model.RoleBinding{policy.Bind(foreign, model.RoleViewer)}
 	add(&c, tenants, foreign, model.Tenant{RoleBindings: bind(foreign + "-tenant")})
 	add(&c, projects, foreign, model.Project{TenantID: foreign, RoleBindings: bind(foreign + "-project")})
-	add(&c, clusters, foreign, model.Cluster{ProjectID: foreign, RoleBindings: bind(foreign + "-cluster")})
+	add(&c, clusters, foreign, model.Cluster{Type: model.Kubernetes, ProjectID: foreign, RoleBindings: bind(foreign + "-cluster")})
 	add(&c, vms, foreign, model.VM{ProjectID: foreign, RoleBindings: bind(foreign + "-vm")})
 	add(&c, subnets, foreign, model.Subnet{TenantID: foreign})
 	add(&c, clusterBackups, foreign, model.ClusterBackup{ProjectID: foreign, ClusterID: foreign})
@@ -345,7 +345,7 @@ func TestOnlyOperatorsChooseAnyEndpoint(t *testing.T) {
 
 // Changes and credentials are audited once, whether they are allowed or not. Other reads are not.
 func TestEveryChangeIsAudited(t *testing.T) {
-	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|system/backup|seal-keys")
+	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|kubeconfig|/access/|system/backup|seal-keys")
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if row.allowed == anyone || row.allowed == nodesOnly || row.allowed == addOnsOnly {

@@ -46,6 +46,8 @@ var table = []struct {
 	{"GET /v1/kubectl/.well-known/openid-configuration", anyone, "", ""},
 	{"POST /v1/kubectl/token", anyone, "", "grant_type=refresh_token&client_id=cluster&refresh_token=cluster-viewer"},
 	{"POST /v1/clusters/{id}/kubeconfig", clusterUsers, "/v1/clusters/cluster/kubeconfig", ""},
+	{"GET /v1/clusters/{id}/kubeconfig", clusterUsers, "/v1/clusters/cluster/kubeconfig", ""},
+	{"GET /v1/clusters/{id}/access/{file}", clusterUsers, "/v1/clusters/cluster/access/kubeconfig", ""},
 	{"POST /v1/projects/{id}/cluster-previews", projectWriters, "/v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES"}`},
 	{"GET /v1/clusters/{id}/history", clusterReaders, "/v1/clusters/cluster/history", ""},
 	{"GET /v1/clusters/{id}/usage", clusterReaders, "/v1/clusters/cluster/usage", ""},

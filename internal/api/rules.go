@@ -68,6 +68,8 @@ var rules = map[string]rule{
 	"GET /v1/events":           anyUser,
 
 	"POST /v1/clusters/{id}/kubeconfig":                need(policy.Connect, clusters),
+	"GET /v1/clusters/{id}/kubeconfig":                 need(policy.Connect, clusters),
+	"GET /v1/clusters/{id}/access/{file}":              need(policy.Connect, clusters),
 	"GET /v1/kubectl/.well-known/openid-configuration": {audience: public},
 	"POST /v1/kubectl/token":                           {audience: login}, // its handler requires connect on the cluster
 

@@ -80,6 +80,7 @@ func newServer(cfg Config) *server {
 	authRoutes(s)
 	sessionRoutes(s)
 	kubeconfigRoutes(s)
+	accessFileRoutes(s)
 	insightRoutes(s)
 	eventRoutes(s)
 	consoleRoutes(s)

@@ -50,11 +50,11 @@ func (b *breakGlass) credential(ctx context.Context, api *client.Client, id stri
 }
 
 // pluginUser returns a kubeconfig's user that runs clusterCredential with the loaded context file.
-func pluginUser(cf *contextFile, id string) (map[string]any, error) {
+func pluginUser(cf *contextFile, command, id string) (map[string]any, error) {
 	path, err := filepath.Abs(cf.path)
 	return map[string]any{"exec": map[string]any{
 		"apiVersion":      pluginAPIVersion,
-		"command":         program,
+		"command":         command,
 		"installHint":     fmt.Sprintf("Install the %s command line from %s, and put it on your PATH.", program, cf.loaded.Target),
 		"args":            []string{"cluster", "credential", cf.loaded.Target, id},
 		"env":             []map[string]string{{"name": "PLEIAD_CONFIG", "value": path}},

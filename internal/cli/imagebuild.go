@@ -62,6 +62,7 @@ reuse its results.`,
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
 	f.StringArrayVar(&options.AddOns, "add-on", nil, "`DIRECTORY` of an add-on to include with the built-in ones (repeatable)")
 	must(c.MarkFlagDirname("add-on"))
+	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: compile a smaller agent)")
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
 }

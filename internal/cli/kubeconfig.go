@@ -72,17 +72,21 @@ func (s *session) kubeconfig(ctx context.Context, api *client.Client, cluster *m
 		return nil, err
 	}
 	if emergency.reason != "" {
-		user := map[string]any{"client-certificate-data": []byte(credential.Certificate), "client-key-data": []byte(credential.Key)}
-		return kubeconfig.Render("break-glass@"+cluster.Name, credential, user)
+		return kubeconfig.Render("break-glass@"+cluster.Name, credential, kubeconfig.CertificateUser(credential))
 	}
-	user, err := pluginUser(s.config, cluster.ID)
+	// The PATH survives moves of the program, but a script that runs ./pleiad may not have it there.
+	command := program
+	if thisMachine(s.env.Getenv).MissingFromPath(program) {
+		if command, err = os.Executable(); err != nil {
+			return nil, err
+		}
+		fmt.Fprintf(s.env.Stderr, "Warning: %s is not on your PATH, so this kubeconfig works only while %s exists.\n", program, command)
+	}
+	user, err := pluginUser(s.config, command, cluster.ID)
 	if err != nil {
 		return nil, err
 	}
 	cacheFor(s, cluster.ID).save(credential) // so that a new role applies at once
-	if thisMachine(s.env.Getenv).MissingFromPath(program) {
-		fmt.Fprintf(s.env.Stderr, "Warning: this kubeconfig makes kubectl run %q, which is not on your PATH. Install this program there under that name.\n", program)
-	}
 	return kubeconfig.Render(credential.Subject+"@"+cluster.Name, credential, user)
 }
 

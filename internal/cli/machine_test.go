@@ -18,15 +18,16 @@ func TestKubeconfigFindsTheProgramOnThePath(t *testing.T) {
 	c := loggedIn(t, server)
 	c.env["PATH"] = filepath.Join(c.home, "bin")
 	stdout, stderr, code := c.run("", "cluster", "kubeconfig", "demo")
-	if code != ExitOK || !strings.Contains(stdout, "command: pleiad\n") || !strings.Contains(stdout, "installHint: Install") {
-		t.Errorf("got exit %d and\n%s\nwant the command pleiad with a hint", code, stdout)
+	self, err := os.Executable()
+	if err != nil || code != ExitOK || !strings.Contains(stdout, "command: "+self+"\n") || !strings.Contains(stdout, "installHint: Install") {
+		t.Errorf("got exit %d and\n%s\nwant the command %s with a hint (%v)", code, stdout, self, err)
 	}
 	if !strings.Contains(stderr, "not on your PATH") {
 		t.Errorf("got %q, want a warning", stderr)
 	}
 	writeFile(t, filepath.Join(c.home, "bin", "pleiad"), "")
-	if _, stderr, _ := c.run("", "cluster", "kubeconfig", "demo"); stderr != "" {
-		t.Errorf("got %q, want no warning", stderr)
+	if stdout, stderr, _ := c.run("", "cluster", "kubeconfig", "demo"); stderr != "" || !strings.Contains(stdout, "command: pleiad\n") {
+		t.Errorf("got %q and\n%s\nwant the command pleiad without a warning", stderr, stdout)
 	}
 }
 

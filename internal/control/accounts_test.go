@@ -166,7 +166,13 @@ func TestTokensAndTheirRecords(t *testing.T) {
 	other := g.issued(g.Auth.IssueToken(ctx, admin, model.TokenCreateSpec{Subject: "bob"}))
 	g.w.Done(g.Auth.RevokeToken(ctx, first.ID))
 	g.is(grandchild, "InvalidAuthToken")
-	for _, subject := range []string{"admin", "corp:ada", `corp\admins`} {
+	for _, subject := range []string{"ci@example.com", "CI", `corp\bob`, "Admin"} {
+		token := g.issued(g.Auth.IssueToken(ctx, g.is(other, "bob"), model.TokenCreateSpec{Subject: subject}))
+		if caller := g.is(token, subject); caller.Admin {
+			t.Errorf("got an administrator for the subject %s, want a caller without rights", subject)
+		}
+	}
+	for _, subject := range []string{"admin", "admin ", "corp:ada", "serviceaccount:a/b/c", "a\nb", "a\u200b", strings.Repeat("a", 256)} {
 		_, err := g.Auth.IssueToken(ctx, g.is(other, "bob"), model.TokenCreateSpec{Subject: subject})
 		controltest.Refused(t, err, model.CodeInvalidEntity)
 	}

@@ -7,6 +7,9 @@ type ClusterUser struct {
 	Role Role
 	// BreakGlass is set if the user asks for emergency access.
 	BreakGlass *BreakGlassSpec
+	// StableKey gives all certificates for the caller's token the same key, for clients that fetch
+	// the key and the certificate separately.
+	StableKey bool
 }
 
 // BreakGlassSpec requests a certificate with full access to a cluster, for emergencies.

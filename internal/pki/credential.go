@@ -1,8 +1,13 @@
 package pki
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/hkdf"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
@@ -28,9 +33,7 @@ func newSigningKey() (kind.Secret, error) {
 // IssueCredential issues a user's credential. It signs with the cluster's own secrets, so neither
 // another cluster nor Pleiad's API accepts the result.
 func IssueCredential(v kind.View, a kind.Access) (c model.ClusterCredential, err error) {
-	now := time.UnixMilli(v.Now)
-	expires := now.Add(a.Lifetime).Truncate(time.Second)
-	c = model.ClusterCredential{Endpoint: v.Cluster.Endpoint, CA: string(v.Secrets[a.CA].Certificate), ExpiresTime: expires.UnixMilli()}
+	c = emptyCredential(v, a)
 	if a.SigningKey != "" {
 		key, err := ParseKey(v.Secrets[a.SigningKey].Key)
 		if err != nil {
@@ -38,20 +41,66 @@ func IssueCredential(v kind.View, a kind.Access) (c model.ClusterCredential, err
 		}
 		c.ID = rand.Text()
 		c.Token, err = jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{
-			"iss": a.Issuer, "aud": v.Cluster.ID, "sub": a.Name, "groups": a.Groups, "jti": c.ID, "iat": now.Unix(), "exp": expires.Unix(),
+			"iss": a.Issuer, "aud": v.Cluster.ID, "sub": a.Name, "groups": a.Groups, "jti": c.ID, "iat": v.Now / 1000, "exp": c.ExpiresTime / 1000,
 		}).SignedString(key)
 		return c, err
 	}
+	key, err := newKey()
+	if err != nil {
+		return c, err
+	}
+	return withCertificate(c, v, a, key)
+}
+
+// IssueToUser is like IssueCredential, but honors the user's StableKey.
+func IssueToUser(v kind.View, a kind.Access, user model.ClusterUser) (model.ClusterCredential, error) {
+	if user.StableKey {
+		return issueWithDerivedKey(v, a, user.TokenID)
+	}
+	return IssueCredential(v, a)
+}
+
+// issueWithDerivedKey issues a client certificate whose key depends only on the cluster's CA and on
+// holder. Every replica thus arrives at the same key without storing it.
+func issueWithDerivedKey(v kind.View, a kind.Access, holder string) (c model.ClusterCredential, err error) {
+	if holder == "" {
+		return c, errors.New("derive a key: the holder has no id")
+	}
+	scalar, err := hkdf.Key(sha256.New, v.Secrets[a.CA].Key, nil, "pleiad client key\x00"+holder, 32)
+	if err != nil {
+		return c, err
+	}
+	scalar[0] &= 0x7f // keeps it below the order of the curve
+	key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), scalar)
+	if err != nil {
+		return c, err
+	}
+	return withCertificate(emptyCredential(v, a), v, a, key)
+}
+
+// emptyCredential returns the parts of a credential that are not secret.
+func emptyCredential(v kind.View, a kind.Access) model.ClusterCredential {
+	expires := time.UnixMilli(v.Now).Add(a.Lifetime).Truncate(time.Second)
+	return model.ClusterCredential{Endpoint: v.Cluster.Endpoint, CA: string(v.Secrets[a.CA].Certificate), ExpiresTime: expires.UnixMilli()}
+}
+
+// withCertificate adds a key and its client certificate to a credential.
+func withCertificate(c model.ClusterCredential, v kind.View, a kind.Access, key *ecdsa.PrivateKey) (model.ClusterCredential, error) {
 	ca, err := LoadAuthority(Pair{v.Secrets[a.CA].Certificate, v.Secrets[a.CA].Key})
 	if err != nil {
 		return c, err
 	}
 	// A validity of 0 would mean a year.
-	pair, err := ca.Issue(Leaf{CommonName: a.Name, Organization: a.Groups, Client: true, Validity: max(a.Lifetime, time.Second)}, now, rand.Reader)
+	leaf := Leaf{CommonName: a.Name, Organization: a.Groups, Client: true, Validity: max(a.Lifetime, time.Second)}
+	certificate, err := ca.sign(leaf, &key.PublicKey, time.UnixMilli(v.Now), rand.Reader)
 	if err != nil {
 		return c, err
 	}
-	der, _, err := onlyBlock(pair.Certificate, blockCertificate)
-	c.ID, c.Certificate, c.Key = Fingerprint(der), string(pair.Certificate), string(pair.Key)
+	private, err := encodeKey(key)
+	if err != nil {
+		return c, err
+	}
+	der, _, err := onlyBlock(certificate, blockCertificate)
+	c.ID, c.Certificate, c.Key = Fingerprint(der), string(certificate), string(private)
 	return c, err
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -55,6 +57,31 @@ func ValidateName(field, name string) error {
 		return model.Errorf(model.CodeInvalidEntity, "%s %q is reserved", field, name).WithAction("choose another name")
 	}
 	return nil
+}
+
+// maxSubject is the greatest length of a token's subject in bytes.
+const maxSubject = 255
+
+// ValidateSubject checks the subject of a token that an administrator creates for someone else.
+// It needs no user record, so nearly any text will do. It must not look like a provider's user or
+// a service account, even of a provider that is added later: audit logs would name the wrong one.
+func ValidateSubject(subject string) error {
+	separator := strings.IndexAny(subject, `:\`)
+	switch {
+	case subject == "" || len(subject) > maxSubject || !printable(subject):
+		return model.Errorf(model.CodeInvalidEntity, "subject must be 1 to %d bytes of printable text, without spaces around it (was %q)",
+			maxSubject, model.Clip(subject))
+	case subject == model.FirstAdministrator:
+		return model.Errorf(model.CodeInvalidEntity, "subject %q is reserved", subject).WithAction("choose another name")
+	case separator >= 0 && subject[separator] == ':':
+		return model.Errorf(model.CodeInvalidEntity, "subject %q has the form of a provider's user or a service account", model.Clip(subject)).
+			WithAction("choose a name without a colon, or run 'pleiad service-account create-token'")
+	}
+	return nil
+}
+
+func printable(s string) bool {
+	return utf8.ValidString(s) && s == strings.TrimSpace(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
 // ValidatePrincipal checks that a user, a group or a service account can have this principal.

@@ -199,10 +199,10 @@ func editToken(tx *store.Tx, id string, edit func(*model.TokenRecord)) error {
 	return store.Tokens.Put(tx, r)
 }
 
-// IssueToken issues a token for the caller or for a local name, which needs no user record.
+// IssueToken issues a token for the caller or for another subject, which needs no user record.
 func (a *Authenticator) IssueToken(ctx context.Context, caller model.Caller, spec model.TokenCreateSpec) (model.Token, error) {
 	if spec.Subject != caller.Subject {
-		if err := policy.ValidateName("subject", spec.Subject); err != nil {
+		if err := policy.ValidateSubject(spec.Subject); err != nil {
 			return model.Token{}, err
 		}
 	}

@@ -37,7 +37,7 @@ func (s *Service) IssueCredential(_ context.Context, clusterID string, user mode
 	if user.BreakGlass != nil {
 		access.Lifetime = cmp.Or(time.Duration(user.BreakGlass.TTLSeconds)*time.Second, time.Hour)
 	}
-	if c, err = pki.IssueCredential(view, access); err != nil {
+	if c, err = pki.IssueToUser(view, access, user); err != nil {
 		return c, fmt.Errorf("issue a credential for cluster %s: %w", cl.Name, err)
 	}
 	c.Subject = user.Subject

@@ -1,0 +1,64 @@
+package nodeimage
+
+import (
+	"context"
+	"debug/buildinfo"
+	"debug/elf"
+	"fmt"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const pleiadProgram = "github.com/pleiad/pleiad/cmd/pleiad"
+
+// useAgent makes a pleiad program the nodes' agent, unless nodes could not run it.
+func (b *builder) useAgent(ctx context.Context, name string) (err error) {
+	if b.agentFile, err = filepath.Abs(name); err != nil {
+		return err
+	}
+	if err := checkAgent(ctx, b.agentFile, b.arch); err != nil {
+		return fmt.Errorf("agent %s: %w", name, err)
+	}
+	b.agentSum, err = fileSum(b.agentFile)
+	return err
+}
+
+func checkAgent(ctx context.Context, file, arch string) error {
+	info, err := buildinfo.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	if info.Path != pleiadProgram {
+		return fmt.Errorf("it is built from %s, want %s", info.Path, pleiadProgram)
+	}
+	for _, want := range []debug.BuildSetting{{Key: "GOOS", Value: "linux"}, {Key: "GOARCH", Value: arch}} {
+		if !slices.Contains(info.Settings, want) {
+			return fmt.Errorf("it is for another platform: build it with %s=%s", want.Key, want.Value)
+		}
+	}
+	f, err := elf.Open(file)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
+		return fmt.Errorf("it is linked dynamically: build %s with CGO_ENABLED=0", pleiadProgram)
+	}
+	// The image's revision tells servers which plans its agent understands, so the two must agree.
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	revision, err := command{name: file, args: []string{"agent", "--revision"}}.output(ctx)
+	if ctx.Err() != nil {
+		return err
+	}
+	if err != nil || revision != strconv.Itoa(model.NodeRevision) {
+		return fmt.Errorf("it is from a release that does not suit node images of revision %d: build the image with that program itself",
+			model.NodeRevision)
+	}
+	return nil
+}

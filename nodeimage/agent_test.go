@@ -1,0 +1,63 @@
+package nodeimage
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// buildProgram compiles a program that has the given import path and prints a revision.
+func buildProgram(t *testing.T, importPath string, revision int) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"go.mod":  "module " + importPath + "\n",
+		"main.go": fmt.Sprintf("package main\nimport \"os\"\nfunc main() { os.Stdout.WriteString(\"%d\\n\") }\n", revision),
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", "program")
+	build.Dir, build.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return filepath.Join(dir, "program")
+}
+
+func TestGivenAgentIsNotCompiled(t *testing.T) {
+	program := buildProgram(t, pleiadProgram, model.NodeRevision)
+	b := &builder{arch: runtime.GOARCH, options: Options{AgentPath: program}}
+	if err := b.useAgent(t.Context(), program); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.compileAgent(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if sum, err := fileSum(program); err != nil || b.agentFile != program || b.agentSum != sum {
+		t.Errorf("got agent %s with sum %s, want %s with %s (%v)", b.agentFile, b.agentSum, program, sum, err)
+	}
+	if err := checkAgent(t.Context(), program, "riscv64"); err == nil || !strings.Contains(err.Error(), "GOARCH=riscv64") {
+		t.Errorf("got %v for another architecture, want a refusal", err)
+	}
+}
+
+func TestUnsuitableAgentIsRefused(t *testing.T) {
+	for program, want := range map[string]string{
+		filepath.Join(t.TempDir(), "absent"):                        "no such file",
+		buildProgram(t, pleiadProgram+"-agent", model.NodeRevision): "is built from",
+		buildProgram(t, pleiadProgram, model.NodeRevision-1):        "does not suit",
+	} {
+		_, err := Build(t.Context(), Options{AgentPath: program, CacheDir: t.TempDir(), Output: "/absent/image.tar"})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
