@@ -83,6 +83,11 @@ release: $(WEB_PACKAGES) ## build the archives and packages of a release into di
 release-images: machine-image swarm-image ## add the node images to the release in dist/
 	hack/release images $(MACHINE_IMAGE) $(SWARM_IMAGE)
 
+.PHONY: record-release
+record-release: ## record what the release VERSION offers to programs, from its tag or COMMIT
+	@hack/install go
+	$(TEST) -count=1 -v ./test/released -run TestRecord -record $(or $(VERSION),$(error set VERSION, such as v0.5.0)) -commit '$(COMMIT)'
+
 .PHONY: docs
 docs: ## rewrite the generated pages of the manual
 	$(TEST) ./cmd/pleiad ./test/manual -run Reference -update
@@ -144,6 +149,7 @@ unit: ## run the unit tests
 	$(TEST) -parallel 8 $(CONTROL)
 	$(TEST) -short -parallel 8 $(PURE)
 	$(TEST) -run Release ./internal/store
+	$(TEST) ./test/released
 	$(RACE) -short $$(go list ./cmd/... ./internal/... ./nodeimage/... ./test/bench/... | \
 	  grep -vxF "$$(go list $(CONTROL) $(PURE) $(CONFORMANCE))")
 
