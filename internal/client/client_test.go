@@ -18,6 +18,8 @@ import (
 
 // withoutMethod has the operations that the command line does not need. Most exist for the web page.
 var withoutMethod = map[string]bool{
+	"getKubeconfig": true, "getAccessFile": true, // for clients of v0.3.0
+
 	"signIn": true, "signOut": true, "getSession": true, "followObjects": true, "openConsole": true, "createKubeconfig": true,
 	"getHostUsage": true, "getVMUsage": true, "getClusterUsage": true, "getClusterHistory": true,
 }
