@@ -37,7 +37,6 @@ data:
     kind: KubeProxyConfiguration
     mode: iptables
     clusterCIDR: {{.PodCIDR}}
-    oomScoreAdj: 0
     clientConnection:
       kubeconfig: /var/lib/kube-proxy/kubeconfig.conf
     iptables:
