@@ -87,6 +87,17 @@ func TestReadiness(t *testing.T) {
 	}
 }
 
+func TestOneSilentNodeLeavesTheOthersReady(t *testing.T) {
+	cl := &model.Cluster{NotReadyNodes: []string{"silent"}, Conditions: []model.Condition{
+		{Type: "ControlPlaneReady", Status: True}, {Type: "NodesReady", Status: Unknown, Reason: "NodeSilent"},
+	}}
+	for name, want := range map[string]Readiness{"silent": NodeUnknown, "other": NodeReady} {
+		if got := ReadinessOf(cl, &model.VM{Meta: model.Meta{Name: name}, State: model.VMStarted}); got != want {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}
+
 func TestCheck(t *testing.T) {
 	set := func(c model.Condition) func(*Facts) {
 		return func(f *Facts) { f.Cluster.Conditions = model.SetCondition(f.Cluster.Conditions, c) }

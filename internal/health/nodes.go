@@ -20,13 +20,15 @@ const (
 
 // ReadinessOf returns the readiness of a node of an observed cluster. A running VM alone proves nothing.
 func ReadinessOf(cl *model.Cluster, node *model.VM) Readiness {
-	status := model.ConditionOf(cl.Conditions, conditionNodesReady).Status
+	nodes, listed := model.ConditionOf(cl.Conditions, conditionNodesReady), slices.Contains(cl.NotReadyNodes, node.Name)
+	// While the control plane is observed, one silent node says nothing about the others.
+	onlyOthersSilent := nodes.Reason == "NodeSilent" && !listed && model.ConditionOf(cl.Conditions, "ControlPlaneReady").Status == True
 	switch {
 	case node.State != model.VMStarted || node.Deleting:
 		return NodeNotReady
-	case status != True && status != False:
+	case nodes.Status != True && nodes.Status != False && !onlyOthersSilent:
 		return NodeUnknown
-	case slices.Contains(cl.NotReadyNodes, node.Name):
+	case listed:
 		return NodeNotReady
 	case len(cl.NotReadyNodes) >= model.MaxNotReadyNodes: // the list may be incomplete
 		return NodeUnknown

@@ -219,8 +219,8 @@ func testExpiredKubelets(t *testing.T, b *box) {
 	const file = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 	nodes := append(workerNames(t, b, "demo"), "demo-master-0")
 	for _, node := range nodes {
-		expired := onNode(t, b, "demo", "demo-master-0", `cd /etc/kubernetes/pki; printf '%s\n' "$1" | openssl x509 -CA ca.crt -CAkey ca.key -days 0`,
-			onNode(t, b, "demo", node, "openssl x509 -in "+file))
+		expired := onNode(t, b, "demo", "demo-master-0", `cd /etc/kubernetes/pki; printf '%s\n' "$1" | openssl x509 -req -CA ca.crt -CAkey ca.key -days 0`,
+			onNode(t, b, "demo", node, "openssl x509 -x509toreq -in "+file+" -key "+file))
 		onNode(t, b, "demo", node, `key=$(openssl pkey -in "$1"); printf '%s\n' "$2" "$key" >"$1.old"; ln -sf "$1.old" "$1"`, file, expired)
 		host, instance := b.instanceOf(t, b.node(t, "demo", node))
 		b.lxc(t, host, "restart", "--force", instance)

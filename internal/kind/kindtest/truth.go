@@ -86,6 +86,21 @@ func (s *Truth) Check(reality Reality, r *rand.Rand) {
 		}
 	}
 	s.recover()
+	s.rest()
+}
+
+// rest checks that a healthy cluster causes no writes: nodes report nothing, and decisions change nothing.
+func (s *Truth) rest() {
+	s.t.Helper()
+	for range time.Minute / tick {
+		s.pass() // remedies leave the plans
+	}
+	conditions := s.world.View.Cluster.Conditions
+	for range 5 * time.Minute / tick {
+		if s.pass() || !Idle(s.world.Last) || !slices.Equal(s.world.View.Cluster.Conditions, conditions) {
+			s.fail("a healthy cluster keeps changing")
+		}
+	}
 }
 
 // mishap damages a worker, or any node if all others are healthy.
@@ -123,7 +138,8 @@ func (s *Truth) recover() {
 }
 
 // pass advances the time by a tick, in which nodes work and observe, and the controller decides.
-func (s *Truth) pass() {
+// It reports whether there was any news.
+func (s *Truth) pass() bool {
 	s.t.Helper()
 	w := s.world
 	w.View.Now += tick.Milliseconds()
@@ -152,6 +168,7 @@ func (s *Truth) pass() {
 			s.fail(fmt.Sprintf("got %s=True for %s while it is false, want at most %s", c.Type, s.Since(since), maxLie))
 		}
 	}
+	return news
 }
 
 // run lets a node do its plan and its observations that are due, and reports whether it has news.

@@ -24,9 +24,15 @@ function readiness(vm: VM): string | undefined {
   if (!cluster || vm.state === "CREATING" || vm.state === "ERROR") return undefined;
   const { notReadyNodes = [], conditions = [] } = cluster;
   if (vm.state === "STARTED") {
-    const status = conditions.find((c) => c.type === "NodesReady")?.status ?? "Unknown";
-    if (status === "Unknown" && cluster.state !== "CREATING") return "Unknown";
-    const unlisted = status !== "Unknown" && !notReadyNodes.includes(vm.name);
+    const condition = (type: string) => conditions.find((c) => c.type === type);
+    const nodes = condition("NodesReady");
+    const listed = notReadyNodes.includes(vm.name);
+    // While the control plane is observed, one silent node says nothing about the others.
+    const onlyOthersSilent =
+      nodes?.reason === "NodeSilent" && !listed && condition("ControlPlaneReady")?.status === "True";
+    const known = onlyOthersSilent || (nodes !== undefined && nodes.status !== "Unknown");
+    if (!known && cluster.state !== "CREATING") return "Unknown";
+    const unlisted = known && !listed;
     if (unlisted) return notReadyNodes.length < maxNotReady ? "READY" : "Unknown";
   }
   if (!hasFailed(cluster)) return cluster.state === "READY" ? "NotReady" : "Pending";
