@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/etcdspace"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -48,6 +49,8 @@ type reality struct {
 	// deleted are the cluster's own objects that do not exist, each after a minus sign.
 	deleted  []string
 	etcdFull bool
+	// freed identifies the last step that has freed space in etcd.
+	freed string
 }
 
 func (c *reality) Mishap(r *rand.Rand, n *kind.Node) string {
@@ -84,7 +87,7 @@ func (c *reality) Effect(n *kind.Node, s plan.Step) bool {
 			return id == "-"+dnsCorefile || strings.Contains(string(s.Command.Stdin), "  name: "+name+"\n")
 		})
 	case s.ID == etcdspace.StepID:
-		c.etcdFull = false
+		c.etcdFull, c.freed = false, nodestate.Variable(&s, "PLEIAD_TIME")
 	case s.Command != nil && len(s.Command.Argv) > 2 && slices.Contains(mends[s.Command.Argv[2]], c.damage[n.VM].what):
 		delete(c.damage, n.VM)
 	}
@@ -114,6 +117,7 @@ func (c *reality) Observe(n *kind.Node, o plan.Observation) (output, failure str
 	case etcdspace.ObservationID:
 		when(true, "quota 2147483648 0")
 		when(c.etcdFull, "alarm NOSPACE")
+		when(c.freed != "", "ended "+c.freed+" 1")
 	case observeNotReady:
 		for _, name := range o.Argv[slices.Index(o.Argv, nodesScript)+2:] {
 			if other := c.view.NodeNamed(name); other != nil {

@@ -10,7 +10,7 @@ func (g *Group) HoldsWithout(n *Node) bool {
 
 // MayRestart reports whether a node may be down for a moment. The only voter always may.
 func (g *Group) MayRestart(n *Node) bool {
-	voters, working := g.others(n, isUp)
+	voters, working := g.others(n, staysUp)
 	return voters == 0 || working > voters/2
 }
 
@@ -23,7 +23,7 @@ func mayStop(n *Node) bool {
 	case n.Health.Gone():
 		return n.group.HoldsWithout(n)
 	}
-	voters, working := n.group.others(n, isUp)
+	voters, working := n.group.others(n, staysUp)
 	return working > (voters+1)/2
 }
 
@@ -43,4 +43,5 @@ func (g *Group) others(n *Node, up func(*Node) bool) (voters, working int) {
 	return voters, working
 }
 
-func isUp(n *Node) bool { return n.Up }
+// staysUp is false for a node that is leaving: it may have lost its vote, whatever it last reported.
+func staysUp(n *Node) bool { return n.Up && n.Departure == Staying }
