@@ -54,7 +54,7 @@ func selfObservation(c *lifecycle.Cluster, n *node) []plan.Observation {
 	if n.Spec.Role == RoleMaster {
 		args = append(args, controlPrograms...)
 	}
-	if n.Completed(floating.StepHold) || n.ToldTo(floating.StepHold) && n.Observes(observeSelf) {
+	if n.Completed(floating.StepHold) {
 		args = append(args, addressProgram)
 	}
 	return []plan.Observation{{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: shell(selfCheckScript, args...)}}

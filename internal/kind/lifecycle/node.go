@@ -18,7 +18,7 @@ type Node struct {
 	// Unsettled is set by the kind while a surplus node may still be joining its group. It would
 	// remain a voter if it were removed now.
 	Unsettled bool
-	// Symptoms and Complaint are empty unless the node is a member.
+	// Symptoms and Complaint are empty until the node has worked.
 	Symptoms  Symptoms
 	Complaint Complaint
 

@@ -55,7 +55,7 @@ func observations(c *lifecycle.Cluster, n *node) []plan.Observation {
 		return nil
 	}
 	self := plan.Observation{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: []string{"sh", "-c", selfCheckScript, "sh", n.Spec.Role}}
-	if n.Completed(floating.StepHold) || n.ToldTo(floating.StepHold) && n.Observes(observeSelf) {
+	if n.Completed(floating.StepHold) {
 		self.Argv = append(self.Argv, addressUnit)
 	}
 	if n != c.Control.Leader {

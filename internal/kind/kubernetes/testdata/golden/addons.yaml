@@ -166,7 +166,6 @@ data:
     kind: KubeProxyConfiguration
     mode: iptables
     clusterCIDR: 10.244.0.0/16
-    oomScoreAdj: 0
     clientConnection:
       kubeconfig: /var/lib/kube-proxy/kubeconfig.conf
     iptables:
