@@ -181,10 +181,16 @@ func (c *cluster) fill(percent int64, size int, key func(int) string) {
 	}
 }
 
-// overshoot writes a large value past the quota, as concurrent requests do that each pass etcd's first check.
-func (c *cluster) overshoot(key string) {
+// overshoot writes three values that together exceed the quota, however the database arranges its pages.
+// Like concurrent requests, they all pass etcd's first check.
+func (c *cluster) overshoot(keys [3]string) {
+	c.t.Helper()
+	var err error
 	server := c.members[0].Server
-	_, err := server.Put(server.AuthStore().WithRoot(c.t.Context()), &etcdserverpb.PutRequest{Key: []byte(key), Value: make([]byte, 1400<<10)})
+	for _, key := range keys {
+		check(c.t, err)
+		_, err = server.Put(server.AuthStore().WithRoot(c.t.Context()), &etcdserverpb.PutRequest{Key: []byte(key), Value: make([]byte, 1400<<10)})
+	}
 	if err == nil || !strings.Contains(err.Error(), "no space") {
 		c.t.Fatalf("got error %v, want etcd to notice the quota", err)
 	}
@@ -246,8 +252,7 @@ func TestScriptsWithRealEtcd(t *testing.T) {
 	}
 
 	t.Log("Current objects fill the quota.")
-	c.fill(90, 32<<10, ownKey)
-	c.overshoot("large")
+	c.overshoot([3]string{"first", "second", "large"})
 	if c.writable() {
 		t.Fatal("writes work although the quota is exceeded")
 	}
