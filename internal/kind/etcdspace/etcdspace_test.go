@@ -89,6 +89,7 @@ func TestRemedy(t *testing.T) {
 func FuzzOutput(f *testing.F) {
 	f.Add(full + "disk 95 etcd\nended 1000 30 why")
 	f.Add(roomy + "disk 0 etcd\nrunning -1")
+	f.Add("quota 0 80")
 	f.Fuzz(func(t *testing.T, output string) {
 		c := Condition(output)
 		if step := Remedy(Client{}, output, nil, 1000); step != nil && c.Status != "False" {

@@ -45,7 +45,10 @@ func parse(output string) (o observed, ok bool) {
 			return observed{}, false
 		}
 	}
-	return o, o.quota > 0
+	if o.quota <= 0 {
+		return observed{}, false
+	}
+	return o, true
 }
 
 // read takes the values from one line, and reports whether it is valid.
