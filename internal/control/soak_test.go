@@ -42,10 +42,10 @@ func chooseSeed(t *testing.T) uint64 {
 	return seed
 }
 
-// Users create, resize and delete clusters, and cancel and supersede tasks, at random while hosts fail, controllers restart and events
-// are duplicated. Once the faults stop, the system must converge with nothing lost, duplicated or
-// leaked. The test runs twice, or for the duration in PLEIAD_SOAK. To repeat a run, use the seed in
-// its name.
+// Users create, resize and delete clusters, and cancel and supersede tasks, at random while hosts fail,
+// controllers restart and events are duplicated. Once the faults stop, the system must converge with
+// nothing lost, duplicated or leaked. The test runs twice, or for the duration in PLEIAD_SOAK. To repeat
+// a run, use the seed in its name.
 func TestSoak(t *testing.T) {
 	controltest.Slow(t)
 	t.Parallel()
@@ -343,17 +343,23 @@ func (s *storm) evacuate(name string) {
 
 // duplicateEvents rewrites objects unchanged, so that watchers see them again.
 func (s *storm) duplicateEvents() {
-	s.Update(func(tx *store.Tx) error {
-		return errors.Join(rewrite(s.World, tx, store.VMs), rewrite(s.World, tx, store.Clusters), rewrite(s.World, tx, store.Hosts),
-			rewrite(s.World, tx, store.Images), rewrite(s.World, tx, nodes.Plans), rewrite(s.World, tx, nodes.Reports))
-	})
+	rewrite(s.World, store.VMs)
+	rewrite(s.World, store.Clusters)
+	rewrite(s.World, store.Hosts)
+	rewrite(s.World, store.Images)
+	rewrite(s.World, nodes.Plans)
+	rewrite(s.World, nodes.Reports)
 }
 
-func rewrite[T any](w *controltest.World, tx *store.Tx, c *store.Collection[T]) (err error) {
-	for _, v := range controltest.MustList(w, tx, c) {
-		err = errors.Join(err, c.Put(tx, v))
-	}
-	return err
+// rewrite uses one transaction per collection. On a busy machine, one for all of them would conflict
+// with the controllers until its deadline.
+func rewrite[T any](w *controltest.World, c *store.Collection[T]) {
+	w.Update(func(tx *store.Tx) (err error) {
+		for _, v := range controltest.MustList(w, tx, c) {
+			err = errors.Join(err, c.Put(tx, v))
+		}
+		return err
+	})
 }
 
 // request submits a random cluster operation and usually waits for its task. It returns only
