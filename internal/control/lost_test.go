@@ -69,18 +69,7 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 			triggerHostCheck(w, s, dead.HostID)
 			all := strings.Join(names, "\n")
 			unready.Store(&all)
-			for _, v := range vms {
-				r, err := nodes.Reports.Get(w.Store, v.ID)
-				if err != nil {
-					t.Fatal(err)
-				}
-				now := *r
-				if now.Observed = observe(); !slices.Contains(lost, v.ID) {
-					if err := s.Report(ctx, v.ID, now); err != nil {
-						t.Fatal(err)
-					}
-				}
-			}
+			w.Nodes.ReportAll()
 			advanceWithHeartbeats(w, s, id, 10*time.Minute, lost...)
 			for left := lost; len(left) > 0; { // the cluster replaces nodes one at a time
 				advanceWithHeartbeats(w, s, id, hosts.OrphanAfter+time.Second, lost...)

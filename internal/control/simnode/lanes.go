@@ -134,6 +134,13 @@ func (a *agent) report(ctx context.Context) {
 	}
 }
 
+// reportNow sends a report after the one that may be under way.
+func (a *agent) reportNow(ctx context.Context) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.report(ctx)
+}
+
 // finishedLanes returns the plan without the lanes that have work left.
 func (a *agent) finishedLanes() plan.Plan {
 	open := map[string]bool{}

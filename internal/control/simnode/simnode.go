@@ -12,6 +12,7 @@ package simnode
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -57,6 +58,8 @@ type Nodes struct {
 	mu    sync.Mutex
 	disks map[string]*disk
 	ended map[string]chan struct{}
+	// reporters send a report of each running node.
+	reporters map[string]func()
 }
 
 // Failure is a step error with log output.
@@ -93,6 +96,8 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	}
 	a, ctx := newAgent(ctx, n, boot, d)
 	defer a.stop()
+	n.setReporter(boot.NodeID, func() { a.reportNow(ctx) })
+	defer n.setReporter(boot.NodeID, nil)
 	for hash := ""; ; {
 		var next *plan.Plan
 		if !n.retry(ctx, func(c Controller) (err error) {
@@ -106,6 +111,27 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 		}
 		hash = next.Hash()
 		a.follow(ctx, *next, hash)
+	}
+}
+
+func (n *Nodes) setReporter(id string, report func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.reporters == nil {
+		n.reporters = map[string]func(){}
+	}
+	if n.reporters[id] = report; report == nil {
+		delete(n.reporters, id)
+	}
+}
+
+// ReportAll makes every running node send a report. Call it when the result of Observe has changed.
+func (n *Nodes) ReportAll() {
+	n.mu.Lock()
+	reporters := slices.Collect(maps.Values(n.reporters))
+	n.mu.Unlock()
+	for _, report := range reporters {
+		report()
 	}
 }
 
