@@ -66,7 +66,8 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 			for _, id := range lost {
 				<-w.Nodes.Ended(id)
 			}
-			triggerHostCheck(w, s, dead.HostID)
+			w.Done(s.Hosts.SyncHost(ctx, dead.HostID))
+			controltest.Await(w, store.Hosts, "the host to be unreachable", func() bool { return !fetch(w, store.Hosts, dead.HostID).Answers() })
 			all := strings.Join(names, "\n")
 			unready.Store(&all)
 			w.Nodes.ReportAll()

@@ -43,7 +43,7 @@ func loseNode(w *controltest.World, s *controltest.Server, clusterID, name strin
 		w.T.Fatalf("%s is not on host %s", name, lost.Host)
 	}
 	<-w.Nodes.Ended(lost.ID)
-	triggerHostCheck(w, s, lost.HostID)
+	w.Done(s.Hosts.SyncHost(context.Background(), lost.HostID))
 	controltest.Await(w, store.VMs, "the VM to be marked missing", func() bool {
 		v, err := store.VMs.Get(w.Store, lost.ID)
 		return err == nil && model.ConditionOf(v.Conditions, vms.ConditionPresent).Status == "False"
@@ -63,6 +63,11 @@ func triggerHostCheck(w *controltest.World, s *controltest.Server, hostID string
 // except the silent ones.
 func advanceWithHeartbeats(w *controltest.World, s *controltest.Server, clusterID string, d time.Duration, silent ...string) {
 	w.T.Helper()
+	for _, v := range listNodes(w, clusterID) {
+		if !slices.Contains(silent, v.ID) { // or the controller could see it as silent for a moment
+			s.Nodes.Tracker.Heard(v.ID, w.Clock.Now().Add(d).UnixMilli())
+		}
+	}
 	w.Clock.Advance(d)
 	for _, v := range listNodes(w, clusterID) {
 		if !slices.Contains(silent, v.ID) {
