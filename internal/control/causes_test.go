@@ -53,9 +53,12 @@ func TestOldestCausesAreForgotten(t *testing.T) {
 	first := causes.Explain(errors.New("first"))
 	controltest.Await(w, tasks.StoredCauses, "the first cause", func() bool { return stored(first) })
 	w.Clock.Advance(time.Second)
+	var filling *model.Error
 	for i := range tasks.MaxCauses - 1 {
-		_ = causes.Explain(fmt.Errorf("cause %d", i))
+		filling = causes.Explain(fmt.Errorf("cause %d", i))
 	}
+	// A full queue would drop the next cause.
+	controltest.Await(w, tasks.StoredCauses, "the store to be full", func() bool { return stored(filling) })
 	last := causes.Explain(errors.New("last"))
 	controltest.Await(w, tasks.StoredCauses, "the last cause to replace the first", func() bool { return stored(last) && !stored(first) })
 }
