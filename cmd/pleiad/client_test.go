@@ -13,9 +13,9 @@ const module = "github.com/pleiad/pleiad/"
 // clientPackages are the packages of this module that the program may link on macOS and Windows,
 // in addition to those under internal/cli.
 var clientPackages = []string{
-	"cmd/pleiad", "internal/addon", "internal/backup/backupfile", "internal/client", "internal/imagefile", "internal/kind",
-	"internal/kubeconfig", "internal/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy", "internal/quota",
-	"internal/version", "nodeimage/archive",
+	"cmd/pleiad", "internal/addon", "internal/backup/backupfile", "internal/client", "internal/health", "internal/imagefile",
+	"internal/kind", "internal/kubeconfig", "internal/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
+	"internal/quota", "internal/version", "nodeimage/archive",
 }
 
 // clientModules are the other modules that it may link.

@@ -13,9 +13,9 @@ import (
 
 // verbs are the words that a command's description may start with. A description is an
 // imperative verb and its object: "Suspend a VM".
-var verbs = strings.Fields(`Add Assign Attach Back Build Change Check Choose Configure Create Delete Detach Disable Drain Eject
+var verbs = strings.Fields(`Add Assign Attach Back Build Cancel Change Check Choose Configure Create Delete Detach Disable Drain Eject
 	Enable End Enlarge Evacuate Evaluate Follow Get Grant Insert List Log Manage Pause Print Refresh
-	Refuse Register Remove Rename Replace Restart Restore Resume Revoke Run Search Serve Set Show Shut
+	Refuse Register Remove Rename Replace Restart Restore Resume Revoke Run Search Send Serve Set Show Shut
 	Start Stop Suspend Take Upgrade Upload Wait Write`)
 
 // TestHelp checks the help of every command: the form of its description, that it

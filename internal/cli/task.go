@@ -11,7 +11,7 @@ import (
 )
 
 var tasks = resource[model.Task, client.Tasks]{
-	noun: "task", short: "Show, follow and cancel tasks", example: "ID",
+	noun: "task", short: "Show tasks, and follow or cancel them", example: "ID",
 	client: func(c *client.Client) client.Tasks { return c.Tasks },
 	ref:    func(t model.Task) ref { return ref{ID: t.ID} },
 	columns: []column[model.Task]{
