@@ -83,7 +83,8 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 		if changed {
 			o.changed()
 		}
-		if !pause(ctx, interval-time.Since(began)) {
+		// A slow observation rests as long as it ran, to spare a node that is overloaded.
+		if took := time.Since(began); !pause(ctx, max(interval-took, took)) {
 			return
 		}
 	}

@@ -68,3 +68,19 @@ func TestObservations(t *testing.T) {
 		}
 	})
 }
+
+// Observations that follow each other without a break would add to the load of a struggling node.
+func TestSlowObservationRests(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.programs.set("look", block)
+		p := w.plan()
+		p.Observe = []plan.Observation{{ID: "nodes", Argv: []string{"look"}, IntervalSeconds: 20}}
+		w.ctl.give(p)
+		w.start()
+		w.ctl.await(func(r plan.Report) bool { return len(r.Observed) == 1 })
+		<-time.After(390 * time.Second)
+		if runs := w.programs.count("look"); runs != 11 {
+			t.Errorf("got %d runs of 20 seconds in 410 seconds, want 11", runs)
+		}
+	})
+}

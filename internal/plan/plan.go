@@ -45,7 +45,8 @@ type Observation struct {
 	ID string `json:"id"`
 	// Argv must not change anything. The agent stops it after IntervalSeconds, but allows 20 seconds.
 	Argv []string `json:"argv"`
-	// IntervalSeconds is the time between the starts of two runs, at least 1.
+	// IntervalSeconds is the time between the starts of two runs, at least 1. After a slow run,
+	// the agent waits as long as that run took.
 	IntervalSeconds int `json:"intervalSeconds"`
 }
 
