@@ -19,23 +19,26 @@ spec:
 
 const kubectlPrelude = `kubectl="root/usr/bin/kubectl --kubeconfig kubeconfig --cache-dir cache"; `
 
+// pidPrelude defines pid, which prints the oldest process of a program. BusyBox lists it last.
+const pidPrelude = `pid() { all=$(pidof "$1"); echo "${all##* }"; }; `
+
 // testDefaults checks the settings that a node has only in a VM.
 func testDefaults(t *testing.T, in *installation) {
 	checkKubeletConfiguration(t, in)
 	in.shell(t, kubectlPrelude+`echo "$1" | $kubectl apply --validate=false -f -
 		$kubectl --namespace kube-system wait --for condition=Ready --timeout 15m pod/probe`, nodeProbe)
 	for command, want := range map[string]string{
-		"ulimit -Hn": "1048576",
-		"cat /proc/$(pidof -s kubelet)/oom_score_adj":                       "-999",
-		"cat /proc/$(pidof -s containerd)/oom_score_adj":                    "-999",
-		"cat /proc/$(pidof -s etcd)/oom_score_adj":                          "-997",
-		"cat /proc/$(pidof -s pleiad-agent)/oom_score_adj":                  "-900",
-		"grep -c 'cri-containerd-.*[.]scope' /proc/$(pidof -s etcd)/cgroup": "1",
-		"cat /proc/sys/net/netfilter/nf_conntrack_max":                      "131072",
-		"cat /proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait":   "3600",
-		"cat /proc/sys/fs/inotify/max_user_instances":                       "8192",
+		"ulimit -Hn":                                                      "1048576",
+		"cat /proc/$(pid kubelet)/oom_score_adj":                          "-999",
+		"cat /proc/$(pid containerd)/oom_score_adj":                       "-999",
+		"cat /proc/$(pid etcd)/oom_score_adj":                             "-997",
+		"cat /proc/$(pid pleiad-agent)/oom_score_adj":                     "-900",
+		"grep -c 'cri-containerd-.*[.]scope' /proc/$(pid etcd)/cgroup":    "1",
+		"cat /proc/sys/net/netfilter/nf_conntrack_max":                    "131072",
+		"cat /proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait": "3600",
+		"cat /proc/sys/fs/inotify/max_user_instances":                     "8192",
 	} {
-		if got := in.shell(t, kubectlPrelude+`$kubectl --namespace kube-system exec probe -- sh -c "$1"`, command); got != want {
+		if got := in.shell(t, kubectlPrelude+`$kubectl --namespace kube-system exec probe -- sh -c "$1"`, pidPrelude+command); got != want {
 			t.Errorf("%s: got %s, want %s", command, got, want)
 		}
 	}
