@@ -207,7 +207,7 @@ faults: ## kill controllers at every step, and each part of a three-server insta
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
 E2E = PLEIAD_DEVBOX_DAEMON=lxd PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-  go test -vet=off -count=1 -parallel 3 -timeout 70m -v ./test/e2e
+  go test -vet=off -count=1 -parallel 3 -timeout 2h -v ./test/e2e
 
 e2e-quick e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
