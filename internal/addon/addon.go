@@ -115,7 +115,7 @@ func validateValue(v model.AddOnValue) error {
 	case v.Name == addressesValue && (v.Type != typeInteger || v.Minimum < 0 || v.Maximum > maxAddresses):
 		return fmt.Errorf("must be an integer with limits between 0 and %d", maxAddresses)
 	}
-	if _, err := parseValue(v, v.Default); err != nil {
+	if _, err := ParseValue(v, v.Default); err != nil {
 		return fmt.Errorf("default %w", err)
 	}
 	return nil

@@ -131,7 +131,7 @@ func FuzzValue(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
-		if _, err := parseValue(model.AddOnValue{Type: typeString}, value); err != nil {
+		if _, err := ParseValue(model.AddOnValue{Type: typeString}, value); err != nil {
 			return
 		}
 		var got []string

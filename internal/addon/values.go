@@ -43,7 +43,7 @@ var (
 func Values(a *model.AddOn, set map[string]string) (map[string]any, error) {
 	values := make(map[string]any, len(a.Values))
 	for _, v := range a.Values {
-		parsed, err := parseValue(v, cmp.Or(set[v.Name], v.Default))
+		parsed, err := ParseValue(v, cmp.Or(set[v.Name], v.Default))
 		if err != nil {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s.%s %v", a.Name, v.Name, err)
 		}
@@ -117,7 +117,8 @@ func items(list string) []string {
 	return strings.Split(list, ",")
 }
 
-func parseValue(v model.AddOnValue, s string) (any, error) {
+// ParseValue returns a value with its type. The error completes a sentence that starts with its name.
+func ParseValue(v model.AddOnValue, s string) (any, error) {
 	if len(s) > maxValue {
 		return nil, fmt.Errorf("has %d bytes, limit is %d", len(s), maxValue)
 	}

@@ -69,6 +69,8 @@ type Kind interface {
 type Access struct {
 	// CA names the secret that verifies the cluster's API, and signs client certificates.
 	CA string
+	// ClientCA, if set, signs client certificates in place of CA.
+	ClientCA string
 	// Name and Groups identify the user in the cluster.
 	Name   string
 	Groups []string
@@ -106,6 +108,16 @@ type NodeSpec struct {
 	SpreadBy string
 	// Workload is what the node runs.
 	Workload model.Workload
+	// DataDisk is zero if the node has none.
+	DataDisk DataDisk
+}
+
+// DataDisk is a persistent disk that outlives its node. The controller attaches it, and gives it to
+// the node's successor once the node is deleted.
+type DataDisk struct {
+	SizeGB int
+	// Path is where the node has the disk's file system.
+	Path string
 }
 
 // View is the state of a cluster that a kind bases its decision on.

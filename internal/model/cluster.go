@@ -80,6 +80,9 @@ type Cluster struct {
 	Pools       []Pool `json:"pools"`
 	WorkerCount int    `json:"workerCount"`
 	DiskSizeGB  int    `json:"diskSizeGb,omitempty" doc:"Size of each node's root disk. It is 8 if omitted."`
+	DataDiskGB  int    `json:"dataDiskGb,omitempty" doc:"Size of the data disks of the roles that have one. Default: the size that the type gives each role."`
+
+	Settings map[string]string `json:"settings,omitempty" doc:"Values of the settings of the cluster's type."`
 
 	SubnetID           string            `json:"subnetId,omitempty"`
 	PodCIDR            string            `json:"podCidr,omitempty"`

@@ -29,4 +29,6 @@ type ClusterCredential struct {
 	Certificate string `json:"certificate,omitempty" doc:"Client certificate, PEM."`
 	Key         string `json:"key,omitempty" doc:"Private key of the certificate, PEM."`
 	ExpiresTime int64  `json:"expiresTime" doc:"Milliseconds since the Unix epoch."`
+
+	Environment *ClientEnvironment `json:"environment,omitempty" doc:"Settings for the cluster's own client."`
 }

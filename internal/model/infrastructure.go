@@ -86,6 +86,9 @@ type NodeImage struct {
 	ContainerImages map[string]string `json:"containerImages,omitempty"`
 	// AddOns are the add-ons that clusters of this image can enable.
 	AddOns []AddOn `json:"addOns,omitempty"`
+	// Definition is the kind that the image carries: kind.yaml, its scripts and its templates, by path.
+	// It is empty if the server itself has the kind.
+	Definition map[string]string `json:"definition,omitempty"`
 }
 
 // NodeRevision rises when a release changes Pleiad's own part of node images in a way that servers

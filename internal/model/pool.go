@@ -12,6 +12,7 @@ const ConditionAutoscaling = "Autoscaling"
 type Pool struct {
 	Name string `json:"name"`
 	NodeGroup
+	Role   string            `json:"role,omitempty" doc:"Role of the nodes, unless they are the type's workers."`
 	Labels map[string]string `json:"labels,omitempty"`
 	Taints []Taint           `json:"taints,omitempty"`
 	ZoneID string            `json:"zoneId,omitempty" doc:"Availability zone of the nodes."`

@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/hkdf"
@@ -86,7 +87,8 @@ func emptyCredential(v kind.View, a kind.Access) model.ClusterCredential {
 
 // withCertificate adds a key and its client certificate to a credential.
 func withCertificate(c model.ClusterCredential, v kind.View, a kind.Access, key *ecdsa.PrivateKey) (model.ClusterCredential, error) {
-	ca, err := LoadAuthority(Pair{v.Secrets[a.CA].Certificate, v.Secrets[a.CA].Key})
+	signer := v.Secrets[cmp.Or(a.ClientCA, a.CA)]
+	ca, err := LoadAuthority(Pair{signer.Certificate, signer.Key})
 	if err != nil {
 		return c, err
 	}

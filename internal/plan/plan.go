@@ -78,6 +78,8 @@ type File struct {
 	// Mode is octal, e.g. "0600".
 	Mode    string `json:"mode"`
 	Content []byte `json:"content"`
+	// Owner is the user whose file it is, if not root. Agents of v0.4.0 and earlier refuse it.
+	Owner string `json:"owner,omitempty"`
 }
 
 // Command runs a program directly, without a shell.

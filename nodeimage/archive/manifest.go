@@ -102,6 +102,8 @@ type Manifest struct {
 	Images map[string]string `json:"images"`
 	// AddOns describes the add-ons in the image.
 	AddOns []model.AddOn `json:"addOns,omitzero"`
+	// Definition is the kind of cluster that the image carries, as in model.NodeImage.
+	Definition map[string]string `json:"definition,omitzero"`
 	// Payloads lists the entries after the manifest, in order.
 	Payloads []Payload `json:"payloads"`
 }

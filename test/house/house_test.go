@@ -28,7 +28,7 @@ const (
 // rooms lists the packages in order. Each may import only those on earlier lines, so imports
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
-	{"internal/model", "internal/version", "internal/settings"},
+	{"internal/model", "internal/version", "internal/settings", "internal/yamlfile"},
 	{"internal/quota", "internal/policy", "internal/throttle"},
 	{"internal/placement", "internal/addon", "internal/setup", "internal/health"},
 	{"internal/webhook"},
@@ -37,7 +37,8 @@ var rooms = [][]string{
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
 	{"internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/lifecycle"},
-	{"internal/kind/kubernetes", "internal/kind/swarm"},
+	{"internal/kind/kubernetes", "internal/kind/swarm", "internal/kind/declared"},
+	{"kinds"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
 	{"internal/idp", "internal/kubeconfig", "web"},
@@ -83,7 +84,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/model", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
+var pure = []string{"internal/model", "internal/yamlfile", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
 // readsScripts is exempt from purity, because it reads the scenario files for tests.
 const readsScripts = "internal/kind/kindtest"

@@ -1,0 +1,115 @@
+package model
+
+import "slices"
+
+// MaxDefinitionSize limits the sum of the names and contents in NodeImage.Definition, in bytes.
+const MaxDefinitionSize = 128 << 10
+
+// ClusterKind describes a cluster type, so that clients need not know it by name.
+type ClusterKind struct {
+	Type        ClusterType      `json:"type" example:"NOMAD"`
+	Title       string           `json:"title" example:"Nomad"`
+	Description string           `json:"description,omitempty"`
+	Roles       []NodeRole       `json:"roles" doc:"Roles of the nodes, starting with the control plane."`
+	Settings    []ClusterSetting `json:"settings,omitempty"`
+	Features    []KindFeature    `json:"features,omitempty" enum:"addOns,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,podCidr,serviceCidr,sharedService"`
+	Example     string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
+}
+
+// KindFeature is something that only some cluster types have.
+type KindFeature string
+
+// Values of KindFeature.
+const (
+	FeatureAddOns        KindFeature = "addOns"
+	FeatureAutoscaling   KindFeature = "autoscaling"
+	FeatureBackups       KindFeature = "backups"
+	FeatureCertificates  KindFeature = "certificates" // users connect with client certificates
+	FeatureConverged     KindFeature = "converged"    // the control plane can run workloads, or not
+	FeatureHardening     KindFeature = "hardening"
+	FeatureKubeconfig    KindFeature = "kubeconfig"
+	FeatureLabels        KindFeature = "labels" // pools have labels and taints
+	FeaturePodCIDR       KindFeature = "podCidr"
+	FeatureServiceCIDR   KindFeature = "serviceCidr"
+	FeatureSharedService KindFeature = "sharedService" // other clusters can use the service nodes
+)
+
+// Has reports whether the type has a feature.
+func (k ClusterKind) Has(f KindFeature) bool { return slices.Contains(k.Features, f) }
+
+// Role returns the role with this name, or nil.
+func (k ClusterKind) Role(name string) *NodeRole {
+	return k.firstRole(func(r NodeRole) bool { return r.Name == name })
+}
+
+// RoleIn returns the first role in a group, or nil.
+func (k ClusterKind) RoleIn(group RoleGroup) *NodeRole {
+	return k.firstRole(func(r NodeRole) bool { return r.Group == group })
+}
+
+func (k ClusterKind) firstRole(match func(NodeRole) bool) *NodeRole {
+	if i := slices.IndexFunc(k.Roles, match); i >= 0 {
+		return &k.Roles[i]
+	}
+	return nil
+}
+
+// NodeRole is a part that nodes play in the clusters of a type.
+type NodeRole struct {
+	Name         string    `json:"name" example:"server"`
+	Description  string    `json:"description,omitempty"`
+	Group        RoleGroup `json:"group" enum:"controlPlane,service,workers,extra" doc:"Where a cluster lists these nodes: in controlPlane, in etcd, in its pools, or in a pool with the name of the role."`
+	Counts       []int     `json:"counts,omitempty" doc:"Allowed numbers of nodes. Default: any."`
+	DefaultCount int       `json:"defaultCount"`
+	DataDiskGB   int       `json:"dataDiskGb,omitempty" doc:"Default size of each node's data disk, if the role has one."`
+	Untested     string    `json:"untested,omitempty" doc:"What the authors of the type could not test."`
+}
+
+// RoleGroup is the part of a Cluster that has the nodes of a role.
+type RoleGroup string
+
+// Values of RoleGroup. A type has one role in the control plane, at most one in the service and
+// one for the workers, and any number of extra ones.
+const (
+	GroupControlPlane RoleGroup = "controlPlane"
+	GroupService      RoleGroup = "service"
+	GroupWorkers      RoleGroup = "workers"
+	GroupExtra        RoleGroup = "extra"
+)
+
+// ClusterSetting describes a value that users can choose for a cluster.
+type ClusterSetting struct {
+	Name        string   `json:"name"`
+	Type        string   `json:"type" enum:"string,integer,boolean,list" doc:"The items of a list are separated by commas."`
+	Description string   `json:"description"`
+	Default     string   `json:"default,omitempty"`
+	Choices     []string `json:"choices,omitempty" doc:"Allowed values of a string, or of the items of a list."`
+	Pattern     string   `json:"pattern,omitempty" doc:"Regular expression that a string, or each item of a list, must match in full."`
+	Minimum     int64    `json:"minimum,omitempty"`
+	Maximum     int64    `json:"maximum,omitempty"`
+}
+
+// ClientDir stands for the directory of ClientEnvironment.Files in variables and in files.
+const ClientDir = "${PLEIAD_CLIENT_DIR}"
+
+// ClientEnvironment sets up a cluster's own client for one user. It contains secrets.
+type ClientEnvironment struct {
+	Variables []ClientVariable  `json:"variables"`
+	Files     map[string]string `json:"files,omitempty" doc:"Contents by file name. In them and in the variables, ${PLEIAD_CLIENT_DIR} stands for their directory."`
+	Login     *ClientLogin      `json:"login,omitempty"`
+}
+
+// ClientVariable is an environment variable.
+type ClientVariable struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// ClientLogin exchanges a credential for a token of the cluster's own. The client sends the request,
+// because the server does not contact clusters.
+type ClientLogin struct {
+	URL      string `json:"url" doc:"Where to post the body. The credential's CA verifies the server."`
+	Body     string `json:"body" doc:"JSON."`
+	Field    string `json:"field" doc:"Field of the JSON answer that has the token."`
+	Variable string `json:"variable" doc:"Variable that gets the token."`
+}

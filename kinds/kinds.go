@@ -1,0 +1,70 @@
+// Package kinds contains the folders of the kinds of cluster that ship with Pleiad, and reads such
+// folders. docs/develop/adding-a-kind.md describes them.
+package kinds
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// Shipped has a folder for each kind, named after its type in lower case.
+//
+//go:embed */*
+var Shipped embed.FS
+
+// Folder returns the folder of a kind that ships with Pleiad, or nil.
+func Folder(clusterType string) fs.FS {
+	name := strings.ToLower(clusterType)
+	if _, err := fs.Stat(Shipped, name+"/kind.yaml"); err != nil {
+		return nil
+	}
+	folder, _ := fs.Sub(Shipped, name) // Stat has accepted the name
+	return folder
+}
+
+// Definition returns the part of a folder that servers need: kind.yaml, the scripts and the
+// templates, by path. The texts are UTF-8 with Unix line ends, however they were saved.
+func Definition(folder fs.FS) (map[string]string, error) {
+	files := map[string]string{}
+	read := func(name string, d fs.DirEntry, err error) error {
+		hidden := strings.HasPrefix(path.Base(name), ".")
+		switch {
+		case errors.Is(err, fs.ErrNotExist) && name != "kind.yaml":
+			return nil
+		case err != nil:
+			return err
+		case hidden && d.IsDir():
+			return fs.SkipDir
+		case hidden || d.IsDir():
+			return nil
+		}
+		files[name], err = readText(folder, name)
+		return err
+	}
+	for _, root := range []string{"kind.yaml", "scripts", "templates"} {
+		if err := fs.WalkDir(folder, root, read); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+func readText(folder fs.FS, name string) (string, error) {
+	data, err := fs.ReadFile(folder, name)
+	if err != nil {
+		return "", err
+	}
+	text, _, err := transform.String(unicode.BOMOverride(encoding.UTF8Validator), string(data))
+	if err != nil {
+		return "", fmt.Errorf("%s:%d: the file is not text in UTF-8; save it in that encoding, or move it to files/", name, 1+strings.Count(text, "\n"))
+	}
+	return strings.ReplaceAll(text, "\r\n", "\n"), nil
+}

@@ -1,0 +1,4 @@
+#!/bin/sh
+# Removes the named node from the swarm.
+. scripts/ids.sh
+for id in $(ids "$1" .); do docker node rm --force "$id" >/dev/null; done
