@@ -1,0 +1,14 @@
+#!/bin/sh
+# Makes this node the primary. A coordinated failover pauses writes, so that none is lost.
+. scripts/common.sh
+promoted() {
+  [ "$(primary 127.0.0.1)" != "$PLEIAD_ADDRESS" ] || return 0
+  sleep 1
+  sentinel 127.0.0.1 failover main coordinated
+  return 1
+}
+trap 'valkey 127.0.0.1 config set replica-priority 100; valkey 127.0.0.1 config rewrite' EXIT
+sentinel 127.0.0.1 debug info-period 1000
+valkey 127.0.0.1 config set replica-priority 1
+await promoted
+await reports 127.0.0.1 role:master
