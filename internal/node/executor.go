@@ -88,8 +88,10 @@ func (x *executor) file(ctx context.Context, f plan.File) error {
 	if err != nil {
 		return fmt.Errorf("%s: mode: %w", f.Path, err)
 	}
-	_, err = writeFile(x.path(f.Path), f.Content, fileMode(mode))
-	return err
+	if _, err = writeFile(x.path(f.Path), f.Content, fileMode(mode)); err != nil || f.Owner == "" {
+		return err
+	}
+	return setOwner(x.path(f.Path), f.Owner)
 }
 
 // command runs a command, unless a guard says that it is already done. The guards run before the

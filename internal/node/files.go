@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"syscall"
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
@@ -25,6 +27,20 @@ func writeFile(path string, content []byte, mode fs.FileMode) (changed bool, err
 		return false, err
 	}
 	return true, nil
+}
+
+// setOwner gives a file to a user and the user's group.
+func setOwner(path, name string) error {
+	owner, err := user.Lookup(name)
+	if err != nil {
+		return fmt.Errorf("owner of %s: %w", path, err)
+	}
+	uid, err1 := strconv.Atoi(owner.Uid)
+	gid, err2 := strconv.Atoi(owner.Gid)
+	if err := errors.Join(err1, err2); err != nil {
+		return fmt.Errorf("owner of %s: %w", path, err)
+	}
+	return os.Lchown(path, uid, gid)
 }
 
 // hasContent reports whether path is a regular file with this content and mode.

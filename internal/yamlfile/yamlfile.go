@@ -32,6 +32,9 @@ func Decode(name string, data []byte, v any) (*File, error) {
 	if len(root.Content) == 0 {
 		return nil, f.Errorf("", "the file is empty")
 	}
+	if line := unquotedTemplate(&root); line > 0 {
+		return nil, fmt.Errorf("%s:%d: a value that starts with {{ must be in quotes", name, line)
+	}
 	var discard any // only a full decoding refuses duplicate keys, and aliases that expand without end
 	if err := root.Decode(&discard); err != nil {
 		return nil, f.translate(err)
@@ -55,6 +58,20 @@ func (f *File) Line(path string) int {
 		path = path[:max(strings.LastIndex(path, "."), 0)]
 	}
 	return max(f.lines[path], 1)
+}
+
+// unquotedTemplate returns the line of a mapping whose key is a mapping, or 0. That is how YAML
+// reads {{.Name}}.
+func unquotedTemplate(n *yaml.Node) int {
+	if n.Kind == yaml.MappingNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode {
+		return n.Line
+	}
+	for _, child := range n.Content {
+		if line := unquotedTemplate(child); line > 0 {
+			return line
+		}
+	}
+	return 0
 }
 
 var linePrefix = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s+)?(?:line (\d+): )?`)

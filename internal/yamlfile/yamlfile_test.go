@@ -66,6 +66,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 		"roles:\n  a:\n    counts: 3":          `f.yaml:3: roles.a.counts: got "3", want a list`,
 		"roles:\n  a: {}\n  a: {}":             `f.yaml:3: mapping key "a" already defined at line 2`,
 		"roles:\n\ta: 1":                       "f.yaml:2: found character that cannot start any token",
+		"roles:\n  a:\n    mode: {{.Mode}}":    "f.yaml:3: a value that starts with {{ must be in quotes",
 		"roles: &r\n  a: *r":                   "f.yaml:1: anchor 'r' value contains itself",
 	} {
 		if _, err := Decode("f.yaml", []byte(text), new(document)); err == nil || err.Error() != want {

@@ -54,7 +54,12 @@ const (
 
 // applyScript takes the runtime's unit and the certificates to keep. systemctl does not
 // start a unit whose conditions are not met yet.
-const applyScript = `set -e
+const applyScript = installScript + `systemctl restart "$unit"`
+
+// refreshScript takes a list of units in place of one, and restarts those that run.
+const refreshScript = installScript + `[ -z "$unit" ] || systemctl try-restart $unit`
+
+const installScript = `set -e
 unit=$1
 shift
 for has in ` + trustDir + `/pleiad-*.crt; do
@@ -65,12 +70,15 @@ for has in ` + trustDir + `/pleiad-*.crt; do
 done
 update-ca-certificates --fresh >/dev/null
 systemctl daemon-reload
-systemctl restart "$unit"`
+`
 
 // Runtime describes the container runtime of a kind's nodes.
 type Runtime struct {
-	// Unit is its systemd unit.
+	// Unit is its systemd unit, or empty if there is none.
 	Unit string
+	// Services are further units that need the settings. If there are any, a unit that does not run
+	// is not started.
+	Services []string
 	// Local are the cluster's own domains, for which no proxy is used.
 	Local []string
 	// ReadyScript is a script that succeeds when the node works again after a restart of the
@@ -146,23 +154,28 @@ func steps(v kind.View, r Runtime) []plan.Step {
 		keep, files = append(keep, file.Path), append(files, file)
 	}
 	unit, profile := proxyFiles(v, r.Local)
-	files = append(files,
-		plan.File{Path: "/etc/systemd/system/" + r.Unit + ".d/50-pleiad-proxy.conf", Mode: "0644", Content: []byte(unit)},
-		plan.File{Path: profileFile, Mode: "0644", Content: []byte(profile)})
+	units, script := strings.Fields(r.Unit), applyScript
+	if r.Unit == "" || len(r.Services) > 0 {
+		units, script = append(units, slices.DeleteFunc(slices.Clone(r.Services), func(s string) bool { return s == r.Unit })...), refreshScript
+	}
+	for _, name := range units {
+		files = append(files, plan.File{Path: "/etc/systemd/system/" + name + ".d/50-pleiad-proxy.conf", Mode: "0644", Content: []byte(unit)})
+	}
+	files = append(files, plan.File{Path: profileFile, Mode: "0644", Content: []byte(profile)})
 	written := plan.Step{ID: StepFiles, Title: "Write the company's certificates and proxy", Files: files}
 	// These steps run again when a file changes.
 	version := written.Hash()
 	out := []plan.Step{written, {ID: StepApply, Title: "Apply the company's certificates and proxy",
 		Command: &plan.Command{
-			Argv:           slices.Concat([]string{"sh", "-c", applyScript, "sh", r.Unit}, keep),
+			Argv:           slices.Concat([]string{"sh", "-c", script, "sh", strings.Join(units, " ")}, keep),
 			Env:            []string{"VERSION=" + version},
 			TimeoutSeconds: 180,
 		},
-		LogUnits: []string{r.Unit}}}
+		LogUnits: units}}
 	if r.ReadyScript != "" {
 		out = append(out, plan.Step{ID: StepBack, Title: "Wait until the node is back",
 			Probe:    &plan.Probe{Exec: []string{"sh", "-c", r.ReadyScript, "sh", version}, IntervalMillis: 500, TimeoutSeconds: 120},
-			LogUnits: []string{r.Unit}})
+			LogUnits: units})
 	}
 	return out
 }

@@ -2,6 +2,7 @@
 // neither routes their packets to its containers and services nor accepts their VXLAN packets.
 // Published ports stay reachable. The rules trust source addresses, so they rely on the host's
 // filters. They also keep packets for unused internal addresses from leaving the cluster.
+// Admit closes the ports that only the cluster itself needs.
 //
 // The package is pure: it creates steps of plans.
 package firewall
@@ -89,24 +90,38 @@ type Rules []byte
 // New returns the rules for a cluster whose overlay network uses a UDP port. services are the
 // internal addresses that its nodes call while they start.
 func New(v kind.View, vxlanPort int, services ...netip.Addr) Rules {
-	addresses := slices.Collect(maps.Values(v.Addresses))
-	for _, n := range v.Nodes {
-		if a := n.Address(); a.IsValid() && !n.VM.Deleting {
-			addresses = append(addresses, a)
-		}
-	}
 	internal := strings.Fields(v.Cluster.PodCIDR + " " + v.Cluster.ServiceCIDR)
-	rules := fmt.Appendf(nil, rulesTemplate, ranges(addresses), strings.Join(internal, ", "), vxlanPort)
+	rules := fmt.Appendf(nil, rulesTemplate, ranges(addressesOf(v)), strings.Join(internal, ", "), vxlanPort)
 	for _, a := range services {
 		rules = fmt.Appendf(rules, serviceTemplate, a)
 	}
 	return rules
 }
 
+// addressesOf returns the addresses of a cluster's nodes, and its floating ones.
+func addressesOf(v kind.View) []netip.Addr {
+	addresses := slices.Collect(maps.Values(v.Addresses))
+	for _, n := range v.Nodes {
+		if a := n.Address(); a.IsValid() && !n.VM.Deleting {
+			addresses = append(addresses, a)
+		}
+	}
+	return addresses
+}
+
 // Protect adds the rules to a node's finished plan. It skips nodes in unfiltered subnets, and
 // those that were created before there were filters.
-func (r Rules) Protect(n *nodestate.State) {
-	if len(n.Plan.Steps) == 0 || !n.Address().IsValid() || !n.Node.VM.Networks[0].Filtered {
+func (r Rules) Protect(n *nodestate.State) { r.ProtectWith(n, nil) }
+
+// ProtectWith is like Protect, and adds the rules of Admit in any subnet. Either may be nil.
+func (r Rules) ProtectWith(n *nodestate.State, ports Rules) {
+	if len(n.Plan.Steps) == 0 || !n.Address().IsValid() {
+		return
+	}
+	if !n.Node.VM.Networks[0].Filtered {
+		r = nil
+	}
+	if r = append(slices.Clip(r), ports...); len(r) == 0 {
 		return
 	}
 	argv := []string{"sh", "-c", script, "sh"}

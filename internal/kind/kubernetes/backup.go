@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -22,8 +21,7 @@ const (
 	backupProgram = "etcd-backup"
 	backupFile    = "/var/lib/pleiad/backup.gz"
 	// backupTimeout limits each step that handles a backup, in seconds.
-	backupTimeout  = 600
-	backupAttempts = 3
+	backupTimeout = 600
 )
 
 var _ kind.Restorer = Kind{}
@@ -62,18 +60,7 @@ func volumesOf(vm *model.VM) (ids []string) {
 
 // BackupFailure gives up after a few attempts, or if the node is gone.
 func (Kind) BackupFailure(v kind.View) *model.Error {
-	for _, n := range newCluster(&v).Control.Nodes {
-		steps := backupSteps(v.Cluster, n)
-		if steps == nil || n.Health.Gone() || n.Health.LongSilent() {
-			continue
-		}
-		steps = slices.DeleteFunc(steps, func(s plan.Step) bool {
-			r := n.Node.Report.Result(s.ID)
-			return r == nil || r.Attempts < backupAttempts
-		})
-		return n.Node.Report.Failure(n.Spec.Name, plan.Plan{Steps: steps})
-	}
-	return model.Errorf(model.CodeNodeNotReporting, "the node that was taking the backup is gone").WithAction("try again")
+	return newCluster(&v).Control.BackupFailure(func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
 }
 
 // appendBackupSteps adds the running backup to its node's plan, where a failure cannot affect the cluster.

@@ -16,6 +16,9 @@ const (
 	ReasonMissing  = "NodeMissing"
 )
 
+// ConditionControlPlane is True while all control plane nodes serve.
+const ConditionControlPlane = "ControlPlaneReady"
+
 const conditionUpToDate = "UpToDate"
 
 const (
@@ -37,7 +40,7 @@ func (c assessor) conditions(s Status) []model.Condition {
 
 func (c assessor) controlPlaneCondition() model.Condition {
 	g := c.Control
-	cond := model.Condition{Type: "ControlPlaneReady", Status: "False", Reason: "Starting", Message: c.ControlPlaneStatus()}
+	cond := model.Condition{Type: ConditionControlPlane, Status: "False", Reason: "Starting", Message: c.ControlPlaneStatus()}
 	silent := g.Wanted.First(func(n *Node) bool { return n.Up && !n.Health.Responsive() })
 	switch {
 	case !g.Up() && c.EverUp:

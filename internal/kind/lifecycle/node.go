@@ -97,6 +97,9 @@ func IsMember(n *Node) bool { return n.Member }
 // HasAddress reports whether the node exists and has an address.
 func HasAddress(n *Node) bool { return n.Address().IsValid() }
 
+// HasReported reports whether the node exists and its agent has registered.
+func HasReported(n *Node) bool { return n.Node != nil && n.Node.Report != nil }
+
 func isWorker(n *Node) bool { return n.group == nil }
 
 func holdsAddress(n *Node) bool { return n.ToldTo(floating.StepHold) }

@@ -7,9 +7,9 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// maxLeaving is the number of nodes that a leader removes at once. Each needs up to three steps in
+// MaxLeaving is the number of nodes that a leader removes at once. Each needs up to three steps in
 // its plan, which has at most plan.MaxSteps.
-const maxLeaving = 40
+const MaxLeaving = 40
 
 // Leaving returns the surplus nodes that the leader of a group should remove now. Those that are
 // gone come first, and at most one is of the group itself.
@@ -40,12 +40,16 @@ func neededForQuorum(n *Node) bool {
 }
 
 // awaitsSuccessor reports whether a node that is being replaced is still of use, and the wanted
-// nodes cannot do its work yet. On the control plane, that includes holding the API's address.
+// nodes cannot do its work yet. On the control plane, that includes holding the API's address. A node
+// that stops first only waits until its successor has booted.
 func (c *Cluster) awaitsSuccessor(n *Node) bool {
 	replaced := n.Health.MoveReason() != "" || n.Complaint.Text != ""
 	useful := (n.Up || isWorker(n) && n.Member) && !n.Unhealthy() && !n.Health.LongSilent()
 	if !replaced || !useful {
 		return false
+	}
+	if n.StopsFirst {
+		return !c.Wanted.Every(func(o *Node) bool { return o.Spec.Pool != n.Spec.Pool || HasReported(o) })
 	}
 	return !c.InCharge(c.wardenOf(n), c.Wanted).Every(IsMember) || n.group == c.Control && !c.Control.Wanted.Every(holdsAddress)
 }
@@ -65,7 +69,7 @@ type Stage struct {
 func Evictions(leader *Node, leaving Nodes, of func(*Node) Eviction) []plan.Step {
 	var steps []plan.Step
 	first := map[string]string{} // by lane; the clock of the other nodes starts when it is their turn
-	for _, n := range leaving[:min(len(leaving), maxLeaving)] {
+	for _, n := range leaving[:min(len(leaving), MaxLeaving)] {
 		lane := nodestate.LaneDrain
 		if n.Health.Gone() {
 			lane = nodestate.LaneMembership

@@ -67,6 +67,8 @@ type Standing struct {
 	Known bool
 	// Member is set once the node has been a working part of the cluster.
 	Member bool
+	// StopsFirst is set if the node must leave before its successor can join.
+	StopsFirst bool
 
 	// The other fields are for the nodes of a group. Up is set once the node has served.
 	Up bool

@@ -1,0 +1,81 @@
+package declared
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Values of accessSpec.Credential.
+const (
+	credentialCertificate = "certificate"
+	credentialToken       = "token"
+)
+
+const tokenIssuer = "pleiad"
+
+// userRoles are sorted from the weakest to the strongest.
+var userRoles = []model.Role{model.RoleViewer, model.RoleContributor, model.RoleOwner}
+
+// Access describes a user's certificate or token.
+func (k *Kind) Access(v kind.View, user model.ClusterUser) (kind.Access, error) {
+	spec := k.spec.Access
+	if slices.Index(userRoles, user.Role) < slices.Index(userRoles, spec.MinimumRole) {
+		return kind.Access{}, model.Errorf(model.CodeAccessForbidden, "%ss cannot connect to cluster %s: %s",
+			user.Role, v.Cluster.Name, cmp.Or(spec.Refusal, "its type gives them no access")).
+			WithAction("ask an owner of the cluster for the role %s", spec.MinimumRole)
+	}
+	var failure error
+	a := kind.Access{CA: secretCA, Name: userScope(k, v, user, &failure).render(spec.Name), Lifetime: k.lifetime}
+	switch {
+	case spec.Credential == credentialToken:
+		a.SigningKey, a.Issuer, a.Groups = spec.Issuer, tokenIssuer, []string{tokenIssuer + ":" + string(user.Role)}
+	case spec.Issuer != secretCA:
+		a.ClientCA = spec.Issuer
+	}
+	if failure != nil {
+		return kind.Access{}, brokenKind(k, failure)
+	}
+	return a, nil
+}
+
+// Environment returns the variables and the files for the cluster's own client.
+func (k *Kind) Environment(v kind.View, user model.ClusterUser, c model.ClusterCredential) (model.ClientEnvironment, error) {
+	var failure error
+	spec, in := k.spec.Access, userScope(k, v, user, &failure)
+	in.Token = c.Token
+	env := model.ClientEnvironment{Variables: []model.ClientVariable{}, Files: map[string]string{caFile: c.CA}}
+	if c.Certificate != "" {
+		env.Files[certificateFile], env.Files[keyFile] = c.Certificate, c.Key
+	}
+	for name, source := range spec.Files {
+		env.Files[name] = in.renderSecret(source)
+	}
+	for _, name := range slices.Sorted(maps.Keys(spec.Env)) {
+		if value := in.renderSecret(spec.Env[name]); value != "" {
+			env.Variables = append(env.Variables, model.ClientVariable{Name: name, Value: value})
+		}
+	}
+	if l := spec.Login; l != nil {
+		env.Login = &model.ClientLogin{URL: in.Cluster.URL + l.Path, Body: in.renderSecret(l.Body), Field: l.Field, Variable: l.Variable}
+	}
+	if failure != nil {
+		return model.ClientEnvironment{}, brokenKind(k, failure)
+	}
+	return env, nil
+}
+
+func userScope(k *Kind, v kind.View, user model.ClusterUser, failure *error) scope {
+	in := newCluster(k, &v).shared(k)
+	in.User, in.Dir, in.failure = userFacts{Name: user.Subject, Role: string(user.Role)}, model.ClientDir, failure
+	return in
+}
+
+// brokenKind returns the error for a template that fails for a cluster.
+func brokenKind(k *Kind, cause error) *model.Error {
+	return model.Errorf(model.CodeInvalidImageState, "a template of the type %s fails: %v", k.Type(), cause).
+		WithAction("ask an operator to mend the kind, and change the cluster to the new image")
+}

@@ -1,0 +1,43 @@
+package declared
+
+import (
+	"cmp"
+	_ "embed"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+//go:embed scripts/mount.sh
+var mountScript string
+
+const stepMount = "mount"
+
+// dataDisk returns the disk that the controller has attached to a node, or nil.
+func dataDisk(n *node) *model.AttachedDisk {
+	disks := n.Node.VM.AttachedDisks
+	i := slices.IndexFunc(disks, func(d model.AttachedDisk) bool {
+		return d.Kind == model.FlavorPersistentDisk && d.State == model.DiskAttached && d.Path+d.Serial != ""
+	})
+	if i < 0 {
+		return nil
+	}
+	return &disks[i]
+}
+
+func (s software) awaitsDisk(n *node) bool {
+	return s.roleOf(n).Disk != nil && (n.Node == nil || !n.ToldTo(stepMount) && dataDisk(n) == nil)
+}
+
+// mountSteps returns the step that makes a node's data disk usable, if it has one.
+func mountSteps(n *node, r *role) []plan.Step {
+	if told := n.Told(stepMount); told != nil {
+		return []plan.Step{*told}
+	}
+	if r.Disk == nil {
+		return nil
+	}
+	return []plan.Step{{ID: stepMount, Title: "Mount the data disk", Command: &plan.Command{
+		Argv: shell(mountScript, r.Disk.Path, cmp.Or(r.Disk.Owner, "root"), dataDisk(n).Serial), TimeoutSeconds: 600}}}
+}

@@ -1,0 +1,156 @@
+package declared
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/pleiad/pleiad/internal/kind/floating"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// planner sets the plans of the nodes.
+type planner struct {
+	*cluster
+	updates map[*node]update
+	// leaving are the nodes that their leaders remove now.
+	leaving nodeList
+}
+
+// setPlans sets the plans of all nodes, and returns the condition about outbound access, if there
+// is one.
+func (c *cluster) setPlans() []model.Condition {
+	p := &planner{cluster: c, updates: c.updateFiles()}
+	for _, g := range p.groups() {
+		leaving := p.Leaving(g)
+		p.leaving = append(p.leaving, leaving[:min(len(leaving), lifecycle.MaxLeaving)]...)
+	}
+	isLeader := func(n *node) bool { return n == p.groupOf(n).Leader }
+	for _, n := range p.All.Where(isLeader) { // first, because the other plans depend on their progress
+		p.plan(n)
+	}
+	for _, n := range p.All {
+		if hasAddress(n) && !isLeader(n) {
+			p.plan(n)
+		}
+	}
+	conditions := p.rollOutEgress()
+	p.protect()
+	p.Mend(p.remedy)
+	p.appendBackup()
+	return conditions
+}
+
+func (p *planner) plan(n *node) {
+	out, r, in := plan.Plan{NodeID: n.Node.VM.ID}, p.roleOf(n), p.scopeOf(n)
+	switch {
+	case p.mayLeave(n):
+		if r.Group == model.GroupControlPlane {
+			out.Steps = append(out.Steps, floating.Release())
+		}
+		out.Steps = append(out.Steps, n.Once(r.leaveStep(in)))
+	case !n.Wanted && !p.founds(n) && !n.ToldTo(stepJoin) && n != p.groupOf(n).Leader: // it was never part of the cluster
+		return
+	case p.awaitsDisk(n):
+		out.Steps = []plan.Step{(*script)(nil).step(in, "await-disk", "Wait for the data disk")}
+	default:
+		out.Steps, out.Observe = p.ownSteps(n, r, in), p.observations(n, in)
+		if n == p.groupOf(n).Leader {
+			out.Steps = append(out.Steps, p.leaderSteps(n, in)...)
+		}
+		out.Steps = append(out.Steps, p.restoredSteps(n, in)...)
+	}
+	n.SetPlan(out)
+}
+
+// ownSteps set up a node as far as the cluster is ready for it.
+func (p *planner) ownSteps(n *node, r *role, in scope) []plan.Step {
+	u := p.updates[n]
+	steps := append(mountSteps(n, r), u.files...)
+	if r.Prepare != nil {
+		steps = append(steps, r.Prepare.step(in, stepPrepare, "Prepare the node"))
+	}
+	steps = append(steps, startSteps(n, r, in, true)...)
+	late := startSteps(n, r, in, false)
+	if len(late) == 0 { // joining may need the new files
+		steps, u.reload = append(steps, u.reload...), nil
+	}
+	entry := p.entryStep(n, r, in)
+	if entry == nil {
+		return steps
+	}
+	steps = slices.Concat(steps, onceSteps(n, r, in), []plan.Step{n.Once(*entry)}, late, u.reload)
+	for _, serve := range r.serveSteps(in, stepServe) {
+		steps = append(steps, n.Once(serve))
+	}
+	return slices.Concat(steps, u.recovery, p.addressSteps(n, r, in))
+}
+
+// entryStep returns the step with which a node founds or joins its group, or nil if it must wait.
+func (p *planner) entryStep(n *node, r *role, in scope) *plan.Step {
+	if in.Node.Founder {
+		if !n.ToldTo(stepInit) && !p.mayFound(n) {
+			return nil
+		}
+		return new(r.Found.step(in, stepInit, "Create "+r.kind.spec.Words.Cluster))
+	}
+	if n.Did(stepJoin) || !n.Wanted || !p.mayJoin(n) {
+		return n.Told(stepJoin)
+	}
+	if step, invited := p.joinStep(n, in); invited {
+		return &step
+	}
+	return n.Told(stepJoin)
+}
+
+// mayFound reports whether a founder has what it needs: the service, and the other founders.
+func (p *planner) mayFound(n *node) bool {
+	g := p.groupOf(n)
+	if g == p.Control && len(p.Service.Wanted) > 0 && !p.configured(p.Service) {
+		return false
+	}
+	return !p.roleOf(n).Together || g.Wanted.Every(func(o *node) bool { return hasAddress(o) && !p.awaitsDisk(o) })
+}
+
+func (p *planner) mayJoin(n *node) bool {
+	r, g := p.roleOf(n), p.groupOf(n)
+	if !p.configured(g) || r.hasLeader() && n != g.NextToJoin() {
+		return false
+	}
+	if !r.StopFirst || admitted(n) {
+		return true
+	}
+	takesPlace := func(o *node) bool { return o.Spec.Pool == n.Spec.Pool && (o.Known || o.Planned(stepJoin)) }
+	return p.All.Count(takesPlace) < p.View.Cluster.Group(n.Spec.Pool).Count
+}
+
+// configured reports whether a group has a leader that has set up the cluster.
+func (p *planner) configured(g *lifecycle.Group) bool {
+	return g.Up() && (p.roleOf(g.Leader).Configure == nil || g.Leader.Completed(stepConfigure))
+}
+
+// joinStep returns the step with which a node joins, unless the leader's invitation is missing.
+func (p *planner) joinStep(n *node, in scope) (step plan.Step, invited bool) {
+	if in.Invitation, invited = p.invitation(p.groupOf(n)); invited {
+		step = p.roleOf(n).Join.step(in, stepJoin, "Join "+in.kind.spec.Words.Cluster)
+	}
+	return step, invited
+}
+
+// addressSteps let a control plane node hold the endpoint's address.
+func (p *planner) addressSteps(n *node, r *role, in scope) []plan.Step {
+	switch {
+	case r.Group != model.GroupControlPlane || !n.Up:
+		return nil
+	case slices.Contains(p.leaving, n) && p.drained(n): // until then it may be the only one that can take writes
+		return []plan.Step{floating.Release()}
+	case !p.Holders().Admits(&n.State):
+		return nil
+	}
+	check := "exec bash -c ': </dev/tcp/" + in.Node.Address + "/" + strconv.Itoa(r.kind.spec.Endpoint.Port) + "'"
+	if own := r.kind.spec.Endpoint.Check; own != nil {
+		check = own.code(in)
+	}
+	return p.Holders().Hold(&n.State, p.endpoint, p.View.Subnet, "#!/bin/sh\n"+check+"\n")
+}

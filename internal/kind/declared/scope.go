@@ -1,0 +1,126 @@
+package declared
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/kind"
+)
+
+// scope is all that a template or a script can see. Its exported names are part of the format; see
+// docs/reference/kind-scripts.md.
+type scope struct {
+	Cluster               clusterFacts
+	Settings              map[string]any
+	Node, Subject, Leader nodeFacts
+	Nodes, Members        map[string]nodesFacts
+	Roster                nodesFacts
+	Invitation            []string
+	User                  userFacts
+	Token, Dir            string
+
+	kind *Kind
+	// logs are the units whose journals explain a failure on Node.
+	logs    []string
+	secrets map[string]kind.Secret
+	// revealed is nil while secrets are not allowed, and otherwise notes that one was used.
+	revealed *bool
+	// failure gets the first error of a template.
+	failure *error
+}
+
+type clusterFacts struct {
+	Name, ID, Endpoint, URL, Subnet, PodCIDR string
+	DNS, Mirrors                             []string
+	Converged, Force                         bool
+}
+
+type userFacts struct{ Name, Role string }
+
+type nodeFacts struct {
+	Name, Address, Role, Pool string
+	Number                    int
+	Founder, Member, Gone     bool
+
+	features []string
+}
+
+// Has reports whether the node's kernel has a feature.
+func (n nodeFacts) Has(feature string) bool { return slices.Contains(n.features, feature) }
+
+type nodesFacts []nodeFacts
+
+// Names returns the names of the nodes.
+func (l nodesFacts) Names() []string { return l.each(func(n nodeFacts) string { return n.Name }) }
+
+// Addresses returns the addresses of the nodes.
+func (l nodesFacts) Addresses() []string {
+	return l.each(func(n nodeFacts) string { return n.Address })
+}
+
+// At returns ADDRESS:PORT for each node.
+func (l nodesFacts) At(port int) []string {
+	return l.each(func(n nodeFacts) string { return n.Address + ":" + strconv.Itoa(port) })
+}
+
+func (l nodesFacts) each(text func(nodeFacts) string) []string {
+	out := make([]string, len(l))
+	for i, n := range l {
+		out[i] = text(n)
+	}
+	return out
+}
+
+// Secret returns one of the cluster's secrets. Of a CA or a signing key, it returns the public part.
+func (s scope) Secret(name string) (string, error) {
+	declared, exists := s.kind.spec.Secrets[name]
+	switch {
+	case !exists:
+		return "", fmt.Errorf("kind.yaml has no secret %q, only %s", name, strings.Join(slices.Sorted(maps.Keys(s.kind.spec.Secrets)), ", "))
+	case s.revealed == nil:
+		return "", errors.New("other processes or users could read the secret here; put it into a file or into stdin")
+	}
+	value, private := declared.value(s.secrets[name])
+	*s.revealed = *s.revealed || private
+	return value, nil
+}
+
+// newScope returns the scope of a cluster, without its nodes.
+func (k *Kind) newScope(v *kind.View, failure *error) scope {
+	c, endpoint := v.Cluster, v.Addresses[kind.EndpointAddress]
+	s := scope{kind: k, secrets: v.Secrets, failure: failure, Cluster: clusterFacts{
+		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.endpointURL(endpoint), PodCIDR: c.PodCIDR,
+		Mirrors: mirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain,
+	}}
+	if v.Subnet != nil {
+		s.Cluster.Subnet, s.Cluster.DNS = v.Subnet.CIDR, v.Subnet.DNS
+	}
+	s.Settings = k.settingsOf(c)
+	return s
+}
+
+// render returns the result of a template that must not contain secrets.
+func (s scope) render(source string) string {
+	text, err := s.kind.execute(source, s)
+	*s.failure = cmp.Or(*s.failure, err)
+	return text
+}
+
+func (s scope) renderSecret(source string) string {
+	text, _ := s.renderFile(source)
+	return text
+}
+
+// renderFile is like renderSecret, and also reports whether the result has a secret.
+func (s scope) renderFile(source string) (text string, private bool) {
+	s.revealed = &private
+	text = s.render(source)
+	return text, private
+}
+
+func (s scope) holds(when string) bool { return s.render(condition(when)) != "" }

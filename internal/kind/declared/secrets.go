@@ -1,0 +1,112 @@
+package declared
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// Values of secretSpec.Type.
+const (
+	secretCA         = "ca" // also the name of the CA that every cluster has
+	secretSigningKey = "signing-key"
+	secretPassword   = "password"
+	secretUUID       = "uuid"
+	secretKey        = "key"
+)
+
+var secretTypes = []string{secretPassword, secretUUID, secretKey, secretSigningKey, secretCA}
+
+// The files of a certificate, on nodes and for users.
+const (
+	caFile          = "ca.pem"
+	certificateFile = "cert.pem"
+	keyFile         = "key.pem"
+)
+
+func (s secretSpec) request(name string) kind.Request {
+	switch s.Type {
+	case secretCA:
+		return kind.Request{Name: name, CA: &kind.CARequest{CommonName: cmp.Or(s.CommonName, name)}}
+	case secretSigningKey:
+		return kind.Request{Name: name, KeyPair: true}
+	case secretPassword:
+		return kind.Request{Name: name, Token: strings.Repeat("x", 32)}
+	default:
+		return kind.Request{Name: name, Token: strings.Repeat("x", 50)} // 256 bits
+	}
+}
+
+// value returns what templates get of an issued secret, and whether that must be kept private.
+func (s secretSpec) value(issued kind.Secret) (value string, private bool) {
+	switch s.Type {
+	case secretCA:
+		return string(issued.Certificate), false
+	case secretSigningKey:
+		return string(issued.PublicKey), false
+	case secretUUID:
+		return uuid(issued.Token), true
+	case secretKey:
+		return base64.StdEncoding.EncodeToString([]byte(digest(issued.Token))), true
+	default:
+		return issued.Token, true
+	}
+}
+
+// requests returns the requests for the secrets of the cluster, and for those that older nodes need.
+func (c *cluster) requests() []kind.Request {
+	nodes, declared := c.All.Where(hasAddress), map[string]secretSpec{}
+	for _, n := range nodes {
+		if k := c.roleOf(n).kind; k != c.kind {
+			maps.Copy(declared, k.spec.Secrets)
+		}
+	}
+	maps.Copy(declared, c.kind.spec.Secrets)
+	var all []kind.Request
+	for _, name := range slices.Sorted(maps.Keys(declared)) {
+		all = append(all, declared[name].request(name))
+	}
+	for _, n := range nodes {
+		r := c.roleOf(n)
+		for i, spec := range r.Certificates {
+			addresses := []netip.Addr{n.Address()}
+			if r.Group == model.GroupControlPlane {
+				addresses = append(addresses, c.endpoint)
+			}
+			all = append(all, kind.Request{Name: certificateName(n, i), Certificate: &kind.CertificateRequest{
+				Issuer: cmp.Or(spec.Issuer, secretCA), CommonName: n.Spec.Name, DNSNames: append([]string{n.Spec.Name, "localhost"}, spec.Names...),
+				IPs: append(addresses, netip.AddrFrom4([4]byte{127, 0, 0, 1})), Server: true, Client: true, Lasting: spec.Lasting,
+			}})
+		}
+	}
+	return all
+}
+
+// certificateName returns the name of one of a node's certificates. It contains the address, so
+// that a node gets a new certificate when its address changes.
+func certificateName(n *node, index int) string {
+	name := n.Spec.Role + "/" + n.Spec.Name + "/" + n.Address().String()
+	if index > 0 {
+		name += fmt.Sprint("/", index)
+	}
+	return name
+}
+
+func (c *cluster) certificateFiles(n *node) (files []plan.File) {
+	for i, spec := range c.roleOf(n).Certificates {
+		own, issuer := c.View.Secrets[certificateName(n, i)], c.View.Secrets[cmp.Or(spec.Issuer, secretCA)]
+		files = append(files,
+			plan.File{Path: spec.Dir + "/" + caFile, Mode: "0644", Owner: spec.Owner, Content: issuer.Certificate},
+			plan.File{Path: spec.Dir + "/" + certificateFile, Mode: "0644", Owner: spec.Owner, Content: own.Certificate},
+			plan.File{Path: spec.Dir + "/" + keyFile, Mode: "0600", Owner: spec.Owner, Content: own.Key})
+	}
+	return files
+}

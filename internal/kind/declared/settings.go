@@ -1,0 +1,89 @@
+package declared
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// parseSetting returns a value with its type. Settings follow the rules of add-ons' values, whose
+// text cannot add anything to a file or a command.
+func parseSetting(s model.ClusterSetting, text string) (any, error) {
+	value, err := addon.ParseValue(model.AddOnValue{Type: s.Type, Pattern: s.Pattern, Minimum: s.Minimum, Maximum: cmp.Or(s.Maximum, math.MaxInt32)}, text)
+	if err != nil {
+		return nil, err
+	}
+	for item := range strings.SplitSeq(text, ",") {
+		if len(s.Choices) > 0 && item != "" && !slices.Contains(s.Choices, item) {
+			return nil, fmt.Errorf("must be %s (was %q)", alternatives(s.Choices), model.Clip(item))
+		}
+	}
+	if n, ok := value.(int64); ok {
+		return int(n), nil // the type of len, and of numbers in templates
+	}
+	return value, nil
+}
+
+// settingsOf returns a cluster's settings with their types. Where the cluster has no valid value,
+// as after an upgrade, the default applies.
+func (k *Kind) settingsOf(c *model.Cluster) map[string]any {
+	values := make(map[string]any, len(k.spec.Settings))
+	for _, s := range k.spec.Settings {
+		value, err := parseSetting(s, cmp.Or(c.Settings[s.Name], s.Default))
+		if err != nil {
+			value, _ = parseSetting(s, s.Default) // Load has checked it
+		}
+		values[s.Name] = value
+	}
+	return values
+}
+
+// defaultSettings stores the defaults, so that another image's defaults do not change a cluster.
+func (k *Kind) defaultSettings(c *model.Cluster) {
+	values := map[string]string{}
+	maps.Copy(values, c.Settings)
+	for _, s := range k.spec.Settings {
+		values[s.Name] = cmp.Or(values[s.Name], s.Default)
+	}
+	if len(values) > 0 {
+		c.Settings = values
+	}
+}
+
+func (k *Kind) validateSettings(c *model.Cluster) error {
+	var names []string
+	for _, s := range k.spec.Settings {
+		if _, err := parseSetting(s, cmp.Or(c.Settings[s.Name], s.Default)); err != nil {
+			return model.Errorf(model.CodeInvalidEntity, "settings.%s %v", s.Name, err).With("setting", s.Name)
+		}
+		names = append(names, s.Name)
+	}
+	if c.State != model.ClusterCreating { // a later image may drop a setting
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Settings)) {
+		if !slices.Contains(names, name) {
+			return model.Errorf(model.CodeInvalidEntity, "clusters of type %s have no setting %q (they have: %s)", k.Type(), model.Clip(name), cmp.Or(strings.Join(names, ", "), "none")).
+				WithAction("see 'pleiad kind show %s'", k.Type())
+		}
+	}
+	return nil
+}
+
+// alternatives returns "1, 3 or 5".
+func alternatives[T any](items []T) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = fmt.Sprint(item)
+	}
+	if last := len(texts) - 1; last > 0 {
+		return strings.Join(texts[:last], ", ") + " or " + texts[last]
+	}
+	return strings.Join(texts, "")
+}

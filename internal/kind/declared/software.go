@@ -1,0 +1,95 @@
+package declared
+
+import (
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// software describes a definition's nodes to package lifecycle.
+type software struct {
+	kind *Kind
+	view *kind.View
+	// kinds remembers the kinds of the nodes' images.
+	kinds map[*model.NodeImage]*Kind
+}
+
+// roleOf returns a node's role, as its own image defines it.
+func (s software) roleOf(n *node) *role {
+	if n.Node == nil {
+		return s.kind.role(n.Spec.Role)
+	}
+	image := n.Node.Image
+	if s.kinds[image] == nil {
+		s.kinds[image] = s.kind.kindOf(image)
+	}
+	return s.kinds[image].role(n.Spec.Role)
+}
+
+func (s software) Traits() lifecycle.Traits {
+	k, control := s.kind, s.kind.control()
+	t := lifecycle.Traits{
+		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.view.Cluster.Endpoint != "",
+		Endpoint: k.endpointURL(s.view.Addresses[kind.EndpointAddress]), Removal: k.operations().removal,
+		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force,
+	}
+	if r := k.roleIn(model.GroupService); r != nil {
+		t.ServiceRole = r.Name
+	}
+	return t
+}
+
+func (software) Founds(n *node) bool { return n.ToldTo(stepInit) }
+
+// admitted reports whether a node was told to found or to join, and not yet to leave.
+func admitted(n *node) bool { return n.ToldTo(stepInit) || n.ToldTo(stepJoin) }
+
+func (s software) Standing(n *node) lifecycle.Standing {
+	r, serves := s.roleOf(n), n.Completed(stepServe)
+	st := lifecycle.Standing{Known: admitted(n) || n.ToldTo(stepLeave), StopsFirst: r.StopFirst}
+	if n.Did(stepInit) || n.Did(stepJoin) {
+		st.Member = serves || !n.ToldTo(stepServe) || r.Group == model.GroupControlPlane && r.joinsRunning()
+	}
+	if !r.hasLeader() {
+		return st
+	}
+	if n.ToldTo(stepLeave) {
+		st.Departure = lifecycle.Dismissed
+	}
+	st.Up = serves && st.Departure == lifecycle.Staying
+	withoutVote := n.Did(stepLeave) && r.Demote != nil // otherwise it counts until it is forgotten
+	st.Voter = r.Votes && (n.Founder || st.Known) && !withoutVote
+	st.Leads = n.ToldTo(stepTokens) || n.ToldTo(stepRotate) || n.ToldTo(stepConfigure)
+	switch {
+	case st.Member && st.Up:
+		st.Admission = lifecycle.Joined
+	case admitted(n):
+		st.Admission = lifecycle.Joining
+	case !s.awaitsDisk(n):
+		st.Admission = lifecycle.Prepared
+	}
+	return st
+}
+
+func (software) ForgetStep(n *node) string { return stepRemove(n.Spec.Name) }
+
+func (s software) Operation(n *node) string {
+	ops, group := s.kind.operations(), s.roleOf(n).Group
+	switch step := n.Current(); {
+	case step != nil && (isRemovalStep(step.ID) || n.Planned(stepLeave)):
+		return ops.removal
+	case group == model.GroupService:
+		return ops.service
+	case group == model.GroupControlPlane && (step == nil || step.ID != stepNodes):
+		return ops.control
+	default:
+		return ops.workers
+	}
+}
+
+func (s software) Idle(n *node) string {
+	if s.awaitsDisk(n) {
+		return "is waiting for its data disk"
+	}
+	return "is waiting for its turn to join"
+}

@@ -1,0 +1,89 @@
+package declared
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// A node's files change when a certificate is renewed, or when the nodes that they list change.
+// Services that have started must then read them again. A reload happens on all nodes at once. A
+// restart happens on one node at a time, and the others keep their old files until it is their turn.
+
+const (
+	stepReload  = "reload"
+	stepRecover = "recover"
+)
+
+// update has the steps that write a node's files, make its services read them, and wait until it
+// works again. Each may be empty.
+type update struct{ files, reload, recovery []plan.Step }
+
+// updateFiles decides which files each node has.
+func (c *cluster) updateFiles() map[*node]update {
+	nodes, updates := c.All.Where(hasAddress), map[*node]update{}
+	busy, waiting := nodes.Any(c.restarting), false
+	for _, n := range nodes {
+		r, in := c.roleOf(n), c.scopeOf(n)
+		files := plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: append(c.certificateFiles(n), r.files(in, false)...)}
+		u := update{reload: told(n, stepReload), recovery: told(n, stepRecover)}
+		was := n.Told(stepFiles)
+		switch {
+		case len(files.Files) == 0:
+			updates[n] = u
+			continue
+		case was == nil || nodestate.SameWork(*was, files) || cmp.Or(r.Reload, r.Restart) == nil || !mayHaveStarted(n):
+		case r.Restart != nil && !n.Wanted:
+			files = *was
+		case r.Restart != nil && c.works(n) && !c.restarting(n) && (busy || !c.canSpare(n)):
+			files, waiting = *was, waiting || n.Health.Responsive()
+		default:
+			u, busy = rereadSteps(r, in, files.Hash()), busy || r.Restart != nil && n.Health.Responsive()
+		}
+		u.files = []plan.Step{files}
+		updates[n] = u
+	}
+	for _, n := range c.Surplus { // the old files may name it
+		n.Unsettled = (busy || waiting) && c.roleOf(n).hasLeader() && c.works(n)
+	}
+	return updates
+}
+
+// rereadSteps returns the steps that apply a version of the files. They run again for another one.
+func rereadSteps(r *role, in scope, version string) (u update) {
+	if r.Restart == nil {
+		return update{reload: []plan.Step{nodestate.WithVariable(r.Reload.step(in, stepReload, "Reload the configuration"), "FILES", version)}}
+	}
+	u.reload = []plan.Step{nodestate.WithVariable(r.Restart.step(in, stepReload, "Restart with the new configuration"), "FILES", version)}
+	if r.Ready != nil {
+		step := r.Ready.probe(in, stepRecover, "Wait until the "+r.Name+" serves again")
+		step.Probe = &plan.Probe{Exec: append([]string{"env", "FILES=" + version}, r.Ready.test(in)...), IntervalMillis: 500, TimeoutSeconds: step.Probe.TimeoutSeconds}
+		u.recovery = []plan.Step{step}
+	}
+	return u
+}
+
+func told(n *node, id string) []plan.Step {
+	if step := n.Told(id); step != nil {
+		return []plan.Step{*step}
+	}
+	return nil
+}
+
+// mayHaveStarted reports whether a service may have read the files that a node was last sent.
+func mayHaveStarted(n *node) bool {
+	return n.Node.Report != nil && (admitted(n) || slices.ContainsFunc(n.Node.Plan.Steps, isStart))
+}
+
+// restarting reports whether a node that still answers has not finished its restart.
+func (c *cluster) restarting(n *node) bool {
+	unfinished := func(id string) bool { return n.ToldTo(id) && !n.Did(id) }
+	return c.roleOf(n).Restart != nil && n.Member && !n.Health.Gone() && !n.Health.LongSilent() && (unfinished(stepReload) || unfinished(stepRecover))
+}
+
+// canSpare reports whether a node may be down for a moment.
+func (c *cluster) canSpare(n *node) bool {
+	return n.Health.Responsive() && (!c.roleOf(n).hasLeader() || c.groupOf(n).MayRestart(n))
+}
