@@ -9,10 +9,13 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+	"sync"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/pleiad/pleiad/internal/kind/declared"
 )
 
 // Shipped has a folder for each kind, named after its type in lower case.
@@ -28,6 +31,24 @@ func Folder(clusterType string) fs.FS {
 	}
 	folder, _ := fs.Sub(Shipped, name) // Stat has accepted the name
 	return folder
+}
+
+// Swarm returns the kind for Swarm's images from releases whose images did not carry their kind.
+var Swarm = sync.OnceValue(func() *declared.Kind {
+	k, err := Load(Folder("swarm"))
+	if err != nil {
+		panic(err) // cannot happen: the tests load the same folder
+	}
+	return k
+})
+
+// Load returns the kind that a folder describes.
+func Load(folder fs.FS) (*declared.Kind, error) {
+	definition, err := Definition(folder)
+	if err != nil {
+		return nil, err
+	}
+	return declared.Load(definition)
 }
 
 // Definition returns the part of a folder that servers need: kind.yaml, the scripts and the

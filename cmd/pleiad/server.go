@@ -17,9 +17,9 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/kind/swarm"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/web"
 )
 
@@ -73,7 +73,7 @@ func runServer(cmd *cobra.Command, s *serverSettings) error {
 
 	o := s.Options
 	o.Page, o.Downloads = web.Files(), s.downloadsDir()
-	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, swarm.Kind{})
+	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm())
 	o.Connectors = hypervisor.Connectors{"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}}
 	o.Version, o.Commit = version.Number, version.Commit()
 	o.Supervise = service{cmd.OutOrStdout(), o.Logger, hangups, s}.run

@@ -37,7 +37,7 @@ var rooms = [][]string{
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
 	{"internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/lifecycle"},
-	{"internal/kind/kubernetes", "internal/kind/swarm", "internal/kind/declared"},
+	{"internal/kind/kubernetes", "internal/kind/declared"},
 	{"kinds"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},

@@ -13,7 +13,7 @@ import (
 // planner sets the plans of the nodes.
 type planner struct {
 	*cluster
-	updates map[*node]update
+	updates map[*node]fileUpdate
 	// leaving are the nodes that their leaders remove now.
 	leaving nodeList
 }

@@ -17,18 +17,18 @@ const (
 	stepRecover = "recover"
 )
 
-// update has the steps that write a node's files, make its services read them, and wait until it
+// fileUpdate has the steps that write a node's files, make its services read them, and wait until it
 // works again. Each may be empty.
-type update struct{ files, reload, recovery []plan.Step }
+type fileUpdate struct{ files, reload, recovery []plan.Step }
 
 // updateFiles decides which files each node has.
-func (c *cluster) updateFiles() map[*node]update {
-	nodes, updates := c.All.Where(hasAddress), map[*node]update{}
+func (c *cluster) updateFiles() map[*node]fileUpdate {
+	nodes, updates := c.All.Where(hasAddress), map[*node]fileUpdate{}
 	busy, waiting := nodes.Any(c.restarting), false
 	for _, n := range nodes {
 		r, in := c.roleOf(n), c.scopeOf(n)
 		files := plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: append(c.certificateFiles(n), r.files(in, false)...)}
-		u := update{reload: told(n, stepReload), recovery: told(n, stepRecover)}
+		u := fileUpdate{reload: told(n, stepReload), recovery: told(n, stepRecover)}
 		was := n.Told(stepFiles)
 		switch {
 		case len(files.Files) == 0:
@@ -52,9 +52,9 @@ func (c *cluster) updateFiles() map[*node]update {
 }
 
 // rereadSteps returns the steps that apply a version of the files. They run again for another one.
-func rereadSteps(r *role, in scope, version string) (u update) {
+func rereadSteps(r *role, in scope, version string) (u fileUpdate) {
 	if r.Restart == nil {
-		return update{reload: []plan.Step{nodestate.WithVariable(r.Reload.step(in, stepReload, "Reload the configuration"), "FILES", version)}}
+		return fileUpdate{reload: []plan.Step{nodestate.WithVariable(r.Reload.step(in, stepReload, "Reload the configuration"), "FILES", version)}}
 	}
 	u.reload = []plan.Step{nodestate.WithVariable(r.Restart.step(in, stepReload, "Restart with the new configuration"), "FILES", version)}
 	if r.Ready != nil {

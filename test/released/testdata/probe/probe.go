@@ -1,5 +1,5 @@
 // The probe is compiled into cmd/pleiad of today's tree, and of each release that is recorded. It
-// adds three commands. This file uses only what all releases have, and release.go has the rest.
+// adds three commands. This file uses only what all releases have, and the other files have the rest.
 
 package main
 
@@ -20,9 +20,6 @@ import (
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/kind/swarm"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/nodeimage/archive"
@@ -108,7 +105,7 @@ func probeServe(dir string) error {
 	}
 	o := server.Options{
 		DataDir: filepath.Join(dir, "server"), Listen: "127.0.0.1:0", Advertise: []string{"127.0.0.1"}, UnsafeNoFsync: true,
-		Kinds: kind.NewRegistry(kubernetes.Kind{}, swarm.Kind{}), Connectors: hypervisor.Connectors{"sim": fleet},
+		Kinds: probeKinds(), Connectors: hypervisor.Connectors{"sim": fleet},
 		Version: "probe", Commit: "probe",
 		Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 		Ready:  func(address, fingerprint string) { fmt.Println(address, fingerprint) },

@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"bytes"
@@ -53,6 +53,10 @@ echo pending >state
 
 // TestScripts runs the scripts with simulated programs.
 func TestScripts(t *testing.T) {
+	m := swarm.control()
+	initScript, tokensScript, joinScript, nodesScript, downScript := m.Found.text, m.Invite.text, m.Join.text, m.Complete.text, m.Survey.text
+	drainScript, demoteScript, removeScript, returnScript := m.Drain.text, m.Demote.text, m.Forget.text, m.Return.text
+	leaveScript, selfCheckScript, rejoinedScript := m.Leave.text, m.Check.text, swarm.spec.Egress.Ready.text
 	tests := []struct {
 		name, script string
 		args         []string
@@ -118,12 +122,10 @@ func TestScripts(t *testing.T) {
 		{name: "leave", script: leaveScript, files: map[string]string{"state": "active", "control": "false", "may-leave": ""}, log: "swarm leave"},
 		{name: "leave while locked", script: leaveScript, files: map[string]string{"state": "locked", "control": "false"}, log: "swarm leave --force"},
 		{name: "leave without an Engine", script: leaveScript, files: map[string]string{"stopped": ""}},
-		{name: "a healthy manager", script: selfCheckScript, args: []string{"manager", "unit"}, files: map[string]string{"state": "active", "control": "true", "nodes": ""}},
+		{name: "a healthy manager", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "active", "control": "true", "nodes": ""}},
 		{name: "a manager that has no quorum", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "active", "control": "true"}, out: seenNoQuorum},
 		{name: "a demoted manager", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "active", "control": "false"}, out: seenDemoted},
 		{name: "a locked manager", script: selfCheckScript, args: []string{"manager"}, files: map[string]string{"state": "locked", "control": "false"}, out: seenLocked},
-		{name: "a manager without keepalived", script: selfCheckScript, args: []string{"manager", "unit"},
-			files: map[string]string{"state": "active", "control": "true", "nodes": "", "stopped": ""}, out: seenAddress},
 		{name: "a worker that has left", script: selfCheckScript, args: []string{"worker"}, files: map[string]string{"state": "inactive", "control": "false"}, out: seenLeft},
 		{name: "a worker without an Engine", script: selfCheckScript, args: []string{"worker"}, out: seenEngine},
 		{name: "leave again", script: leaveScript, files: map[string]string{"state": "inactive", "control": "false"}, log: "swarm leave"},
@@ -145,7 +147,7 @@ func TestScripts(t *testing.T) {
 			for name, text := range tt.files {
 				write(name, text)
 			}
-			cmd := exec.Command("sh", append([]string{"-c", strings.ReplaceAll(tt.script, daemonConfig, filepath.Join(dir, "daemon.json")), "sh"}, tt.args...)...)
+			cmd := exec.Command("sh", append([]string{"-c", strings.ReplaceAll(tt.script, "/etc/docker/daemon.json", filepath.Join(dir, "daemon.json")), "sh"}, tt.args...)...)
 			cmd.Env = append(os.Environ(), "PATH="+dir+":/usr/bin:/bin")
 			cmd.Stdin = strings.NewReader(tt.stdin)
 			var out bytes.Buffer

@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"bytes"
@@ -27,7 +27,7 @@ func FuzzSpec(f *testing.F) {
 		}
 		f.Add(raw)
 	}
-	f.Fuzz(func(t *testing.T, raw []byte) { kindtest.CheckSpec(t, Kind{}, testImage(), raw) })
+	f.Fuzz(func(t *testing.T, raw []byte) { kindtest.CheckSpec(t, swarm, testImage(), raw) })
 }
 
 // FuzzDecide checks the decisions in arbitrary histories of a cluster; see also checked.
@@ -48,9 +48,9 @@ func FuzzDecide(f *testing.F) {
 		}
 		w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}, ControlPlane: model.NodeGroup{Count: managers}, WorkerCount: workers,
 			State: model.ClusterCreating, ExtendedProperties: map[string]string{}})
-		if (Kind{}).Validate(w.View.Cluster, testImage()) != nil {
+		if swarm.Validate(w.View.Cluster, testImage()) != nil {
 			return
 		}
-		kindtest.CheckHistory(t, w.World, script, []string{nodespec.RoleWorker, RoleManager, ""})
+		kindtest.CheckHistory(t, w.World, script, []string{nodespec.RoleWorker, roleManager, ""})
 	})
 }

@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"bytes"
@@ -22,7 +22,7 @@ func TestValidate(t *testing.T) {
 		{name: "default spec"},
 		{name: "no workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 0) }},
 		{name: "maximum number of workers", change: func(c *model.Cluster, _ *model.NodeImage) { workers(c, 1000) }},
-		{name: "no managers", change: managers(0), code: model.CodeInvalidEntity, says: "must have 1, 3 or 5 managers (was 0)"},
+		{name: "no managers", change: managers(0), code: model.CodeInvalidEntity, says: "must have 1, 3 or 5 nodes of the role manager (was 0)"},
 		{name: "two managers", change: managers(2), code: model.CodeInvalidEntity, says: "even number"},
 		{name: "seven managers", change: managers(7), code: model.CodeInvalidEntity, says: "was 7"},
 		{name: "three managers", change: managers(3)},
@@ -53,7 +53,7 @@ func TestValidate(t *testing.T) {
 			if tt.change != nil {
 				tt.change(w.View.Cluster, w.View.Image)
 			}
-			err := Kind{}.Validate(w.View.Cluster, w.View.Image)
+			err := swarm.Validate(w.View.Cluster, w.View.Image)
 			if tt.code == "" {
 				if err != nil {
 					t.Fatal(err)
@@ -65,7 +65,7 @@ func TestValidate(t *testing.T) {
 			}
 		})
 	}
-	if err := (Kind{}).Validate(newWorld(t, &model.Cluster{}).View.Cluster, nil); !errors.Is(err, model.ErrorOf(model.CodeInvalidImageState)) {
+	if err := swarm.Validate(newWorld(t, &model.Cluster{}).View.Cluster, nil); !errors.Is(err, model.ErrorOf(model.CodeInvalidImageState)) {
 		t.Errorf("without an image: got %v, want InvalidImageState", err)
 	}
 }
@@ -82,36 +82,36 @@ func pool(cidr string) func(*model.Cluster, *model.NodeImage) {
 
 func TestDefault(t *testing.T) {
 	c := &model.Cluster{Meta: model.Meta{Name: "Demo"}, WorkerCount: 2}
-	Kind{}.Default(c)
+	swarm.Default(c)
 	if c.ControlPlane.Count != 1 || c.ControlPlane.Flavor != "cluster-master-vm" || c.Pools[0].Flavor != "cluster-other-vm" ||
 		c.PodCIDR != "10.244.0.0/16" || c.ServiceCIDR != "" {
 		t.Errorf("got spec %+v", c)
 	}
 	var names []string
-	for _, n := range (Kind{}).Nodes(c) {
+	for _, n := range swarm.Nodes(c) {
 		names = append(names, n.Name+" "+n.Role)
 	}
 	if want := []string{"demo-manager-0 manager", "demo-worker-0 worker", "demo-worker-1 worker"}; !reflect.DeepEqual(names, want) {
 		t.Errorf("got nodes %v, want %v", names, want)
 	}
-	if a := (Kind{}).Addresses(c); len(a) != 1 || a[0] != kind.EndpointAddress {
+	if a := swarm.Addresses(c); len(a) != 1 || a[0] != kind.EndpointAddress {
 		t.Errorf("got addresses %v", a)
 	}
 	// Default must not change specified fields.
 	c = &model.Cluster{PodCIDR: "10.3.0.0/16", ControlPlane: model.NodeGroup{Count: 3, Flavor: "big"}}
-	if (Kind{}).Default(c); c.PodCIDR != "10.3.0.0/16" || c.ControlPlane.Count != 3 || c.ControlPlane.Flavor != "big" {
+	if swarm.Default(c); c.PodCIDR != "10.3.0.0/16" || c.ControlPlane.Count != 3 || c.ControlPlane.Flavor != "big" {
 		t.Errorf("got spec %+v", c)
 	}
 }
 
 func TestSteps(t *testing.T) {
 	c := &model.Cluster{State: model.ClusterCreating}
-	for _, op := range append((Kind{}).Steps(c), (Kind{}).Removal(c)...) {
+	for _, op := range append(swarm.Steps(c), swarm.Removal(c)...) {
 		if d := newWorld(t, &model.Cluster{}).Decide(); d.Progress[op].State == "" {
 			t.Errorf("a decision has no progress for %s", op)
 		}
 	}
-	if c.State = model.ClusterResizing; len((Kind{}).Steps(c)) != 2 {
+	if c.State = model.ClusterResizing; len(swarm.Steps(c)) != 2 {
 		t.Error("a resize must have 2 steps and not create the swarm again")
 	}
 }
@@ -120,12 +120,12 @@ func TestAccess(t *testing.T) {
 	w := newWorld(t, &model.Cluster{Meta: model.Meta{Name: "demo"}})
 	w.Settle(t, 3)
 	user := model.ClusterUser{Caller: model.Caller{Subject: "corp:ada"}, Role: model.RoleViewer}
-	if _, err := (Kind{}).Access(w.View, user); !errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) {
+	if _, err := swarm.Access(w.View, user); !errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) {
 		t.Errorf("a viewer got %v, want AccessForbidden", err)
 	}
 	user.Role = model.RoleContributor
 	want := kind.Access{CA: secretCA, Name: "corp:ada", Lifetime: time.Hour}
-	if got, err := (Kind{}).Access(w.View, user); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := swarm.Access(w.View, user); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("a contributor got %+v, %v; want %+v", got, err, want)
 	}
 	if w.View.Cluster.Endpoint != "tcp://100.64.10.9:2376" {

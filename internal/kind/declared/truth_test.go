@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"math/rand/v2"
@@ -44,7 +44,7 @@ type reality struct {
 
 func (c *reality) Mishap(r *rand.Rand, n *kind.Node) string {
 	choices := []string{seenLeft, seenEngine, removed}
-	if n.VM.Role == RoleManager {
+	if n.VM.Role == roleManager {
 		choices = []string{seenLeft, seenEngine, seenLocked, seenDemoted}
 	}
 	if _, damaged := c.damage[n.VM]; !damaged {
@@ -59,12 +59,12 @@ func (c *reality) Effect(n *kind.Node, s plan.Step) bool {
 	case s.ID == stepTokens, s.ID == stepRotate, isRemovalStep(s.ID):
 		return what == ""
 	case s.ID != lifecycle.StepRemedy:
-	case slices.Contains(s.Command.Argv, rejoinScript):
+	case slices.Contains(s.Command.Argv, swarm.role("worker").Rejoin.text):
 		if what == seenEngine || !strings.Contains(string(s.Command.Stdin), tokenOf("worker", c.world.rotations)) {
 			return false
 		}
 		delete(c.damage, n.VM)
-	case slices.Contains(s.Command.Argv, engineUnit) && what == seenEngine:
+	case slices.Contains(s.Command.Argv, "docker.service") && what == seenEngine:
 		delete(c.damage, n.VM)
 	}
 	return true
@@ -79,7 +79,7 @@ func (c *reality) Observe(n *kind.Node, o plan.Observation) (output, failure str
 	case what != "":
 		return "", "this node is not a swarm manager"
 	}
-	for _, name := range o.Argv[4:] {
+	for _, name := range o.Argv[4:] { // the names, among other words
 		other := c.world.Node(name)
 		if other == nil {
 			continue
@@ -96,10 +96,10 @@ func (c *reality) Observe(n *kind.Node, o plan.Observation) (output, failure str
 }
 
 func (c *reality) Holds(condition string) bool {
-	return !slices.ContainsFunc(Kind{}.Nodes(c.world.View.Cluster), func(spec kind.NodeSpec) bool {
+	return !slices.ContainsFunc(swarm.Nodes(c.world.View.Cluster), func(spec kind.NodeSpec) bool {
 		n := c.world.Node(spec.Name)
 		_, hung := c.HungFor(n)
-		counts := condition == "NodesReady" || condition == "ControlPlaneReady" && spec.Role == RoleManager
+		counts := condition == "NodesReady" || condition == "ControlPlaneReady" && spec.Role == roleManager
 		return counts && (hung || c.damage[n.VM].what != "")
 	})
 }

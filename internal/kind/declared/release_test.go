@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"flag"
@@ -12,7 +12,7 @@ import (
 var record = flag.String("record", "", "record this release's clusters, with the node image in this `file`")
 
 var releases = kindtest.Releases{
-	Kind:    Kind{},
+	Kind:    swarm,
 	Prepare: func(w *kindtest.World) { w.Agents.Output = (&world{World: w}).output },
 	Observe: healthyOutput,
 }

@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ func BenchmarkDecide(b *testing.B) {
 	for _, workers := range []int{2, 1000} {
 		b.Run(fmt.Sprintf("%d workers", workers), func(b *testing.B) {
 			w := newWorld(b, &model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: workers})
-			w.Kind = Kind{}
+			w.Kind = swarm
 			for !w.Last.Ready {
 				w.Settle(b, 1)
 			}

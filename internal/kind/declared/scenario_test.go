@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"flag"
@@ -57,7 +57,7 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 	case "force":
 		w.View.Cluster.ForceDrain = true
 	case "down":
-		w.Agents.Observe(newCluster(&w.View).Control.Leader.Spec.Name, observeDown, args)
+		w.Agents.Observe(newCluster(swarm, &w.View).Control.Leader.Spec.Name, observeDown, args)
 	case "kernel":
 		for i := range w.View.Nodes {
 			r := *w.View.Nodes[i].Report

@@ -1,4 +1,4 @@
-package swarm
+package declared
 
 import (
 	"encoding/json"
@@ -28,7 +28,7 @@ type world struct {
 }
 
 func newWorld(t testing.TB, c *model.Cluster) *world {
-	w := &world{World: kindtest.New(checked{t: t}, c, testImage())}
+	w := &world{World: kindtest.New(checked{swarm, t}, c, testImage())}
 	w.Agents.Output, w.ReusesWorkers = w.output, true
 	return w
 }
@@ -92,7 +92,10 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 		w.raft[id], w.joined[id] = true, true
 		return true
 	case stepJoin:
-		var r joinRequest
+		var r struct {
+			RemoteAddrs []string
+			JoinToken   string
+		}
 		if err := json.Unmarshal(s.Command.Stdin, &r); err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +106,7 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 			return false
 		}
 		w.joined[id] = true
-		if n.VM.Role == RoleManager {
+		if n.VM.Role == roleManager {
 			w.raft[id] = true
 		}
 		return true
@@ -145,7 +148,7 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 
 // checked is the Kind, with checks of each decision.
 type checked struct {
-	Kind
+	*Kind
 	t testing.TB
 }
 
@@ -172,7 +175,7 @@ func (k checked) Decide(v kind.View) kind.Decision {
 		stops, goes := slices.Contains(d.Stop, n.VM.ID), false
 		for _, o := range v.Nodes {
 			p := d.Apply[o.VM.ID]
-			goes = goes || (demote(&p) && !demote(o.Plan) && !told(n, stepLeave))
+			goes = goes || (demote(&p) && !demote(o.Plan) && !toldTo(n, stepLeave))
 		}
 		if (stops || goes || slices.Contains(d.Remove, n.VM.ID)) && wanted[n.VM.Name] {
 			k.t.Fatalf("%s is removed although the spec asks for it", n.VM.Name)
@@ -181,10 +184,10 @@ func (k checked) Decide(v kind.View) kind.Decision {
 			return r.NodeID == n.VM.ID && served(n) && !n.VM.Leaving && n.VM.SourceImageID == v.Cluster.ImageID
 		})
 		voters, serving := otherManagers(v, n)
-		if goes && n.VM.Role == RoleManager && serving <= voters/2 {
+		if goes && n.VM.Role == roleManager && serving <= voters/2 {
 			k.t.Fatalf("%s is removed although the swarm needs it for its quorum", n.VM.Name)
 		}
-		if stops && n.VM.Role == RoleManager && !n.Missing && !n.HostSilent && !told(n, stepLeave) && serving <= (voters+1)/2 {
+		if stops && n.VM.Role == roleManager && !n.Missing && !n.HostSilent && !toldTo(n, stepLeave) && serving <= (voters+1)/2 {
 			k.t.Fatalf("%s is powered off although the swarm would lose its quorum", n.VM.Name)
 		}
 	}
@@ -213,7 +216,7 @@ func showsToken(p plan.Plan) string {
 	return ""
 }
 
-func told(n *kind.Node, step string) bool { return n.Plan != nil && nodestate.HasStep(*n.Plan, step) }
+func toldTo(n *kind.Node, step string) bool { return n.Plan != nil && nodestate.HasStep(*n.Plan, step) }
 
 func did(n *kind.Node, step string) bool {
 	return n.Plan != nil && slices.ContainsFunc(n.Plan.Steps, func(s plan.Step) bool { return s.ID == step && n.Report.Done(s) })
@@ -226,10 +229,10 @@ func served(n *kind.Node) bool { return did(n, stepServe) }
 func otherManagers(v kind.View, except *kind.Node) (voters, serving int) {
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
-		if n == except || n.VM.Role != RoleManager || n.VM.Deleting {
+		if n == except || n.VM.Role != roleManager || n.VM.Deleting {
 			continue
 		}
-		if (told(n, stepInit) || told(n, stepJoin) || told(n, stepLeave)) && !did(n, stepLeave) {
+		if (toldTo(n, stepInit) || toldTo(n, stepJoin) || toldTo(n, stepLeave)) && !did(n, stepLeave) {
 			voters++
 		}
 		silence := min(n.Silent, v.Now-n.VM.CreatedTime)

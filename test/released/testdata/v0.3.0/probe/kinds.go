@@ -1,0 +1,9 @@
+package main
+
+import (
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/kubernetes"
+	"github.com/pleiad/pleiad/internal/kind/swarm"
+)
+
+func probeKinds() kind.Registry { return kind.NewRegistry(kubernetes.Kind{}, swarm.Kind{}) }
