@@ -1,0 +1,2 @@
+# This file is part of the image, so that no agent ever starts without it.
+disable_update_check = true

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Before Nomad 1.9, the keys that encrypt variables are not part of a snapshot. Consul has nothing
+# to save, because the clients register their services again.
+. scripts/api.sh
+work=$(mktemp -d -p /var/lib/nomad)
+trap 'rm -rf "$work"' EXIT
+nomad GET operator/snapshot --max-time 800 --output "$work/snapshot" >/dev/null
+tar --create --file "$PLEIAD_BACKUP_FILE" --directory "$work" snapshot --directory /etc/nomad.d/acl token --directory /var/lib/nomad/server keystore

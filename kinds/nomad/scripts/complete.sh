@@ -1,0 +1,3 @@
+#!/bin/sh
+. scripts/survey.sh
+[ -z "$absent" ]

@@ -1,0 +1,2 @@
+#!/bin/sh
+exec nomad var get -item value "test/$1"
