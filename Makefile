@@ -70,6 +70,14 @@ swarm-image: build ## build the Docker Swarm node image
 	@mkdir -p $(dir $(SWARM_IMAGE))
 	bin/pleiad image build swarm --version $(SWARM) --file $(SWARM_IMAGE) --cache-dir $(CACHE)
 
+# A folder's image is named after the folder. IMAGE_FLAGS takes flags such as --source.
+.PHONY: kind-image
+kind-image: build ## build dist/NAME.tar for KIND, a kind that ships with Pleiad or a folder
+	@hack/install image
+	@mkdir -p dist
+	bin/pleiad image build $(or $(KIND),$(error set KIND, such as nomad or ./my-kind)) \
+	  --file dist/$(notdir $(abspath $(KIND))).tar --cache-dir $(CACHE) $(IMAGE_FLAGS)
+
 .PHONY: images
 images: machine-image image swarm-image ## build all node images
 
@@ -79,6 +87,7 @@ release: $(WEB_PACKAGES) ## build the archives and packages of a release into di
 	$(NPM) run check
 	hack/release
 
+# Only these two: operators build the other kinds, some from software that we may not distribute.
 .PHONY: release-images
 release-images: machine-image swarm-image ## add the node images to the release in dist/
 	hack/release images $(MACHINE_IMAGE) $(SWARM_IMAGE)

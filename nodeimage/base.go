@@ -19,8 +19,8 @@ const baseStage = 1
 // excluded lists directories of /usr/share that a node does not need.
 var excluded = []string{"doc", "man", "info", "locale", "lintian"}
 
-// base builds the Debian system of a node.
-func (b *builder) base(ctx context.Context) (_ entry, err error) {
+// base builds the Debian system of a node, as a stage of the cache c.
+func (b *builder) base(ctx context.Context, c *cache, stage string) (_ entry, err error) {
 	r := b.release.recipe
 	script, err := fs.ReadFile(r.common, "customize.sh")
 	if err != nil {
@@ -31,8 +31,7 @@ func (b *builder) base(ctx context.Context) (_ entry, err error) {
 		return entry{}, err
 	}
 	step := b.report.start("base", "Debian "+r.Base.Suite)
-	stage := "base-" + strings.ToLower(b.options.Kind)
-	e, cached := b.cache.find(stage, k)
+	e, cached := c.find(stage, k)
 	cached = cached && !b.options.Refresh
 	defer func() { step.end(e, cached, err) }()
 	if cached {
@@ -42,7 +41,7 @@ func (b *builder) base(ctx context.Context) (_ entry, err error) {
 	if err != nil {
 		return entry{}, err
 	}
-	e, err = b.cache.make(stage, k, func(dir string) (string, error) {
+	e, err = c.make(stage, k, func(dir string) (string, error) {
 		hook := filepath.Join(dir, "customize.sh")
 		if err := os.WriteFile(hook, script, 0o755); err != nil {
 			return "", err

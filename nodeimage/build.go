@@ -20,7 +20,7 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-//go:embed common kubernetes machine swarm
+//go:embed common folder kubernetes machine
 var embedded embed.FS
 
 // Kinds of clusters that have a recipe for node images.
@@ -29,8 +29,8 @@ const (
 	Swarm      = "SWARM"
 )
 
-// Kinds lists all kinds.
-var Kinds = []string{Kubernetes, Swarm}
+// Kinds lists the kinds that ship with Pleiad.
+var Kinds = append([]string{Kubernetes}, shippedKinds()...)
 
 // compilers is the number of components that are compiled in parallel. Go uses
 // all cores for one component; a second one keeps them busy while the first
@@ -39,10 +39,20 @@ const compilers = 2
 
 // Options says what to build. The zero value of each field is its default.
 type Options struct {
-	// Kind is the kind of cluster, in upper or lower case. The default is Kubernetes.
+	// Kind is the kind of cluster, in upper or lower case, or the path of a kind's folder. The
+	// default is Kubernetes.
 	Kind string
-	// Version is one of the recipe's releases. The default is the first.
+	// Version is one of the recipe's releases. The default is the first. With Sources,
+	// Repositories or Packages, it can be any version.
 	Version string
+	// Sources replace or supply the sources of a folder's recipe. Each is NAME=FILE,
+	// NAME=FILE#sha256=HEX, NAME=URL#sha256=HEX or NAME=apt:PACKAGE.
+	Sources []string
+	// Repositories are further apt repositories for a folder's recipe. Each is
+	// "URL SUITE [COMPONENT...] key=FILE".
+	Repositories []string
+	// Packages are further Debian packages for a folder's recipe. Each is NAME or NAME=VERSION.
+	Packages []string
 	// Formats are the formats to build. The default is LXD.
 	Formats []string
 	// Output is the path of the archive or package. The default is a file in the working
@@ -86,28 +96,33 @@ func defaultOutput(o Options, version string) string {
 	return fmt.Sprintf("pleiad-%s-%s-%s.%s", strings.ToLower(o.Kind), version, runtime.GOARCH, extension)
 }
 
-// findRecipe returns the recipe of a kind with its add-ons and those in the given directories.
+// findRecipe returns the recipe of a kind with its add-ons and those in the given directories, and
+// the kind's type.
 func findRecipe(kind string, addOns ...string) (*recipe, string, error) {
-	if kind == "" {
-		kind = Kubernetes
-	}
-	kind = strings.ToUpper(kind)
-	if !slices.Contains(Kinds, kind) {
-		return nil, "", fmt.Errorf("unknown node image kind %q, available: %s", kind, strings.Join(Kinds, ", "))
-	}
-	if len(addOns) > 0 && kind != Kubernetes {
-		return nil, "", fmt.Errorf("%s images cannot have add-ons, only %s images can", kind, Kubernetes)
-	}
-	files, err1 := fs.Sub(embedded, strings.ToLower(kind))
+	files, err1 := fs.Sub(embedded, "kubernetes")
 	common, err2 := fs.Sub(embedded, "common")
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, "", err
 	}
-	r, err := loadRecipe(files, common)
+	if kind == "" || strings.EqualFold(kind, Kubernetes) {
+		r, err := loadRecipe(files, common)
+		if err != nil {
+			return nil, "", err
+		}
+		return r, Kubernetes, r.includeAddOns(addOns)
+	}
+	files, err := findFolder(kind)
 	if err != nil {
 		return nil, "", err
 	}
-	return r, kind, r.includeAddOns(addOns)
+	f, err := loadFolder(files)
+	if err != nil {
+		return nil, "", err
+	}
+	if len(addOns) > 0 {
+		return nil, "", fmt.Errorf("%s images cannot have add-ons, only %s images can", f.clusterType, Kubernetes)
+	}
+	return f.recipe(common), f.clusterType, nil
 }
 
 // Manifest describes an amd64 system that has the Debian package of a kind and version. It has
@@ -117,7 +132,7 @@ func Manifest(kind, version string) (archive.Manifest, error) {
 	if err != nil {
 		return archive.Manifest{}, err
 	}
-	rel, err := r.release(version)
+	rel, err := r.packagedRelease(version)
 	if err != nil {
 		return archive.Manifest{}, err
 	}
@@ -163,7 +178,7 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	}
 	o.Kind = kind
 	b := &builder{arch: runtime.GOARCH, report: &reporter{listen: o.Progress}}
-	if b.release, err = r.release(o.Version); err != nil {
+	if b.release, err = r.chooseRelease(o); err != nil {
 		return nil, err
 	}
 	if lxdArchitectures[b.arch] == "" {
@@ -207,7 +222,11 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	if b.goVersion, err = (command{name: "go", args: []string{"env", "GOVERSION"}, dir: os.TempDir()}).output(ctx); err != nil {
 		return nil, err
 	}
-	b.cache, err = waitForCache(ctx, o.CacheDir, b.report)
+	dir := o.CacheDir
+	if r.folder != nil { // so that different kinds can be built at the same time
+		dir = filepath.Join(dir, "kinds", strings.ToLower(kind))
+	}
+	b.cache, err = waitForCache(ctx, dir, b.report)
 	return b, err
 }
 
@@ -222,11 +241,14 @@ func waitForCache(ctx context.Context, dir string, report *reporter) (*cache, er
 }
 
 func (b *builder) build(ctx context.Context) (Result, error) {
+	if b.release.recipe.folder != nil {
+		return b.buildFolder(ctx)
+	}
 	var base entry
 	components := make([]entry, len(b.release.components))
 	group, gctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
-		base, err = b.base(gctx)
+		base, err = b.base(gctx, b.cache, "base-"+strings.ToLower(b.options.Kind))
 		return err
 	})
 	group.Go(func() error {

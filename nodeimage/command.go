@@ -2,6 +2,7 @@ package nodeimage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ const (
 // command is a program to run.
 type command struct {
 	name  string
+	title string // for errors, if name only starts the program that matters
 	args  []string
 	dir   string
 	env   []string // added to the environment of this process
@@ -39,6 +41,7 @@ type command struct {
 // run runs the program in a process group of its own. When ctx is cancelled, it
 // terminates the whole group.
 func (c command) run(ctx context.Context) error {
+	title := cmp.Or(c.title, filepath.Base(c.name))
 	cmd := exec.CommandContext(ctx, c.name, c.args...)
 	cmd.Dir, cmd.Stdin = c.dir, c.stdin
 	cmd.Env = append(os.Environ(), c.env...)
@@ -51,23 +54,23 @@ func (c command) run(ctx context.Context) error {
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = killDelay
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("%s: %w", filepath.Base(c.name), err)
+		return fmt.Errorf("%s: %w", title, err)
 	}
 	err := cmd.Wait()
 	if ctx.Err() != nil {
 		// Kill what ignored SIGTERM or started after it. Usually no process is left.
 		if kerr := syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); kerr != nil && !errors.Is(kerr, syscall.ESRCH) {
-			return fmt.Errorf("%s: %w", filepath.Base(c.name), errors.Join(context.Cause(ctx), kerr))
+			return fmt.Errorf("%s: %w", title, errors.Join(context.Cause(ctx), kerr))
 		}
 		cause := context.Cause(ctx)
 		var exit *exec.ExitError
 		if errors.As(err, &exit) { // a clean exit after SIGTERM is not an error of its own
 			cause = errors.Join(cause, exit)
 		}
-		return fmt.Errorf("%s: %w", filepath.Base(c.name), cause)
+		return fmt.Errorf("%s: %w", title, cause)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w\n%s", filepath.Base(c.name), err, out.tail())
+		return fmt.Errorf("%s: %w\n%s", title, err, out.tail())
 	}
 	return nil
 }

@@ -14,28 +14,34 @@ import (
 const containerOnly = "etc/systemd/system/systemd-udev-trigger.service.d/10-net-only.conf"
 
 // writeDeb writes a Debian package with everything that the node adds to its base system.
-func (b *builder) writeDeb(ctx context.Context, node entry) (res Result, err error) {
+func (b *builder) writeDeb(ctx context.Context, node entry) (Result, error) {
+	return b.packDeb(ctx, func(root string) error {
+		copied, written, err := b.debContent()
+		if err != nil {
+			return err
+		}
+		args := append([]string{"-a", "--link", "--parents", "--target-directory", root}, copied...)
+		if err := (command{name: "cp", args: args, dir: node.path("rootfs")}).run(ctx); err != nil {
+			return err
+		}
+		return writeFiles(root, written)
+	})
+}
+
+// packDeb writes a Debian package with the agent, and with what fill writes under root.
+func (b *builder) packDeb(ctx context.Context, fill func(root string) error) (res Result, err error) {
 	res = Result{Path: b.options.Output, Manifest: b.release.manifest(b.options.Kind, b.arch)}
 	step := b.report.start("package", res.Path)
 	defer func() { step.end(entry{Size: res.Size}, false, err) }()
-	copied, written, err := b.debContent()
-	if err != nil {
-		return res, err
-	}
 	root, err := b.cache.temp("deb-")
 	if err != nil {
 		return res, err
 	}
 	defer func() { err = errors.Join(err, removeTree(root)) }()
-	for _, c := range []command{
-		{name: "cp", args: append([]string{"-a", "--link", "--parents", "--target-directory", root}, copied...), dir: node.path("rootfs")},
-		{name: "install", args: []string{"-D", b.agentFile, filepath.Join(root, agentPath)}},
-	} {
-		if err := c.run(ctx); err != nil {
-			return res, err
-		}
+	if err := errors.Join(os.Chmod(root, 0o755), fill(root)); err != nil {
+		return res, err
 	}
-	if err := errors.Join(writeFiles(root, written), os.Chmod(root, 0o755)); err != nil {
+	if err := (command{name: "install", args: []string{"-D", b.agentFile, filepath.Join(root, agentPath)}}).run(ctx); err != nil {
 		return res, err
 	}
 	res.Size, err = replaceFile(res.Path, func(f *os.File) error {
@@ -47,9 +53,8 @@ func (b *builder) writeDeb(ctx context.Context, node entry) (res Result, err err
 // debContent returns the paths that the package takes from the node, and its other files.
 func (b *builder) debContent() (copied []string, written map[string]string, err error) {
 	r := b.release.recipe
-	files, err1 := recipeFiles(r.common, r.files)
-	written, err2 := machineFiles("deb")
-	if err := errors.Join(err1, err2); err != nil {
+	files, err := recipeFiles(r.common, r.files)
+	if err != nil {
 		return nil, nil, err
 	}
 	delete(files, containerOnly)
@@ -64,22 +69,48 @@ func (b *builder) debContent() (copied []string, written map[string]string, err 
 	if len(r.addOns) > 0 {
 		copied = append(copied, addOnsPath)
 	}
-	var store string
+	var extra debExtras
 	if len(r.Images) > 0 {
-		store, copied = containerdStore, append(copied, containerdStore)
+		extra.store, copied = containerdStore, append(copied, containerdStore)
 	}
+	written, err = b.debControl(extra)
+	return copied, written, err
+}
+
+// debExtras is what only some packages have.
+type debExtras struct {
+	store             string   // the path of containerd's store
+	depends, replaces []string // packages
+	disabled          []string // units that the dependencies enable and start
+	setup             []string // shell commands
+}
+
+// debControl returns the package's control files, and the files that all VMs need.
+func (b *builder) debControl(extra debExtras) (map[string]string, error) {
+	r := b.release.recipe
+	files, err := machineFiles("deb")
+	if err != nil {
+		return nil, err
+	}
+	conflicts := slices.DeleteFunc([]string{"pleiad-node", "containerd.io", "kubeadm", "kubelet"}, func(name string) bool {
+		return slices.Contains(extra.depends, name)
+	})
 	variables := strings.NewReplacer(
-		"${kind}", strings.ToLower(b.options.Kind),
+		"${kind}", strings.ReplaceAll(strings.ToLower(b.options.Kind), "_", "-"),
 		"${version}", strings.TrimPrefix(b.release.version, "v"),
 		"${architecture}", b.arch,
-		"${depends}", strings.Join(r.Base.Packages, ", "),
+		"${depends}", strings.Join(slices.Concat(r.Base.Packages, extra.depends), ", "),
+		"${conflicts}", strings.Join(conflicts, ", "),
+		"${replaces}", strings.Join(extra.replaces, ", "),
 		"${directories}", join(r.Directories),
 		"${units}", join(r.Units),
-		"${disabled}", join(r.Disabled),
-		"${store}", store,
+		"${disabled}", join(slices.Concat(r.Disabled, extra.disabled)),
+		"${started}", join(extra.disabled),
+		"${setup}", strings.Join(extra.setup, "\n\t"),
+		"${store}", extra.store,
 	)
-	for name, content := range written {
-		written[name] = variables.Replace(content)
+	for name, content := range files {
+		files[name] = variables.Replace(content)
 	}
-	return copied, written, nil
+	return files, nil
 }

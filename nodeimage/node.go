@@ -1,6 +1,7 @@
 package nodeimage
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/pleiad/pleiad/nodeimage/internal/source"
 )
 
 // nodeStage is part of a node's cache key. Raise it when a change to this file,
@@ -159,18 +162,19 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 	return errors.Join(systemctl("disable", b.release.recipe.Disabled), systemctl("enable", b.release.recipe.Units))
 }
 
-// upstream returns the upstream version of a Debian package: without the Debian
+// upstream returns the upstream version of a Debian package: without the epoch, the Debian
 // revision and suffixes such as +dfsg1 and ~ds1 (see deb-version(7)).
 func upstream(version string) string {
+	version = version[strings.Index(version, ":")+1:]
 	if i := strings.IndexAny(version, "+~-"); i >= 0 {
 		return version[:i]
 	}
 	return version
 }
 
-// modeOf returns the mode of an embedded file, which has none: scripts are executable.
+// modeOf returns the mode of an embedded file, which has none: scripts and programs are executable.
 func modeOf(content string) fs.FileMode {
-	if strings.HasPrefix(content, "#!") {
+	if strings.HasPrefix(content, "#!") || strings.HasPrefix(content, "\x7fELF") {
 		return 0o755
 	}
 	return 0o644
@@ -186,14 +190,16 @@ func writeFiles(root string, files map[string]string) error {
 	return nil
 }
 
-// writeAt writes a file under root with exactly the given mode.
+// writeAt writes a file under root with exactly the given mode. It follows no link out of root: an
+// absolute link in an image would lead to this machine's files.
 func writeAt(root, name string, data []byte, mode fs.FileMode) error {
-	full := filepath.Join(root, filepath.FromSlash(name))
-	if err := os.MkdirAll(filepath.Dir(full), 0o755); err != nil {
+	if err := os.MkdirAll(root, 0o755); err != nil {
 		return err
 	}
-	if err := os.WriteFile(full, data, mode); err != nil {
+	dir, err := os.OpenRoot(root)
+	if err != nil {
 		return err
 	}
-	return os.Chmod(full, mode) // WriteFile applies the umask
+	defer dir.Close()
+	return source.WriteFile(dir, name, bytes.NewReader(data), mode)
 }

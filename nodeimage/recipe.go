@@ -32,6 +32,7 @@ type recipe struct {
 	files  fs.FS // the recipe's folder
 	common fs.FS // the folder that all recipes share
 	addOns []addOn
+	folder *kindFolder // if the recipe is from a kind's folder, which has no versions.yaml
 }
 
 type baseRecipe struct {
@@ -183,6 +184,9 @@ func (rel *release) manifest(kind, arch string) archive.Manifest {
 		m.Components[c.Name] = c.Version
 	}
 	maps.Copy(m.Components, rel.packages)
+	if f := rel.recipe.folder; f != nil {
+		f.describe(&m)
+	}
 	return m
 }
 

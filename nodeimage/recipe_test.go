@@ -159,40 +159,33 @@ func TestFindRecipe(t *testing.T) {
 // TestKinds loads the recipe of every kind and checks the files for its nodes.
 func TestKinds(t *testing.T) {
 	for _, kind := range Kinds {
-		r, _, err := findRecipe(strings.ToLower(kind))
-		if err != nil {
-			t.Fatal(err)
+		r, got, err := findRecipe(strings.ToLower(kind))
+		if err != nil || got != kind {
+			t.Fatalf("got the type %q, %v; want %s", got, err, kind)
 		}
-		files, err := recipeFiles(r.common, r.files)
-		if err != nil {
-			t.Fatal(err)
+		var files map[string]string
+		if r.folder != nil {
+			files, err = r.folder.nodeFiles(r.common)
+		} else {
+			files, err = recipeFiles(r.common, r.files)
 		}
-		for _, name := range []string{"etc/systemd/system/pleiad-agent.service", "etc/systemd/system/containerd.service"} {
-			if files[name] == "" {
-				t.Errorf("%s: %s is missing", kind, name)
-			}
+		if name := "etc/systemd/system/pleiad-agent.service"; err != nil || files[name] == "" {
+			t.Errorf("%s: %s is missing: %v", kind, name, err)
 		}
-		if _, err := recipeFiles(r.files, r.files); err == nil {
+		if _, err := recipeFiles(r.common, r.common); err == nil {
 			t.Errorf("%s: files in two folders: got no error", kind)
 		}
 	}
-	r, _, err := findRecipe(Swarm)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, rel := range r.Releases {
-		if rel.Version != "v"+rel.Packages["docker.io"] {
-			t.Errorf("release %s: got Docker %s, want the same version", rel.Version, rel.Packages["docker.io"])
-		}
-	}
-	if _, _, err := findRecipe("nomad"); err == nil {
-		t.Error("unknown kind: got no error")
+	m, err := Manifest(Swarm, "")
+	if err != nil || m.Version != "v"+m.Components["docker.io"] {
+		t.Errorf("release %s: got Docker %s, %v; want the same version", m.Version, m.Components["docker.io"], err)
 	}
 }
 
 func TestUpstream(t *testing.T) {
 	for version, want := range map[string]string{
 		"20.10.24+dfsg1-1+deb12u1": "20.10.24", "1.6.20~ds1-1": "1.6.20", "4.1.0": "4.1.0", "2.36-9+deb12u10": "2.36", "20.10.240-1": "20.10.240",
+		"5:7.0.15-1~deb12u1": "7.0.15",
 	} {
 		if got := upstream(version); got != want {
 			t.Errorf("upstream(%q): got %s, want %s", version, got, want)

@@ -21,18 +21,20 @@ import (
 func imageBuild(s *session) *cobra.Command {
 	var options nodeimage.Options
 	c := &cobra.Command{
-		Example: "  pleiad image build kubernetes --format lxd,qcow2,ova --file kubernetes.tar\n  pleiad image build kubernetes --add-on ./cert-manager",
-		Use:     "build [KIND]", Short: "Build a node image on this machine", Args: args(0, 1),
+		Example: "  pleiad image build kubernetes --format lxd,qcow2,ova --file kubernetes.tar\n  pleiad image build kubernetes --add-on ./cert-manager\n" +
+			"  pleiad image build ./my-kind\n  pleiad image build nomad --source nomad=nomad_1.11.3_linux_amd64.zip --version v1.11.3",
+		Use: "build [KIND | FOLDER]", Short: "Build a node image on this machine", Args: args(0, 1),
 		Long: `Build a node image on this machine. A node image is the root file system from which
 the nodes of a cluster start, with all programs and container images included.
+Name a kind that ships with Pleiad, or the folder of your own. The image carries the kind.
 
 One file can hold the formats lxd (system containers), qcow2 (KVM) and ova (vSphere).
 The format deb is a Debian package that turns your own template into a node image.
 
 The command must run as root. It uses the machine's apt sources and the Go module
-proxy from "go env". The first build takes about 20 minutes; later ones
-reuse its results.`,
-		ValidArgs: nodeimage.Kinds,
+proxy from "go env". The first build of Kubernetes takes about 20 minutes, and that of
+another kind a few; later ones reuse their results.`,
+		ValidArgsFunction: completeKindOrFolder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				options.Kind = args[0]
@@ -55,6 +57,9 @@ reuse its results.`,
 	}
 	f := c.Flags()
 	f.StringVar(&options.Version, "version", "", "`VERSION` to build (default: the newest)")
+	f.StringArrayVar(&options.Sources, "source", nil, "replace or supply a `SOURCE` of the recipe: NAME=FILE, NAME=URL#sha256=HEX or NAME=apt:PACKAGE (repeatable)")
+	f.StringArrayVar(&options.Repositories, "repository", nil, "add a signed apt `REPOSITORY`: 'URL SUITE [COMPONENT...] key=FILE' (repeatable)")
+	f.StringArrayVar(&options.Packages, "package", nil, "add a Debian `PACKAGE`: NAME or NAME=VERSION (repeatable)")
 	f.StringSliceVar(&options.Formats, "format", nil, "`FORMATS` to build: any of lxd, qcow2 and ova, or deb (default lxd)")
 	must(c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(nodeimage.Formats, cobra.ShellCompDirectiveNoFileComp)))
 	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write (default: named after kind and version)")
@@ -65,6 +70,27 @@ reuse its results.`,
 	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: compile a smaller agent)")
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
+}
+
+// completeKindOrFolder offers the kinds that ship with Pleiad, and directories once the argument
+// looks like a path.
+func completeKindOrFolder(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	switch {
+	case len(args) > 0:
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	case strings.ContainsAny(typed, "./"):
+		return nil, cobra.ShellCompDirectiveFilterDirs
+	}
+	var names []string
+	for _, kind := range nodeimage.Kinds {
+		if typed == strings.ToLower(typed) {
+			kind = strings.ToLower(kind)
+		}
+		if strings.HasPrefix(kind, typed) {
+			names = append(names, kind)
+		}
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
 // nodeManifest describes a system that has the Debian package of a cluster type and version.

@@ -75,6 +75,8 @@ var rooms = [][]string{
 	{"internal/api"},
 	{"internal/client"},
 	{"github.com/pleiad/pleiad"}, // the root package
+	{"nodeimage/internal/source"},
+	{"nodeimage/internal/kindrecipe"},
 	{"nodeimage"},
 	{"internal/cli"},
 	{"internal/server"},

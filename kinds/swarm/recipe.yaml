@@ -1,0 +1,9 @@
+# Debian's Docker Engine, with its security updates.
+version: v20.10.24
+packages:
+  - busybox # tests run it in containers
+  - containerd=1.6.20
+  - docker.io=20.10.24
+  - runc=1.1.5
+directories: {/etc/docker: root}
+units: [containerd.service, docker.service]

@@ -1,0 +1,283 @@
+package nodeimage
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/pleiad/pleiad/nodeimage/internal/source"
+)
+
+// folderStage is part of the cache keys of a folder's packages and node. Raise it when a change to
+// this file changes the root file system.
+const folderStage = 1
+
+// packagesInfo is the file of a system in the cache that has its installed struct.
+const packagesInfo = "installed.json"
+
+// installed describes the Debian system of a folder, with its packages.
+type installed struct {
+	// Disabled are the units that the packages had enabled.
+	Disabled []string
+	// Versions are those of all packages, by name.
+	Versions map[string]string
+
+	entry entry
+}
+
+// buildFolder builds the image of a kind's folder. It starts with what is most likely to be refused.
+func (b *builder) buildFolder(ctx context.Context) (Result, error) {
+	f := b.release.recipe.folder
+	for _, r := range f.Repositories {
+		step := b.report.start(strings.TrimSpace("repository "+r.Name), r.URL)
+		err := checkRepository(ctx, b.arch, r)
+		step.end(entry{}, false, err)
+		if err != nil {
+			return Result{}, err
+		}
+	}
+	sources := make([]software, len(f.Sources))
+	for i, s := range f.Sources {
+		var err error
+		if sources[i], err = b.software(ctx, s); err != nil {
+			return Result{}, err
+		}
+	}
+	system, err := b.system(ctx, sources)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := b.compileAgent(ctx); err != nil {
+		return Result{}, err
+	}
+	if slices.Contains(b.options.Formats, Deb) {
+		return b.packDeb(ctx, func(root string) error { return b.fillFolderDeb(root, system, sources) })
+	}
+	node, err := b.folderNode(ctx, system, sources)
+	if err != nil {
+		return Result{}, err
+	}
+	return b.writeArchive(ctx, node)
+}
+
+// system returns the Debian base that all folders share, with this folder's packages on top.
+func (b *builder) system(ctx context.Context, sources []software) (_ installed, err error) {
+	f := b.release.recipe.folder
+	shared, err := waitForCache(ctx, filepath.Join(b.options.CacheDir, "debian", f.Suite), b.report)
+	if err != nil {
+		return installed{}, err
+	}
+	unlock := sync.OnceValue(shared.close)
+	defer func() { err = errors.Join(err, unlock()) }()
+	base, err := b.base(ctx, shared, "base")
+	if err != nil {
+		return installed{}, err
+	}
+	debs := slices.DeleteFunc(slices.Clone(sources), func(s software) bool { return s.Package == "" })
+	scripts, err := folderScripts()
+	if err != nil {
+		return installed{}, err
+	}
+	k, err := key("packages", folderStage, base.ID, f.Repositories, f.Packages, identities(debs), scripts["enter.sh"], scripts["packages.sh"])
+	if err != nil {
+		return installed{}, err
+	}
+	step := b.report.start("packages", "")
+	e, cached := b.cache.find("packages", k)
+	if cached = cached && !b.options.Refresh; !cached {
+		e, err = b.cache.make("packages", k, func(dir string) (string, error) {
+			step.phase("copying the base system")
+			if err := errors.Join(copyRoot(ctx, base, dir), unlock()); err != nil {
+				return "", err
+			}
+			return rand.Text(), b.installPackages(ctx, dir, debs, step)
+		})
+	}
+	step.end(e, cached, err)
+	if err != nil {
+		return installed{}, err
+	}
+	system := installed{entry: e}
+	if err := readJSON(e.path(packagesInfo), &system); err != nil {
+		return installed{}, err
+	}
+	for _, p := range f.Packages {
+		if p.Component != "" {
+			f.components[p.Component] = upstream(system.Versions[p.Name])
+		}
+	}
+	return system, nil
+}
+
+func identities(sources []software) []string {
+	ids := make([]string, len(sources))
+	for i, s := range sources {
+		ids[i] = s.entry.ID
+	}
+	return ids
+}
+
+func copyRoot(ctx context.Context, from entry, dir string) error {
+	return command{name: "cp", args: []string{"-a", "--reflink=auto", from.path("rootfs"), dir}}.run(ctx)
+}
+
+// installPackages adds the folder's packages to the system in dir, and describes the result.
+func (b *builder) installPackages(ctx context.Context, dir string, debs []software, step *step) (err error) {
+	image, err := b.enter(filepath.Join(dir, "rootfs"))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, image.close()) }()
+	step.phase("downloading")
+	archives := filepath.Join(image.work, "archives")
+	if err := b.downloadPackages(ctx, image.root, archives, debs); err != nil {
+		return err
+	}
+	system := installed{Versions: map[string]string{}}
+	if files, _ := os.ReadDir(archives); slices.ContainsFunc(files, isDebFile) { // the base may have everything
+		install := image.command("/run/build/packages.sh")
+		install.line = (&bootstrapProgress{step: step, phase: "installing"}).line
+		if err := install.run(ctx); err != nil {
+			return err
+		}
+		disabled, err := os.ReadFile(filepath.Join(image.work, "disabled"))
+		if err != nil {
+			return err
+		}
+		system.Disabled = slices.Compact(slices.Sorted(strings.FieldsSeq(string(disabled))))
+	}
+	list, err := image.command("dpkg-query", "--show", "--showformat=${Package} ${Version}\n").output(ctx)
+	if err != nil {
+		return err
+	}
+	for line := range strings.Lines(list) {
+		name, version, _ := strings.Cut(strings.TrimSpace(line), " ")
+		system.Versions[name] = version
+	}
+	return writeJSON(filepath.Join(dir, packagesInfo), system)
+}
+
+func isDebFile(d os.DirEntry) bool { return filepath.Ext(d.Name()) == ".deb" }
+
+// downloadPackages fills the directory archives with all that the system at root needs.
+func (b *builder) downloadPackages(ctx context.Context, root, archives string, debs []software) (err error) {
+	f := b.release.recipe.folder
+	if len(f.Packages)+len(debs) == 0 {
+		return nil
+	}
+	debian, err := b.sources(ctx)
+	if err != nil {
+		return err
+	}
+	a, err := newApt(b.arch, debian, f.Repositories)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, a.close()) }()
+	if err := a.update(ctx); err != nil {
+		return err
+	}
+	wanted, err := a.choose(ctx, f.Packages)
+	if err != nil {
+		return err
+	}
+	for _, s := range debs {
+		wanted = append(wanted, s.entry.path(sourceDeb))
+	}
+	if err := a.download(ctx, root, archives, wanted); err != nil {
+		return err
+	}
+	for _, s := range debs {
+		if err := os.Link(s.entry.path(sourceDeb), filepath.Join(archives, s.entry.ID+".deb")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// folderNode builds the node's root file system, with everything except the agent.
+func (b *builder) folderNode(ctx context.Context, system installed, sources []software) (entry, error) {
+	r := b.release.recipe
+	files, err := r.folder.nodeFiles(r.common)
+	if err != nil {
+		return entry{}, err
+	}
+	scripts, err := folderScripts()
+	if err != nil {
+		return entry{}, err
+	}
+	sums := map[string][sha256.Size]byte{} // JSON cannot tell binary files apart
+	for name, content := range files {
+		sums[name] = sha256.Sum256([]byte(content))
+	}
+	inputs := []any{
+		folderStage, system.entry.ID, identities(sources), sums, scripts,
+		r.folder.Users, r.folder.Directories, r.folder.Script, r.Units, r.Disabled, r.Directories,
+	}
+	return b.stage("node", "root file system", inputs, func(dir string, step *step) (err error) {
+		step.phase("copying the system")
+		if err := copyRoot(ctx, system.entry, dir); err != nil {
+			return err
+		}
+		image, err := b.enter(filepath.Join(dir, "rootfs"))
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, image.close()) }()
+		step.phase("installing files and programs")
+		if err := addSoftware(image.root, sources, files); err != nil {
+			return err
+		}
+		if err := b.configure(ctx, image); err != nil {
+			return err
+		}
+		return linkDuplicates(image.root)
+	})
+}
+
+// addSoftware writes the trees of the sources under root, and then the files.
+func addSoftware(root string, sources []software, files map[string]string) error {
+	for _, s := range sources {
+		if s.Package != "" {
+			continue
+		}
+		if err := source.Merge(s.entry.path(sourceTree), root); err != nil {
+			return err
+		}
+	}
+	return writeFiles(root, files)
+}
+
+// configure creates the users and directories, runs the folder's script, and sets what starts at boot.
+func (b *builder) configure(ctx context.Context, image *chroot) error {
+	r := b.release.recipe
+	if err := writeAt(image.work, customizeScript, []byte(r.folder.Script), 0o755); err != nil {
+		return err
+	}
+	for _, dir := range r.Directories {
+		if err := image.command("mkdir", "-p", dir).run(ctx); err != nil {
+			return err
+		}
+	}
+	for _, a := range r.folder.actions("/run/build") {
+		if err := image.command(a.args...).run(ctx); err != nil {
+			return a.origin.Errorf("%w", err)
+		}
+	}
+	if err := image.command(append([]string{"systemctl", "--quiet", "disable"}, r.Disabled...)...).run(ctx); err != nil {
+		return err
+	}
+	if err := image.command(append([]string{"systemctl", "--quiet", "enable"}, r.Units...)...).run(ctx); err != nil {
+		return r.folder.Origin.At("units").Errorf("%w", err)
+	}
+	return image.command("/run/build/clean.sh").run(ctx)
+}
+
+func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,119 @@
+// Package source downloads the files that recipes name, and takes the wanted parts out of them.
+// Nothing in an archive can make it write outside the directory that it is given.
+package source
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// stallTimeout ends a download that receives nothing. The whole of a large file may take any time.
+const stallTimeout = 2 * time.Minute
+
+var errStalled = fmt.Errorf("the server sent nothing for %v", stallTimeout)
+
+// ChecksumError means that a file is not the expected one.
+type ChecksumError struct{ Name, Got, Want string }
+
+func (e *ChecksumError) Error() string {
+	return fmt.Sprintf("%s has the SHA-256 %s, want %s; check that it is the right file before you change the checksum", e.Name, e.Got, e.Want)
+}
+
+// Sum returns the SHA-256 of a file.
+func Sum(folder fs.FS, name string) (string, error) {
+	f, err := folder.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, f)
+	return hex.EncodeToString(sum.Sum(nil)), err
+}
+
+// Save writes the content of r to a file if it has the wanted checksum. Errors call it name.
+func Save(file string, r io.Reader, name, want string) error {
+	f, err := os.CreateTemp(filepath.Dir(file), ".partial-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(f.Name()) }() // fails after the rename
+	sum := sha256.New()
+	_, err = io.Copy(io.MultiWriter(f, sum), r)
+	if err := errors.Join(err, f.Close()); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if got := hex.EncodeToString(sum.Sum(nil)); got != want {
+		return &ChecksumError{name, got, want}
+	}
+	return os.Rename(f.Name(), file)
+}
+
+// Downloads is a directory of files that are named after their checksums. Processes can share it.
+type Downloads struct {
+	Dir    string
+	Client *http.Client
+}
+
+// Get returns the path of the file with a checksum. If it must download the file, it reports the
+// number of bytes received.
+func (d Downloads) Get(ctx context.Context, address, sum string, progress func(int64)) (string, error) {
+	file := filepath.Join(d.Dir, sum)
+	if have, err := Sum(os.DirFS(d.Dir), sum); err == nil && have == sum {
+		return file, nil
+	}
+	if err := os.MkdirAll(d.Dir, 0o755); err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
+	defer stalled.Stop()
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return "", err
+	}
+	// Otherwise the client would decompress a .tar.gz that a server labels as encoded.
+	req.Header.Set("Accept-Encoding", "identity")
+	name := req.URL.Scheme + "://" + req.URL.Host + req.URL.Path // the rest may be a secret
+	resp, err := d.Client.Do(req)
+	if failure, ok := errors.AsType[*url.Error](err); ok {
+		err = failure.Err
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("%s: the server answered %s", name, resp.Status)
+	}
+	body := &countingReader{r: resp.Body, report: func(total int64) {
+		stalled.Reset(stallTimeout)
+		progress(total)
+	}}
+	return file, Save(file, body, name, sum)
+}
+
+type countingReader struct {
+	r      io.Reader
+	total  int64
+	report func(total int64)
+}
+
+func (c *countingReader) Read(p []byte) (int, error) {
+	n, err := c.r.Read(p)
+	c.total += int64(n)
+	c.report(c.total)
+	return n, err
+}
