@@ -1,0 +1,244 @@
+package e2e
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/kinds"
+)
+
+var (
+	kindFolders = flag.String("kinds", "", "`folders` of the kinds that TestKinds tests, separated by spaces")
+	kindImages  = flag.String("kind-images", "../../dist", "`directory` with an image NAME.tar for each folder")
+	runningBox  = flag.String("devbox", "", "`directory` of a running devbox with two hosts, for TestKinds; it keeps a cluster that fails")
+)
+
+// TestKinds is the conformance test of kinds. It knows a kind only by its folder.
+func TestKinds(t *testing.T) {
+	if *kindFolders == "" {
+		t.Skip("run it with `make test-kinds`")
+	}
+	b := &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
+	if b.dir == "" {
+		b = newBox(t, 11)
+	}
+	for _, folder := range strings.Fields(*kindFolders) {
+		t.Run(filepath.Base(folder), func(t *testing.T) {
+			k := newKindTrial(t, b, folder)
+			k.run(t, []kindStage{
+				{"create", k.create}, {"grow", k.grow}, {"lose a voter", k.loseVoter}, {"upgrade", k.upgrade},
+				{"restore", k.restore}, {"shrink", k.shrink}, {"replace the last nodes", k.downgrade}, {"delete", k.delete},
+			})
+		})
+	}
+}
+
+// testKindBriefly creates a cluster of a shipped kind, uses it, and deletes it.
+func testKindBriefly(t *testing.T, b *box, name string) {
+	k := newKindTrial(t, b, filepath.Join("../../kinds", name))
+	k.run(t, []kindStage{{"create", k.create}, {"delete", k.delete}})
+}
+
+type kindStage struct {
+	name string
+	run  func(*testing.T)
+}
+
+// kindTrial is a cluster on its way through the conformance test.
+type kindTrial struct {
+	b           *box
+	kind        model.ClusterKind
+	name, image string
+	options     []string
+	client      *kindClient
+	// images are the names of the uploaded copies of the image.
+	images []string
+	// counts has the present number of nodes by role.
+	counts map[string]int
+}
+
+func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
+	t.Helper()
+	k := &kindTrial{b: b, kind: must(kinds.Load(os.DirFS(folder))).Describe(), counts: map[string]int{}}
+	k.name = fmt.Sprintf("try-%s", strings.ToLower(strings.ReplaceAll(string(k.kind.Type), "_", "-")))
+	k.image = filepath.Join(*kindImages, filepath.Base(folder)+".tar")
+	if options, err := os.ReadFile(filepath.Join(folder, "test", "options")); err == nil {
+		k.options = strings.Fields(string(options))
+	}
+	k.client = newKindClient(t, b, k.image, filepath.Join(folder, "test"))
+	return k
+}
+
+// run stops at the first stage that fails, because each builds on the ones before it.
+func (k *kindTrial) run(t *testing.T, stages []kindStage) {
+	for _, stage := range stages {
+		if !t.Run(stage.name, stage.run) {
+			out, _, _ := k.b.try(t, time.Minute, "cluster", "show", k.name, "-o", "yaml")
+			t.Fatalf("cluster %s:\n%s", k.name, out)
+		}
+	}
+}
+
+func (k *kindTrial) upload(t *testing.T) string {
+	t.Helper()
+	name := fmt.Sprint(k.name, "-", len(k.images))
+	k.b.run(t, 10*time.Minute, "image", "create", k.image, "-n", name, "-i", "EAGER")
+	k.images = append(k.images, name)
+	return name
+}
+
+// smallest returns the smallest count of a role that is worth testing, and the next larger one.
+func smallest(r model.NodeRole) (first, next int) {
+	counts := slices.DeleteFunc(slices.Sorted(slices.Values(r.Counts)), func(n int) bool { return n == 0 })
+	if len(counts) == 0 {
+		return 1, 2
+	}
+	return counts[0], counts[min(1, len(counts)-1)]
+}
+
+// roles returns the roles whose nodes the test changes.
+func (k *kindTrial) roles() []model.NodeRole {
+	return slices.DeleteFunc(slices.Clone(k.kind.Roles), func(r model.NodeRole) bool { return r.Group == model.GroupExtra })
+}
+
+func (k *kindTrial) createCluster(t *testing.T, name string, flags ...string) {
+	t.Helper()
+	args := []string{"cluster", "create", "-n", name, "-k", string(k.kind.Type), "-i", k.images[0], "-v", "small"}
+	for _, r := range k.roles() {
+		first, _ := smallest(r)
+		args = append(args, "--role", fmt.Sprint(r.Name, "=", first))
+	}
+	k.b.run(t, 15*time.Minute, slices.Concat(args, k.options, flags)...)
+}
+
+func (k *kindTrial) create(t *testing.T) {
+	k.upload(t)
+	for _, r := range k.roles() {
+		k.counts[r.Name], _ = smallest(r)
+	}
+	k.createCluster(t, k.name)
+	k.verify(t, "created")
+}
+
+// verify checks that the cluster is healthy, has all that was written, and takes another value.
+func (k *kindTrial) verify(t *testing.T, stage string, without ...string) {
+	t.Helper()
+	nodes := 0
+	for _, r := range k.kind.Roles {
+		nodes += cmp.Or(k.counts[r.Name], r.DefaultCount)
+	}
+	k.client.connect(t, k.name)
+	k.b.awaitHealthy(t, k.name, nodes, without...)
+	k.client.readAll(t)
+	k.client.write(t, stage)
+	k.client.prove(t, stage)
+}
+
+func (k *kindTrial) resize(t *testing.T, role string, count int) {
+	t.Helper()
+	if k.counts[role] != count {
+		k.b.run(t, 20*time.Minute, "cluster", "resize", k.name, "--role", fmt.Sprint(role, "=", count))
+		k.counts[role] = count
+	}
+}
+
+func (k *kindTrial) grow(t *testing.T) {
+	for _, r := range k.roles() {
+		_, next := smallest(r)
+		k.resize(t, r.Name, next)
+	}
+	k.verify(t, "grown")
+}
+
+// loseVoter destroys the node that has the endpoint, while a client writes.
+func (k *kindTrial) loseVoter(t *testing.T) {
+	holder, stopWriting := k.holder(t), k.client.keepWriting(t)
+	k.b.destroy(t, holder)
+	k.client.write(t, "outage")
+	stopWriting()
+	k.verify(t, "recovered", holder.ID)
+}
+
+func (k *kindTrial) holder(t *testing.T) model.VM {
+	t.Helper()
+	endpoint := get[model.Cluster](t, k.b, "cluster", "show", k.name).ExtendedProperties["endpoint_ip"]
+	holders := slices.DeleteFunc(get[[]model.VM](t, k.b, "cluster", "list-vms", k.name), func(v model.VM) bool {
+		host, name := k.b.instanceOf(t, v)
+		return k.b.lxc(t, host, "exec", name, "--", "ip", "-o", "address", "show", "to", endpoint) == ""
+	})
+	if len(holders) != 1 {
+		t.Fatalf("got %d nodes with the address %s, want 1", len(holders), endpoint)
+	}
+	return holders[0]
+}
+
+func (k *kindTrial) upgrade(t *testing.T) { k.changeImage(t, k.upload(t), "upgraded") }
+
+// downgrade replaces the nodes of the smallest cluster, where no other node can stand in.
+func (k *kindTrial) downgrade(t *testing.T) { k.changeImage(t, k.images[0], "replaced") }
+
+func (k *kindTrial) changeImage(t *testing.T, image, stage string) {
+	t.Helper()
+	var old []string
+	for _, v := range get[[]model.VM](t, k.b, "cluster", "list-vms", k.name) {
+		old = append(old, v.ID)
+	}
+	k.b.run(t, 40*time.Minute, "cluster", "change-version", k.name, "-i", image)
+	k.verify(t, stage, old...)
+}
+
+// restore returns the cluster to a backup, and creates a copy from it.
+func (k *kindTrial) restore(t *testing.T) {
+	if !k.kind.Has(model.FeatureBackups) {
+		t.Skip("the kind has no backups")
+	}
+	backup := get[model.ClusterBackup](t, k.b, "cluster", "backup", "create", k.name)
+	saved := k.client.snapshot()
+	k.client.write(t, "upgraded") // another value for a key in the backup
+	k.b.run(t, 15*time.Minute, "cluster", "backup", "restore", backup.ID)
+	k.client.expect(saved)
+	k.verify(t, "restored")
+
+	twin := k.name + "-copy"
+	k.createCluster(t, twin, "--from-backup", backup.ID)
+	now := k.client.snapshot()
+	k.client.expect(saved)
+	k.client.connect(t, twin)
+	k.client.readAll(t)
+	k.client.expect(now)
+	k.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes")
+}
+
+func (k *kindTrial) shrink(t *testing.T) {
+	for _, r := range k.roles() {
+		first, _ := smallest(r)
+		k.resize(t, r.Name, first)
+	}
+	k.verify(t, "shrunk")
+}
+
+func (k *kindTrial) delete(t *testing.T) {
+	id := get[model.Cluster](t, k.b, "cluster", "show", k.name).ID
+	k.b.run(t, 10*time.Minute, "cluster", "delete", id, "--delete-volumes")
+	for _, backup := range get[[]model.ClusterBackup](t, k.b, "cluster", "backup", "list") {
+		if strings.HasPrefix(backup.ClusterName, k.name) {
+			k.b.run(t, time.Minute, "cluster", "backup", "delete", backup.ID)
+		}
+	}
+	for _, image := range k.images {
+		k.b.run(t, 5*time.Minute, "image", "delete", image)
+	}
+	for _, d := range get[[]model.Disk](t, k.b, "disk", "list") {
+		if d.ClusterID == id || strings.HasPrefix(d.Name, k.name) {
+			t.Errorf("got the disk %s, want none left", d.Name)
+		}
+	}
+}
