@@ -1,5 +1,7 @@
 package model
 
+import "strings"
+
 // DiskState is the state of a persistent disk.
 type DiskState string
 
@@ -28,9 +30,12 @@ type Disk struct {
 	// ClusterID and ClusterName are set while the disk is a volume of a cluster. Claim outlives the cluster.
 	ClusterID   string `json:"clusterId,omitempty" doc:"Cluster that manages the disk as one of its volumes."`
 	ClusterName string `json:"clusterName,omitempty"`
-	Claim       string `json:"claim,omitempty" doc:"CLUSTER/NAMESPACE/NAME of the claim or volume snapshot that the disk was created for. CLUSTER is the last one that had the disk."`
+	Claim       string `json:"claim,omitempty" doc:"CLUSTER/NAMESPACE/NAME of the claim or volume snapshot that the disk was created for. CLUSTER is the last one that had the disk. For a data disk, it is CLUSTER/NODE."`
 	SourceID    string `json:"sourceId,omitempty" doc:"Disk that this one was copied from. It may have been deleted since."`
 	Snapshot    bool   `json:"snapshot,omitempty" doc:"Whether the disk is a snapshot, which can be cloned but not attached or resized."`
+	// NodeID is set while the disk is a data disk of its cluster.
+	NodeID string `json:"nodeId,omitempty" doc:"Node that has the disk as its data disk, or gets it once its predecessor is deleted."`
+	Blank  bool   `json:"blank,omitempty" doc:"Whether the disk is a data disk that has never been attached."`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
 	GrowingFromGB int `json:"growingFromGb,omitempty"`
 	// Moving is the target while the disk is being copied to the host of a VM.
@@ -61,6 +66,22 @@ func (d *Disk) Place() DiskPlace {
 // SetPlace sets the disk's current location.
 func (d *Disk) SetPlace(p DiskPlace) {
 	d.Host, d.HostID, d.Datastore, d.Volume = p.Host, p.HostID, p.Datastore, p.Volume
+}
+
+// IsDataDisk reports whether the disk belongs to a node of its cluster, rather than to the cluster's storage driver.
+func (d *Disk) IsDataDisk() bool { return d.NodeID != "" }
+
+// SetCluster records that the disk belongs to a cluster, or to none if cl is nil. The rest of the claim
+// stays, because a copy of a cluster has the same claims.
+func (d *Disk) SetCluster(cl *Cluster) {
+	if cl == nil {
+		d.ClusterID, d.ClusterName, d.NodeID, d.Blank = "", "", "", false
+		return
+	}
+	d.ClusterID, d.ClusterName = cl.ID, cl.Name
+	if _, claim, ok := strings.Cut(d.Claim, "/"); ok {
+		d.Claim = cl.Name + "/" + claim
+	}
 }
 
 // Reserved returns the host capacity that the disk uses.

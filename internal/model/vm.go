@@ -40,6 +40,8 @@ type VM struct {
 	Pool      string   `json:"pool,omitempty" doc:"Pool of a worker node; 'etcd' for a dedicated etcd node."`
 	Number    int      `json:"number,omitempty" doc:"Number of a node in its group."`
 	Workload  Workload `json:"workload,omitempty" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
+	// DataDisk is zero unless the VM is a node whose role has one.
+	DataDisk NodeDataDisk `json:"dataDisk,omitzero" doc:"Data disk that a node needs. It is among attachedDisks once the node has it."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Hardened is the value that Cluster.Hardened had when the node was created.
@@ -57,6 +59,12 @@ type VM struct {
 	Error        *Error        `json:"error,omitempty"`
 	Conditions   []Condition   `json:"conditions,omitempty"`
 	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
+}
+
+// NodeDataDisk describes the persistent disk that a node needs.
+type NodeDataDisk struct {
+	SizeGB int    `json:"sizeGb"`
+	Path   string `json:"path" doc:"Where the node has the disk's file system."`
 }
 
 // Workload is what a node runs. A host that shares its kernel with the node grants only

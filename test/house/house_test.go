@@ -65,7 +65,7 @@ var rooms = [][]string{
 	{"internal/control/webhooks"},
 	{"internal/control/images"},
 	{"internal/control/vms"},
-	{"internal/control/addons", "internal/control/volumes"},
+	{"internal/control/addons", "internal/control/volumes", "internal/control/datadisks"},
 	{"internal/control/admission"},
 	{"internal/control/orphans", "internal/control/clusters"},
 	{"internal/control/monitoring"},

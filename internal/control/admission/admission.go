@@ -68,14 +68,18 @@ func (r *Request) Cost() quota.Set { return r.cost }
 func (r *Request) Price() error { return r.sumCosts().err() }
 
 // Replace narrows the request to the node that is new in a group. That node inherits the quota
-// of the one that it replaces, so the request costs nothing. Replace finds a host for it, and calls
-// commit with the result.
-func (r *Request) Replace(ctx context.Context, pool string, before model.NodeGroup, commit func([]placement.Placement) error) error {
-	r.nodes = slices.DeleteFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Pool != pool || before.Has(n.Number) })
+// and the data disk of the old one, so the request costs nothing. Replace finds a host for it, and
+// calls commit with the result.
+func (r *Request) Replace(ctx context.Context, old *model.VM, before model.NodeGroup, commit func([]placement.Placement) error) error {
+	r.nodes = slices.DeleteFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Pool != old.Pool || before.Has(n.Number) })
+	if err := r.Disks.Succeed(r.Store, r.nodes, old); err != nil {
+		return err
+	}
 	if err := r.Price(); err != nil {
 		return err
 	}
 	r.cost = nil
+	r.Disks.AvoidCopy(r.Store, r.nodes[0], func() bool { return r.Ledger.CheckCapacity(ctx, r.placement()) == nil })
 	return r.Ledger.Place(ctx, r.placement(), commit)
 }
 

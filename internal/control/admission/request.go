@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/datadisks"
 	"github.com/pleiad/pleiad/internal/control/deployment"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -23,6 +24,11 @@ import (
 // Request describes new nodes of a cluster before they are stored.
 type Request struct {
 	*Planner
+	// NodeCost is the part of Cost that the cluster holds. Each data disk holds its own.
+	NodeCost quota.Set
+	// Disks are the data disks of the nodes.
+	Disks datadisks.Order
+
 	kind    kind.Kind
 	project *model.Project
 
@@ -193,6 +199,10 @@ func (r *Request) sumCosts() (errs shortages) {
 			errs.add(err)
 		}
 	}
+	var err error
+	r.NodeCost = r.cost
+	r.cost, err = r.Disks.Price(r.Store, r.nodes, r.NodeCost)
+	errs.add(err)
 	return errs
 }
 
@@ -221,6 +231,7 @@ func (r *Request) placement() placement.Request {
 		if n.SpreadBy != "" {
 			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity
 		}
+		r.Disks.Require(n, &node)
 		out.Nodes = append(out.Nodes, node)
 	}
 	return out
@@ -252,10 +263,14 @@ func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...s
 	if _, err := store.Lookup(tx, store.Subnets, r.subnet.ID, model.CodeNetworkNotFound); err != nil {
 		return err
 	}
-	if err := r.Ledger.TakeCapacity(tx, places); err != nil {
+	places, ofDisks := r.Disks.Split(r.nodes, places)
+	if err := r.Ledger.TakeCapacity(tx, slices.Concat(places, ofDisks)); err != nil {
 		return err
 	}
 	created := r.newVMs(places)
+	if err := r.Disks.Store(tx, r.Base, cl, created); err != nil {
+		return err
+	}
 	owners := make([]string, 0, len(created)+1)
 	for _, v := range created {
 		owners = append(owners, v.ID)
@@ -334,6 +349,7 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 			ProjectID: r.project.ID, SourceImageID: r.image.ID,
 			Host: host.Title(), HostID: p.HostID, Datastore: p.Datastore, Reserved: p.Resources,
 			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload, Hardened: r.cluster.Hardened,
+			DataDisk: model.NodeDataDisk(n.DataDisk),
 			AttachedDisks: []model.AttachedDisk{{
 				ID: tasks.NewID(), Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: n.DiskFlavor,
 				State: model.DiskAttached, CapacityGB: int(p.Resources.Disk >> 30), BootDisk: true,

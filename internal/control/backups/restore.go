@@ -114,7 +114,7 @@ func newerVolumes(r store.Reader, b *model.ClusterBackup) ([]model.Error, error)
 	volumes, _, err := store.Disks.List(r, store.Query{Index: "clusterId", Value: b.ClusterID})
 	var names []string
 	for _, d := range volumes {
-		if d.ID > b.ID && !d.Deleting { // ids grow with time
+		if d.ID > b.ID && !d.Deleting && !d.IsDataDisk() { // ids grow with time
 			names = append(names, fmt.Sprintf("%s (%s)", d.ID, cmp.Or(d.Claim, d.Name)))
 		}
 	}

@@ -171,6 +171,8 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 	switch {
 	case count.failed != nil:
 		failed, failedStep = count.failed, stepCreateVMs
+	case count.started == count.total && diskWait(d.Conditions) != "":
+		tasks.SetStep(task, stepCreateVMs, model.TaskStarted, diskWait(d.Conditions), nil, now)
 	case count.started == count.total:
 		tasks.SetStep(task, stepCreateVMs, model.TaskCompleted, model.Count(count.total, "VM"), nil, now)
 	default:

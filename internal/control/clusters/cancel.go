@@ -90,10 +90,18 @@ func (r *resize) revert(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.donors = r.quotaDonors(req, here)
+	for _, v := range here {
+		if !slices.Contains(r.donors, v.ID) {
+			continue
+		}
+		if err := req.Disks.Succeed(r.Store, req.Nodes(), v); err != nil {
+			return err
+		}
+	}
 	if err := req.Price(); err != nil {
 		return err
 	}
-	r.donors = r.quotaDonors(req, here)
 	return r.reserve(ctx, req, here)
 }
 

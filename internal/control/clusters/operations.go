@@ -46,7 +46,7 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 			return task, err
 		}
 	}
-	cl.Reserved = r.Cost().Lines()
+	cl.Reserved = r.NodeCost.Lines()
 	task := s.NewTask(opCreate, model.Entity{ID: cl.ID, Kind: "cluster"},
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
 	task.ProjectID, task.TenantID = projectID, p.TenantID

@@ -93,6 +93,14 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 		if e.Old != nil && e.Old.ClusterID != "" && (e.New == nil || e.New.ClusterID != e.Old.ClusterID) {
 			w.Wake(e.Old.ClusterID) // its deletion may be waiting for this
 		}
+		if e.New != nil && e.New.IsDataDisk() {
+			w.Wake(e.New.ClusterID)
+		}
+	})
+	reconcile.Follow(w, store.Orphans, func(e store.Event[model.Orphan]) {
+		if e.New == nil && e.Old != nil && e.Old.VM != nil && e.Old.VM.DataDisk.SizeGB > 0 {
+			w.Wake(e.Old.VM.ClusterID) // its successor may be waiting for the disk
+		}
 	})
 	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
 		if e.New != nil {
@@ -133,6 +141,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if len(d.Issue) > 0 {
 		// New secrets change the decision, so issue requeues the cluster.
 		return 0, r.showRetry(ctx, w, id, r.issue(ctx, w, cl.ID, d.Issue))
+	}
+	if err := r.tendDisks(ctx, w, view, &d); err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
 	}
 	if cl.TaskID != "" {
 		r.addConsole(ctx, view, d.Failed)

@@ -90,7 +90,7 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 	if err != nil {
 		return old.Name, "", err
 	}
-	err = r.Replace(ctx, old.Pool, *before.Group(old.Pool), func(places []placement.Placement) error {
+	err = r.Replace(ctx, here[old.Name], *before.Group(old.Pool), func(places []placement.Placement) error {
 		to = r.Nodes()[0].Name
 		return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			now, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)

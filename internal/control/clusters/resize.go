@@ -282,7 +282,7 @@ func (r *resize) reserve(ctx context.Context, req *admission.Request, here map[s
 		steps = append(steps, r.kind.Removal(r.after)...)
 	}
 	r.setSteps(steps...)
-	r.after.Reserved = req.Cost().Lines()
+	r.after.Reserved = req.NodeCost.Lines()
 	tasks.SetStep(r.task, stepReserve, model.TaskCompleted, req.Cost().String(), nil, r.Now())
 	return req.Place(ctx, func(places []placement.Placement) error {
 		return r.UpdateLedgers(ctx, func(tx *store.Tx) error {

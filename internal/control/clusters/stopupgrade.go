@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/addons"
+	"github.com/pleiad/pleiad/internal/control/datadisks"
 	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/model"
@@ -77,7 +78,7 @@ func (r *resize) undoReplacement(tx *store.Tx, cl *model.Cluster, old *model.VM,
 	*group = group.Without(successor.Number).With(old.Number)
 	back, dropped := *old, *successor
 	back.Cost, dropped.Cost = successor.Cost, []model.QuotaLineItem{}
-	return errors.Join(store.VMs.Put(tx, &back), store.VMs.Put(tx, &dropped))
+	return errors.Join(store.VMs.Put(tx, &back), store.VMs.Put(tx, &dropped), datadisks.HandOver(tx, cl, successor, old))
 }
 
 // canReturn reports whether a replaced node can be taken back. A worker is only uncordoned. A control

@@ -141,6 +141,9 @@ func (r *Reconciler) recordChange(task *model.Task, cl *model.Cluster, d kind.De
 			}
 		}
 	}
+	if wait := diskWait(d.Conditions); wait != "" {
+		progress += "; " + wait
+	}
 	tasks.SetStep(task, stepReplaceNodes, model.TaskStarted, progress, nil, r.Now()) // it is completed with the task
 	return nil
 }

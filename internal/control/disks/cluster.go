@@ -3,27 +3,48 @@ package disks
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
+// VolumeFlavor returns the flavor of data disks, and of volumes that name none. It is created when it
+// is first needed.
+func VolumeFlavor() model.FlavorCreateSpec {
+	return model.FlavorCreateSpec{Name: "cluster-volume", Kind: model.FlavorPersistentDisk,
+		Cost: []model.QuotaLineItem{{Key: model.FlavorPersistentDisk, Value: 1, Unit: model.UnitCount}}}
+}
+
 // Owned returns a disk that belongs to the cluster, or to no cluster if clusterID is empty.
-// A cluster cannot tell the disks of others from those that do not exist.
+// A cluster cannot tell the disks of others, and its own data disks, from those that do not exist.
 func Owned(r store.Reader, clusterID, id string) (*model.Disk, error) {
 	d, err := store.Lookup(r, store.Disks, id, model.CodeDiskNotFound)
 	switch {
-	case err == nil && d.ClusterID == clusterID:
+	case err == nil && d.ClusterID == clusterID && !d.IsDataDisk():
 		return d, nil
 	case clusterID != "" && (err == nil || errors.Is(err, model.ErrorOf(model.CodeDiskNotFound))):
 		return nil, model.Errorf(model.CodeDiskNotFound, "the cluster has no volume %q", model.Clip(id))
 	case err != nil:
 		return nil, err
+	case d.IsDataDisk():
+		return nil, dataDiskError(d)
 	}
 	return nil, model.Errorf(model.CodeInvalidOperation, "disk %s is a volume of cluster %s, which manages it", d.Name, d.ClusterID).
 		With("id", id).With("clusterId", d.ClusterID).WithAction("change its claim in the cluster, or take it back with 'pleiad disk unassign'")
+}
+
+// OwnedFor is like Owned for the cluster of a VM, but also returns the VM's own data disk.
+func OwnedFor(r store.Reader, v *model.VM, id string) (*model.Disk, error) {
+	if d, err := store.Disks.Get(r, id); err == nil && d.NodeID == v.ID {
+		return d, nil
+	}
+	return Owned(r, v.ClusterID, id)
+}
+
+func dataDiskError(d *model.Disk) error {
+	return model.Errorf(model.CodeInvalidOperation, "disk %s is a data disk of cluster %s, which manages it", d.Name, d.ClusterName).
+		With("id", d.ID).With("clusterId", d.ClusterID).WithAction("shrink the cluster to delete the disk with its node, or delete the cluster to keep the disk")
 }
 
 // AssignDisk makes a detached disk a volume of a cluster in its project, or of none.
@@ -33,6 +54,9 @@ func (s *Service) AssignDisk(ctx context.Context, id string, op model.DiskAssign
 		d, err := store.Lookup(tx, store.Disks, id, model.CodeDiskNotFound)
 		if err != nil {
 			return err
+		}
+		if d.IsDataDisk() {
+			return dataDiskError(d)
 		}
 		if len(d.VMs) > 0 {
 			return StateError(d, opAssign, "it is in use").With("vm", d.VMs[0]).WithAction("detach it, or stop the pods that use it")
@@ -48,22 +72,17 @@ func (s *Service) AssignDisk(ctx context.Context, id string, op model.DiskAssign
 	})
 }
 
-// nameCluster updates the cluster's name in a disk that has changed hands. The rest of the claim
-// stays, because a copy of a cluster has the same claims.
+// nameCluster updates the cluster's name in a disk that has changed hands.
 func nameCluster(tx *store.Tx, d *model.Disk) error {
 	if d.ClusterID == "" {
-		d.ClusterName = ""
+		d.SetCluster(nil)
 		return nil
 	}
 	cl, err := store.Clusters.Get(tx, d.ClusterID)
-	if err != nil {
-		return err
+	if err == nil {
+		d.SetCluster(cl)
 	}
-	d.ClusterName = cl.Name
-	if _, claim, ok := strings.Cut(d.Claim, "/"); ok {
-		d.Claim = cl.Name + "/" + claim
-	}
-	return nil
+	return err
 }
 
 // checkCluster checks that the cluster of a disk, if it has one, can get another volume.
@@ -98,12 +117,17 @@ func ReleaseVolumes(ctx context.Context, b tasks.Base, w tasks.Writer, cl *model
 			if err != nil || d.ClusterID != cl.ID || d.Deleting {
 				return store.IgnoreNotFound(err)
 			}
-			if !cl.DeleteVolumes {
-				d.ClusterID, d.ClusterName = "", ""
-				return store.Disks.Put(tx, d)
+			if cl.DeleteVolumes || cl.Warm || d.Blank {
+				return Discard(tx, b, d)
 			}
-			return beginDelete(tx, b, d, b.NewTask(opDelete, model.Entity{ID: d.ID, Kind: Kind}, opDelete))
+			d.SetCluster(nil)
+			return store.Disks.Put(tx, d)
 		}))
 	}
 	return len(volumes), err
+}
+
+// Discard starts deleting a detached disk that its cluster no longer needs.
+func Discard(tx *store.Tx, b tasks.Base, d *model.Disk) error {
+	return beginDelete(tx, b, d, b.NewTask(opDelete, model.Entity{ID: d.ID, Kind: Kind}, opDelete))
 }

@@ -132,7 +132,7 @@ func SetAttached(tx *store.Tx, diskID, vmID string) error {
 	}
 	d.State, d.VMs = model.DiskDetached, []string{}
 	if vmID != "" {
-		d.State, d.VMs = model.DiskAttached, []string{vmID}
+		d.State, d.VMs, d.Blank = model.DiskAttached, []string{vmID}, false
 	}
 	return store.Disks.Put(tx, d)
 }

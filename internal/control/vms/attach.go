@@ -36,14 +36,14 @@ func (s *Service) Attach(ctx context.Context, clusterID, id string, op model.VMD
 		return nil, err
 	}
 	node := placement.Node{Name: d.Name, Resources: d.Reserved(), Hosts: []string{v.HostID}}
-	err = s.Ledger.Place(ctx, placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{node}}, attach)
+	err = s.Ledger.Place(ctx, placement.Request{Tenant: placement.Tenant{ID: p.Occupant()}, Nodes: []placement.Node{node}}, attach)
 	return task, err
 }
 
 // prepareAttach checks that a disk can be attached to a VM, and reserves it for the VM.
 // places is where the disk moves to, if it has to.
 func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperation, places []placement.Placement) error {
-	d, err := disks.Owned(tx, v.ClusterID, op.DiskID)
+	d, err := disks.OwnedFor(tx, v, op.DiskID)
 	switch {
 	case err != nil:
 		return err

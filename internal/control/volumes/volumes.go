@@ -18,12 +18,8 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-const (
-	// defaultFlavor is for volumes that name no flavor. It is created when it is first needed.
-	defaultFlavor = "cluster-volume"
-	// mountDir has the volumes of a node that is a system container.
-	mountDir = "/var/lib/pleiad-volumes/"
-)
+// mountDir has the volumes of a node that is a system container.
+const mountDir = "/var/lib/pleiad-volumes/"
 
 var claimPattern = regexp.MustCompile(`^([a-z0-9-]{1,63}/[a-z0-9.-]{1,253})?$`)
 
@@ -40,7 +36,7 @@ func (s *Service) List(cl *model.Cluster) ([]model.Volume, error) {
 	all, _, err := store.Disks.List(s.Store, store.Query{Index: "clusterId", Value: cl.ID})
 	list := []model.Volume{}
 	for _, d := range all {
-		if !d.Deleting && (d.State == model.DiskAttached || d.State == model.DiskDetached) {
+		if !d.Deleting && !d.IsDataDisk() && (d.State == model.DiskAttached || d.State == model.DiskDetached) {
 			list = append(list, s.present(d))
 		}
 	}
@@ -70,7 +66,7 @@ func (s *Service) present(d *model.Disk) model.Volume {
 // Create returns the volume or snapshot with the spec's name, and creates it if necessary.
 func (s *Service) Create(ctx context.Context, cl *model.Cluster, spec model.VolumeCreateSpec) (model.Volume, error) {
 	var id string
-	if d, err := store.Disks.Find(s.Store, "name", store.Key(cl.ID, spec.Name)); err == nil {
+	if d, err := store.Disks.Find(s.Store, "name", store.Key(cl.ID, spec.Name)); err == nil && !d.IsDataDisk() {
 		id = d.ID
 	} else {
 		task, err := s.beginCreate(ctx, cl, spec)
@@ -117,7 +113,7 @@ func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model
 		return s.Disks.Copy(ctx, source, d)
 	}
 	if d.Flavor == "" {
-		d.Flavor = defaultFlavor
+		d.Flavor = disks.VolumeFlavor().Name
 		if err := s.ensureDefaultFlavor(ctx); err != nil {
 			return nil, err
 		}
@@ -137,8 +133,7 @@ func checkCapacity(capacityGB int) error {
 }
 
 func (s *Service) ensureDefaultFlavor(ctx context.Context) error {
-	_, err := s.Tenancy.CreateFlavor(ctx, model.FlavorCreateSpec{Name: defaultFlavor, Kind: model.FlavorPersistentDisk,
-		Cost: []model.QuotaLineItem{{Key: model.FlavorPersistentDisk, Value: 1, Unit: model.UnitCount}}})
+	_, err := s.Tenancy.CreateFlavor(ctx, disks.VolumeFlavor())
 	return ignore(err, model.CodeNameTaken)
 }
 

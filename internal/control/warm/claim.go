@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/control/datadisks"
 	"github.com/pleiad/pleiad/internal/control/ledger"
 	"github.com/pleiad/pleiad/internal/control/monitoring"
 	"github.com/pleiad/pleiad/internal/control/tasks"
@@ -131,6 +132,9 @@ func (s *Service) claim(tx *store.Tx, id string, want *model.Cluster) error {
 	maps.Copy(properties, cl.ExtendedProperties)
 	cl.Warm, cl.WarmName = false, cl.Name
 	cl.Name, cl.ProjectID, cl.CreatedTime, cl.ExtendedProperties = want.Name, to.ID, want.CreatedTime, properties
+	if err := datadisks.Transfer(tx, s.Ledger, cl, from, to); err != nil {
+		return err
+	}
 	pool.Claimed, pool.Ready = pool.Claimed+1, max(0, pool.Ready-1)
 	return errors.Join(store.Clusters.Put(tx, cl), store.Projects.Put(tx, from), store.Projects.Put(tx, to), store.WarmPools.Put(tx, pool))
 }
