@@ -115,7 +115,7 @@ devbox-down: ## remove the devbox
 # The images and the packages are built while the other tests wait.
 QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short conformance-quick faults-quick \
   images 'release-test&' kvm-short release-test e2e-quick
-SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-server-upgrade test-template test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -266,6 +266,11 @@ test-template: image ## test a cluster from a Debian system with the node packag
 	@hack/install run lxd test
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
 	$(E2E) -run TestOwnTemplate
+
+.PHONY: test-kind-image
+test-kind-image: ## build an image from a folder with a signed repository, and look into it
+	@hack/install go test image
+	PLEIAD_IMAGE_CACHE=$(CACHE) $(TEST) -count=1 -timeout 30m -run TestBuildFolder ./nodeimage
 
 .PHONY: test-upgrade
 test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)

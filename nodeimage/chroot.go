@@ -3,7 +3,9 @@ package nodeimage
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"path"
+	"slices"
 	"strconv"
 
 	"github.com/pleiad/pleiad/nodeimage/internal/kindrecipe"
@@ -71,7 +73,7 @@ func (f *kindFolder) actions(dir string) []action {
 	for i, user := range f.Users {
 		all = append(all, action{f.Origin.At("users").At(strconv.Itoa(i)), []string{path.Join(dir, accountsScript), "user", user}})
 	}
-	for _, name := range sortedKeys(f.Directories) {
+	for _, name := range slices.Sorted(maps.Keys(f.Directories)) {
 		all = append(all, action{f.Origin.At("directories").At(name), []string{path.Join(dir, accountsScript), "directory", name, f.Directories[name]}})
 	}
 	if f.Script != "" {

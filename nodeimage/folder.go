@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/internal/kindrecipe"
@@ -93,16 +94,20 @@ func (f *kindFolder) loadDefinition(folder fs.FS) (err error) {
 	if f.definition, err = kinds.Definition(folder); err != nil {
 		return err
 	}
+	k, err := declared.Load(f.definition)
+	if err != nil {
+		return err
+	}
+	f.clusterType = string(k.Type())
 	encoded, err := json.Marshal(f.definition)
 	if err != nil {
 		return err
 	}
 	if len(encoded) > maxDefinitionSize {
-		return fmt.Errorf("kind.yaml:1: with its scripts and templates, the kind has %d bytes, limit is %d; move large files to files/",
+		return fmt.Errorf("kind.yaml:1: with its scripts and templates, the kind has %d bytes as JSON, limit is %d; move large files to files/",
 			len(encoded), maxDefinitionSize)
 	}
-	f.clusterType, err = definitionType(f.definition)
-	return err
+	return nil
 }
 
 // recipe returns the parts of the folder that all kinds of recipes have.

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -279,5 +278,3 @@ func (b *builder) configure(ctx context.Context, image *chroot) error {
 	}
 	return image.command("/run/build/clean.sh").run(ctx)
 }
-
-func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }

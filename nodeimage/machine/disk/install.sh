@@ -20,8 +20,11 @@ fetch() {
 		-o Acquire::Languages=none -o Acquire::Retries=3 -o APT::Sandbox::User=root "$@"
 }
 fetch update --error-on=any
+# Debian 13 has the program that grows the root partition in a package of its own.
+repart=systemd-repart
+[ ! -e "$root/usr/bin/systemd-repart" ] || repart=systemd
 fetch install --download-only --no-install-recommends \
-	apparmor grub-efi-amd64-bin grub-pc-bin linux-image-amd64 open-vm-tools systemd-timesyncd tiny-initramfs
+	apparmor grub-efi-amd64-bin grub-pc-bin linux-image-amd64 open-vm-tools "$repart" systemd-timesyncd tiny-initramfs
 
 printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # start no services
 chmod +x "$root/usr/sbin/policy-rc.d"
