@@ -1,0 +1,39 @@
+#!/bin/sh
+set -e
+# shellcheck source=/dev/null
+. /etc/patroni/etcdctl.env
+
+# patroni PATH [OPTION...] calls the API of this node's Patroni.
+patroni() {
+  path=$1 && shift
+  curl --silent --show-error --fail-with-body --noproxy '*' --max-time 5 --cacert /etc/patroni/tls/ca.pem \
+    --cert /etc/patroni/tls/cert.pem --key /etc/patroni/tls/key.pem "https://$PLEIAD_ADDRESS:8008$path" "$@"
+}
+
+# state prints "serving" on the primary and on a node that follows it, "stale" if the primary no longer
+# has the changes that this node needs, and otherwise Patroni's word. Only the log shows a stale node.
+state() {
+  word=$(patroni /patroni | jq -r 'if .state == "running" and (.role == "primary" or .replication_state == "streaming") then "serving" else .state end')
+  case $word in
+    running | starting) journalctl --quiet --unit patroni.service --since -10s | grep -q 'from WAL stream: .* has already been removed' && word=stale ;;
+  esac
+  echo "$word"
+}
+
+# recopy replaces this node's data with a copy of the primary's. Patroni refuses that without a primary.
+recopy() { patroni /reinitialize --data '{"force": true}'; }
+
+# member ADDRESS prints the id of the etcd member with that address, if there is one.
+member() {
+  members=$(etcdctl member list) || return
+  echo "$members" | awk -F ', ' -v url="https://$1:2380" '$4 == url { print $1 }'
+}
+
+# await COMMAND... repeats a command until it succeeds, for a minute and a half.
+await() {
+  deadline=$(($(date +%s) + 90))
+  until output=$("$@" 2>&1); do
+    [ "$(date +%s)" -lt "$deadline" ] || { echo "timed out waiting for $*: $output" >&2; return 1; }
+    sleep 0.5
+  done
+}

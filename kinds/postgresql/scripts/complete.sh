@@ -1,0 +1,11 @@
+#!/bin/sh
+# In synchronous mode, a server can take over only once Patroni counts it in the quorum.
+. scripts/common.sh
+cluster=$(patroni /cluster)
+for address in $PLEIAD_SERVER_NODES; do
+  role=$(echo "$cluster" | jq -r --arg address "$address" '.members[] | select(.host == $address) | .role')
+  case "$role $PLEIAD_SETTING_SYNCHRONOUS" in
+    "leader "* | "quorum_standby true" | "replica false") ;;
+    *) echo "the server $address cannot take over yet" >&2 && exit 1 ;;
+  esac
+done

@@ -1,0 +1,77 @@
+scope: main
+name: {{json .Node.Name}}
+log: {deduplicate_heartbeat_logs: true}
+watchdog: {mode: "off"}
+{{- if eq .Node.Role "replica"}}
+tags: {nofailover: true, nosync: true}
+{{- end}}
+
+etcd3:
+  # Patroni reads this only when it starts, so the address must stay valid. It finds the other members itself.
+  hosts: {{if eq .Node.Role "server"}}{{.Node.Address}}{{else}}{{.Cluster.Endpoint}}{{end}}:2379
+  protocol: https
+  cacert: /etc/patroni/tls/ca.pem
+  cert: /etc/patroni/tls/cert.pem
+  key: /etc/patroni/tls/key.pem
+
+restapi:
+  listen: {{.Node.Address}}:8008
+  connect_address: {{.Node.Address}}:8008
+  cafile: /etc/patroni/tls/ca.pem
+  certfile: /etc/patroni/tls/cert.pem
+  keyfile: /etc/patroni/tls/key.pem
+  verify_client: required
+ctl:
+  cacert: /etc/patroni/tls/ca.pem
+  certfile: /etc/patroni/tls/cert.pem
+  keyfile: /etc/patroni/tls/key.pem
+
+bootstrap:
+  initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8, locale-provider: builtin]
+  post_bootstrap: psql --no-psqlrc --set ON_ERROR_STOP=1 --file /etc/patroni/roles.sql
+  dcs:
+    ttl: 20 # the lowest that Patroni allows
+    loop_wait: 2
+    retry_timeout: 9
+    failsafe_mode: true # the primary survives an outage of etcd while it reaches all other nodes
+    maximum_lag_on_failover: 1073741824
+    synchronous_mode: {{if .Settings.synchronous}}quorum{{else}}false{{end}}
+    postgresql:
+      use_pg_rewind: true
+      parameters: {max_connections: {{.Settings.maxConnections}}, max_wal_senders: 64, max_replication_slots: 64}
+
+postgresql:
+  listen: 0.0.0.0:5432
+  connect_address: {{.Node.Address}}:5432
+  bin_dir: /usr/lib/postgresql/17/bin
+  data_dir: /data/postgresql
+  pgpass: /var/lib/postgresql/.pgpass
+  use_unix_socket: true
+  use_unix_socket_repl: true
+  remove_data_directory_on_rewind_failure: true
+  basebackup: {checkpoint: fast}
+  authentication:
+    superuser: {username: postgres}
+    replication: {username: replicator, password: {{json (.Secret "replicator")}}, sslmode: verify-full, sslrootcert: /etc/patroni/tls/ca.pem}
+    rewind: {username: rewinder, password: {{json (.Secret "rewinder")}}, sslmode: verify-full, sslrootcert: /etc/patroni/tls/ca.pem}
+  parameters:
+    unix_socket_directories: /run/postgresql
+    shared_buffers: {{.Settings.sharedBuffersMb}}MB
+    max_slot_wal_keep_size: 2GB # a lost node must not fill the primary's disk
+    hot_standby_feedback: "on"
+    createrole_self_grant: set, inherit
+    ssl: "on"
+    ssl_cert_file: /etc/patroni/tls/cert.pem
+    ssl_key_file: /etc/patroni/tls/key.pem
+    ssl_ca_file: /etc/patroni/users-ca.pem
+  pg_hba:
+    - local all postgres peer
+    - local replication replicator scram-sha-256
+    - hostssl replication replicator {{.Cluster.Subnet}} scram-sha-256
+    - hostssl postgres rewinder {{.Cluster.Subnet}} scram-sha-256
+    - host all postgres,replicator,rewinder all reject
+    - hostssl all reader,writer all cert map=users
+    - hostssl all all all scram-sha-256
+  pg_ident:
+    - "users /^reader: reader"
+    - "users /^writer: writer"
