@@ -91,7 +91,7 @@ func TestShortagesAreRefused(t *testing.T) {
 
 	w.Done(w.beginCreate(1))
 	_, err = w.resize(2)
-	controltest.Refused(t, err, model.CodeQuotaError)
+	_ = controltest.Refused(t, err, model.CodeQuotaError)
 	w.settled(2)
 }
 
@@ -102,7 +102,7 @@ func TestOnlyTheControllerChangesDataDisks(t *testing.T) {
 	id, node, cl := w.settled(1)[0], w.node("master"), get(w, store.Clusters, w.cluster)
 	refused := func(_ *model.Task, err error) {
 		t.Helper()
-		controltest.Refused(t, err, model.CodeInvalidOperation)
+		_ = controltest.Refused(t, err, model.CodeInvalidOperation)
 	}
 	refused(w.s.Disks.DeleteDisk(ctx, id))
 	refused(w.s.Disks.AssignDisk(ctx, id, model.DiskAssignOperation{}))
@@ -114,14 +114,14 @@ func TestOnlyTheControllerChangesDataDisks(t *testing.T) {
 	}
 	hidden := func(_ model.Volume, err error) {
 		t.Helper()
-		controltest.Refused(t, err, model.CodeDiskNotFound)
+		_ = controltest.Refused(t, err, model.CodeDiskNotFound)
 	}
 	hidden(w.s.Volumes.Detach(ctx, cl, id, model.VolumeAttachment{}))
 	hidden(w.s.Volumes.Attach(ctx, cl, id, model.VolumeAttachment{Node: node.Name}))
 	hidden(w.s.Volumes.Create(ctx, cl, model.VolumeCreateSpec{Name: "copy", SourceID: id}))
-	controltest.Refused(t, w.s.Volumes.Delete(ctx, cl, id), model.CodeDiskNotFound)
+	_ = controltest.Refused(t, w.s.Volumes.Delete(ctx, cl, id), model.CodeDiskNotFound)
 	_, err := w.s.Volumes.Create(ctx, cl, model.VolumeCreateSpec{Name: get(w, store.Disks, id).Name, CapacityGB: 1})
-	controltest.Refused(t, err, model.CodeNameTaken)
+	_ = controltest.Refused(t, err, model.CodeNameTaken)
 
 	w.Done(w.s.Clusters.DeleteClusterAndVolumes(ctx, w.cluster))
 	w.settled(0)
@@ -152,6 +152,23 @@ func TestReplicaGetsAnEmptyDiskIfItsHostIsLost(t *testing.T) {
 		t.Errorf("got disks %v, want a new one for %s", got, old)
 	}
 	w.AuditHosts()
+}
+
+func TestReplicaGetsAnEmptyDiskIfItsDiskIsGone(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 3, "h1")
+	w.Done(w.beginCreate(2))
+	gone := attachedTo(w.node("worker")).ID
+	w.Fleet.Host("h1").RemoveDisk(gone)
+	w.Done(w.upgrade())
+	controltest.Await(w.World, store.Disks, "three disks", func() bool { return len(list(w, store.Disks)) == 3 })
+	if got := w.settled(3); slices.Contains(got, gone) {
+		t.Errorf("got disks %v, want a new one for %s", got, gone)
+	}
+	events, err := w.s.History.Events(w.cluster)
+	if !slices.ContainsFunc(events, func(e model.ClusterEvent) bool { return strings.Contains(e.Message, "gets an empty data disk") }) {
+		t.Errorf("got history %+v, %v; want the loss of the disk", events, err)
+	}
 }
 
 func TestOnlyNodeWaitsForItsHost(t *testing.T) {

@@ -68,6 +68,8 @@ const (
 // step is what happens next for a node. It is zero if the node has its disk.
 type step struct {
 	action action
+	// loss says why the action gives up a disk with data.
+	loss string
 	// waiting says why the node has no disk yet.
 	waiting string
 	// trouble is set instead if that will not end soon without help.
@@ -104,10 +106,23 @@ func (s situation) next(n node) step {
 		return wait("the VM has not started")
 	}
 	attaching := step{action: attach, waiting: progressOf(nil)}
-	if cause := failureOf(n.attaching); cause != nil {
-		return s.retry(n, n.attaching.EndTime, attaching, cause)
+	cause := failureOf(n.attaching)
+	switch {
+	case cause == nil:
+		return attaching
+	case cause.Code == model.CodeDiskNotFound && d.Blank:
+		return s.retry(n, n.attaching.EndTime, creating(), cause)
+	case cause.Code == model.CodeDiskNotFound && s.replicated(n):
+		return startingOver(cause.Message)
 	}
-	return attaching
+	return s.retry(n, n.attaching.EndTime, attaching, cause)
+}
+
+// startingOver gives up a disk with data.
+func startingOver(why string) step {
+	st := creating()
+	st.loss = why
+	return st
 }
 
 func creating() step { return step{action: create, waiting: "the disk is being created"} }
@@ -137,7 +152,7 @@ func (s situation) obstructed(n node) step {
 	case s.since(o.since) < lostAfter:
 		return wait("host %s does not answer", o.host)
 	case s.replicated(n):
-		return creating()
+		return startingOver("host " + o.host + " does not answer")
 	}
 	return step{trouble: model.Errorf(model.CodeHostUnreachable, "the disk depends on host %s, which does not answer, and no other node has the data", o.host).
 		WithAction("ask an operator to bring host %s back; if it is lost for good, create a new cluster from a backup, and delete this one", o.host)}

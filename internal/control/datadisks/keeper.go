@@ -3,7 +3,6 @@ package datadisks
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/disks"
@@ -67,7 +66,7 @@ func (k *Keeper) take(ctx context.Context, cl *model.Cluster, n node, st step) (
 	switch st.action {
 	case none:
 	case create:
-		err = k.create(ctx, cl, n)
+		err = k.create(ctx, cl, n, st.loss)
 	case attach:
 		service := vms.Service{Base: k.Base, Writer: k.Writer, Ledger: k.Ledger}
 		_, err = service.Attach(ctx, cl.ID, n.vm.ID, model.VMDiskOperation{DiskID: n.disk.ID, Arguments: map[string]string{"path": n.vm.DataDisk.Path}})
@@ -87,7 +86,8 @@ func isTransient(err error) bool {
 }
 
 // create gives a node a blank disk. If the node had another one, the new disk inherits its quota.
-func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node) error {
+// loss, if any, is for the cluster's history.
+func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node, loss string) error {
 	p, err := store.Lookup(k.Store, store.Projects, cl.ProjectID, model.CodeProjectNotFound)
 	if err != nil {
 		return err
@@ -110,6 +110,11 @@ func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node) error {
 			}
 			if err := k.Ledger.TakeCapacity(tx, places); err != nil {
 				return err
+			}
+			if loss != "" {
+				if err := history.NoteNode(tx, &vm, vm.Name+" gets an empty data disk: "+loss, k.Now()); err != nil {
+					return err
+				}
 			}
 			return add(tx, k.Base, cl, &vm, places[0].Datastore, cost)
 		})
@@ -149,12 +154,6 @@ func (k *Keeper) pay(tx *store.Tx, cl *model.Cluster, n node) ([]model.QuotaLine
 	old, err := store.Disks.Get(tx, n.disk.ID)
 	if err != nil {
 		return nil, err
-	}
-	if !old.Blank {
-		message := fmt.Sprintf("%s gets an empty data disk, because host %s does not answer", n.vm.Name, n.obstacle.host)
-		if err := history.NoteNode(tx, n.vm, message, k.Now()); err != nil {
-			return nil, err
-		}
 	}
 	cost := old.Cost
 	old.Cost = []model.QuotaLineItem{}

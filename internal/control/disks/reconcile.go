@@ -3,6 +3,7 @@ package disks
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/hosts"
@@ -126,6 +127,22 @@ func (r *Reconciler) causeOf(d *model.Disk, err error) *model.Error {
 			WithAction("ask an operator to check the host's storage")
 	}
 	return r.Explain(err)
+}
+
+// Missing returns a DiskNotFound error if a disk is certainly gone from its host, and nil in any other case.
+func (r *Reconciler) Missing(ctx context.Context, d *model.Disk) error {
+	gone := false
+	err := r.Sessions.Do(ctx, d.HostID, func(host hypervisor.Driver) error {
+		facts, err1 := host.Facts(ctx)
+		all, err2 := host.Disks(ctx)
+		seesAll := !slices.ContainsFunc(facts.Datastores, func(s model.HostDatastore) bool { return s.Unavailable })
+		gone = seesAll && !slices.ContainsFunc(all, func(found hypervisor.Disk) bool { return found.ID == d.Volume })
+		return errors.Join(err1, err2)
+	})
+	if err == nil && gone {
+		return r.causeOf(d, hypervisor.ErrNotFound)
+	}
+	return nil
 }
 
 // spec describes a disk to its host.

@@ -2,6 +2,7 @@ package vms
 
 import (
 	"context"
+	"errors"
 	"path"
 	"slices"
 
@@ -156,6 +157,9 @@ func attachDisks(ctx context.Context, j *job) error {
 			err = j.Disks.Move(ctx, j.w, j.host, j.vm, disk, func(progress string) error { return j.report(ctx, progress) }, attach)
 		} else {
 			err = attach(disk.Volume)
+		}
+		if errors.Is(err, hypervisor.ErrNotFound) && disk.IsDataDisk() {
+			err = errors.Join(j.Disks.Missing(ctx, disk), err) // the host's answer could also mean the VM
 		}
 		if err != nil {
 			return err

@@ -208,7 +208,7 @@ func (j *job) run(ctx context.Context, op operation) error {
 		return errors.Join(err, j.report(context.WithoutCancel(ctx), j.Explain(err).Message))
 	}
 	cause := j.Explain(err)
-	if errors.Is(err, hypervisor.ErrNotFound) {
+	if errors.Is(err, hypervisor.ErrNotFound) && cause.Code != model.CodeDiskNotFound {
 		cause = model.Errorf(model.CodeVMNotFound, "host %s no longer has VM %s, or the disk", j.vm.Host, j.vm.Name).With("id", j.vm.ID).
 			WithAction("check the host; if the VM or disk is gone, delete it in Pleiad too")
 	}

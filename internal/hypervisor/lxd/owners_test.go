@@ -36,6 +36,7 @@ func testOwners(t *testing.T, first, second lxdtest.Host, create func(*testing.T
 		drivers[name] = connect(t, hypervisor.Target{Address: "unix:" + h.Socket})
 		t.Cleanup(func() { ok(drivers[name].DeleteDisk(context.Background(), disk.ID)) })
 	}
+	roots := map[int]bool{}
 	// inNode calls use with the disk's directory in a new node, and the id that the node's root has on the host.
 	inNode := func(host string, config map[string]string, use func(dir string, root int)) {
 		d, api := drivers[host], operator(t, hosts[host])
@@ -48,6 +49,7 @@ func testOwners(t *testing.T, first, second lxdtest.Host, create func(*testing.T
 		if root == 0 {
 			t.Fatal("got a privileged node, want an unprivileged one")
 		}
+		roots[root] = true
 		use(process+"/root"+path, root)
 		ok(errors.Join(d.StopVM(ctx, id, 0), d.DetachDisk(ctx, id, disk.ID), d.DeleteVM(ctx, id)))
 	}
@@ -69,6 +71,9 @@ func testOwners(t *testing.T, first, second lxdtest.Host, create func(*testing.T
 	ok(drivers["first"].ExportDisk(ctx, disk.ID, &exported))
 	ok(drivers["second"].ImportDisk(ctx, disk, &exported))
 	inNode("second", map[string]string{"security.idmap.isolated": "true"}, check)
+	if len(roots) != 2 {
+		t.Errorf("got the host ids %v for root, want another one in the last node", roots)
+	}
 }
 
 func ownerOf(t *testing.T, name string) (uid, gid int) {
