@@ -21,7 +21,7 @@ const (
 
 type accessFileInput struct {
 	ID       string `path:"id"`
-	File     string `path:"file" maxLength:"63" doc:"kubeconfig, or for a swarm ca.pem, cert.pem or key.pem."`
+	File     string `path:"file" maxLength:"63" doc:"kubeconfig, or ca.pem, cert.pem or key.pem if the type has the feature certificates."`
 	download kubeconfigInput
 }
 
@@ -65,17 +65,17 @@ func answersText(o huma.Operation, contentType string) huma.Operation {
 }
 
 func newAccessFile(ctx context.Context, s *server, in *kubeconfigInput, name string) ([]byte, error) {
-	cl, err := clusters.get(ctx, s.objects, in.ID)
+	cl, k, err := describeCluster(ctx, s, in.ID)
 	if err != nil {
 		return nil, err
 	}
-	if cl.Type == model.Kubernetes && name == kubeconfigFile {
+	if k.Has(model.FeatureKubeconfig) && name == kubeconfigFile {
 		return standaloneKubeconfig(ctx, s, in, cl)
 	}
-	part := dockerFiles[name]
-	if cl.Type != model.Swarm || part == nil {
+	part := certificateFiles[name]
+	if !k.Has(model.FeatureCertificates) || part == nil {
 		return nil, model.Errorf(model.CodeNotFound, "a cluster of type %s has no file %q", cl.Type, clip(name)).
-			WithAction("ask a Kubernetes cluster for kubeconfig, and a swarm for ca.pem, cert.pem or key.pem")
+			WithAction("ask for kubeconfig, or for ca.pem, cert.pem or key.pem if the type uses certificates; 'pleiad cluster env' sets up any client")
 	}
 	c, err := issueCredentialAs(ctx, s, cl.ID, model.ClusterUser{StableKey: true})
 	if err != nil {
@@ -85,8 +85,8 @@ func newAccessFile(ctx context.Context, s *server, in *kubeconfigInput, name str
 	return []byte(part(c)), nil
 }
 
-// dockerFiles has the parts of a credential by the names that docker expects.
-var dockerFiles = map[string]func(model.ClusterCredential) string{
+// certificateFiles has the parts of a credential by the names that clients such as docker expect.
+var certificateFiles = map[string]func(model.ClusterCredential) string{
 	"ca.pem":   func(c model.ClusterCredential) string { return c.CA },
 	"cert.pem": func(c model.ClusterCredential) string { return c.Certificate },
 	"key.pem":  func(c model.ClusterCredential) string { return c.Key },

@@ -28,7 +28,14 @@ var images = &noun[model.Image]{
 	filters: map[string]func(*model.Image) []string{
 		"name": value(func(v *model.Image) string { return v.Name }),
 	},
-	complete: func(v *model.Image) { orEmpty(&v.Settings) },
+	complete: func(v *model.Image) {
+		orEmpty(&v.Settings)
+		if v.Node != nil {
+			node := *v.Node
+			node.Definition = nil // it is large, and only for operators
+			v.Node = &node
+		}
+	},
 	relate: func(ctx context.Context, _ objects, v *model.Image) error {
 		if r := rightsOf(ctx); !r.onSystem(policy.View) {
 			v.Hosts, v.Replicas = nil, nil

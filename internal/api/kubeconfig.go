@@ -64,7 +64,7 @@ func kubeconfigRoutes(s *server) {
 }
 
 func newKubeconfig(ctx context.Context, s *server, in *kubeconfigInput) (k Kubeconfig, err error) {
-	cl, err := clusters.get(ctx, s.objects, in.ID)
+	cl, described, err := describeCluster(ctx, s, in.ID)
 	if err != nil {
 		return k, err
 	}
@@ -72,13 +72,13 @@ func newKubeconfig(ctx context.Context, s *server, in *kubeconfigInput) (k Kubec
 	if err != nil {
 		return k, err
 	}
+	if !described.Has(model.FeatureKubeconfig) {
+		return k, model.Errorf(model.CodeUnsupported, "clusters of type %s have no kubeconfig", cl.Type).
+			WithAction("run 'pleiad cluster env %s'", cl.Name)
+	}
 	if c.Token == "" {
-		command := "kubeconfig"
-		if cl.Type == model.Swarm {
-			command = "docker-env"
-		}
 		return k, model.Errorf(model.CodeUnsupported, "cluster %s accepts only certificates, which only the command line can renew", cl.Name).
-			WithAction("run 'pleiad cluster %s %s'", command, cl.Name)
+			WithAction("run 'pleiad cluster kubeconfig %s'", cl.Name)
 	}
 	user, expires, err := renewingUser(ctx, s, in, cl, c.Token)
 	if err != nil {

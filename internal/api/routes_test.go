@@ -158,6 +158,8 @@ var table = []struct {
 	{"POST /v1/clusters/{id}/change_version", clusterWriters, "/v1/clusters/cluster/change_version", `{"newImageId":"image"}`},
 	{"POST /v1/clusters/{id}/resume", clusterWriters, "/v1/clusters/cluster/resume", ""},
 	{"DELETE /v1/clusters/{id}", clusterWriters, "/v1/clusters/cluster", ""},
+	{"GET /v1/cluster-types", allUsers, "", ""},
+	{"GET /v1/clusters/{id}/type", clusterReaders, "/v1/clusters/cluster/type", ""},
 	{"GET /v1/clusters/{id}/vms", clusterReaders, "/v1/clusters/cluster/vms", ""},
 	{"GET /v1/clusters/{id}/tasks", clusterReaders, "/v1/clusters/cluster/tasks", ""},
 	{"POST /v1/clusters/{id}/credentials", clusterUsers, "/v1/clusters/cluster/credentials", ""},

@@ -231,6 +231,8 @@ var rules = map[string]rule{
 	"DELETE /v1/service-accounts/{id}":      need(policy.Delete, serviceAccounts),
 
 	"GET /v1/clusters/{id}":                      need(policy.View, clusters),
+	"GET /v1/cluster-types":                      anyUser,
+	"GET /v1/clusters/{id}/type":                 need(policy.View, clusters),
 	"GET /v1/clusters/{id}/vms":                  need(policy.View, clusters),
 	"GET /v1/clusters/{id}/tasks":                need(policy.View, clusters),
 	"GET /v1/clusters/{id}/iam":                  need(policy.View, clusters),

@@ -71,6 +71,7 @@ type Services struct {
 	Authority       Authority
 	SetupLinks      SetupLinks
 	Prerequisites   Prerequisites
+	ClusterTypes    ClusterTypes
 	// Observer is optional. Without it, conditions are shown as they are stored.
 	Observer Observer
 	// Causes is optional. Without it, only the log has the causes of internal errors.
@@ -113,6 +114,7 @@ func ServicesOf(c *control.Controller) Services {
 		Authority:       c.Authority,
 		SetupLinks:      c.Accounts,
 		Prerequisites:   c.Clusters.Types(),
+		ClusterTypes:    c.Clusters.Types(),
 		Observer:        c.Observer,
 		Causes:          c.Causes,
 	}

@@ -22,7 +22,7 @@ func systemRoutes(s *server) {
 	read(s, operation("getAvailable", "GET /v1/available", systemTag, "Check that the API is available"),
 		func(context.Context) (Available, error) { return Available{}, nil })
 	read(s, operation("getInfo", "GET /v1/info", systemTag, "Show the version of the server"),
-		func(context.Context) (model.Info, error) { return s.Info, nil })
+		func(context.Context) (model.Info, error) { return currentInfo(s) })
 	read(s, operation("getStatus", "GET /v1/status", systemTag, "Show the state of the system's components"),
 		func(ctx context.Context) (model.SystemStatus, error) {
 			status, err := s.Status(ctx)
@@ -47,10 +47,11 @@ func systemInfo(ctx context.Context, s *server) (model.SystemInfo, error) {
 		return model.SystemInfo{}, err
 	}
 	shown := deployments.present(d)
+	info, err := currentInfo(s)
 	return model.SystemInfo{
 		Kind: "system", State: shown.State, ImageDatastores: shown.ImageDatastores, Auth: shown.Auth,
-		ServiceConfigurations: shown.ClusterConfigurations, Info: s.Info,
-	}, nil
+		ServiceConfigurations: shown.ClusterConfigurations, Info: info,
+	}, err
 }
 
 // health is the answer of /healthz.

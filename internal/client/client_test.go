@@ -254,6 +254,8 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Disks.Copy(ctx, id, model.DiskCopySpec{}); return err },
 		func() error { _, err := c.Disks.Assign(ctx, id, id); return err },
 		func() error { _, err := c.Clusters.Preview(ctx, id, model.ClusterCreateSpec{}); return err },
+		func() error { _, err := c.ClusterTypes(ctx); return err },
+		func() error { _, err := c.ClusterKind(ctx, id); return err },
 		func() error { _, err := c.Backups.List(ctx, id); return err },
 		func() error { _, err := c.Backups.Get(ctx, id); return err },
 		func() error { _, err := c.Backups.Create(ctx, id, model.ClusterBackupCreateSpec{}); return err },

@@ -33,7 +33,7 @@ func (k Clusters) Update(ctx context.Context, id string, spec model.ClusterUpdat
 	return k.c.update(ctx, at("clusters", id), spec)
 }
 
-// Resize changes the number of a cluster's workers, control plane nodes or etcd nodes.
+// Resize changes the number of nodes of one of a cluster's roles.
 func (k Clusters) Resize(ctx context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error) {
 	return k.c.create(ctx, at("clusters", id, "resize"), op)
 }

@@ -191,7 +191,8 @@ func TestClusterBackupOutlivesItsCluster(t *testing.T) {
 	spec.BackupID, spec.ServiceCIDR = backup, "10.51.0.0/16"
 	_, err = w.s.Clusters.CreateCluster(t.Context(), w.Project, spec)
 	controltest.Refused(t, err, model.CodeInvalidEntity)
-	controltest.Refused(t, w.s.Backups.Complete("another project", &spec), model.CodeBackupNotFound)
+	_, err = w.s.Backups.Complete("another project", &spec)
+	controltest.Refused(t, err, model.CodeBackupNotFound)
 	spec.ServiceCIDR = ""
 	id = w.create(spec)
 	w.checkRestored(backup)

@@ -51,6 +51,8 @@ type Config struct {
 	Connectors hypervisor.Connectors
 	Images     *imagefile.Store
 	Identity   *Identity
+	// Library loads the kinds that images carry. Without one, such images are refused.
+	Library kind.Library
 	// NodeEndpoints are the URLs at which nodes reach this server.
 	NodeEndpoints []string
 	// StoreEndpoints are the URLs of an external etcd, which webhooks must not reach.
@@ -187,7 +189,8 @@ func New(cfg Config) *Controller {
 	hostReconciler := &hosts.Reconciler{
 		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
 	}
-	core := &clusters.Core{Base: base, Kinds: cfg.Kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
+	kinds := kind.Catalog{BuiltIn: cfg.Kinds, Library: cfg.Library}
+	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}

@@ -130,7 +130,7 @@ func TestRestartedNodeIsNotReplaced(t *testing.T) {
 		leader := view.NodeNamed(master.Name)
 		leader.Report = new(*leader.Report)
 		leader.Report.Observed = []plan.Observed{{ID: "not-ready", Output: unready}}
-		if got := s.Clusters.Kinds[model.Kubernetes].Decide(view).Replace; len(got) != replaced {
+		if got := s.Clusters.Kinds.BuiltIn[model.Kubernetes].Decide(view).Replace; len(got) != replaced {
 			t.Errorf("%s: got replacements %v, want %d", when, got, replaced)
 		}
 	}

@@ -7,7 +7,8 @@ type Describer interface {
 	Describe() model.ClusterKind
 }
 
-// Describe returns the description of a kind. One that has none has masters and workers.
+// Describe returns the description of a kind. One that has none has masters, which can run
+// workloads, and workers. Its users connect with certificates.
 func Describe(k Kind) model.ClusterKind {
 	if d, ok := k.(Describer); ok {
 		return d.Describe()
@@ -15,7 +16,7 @@ func Describe(k Kind) model.ClusterKind {
 	return model.ClusterKind{Type: k.Type(), Title: string(k.Type()), Roles: []model.NodeRole{
 		{Name: "master", Group: model.GroupControlPlane, DefaultCount: 1},
 		{Name: "worker", Group: model.GroupWorkers, DefaultCount: 1},
-	}}
+	}, Features: []model.KindFeature{model.FeatureCertificates, model.FeatureConverged}}
 }
 
 // Connector is a Kind that can set up the client of its software.

@@ -81,14 +81,6 @@ type Access struct {
 	SigningKey, Issuer string
 }
 
-// ServiceProvider is a Kind whose clusters can have dedicated nodes for a service
-// (Cluster.Service), and let other clusters use them (Cluster.ProviderID). Clusters of other
-// kinds have neither.
-type ServiceProvider interface {
-	// Service returns the name of the service, e.g. "etcd".
-	Service() string
-}
-
 // EndpointAddress names the floating address of a cluster's API. It moves between nodes.
 // Users may choose it.
 const EndpointAddress = "endpoint"

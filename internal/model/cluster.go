@@ -76,7 +76,7 @@ type Cluster struct {
 	// AntiAffinity is "strict" if nodes of one role must not share a host. Otherwise they
 	// are spread over as many hosts as are available.
 	AntiAffinity string `json:"antiAffinity,omitempty" enum:"strict,preferred"`
-	// Pools are the workers. WorkerCount is their total, a field of Photon's API.
+	// Pools are the workers and the nodes of extra roles. WorkerCount is their total, a field of Photon's API.
 	Pools       []Pool `json:"pools"`
 	WorkerCount int    `json:"workerCount"`
 	DiskSizeGB  int    `json:"diskSizeGb,omitempty" doc:"Size of each node's root disk. It is 8 if omitted."`

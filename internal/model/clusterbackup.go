@@ -32,6 +32,10 @@ type ClusterBackup struct {
 	Scheduled   bool        `json:"scheduled,omitempty" doc:"Scheduled backups expire. The others stay until they are deleted."`
 	Size        int64       `json:"size" doc:"Bytes, compressed."`
 	Replicas    []string    `json:"replicas,omitempty" doc:"Servers that have the file."`
+
+	Settings   map[string]string `json:"settings,omitempty" doc:"Values of the settings that the cluster had."`
+	RoleCounts map[string]int    `json:"roleCounts,omitempty" doc:"Numbers of nodes that a cluster from this backup gets, except for the workers."`
+	DataDiskGB int               `json:"dataDiskGb,omitempty" doc:"Size of its data disks, unless they had the size that the type gives each role."`
 }
 
 // ClusterBackupCreateSpec requests a backup of a cluster.
@@ -76,7 +80,7 @@ type RunningBackup struct {
 	NodeID   string `json:"nodeId" doc:"Node that takes the backup."`
 }
 
-// RunningRestore is a restore in progress: a new control plane starts from a backup. It ends when
+// RunningRestore is a restore in progress: the control plane loads a backup. It ends when
 // the cluster is ready.
 type RunningRestore struct {
 	BackupID    string   `json:"backupId"`

@@ -87,8 +87,8 @@ type NodeImage struct {
 	// AddOns are the add-ons that clusters of this image can enable.
 	AddOns []AddOn `json:"addOns,omitempty"`
 	// Definition is the kind that the image carries: kind.yaml, its scripts and its templates, by path.
-	// It is empty if the server itself has the kind.
-	Definition map[string]string `json:"definition,omitempty"`
+	// It is empty if the server itself has the kind. The API does not show it.
+	Definition map[string]string `json:"definition,omitempty" hidden:"true"`
 }
 
 // NodeRevision rises when a release changes Pleiad's own part of node images in a way that servers

@@ -125,7 +125,7 @@ type ClusterCreateSpec struct {
 	VMFlavor    string `json:"vmFlavor,omitempty" doc:"Flavor of all nodes without a flavor of their role."`
 	DiskFlavor  string `json:"diskFlavor,omitempty"`
 	SubnetID    string `json:"vmNetworkId,omitempty" doc:"Subnet of the nodes. Default: the default subnet."`
-	WorkerCount *int   `json:"workerCount,omitempty" doc:"Number of workers, 0 to 1000. Default: 1."`
+	WorkerCount *int   `json:"workerCount,omitempty" doc:"Number of workers, 0 to 1000. Default: that of the type's role, which is 1 for Kubernetes."`
 	// SlaveCount is the name of WorkerCount in Photon 0.9.
 	SlaveCount               *int              `json:"slaveCount,omitempty" deprecated:"true"`
 	WorkerBatchExpansionSize int               `json:"workerBatchExpansionSize,omitempty"`
@@ -134,15 +134,15 @@ type ClusterCreateSpec struct {
 
 	Version            string `json:"version,omitempty" doc:"Version of the cluster's software. Default: the image's version."`
 	ImageID            string `json:"imageId,omitempty" doc:"Node image. Default: the image that the cluster type is enabled with."`
-	ControlPlaneCount  *int   `json:"controlPlaneCount,omitempty" doc:"Number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes. Default: 1."`
+	ControlPlaneCount  *int   `json:"controlPlaneCount,omitempty" doc:"Number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes. Default: that of the type's role, which is 1 for Kubernetes."`
 	ControlPlaneFlavor string `json:"masterVmFlavor,omitempty"`
 	EtcdCount          int    `json:"etcdCount,omitempty" minimum:"0" maximum:"9" doc:"Number of dedicated etcd nodes: 1, 3 or 5. Default: none, etcd runs on the control plane nodes."`
 	EtcdFlavor         string `json:"etcdVmFlavor,omitempty"`
 	EtcdClusterID      string `json:"etcdClusterId,omitempty" doc:"Cluster of the same project whose etcd nodes this cluster uses."`
-	Converged          *bool  `json:"converged,omitempty" doc:"Whether control plane nodes run workloads. Default: true if there are no workers, otherwise false."`
+	Converged          *bool  `json:"converged,omitempty" doc:"Whether control plane nodes run workloads. Default: true if the type allows it and there are no workers."`
 	AntiAffinity       string `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role never share a host, and the request fails if there are too few hosts. Default: preferred."`
 	EndpointIP         string `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API. It must be an unused address of the subnet. Default: an address from the subnet's range."`
-	BackupID           string `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb and the add-ons. Without workerCount, the cluster also gets its pools."`
+	BackupID           string `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb, dataDiskGb, settings, roleCounts and the add-ons. Without workerCount, the cluster also gets its pools."`
 	WorkerFlavor       string `json:"workerVmFlavor,omitempty"`
 	DiskSizeGB         int    `json:"diskSizeGb,omitempty" minimum:"8" maximum:"65536" doc:"Size of each node's root disk, including nodes that are added later. Default: 8."`
 	PodCIDR            string `json:"podCidr,omitempty" example:"10.244.0.0/16"`
@@ -173,10 +173,12 @@ type ClusterChangeVersionOperation struct {
 	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" minimum:"0" maximum:"86400" doc:"How long to wait for the drain of a node before the task fails. Default: 1800."`
 }
 
-// ClusterResizeOperation changes the number of workers, of control plane nodes, or of etcd
-// nodes. Only one of them can change at a time.
+// ClusterResizeOperation changes the number of nodes of one role.
 type ClusterResizeOperation struct {
-	NewWorkerCount       *int `json:"newWorkerCount,omitempty" doc:"New number of workers, at most 1000."`
+	Role     string `json:"role,omitempty" maxLength:"63" doc:"Name of a role of the cluster's type."`
+	NewCount *int   `json:"newCount,omitempty" doc:"New number of nodes of that role."`
+
+	NewWorkerCount       *int `json:"newWorkerCount,omitempty" doc:"New number of workers in all their pools, at most 1000."`
 	NewControlPlaneCount *int `json:"newControlPlaneCount,omitempty" doc:"New number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes."`
 	NewEtcdCount         *int `json:"newEtcdCount,omitempty" doc:"New number of dedicated etcd nodes: 1, 3 or 5."`
 	// NewSlaveCount is the name of NewWorkerCount in Photon 0.9.
@@ -202,7 +204,7 @@ type Info struct {
 	GitCommitHash string   `json:"gitCommitHash"`
 	NetworkType   string   `json:"networkType" enum:"PHYSICAL,SOFTWARE_DEFINED,NOT_AVAILABLE"`
 	Drivers       []string `json:"drivers,omitempty" doc:"Hypervisor drivers that the server supports."`
-	ClusterTypes  []string `json:"clusterTypes,omitempty" doc:"Cluster types that the server supports."`
+	ClusterTypes  []string `json:"clusterTypes,omitempty" doc:"Cluster types that the server has, or that its images carry."`
 
 	DriverSettings map[string][]HostSetting `json:"driverSettings,omitempty" doc:"Keys of a host's metadata that each driver understands."`
 }

@@ -75,6 +75,7 @@ type Options struct {
 	// UnsafeNoFsync speeds up tests. The embedded store can lose commits in a crash.
 	UnsafeNoFsync bool
 
+	// Kinds are built in. Images can carry further ones.
 	Kinds      kind.Registry
 	Connectors hypervisor.Connectors
 	Version    string

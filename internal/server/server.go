@@ -19,6 +19,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/audit"
 	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/localserver"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -90,7 +91,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	hostname, _ := os.Hostname() // only for display: replicas are identified by id
 	name := fmt.Sprintf("%s:%d", hostname, port)
 	controller := control.New(control.Config{
-		Store: st, Kinds: o.Kinds, Connectors: o.Connectors, Images: images, Identity: identity.control(),
+		Store: st, Kinds: o.Kinds, Library: new(declared.Library), Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, StoreEndpoints: o.EtcdEndpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
 		Providers: &files.providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,

@@ -18,17 +18,18 @@ import (
 
 // Backups lets a new cluster take its settings from a backup.
 type Backups interface {
-	// Complete fills in the defaults that follow from the spec's backup.
-	Complete(projectID string, spec *model.ClusterCreateSpec) error
-	// CopySettings gives a planned cluster the backup's pools, unless the spec has a number of
-	// workers, and adds the backup's add-on values to those in the spec.
+	// Complete fills in the defaults that follow from the spec's backup, whatever the kind, and
+	// returns the backup.
+	Complete(projectID string, spec *model.ClusterCreateSpec) (*model.ClusterBackup, error)
+	// CopySettings gives a planned cluster the backup's pools of workers, unless the spec has their
+	// number, and adds the backup's add-on values to those in the spec.
 	CopySettings(cl *model.Cluster, image *model.NodeImage, spec *model.ClusterCreateSpec) error
 }
 
 // Planner builds requests. It only reads the store.
 type Planner struct {
 	tasks.Base
-	Kinds   kind.Registry
+	Kinds   kind.Catalog
 	Ledger  *ledger.Ledger
 	Backups Backups
 }
@@ -51,7 +52,11 @@ func (c *Planner) NewCluster(ctx context.Context, p *model.Project, spec model.C
 // MissingNodes returns the request for those nodes of a cluster that are not in here, which has
 // its VMs by name. The caller must call Check or Price.
 func (c *Planner) MissingNodes(p *model.Project, cl *model.Cluster, here map[string]*model.VM) (*Request, error) {
-	r := &Request{Planner: c, kind: c.Kinds[cl.Type], project: p, cluster: cl}
+	k, err := c.types().KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+	r := &Request{Planner: c, kind: k, project: p, cluster: cl}
 	return r, r.extend(here)
 }
 

@@ -58,25 +58,22 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return err
 	}
-	if r.kind, err = r.types().KindNamed(spec.Type); err != nil {
+	t, err := r.types().Named(spec.Type)
+	if err != nil {
 		return err
 	}
+	backup := &model.ClusterBackup{}
 	if spec.BackupID != "" {
-		if err := r.Backups.Complete(r.project.ID, &spec); err != nil {
+		if backup, err = r.Backups.Complete(r.project.ID, &spec); err != nil {
 			return err
 		}
 	}
-	if r.image, err = r.chooseImage(spec); errors.Is(err, model.ErrorOf(model.CodeClusterTypeNotConfigured)) {
-		r.without(model.SetupClusterType, err)
-		r.image = &model.Image{Node: &model.NodeImage{}}
-	} else if err != nil {
+	if err := r.chooseKind(t, spec); err != nil {
 		return err
 	}
 	cl := &model.Cluster{
 		Meta: r.NewMeta("cluster", spec.Name), Type: r.kind.Type(), State: model.ClusterCreating, ProjectID: r.project.ID,
 		ImageID: r.image.ID, Version: cmp.Or(spec.Version, r.image.Node.Version), PodCIDR: spec.PodCIDR, ServiceCIDR: spec.ServiceCIDR,
-		ControlPlane:       model.NodeGroup{Count: 1, Flavor: cmp.Or(spec.ControlPlaneFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor},
-		WorkerCount:        1,
 		DiskSizeGB:         spec.DiskSizeGB,
 		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity, Warm: r.project.WarmFor != "",
 	}
@@ -95,32 +92,15 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 		cl.ExtendedProperties = map[string]string{}
 	}
 	delete(cl.ExtendedProperties, propertyPassword)
-	if n := spec.ControlPlaneCount; n != nil {
-		if *n < 1 { // a kind cannot tell 0 from a missing value
-			return model.Errorf(model.CodeInvalidEntity, "controlPlaneCount must be 1 or more (was %d)", *n)
-		}
-		cl.ControlPlane.Count = *n
+	if err := r.chooseRoles(&spec, backup); err != nil {
+		return err
 	}
-	if err := r.chooseService(spec); err != nil {
+	if err := r.chooseSettings(spec, backup); err != nil {
 		return err
 	}
 	if err := r.chooseEgress(spec); err != nil {
 		return err
 	}
-	for _, n := range []*int{spec.SlaveCount, spec.WorkerCount} {
-		if n != nil {
-			cl.WorkerCount = *n
-		}
-	}
-	if cl.WorkerCount < 0 || cl.WorkerCount > model.MaxWorkers {
-		return model.Errorf(model.CodeInvalidEntity, "workerCount must be 0 to %d (was %d)", model.MaxWorkers, cl.WorkerCount)
-	}
-	cl.Converged = cl.WorkerCount == 0
-	if spec.Converged != nil {
-		cl.Converged = *spec.Converged
-	}
-	cl.Pools = []model.Pool{{Name: "workers", NodeGroup: model.NodeGroup{
-		Count: cl.WorkerCount, Flavor: cmp.Or(spec.WorkerFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}}}
 	if err := r.listNodes(spec); err != nil {
 		return err
 	}
@@ -139,7 +119,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 	cl := r.cluster
 	if r.image.ID == "" { // a kind validates against an image, so the nodes are only an estimate
-		if r.kind.Default(cl); cl.ControlPlane.Count <= model.MaxWorkers {
+		if r.applyDefaults(); cl.ControlPlane.Count <= model.MaxWorkers {
 			r.nodes = r.kind.Nodes(cl)
 		}
 		return nil
@@ -149,7 +129,7 @@ func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 			return err
 		}
 	}
-	r.kind.Default(cl)
+	r.applyDefaults()
 	if err := r.kind.Validate(cl, r.image.Node); err != nil {
 		return err
 	}
@@ -163,21 +143,39 @@ func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 // hasRange reports whether the request has a subnet with addresses for its nodes.
 func (r *Request) hasRange() bool { return r.subnet != nil && r.subnet.CIDR != "" }
 
+// chooseKind chooses the image, and with it the kind.
+func (r *Request) chooseKind(t model.ClusterType, spec model.ClusterCreateSpec) (err error) {
+	r.image, err = r.chooseImage(t, spec)
+	switch {
+	case errors.Is(err, model.ErrorOf(model.CodeClusterTypeNotConfigured)):
+		if r.kind, _ = r.types().Likely(t); r.kind == nil {
+			return err // there is nothing to continue with
+		}
+		r.without(model.SetupClusterType, err)
+		r.image = &model.Image{Node: &model.NodeImage{}}
+		return nil
+	case err != nil:
+		return err
+	}
+	r.kind, err = r.Kinds.Of(r.image.Node)
+	return err
+}
+
 // chooseImage returns the image that was requested, one of the requested version, or the one
 // that the cluster type is enabled with.
-func (r *Request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error) {
+func (r *Request) chooseImage(t model.ClusterType, spec model.ClusterCreateSpec) (*model.Image, error) {
 	dep, err := store.Lookup(r.Store, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
 	if err != nil {
 		return nil, err
 	}
 	id := ""
 	for _, conf := range dep.ClusterConfigurations {
-		if conf.Type == r.kind.Type() {
+		if conf.Type == t {
 			id = conf.ImageID
 		}
 	}
 	if id == "" {
-		return nil, deployment.NotEnabled(r.kind.Type())
+		return nil, deployment.NotEnabled(t)
 	}
 	switch {
 	case spec.ImageID != "":
@@ -188,28 +186,12 @@ func (r *Request) chooseImage(spec model.ClusterCreateSpec) (*model.Image, error
 			return nil, err
 		}
 		for _, img := range images {
-			if deployment.CheckNodeImage(img, r.kind.Type()) == nil && img.Node.Version == spec.Version {
+			if r.types().Usable(img, t) && img.Node.Version == spec.Version {
 				id = img.ID
 			}
 		}
 	}
-	return deployment.NodeImage(r.Store, id, r.kind.Type())
-}
-
-// chooseService decides which nodes run the service of the cluster's kind. The only service
-// that the API can name so far is etcd.
-func (r *Request) chooseService(spec model.ClusterCreateSpec) error {
-	if p, ok := r.kind.(kind.ServiceProvider); (!ok || p.Service() != "etcd") && (spec.EtcdCount > 0 || spec.EtcdClusterID != "") {
-		return model.Errorf(model.CodeUnsupported, "clusters of type %s have no etcd: etcdCount and etcdClusterId are not supported", r.kind.Type()).
-			WithAction("omit them")
-	}
-	if spec.EtcdCount > 0 {
-		r.cluster.Service = model.NodeGroup{Count: spec.EtcdCount, Flavor: cmp.Or(spec.EtcdFlavor, spec.VMFlavor), DiskFlavor: spec.DiskFlavor}
-	} else if spec.EtcdFlavor != "" {
-		return model.Errorf(model.CodeInvalidEntity, "etcdVmFlavor requires etcdCount").WithAction("set the number of etcd nodes, too")
-	}
-	r.cluster.ProviderID = spec.EtcdClusterID
-	return CheckProvider(r.Store, r.cluster)
+	return deployment.NodeImage(r.Store, id, t)
 }
 
 // CheckProvider verifies that the cluster named as provider has service nodes, has been ready,

@@ -337,6 +337,7 @@ func (r *Request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []st
 // newVMs returns the VM records of the placed nodes, without addresses.
 func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 	prefix := netip.MustParsePrefix(r.subnet.CIDR)
+	described := kind.Describe(r.kind)
 	out := make([]*model.VM, len(r.nodes))
 	for i, n := range r.nodes {
 		p := places[i]
@@ -355,7 +356,7 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 				State: model.DiskAttached, CapacityGB: int(p.Resources.Disk >> 30), BootDisk: true,
 			}},
 		}
-		v.Tags = []string{"cluster:" + r.cluster.ID, "cluster:" + r.cluster.ID + ":" + photonNodeType(string(r.cluster.Type), n.Role)}
+		v.Tags = []string{"cluster:" + r.cluster.ID, "cluster:" + r.cluster.ID + ":" + photonNodeType(described, n)}
 		v.Networks = []model.VMNetwork{{
 			SubnetID: r.subnet.ID, Network: ledger.SharedNetwork(r.subnet.PortGroups.Names, host.Facts.Networks),
 			Prefix: prefix.Bits(), Gateway: r.subnet.Gateway, DNS: r.subnet.DNS, Filtered: !r.subnet.Unfiltered,
@@ -369,14 +370,6 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 		out[i] = v
 	}
 	return out
-}
-
-// photonNodeType returns Photon's name for the type of a node, such as KubernetesWorker.
-func photonNodeType(clusterType, role string) string {
-	if role == "manager" {
-		role = "master"
-	}
-	return clusterType[:1] + strings.ToLower(clusterType[1:]) + strings.ToUpper(role[:1]) + role[1:]
 }
 
 // extend finds the nodes that an existing cluster is missing, and the existing nodes that

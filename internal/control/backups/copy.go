@@ -13,10 +13,10 @@ import (
 )
 
 // Complete implements clusters.Backups.
-func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) error {
+func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) (*model.ClusterBackup, error) {
 	b, hidden, err := completed(c.Store, projectID, spec.BackupID)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if spec.AddOns == nil {
 		spec.AddOns = slices.AppendSeq([]string{}, maps.Keys(hidden.AddOns))
@@ -26,7 +26,7 @@ func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) error {
 	}
 	spec.PodCIDR, spec.ServiceCIDR = cmp.Or(spec.PodCIDR, b.PodCIDR), cmp.Or(spec.ServiceCIDR, b.ServiceCIDR)
 	spec.DiskSizeGB = cmp.Or(spec.DiskSizeGB, b.DiskSizeGB)
-	return nil
+	return b, nil
 }
 
 // CopySettings implements clusters.Backups.
@@ -35,11 +35,11 @@ func (c *Core) CopySettings(cl *model.Cluster, image *model.NodeImage, spec *mod
 	if err != nil {
 		return err
 	}
-	if spec.WorkerCount == nil && spec.SlaveCount == nil && len(b.Pools) > 0 {
+	if spec.WorkerCount == nil && len(b.Pools) > 0 {
 		if err := c.copyPools(cl, b); err != nil {
 			return err
 		}
-		cl.Converged = *cmp.Or(spec.Converged, new(b.Converged || cl.WorkerCount == 0))
+		cl.Converged = *cmp.Or(spec.Converged, new(b.Converged || cl.Workers() == 0))
 	}
 	enabled, err := addon.Apply(image, cl, model.AddOnChange{Enable: spec.AddOns}) // includes those that they require
 	if err != nil {
@@ -64,13 +64,14 @@ func mergeValues(saved, given map[string]string) map[string]string {
 	return merged
 }
 
-// copyPools gives a planned cluster the pools of a backup. Requested flavors apply to the first pool.
+// copyPools gives a planned cluster the workers of a backup. Requested flavors apply to the first pool.
 func (c *Core) copyPools(cl *model.Cluster, b *model.ClusterBackup) error {
 	requested := cl.Pools[0]
-	cl.Pools, cl.WorkerCount = slices.Clone(b.Pools), 0
+	workers := slices.DeleteFunc(slices.Clone(b.Pools), func(p model.Pool) bool { return p.Role != "" })
+	cl.Pools, cl.WorkerCount = append(workers, cl.Pools[1:]...), cl.WorkerCount-requested.Count
 	first := &cl.Pools[0]
 	first.Flavor, first.DiskFlavor = cmp.Or(requested.Flavor, first.Flavor), cmp.Or(requested.DiskFlavor, first.DiskFlavor)
-	for _, p := range cl.Pools {
+	for _, p := range cl.Pools[:len(workers)] {
 		cl.WorkerCount += p.Count
 		if err := c.checkPool(p); err != nil {
 			cause := c.Explain(err)

@@ -149,8 +149,12 @@ func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, sched
 
 // restorer returns a cluster's kind and image. The error is Unsupported if either has no backups.
 func (c *Core) restorer(cl *model.Cluster) (kind.Restorer, *model.NodeImage, error) {
-	k, ok := c.Clusters.Kinds[cl.Type].(kind.Restorer)
-	if !ok {
+	own, err := c.Clusters.KindOf(cl)
+	if err != nil {
+		return nil, nil, err
+	}
+	k, ok := own.(kind.Restorer)
+	if !ok || !kind.Describe(own).Has(model.FeatureBackups) {
 		return nil, nil, model.Errorf(model.CodeUnsupported, "clusters of type %s have no backups", cl.Type)
 	}
 	img, err := store.Lookup(c.Store, store.Images, cl.ImageID, model.CodeImageNotFound)
@@ -184,6 +188,10 @@ func (c *Core) plan(cl *model.Cluster) (_ *model.ClusterBackup, _ *secret, nodeI
 		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.Clock().UTC().Format("20060102-150405"))),
 		State: model.StateCreating, ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
 		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR, Converged: cl.Converged, DiskSizeGB: cl.DiskSizeGB,
+		Settings: cl.Settings, DataDiskGB: cl.DataDiskGB,
+	}
+	if b.RoleCounts, err = c.roleCounts(cl); err != nil {
+		return nil, nil, "", err
 	}
 	for _, p := range cl.Pools {
 		p.Numbers = nil // a copy numbers its own nodes
@@ -196,6 +204,21 @@ func (c *Core) plan(cl *model.Cluster) (_ *model.ClusterBackup, _ *secret, nodeI
 	rand.Read(hidden.Key)
 	nodeID, hidden.Origin, err = k.PlanBackup(v)
 	return b, hidden, nodeID, err
+}
+
+// roleCounts returns the sizes that a copy of a cluster inherits, apart from those of its workers' pools.
+func (c *Core) roleCounts(cl *model.Cluster) (map[string]int, error) {
+	k, err := c.Clusters.Types().Describe(cl)
+	if err != nil || k.Has(model.FeatureSharedService) {
+		return nil, err // the copy chooses where its service runs, which limits the size of its control plane
+	}
+	counts := map[string]int{}
+	for _, role := range k.Roles {
+		if g := cl.GroupOf(role); g != nil && role.Group != model.GroupWorkers {
+			counts[role.Name] = g.Count
+		}
+	}
+	return counts, nil
 }
 
 // inService reports whether a cluster has a state that is worth saving.

@@ -19,8 +19,8 @@ import (
 
 const stepVerify = "RESTORE_CLUSTER_VERIFY_BACKUP"
 
-// RestoreCluster returns a cluster to the state in one of its own backups. The hosts need room
-// for one more control plane node.
+// RestoreCluster returns a cluster to the state in one of its own backups. If the kind replaces
+// the control plane for that, the hosts need room for one more node.
 func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error) {
 	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
 	if err != nil {
@@ -30,7 +30,8 @@ func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model
 }
 
 // restore starts a restore in the transaction that replaces the first control plane node, so
-// nothing changes if that node does not fit. The kind replaces the others.
+// nothing changes if that node does not fit. The kind replaces the others. If it retires no node,
+// the running ones load the backup.
 func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, backupID, why string) (*model.Task, error) {
 	b, hidden, err := completed(c.Store, cl.ProjectID, backupID)
 	if err != nil {
@@ -55,7 +56,10 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 	if err != nil {
 		return nil, err
 	}
-	task := c.restoreTask(cl)
+	task, err := c.restoreTask(cl)
+	if err != nil {
+		return nil, err
+	}
 	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
 	changed := model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", cl.Name).WithAction("check the cluster, and try again")
 	start := func(tx *store.Tx, now *model.Cluster) error {
@@ -65,6 +69,21 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 		now.Restore = &model.RunningRestore{BackupID: b.ID, StartedTime: c.Now(), Retired: retired}
 		hidden.removeAddOns(now, v.Image)
 		return c.takeOver(tx, now, task)
+	}
+	if len(retired) == 0 {
+		return task, w.Update(ctx, func(tx *store.Tx) error {
+			now, err := store.Lookup(tx, store.Clusters, cl.ID, model.CodeClusterNotFound)
+			if err != nil {
+				return err
+			}
+			if now.State == model.ClusterPendingDelete {
+				return changed
+			}
+			if err := start(tx, now); err != nil {
+				return err
+			}
+			return store.Clusters.Put(tx, now)
+		})
 	}
 	err = changed
 	for _, n := range v.Nodes { // with strict anti-affinity, only some may have a host for their successor
@@ -79,10 +98,14 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 	return task, err
 }
 
-func (c *Core) restoreTask(cl *model.Cluster) *model.Task {
-	k, changing := c.Clusters.Kinds[cl.Type], cl.Clone()
+func (c *Core) restoreTask(cl *model.Cluster) (*model.Task, error) {
+	k, err := c.Clusters.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+	changing := cl.Clone()
 	changing.State = model.ClusterResizing
-	return c.NewTask(clusters.OpRestore, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{stepVerify}, k.Steps(changing), k.Removal(changing))...)
+	return c.NewTask(clusters.OpRestore, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{stepVerify}, k.Steps(changing), k.Removal(changing))...), nil
 }
 
 // takeOver makes a restore the cluster's task. It cancels the previous one, which may be waiting

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
@@ -30,7 +31,11 @@ func (s *Service) IssueCredential(_ context.Context, clusterID string, user mode
 	if err != nil {
 		return c, err
 	}
-	access, err := s.Kinds[cl.Type].Access(view, user)
+	k, err := s.KindOf(cl)
+	if err != nil {
+		return c, err
+	}
+	access, err := k.Access(view, user)
 	if err != nil {
 		return c, err
 	}
@@ -41,5 +46,12 @@ func (s *Service) IssueCredential(_ context.Context, clusterID string, user mode
 		return c, fmt.Errorf("issue a credential for cluster %s: %w", cl.Name, err)
 	}
 	c.Subject = user.Subject
+	if connector, ok := k.(kind.Connector); ok {
+		env, err := connector.Environment(view, user, c)
+		if err != nil {
+			return model.ClusterCredential{}, fmt.Errorf("set up the client of cluster %s: %w", cl.Name, err)
+		}
+		c.Environment = &env
+	}
 	return c, nil
 }

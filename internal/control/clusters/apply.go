@@ -88,8 +88,12 @@ func (r *Reconciler) changeUnwanted(ctx context.Context, w *reconcile.Writer, cl
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
+		k, err := r.KindOf(cl)
+		if err != nil {
+			return err
+		}
 		v, err := store.VMs.Get(tx, vmID)
-		if err != nil || slices.ContainsFunc(r.Kinds[cl.Type].Nodes(cl), func(n kind.NodeSpec) bool { return n.Name == v.Name }) {
+		if err != nil || slices.ContainsFunc(k.Nodes(cl), func(n kind.NodeSpec) bool { return n.Name == v.Name }) {
 			return store.IgnoreNotFound(err)
 		}
 		change(v)
@@ -221,7 +225,11 @@ func (r *Reconciler) countVMs(cl *model.Cluster) (c vmCount, err error) {
 	if err != nil {
 		return c, err
 	}
-	for _, n := range r.Kinds[cl.Type].Nodes(cl) {
+	k, err := r.KindOf(cl)
+	if err != nil {
+		return c, err
+	}
+	for _, n := range k.Nodes(cl) {
 		c.total++
 		v := here[n.Name]
 		switch {

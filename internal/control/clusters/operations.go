@@ -40,7 +40,10 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 		return nil, err
 	}
 	cl := r.Cluster()
-	k := s.Kinds[cl.Type]
+	k, err := s.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
 	if s.Claim != nil && !spec.Cold && spec.BackupID == "" && !cl.Warm {
 		if task, err := s.Claim(ctx, p, cl); task != nil || err != nil {
 			return task, err
@@ -78,7 +81,11 @@ func (s *Service) UpdateCluster(ctx context.Context, id string, spec model.Clust
 		if err != nil {
 			return err
 		}
-		if err := s.Kinds[cl.Type].Validate(cl, img.Node); err != nil {
+		k, err := s.KindOf(cl)
+		if err != nil {
+			return err
+		}
+		if err := k.Validate(cl, img.Node); err != nil {
 			return err
 		}
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))

@@ -129,7 +129,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	case model.ClusterFatalError:
 		return 0, nil
 	}
-	k := r.Kinds[cl.Type]
+	k, err := r.KindOf(cl)
+	if err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
+	}
 	view, err := r.View(cl)
 	if err == nil {
 		view.AddOnInputs, err = r.addOnInputs(cl)
@@ -261,7 +264,11 @@ func (r *Reconciler) forget(tx *store.Tx, id string) error {
 		return err
 	}
 	floating := addons.Leases(cl)
-	for _, name := range r.Kinds[cl.Type].Addresses(cl) {
+	names := []string{kind.EndpointAddress} // a cluster can be deleted even if its kind does not load
+	if k, err := r.KindOf(cl); err == nil {
+		names = k.Addresses(cl)
+	}
+	for _, name := range names {
 		if a := cl.ExtendedProperties[admission.AddressProperty(name)]; a != "" {
 			floating = append(floating, model.Lease{SubnetID: cl.SubnetID, Address: a, OwnerID: id})
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/admission"
 	"github.com/pleiad/pleiad/internal/control/ledger"
@@ -16,8 +15,8 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// ResizeCluster changes the number of workers (in the first pool), control plane nodes or etcd
-// nodes while the cluster stays available. Growing reserves all new nodes before it creates
+// ResizeCluster changes the number of nodes of one role (for workers, in the first pool)
+// while the cluster stays available. Growing reserves all new nodes before it creates
 // any. Shrinking releases each node's quota once the node is deleted. It supersedes a running resize.
 func (s *Service) ResizeCluster(ctx context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error) {
 	drain := model.DrainOptions{Force: op.Force, TimeoutSeconds: op.DrainTimeoutSeconds}
@@ -83,7 +82,7 @@ func (c *Core) lookup(id string, allows func(*model.Cluster) error) (*model.Clus
 	if err := allows(cl); err != nil {
 		return nil, nil, nil, err
 	}
-	k, err := c.Types().KindNamed(string(cl.Type))
+	k, err := c.KindOf(cl)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -123,69 +122,6 @@ func (s *Service) newResize(id, operation string, allows func(*model.Cluster) er
 	return r, nil
 }
 
-// maxControlPlane bounds the nodes of a control plane or etcd, whatever the kind.
-const maxControlPlane = 9
-
-// chooseGroup finds out which group of nodes changes, and by how many.
-func (r *resize) chooseGroup(op model.ClusterResizeOperation) error {
-	workers := op.NewWorkerCount
-	if workers == nil {
-		workers = op.NewSlaveCount
-	}
-	type group struct {
-		field         string
-		count         *int
-		name          string
-		now, min, max int
-	}
-	var asked *group
-	for _, g := range []group{
-		{"newWorkerCount", workers, r.before.Pools[0].Name, r.before.WorkerCount, r.before.WorkerCount - r.before.Pools[0].Count, model.MaxWorkers},
-		{"newControlPlaneCount", op.NewControlPlaneCount, "", r.before.ControlPlane.Count, 1, maxControlPlane},
-		{"newEtcdCount", op.NewEtcdCount, model.ServiceGroup, r.before.Service.Count, 1, maxControlPlane},
-	} {
-		switch {
-		case g.count == nil:
-		case asked != nil:
-			return model.Errorf(model.CodeInvalidEntity, "%s and %s cannot be changed together", asked.field, g.field).
-				WithAction("resize one after the other")
-		default:
-			asked = &g
-		}
-	}
-	if asked == nil {
-		return model.Errorf(model.CodeInvalidEntity, "newWorkerCount is missing").
-			WithAction("set newWorkerCount, newControlPlaneCount or newEtcdCount")
-	}
-	count, now := *asked.count, asked.now
-	if asked.name == model.ServiceGroup && now == 0 {
-		return model.Errorf(model.CodeInvalidEntity, "%s: cluster %s has no etcd nodes of its own", asked.field, r.before.Name).
-			WithAction("create a cluster with etcd nodes: they cannot be added to a cluster that has none")
-	}
-	if pools := r.before.Pools; asked.name == pools[0].Name && 0 <= count && count < asked.min {
-		var others []string
-		for _, p := range pools[1:] {
-			others = append(others, fmt.Sprintf("%s has %d", p.Name, p.Count))
-		}
-		return model.Errorf(model.CodeInvalidEntity, "%s must be at least %d (was %d): it is the total of all pools, and only pool %s changes; %s",
-			asked.field, asked.min, count, asked.name, strings.Join(others, ", ")).WithAction("shrink another pool with 'pleiad cluster pool resize'")
-	}
-	if count < asked.min || count > asked.max {
-		return model.Errorf(model.CodeInvalidEntity, "%s must be %d to %d (was %d)", asked.field, asked.min, asked.max, count)
-	}
-	r.group, r.more = asked.name, count-now
-	if len(op.Nodes) > max(0, -r.more) {
-		return model.Errorf(model.CodeInvalidEntity, "nodes lists %d nodes to remove, but the resize keeps %d of %d", len(op.Nodes), count, now).
-			WithAction("set %s to %d", asked.field, max(0, now-len(op.Nodes)))
-	}
-	if r.resizesWorkers() {
-		r.after.WorkerCount = count
-	}
-	return nil
-}
-
-func (r *resize) resizesWorkers() bool { return r.before.Pool(r.group) != nil }
-
 func (r *resize) setSteps(names ...string) {
 	r.task.Steps = r.NewTask(r.task.Operation, r.task.Entity, names...).Steps
 	if r.more != 0 {
@@ -200,7 +136,7 @@ func (r *resize) describe() string {
 	case "":
 		name = "control plane"
 	case model.ServiceGroup:
-		name = "etcd"
+		name = kind.Describe(r.kind).RoleIn(model.GroupService).Name
 	}
 	if g := r.before.Group(r.group); g != nil {
 		from = g.Count
@@ -261,8 +197,8 @@ func (r *resize) grow(ctx context.Context) error {
 	return r.reserve(ctx, req, here)
 }
 
-// canStay reports whether a node that is being removed can be taken back. A control plane or etcd
-// node may have left etcd, so only a worker can.
+// canStay reports whether a node that is being removed can be taken back. A control plane or service
+// node may have left its quorum, so only a worker can.
 func (r *resize) canStay(v *model.VM) bool {
 	upToDate := v.SourceImageID == r.after.ImageID || r.after.UpgradeCanceled
 	return r.after.Pool(v.Pool) != nil && upToDate && len(v.Cost) > 0 && inGoodOrder(v)

@@ -38,7 +38,7 @@ const (
 // Core holds the dependencies that Service and Reconciler share. It has no writer.
 type Core struct {
 	tasks.Base
-	Kinds   kind.Registry
+	Kinds   kind.Catalog
 	Ledger  *ledger.Ledger
 	Tracker *nodes.Tracker
 	VMs     *vms.Reconciler
@@ -66,6 +66,9 @@ type Reconciler struct {
 func (c *Core) Types() deployment.Types {
 	return deployment.Types{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger}
 }
+
+// KindOf returns the kind of a cluster, which is that of its image.
+func (c *Core) KindOf(cl *model.Cluster) (kind.Kind, error) { return c.Types().KindOf(cl) }
 
 func (c *Core) planner() *admission.Planner {
 	return &admission.Planner{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger, Backups: c.Backups}

@@ -115,11 +115,14 @@ func (r *resize) returnToImage(tx *store.Tx, cl *model.Cluster, imageID string) 
 	if err != nil {
 		return err
 	}
-	back := cl.Clone()
-	back.ImageID, back.Version = img.ID, img.Node.Version
+	k, err := r.Kinds.Of(img.Node)
+	if err != nil {
+		return err
+	}
+	back := withImage(cl, k, img)
 	_, unsupported := addon.Apply(img.Node, back, model.AddOnChange{})
-	if unsupported == nil && r.kind.Validate(back, img.Node) == nil {
-		cl.ImageID, cl.Version = back.ImageID, back.Version
+	if unsupported == nil && k.Validate(back, img.Node) == nil {
+		*cl = *back
 	}
 	return nil
 }

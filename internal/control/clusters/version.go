@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/addons"
 	"github.com/pleiad/pleiad/internal/control/deployment"
@@ -24,7 +26,8 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 	if err := drain.Validate(); err != nil {
 		return nil, err
 	}
-	cl, k, p, err := s.lookup(id, func(cl *model.Cluster) error { return changeable(s.Store, cl) })
+	// The present kind is not needed, so a cluster can leave an image whose kind does not load.
+	cl, err := store.Lookup(s.Store, store.Clusters, id, model.CodeClusterNotFound)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +36,6 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		return nil, err
 	}
 	task := s.NewTask(opChangeVersion, model.Entity{ID: id, Kind: "cluster"}, stepReplaceNodes)
-	task.ProjectID, task.TenantID = p.ID, p.TenantID
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		now, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
 		if err != nil {
@@ -45,7 +47,11 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
 			return concurrentChange(now)
 		}
-		img, err := deployment.NodeImage(tx, op.NewImageID, k.Type())
+		img, err := deployment.NodeImage(tx, op.NewImageID, now.Type)
+		if err != nil {
+			return err
+		}
+		k, err := s.Kinds.Of(img.Node)
 		if err != nil {
 			return err
 		}
@@ -53,8 +59,11 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err := checkChange(tx, k, now, here, img); err != nil {
 			return err
 		}
+		if err := tasks.SetProject(tx, task, now.ProjectID); err != nil {
+			return err
+		}
 		err = s.supersede(tx, now, model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID))
-		now.ImageID, now.Version = img.ID, img.Node.Version
+		now = withImage(now, k, img)
 		now.State, now.ErrorReason, now.TaskID = model.ClusterResizing, "", task.ID
 		now.UpgradeCanceled, now.PreviousSize = false, nil
 		now.SetDrain(drain)
@@ -67,6 +76,45 @@ func changeable(r store.Reader, cl *model.Cluster) error {
 	return supersedable(r, cl, opChangeVersion, "changed to another version")
 }
 
+// withImage returns a copy of a cluster that has another image, whose kind is k. New settings get
+// their defaults, and new extra roles an empty pool. Settings and empty pools that k does not know go.
+func withImage(cl *model.Cluster, k kind.Kind, img *model.Image) *model.Cluster {
+	after, described := cl.Clone(), kind.Describe(k)
+	after.ImageID, after.Version = img.ID, img.Node.Version
+	after.Pools = slices.DeleteFunc(after.Pools, func(p model.Pool) bool { return p.Role != "" && p.Count == 0 && described.Role(p.Role) == nil })
+	after.Settings = maps.Clone(cl.Settings)
+	maps.DeleteFunc(after.Settings, func(name, _ string) bool { return described.Setting(name) == nil })
+	if !described.HasDataDisks() {
+		after.DataDiskGB = 0
+	}
+
+	defaults := after.Clone() // most defaults are only for new clusters
+	k.Default(defaults)
+	after.Settings = defaults.Settings
+	for _, p := range defaults.Pools {
+		if after.Pool(p.Name) == nil {
+			p.Count = 0
+			after.Pools = append(after.Pools, p)
+		}
+	}
+	return after
+}
+
+// checkRoles refuses an image whose kind would not recognize the nodes that a cluster has.
+func checkRoles(k kind.Kind, after *model.Cluster, here map[string]*model.VM, to *model.Image) error {
+	roles := map[string]string{}
+	for _, n := range k.Nodes(after) {
+		roles[n.Name] = n.Role
+	}
+	for _, name := range slices.Sorted(maps.Keys(here)) {
+		if v := here[name]; hasNode(after, v) && roles[name] != v.Role {
+			return model.Errorf(model.CodeInvalidImageState, "the kind in image %s has no place for node %s, whose role is %s", to.Name, name, v.Role).
+				With("id", to.ID).WithAction("choose an image with the same roles, or remove the nodes of that role first")
+		}
+	}
+	return nil
+}
+
 // checkChange verifies that every registered node can move from its current image to the new
 // one.
 func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*model.VM, to *model.Image) error {
@@ -74,8 +122,10 @@ func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*
 		return model.Errorf(model.CodeInvalidEntity, "newImageId: all nodes of cluster %s already have image %s", cl.Name, to.Name).
 			With("id", to.ID).WithAction("name another image, see 'pleiad image list'")
 	}
-	after := cl.Clone()
-	after.ImageID, after.Version = to.ID, to.Node.Version
+	after := withImage(cl, k, to)
+	if err := checkRoles(k, after, here, to); err != nil {
+		return err
+	}
 	if err := k.Validate(after, to.Node); err != nil {
 		return err
 	}
@@ -122,7 +172,10 @@ func (r *Reconciler) recordChange(task *model.Task, cl *model.Cluster, d kind.De
 	if err != nil {
 		return err
 	}
-	k := r.Kinds[cl.Type]
+	k, err := r.Kinds.Of(img.Node)
+	if err != nil {
+		return err
+	}
 	wanted := k.Nodes(cl)
 	changed := 0
 	for _, n := range wanted {

@@ -81,7 +81,11 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 	} else if !errors.Is(err, store.ErrNotFound) {
 		return v, err
 	}
-	for _, name := range c.Kinds[cl.Type].Addresses(cl) {
+	k, err := c.KindOf(cl)
+	if err != nil {
+		return v, err
+	}
+	for _, name := range k.Addresses(cl) {
 		if a, err := netip.ParseAddr(cl.ExtendedProperties[admission.AddressProperty(name)]); err == nil {
 			v.Addresses[name] = a
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
@@ -165,7 +166,7 @@ func (w *World) Config(replica string) control.Config {
 	}
 	return control.Config{
 		Store: w.Store, Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": w.Fleet, "managed": w.Manager},
-		Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
+		Library: new(declared.Library), Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: replica, ReplicaName: "server " + replica, Logger: log, Clock: w.Clock.Now,
 		BackupDir: filepath.Join(w.backupDir, replica),
 	}

@@ -16,11 +16,11 @@ import (
 // clusterType is empty.
 func (c Types) Installation(clusterType string) (in setup.Installation, _ error) {
 	if clusterType != "" {
-		k, err := c.KindNamed(clusterType)
+		t, err := c.Named(clusterType)
 		if err != nil {
 			return in, err
 		}
-		in.Type = k.Type()
+		in.Type = t
 	}
 	dep, err := store.Lookup(c.Store, store.Deployments, ID, model.CodeDeploymentNotFound)
 	if err != nil {

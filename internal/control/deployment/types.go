@@ -3,8 +3,6 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -19,32 +17,26 @@ import (
 // Types manages which cluster types are enabled, and with which images. It has no writer.
 type Types struct {
 	tasks.Base
-	Kinds  kind.Registry
+	Kinds  kind.Catalog
 	Ledger *ledger.Ledger
-}
-
-// KindNamed returns the kind of a cluster type, in any case.
-func (c Types) KindNamed(name string) (kind.Kind, error) {
-	k := c.Kinds[model.ClusterType(strings.ToUpper(name))]
-	if k == nil {
-		known := fmt.Sprint(slices.Sorted(maps.Keys(c.Kinds)))
-		return nil, model.Errorf(model.CodeInvalidEntity, "type must be one of %s (was %q)", strings.Trim(known, "[]"), model.Clip(name))
-	}
-	return k, nil
 }
 
 // Enable allows tenants to create clusters of a type from an image. It creates the
 // default flavors of such clusters unless they already exist.
 func (c Types) Enable(ctx context.Context, w tasks.Writer, spec model.ClusterConfigurationSpec) (*model.Task, error) {
-	return c.configure(ctx, w, "CONFIGURE_CLUSTER", spec.Type, func(tx *store.Tx, k kind.Kind, dep *model.Deployment) error {
-		img, err := NodeImage(tx, spec.ImageID, k.Type())
+	return c.configure(ctx, w, "CONFIGURE_CLUSTER", spec.Type, func(tx *store.Tx, t model.ClusterType, dep *model.Deployment) error {
+		img, err := NodeImage(tx, spec.ImageID, t)
+		if err != nil {
+			return err
+		}
+		k, err := c.Kinds.Of(img.Node)
 		if err != nil {
 			return err
 		}
 		if err := c.addFlavors(tx, k, false); err != nil {
 			return err
 		}
-		dep.DisabledClusterTypes = slices.DeleteFunc(dep.DisabledClusterTypes, func(t model.ClusterType) bool { return t == k.Type() })
+		dep.DisabledClusterTypes = slices.DeleteFunc(dep.DisabledClusterTypes, func(o model.ClusterType) bool { return o == t })
 		for i, conf := range dep.ClusterConfigurations {
 			if conf.Type == k.Type() && conf.ImageID == img.ID && !conf.Automatic {
 				return model.Errorf(model.CodeClusterTypeAlreadyEnabled, "cluster type %s is already enabled with this image", k.Type()).
@@ -63,24 +55,24 @@ func (c Types) Enable(ctx context.Context, w tasks.Writer, spec model.ClusterCon
 
 // Disable refuses new clusters of a type. Existing ones stay.
 func (c Types) Disable(ctx context.Context, w tasks.Writer, spec model.ClusterConfigurationSpec) (*model.Task, error) {
-	return c.configure(ctx, w, "DELETE_CLUSTER_CONFIGURATION", spec.Type, func(_ *store.Tx, k kind.Kind, dep *model.Deployment) error {
+	return c.configure(ctx, w, "DELETE_CLUSTER_CONFIGURATION", spec.Type, func(_ *store.Tx, t model.ClusterType, dep *model.Deployment) error {
 		kept := []model.ClusterConfiguration{}
 		for _, conf := range dep.ClusterConfigurations {
-			if conf.Type != k.Type() {
+			if conf.Type != t {
 				kept = append(kept, conf)
 			}
 		}
 		if len(kept) == len(dep.ClusterConfigurations) {
-			return NotEnabled(k.Type())
+			return NotEnabled(t)
 		}
-		dep.ClusterConfigurations, dep.DisabledClusterTypes = kept, append(dep.DisabledClusterTypes, k.Type())
+		dep.ClusterConfigurations, dep.DisabledClusterTypes = kept, append(dep.DisabledClusterTypes, t)
 		return nil
 	})
 }
 
 // configure changes the deployment's enabled cluster types.
-func (c Types) configure(ctx context.Context, w tasks.Writer, operation, clusterType string, change func(*store.Tx, kind.Kind, *model.Deployment) error) (*model.Task, error) {
-	k, err := c.KindNamed(clusterType)
+func (c Types) configure(ctx context.Context, w tasks.Writer, operation, clusterType string, change func(*store.Tx, model.ClusterType, *model.Deployment) error) (*model.Task, error) {
+	t, err := c.Named(clusterType)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +82,7 @@ func (c Types) configure(ctx context.Context, w tasks.Writer, operation, cluster
 		if err != nil {
 			return err
 		}
-		if err := change(tx, k, dep); err != nil {
+		if err := change(tx, t, dep); err != nil {
 			return err
 		}
 		return errors.Join(store.Deployments.Put(tx, dep), store.Tasks.Put(tx, task))
@@ -145,54 +137,66 @@ func (c Types) addFlavors(tx *store.Tx, k kind.Kind, automatic bool) error {
 	return nil
 }
 
+// CheckImage implements images.ClusterTypes.
+func (c Types) CheckImage(image *model.NodeImage) error {
+	if len(image.Definition) == 0 {
+		return nil // another replica, or a later release, may have its kind
+	}
+	_, err := c.Kinds.Of(image)
+	return err
+}
+
 // ImageChanged implements images.ClusterTypes. The only READY node image of a type enables that
 // type, unless an operator has disabled it. Deleting the image undoes that.
 func (c Types) ImageChanged(tx *store.Tx, img *model.Image) error {
 	if img.Node == nil {
 		return nil
 	}
-	k := c.Kinds[model.ClusterType(strings.ToUpper(img.Node.ClusterType))]
-	if k == nil {
-		return nil
+	t := kind.TypeOf(img.Node)
+	// Users can choose any image of a type, and each can carry a kind with other flavors.
+	if k := c.kindIfAny(img); k != nil && img.State == model.StateReady && len(img.Node.Definition) > 0 {
+		if err := c.addFlavors(tx, k, true); err != nil {
+			return err
+		}
 	}
 	dep, err := store.Deployments.Get(tx, ID)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(dep.ClusterConfigurations, func(conf model.ClusterConfiguration) bool { return conf.Type == k.Type() })
+	i := slices.IndexFunc(dep.ClusterConfigurations, func(conf model.ClusterConfiguration) bool { return conf.Type == t })
 	switch {
 	case img.State == model.StatePendingDelete && i >= 0 && dep.ClusterConfigurations[i].ImageID == img.ID:
 		dep.ClusterConfigurations = slices.Delete(dep.ClusterConfigurations, i, i+1)
-	case img.State != model.StateReady || i >= 0 || slices.Contains(dep.DisabledClusterTypes, k.Type()):
+	case img.State != model.StateReady || i >= 0 || slices.Contains(dep.DisabledClusterTypes, t) || c.kindIfAny(img) == nil:
 		return nil
 	}
-	ready, err := c.readyImages(tx, k.Type(), img)
+	ready, err := c.readyImages(tx, t, img)
 	if err != nil {
 		return err
 	}
 	if len(ready) == 1 {
-		if err := c.addFlavors(tx, k, true); err != nil {
+		if err := c.addFlavors(tx, c.kindIfAny(ready[0]), true); err != nil {
 			return err
 		}
 		dep.ClusterConfigurations = append(dep.ClusterConfigurations, model.ClusterConfiguration{
-			Meta: c.NewMeta("clusterConfig", ""), Type: k.Type(), ImageID: ready[0], Automatic: true,
+			Meta: c.NewMeta("clusterConfig", ""), Type: t, ImageID: ready[0].ID, Automatic: true,
 		})
 	}
 	return store.Deployments.Put(tx, dep)
 }
 
-// readyImages returns the ids of a type's READY node images, after the transaction has changed one.
-// It reads only node images in the transaction, whose size is limited.
-func (c Types) readyImages(tx *store.Tx, t model.ClusterType, changed *model.Image) (ids []string, _ error) {
+// readyImages returns a type's READY node images that have a kind, after the transaction has changed
+// one. It reads only node images in the transaction, whose size is limited.
+func (c Types) readyImages(tx *store.Tx, t model.ClusterType, changed *model.Image) (ready []*model.Image, _ error) {
 	all, _, err := store.Images.List(c.Store, store.Query{})
 	if err != nil {
 		return nil, err
 	}
 	if changed.State == model.StateReady {
-		ids = append(ids, changed.ID)
+		ready = append(ready, changed)
 	}
 	for _, listed := range all {
-		if listed.ID == changed.ID || CheckNodeImage(listed, t) != nil || len(ids) > 1 {
+		if listed.ID == changed.ID || len(ready) > 1 || !c.Usable(listed, t) {
 			continue
 		}
 		img, err := store.Images.Get(tx, listed.ID)
@@ -200,8 +204,8 @@ func (c Types) readyImages(tx *store.Tx, t model.ClusterType, changed *model.Ima
 			return nil, err
 		}
 		if err == nil && img.State == model.StateReady {
-			ids = append(ids, img.ID)
+			ready = append(ready, img)
 		}
 	}
-	return ids, nil
+	return ready, nil
 }

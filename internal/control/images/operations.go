@@ -49,11 +49,8 @@ func (s *Service) CreateImage(ctx context.Context, name, replication string, bod
 	if _, ok := f.Manifest.Payload(archive.Template); ok {
 		img.ReplicationType = "EAGER" // only the hosts can tell whether the template is usable
 	}
-	if m := f.Manifest; m.Kind != archive.Plain {
-		img.Node = &model.NodeImage{
-			ClusterType: m.Kind, Version: m.Version, Architecture: kernelArchitecture(m.Architecture),
-			Components: m.Components, ContainerImages: m.Images, AddOns: m.AddOns,
-		}
+	if img.Node, err = s.nodeImage(f.Manifest); err != nil {
+		return nil, errors.Join(err, s.Files.local.Delete(img.ID))
 	}
 	tasks.SetStep(task, stepUpload, model.TaskCompleted, fmt.Sprintf("%d MB", f.Size>>20), nil, s.Now())
 	err = s.Update(ctx, func(tx *store.Tx) error {
@@ -63,6 +60,23 @@ func (s *Service) CreateImage(ctx context.Context, name, replication string, bod
 		return nil, errors.Join(err, s.Files.local.Delete(img.ID))
 	}
 	return task, err
+}
+
+// nodeImage returns what a manifest says about nodes, or nil for a plain image. Only uploads come
+// here, so only operators can add a kind: an image of a tenant's VM is always plain.
+func (s *Service) nodeImage(m *archive.Manifest) (*model.NodeImage, error) {
+	if m.Kind == archive.Plain {
+		if len(m.Definition) > 0 {
+			return nil, model.Errorf(model.CodeInvalidImageState, "an image of type %s cannot carry a kind", archive.Plain).
+				WithAction("give the kind another type, and build the image again")
+		}
+		return nil, nil
+	}
+	image := &model.NodeImage{
+		ClusterType: m.Kind, Version: m.Version, Architecture: kernelArchitecture(m.Architecture),
+		Components: m.Components, ContainerImages: m.Images, AddOns: m.AddOns, Definition: m.Definition,
+	}
+	return image, s.Types.CheckImage(image)
 }
 
 // restoreFile replaces an image's lost file with one that was just uploaded under another id.
@@ -123,7 +137,11 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 			return err
 		}
 		if clusters+vms > 0 {
-			return tasks.NotEmpty("image", img.Meta, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
+			refusal := tasks.NotEmpty("image", img.Meta, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
+			if clusters > 0 { // they need it for new nodes, and for their kind
+				return refusal.WithAction("move the clusters to another image with 'pleiad cluster change-version', or delete them first")
+			}
+			return refusal
 		}
 		img.State = model.StatePendingDelete
 		if err := s.Types.ImageChanged(tx, img); err != nil {

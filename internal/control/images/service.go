@@ -25,6 +25,8 @@ const (
 
 // ClusterTypes follows the node images.
 type ClusterTypes interface {
+	// CheckImage refuses an image that carries a kind which the server cannot use.
+	CheckImage(image *model.NodeImage) error
 	// ImageChanged is called in the transaction that makes an image READY or starts deleting it.
 	ImageChanged(tx *store.Tx, img *model.Image) error
 }

@@ -84,7 +84,11 @@ func (a *Autoscaler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if paused != showsPause(cl) {
 		return interval, w.Update(ctx, func(tx *store.Tx) error { return a.showPause(tx, id, paused) })
 	}
-	k, ok := a.Kinds[cl.Type].(kind.Autoscaler)
+	own, err := a.KindOf(cl)
+	if err != nil {
+		return 0, err
+	}
+	k, ok := own.(kind.Autoscaler)
 	if paused || !ok || cl.TaskID != "" || cl.Restore != nil {
 		return interval, nil
 	}

@@ -54,6 +54,13 @@ func (s *Service) CreatePool(ctx context.Context, clusterID string, spec model.P
 }
 
 func (s *Service) checkNew(cl *model.Cluster, name string) error {
+	k, err := s.Clusters.Types().Describe(cl)
+	if err != nil {
+		return err
+	}
+	if err := k.NoWorkers("pool " + model.Clip(name)); err != nil {
+		return err
+	}
 	nodes, _, err := store.VMs.List(s.Store, store.Query{Index: "clusterId", Value: cl.ID})
 	switch {
 	case cl.Group(name) != nil:
@@ -116,6 +123,9 @@ func (s *Service) DeletePoolWith(ctx context.Context, clusterID, name string, dr
 	}
 	if name == cl.Pools[0].Name {
 		return nil, model.Errorf(model.CodeInvalidEntity, "pool %s is the cluster's first pool and cannot be deleted", name).WithAction("resize it to 0 instead")
+	}
+	if role := cl.Pool(name).Role; role != "" {
+		return nil, model.Errorf(model.CodeInvalidEntity, "pool %s has the nodes of role %s and cannot be deleted", name, role).WithAction("resize it to 0 instead")
 	}
 	rest := slices.DeleteFunc(slices.Clone(cl.Pools), func(p model.Pool) bool { return p.Name == name })
 	return s.Clusters.ChangePool(ctx, cl, clusters.PoolChange{

@@ -80,15 +80,12 @@ const (
 type Kind struct{}
 
 var (
-	_ kind.Kind            = Kind{}
-	_ kind.ServiceProvider = Kind{}
+	_ kind.Kind      = Kind{}
+	_ kind.Describer = Kind{}
 )
 
 // Type returns KUBERNETES.
 func (Kind) Type() model.ClusterType { return model.Kubernetes }
-
-// Service returns the service that clusters can run on dedicated nodes and share.
-func (Kind) Service() string { return "etcd" }
 
 // Flavors returns the flavors that Default uses.
 func (Kind) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
