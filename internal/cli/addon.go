@@ -263,12 +263,11 @@ func parseAddOnValues(settings []string) (model.AddOnValues, error) {
 }
 
 // addOnFlags choose the add-ons of a new cluster.
-type addOnFlags struct{ names, settings []string }
+type addOnFlags struct{ names []string }
 
 func (a *addOnFlags) add(s *session, c *cobra.Command) {
 	flagGroup(c, "Add-ons", func(f *pflag.FlagSet) {
 		f.StringSliceVar(&a.names, "add-on", nil, "`NAMES` of add-ons, comma separated, or none (default: the image's default add-ons)")
-		addOnValuesFlag(f, &a.settings)
 	})
 	must(c.RegisterFlagCompletionFunc("add-on", func(c *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
@@ -285,13 +284,11 @@ func (a *addOnFlags) add(s *session, c *cobra.Command) {
 	}))
 }
 
-func (a *addOnFlags) fill(spec *model.ClusterCreateSpec) (err error) {
+func (a *addOnFlags) fill(spec *model.ClusterCreateSpec) {
 	spec.AddOns = a.names
 	if slices.Equal(a.names, []string{"none"}) {
 		spec.AddOns = []string{}
 	}
-	spec.AddOnValues, err = parseAddOnValues(a.settings)
-	return err
 }
 
 func clusterCA(s *session) *cobra.Command {

@@ -71,7 +71,7 @@ func newRoot(env Env, extra []*cobra.Command) (*cobra.Command, *session) {
 		Use:     "pleiad",
 		Short:   "Create and manage self-service clusters",
 		Version: env.Version,
-		Long: `Pleiad turns hypervisor hosts into self-service Kubernetes and Docker Swarm clusters.
+		Long: `Pleiad turns hypervisor hosts into self-service clusters, of Kubernetes or of any other kind.
 
 Is the server new? "pleiad setup" leads you from there to your first cluster.
 

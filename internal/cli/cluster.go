@@ -42,11 +42,40 @@ var clusters = resource[model.Cluster, client.Clusters]{
 		{"Root disks", func(c model.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
 	}),
 	scripted: map[string]func(model.Cluster) string{"Conditions": func(c model.Cluster) string { return conditionsText(c.Conditions) }},
+	fetched:  rolesColumn,
 	state:    func(c model.Cluster) string { return string(c.State) },
 	list:     client.Clusters.List,
 	get:      client.Clusters.Get,
 	remove:   client.Clusters.Delete,
 	tasks:    client.Clusters.Tasks,
+}
+
+// clusterChoices are the values that only some types have.
+var clusterChoices = []column[model.Cluster]{
+	{"Data disks", func(c model.Cluster) string { return gigabytesText(c.DataDiskGB) }},
+	{"Settings", func(c model.Cluster) string { return pairsText(c.Settings) }},
+}
+
+// printCluster prints the details of a cluster, for people in the words of its type.
+func printCluster(ctx context.Context, out *printer, api *client.Client, c *model.Cluster) error {
+	if out.format != formatTable {
+		return clusters.print(out, *c)
+	}
+	k, err := kindOf(ctx, api, c)
+	if err != nil { // a cluster whose type is broken needs to be shown most
+		k = assumedKind(string(c.Type))
+	}
+	var details []column[model.Cluster]
+	for _, d := range slices.Concat(clusters.details, clusterChoices) {
+		if service := k.RoleIn(model.GroupService); d.title == "Etcd" && service != nil {
+			d.title = capitalized(service.Name)
+		}
+		if d.title == "Endpoint" {
+			details = append(details, column[model.Cluster]{"Roles", func(c model.Cluster) string { return rolesText(k, &c) }})
+		}
+		details = append(details, d)
+	}
+	return printObject(out, details, *c)
 }
 
 func clusterTypes(s *session) cobra.CompletionFunc {
@@ -57,7 +86,7 @@ func init() { register(forTenants, clusterCommand) }
 
 func clusterCommand(s *session) *cobra.Command {
 	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), clusterCheck(s), clusterVMs(s), clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
-		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
+		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterEnv(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 
@@ -80,7 +109,7 @@ func clusterShow(s *session) *cobra.Command {
 		if s.out.format.structured() {
 			return s.out.printDocument(shownCluster{*found, nodes})
 		}
-		if err := clusters.print(s.out, *found); err != nil {
+		if err := printCluster(ctx, s.out, api, found); err != nil {
 			return err
 		}
 		var controlPlane []model.VM
@@ -143,25 +172,35 @@ are. An empty value removes a setting.`
 func clusterResize(s *session) *cobra.Command {
 	var noWait bool
 	var controlPlane, etcd int
+	var roles []string
 	var op model.ClusterResizeOperation
 	var drain drainFlags
 	c := clusters.objectCommand(s, "resize", "Change the number of a cluster's nodes", nil)
 	c.Use, c.Args = "resize ID|NAME [WORKERS]", args(1, 2)
-	c.Long = `Change the number of a cluster's workers, control plane nodes or etcd nodes, and wait until
-the cluster is ready. Nodes that are not Ready are removed first. A drain evicts all pods,
-including those without a controller, and keeps disruption budgets.
+	c.Long = `Change the number of a cluster's workers, its control plane nodes, or the nodes of another role,
+and wait until the cluster is ready. Nodes that are not Ready are removed first. In Kubernetes, a
+drain evicts all pods, including those without a controller, and keeps disruption budgets.
 
 A resize supersedes one that is still running. "pleiad task cancel" returns to the previous size.`
 	c.Example = `  pleiad cluster resize demo 5
   pleiad cluster resize demo 4 --node demo-worker-2
-  pleiad cluster resize demo --control-plane 3`
+  pleiad cluster resize demo --control-plane 3
+  pleiad cluster resize jobs --role server=5`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		hasControlPlane, hasEtcd := c.Flags().Changed("control-plane"), c.Flags().Changed("etcd")
 		switch {
 		case hasControlPlane && hasEtcd:
 			return usagef("--control-plane and --etcd exclude each other")
-		case (hasControlPlane || hasEtcd) == (len(args) == 2):
-			return usagef("give either the number of workers, or --control-plane, or --etcd")
+		case len(roles) > 1:
+			return usagef("only one role can change at a time; resize one after the other")
+		case countTrue(hasControlPlane, hasEtcd, len(roles) == 1, len(args) == 2) != 1:
+			return usagef("give either the number of workers, or --control-plane, or --etcd, or --role")
+		case len(roles) == 1:
+			name, count, err := parseRoleCount(roles[0])
+			if err != nil {
+				return err
+			}
+			op.Role, op.NewCount = name, &count
 		case len(args) == 2:
 			workers, err := strconv.Atoi(args[1])
 			if err != nil || workers < 0 {
@@ -177,6 +216,9 @@ A resize supersedes one that is still running. "pleiad task cancel" returns to t
 		if err != nil {
 			return err
 		}
+		if err := s.checkResizedRole(ctx, api, found, op); err != nil {
+			return err
+		}
 		o, err := drain.confirmed(s, "resize cluster "+clusters.ref(*found).String())
 		if err != nil {
 			return err
@@ -188,12 +230,18 @@ A resize supersedes one that is still running. "pleiad task cancel" returns to t
 		}
 		return s.clusterTask(ctx, task, "Resizing", found.Name, noWait)
 	})
-	c.Flags().IntVar(&controlPlane, "control-plane", 0, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
+	c.Flags().IntVar(&controlPlane, "control-plane", 0, "`NUMBER` of control plane nodes, usually 1, 3 or 5")
 	c.Flags().IntVar(&etcd, "etcd", 0, "`NUMBER` of separate etcd nodes: 1, 3 or 5")
+	c.Flags().StringSliceVar(&roles, "role", nil, "number of nodes in a role of the cluster's type as `NAME=COUNT`")
+	must(c.RegisterFlagCompletionFunc("role", completeClusterRoles(s)))
 	c.Flags().StringSliceVar(&op.Nodes, "node", nil, "`ID|NAME` of a node to remove; may be repeated")
 	drain.add(c)
 	noWaitFlag(c, &noWait)
 	return c
+}
+
+func countTrue(conditions ...bool) int {
+	return len(slices.DeleteFunc(conditions, func(holds bool) bool { return !holds }))
 }
 
 func clusterChangeVersion(s *session) *cobra.Command {

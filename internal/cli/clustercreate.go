@@ -2,8 +2,7 @@ package cli
 
 import (
 	"context"
-	"strconv"
-	"strings"
+	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -14,7 +13,7 @@ import (
 
 // clusterFlags are the flags of "cluster create" that need parsing.
 type clusterFlags struct {
-	workers, controlPlane int
+	shape                 shapeFlags
 	converged             bool
 	subnet, image, etcdOf string
 	backup                string
@@ -39,9 +38,11 @@ func clusterCreate(s *session) *cobra.Command {
 	flags := clusterFlags{properties: map[string]*string{}}
 	c := &cobra.Command{
 		Use: "create", Short: "Create a cluster", Args: args(0, 0),
-		Long: "Create a cluster and wait until it is ready.",
+		Long: `Create a cluster and wait until it is ready. "pleiad kind show TYPE" lists the roles and the
+settings of a type, with their defaults.`,
 		Example: `  pleiad cluster create --name demo --type KUBERNETES --worker-count 2
-  pleiad cluster create --name prod --type KUBERNETES --worker-count 5 --control-plane 3 --anti-affinity strict`,
+  pleiad cluster create --name prod --type KUBERNETES --worker-count 5 --control-plane 3 --anti-affinity strict
+  pleiad cluster create --name jobs --type MYKIND --role server=3 --set logLevel=debug`,
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 		project, err := s.scope.project(ctx)
@@ -52,13 +53,21 @@ func clusterCreate(s *session) *cobra.Command {
 			return err
 		}
 		if flags.dryRun {
-			return previewCluster(ctx, s.out, api, project.ID, spec)
+			return previewCluster(ctx, s, api, project.ID, spec, flags.shape.kind)
 		}
 		task, err := api.Clusters.Create(ctx, project.ID, spec)
 		if err != nil {
 			return err
 		}
-		return s.clusterTask(ctx, task, "Creating", spec.Name, flags.noWait)
+		s.warnOfNewCluster(ctx, api, task.Entity.ID)
+		if err := s.clusterTask(ctx, task, "Creating", spec.Name, flags.noWait); err != nil {
+			return err
+		}
+		if !flags.noWait && s.out.format == formatTable {
+			shell := thisMachine(s.env.Getenv).Shell(parentProgram())
+			fmt.Fprintln(s.env.Stderr, "To use it, run:", shell.Evaluate(envCommand(c, spec.Name)))
+		}
+		return nil
 	})
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the cluster")
@@ -85,17 +94,14 @@ func clusterCreate(s *session) *cobra.Command {
 
 // addClusterFlags adds the flags that describe both a new cluster and those of a warm pool.
 func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *model.ClusterCreateSpec) {
-	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
-		f.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster, such as KUBERNETES or SWARM")
-		f.IntVarP(&flags.workers, "worker-count", "c", 1, "`NUMBER` of workers")
-		f.IntVar(&flags.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes: 1, 3 or 5; with separate etcd nodes any number up to 5")
-	})
+	flags.shape.add(s, c, spec)
 	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
 		f.StringVarP(&spec.ControlPlaneFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes (default: --vm-flavor)")
 		f.StringVarP(&spec.WorkerFlavor, "worker-vm-flavor", "W", "", "`FLAVOR` of the workers (default: --vm-flavor)")
 		f.StringVarP(&spec.DiskFlavor, "disk-flavor", "d", "", "`FLAVOR` of the nodes' disks")
 		f.IntVar(&spec.DiskSizeGB, "disk-size", 0, "size of each node's root disk in `GB` (default 8)")
+		f.IntVar(&spec.DataDiskGB, "data-disk-size", 0, "size of the data disks in `GB`, for roles that have one (default: that of the role)")
 		f.StringVarP(&flags.image, "image-id", "i", "", "`ID|NAME` of the node image (default: the one that the cluster type is enabled with)")
 		f.StringVar(&spec.Version, "version", "", "required `VERSION` of the cluster software (default: the version of the image)")
 		f.StringVar(&spec.AntiAffinity, "anti-affinity", "", "`MODE`: strict never places two nodes of a role on the same host; preferred avoids it (default preferred)")
@@ -114,7 +120,6 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 	})
 	flags.egress.add(c, "Outbound access")
 
-	must(c.RegisterFlagCompletionFunc("type", clusterTypes(s)))
 	must(c.RegisterFlagCompletionFunc("anti-affinity", cobra.FixedCompletions([]string{"strict", "preferred"}, cobra.ShellCompDirectiveNoFileComp)))
 	subnets.completeFlag(s, c, "subnet-id")
 	subnets.completeFlag(s, c, "additional-subnets")
@@ -146,33 +151,16 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	if c.Flags().Changed("wait-for-ready") && c.Flags().Changed("no-wait") {
 		return usagef("--wait-for-ready and --no-wait exclude each other")
 	}
-	err := s.prompt.ask(
-		question{flag: "name", prompt: "Cluster name", value: &spec.Name},
-		question{flag: "type", prompt: "Cluster type", value: &spec.Type, fallback: string(model.Kubernetes)})
-	if err != nil {
+	if err := s.prompt.ask(question{flag: "name", prompt: "Cluster name", value: &spec.Name}); err != nil {
 		return err
 	}
-	switch {
-	case c.Flags().Changed("worker-count"):
-		spec.WorkerCount = &f.workers
-	case f.backup == "": // without a number, a copy gets the original's pools
-		var answer string
-		if err := s.prompt.ask(question{flag: "worker-count", prompt: "Worker count", value: &answer, fallback: "1"}); err != nil {
-			return err
-		}
-		if f.workers, err = strconv.Atoi(answer); err != nil {
-			return usagef("--worker-count must be a number (was %q)", answer)
-		}
-		spec.WorkerCount = &f.workers
+	if err := f.shape.fill(ctx, s, c, spec); err != nil {
+		return err
 	}
-	spec.Type = strings.ToUpper(spec.Type)
-	spec.ControlPlaneCount = &f.controlPlane
 	if c.Flags().Changed("converged") {
 		spec.Converged = &f.converged
 	}
-	if err := f.addOns.fill(spec); err != nil {
-		return err
-	}
+	f.addOns.fill(spec)
 	egress, err := f.egress.update(c, model.Egress{})
 	if err != nil {
 		return err

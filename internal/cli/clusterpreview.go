@@ -22,19 +22,22 @@ var previewQuotaColumns = []column[model.QuotaUse]{
 	{"Limit", func(q model.QuotaUse) string { return amountText(q.Limit, q.Unit) }},
 }
 
-// previewCluster shows what a request would do. It fails if the request would be refused.
-func previewCluster(ctx context.Context, out *printer, api *client.Client, projectID string, spec model.ClusterCreateSpec) error {
+// previewCluster shows what a request would do. k may be nil. It fails if the request would be refused.
+func previewCluster(ctx context.Context, s *session, api *client.Client, projectID string, spec model.ClusterCreateSpec, k *model.ClusterKind) error {
 	p, err := api.Clusters.Preview(ctx, projectID, spec)
 	if err != nil {
 		return err
 	}
-	if err := printPreview(out, p); err != nil {
+	if k != nil {
+		s.warnUntested(k, &p.Cluster)
+	}
+	if err := printPreview(s.out, p); err != nil {
 		return err
 	}
 	if len(p.Shortages) > 0 {
 		return fmt.Errorf("the request would be refused:\n%s", joined(p.Shortages, "\n", shortageText))
 	}
-	out.say("\nCluster %s (%s) can be created. Nothing was changed.", spec.Name, p.Cluster.Version)
+	s.out.say("\nCluster %s (%s) can be created. Nothing was changed.", spec.Name, p.Cluster.Version)
 	return nil
 }
 
@@ -55,5 +58,11 @@ func printPreview(out *printer, p *model.ClusterPreview) error {
 		return err
 	}
 	out.say("")
+	if c := p.Cluster; len(c.Settings) > 0 || c.DataDiskGB > 0 {
+		if err := printObject(out, clusterChoices, c); err != nil {
+			return err
+		}
+		out.say("")
+	}
 	return printTable(out.w, previewQuotaColumns, p.Quota)
 }

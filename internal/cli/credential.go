@@ -34,8 +34,8 @@ type breakGlass struct {
 }
 
 func (b *breakGlass) addFlags(c *cobra.Command) {
-	c.Flags().StringVar(&b.reason, "break-glass", "", "get an emergency certificate with full access, and record `REASON` in the audit log (owners only)")
-	c.Flags().DurationVar(&b.ttl, "ttl", 0, "lifetime of the emergency certificate, at most 8h (default: 1h)")
+	c.Flags().StringVar(&b.reason, "break-glass", "", "get an emergency credential with full access, and record `REASON` in the audit log (owners only)")
+	c.Flags().DurationVar(&b.ttl, "ttl", 0, "lifetime of the emergency credential, at most 8h (default: 1h)")
 }
 
 // credential returns the user's ordinary credential, unless the flags ask for emergency access.

@@ -200,7 +200,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 			if err != nil {
 				return err
 			}
-			if err := s.prompt.ask(question{flag: "type", prompt: "Cluster type", value: &clusterType, fallback: string(model.Kubernetes)}); err != nil {
+			if err := s.prompt.ask(question{flag: "type", prompt: "Cluster type", value: &clusterType, fallback: defaultClusterType}); err != nil {
 				return err
 			}
 			spec := model.ClusterConfigurationSpec{Type: strings.ToUpper(clusterType)}
@@ -221,7 +221,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 			return s.tasks.finish(ctx, task, spec.Type)
 		}),
 	}
-	c.Flags().StringVarP(&clusterType, "type", "k", "", "cluster `TYPE`, such as KUBERNETES")
+	c.Flags().StringVarP(&clusterType, "type", "k", "", "cluster `TYPE`, as in the node image")
 	must(c.RegisterFlagCompletionFunc("type", clusterTypes(s)))
 	if enable {
 		c.Example += " --image-id kubernetes-v1.37.1"

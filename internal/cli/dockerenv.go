@@ -3,14 +3,10 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
-	"path/filepath"
-	"strings"
+	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/cli/workstation"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -21,11 +17,15 @@ type dockerEnv struct {
 	CertPath string `json:"dockerCertPath"`
 }
 
+func dockerVariables(host, dir string) []model.ClientVariable {
+	return []model.ClientVariable{{Name: "DOCKER_HOST", Value: host}, {Name: "DOCKER_TLS_VERIFY", Value: "1"}, {Name: "DOCKER_CERT_PATH", Value: dir}}
+}
+
+// clusterDockerEnv returns the predecessor of "cluster env", whose directory and output scripts rely on.
 func clusterDockerEnv(s *session) *cobra.Command {
-	var dir, shellName string
-	var emergency breakGlass
+	var flags envFlags
 	c := clusters.objectCommand(s, "docker-env", "Configure docker to use a swarm", func(ctx context.Context, api *client.Client, args []string) error {
-		shell, err := s.shell(shellName)
+		shell, err := s.shell(flags.shell)
 		if err != nil {
 			return err
 		}
@@ -33,78 +33,51 @@ func clusterDockerEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if found.Type != model.Swarm {
-			return usagef("cluster %s is of type %s; only clusters of type %s have a Docker API", found.Name, found.Type, model.Swarm)
-		}
-		if dir == "" {
-			dir = filepath.Join(s.config.cacheDir(), "docker", found.ID)
-		}
-		if dir, err = filepath.Abs(dir); err != nil {
-			return err
-		}
-		credential, err := emergency.credential(ctx, api, found.ID)
+		credential, err := dockerCredential(ctx, api, found, flags.emergency)
 		if err != nil {
 			return err
 		}
-		// docker expects these names.
-		for name, content := range map[string]string{"ca.pem": credential.CA, "cert.pem": credential.Certificate, "key.pem": credential.Key} {
-			if err := privatefile.Write(filepath.Join(dir, name), []byte(content)); err != nil {
-				return err
-			}
+		dir, err := flags.directory(s, "docker", found.ID)
+		if err != nil {
+			return err
 		}
-		env := dockerEnv{found.Endpoint, dir}
+		variables, err := installEnvironment(ctx, model.ClientEnvironment{
+			Variables: dockerVariables(found.Endpoint, dir),
+			Files:     map[string]string{"ca.pem": credential.CA, "cert.pem": credential.Certificate, "key.pem": credential.Key},
+		}, credential, dir)
+		if err != nil {
+			return err
+		}
 		if s.out.format.structured() {
-			return s.out.printDocument(env)
+			return s.out.printDocument(dockerEnv{found.Endpoint, dir})
 		}
 		if _, forPeople := terminal(s.out.w); forPeople {
-			defer fmt.Fprintf(s.env.Stderr, "\nTo use these settings, run:\n  %s\n", shell.Evaluate("pleiad cluster docker-env "+found.Name))
+			defer fmt.Fprint(s.env.Stderr, envHint(shell.Evaluate("pleiad cluster docker-env "+found.Name), "", 0))
 		}
-		return env.export(s.out.w, shell)
+		return export(s.out.w, shell, variables)
 	})
-	c.Long = `Write the certificates for a swarm to files, and print the environment variables that make
-docker use the swarm.
-
-Your certificate is valid for one hour. Run this command again to renew it.
-The key is a secret: it gives full control of the swarm. Only you can read the files.
-
-The output is for the shell that runs the command. To apply it:
-
-  sh, bash, zsh  eval "$(pleiad cluster docker-env demo)"
-  fish           pleiad cluster docker-env demo | source
-  PowerShell     pleiad cluster docker-env demo | Invoke-Expression
-  cmd            for /f "delims=" %i in ('pleiad cluster docker-env demo') do @%i
-
-In cmd, run "chcp 65001" first if the directory's path has letters outside ASCII.`
+	c.Hidden = true
+	c.Long = `Configure docker to use a swarm. "pleiad cluster env" does the same for clusters of all types.`
 	c.Example = `  eval "$(pleiad cluster docker-env demo)"`
-	c.Flags().StringVar(&dir, "dir", "", "`DIRECTORY` for the certificates (default: with your other cached credentials)")
-	c.Flags().StringVar(&shellName, "shell", "", "`SHELL` to print commands for: sh, fish, powershell or cmd (default: the one in use)")
-	must(c.RegisterFlagCompletionFunc("shell", cobra.FixedCompletions(workstation.Shells, cobra.ShellCompDirectiveNoFileComp)))
-	emergency.addFlags(c)
+	flags.add(c)
 	return c
 }
 
-// export prints the commands that put the settings into a shell's environment.
-func (e dockerEnv) export(w io.Writer, shell workstation.Shell) error {
-	var lines strings.Builder
-	for _, variable := range [][2]string{{"DOCKER_HOST", e.Host}, {"DOCKER_TLS_VERIFY", "1"}, {"DOCKER_CERT_PATH", e.CertPath}} {
-		line, err := shell.Export(variable[0], variable[1])
-		if err != nil {
-			return err
-		}
-		lines.WriteString(line + "\n")
+// dockerCredential returns a credential, or refuses a cluster whose client is not docker.
+func dockerCredential(ctx context.Context, api *client.Client, c *model.Cluster, emergency breakGlass) (*model.ClusterCredential, error) {
+	refusal := usagef("cluster %s is of type %s, which has no Docker API; use \"pleiad cluster env %[1]s\"", c.Name, c.Type)
+	switch k, err := kindOf(ctx, api, c); {
+	case err != nil:
+		return nil, err
+	case k.Has(model.FeatureKubeconfig):
+		return nil, refusal
 	}
-	_, err := io.WriteString(w, lines.String())
-	return err
-}
-
-// shell returns the shell that --shell names, or else the one that runs this program.
-func (s *session) shell(name string) (workstation.Shell, error) {
-	if name == "" {
-		return thisMachine(s.env.Getenv).Shell(parentProgram()), nil
+	credential, err := emergency.credential(ctx, api, c.ID)
+	if err != nil {
+		return nil, err
 	}
-	shell, known := workstation.ShellNamed(name)
-	if !known {
-		return "", usagef("--shell must be one of %s (was %q)", strings.Join(workstation.Shells, ", "), name)
+	if !slices.ContainsFunc(environmentOf(c, credential).Variables, func(v model.ClientVariable) bool { return v.Name == "DOCKER_HOST" }) {
+		return nil, refusal
 	}
-	return shell, nil
+	return credential, nil
 }

@@ -12,6 +12,7 @@ import (
 var flagsOfFields = map[string][2]string{
 	"additionalSubnetIds": {"additional-subnets"},
 	"controlPlaneCount":   {"control-plane"},
+	"dataDiskGb":          {"data-disk-size"},
 	"diskSizeGb":          {"disk-size"},
 	"dnsServerAddresses":  {"dns"},
 	"etcdClusterId":       {"etcd-of"},
@@ -20,6 +21,7 @@ var flagsOfFields = map[string][2]string{
 	"lowIpStatic":         {"range", "the start of "},
 	"portGroups":          {"portgroups"},
 	"privateIpCidr":       {"cidr"},
+	"roleCounts":          {"role"},
 	"vmNetworkId":         {"subnet-id"},
 }
 

@@ -23,8 +23,11 @@ func clusterKubeconfig(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if found.Type != model.Kubernetes {
-			return usagef("cluster %s is of type %s; only clusters of type %s have a kubeconfig", found.Name, found.Type, model.Kubernetes)
+		switch k, err := kindOf(ctx, api, found); {
+		case err != nil:
+			return err
+		case !k.Has(model.FeatureKubeconfig):
+			return usagef("cluster %s is of type %s, which has no kubeconfig; use \"pleiad cluster env %[1]s\"", found.Name, found.Type)
 		}
 		content, err := s.kubeconfig(ctx, api, found, emergency)
 		if err != nil {
@@ -71,6 +74,11 @@ func (s *session) kubeconfig(ctx context.Context, api *client.Client, cluster *m
 	if err != nil {
 		return nil, err
 	}
+	return s.kubeconfigFor(cluster, credential, emergency)
+}
+
+// kubeconfigFor returns the kubeconfig for a credential that was requested with these flags.
+func (s *session) kubeconfigFor(cluster *model.Cluster, credential *model.ClusterCredential, emergency breakGlass) (_ []byte, err error) {
 	if emergency.reason != "" {
 		return kubeconfig.Render("break-glass@"+cluster.Name, credential, kubeconfig.CertificateUser(credential))
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,7 +34,7 @@ func rangeText(p model.Pool) string {
 
 func clusterPool(s *session) *cobra.Command {
 	list := clusters.objectCommand(s, "list", "List the pools of a cluster", func(ctx context.Context, api *client.Client, args []string) error {
-		found, err := clusters.resolve(ctx, s, args[0])
+		found, err := clusters.find(ctx, s, args[0])
 		if err != nil {
 			return err
 		}
@@ -41,7 +42,17 @@ func clusterPool(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printList(s.out, poolColumns, pools, nil)
+		if s.out.format != formatTable {
+			return printList(s.out, poolColumns, pools, nil)
+		}
+		k, err := kindOf(ctx, api, found)
+		if err != nil {
+			return err
+		}
+		role := column[model.Pool]{"Role", func(p model.Pool) string { return roleOfPool(k, p) }}
+		// A type without workers has a first pool too, which stays empty.
+		pools = slices.DeleteFunc(pools, func(p model.Pool) bool { return role.value(p) == "" })
+		return printList(s.out, slices.Insert(slices.Clone(poolColumns), 1, role), pools, nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster pool list demo"
 	return groupCommand("pool", "Manage the pools of workers in a cluster", list, poolCreate(s), poolResize(s), poolDelete(s))

@@ -39,6 +39,8 @@ type resource[T, C any] struct {
 	name *column[T]
 	// optional columns are appended in human-readable output, unless they are empty.
 	optional []column[T]
+	// fetched returns another optional column of lists, which needs a request; may be nil.
+	fetched func(context.Context, *client.Client) column[T]
 	// forPeople are appended to the details in human-readable output.
 	forPeople []column[T]
 	// state returns an object's state, for the totals below the table; may be nil.
@@ -122,7 +124,7 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 	var summary bool
 	c := &cobra.Command{
 		Use: "list", Short: "List " + r.text() + "s", Args: args(0, 0), Example: "  pleiad " + r.noun + " list",
-		RunE: s.run(func(ctx context.Context, _ *client.Client, _ []string) error {
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 			items, err := r.listAll(ctx, s)
 			if err != nil {
 				return err
@@ -132,6 +134,9 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 			}
 			if summary {
 				return printSummary(s.out, items, r.state)
+			}
+			if r.fetched != nil && s.out.format == formatTable {
+				r.optional = append(slices.Clip(r.optional), r.fetched(ctx, api))
 			}
 			return r.printAll(s.out, items)
 		}),

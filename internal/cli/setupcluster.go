@@ -178,9 +178,7 @@ func (u clusterStep) createCluster(ctx context.Context) (_ *model.Task, err erro
 	if u.image.path != "" {
 		spec.ImageID = u.result.image.ID
 	}
-	if err := u.addOns.fill(&spec); err != nil {
-		return nil, err
-	}
+	u.addOns.fill(&spec)
 	return u.api.Clusters.Create(ctx, u.result.ProjectID, spec)
 }
 
@@ -198,7 +196,7 @@ func (u *setup) kubeconfigPath() (string, error) {
 
 // checkKubeconfig refuses a file that a kubeconfig cannot be added to.
 func (u *setup) checkKubeconfig() error {
-	if !u.wantsCluster() || u.clusterType() == string(model.Swarm) {
+	if !u.wantsCluster() || cmp.Or(u.clusterType(), defaultClusterType) != defaultClusterType {
 		return nil
 	}
 	file, err := u.kubeconfigPath()
@@ -225,8 +223,11 @@ func (u *setup) giveAccess(ctx context.Context) (next string, _ error) {
 		return "", err
 	}
 	machine := thisMachine(u.env.Getenv)
-	if cluster.Type != model.Kubernetes {
-		return machine.Shell(parentProgram()).Evaluate("pleiad cluster docker-env " + cluster.Name), nil
+	switch k, err := kindOf(ctx, u.api, cluster); {
+	case err != nil:
+		return "", err
+	case !k.Has(model.FeatureKubeconfig):
+		return machine.Shell(parentProgram()).Evaluate("pleiad cluster env " + cluster.Name), nil
 	}
 	file, err := u.kubeconfigPath()
 	if err != nil {

@@ -72,7 +72,7 @@ func (n *nodeImageFile) close() {
 	}
 }
 
-// nearbyImage returns the path of a node image in the working directory, or "". It prefers Kubernetes.
+// nearbyImage returns the path of a node image in the working directory, or "". It prefers the default type.
 func nearbyImage() (path string) {
 	archives, _ := filepath.Glob("*.tar") // the pattern is valid
 	for _, name := range archives {
@@ -81,7 +81,7 @@ func nearbyImage() (path string) {
 			continue
 		}
 		n.close()
-		if path == "" || n.manifest.Kind == string(model.Kubernetes) {
+		if path == "" || n.manifest.Kind == defaultClusterType {
 			path = name
 		}
 	}
@@ -104,7 +104,7 @@ func nodeImages(all []model.Image, clusterType string) []model.Image {
 }
 
 // existingImage returns the server's copy of the image file or, without a file, its newest node
-// image, preferably for Kubernetes. It returns nil if there is none.
+// image, preferably of the default type. It returns nil if there is none.
 func (u *setup) existingImage(ctx context.Context) (found *model.Image, _ error) {
 	all, err := u.api.Images.List(ctx)
 	if err != nil {
@@ -114,7 +114,7 @@ func (u *setup) existingImage(ctx context.Context) (found *model.Image, _ error)
 		if m := u.image.manifest; m != nil && (image.Node.Version != m.Version || image.Size != u.image.size) {
 			continue
 		}
-		if found == nil || found.Node.ClusterType != string(model.Kubernetes) || image.Node.ClusterType == string(model.Kubernetes) {
+		if found == nil || found.Node.ClusterType != defaultClusterType || image.Node.ClusterType == defaultClusterType {
 			found = &image
 		}
 	}

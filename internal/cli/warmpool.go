@@ -86,6 +86,7 @@ of building a cluster. The pool fills in the background, and uses no tenant's qu
 		if err := flags.fill(ctx, s, c, &spec.ClusterCreateSpec); err != nil {
 			return err
 		}
+		flags.shape.pinCounts(&spec.ClusterCreateSpec)
 		if spec.TenantID, err = tenants.optionalID(ctx, s, tenant); err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func (s Shell) Export(name, value string) (string, error) {
 		return fmt.Sprintf("$Env:%s = %s", name, powerShellString(value)), nil
 	case Cmd:
 		if strings.ContainsAny(value, "\"\r\n") {
-			return "", fmt.Errorf("cmd cannot set %s to %q, because it contains a quotation mark or a line break", name, value)
+			return "", fmt.Errorf("cmd cannot set %s, because its value contains a quotation mark or a line break", name)
 		}
 		return fmt.Sprintf(`set "%s=%s"`, name, value), nil
 	}

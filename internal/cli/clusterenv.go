@@ -1,0 +1,232 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/cli/privatefile"
+	"github.com/pleiad/pleiad/internal/cli/workstation"
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// envFlags are the flags of the commands that set up a cluster's own client.
+type envFlags struct {
+	dir, shell string
+	emergency  breakGlass
+}
+
+func (f *envFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.dir, "dir", "", "`DIRECTORY` for the files (default: with your other cached credentials)")
+	c.Flags().StringVar(&f.shell, "shell", "", "`SHELL` to print commands for: sh, fish, powershell or cmd (default: the one in use)")
+	must(c.RegisterFlagCompletionFunc("shell", cobra.FixedCompletions(workstation.Shells, cobra.ShellCompDirectiveNoFileComp)))
+	f.emergency.addFlags(c)
+}
+
+// directory returns the absolute path of --dir, or else of a directory in the cache.
+func (f *envFlags) directory(s *session, names ...string) (string, error) {
+	if f.dir != "" {
+		return filepath.Abs(f.dir)
+	}
+	return filepath.Abs(filepath.Join(s.config.cacheDir(), filepath.Join(names...)))
+}
+
+// shownEnv is the output of "cluster env" for programs.
+type shownEnv struct {
+	Variables map[string]string `json:"variables"`
+	Directory string            `json:"directory"`
+	Files     []string          `json:"files"`
+	// ExpiresTime is 0 if the credential renews itself.
+	ExpiresTime int64 `json:"expiresTime,omitempty"`
+}
+
+func clusterEnv(s *session) *cobra.Command {
+	var flags envFlags
+	c := clusters.objectCommand(s, "env", "Set up the client of a cluster in your shell", func(ctx context.Context, api *client.Client, args []string) error {
+		shell, err := s.shell(flags.shell)
+		if err != nil {
+			return err
+		}
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		k, err := kindOf(ctx, api, found)
+		if err != nil {
+			return err
+		}
+		dir, err := flags.directory(s, "clusters", found.ID)
+		if err != nil {
+			return err
+		}
+		credential, err := flags.emergency.credential(ctx, api, found.ID)
+		if err != nil {
+			return err
+		}
+		env, err := s.clientEnvironment(found, k, credential, flags.emergency)
+		if err != nil {
+			return err
+		}
+		variables, err := installEnvironment(ctx, env, credential, dir)
+		if err != nil {
+			return err
+		}
+		shown := shownEnv{Variables: map[string]string{}, Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
+		if renews := k.Has(model.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
+			shown.ExpiresTime = credential.ExpiresTime
+		}
+		if s.out.format.structured() {
+			for _, v := range variables {
+				shown.Variables[v.Name] = v.Value
+			}
+			return s.out.printDocument(shown)
+		}
+		if _, forPeople := terminal(s.out.w); forPeople {
+			defer fmt.Fprint(s.env.Stderr, envHint(shell.Evaluate(envCommand(c, args[0])), k.Example, shown.ExpiresTime))
+		}
+		return export(s.out.w, shell, variables)
+	})
+	c.Long = `Get a credential for a cluster of any type, write it to files that only you can read, and
+print the environment variables that make the cluster's own client use it.
+
+The credential expires, usually after one hour. Run this command again to renew it.
+A kubeconfig renews itself as long as you are logged in.
+
+The output can contain secrets. It is for the shell that runs the command. To apply it:
+
+  sh, bash, zsh  eval "$(pleiad cluster env demo)"
+  fish           pleiad cluster env demo | source
+  PowerShell     pleiad cluster env demo | Invoke-Expression
+  cmd            for /f "delims=" %i in ('pleiad cluster env demo') do @%i
+
+In cmd, run "chcp 65001" first if the directory's path has letters outside ASCII.`
+	c.Example = `  eval "$(pleiad cluster env demo)"`
+	flags.add(c)
+	return c
+}
+
+// envCommand returns the command line that finds a cluster in the same way as c did.
+func envCommand(c *cobra.Command, cluster string) string {
+	line := "pleiad cluster env " + cluster
+	for _, name := range []string{"tenant", "project"} {
+		if f := c.Flag(name); f != nil && f.Changed {
+			line += " --" + name + " " + f.Value.String()
+		}
+	}
+	return line
+}
+
+func envHint(evaluate, example string, expires int64) string {
+	hint := "\nTo use these settings, run:\n  " + evaluate + "\n"
+	if example != "" {
+		hint += "Then try:\n  " + oneLine(example) + "\n"
+	}
+	if expires != 0 {
+		hint += "The credential expires at " + timeText(expires) + ".\n"
+	}
+	return hint
+}
+
+// clientEnvironment returns all files and variables that go with a credential.
+func (s *session) clientEnvironment(c *model.Cluster, k *model.ClusterKind, credential *model.ClusterCredential, emergency breakGlass) (model.ClientEnvironment, error) {
+	if k.Has(model.FeatureKubeconfig) {
+		content, err := s.kubeconfigFor(c, credential, emergency)
+		return model.ClientEnvironment{
+			Files:     map[string]string{"kubeconfig": string(content)},
+			Variables: []model.ClientVariable{{Name: "KUBECONFIG", Value: model.ClientDir + string(filepath.Separator) + "kubeconfig"}},
+		}, err
+	}
+	env := environmentOf(c, credential)
+	if err := checkEnvironment(env); err != nil {
+		return env, withAction(fmt.Errorf("the client settings of type %s are refused: %w", c.Type, err),
+			`ask an operator to correct "access" in the type's kind.yaml`)
+	}
+	return env, nil
+}
+
+// environmentOf returns a credential's environment, with the credential's own files added.
+func environmentOf(c *model.Cluster, credential *model.ClusterCredential) model.ClientEnvironment {
+	env := model.ClientEnvironment{Variables: dockerVariables(c.Endpoint, model.ClientDir)} // all that earlier servers had
+	if credential.Environment != nil {
+		env = *credential.Environment
+	}
+	files := map[string]string{"ca.pem": credential.CA}
+	if credential.Certificate != "" {
+		files["cert.pem"], files["key.pem"] = credential.Certificate, credential.Key
+	}
+	maps.Copy(files, env.Files)
+	env.Files = files
+	return env
+}
+
+// checkEnvironment keeps a type from reaching beyond its own client on the user's machine.
+func checkEnvironment(env model.ClientEnvironment) error {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(env.Files)) {
+		errs = append(errs, workstation.CheckFileName(name))
+	}
+	for _, v := range env.Variables {
+		errs = append(errs, workstation.CheckVariable(v.Name))
+	}
+	if env.Login != nil {
+		errs = append(errs, workstation.CheckVariable(env.Login.Variable))
+	}
+	return errors.Join(errs...)
+}
+
+// installEnvironment logs in if necessary, writes the files into dir, and returns the variables.
+func installEnvironment(ctx context.Context, env model.ClientEnvironment, credential *model.ClusterCredential, dir string) ([]model.ClientVariable, error) {
+	var variables []model.ClientVariable
+	for _, v := range env.Variables {
+		variables = append(variables, model.ClientVariable{Name: v.Name, Value: strings.ReplaceAll(v.Value, model.ClientDir, dir)})
+	}
+	if env.Login != nil {
+		token, err := logInToCluster(ctx, *env.Login, credential)
+		if err != nil {
+			return nil, err
+		}
+		variables = append(variables, model.ClientVariable{Name: env.Login.Variable, Value: token})
+	}
+	for name, content := range env.Files {
+		// Most formats take a backslash for an escape, and Windows accepts slashes.
+		content = strings.ReplaceAll(content, model.ClientDir, filepath.ToSlash(dir))
+		if err := privatefile.Write(filepath.Join(dir, name), []byte(content)); err != nil {
+			return nil, err
+		}
+	}
+	return variables, nil
+}
+
+// export prints the commands that put variables into a shell's environment, or nothing after an error.
+func export(w io.Writer, shell workstation.Shell, variables []model.ClientVariable) error {
+	var lines strings.Builder
+	for _, v := range variables {
+		line, err := shell.Export(v.Name, v.Value)
+		if err != nil {
+			return err
+		}
+		lines.WriteString(line + "\n")
+	}
+	_, err := io.WriteString(w, lines.String())
+	return err
+}
+
+// shell returns the shell that --shell names, or else the one that runs this program.
+func (s *session) shell(name string) (workstation.Shell, error) {
+	if name == "" {
+		return thisMachine(s.env.Getenv).Shell(parentProgram()), nil
+	}
+	shell, known := workstation.ShellNamed(name)
+	if !known {
+		return "", usagef("--shell must be one of %s (was %q)", strings.Join(workstation.Shells, ", "), name)
+	}
+	return shell, nil
+}

@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// defaultClusterType is the type that commands have always assumed without --type.
+const defaultClusterType = string(model.Kubernetes)
+
+// errNoKinds means that the server is of a release that does not describe its cluster types.
+var errNoKinds = errors.New("the server does not describe its cluster types, which needs v0.5.0 or later")
+
+func isNotFound(err error) bool {
+	var refusal *client.ResponseError
+	return errors.As(err, &refusal) && refusal.Status == http.StatusNotFound
+}
+
+// enabledKinds returns the types that users can create, or errNoKinds.
+func enabledKinds(ctx context.Context, api *client.Client) ([]model.ClusterKind, error) {
+	all, err := api.ClusterTypes(ctx)
+	if isNotFound(err) {
+		return nil, errNoKinds
+	}
+	return all, err
+}
+
+// kindNamed returns the description of a type in any case, or nil.
+func kindNamed(all []model.ClusterKind, clusterType string) *model.ClusterKind {
+	if i := slices.IndexFunc(all, func(k model.ClusterKind) bool { return strings.EqualFold(string(k.Type), clusterType) }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+func typeNames(all []model.ClusterKind) string {
+	return joined(all, ", ", func(k model.ClusterKind) string { return string(k.Type) })
+}
+
+// kindOf describes the type of a cluster as its own image defines it.
+func kindOf(ctx context.Context, api *client.Client, c *model.Cluster) (*model.ClusterKind, error) {
+	k, err := api.ClusterKind(ctx, c.ID)
+	if !isNotFound(err) {
+		return k, err
+	}
+	// The clusters of earlier servers serve either Docker's API over tcp://, or Kubernetes' API.
+	k = assumedKind(string(c.Type))
+	if !strings.HasPrefix(c.Endpoint, "tcp://") {
+		k.Features = []model.KindFeature{model.FeatureKubeconfig}
+	}
+	return k, nil
+}
+
+// assumedKind stands in for a type that the server does not describe.
+func assumedKind(clusterType string) *model.ClusterKind {
+	return &model.ClusterKind{Type: model.ClusterType(clusterType), Title: clusterType, Roles: []model.NodeRole{
+		{Name: "master", Group: model.GroupControlPlane, DefaultCount: 1},
+		{Name: model.ServiceGroup, Group: model.GroupService},
+		{Name: "worker", Group: model.GroupWorkers, DefaultCount: 1},
+	}}
+}
+
+// roleOfPool returns the name of the role that the nodes of a pool have, or "" if there can be none.
+func roleOfPool(k *model.ClusterKind, p model.Pool) string {
+	if workers := k.RoleIn(model.GroupWorkers); p.Role == "" && workers != nil {
+		return workers.Name
+	}
+	return p.Role
+}
+
+// roleCount returns how many nodes of a role a cluster should have.
+func roleCount(k *model.ClusterKind, c *model.Cluster, role model.NodeRole) (count int) {
+	switch role.Group {
+	case model.GroupControlPlane:
+		return c.ControlPlane.Count
+	case model.GroupService:
+		return c.Service.Count
+	default:
+		for _, p := range c.Pools {
+			if roleOfPool(k, p) == role.Name {
+				count += p.Count
+			}
+		}
+		return count
+	}
+}
+
+// rolesText lists the roles that have nodes, in the form of --role.
+func rolesText(k *model.ClusterKind, c *model.Cluster) string {
+	var texts []string
+	for _, role := range k.Roles {
+		if count := roleCount(k, c, role); count > 0 {
+			texts = append(texts, role.Name+"="+strconv.Itoa(count))
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
+// rolesColumn returns the column for lists of clusters. It is empty for types that are not enabled.
+func rolesColumn(ctx context.Context, api *client.Client) column[model.Cluster] {
+	all, _ := enabledKinds(ctx, api) // the list is useful without the column
+	return column[model.Cluster]{"Roles", func(c model.Cluster) string {
+		if k := kindNamed(all, string(c.Type)); k != nil {
+			return rolesText(k, &c)
+		}
+		return ""
+	}}
+}
+
+// warnUntested prints what the authors of a type could not test in the roles that a cluster has.
+func (s *session) warnUntested(k *model.ClusterKind, c *model.Cluster) {
+	for _, role := range k.Roles {
+		if roleCount(k, c, role) > 0 {
+			s.warnOfRole(role)
+		}
+	}
+}
+
+func (s *session) warnOfRole(role model.NodeRole) {
+	if role.Untested != "" {
+		fmt.Fprintf(s.env.Stderr, "Warning: role %s is not fully tested: %s\n", oneLine(role.Name), oneLine(role.Untested))
+	}
+}
+
+// checkResizedRole refuses a role that a cluster cannot have, and warns about an untested one.
+func (s *session) checkResizedRole(ctx context.Context, api *client.Client, c *model.Cluster, op model.ClusterResizeOperation) error {
+	if op.Role == "" {
+		return nil
+	}
+	k, err := api.ClusterKind(ctx, c.ID)
+	switch {
+	case isNotFound(err):
+		return usagef("%w; give the number of workers, --control-plane or --etcd", errNoKinds)
+	case err != nil:
+		return err
+	case k.Role(op.Role) == nil:
+		return unknownRole(k, op.Role)
+	case *op.NewCount > 0:
+		s.warnOfRole(*k.Role(op.Role))
+	}
+	return nil
+}
+
+func unknownRole(k *model.ClusterKind, name string) error {
+	return usagef("type %s has no role %q; its roles are %s", k.Type, name, joined(k.Roles, ", ", func(r model.NodeRole) string { return r.Name }))
+}
+
+func capitalized(word string) string {
+	first := min(1, len(word))
+	return strings.ToUpper(word[:first]) + word[first:]
+}

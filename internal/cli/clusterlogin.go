@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const (
+	clusterLoginTimeout = 20 * time.Second
+	maxLoginAnswer      = 1 << 20
+)
+
+// logInToCluster exchanges a credential for a token of the cluster's own.
+func logInToCluster(ctx context.Context, login model.ClientLogin, credential *model.ClusterCredential) (string, error) {
+	answer, err := postLogin(ctx, login, credential)
+	if err != nil {
+		return "", withAction(fmt.Errorf("log in to the cluster: %w", err),
+			`check that this machine can reach the cluster's subnet, and run "pleiad cluster check"`)
+	}
+	var fields map[string]json.RawMessage
+	var token string
+	if json.Unmarshal(answer, &fields) != nil || json.Unmarshal(fields[login.Field], &token) != nil || token == "" {
+		return "", withAction(fmt.Errorf("log in to the cluster: the answer of %s has no text in the field %q", login.URL, login.Field),
+			`ask an operator to correct "login" in the type's kind.yaml`)
+	}
+	return token, nil
+}
+
+func postLogin(ctx context.Context, login model.ClientLogin, credential *model.ClusterCredential) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, clusterLoginTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, login.URL, strings.NewReader(login.Body))
+	if err != nil {
+		return nil, err
+	}
+	if request.URL.Scheme != "https" {
+		return nil, fmt.Errorf("%s does not use HTTPS, so it cannot get the credential", login.URL)
+	}
+	request.Header.Set("Content-Type", "application/json")
+	config, err := clusterTLS(credential)
+	if err != nil {
+		return nil, err
+	}
+	// Unlike a client, a transport follows no redirect, which would pass the credential on.
+	transport := &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", login.URL, err)
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(io.LimitReader(response.Body, maxLoginAnswer))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", login.URL, err)
+	}
+	if response.StatusCode >= http.StatusMultipleChoices {
+		text := string(answer)
+		if credential.Token != "" {
+			text = strings.ReplaceAll(text, credential.Token, "[token]")
+		}
+		return nil, fmt.Errorf("%s answered %s: %.300s", login.URL, response.Status, oneLine(text))
+	}
+	return answer, nil
+}
+
+// clusterTLS trusts only the credential's CA, and presents its certificate if it has one.
+func clusterTLS(credential *model.ClusterCredential) (*tls.Config, error) {
+	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	if !config.RootCAs.AppendCertsFromPEM([]byte(credential.CA)) {
+		return nil, errors.New("the credential has no CA certificate")
+	}
+	if credential.Certificate != "" {
+		pair, err := tls.X509KeyPair([]byte(credential.Certificate), []byte(credential.Key))
+		if err != nil {
+			return nil, err
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}

@@ -1,0 +1,225 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// shapeFlags are the flags of a new cluster whose meaning depends on its type.
+type shapeFlags struct {
+	workers, controlPlane int
+	roles, values         []string
+
+	// kind is the description of the enabled type, or nil if the server gives none. fill sets it.
+	kind *model.ClusterKind
+}
+
+func (f *shapeFlags) add(s *session, c *cobra.Command, spec *model.ClusterCreateSpec) {
+	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
+		set.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster; \"pleiad kind list\" shows the types")
+		set.IntVarP(&f.workers, "worker-count", "c", 0, "`NUMBER` of workers (default: that of the type)")
+		set.IntVar(&f.controlPlane, "control-plane", 0, "`NUMBER` of control plane nodes, usually 1, 3 or 5 (default: that of the type)")
+		set.StringSliceVar(&f.roles, "role", nil, "number of nodes in a role of the type as `NAME=COUNT`; may be repeated")
+		set.StringArrayVar(&f.values, "set", nil, "setting of the type as `NAME=VALUE`, or of an add-on as ADD-ON.NAME=VALUE; may be repeated")
+	})
+	must(c.RegisterFlagCompletionFunc("type", completeEnabledTypes(s)))
+	must(c.RegisterFlagCompletionFunc("role", completeForType(s, roleWords)))
+	must(c.RegisterFlagCompletionFunc("set", completeForType(s, settingWords)))
+}
+
+// fill sets the type, the settings and the counts that the user gives or answers. The questions
+// come in Photon's order, because scripts pipe their answers in.
+func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spec *model.ClusterCreateSpec) error {
+	if err := f.parse(c, spec); err != nil {
+		return err
+	}
+	all, err := kindsFor(ctx, s, spec)
+	if err != nil {
+		return err
+	}
+	guided := spec.Type == "" && s.prompt.attended()
+	typeQuestion := question{flag: "type", prompt: "Cluster type", value: &spec.Type, fallback: proposedType(all)}
+	if len(all) > 1 {
+		typeQuestion.prompt += ", one of " + typeNames(all)
+	}
+	if err := s.prompt.ask(typeQuestion); err != nil {
+		return err
+	}
+	spec.Type = strings.ToUpper(spec.Type)
+	f.kind = kindNamed(all, spec.Type)
+	// Another image may define the type differently, so only the server can check the names then.
+	if f.kind != nil && !c.Flags().Changed("image-id") {
+		if err := checkNames(f.kind, spec); err != nil {
+			return err
+		}
+	}
+	if c.Flags().Changed("from-backup") { // a copy gets the original's pools
+		return nil
+	}
+	k := cmp.Or(f.kind, assumedKind(spec.Type))
+	if err := askForWorkers(s.prompt, k, spec); err != nil || !guided {
+		return err
+	}
+	return askForSettings(s.prompt, k, spec)
+}
+
+func (f *shapeFlags) parse(c *cobra.Command, spec *model.ClusterCreateSpec) (err error) {
+	if c.Flags().Changed("worker-count") {
+		spec.WorkerCount = &f.workers
+	}
+	if c.Flags().Changed("control-plane") {
+		spec.ControlPlaneCount = &f.controlPlane
+	}
+	if c.Flags().Changed("data-disk-size") && spec.DataDiskGB < 1 {
+		return usagef("--data-disk-size must be at least 1 (was %d)", spec.DataDiskGB)
+	}
+	spec.RoleCounts, spec.Settings = map[string]int{}, map[string]string{}
+	for _, text := range f.roles {
+		name, count, err := parseRoleCount(text)
+		if err != nil {
+			return err
+		}
+		spec.RoleCounts[name] = count
+	}
+	var ofAddOns []string
+	for _, text := range f.values {
+		switch name, value, hasValue := strings.Cut(text, "="); {
+		case !hasValue || name == "":
+			return usagef("--set must be NAME=VALUE or ADD-ON.NAME=VALUE (was %q)", text)
+		case strings.Contains(name, "."):
+			ofAddOns = append(ofAddOns, text)
+		default:
+			spec.Settings[name] = value
+		}
+	}
+	spec.AddOnValues, err = parseAddOnValues(ofAddOns)
+	return err
+}
+
+func parseRoleCount(text string) (name string, count int, _ error) {
+	name, number, _ := strings.Cut(text, "=")
+	count, err := strconv.Atoi(number)
+	if err != nil || count < 0 || name == "" {
+		return "", 0, usagef("--role must be NAME=COUNT with a count of 0 or more (was %q)", text)
+	}
+	return name, count, nil
+}
+
+// kindsFor returns the enabled types. An earlier server has none, and can serve a spec only if that
+// uses none of the fields which it would ignore.
+func kindsFor(ctx context.Context, s *session, spec *model.ClusterCreateSpec) ([]model.ClusterKind, error) {
+	api, err := s.conn.api()
+	if err != nil {
+		return nil, err
+	}
+	all, err := enabledKinds(ctx, api)
+	switch {
+	case !errors.Is(err, errNoKinds):
+		return all, err
+	case len(spec.Settings) > 0 || len(spec.RoleCounts) > 0 || spec.DataDiskGB > 0:
+		return nil, usagef("%w; omit --role, --data-disk-size and --set NAME=VALUE", err)
+	}
+	return nil, nil
+}
+
+// checkNames refuses roles and settings that a type does not have.
+func checkNames(k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
+	for _, name := range slices.Sorted(maps.Keys(spec.RoleCounts)) {
+		if k.Role(name) == nil {
+			return unknownRole(k, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(spec.Settings)) {
+		if !slices.ContainsFunc(k.Settings, func(s model.ClusterSetting) bool { return s.Name == name }) {
+			return usagef("type %s has no setting %q; see \"pleiad kind show %[1]s\", or write ADD-ON.NAME=VALUE for an add-on", k.Type, name)
+		}
+	}
+	return nil
+}
+
+func askForWorkers(p *prompter, k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
+	role := k.RoleIn(model.GroupWorkers)
+	if role == nil || spec.WorkerCount != nil {
+		return nil
+	}
+	if _, given := spec.RoleCounts[role.Name]; given {
+		return nil
+	}
+	answer, fallback := "", strconv.Itoa(role.DefaultCount)
+	err := p.ask(question{flag: "worker-count", prompt: capitalized(role.Name) + " count", value: &answer, fallback: fallback})
+	if err != nil || answer == fallback {
+		return err
+	}
+	count, err := strconv.Atoi(answer)
+	if err != nil {
+		return usagef("--worker-count must be a number (was %q)", answer)
+	}
+	spec.WorkerCount = &count
+	return nil
+}
+
+func askForSettings(p *prompter, k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
+	for _, setting := range k.Settings {
+		if _, given := spec.Settings[setting.Name]; given {
+			continue
+		}
+		fmt.Fprintln(p.out, oneLine(setting.Description))
+		var answer string
+		prompt := oneLine(setting.Name + ", " + allowedText(setting))
+		if err := p.ask(question{prompt: prompt, value: &answer, fallback: setting.Default, optional: true}); err != nil {
+			return err
+		}
+		if answer != setting.Default {
+			spec.Settings[setting.Name] = answer
+		}
+	}
+	return nil
+}
+
+// pinCounts writes the numbers of control plane nodes and workers into the template of a warm pool,
+// where its list reads them.
+func (f *shapeFlags) pinCounts(spec *model.ClusterCreateSpec) {
+	k := cmp.Or(f.kind, assumedKind(spec.Type))
+	pin := func(count **int, group model.RoleGroup) {
+		role := k.RoleIn(group)
+		switch {
+		case *count != nil:
+		case role == nil:
+			*count = new(0)
+		default:
+			*count = new(role.DefaultCount)
+			if given, ok := spec.RoleCounts[role.Name]; ok {
+				*count = &given
+				delete(spec.RoleCounts, role.Name)
+			}
+		}
+	}
+	pin(&spec.ControlPlaneCount, model.GroupControlPlane)
+	pin(&spec.WorkerCount, model.GroupWorkers)
+}
+
+// warnOfNewCluster warns about the untested roles of a cluster that the server has accepted.
+func (s *session) warnOfNewCluster(ctx context.Context, api *client.Client, id string) {
+	var k *model.ClusterKind
+	c, err := api.Clusters.Get(ctx, id)
+	if err == nil {
+		k, err = kindOf(ctx, api, c)
+	}
+	if err != nil { // the cluster is being created, so the command has not failed
+		s.log.logger().Warn("cannot read the type of the new cluster", "error", err)
+		return
+	}
+	s.warnUntested(k, c)
+}

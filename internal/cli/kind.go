@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var kindColumns = []column[model.ClusterKind]{
+	{"Type", func(k model.ClusterKind) string { return string(k.Type) }},
+	{"Title", func(k model.ClusterKind) string { return k.Title }},
+	{"Roles", func(k model.ClusterKind) string {
+		return joined(k.Roles, ",", func(r model.NodeRole) string { return r.Name })
+	}},
+	{"Description", func(k model.ClusterKind) string { return k.Description }},
+}
+
+var nodeRoleColumns = []column[model.NodeRole]{
+	{"Role", func(r model.NodeRole) string { return r.Name }},
+	{"Group", func(r model.NodeRole) string { return string(r.Group) }},
+	{"Counts", func(r model.NodeRole) string { return cmp.Or(joined(r.Counts, ", ", strconv.Itoa), "any") }},
+	{"Default", func(r model.NodeRole) string { return strconv.Itoa(r.DefaultCount) }},
+	{"Data disk", func(r model.NodeRole) string { return gigabytesText(r.DataDiskGB) }},
+	{"Description", func(r model.NodeRole) string { return r.Description }},
+}
+
+var settingColumns = []column[model.ClusterSetting]{
+	{"Setting", func(s model.ClusterSetting) string { return s.Name }},
+	{"Values", allowedText},
+	{"Default", func(s model.ClusterSetting) string { return s.Default }},
+	{"Description", func(s model.ClusterSetting) string { return s.Description }},
+}
+
+// gigabytesText returns "" for 0.
+func gigabytesText(size int) string {
+	if size == 0 {
+		return ""
+	}
+	return strconv.Itoa(size) + " GB"
+}
+
+// allowedText describes the values that a setting can have.
+func allowedText(s model.ClusterSetting) string {
+	text := "text"
+	switch choices := settingChoices(s); {
+	case len(choices) > 0:
+		text = strings.Join(choices, " or ")
+	case s.Pattern != "":
+		text = "text that matches " + s.Pattern
+	case s.Type == "integer" && s.Maximum != 0:
+		text = fmt.Sprintf("%d to %d", s.Minimum, s.Maximum)
+	case s.Type == "integer":
+		text = fmt.Sprintf("%d or more", s.Minimum)
+	}
+	if s.Type == "list" {
+		return "list of " + text
+	}
+	return text
+}
+
+func init() { register(forEveryone, kindCommand) }
+
+func kindCommand(s *session) *cobra.Command {
+	list := &cobra.Command{
+		Use: "list", Short: "List the types of cluster that you can create", Args: args(0, 0),
+		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			all, err := enabledKinds(ctx, api)
+			if err != nil {
+				return err
+			}
+			return printList(s.out, kindColumns, all, nil)
+		}),
+	}
+	return groupCommand("kind", "Show the kinds of cluster, and write your own", list, kindShow(s))
+}
+
+func kindShow(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "show TYPE", Short: "Show the roles and settings of a type", Args: args(1, 1),
+		Example: "  pleiad kind show " + defaultClusterType, ValidArgsFunction: completeEnabledTypes(s),
+		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			all, err := enabledKinds(ctx, api)
+			if err != nil {
+				return err
+			}
+			k := kindNamed(all, args[0])
+			if k == nil {
+				return fmt.Errorf("no type %q is enabled; list the types with \"pleiad kind list\"", args[0])
+			}
+			return printKind(s.out, *k)
+		}),
+	}
+}
+
+func printKind(out *printer, k model.ClusterKind) error {
+	if out.format != formatTable {
+		return printObject(out, kindColumns, k)
+	}
+	details := []column[model.ClusterKind]{
+		kindColumns[0], kindColumns[1], kindColumns[3],
+		{"Features", func(k model.ClusterKind) string {
+			return joined(k.Features, ", ", func(f model.KindFeature) string { return string(f) })
+		}},
+		{"Example", func(k model.ClusterKind) string { return k.Example }},
+		{"Not tested", untestedText},
+	}
+	if err := printObject(out, details, k); err != nil {
+		return err
+	}
+	out.say("")
+	if err := printTable(out.w, nodeRoleColumns, k.Roles); err != nil || len(k.Settings) == 0 {
+		return err
+	}
+	out.say("")
+	return printTable(out.w, settingColumns, k.Settings)
+}
+
+func untestedText(k model.ClusterKind) string {
+	var lines []string
+	for _, role := range k.Roles {
+		if role.Untested != "" {
+			lines = append(lines, role.Name+": "+oneLine(role.Untested))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
