@@ -39,6 +39,7 @@ var rooms = [][]string{
 	{"internal/kind/lifecycle"},
 	{"internal/kind/kubernetes", "internal/kind/declared"},
 	{"kinds"},
+	{"internal/kind/simulation"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
 	{"internal/idp", "internal/kubeconfig", "web"},

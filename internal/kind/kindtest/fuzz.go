@@ -114,7 +114,7 @@ func (h *fuzzHistory) step() {
 		}
 		for _, s := range w.Kind.Nodes(w.View.Cluster) {
 			if w.Node(s.Name) == nil {
-				w.create(s)
+				w.Create(s)
 			}
 			if vm := w.Node(s.Name).VM; vm.State == model.VMCreating {
 				vm.State = model.VMStarted

@@ -19,7 +19,7 @@ func (w *World) health() ([]string, error) {
 			return nil, err
 		}
 		if len(d.Issue) == 0 {
-			storeStatus(w)
+			w.StoreStatus()
 		}
 		if Idle(d) {
 			break

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -28,7 +29,7 @@ func CheckConvergence(t *testing.T, w *World, r *rand.Rand) {
 	for range 400 {
 		h.step()
 	}
-	if w.View.Image.Version == badVersion {
+	if w.View.Image.Version == simulation.BadVersion {
 		w.ChangeImage("v9.9.1")
 	}
 	for range 400 {
@@ -45,9 +46,6 @@ func CheckConvergence(t *testing.T, w *World, r *rand.Rand) {
 		}
 	}
 }
-
-// badVersion is the version of an image whose nodes fail, some later than others.
-const badVersion = "v9.9.0-bad"
 
 // settled reports whether the cluster is ready and there is nothing to do.
 func settled(d kind.Decision) bool { return d.Ready && d.Failed == nil && Idle(d) }
@@ -119,13 +117,13 @@ func (h randomHistory) step() {
 		}
 	case 9:
 		if c := w.View.Cluster; c.Endpoint != "" && c.State != model.ClusterCreating && r.IntN(4) == 0 {
-			w.ChangeImage([]string{"v9.8.7", "v9.8.8", "v9.9.0", badVersion}[r.IntN(4)])
+			w.ChangeImage([]string{"v9.8.7", "v9.8.8", "v9.9.0", simulation.BadVersion}[r.IntN(4)])
 		}
 		if r.IntN(5) == 0 {
 			w.View.Egress = egress([][]string{nil, {"trust=one"}, {"trust=one,two", "proxy=http://proxy"}, {"docker.io=https://mirror"}}[r.IntN(4)])
 		}
 	}
-	w.finishDeletions()
+	w.FinishDeletions()
 }
 
 // loseNode makes a node disappear if the cluster tolerates it.
@@ -146,7 +144,7 @@ func (h randomHistory) advance() {
 	if err := w.CarryOut(); err != nil {
 		t.Fatal(err)
 	}
-	w.finishDeletions()
+	w.FinishDeletions()
 	for i := range w.View.Nodes {
 		n := &w.View.Nodes[i]
 		if !n.Missing && n.VM.State != model.VMStopped {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -58,8 +59,7 @@ func (r Releases) Check(t *testing.T, dir string) {
 // takeOver returns what disturbs a recorded cluster, at once and an hour later.
 func (r Releases) takeOver(t *testing.T, rec recording) []string {
 	t.Helper()
-	w := &World{Kind: r.Kind, View: rec.View}
-	w.Agents.view = &w.View
+	w := &World{simulation.Of(r.Kind, rec.View)}
 	if r.Prepare != nil {
 		r.Prepare(w)
 	}
@@ -92,8 +92,8 @@ func (r Releases) settle(w *World, inspect func(*World)) error {
 		if err := w.CarryOut(); err != nil {
 			return err
 		}
-		storeStatus(w)
-		w.finishDeletions()
+		w.StoreStatus()
+		w.FinishDeletions()
 		quiet++
 		if !Idle(w.Last) {
 			quiet = 0
@@ -132,19 +132,6 @@ func (r Releases) advance(w *World, n *kind.Node) bool {
 		}
 	}
 	return busy
-}
-
-// storeStatus keeps the parts of the last decision that the controller stores in the cluster.
-func storeStatus(w *World) {
-	c := w.View.Cluster
-	for _, condition := range w.Last.Conditions {
-		condition.Time = w.View.Now
-		c.Conditions = model.SetCondition(c.Conditions, condition)
-	}
-	for name, status := range w.Last.AddOns {
-		a := c.AddOn(name)
-		a.Version, a.Health = status.Version, status.Health
-	}
 }
 
 // recordings returns the files of all releases in dir, the oldest release first.

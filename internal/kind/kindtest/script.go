@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -245,7 +246,7 @@ func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) er
 		}
 	case "reports":
 		for _, a := range args {
-			w.Node(a).Report = w.Agents.newReport(w.Node(a))
+			w.Node(a).Report = w.Agents.NewReport(w.Node(a))
 		}
 	case "runs":
 		return w.Agents.Run(args[0], args[1])
@@ -265,7 +266,7 @@ func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) er
 	case "sees":
 		w.Agents.Observe(args[0], args[1], strings.Split(strings.Join(args[2:], " "), "; "))
 	case "cannot-see":
-		setObserved(n, plan.Observed{ID: args[1], Error: strings.Join(args[2:], " ")})
+		simulation.SetObserved(n, plan.Observed{ID: args[1], Error: strings.Join(args[2:], " ")})
 	case "missing":
 		n.Missing = true
 	case "leave":

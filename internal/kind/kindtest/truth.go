@@ -153,9 +153,9 @@ func (s *Truth) pass() bool {
 			s.t.Fatal(err)
 		}
 		if len(w.Last.Issue) == 0 {
-			storeStatus(w)
+			w.StoreStatus()
 		}
-		w.finishDeletions()
+		w.FinishDeletions()
 		s.decided = w.View.Now
 	}
 	for _, c := range w.View.Cluster.Conditions {

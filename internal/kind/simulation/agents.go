@@ -1,4 +1,4 @@
-package kindtest
+package simulation
 
 import (
 	"fmt"
@@ -9,6 +9,9 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
+
+// BadVersion is the version of an image whose nodes fail in RunSteps, some later than others.
+const BadVersion = "v9.9.0-bad"
 
 // Agents simulates the agents of a cluster's nodes, which run plans and report the results.
 type Agents struct {
@@ -37,7 +40,7 @@ func (a *Agents) run(name, until string, failed *plan.StepResult) error {
 	if n == nil || n.Plan == nil {
 		return fmt.Errorf("%s has no plan", name)
 	}
-	was, now := n.Report, a.newReport(n)
+	was, now := n.Report, a.NewReport(n)
 	reached := false
 	for _, s := range n.Plan.Steps {
 		last := s.ID == until
@@ -60,8 +63,8 @@ func (a *Agents) run(name, until string, failed *plan.StepResult) error {
 	return nil
 }
 
-// newReport returns a report without results.
-func (a *Agents) newReport(n *kind.Node) *plan.Report {
+// NewReport returns a report without results.
+func (a *Agents) NewReport(n *kind.Node) *plan.Report {
 	r := &plan.Report{NodeID: n.VM.ID}
 	if n.Plan != nil {
 		r.PlanHash = n.Plan.Hash()
@@ -77,7 +80,7 @@ func (a *Agents) RunSteps(n *kind.Node, steps int) {
 	if n.Plan == nil {
 		return
 	}
-	was, now := n.Report, a.newReport(n)
+	was, now := n.Report, a.NewReport(n)
 	held := map[string]bool{}
 	for i, s := range n.Plan.Steps {
 		switch {
@@ -101,7 +104,7 @@ func (a *Agents) RunSteps(n *kind.Node, steps int) {
 // fails reports whether a step fails because the node has a bad image, which keeps it from finishing
 // its own set-up.
 func (*Agents) fails(n *kind.Node, step int) bool {
-	return n.Image != nil && n.Image.Version == badVersion && step >= 2+3*n.VM.Number && n.Plan.Steps[step].Lane == ""
+	return n.Image != nil && n.Image.Version == BadVersion && step >= 2+3*n.VM.Number && n.Plan.Steps[step].Lane == ""
 }
 
 // done returns the result of a step that succeeded.
@@ -115,10 +118,11 @@ func (a *Agents) done(s plan.Step) plan.StepResult {
 
 // Observe sets the output of a node's observation.
 func (a *Agents) Observe(name, id string, lines []string) {
-	setObserved(a.view.NodeNamed(name), plan.Observed{ID: id, Output: strings.Join(lines, "\n")})
+	SetObserved(a.view.NodeNamed(name), plan.Observed{ID: id, Output: strings.Join(lines, "\n")})
 }
 
-func setObserved(n *kind.Node, seen plan.Observed) {
+// SetObserved adds the result of an observation to a node's report.
+func SetObserved(n *kind.Node, seen plan.Observed) {
 	r := *n.Report
 	r.Observed = append(slices.DeleteFunc(slices.Clone(r.Observed), func(o plan.Observed) bool { return o.ID == seen.ID }), seen)
 	n.Report = &r
