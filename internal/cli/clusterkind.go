@@ -150,7 +150,7 @@ func (s *session) checkResizedRole(ctx context.Context, api *client.Client, c *m
 }
 
 func unknownRole(k *model.ClusterKind, name string) error {
-	return usagef("type %s has no role %q; its roles are %s", k.Type, name, joined(k.Roles, ", ", func(r model.NodeRole) string { return r.Name }))
+	return usagef("type %s has no role %q; its roles are %s", k.Type, name, roleNames(*k, ", "))
 }
 
 func capitalized(word string) string {

@@ -142,7 +142,7 @@ func checkNames(k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(spec.Settings)) {
-		if !slices.ContainsFunc(k.Settings, func(s model.ClusterSetting) bool { return s.Name == name }) {
+		if k.Setting(name) == nil {
 			return usagef("type %s has no setting %q; see \"pleiad kind show %[1]s\", or write ADD-ON.NAME=VALUE for an add-on", k.Type, name)
 		}
 	}

@@ -16,9 +16,7 @@ import (
 var kindColumns = []column[model.ClusterKind]{
 	{"Type", func(k model.ClusterKind) string { return string(k.Type) }},
 	{"Title", func(k model.ClusterKind) string { return k.Title }},
-	{"Roles", func(k model.ClusterKind) string {
-		return joined(k.Roles, ",", func(r model.NodeRole) string { return r.Name })
-	}},
+	{"Roles", func(k model.ClusterKind) string { return roleNames(k, ",") }},
 	{"Description", func(k model.ClusterKind) string { return k.Description }},
 }
 
@@ -36,6 +34,10 @@ var settingColumns = []column[model.ClusterSetting]{
 	{"Values", allowedText},
 	{"Default", func(s model.ClusterSetting) string { return s.Default }},
 	{"Description", func(s model.ClusterSetting) string { return s.Description }},
+}
+
+func roleNames(k model.ClusterKind, separator string) string {
+	return joined(k.Roles, separator, func(r model.NodeRole) string { return r.Name })
 }
 
 // gigabytesText returns "" for 0.

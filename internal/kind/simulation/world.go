@@ -1,6 +1,6 @@
 // Package simulation runs a cluster in memory. A World carries out a kind's decisions as the
 // controller would, and its Agents report the steps of their plans as done without running them.
-// Rehearse takes a kind through its whole lifecycle in this way.
+// A Rehearsal takes a kind through its whole lifecycle in this way.
 //
 // The package is pure. A World must not be used by several goroutines.
 package simulation
