@@ -302,7 +302,7 @@ func TestCompleteSupported(t *testing.T) {
 	noFiles := fmt.Sprintf(":%d\n", cobra.ShellCompDirectiveNoFileComp)
 	for line, want := range map[string]string{
 		"host create --driver":                  "lxd\nmainframe\n",
-		"cluster create --type":                 "BATCH\nKUBERNETES\n",
+		"cluster create --type":                 "BATCH\tBatch\nKUBERNETES\tKubernetes\n",
 		"deployment enable-cluster-type --type": "BATCH\nKUBERNETES\n",
 		"deployment disable-cluster-type -k":    "BATCH\nKUBERNETES\n",
 	} {

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,12 +33,9 @@ func (f *envFlags) add(c *cobra.Command) {
 	f.emergency.addFlags(c)
 }
 
-// directory returns the absolute path of --dir, or else of a directory in the cache.
-func (f *envFlags) directory(s *session, names ...string) (string, error) {
-	if f.dir != "" {
-		return filepath.Abs(f.dir)
-	}
-	return filepath.Abs(filepath.Join(s.config.cacheDir(), filepath.Join(names...)))
+// directory returns the absolute path of --dir, or else of a cluster's directory under parent.
+func (f *envFlags) directory(parent, clusterID string) (string, error) {
+	return filepath.Abs(cmp.Or(f.dir, filepath.Join(parent, url.PathEscape(clusterID))))
 }
 
 // shownEnv is the output of "cluster env" for programs.
@@ -63,7 +62,7 @@ func clusterEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		dir, err := flags.directory(s, "clusters", found.ID)
+		dir, err := flags.directory(s.config.credentialDir(), found.ID)
 		if err != nil {
 			return err
 		}

@@ -117,7 +117,7 @@ func (cf *contextFile) cacheDir() string {
 	return cmp.Or(thisMachine(cf.getenv).CacheDir(cf.path), filepath.Dir(cf.path))
 }
 
-// credentialDir returns the directory of kubectl's credentials.
+// credentialDir returns the directory of the credentials for clusters, which a logout removes.
 func (cf *contextFile) credentialDir() string {
 	return filepath.Join(cf.cacheDir(), "cluster-credentials")
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -37,7 +38,7 @@ func clusterDockerEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		dir, err := flags.directory(s, "docker", found.ID)
+		dir, err := flags.directory(filepath.Join(s.config.cacheDir(), "docker"), found.ID)
 		if err != nil {
 			return err
 		}

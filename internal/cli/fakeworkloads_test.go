@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -18,6 +19,7 @@ type fakeClusters struct {
 	requests *recorder
 	clusters *memSource[model.Cluster]
 	tasks    *memSource[model.Task]
+	kinds    *fakeKinds
 }
 
 func (f *fakeClusters) EnableClusterType(context.Context, model.ClusterConfigurationSpec) (*model.Task, error) {
@@ -28,7 +30,11 @@ func (f *fakeClusters) EnableClusterType(context.Context, model.ClusterConfigura
 func (f *fakeClusters) CreateCluster(_ context.Context, _ string, spec model.ClusterCreateSpec) (*model.Task, error) {
 	f.requests.record(spec)
 	if _, err := f.clusters.Get(context.Background(), newClusterID(spec.Name)); err != nil {
-		f.clusters.put(model.Cluster{Meta: meta(newClusterID(spec.Name), spec.Name), Type: model.Kubernetes, State: model.ClusterReady, ProjectID: projectID})
+		c := model.Cluster{Meta: meta(newClusterID(spec.Name), spec.Name), Type: model.ClusterType(spec.Type), State: model.ClusterReady, ProjectID: projectID}
+		for role, count := range spec.RoleCounts {
+			c.Pools = append(c.Pools, model.Pool{Name: role, Role: role, NodeGroup: model.NodeGroup{Count: count}})
+		}
+		f.clusters.put(c)
 	}
 	events := createTask(spec.Name)
 	if _, err := f.tasks.Get(context.Background(), events[0].ID); err != nil {
@@ -46,7 +52,7 @@ func (f *fakeClusters) UpdateCluster(ctx context.Context, id string, spec model.
 }
 
 func (f *fakeClusters) ResizeCluster(_ context.Context, id string, op model.ClusterResizeOperation) (*model.Task, error) {
-	if n := op.NewWorkerCount; (n == nil || *n != 4) && (op.NewEtcdCount == nil || *op.NewEtcdCount != 3) {
+	if n := cmp.Or(op.NewWorkerCount, op.NewCount); (n == nil || *n != 4) && (op.NewEtcdCount == nil || *op.NewEtcdCount != 3) {
 		return nil, model.Errorf(model.CodeInvalidEntity, "the session asks for 4 workers")
 	}
 	return doneTask("RESIZE_CLUSTER", "cluster", id), nil
@@ -83,6 +89,11 @@ func (f *fakeClusters) DeleteClusterAndVolumes(ctx context.Context, id string) (
 }
 
 func (f *fakeClusters) IssueCredential(_ context.Context, _ string, u model.ClusterUser) (model.ClusterCredential, error) {
+	f.kinds.mu.Lock()
+	defer f.kinds.mu.Unlock()
+	if f.kinds.credential != nil {
+		return *f.kinds.credential, nil
+	}
 	c := model.ClusterCredential{Subject: u.Subject, Endpoint: "https://100.64.10.20:6443", CA: "ca", ExpiresTime: time.Now().Add(time.Hour).UnixMilli()}
 	if u.BreakGlass != nil {
 		c.Certificate, c.Key = "crt", "key"

@@ -24,20 +24,20 @@ func TestTaskView(t *testing.T) {
 		}
 	}
 	check(0, "CREATE_CLUSTER fail",
-		" ✔ RESERVE_RESOURCE                           0.0s",
-		" · CREATE_KUBERNETES_CLUSTER_SETUP_WORKERS")
+		" ✔ Reserve resource      0.0s",
+		" · Set up the workers")
 	v.show(events[1])
 	check(1, "CREATE_CLUSTER fail",
-		" ✔ RESERVE_RESOURCE                           0.0s",
-		" ⠙ CREATE_KUBERNETES_CLUSTER_SETUP_WORKERS    0.0s  1 of 2 nodes joined")
+		" ✔ Reserve resource      0.0s",
+		" ⠙ Set up the workers    0.0s  1 of 2 nodes joined")
 	now = now.Add(3100 * time.Millisecond)
 	check(2, "CREATE_CLUSTER fail",
-		" ✔ RESERVE_RESOURCE                           0.0s",
-		" ⠹ CREATE_KUBERNETES_CLUSTER_SETUP_WORKERS    3.1s  1 of 2 nodes joined")
+		" ✔ Reserve resource      0.0s",
+		" ⠹ Set up the workers    3.1s  1 of 2 nodes joined")
 	v.show(events[2])
 	check(3, "CREATE_CLUSTER fail",
-		" ✔ RESERVE_RESOURCE                           0.0s",
-		" ✘ CREATE_KUBERNETES_CLUSTER_SETUP_WORKERS   11.2s")
+		" ✔ Reserve resource      0.0s",
+		" ✘ Set up the workers   11.2s")
 }
 
 func TestBuildView(t *testing.T) {

@@ -17,7 +17,8 @@ var update = flag.Bool("update", false, "rewrite testdata from the output of the
 // TestScripts runs the sessions in testdata. "$ " starts a command line and "< " an
 // answer of the user. Then follow standard output, standard error with "! " before
 // each line, and the exit code if it is not 0. Comments start with "#". After the
-// comment "# context: none", the session starts without a context file.
+// comment "# context: none", the session starts without a context file, and after
+// "# cluster: jobs" the server also has batchCluster.
 func TestScripts(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/*.session")
 	if err != nil || len(scripts) == 0 {
@@ -30,6 +31,9 @@ func TestScripts(t *testing.T) {
 				t.Fatal(err)
 			}
 			server := newTestServer(t)
+			if strings.Contains(string(content), "# cluster: jobs\n") {
+				server.clusters.put(batchCluster)
+			}
 			c := loggedIn(t, server)
 			if strings.Contains(string(content), "# context: none\n") {
 				c = newConsole(t)

@@ -107,6 +107,7 @@ type testServer struct {
 
 	requests *recorder
 	backups  *fakeBackups
+	kinds    *fakeKinds
 }
 
 // newTestServer returns a server that runs until the test ends.
@@ -117,6 +118,7 @@ func newTestServer(t *testing.T) *testServer {
 			Meta: meta(diskID, "data"), State: model.DiskDetached, Flavor: "ssd", CapacityGB: 20, ProjectID: projectID,
 			Host: "100.64.7.11:8443", Datastore: "default"}),
 		requests: &recorder{},
+		kinds:    &fakeKinds{},
 		backups: &fakeBackups{
 			backup: demoBackup,
 			sealKeys: model.SealKeys{InUse: "11111111", Wanted: "22222222", Pending: []string{"node-2:417"}, Keys: []model.SealKey{
@@ -152,7 +154,7 @@ func newTestServer(t *testing.T) *testServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ts := httptest.NewUnstartedServer(api.New(s.config()))
+	ts := httptest.NewUnstartedServer(s.kinds.hideRoutes(api.New(s.config())))
 	ts.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	ts.Config.ErrorLog = log.New(io.Discard, "", 0) // some tests cause failed handshakes
 	ts.StartTLS()
@@ -181,7 +183,8 @@ func (s *testServer) config() api.Config {
 			Orphans:         &fakeOrphans{},
 			Subnets:         &fakeSubnets{ids: ids, requests: s.requests},
 			Deployments:     &fakeDeployments{ids: ids, deployments: s.deployments},
-			Clusters:        &fakeClusters{ids: ids, requests: s.requests, clusters: s.clusters, tasks: s.tasks},
+			Clusters:        &fakeClusters{ids: ids, requests: s.requests, clusters: s.clusters, tasks: s.tasks, kinds: s.kinds},
+			ClusterTypes:    s.kinds,
 			VMs:             &fakeVMs{ids: ids, requests: s.requests},
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
