@@ -71,7 +71,7 @@ func printCluster(ctx context.Context, out *printer, api *client.Client, c *mode
 			d.title = capitalized(service.Name)
 		}
 		if d.title == "Endpoint" {
-			details = append(details, column[model.Cluster]{"Roles", func(c model.Cluster) string { return rolesText(k, &c) }})
+			details = append(details, column[model.Cluster]{"Roles", func(c model.Cluster) string { return roleCountsText(k, &c) }})
 		}
 		details = append(details, d)
 	}

@@ -49,7 +49,8 @@ type shownEnv struct {
 
 func clusterEnv(s *session) *cobra.Command {
 	var flags envFlags
-	c := clusters.objectCommand(s, "env", "Set up the client of a cluster in your shell", func(ctx context.Context, api *client.Client, args []string) error {
+	c := clusters.objectCommand(s, "env", "Set up the client of a cluster in your shell", nil)
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		shell, err := s.shell(flags.shell)
 		if err != nil {
 			return err

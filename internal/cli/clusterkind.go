@@ -93,8 +93,8 @@ func roleCount(k *model.ClusterKind, c *model.Cluster, role model.NodeRole) (cou
 	}
 }
 
-// rolesText lists the roles that have nodes, in the form of --role.
-func rolesText(k *model.ClusterKind, c *model.Cluster) string {
+// roleCountsText lists the roles that have nodes, in the form of --role.
+func roleCountsText(k *model.ClusterKind, c *model.Cluster) string {
 	var texts []string
 	for _, role := range k.Roles {
 		if count := roleCount(k, c, role); count > 0 {
@@ -109,7 +109,7 @@ func rolesColumn(ctx context.Context, api *client.Client) column[model.Cluster] 
 	all, _ := enabledKinds(ctx, api) // the list is useful without the column
 	return column[model.Cluster]{"Roles", func(c model.Cluster) string {
 		if k := kindNamed(all, string(c.Type)); k != nil {
-			return rolesText(k, &c)
+			return roleCountsText(k, &c)
 		}
 		return ""
 	}}
@@ -150,7 +150,7 @@ func (s *session) checkResizedRole(ctx context.Context, api *client.Client, c *m
 }
 
 func unknownRole(k *model.ClusterKind, name string) error {
-	return usagef("type %s has no role %q; its roles are %s", k.Type, name, roleNames(*k, ", "))
+	return usagef("type %s has no role %q; its roles are %s", k.Type, name, nodeRoleNames(*k, ", "))
 }
 
 func capitalized(word string) string {

@@ -16,7 +16,7 @@ import (
 var kindColumns = []column[model.ClusterKind]{
 	{"Type", func(k model.ClusterKind) string { return string(k.Type) }},
 	{"Title", func(k model.ClusterKind) string { return k.Title }},
-	{"Roles", func(k model.ClusterKind) string { return roleNames(k, ",") }},
+	{"Roles", func(k model.ClusterKind) string { return nodeRoleNames(k, ",") }},
 	{"Description", func(k model.ClusterKind) string { return k.Description }},
 }
 
@@ -36,7 +36,7 @@ var settingColumns = []column[model.ClusterSetting]{
 	{"Description", func(s model.ClusterSetting) string { return s.Description }},
 }
 
-func roleNames(k model.ClusterKind, separator string) string {
+func nodeRoleNames(k model.ClusterKind, separator string) string {
 	return joined(k.Roles, separator, func(r model.NodeRole) string { return r.Name })
 }
 

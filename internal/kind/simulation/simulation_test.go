@@ -14,6 +14,7 @@ import (
 const database = `
 type: DATABASE
 endpoint: {scheme: tcp, port: 5000}
+defaults: {ports: [5000]}
 roles:
   - {name: server, group: controlPlane, votes: true, counts: [1, 3], disk: {path: /data, sizeGb: 1}, ready: "true", backup: "true", restore: "true"}
   - {name: reader, group: workers}
