@@ -80,7 +80,7 @@ func kindCommand(s *session) *cobra.Command {
 			return printList(s.out, kindColumns, all, nil)
 		}),
 	}
-	return groupCommand("kind", "Show the kinds of cluster, and write your own", list, kindShow(s))
+	return groupCommand("kind", "Show the kinds of cluster, and write your own", list, kindShow(s), kindInit(s), kindCheck(s))
 }
 
 func kindShow(s *session) *cobra.Command {
