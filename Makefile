@@ -78,6 +78,17 @@ kind-image: build ## build dist/NAME.tar for KIND, a kind that ships with Pleiad
 	bin/pleiad image build $(or $(KIND),$(error set KIND, such as nomad or ./my-kind)) \
 	  --file dist/$(notdir $(abspath $(KIND))).tar --cache-dir $(CACHE) $(IMAGE_FLAGS)
 
+# The folders that test-kinds and bench use. Mesos needs a package from elsewhere.
+KINDS ?= kinds/nomad kinds/postgresql kinds/spark kinds/valkey examples/rabbitmq
+
+.PHONY: kind-images
+kind-images: build ## build dist/NAME.tar for each folder in KINDS
+	@hack/install image
+	@mkdir -p dist
+	for folder in $(abspath $(KINDS)); do \
+	  bin/pleiad image build "$$folder" --file "dist/$${folder##*/}.tar" --cache-dir $(CACHE) $(IMAGE_FLAGS); \
+	done
+
 .PHONY: images
 images: machine-image image swarm-image ## build all node images
 
@@ -115,7 +126,7 @@ devbox-down: ## remove the devbox
 # The images and the packages are built while the other tests wait.
 QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short conformance-quick faults-quick \
   images 'release-test&' kvm-short release-test e2e-quick
-SLOW_TESTS := conformance faults e2e test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults e2e test-kinds test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: test
 test: ## test every feature once, and print how long each part took
@@ -260,6 +271,15 @@ test-incus: image ## test the driver and a real cluster on Incus
 	PLEIAD_DEVBOX_DAEMON=incus $(TEST) -count=1 -run 'TestOnTheHost|TestConnectAndTrust' ./internal/hypervisor/lxd
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 20m -v ./test/incus
 
+.PHONY: test-kinds
+test-kinds: image swarm-image kind-images ## take a cluster of each folder in KINDS through its life
+	@hack/install run lxd test
+	$(E2E) -run 'TestKinds$$' -kinds '$(abspath $(KINDS))'
+
+.PHONY: test-mesos
+test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS
+	$(MAKE) test-kinds KINDS=kinds/mesos IMAGE_FLAGS='--source mesos=$(or $(MESOS),$(error set MESOS to the path of a Debian package of Mesos))'
+
 .PHONY: test-template
 test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
 test-template: image ## test a cluster from a Debian system with the node package
@@ -307,7 +327,7 @@ soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
 	$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum|TestTellsTheTruth' ./internal/kind/...
 
 .PHONY: bench
-bench: image swarm-image ## run the benchmarks and compare them with their baselines
+bench: image swarm-image kind-images ## run the benchmarks and compare them with their baselines
 	@hack/install run lxd test
 	hack/bench
 

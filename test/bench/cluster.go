@@ -74,11 +74,11 @@ func (b *bench) cluster(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		o, err := b.createWithPleiad(ctx, c, project, model.Kubernetes, fmt.Sprintf("bench-%d", i+1), []string{})
+		o, err := b.createWithPleiad(ctx, c, project, kubernetesSpec(fmt.Sprintf("bench-%d", i+1), []string{}))
 		if err != nil {
 			return err
 		}
-		a, err := b.createWithPleiad(ctx, c, project, model.Kubernetes, fmt.Sprintf("add-ons-%d", i+1), nil)
+		a, err := b.createWithPleiad(ctx, c, project, kubernetesSpec(fmt.Sprintf("add-ons-%d", i+1), nil))
 		if err != nil {
 			return err
 		}
@@ -88,43 +88,11 @@ func (b *bench) cluster(ctx context.Context) (err error) {
 	b.compareClusters(hand, ours)
 	with, without := medianReady(withAddOns), medianReady(ours)
 	b.table.add(row{"  READY with the default add-ons", seconds(with), "without " + seconds(without), ratio(with, without), "+2 s"})
-	return b.swarms(ctx, c, project, ours)
+	return b.otherKinds(ctx, c, project, ours)
 }
 
-// swarms creates swarms on the same devbox and compares their times with those of Kubernetes.
-func (b *bench) swarms(ctx context.Context, c *client.Client, project string, kubernetes []milestones) (err error) {
-	f, err := os.Open(b.swarmImage)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	task, err := c.Images.Create(ctx, "swarm", "EAGER", f)
-	if err == nil {
-		task, err = c.Tasks.Wait(ctx, task.ID, nil)
-	}
-	if err != nil {
-		return err
-	}
-	deployments, err := c.Deployments.List(ctx)
-	if err != nil || len(deployments) != 1 {
-		return errors.Join(err, fmt.Errorf("got %d deployments, want 1", len(deployments)))
-	}
-	spec := model.ClusterConfigurationSpec{Type: string(model.Swarm), ImageID: task.Entity.ID}
-	if _, err := c.Deployments.EnableClusterType(ctx, deployments[0].ID, spec); err != nil {
-		return err
-	}
-	var swarms []milestones
-	for i := range b.pairs {
-		m, err := b.createWithPleiad(ctx, c, project, model.Swarm, fmt.Sprintf("swarm-%d", i+1), nil)
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(b.out, "   swarm %d: %.1f s (load %s)\n", i+1, m.ready, load())
-		swarms = append(swarms, m)
-	}
-	s, k := medianReady(swarms), medianReady(kubernetes)
-	b.table.add(row{fmt.Sprintf("swarm of 1+2 from request to READY, median of %d", len(swarms)), seconds(s), "Kubernetes " + seconds(k), ratio(s, k), ""})
-	return nil
+func kubernetesSpec(name string, addOns []string) model.ClusterCreateSpec {
+	return model.ClusterCreateSpec{Name: name, Type: string(model.Kubernetes), WorkerCount: new(2), AddOns: addOns}
 }
 
 func medianReady(list []milestones) float64 {
@@ -253,10 +221,10 @@ func parsePhases(text string) (map[string]float64, error) {
 	return phases, nil
 }
 
-func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, clusterType model.ClusterType, name string, addOns []string) (m milestones, err error) {
-	workers := 2
+func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, spec model.ClusterCreateSpec) (m milestones, err error) {
+	name, clusterType := spec.Name, spec.Type
 	began := time.Now()
-	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(clusterType), WorkerCount: &workers, AddOns: addOns})
+	task, err := c.Clusters.Create(ctx, project, spec)
 	if err != nil {
 		return m, err
 	}
@@ -273,8 +241,8 @@ func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project 
 	}
 	for step, at := range map[string]*float64{
 		"CREATE_VM": &m.launched,
-		"CREATE_" + string(clusterType) + "_CLUSTER_SETUP_MASTER":  &m.api,
-		"CREATE_" + string(clusterType) + "_CLUSTER_SETUP_WORKERS": &m.joined,
+		"CREATE_" + clusterType + "_CLUSTER_SETUP_MASTER":  &m.api,
+		"CREATE_" + clusterType + "_CLUSTER_SETUP_WORKERS": &m.joined,
 	} {
 		var ok bool
 		if *at, ok = ends[step]; !ok {

@@ -3,7 +3,7 @@
 // and no result can fail the run. It measures:
 //
 //   - A cluster of one master and two workers, alternating with hack/by-hand
-//     on a private LXD daemon; also swarms of the same size, and standalone VMs.
+//     on a private LXD daemon; also clusters of the other kinds, and standalone VMs.
 //   - Placement and the store, with the Go benchmarks of their packages.
 //   - The vSphere driver against a plain govmomi loop, on the simulator.
 //   - The server with 10,000 VMs on simulated hosts: memory, latencies, start-up.
@@ -31,7 +31,7 @@ import (
 
 // bench holds the settings and results of a run.
 type bench struct {
-	pleiad, simserver, byHand, image, swarmImage string
+	pleiad, simserver, byHand, image, kindImages string
 	pairs, vms, clusters                         int
 	// endpoints overrides the server URLs of the simulated nodes.
 	endpoints []string
@@ -54,7 +54,7 @@ func main() {
 	flag.StringVar(&b.simserver, "simserver", "", "the simserver `PROGRAM`")
 	flag.StringVar(&b.byHand, "by-hand", "", "the `SCRIPT` that creates a cluster by hand")
 	flag.StringVar(&b.image, "image", "", "`FILE` of the node image")
-	flag.StringVar(&b.swarmImage, "swarm-image", "", "`FILE` of the node image for swarms")
+	flag.StringVar(&b.kindImages, "kind-images", "", "`FILES` of the node images of other kinds, separated by spaces")
 	flag.IntVar(&b.pairs, "pairs", 3, "number of clusters to create by hand, and with Pleiad")
 	flag.IntVar(&b.vms, "vms", 10_000, "number of simulated VMs; a multiple of 1000, at least 2000")
 	flag.Parse()
