@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 	"time"
@@ -106,7 +107,7 @@ func (k *Kind) Default(c *model.Cluster) {
 	if k.spec.Overlay != nil {
 		c.PodCIDR = cmp.Or(c.PodCIDR, k.spec.Overlay.Range)
 	}
-	k.defaultSettings(c)
+	k.spec.defaultSettings(c)
 }
 
 // Nodes returns the nodes of the service, of the control plane and of the pools.
@@ -153,13 +154,9 @@ func (k *Kind) Steps(c *model.Cluster) []string {
 // Removal returns the operation that drains and deletes nodes.
 func (k *Kind) Removal(*model.Cluster) []string { return []string{k.operations().removal} }
 
-func (k *Kind) endpointURL(a netip.Addr) string {
-	return k.spec.Endpoint.Scheme + "://" + k.endpointAt(a)
-}
+func (e endpointSpec) url(a netip.Addr) string { return e.Scheme + "://" + e.at(a) }
 
-func (k *Kind) endpointAt(a netip.Addr) string {
-	return netip.AddrPortFrom(a, uint16(k.spec.Endpoint.Port)).String() //nolint:gosec // Load has checked the range
-}
+func (e endpointSpec) at(a netip.Addr) string { return a.String() + ":" + strconv.Itoa(e.Port) }
 
 // role returns the role with this name. A node of an unknown role runs nothing.
 func (k *Kind) role(name string) *role {

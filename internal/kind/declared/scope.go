@@ -94,13 +94,13 @@ func (s scope) Secret(name string) (string, error) {
 func (k *Kind) newScope(v *kind.View, failure *error) scope {
 	c, endpoint := v.Cluster, v.Addresses[kind.EndpointAddress]
 	s := scope{kind: k, secrets: v.Secrets, failure: failure, Cluster: clusterFacts{
-		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.endpointURL(endpoint), PodCIDR: c.PodCIDR,
+		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.spec.Endpoint.url(endpoint), PodCIDR: c.PodCIDR,
 		Mirrors: mirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain,
 	}}
 	if v.Subnet != nil {
 		s.Cluster.Subnet, s.Cluster.DNS = v.Subnet.CIDR, v.Subnet.DNS
 	}
-	s.Settings = k.settingsOf(c)
+	s.Settings = k.spec.settingsOf(c)
 	return s
 }
 

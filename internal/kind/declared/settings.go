@@ -32,9 +32,9 @@ func parseSetting(s model.ClusterSetting, text string) (any, error) {
 
 // settingsOf returns a cluster's settings with their types. Where the cluster has no valid value,
 // as after an upgrade, the default applies.
-func (k *Kind) settingsOf(c *model.Cluster) map[string]any {
-	values := make(map[string]any, len(k.spec.Settings))
-	for _, s := range k.spec.Settings {
+func (d *spec) settingsOf(c *model.Cluster) map[string]any {
+	values := make(map[string]any, len(d.Settings))
+	for _, s := range d.Settings {
 		value, err := parseSetting(s, cmp.Or(c.Settings[s.Name], s.Default))
 		if err != nil {
 			value, _ = parseSetting(s, s.Default) // Load has checked it
@@ -45,10 +45,10 @@ func (k *Kind) settingsOf(c *model.Cluster) map[string]any {
 }
 
 // defaultSettings stores the defaults, so that another image's defaults do not change a cluster.
-func (k *Kind) defaultSettings(c *model.Cluster) {
+func (d *spec) defaultSettings(c *model.Cluster) {
 	values := map[string]string{}
 	maps.Copy(values, c.Settings)
-	for _, s := range k.spec.Settings {
+	for _, s := range d.Settings {
 		values[s.Name] = cmp.Or(values[s.Name], s.Default)
 	}
 	if len(values) > 0 {
@@ -56,9 +56,9 @@ func (k *Kind) defaultSettings(c *model.Cluster) {
 	}
 }
 
-func (k *Kind) validateSettings(c *model.Cluster) error {
+func (d *spec) validateSettings(c *model.Cluster) error {
 	var names []string
-	for _, s := range k.spec.Settings {
+	for _, s := range d.Settings {
 		if _, err := parseSetting(s, cmp.Or(c.Settings[s.Name], s.Default)); err != nil {
 			return model.Errorf(model.CodeInvalidEntity, "settings.%s %v", s.Name, err).With("setting", s.Name)
 		}
@@ -69,8 +69,8 @@ func (k *Kind) validateSettings(c *model.Cluster) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Settings)) {
 		if !slices.Contains(names, name) {
-			return model.Errorf(model.CodeInvalidEntity, "clusters of type %s have no setting %q (they have: %s)", k.Type(), model.Clip(name), cmp.Or(strings.Join(names, ", "), "none")).
-				WithAction("see 'pleiad kind show %s'", k.Type())
+			return model.Errorf(model.CodeInvalidEntity, "clusters of type %s have no setting %q (they have: %s)", d.Type, model.Clip(name), cmp.Or(strings.Join(names, ", "), "none")).
+				WithAction("see 'pleiad kind show %s'", d.Type)
 		}
 	}
 	return nil

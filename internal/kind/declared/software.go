@@ -30,7 +30,7 @@ func (s software) Traits() lifecycle.Traits {
 	k, control := s.kind, s.kind.control()
 	t := lifecycle.Traits{
 		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.view.Cluster.Endpoint != "",
-		Endpoint: k.endpointURL(s.view.Addresses[kind.EndpointAddress]), Removal: k.operations().removal,
+		Endpoint: k.spec.Endpoint.url(s.view.Addresses[kind.EndpointAddress]), Removal: k.operations().removal,
 		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force,
 	}
 	if r := k.roleIn(model.GroupService); r != nil {

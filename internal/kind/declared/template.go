@@ -1,7 +1,7 @@
 package declared
 
 import (
-	"crypto/sha1" //nolint:gosec // ZooKeeper's digests, for one, are SHA-1
+	"crypto/sha1"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
@@ -28,7 +28,7 @@ var functions = template.FuncMap{
 	"base64": func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) },
 	"hex":    func(s string) string { return hex.EncodeToString([]byte(s)) },
 	"sha1": func(s string) string {
-		sum := sha1.Sum([]byte(s)) //nolint:gosec // see the import
+		sum := sha1.Sum([]byte(s))
 		return string(sum[:])
 	},
 	"sha256":   digest,

@@ -20,7 +20,7 @@ const (
 func (k *Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	v := validator{k, c}
 	return cmp.Or(v.features(), nodespec.ValidateWorkers(c), v.counts(), v.pools(), nodespec.ValidateGroups(c, k.control().Name),
-		nodespec.ValidateImage(c, image, k.Type()), v.mirrors(), v.overlay(), k.validateSettings(c))
+		nodespec.ValidateImage(c, image, k.Type()), v.mirrors(), v.overlay(), k.spec.validateSettings(c))
 }
 
 type validator struct {
