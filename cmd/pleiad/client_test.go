@@ -16,14 +16,17 @@ var clientPackages = []string{
 	"cmd/pleiad", "internal/addon", "internal/backup/backupfile", "internal/client", "internal/health", "internal/imagefile",
 	"internal/kind", "internal/kubeconfig", "internal/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
 	"internal/quota", "internal/version", "nodeimage/archive",
+	// for "kind init" and "kind check"
+	"internal/kind/declared", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
+	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/simulation", "internal/yamlfile", "kinds",
 }
 
 // clientModules are the other modules that it may link.
 var clientModules = []string{
 	"github.com/go-jose/go-jose/v4", "github.com/golang-jwt/jwt/v5", "github.com/google/uuid",
 	"github.com/inconshreveable/mousetrap", "github.com/klauspost/compress", "github.com/lima-vm/go-qcow2reader",
-	"github.com/spf13/cobra", "github.com/spf13/pflag", "go.yaml.in/yaml/v2", "golang.org/x/oauth2",
-	"golang.org/x/sys", "golang.org/x/term", "golang.org/x/text", "sigs.k8s.io/yaml",
+	"github.com/spf13/cobra", "github.com/spf13/pflag", "go.yaml.in/yaml/v2", "go.yaml.in/yaml/v3", "golang.org/x/mod",
+	"golang.org/x/oauth2", "golang.org/x/sys", "golang.org/x/term", "golang.org/x/text", "sigs.k8s.io/yaml",
 }
 
 func TestOtherSystemsLinkOnlyTheClient(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAuditFindsDisturbances(t *testing.T) {
-	rec := readRecording(t, "../swarm/"+ReleasesDir+"/v0.3.0/1+2"+recordingSuffix)
+	rec := readRecording(t, "../declared/"+ReleasesDir+"/v0.3.0/1+2"+recordingSuffix)
 	node := rec.Nodes[0]
 	steps := node.Plan.Steps
 	with := func(s plan.Step) plan.Plan { return plan.Plan{Steps: append(slices.Clone(steps[1:]), s)} }
