@@ -1,0 +1,46 @@
+type: SPARK
+title: Spark
+description: Apache Spark in standalone mode, with one master and pools of workers.
+endpoint:
+  scheme: spark
+  port: 7077
+  check: ss -Hltn sport = :7077 | grep -q . # the master listens only on the endpoint
+secrets: {rpc: password}
+
+defaults:
+  files:
+    /etc/spark/spark-defaults.conf: {template: templates/node.conf, owner: spark}
+    /etc/spark/spark.env: templates/spark.env
+
+# The web UIs on 8080 and 8081 have no password, so `ports` leaves them out.
+roles:
+  - name: master
+    description: Assigns the workers' cores and memory to applications.
+    group: controlPlane
+    counts: [1]
+    stateless: true
+    stopFirst: true
+    ports: [7077]
+    services: [spark-master.service]
+    ready: scripts/master-ready.sh
+    complete: scripts/complete.sh
+    survey: scripts/survey.sh
+
+  - name: worker
+    description: Runs the executors of applications.
+    group: workers
+    count: 2
+    flavor: {cpus: 2, memoryGb: 4}
+    ports: [7100-7199] # drivers fetch large results from executors
+    services: [spark-worker.service]
+    ready: scripts/worker-ready.sh
+    check: scripts/worker-check.sh
+    drain: scripts/drain.sh
+    symptoms:
+      unregistered: {cause: the master does not offer it to applications, remedy: restart}
+
+access:
+  refusal: Spark has one shared secret, which lets its holder run any code on the workers
+  files: {spark-defaults.conf: templates/client.conf}
+  env: {SPARK_CONF_DIR: "{{.Dir}}"}
+  example: spark-sql -e 'SELECT sum(id) FROM range(1000000)'

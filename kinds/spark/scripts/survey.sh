@@ -1,0 +1,5 @@
+#!/bin/sh
+set -e
+. scripts/lib.sh
+
+echo "$PLEIAD_ROSTER" | absent 'ALIVE|DECOMMISSIONED'
