@@ -22,7 +22,7 @@ roles:
     stopFirst: true
     ports: [7077]
     services: [spark-master.service]
-    ready: scripts/master-ready.sh
+    ready: {run: scripts/master-ready.sh, timeout: 300}
     complete: scripts/complete.sh
     survey: scripts/survey.sh
 
@@ -33,7 +33,7 @@ roles:
     flavor: {cpus: 2, memoryGb: 4}
     ports: [7100-7199] # drivers fetch large results from executors
     services: [spark-worker.service]
-    ready: scripts/worker-ready.sh
+    ready: {run: scripts/worker-ready.sh, timeout: 300}
     check: scripts/worker-check.sh
     drain: scripts/drain.sh
     symptoms:

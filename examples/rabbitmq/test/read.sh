@@ -1,2 +1,2 @@
 #!/bin/sh
-exec python3 "$(dirname "$0")/client.py" "$@"
+exec python3 /test/client.py "$@"
