@@ -25,7 +25,7 @@ const syntaxTimeout = 30 * time.Second
 
 func kindCheck(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "check DIRECTORY", Short: "Validate a kind and simulate its lifecycle", Args: args(1, 1),
+		Use: "check DIRECTORY", Short: "Check a kind and simulate its lifecycle", Args: args(1, 1),
 		Long: `Validate a kind's folder, and take a simulated cluster of that kind through its lifecycle:
 creation, access, resizing, the loss of nodes, an upgrade, new certificates, backup and restore.
 

@@ -152,7 +152,9 @@ func (c *cluster) lose(groups ...model.RoleGroup) (string, error) {
 		}
 		victim := w.View.Nodes[i].VM
 		w.View.Nodes[i].Missing = true
-		replaced := func() bool { return !slices.ContainsFunc(w.View.Nodes, func(n kind.Node) bool { return n.VM == victim }) }
+		replaced := func() bool {
+			return !slices.ContainsFunc(w.View.Nodes, func(n kind.Node) bool { return n.VM == victim })
+		}
 		if err := c.settle(replaced); err != nil {
 			return victim.Name, err
 		}
