@@ -241,8 +241,8 @@ func waitForCache(ctx context.Context, dir string, report *reporter) (*cache, er
 }
 
 func (b *builder) build(ctx context.Context) (Result, error) {
-	if b.release.recipe.folder != nil {
-		return b.buildFolder(ctx)
+	if f := b.release.recipe.folder; f != nil {
+		return folderBuilder{b, f}.run(ctx)
 	}
 	var base entry
 	components := make([]entry, len(b.release.components))

@@ -38,7 +38,7 @@ func folderScripts() (map[string]string, error) {
 type chroot struct{ root, work string }
 
 // enter prepares to run commands in the system at root. The caller must close the result.
-func (b *builder) enter(root string) (*chroot, error) {
+func (b folderBuilder) enter(root string) (*chroot, error) {
 	scripts, err := folderScripts()
 	if err != nil {
 		return nil, err

@@ -18,7 +18,11 @@
 // Options.Refresh rebuilds it. The cache has one result per stage and release, about
 // 2 GB, or 4 GB with disks, and Go's own build cache grows by 3 GB.
 //
-// Building requires root, to set file owners and to mount file systems. A cache
-// serves one build at a time; others wait. Build terminates all processes that it
+// The folder of a kind has a recipe.yaml instead, and compiles only the agent. Its stages are
+// the sources, a Debian base that all folders share, the packages, the node, and then the same
+// machine and payloads. The kind's definition goes only into the manifest.
+//
+// Building requires root, to set file owners and to mount file systems. Each kind has its own
+// part of the cache, which serves one build at a time; others wait. Build terminates all processes that it
 // started before it returns, also when its context is cancelled.
 package nodeimage

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/nodeimage/archive"
@@ -98,7 +100,11 @@ func (f *kindFolder) loadDefinition(folder fs.FS) (err error) {
 	if err != nil {
 		return err
 	}
-	f.clusterType = string(k.Type())
+	if f.clusterType = string(k.Type()); f.clusterType == Kubernetes || f.clusterType == archive.Plain {
+		var keys struct{ Type yaml.Node }
+		_ = yaml.Unmarshal([]byte(f.definition["kind.yaml"]), &keys) // Load has read the file
+		return fmt.Errorf("kind.yaml:%d: type: Pleiad uses the name %s itself; choose another", keys.Type.Line, f.clusterType)
+	}
 	encoded, err := json.Marshal(f.definition)
 	if err != nil {
 		return err

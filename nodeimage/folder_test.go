@@ -41,15 +41,19 @@ func TestManifestCarriesTheKind(t *testing.T) {
 
 func TestBuildRefusesAFolderFirst(t *testing.T) {
 	broken := writeFolder(t, map[string]string{"templates/join.json": "{\n{{.Nothing}}", "recipe.yaml": "version: 1"})
+	swarm, err := kinds.Shipped.ReadFile("swarm/kind.yaml")
+	check(t, err)
+	reserved := strings.Replace(string(swarm), "type: SWARM", "type: PLAIN", 1)
 	cache := t.TempDir()
 	for want, o := range map[string]Options{
-		"templates/join.json:2:":          {Kind: broken},
-		"recipe.yaml:1: version:":         {Kind: broken},
-		"is not a folder with a kind":     {Kind: t.TempDir()},
-		"available: KUBERNETES, ":         {Kind: "mainframe"},
-		`unknown version "v1.0.0"`:        {Kind: "swarm", Version: "v1.0.0"},
-		"--source db: the recipe has no":  {Kind: "swarm", Sources: []string{"db=file"}},
-		"take no --source, --repository ": {Packages: []string{"curl"}},
+		"templates/join.json:2:":           {Kind: broken},
+		"recipe.yaml:1: version:":          {Kind: broken},
+		"is not a folder with a kind":      {Kind: t.TempDir()},
+		"type: Pleiad uses the name PLAIN": {Kind: writeFolder(t, map[string]string{"kind.yaml": reserved})},
+		"available: KUBERNETES, ":          {Kind: "mainframe"},
+		`unknown version "v1.0.0"`:         {Kind: "swarm", Version: "v1.0.0"},
+		"--source db: the recipe has no":   {Kind: "swarm", Sources: []string{"db=file"}},
+		"take no --source, --repository ":  {Packages: []string{"curl"}},
 	} {
 		o.CacheDir = cache
 		_, err := Build(t.Context(), o)
@@ -67,7 +71,7 @@ func TestWrongChecksumStopsTheBuildAtItsStart(t *testing.T) {
 		"recipe.yaml": fmt.Sprintf("version: v1.0.0\nsources:\n- name: db\n  url: %s/db_1.0-1.deb\n  sha256: %s", url, strings.Repeat("a", 64)),
 	})
 	var steps []string
-	b := folderBuilder(t, dir)
+	b := newFolderBuilder(t, dir)
 	b.report.listen = func(e Event) { steps = append(steps, e.Step) }
 	_, err := b.build(t.Context())
 	wantError(t, err, "recipe.yaml:5: sources.0.sha256: "+url+"/db_1.0-1.deb has the SHA-256")
@@ -76,8 +80,8 @@ func TestWrongChecksumStopsTheBuildAtItsStart(t *testing.T) {
 	}
 }
 
-// folderBuilder returns a builder that does not need root for its first stages.
-func folderBuilder(t *testing.T, dir string) *builder {
+// newFolderBuilder returns a builder that does not need root for its first stages.
+func newFolderBuilder(t *testing.T, dir string) folderBuilder {
 	t.Helper()
 	r, kind, err := findRecipe(dir)
 	check(t, err)
@@ -88,7 +92,7 @@ func folderBuilder(t *testing.T, dir string) *builder {
 	}
 	b.release, err = r.chooseRelease(b.options)
 	check(t, err)
-	return b
+	return folderBuilder{b, r.folder}
 }
 
 // writeSoftware writes a folder whose recipe has a package from serveRepository, and sources of its own.
@@ -117,9 +121,9 @@ customize: setup.sh
 }
 
 func TestFolderDeb(t *testing.T) {
-	b := folderBuilder(t, writeSoftware(t))
+	b := newFolderBuilder(t, writeSoftware(t))
 	var sources []software
-	for _, s := range b.release.recipe.folder.Sources {
+	for _, s := range b.folder.Sources {
 		sw, err := b.software(t.Context(), s)
 		check(t, err)
 		sources = append(sources, sw)

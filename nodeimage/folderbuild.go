@@ -31,9 +31,15 @@ type installed struct {
 	entry entry
 }
 
-// buildFolder builds the image of a kind's folder. It starts with what is most likely to be refused.
-func (b *builder) buildFolder(ctx context.Context) (Result, error) {
-	f := b.release.recipe.folder
+// folderBuilder is a running build of a kind's folder.
+type folderBuilder struct {
+	*builder
+	folder *kindFolder
+}
+
+// run builds the image. It starts with what is most likely to be refused.
+func (b folderBuilder) run(ctx context.Context) (Result, error) {
+	f := b.folder
 	for _, r := range f.Repositories {
 		step := b.report.start(strings.TrimSpace("repository "+r.Name), r.URL)
 		err := checkRepository(ctx, b.arch, r)
@@ -67,8 +73,8 @@ func (b *builder) buildFolder(ctx context.Context) (Result, error) {
 }
 
 // system returns the Debian base that all folders share, with this folder's packages on top.
-func (b *builder) system(ctx context.Context, sources []software) (_ installed, err error) {
-	f := b.release.recipe.folder
+func (b folderBuilder) system(ctx context.Context, sources []software) (_ installed, err error) {
+	f := b.folder
 	shared, err := waitForCache(ctx, filepath.Join(b.options.CacheDir, "debian", f.Suite), b.report)
 	if err != nil {
 		return installed{}, err
@@ -128,7 +134,7 @@ func copyRoot(ctx context.Context, from entry, dir string) error {
 }
 
 // installPackages adds the folder's packages to the system in dir, and describes the result.
-func (b *builder) installPackages(ctx context.Context, dir string, debs []software, step *step) (err error) {
+func (b folderBuilder) installPackages(ctx context.Context, dir string, debs []software, step *step) (err error) {
 	image, err := b.enter(filepath.Join(dir, "rootfs"))
 	if err != nil {
 		return err
@@ -166,8 +172,8 @@ func (b *builder) installPackages(ctx context.Context, dir string, debs []softwa
 func isDebFile(d os.DirEntry) bool { return filepath.Ext(d.Name()) == ".deb" }
 
 // downloadPackages fills the directory archives with all that the system at root needs.
-func (b *builder) downloadPackages(ctx context.Context, root, archives string, debs []software) (err error) {
-	f := b.release.recipe.folder
+func (b folderBuilder) downloadPackages(ctx context.Context, root, archives string, debs []software) (err error) {
+	f := b.folder
 	if len(f.Packages)+len(debs) == 0 {
 		return nil
 	}
@@ -202,9 +208,9 @@ func (b *builder) downloadPackages(ctx context.Context, root, archives string, d
 }
 
 // folderNode builds the node's root file system, with everything except the agent.
-func (b *builder) folderNode(ctx context.Context, system installed, sources []software) (entry, error) {
+func (b folderBuilder) folderNode(ctx context.Context, system installed, sources []software) (entry, error) {
 	r := b.release.recipe
-	files, err := r.folder.nodeFiles(r.common)
+	files, err := b.folder.nodeFiles(r.common)
 	if err != nil {
 		return entry{}, err
 	}
@@ -218,7 +224,7 @@ func (b *builder) folderNode(ctx context.Context, system installed, sources []so
 	}
 	inputs := []any{
 		folderStage, system.entry.ID, identities(sources), sums, scripts,
-		r.folder.Users, r.folder.Directories, r.folder.Script, r.Units, r.Disabled, r.Directories,
+		b.folder.Users, b.folder.Directories, b.folder.Script, r.Units, r.Disabled, r.Directories,
 	}
 	return b.stage("node", "root file system", inputs, func(dir string, step *step) (err error) {
 		step.phase("copying the system")
@@ -255,9 +261,9 @@ func addSoftware(root string, sources []software, files map[string]string) error
 }
 
 // configure creates the users and directories, runs the folder's script, and sets what starts at boot.
-func (b *builder) configure(ctx context.Context, image *chroot) error {
+func (b folderBuilder) configure(ctx context.Context, image *chroot) error {
 	r := b.release.recipe
-	if err := writeAt(image.work, customizeScript, []byte(r.folder.Script), 0o755); err != nil {
+	if err := writeAt(image.work, customizeScript, []byte(b.folder.Script), 0o755); err != nil {
 		return err
 	}
 	for _, dir := range r.Directories {
@@ -265,7 +271,7 @@ func (b *builder) configure(ctx context.Context, image *chroot) error {
 			return err
 		}
 	}
-	for _, a := range r.folder.actions("/run/build") {
+	for _, a := range b.folder.actions("/run/build") {
 		if err := image.command(a.args...).run(ctx); err != nil {
 			return a.origin.Errorf("%w", err)
 		}
@@ -274,7 +280,7 @@ func (b *builder) configure(ctx context.Context, image *chroot) error {
 		return err
 	}
 	if err := image.command(append([]string{"systemctl", "--quiet", "enable"}, r.Units...)...).run(ctx); err != nil {
-		return r.folder.Origin.At("units").Errorf("%w", err)
+		return b.folder.Origin.At("units").Errorf("%w", err)
 	}
 	return image.command("/run/build/clean.sh").run(ctx)
 }

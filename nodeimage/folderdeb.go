@@ -14,9 +14,9 @@ const debScripts = "usr/share/pleiad/recipe"
 
 // fillFolderDeb writes the content of a folder's Debian package under root. The package depends on
 // the recipe's packages, and repeats its actions when it is installed for the first time.
-func (b *builder) fillFolderDeb(root string, system installed, sources []software) error {
+func (b folderBuilder) fillFolderDeb(root string, system installed, sources []software) error {
 	r := b.release.recipe
-	files, err := r.folder.nodeFiles(r.common)
+	files, err := b.folder.nodeFiles(r.common)
 	if err != nil {
 		return err
 	}
@@ -26,8 +26,8 @@ func (b *builder) fillFolderDeb(root string, system installed, sources []softwar
 		return err
 	}
 	files[path.Join(debScripts, accountsScript)] = scripts[accountsScript]
-	if r.folder.Script != "" {
-		files[path.Join(debScripts, customizeScript)] = r.folder.Script
+	if b.folder.Script != "" {
+		files[path.Join(debScripts, customizeScript)] = b.folder.Script
 	}
 	if err := addSoftware(root, sources, files); err != nil {
 		return err
@@ -36,7 +36,7 @@ func (b *builder) fillFolderDeb(root string, system installed, sources []softwar
 	if extra.replaces, err = overwrittenPackages(system.entry.path("rootfs"), root); err != nil {
 		return err
 	}
-	for _, p := range r.folder.Packages {
+	for _, p := range b.folder.Packages {
 		extra.depends = append(extra.depends, p.Name)
 	}
 	for _, s := range sources {
@@ -44,7 +44,7 @@ func (b *builder) fillFolderDeb(root string, system installed, sources []softwar
 			extra.depends = append(extra.depends, s.Package)
 		}
 	}
-	for _, a := range r.folder.actions("/" + debScripts) {
+	for _, a := range b.folder.actions("/" + debScripts) {
 		extra.setup = append(extra.setup, shellWords(a.args))
 	}
 	control, err := b.debControl(extra)

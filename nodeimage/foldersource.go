@@ -35,7 +35,7 @@ type software struct {
 }
 
 // software verifies and unpacks a source, and records its version.
-func (b *builder) software(ctx context.Context, s kindrecipe.Source) (software, error) {
+func (b folderBuilder) software(ctx context.Context, s kindrecipe.Source) (software, error) {
 	k, err := key("source", sourceStage, s.SHA256, s.Install, b.arch)
 	if err != nil {
 		return software{}, err
@@ -53,7 +53,7 @@ func (b *builder) software(ctx context.Context, s kindrecipe.Source) (software, 
 	if err := readJSON(e.path(sourceInfo), &sw); err != nil {
 		return software{}, err
 	}
-	components := b.release.recipe.folder.components
+	components := b.folder.components
 	components[s.Name] = cmp.Or(sw.Version, s.Version, "sha256:"+s.SHA256)
 	if sw.License != "" {
 		components[s.Name+".license"] = sw.License
@@ -61,7 +61,7 @@ func (b *builder) software(ctx context.Context, s kindrecipe.Source) (software, 
 	return sw, nil
 }
 
-func (b *builder) prepareSource(ctx context.Context, s kindrecipe.Source, dir string, step *step) (err error) {
+func (b folderBuilder) prepareSource(ctx context.Context, s kindrecipe.Source, dir string, step *step) (err error) {
 	work, err := b.cache.temp("file-")
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (b *builder) prepareSource(ctx context.Context, s kindrecipe.Source, dir st
 }
 
 // fetch returns the path of a verified copy of the source's file.
-func (b *builder) fetch(ctx context.Context, s kindrecipe.Source, work string, step *step) (string, error) {
+func (b folderBuilder) fetch(ctx context.Context, s kindrecipe.Source, work string, step *step) (string, error) {
 	if s.URL != "" {
 		downloads := source.Downloads{Dir: filepath.Join(b.options.CacheDir, "downloads"), Client: http.DefaultClient}
 		return downloads.Get(ctx, s.URL, s.SHA256, func(n int64) { step.progress(fmt.Sprintf("downloaded %d MiB", n>>20)) })
@@ -110,7 +110,7 @@ func (b *builder) fetch(ctx context.Context, s kindrecipe.Source, work string, s
 	return file, source.Save(file, f, s.File, s.SHA256)
 }
 
-func (b *builder) prepareDeb(ctx context.Context, file, dir string) error {
+func (b folderBuilder) prepareDeb(ctx context.Context, file, dir string) error {
 	fields, err := command{name: "dpkg-deb", args: []string{"--show", "--showformat=${Package} ${Version} ${Architecture}", file}}.output(ctx)
 	if err != nil {
 		return err

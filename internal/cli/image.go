@@ -113,7 +113,7 @@ package from "pleiad image build --format deb" in it, and give its type and vers
 	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the image (default: name of the file or template)")
 	addReplicationFlag(c, &replication)
 	c.Flags().StringVar(&from.template, "template", "", "name or inventory `PATH` of a vCenter template, instead of a file")
-	c.Flags().StringVar(&from.clusterType, "cluster-type", "", "`TYPE` of cluster whose package your own image has")
+	c.Flags().StringVar(&from.clusterType, "cluster-type", "", "`TYPE` of cluster whose package your own image has, or the folder of that kind")
 	c.Flags().StringVar(&from.version, "version", "", "`VERSION` of that package")
 	c.Flags().StringVarP(&scope, "scope", "s", "infrastructure", "`SCOPE` of the image, as in Photon")
 	must(c.Flags().MarkHidden("scope"))

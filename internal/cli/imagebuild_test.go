@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/pleiad/pleiad/nodeimage"
 )
 
@@ -38,4 +40,14 @@ func TestBuildLog(t *testing.T) {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
 	})
+}
+
+func TestCompleteKindOrFolder(t *testing.T) {
+	for typed, want := range map[string]string{"ku": "kubernetes", "SW": "SWARM", "./": ""} {
+		names, directive := completeKindOrFolder(nil, nil, typed)
+		dirs := directive == cobra.ShellCompDirectiveFilterDirs
+		if got := strings.Join(names, " "); got != want || dirs != (want == "") {
+			t.Errorf("%q: got %q and directories %v, want %q or else directories", typed, got, dirs, want)
+		}
+	}
 }
