@@ -106,6 +106,9 @@ func (f *filler) addCatalog() {
 			f.ids[version] = f.done(f.Images.CreateImage(f.ctx, "kubernetes-"+version, "EAGER", file))
 		}
 	}
+	if file, err := queueImage(); f.check(err) {
+		f.done(f.Images.CreateImage(f.ctx, "queue-v2.1.0", "EAGER", file))
+	}
 	f.ids["debian"] = f.done(f.Images.CreateImage(f.ctx, "debian-12", "EAGER", plainImage()))
 	f.done(f.Clusters.EnableClusterType(f.ctx, model.ClusterConfigurationSpec{Type: string(model.Kubernetes), ImageID: f.ids["v1.37.0"]}))
 	for _, spec := range []model.FlavorCreateSpec{

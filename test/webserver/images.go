@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	_ "embed"
 	"io"
 	"strings"
 
@@ -23,12 +24,27 @@ var addOns = []model.AddOn{
 func plainImage() io.Reader { return bytes.NewReader(archivetest.QCOW2()) }
 
 func nodeImage(version string) (io.Reader, error) {
+	m := archivetest.Manifest(version)
+	m.AddOns, m.Components["etcd-backup"] = addOns, version
+	return withPayload(m)
+}
+
+//go:embed queue.yaml
+var queueKind string
+
+// queueImage returns a node image that carries its own kind.
+func queueImage() (io.Reader, error) {
+	m := archivetest.Manifest("v2.1.0")
+	m.Kind, m.Images, m.Definition = "QUEUE", nil, map[string]string{"kind.yaml": queueKind}
+	m.Components["queue"] = m.Version
+	return withPayload(m)
+}
+
+func withPayload(m archive.Manifest) (io.Reader, error) {
 	const content = "root file system"
 	payload, err := archive.DescribeReader(strings.NewReader(content), "lxd/rootfs.squashfs", archive.LXDSquashfs)
 	if err != nil {
 		return nil, err
 	}
-	m := archivetest.Manifest(version)
-	m.AddOns, m.Components["etcd-backup"] = addOns, version
 	return archive.Wrap(m, payload, strings.NewReader(content))
 }

@@ -76,14 +76,23 @@ const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1
 
 /** term translates a constant of the API. Unknown ones are spelled out: STOP_VM is "Stop VM". */
 export function term(constant: string): string {
-  const known = t.terms[constant.replace(/^[A-Z]+_(KUBERNETES|SWARM)_CLUSTER_/, "")];
-  if (known) return known;
-  const words = constant
+  const step = /^(?:CREATE|RESIZE)_.+_CLUSTER_(.+)$/.exec(constant)?.[1]; // without the cluster's type
+  const known = t.terms[step ?? constant];
+  if (typeof known === "string") return known;
+  const service = step && /^SETUP_(.+)$/.exec(step)?.[1];
+  return service ? t.task.startService(spellOut(service)) : spellOut(step ?? constant);
+}
+
+const acronyms = /\b(acl|api|ca|cpu|dns|gb|iso|mb|tls|ui|url|vm)(?=s?\b)/g;
+
+/** spellOut turns an identifier into words: maxMemory is "Max memory". */
+export function spellOut(name: string): string {
+  const words = name
     .replace(/([a-z])([A-Z])/g, "$1 $2")
     .replace(/([A-Z])([A-Z][a-z]{2})/g, "$1 $2")
     .replace(/[_-]/g, " ")
     .toLowerCase();
-  return capitalize(words.replace(/\b(vm|ca|iso|dns)(?=s?\b)/g, (word) => word.toUpperCase()));
+  return capitalize(words.replace(acronyms, (word) => word.toUpperCase()));
 }
 
 /** shellWord quotes an argument for a POSIX shell if necessary. */

@@ -258,7 +258,7 @@ export const t = {
     claim: "Claim",
     snapshotOf: "Snapshot of",
     copyOf: "Copy of",
-    managed: "This disk is a volume of a cluster. Manage it with kubectl.",
+    managed: "This disk belongs to a cluster, which manages it.",
     deleteHelp: "This deletes all data on the disk. You cannot undo it.",
   },
   project: {
@@ -285,6 +285,8 @@ export const t = {
     empty: "No tasks yet",
     recent: "Recent activity",
     steps: "Steps",
+    startService: (role: string) => `Start the ${role} nodes`,
+    joinOthers: "Join the other nodes",
     createNodes: "Create the nodes",
     duration: "Duration",
     log: "End of the log",

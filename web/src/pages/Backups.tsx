@@ -1,7 +1,8 @@
 import { Archive, ArchiveRestore } from "lucide-preact";
 import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
-import { backups, backupsOf, clusters, images, projects, type Backup, type Cluster } from "../api/store";
+import { has, kindOf } from "../api/kinds";
+import { backups, backupsOf, clusters, projects, type Backup, type Cluster } from "../api/store";
 import { bytes, dateTime } from "../format";
 import { sortBy } from "../lists";
 import {
@@ -120,8 +121,7 @@ function Restore({ backup }: { backup: Backup }) {
   );
 }
 
-export const supportsBackups = (cluster: Cluster) =>
-  Boolean(images.get(cluster.imageId)?.nodeImage?.components?.["etcd-backup"]);
+export const supportsBackups = (cluster: Cluster) => has("backups", kindOf(cluster));
 
 const scheduleOf = (cluster: Cluster) => ({ intervalMinutes: 60, keep: 24, ...cluster.backupSchedule });
 

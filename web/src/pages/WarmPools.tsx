@@ -1,20 +1,25 @@
 import { Flame, Plus, Scaling } from "lucide-preact";
-import { api, on, type Schema } from "../api/client";
+import { useState } from "preact/hooks";
+import { api, on, problemOf, type Problem, type Schema } from "../api/client";
 import { can } from "../api/collection";
+import { enabledKind, enabledKinds, roleIn, type Kind, type Role } from "../api/kinds";
 import { clustersIn, tenants, warmPools, type WarmPool } from "../api/store";
-import { canOnSystem, session } from "../api/stream";
-import { term } from "../format";
+import { canOnSystem } from "../api/stream";
 import { commonFacts, factsFrom, nameColumn, optional } from "../parts/columns";
 import { Conditions } from "../parts/Conditions";
 import { NameInput, NumberInput, optionsOf, sizeOf } from "../parts/fields";
+import { SettingFacts, typeTitle } from "../parts/kinds";
 import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../parts/section";
 import { ClusterTable } from "../parts/tables";
 import { t } from "../text";
 import type { Action } from "../ui/Actions";
-import { FormDialog, openDialog } from "../ui/Dialog";
+import { FormDialog, InfoDialog, openDialog } from "../ui/Dialog";
 import { Select, type Values } from "../ui/Form";
-import { Facts, Page } from "../ui/Page";
+import { ProblemNotice } from "../ui/Notice";
+import { Facts, Loading, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
+import { RoleFields, SettingFields, TypeField } from "./clusters/kindFields";
+import { countOf, suggestedWorkers, type Choices } from "./clusters/spec";
 
 export const warmPoolSection: Section<Schema["WarmPool"]> = section({
   ...t.warmPool,
@@ -31,11 +36,17 @@ export const warmPoolSection: Section<Schema["WarmPool"]> = section({
   Detail: detail(warmPools, WarmPoolPage),
 });
 
+function countIn(group: Role["group"], { template }: WarmPool) {
+  const role = roleIn(group, enabledKind(template.type));
+  return role && countOf(role, template);
+}
+
 const columns: Column<WarmPool>[] = [
   nameColumn(warmPools),
   { title: t.warmPool.ready, value: (pool) => t.outOf(pool.ready, pool.size) },
-  optional(t.cluster.controlPlane, (pool) => pool.template.controlPlaneCount ?? 1),
-  optional(t.cluster.workers, (pool) => pool.template.workerCount ?? 1),
+  optional(t.field.type, (pool) => typeTitle(pool.template.type)),
+  optional(t.cluster.controlPlane, (pool) => countIn("controlPlane", pool)),
+  optional(t.cluster.workers, (pool) => countIn("workers", pool)),
   optional(t.field.tenant, (pool) => tenants.get(pool.tenantId)?.name ?? t.allTenants),
   optional(t.warmPool.claimed, (pool) => pool.claimed),
 ];
@@ -60,6 +71,7 @@ function WarmPoolPage({ of: pool }: { of: WarmPool }) {
             ...commonFacts(pool),
           ]}
         />
+        <SettingFacts kind={enabledKind(pool.template.type)} values={pool.template.settings} />
         <Conditions of={pool} />
       </div>
       <h2>{t.cluster.title}</h2>
@@ -79,44 +91,54 @@ function ResizeWarmPool({ pool }: { pool: WarmPool }) {
 }
 
 function CreateWarmPool() {
-  function send(values: Values) {
-    const body: Schema["WarmPoolCreateSpec"] = {
-      name: values("name"),
-      type: values("type"),
-      tenantId: values("tenant"),
-      size: Number(values("size")),
-      controlPlaneCount: Number(values("controlPlane")),
-      workerCount: Number(values("workers")),
-    };
-    return showCreated(warmPools, api.POST("/v1/warm-pools", { body }));
+  const { value: kinds, problem } = enabledKinds.value;
+  if (kinds?.length) return <WarmPoolForm kinds={kinds} />;
+  return (
+    <InfoDialog title={t.warmPool.add}>
+      {kinds ? (
+        <p>{t.createCluster.noType()}</p>
+      ) : problem ? (
+        <ProblemNotice problem={problem} />
+      ) : (
+        <Loading />
+      )}
+    </InfoDialog>
+  );
+}
+
+function WarmPoolForm({ kinds }: { kinds: Kind[] }) {
+  const [fields, setFields] = useState<Choices>({});
+  const [problem, setProblem] = useState<Problem>();
+  const kind = kinds.find(({ type }) => type === fields.type) ?? kinds[0]!;
+  const spec = { ...fields, type: kind.type, workerCount: fields.workerCount ?? suggestedWorkers(kind) };
+  function change(changed: Choices) {
+    setFields({ ...fields, ...changed });
+    setProblem(undefined);
   }
+  async function send(values: Values) {
+    const body = { ...spec, name: values("name"), tenantId: values("tenant"), size: Number(values("size")) };
+    try {
+      await showCreated(warmPools, api.POST("/v1/warm-pools", { body }));
+    } catch (error) {
+      setProblem(problemOf(error));
+      throw error;
+    }
+  }
+  const props = { kind, spec, change };
   return (
     <FormDialog title={t.warmPool.add} description={t.warmPool.summary} verb={t.create} send={send}>
       <div class="columns">
         <NameInput />
         <NumberInput label={t.warmPool.size} name="size" initial={1} />
-        <Select
-          label={t.field.type}
-          name="type"
-          required
-          options={session.value?.clusterTypes.map(({ type }) => [type, term(type)]) ?? []}
-        />
+        <TypeField {...props} kinds={kinds} />
         <Select
           label={t.field.tenant}
           name="tenant"
           options={[["", t.allTenants], ...optionsOf(tenants.all)]}
         />
-        <NumberInput
-          label={t.cluster.controlPlane}
-          name="controlPlane"
-          min={1}
-          max={5}
-          step={2}
-          rule={t.warmPool.controlPlaneRule}
-          initial={1}
-        />
-        <NumberInput label={t.cluster.workers} name="workers" initial={2} />
       </div>
+      <RoleFields {...props} roles={kind.roles} />
+      {kind.settings && <SettingFields {...props} problem={problem} />}
     </FormDialog>
   );
 }

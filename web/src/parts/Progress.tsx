@@ -1,6 +1,7 @@
 import type { RenderableProps } from "preact";
 import { answer, api, nextPage } from "../api/client";
-import { tasks, tasksOf, type Task } from "../api/store";
+import { kindOf, roleIn } from "../api/kinds";
+import { clusters, tasks, tasksOf, type Task } from "../api/store";
 import { term } from "../format";
 import { sortBy } from "../lists";
 import { t } from "../text";
@@ -28,9 +29,13 @@ async function listTasks(query?: { entityId?: string; pageLink?: string }): Prom
   return [...page.items, ...(await listTasks(nextPage(page)))];
 }
 
-/** stepName tells a cluster's step that creates all its VMs from the creation of a single VM. */
-const stepName = (task: Task, step: string) =>
-  task.entity.kind === "cluster" && step === "CREATE_VM" ? t.task.createNodes : term(step);
+/** stepName words the steps that mean something else for a cluster, or for one without workers. */
+function stepName({ entity }: Task, step: string): string {
+  if (entity.kind === "cluster" && step === "CREATE_VM") return t.task.createNodes;
+  const cluster = clusters.get(entity.id);
+  const kind = cluster && step.endsWith("_SETUP_WORKERS") && kindOf(cluster);
+  return kind && !roleIn("workers", kind) ? t.task.joinOthers : term(step);
+}
 
 /** Progress shows the steps of a task with their times and errors. */
 export function Progress({

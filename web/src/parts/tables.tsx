@@ -1,20 +1,22 @@
 // The columns of the nouns that appear on several pages.
 import { CircleArrowUp } from "lucide-preact";
 import { clusters, disks, images, vms, type Cluster, type Disk, type VM } from "../api/store";
-import { bytes, GiB, term } from "../format";
+import { bytes, GiB } from "../format";
 import { compare } from "../lists";
 import { t } from "../text";
 import { Loading } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { createdColumn, hostColumn, nameColumn, optional, projectColumn, stateColumn } from "./columns";
 import { sizeOf, versionOptions } from "./fields";
+import { typeTitle } from "./kinds";
 import { linkTo } from "./links";
 import { clusterState, vmState } from "./states";
 
 const nodeCount = (cluster: Cluster) =>
   cluster.controlPlane.count + (cluster.etcd?.count ?? 0) + cluster.workerCount;
 
-export const software = ({ type, version }: Pick<Cluster, "type" | "version">) => `${term(type)} ${version}`;
+export const software = ({ type, version }: Pick<Cluster, "type" | "version">) =>
+  `${typeTitle(type)} ${version}`;
 
 function Version({ cluster }: { cluster: Cluster }) {
   const newest = images.get(versionOptions(cluster.type)[0]?.[0])?.nodeImage?.version ?? "";

@@ -155,7 +155,6 @@ export const infrastructureTexts = {
     ready: "Ready",
     claimed: "Claimed",
     size: "Clusters to keep ready",
-    controlPlaneRule: "Enter 1, 3 or 5",
     deleteHelp: "This deletes the waiting clusters. Claimed ones are not affected.",
   },
   orphan: {

@@ -32,7 +32,7 @@ export const setupTexts = {
     help: {
       host: "A host is a hypervisor that runs the nodes of your clusters.",
       subnet: "Nodes get their addresses from a subnet. They must be able to reach this server.",
-      image: "A node image holds the operating system and Kubernetes or Docker Swarm.",
+      image: "A node image holds the operating system and the software of one type of cluster.",
       "cluster-type": "Choose the image that new clusters start from.",
       tenant: "A tenant is an organization with a quota. Its projects hold the clusters.",
       project: "A project holds clusters. It gets what is left of its tenant's quota.",
@@ -62,7 +62,7 @@ export const setupTexts = {
     backgroundOnly: "Pause only the background work",
     backgroundOnlyHint: "Users can still make changes",
     open: "Open the settings to resume",
-    outbound: "These apply to all Kubernetes and Swarm nodes. Pleiad changes a few nodes at a time.",
+    outbound: "These apply to the nodes of all clusters. Pleiad changes a few nodes at a time.",
     proxy: "Proxy",
     httpProxy: "HTTP proxy",
     httpsProxy: "HTTPS proxy",

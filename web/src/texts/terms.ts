@@ -2,7 +2,6 @@ import type { Dictionary } from "./words";
 
 /** Constants of the API that need more than spelling out. */
 export const terms: Dictionary = {
-  SWARM: "Docker Swarm",
   master: "Control plane",
   lxd: "LXD or Incus",
   libvirt: "KVM",
@@ -29,6 +28,7 @@ export const terms: Dictionary = {
   // Conditions
   BackedUp: "Backups",
   ControlPlaneReady: "Control plane",
+  DataDisksAttached: "Data disks",
   DNSReady: "DNS",
   EgressCurrent: "Outbound access",
   EtcdReady: "etcd",

@@ -32,15 +32,21 @@ export function useSubmit(send: (values: Values) => Promise<unknown>) {
 interface FieldProps {
   label: string;
   hint?: ComponentChildren;
+  /** Why the value is wrong. It replaces the hint. */
+  error?: string;
   onValue?: (value: string) => void;
 }
 
-function Field({ id, label, hint, children }: RenderableProps<FieldProps & { id: string }>) {
+function Hint({ id, hint, error }: Pick<FieldProps, "hint" | "error"> & { id?: string }) {
+  return <small id={id}>{error ? <span data-tone="bad">{error}</span> : hint}</small>;
+}
+
+function Field({ id, label, hint, error, children }: RenderableProps<FieldProps & { id: string }>) {
   return (
     <div class="field">
       <label for={id}>{label}</label>
       {children}
-      <small id={`${id}-hint`}>{hint}</small>
+      <Hint id={`${id}-hint`} hint={hint} error={error} />
     </div>
   );
 }
@@ -50,7 +56,7 @@ interface InputProps extends FieldProps, ComponentProps<"input"> {
   rule?: string;
 }
 
-export function Input({ label, hint, rule, onValue, ...rest }: InputProps) {
+export function Input({ label, hint, error, rule, onValue, ...rest }: InputProps) {
   const id = useId();
   const [invalid, setInvalid] = useState(false);
   function onInput({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
@@ -58,14 +64,19 @@ export function Input({ label, hint, rule, onValue, ...rest }: InputProps) {
     onValue?.(input.value);
   }
   return (
-    <Field id={id} label={label} hint={invalid ? <span data-tone="bad">{rule ?? hint}</span> : hint}>
+    <Field
+      id={id}
+      label={label}
+      hint={invalid ? <span data-tone="bad">{rule ?? hint}</span> : hint}
+      error={invalid ? undefined : error}
+    >
       <input
         id={id}
         aria-describedby={`${id}-hint`}
         autocomplete="off"
         autocapitalize="none"
         spellcheck={false}
-        aria-invalid={invalid}
+        aria-invalid={invalid || Boolean(error)}
         onInput={onInput}
         onInvalid={() => setInvalid(true)}
         {...rest}
@@ -74,7 +85,12 @@ export function Input({ label, hint, rule, onValue, ...rest }: InputProps) {
   );
 }
 
-export function Textarea({ label, hint, onValue, ...rest }: FieldProps & ComponentProps<"textarea">) {
+export function Textarea({
+  label,
+  hint,
+  onValue,
+  ...rest
+}: Omit<FieldProps, "error"> & ComponentProps<"textarea">) {
   const id = useId();
   return (
     <Field id={id} label={label} hint={hint}>
@@ -110,17 +126,19 @@ export type Option = [value: string, label: string];
 export function Select({
   label,
   hint,
+  error,
   options,
   onValue,
   ...rest
 }: FieldProps & ComponentProps<"select"> & { options: Option[] }) {
   const id = useId();
   return (
-    <Field id={id} label={label} hint={hint}>
+    <Field id={id} label={label} hint={hint} error={error}>
       <div class="select">
         <select
           id={id}
           aria-describedby={`${id}-hint`}
+          aria-invalid={Boolean(error)}
           onChange={(event) => onValue?.(event.currentTarget.value)}
           {...rest}
         >
@@ -144,7 +162,7 @@ export function Segments({
   name,
   value,
   onValue,
-}: FieldProps & { options: Option[]; name?: string; value: string }) {
+}: Omit<FieldProps, "error"> & { options: Option[]; name?: string; value: string }) {
   const id = useId();
   return (
     <fieldset class="field">
@@ -168,14 +186,47 @@ export function Segments({
   );
 }
 
-export function Checkbox({ label, hint, ...rest }: Omit<FieldProps, "onValue"> & ComponentProps<"input">) {
+export function Checkbox({
+  label,
+  hint,
+  error,
+  ...rest
+}: Omit<FieldProps, "onValue"> & ComponentProps<"input">) {
   return (
     <label class="checkbox">
       <input type="checkbox" {...rest} />
       <span>
         {label}
-        <small>{hint}</small>
+        <Hint hint={hint} error={error} />
       </span>
     </label>
+  );
+}
+
+interface CheckboxesProps extends Omit<FieldProps, "onValue"> {
+  options: Option[];
+  values: string[];
+  onValues: (values: string[]) => void;
+}
+
+/** Checkboxes is a choice of any number of options. */
+export function Checkboxes({ label, hint, error, options, values, onValues }: CheckboxesProps) {
+  const toggled = (value: string) =>
+    values.includes(value) ? values.filter((other) => other !== value) : [...values, value];
+  return (
+    <fieldset class="field">
+      <legend>{label}</legend>
+      <div class="choices">
+        {options.map(([value, text]) => (
+          <Checkbox
+            key={value}
+            label={text}
+            checked={values.includes(value)}
+            onChange={() => onValues(toggled(value))}
+          />
+        ))}
+      </div>
+      <Hint hint={hint} error={error} />
+    </fieldset>
   );
 }

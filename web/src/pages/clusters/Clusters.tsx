@@ -2,10 +2,12 @@ import { Boxes } from "lucide-preact";
 import { useRef } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
+import { has, kindOf, roleIn } from "../../api/kinds";
 import { clusters, images, nodesOf, subnets, vms, volumesOf, type Cluster, type VM } from "../../api/store";
-import { term } from "../../format";
+import { bytes, GiB, term } from "../../format";
 import { commonFacts, hostColumn, nameColumn, optional, secondary, stateColumn } from "../../parts/columns";
 import { Conditions } from "../../parts/Conditions";
+import { SettingFacts } from "../../parts/kinds";
 import { linkTo, projectLink } from "../../parts/links";
 import { Missing } from "../../parts/missing";
 import { Progress, useTasks } from "../../parts/Progress";
@@ -26,6 +28,7 @@ import { clusterActions, deleteClusterAction, resumeAction } from "./actions";
 import { AddOns, addOnsOf } from "./AddOns";
 import { Connect } from "./Connect";
 import { createClusterAction } from "./Create";
+import { poolsOf } from "./groups";
 import { ClusterHistory } from "./History";
 import { Pools } from "./Pools";
 
@@ -41,6 +44,8 @@ export const clusterSection: Section<Schema["Cluster"]> = section({
 
 function ClusterPage({ of: cluster }: { of: Cluster }) {
   const volumes = volumesOf(cluster.id);
+  const kind = kindOf(cluster);
+  const hasAddOns = has("addOns", kind) && addOnsOf(cluster.imageId).length > 0;
   return (
     <Page
       title={cluster.name}
@@ -51,8 +56,8 @@ function ClusterPage({ of: cluster }: { of: Cluster }) {
       <Tabs
         overview={<Summary cluster={cluster} />}
         usage={<Usage noun="clusters" id={cluster.id} />}
-        pools={<Pools cluster={cluster} />}
-        addOns={addOnsOf(cluster.imageId).length > 0 && <AddOns cluster={cluster} />}
+        pools={poolsOf(cluster).length > 0 && <Pools cluster={cluster} />}
+        addOns={hasAddOns && <AddOns cluster={cluster} />}
         volumes={volumes.length > 0 && <DiskTable rows={volumes} />}
         backups={supportsBackups(cluster) && <ClusterBackups cluster={cluster} />}
         history={<ClusterHistory cluster={cluster} />}
@@ -64,9 +69,12 @@ function ClusterPage({ of: cluster }: { of: Cluster }) {
 
 function Summary({ cluster }: { cluster: Cluster }) {
   const components = images.get(cluster.imageId)?.nodeImage?.components;
+  const kind = kindOf(cluster);
+  const service = term(roleIn("service", kind)?.name ?? "");
   const side = (
     <>
       {cluster.endpoint && can("connect", cluster) && <Connect cluster={cluster} />}
+      <SettingFacts kind={kind} values={cluster.settings} />
       <Facts
         facts={[
           [t.field.project, projectLink(cluster.projectId)],
@@ -77,7 +85,8 @@ function Summary({ cluster }: { cluster: Cluster }) {
           [t.field.subnet, linkTo(subnets, cluster.subnetId)],
           [t.cluster.podNetwork, cluster.podCidr],
           [t.cluster.serviceNetwork, cluster.serviceCidr],
-          [t.cluster.etcdOf, linkTo(clusters, cluster.etcdClusterId)],
+          [t.cluster.dataDisks, cluster.dataDiskGb ? bytes(cluster.dataDiskGb * GiB) : undefined],
+          [t.cluster.serviceOf(service), linkTo(clusters, cluster.etcdClusterId)],
           ...commonFacts(cluster),
         ]}
       />

@@ -1,6 +1,7 @@
 import { Download } from "lucide-preact";
 import { answer, api, on } from "../../api/client";
 import { can } from "../../api/collection";
+import { has, kindOf } from "../../api/kinds";
 import type { Cluster } from "../../api/store";
 import { dateTime, shellWord } from "../../format";
 import { t } from "../../text";
@@ -15,12 +16,19 @@ import { scopeFlags } from "./command";
 export function Connect({ cluster }: { cluster: Cluster }) {
   const text = t.cluster.connect;
   const target = `${shellWord(cluster.name)} ${scopeFlags(cluster.projectId)}`;
+  const kind = kindOf(cluster);
+  if (!kind) return null;
   if (!hasKubeconfig(cluster)) {
-    const verb = cluster.type === "SWARM" ? "docker-env" : "kubeconfig";
     return (
       <Card title={text.title}>
-        <p class="muted">{text.withCLI}</p>
-        <Copyable block text={`pleiad cluster ${verb} ${target}`} />
+        <p class="muted">{text.withEnv}</p>
+        <Copyable block text={`eval "$(pleiad cluster env \\\n  ${target})"`} />
+        {kind.example && (
+          <>
+            <p class="muted">{text.example}</p>
+            <Copyable block text={kind.example} />
+          </>
+        )}
         <CommandLineLinks cluster={cluster} />
       </Card>
     );
@@ -62,6 +70,6 @@ export function kubeconfigAction(cluster: Cluster): Action {
 }
 
 const hasKubeconfig = (cluster: Cluster) =>
-  cluster.type === "KUBERNETES" && Boolean(cluster.hardened && cluster.endpoint);
+  has("kubeconfig", kindOf(cluster)) && Boolean(cluster.hardened && cluster.endpoint);
 
 const fileName = (cluster: Cluster) => `${cluster.name}.yaml`;

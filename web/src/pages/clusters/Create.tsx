@@ -1,10 +1,10 @@
 import { Boxes, Plus } from "lucide-preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { api, on, type Problem, type Schema } from "../../api/client";
+import { enabledKinds, has, roleIn, type Kind } from "../../api/kinds";
 import { backups, clusters, clustersIn, flavors, projects, subnets } from "../../api/store";
 import { session } from "../../api/stream";
 import { term } from "../../format";
-import { sortBy } from "../../lists";
 import {
   flavorOptions,
   NameInput,
@@ -14,6 +14,7 @@ import {
   sizeOf,
   versionOptions,
 } from "../../parts/fields";
+import { typeTitle } from "../../parts/kinds";
 import { Missing } from "../../parts/missing";
 import { QuotaMeters } from "../../parts/Quota";
 import { showCreated } from "../../parts/section";
@@ -22,7 +23,7 @@ import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { Button } from "../../ui/Button";
 import { Copyable } from "../../ui/Copy";
-import { Checkbox, Segments, Select, useSubmit, type Option } from "../../ui/Form";
+import { Checkbox, Input, Select, useSubmit, type Option } from "../../ui/Form";
 import { MeterLegend } from "../../ui/Meter";
 import { Notice, ProblemNotice } from "../../ui/Notice";
 import { Card, Empty, Loading, Page, Split } from "../../ui/Page";
@@ -30,25 +31,24 @@ import { useAsync } from "../../ui/useAsync";
 import { addOnsOf } from "./AddOns";
 import { BackupPools } from "./BackupPools";
 import { createCommand } from "./command";
+import { RoleFields, SettingFields, settingIn, TypeField } from "./kindFields";
 import { previewCluster } from "./preview";
-
-type Spec = Schema["ClusterCreateSpec"];
-
-interface FieldsProps {
-  spec: Spec;
-  /** The cluster with the server's defaults, from the last preview. */
-  planned?: Schema["Cluster"];
-  change: (fields: Partial<Spec>) => void;
-}
+import {
+  choicesInAddress,
+  saveInAddress,
+  suggestedWorkers,
+  type Choices,
+  type FieldsProps,
+  type Spec,
+} from "./spec";
 
 const text = t.createCluster;
-const enabledTypes = () => session.value?.clusterTypes ?? [];
 
 /** imageOf returns the image that the server will use. A backup brings its own version. */
-const imageOf = (spec: Spec, planned?: Schema["Cluster"]) =>
+const imageOf = ({ kind, spec, planned }: FieldsProps) =>
   spec.imageId ??
   (spec.backupId ? planned?.imageId : undefined) ??
-  enabledTypes().find(({ type }) => type === spec.type)?.imageId;
+  session.value?.clusterTypes.find(({ type }) => type === kind.type)?.imageId;
 
 export function createClusterAction(query = ""): Action {
   return {
@@ -60,17 +60,25 @@ export function createClusterAction(query = ""): Action {
 }
 
 export function CreateCluster() {
+  const { value: kinds, problem } = enabledKinds.value;
   // Projects, flavors and images arrive before subnets.
-  if (!subnets.synced) return <Loading />;
+  const synced = subnets.synced && (backups.synced || !param("backup"));
+  if (!synced || !(kinds ?? problem)) return <Loading />;
   const choices = projectOptions();
   const [projectId] = choices.find(([id]) => id === param("project")) ?? choices[0] ?? [];
-  const [first] = sortBy(enabledTypes(), ({ type }) => type);
+  const backup = backups.get(param("backup"));
+  const usable = kinds?.filter(({ type }) => !backup || type === backup.type) ?? [];
   return (
     <Page title={text.title} parent={{ path: clusters.path, title: t.cluster.title }}>
-      {projectId && first ? (
-        <ClusterForm initialProject={projectId} type={first.type} />
+      {!kinds ? (
+        <ProblemNotice problem={problem} />
+      ) : projectId && usable.length > 0 ? (
+        <ClusterForm initialProject={projectId} kinds={usable} />
       ) : (
-        <Empty icon={Boxes} title={projectId ? text.noType : text.noProject}>
+        <Empty
+          icon={Boxes}
+          title={projectId ? text.noType(backup && typeTitle(backup.type)) : text.noProject}
+        >
           <Missing />
         </Empty>
       )}
@@ -85,48 +93,27 @@ function unusedName(projectId: string): string {
   return `cluster-${n}`;
 }
 
-/** specInAddress reads what saveInAddress has written, so that the back button restores the form. */
-function specInAddress(defaultType: string): Spec {
-  const saved = (name: keyof Spec) => param(name) || undefined;
-  const workers = saved("workerCount") ?? (param("backup") ? undefined : "2");
-  return {
-    name: param("name"),
-    type: saved("type") ?? defaultType,
-    imageId: saved("imageId"),
-    controlPlaneCount: Number(saved("controlPlaneCount") ?? 1),
-    workerCount: workers ? Number(workers) : undefined,
-    workerVmFlavor: saved("workerVmFlavor"),
-    masterVmFlavor: saved("masterVmFlavor"),
-    diskSizeGb: Number(saved("diskSizeGb")) || undefined,
-    vmNetworkId: saved("vmNetworkId"),
-    antiAffinity: saved("antiAffinity") === "strict" ? "strict" : undefined,
-    addOns: saved("addOns")
-      ?.split(",")
-      .filter((name) => name !== "none"),
-    backupId: param("backup") || undefined,
-  };
-}
-
-function saveInAddress(fields: Partial<Spec>) {
-  for (const [name, value = ""] of Object.entries(fields))
-    setParam(name, Array.isArray(value) ? value.join(",") || "none" : String(value));
-}
-
-function ClusterForm({ initialProject, type }: { initialProject: string; type: string }) {
+function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds: Kind[] }) {
   const [id, setProject] = useState(initialProject);
-  const [fields, setFields] = useState(() => specInAddress(type));
+  const [fields, setFields] = useState(choicesInAddress);
   function chooseProject(chosen: string) {
     setProject(chosen);
     setParam("project", chosen);
   }
-  function change(changed: Partial<Spec>) {
+  function change(changed: Choices) {
     setFields((old) => ({ ...old, ...changed }));
     saveInAddress(changed);
   }
-  const spec = { ...fields, name: fields.name || unusedName(id) };
+  const kind = kinds.find(({ type }) => type === fields.type) ?? kinds[0]!;
+  const spec: Spec = {
+    ...fields,
+    name: fields.name || unusedName(id),
+    type: kind.type,
+    workerCount: fields.workerCount ?? (fields.backupId ? undefined : suggestedWorkers(kind)),
+  };
 
   // The project is an input because its quota changes when others create or delete something.
-  const preview = useAsync(() => previewCluster(id, spec), [fields, spec.name, projects.get(id)], 120);
+  const preview = useAsync(() => previewCluster(id, spec), [fields, kind, spec.name, projects.get(id)], 120);
   const { busy, problem, onSubmit, clearProblem } = useSubmit(() =>
     showCreated(clusters, api.POST("/v1/projects/{id}/clusters", { ...on({ id }), body: spec })),
   );
@@ -135,11 +122,17 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
 
   // The server would describe an invalid field in the API's terms, so its answer is left out then.
   const [valid, setValid] = useState(true);
-  const verdict = valid ? preview : { problem: { message: text.invalid } };
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => setValid(form.current!.matches(":valid")), [fields]);
+  const refusal = problem ?? preview.problem;
+  const marked = !valid || settingIn(refusal, kind);
+  const verdict = marked ? { problem: { message: text.invalid } } : preview;
+
+  const props = { kind, spec, planned: preview.value?.cluster, change };
 
   const side = (
     <>
-      <Card title={spec.name} aside={<span class="muted">{term(spec.type)}</span>}>
+      <Card title={spec.name} aside={<span class="muted">{kind.title}</span>}>
         <Button type="submit" variant="primary" aria-busy={busy}>
           {text.title}
         </Button>
@@ -156,7 +149,7 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
     </>
   );
   return (
-    <form onSubmit={onSubmit} onInput={(event) => setValid(event.currentTarget.matches(":valid"))}>
+    <form ref={form} onSubmit={onSubmit}>
       <Split side={side}>
         {backup && <Notice tone="good" title={text.fromBackup(backup.name)} />}
         <div class="card">
@@ -170,17 +163,31 @@ function ClusterForm({ initialProject, type }: { initialProject: string; type: s
             />
             <Select label={t.field.project} options={projectOptions()} value={id} onValue={chooseProject} />
           </div>
-          <SizeFields planned={preview.value?.cluster} spec={spec} change={change} />
-          <MoreFields planned={preview.value?.cluster} spec={spec} change={change} />
+          <div class="columns">
+            <TypeField {...props} kinds={kinds} />
+            <Select
+              label={t.field.version}
+              options={versionOptions(kind.type)}
+              value={imageOf(props)}
+              onValue={(imageId) => change({ imageId, addOns: undefined })}
+            />
+          </div>
+          <SizeFields {...props} />
+          <MoreFields {...props} />
         </div>
-        {backup?.pools && (
+        {kind.settings && (
+          <Card title={t.settings.title}>
+            <SettingFields {...props} problem={refusal} />
+          </Card>
+        )}
+        {backup?.pools && roleIn("workers", kind) && (
           <BackupPools
-            pools={backup.pools}
+            pools={backup.pools.filter((pool) => !pool.role)}
             workerCount={spec.workerCount}
             onChange={(workerCount) => change({ workerCount, workerVmFlavor: undefined })}
           />
         )}
-        <AddOnFields planned={preview.value?.cluster} spec={spec} change={change} />
+        {has("addOns", kind) && <AddOnFields {...props} />}
       </Split>
     </form>
   );
@@ -200,67 +207,50 @@ export function Verdict({ value, problem }: { value?: Schema["ClusterPreview"]; 
 
 const orDefault = (options: Option[]): Option[] => [["", t.default], ...options];
 
-function SizeFields({ spec, change, planned }: FieldsProps) {
-  const worker = flavors.all.find(({ kind, name }) => kind === "vm" && name === planned?.pools[0]?.flavor);
+function SizeFields(props: FieldsProps) {
+  const { kind, spec, change, planned } = props;
+  const flavor = flavors.all.find(({ kind, name }) => kind === "vm" && name === planned?.pools[0]?.flavor);
   const restoresPools = spec.workerCount === undefined && backups.get(spec.backupId)?.pools;
+  const workers = roleIn("workers", kind);
   return (
-    <>
-      {enabledTypes().length > 1 && (
-        <Segments
-          label={t.field.type}
-          options={enabledTypes().map(({ type }) => [type, term(type)])}
-          value={spec.type}
-          onValue={(type) => change({ type, imageId: undefined, addOns: undefined })}
-        />
-      )}
-      <div class="columns">
+    <RoleFields {...props} roles={kind.roles.filter((role) => role !== workers || !restoresPools)}>
+      {workers && !restoresPools && (
         <Select
-          label={t.field.version}
-          options={versionOptions(spec.type)}
-          value={imageOf(spec, planned)}
-          onValue={(imageId) => change({ imageId, addOns: undefined })}
+          label={t.role.flavor(term(workers.name))}
+          hint={flavor && sizeOf(flavor)}
+          options={orDefault(flavorOptions("vm"))}
+          value={spec.workerVmFlavor ?? ""}
+          onValue={(name) => change({ workerVmFlavor: name || undefined })}
         />
-        <Segments
-          label={t.cluster.controlPlane}
-          options={[1, 3, 5].map((n) => [String(n), t.nodes(n)])}
-          hint={text.tolerates(Math.floor((spec.controlPlaneCount ?? 1) / 2))}
-          value={String(spec.controlPlaneCount)}
-          onValue={(n) => change({ controlPlaneCount: Number(n) })}
-        />
-      </div>
-      {!restoresPools && (
-        <div class="columns">
-          <NumberInput
-            label={t.cluster.workers}
-            initial={spec.workerCount}
-            max={1000}
-            hint={text.workersHint}
-            onValue={(n) => change({ workerCount: Number(n) })}
-          />
-          <Select
-            label={text.workerFlavor}
-            hint={worker && sizeOf(worker)}
-            options={orDefault(flavorOptions("vm"))}
-            value={spec.workerVmFlavor ?? ""}
-            onValue={(name) => change({ workerVmFlavor: name || undefined })}
-          />
-        </div>
       )}
-    </>
+    </RoleFields>
   );
 }
 
-function MoreFields({ spec, change, planned }: FieldsProps) {
-  const [initiallyOpen] = useState(
-    Boolean(spec.masterVmFlavor || spec.diskSizeGb || spec.vmNetworkId || spec.antiAffinity),
-  );
+const moreFields = [
+  "masterVmFlavor",
+  "vmNetworkId",
+  "podCidr",
+  "serviceCidr",
+  "diskSizeGb",
+  "antiAffinity",
+  "converged",
+] as const;
+
+const rangeFields = [
+  ["podCidr", t.cluster.podNetwork],
+  ["serviceCidr", t.cluster.serviceNetwork],
+] as const;
+
+function MoreFields({ kind, spec, change, planned }: FieldsProps) {
+  const [initiallyOpen] = useState(moreFields.some((name) => spec[name] !== undefined));
   return (
     <details open={initiallyOpen}>
       <summary>{text.more}</summary>
       <div class="stack">
         <div class="columns">
           <Select
-            label={text.controlPlaneFlavor}
+            label={t.role.flavor(term(kind.roles[0]!.name))}
             options={orDefault(flavorOptions("vm"))}
             value={spec.masterVmFlavor ?? ""}
             onValue={(name) => change({ masterVmFlavor: name || undefined })}
@@ -271,6 +261,18 @@ function MoreFields({ spec, change, planned }: FieldsProps) {
             value={spec.vmNetworkId ?? ""}
             onValue={(id) => change({ vmNetworkId: id || undefined })}
           />
+          {rangeFields
+            .filter(([name]) => has(name, kind))
+            .map(([name, label]) => (
+              <Input
+                key={name}
+                label={label}
+                hint={text.rangeHint}
+                placeholder={planned?.[name]}
+                value={spec[name] ?? ""}
+                onValue={(range) => change({ [name]: range || undefined })}
+              />
+            ))}
         </div>
         <NumberInput
           label={text.diskSize}
@@ -288,13 +290,22 @@ function MoreFields({ spec, change, planned }: FieldsProps) {
           checked={spec.antiAffinity === "strict"}
           onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : undefined })}
         />
+        {has("converged", kind) && (
+          <Checkbox
+            label={text.converged}
+            hint={text.convergedHint}
+            checked={spec.converged ?? planned?.converged ?? false}
+            onChange={(event) => change({ converged: event.currentTarget.checked })}
+          />
+        )}
       </div>
     </details>
   );
 }
 
-function AddOnFields({ spec, change, planned }: FieldsProps) {
-  const catalog = addOnsOf(imageOf(spec, planned));
+function AddOnFields(props: FieldsProps) {
+  const { spec, change, planned } = props;
+  const catalog = addOnsOf(imageOf(props));
   if (catalog.length === 0) return null;
 
   const defaults = spec.backupId ? (planned?.addOns ?? []) : catalog.filter((addOn) => addOn.default);

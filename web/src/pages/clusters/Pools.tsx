@@ -1,6 +1,7 @@
 import { Plus } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
+import { has, kindOf, roleIn } from "../../api/kinds";
 import { zones, type Cluster } from "../../api/store";
 import { term } from "../../format";
 import { words } from "../../lists";
@@ -12,22 +13,10 @@ import { Checkbox, Input, Select, type Values } from "../../ui/Form";
 import { Facts } from "../../ui/Page";
 import { canResizeNow } from "./actions";
 import { drainFrom, DrainOptions } from "./drain";
-import { WorkerCount } from "./sizes";
+import { onPool, poolsOf, resizeGroup, resizePool, workerPools, type PoolGroup } from "./groups";
+import { GroupSize } from "./sizes";
 
 type Pool = Schema["Pool"];
-
-interface Props {
-  cluster: Cluster;
-  pool: Pool;
-}
-
-const runsPods = (cluster: Cluster) => cluster.type === "KUBERNETES";
-
-const onPool = (cluster: Cluster, pool: Pool) => ({ params: { path: { id: cluster.id, pool: pool.name } } });
-
-export function resizePool(cluster: Cluster, pool: Pool, body: Schema["PoolResizeOperation"]) {
-  return api.POST("/v1/clusters/{id}/pools/{pool}/resize", { ...onPool(cluster, pool), body });
-}
 
 export function Pools({ cluster }: { cluster: Cluster }) {
   return (
@@ -39,15 +28,15 @@ export function Pools({ cluster }: { cluster: Cluster }) {
             {
               label: t.pool.add,
               icon: Plus,
-              when: canResizeNow(cluster),
+              when: canResizeNow(cluster) && Boolean(roleIn("workers", kindOf(cluster))),
               run: () => openDialog(<AddPool cluster={cluster} />),
             },
           ]}
         />
       </div>
       <div class="tiles">
-        {cluster.pools.map((pool) => (
-          <PoolCard key={pool.name} cluster={cluster} pool={pool} />
+        {poolsOf(cluster).map((group) => (
+          <PoolCard key={group.pool.name} group={group} />
         ))}
       </div>
     </>
@@ -65,14 +54,18 @@ export const labelsOf = ({ labels = {} }: Pool) =>
 export const taintsOf = ({ taints = [] }: Pool) =>
   taints.map(({ key, value, effect }) => `${key}${value ? `=${value}` : ""}:${effect}`).join(", ");
 
-function PoolCard(props: Props) {
-  const { cluster, pool } = props;
+/** canAutoscale reports whether a pool, or else a new one, can have a range. */
+const canAutoscale = (cluster: Cluster, pool?: Pool) => has("autoscaling", kindOf(cluster)) && !pool?.role;
+
+function PoolCard({ group }: { group: PoolGroup }) {
+  const { cluster, pool, role } = group;
   return (
     <Facts
-      title={t.pool.named(pool.name)}
+      title={pool.role ? group.title : t.pool.named(pool.name)}
       facts={[
+        [t.field.role, term(role.name)],
         [t.field.nodes, pool.count],
-        [t.pool.autoscaling, rangeOf(pool) ?? term("OFF")],
+        [t.pool.autoscaling, canAutoscale(cluster, pool) && (rangeOf(pool) ?? term("OFF"))],
         [t.field.flavor, pool.flavor],
         [t.field.zone, pool.zone],
         [t.pool.labels, labelsOf(pool)],
@@ -81,11 +74,15 @@ function PoolCard(props: Props) {
     >
       <Actions
         actions={[
-          { label: t.resize, when: canResizeNow(cluster), run: () => openDialog(<ResizePool {...props} />) },
+          {
+            label: t.resize,
+            when: canResizeNow(cluster),
+            run: () => openDialog(<ResizePool group={group} />),
+          },
           {
             label: t.delete,
-            when: canResizeNow(cluster) && cluster.pools.length > 1,
-            run: () => openDialog(<DeletePool {...props} />),
+            when: canResizeNow(cluster) && !pool.role && workerPools(cluster).length > 1,
+            run: () => openDialog(<DeletePool cluster={cluster} pool={pool} />),
           },
         ]}
       />
@@ -93,12 +90,13 @@ function PoolCard(props: Props) {
   );
 }
 
-function PoolSize({ cluster, pool }: { cluster: Cluster; pool?: Pool }) {
+function PoolSize({ cluster, group }: { cluster: Cluster; group?: PoolGroup }) {
+  const pool = group?.pool;
   const [automatic, setAutomatic] = useState(Boolean(pool?.autoscaling?.max));
   const count = pool?.count ?? 1;
   return (
     <>
-      {runsPods(cluster) && (
+      {canAutoscale(cluster, pool) && (
         <Checkbox
           label={t.pool.autoscaling}
           hint={t.pool.autoscalingHint}
@@ -111,8 +109,8 @@ function PoolSize({ cluster, pool }: { cluster: Cluster; pool?: Pool }) {
           <NumberInput label={t.pool.min} name="min" initial={pool?.autoscaling?.min ?? count} />
           <NumberInput label={t.pool.max} name="max" min={1} initial={pool?.autoscaling?.max ?? count + 2} />
         </div>
-      ) : pool ? (
-        <WorkerCount now={count} nodes={{ cluster, group: pool }} />
+      ) : group ? (
+        <GroupSize group={group} />
       ) : (
         <NumberInput label={t.field.nodes} name="count" initial={count} />
       )}
@@ -133,6 +131,7 @@ function parsePair(word: string): Required<Schema["Taint"]> {
 }
 
 function AddPool({ cluster }: { cluster: Cluster }) {
+  const hasLabels = has("labels", kindOf(cluster));
   const send = (values: Values) =>
     api.POST("/v1/clusters/{id}/pools", {
       ...on(cluster),
@@ -155,29 +154,34 @@ function AddPool({ cluster }: { cluster: Cluster }) {
       <div class="columns">
         <Select label={t.field.flavor} name="flavor" options={[["", t.default], ...flavorOptions("vm")]} />
         <Select label={t.field.zone} name="zone" options={[["", t.pool.anyZone], ...optionsOf(zones.all)]} />
-        {runsPods(cluster) && <Input label={t.pool.labels} name="labels" hint={t.pool.labelsHint} />}
-        {runsPods(cluster) && <Input label={t.pool.taints} name="taints" hint={t.pool.taintsHint} />}
+        {hasLabels && <Input label={t.pool.labels} name="labels" hint={t.pool.labelsHint} />}
+        {hasLabels && <Input label={t.pool.taints} name="taints" hint={t.pool.taintsHint} />}
       </div>
       <PoolSize cluster={cluster} />
     </FormDialog>
   );
 }
 
-function ResizePool({ cluster, pool }: Props) {
+function ResizePool({ group }: { group: PoolGroup }) {
+  const { cluster, pool } = group;
+  const send = (values: Values) =>
+    canAutoscale(cluster, pool)
+      ? resizePool(cluster, pool, { ...sizeFrom(values, pool), ...drainFrom(values) })
+      : resizeGroup(group, Number(values("count")), drainFrom(values));
   return (
     <FormDialog
       title={t.resizeTitle(pool.name)}
       description={t.cluster.resizeHelp}
       verb={t.resize}
-      send={(values) => resizePool(cluster, pool, { ...sizeFrom(values, pool), ...drainFrom(values) })}
+      send={send}
     >
-      <PoolSize cluster={cluster} pool={pool} />
+      <PoolSize cluster={cluster} group={group} />
       <DrainOptions />
     </FormDialog>
   );
 }
 
-function DeletePool({ cluster, pool }: Props) {
+function DeletePool({ cluster, pool }: { cluster: Cluster; pool: Pool }) {
   return (
     <FormDialog
       title={t.deleteTitle(pool.name)}

@@ -1,32 +1,29 @@
-import type { Schema } from "../../api/client";
-import { flavors, projects, type Cluster } from "../../api/store";
+import { flavors, projects } from "../../api/store";
 import { inUnit } from "../../format";
 import { sum } from "../../lists";
 import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
 import { t } from "../../text";
 import { Notice } from "../../ui/Notice";
-
-export interface Nodes {
-  cluster: Cluster;
-  group: Pick<Schema["NodeGroup"], "flavor" | "diskFlavor">;
-}
+import type { Group } from "./groups";
 
 const defaultDiskGb = 8;
 
-function costOfNode({ cluster, group }: Nodes): QuotaLine[] {
+function costOfNode({ cluster, role, nodes }: Group): QuotaLine[] {
   const costOf = (kind: string, name?: string) =>
     flavors.all.find((flavor) => flavor.kind === kind && flavor.name === name)?.cost ?? [];
+  const dataDiskGb = role.dataDiskGb ? (cluster.dataDiskGb ?? role.dataDiskGb) : 0;
   return [
-    ...costOf("vm", group.flavor),
-    ...costOf("ephemeral-disk", group.diskFlavor),
+    ...costOf("vm", nodes.flavor),
+    ...costOf("ephemeral-disk", nodes.diskFlavor),
     { key: "ephemeral-disk.capacity", value: cluster.diskSizeGb ?? defaultDiskGb, unit: "GB" },
+    { key: "persistent-disk.capacity", value: dataDiskGb, unit: "GB" },
   ];
 }
 
 /** ResizeCost shows what further nodes take from the project's quota. The server has the last word. */
-export function ResizeCost({ nodes, added }: { nodes: Nodes; added: number }) {
-  const cost = costOfNode(nodes);
-  const quota = (projects.get(nodes.cluster.projectId)?.live.quota ?? [])
+export function ResizeCost({ group, added }: { group: Group; added: number }) {
+  const cost = costOfNode(group);
+  const quota = (projects.get(group.cluster.projectId)?.live.quota ?? [])
     .map((use) => ({
       ...use,
       requested: added * sum(cost, (line) => (line.key === use.key ? inUnit(line, use.unit) : 0)),

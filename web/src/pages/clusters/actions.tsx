@@ -1,8 +1,8 @@
 import { CircleArrowUp, Play, Scaling, Trash2 } from "lucide-preact";
-import { Fragment } from "preact";
 import { useState } from "preact/hooks";
-import { api, on, type Schema } from "../../api/client";
+import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
+import { kindOf } from "../../api/kinds";
 import { images, tasks, volumesOf, type Cluster } from "../../api/store";
 import { shellWord } from "../../format";
 import { compare } from "../../lists";
@@ -15,8 +15,8 @@ import { Checkbox, Select, type Values } from "../../ui/Form";
 import { scopeFlags } from "./command";
 import { kubeconfigAction } from "./Connect";
 import { drainFrom, DrainOptions, type Drain } from "./drain";
-import { resizePool } from "./Pools";
-import { CountChoice, WorkerCount } from "./sizes";
+import { groupsOf, resizeGroup } from "./groups";
+import { GroupSize } from "./sizes";
 
 export const canChangeNow = (cluster: Cluster) =>
   can("change", cluster) &&
@@ -35,7 +35,7 @@ export function clusterActions(cluster: Cluster): Action[] {
     {
       label: t.resize,
       icon: Scaling,
-      when: canResizeNow(cluster),
+      when: canResizeNow(cluster) && Boolean(kindOf(cluster)),
       run: () => openDialog(<ResizeCluster cluster={cluster} />),
     },
     {
@@ -93,39 +93,7 @@ export function deleteClusterAction(cluster: Cluster): Action {
 
 /** ResizeCluster changes one group of nodes, because the API changes only one at a time. */
 function ResizeCluster({ cluster }: { cluster: Cluster }) {
-  const resize = (body: Schema["ClusterResizeOperation"]) =>
-    api.POST("/v1/clusters/{id}/resize", { ...on(cluster), body });
-  const quorums = [1, 3, 5];
-  const separateEtcd = cluster.etcd?.count || cluster.etcdClusterId;
-  const groups = [
-    ...cluster.pools.map((pool) => ({
-      title: cluster.pools.length > 1 ? t.pool.named(pool.name) : t.cluster.workers,
-      field: (
-        <WorkerCount now={pool.count} nodes={{ cluster, group: pool }} range={pool.autoscaling} autofocus />
-      ),
-      send: (count: number, drain: Drain) => resizePool(cluster, pool, { count, ...drain }),
-    })),
-    {
-      title: t.cluster.controlPlane,
-      field: (
-        <CountChoice
-          now={cluster.controlPlane.count}
-          nodes={{ cluster, group: cluster.controlPlane }}
-          choices={separateEtcd ? [1, 2, 3, 4, 5] : quorums}
-        />
-      ),
-      send: (n: number, drain: Drain) => resize({ newControlPlaneCount: n, ...drain }),
-    },
-  ];
-  if (cluster.etcd?.count)
-    groups.push({
-      title: t.cluster.etcd,
-      field: (
-        <CountChoice now={cluster.etcd.count} nodes={{ cluster, group: cluster.etcd }} choices={quorums} />
-      ),
-      send: (n, drain) => resize({ newEtcdCount: n, ...drain }),
-    });
-
+  const groups = groupsOf(cluster);
   const [index, setIndex] = useState("0");
   const group = groups[Number(index)]!;
   return (
@@ -133,7 +101,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
       title={t.resizeTitle(cluster.name)}
       description={t.cluster.resizeHelp}
       verb={t.resize}
-      send={(values) => group.send(Number(values("count")), drainFrom(values))}
+      send={(values) => resizeGroup(group, Number(values("count")), drainFrom(values))}
     >
       <div class="columns">
         <Select
@@ -142,7 +110,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
           value={index}
           onValue={setIndex}
         />
-        <Fragment key={index}>{group.field}</Fragment>
+        <GroupSize key={index} group={group} autofocus />
       </div>
       <DrainOptions />
     </FormDialog>
@@ -190,6 +158,8 @@ function deleteCluster({ id }: Cluster, volumes: "keep" | "delete") {
 
 function DeleteCluster({ cluster }: { cluster: Cluster }) {
   const volumes = volumesOf(cluster.id).length;
+  const hasDataDisks = kindOf(cluster)?.roles.some((role) => role.dataDiskGb);
+  const noun = hasDataDisks ? t.cluster.dataDisk : t.cluster.volume;
   const send = (values: Values) => deleteCluster(cluster, values("deleteVolumes") ? "delete" : "keep");
   return (
     <FormDialog
@@ -205,7 +175,7 @@ function DeleteCluster({ cluster }: { cluster: Cluster }) {
       {volumes > 0 && (
         <Checkbox
           name="deleteVolumes"
-          label={t.cluster.deleteVolumes(volumes)}
+          label={t.cluster.deleteVolumes(volumes, noun)}
           hint={t.cluster.keptVolumes}
         />
       )}

@@ -13,20 +13,35 @@ export function scopeFlags(projectId: string): string {
   return flags({ tenant: tenantOf(projectId)?.name, project: projects.get(projectId)?.name }).join(" ");
 }
 
+/** pairs repeats a flag for each NAME=VALUE. */
+function pairs(flag: string, values: Record<string, string | number> = {}): string[] {
+  return Object.entries(values).flatMap(([name, value]) => flags({ [flag]: `${name}=${value}` }));
+}
+
 export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec"]): string {
-  const options = flags({
-    name: spec.name,
-    type: spec.type,
-    "control-plane": spec.controlPlaneCount,
-    "worker-count": spec.workerCount,
-    "image-id": spec.imageId,
-    "master-vm-flavor": spec.masterVmFlavor,
-    "worker-vm-flavor": spec.workerVmFlavor,
-    "disk-size": spec.diskSizeGb,
-    "subnet-id": spec.vmNetworkId,
-    "anti-affinity": spec.antiAffinity,
-    "add-on": spec.addOns && (spec.addOns.join(",") || "none"),
-    "from-backup": spec.backupId,
-  });
+  const options = [
+    ...flags({
+      name: spec.name,
+      type: spec.type,
+      "control-plane": spec.controlPlaneCount,
+      "worker-count": spec.workerCount,
+    }),
+    ...pairs("role", spec.roleCounts),
+    ...pairs("set", spec.settings),
+    ...flags({
+      "image-id": spec.imageId,
+      "master-vm-flavor": spec.masterVmFlavor,
+      "worker-vm-flavor": spec.workerVmFlavor,
+      "disk-size": spec.diskSizeGb,
+      "data-disk-size": spec.dataDiskGb,
+      "subnet-id": spec.vmNetworkId,
+      "pod-cidr": spec.podCidr,
+      "service-cidr": spec.serviceCidr,
+      "anti-affinity": spec.antiAffinity,
+      "add-on": spec.addOns && (spec.addOns.join(",") || "none"),
+      "from-backup": spec.backupId,
+    }),
+    ...(spec.converged === undefined ? [] : [`--converged=${spec.converged}`]),
+  ];
   return ["pleiad cluster create", scopeFlags(projectId), ...options].join(" \\\n  ");
 }

@@ -4,7 +4,7 @@ import { zones } from "../../api/store";
 import { sentence, term } from "../../format";
 import { t } from "../../text";
 import { Copyable } from "../../ui/Copy";
-import { Checkbox, Input, Select, Suggestions, type Option } from "../../ui/Form";
+import { Checkboxes, Input, Select, Suggestions, type Option } from "../../ui/Form";
 import { useAsync } from "../../ui/useAsync";
 
 const text = t.addHost;
@@ -60,8 +60,8 @@ interface ChoiceProps {
 
 /** ChoiceField offers the host's own values for one setting. */
 export function ChoiceField({ choice: { key, help, values, list, required }, value, onValue }: ChoiceProps) {
+  const options = values.map((name): Option => [name, name]);
   if (!list) {
-    const options = values.map((name): Option => [name, name]);
     return (
       <Select
         label={term(key)}
@@ -73,24 +73,14 @@ export function ChoiceField({ choice: { key, help, values, list, required }, val
       />
     );
   }
-  const chosen = value.split(";").filter(Boolean);
-  const toggled = (name: string) =>
-    chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name];
   return (
-    <fieldset class="field">
-      <legend>{term(key)}</legend>
-      <div class="choices">
-        {values.map((name) => (
-          <Checkbox
-            key={name}
-            label={name}
-            checked={chosen.includes(name)}
-            onChange={() => onValue(toggled(name).join(";"))}
-          />
-        ))}
-      </div>
-      <small>{sentence(help)}</small>
-    </fieldset>
+    <Checkboxes
+      label={term(key)}
+      hint={sentence(help)}
+      options={options}
+      values={value.split(";").filter(Boolean)}
+      onValues={(chosen) => onValue(chosen.join(";"))}
+    />
   );
 }
 

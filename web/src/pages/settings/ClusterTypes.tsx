@@ -2,8 +2,8 @@
 import { answer, api, theDeployment } from "../../api/client";
 import { images, type Image } from "../../api/store";
 import { canOnSystem, session } from "../../api/stream";
-import { term } from "../../format";
 import { versionOptions } from "../../parts/fields";
+import { typeTitle } from "../../parts/kinds";
 import { linkTo } from "../../parts/links";
 import { t } from "../../text";
 import { Actions, type Action } from "../../ui/Actions";
@@ -30,13 +30,15 @@ export function forNewClustersAction(image: Image): Action {
 }
 
 export function ClusterTypes() {
-  const types = useAsync(() => answer(api.GET("/v1/info")), []).value?.clusterTypes ?? [];
+  const builtIn = useAsync(() => answer(api.GET("/v1/info")), []).value?.clusterTypes ?? [];
+  const carried = images.all.flatMap((image) => image.nodeImage?.clusterType ?? []);
+  const types = [...new Set([...builtIn, ...carried])].sort();
   return (
     <Card title={text.title}>
       {types.map((type) => (
-        <div key={type} class="toolbar" role="group" aria-label={term(type)}>
+        <div key={type} class="toolbar" role="group" aria-label={typeTitle(type)}>
           <p>
-            <strong>{term(type)}</strong> ·{" "}
+            <strong>{typeTitle(type)}</strong> ·{" "}
             {linkTo(images, imageFor(type)) ??
               (versionOptions(type).length > 0 ? text.disabled : text.noImage)}
           </p>
@@ -58,7 +60,7 @@ function typeActions(type: string): Action[] {
       when: allowed && options.some(([id]) => id !== current),
       run: () =>
         openDialog(
-          <FormDialog title={term(type)} verb={t.save} send={enable}>
+          <FormDialog title={typeTitle(type)} verb={t.save} send={enable}>
             <Select
               label={text.image}
               name="image"
@@ -74,7 +76,7 @@ function typeActions(type: string): Action[] {
       run: () =>
         openDialog(
           <FormDialog
-            title={`${text.disable} ${term(type)}`}
+            title={`${text.disable} ${typeTitle(type)}`}
             description={text.disableHelp}
             verb={text.disable}
             send={disable}

@@ -2,23 +2,24 @@
 import { useState } from "preact/hooks";
 import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
+import { enabledKinds, type Kind } from "../../api/kinds";
 import { clusters, projects, type Cluster } from "../../api/store";
-import { canOnSystem, session } from "../../api/stream";
-import { term } from "../../format";
-import { sortBy } from "../../lists";
-import { NameInput, NumberInput, projectOptions } from "../../parts/fields";
+import { canOnSystem } from "../../api/stream";
+import { NameInput, projectOptions } from "../../parts/fields";
 import { firstCluster } from "../../parts/missing";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
-import { Segments, Select, type Values } from "../../ui/Form";
+import { Select, type Values } from "../../ui/Form";
 import { InlineForm } from "../../ui/InlineForm";
-import { Notice } from "../../ui/Notice";
-import { Card } from "../../ui/Page";
+import { Notice, ProblemNotice } from "../../ui/Notice";
+import { Card, Loading } from "../../ui/Page";
 import { useAsync } from "../../ui/useAsync";
 import { CurrentTask } from "../clusters/Clusters";
 import { Connect, kubeconfigAction } from "../clusters/Connect";
 import { Verdict } from "../clusters/Create";
+import { RoleFields, TypeField } from "../clusters/kindFields";
 import { previewCluster } from "../clusters/preview";
+import type { Choices } from "../clusters/spec";
 
 const text = t.setup;
 
@@ -26,11 +27,12 @@ export function FirstCluster() {
   const cluster = firstCluster();
   if (cluster) return <Outcome cluster={cluster} />;
   const [project] = projectOptions();
-  const types = sortBy(session.value?.clusterTypes.map(({ type }) => type) ?? [], (type) => type);
+  const { value: kinds, problem } = enabledKinds.value;
+  if (!kinds?.length) return problem ? <ProblemNotice problem={problem} /> : <Loading />;
   return (
     <Card title={text.titles.cluster}>
       {project ? (
-        <ClusterForm initialProject={project[0]} types={types} />
+        <ClusterForm initialProject={project[0]} kinds={kinds} />
       ) : (
         <p>{t.createCluster.noProject}</p>
       )}
@@ -38,46 +40,30 @@ export function FirstCluster() {
   );
 }
 
-function ClusterForm({ initialProject, types }: { initialProject: string; types: string[] }) {
+function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds: Kind[] }) {
   const [id, setProject] = useState(initialProject);
-  const [chosenType, setType] = useState<string>();
-  const [workerCount, setWorkerCount] = useState(1);
-  const type = chosenType ?? types[0] ?? "";
-  const request = (name: string) => ({
-    ...on({ id }),
-    body: { name, type, workerCount, controlPlaneCount: 1 },
-  });
+  const [spec, setSpec] = useState<Choices>({});
+  const kind = kinds.find(({ type }) => type === spec.type) ?? kinds[0]!;
+  const props = { kind, spec, change: (changed: Choices) => setSpec({ ...spec, ...changed }) };
+  const request = (name: string) => ({ ...on({ id }), body: { ...spec, name, type: kind.type } });
   const preview = useAsync(
     () => previewCluster(id, request("first").body),
-    [type, workerCount, projects.get(id)],
+    [spec, kind, projects.get(id)],
     120,
   );
   const send = (values: Values) => api.POST("/v1/projects/{id}/clusters", request(values("name")));
   return (
     <InlineForm verb={t.createCluster.title} send={send}>
-      {types.length > 1 && (
-        <Segments
-          label={t.field.type}
-          options={types.map((name) => [name, term(name)])}
-          value={type}
-          onValue={setType}
-        />
-      )}
       <div class="columns">
         <NameInput defaultValue="first" />
         {projectOptions().length > 1 && (
           <Select label={t.field.project} options={projectOptions()} value={id} onValue={setProject} />
         )}
-        <NumberInput
-          label={t.cluster.workers}
-          initial={1}
-          max={1000}
-          hint={t.createCluster.workersHint}
-          onValue={(n) => setWorkerCount(Number(n))}
-        />
+        <TypeField {...props} kinds={kinds} />
       </div>
+      <RoleFields {...props} roles={kind.roles.filter((role) => role.defaultCount > 0)} />
       <p class="muted">
-        <a href={`${clusters.path}/new?project=${id}`}>{text.allOptions}</a>
+        <a href={`${clusters.path}/new?project=${id}&type=${kind.type}`}>{text.allOptions}</a>
       </p>
       <Verdict {...preview} />
     </InlineForm>

@@ -1,0 +1,38 @@
+// The names of cluster types and their roles, and the values of their settings.
+import { enabledKind, type Kind, type Role, type Setting } from "../api/kinds";
+import { spellOut, term } from "../format";
+import { t } from "../text";
+import { Notice } from "../ui/Notice";
+import { Facts } from "../ui/Page";
+
+export const typeTitle = (type: string) => enabledKind(type)?.title ?? spellOut(type);
+
+export const roleTitle = ({ name }: Role) => t.role.nodes(term(name));
+
+/** Untested warns about a role that the authors of its type could not test. */
+export function Untested({ role }: { role: Role }) {
+  if (!role.untested) return null;
+  return (
+    <Notice tone="warn" title={t.role.untested(roleTitle(role))}>
+      <p>{role.untested}</p>
+    </Notice>
+  );
+}
+
+function settingText({ type }: Setting, value = ""): string {
+  if (type === "boolean") return value === "true" ? t.yes : t.no;
+  return (type === "list" ? value.replaceAll(",", ", ") : value) || t.settings.notSet;
+}
+
+export function SettingFacts({ kind, values }: { kind?: Kind; values?: Record<string, string> }) {
+  if (!kind?.settings?.length) return null;
+  return (
+    <Facts
+      title={t.settings.title}
+      facts={kind.settings.map((setting) => [
+        spellOut(setting.name),
+        settingText(setting, values?.[setting.name] || setting.default),
+      ])}
+    />
+  );
+}

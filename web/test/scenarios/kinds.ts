@@ -1,0 +1,114 @@
+// The cluster type in test/webserver/queue.yaml reaches the server, and the page, only through its image.
+import assert from "node:assert/strict";
+import type { Locator } from "playwright-core";
+import type { Scenario } from "../scenario";
+import {
+  act,
+  button,
+  card,
+  checkAccessibility,
+  checkEveryLook,
+  fill,
+  link,
+  remove,
+  rows,
+  see,
+  seeCount,
+  seeGone,
+  seeState,
+  tabs,
+} from "../steps";
+
+const choose = (group: Locator, option: string) => group.getByRole("radio", { name: option }).check();
+
+export default [
+  {
+    name: "the form and the page of a cluster follow the kind in its image",
+    as: "contributor",
+    async run(page) {
+      const group = (name: string) => page.getByRole("group", { name });
+      const nodes = (role: string) => rows(card(page, "Nodes")).filter({ hasText: role });
+
+      await page.goto("/clusters/new");
+      await fill(page, { Name: "orders", Project: "acme / web", Workers: "4", Type: "Message queue" });
+      await see(page, "Brokers that keep <messages> on their data disks.");
+      await see(page, "There is room for 2 nodes");
+      for (const absent of ["Workers", "Pod network", "Run workloads", "Storage"])
+        assert.equal(await page.getByLabel(absent).count(), 0, `the form has the field ${absent}`);
+      assert.equal(await page.getByText("not fully tested").count(), 0);
+
+      await fill(page, { "Max memory": "32" });
+      await see(card(page, "Settings"), "Enter a whole number from 64 to 4096");
+      await fill(page, { "Max memory": "512", "Virtual host": "Shop" });
+      await page.getByLabel("Virtual host").and(page.locator("[aria-invalid=true]")).waitFor();
+      await see(card(page, "Settings"), /^Must match.*Shop/);
+
+      await choose(group("Registry nodes"), "3");
+      await fill(page, { "Dashboard nodes": "1", "Data disk": "20", Durable: false, Overflow: "drop" });
+      await fill(page, { mqtt: true, Queues: "jobs, mail" });
+      await see(page, "The dashboard has never run on real nodes.");
+      await checkEveryLook(page, "the form");
+      await fill(page, { "Virtual host": "shop" });
+
+      await page.reload();
+      await see(page, "There is room for 5 nodes");
+      const command = await card(page, "On the command line").innerText();
+      assert.deepEqual(command.match(/--(role|set|data-disk-size|worker-count) \S+/g), [
+        "--role registry=3",
+        "--role dashboard=1",
+        "--set maxMemory=512",
+        "--set virtualHost=shop",
+        "--set durable=false",
+        "--set overflow=drop",
+        "--set protocols=amqp,mqtt",
+        "--set queues=jobs,mail",
+        "--data-disk-size 20",
+      ]);
+      await button(page, "Create cluster").click();
+
+      await seeState(page, "Ready");
+      await see(card(page, "Details"), "Message queue v2.1.0");
+      assert.deepEqual(await card(page, "Settings").getByRole("definition").allInnerTexts(), [
+        "No",
+        "512",
+        "drop",
+        "shop",
+        "amqp, mqtt",
+        "jobs, mail",
+      ]);
+      await see(card(page, "Connect"), /eval "\$\(pleiad cluster env.*orders/s);
+      await see(card(page, "Connect"), "queuectl list");
+      assert.equal(await button(page, "Download kubeconfig").count(), 0);
+      assert.doesNotMatch(await tabs(page).innerText(), /Add-ons|Backups/);
+      await seeCount(nodes("Registry"), 3);
+      await checkEveryLook(page, "the cluster's page");
+
+      await button(page, "Resize").click();
+      const groups = await page.getByLabel("Group").getByRole("option").allInnerTexts();
+      assert.deepEqual(groups, ["Broker nodes", "Registry nodes", "Dashboard nodes"]);
+      await fill(page.getByRole("dialog"), { Group: "Registry" });
+      await choose(page.getByRole("dialog"), "5");
+      await checkAccessibility(page, "dialog");
+      await button(page.getByRole("dialog"), "Resize").click();
+      await seeCount(nodes("Registry"), 5);
+      await seeState(page, "Ready");
+
+      await link(tabs(page), "Node pools").click();
+      const pool = card(page, "Dashboard nodes");
+      await button(pool, "Resize").waitFor();
+      assert.equal(await button(pool, "Delete").or(button(page, "Add pool")).count(), 0);
+      await act(pool, "Resize", { Nodes: "0" });
+      await link(tabs(page), "Overview").click();
+      await seeGone(nodes("Dashboard"));
+      await seeState(page, "Ready");
+
+      await link(tabs(page), "History").click();
+      await link(card(page, "History"), "Create cluster").first().click();
+      await see(card(page, "Steps"), "Start the Registry nodes");
+      await see(card(page, "Steps"), "Start the control plane");
+      await see(card(page, "Steps"), "Join the other nodes");
+      await page.goBack();
+      await remove(page, "orders");
+    },
+  },
+] satisfies Scenario[];
