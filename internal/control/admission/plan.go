@@ -95,7 +95,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := r.chooseRoles(&spec, backup); err != nil {
 		return err
 	}
-	if err := r.chooseSettings(spec, backup); err != nil {
+	if err := chooseSettings(cl, kind.Describe(r.kind), spec, backup); err != nil {
 		return err
 	}
 	if err := r.chooseEgress(spec); err != nil {
@@ -119,7 +119,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 	cl := r.cluster
 	if r.image.ID == "" { // a kind validates against an image, so the nodes are only an estimate
-		if r.applyDefaults(); cl.ControlPlane.Count <= model.MaxWorkers {
+		if applyDefaults(r.kind, cl); cl.ControlPlane.Count <= model.MaxWorkers {
 			r.nodes = r.kind.Nodes(cl)
 		}
 		return nil
@@ -129,7 +129,7 @@ func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 			return err
 		}
 	}
-	r.applyDefaults()
+	applyDefaults(r.kind, cl)
 	if err := r.kind.Validate(cl, r.image.Node); err != nil {
 		return err
 	}

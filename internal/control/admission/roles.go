@@ -134,8 +134,7 @@ func unlessZero(n int) *int {
 }
 
 // chooseSettings sets the values that the spec or else the backup has. The kind validates them.
-func (r *Request) chooseSettings(spec model.ClusterCreateSpec, backup *model.ClusterBackup) error {
-	cl, k := r.cluster, kind.Describe(r.kind)
+func chooseSettings(cl *model.Cluster, k model.ClusterKind, spec model.ClusterCreateSpec, backup *model.ClusterBackup) error {
 	switch {
 	case len(spec.Settings) > 0 && len(k.Settings) == 0:
 		return model.Errorf(model.CodeUnsupported, "settings: clusters of type %s have none", k.Type).WithAction("omit them")
@@ -155,11 +154,10 @@ func (r *Request) chooseSettings(spec model.ClusterCreateSpec, backup *model.Clu
 }
 
 // applyDefaults lets the kind complete the cluster, whose groups already have their sizes.
-func (r *Request) applyDefaults() {
-	cl := r.cluster
+func applyDefaults(k kind.Kind, cl *model.Cluster) {
 	hasService := cl.Service.Count > 0
-	cl.Converged = cl.Converged && kind.Describe(r.kind).Has(model.FeatureConverged)
-	if r.kind.Default(cl); !hasService { // a kind cannot tell 0 from a missing value
+	cl.Converged = cl.Converged && kind.Describe(k).Has(model.FeatureConverged)
+	if k.Default(cl); !hasService { // a kind cannot tell 0 from a missing value
 		cl.Service = model.NodeGroup{}
 	}
 }

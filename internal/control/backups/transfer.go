@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/nodes"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -94,16 +97,30 @@ func assigned(r store.Reader, nodeID, id string) (*model.ClusterBackup, error) {
 	return store.ClusterBackups.Get(r, id)
 }
 
-// DownloadBackup writes a backup for a control plane node of a cluster that is restored from it.
+// DownloadBackup writes a backup for a control plane node that a running restore has told to load it.
 func (s *Service) DownloadBackup(nodeID, id string, w io.Writer) error {
 	vm, cl, err := nodeOf(s.Store, nodeID)
 	if err != nil {
 		return err
 	}
-	if cl.Restore == nil || cl.Restore.BackupID != id || vm.Pool != "" {
+	told, err := toldToDownload(s.Store, nodeID, id)
+	if err != nil {
+		return err
+	}
+	if cl.Restore == nil || cl.Restore.BackupID != id || vm.Pool != "" || !told {
 		return model.Errorf(model.CodeAccessForbidden, "node %s is not restoring backup %q", nodeID, model.Clip(id))
 	}
 	return s.ExportBackup(id, w)
+}
+
+func toldToDownload(r store.Reader, nodeID, id string) (bool, error) {
+	p, err := nodes.Plans.Get(r, nodeID)
+	if err != nil {
+		return false, store.IgnoreNotFound(err)
+	}
+	return slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
+		return s.Transfer != nil && s.Transfer.BackupID == id && !s.Transfer.Upload
+	}), nil
 }
 
 // ExportBackup writes a backup for another replica.

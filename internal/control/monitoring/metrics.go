@@ -26,8 +26,8 @@ var (
 	addOnAvailable   = describe("cluster", "cluster_add_on_available", "Whether an enabled add-on works.", "add_on")
 	clusterNodes     = describe("cluster", "cluster_nodes", "Number of nodes that a cluster should have.")
 	clusterNodesUp   = describe("cluster", "cluster_nodes_up", "Number of nodes whose agents report.")
-	quorumMembers    = describe("cluster", "cluster_quorum_members", "Number of etcd members or Swarm managers that a cluster should have.")
-	quorumMembersUp  = describe("cluster", "cluster_quorum_members_up", "Number of etcd members or Swarm managers whose agents report.")
+	quorumMembers    = describe("cluster", "cluster_quorum_members", "Number of service nodes, or else of control plane nodes, that a cluster should have.")
+	quorumMembersUp  = describe("cluster", "cluster_quorum_members_up", "Number of service nodes, or else of control plane nodes, whose agents report.")
 	nextRenewal      = describe("cluster", "cluster_certificate_renewal_timestamp_seconds", "When the next certificate of a cluster is due for renewal.")
 	caExpiry         = describe("cluster", "cluster_ca_expiry_timestamp_seconds", "When the CA of a cluster expires.")
 
