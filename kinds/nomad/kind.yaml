@@ -80,6 +80,7 @@ roles:
       /etc/nomad.d/client.hcl: templates/client.hcl
       /etc/docker/daemon.json: templates/daemon.json
       /etc/consul.d/acl/token: *agent-token
+      /etc/nomad.d/resolv.conf: {text: "nameserver {{.Node.Address}}\n", when: .Settings.consul}
       /etc/systemd/resolved.conf.d/consul.conf: {template: templates/resolved.conf, when: .Settings.consul}
     # These start while the servers elect a leader. Nomad looks for Docker only every 30 seconds,
     # so Docker is first. Consul would cache that its token does not exist yet, so it starts in join.

@@ -24,20 +24,21 @@ client {
 
   # What exec tasks see. The default has all of /etc, and with it the node's keys.
   chroot_env {
-    "/bin"                 = "/bin"
-    "/etc/alternatives"    = "/etc/alternatives"
-    "/etc/group"           = "/etc/group"
-    "/etc/hosts"           = "/etc/hosts"
-    "/etc/ld.so.cache"     = "/etc/ld.so.cache"
-    "/etc/nsswitch.conf"   = "/etc/nsswitch.conf"
-    "/etc/passwd"          = "/etc/passwd"
-    "/etc/resolv.conf"     = "/etc/resolv.conf"
-    "/etc/services"        = "/etc/services"
-    "/etc/ssl/certs"       = "/etc/ssl/certs"
-    "/lib"                 = "/lib"
-    "/lib64"               = "/lib64"
-    "/run/systemd/resolve" = "/run/systemd/resolve"
-    "/sbin"                = "/sbin"
-    "/usr"                 = "/usr"
+    "/bin"               = "/bin"
+    "/etc/alternatives"  = "/etc/alternatives"
+    "/etc/group"         = "/etc/group"
+    "/etc/hosts"         = "/etc/hosts"
+    "/etc/ld.so.cache"   = "/etc/ld.so.cache"
+    "/etc/nsswitch.conf" = "/etc/nsswitch.conf"
+    "/etc/passwd"        = "/etc/passwd"
+    "/etc/services"      = "/etc/services"
+    "/etc/ssl/certs"     = "/etc/ssl/certs"
+    "/lib"               = "/lib"
+    "/lib64"             = "/lib64"
+    "/sbin"              = "/sbin"
+    "/usr"               = "/usr"
+
+    # The node's own file names a loopback address, which tasks in bridge mode cannot reach.
+    "{{if .Settings.consul}}/etc/nomad.d{{else}}/run/systemd/resolve{{end}}/resolv.conf" = "/etc/resolv.conf"
   }
 }
