@@ -4,5 +4,9 @@
 . scripts/api.sh
 work=$(mktemp -d -p /var/lib/nomad)
 trap 'rm -rf "$work"' EXIT
-nomad GET operator/snapshot --max-time 800 --output "$work/snapshot" >/dev/null
+
+# After a change of its servers, Raft refuses a snapshot until something has been written.
+nomad POST acl/auth-method --data @/etc/nomad.d/acl/auth-method.json >/dev/null
+nomad GET operator/snapshot --max-time 800 --output "$work/snapshot" >/dev/null ||
+  { grep --binary-files=without-match . "$work/snapshot" >&2; exit 1; } # the file has Nomad's error
 tar --create --file "$PLEIAD_BACKUP_FILE" --directory "$work" snapshot --directory /etc/nomad.d/acl token --directory /var/lib/nomad/server keystore
