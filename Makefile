@@ -79,7 +79,7 @@ kind-image: build ## build dist/NAME.tar for KIND, a kind that ships with Pleiad
 	  --file dist/$(notdir $(abspath $(KIND))).tar --cache-dir $(CACHE) $(IMAGE_FLAGS)
 
 # The folders that test-kinds and bench use. Mesos needs a package from elsewhere.
-KINDS ?= kinds/nomad kinds/postgresql kinds/spark kinds/valkey examples/rabbitmq
+KINDS ?= kinds/nomad kinds/postgresql kinds/spark kinds/valkey examples/rabbitmq examples/zookeeper
 
 .PHONY: kind-images
 kind-images: build ## build dist/NAME.tar for each folder in KINDS

@@ -1,0 +1,2 @@
+#!/bin/sh
+exec zk get "/test/$1"

@@ -1,0 +1,2 @@
+#!/bin/sh
+exec zk set "/test/$1" "$2"

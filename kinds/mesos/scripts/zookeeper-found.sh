@@ -1,0 +1,3 @@
+#!/bin/sh
+. scripts/zookeeper-enrol.sh
+enrol "$self"
