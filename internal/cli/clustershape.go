@@ -29,8 +29,8 @@ type shapeFlags struct {
 func (f *shapeFlags) add(s *session, c *cobra.Command, spec *model.ClusterCreateSpec) {
 	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
 		set.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster; \"pleiad kind list\" shows the types")
-		set.IntVarP(&f.workers, "worker-count", "c", 0, "`NUMBER` of workers (default: that of the type)")
-		set.IntVar(&f.controlPlane, "control-plane", 0, "`NUMBER` of control plane nodes, usually 1, 3 or 5 (default: that of the type)")
+		set.IntVarP(&f.workers, "worker-count", "c", 1, "`NUMBER` of workers; a type can have its own default")
+		set.IntVar(&f.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes, usually 1, 3 or 5; a type can have its own default")
 		set.StringSliceVar(&f.roles, "role", nil, "number of nodes in a role of the type as `NAME=COUNT`; may be repeated")
 		set.StringArrayVar(&f.values, "set", nil, "setting of the type as `NAME=VALUE`, or of an add-on as ADD-ON.NAME=VALUE; may be repeated")
 	})
