@@ -1,7 +1,8 @@
 #!/bin/sh
 # Starts a drain, and waits for a part of it. Nomad stops the remaining tasks at the deadline.
 . scripts/api.sh
-nanoseconds=$((PLEIAD_SETTING_DRAIN_MINUTES * 60000000000))
+minutes=$PLEIAD_SETTING_DRAIN_MINUTES
+nanoseconds=$((minutes * 60000000000))
 [ "$PLEIAD_FORCE" = false ] || nanoseconds=-1
 
 drained() {
