@@ -90,7 +90,8 @@ kind-images: build ## build dist/NAME.tar for each folder in KINDS
 	done
 
 .PHONY: images
-images: machine-image image swarm-image ## build all node images
+images: machine-image image swarm-image ## build the node images that test needs
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/nomad kinds/valkey'
 
 .PHONY: release
 release: $(WEB_PACKAGES) ## build the archives and packages of a release into dist/

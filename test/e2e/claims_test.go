@@ -56,6 +56,10 @@ func TestClaims(t *testing.T) {
 		"features":  func(t *testing.T) { testFeatures(t, web, directory) },
 		"lifecycle": func(t *testing.T) { testLifecycle(t, lab) },
 	})
+	sideBySide(t, "kinds from images", map[string]func(*testing.T){
+		"Nomad":  func(t *testing.T) { testKindBriefly(t, web, "nomad") },
+		"Valkey": func(t *testing.T) { testKindBriefly(t, web, "valkey") },
+	})
 	t.Run("nothing is left", func(t *testing.T) { checkNothingLeft(t, web) })
 }
 

@@ -253,9 +253,11 @@ func (b *box) lxc(t *testing.T, host int, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "lxc", args...)
 	cmd.Env = append(os.Environ(), "LXD_DIR="+b.hostDir(host))
+	var errOut bytes.Buffer
+	cmd.Stderr = &errOut
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("lxc %s: %v", strings.Join(args, " "), err)
+		t.Fatalf("lxc %s: %v\n%s", strings.Join(args, " "), err, &errOut)
 	}
 	return string(out)
 }

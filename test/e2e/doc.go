@@ -1,5 +1,5 @@
 // Package e2e tests Pleiad as its users run it: the real program, LXD daemons as hosts,
-// and Kubernetes and Docker Swarm clusters on them. TestVSphere uses the stand-in for vSphere
+// and clusters of each kind on them. TestVSphere uses the stand-in for vSphere
 // in test/vcenter instead of LXD hosts.
 //
 // `make e2e-quick` runs TestClaims, which tries each feature once, and most of TestVSphere.
