@@ -357,6 +357,9 @@ func TestClusterBackupFailures(t *testing.T) {
 	}
 
 	w.setComponents(nil)
+	if k, err := w.s.Clusters.Types().Describe(getCluster(w.World, id)); err != nil || k.Has(model.FeatureBackups) {
+		t.Errorf("got the features %v and the error %v, want no backups with such an image", k.Features, err)
+	}
 	_, err = w.backUp(id)
 	controltest.Refused(t, err, model.CodeUnsupported)
 }

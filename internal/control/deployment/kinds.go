@@ -33,7 +33,20 @@ func (c Types) Describe(cl *model.Cluster) (model.ClusterKind, error) {
 	if err != nil {
 		return model.ClusterKind{}, err
 	}
-	return kind.Describe(k), nil
+	img, err := store.Lookup(c.Store, store.Images, cl.ImageID, model.CodeImageNotFound)
+	if err != nil {
+		return model.ClusterKind{}, err
+	}
+	return describe(k, img.Node), nil
+}
+
+// describe leaves out the backups of a kind if the image is too old for them.
+func describe(k kind.Kind, image *model.NodeImage) model.ClusterKind {
+	d := kind.Describe(k)
+	if r, ok := k.(kind.Restorer); ok && !r.SupportsBackups(image) {
+		d.Features = slices.DeleteFunc(slices.Clone(d.Features), func(f model.KindFeature) bool { return f == model.FeatureBackups })
+	}
+	return d
 }
 
 // DescribeEnabled returns the enabled types as their images describe them, sorted by name.
@@ -51,7 +64,7 @@ func (c Types) DescribeEnabled() ([]model.ClusterKind, error) {
 			return nil, err
 		}
 		if k := c.kindIfAny(img); k != nil {
-			enabled = append(enabled, kind.Describe(k))
+			enabled = append(enabled, describe(k, img.Node))
 		}
 	}
 	slices.SortFunc(enabled, func(a, b model.ClusterKind) int { return cmp.Compare(a.Type, b.Type) })
