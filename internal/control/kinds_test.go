@@ -217,7 +217,7 @@ func TestClusterKeepsTheKindOfItsImage(t *testing.T) {
 
 	w.Done(w.s.Clusters.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "QUEUE"}))
 	_, err = w.s.Clusters.CreateCluster(ctx, w.Project, smallQueue("other", nil))
-	controltest.Refused(t, err, model.CodeClusterTypeNotConfigured)
+	_ = controltest.Refused(t, err, model.CodeClusterTypeNotConfigured)
 	checkVariable("QUEUE_URL")
 	lost := loseNode(w.World, w.s, id, "demo-consumer-0")
 	controltest.Await(w.World, store.VMs, "the lost node to be replaced", func() bool {
@@ -307,7 +307,7 @@ func TestKindIsRestoredInPlaceAndCopied(t *testing.T) {
 	w.Stop() // so that no node has been told yet
 	task, err := w.restore(id, backup)
 	for _, node := range before {
-		controltest.Refused(t, w.s.Backups.DownloadBackup(node, backup, io.Discard), model.CodeAccessForbidden)
+		_ = controltest.Refused(t, w.s.Backups.DownloadBackup(node, backup, io.Discard), model.CodeAccessForbidden)
 	}
 	w.s = w.Start()
 	w.Done(task, err)

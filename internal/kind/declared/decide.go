@@ -24,7 +24,7 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 		d.Forget = v.Outdated(secrets)
 		egress = c.setPlans()
 	}
-	c.Cluster.Decide(&d)
+	c.Decide(&d)
 	s := reporter{c}
 	c.Report(&d, lifecycle.Status{Progress: s.progress(issued), Conditions: append(s.conditions(), egress...)})
 	s.noteEndpoint(&d)
