@@ -79,7 +79,7 @@ kind-image: build ## build dist/NAME.tar for KIND, a kind that ships with Pleiad
 	  --file dist/$(notdir $(abspath $(KIND))).tar --cache-dir $(CACHE) $(IMAGE_FLAGS)
 
 # The folders that test-kinds and bench use. Mesos needs a package from elsewhere.
-KINDS ?= kinds/nomad kinds/postgresql kinds/spark kinds/valkey examples/rabbitmq examples/zookeeper
+KINDS ?= kinds/nomad kinds/postgresql kinds/spark kinds/swarm kinds/valkey examples/rabbitmq examples/zookeeper
 
 .PHONY: kind-images
 kind-images: build ## build dist/NAME.tar for each folder in KINDS
@@ -159,7 +159,7 @@ CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./i
 
 # These packages start no goroutines, and run ten times faster without the race detector.
 PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... \
-  ./internal/kind/... ./test/house/... ./test/manual/...
+  ./internal/kind/... ./kinds/... ./test/house/... ./test/manual/...
 
 # The tests of this package kill controllers at every step, which takes minutes with the race detector.
 CONTROL := ./internal/control
@@ -328,7 +328,7 @@ soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
 	$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum|TestTellsTheTruth' ./internal/kind/...
 
 .PHONY: bench
-bench: image swarm-image kind-images ## run the benchmarks and compare them with their baselines
+bench: image kind-images ## run the benchmarks and compare them with their baselines
 	@hack/install run lxd test
 	hack/bench
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/wiretest"
 	"github.com/pleiad/pleiad/kinds"
 )
 
@@ -44,7 +45,17 @@ func TestKinds(t *testing.T) {
 // testKindBriefly creates a cluster of a shipped kind, uses it, and deletes it.
 func testKindBriefly(t *testing.T, b *box, name string) {
 	k := newKindTrial(t, b, filepath.Join("../../kinds", name))
-	k.run(t, []kindStage{{"create", k.create}, {"delete", k.delete}})
+	k.run(t, []kindStage{{"create", k.create}, {"firewall", k.firewall}, {"delete", k.delete}})
+}
+
+// firewall sends packets to a port of the control plane that the kind does not list.
+func (k *kindTrial) firewall(t *testing.T) {
+	holder := k.holder(t)
+	nodes := get[[]model.VM](t, k.b, "cluster", "list-vms", k.name)
+	target, peer := k.b.machine(t, holder), k.b.machine(t, nodes[slices.IndexFunc(nodes, func(v model.VM) bool { return v.ID != holder.ID })])
+	for from, arrives := range map[wiretest.Namespace]bool{peer.Namespace: true, wiretest.Host: false} {
+		wiretest.Datagram{From: from, To: target.Namespace, Destination: target.address, Port: 9}.Expect(t, "reach a closed port", arrives)
+	}
 }
 
 type kindStage struct {

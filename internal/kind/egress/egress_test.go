@@ -203,3 +203,13 @@ func TestApplyScript(t *testing.T) {
 		t.Errorf("got commands\n%s", log)
 	}
 }
+
+func TestServicesGetTheProxy(t *testing.T) {
+	for want, r := range map[string]Runtime{"": {}, "a.service b.service": {Unit: "a.service", Services: []string{"b.service", "a.service"}}} {
+		all := steps(cluster(model.Egress{Proxy: model.Proxy{HTTPProxy: "http://proxy"}}), r)
+		argv, dropIns := all[1].Command.Argv, len(all[0].Files)-1
+		if argv[4] != want || !strings.Contains(argv[2], "try-restart") || dropIns != len(strings.Fields(want)) {
+			t.Errorf("got %d drop-ins and the command %q, want %q restarted only if they run", dropIns, argv, want)
+		}
+	}
+}

@@ -2,7 +2,7 @@
 # Adds this node to etcd, as a learner until it has caught up, so that the quorum never depends on
 # a member that does not run yet. Patroni then joins by itself.
 . scripts/common.sh
-export ETCDCTL_ENDPOINTS=$PLEIAD_LEADER:2379
+export ETCDCTL_ENDPOINTS="$PLEIAD_LEADER:2379"
 add() {
   id=$(member "$PLEIAD_ADDRESS") || return
   [ -n "$id" ] || etcdctl member add "$PLEIAD_NAME" --learner --peer-urls "https://$PLEIAD_ADDRESS:2380"
