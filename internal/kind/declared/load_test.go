@@ -59,6 +59,7 @@ func TestLoadNamesFileAndLine(t *testing.T) {
 		{"kind.yaml", ".Node.Name", ".Node.Nam", "kind.yaml:13: roles.0.join.args: at <.Node.Nam>: can't evaluate field Nam"},
 		{"kind.yaml", ".Node.Name", ".Secret `admin`", "kind.yaml:13: roles.0.join.args: at <.Secret>: error calling Secret: other processes or users could read the secret here"},
 		{"scripts/ready.sh", "PLEIAD_ADDRESS", "PLEIAD_IP", "scripts/ready.sh:4: unknown variable PLEIAD_IP"},
+		{"scripts/ready.sh", "$PLEIAD_ADDRESS", "$((PLEIAD_NUMBER + PLEIAD_NUMBR))", "scripts/ready.sh:4: unknown variable PLEIAD_NUMBR"},
 		{"scripts/ready.sh", "common.sh", "gone.sh", "scripts/ready.sh:3: the folder has no file scripts/gone.sh"},
 		{"scripts/common.sh", "ask() { true; }", ". scripts/ready.sh", "scripts/common.sh:2: scripts/ready.sh includes itself"},
 		{"templates/small.conf", `"admin"}}`, `"admin"`, "templates/small.conf:3: unclosed action started at templates/small.conf:2"},

@@ -38,8 +38,10 @@ var (
 	include    = regexp.MustCompile(`^\s*(?:\.|source) +(?:\./)?(scripts/\S+)\s*$`)
 	// header matches the comments at the top of a file. They stay out of plans, so that rewording
 	// them repeats no step.
-	header  = regexp.MustCompile(`\A(#.*\n|\n)*`)
-	mention = regexp.MustCompile(`\$\{?(PLEIAD_[A-Z0-9_]+)`)
+	header = regexp.MustCompile(`\A(#.*\n|\n)*`)
+	// expansion matches where a line uses variables. In arithmetic they need no dollar sign.
+	expansion = regexp.MustCompile(`\$\(\(.*\)\)|\$\{?\w+`)
+	mention   = regexp.MustCompile(`\b(PLEIAD_[A-Z0-9_]+)`)
 )
 
 // compileScript reads a script's code. path is its place in kind.yaml.
@@ -81,7 +83,7 @@ func (l *loader) compileScript(path string, s *script) {
 func (l *loader) expand(s *script, code string, fail func(line int, format string, args ...any), parents []string) string {
 	lines := strings.Split(strings.TrimRight(code, "\n"), "\n")
 	for i, line := range lines {
-		for _, found := range mention.FindAllStringSubmatch(line, -1) {
+		for _, found := range mention.FindAllStringSubmatch(strings.Join(expansion.FindAllString(line, -1), " "), -1) {
 			if l.kind.variables[found[1]] == nil {
 				fail(i, "unknown variable %s; docs/reference/kind-scripts.md lists those that Pleiad sets", found[1])
 				continue
