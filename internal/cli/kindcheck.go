@@ -39,7 +39,7 @@ It needs no server, no network and no root.`,
 			if err != nil {
 				return err
 			}
-			rehearsal := simulation.Rehearsal{Kind: k, Invitation: k.SampleInvitation(), CheckEnvironment: checkEnvironment}
+			rehearsal := simulation.Rehearsal{Kind: k, Invitation: k.SampleInvitation(), StartsOver: k.StartsOver, CheckEnvironment: checkEnvironment}
 			for stage, err := range rehearsal.Stages() {
 				if err != nil {
 					return stageError(stage, err)

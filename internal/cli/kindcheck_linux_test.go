@@ -27,6 +27,12 @@ func TestAllKindsInTheRepositoryPassTheCheck(t *testing.T) {
 	}
 }
 
+func TestCheckLosesAStatelessMaster(t *testing.T) {
+	if got, want := newConsole(t).mustRun("", "kind", "check", "../../kinds/spark"), "replaced demo-master-0"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestInitWritesAKindThatPassesTheCheck(t *testing.T) {
 	c := newConsole(t)
 	dir := filepath.Join(c.home, "my-broker")

@@ -166,6 +166,9 @@ func (k *Kind) role(name string) *role {
 	return &role{Name: name, kind: k}
 }
 
+// StartsOver reports whether a new node can found a role's group of this size again without losing data.
+func (k *Kind) StartsOver(role string, count int) bool { return k.role(role).canStartOver(count) }
+
 func (k *Kind) control() *role { return k.roleIn(model.GroupControlPlane) }
 
 // roleIn returns the first role in a group, or nil.

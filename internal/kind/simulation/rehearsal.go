@@ -19,6 +19,8 @@ type Rehearsal struct {
 	Kind kind.Kind
 	// Invitation is what the leader prints in the step "tokens".
 	Invitation string
+	// StartsOver reports whether a role with so many nodes survives the loss of all. It may be nil.
+	StartsOver func(role string, count int) bool
 	// CheckEnvironment refuses the settings for a user's client. It may be nil.
 	CheckEnvironment func(model.ClientEnvironment) error
 }
@@ -47,7 +49,11 @@ func (r Rehearsal) Stages() iter.Seq2[Stage, error] {
 			return yield(Stage{Name: name, Result: result}, err) && err == nil
 		}
 		described := kind.Describe(r.Kind)
+		full := fullShape(described)
 		for _, v := range variants(described) {
+			if v.String() == full.String() {
+				continue
+			}
 			if !play("create", func() (string, error) { return r.tryVariant(v) }) {
 				return
 			}
@@ -57,7 +63,7 @@ func (r Rehearsal) Stages() iter.Seq2[Stage, error] {
 			name string
 			play func() (string, error)
 		}{
-			{"create", func() (string, error) { return c.create(fullShape(described), nil) }},
+			{"create", func() (string, error) { return c.create(full, nil) }},
 			{"connect", c.connect},
 			{"grow", c.grow},
 			{"lose a voter", func() (string, error) { return c.lose(model.GroupControlPlane, model.GroupService) }},

@@ -145,9 +145,8 @@ func (c *cluster) lose(groups ...model.RoleGroup) (string, error) {
 	w := c.world
 	var lost []string
 	for _, role := range c.described.Roles {
-		hasNoMajorityLeft := hasLeader(role) && w.View.Cluster.GroupOf(role).Count < 3
 		i := slices.IndexFunc(w.View.Nodes, func(n kind.Node) bool { return n.VM.Role == role.Name })
-		if !slices.Contains(groups, role.Group) || hasNoMajorityLeft || i < 0 {
+		if !slices.Contains(groups, role.Group) || !c.canSpare(role) || i < 0 {
 			continue
 		}
 		victim := w.View.Nodes[i].VM
@@ -164,6 +163,12 @@ func (c *cluster) lose(groups ...model.RoleGroup) (string, error) {
 		return "", skipped("the kind has no such node that it could spare")
 	}
 	return "replaced " + strings.Join(lost, ", "), nil
+}
+
+// canSpare reports whether the cluster can replace a lost node of a role.
+func (c *cluster) canSpare(role model.NodeRole) bool {
+	count := c.world.View.Cluster.GroupOf(role).Count
+	return !hasLeader(role) || count >= 3 || c.StartsOver != nil && c.StartsOver(role.Name, count)
 }
 
 func (c *cluster) upgrade() (string, error) {
