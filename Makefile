@@ -275,7 +275,7 @@ test-incus: image ## test the driver and a real cluster on Incus
 .PHONY: test-kinds
 test-kinds: image swarm-image kind-images ## take a cluster of each folder in KINDS through its life
 	@hack/install run lxd test
-	$(E2E) -run 'TestKinds$$' -kinds '$(abspath $(KINDS))'
+	$(E2E) -run TestKinds -kinds '$(abspath $(KINDS))'
 
 .PHONY: test-mesos
 test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS
@@ -301,7 +301,7 @@ test-upgrade: image ## test the upgrade of a cluster's add-ons
 
 .PHONY: test-server-upgrade
 test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
-test-server-upgrade: build ## upgrade the last release's server under a running cluster
+test-server-upgrade: build ## upgrade the last release's server under running clusters
 	@hack/install image run lxd test
 	$(E2E) -run TestServerUpgrade
 

@@ -17,20 +17,16 @@ import (
 )
 
 var (
-	kindFolders = flag.String("kinds", "", "`folders` of the kinds that TestKinds tests, separated by spaces")
+	kindFolders = flag.String("kinds", "", "`folders` of the kinds to test, separated by spaces")
 	kindImages  = flag.String("kind-images", "../../dist", "`directory` with an image NAME.tar for each folder")
-	runningBox  = flag.String("devbox", "", "`directory` of a running devbox with two hosts, for TestKinds; it keeps a cluster that fails")
+	runningBox  = flag.String("devbox", "", "`directory` of a running devbox with two hosts, which keeps a cluster that fails")
 )
+
+const kindCertificateValidity = 5 * time.Minute
 
 // TestKinds is the conformance test of kinds. It knows a kind only by its folder.
 func TestKinds(t *testing.T) {
-	if *kindFolders == "" {
-		t.Skip("run it with `make test-kinds`")
-	}
-	b := &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
-	if b.dir == "" {
-		b = newBox(t, 11)
-	}
+	b := kindBox(t, 11)
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			k := newKindTrial(t, b, folder)
@@ -40,6 +36,29 @@ func TestKinds(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestKindsRenewCertificates uses a cluster of each kind after its first certificates have expired.
+func TestKindsRenewCertificates(t *testing.T) {
+	b := kindBox(t, 12, "--certificate-validity", kindCertificateValidity.String())
+	for _, folder := range strings.Fields(*kindFolders) {
+		t.Run(filepath.Base(folder), func(t *testing.T) {
+			t.Parallel()
+			k := newKindTrial(t, b, folder)
+			k.run(t, []kindStage{{"create", k.create}, {"renew", k.renew}, {"delete", k.delete}})
+		})
+	}
+}
+
+func kindBox(t *testing.T, number int, serverFlags ...string) *box {
+	t.Helper()
+	if *kindFolders == "" {
+		t.Skip("run it with `make test-kinds`")
+	}
+	if *runningBox != "" {
+		return &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
+	}
+	return newBox(t, number, serverFlags...)
 }
 
 // testKindBriefly creates a cluster of a shipped kind, uses it, and deletes it.
@@ -70,6 +89,7 @@ type kindTrial struct {
 	name, image string
 	options     []string
 	client      *kindClient
+	created     time.Time
 	// images are the names of the uploaded copies of the image.
 	images []string
 	// counts has the present number of nodes by role.
@@ -136,6 +156,7 @@ func (k *kindTrial) create(t *testing.T) {
 		k.counts[r.Name], _ = smallest(r)
 	}
 	k.createCluster(t, k.name)
+	k.created = time.Now()
 	k.verify(t, "created")
 }
 
@@ -151,6 +172,22 @@ func (k *kindTrial) verify(t *testing.T, stage string, without ...string) {
 	k.client.readAll(t)
 	k.client.write(t, stage)
 	k.client.prove(t, stage)
+}
+
+// renew waits until the certificates of a new cluster have expired. Repair must not have stepped in.
+func (k *kindTrial) renew(t *testing.T) {
+	nodes := func() (ids []string) {
+		for _, v := range get[[]model.VM](t, k.b, "cluster", "list-vms", k.name) {
+			ids = append(ids, v.ID)
+		}
+		return ids
+	}
+	before := nodes()
+	<-time.After(time.Until(k.created.Add(kindCertificateValidity)))
+	k.verify(t, "renewed")
+	if now := nodes(); !slices.Equal(now, before) {
+		t.Errorf("got the nodes %q, want %q", now, before)
+	}
 }
 
 func (k *kindTrial) resize(t *testing.T, role string, count int) {

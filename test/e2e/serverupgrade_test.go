@@ -21,7 +21,7 @@ const lastRelease = "f0e5c9a"
 // calmPeriod is how long the nodes are watched after the upgrade, because a new server can act with a delay.
 const calmPeriod = 2 * time.Minute
 
-// TestServerUpgrade replaces the last release's server under a cluster that runs a workload.
+// TestServerUpgrade replaces the last release's server under a Kubernetes cluster and a swarm that run workloads.
 func TestServerUpgrade(t *testing.T) {
 	cache := os.Getenv("PLEIAD_IMAGE_CACHE")
 	if cache == "" {
@@ -29,14 +29,15 @@ func TestServerUpgrade(t *testing.T) {
 	}
 	today := env(t, "PLEIAD")
 	b := newReleasedBox(t, cache)
-	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small",
-		"--trust-bundle", newCompanyCA(t, "company").file)
+	ca := newCompanyCA(t, "company").file
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small", "--trust-bundle", ca)
+	swarm := startReleasedSwarm(t, b, ca)
 	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
 	b.apply(t, fmt.Sprintf(web, b.busybox(t)))
 	b.kube(t, "demo", "rollout", "status", "deployment/web", "--timeout=100s")
 	b.awaitHealthy(t, "demo", 3)
-	nodes := idleNodes(t, b, "demo")
-	healthy := get[model.Cluster](t, b, "cluster", "show", "demo").Conditions
+	nodes := append(idleNodes(t, b, "demo", kubernetesRuntime), idleNodes(t, b, "swarm", swarmRuntime)...)
+	healthy := get[[]model.Cluster](t, b, "cluster", "list")
 	workload := func() string {
 		return b.kube(t, "demo", "get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].status.containerStatuses[*].containerID}")
 	}
@@ -52,8 +53,10 @@ func TestServerUpgrade(t *testing.T) {
 		for _, n := range nodes {
 			n.checkUndisturbed(t, b)
 		}
-		if c := get[model.Cluster](t, b, "cluster", "show", "demo"); c.State != model.ClusterReady || c.TaskID != "" {
-			t.Errorf("got a %s cluster with task %q, want READY without a task", c.State, c.TaskID)
+		for _, c := range get[[]model.Cluster](t, b, "cluster", "list") {
+			if c.State != model.ClusterReady || c.TaskID != "" {
+				t.Errorf("got %s %s with task %q, want READY without a task", c.Name, c.State, c.TaskID)
+			}
 		}
 		return t.Failed() || time.Now().After(calm), ""
 	})
@@ -73,13 +76,31 @@ func TestServerUpgrade(t *testing.T) {
 	if got := workload(); got != containers {
 		t.Errorf("got the workload's containers %s after a resize and a backup, want %s", got, containers)
 	}
+
+	b.run(t, 8*time.Minute, "cluster", "resize", "swarm", "2", "--control-plane", "3")
+	swarm.awaitNodes(t, "swarm-manager-0", "swarm-manager-1", "swarm-manager-2", "swarm-worker-0", "swarm-worker-1")
+	b.run(t, 8*time.Minute, "cluster", "resize", "swarm", "1", "--control-plane", "1")
+	swarm.awaitNodes(t, "swarm-manager-0", "swarm-worker-0")
 }
 
-// newReleasedBox starts the devbox of the last release, with that release's node image.
+// startReleasedSwarm creates the cluster "swarm" with a container on each node.
+func startReleasedSwarm(t *testing.T, b *box, ca string) *docker {
+	t.Helper()
+	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", "swarm", "-i", "EAGER")
+	b.run(t, time.Minute, "deployment", "enable-cluster-type", "-k", "SWARM", "-i", "swarm")
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "swarm", "-k", "SWARM", "-c", "1", "-v", "tiny", "--trust-bundle", ca)
+	d := newDocker(t, b, "swarm")
+	d.importBusybox(t, "swarm")
+	d.run(t, "service", "create", "--name", "idle", "--mode", "global", "--no-resolve-image", "--detach", "--stop-grace-period", "1s",
+		busyboxInDocker, "busybox", "sleep", "inf")
+	b.awaitHealthy(t, "swarm", 2)
+	return d
+}
+
+// newReleasedBox starts the devbox of the last release, with that release's node images.
 func newReleasedBox(t *testing.T, cache string) *box {
 	t.Helper()
-	program, image := os.Getenv("PLEIAD_RELEASED"), os.Getenv("PLEIAD_RELEASED_IMAGE")
-	dir := t.TempDir()
+	program, dir := os.Getenv("PLEIAD_RELEASED"), t.TempDir()
 	if program == "" {
 		program = filepath.Join(dir, "pleiad")
 		source := t.TempDir()
@@ -87,12 +108,17 @@ func newReleasedBox(t *testing.T, cache string) *box {
 		runIn(t, source, "tar", "-xf", "source.tar")
 		runIn(t, source, "go", "build", "-buildvcs=false", "-o", program, "./cmd/pleiad")
 	}
-	if image == "" {
-		image = filepath.Join(dir, "kubernetes.tar")
-		(&box{dir: dir, pleiad: program}).run(t, 40*time.Minute, "image", "build", "kubernetes", "--file", image, "--cache-dir", cache)
+	image := func(kind, given string) string {
+		if given != "" {
+			return given
+		}
+		file := filepath.Join(dir, kind+".tar")
+		(&box{dir: dir, pleiad: program}).run(t, 40*time.Minute, "image", "build", kind, "--file", file, "--cache-dir", cache)
+		return file
 	}
 	t.Setenv("PLEIAD", program)
-	t.Setenv("PLEIAD_NODE_IMAGE", image)
+	t.Setenv("PLEIAD_NODE_IMAGE", image("kubernetes", os.Getenv("PLEIAD_RELEASED_IMAGE")))
+	t.Setenv("PLEIAD_SWARM_IMAGE", image("swarm", os.Getenv("PLEIAD_RELEASED_SWARM_IMAGE")))
 	// That devbox does not keep LXD from downloading a list of instance types.
 	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:0")
 	t.Setenv("NO_PROXY", "100.64.0.0/10")
@@ -109,22 +135,33 @@ func runIn(t *testing.T, dir, program string, args ...string) {
 }
 
 // awaitObserved waits until the new server has decided, and confirms the conditions that were True.
-func awaitObserved(t *testing.T, b *box, before []model.Condition) {
+func awaitObserved(t *testing.T, b *box, clusters []model.Cluster) {
 	t.Helper()
-	eventually(t, "the new server has observed the cluster", 3*time.Minute, func() (bool, string) {
-		c := get[model.Cluster](t, b, "cluster", "show", "demo")
-		observed := slices.ContainsFunc(c.Conditions, func(now model.Condition) bool { return now.ObserverID != "" })
-		worse := slices.ContainsFunc(c.Conditions, func(now model.Condition) bool {
-			return now.Status != "True" && model.ConditionOf(before, now.Type).Status == "True"
+	for _, before := range clusters {
+		eventually(t, "the new server has observed "+before.Name, 3*time.Minute, func() (bool, string) {
+			c := get[model.Cluster](t, b, "cluster", "show", before.ID)
+			observed := slices.ContainsFunc(c.Conditions, func(now model.Condition) bool { return now.ObserverID != "" })
+			worse := slices.ContainsFunc(c.Conditions, func(now model.Condition) bool {
+				return now.Status != "True" && model.ConditionOf(before.Conditions, now.Type).Status == "True"
+			})
+			return observed && !worse && c.State == model.ClusterReady, fmt.Sprintf("%s %+v", c.State, c.Conditions)
 		})
-		return observed && !worse && c.State == model.ClusterReady, fmt.Sprintf("%s %+v", c.State, c.Conditions)
-	})
+	}
 }
+
+// nodeRuntime names the client that lists a node's containers, and the unit that starts them.
+type nodeRuntime struct{ client, unit string }
+
+var (
+	kubernetesRuntime = nodeRuntime{"crictl", "kubelet"}
+	swarmRuntime      = nodeRuntime{"docker", "docker"}
+)
 
 // watchedNode is a node, and what ran on it before the upgrade.
 type watchedNode struct {
 	name, instance string
 	host           int
+	runtime        nodeRuntime
 	before         nodeActivity
 }
 
@@ -136,10 +173,10 @@ type nodeActivity struct {
 }
 
 // idleNodes waits until the agents of a cluster have done their plans, and records what runs on the nodes.
-func idleNodes(t *testing.T, b *box, cluster string) (nodes []*watchedNode) {
+func idleNodes(t *testing.T, b *box, cluster string, runtime nodeRuntime) (nodes []*watchedNode) {
 	t.Helper()
 	for _, v := range get[[]model.VM](t, b, "cluster", "list-vms", cluster) {
-		n := &watchedNode{name: v.Name}
+		n := &watchedNode{name: v.Name, runtime: runtime}
 		n.host, n.instance = b.instanceOf(t, v)
 		eventually(t, v.Name+" has done its plan", 3*time.Minute, func() (bool, string) {
 			p, err := plan.Parse([]byte(n.exec(t, b, "cat", "/var/lib/pleiad/plan.json")))
@@ -160,8 +197,8 @@ func (n *watchedNode) exec(t *testing.T, b *box, command ...string) string {
 
 func (n *watchedNode) activity(t *testing.T, b *box) (a nodeActivity) {
 	t.Helper()
-	a.containers = strings.Fields(n.exec(t, b, "crictl", "ps", "--quiet"))
-	a.units = n.exec(t, b, "systemctl", "show", "--property", "Id,InvocationID", "containerd", "kubelet", "keepalived", "pleiad-agent")
+	a.containers = strings.Fields(n.exec(t, b, n.runtime.client, "ps", "--quiet"))
+	a.units = n.exec(t, b, "systemctl", "show", "--property", "Id,InvocationID", "containerd", n.runtime.unit, "keepalived", "pleiad-agent")
 	check(t, json.Unmarshal([]byte(n.exec(t, b, "cat", "/var/lib/pleiad/results.json")), &a.steps))
 	return a
 }
@@ -171,7 +208,7 @@ func (n *watchedNode) checkUndisturbed(t *testing.T, b *box) {
 	now := n.activity(t, b)
 	for _, id := range n.before.containers {
 		if !slices.Contains(now.containers, id) {
-			t.Errorf("%s: container %.13s has stopped; the node has\n%s", n.name, id, n.exec(t, b, "crictl", "ps", "--all"))
+			t.Errorf("%s: container %.13s has stopped; the node has\n%s", n.name, id, n.exec(t, b, n.runtime.client, "ps", "--all"))
 		}
 	}
 	if now.units != n.before.units {
