@@ -13,11 +13,13 @@ create_empty_log() {
   systemctl stop mesos-log.service
 }
 
+quorum_of() { curl -K /etc/mesos/curlrc --fail --max-time 5 "https://$1:5050/flags" | jq -r .flags.quorum; }
+
 others_have_quorum() {
   masters=$(zk list /pleiad/masters) || return
   quorum=$(($(echo "$masters" | wc -w) / 2 + 1))
   for master in $masters; do
-    [ "$master" = "$PLEIAD_ADDRESS" ] || [ "$(metric "$master:5050" registrar/log/ensemble_size)" = $((2 * quorum - 1)) ] || return
+    [ "$master" = "$PLEIAD_ADDRESS" ] || [ "$(quorum_of "$master")" = "$quorum" ] || return
   done
 }
 
