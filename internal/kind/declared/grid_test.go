@@ -205,6 +205,19 @@ func TestNodeStaysWhileFilesNameIt(t *testing.T) {
 	checkEqual(t, nil, w.step("demo-keeper-1", "once/keeper.conf"), written)
 }
 
+func TestRestartWaitsForTheOnlyServiceNodesSuccessor(t *testing.T) {
+	w := newGrid(t, mustLoad(grid), &model.Cluster{Service: model.NodeGroup{Count: 1}})
+	w.finish()
+	w.Node("demo-keeper-0").VM.Leaving = true
+	w.always = func() {
+		if restarted := w.with("master", having(stepReload)); len(restarted) > 0 && !served(w.Node("demo-keeper-1")) {
+			t.Fatalf("got %v restarted for a keeper that does not serve yet, want none", restarted)
+		}
+	}
+	w.finish()
+	checkEqual(t, nil, len(w.with("master", having(stepReload))), 3)
+}
+
 func TestNodesFollowTheirOwnImage(t *testing.T) {
 	library := new(Library)
 	next := edited(grid, "kind.yaml", `text: "{{.Nodes.keeper.Addresses}}"`, "text: new")

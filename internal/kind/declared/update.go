@@ -37,7 +37,7 @@ func (c *cluster) updateFiles() map[*node]fileUpdate {
 		case was == nil || nodestate.SameWork(*was, files) || cmp.Or(r.Reload, r.Restart) == nil || !mayHaveStarted(n):
 		case r.Restart != nil && !n.Wanted:
 			files = *was
-		case r.Restart != nil && c.works(n) && !c.restarting(n) && (busy || !c.canSpare(n)):
+		case r.Restart != nil && c.works(n) && !c.restarting(n) && (busy || !c.canSpare(n) || c.serviceChangesHands()):
 			files, waiting = *was, waiting || n.Health.Responsive()
 		default:
 			u, busy = rereadSteps(r, in, files.Hash()), busy || r.Restart != nil && n.Health.Responsive()
@@ -86,4 +86,10 @@ func (c *cluster) restarting(n *node) bool {
 // canSpare reports whether a node may be down for a moment.
 func (c *cluster) canSpare(n *node) bool {
 	return n.Health.Responsive() && (!c.roleOf(n).hasLeader() || c.groupOf(n).MayRestart(n))
+}
+
+// serviceChangesHands reports whether none of the service's wanted nodes is up yet, so that new
+// files would name no node that works.
+func (c *cluster) serviceChangesHands() bool {
+	return len(c.Service.Wanted) > 0 && !c.Service.Wanted.Any(func(n *node) bool { return n.Up })
 }
