@@ -74,9 +74,14 @@ func exampleFiles(clusterType string) (map[string]string, error) {
 	case string(k.Type()) != clusterType, clusterType == defaultClusterType:
 		return nil, usagef("%q cannot be the name of a type; choose another with --type", clusterType)
 	}
-	recipe, err := fs.ReadFile(folder, "recipe.yaml")
-	files["recipe.yaml"] = string(recipe)
-	return files, err
+	for _, name := range []string{"recipe.yaml", "test/prove.sh"} {
+		content, err := fs.ReadFile(folder, name)
+		if err != nil {
+			return nil, err
+		}
+		files[name] = string(content)
+	}
+	return files, nil
 }
 
 // writeNewFiles writes all files into dir, or none if one of them exists.
