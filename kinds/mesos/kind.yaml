@@ -50,7 +50,6 @@ roles:
     group: controlPlane
     count: 3
     votes: true
-    untested: no test has run with a real Mesos master or agent; their configuration follows the source of Mesos 1.12
     disk: {path: /data, sizeGb: 1, owner: mesos} # for the replicated log; it implies stopFirst
     ports: [5050]
     certificates: [{dir: /etc/mesos/tls, owner: mesos}]

@@ -88,7 +88,7 @@ func startReleasedSwarm(t *testing.T, b *box, ca string) *docker {
 	t.Helper()
 	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", "swarm", "-i", "EAGER")
 	b.run(t, time.Minute, "deployment", "enable-cluster-type", "-k", "SWARM", "-i", "swarm")
-	b.run(t, 8*time.Minute, "cluster", "create", "-n", "swarm", "-k", "SWARM", "-c", "1", "-v", "tiny", "--trust-bundle", ca)
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", "swarm", "-k", "SWARM", "-c", "1", "-v", "tiny", "--converged", "--trust-bundle", ca)
 	d := newDocker(t, b, "swarm")
 	d.importBusybox(t, "swarm")
 	d.run(t, "service", "create", "--name", "idle", "--mode", "global", "--no-resolve-image", "--detach", "--stop-grace-period", "1s",
