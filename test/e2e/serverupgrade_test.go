@@ -15,8 +15,8 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// lastRelease is the commit of v0.4.0.
-const lastRelease = "f0e5c9a"
+// lastRelease is the commit of v0.5.0.
+const lastRelease = "b072acc"
 
 // calmPeriod is how long the nodes are watched after the upgrade, because a new server can act with a delay.
 const calmPeriod = 2 * time.Minute
@@ -121,7 +121,7 @@ func newReleasedBox(t *testing.T, cache string) *box {
 	t.Setenv("PLEIAD", program)
 	t.Setenv("PLEIAD_NODE_IMAGE", image("kubernetes", os.Getenv("PLEIAD_RELEASED_IMAGE")))
 	t.Setenv("PLEIAD_SWARM_IMAGE", image("swarm", os.Getenv("PLEIAD_RELEASED_SWARM_IMAGE")))
-	// That devbox does not keep LXD from downloading a list of instance types.
+	// Not every release's devbox keeps LXD from downloading a list of instance types.
 	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:0")
 	t.Setenv("NO_PROXY", "100.64.0.0/10")
 	return newBox(t, 9)

@@ -217,6 +217,7 @@ func TestRecord(t *testing.T) {
 	}
 	dir := filepath.Join("testdata", *recordAs)
 	check(t, os.MkdirAll(dir, 0o750))
+	recordKinds(t, commit, dir)
 	for file, facts := range recorded {
 		text := fmt.Sprintf("# Recorded by \"make record-release VERSION=%s COMMIT=%.7s\". Do not edit.\n%s", *recordAs, commit, facts)
 		check(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
