@@ -1,3 +1,4 @@
+format: 1
 type: RABBITMQ
 title: RabbitMQ
 description: A message broker. Quorum queues are on all nodes; other queues are lost when their node is replaced.

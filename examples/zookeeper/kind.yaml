@@ -1,5 +1,6 @@
 # The ZooKeeper of kinds/mesos on its own, so that it can be tested without a package of Mesos. A
 # test keeps the two the same. Only the members use TLS; clients send their password in the clear.
+format: 1
 type: ZOOKEEPER
 title: ZooKeeper
 description: A coordination service.

@@ -69,7 +69,7 @@ func TestInitWritesNothingAfterAMistake(t *testing.T) {
 func TestCheckNamesTheMistake(t *testing.T) {
 	const template = "templates/nats-server.conf"
 	for _, test := range []struct{ file, old, new, want string }{
-		{"kind.yaml", "title:", "titel:", "kind.yaml:4: "},
+		{"kind.yaml", "title:", "titel:", "kind.yaml:5: "},
 		{"recipe.yaml", "packages:", "pakages:", "recipe.yaml:3: "},
 		{"scripts/complete.sh", "set -e", "fi", "scripts/complete.sh:3: "},
 		{template, "port: 4222", "{{if .Settings.debug}}{{index .Nodes.server 7}}{{end}}", template + ":2"},

@@ -1,5 +1,6 @@
 # Every connection to a master or an agent needs a certificate of the CA "ca" and the password of a
 # principal. ZooKeeper's members have a CA of their own, because tasks can read a certificate of "ca".
+format: 1
 type: MESOS
 title: Mesos
 description: Apache Mesos or ClusterD with ZooKeeper, and optionally Marathon and Chronos.

@@ -1,4 +1,5 @@
 # Agents prove who they are with certificates, and users with tokens, so no user can pass for a node.
+format: 1
 type: NOMAD
 title: Nomad
 description: A light scheduler for containers and plain programs, with or without Consul.

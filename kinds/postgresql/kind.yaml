@@ -1,5 +1,6 @@
 # Patroni elects the primary through an etcd that runs on the same nodes. etcd and Patroni's API
 # accept only the nodes' certificates, and PostgreSQL only those of the CA "users".
+format: 1
 type: POSTGRESQL
 title: PostgreSQL
 description: A relational database with replicas and automatic failover.

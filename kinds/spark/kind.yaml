@@ -1,3 +1,4 @@
+format: 1
 type: SPARK
 title: Spark
 description: Apache Spark in standalone mode, with one master and pools of workers.

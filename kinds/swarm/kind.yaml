@@ -1,5 +1,6 @@
 # Docker Engines in swarm mode. The Engine of each manager serves Docker's API over mutual TLS, and
 # that of a worker only on its local socket.
+format: 1
 type: SWARM
 title: Docker Swarm
 description: Docker's own orchestrator, for services and stacks.

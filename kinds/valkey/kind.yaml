@@ -1,3 +1,4 @@
+format: 1
 type: VALKEY
 title: Valkey
 description: A cache and key-value store that speaks the Redis protocol, with automatic failover.

@@ -1,5 +1,6 @@
 # A working kind: NATS servers that forward messages to each other. Change it step by step, and
 # run "pleiad kind check" after each. The manual lists all keys in reference/kind-yaml.md.
+format: 1
 type: EXAMPLE
 title: NATS
 description: A message broker with mutual TLS.

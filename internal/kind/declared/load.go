@@ -11,7 +11,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/yamlfile"
 )
 
 const specFile = "kind.yaml"
@@ -33,7 +32,7 @@ func Load(definition map[string]string) (*Kind, error) {
 	}
 	k := &Kind{templates: map[string]*template.Template{}}
 	var err error
-	if k.source, err = yamlfile.Decode(specFile, []byte(definition[specFile]), &k.spec); err != nil {
+	if k.source, err = k.spec.decode(definition[specFile]); err != nil {
 		return nil, err
 	}
 	k.spec.complete()

@@ -8,6 +8,7 @@ import (
 
 // spec is the content of kind.yaml. docs/reference/kind-yaml.md explains the keys.
 type spec struct {
+	Format      *int                   `yaml:"format"`
 	Type        model.ClusterType      `yaml:"type"`
 	Title       string                 `yaml:"title"`
 	Description string                 `yaml:"description"`
