@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -110,18 +111,22 @@ func (c *cache) temp(pattern string) (string, error) {
 	return os.MkdirTemp(filepath.Join(c.dir, "tmp"), pattern)
 }
 
-// find returns the cached result of a stage for a key.
+// find returns the cached result of a stage for a key, and marks it as used.
 func (c *cache) find(stage, key string) (entry, bool) {
 	e := entry{dir: filepath.Join(c.dir, stage, key)}
 	data, err := os.ReadFile(e.path(entryFile))
 	if err != nil || json.Unmarshal(data, &e) != nil || e.ID == "" {
 		return entry{}, false
 	}
+	_ = markUsed(e.dir) // without the mark, the result is only dropped earlier
 	return e, true
 }
 
-// make stores the result of a stage for a key and drops the stage's other
-// results. build fills the given directory and returns an ID of the content.
+// markUsed sets the time by which makeRoom orders results.
+func markUsed(dir string) error { return os.Chtimes(dir, time.Time{}, time.Now()) }
+
+// make stores the result of a stage for a key. build fills the given directory and
+// returns an ID of the content.
 func (c *cache) make(stage, key string, build func(dir string) (string, error)) (_ entry, err error) {
 	start := time.Now()
 	tmp, err := c.temp(stage + "-")
@@ -147,17 +152,46 @@ func (c *cache) make(stage, key string, build func(dir string) (string, error)) 
 	if err := os.WriteFile(filepath.Join(tmp, entryFile), data, 0o644); err != nil {
 		return entry{}, err
 	}
-	// Drop the old result first: a root file system has more than a gigabyte.
-	if err := c.drop(stage); err != nil {
+	if err := makeRoom(e.dir); err != nil {
 		return entry{}, err
 	}
-	if err := os.MkdirAll(filepath.Dir(e.dir), 0o755); err != nil {
+	if err := markUsed(tmp); err != nil {
 		return entry{}, err
 	}
 	return e, os.Rename(tmp, e.dir)
 }
 
-// drop removes the result of a stage.
+// makeRoom removes a result, and all others of its stage except the one that was used last. So two
+// clones or branches do not evict each other. It keeps no more, because a root file system has over
+// a gigabyte.
+func makeRoom(result string) error {
+	if err := removeTree(result); err != nil {
+		return err
+	}
+	stage := filepath.Dir(result)
+	if err := os.MkdirAll(stage, 0o755); err != nil {
+		return err
+	}
+	others, err := os.ReadDir(stage)
+	if err != nil || len(others) == 0 {
+		return err
+	}
+	slices.SortFunc(others, func(a, b fs.DirEntry) int { return lastUse(b).Compare(lastUse(a)) })
+	for _, old := range others[1:] {
+		err = errors.Join(err, removeTree(filepath.Join(stage, old.Name())))
+	}
+	return err
+}
+
+func lastUse(result fs.DirEntry) time.Time {
+	info, err := result.Info()
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
+// drop removes all results of a stage.
 func (c *cache) drop(stage string) error { return removeTree(filepath.Join(c.dir, stage)) }
 
 // treeSize returns the disk space that the files under dir use, in bytes.

@@ -30,16 +30,17 @@ func fill(content string) func(string) (string, error) {
 	}
 }
 
-func TestCacheKeepsOnePerStage(t *testing.T) {
+func TestCacheKeepsTheTwoLastUsedPerStage(t *testing.T) {
 	c := testCache(t)
-	for _, result := range [][2]string{{"a", "k1"}, {"b", "k1"}, {"a", "k2"}} {
+	for _, result := range [][2]string{{"a", "k0"}, {"a", "k1"}, {"b", "k1"}, {"a", "k2"}, {"a", "k2"}} {
+		c.find("a", "k0")
 		if _, err := c.make(result[0], result[1], fill(result[0]+result[1])); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, tt := range []struct {
 		stage, key, content string
-	}{{"a", "k1", ""}, {"a", "k2", "ak2"}, {"b", "k1", "bk1"}, {"b", "k2", ""}} {
+	}{{"a", "k0", "ak0"}, {"a", "k1", ""}, {"a", "k2", "ak2"}, {"b", "k1", "bk1"}, {"b", "k2", ""}} {
 		e, ok := c.find(tt.stage, tt.key)
 		if ok != (tt.content != "") {
 			t.Errorf("find(%s, %s): got %t, want %t", tt.stage, tt.key, ok, !ok)

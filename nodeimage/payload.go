@@ -163,7 +163,7 @@ func (b *builder) verifyAgent(ctx context.Context, cat command) error {
 	return nil
 }
 
-// compileAgent builds the agent. It changes with every version of Pleiad, so it goes into the
+// compileAgent builds the agent. It changes more often than the rest of a node, so it goes into the
 // payloads, and the earlier stages stay in the cache.
 func (b *builder) compileAgent(ctx context.Context) error {
 	if b.options.AgentPath != "" {
@@ -175,7 +175,10 @@ func (b *builder) compileAgent(ctx context.Context) error {
 	}
 	name := path.Base(agentPath)
 	c := component{
-		Name: name, Version: cmp.Or(b.options.AgentVersion, "dev"), LDFlags: []string{"-X 'main.version=${version}'"},
+		Name: name, Version: cmp.Or(b.options.AgentVersion, "dev"),
+		// The build id is a hash of the source. Without it, an edit that leaves the agent's code the
+		// same also leaves its bytes the same, and the payloads stay in the cache.
+		LDFlags:  []string{"-buildid=", "-X 'main.version=${version}'"},
 		Binaries: []binary{{Name: name, Package: "./cmd/" + name}},
 	}
 	e, err := b.stage("agent", c.Version, []any{componentStage, c, files, b.goVersion, b.arch}, func(dir string, step *step) error {

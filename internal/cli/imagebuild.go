@@ -42,7 +42,7 @@ another kind a few; later ones reuse their results.`,
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
 			show, stopDisplay := s.progress.showBuild()
-			options.Progress, options.AgentVersion = show, cmd.Root().Version
+			options.Progress, options.AgentVersion = show, releaseOf(cmd.Root().Version)
 			result, err := nodeimage.Build(ctx, options)
 			stopDisplay()
 			if err != nil {
@@ -70,6 +70,13 @@ another kind a few; later ones reuse their results.`,
 	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: compile a smaller agent)")
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
+}
+
+// releaseOf returns a version without its commit. With the commit in the agent, every commit would
+// pack all images again.
+func releaseOf(version string) string {
+	release, _, _ := strings.Cut(version, "+")
+	return release
 }
 
 // completeKindOrFolder offers the kinds that ship with Pleiad, and directories once the argument

@@ -51,3 +51,11 @@ func TestCompleteKindOrFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestAgentsVersionHasNoCommit(t *testing.T) {
+	for _, version := range []string{"v1.2.3", "v1.2.3+0123456789ab", "v1.2.3+0123456789ab.dirty"} {
+		if got := releaseOf(version); got != "v1.2.3" {
+			t.Errorf("%s: got %s, want v1.2.3", version, got)
+		}
+	}
+}

@@ -152,6 +152,7 @@ components:
   - name: pleiad-addons
     version: v1.0.0
     module: pleiad
+    ldflags: [-buildid=] # an edit that leaves the code the same must not rebuild the node
     binaries:
       - {name: pleiad-addons, package: ./cmd/pleiad-addons, node: usr/local/bin/pleiad-addons}
 

@@ -15,6 +15,7 @@ components:
   - name: pleiad-csi
     version: v1.0.0
     module: pleiad
+    ldflags: [-buildid=] # an edit that leaves the code the same must not rebuild the node
     binaries:
       - {name: pleiad-csi, package: ./cmd/pleiad-csi}
 
