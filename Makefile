@@ -1,4 +1,4 @@
-# `make devbox` starts Pleiad and a cluster on this machine. `make test` tests every feature.
+# `make devbox` starts Pleiad and a cluster on this machine. `make test` is what CI runs.
 # As root on Debian 12 or 13, both install what they need. `make help` lists the other targets.
 
 SHELL := /bin/bash
@@ -21,13 +21,26 @@ IMAGE := dist/kubernetes-$(KUBERNETES).tar
 MACHINE_IMAGE := dist/kubernetes-$(KUBERNETES)-all.tar
 SWARM := v20.10.24
 SWARM_IMAGE := dist/swarm-$(SWARM).tar
-# The image builder's cache is keyed by content, so it never hides a change. Remove it to
-# build from scratch.
+# The image builder's cache; see docs/develop/node-images.md. Remove it to build from scratch.
 CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pleiad/nodeimage
 
 .PHONY: help
 help: ## list the targets
-	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
+	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 24
+
+# RUN selects Go tests by name in every target, and PACKAGES selects the packages of unit and conformance.
+RUN ?=
+PACKAGES ?= ./...
+list = $(shell PATH='$(PATH)' go list $(1))
+# $(call on,COMMAND,IMPORT PATHS) runs the command on those that PACKAGES selects, if there are any.
+on = $(call if_any,$(1),$(filter $(call list,$(PACKAGES)),$(2)))
+if_any = $(if $(2),$(1) $(2))
+# EACH makes all targets after it, also if one fails. A "+" before it lets `make -n` show their commands.
+EACH = $(MAKE) --no-print-directory --keep-going
+
+.PHONY: go
+go:
+	@hack/install go
 
 NPM := npm --prefix web --silent
 WEB_PACKAGES := web/node_modules/.package-lock.json
@@ -42,8 +55,7 @@ web: $(WEB_PACKAGES) ## check the types of the web page, and build it into web/d
 	$(NPM) run build
 
 .PHONY: build
-build: ## build the program: bin/pleiad
-	@hack/install go
+build: go ## build the program: bin/pleiad
 	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
 
 .PHONY: portable
@@ -89,9 +101,11 @@ kind-images: build ## build dist/NAME.tar for each folder in KINDS
 	  bin/pleiad image build "$$folder" --file "dist/$${folder##*/}.tar" --cache-dir $(CACHE) $(IMAGE_FLAGS); \
 	done
 
+SCENARIO_KINDS := kinds/nomad kinds/postgresql kinds/valkey
+
 .PHONY: images
 images: machine-image image swarm-image ## build the node images that test needs
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/nomad kinds/valkey'
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(SCENARIO_KINDS)'
 
 .PHONY: release
 release: $(WEB_PACKAGES) ## build the archives and packages of a release into dist/
@@ -124,13 +138,18 @@ devbox: image ## start Pleiad and a cluster on this machine
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
-# The images and the packages are built while the other tests wait.
-QUICK_TESTS := packages build 'images&' portable lint unit web-test fuzz-short conformance-quick faults-quick \
-  images 'release-test&' kvm-short release-test e2e-quick
+# The parts of `make test`, each with its budget in seconds on two cores with warm caches. Together
+# they have 25 minutes. The images and the packages are built while the other tests wait.
+QUICK_TESTS := packages:5 build:10 'images&' portable:10 lint:60 unit:180 web-test:120 conformance-quick:110 soak-short:15 \
+  faults-quick:40 images:5 'release-test&' kvm-short:40 ova-short:10 release-test:5 e2e-quick:890
 SLOW_TESTS := conformance faults e2e test-providers test-kinds test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
+.PHONY: check
+check: go ## test what has changed since the last check that passed, or since the commit BASE
+	@hack/check $(BASE)
+
 .PHONY: test
-test: ## test every feature once, and print how long each part took
+test: ## run all quick tests, and list the time of each part and all failures
 	@hack/timed $(QUICK_TESTS)
 
 .PHONY: test-all
@@ -142,37 +161,59 @@ test-all: ## run test and every slow target, which takes hours and leaves a devb
 packages: ## install all Debian packages that building and testing need
 	@hack/install go web lint browser test release run lxd incus image disk kvm
 
-.PHONY: lint
-lint: $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
-	@hack/install go lint
+.PHONY: lint lint-page lint-all lint-new
+lint: go $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
+	@hack/install lint
+	+@$(EACH) lint-page lint-all lint-new
+lint-page:
 	$(NPM) run check
+	$(NPM) run lint
+lint-all:
 	hack/lint
+lint-new:
 	hack/lint-new
 
 # lint has already run vet, and GOGC trades memory for CPU time. Without the GORACE option,
 # each program would sleep for a second before it exits.
-TEST := GOGC=400 go test -vet=off
+TEST := GOGC=400 go test -vet=off $(if $(RUN),-run '$(RUN)')
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 
 # These packages are tested against LXD, libvirt, etcd clusters, loop devices and nftables.
 CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
 
 # These packages start no goroutines, and run ten times faster without the race detector.
-PURE := ./internal/model/... ./internal/quota/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... \
-  ./internal/kind/... ./kinds/... ./test/house/... ./test/manual/...
+PURE := ./internal/input/... ./internal/yamlfile/... ./internal/userdata/... ./internal/model/... ./internal/quota/... \
+  ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... ./internal/health/... \
+  ./internal/webhook/... ./internal/addon/... ./internal/kind/... ./kinds/...
 
 # The tests of this package kill controllers at every step, which takes minutes with the race detector.
 CONTROL := ./internal/control
 
-.PHONY: unit
-unit: ## run the unit tests
-	@hack/install go test image
-	$(TEST) -parallel 8 $(CONTROL)
-	$(TEST) -short -parallel 8 $(PURE)
-	$(TEST) -run Release ./internal/store
-	$(TEST) ./test/released
-	$(RACE) -short $$(go list ./cmd/... ./internal/... ./nodeimage/... ./test/bench/... | \
-	  grep -vxF "$$(go list $(CONTROL) $(PURE) $(CONFORMANCE))")
+PLAIN := $(CONTROL) $(PURE) ./test/photon
+RACED = $(filter-out $(call list,$(PLAIN) $(CONFORMANCE)),$(call list,./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
+# These tests read the repository through other programs, which Go's test cache does not see.
+UNCACHED := ./test/house ./test/manual ./test/released
+
+.PHONY: unit unit-plain unit-race unit-uncached unit-stores
+unit: go ## run the unit tests
+	@hack/install test image
+	+@$(EACH) unit-plain unit-race unit-uncached unit-stores
+unit-plain:
+	@$(call on,$(TEST) -parallel 8,$(call list,$(PLAIN)))
+unit-race:
+	@$(call on,$(RACE) -short,$(RACED))
+unit-uncached:
+	@$(call on,$(TEST) -count=1 -parallel 8,$(call list,$(UNCACHED)))
+unit-stores:
+	@$(call on,$(TEST) -run Release,$(call list,./internal/store))
+
+# The tests in other packages that compare a page of the manual with the program.
+MANUAL_TESTS := ^Test(ManualNamesRealCommands|.*Reference|PhotonCommands|Compat|GuideMatchesDriver|Recipes|UpgradePage.*)$$
+
+.PHONY: manual
+manual: go ## check the manual and the repository's rules
+	$(TEST) -count=1 -parallel 8 ./test/manual ./test/house
+	$(TEST) -run '$(MANUAL_TESTS)' ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/hypervisor/vsphere ./internal/idp ./test/released
 
 # A real server with simulated hosts, for the targets that need a browser.
 .PHONY: webserver
@@ -181,9 +222,8 @@ webserver: web
 	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/webserver ./test/webserver
 
 .PHONY: web-test
-web-test: webserver ## check the web page's formatting, and test it in Chromium
+web-test: webserver ## test the web page in Chromium
 	@hack/install browser
-	$(NPM) run lint
 	$(NPM) test
 
 .PHONY: web-dev
@@ -206,19 +246,23 @@ REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|^TestUpgradeO
 
 # These tests mostly wait, so three can share two cores.
 .PHONY: conformance-quick
-conformance-quick: ## like conformance, without the repeated cases
-	@hack/install go test run lxd incus image kvm
-	$(RACE) -count=1 -p 3 -timeout 20m -skip '$(REPEATED)' $(CONFORMANCE)
+conformance-quick: go ## like conformance, without the repeated cases
+	@hack/install test run lxd incus image kvm
+	@$(call on,$(RACE) -count=1 -p 3 -timeout 20m -skip '$(REPEATED)',$(call list,$(CONFORMANCE)))
 
 .PHONY: conformance
-conformance: ## test the store and the drivers against real etcd, LXD and libvirt daemons
-	@hack/install go test run lxd incus image kvm
-	$(RACE) -count=1 -timeout 20m $(CONFORMANCE)
+conformance: go ## test the store and the drivers against real etcd, LXD and libvirt daemons
+	@hack/install test run lxd incus image kvm
+	@$(call on,$(RACE) -count=1 -timeout 20m,$(call list,$(CONFORMANCE)))
 
-.PHONY: faults-quick
-faults-quick: ## inject random faults, and two into a three-server installation
+.PHONY: soak-short
+soak-short: ## inject a few rounds of random faults, with the race detector
 	@hack/install go test
 	$(RACE) -count=1 -run '^TestSoak$$' $(CONTROL)
+
+.PHONY: faults-quick
+faults-quick: ## inject two faults into a three-server installation
+	@hack/install go test
 	$(RACE) -count=1 -timeout 20m -v ./test/faults -quick
 
 .PHONY: faults
@@ -228,15 +272,26 @@ faults: ## kill controllers at every step, and each part of a three-server insta
 	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
 
 E2E = PLEIAD_DEVBOX_DAEMON=lxd PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-  go test -vet=off -count=1 -parallel 3 -timeout 2h -v ./test/e2e
+  go test -vet=off $(if $(RUN),-run '$(RUN)') -count=1 -parallel 3 -timeout 2h -v ./test/e2e
 
-e2e-quick e2e: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+e2e-quick scenario e2e ova-short: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+
+.PHONY: ova-short
+ova-short: machine-image ## import the appliance into a simulated vSphere
+	@hack/install test
+	$(TEST) -count=1 -short ./test/ova
 
 .PHONY: e2e-quick
-e2e-quick: images ## try each feature once on real clusters
+e2e-quick: images ## run all scenarios on real clusters
 	@hack/install run lxd test
-	$(TEST) -count=1 -short ./test/ova
 	$(E2E) -quick
+
+.PHONY: scenario
+scenario: image swarm-image $(if $(filter vsphere,$(NAME)),machine-image) ## run the scenarios in NAME on real clusters
+	@hack/install run lxd test
+	$(if $(NAMED_KINDS),$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(NAMED_KINDS)')
+	$(E2E) -quick -run TestScenarios -scenarios '$(or $(NAME),$(error set NAME, such as lifecycle; see docs/develop/testing.md))'
+NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME)),$(SCENARIO_KINDS))
 
 .PHONY: e2e
 e2e: images ## test real clusters in long and repeated cases
@@ -280,7 +335,11 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 .PHONY: test-kinds
 test-kinds: image swarm-image kind-images ## take a cluster of each folder in KINDS through its life
 	@hack/install run lxd test
-	$(E2E) -run TestKinds -kinds '$(abspath $(KINDS))'
+	$(E2E) -run '$(or $(RUN),TestKinds)' -kinds '$(abspath $(KINDS))'
+
+.PHONY: kind-life
+kind-life: ## like test-kinds, without the minutes in which certificates expire
+	$(MAKE) --no-print-directory test-kinds RUN='TestKinds\b'
 
 .PHONY: test-mesos
 test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS

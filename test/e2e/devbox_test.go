@@ -62,11 +62,17 @@ func newBox(t *testing.T, number int, serverFlags ...string) *box {
 		b.down(t)
 	})
 	b.serverFlags = serverFlags
+	b.start(t)
+	return b
+}
+
+// start brings up a box that is down, and adds the tests' flavors.
+func (b *box) start(t *testing.T) {
+	t.Helper()
 	b.up(t)
 	// LXD pins a VM with at most one CPU to a core, and our daemons would all pick the same one.
 	b.run(t, time.Minute, "flavor", "create", "-n", "small", "-k", "vm", "-c", "vm.cpu 1.25 COUNT, vm.memory 1.5 GB")
 	b.run(t, time.Minute, "flavor", "create", "-n", "tiny", "-k", "vm", "-c", "vm.cpu 0.75 COUNT, vm.memory 1.5 GB")
-	return b
 }
 
 // removeLeftovers removes the box of a test that was killed, because it still has the bridge.

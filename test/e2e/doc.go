@@ -2,10 +2,10 @@
 // and clusters of each kind on them. TestVSphere uses the stand-in for vSphere
 // in test/vcenter instead of LXD hosts.
 //
-// `make e2e-quick` runs TestClaims, which tries each feature once, and most of TestVSphere.
+// `make e2e-quick` runs TestScenarios, which tries each feature once, and `make scenario NAME=…` one of its scenarios.
 // `make e2e` runs the long tests, which repeat these steps in harder cases. Both need root.
 //
 // An idle Kubernetes node takes a tenth of a core, so tests share clusters. Two cores carry about ten
 // nodes, and a devbox can take over 10 GB of memory, so only one runs at a time. TestVSphere runs next
-// to TestClaims or TestCluster, which spend minutes waiting.
+// to TestCluster, which spends minutes waiting.
 package e2e

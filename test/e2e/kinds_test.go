@@ -61,10 +61,18 @@ func kindBox(t *testing.T, number int, serverFlags ...string) *box {
 	return newBox(t, number, serverFlags...)
 }
 
-// testKindBriefly creates a cluster of a shipped kind, uses it, and deletes it.
-func testKindBriefly(t *testing.T, b *box, name string) {
-	k := newKindTrial(t, b, filepath.Join("../../kinds", name))
-	k.run(t, []kindStage{{"create", k.create}, {"firewall", k.firewall}, {"delete", k.delete}})
+// kindBriefly returns a scenario that creates a cluster of a shipped kind, uses it, and deletes it.
+func kindBriefly(name string) func(*testing.T, *box) {
+	return func(t *testing.T, b *box) {
+		k := newKindTrial(t, b, filepath.Join("../../kinds", name))
+		k.run(t, []kindStage{{"create", k.create}, {"firewall", k.firewall}, {"delete", k.delete}})
+	}
+}
+
+// testPostgreSQL writes to a database, backs it up, and restores it in place and into a new cluster.
+func testPostgreSQL(t *testing.T, b *box) {
+	k := newKindTrial(t, b, "../../kinds/postgresql")
+	k.run(t, []kindStage{{"create", k.create}, {"restore", k.restore}, {"delete", k.delete}})
 }
 
 // firewall sends packets to a port of the control plane that the kind does not list.
@@ -250,7 +258,7 @@ func (k *kindTrial) restore(t *testing.T) {
 	}
 	backup := get[model.ClusterBackup](t, k.b, "cluster", "backup", "create", k.name)
 	saved := k.client.snapshot()
-	k.client.write(t, "upgraded") // another value for a key in the backup
+	k.client.write(t, "created") // another value for a key in the backup
 	k.b.run(t, 15*time.Minute, "cluster", "backup", "restore", backup.ID)
 	k.client.expect(saved)
 	k.verify(t, "restored")

@@ -22,11 +22,7 @@ import (
 // image, create a swarm, run a service, add a worker. It then removes a worker, which Photon
 // could not do, and returns a client of the swarm "Swarm2".
 func testSwarm(t *testing.T, b *box) *docker {
-	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", "photon-swarm-vm", "-i", "EAGER")
-	images := get[[]model.Image](t, b, "image", "list")
-	image := images[slices.IndexFunc(images, func(i model.Image) bool { return i.Name == "photon-swarm-vm" })]
-	b.run(t, time.Minute, "deployment", "enable-cluster-type", "-k", "SWARM", "-i", image.ID)
-
+	enableSwarms(t, b)
 	b.run(t, 5*time.Minute, "cluster", "create", "-n", "Swarm2", "-k", "Swarm", "--dns", "100.64.40.1", "--gateway", "100.64.40.1",
 		"--netmask", "255.255.255.0", "--etcd1", "100.64.40.55", "-s", "2", "-v", "small")
 	if list := b.run(t, time.Minute, "cluster", "list"); !strings.Contains(list, "\tSwarm2\tSWARM\tREADY\t2") {
@@ -66,6 +62,17 @@ func testSwarm(t *testing.T, b *box) *docker {
 	d.awaitNodes(t, "swarm2-manager-0", "swarm2-worker-0", "swarm2-worker-1")
 	awaitSwarmService(t, b, 2)
 	return d
+}
+
+// enableSwarms uploads the image for swarms unless the box has it, and enables their type.
+func enableSwarms(t *testing.T, b *box) {
+	t.Helper()
+	const name = "photon-swarm-vm"
+	if slices.ContainsFunc(get[[]model.Image](t, b, "image", "list"), func(i model.Image) bool { return i.Name == name }) {
+		return
+	}
+	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", name, "-i", "EAGER")
+	b.run(t, time.Minute, "deployment", "enable-cluster-type", "-k", "SWARM", "-i", get[model.Image](t, b, "image", "show", name).ID)
 }
 
 // awaitSwarmService waits until the service "web" answers on this number of nodes of "Swarm2".

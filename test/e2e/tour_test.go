@@ -22,7 +22,7 @@ const (
 	restOfTour = "\n## Delete the cluster\n"
 )
 
-// TestTour follows the whole tour. TestClaims follows its first part.
+// TestTour follows the whole tour. The scenario "features" follows its first part.
 func TestTour(t *testing.T) {
 	skipIfQuick(t)
 	b := newBox(t, 5)

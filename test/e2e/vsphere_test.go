@@ -15,10 +15,15 @@ import (
 	"github.com/pleiad/pleiad/test/vcenter"
 )
 
-// TestVSphere follows docs/hosts/vsphere.md on three hosts: the clusters east and west of a vCenter,
-// and the standalone ESXi edge.
 func TestVSphere(t *testing.T) {
+	skipIfQuick(t)
 	t.Parallel()
+	testVSphere(t)
+}
+
+// testVSphere follows docs/hosts/vsphere.md on three hosts: the clusters east and west of a vCenter,
+// and the standalone ESXi edge.
+func testVSphere(t *testing.T) {
 	l := newLab(t)
 	for _, step := range []struct {
 		name string

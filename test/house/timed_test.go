@@ -15,9 +15,11 @@ import (
 const timedMakefile = `
 pipe: ; @mkfifo fifo
 writer: pipe ; @echo greeting >fifo; echo written
-sleeper: pipe ; @echo greeting >fifo; exec sleep 3600
 reader: pipe ; @cat fifo
 broken: ; @echo its reason; exit 1
+slow: ; @sleep 1
+tests: ; @printf -- '--- FAIL: TestA (1s)\n    --- FAIL: TestA/x (1s)\n--- FAIL: TestB (1s)\nFAIL\tm/p\t1s\nFAIL\tm/q [build failed]\n'; exit 1
+scenarios: ; @printf -- '--- FAIL: TestScenarios (1s)\n    --- FAIL: TestScenarios/vms (1s)\n        --- FAIL: TestScenarios/vms/x (1s)\nFAIL\tm/e2e\t1s\n'; exit 1
 `
 
 // TestTimed checks the script behind `make test`, which must not lose the failure of any target.
@@ -31,11 +33,13 @@ func TestTimed(t *testing.T) {
 		passes        bool
 	}{
 		"a job runs in the background":     {"pipe writer& reader writer", `greeting\n.*written\n.*total`, true},
-		"a failure ends the run":           {"broken pipe", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
+		"the run goes on after a failure":  {"broken pipe", `its reason\n.*broken +\w+ +FAILED\n +pipe +\w+\n.*failed:\n  make broken\n$`, false},
 		"a job fails":                      {"broken& pipe broken", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
-		"a failure stops the job":          {"pipe sleeper& reader broken", `broken +\w+ +FAILED\n +total`, false},
+		"a failure leaves the job running": {"pipe writer& broken reader", `written\n.*broken +\w+ +FAILED\n.*writer +\w+\n`, false},
 		"a job that nobody awaits fails":   {"broken& pipe", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
-		"a job fails before the next runs": {"pipe broken& writer& reader", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
+		"a job fails before the next runs": {"pipe broken& writer& reader", `its reason\n.*written\n.*broken +\w+ +FAILED`, false},
+		"a part is over its budget":        {"slow:0 pipe:3600", `slow +\w+ +over its budget of 0m00s\n +pipe +\w+\n`, true},
+		"each failure has a command":       {"tests scenarios", `failed:\n  make tests PACKAGES=m/p RUN='TestA\|TestB'\n  make tests PACKAGES=m/q\n  make scenario NAME=vms\n$`, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

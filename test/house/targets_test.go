@@ -1,0 +1,128 @@
+package house
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// output runs a program in a directory, without the settings of the make that has started this test.
+func output(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=", "PACKAGES=./...", "RUN=")
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+	}
+	return string(out)
+}
+
+// parts returns the arguments that a target gives to hack/timed, without those that start a job.
+func parts(t *testing.T, target string) []string {
+	t.Helper()
+	words := strings.Fields(output(t, root(t), "make", "--dry-run", "--no-print-directory", target))
+	if len(words) < 2 || words[0] != "hack/timed" {
+		t.Fatalf("make %s: got the command %q, want hack/timed with its parts", target, words)
+	}
+	return slices.DeleteFunc(words[1:], func(word string) bool { return strings.Contains(word, "&") })
+}
+
+func TestBudgetsFitTheLimit(t *testing.T) {
+	const limit = 25 * time.Minute
+	var sum time.Duration
+	for _, part := range parts(t, "test") {
+		_, budget, _ := strings.Cut(part, ":")
+		seconds, err := strconv.Atoi(budget)
+		if err != nil {
+			t.Errorf("got the part %s in QUICK_TESTS, want TARGET:SECONDS", part)
+		}
+		sum += time.Duration(seconds) * time.Second
+	}
+	if sum > limit {
+		t.Errorf("got budgets of %v for make test, want at most %v: move a test into a slow target", sum, limit)
+	}
+}
+
+var goTestCommand = regexp.MustCompile(`go test .*`)
+
+func TestEveryPackageWithTestsIsInATarget(t *testing.T) {
+	makeArgs := []string{"--dry-run"}
+	for _, part := range parts(t, "test-all") {
+		// soak runs a few tests of many packages, which does not count for those.
+		if target, _, _ := strings.Cut(part, ":"); target != "soak" {
+			makeArgs = append(makeArgs, target)
+		}
+	}
+	listArgs := []string{"list"}
+	for _, command := range goTestCommand.FindAllString(output(t, root(t), "make", makeArgs...), -1) {
+		for word := range strings.FieldsSeq(command) {
+			if strings.HasPrefix(word, "./") || strings.HasPrefix(word, module) {
+				listArgs = append(listArgs, word)
+			}
+		}
+	}
+	tested := strings.Fields(output(t, root(t), "go", listArgs...))
+	for p := range strings.FieldsSeq(output(t, root(t), "go", "list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./...")) {
+		if !slices.Contains(tested, p) {
+			t.Errorf("no part of make test-all runs the tests of %s: add it to a target in the Makefile", p)
+		}
+	}
+}
+
+// TestCheckChooses changes files in a small repository, and looks at what hack/check would run.
+func TestCheckChooses(t *testing.T) {
+	script, err := os.ReadFile(filepath.Join(root(t), "hack", "check"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for file, want := range map[string]string{
+		"docs/page.md":           "targets: manual packages: scenarios: kinds:",
+		"low/new.go":             "targets: manual lint unit packages: ./high ./low scenarios: kinds:",
+		"low/new_test.go":        "targets: manual lint unit packages: ./low scenarios: kinds:",
+		"low/testdata/case.txt":  "targets: manual lint unit packages: ./low scenarios: kinds:",
+		"low/scripts/embedded":   "targets: manual lint unit packages: ./high ./low scenarios: kinds:",
+		"web/src/page.tsx":       "targets: manual lint unit web-test packages: scenarios: kinds:",
+		"internal/node/step.sh":  "targets: manual lint unit scenario packages: ./test/released scenarios: installation kinds:",
+		"examples/queue/join.sh": "targets: manual lint unit kind-life packages: ./kinds ./internal/cli ./internal/kind/declared ./nodeimage scenarios: kinds: examples/queue",
+	} {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			writeFiles(t, dir, map[string]string{
+				"hack/check": string(script), "go.mod": "module m\n",
+				"low/low.go": "package low\n", "low/low_test.go": "package low\n",
+				"high/high.go": "package high\nimport _ \"m/low\"\n", "high/high_test.go": "package high\n",
+				"other/other.go": "package other\n", "other/other_test.go": "package other\n",
+			})
+			output(t, dir, "git", "init")
+			output(t, dir, "git", "add", ".")
+			base := strings.TrimSpace(output(t, dir, "git", "write-tree"))
+			writeFiles(t, dir, map[string]string{file: "package low\n"})
+			if got := strings.Join(strings.Fields(output(t, dir, "bash", "hack/check", "-n", base)), " "); got != want {
+				t.Errorf("got  %s\nwant %s", got, want)
+			}
+		})
+	}
+}
+
+func writeFiles(t *testing.T, dir string, files map[string]string) {
+	t.Helper()
+	for name, content := range files {
+		name = filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
