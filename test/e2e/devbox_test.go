@@ -62,12 +62,12 @@ func newBox(t *testing.T, number int, serverFlags ...string) *box {
 		b.down(t)
 	})
 	b.serverFlags = serverFlags
-	b.start(t)
+	startBox(t, b)
 	return b
 }
 
-// start brings up a box that is down, and adds the tests' flavors.
-func (b *box) start(t *testing.T) {
+// startBox brings up a box that is down, and adds the tests' flavors.
+func startBox(t *testing.T, b *box) {
 	t.Helper()
 	b.up(t)
 	// LXD pins a VM with at most one CPU to a core, and our daemons would all pick the same one.

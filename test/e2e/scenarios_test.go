@@ -84,12 +84,12 @@ func TestScenarios(t *testing.T) {
 			continue
 		case b == nil:
 			b = newBox(t, 0, "--identity-providers", providers)
-			b.createLabProject(t)
+			createLabProject(t, b)
 		case damaged:
 			b.logFailure(t)
 			b.down(t)
-			b.start(t)
-			b.createLabProject(t)
+			startBox(t, b)
+			createLabProject(t, b)
 		}
 		damaged = !r.run(t, b)
 	}
@@ -120,7 +120,7 @@ func checkScenarioNames(t *testing.T, all []round) {
 
 // run reports whether all scenarios of the round have passed.
 func (r round) run(t *testing.T, b *box) bool {
-	lab := b.inProject(t, "lab")
+	lab := inProject(t, b, "lab")
 	var labLane sync.WaitGroup
 	var labPassed bool
 	labLane.Go(func() { labPassed = runLane(t, lab, r.lab) })
@@ -144,13 +144,13 @@ func runLane(t *testing.T, b *box, lane []scenario) (passed bool) {
 }
 
 // createLabProject adds a project with a separate quota, so that the lanes do not see each other's usage.
-func (b *box) createLabProject(t *testing.T) {
+func createLabProject(t *testing.T, b *box) {
 	t.Helper()
 	b.run(t, time.Minute, "project", "create", "-n", "lab", "-r", "gold", "-p", "50")
 }
 
 // inProject returns the box as the administrator sees it after choosing another project.
-func (b *box) inProject(t *testing.T, name string) *box {
+func inProject(t *testing.T, b *box, name string) *box {
 	t.Helper()
 	other := *b
 	other.config = filepath.Join(b.dir, name+".json")
