@@ -85,7 +85,7 @@ func TestCheckChooses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for file, want := range map[string]string{
-		"docs/page.md":           "targets: manual packages: scenarios: kinds:",
+		"README.md":              "targets: manual packages: scenarios: kinds:",
 		"low/new.go":             "targets: manual lint unit packages: ./high ./low scenarios: kinds:",
 		"low/new_test.go":        "targets: manual lint unit packages: ./low scenarios: kinds:",
 		"low/testdata/case.txt":  "targets: manual lint unit packages: ./low scenarios: kinds:",
