@@ -2,6 +2,7 @@ package control_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,6 +45,22 @@ func wantLargest(t *testing.T, w *controltest.World, id string) {
 	}
 }
 
+// revisions returns the revision at which each object of a collection was last written.
+func revisions[T any](t *testing.T, w *controltest.World, c *store.Collection[T]) []store.Revision {
+	t.Helper()
+	n, err := c.Count(w.Store, store.Query{})
+	if err != nil || n == 0 {
+		t.Fatalf("got %d objects, %v; want some", n, err)
+	}
+	var all []store.Revision
+	for e := range c.Watch(t.Context(), w.Store, store.WatchOptions{Present: true}) {
+		if all = append(all, e.Revision); len(all) == n {
+			break
+		}
+	}
+	return all
+}
+
 // The largest cluster is reserved in one commit, so no crash can leave a part of it.
 func TestLargestCluster(t *testing.T) {
 	t.Parallel()
@@ -54,13 +71,14 @@ func TestLargestCluster(t *testing.T) {
 			if err := w.Store.Sync(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			before := w.Store.Revision()
 			task, err := w.Controller("b").Clusters.CreateCluster(t.Context(), w.Project, largeSpec(model.MaxWorkers))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := w.Store.Revision(); external && got != before+1 {
-				t.Errorf("got revision %d, want one commit after %d", got, before)
+			// The store's own revision also counts the writes of its maintenance.
+			commits := slices.Concat(revisions(t, w, store.Clusters), revisions(t, w, store.VMs), revisions(t, w, store.Projects))
+			if commits = slices.Compact(commits); len(commits) != 1 {
+				t.Errorf("got the revisions %v for the cluster, its nodes and its quota, want one", commits)
 			}
 			wantLargest(t, w, task.Entity.ID)
 		})
