@@ -48,6 +48,7 @@ func createMany(from, to int) func(*Tx) error {
 
 func TestLargeUpdateCommitsOnceWithDefaultLimits(t *testing.T) {
 	s := open(t, startExternal(t, 1, 0).options(t))
+	s.keeper.tend(t.Context()) // its first round writes a key, which must not count as a commit below
 	network := &lossy{KV: s.etcd.client.KV}
 	s.etcd.client.KV = network
 	network.lose = func(commit func() error) error { return errors.Join(commit(), errLost) }
