@@ -23,6 +23,8 @@ func operation(id, pattern, tag, summary string) huma.Operation {
 	o := huma.Operation{
 		OperationID: id, Method: method, Path: path, Summary: summary, Tags: []string{tag},
 		Description: ruleOf(pattern).note(),
+		// Over HTTP/1.1, the default of five seconds would cancel every operation that takes longer.
+		BodyReadTimeout: -1,
 		// The API reads, limits and parses bodies before huma sees them.
 		MaxBodyBytes: -1,
 		Metadata:     map[string]any{routeKey: route{operation: id}},

@@ -62,7 +62,8 @@ func newLab(t *testing.T) *lab {
 	ready, stopped := make(chan string, 1), make(chan error, 1)
 	go func() {
 		stopped <- server.Run(ctx, server.Options{
-			DataDir: l.dir, Listen: "127.0.0.1:0", Advertise: []string{"127.0.0.1"}, UnsafeNoFsync: true, Logger: slog.New(slog.DiscardHandler),
+			DataDir: l.dir, Listen: "127.0.0.1:0", Advertise: []string{"127.0.0.1"}, UnsafeNoFsync: true,
+			Logger:     slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})),
 			Kinds:      kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm()),
 			Connectors: hypervisor.Connectors{"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}},
 			Started:    func(c *control.Controller) { l.controller = c },
