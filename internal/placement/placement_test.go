@@ -314,7 +314,7 @@ func TestConcurrentUse(t *testing.T) {
 		wg.Go(func() {
 			source := rand.NewPCG(seed, 0)
 			var mine []Placement
-			for i := range 300 {
+			for i := range 400 { // enough to fill the fleet alone, in case the callers run one after another
 				if places, err := f.Place(request, source); err == nil {
 					mine = append(mine, places...)
 				} else if full.Add(1); !errors.Is(err, model.ErrorOf(model.CodeNotEnoughMemory)) {

@@ -2,6 +2,7 @@ package controltest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -374,7 +375,7 @@ func Slow(t *testing.T) {
 // fails the test with "waiting for <what>".
 func Await[T any](w *World, of *store.Collection[T], what string, cond func() bool) {
 	w.T.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	ctx, cancel := untilStalled(w.Store)
 	defer cancel()
 	changes := of.Watch(ctx, w.Store, store.WatchOptions{Present: true})
 	if cond() {
@@ -385,7 +386,7 @@ func Await[T any](w *World, of *store.Collection[T], what string, cond func() bo
 			return
 		}
 	}
-	w.T.Fatalf("timed out after %s waiting for %s", Timeout, what)
+	w.T.Fatalf("waiting for %s: %v", what, context.Cause(ctx))
 }
 
 // Finished waits for a task to succeed or fail, and returns it.
@@ -394,12 +395,12 @@ func (w *World) Finished(task *model.Task, err error) *model.Task {
 	if err != nil {
 		w.T.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	ctx, cancel := untilStalled(w.Store)
 	defer cancel()
 	var last model.Task
 	err = w.Controller("watcher").WatchTask(ctx, task.ID, func(t model.Task) error { last = t; return nil })
 	if err != nil || !last.State.Finished() {
-		w.T.Fatalf("waiting for task %s to finish: %v\n%s", task.Operation, err, Describe(&last))
+		w.T.Fatalf("waiting for task %s to finish: %v\n%s", task.Operation, cmp.Or(context.Cause(ctx), err), Describe(&last))
 	}
 	return &last
 }
