@@ -139,10 +139,11 @@ devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
 # The parts of `make test`, each with its budget in seconds on two cores with warm caches. Together
-# they have 25 minutes. The images and the packages are built while the other tests wait.
-QUICK_TESTS := packages:5 build:10 'images&' portable:10 lint:60 unit:180 web-test:120 conformance-quick:110 soak-short:15 \
-  faults-quick:40 images:5 'release-test&' kvm-short:40 ova-short:10 release-test:5 e2e-quick:890
-SLOW_TESTS := conformance faults e2e test-providers test-kinds test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
+# they have 25 minutes. A part with "&" uses the CPU while the next ones wait. lint must end before
+# web-test, which rebuilds the page that lint verifies.
+QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
+  faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' e2e-quick:700 release-test:10
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -189,7 +190,12 @@ PURE := ./internal/input/... ./internal/yamlfile/... ./internal/userdata/... ./i
 # The tests of this package kill controllers at every step, which takes minutes with the race detector.
 CONTROL := ./internal/control
 
-PLAIN := $(CONTROL) $(PURE) ./test/photon
+# These parts of CONFORMANCE are slow with the race detector: the packages whose hosts are simulated, and
+# the store's tests with much data. unit runs them without it, and conformance with it.
+SIMULATED := ./internal/hypervisor/vsphere ./internal/devbox
+LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
+
+PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon
 RACED = $(filter-out $(call list,$(PLAIN) $(CONFORMANCE)),$(call list,./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released
@@ -197,7 +203,7 @@ UNCACHED := ./test/house ./test/manual ./test/released
 .PHONY: unit unit-plain unit-race unit-uncached unit-stores
 unit: go ## run the unit tests
 	@hack/install test image
-	+@$(EACH) unit-plain unit-race unit-uncached unit-stores
+	+@$(EACH) --jobs=2 --output-sync=target unit-race unit-plain unit-stores unit-uncached
 unit-plain:
 	@$(call on,$(TEST) -parallel 8,$(call list,$(PLAIN)))
 unit-race:
@@ -205,7 +211,14 @@ unit-race:
 unit-uncached:
 	@$(call on,$(TEST) -count=1 -parallel 8,$(call list,$(UNCACHED)))
 unit-stores:
-	@$(call on,$(TEST) -run Release,$(call list,./internal/store))
+	@$(call on,$(TEST) -run '$(or $(RUN),Release|$(LARGE_STORES))',$(call list,./internal/store))
+
+.PHONY: unit-repeat
+unit-repeat: ## run the unit tests ROUNDS times (10) with 1 thread and with 8, to find those that fail by chance
+	@status=0; for round in $$(seq $(or $(ROUNDS),10)); do for threads in 1 8; do \
+	  echo "== round $$round with GOMAXPROCS=$$threads"; \
+	  GOMAXPROCS=$$threads GOFLAGS=-count=1 $(EACH) unit || status=1; \
+	done; done; exit $$status
 
 # The tests in other packages that compare a page of the manual with the program.
 MANUAL_TESTS := ^Test(ManualNamesRealCommands|.*Reference|PhotonCommands|Compat|GuideMatchesDriver|Recipes|UpgradePage.*)$$
@@ -241,14 +254,14 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 	$(NPM) run screenshots
 
 # Other tests cover these: the suite also uses HTTPS on Incus, the store's suite also runs on three etcd
-# members, and unit checks the releases' stores.
-REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|^TestUpgradeOfRelease$$
+# members, and unit has the large stores.
+REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORES)
 
-# These tests mostly wait, so three can share two cores.
+# These tests mostly wait, so four can share two cores.
 .PHONY: conformance-quick
 conformance-quick: go ## like conformance, without the repeated cases
 	@hack/install test run lxd incus image kvm
-	@$(call on,$(RACE) -count=1 -p 3 -timeout 20m -skip '$(REPEATED)',$(call list,$(CONFORMANCE)))
+	@$(call on,$(RACE) -count=1 -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED)),$(call list,$(CONFORMANCE))))
 
 .PHONY: conformance
 conformance: go ## test the store and the drivers against real etcd, LXD and libvirt daemons
@@ -282,9 +295,16 @@ ova-short: machine-image ## import the appliance into a simulated vSphere
 	$(TEST) -count=1 -short ./test/ova
 
 .PHONY: e2e-quick
-e2e-quick: images ## run all scenarios on real clusters
+e2e-quick: images ## run the scenarios on real clusters, except the slow ones
 	@hack/install run lxd test
-	$(E2E) -quick
+	$(E2E) -quick -skip-scenarios '$(SLOW_SCENARIOS)'
+
+# These do not fit the budget of e2e-quick. hack/check runs each when its code changes.
+SLOW_SCENARIOS := company-network shared-etcd vsphere
+
+.PHONY: slow-scenarios
+slow-scenarios: ## run the scenarios that e2e-quick leaves out
+	$(MAKE) --no-print-directory scenario NAME='$(SLOW_SCENARIOS)'
 
 .PHONY: scenario
 scenario: image swarm-image $(if $(filter vsphere,$(NAME)),machine-image) ## run the scenarios in NAME on real clusters

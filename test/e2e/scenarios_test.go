@@ -17,6 +17,7 @@ var (
 	// quick is not Go's -short, with which the helpers of these tests skip everything that needs root.
 	quick         = flag.Bool("quick", false, "run TestScenarios instead of the long tests")
 	onlyScenarios = flag.String("scenarios", "", "`names` of the scenarios to run, separated by spaces (default: all)")
+	skipScenarios = flag.String("skip-scenarios", "", "`names` of the scenarios to leave out")
 )
 
 func skipIfQuick(t *testing.T) {
@@ -96,6 +97,9 @@ func TestScenarios(t *testing.T) {
 }
 
 func isChosen(name string) bool {
+	if slices.Contains(strings.Fields(*skipScenarios), name) {
+		return false
+	}
 	return *onlyScenarios == "" || slices.Contains(strings.Fields(*onlyScenarios), name)
 }
 
@@ -111,7 +115,7 @@ func checkScenarioNames(t *testing.T, all []round) {
 			names = append(names, s.name)
 		}
 	}
-	for name := range strings.FieldsSeq(*onlyScenarios) {
+	for name := range strings.FieldsSeq(*onlyScenarios + " " + *skipScenarios) {
 		if !slices.Contains(names, name) {
 			t.Fatalf("there is no scenario %q; choose from: %s", name, strings.Join(names, ", "))
 		}

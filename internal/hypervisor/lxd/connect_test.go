@@ -147,6 +147,7 @@ func TestIsolationMustBeChosen(t *testing.T) {
 }
 
 func TestConnectAndTrust(t *testing.T) {
+	t.Parallel()
 	host := lxdtest.StartHost(t, "100.64.214.1/24")
 	good := newTarget(t, host)
 

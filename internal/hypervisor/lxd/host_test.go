@@ -24,6 +24,7 @@ import (
 // TestOnTheHost checks what the operator of a host sees of the driver's work. The second
 // host uses the bridge of the first.
 func TestOnTheHost(t *testing.T) {
+	t.Parallel()
 	image := lxdtest.BuildImage(t)
 	first := lxdtest.StartHost(t, "100.64.215.1/24")
 	second := lxdtest.StartSecond(t, first)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestConformanceIncus(t *testing.T) {
+	t.Parallel()
 	image := lxdtest.BuildImage(t)
 	host := lxdtest.StartIncus(t, "100.64.216.1/24")
 	if facts, err := connect(t, newTarget(t, host)).Facts(t.Context()); err != nil || !strings.HasPrefix(facts.Hypervisor, "incus ") {

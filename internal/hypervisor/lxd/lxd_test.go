@@ -19,6 +19,7 @@ import (
 )
 
 func TestConformanceUnix(t *testing.T) {
+	t.Parallel()
 	image := lxdtest.BuildImage(t)
 	host := lxdtest.StartHost(t, "100.64.210.1/24")
 	conformance.Run(t, func(t *testing.T) conformance.Fixture {
@@ -28,6 +29,7 @@ func TestConformanceUnix(t *testing.T) {
 }
 
 func TestConformanceHTTPS(t *testing.T) {
+	t.Parallel()
 	image := lxdtest.BuildImage(t)
 	host := lxdtest.StartHost(t, "100.64.211.1/24")
 	conformance.Run(t, func(t *testing.T) conformance.Fixture {
