@@ -180,10 +180,10 @@ TEST := GOGC=400 go test -vet=off $(if $(RUN),-run '$(RUN)')
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 
 # These packages are tested against LXD, libvirt, etcd clusters, loop devices and nftables.
-CONFORMANCE := ./internal/store/... ./internal/hypervisor/... ./internal/csi ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
+CONFORMANCE := ./internal/store ./internal/hypervisor/... ./internal/node/csi ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
 
 # These packages start no goroutines, and run ten times faster without the race detector.
-PURE := ./internal/input/... ./internal/yamlfile/... ./internal/userdata/... ./internal/model/... ./internal/quota/... \
+PURE := ./internal/input/... ./internal/model/... ./internal/quota/... \
   ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... ./internal/health/... \
   ./internal/webhook/... ./internal/addon/... ./internal/kind/... ./kinds/...
 

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/pleiad/pleiad/internal/folderfile"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/pleiad/pleiad/internal/addon"
-	"github.com/pleiad/pleiad/internal/folderfile"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/installer"
 )

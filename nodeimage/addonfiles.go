@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/folderfile"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/node/installer"
-	"github.com/pleiad/pleiad/internal/yamlfile"
 )
 
 // readAddOnRecipe reads an add-on's images.yaml, which is optional.

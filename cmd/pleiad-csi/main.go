@@ -10,7 +10,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/pleiad/pleiad/internal/csi"
+	"github.com/pleiad/pleiad/internal/node/csi"
 )
 
 func main() {

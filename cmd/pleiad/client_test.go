@@ -13,13 +13,13 @@ const module = "github.com/pleiad/pleiad/"
 // clientPackages are the packages of this module that the program may link on macOS and Windows,
 // in addition to those under internal/cli.
 var clientPackages = []string{
-	"cmd/pleiad", "internal/addon", "internal/backup/backupfile", "internal/client", "internal/health", "internal/imagefile",
-	"internal/kind", "internal/kubeconfig", "internal/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
+	"cmd/pleiad", "internal/addon", "internal/store/backup/backupfile", "internal/client", "internal/health", "internal/imagefile",
+	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
 	"internal/quota", "internal/version", "nodeimage/archive",
-	"internal/flagvalue", "internal/folderfile", "internal/input", "internal/userdata",
+	"internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
-	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/simulation", "internal/yamlfile", "kinds",
+	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/simulation", "internal/input/yamlfile", "kinds",
 }
 
 // clientModules are the other modules that it may link.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/server"
+	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
 func restoreCommand() *cobra.Command {

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 

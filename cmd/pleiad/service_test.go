@@ -18,8 +18,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/localserver"
-	"github.com/pleiad/pleiad/internal/settings"
+	"github.com/pleiad/pleiad/internal/server/localserver"
+	"github.com/pleiad/pleiad/internal/server/settings"
 )
 
 func succeed(t *testing.T, err error) {

@@ -15,13 +15,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/control/audit"
-	"github.com/pleiad/pleiad/internal/control/backups"
+	"github.com/pleiad/pleiad/internal/control/base/audit"
+	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/localserver"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/server"
-	"github.com/pleiad/pleiad/internal/settings"
+	"github.com/pleiad/pleiad/internal/server/localserver"
+	"github.com/pleiad/pleiad/internal/server/settings"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

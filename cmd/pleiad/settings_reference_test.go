@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/settings"
+	"github.com/pleiad/pleiad/internal/server/settings"
 	"github.com/pleiad/pleiad/test/manual"
 )
 

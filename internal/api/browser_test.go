@@ -12,8 +12,8 @@ import (
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
 
-	"github.com/pleiad/pleiad/internal/control/changes"
-	"github.com/pleiad/pleiad/internal/control/usage"
+	"github.com/pleiad/pleiad/internal/control/base/changes"
+	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 )

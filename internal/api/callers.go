@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	controltasks "github.com/pleiad/pleiad/internal/control/tasks"
+	controltasks "github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 )

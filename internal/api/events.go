@@ -22,7 +22,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/pleiad/pleiad/internal/api/page"
-	"github.com/pleiad/pleiad/internal/control/changes"
+	"github.com/pleiad/pleiad/internal/control/base/changes"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/control/usage"
+	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/control/changes"
+	"github.com/pleiad/pleiad/internal/control/base/changes"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

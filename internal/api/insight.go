@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/pleiad/pleiad/internal/control/usage"
+	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 )

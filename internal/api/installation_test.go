@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control"
+	controltasks "github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	controltasks "github.com/pleiad/pleiad/internal/control/tasks"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"

@@ -2,8 +2,8 @@ package api
 
 import (
 	"github.com/pleiad/pleiad/internal/control"
-	"github.com/pleiad/pleiad/internal/control/accounts"
-	controlvms "github.com/pleiad/pleiad/internal/control/vms"
+	controlvms "github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 )
 
 // nouns lists everything the API serves. See docs/develop/adding-a-noun.md.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/pleiad/pleiad/internal/input/userdata"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/userdata"
 )
 
 // VMs is the service that manages VMs.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	controltasks "github.com/pleiad/pleiad/internal/control/tasks"
+	controltasks "github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/backup/backupfile"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/store/backup/backupfile"
 )
 
 type backupSummary = backupfile.Summary[int64]

@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/flagvalue"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/flagvalue"
 )
 
 // readLeniently applies package flagvalue to the flags of a command and of all below it.

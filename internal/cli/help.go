@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/flagvalue"
+	"github.com/pleiad/pleiad/internal/input/flagvalue"
 )
 
 // Headings of flags in the help of every command. A command's additional headings come between the first two.

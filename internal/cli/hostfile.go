@@ -17,8 +17,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/yamlfile"
 )
 
 // hostFile is a document of hosts in the format of Photon's installer.

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/localserver"
+	"github.com/pleiad/pleiad/internal/server/localserver"
 )
 
 // findLocalServer returns the server on this machine, or nil if there is none.

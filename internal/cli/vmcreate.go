@@ -12,8 +12,8 @@ import (
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userdata"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/userdata"
 )
 
 // vmFlags are the flags of "vm create" that need parsing.

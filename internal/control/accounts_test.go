@@ -12,11 +12,11 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/pleiad/pleiad/internal/control/accounts"
-	"github.com/pleiad/pleiad/internal/control/audit"
+	"github.com/pleiad/pleiad/internal/control/base/audit"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/deployment"
-	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/addon"
-	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/hosts"
-	"github.com/pleiad/pleiad/internal/control/orphans"
-	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
+	"github.com/pleiad/pleiad/internal/control/infra/orphans"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/control/backups"
-	"github.com/pleiad/pleiad/internal/control/clusters"
+	"github.com/pleiad/pleiad/internal/control/base/history"
+	"github.com/pleiad/pleiad/internal/control/cluster/backups"
+	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/history"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"

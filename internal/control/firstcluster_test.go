@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/deployment"
-	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"

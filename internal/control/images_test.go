@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/hosts"
-	"github.com/pleiad/pleiad/internal/control/images"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
+	"github.com/pleiad/pleiad/internal/control/infra/images"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"

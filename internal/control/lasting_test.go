@@ -3,7 +3,7 @@ package control_test
 import (
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/control/accounts"
+	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/policy"
 )

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/hosts"
-	"github.com/pleiad/pleiad/internal/control/ledger"
-	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/pleiad/pleiad/internal/control/accounts"
+	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
 )

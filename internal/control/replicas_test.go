@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control"
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/hosts"
-	"github.com/pleiad/pleiad/internal/control/reconcile"
-	"github.com/pleiad/pleiad/internal/control/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/imagefile"

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control"
-	"github.com/pleiad/pleiad/internal/control/accounts"
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"

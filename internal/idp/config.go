@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/policy"
-	"github.com/pleiad/pleiad/internal/yamlfile"
 )
 
 // Load reads and validates a file of providers. Paths in it are relative to its directory.

@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/yamlfile"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 )
 
 // File is a user's kubeconfig. It is edited as a tree of YAML nodes, because client-go's types

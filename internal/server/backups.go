@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
 // backups implements api.Backups.

@@ -28,14 +28,14 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
-	"github.com/pleiad/pleiad/internal/localserver"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/server/localserver"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
 func newCompanyCA(t *testing.T) *pki.Authority {

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/api"
-	"github.com/pleiad/pleiad/internal/control/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 	"github.com/pleiad/pleiad/internal/store/storetest"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/control"
-	"github.com/pleiad/pleiad/internal/control/authority"
-	"github.com/pleiad/pleiad/internal/control/deployment"
-	"github.com/pleiad/pleiad/internal/control/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/authority"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"

@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
 // OfflineStore is a server's store, opened without the server and without a login.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/idp/idptest"
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
 // logsInAt makes a person follow the instructions of a login. The browser stays open until the test ends.

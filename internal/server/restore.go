@@ -6,8 +6,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
 // Restore creates the store from a backup file. The store must not exist yet, and no

@@ -17,11 +17,11 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
-	"github.com/pleiad/pleiad/internal/control/audit"
+	"github.com/pleiad/pleiad/internal/control/base/audit"
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
-	"github.com/pleiad/pleiad/internal/localserver"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/server/localserver"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -3,7 +3,7 @@ package server
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/pleiad/pleiad/internal/control/usage"
+	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
 // A server stops at a schema version that it does not know, and does not claim unique keys that it

@@ -15,9 +15,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/pleiad/pleiad/internal/backup"
 	_ "github.com/pleiad/pleiad/internal/control" // has collections of its own
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
 // release is the newest version in testdata/releases: the next version to be released or, if the

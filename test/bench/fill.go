@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/control/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )

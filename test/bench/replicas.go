@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 	"github.com/pleiad/pleiad/test/etcdmember"
 	"github.com/pleiad/pleiad/test/simhosts"
 )

@@ -20,7 +20,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 // box is a devbox for one test. It does not disturb other devboxes on the machine.

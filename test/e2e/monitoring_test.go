@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 // testMonitoring runs the store in the cluster "demo", and lets a second cluster send to it.

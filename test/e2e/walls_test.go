@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 // createOwnSubnet gives the project a network of its own, which becomes its default. The second host

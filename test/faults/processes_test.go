@@ -20,8 +20,8 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/porttest"
 	"github.com/pleiad/pleiad/internal/server"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 	"github.com/pleiad/pleiad/test/etcdmember"
 	"github.com/pleiad/pleiad/test/simhosts"
 )

@@ -29,9 +29,9 @@ const (
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
 	{"internal/input"},
-	{"internal/yamlfile", "internal/folderfile", "internal/flagvalue"},
-	{"internal/model", "internal/version", "internal/settings"},
-	{"internal/userdata", "internal/quota", "internal/policy", "internal/throttle"},
+	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
+	{"internal/model", "internal/version", "internal/server/settings"},
+	{"internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
 	{"internal/placement", "internal/addon", "internal/setup", "internal/health"},
 	{"internal/webhook"},
 	{"internal/plan"},
@@ -45,11 +45,11 @@ var rooms = [][]string{
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki"},
 	{"internal/idp", "internal/kubeconfig", "web"},
-	{"internal/wiretest", "internal/porttest", "internal/atomicfile"},
-	{"internal/localserver"},
+	{"internal/testutil/wiretest", "internal/testutil/porttest", "internal/atomicfile"},
+	{"internal/server/localserver"},
 	{"nodeimage/archive"},
 	{"internal/store"},
-	{"internal/backup"},
+	{"internal/store/backup"},
 	{"internal/imagefile"},
 	{"internal/hypervisor"},
 	{"internal/devbox/process"},
@@ -57,22 +57,25 @@ var rooms = [][]string{
 	{"internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
 	{"internal/node/bootstrap"},
-	{"internal/csi", "internal/node"},
+	{"internal/node/csi", "internal/node"},
 	{"internal/control/simnode"},
-	{"internal/control/tasks"},
-	{"internal/control/reconcile", "internal/control/ledger", "internal/control/history"},
-	{"internal/control/audit", "internal/control/usage", "internal/control/changes"},
-	{"internal/control/tenancy", "internal/control/subnets", "internal/control/hosts", "internal/control/nodes"},
-	{"internal/control/deployment", "internal/control/disks", "internal/control/accounts", "internal/control/authority"},
-	{"internal/control/observer"},
-	{"internal/control/webhooks"},
-	{"internal/control/images"},
-	{"internal/control/vms"},
-	{"internal/control/addons", "internal/control/volumes", "internal/control/datadisks"},
-	{"internal/control/admission"},
-	{"internal/control/orphans", "internal/control/clusters"},
-	{"internal/control/monitoring"},
-	{"internal/control/pools", "internal/control/warm", "internal/control/backups"},
+	{"internal/control/base/tasks"},
+	{"internal/control/base/reconcile", "internal/control/base/ledger", "internal/control/base/history"},
+	{"internal/control/base/audit", "internal/control/base/usage", "internal/control/base/changes"},
+	{"internal/control/tenant/tenancy"},
+	{"internal/control/tenant/accounts"},
+	{"internal/control/infra/subnets", "internal/control/infra/hosts", "internal/control/infra/nodes"},
+	{"internal/control/infra/deployment", "internal/control/infra/disks", "internal/control/infra/authority"},
+	{"internal/control/infra/images"},
+	{"internal/control/infra/vms"},
+	{"internal/control/infra/orphans"},
+	{"internal/control/cluster/observer"},
+	{"internal/control/cluster/webhooks"},
+	{"internal/control/cluster/addons", "internal/control/cluster/volumes", "internal/control/cluster/datadisks"},
+	{"internal/control/cluster/admission"},
+	{"internal/control/cluster/clusters"},
+	{"internal/control/cluster/monitoring"},
+	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups"},
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},
@@ -89,10 +92,10 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/input", "internal/userdata", "internal/model", "internal/yamlfile", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
+var pure = []string{"internal/input", "internal/model", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
-// readsScripts is exempt from purity, because it reads the scenario files for tests.
-const readsScripts = "internal/kind/kindtest"
+// impure packages lie inside pure rooms, but read files or flags.
+var impure = []string{"internal/kind/kindtest", "internal/input/folderfile", "internal/input/flagvalue"}
 
 // banned lists the packages that pure rooms must not import.
 var banned = []string{
@@ -178,7 +181,7 @@ func TestRoomsImportOnlyRoomsAbove(t *testing.T) {
 func TestPureRoomsHaveNoSideEffects(t *testing.T) {
 	for _, p := range packages(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
-		if path == readsScripts || !slices.ContainsFunc(pure, func(r string) bool { return path == r || strings.HasPrefix(path, r+"/") }) {
+		if slices.Contains(impure, path) || !slices.ContainsFunc(pure, func(r string) bool { return path == r || strings.HasPrefix(path, r+"/") }) {
 			continue
 		}
 		for _, imp := range p.Imports {

@@ -18,7 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 const (

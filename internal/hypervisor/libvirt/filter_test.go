@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 // testFilter gives a namespace the addresses and the filter of a running VM, because the test's

@@ -18,7 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
 // connectFails connects to a target, expects an error with a code, and returns the error.

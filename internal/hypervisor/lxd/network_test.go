@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 // testFilters runs two VMs with the same floating address on one host, and lets one forge addresses.

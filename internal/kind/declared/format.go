@@ -1,6 +1,6 @@
 package declared
 
-import "github.com/pleiad/pleiad/internal/yamlfile"
+import "github.com/pleiad/pleiad/internal/input/yamlfile"
 
 // The formats of a kind's folder. Users' images store folders, so Pleiad reads every format up to
 // the newest.

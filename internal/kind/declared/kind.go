@@ -9,10 +9,10 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/yamlfile"
 )
 
 // Kind is a kind of cluster that was loaded from a definition. It does not change.

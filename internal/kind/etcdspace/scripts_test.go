@@ -26,7 +26,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/plan"
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
 const testQuota = 4 << 20

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/addon"
-	"github.com/pleiad/pleiad/internal/folderfile"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/yamlfile"
 )
 
 const templateExtension = ".tmpl"

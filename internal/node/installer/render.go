@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/pleiad/pleiad/internal/addon"
-	"github.com/pleiad/pleiad/internal/folderfile"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
 )
 
 // Annotations in manifests.

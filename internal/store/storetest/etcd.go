@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
 // Etcd starts an etcd cluster of n members on the loopback interface, in this process and with

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/pleiad/pleiad/internal/folderfile"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
 )
 
 const byteOrderMark = "\ufeff"

@@ -12,8 +12,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/pleiad/pleiad/internal/folderfile"
-	"github.com/pleiad/pleiad/internal/yamlfile"
+	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 )
 
 // FileName is the name of the recipe in a folder.

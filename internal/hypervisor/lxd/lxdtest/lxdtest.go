@@ -23,7 +23,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
-	"github.com/pleiad/pleiad/internal/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
 // Image is an LXD image in two parts.

@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/pleiad/pleiad/internal/wiretest"
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
 func parse[T any](t testing.TB, text string) (v T) {

@@ -1,0 +1,188 @@
+// Package changes tells the API which objects may look different to users, so that it can keep
+// clients up to date. An object also counts as changed if something that is shown with it has
+// changed, such as the free addresses of a subnet.
+package changes
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"sync"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	tickInterval = 10 * time.Second
+	// After a batch, a watch rests for restFactor times as long as the batch took, within these
+	// bounds. That merges bursts, and limits the CPU that one client can use.
+	restFactor       = 4
+	minRest, maxRest = 100 * time.Millisecond, time.Second
+)
+
+// Batch lists what has changed since the previous batch.
+type Batch struct {
+	// IDs has the ids of the objects, by their kind in the API.
+	IDs map[string]map[string]bool
+	// All is set in the first batch, and when roles have changed.
+	All bool
+	// Measured is set when the usage series have new values.
+	Measured bool
+	// Tick is set in the first batch, and then every ten seconds.
+	Tick bool
+}
+
+func (b *Batch) add(kind, id string) {
+	if b.IDs == nil {
+		b.IDs = map[string]map[string]bool{}
+	}
+	if b.IDs[kind] == nil {
+		b.IDs[kind] = map[string]bool{}
+	}
+	b.IDs[kind][id] = true
+}
+
+// Service watches the store.
+type Service struct {
+	Store store.Source
+	// InContact returns an error if this replica no longer gets the changes of the store.
+	InContact func() error
+	// Measured returns a channel that is closed after the next measurement.
+	Measured func() <-chan struct{}
+}
+
+// Watch calls send for each batch until ctx ends, send fails, or the replica loses the store.
+func (s *Service) Watch(ctx context.Context, send func(Batch) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	w := &watch{ctx: ctx, store: s.Store, wake: make(chan struct{}, 1)}
+	defer w.followers.Wait()
+	defer cancel()
+	w.start()
+	ticks, measured := time.Tick(tickInterval), s.Measured()
+	for b := (Batch{All: true, Tick: true}); ctx.Err() == nil; b = w.take() {
+		if err := s.InContact(); err != nil {
+			return err
+		}
+		start := time.Now()
+		if err := send(b); err != nil {
+			return err
+		}
+		select {
+		case <-time.After(min(max(restFactor*time.Since(start), minRest), maxRest)):
+		case <-ctx.Done():
+		}
+		select {
+		case <-w.wake:
+		case <-ticks:
+			w.note(func(b *Batch) { b.Tick = true })
+		case <-measured:
+			measured = s.Measured()
+			w.note(func(b *Batch) { b.Measured = true })
+		case <-ctx.Done():
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// watch collects the next batch for one client.
+type watch struct {
+	ctx       context.Context
+	store     store.Source
+	followers sync.WaitGroup
+	wake      chan struct{}
+
+	mu   sync.Mutex
+	next Batch
+}
+
+func (w *watch) note(change func(*Batch)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change(&w.next)
+}
+
+func (w *watch) take() (b Batch) {
+	w.note(func(next *Batch) { b, *next = *next, Batch{} })
+	return b
+}
+
+func (w *watch) start() {
+	follow(w, store.Deployments, "deployment", roles(policy.SystemScope), overcommit)
+	follow(w, store.Tenants, "tenant", roles(policy.TenantScope))
+	follow(w, store.ResourceTickets, "resource-ticket", shownIn("tenant", func(t *model.ResourceTicket) string { return t.TenantID }))
+	follow(w, store.Projects, "project", roles(policy.ProjectScope),
+		shownIn("resource-ticket", func(p *model.Project) string { return p.ResourceTicket.TenantTicketID }))
+	follow(w, store.Flavors, "flavor", ownKeys)
+	follow(w, store.Images, "image")
+	follow(w, store.Zones, "availability-zone")
+	follow(w, store.Subnets, "subnet")
+	follow(w, ledger.Leases, "lease", shownIn("subnet", func(l *model.Lease) string { return l.SubnetID }))
+	follow(w, store.Hosts, "host")
+	follow(w, ledger.HostUsages, "host")
+	follow(w, store.Datastores, "datastore")
+	follow(w, store.Replicas, "replica")
+	follow(w, store.Orphans, "orphan")
+	follow(w, store.WarmPools, "warm-pool")
+	follow(w, store.Clusters, "cluster", roles(func(c *model.Cluster) policy.Scope { return policy.Scope{Bindings: c.RoleBindings} }), creator)
+	follow(w, store.ClusterBackups, "backup")
+	follow(w, store.Disks, "persistent-disk")
+	follow(w, store.Tasks, "task")
+	follow(w, store.AuditEntries, "audit-entry")
+	follow(w, store.Tokens, "token") // the client's session may have ended
+	follow(w, store.VMs, "vm", roles(func(v *model.VM) policy.Scope { return policy.Scope{Bindings: v.RoleBindings} }),
+		shownIn("project", func(v *model.VM) string { return v.ProjectID }))
+}
+
+// effect adds what a change means for other objects to a batch.
+type effect[T any] func(*Batch, store.Event[T])
+
+func follow[T any](w *watch, c *store.Collection[T], kind string, effects ...effect[T]) {
+	events := c.Watch(w.ctx, w.store, store.WatchOptions{})
+	w.followers.Go(func() {
+		for e := range events {
+			w.note(func(b *Batch) {
+				b.add(kind, e.ID)
+				for _, apply := range effects {
+					apply(b, e)
+				}
+			})
+			select {
+			case w.wake <- struct{}{}:
+			default:
+			}
+		}
+	})
+}
+
+// shownIn is the effect of an object that contributes to how another one is shown.
+func shownIn[T any](kind string, id func(*T) string) effect[T] {
+	return func(b *Batch, e store.Event[T]) { b.add(kind, id(cmp.Or(e.New, e.Old))) }
+}
+
+// roles is the effect of an object that has role bindings.
+func roles[T any](scope func(*T) policy.Scope) effect[T] {
+	none := new(T)
+	return func(b *Batch, e store.Event[T]) {
+		b.All = b.All || !reflect.DeepEqual(scope(cmp.Or(e.Old, none)).Bindings, scope(cmp.Or(e.New, none)).Bindings)
+	}
+}
+
+// ownKeys is the effect of a flavor with keys of its own, on the warnings about limits that nothing charges.
+func ownKeys(b *Batch, e store.Event[model.Flavor]) {
+	b.All = b.All || !quota.Plain(cmp.Or(e.New, e.Old).Cost)
+}
+
+// creator is the effect of revoking the role of a cluster's creator.
+func creator(b *Batch, e store.Event[model.Cluster]) {
+	b.All = b.All || e.Old != nil && e.New != nil && e.Old.Creator != "" && e.New.Creator == ""
+}
+
+// overcommit is the effect of the deployment's CPU overcommitment, which is shown with each host.
+func overcommit(b *Batch, e store.Event[model.Deployment]) {
+	b.All = b.All || model.OvercommitOf(e.Old, nil) != model.OvercommitOf(e.New, nil)
+}

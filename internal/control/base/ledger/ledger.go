@@ -1,0 +1,47 @@
+package ledger
+
+import (
+	"net/netip"
+	"sync"
+
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+var (
+	// Leases are the addresses in use, by subnet and address.
+	Leases = store.NewCollection("leases", store.Schema[model.Lease]{
+		ID: func(l *model.Lease) string { return l.Key() },
+		Index: map[string]func(*model.Lease) []string{
+			byTenant: func(l *model.Lease) []string { return []string{tenantIndex(l.SubnetID, l.TenantID)} },
+		},
+	})
+
+	// HostUsages are the ledgers of the hosts, by host id.
+	HostUsages = store.NewCollection("host-usages", store.Schema[model.HostUsage]{
+		ID: func(u *model.HostUsage) string { return u.HostID },
+	})
+)
+
+// Ledger finds room on hosts and in subnets, and reserves it.
+type Ledger struct {
+	tasks.Base
+	drivers hypervisor.Connectors
+	cursors cursors
+	claims  claims
+	fleetMu sync.Mutex // held while a host is read and put into the fleet
+	fleet   *placement.Fleet
+}
+
+// New returns a Ledger for hosts of these drivers.
+func New(base tasks.Base, drivers hypervisor.Connectors) *Ledger {
+	return &Ledger{
+		Base: base, drivers: drivers,
+		cursors: cursors{at: map[string]netip.Addr{}},
+		claims:  claims{ended: make(chan struct{})},
+		fleet:   placement.NewFleet(placement.DefaultPolicy),
+	}
+}

@@ -1,0 +1,408 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Request describes new nodes of a cluster before they are stored.
+type Request struct {
+	*Planner
+	// NodeCost is the part of Cost that the cluster holds. Each data disk holds its own.
+	NodeCost quota.Set
+	// Disks are the data disks of the nodes.
+	Disks datadisks.Order
+
+	kind    kind.Kind
+	project *model.Project
+
+	cluster    *model.Cluster
+	image      *model.Image
+	subnet     *model.Subnet
+	additional []*model.Subnet   // of the nodes' further interfaces
+	replacing  bool              // the node succeeds one that is about to be deleted
+	given      map[string]string // user-chosen addresses, by name
+	nodes      []kind.NodeSpec
+	peers      []placement.Peer         // the cluster's existing nodes
+	flavors    map[string]*model.Flavor // by kind and name
+	costs      []quota.Set              // cost per node
+	cost       quota.Set                // total cost
+	absent     shortages                // what operators must provide first; see without
+}
+
+// Check returns one error that lists every unmet requirement, so that the user can fix them all
+// at once. It reserves nothing.
+func (r *Request) Check(ctx context.Context) error {
+	missing := r.sumCosts()
+	priced := len(missing) == 0
+	if priced {
+		missing.add(ledger.CheckQuota(r.project, r.cost))
+	}
+	if len(missing) == 0 {
+		return nil // capacity and addresses are checked when they are reserved
+	}
+	if priced {
+		missing.add(r.Ledger.CheckCapacity(ctx, r.placement()))
+	}
+	missing.add(r.checkAddresses())
+	return missing.err()
+}
+
+// Place finds hosts for the nodes and calls commit with them.
+func (r *Request) Place(ctx context.Context, commit func([]placement.Placement) error) error {
+	err := r.Ledger.Place(ctx, r.placement(), commit)
+	if errors.Is(err, store.ErrTooLarge) {
+		return model.Errorf(model.CodeInsufficientCapacity, "%d nodes at once do not fit into one transaction of the store's etcd", len(r.nodes)).
+			With("nodes", fmt.Sprint(len(r.nodes))).
+			WithAction("create a smaller cluster and resize it in steps; or start an external etcd with a larger --max-request-bytes")
+	}
+	if ledger.IsOverLimit(err) { // it counts only some of the request's addresses
+		return cmp.Or(r.checkAddresses(), err)
+	}
+	missing := shortages{err}
+	if err == nil || !isShortage(err) {
+		return err
+	}
+	missing.add(r.checkAddresses())
+	return missing.err()
+}
+
+// shortages are the reasons why a request cannot be satisfied.
+type shortages []error
+
+// isShortage reports whether an error says that something does not exist, or that there is
+// not enough of it.
+func isShortage(err error) bool {
+	return slices.Contains([]model.Code{
+		model.CodeFlavorNotFound, model.CodeQuotaError, model.CodeInsufficientCapacity, model.CodeNotEnoughCPU, model.CodeNotEnoughMemory,
+		model.CodeNotEnoughDatastore, model.CodeHostLimits, model.CodeUnfulfillableAffinities, model.CodeNoSuchResource,
+	}, model.AsError(err).Code)
+}
+
+// add records an error unless it is a duplicate. Only shortages are combined, so that another
+// type of error never hides the first one.
+func (s *shortages) add(err error) {
+	if err == nil || len(*s) > 0 && (!isShortage((*s)[0]) || !isShortage(err)) {
+		return
+	}
+	message := model.AsError(err).Message
+	if !slices.ContainsFunc(*s, func(o error) bool { return model.AsError(o).Message == message }) {
+		*s = append(*s, err)
+	}
+}
+
+// err combines the shortages into one error, or returns nil if there are none.
+func (s shortages) err() error {
+	if len(s) == 0 {
+		return nil
+	}
+	if len(s) == 1 {
+		return s[0]
+	}
+	out := *model.AsError(s[0])
+	out.Data = map[string]string{}
+	var messages, actions, codes []string
+	for _, err := range slices.Backward(s) { // the first error's data takes precedence
+		for k, v := range model.AsError(err).Data {
+			out.Data[k] = v
+		}
+	}
+	for i, err := range s {
+		e := model.AsError(err)
+		messages = append(messages, fmt.Sprintf("(%d) %s", i+1, e.Message))
+		codes = append(codes, string(e.Code))
+		if e.Action != "" && !slices.Contains(actions, e.Action) {
+			actions = append(actions, e.Action)
+		}
+	}
+	out.Data["lacks"] = strings.Join(codes, ",")
+	out.Message = fmt.Sprintf("%d requirements are not met: %s", len(s), strings.Join(messages, "; "))
+	out.Action = strings.Join(actions, "; ")
+	return &out
+}
+
+// checkAddresses returns an error if a subnet has too few free addresses, or the tenant may not have them.
+func (r *Request) checkAddresses() error {
+	if !r.hasRange() {
+		return nil
+	}
+	needed := len(r.nodes)
+	for _, s := range r.additional {
+		if err := cmp.Or(r.Ledger.CheckAddresses(s, needed), r.Ledger.CheckLimit(r.Store, s, holderOf(r), needed)); err != nil {
+			return err
+		}
+	}
+	if r.cluster.State == model.ClusterCreating {
+		ofAddOns, _ := addons.Needs(r.image.Node, r.cluster)
+		needed += ofAddOns
+		for _, name := range r.kind.Addresses(r.cluster) {
+			if r.given[name] == "" {
+				needed++
+			}
+		}
+	}
+	return cmp.Or(r.Ledger.CheckAddresses(r.subnet, needed), r.Ledger.CheckLimit(r.Store, r.subnet, holderOf(r), needed+len(r.given)))
+}
+
+func holderOf(r *Request) ledger.Holder {
+	return ledger.Holder{TenantID: r.project.TenantID, Replacing: r.replacing}
+}
+
+// sumCosts computes what the nodes cost, and returns an error for each flavor that does not exist.
+func (r *Request) sumCosts() (errs shortages) {
+	r.flavors = map[string]*model.Flavor{}
+	r.cost = quota.Set{}
+	add := func(total *quota.Set, flavorKind, name, field string, cost func(*model.Flavor) (quota.Set, error)) {
+		at := store.Key(flavorKind, name)
+		f, known := r.flavors[at]
+		if !known {
+			var err error
+			if f, err = tenancy.FlavorNamed(r.Store, flavorKind, name, field); err != nil {
+				if f = r.flavorAbsent(flavorKind, name); f == nil {
+					errs.add(err)
+				}
+			}
+			r.flavors[at] = f // nil if it does not exist, so that it is reported once
+		}
+		if f == nil {
+			return
+		}
+		c, err := cost(f)
+		if err == nil {
+			*total, err = total.Add(c)
+		}
+		if err != nil {
+			errs.add(err)
+		}
+	}
+	for _, n := range r.nodes {
+		cost := quota.Set{}
+		add(&cost, model.FlavorVM, n.Flavor, "flavor of role "+n.Role, func(f *model.Flavor) (quota.Set, error) {
+			return quota.VMCost(f.Name, f.Cost)
+		})
+		if n.DiskFlavor != "" {
+			add(&cost, model.FlavorEphemeralDisk, n.DiskFlavor, "diskFlavor of role "+n.Role, func(f *model.Flavor) (quota.Set, error) {
+				return quota.DiskCost(f.Kind, f.Name, f.Cost, r.cluster.NodeDiskGB())
+			})
+		}
+		r.costs = append(r.costs, cost)
+		var err error
+		if r.cost, err = r.cost.Add(cost); err != nil {
+			errs.add(err)
+		}
+	}
+	var err error
+	r.NodeCost = r.cost
+	r.cost, err = r.Disks.Price(r.Store, r.nodes, r.NodeCost)
+	errs.add(err)
+	return errs
+}
+
+// placement returns the placement request for the nodes.
+func (r *Request) placement() placement.Request {
+	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers}
+	for i, n := range r.nodes {
+		resources := quota.Capacity(r.costs[i])
+		if resources.Disk == 0 {
+			resources.Disk = int64(r.cluster.NodeDiskGB()) << 30
+		}
+		node := placement.Node{
+			Name: n.Name, Resources: resources,
+			Image: placement.Image{ID: r.image.ID, Architecture: r.image.Node.Architecture, Formats: r.image.Formats},
+			Tags:  []string{model.UsageCloud},
+		}
+		if r.subnet != nil {
+			node.Networks = [][]string{r.subnet.PortGroups.Names}
+		}
+		for _, s := range r.additional {
+			node.Networks = append(node.Networks, s.PortGroups.Names)
+		}
+		if p := r.cluster.Pool(n.Pool); p != nil && p.ZoneID != "" {
+			node.Zones = []string{p.ZoneID}
+		}
+		if n.SpreadBy != "" {
+			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity
+		}
+		r.Disks.Require(n, &node)
+		out.Nodes = append(out.Nodes, node)
+	}
+	return out
+}
+
+// spreadLabel returns the label by which placement spreads nodes like n over hosts.
+func (r *Request) spreadLabel(n kind.NodeSpec) string { return r.cluster.ID + "/" + n.SpreadBy }
+
+// Reserve takes quota, capacity and addresses in a transaction, and stores the nodes. It also
+// leases the floating addresses listed in names.
+func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...string) error {
+	cl := r.cluster
+	p, err := store.Lookup(tx, store.Projects, r.project.ID, model.CodeProjectNotFound)
+	if err != nil {
+		return err
+	}
+	if err := ledger.ReserveQuota(p, r.cost); err != nil {
+		return err
+	}
+	// Flavors, image and subnet must still exist when this commits.
+	for _, f := range r.flavors {
+		if _, err := store.Lookup(tx, store.Flavors, f.ID, model.CodeFlavorNotFound); err != nil {
+			return err
+		}
+	}
+	if _, err := deployment.NodeImage(tx, r.image.ID, cl.Type); err != nil {
+		return err
+	}
+	if _, err := store.Lookup(tx, store.Subnets, r.subnet.ID, model.CodeNetworkNotFound); err != nil {
+		return err
+	}
+	places, ofDisks := r.Disks.Split(r.nodes, places)
+	if err := r.Ledger.TakeCapacity(tx, slices.Concat(places, ofDisks)); err != nil {
+		return err
+	}
+	created := r.newVMs(places)
+	if err := r.Disks.Store(tx, r.Base, cl, created); err != nil {
+		return err
+	}
+	owners := make([]string, 0, len(created)+1)
+	for _, v := range created {
+		owners = append(owners, v.ID)
+	}
+	if err := r.leaseAdditional(tx, created, owners); err != nil {
+		return err
+	}
+	var free []string // names of addresses that the user did not choose
+	for _, name := range names {
+		// Do not read the address from the cluster: it may be left over from an earlier attempt of
+		// this transaction, and another request may have taken it since.
+		given := r.given[name]
+		if given == "" {
+			free, owners = append(free, name), append(owners, cl.ID)
+		} else if err := r.Ledger.LeaseGiven(tx, r.subnet, holderOf(r), given, cl.ID); err != nil {
+			return err
+		}
+	}
+	addresses, err := r.Ledger.Lease(tx, r.subnet, holderOf(r), owners)
+	if err != nil {
+		return err
+	}
+	for i, name := range free {
+		cl.ExtendedProperties[AddressProperty(name)] = addresses[len(created)+i].String()
+	}
+	for i, v := range created {
+		if v.Pool == "" { // the control plane
+			v.Networks[0].Floating = r.floating()
+		}
+		v.Networks[0].IPAddress, v.Networks[0].MACAddress = addresses[i].String(), ledger.MAC(addresses[i])
+		if err := store.VMs.Put(tx, v); err != nil {
+			return err
+		}
+	}
+	return store.Projects.Put(tx, p)
+}
+
+// floating returns the addresses that move between the cluster's control plane nodes.
+func (r *Request) floating() (addresses []string) {
+	for _, name := range r.kind.Addresses(r.cluster) {
+		addresses = append(addresses, r.cluster.ExtendedProperties[AddressProperty(name)])
+	}
+	return addresses
+}
+
+// leaseAdditional gives the VMs, whose ids are in owners, their addresses in the additional subnets.
+func (r *Request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []string) error {
+	for i, s := range r.additional {
+		if _, err := store.Lookup(tx, store.Subnets, s.ID, model.CodeNetworkNotFound); err != nil {
+			return err
+		}
+		addresses, err := r.Ledger.Lease(tx, s, holderOf(r), owners)
+		if err != nil {
+			return err
+		}
+		for j, a := range addresses {
+			n := &created[j].Networks[1+i]
+			n.IPAddress, n.MACAddress = a.String(), ledger.MAC(a)
+		}
+	}
+	return nil
+}
+
+// newVMs returns the VM records of the placed nodes, without addresses.
+func (r *Request) newVMs(places []placement.Placement) []*model.VM {
+	prefix := netip.MustParsePrefix(r.subnet.CIDR)
+	described := kind.Describe(r.kind)
+	out := make([]*model.VM, len(r.nodes))
+	for i, n := range r.nodes {
+		p := places[i]
+		host, err := store.Hosts.Get(r.Store, p.HostID)
+		if err != nil {
+			host = &model.Host{} // only its name and networks are used; the ledger decides
+		}
+		v := &model.VM{
+			Meta: r.NewMeta("vm", n.Name), State: model.VMCreating, Flavor: n.Flavor, Cost: r.costs[i].Lines(),
+			ProjectID: r.project.ID, SourceImageID: r.image.ID,
+			Host: host.Title(), HostID: p.HostID, Datastore: p.Datastore, Reserved: p.Resources,
+			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload, Hardened: r.cluster.Hardened,
+			DataDisk: model.NodeDataDisk(n.DataDisk),
+			AttachedDisks: []model.AttachedDisk{{
+				ID: tasks.NewID(), Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: n.DiskFlavor,
+				State: model.DiskAttached, CapacityGB: int(p.Resources.Disk >> 30), BootDisk: true,
+			}},
+		}
+		v.Tags = []string{"cluster:" + r.cluster.ID, "cluster:" + r.cluster.ID + ":" + photonNodeType(described, n)}
+		v.Networks = []model.VMNetwork{{
+			SubnetID: r.subnet.ID, Network: ledger.SharedNetwork(r.subnet.PortGroups.Names, host.Facts.Networks),
+			Prefix: prefix.Bits(), Gateway: r.subnet.Gateway, DNS: r.subnet.DNS, Filtered: !r.subnet.Unfiltered,
+		}}
+		for _, s := range r.additional { // without a gateway: the cluster's traffic uses the first interface
+			v.Networks = append(v.Networks, model.VMNetwork{
+				SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, host.Facts.Networks), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
+				Filtered: !s.Unfiltered,
+			})
+		}
+		out[i] = v
+	}
+	return out
+}
+
+// extend finds the nodes that an existing cluster is missing, and the existing nodes that
+// placement should keep them apart from.
+func (r *Request) extend(here map[string]*model.VM) (err error) {
+	cl := r.cluster
+	if r.image, err = store.Lookup(r.Store, store.Images, cl.ImageID, model.CodeImageNotFound); err != nil {
+		return err
+	}
+	if err := r.kind.Validate(cl, r.image.Node); err != nil {
+		return err
+	}
+	if r.subnet, err = store.Lookup(r.Store, store.Subnets, cl.SubnetID, model.CodeNetworkNotFound); err != nil {
+		return err
+	}
+	if err := r.findAdditional(); err != nil {
+		return err
+	}
+	for _, n := range r.kind.Nodes(cl) {
+		if v := here[n.Name]; v == nil {
+			r.nodes = append(r.nodes, n)
+		} else if n.SpreadBy != "" {
+			r.peers = append(r.peers, placement.Peer{SpreadBy: r.spreadLabel(n), HostID: v.HostID})
+		}
+	}
+	return nil
+}

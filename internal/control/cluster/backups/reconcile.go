@@ -1,0 +1,241 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	// firstAfter is the time from the creation of a cluster, a restore or a failure to the next backup.
+	firstAfter = 5 * time.Minute
+	// overdueAfter is how long a scheduled backup may take, from when it is due, before BackedUp is False.
+	overdueAfter = 5 * time.Minute
+	// reasonOverdue is the reason of BackedUp then.
+	reasonOverdue = "Overdue"
+	// deadline limits a backup from its request to the end of the upload.
+	deadline = 30 * time.Minute
+	// expireAfter is the age at which the scheduled backups of a deleted cluster expire.
+	expireAfter = 30 * 24 * time.Hour
+)
+
+// Reconciler follows the schedules, and rebuilds lost control planes. Its ids are those of
+// clusters, including deleted ones that still have backups.
+type Reconciler struct {
+	*Core
+	// Audit records a restore that no user requested.
+	Audit func(context.Context, model.AuditEntry) error
+}
+
+// Name implements reconcile.Noun.
+func (r *Reconciler) Name() string { return noun }
+
+// Place implements reconcile.Noun.
+func (r *Reconciler) Place(id string) (string, bool) { return id, true }
+
+// IDs implements reconcile.Noun.
+func (r *Reconciler) IDs() ([]string, error) {
+	existing, err1 := reconcile.IDs(r.Store, store.Clusters, func(c *model.Cluster) string { return c.ID })
+	saved, err2 := reconcile.IDs(r.Store, store.ClusterBackups, clusterOf)
+	return append(existing, saved...), errors.Join(err1, err2)
+}
+
+func clusterOf(b *model.ClusterBackup) string { return b.ClusterID }
+
+// Watch implements reconcile.Noun.
+func (r *Reconciler) Watch(w *reconcile.Waker) {
+	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) {
+		if e.New == nil || inService(e.New) {
+			w.Wake(e.ID)
+		}
+	})
+	deployment.WakeClustersOnPause(w)
+	reconcile.Follow(w, store.Projects, func(e store.Event[model.Project]) {
+		if e.New == nil {
+			reconcile.WakeAll(w, store.ClusterBackups, clusterOf)
+		}
+	})
+}
+
+// Reconcile implements reconcile.Noun.
+func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
+	all, _, err := store.ClusterBackups.List(r.Store, store.Query{Index: "clusterId", Value: id})
+	if err != nil {
+		return 0, err
+	}
+	all = slices.SortedFunc(slices.Values(all), func(a, b *model.ClusterBackup) int { return cmp.Compare(b.ID, a.ID) }) // newest first
+	cl, err := store.Clusters.Get(r.Store, id)
+	switch {
+	case errors.Is(err, store.ErrNotFound) && len(all) > 0:
+		return time.Hour, r.expire(ctx, w, all)
+	case err != nil || !inService(cl):
+		return 0, store.IgnoreNotFound(err)
+	case r.isOverdue(cl) != showsOverdue(cl):
+		return time.Second, w.Update(ctx, func(tx *store.Tx) error { return r.showOverdue(tx, id) })
+	case cl.Backup != nil:
+		return time.Second, r.supervise(ctx, w, cl)
+	case cl.BackupSchedule.Disabled:
+		return 0, nil
+	}
+	k, v, err := r.view(cl)
+	if err != nil {
+		return overdueAfter, ignore(err, model.CodeUnsupported)
+	}
+	if why := k.Lost(v); why != "" {
+		return time.Minute, r.rebuild(ctx, w, cl, all, why)
+	}
+	return time.Minute, errors.Join(r.prune(ctx, w, cl, all), r.schedule(ctx, w, cl))
+}
+
+func showsOverdue(cl *model.Cluster) bool {
+	return model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Reason == reasonOverdue
+}
+
+// isOverdue reports whether the schedule is behind although no backup has failed.
+func (r *Reconciler) isOverdue(cl *model.Cluster) bool {
+	last := model.ConditionOf(cl.Conditions, model.ConditionBackedUp)
+	late := last.Status == "True" && r.since(last.Time) >= cl.BackupSchedule.Interval()+overdueAfter
+	return !cl.BackupSchedule.Disabled && (late || showsOverdue(cl))
+}
+
+// showOverdue reports an overdue backup, or withdraws the report if the schedule is off.
+func (r *Reconciler) showOverdue(tx *store.Tx, id string) error {
+	cl, err := store.Clusters.Get(tx, id)
+	if err != nil || r.isOverdue(cl) == showsOverdue(cl) {
+		return store.IgnoreNotFound(err)
+	}
+	last := model.ConditionOf(cl.Conditions, model.ConditionBackedUp)
+	if showsOverdue(cl) {
+		cl.Conditions = slices.DeleteFunc(cl.Conditions, func(c model.Condition) bool { return c.Type == last.Type })
+	} else {
+		cl.Conditions = model.SetCondition(cl.Conditions, model.Condition{
+			Type: last.Type, Status: "False", Reason: reasonOverdue, Time: r.Now(),
+			Message: "a scheduled backup is overdue; " + last.Message,
+			Action:  "Pleiad keeps trying; 'pleiad cluster backup create " + cl.Name + "' shows what is in the way",
+		})
+	}
+	return store.Clusters.Put(tx, cl)
+}
+
+// schedule starts a backup if one is due.
+func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
+	last, wait := model.ConditionOf(cl.Conditions, model.ConditionBackedUp), firstAfter
+	if last.Status == "True" {
+		wait = cl.BackupSchedule.Interval()
+	}
+	if r.since(max(last.Time, cl.CreatedTime)) < wait && !showsOverdue(cl) {
+		return nil
+	}
+	b, hidden, nodeID, err := r.plan(cl)
+	if err != nil {
+		return r.report(ctx, w, cl.ID, "", err)
+	}
+	b.Scheduled = true
+	return w.Update(ctx, func(tx *store.Tx) error { return r.begin(tx, b, hidden, nodeID) })
+}
+
+// supervise ends the running backup if it has failed. The upload ends one that succeeds.
+func (r *Reconciler) supervise(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
+	b, err := store.ClusterBackups.Get(r.Store, cl.Backup.BackupID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	var cause *model.Error
+	if r.since(b.CreatedTime) >= deadline {
+		cause = model.Errorf(model.CodeNodeNotReporting, "the node did not upload the backup within %.0f minutes", deadline.Minutes()).
+			WithAction("see the conditions in 'pleiad cluster show %s'", cl.Name)
+	} else if k, v, err := r.view(cl); err != nil {
+		return err
+	} else if cause = k.BackupFailure(v); cause == nil {
+		return nil
+	}
+	r.Log.Warn("a backup failed", "cluster", cl.ID, "backup", b.ID, "error", cause)
+	return w.Update(ctx, func(tx *store.Tx) error { return r.fail(tx, b.ID, cause) })
+}
+
+// rebuild restores the newest backup. If that fails, it does not try older ones: the server that
+// has the file may come back, and only the user can decide to lose more.
+func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, all []*model.ClusterBackup, why string) error {
+	const failed = "cannot rebuild the control plane: "
+	if len(all) == 0 {
+		return r.report(ctx, w, cl.ID, failed, model.Errorf(model.CodeBackupNotFound, "the cluster has no backup"))
+	}
+	// Operators pause Pleiad to work on hosts, when a node can seem lost, and a restore discards data.
+	if paused, err := deployment.BackgroundPaused(r.Store); err != nil {
+		return err
+	} else if paused {
+		return r.report(ctx, w, cl.ID, failed, deployment.PausedError())
+	}
+	task, err := r.restore(ctx, w, cl, all[0].ID, why)
+	if err != nil {
+		return r.report(ctx, w, cl.ID, failed, err)
+	}
+	r.Log.Warn("rebuilding a control plane from a backup", "cluster", cl.ID, "backup", all[0].ID, "why", why)
+	return r.Audit(ctx, model.AuditEntry{User: "pleiad", Status: http.StatusCreated, Operation: "restoreCluster", Object: task.Entity, ObjectName: cl.Name, TaskID: task.ID,
+		Detail: "automatically, from backup " + all[0].ID + ": " + why})
+}
+
+// report shows an error in the cluster's condition if it is meant for users, and returns any other.
+func (r *Reconciler) report(ctx context.Context, w *reconcile.Writer, clusterID, prefix string, err error) error {
+	cause, ok := errors.AsType[*model.Error](err)
+	if !ok {
+		return err
+	}
+	message := prefix + cause.Error()
+	return w.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Clusters.Get(tx, clusterID)
+		if err != nil || model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Message == message {
+			return store.IgnoreNotFound(err)
+		}
+		r.setCondition(cl, "False", string(cause.Code), message)
+		return store.Clusters.Put(tx, cl)
+	})
+}
+
+// prune deletes the scheduled backups that the schedule no longer keeps.
+func (r *Reconciler) prune(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, all []*model.ClusterBackup) (err error) {
+	scheduled := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return !b.Scheduled || b.State != model.StateReady })
+	for _, b := range scheduled[min(len(scheduled), cl.BackupSchedule.Kept()):] {
+		err = errors.Join(err, removeUnused(ctx, w, b.ID))
+	}
+	return err
+}
+
+// expire cleans up after a deleted cluster.
+func (r *Reconciler) expire(ctx context.Context, w *reconcile.Writer, all []*model.ClusterBackup) error {
+	_, err := store.Projects.Get(r.Store, all[0].ProjectID)
+	projectDeleted := errors.Is(err, store.ErrNotFound)
+	errs := []error{store.IgnoreNotFound(err)}
+	for _, b := range all {
+		switch {
+		case b.State == model.StateCreating:
+			errs = append(errs, w.Update(ctx, func(tx *store.Tx) error {
+				return r.fail(tx, b.ID, model.Errorf(model.CodeConcurrentTask, "cluster %s was deleted", b.ClusterName))
+			}))
+		case projectDeleted, b.Scheduled && r.since(b.CreatedTime) >= expireAfter:
+			errs = append(errs, removeUnused(ctx, w, b.ID))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (r *Reconciler) since(millis int64) time.Duration { return r.Clock().Sub(time.UnixMilli(millis)) }
+
+func removeUnused(ctx context.Context, w *reconcile.Writer, id string) error {
+	return ignore(w.Update(ctx, func(tx *store.Tx) error { return remove(tx, id) }), model.CodeStateError)
+}
+
+func ignore(err error, code model.Code) error {
+	if errors.Is(err, model.ErrorOf(code)) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,178 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const stepVerify = "RESTORE_CLUSTER_VERIFY_BACKUP"
+
+// RestoreCluster returns a cluster to the state in one of its own backups. If the kind replaces
+// the control plane for that, the hosts need room for one more node.
+func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error) {
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+	return s.restore(ctx, s.Writer, cl, op.BackupID, "a restore was requested")
+}
+
+// restore starts a restore in the transaction that replaces the first control plane node, so
+// nothing changes if that node does not fit. The kind replaces the others. If it retires no node,
+// the running ones load the backup.
+func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, backupID, why string) (*model.Task, error) {
+	b, hidden, err := completed(c.Store, cl.ProjectID, backupID)
+	if err != nil {
+		return nil, err
+	}
+	if b.ClusterID != cl.ID {
+		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s is of another cluster, %s (%s)", b.Name, b.ClusterName, b.ClusterID).
+			WithAction("restore it into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
+	}
+	if cl.State == model.ClusterPendingDelete {
+		return nil, model.Errorf(model.CodeStateError, "cluster %s is being deleted", cl.Name).
+			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
+	}
+	if err := c.Files.verify(ctx, b); err != nil {
+		return nil, err
+	}
+	k, v, err := c.view(cl)
+	if err != nil {
+		return nil, err
+	}
+	retired, err := k.PlanRestore(v, b, hidden.Origin)
+	if err != nil {
+		return nil, err
+	}
+	task, err := c.restoreTask(cl)
+	if err != nil {
+		return nil, err
+	}
+	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
+	changed := model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", cl.Name).WithAction("check the cluster, and try again")
+	start := func(tx *store.Tx, now *model.Cluster) error {
+		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
+			return changed
+		}
+		now.Restore = &model.RunningRestore{BackupID: b.ID, StartedTime: c.Now(), Retired: retired}
+		hidden.removeAddOns(now, v.Image)
+		return c.takeOver(tx, now, task)
+	}
+	if len(retired) == 0 {
+		return task, w.Update(ctx, func(tx *store.Tx) error {
+			now, err := store.Lookup(tx, store.Clusters, cl.ID, model.CodeClusterNotFound)
+			if err != nil {
+				return err
+			}
+			if now.State == model.ClusterPendingDelete {
+				return changed
+			}
+			if err := start(tx, now); err != nil {
+				return err
+			}
+			return store.Clusters.Put(tx, now)
+		})
+	}
+	err = changed
+	for _, n := range v.Nodes { // with strict anti-affinity, only some may have a host for their successor
+		if n.VM.Pool != "" || !cl.ControlPlane.Has(n.VM.Number) {
+			continue
+		}
+		_, _, err = c.Clusters.ReplaceNode(ctx, w, cl.ID, kind.Replacement{NodeID: n.VM.ID, Why: why}, start)
+		if !errors.Is(err, model.ErrorOf(model.CodeUnfulfillableAffinities)) {
+			break
+		}
+	}
+	return task, err
+}
+
+func (c *Core) restoreTask(cl *model.Cluster) (*model.Task, error) {
+	k, err := c.Clusters.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+	changing := cl.Clone()
+	changing.State = model.ClusterResizing
+	return c.NewTask(clusters.OpRestore, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{stepVerify}, k.Steps(changing), k.Removal(changing))...), nil
+}
+
+// takeOver makes a restore the cluster's task. It cancels the previous one, which may be waiting
+// for a control plane that will never answer.
+func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error {
+	b, _, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
+	if err != nil {
+		return err
+	}
+	if task.Steps[0].Warnings, err = newerVolumes(tx, b); err != nil {
+		return err
+	}
+	canceled := model.Errorf(model.CodeConcurrentTask, "the cluster is being restored from backup %s", b.Name).With("task", task.ID)
+	if cl.Backup != nil {
+		err = errors.Join(remove(tx, cl.Backup.BackupID), c.EndOpen(tx, cl.Backup.BackupID, opCreate, canceled))
+	}
+	if cl.TaskID != "" {
+		err = errors.Join(err, tasks.EndByID(tx, cl.TaskID, canceled, c.Now()))
+	}
+	cl.State, cl.TaskID, cl.ErrorReason, cl.Backup = model.ClusterResizing, task.ID, "", nil
+	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
+	return errors.Join(err, tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
+}
+
+// newerVolumes warns of the volumes whose claims a backup does not have. They stay with the cluster,
+// because restoring a later backup brings their claims back.
+func newerVolumes(r store.Reader, b *model.ClusterBackup) ([]model.Error, error) {
+	const maxNamed = 20
+	volumes, _, err := store.Disks.List(r, store.Query{Index: "clusterId", Value: b.ClusterID})
+	var names []string
+	for _, d := range volumes {
+		if d.ID > b.ID && !d.Deleting && !d.IsDataDisk() { // ids grow with time
+			names = append(names, fmt.Sprintf("%s (%s)", d.ID, cmp.Or(d.Claim, d.Name)))
+		}
+	}
+	if len(names) == 0 {
+		return nil, err
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+	}
+	warning := model.Errorf(model.CodeVolumesWithoutClaim, "volumes that are newer than backup %s lose their claims, but still use quota: %s", b.Name, strings.Join(names, ", ")).
+		WithAction("create a PersistentVolume for each, or remove it with 'pleiad disk unassign' and 'pleiad disk delete'")
+	return []model.Error{*warning}, nil
+}
+
+// removeAddOns makes a cluster remove the add-ons that only the backup has.
+func (s *secret) removeAddOns(cl *model.Cluster, image *model.NodeImage) {
+	for _, name := range slices.Sorted(maps.Keys(s.AddOns)) {
+		if cl.AddOn(name) == nil && image.AddOn(name) != nil {
+			cl.AddOns = append(cl.AddOns, model.ClusterAddOn{Name: name, Removing: true, Health: addon.Health(model.AddOnPending, "waiting to be removed")})
+		}
+	}
+}
+
+// completed returns a backup of a project that can be restored.
+func completed(r store.Reader, projectID, id string) (*model.ClusterBackup, *secret, error) {
+	b, err := store.ClusterBackups.Get(r, id)
+	switch {
+	case errors.Is(err, store.ErrNotFound), err == nil && b.ProjectID != projectID:
+		return nil, nil, model.Errorf(model.CodeBackupNotFound, "backupId: the project has no backup %s", model.Clip(id)).
+			WithAction("see 'pleiad cluster backup list'")
+	case err != nil:
+		return nil, nil, err
+	case b.State != model.StateReady:
+		return nil, nil, model.Errorf(model.CodeStateError, "backup %s is still running", b.Name).WithAction("wait until it is READY")
+	}
+	hidden, err := Secrets.Get(r, id)
+	return b, hidden, err
+}

@@ -1,0 +1,249 @@
+package clusters
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/base/history"
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// apply records a kind's decision: node plans, task progress and cluster state. The decision
+// was based on the snapshot in was.
+func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.Cluster, d kind.Decision) error {
+	for nodeID, p := range d.Apply {
+		p.NodeID = nodeID
+		if err := p.Validate(); err != nil {
+			return fmt.Errorf("plan for node %s: %w", nodeID, err)
+		}
+		err := w.Update(ctx, func(tx *store.Tx) error {
+			v, err := store.VMs.Get(tx, nodeID)
+			if err != nil || v.Deleting {
+				return store.IgnoreNotFound(err)
+			}
+			// A stale plan for the control plane could remove a node that a later task has taken back.
+			if v.Pool == "" {
+				if cl, err := store.Clusters.Get(tx, was.ID); err != nil || cl.TaskID != was.TaskID {
+					return store.IgnoreNotFound(err)
+				}
+			}
+			return nodes.Plans.Put(tx, &p)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, nodeID := range d.Stop {
+		if err := r.changeUnwanted(ctx, w, was.ID, nodeID, func(v *model.VM) { v.PowerOff = true }); err != nil {
+			return err
+		}
+	}
+	for _, nodeID := range d.Remove {
+		if err := r.changeUnwanted(ctx, w, was.ID, nodeID, markDeleting); err != nil {
+			return err
+		}
+	}
+	if len(d.Forget) > 0 {
+		if err := r.forgetSecrets(ctx, w, was.ID, d.Forget); err != nil {
+			return err
+		}
+	}
+	return w.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Clusters.Get(tx, was.ID)
+		if err != nil {
+			return store.IgnoreNotFound(err)
+		}
+		if !reflect.DeepEqual(cl.AddOns, was.AddOns) {
+			d.AddOns = nil // a user has changed them in the meantime
+		}
+		switch {
+		case cl.State != was.State || cl.TaskID != was.TaskID:
+			return nil // another task has begun in the meantime; it gets its own decisions
+		case cl.TaskID == "":
+			return r.recordHealth(tx, cl, d)
+		default:
+			return r.recordProgress(tx, cl, d)
+		}
+	})
+}
+
+// changeUnwanted changes a node that is leaving its cluster, unless the cluster has taken it
+// back since.
+func (r *Reconciler) changeUnwanted(ctx context.Context, w *reconcile.Writer, clusterID, vmID string, change func(*model.VM)) error {
+	return w.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Clusters.Get(tx, clusterID)
+		if err != nil {
+			return store.IgnoreNotFound(err)
+		}
+		k, err := r.KindOf(cl)
+		if err != nil {
+			return err
+		}
+		v, err := store.VMs.Get(tx, vmID)
+		if err != nil || slices.ContainsFunc(k.Nodes(cl), func(n kind.NodeSpec) bool { return n.Name == v.Name }) {
+			return store.IgnoreNotFound(err)
+		}
+		change(v)
+		return store.VMs.Put(tx, v)
+	})
+}
+
+func (r *Reconciler) forgetSecrets(ctx context.Context, w *reconcile.Writer, clusterID string, names []string) error {
+	return w.Update(ctx, func(tx *store.Tx) error {
+		s, err := Secrets.Get(tx, clusterID)
+		if err != nil {
+			return store.IgnoreNotFound(err)
+		}
+		for _, name := range names {
+			delete(s.Secrets, name)
+		}
+		return Secrets.Put(tx, s)
+	})
+}
+
+// recordHealth updates the status of a cluster that has no task. A failed cluster becomes ready
+// if it has recovered.
+func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decision) error {
+	before, err := json.Marshal(cl)
+	if err != nil {
+		return err
+	}
+	conditions := cl.Conditions
+	r.describe(cl, d)
+	if cl.State == model.ClusterRecoverableError && d.Ready {
+		markReady(cl)
+	}
+	after, err := json.Marshal(cl)
+	if err != nil || bytes.Equal(before, after) {
+		return err
+	}
+	return errors.Join(history.NoteConditions(tx, cl, conditions), store.Clusters.Put(tx, cl))
+}
+
+// describe copies the conditions, properties and endpoint of a decision into the cluster.
+func (r *Reconciler) describe(cl *model.Cluster, d kind.Decision) {
+	cl.Conditions = slices.DeleteFunc(slices.Clone(cl.Conditions), func(c model.Condition) bool { return c.Type == conditionReconciled })
+	cl.NotReadyNodes = d.NotReady[:min(len(d.NotReady), model.MaxNotReadyNodes)]
+	for _, cond := range d.Conditions {
+		cond.Time = r.Now()
+		cl.Conditions = model.SetCondition(cl.Conditions, cond)
+	}
+	if model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced).Status == "False" && len(d.Replace) == 0 {
+		cl.Conditions = model.SetCondition(cl.Conditions, model.Condition{
+			Type: model.ConditionNodesReplaced, Status: "True", Reason: "NotNeeded", Message: "no node needs to be replaced", Time: r.Now()})
+	}
+	if len(d.ForgottenUsers) > 0 {
+		cl.FormerUsers = slices.DeleteFunc(slices.Clone(cl.FormerUsers), func(id string) bool { return slices.Contains(d.ForgottenUsers, id) })
+	}
+	addons.Record(cl, d.AddOns, r.Now())
+	maps.Copy(cl.ExtendedProperties, d.Publish)
+	for k, v := range d.Publish {
+		if v == "" {
+			delete(cl.ExtendedProperties, k)
+		}
+	}
+	if d.Endpoint != "" {
+		cl.Endpoint = d.Endpoint
+	}
+}
+
+// recordProgress writes the progress and the outcome of a decision into the cluster and its task.
+func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Decision) error {
+	task, err := store.Tasks.Get(tx, cl.TaskID)
+	if err != nil {
+		return err
+	}
+	now := r.Now()
+	failed, failedStep := d.Failed, ""
+	count, err := r.countVMs(cl)
+	if err != nil {
+		return err
+	}
+	switch {
+	case count.failed != nil:
+		failed, failedStep = count.failed, stepCreateVMs
+	case count.started == count.total && diskWait(d.Conditions) != "":
+		tasks.SetStep(task, stepCreateVMs, model.TaskStarted, diskWait(d.Conditions), nil, now)
+	case count.started == count.total:
+		tasks.SetStep(task, stepCreateVMs, model.TaskCompleted, model.Count(count.total, "VM"), nil, now)
+	default:
+		tasks.SetStep(task, stepCreateVMs, model.TaskStarted, fmt.Sprintf("%d of %d VMs started%s", count.started, count.total, count.trouble), nil, now)
+	}
+	for op, p := range d.Progress {
+		tasks.SetStep(task, op, p.State, p.Message, p.Error, now)
+		if p.Error != nil && p.State == model.TaskError && failedStep == "" {
+			failedStep = op
+		}
+	}
+	r.describe(cl, d)
+	if err := r.recordChange(task, cl, d); err != nil {
+		return err
+	}
+	switch {
+	case failed != nil:
+		if !tasks.HasOpenStep(task, failedStep) { // the failed step is complete or not part of this task
+			failedStep = tasks.CurrentStep(task)
+		}
+		tasks.Fail(task, failedStep, failed, now)
+		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, failed.Error(), ""
+	case d.Ready && count.started == count.total: // a node can be ready before its host confirms the start
+		tasks.End(task, nil, now)
+		markReady(cl)
+	}
+	return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl))
+}
+
+// markReady forgets what only the last task needed.
+func markReady(cl *model.Cluster) {
+	cl.State, cl.ErrorReason, cl.TaskID = model.ClusterReady, "", ""
+	cl.Restore, cl.PreviousSize = nil, nil
+	cl.SetDrain(model.DrainOptions{})
+}
+
+// vmCount says how many of the VMs that a cluster needs have started.
+type vmCount struct {
+	started, total int
+	trouble        string       // why the first delayed VM is delayed
+	failed         *model.Error // error of the first VM that cannot be created
+}
+
+func (r *Reconciler) countVMs(cl *model.Cluster) (c vmCount, err error) {
+	here, err := r.nodesOf(cl.ID)
+	if err != nil {
+		return c, err
+	}
+	k, err := r.KindOf(cl)
+	if err != nil {
+		return c, err
+	}
+	for _, n := range k.Nodes(cl) {
+		c.total++
+		v := here[n.Name]
+		switch {
+		case v == nil:
+		case v.State == model.VMStarted:
+			c.started++
+		case v.SourceImageID != cl.ImageID && !cl.UpgradeCanceled: // it is being replaced
+		case v.State == model.VMError && v.Error != nil && c.failed == nil:
+			e := *v.Error
+			e.Message = fmt.Sprintf("VM %s on host %s: %s", v.Name, v.Host, e.Message)
+			c.failed = &e
+		case c.trouble == "":
+			c.trouble = vms.ConditionSuffix(v)
+		}
+	}
+	return c, nil
+}

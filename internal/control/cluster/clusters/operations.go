@@ -1,0 +1,178 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// EnableClusterType allows tenants to create clusters of a type from an image.
+func (s *Service) EnableClusterType(ctx context.Context, spec model.ClusterConfigurationSpec) (*model.Task, error) {
+	return s.Types().Enable(ctx, s.Writer, spec)
+}
+
+// DisableClusterType refuses new clusters of a type. Existing ones stay.
+func (s *Service) DisableClusterType(ctx context.Context, spec model.ClusterConfigurationSpec) (*model.Task, error) {
+	return s.Types().Disable(ctx, s.Writer, spec)
+}
+
+// PreviewCluster shows what CreateCluster would do with a valid spec. It stores nothing.
+func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (model.ClusterPreview, error) {
+	return s.planner().Preview(ctx, projectID, spec)
+}
+
+// CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and
+// reserves all of it in one transaction before any VM is created.
+func (s *Service) CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error) {
+	p, err := store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound)
+	if err != nil {
+		return nil, err
+	}
+	warnings, err := s.planner().DefineSubnet(ctx, s.Writer, p, spec)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.planner().NewCluster(ctx, p, spec)
+	if err != nil {
+		return nil, err
+	}
+	cl := r.Cluster()
+	k, err := s.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+	if s.Claim != nil && !spec.Cold && spec.BackupID == "" && !cl.Warm {
+		if task, err := s.Claim(ctx, p, cl); task != nil || err != nil {
+			return task, err
+		}
+	}
+	cl.Reserved = r.NodeCost.Lines()
+	task := s.NewTask(opCreate, model.Entity{ID: cl.ID, Kind: "cluster"},
+		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
+	task.ProjectID, task.TenantID = projectID, p.TenantID
+	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.Cost().String(), nil, s.Now())
+	task.Steps[0].Warnings = append(warnings, admission.PropertyWarnings(r)...)
+	cl.TaskID = task.ID
+	return task, r.Place(ctx, func(places []placement.Placement) error {
+		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
+			return errors.Join(admission.CheckProvider(tx, cl), s.inherit(tx, cl), r.Reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
+		})
+	})
+}
+
+// UpdateCluster changes a cluster's settings. The cluster does not have to be ready, because it
+// may need the new settings to become ready.
+func (s *Service) UpdateCluster(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error) {
+	task := s.CompletedTask(opUpdate, model.Entity{ID: id, Kind: "cluster"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if cl.State == model.ClusterPendingDelete {
+			return tasks.ClusterStateError(cl, opUpdate, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+		}
+		if cl.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
+			return err
+		}
+		img, err := store.Lookup(tx, store.Images, cl.ImageID, model.CodeImageNotFound)
+		if err != nil {
+			return err
+		}
+		k, err := s.KindOf(cl)
+		if err != nil {
+			return err
+		}
+		if err := k.Validate(cl, img.Node); err != nil {
+			return err
+		}
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// TriggerMaintenance reconciles a cluster now. The time of the request is recorded in the
+// cluster, which wakes the replica that owns it.
+func (s *Service) TriggerMaintenance(ctx context.Context, id string) (*model.Task, error) {
+	task := s.CompletedTask("TRIGGER_CLUSTER_MAINTENANCE", model.Entity{ID: id, Kind: "cluster"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		task.ProjectID, cl.MaintenanceTime = cl.ProjectID, s.Now()
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// DeleteCluster starts deleting a cluster, whatever state it is in. Its project keeps its volumes.
+func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, error) {
+	return s.delete(ctx, id, false)
+}
+
+// DeleteClusterAndVolumes is like DeleteCluster, but also deletes its volumes and their snapshots.
+func (s *Service) DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error) {
+	return s.delete(ctx, id, true)
+}
+
+func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.Task, error) {
+	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "cluster"}, stepDeleteVMs, stepForget)
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if cl.State == model.ClusterPendingDelete {
+			return tasks.ClusterStateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+		}
+		users, err := serviceUsers(tx, id)
+		if err != nil {
+			return err
+		}
+		if len(users) > 0 {
+			return model.Errorf(model.CodeContainerNotEmpty, "other clusters use nodes of cluster %s: %s", cl.Name, strings.Join(users, ", ")).
+				With("id", id).With("kind", "cluster").WithAction("delete them first")
+		}
+		if err := s.supersede(tx, cl, model.Errorf(model.CodeConcurrentTask, "the cluster is being deleted").With("task", task.ID)); err != nil {
+			return err
+		}
+		cl.State, cl.TaskID, cl.DeleteVolumes = model.ClusterPendingDelete, task.ID, volumes
+		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// supersede ends a cluster's running task, if it has one.
+func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, cause *model.Error) error {
+	if cl.TaskID == "" {
+		return nil
+	}
+	return tasks.EndByID(tx, cl.TaskID, cause, c.Now())
+}
+
+// supersedable refuses an operation on a cluster that never became ready, or that has a task of
+// another operation. A task that undoes a canceled one gives way to any.
+func supersedable(r store.Reader, cl *model.Cluster, operation, participle string) error {
+	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {
+		return nil
+	}
+	refusal := tasks.ClusterStateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
+		WithAction("wait until its task ends, or delete it")
+	if cl.State != model.ClusterResizing {
+		return refusal
+	}
+	t, err := store.Lookup(r, store.Tasks, cl.TaskID, model.CodeTaskNotFound)
+	if err != nil || t.Operation == operation || t.Operation == model.OpCancel {
+		return err
+	}
+	if _, err := t.CancelEffect(); err == nil {
+		return refusal.WithAction("wait until its task ends, or cancel it with 'pleiad task cancel %s'", t.ID)
+	}
+	return refusal
+}

@@ -1,0 +1,298 @@
+package clusters
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/history"
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/infra/disks"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	// taskInterval is how often a cluster with a task is requeued to check its deadlines. Events
+	// drive all other progress.
+	taskInterval = 5 * time.Second
+	// idleInterval is how often an idle cluster is requeued to detect silent nodes.
+	idleInterval = 15 * time.Second
+	// ConsoleTail is how many bytes of console output the error for a silent node includes.
+	ConsoleTail = 4 << 10
+)
+
+// Name implements reconcile.Noun.
+func (r *Reconciler) Name() string { return noun }
+
+// Place implements reconcile.Noun.
+func (r *Reconciler) Place(id string) (string, bool) { return id, true }
+
+// IDs implements reconcile.Noun.
+func (r *Reconciler) IDs() ([]string, error) {
+	return reconcile.IDs(r.Store, store.Clusters, func(c *model.Cluster) string { return c.ID })
+}
+
+// Watch implements reconcile.Noun.
+func (r *Reconciler) Watch(w *reconcile.Waker) {
+	wakeUsers := func(clusterID string) {
+		users, err := serviceUsers(r.Store, clusterID)
+		if err != nil {
+			r.Log.Error("cannot list the users of a cluster's service nodes", "cluster", clusterID, "error", err)
+		}
+		for _, id := range users {
+			w.Wake(id)
+		}
+	}
+	wakeFor := func(v *model.VM) {
+		if v.ClusterID != "" {
+			w.Wake(v.ClusterID)
+		}
+		if v.Pool == model.ServiceGroup {
+			wakeUsers(v.ClusterID)
+		}
+	}
+	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) {
+		w.Wake(e.ID)
+		switch {
+		case e.New != nil && e.Old != nil && !e.New.SameNodes(e.Old):
+			wakeUsers(e.ID)
+		case e.New == nil && e.Old != nil && e.Old.ProviderID != "":
+			w.Wake(e.Old.ProviderID)
+		case e.New != nil && e.Old == nil && e.New.ProviderID != "":
+			w.Wake(e.New.ProviderID)
+		}
+	})
+	reconcile.Follow(w, store.VMs, func(e store.Event[model.VM]) {
+		if e.New != nil && e.New.State == model.VMStarted && (e.Old == nil || e.Old.State != e.New.State) && !w.Owns(e.New.HostID) {
+			r.Tracker.HeardElsewhere(e.ID, r.Now()) // measure its silence from now, like the replica that started it
+		}
+		for _, v := range []*model.VM{e.Old, e.New} {
+			if v != nil {
+				wakeFor(v)
+			}
+		}
+	})
+	reconcile.Follow(w, store.Disks, func(e store.Event[model.Disk]) {
+		if e.Old != nil && e.Old.ClusterID != "" && (e.New == nil || e.New.ClusterID != e.Old.ClusterID) {
+			w.Wake(e.Old.ClusterID) // its deletion may be waiting for this
+		}
+		if e.New != nil && e.New.IsDataDisk() {
+			w.Wake(e.New.ClusterID)
+		}
+	})
+	reconcile.Follow(w, store.Orphans, func(e store.Event[model.Orphan]) {
+		if e.New == nil && e.Old != nil && e.Old.VM != nil && e.Old.VM.DataDisk.SizeGB > 0 {
+			w.Wake(e.Old.VM.ClusterID) // its successor may be waiting for the disk
+		}
+	})
+	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
+		if e.New != nil {
+			r.Tracker.HeardElsewhere(e.ID, r.Now()) // it may have reported to another replica
+		}
+		if v, err := store.VMs.Get(r.Store, e.ID); err == nil {
+			wakeFor(v)
+		}
+	})
+	reconcile.Follow(w, store.Deployments, func(e store.Event[model.Deployment]) {
+		if e.New != nil && (e.Old == nil || !reflect.DeepEqual(e.Old.Egress, e.New.Egress)) {
+			reconcile.WakeAll(w, store.Clusters, func(c *model.Cluster) string { return c.ID })
+		}
+	})
+}
+
+// Reconcile carries out what the cluster's kind decides.
+func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
+	cl, err := store.Clusters.Get(r.Store, id)
+	if err != nil {
+		return 0, store.IgnoreNotFound(err)
+	}
+	switch cl.State {
+	case model.ClusterPendingDelete:
+		return 0, r.showRetry(ctx, w, id, r.delete(ctx, w, cl))
+	case model.ClusterFatalError:
+		return 0, nil
+	}
+	k, err := r.KindOf(cl)
+	if err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
+	}
+	view, err := r.View(cl)
+	if err == nil {
+		view.AddOnInputs, err = r.addOnInputs(cl)
+	}
+	if err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
+	}
+	d := k.Decide(view)
+	if len(d.Issue) > 0 {
+		// New secrets change the decision, so issue requeues the cluster.
+		return 0, r.showRetry(ctx, w, id, r.issue(ctx, w, cl.ID, d.Issue))
+	}
+	if err := r.tendDisks(ctx, w, view, &d); err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
+	}
+	if cl.TaskID != "" {
+		r.addConsole(ctx, view, d.Failed)
+	}
+	if err := r.apply(ctx, w, cl, d); err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
+	}
+	for _, n := range k.Nodes(cl) {
+		if node := view.NodeNamed(n.Name); node != nil && r.VMs.IsStranded(node.VM) {
+			d.Replace = append(d.Replace, kind.Replacement{NodeID: node.VM.ID, Why: "host " + node.VM.Host + " does not answer"})
+		}
+	}
+	if cl.TaskID == "" {
+		return idleInterval, r.replaceNodes(ctx, w, cl, d.Replace)
+	}
+	return taskInterval, r.replaceNodes(ctx, w, cl, d.Replace)
+}
+
+// issue creates the secrets that a kind requested. It keeps existing ones, except certificates
+// that are due for renewal.
+func (r *Reconciler) issue(ctx context.Context, w *reconcile.Writer, clusterID string, requests []kind.Request) error {
+	err := w.Update(ctx, func(tx *store.Tx) error {
+		s, err := Secrets.Get(tx, clusterID)
+		if errors.Is(err, store.ErrNotFound) {
+			s = &clusterSecrets{ClusterID: clusterID}
+		} else if err != nil {
+			return err
+		}
+		if s.Secrets == nil {
+			s.Secrets = map[string]kind.Secret{}
+		}
+		for _, req := range requests {
+			issued, err := pki.Issue(req, s.Secrets, r.CertificateValidity, r.Clock(), rand.Reader)
+			if err != nil {
+				return fmt.Errorf("issue %s: %w", req.Name, err)
+			}
+			s.Secrets[req.Name] = issued
+		}
+		return Secrets.Put(tx, s)
+	})
+	if err == nil {
+		w.Wake(noun, clusterID)
+	}
+	return err
+}
+
+// addConsole adds the last console output to the error for a node that never reported, since no
+// other diagnostics exist. It only logs a failure to read the console.
+func (r *Reconciler) addConsole(ctx context.Context, view kind.View, cause *model.Error) {
+	if cause == nil || cause.Code != model.CodeNodeNotReporting {
+		return
+	}
+	node := view.NodeNamed(cause.Data["node"])
+	if node == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, hosts.Timeout)
+	defer cancel()
+	var tail string
+	err := r.Sessions.Do(ctx, node.VM.HostID, func(d hypervisor.Driver) (err error) {
+		tail, err = d.ConsoleTail(ctx, node.VM.ID, ConsoleTail)
+		return err
+	})
+	if err != nil {
+		r.Log.Warn("cannot read the console of a silent node", "vm", node.VM.ID, "host", node.VM.Host, "error", err)
+		return
+	}
+	cause.With("log", strings.ToValidUTF8(tail, ""))
+}
+
+// delete deletes the VMs of a cluster, then forgets the cluster and returns its quota.
+func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
+	left, _, err := store.VMs.List(r.Store, store.Query{Index: "clusterId", Value: cl.ID})
+	if err != nil {
+		return err
+	}
+	why := ""
+	for _, v := range left {
+		if v.Deleting {
+			why = cmp.Or(why, vms.ConditionSuffix(v))
+		} else if err := vms.Change(ctx, w, v.ID, markDeleting); err != nil {
+			return err
+		}
+	}
+	if len(left) > 0 {
+		return w.Update(ctx, func(tx *store.Tx) error {
+			return r.ChangeOpen(tx, cl.ID, opDelete, func(t *model.Task) {
+				tasks.SetStep(t, stepDeleteVMs, model.TaskStarted, model.Count(len(left), "VM")+" left"+why, nil, r.Now())
+			})
+		})
+	}
+	if n, err := disks.ReleaseVolumes(ctx, r.Base, w, cl); n > 0 || err != nil {
+		return err
+	}
+	return w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, cl.ID) })
+}
+
+func markDeleting(v *model.VM) { v.Deleting, v.Conditions = true, nil }
+
+// forget removes the records of a cluster whose VMs are all gone, and returns its quota, in
+// one transaction.
+func (r *Reconciler) forget(tx *store.Tx, id string) error {
+	cl, err := store.Clusters.Get(tx, id)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	if n, err := store.VMs.Count(tx, store.Query{Index: "clusterId", Value: id}); err != nil || n > 0 {
+		return err
+	}
+	p, err := store.Projects.Get(tx, cl.ProjectID)
+	if err != nil {
+		return err
+	}
+	if err := r.Ledger.ReturnQuota(p, cl.Reserved); err != nil {
+		return err
+	}
+	floating := addons.Leases(cl)
+	names := []string{kind.EndpointAddress} // a cluster can be deleted even if its kind does not load
+	if k, err := r.KindOf(cl); err == nil {
+		names = k.Addresses(cl)
+	}
+	for _, name := range names {
+		if a := cl.ExtendedProperties[admission.AddressProperty(name)]; a != "" {
+			floating = append(floating, model.Lease{SubnetID: cl.SubnetID, Address: a, OwnerID: id})
+		}
+	}
+	if err := ledger.ReturnFloating(tx, id, floating); err != nil {
+		return err
+	}
+	if cl.ProviderID != "" { // the provider must remove this cluster's data
+		other, err := store.Clusters.Get(tx, cl.ProviderID)
+		if err == nil {
+			other.FormerUsers = append(other.FormerUsers, id)
+			err = store.Clusters.Put(tx, other)
+		}
+		if store.IgnoreNotFound(err) != nil {
+			return err
+		}
+	}
+	return errors.Join(
+		r.ChangeOpen(tx, id, opDelete, func(t *model.Task) {
+			tasks.SetStep(t, stepDeleteVMs, model.TaskCompleted, "", nil, r.Now()) // clears "N VMs left"
+			tasks.End(t, nil, r.Now())
+		}),
+		store.Projects.Put(tx, p),
+		store.IgnoreNotFound(Secrets.Delete(tx, id)),
+		history.Forget(tx, id),
+		store.Clusters.Delete(tx, id))
+}

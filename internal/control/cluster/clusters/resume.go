@@ -1,0 +1,89 @@
+package clusters
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// registerDeadline is how long a started VM has to register before ResumeCluster replaces it.
+const registerDeadline = 5 * time.Minute
+
+// ResumeCluster resumes a failed cluster from the step that failed. VMs that could not be
+// created or never registered are replaced, and failed steps are retried at once.
+func (s *Service) ResumeCluster(ctx context.Context, id string) (*model.Task, error) {
+	return s.ResumeClusterWith(ctx, id, model.DrainOptions{})
+}
+
+// ResumeClusterWith is like ResumeCluster. The options that are set override those of the failed task.
+func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.DrainOptions) (*model.Task, error) {
+	if err := drain.Validate(); err != nil {
+		return nil, err
+	}
+	cl, k, p, err := s.lookup(id, resumable)
+	if err != nil {
+		return nil, err
+	}
+	here, err := s.nodesOf(id)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range k.Nodes(cl) {
+		if v := here[n.Name]; v == nil || !s.failedToStart(v) {
+			continue
+		}
+		if _, _, err := s.ReplaceNode(ctx, s.Writer, id, kind.Replacement{NodeID: here[n.Name].ID, Why: "it failed to start or register"}, nil); err != nil {
+			return nil, err
+		}
+	}
+	task := s.NewTask(opResume, model.Entity{ID: id, Kind: "cluster"})
+	task.ProjectID, task.TenantID = p.ID, p.TenantID
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if err := resumable(cl); err != nil {
+			return err
+		}
+		cl.State = model.ClusterResizing
+		if cl.Endpoint == "" {
+			cl.State = model.ClusterCreating
+		}
+		steps := append([]string{stepCreateVMs}, k.Steps(cl)...)
+		if cl.Endpoint != "" {
+			steps = append(steps, k.Removal(cl)...)
+		}
+		if outdated(here, cl.ImageID) {
+			steps = append(steps, stepReplaceNodes)
+		}
+		task.Steps = s.NewTask(opResume, task.Entity, steps...).Steps
+		cl.TaskID, cl.ErrorReason, cl.UpgradeCanceled = task.ID, "", false
+		cl.SetDrain(model.DrainOptions{Force: drain.Force || cl.ForceDrain, TimeoutSeconds: cmp.Or(drain.TimeoutSeconds, cl.DrainTimeoutSeconds)})
+		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}
+
+// failedToStart reports whether a VM could not be created or never registered.
+func (c *Core) failedToStart(v *model.VM) bool {
+	if v.Deleting || v.State != model.VMStarted {
+		return v.State == model.VMError || c.VMs.IsStranded(v)
+	}
+	_, err := nodes.Enrollments.Get(c.Store, v.ID)
+	return errors.Is(err, store.ErrNotFound) && c.Tracker.Silent(v.ID, c.Now()) >= registerDeadline.Milliseconds()
+}
+
+func resumable(cl *model.Cluster) error {
+	if cl.State == model.ClusterRecoverableError {
+		return nil
+	}
+	return tasks.ClusterStateError(cl, opResume, "cluster %s is %s; there is nothing to resume", cl.Name, cl.State).
+		WithAction("only a cluster in state RECOVERABLE_ERROR can be resumed")
+}

@@ -1,0 +1,140 @@
+package clusters
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// clusterSecrets holds the keys, certificates and tokens of one cluster.
+type clusterSecrets struct {
+	ClusterID string                 `json:"clusterId"`
+	Secrets   map[string]kind.Secret `json:"secrets"`
+}
+
+// Secrets holds the issued secrets, by cluster id.
+var Secrets = store.NewCollection("cluster-secrets", store.Schema[clusterSecrets]{
+	ID: func(s *clusterSecrets) string { return s.ClusterID },
+})
+
+// View collects the state that a kind needs to decide about a cluster. It includes the service
+// nodes of the cluster's provider, and the clusters that use its own service nodes.
+func (c *Core) View(cl *model.Cluster) (kind.View, error) {
+	v, err := c.partialView(cl, func(*model.VM) bool { return true })
+	if err != nil || cl.ProviderID == "" {
+		return v, err
+	}
+	other, err := store.Clusters.Get(c.Store, cl.ProviderID)
+	if err != nil {
+		return v, store.IgnoreNotFound(err)
+	}
+	provider, err := c.partialView(other, func(vm *model.VM) bool { return vm.Pool == model.ServiceGroup })
+	v.Provider = &provider
+	return v, err
+}
+
+// serviceUsers returns the ids of the clusters that use a cluster's service nodes, sorted.
+func serviceUsers(r store.Reader, id string) ([]string, error) {
+	users, _, err := store.Clusters.List(r, store.Query{Index: "etcd", Value: id})
+	var ids []string
+	for _, cl := range users {
+		ids = append(ids, cl.ID)
+	}
+	slices.Sort(ids)
+	return ids, err
+}
+
+// partialView returns a view of one cluster with some of its VMs. The cluster is a copy;
+// everything else is shared with the store's cache and must not be changed.
+func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kind.View, error) {
+	v := kind.View{Now: c.Now(), Addresses: map[string]netip.Addr{}, Secrets: map[string]kind.Secret{}}
+	copied := *cl
+	v.Cluster = &copied
+	img, err := store.Images.Get(c.Store, cl.ImageID)
+	switch {
+	case err == nil:
+		v.Image = img.Node
+	case !errors.Is(err, store.ErrNotFound):
+		return v, err
+	}
+	if v.Subnet, err = store.Subnets.Get(c.Store, cl.SubnetID); err != nil {
+		return v, err
+	}
+	v.Egress = cl.Egress
+	if dep, err := store.Deployments.Get(c.Store, deployment.ID); err == nil {
+		v.Egress = cl.Egress.Over(dep.Egress)
+	} else if !errors.Is(err, store.ErrNotFound) {
+		return v, err
+	}
+	if s, err := Secrets.Get(c.Store, cl.ID); err == nil {
+		v.Secrets = s.Secrets
+	} else if !errors.Is(err, store.ErrNotFound) {
+		return v, err
+	}
+	k, err := c.KindOf(cl)
+	if err != nil {
+		return v, err
+	}
+	for _, name := range k.Addresses(cl) {
+		if a, err := netip.ParseAddr(cl.ExtendedProperties[admission.AddressProperty(name)]); err == nil {
+			v.Addresses[name] = a
+		}
+	}
+	if cl.Service.Count > 0 {
+		if v.Users, err = serviceUsers(c.Store, cl.ID); err != nil {
+			return v, err
+		}
+	}
+	all, _, err := store.VMs.List(c.Store, store.Query{Index: "clusterId", Value: cl.ID})
+	if err != nil {
+		return v, err
+	}
+	for _, vm := range all {
+		if !include(vm) {
+			continue
+		}
+		n, err := c.node(vm, v, cl)
+		if err != nil {
+			return v, err
+		}
+		v.Nodes = append(v.Nodes, n)
+	}
+	slices.SortFunc(v.Nodes, func(a, b kind.Node) int { return strings.Compare(a.VM.Name, b.VM.Name) })
+	return v, nil
+}
+
+// node returns what is known about one node of a cluster.
+func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, error) {
+	n := kind.Node{
+		VM: vm, Image: v.Image, Silent: min(c.Tracker.Silent(vm.ID, v.Now), max(v.Now-vm.RestartedTime, 0)),
+		Missing: model.ConditionOf(vm.Conditions, vms.ConditionPresent).Status == "False",
+	}
+	if vm.SourceImageID != cl.ImageID {
+		img, err := store.Images.Get(c.Store, vm.SourceImageID)
+		if err != nil {
+			return n, err // an image cannot be deleted while VMs use it
+		}
+		n.Image = img.Node
+	}
+	off := model.ConditionOf(vm.Conditions, vms.ConditionPoweredOff)
+	h, err := store.Hosts.Get(c.Store, vm.HostID)
+	n.HostRestarts = err == nil && h.Facts.RestartsVMs
+	n.HostSilent = err != nil || !h.Answers() || (off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds())
+	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil {
+		n.Plan = p
+	}
+	if r, err := nodes.Reports.Get(c.Store, vm.ID); err == nil {
+		n.Report = r
+	}
+	return n, nil
+}

@@ -1,0 +1,208 @@
+package warm
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	// interval is how often a pool is requeued, for example to retry after a shortage.
+	interval = 15 * time.Second
+	// maxCreating is how many clusters a pool builds at once. Tenants' requests use the same hosts.
+	maxCreating = 4
+	// keepBroken is how long a broken cluster stays, so that it can recover or be examined.
+	keepBroken = 15 * time.Minute
+)
+
+// Reconciler fills the pools, and replaces clusters that no request would get any more.
+type Reconciler struct{ *clusters.Core }
+
+func poolID(p *model.WarmPool) string { return p.ID }
+
+// Name implements reconcile.Noun.
+func (r *Reconciler) Name() string { return noun }
+
+// Place implements reconcile.Noun.
+func (r *Reconciler) Place(id string) (string, bool) { return id, true }
+
+// IDs implements reconcile.Noun.
+func (r *Reconciler) IDs() ([]string, error) { return reconcile.IDs(r.Store, store.WarmPools, poolID) }
+
+// Watch implements reconcile.Noun.
+func (r *Reconciler) Watch(w *reconcile.Waker) {
+	reconcile.Follow(w, store.WarmPools, func(e store.Event[model.WarmPool]) {
+		// A new condition must not wake the pool: a refusal names the cluster, so it differs each time.
+		if e.Old == nil || e.New == nil || e.Old.Size != e.New.Size || e.Old.State != e.New.State || e.Old.Claimed != e.New.Claimed {
+			w.Wake(e.ID)
+		}
+	})
+	reconcile.Follow(w, store.Deployments, func(store.Event[model.Deployment]) { reconcile.WakeAll(w, store.WarmPools, poolID) })
+	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) {
+		if cl := cmp.Or(e.Old, e.New); cl != nil && cl.Warm {
+			w.Wake(cl.ProjectID)
+		}
+	})
+}
+
+// stock sorts the clusters of a pool.
+type stock struct {
+	kept, ready, creating int
+	unwanted              []string
+	// problem is a reason why the pool may not fill.
+	problem error
+}
+
+// Reconcile deletes a pool's unwanted clusters and creates one that is missing, which wakes it again.
+func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
+	pool, err := store.WarmPools.Get(r.Store, id)
+	if err != nil {
+		return 0, store.IgnoreNotFound(err)
+	}
+	s, err1 := r.takeStock(pool)
+	paused, err2 := deployment.BackgroundPaused(r.Store)
+	if err := errors.Join(err1, err2); err != nil {
+		return 0, err
+	}
+	for _, clusterID := range s.unwanted {
+		service := clusters.Service{Core: r.Core, Writer: whileWarm{w, clusterID}}
+		if _, err := service.DeleteCluster(ctx, clusterID); err != nil && !errors.Is(err, errTaken) {
+			return 0, err
+		}
+	}
+	if pool.State == model.StatePendingDelete {
+		return interval, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, id) })
+	}
+	if paused {
+		s.problem = model.Errorf(model.CodeStateError, "background tasks are paused").WithAction("run 'pleiad deployment resume'")
+	} else if s.kept < pool.Size && s.creating < maxCreating {
+		service, spec := clusters.Service{Core: r.Core, Writer: w}, pool.Template
+		spec.Name = "warm-" + strings.ToLower(rand.Text()[:6])
+		_, err := service.CreateCluster(tasks.ForStaff(ctx), id, spec)
+		if err != nil && model.AsError(err).Code == model.CodeInternalError {
+			s.problem = err
+			return 0, errors.Join(err, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) }))
+		}
+		s.problem = cmp.Or(err, s.problem)
+	}
+	return interval, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) })
+}
+
+func (r *Reconciler) takeStock(pool *model.WarmPool) (s stock, err error) {
+	project, err1 := store.Projects.Get(r.Store, pool.ID)
+	all, err2 := clustersOf(r.Store, pool.ID)
+	if err := errors.Join(err1, err2); err != nil {
+		return s, err
+	}
+	// If the template is refused, so is every request that its clusters would fit.
+	want, refused := r.Plan(project, pool.Template)
+	if refused != nil && model.AsError(refused).Code == model.CodeInternalError {
+		return s, refused
+	}
+	for _, cl := range all { // the oldest first
+		if cl.State == model.ClusterPendingDelete {
+			continue
+		}
+		nodes, err := nodesOf(r.Store, cl.ID)
+		if err != nil {
+			return s, err
+		}
+		misplaced := func(tenantID string) bool {
+			return errors.Is(r.Ledger.CheckTransfer(nodes, tenantID), ledger.ErrNotAdmitted)
+		}
+		if s.kept == pool.Size || refused != nil || !fits(r.Store, cl, want) || misplaced(project.Occupant()) || r.longBroken(cl) {
+			s.unwanted = append(s.unwanted, cl.ID)
+			continue
+		}
+		s.kept++
+		switch {
+		case cl.State == model.ClusterCreating:
+			s.creating++
+		case !available(cl):
+			s.problem = model.Errorf(model.CodeStateError, "cluster %s: %s", cl.ID, cmp.Or(cl.ErrorReason, "not all nodes are ready"))
+		case pool.TenantID == "" && misplaced("any other tenant"):
+			s.problem = model.Errorf(model.CodeUnsupported, "tenants are separated, but the pool's clusters share hosts; create a pool for each tenant")
+		default:
+			s.ready++
+		}
+	}
+	return s, nil
+}
+
+// longBroken reports whether a cluster is unusable and its health has not changed for keepBroken.
+func (r *Reconciler) longBroken(cl *model.Cluster) bool {
+	changed := cl.CreatedTime
+	for _, c := range cl.Conditions {
+		changed = max(changed, c.Time)
+	}
+	return cl.TaskID == "" && !available(cl) && r.Now()-changed >= keepBroken.Milliseconds()
+}
+
+// whileWarm is a writer that fails once a cluster has been claimed. It keeps the pool from deleting
+// a cluster that a tenant has just received.
+type whileWarm struct {
+	writer    tasks.Writer
+	clusterID string
+}
+
+func (w whileWarm) Update(ctx context.Context, fn func(*store.Tx) error) error {
+	return w.UpdateLedgers(ctx, fn)
+}
+
+func (w whileWarm) UpdateLedgers(ctx context.Context, fn func(*store.Tx) error) error {
+	return w.writer.UpdateLedgers(ctx, func(tx *store.Tx) error {
+		if cl, err := store.Clusters.Get(tx, w.clusterID); err != nil || !cl.Warm {
+			return cmp.Or(store.IgnoreNotFound(err), errTaken)
+		}
+		return fn(tx)
+	})
+}
+
+// record stores what a pool holds, unless the stock is already stale.
+func (r *Reconciler) record(tx *store.Tx, was *model.WarmPool, s stock) error {
+	pool, err1 := store.WarmPools.Get(tx, was.ID)
+	project, err2 := store.Projects.Get(tx, was.ID)
+	if err := errors.Join(err1, err2); err != nil || pool.Claimed != was.Claimed || pool.Size != was.Size {
+		return err
+	}
+	c := model.Condition{Type: model.ConditionFilled, Status: "False", Reason: "Filling", Time: r.Now(),
+		Message: fmt.Sprintf("%d of %d clusters are ready", s.ready, pool.Size)}
+	if s.ready == pool.Size {
+		c.Status, c.Reason = "True", "AllReady"
+	} else if s.problem != nil {
+		cause := r.Explain(s.problem)
+		c.Reason, c.Message, c.Action = string(cause.Code), c.Message+"; "+cause.Message, cause.Action
+	}
+	pool.Ready, pool.Reserved, pool.Conditions = s.ready, project.ResourceTicket.Usage, model.SetCondition(pool.Conditions, c)
+	return store.WarmPools.Put(tx, pool)
+}
+
+// forget removes a pool and its project once the project is empty.
+func (r *Reconciler) forget(tx *store.Tx, id string) error {
+	in := store.Query{Index: "projectId", Value: id}
+	left, err1 := store.Clusters.Count(tx, in)
+	vms, err2 := store.VMs.Count(tx, in)
+	disks, err3 := store.Disks.Count(tx, in)
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return err
+	}
+	progress := func(text string) error {
+		return r.ChangeOpen(tx, id, opDelete, func(t *model.Task) { tasks.SetStep(t, stepDeleteClusters, model.TaskStarted, text, nil, r.Now()) })
+	}
+	if left+vms+disks > 0 {
+		return progress(fmt.Sprintf("%s, %s and %s left", model.Count(left, "cluster"), model.Count(vms, "VM"), model.Count(disks, "disk")))
+	}
+	return errors.Join(progress(""), r.EndOpen(tx, id, opDelete, nil), store.Projects.Delete(tx, id), store.WarmPools.Delete(tx, id))
+}

@@ -1,0 +1,106 @@
+package webhooks
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/observer"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/webhook"
+)
+
+// staleInterval is how often a cluster with webhooks is looked at, because a condition becomes
+// stale without a change in the store.
+const staleInterval = 10 * time.Second
+
+// Announcer turns the changes of conditions into events. Its ids are those of clusters.
+type Announcer struct {
+	tasks.Base
+	Observer *observer.Observer
+}
+
+// Name implements reconcile.Noun.
+func (Announcer) Name() string { return "webhook-announcement" }
+
+// Place implements reconcile.Noun.
+func (Announcer) Place(id string) (string, bool) { return id, true }
+
+// IDs implements reconcile.Noun.
+func (a Announcer) IDs() ([]string, error) { return reconcile.IDs(a.Store, store.Clusters, clusterID) }
+
+func clusterID(cl *model.Cluster) string { return cl.ID }
+
+// Watch implements reconcile.Noun.
+func (Announcer) Watch(w *reconcile.Waker) {
+	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) { w.Wake(e.ID) })
+	reconcile.Follow(w, store.Webhooks, func(e store.Event[model.Webhook]) {
+		if e.New != nil {
+			reconcile.WakeAll(w, store.Clusters, clusterID)
+		}
+	})
+}
+
+// Reconcile implements reconcile.Noun.
+func (a Announcer) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (again time.Duration, _ error) {
+	cl, err := store.Clusters.Get(a.Store, id)
+	if err != nil {
+		return 0, store.IgnoreNotFound(err)
+	}
+	var hooks []*model.Webhook
+	for _, scope := range []string{model.SystemWebhooks, cl.ProjectID, cl.ID} {
+		found, _, err := store.Webhooks.List(a.Store, store.Query{Index: "scope", Value: scope})
+		if err != nil {
+			return 0, err
+		}
+		hooks = append(hooks, found...)
+	}
+	if len(hooks) == 0 {
+		return 0, nil
+	}
+	settling, observed := a.Observer.Settling(), a.Observer.Observe(cl)
+	for _, hook := range hooks {
+		err = errors.Join(err, a.announce(ctx, w, hook.ID, &observed, settling))
+	}
+	return staleInterval, err
+}
+
+func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID string, cl *model.Cluster, settling bool) error {
+	if box, err := outboxOf(a.Store, hookID, cl.ID); err != nil || len(webhook.Changes(box.Announced, cl, settling)) == 0 {
+		return err
+	}
+	from := webhook.Cluster{ID: cl.ID, Name: cl.Name, ProjectID: cl.ProjectID, Project: a.projectName(cl.ProjectID)}
+	return w.Update(ctx, func(tx *store.Tx) error {
+		box, err := outboxOf(tx, hookID, cl.ID)
+		if err != nil {
+			return err
+		}
+		box.Announce(from, webhook.Changes(box.Announced, cl, settling), a.Now())
+		return Outboxes.Put(tx, box)
+	})
+}
+
+// outboxOf returns the stored outbox, or an empty one.
+func outboxOf(r store.Reader, hookID, clusterID string) (*webhook.Outbox, error) {
+	id := hookID + "." + clusterID
+	box, err := Outboxes.Get(r, id)
+	if errors.Is(err, store.ErrNotFound) {
+		return &webhook.Outbox{ID: id, WebhookID: hookID, ClusterID: clusterID}, nil
+	}
+	return box, err
+}
+
+func (a Announcer) projectName(id string) string {
+	p, err := store.Projects.Get(a.Store, id)
+	if err != nil {
+		return id
+	}
+	t, err := store.Tenants.Get(a.Store, p.TenantID)
+	if err != nil {
+		return p.Name
+	}
+	return t.Name + "/" + p.Name
+}

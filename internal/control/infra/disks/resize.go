@@ -1,0 +1,91 @@
+package disks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	// conditionResized is False while attempts to enlarge a disk fail.
+	conditionResized = "Resized"
+	// resizeDeadline is how long these attempts continue.
+	resizeDeadline = time.Minute
+)
+
+// ResizeDisk enlarges a disk that belongs to no cluster.
+func (s *Service) ResizeDisk(ctx context.Context, id string, op model.DiskResizeOperation) (*model.Task, error) {
+	return s.Resize(ctx, "", id, op.CapacityGB)
+}
+
+// Resize reserves quota and space, and starts enlarging a disk of the given cluster.
+func (s *Service) Resize(ctx context.Context, clusterID, id string, capacityGB int) (*model.Task, error) {
+	task := s.NewTask(opResize, model.Entity{ID: id, Kind: Kind}, opResize)
+	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
+		d, err := Owned(tx, clusterID, id)
+		if err != nil {
+			return err
+		}
+		if err := CheckWritable(tx, d, opResize); err != nil {
+			return err
+		}
+		if capacityGB < d.CapacityGB {
+			return tooSmall(d, capacityGB)
+		}
+		d.GrowingFromGB = d.CapacityGB
+		if err := setCapacity(tx, s.Ledger, d, capacityGB); err != nil {
+			return err
+		}
+		return errors.Join(tasks.SetProject(tx, task, d.ProjectID), store.Disks.Put(tx, d), store.Tasks.Put(tx, task))
+	})
+}
+
+func tooSmall(d *model.Disk, capacityGB int) error {
+	return model.Errorf(model.CodeInvalidEntity, "capacityGb must be at least %d, the capacity of disk %s (was %d)", d.CapacityGB, d.Name, capacityGB)
+}
+
+func setCapacity(tx *store.Tx, l *ledger.Ledger, d *model.Disk, capacityGB int) error {
+	cost, err := costOf(tx, d.Flavor, capacityGB)
+	if err != nil {
+		return err
+	}
+	d.Cost = cost.Lines()
+	return l.ResizeDisk(tx, d, capacityGB)
+}
+
+// grow enlarges a disk on its host. If that fails, the disk returns to its previous capacity.
+func (r *Reconciler) grow(ctx context.Context, w *reconcile.Writer, d *model.Disk) error {
+	err := r.Sessions.Do(ctx, d.HostID, func(host hypervisor.Driver) error { return host.GrowDisk(ctx, d.Volume, d.Reserved().Disk) })
+	var cause *model.Error
+	if err != nil {
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return err
+		}
+		cause = r.causeOf(d, err)
+		failing := cmp.Or(model.ConditionOf(d.Conditions, conditionResized).Time, r.Now())
+		if !hosts.IsRefused(err) && r.Now()-failing < resizeDeadline.Milliseconds() {
+			return errors.Join(err, r.setCondition(ctx, w, d.ID, conditionResized, cause))
+		}
+	}
+	return r.change(context.WithoutCancel(ctx), w, d.ID, func(tx *store.Tx, now *model.Disk) error {
+		if now.GrowingFromGB != d.GrowingFromGB || now.CapacityGB != d.CapacityGB {
+			return nil // the attempt was based on a stale record
+		}
+		if cause != nil {
+			if err := setCapacity(tx, r.Ledger, now, now.GrowingFromGB); err != nil {
+				return err
+			}
+		}
+		now.GrowingFromGB, now.Conditions = 0, nil
+		return r.EndOpen(tx, d.ID, opResize, cause)
+	})
+}
