@@ -11,5 +11,6 @@ import "embed"
 //go:embed internal/input/folderfile/*.go internal/input/*.go internal/input/yamlfile/*.go
 //go:embed internal/atomicfile/*.go internal/model/*.go internal/plan/*.go
 //go:embed internal/node/*.go internal/node/bootstrap/*.go internal/node/wire/*.go
+//go:embed internal/retry/*.go internal/retry/failover/*.go
 //go:embed cmd/pleiad-csi/*.go internal/node/csi/*.go
 var NodeSource embed.FS

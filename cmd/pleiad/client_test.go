@@ -15,7 +15,7 @@ const module = "github.com/pleiad/pleiad/"
 var clientPackages = []string{
 	"cmd/pleiad", "internal/addon", "internal/store/backup/backupfile", "internal/client", "internal/health", "internal/imagefile",
 	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
-	"internal/quota", "internal/version", "nodeimage/archive",
+	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
 	"internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",

@@ -96,7 +96,7 @@ func beginAudit(ctx context.Context, s *server, caller *rights, id string) conte
 	n.entry.TokenID = caller.TokenID
 	if on := n.route.on; on != nil {
 		at, _ := on.locate(ctx, caller.from, id) // an unknown object has no name
-		n.entry.Object, n.entry.ObjectName = model.Entity{Kind: on.describe().kind, ID: clip(id)}, at.name
+		n.entry.Object, n.entry.ObjectName = model.Entity{Kind: on.describe().kind, ID: model.Clip(id)}, at.name
 	}
 	return markAudited(ctx, s)
 }

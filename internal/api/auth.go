@@ -97,12 +97,12 @@ func logIn(ctx context.Context, s *server, spec model.LoginSpec) (model.Token, e
 		if err := s.limits.admitLogin(n); err != nil {
 			return model.Token{}, err
 		}
-		n.entry.Operation, n.entry.Detail = "login", clip(cmp.Or(spec.Provider, spec.Username))
+		n.entry.Operation, n.entry.Detail = "login", model.Clip(cmp.Or(spec.Provider, spec.Username))
 	}
 	token, err := s.Authenticator.Login(ctx, n.network(), spec)
 	n.caller, n.entry.TokenID = token.Subject, token.ID
 	if token.Subject == "" {
-		n.entry.AttemptedUser = clip(spec.Username)
+		n.entry.AttemptedUser = model.Clip(spec.Username)
 	}
 	undecided := errors.Is(err, model.ErrorOf(model.CodeLoginPending)) || errors.Is(err, model.ErrorOf(model.CodeTooManyRequests))
 	n.audited = !undecided && (!renewal || token.ID != "")
@@ -119,7 +119,7 @@ func locatorOf(s *server, kind string) (locator, error) {
 		return on, nil
 	}
 	return nil, model.Errorf(model.CodeInvalidQueryParams, "kind must be one of %s (was %q)",
-		strings.Join(slices.Sorted(maps.Keys(s.locators)), ", "), clip(kind))
+		strings.Join(slices.Sorted(maps.Keys(s.locators)), ", "), model.Clip(kind))
 }
 
 func review(ctx context.Context, s *server, q *ObjectQuery) (model.Access, error) {

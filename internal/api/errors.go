@@ -150,7 +150,7 @@ func violation(d *huma.ErrorDetail) string {
 	}
 	switch v := d.Value.(type) {
 	case string:
-		return text + " (was " + strconv.Quote(clip(v)) + ")"
+		return text + " (was " + strconv.Quote(model.Clip(v)) + ")"
 	case bool, float64, nil:
 		if d.Value == nil && strings.HasPrefix(d.Message, ".") {
 			return text
@@ -163,16 +163,6 @@ func violation(d *huma.ErrorDetail) string {
 	default:
 		return text
 	}
-}
-
-// clip shortens a value sent by a client, so that errors can show it.
-func clip(s string) string {
-	const limit = 64
-	runes := []rune(s)
-	if len(runes) <= limit {
-		return s
-	}
-	return string(runes[:limit]) + "…"
 }
 
 // writeError sends an error response. Call it only if nothing has been written yet.

@@ -100,7 +100,7 @@ func newMirrors(kinds []string, lastEventID string) (all []*mirror, _ error) {
 	}
 	for _, kind := range kinds {
 		if !slices.Contains(known, kind) {
-			return nil, model.Errorf(model.CodeInvalidQueryParams, "kinds must be among %s (was %q)", strings.Join(known, ", "), clip(kind))
+			return nil, model.Errorf(model.CodeInvalidQueryParams, "kinds must be among %s (was %q)", strings.Join(known, ", "), model.Clip(kind))
 		}
 	}
 	return all, nil

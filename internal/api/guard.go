@@ -120,7 +120,7 @@ func setDeadlines(w http.ResponseWriter, read, write time.Time) {
 func readJSON(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
 	if ct := r.Header.Get("Content-Type"); ct != "" {
 		if media, _, err := mime.ParseMediaType(ct); err != nil || media != "application/json" {
-			return nil, model.Errorf(model.CodeInvalidEntity, "Content-Type must be application/json (was %q)", clip(ct))
+			return nil, model.Errorf(model.CodeInvalidEntity, "Content-Type must be application/json (was %q)", model.Clip(ct))
 		}
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
@@ -160,9 +160,9 @@ func unmarshal(data []byte, v any) error {
 	number, isNumber := strings.CutPrefix(misfit.Value, "number ")
 	switch {
 	case misfit.Field == "":
-		return fmt.Errorf("contains a %s that is out of range", clip(misfit.Value))
+		return fmt.Errorf("contains a %s that is out of range", model.Clip(misfit.Value))
 	case isNumber:
-		return fmt.Errorf(".%s must not be out of range (was %s)", misfit.Field, clip(number))
+		return fmt.Errorf(".%s must not be out of range (was %s)", misfit.Field, model.Clip(number))
 	}
 	return fmt.Errorf(".%s has the wrong type (was a JSON %s)", misfit.Field, misfit.Value)
 }

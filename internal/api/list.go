@@ -43,8 +43,8 @@ func parsePage(path string, query url.Values, filters []string) (cursor, error) 
 	c := cursor{Path: path, Filter: map[string]string{}, Size: defaultPageSize}
 	for name, values := range query {
 		if !slices.Contains(filters, name) && name != "pageSize" && name != "pageLink" {
-			return c, model.Errorf(model.CodeInvalidQueryParams, "unknown query parameter %s", clip(name)).
-				With("parameter", clip(name))
+			return c, model.Errorf(model.CodeInvalidQueryParams, "unknown query parameter %s", model.Clip(name)).
+				With("parameter", model.Clip(name))
 		}
 		if len(values) > 1 {
 			return c, model.Errorf(model.CodeInvalidQueryParams, "%s is given %d times", name, len(values)).With("parameter", name)
@@ -60,7 +60,7 @@ func parsePage(path string, query url.Values, filters []string) (cursor, error) 
 		b, err := base64.RawURLEncoding.DecodeString(link)
 		var linked cursor
 		if err != nil || json.Unmarshal(b, &linked) != nil || !linked.validFor(path, filters) {
-			return c, model.Errorf(model.CodePageExpired, "the page link is not valid for this list").With("pageLink", clip(link)).
+			return c, model.Errorf(model.CodePageExpired, "the page link is not valid for this list").With("pageLink", model.Clip(link)).
 				WithAction("list again from the first page")
 		}
 		c = linked
@@ -68,8 +68,8 @@ func parsePage(path string, query url.Values, filters []string) (cursor, error) 
 	if raw := query.Get("pageSize"); raw != "" {
 		size, err := strconv.Atoi(raw)
 		if err != nil || size < 1 || size > maxPageSize {
-			return c, model.Errorf(model.CodeInvalidPageSize, "pageSize must be 1 to %d (was %q)", maxPageSize, clip(raw)).
-				With("pageSize", clip(raw)).With("minPageSize", "1").With("maxPageSize", strconv.Itoa(maxPageSize))
+			return c, model.Errorf(model.CodeInvalidPageSize, "pageSize must be 1 to %d (was %q)", maxPageSize, model.Clip(raw)).
+				With("pageSize", model.Clip(raw)).With("minPageSize", "1").With("maxPageSize", strconv.Itoa(maxPageSize))
 		}
 		c.Size = size
 	}

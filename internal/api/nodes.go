@@ -63,7 +63,7 @@ func decodeNode(r *http.Request, v any) error {
 // sameNode refuses a body that names a different node than the client certificate does.
 func sameNode(r *http.Request, claimed string) error {
 	if id := nodeOf(r); claimed != id {
-		return model.Errorf(model.CodeAccessForbidden, "node %s may not send requests for node %q", id, clip(claimed))
+		return model.Errorf(model.CodeAccessForbidden, "node %s may not send requests for node %q", id, model.Clip(claimed))
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func (a agents) plan(w http.ResponseWriter, r *http.Request) {
 	if raw := query.Get(wire.QueryWait); raw != "" {
 		var err error
 		if wait, err = time.ParseDuration(raw); err != nil || wait < 0 {
-			a.s.refuse(w, r, model.Errorf(model.CodeInvalidQueryParams, "wait must be a duration like 30s (was %q)", clip(raw)))
+			a.s.refuse(w, r, model.Errorf(model.CodeInvalidQueryParams, "wait must be a duration like 30s (was %q)", model.Clip(raw)))
 			return
 		}
 		wait = min(wait, maxWait)

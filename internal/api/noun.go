@@ -55,7 +55,7 @@ func (d description) op(id, pattern string, summary string) huma.Operation {
 
 // missing returns the error for an unknown id.
 func (d description) missing(id string) *model.Error {
-	return model.Errorf(d.notFound, "there is no %s with id %q", d.kind, clip(id)).With("id", clip(id)).
+	return model.Errorf(d.notFound, "there is no %s with id %q", d.kind, model.Clip(id)).With("id", model.Clip(id)).
 		WithAction("check the id; the %s may have been deleted", d.kind)
 }
 

@@ -122,7 +122,7 @@ func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == "/deployments//hosts" { // Photon 0.9.1 if the user names no deployment
 		r.URL = &url.URL{Path: "/deployments/" + compat.Deployment + "/hosts", RawQuery: r.URL.RawQuery}
 	}
-	shown := clip(r.URL.Path)
+	shown := model.Clip(r.URL.Path)
 	// The mux would redirect to the clean path, and clients follow with a GET even if this is a POST.
 	if escaped := r.URL.EscapedPath(); path.Clean(escaped) != escaped {
 		s.refuse(w, r, model.Errorf(model.CodeNotFound, "unknown path %q", shown))
@@ -148,7 +148,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request) {
 		s.mux.ServeHTTP(w, r)
 		return
 	}
-	shown := clip(r.URL.Path)
+	shown := model.Clip(r.URL.Path)
 	var allowed []string
 	for _, method := range methods {
 		probe := *r
@@ -167,7 +167,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request) {
 	list := strings.Join(allowed, ", ")
 	w.Header().Set("Allow", list)
 	writeJSON(w, http.StatusMethodNotAllowed, model.Errorf(model.CodeInvalidOperation,
-		"%s is not allowed on %q, only %s", clip(r.Method), shown, list))
+		"%s is not allowed on %q, only %s", model.Clip(r.Method), shown, list))
 }
 
 // record writes the log line and counts the request.
@@ -183,7 +183,7 @@ func (s *server) record(r *http.Request, n *note, out *recorder, took time.Durat
 	if name == "" {
 		name = "none" // unknown paths must not become labels, or clients could create any number of them
 	}
-	s.log.Log(r.Context(), level, "request", "request", n.id, "method", r.Method, "path", clip(r.URL.Path),
+	s.log.Log(r.Context(), level, "request", "request", n.id, "method", r.Method, "path", model.Clip(r.URL.Path),
 		"route", name, "status", out.status, "bytes", out.bytes, "duration", took.Round(time.Microsecond),
 		"principal", n.caller, "remote", r.RemoteAddr)
 	s.metrics.requests.WithLabelValues(name, strconv.Itoa(out.status)).Inc()

@@ -37,7 +37,7 @@ func sendFile(s *server, w http.ResponseWriter, r *http.Request, export func(id 
 	case !out.started && errors.As(err, &e):
 		s.refuse(w, r, e)
 	default:
-		s.log.Warn("cannot send a file", "route", r.Pattern, "id", clip(r.PathValue("id")), "error", err)
+		s.log.Warn("cannot send a file", "route", r.Pattern, "id", model.Clip(r.PathValue("id")), "error", err)
 		panic(http.ErrAbortHandler)
 	}
 }

@@ -64,4 +64,6 @@ func poolRoutes(s *server) {
 }
 
 // auditPool names the pool in the audit log, whose entry is about the cluster.
-func auditPool(ctx context.Context, name string) { noteOf(ctx).entry.Detail = "pool " + clip(name) }
+func auditPool(ctx context.Context, name string) {
+	noteOf(ctx).entry.Detail = "pool " + model.Clip(name)
+}

@@ -36,7 +36,7 @@ func checkProvider(ctx context.Context, s *server, spec model.ProviderCheckSpec)
 	check, err := s.ProviderChecks.CheckProvider(ctx, spec)
 	n := noteOf(ctx)
 	if n.entry.Detail = check.Subject; check.Subject == "" {
-		n.entry.Detail = clip(strings.TrimSpace(spec.Provider + " " + spec.Username))
+		n.entry.Detail = model.Clip(strings.TrimSpace(spec.Provider + " " + spec.Username))
 	}
 	if errors.Is(err, model.ErrorOf(model.CodeLoginPending)) {
 		n.audited = false

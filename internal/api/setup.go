@@ -77,7 +77,7 @@ func setUp(ctx context.Context, s *server, spec model.SetupSpec) (*model.Task, e
 	if err := s.limits.admitLogin(n); err != nil {
 		return nil, err
 	}
-	n.entry.AttemptedUser = clip(spec.Name)
+	n.entry.AttemptedUser = model.Clip(spec.Name)
 	task, err := s.SetupLinks.CreateFirstAdministrator(markAudited(ctx, s), spec)
 	if err == nil {
 		n.caller, n.entry.AttemptedUser = spec.Name, ""

@@ -184,7 +184,7 @@ func (sp speller) respellObject(ctx context.Context, at string, s *huma.Schema, 
 		case !isMap && forField(lowerCaseFields, ref, field):
 			object[field] = inLowerCase(object[field])
 		default:
-			object[field], err = sp.respell(ctx, at+"."+clip(field), of, object[field])
+			object[field], err = sp.respell(ctx, at+"."+model.Clip(field), of, object[field])
 		}
 		if err != nil {
 			return err

@@ -83,7 +83,7 @@ func filePart(in *upload, readers map[string]func(*multipart.Part) error) (*mult
 			return part, nil
 		case read == nil:
 			return nil, model.Errorf(model.CodeImageUploadError, "the upload has a part named %q; its parts are, in this order: %s",
-				clip(part.FormName()), strings.Join(append(slices.Sorted(maps.Keys(readers)), "file"), ", "))
+				model.Clip(part.FormName()), strings.Join(append(slices.Sorted(maps.Keys(readers)), "file"), ", "))
 		}
 		if err := read(part); err != nil {
 			return nil, err
@@ -111,7 +111,7 @@ func readReplication(part *multipart.Part) (string, error) {
 	value, err := input.Keyword(string(b), replicateEager, replicateOnDemand)
 	if err != nil {
 		return "", model.Errorf(model.CodeInvalidEntity, "ImageReplication must be one of %s, %s (was %q)",
-			replicateEager, replicateOnDemand, clip(strings.TrimSpace(string(b))))
+			replicateEager, replicateOnDemand, model.Clip(strings.TrimSpace(string(b))))
 	}
 	return value, nil
 }

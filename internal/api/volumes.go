@@ -47,7 +47,7 @@ func checkAddOn(s *server, rt route, r *http.Request) (context.Context, error) {
 	}
 	ctx := controltasks.RequestedBy(context.WithValue(r.Context(), clusterKey{}, cl), n.caller)
 	if !isRead(r) { // add-ons change only volumes
-		n.entry.Object = model.Entity{Kind: disks.kind, ID: clip(r.PathValue("id"))}
+		n.entry.Object = model.Entity{Kind: disks.kind, ID: model.Clip(r.PathValue("id"))}
 		ctx = markAudited(ctx, s)
 	}
 	return ctx, s.refusePaused(rt, r)
@@ -62,7 +62,7 @@ func volumeRoutes(s *server) {
 	serveVolumes(s, "createVolume", "POST "+all, func(ctx context.Context, cl *model.Cluster, _ string, spec model.VolumeCreateSpec) (model.Volume, error) {
 		v, err := s.Volumes.Create(ctx, cl, spec)
 		entry := &noteOf(ctx).entry
-		entry.Object.ID, entry.ObjectName = v.ID, clip(spec.Name)
+		entry.Object.ID, entry.ObjectName = v.ID, model.Clip(spec.Name)
 		return v, err
 	})
 	serveVolumes(s, "attachVolume", "POST "+one+"/attach", s.Volumes.Attach)

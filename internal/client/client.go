@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
 // Options configure a Client.
@@ -51,9 +53,6 @@ const (
 	// before the client asks another one. A replica that has lost its store reports
 	// that sooner.
 	firstByteTimeout = 15 * time.Second
-	// An idle connection is pinged, because a replica that is cut off from the
-	// network does not close its connections.
-	pingInterval, pingTimeout = 10 * time.Second, 5 * time.Second
 )
 
 // endpoint is one replica.
@@ -87,22 +86,10 @@ func New(o Options) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		transport := &http.Transport{
-			Proxy:                 http.ProxyFromEnvironment,
-			DialContext:           (&net.Dialer{Timeout: connectTimeout, KeepAlive: 30 * time.Second}).DialContext,
-			TLSClientConfig:       pins.tlsConfig(o.RootCAs, u.Hostname()),
-			TLSHandshakeTimeout:   connectTimeout,
-			ExpectContinueTimeout: 2 * time.Second,
-			IdleConnTimeout:       90 * time.Second,
-			MaxIdleConnsPerHost:   4,
-			ForceAttemptHTTP2:     true,
-			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingInterval, PingTimeout: pingTimeout},
-		}
-		c.endpoints = append(c.endpoints, &endpoint{u, &http.Client{
-			Transport: transport,
-			// Our API never redirects. Another server must not see the token.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		}, transport})
+		transport := failover.Transport(pins.tlsConfig(o.RootCAs, u.Hostname()))
+		transport.Proxy = http.ProxyFromEnvironment
+		transport.ExpectContinueTimeout, transport.MaxIdleConnsPerHost = 2*time.Second, 4
+		c.endpoints = append(c.endpoints, &endpoint{u, failover.Client(transport), transport})
 	}
 	return c, nil
 }
@@ -153,27 +140,26 @@ type request struct {
 // failOver sends a request to the endpoint that answered last. If that one cannot be
 // reached or cannot serve, it tries the next. The caller closes the response's body.
 func (c *Client) failOver(ctx context.Context, r request) (*http.Response, error) {
-	first := int(c.current.Load())
-	var failures []error
-	for i := range c.endpoints {
-		n := (first + i) % len(c.endpoints)
-		response, err := c.send(ctx, c.endpoints[n], r)
+	var answer *http.Response
+	err := c.order.Try(ctx, c.endpoints, func(e *endpoint) (failover.Outcome, error) {
+		response, err := c.send(ctx, e, r)
 		if err == nil {
 			c.pins.follow(response.Header)
 			if err = responseError(response); !errors.Is(err, model.ErrorOf(model.CodeStoreUnavailable)) {
-				c.current.Store(int32(n))
-				return response, err
+				answer = response
+				return failover.Answered, err
 			}
 		}
-		failures = append(failures, fmt.Errorf("%s: %w", c.endpoints[n].url, plain(err)))
+		failure := fmt.Errorf("%s: %w", e.url, plain(err))
 		if ctx.Err() != nil || !repeatable(r, err) {
-			break
+			return failover.Abandoned, failure
 		}
 		if r.rewind != nil {
 			r.body = r.rewind()
 		}
-	}
-	return nil, errors.Join(failures...)
+		return failover.Failed, failure
+	})
+	return answer, err
 }
 
 func (c *Client) send(ctx context.Context, e *endpoint, r request) (*http.Response, error) {
@@ -273,9 +259,7 @@ func (c *Client) call(ctx context.Context, method, path string, v, answer any) e
 		if e := model.AsError(err); e.Code != model.CodeTooManyRequests || e.Data["retryAfter"] != "1" {
 			return err
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !retry.Pause(ctx, time.Second) {
 			return err
 		}
 	}

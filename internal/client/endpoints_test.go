@@ -50,7 +50,7 @@ func TestSeveralEndpoints(t *testing.T) {
 		t.Error(err)
 	}
 	expect("change after a failed connection", `good POST {"name":"a"}`)
-	if c.current.Load() != 1 {
+	if c.order.Of(c.endpoints)[0] != c.endpoints[1] {
 		t.Error("the client does not prefer the endpoint that answered")
 	}
 

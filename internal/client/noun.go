@@ -2,10 +2,10 @@ package client
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
 // Client is a client of one installation, with a small client for each noun.
@@ -41,7 +41,7 @@ type Client struct {
 	System System
 
 	endpoints []*endpoint
-	current   atomic.Int32 // index of the endpoint that answered last
+	order     failover.Order[*endpoint]
 	session   session
 	pins      *pins
 	userAgent string

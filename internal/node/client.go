@@ -21,15 +21,12 @@ import (
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
 // requestTimeout limits a request to one controller, not counting the wait time of a long
 // poll.
 const requestTimeout = 10 * time.Second
-
-// A connection without traffic for pingAfter is tested with a ping. Without that, a poll could wait
-// forever on a connection to a controller that has become unreachable.
-const pingAfter, pingPatience = 10 * time.Second, 5 * time.Second
 
 // ErrBadPlan means that the agent received a plan it cannot use: it is too large, invalid,
 // or contains unknown fields.
@@ -45,12 +42,11 @@ type Client struct {
 	bootstrap   []string // URLs from the bootstrap document
 	fingerprint string
 	dial        DialFunc
+	order       failover.Order[string]
 
 	mu sync.Mutex
 	// urls are the URLs of all controllers: first those learned from a controller, then bootstrap.
 	urls []string
-	// first is the index of the controller that answered last.
-	first int
 	// roots verify the controllers; nil until the CA with the fingerprint is known.
 	roots *x509.CertPool
 	// cert authenticates the node; nil before the registration.
@@ -112,8 +108,8 @@ func (c *Client) SetControllers(urls []string) bool {
 	if slices.Equal(next, c.urls) {
 		return false
 	}
-	current := c.urls[c.first]
-	c.urls, c.first = next, max(0, slices.Index(next, current))
+	c.order.Prefer(c.order.Of(c.urls)[0])
+	c.urls = next
 	return true
 }
 
@@ -200,32 +196,25 @@ func (c *Client) post(ctx context.Context, path string, in, out any) error {
 // do sends a request to one controller after the other until one answers. If a controller
 // is down or overloaded (5xx, 429), the next one is tried. Other errors are final, as all
 // controllers would return them.
-func (c *Client) do(ctx context.Context, method, path string, body []byte, limit int64, timeout time.Duration) (int, []byte, error) {
+func (c *Client) do(ctx context.Context, method, path string, body []byte, limit int64, timeout time.Duration) (status int, answer []byte, err error) {
 	c.mu.Lock()
-	first, urls := c.first, c.urls
+	urls := c.urls
 	c.mu.Unlock()
-	var failures []error
-	for i := range urls {
-		n := (first + i) % len(urls)
-		status, answer, err := c.try(ctx, method, urls[n], path, body, limit, timeout)
-		if err == nil && status < 300 {
-			c.mu.Lock()
-			c.first = max(0, slices.Index(c.urls, urls[n]))
-			c.mu.Unlock()
-			return status, answer, nil
+	err = c.order.Try(ctx, urls, func(base string) (_ failover.Outcome, err error) {
+		status, answer, err = c.try(ctx, method, base, path, body, limit, timeout)
+		switch {
+		case errors.Is(err, errTooLarge), err != nil && ctx.Err() != nil:
+			return failover.Abandoned, err
+		case err != nil:
+			return failover.Failed, err
+		case status >= 500, status == http.StatusTooManyRequests:
+			return failover.Failed, refusal(status, answer)
+		case status >= 300:
+			return failover.Answered, refusal(status, answer)
 		}
-		if err == nil {
-			err = refusal(status, answer)
-			if status < 500 && status != http.StatusTooManyRequests {
-				return 0, nil, err
-			}
-		}
-		if errors.Is(err, errTooLarge) || ctx.Err() != nil {
-			return 0, nil, err
-		}
-		failures = append(failures, err)
-	}
-	return 0, nil, errors.Join(failures...)
+		return failover.Answered, nil
+	})
+	return status, answer, err
 }
 
 var errTooLarge = errors.New("the answer is too large")
@@ -298,19 +287,9 @@ func (c *Client) newSession() *http.Client {
 	if c.cert != nil {
 		conf.Certificates = []tls.Certificate{*c.cert}
 	}
-	return &http.Client{
-		// Never use a proxy: tokens and plans are only for the controllers.
-		Transport: &http.Transport{
-			DialContext:         c.dial,
-			TLSClientConfig:     conf,
-			TLSHandshakeTimeout: requestTimeout,
-			IdleConnTimeout:     90 * time.Second,
-			ForceAttemptHTTP2:   true, // one connection for polls and reports at the same time
-			HTTP2:               &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingPatience},
-		},
-		// A redirect could send the token to an untrusted server.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+	transport := failover.Transport(conf) // never with a proxy: tokens and plans are only for the controllers
+	transport.DialContext = c.dial
+	return failover.Client(transport)
 }
 
 // learnCA gets the CA certificate with the expected fingerprint from a controller. It sends

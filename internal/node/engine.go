@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // journal stores the engine's state. When a method returns, its argument is on disk.
@@ -200,7 +201,7 @@ func (e *engine) end(ended ending) {
 	now := time.Now()
 	e.mu.Lock()
 	r := e.applier.results[id]
-	retryIn := jitter(doubled(retryBase, retryMax, r.Attempts))
+	retryIn := retry.Delay(r.Attempts-1, retryBase, retryMax)
 	e.applier.ended(id, o, cutOff, now, retryIn)
 	entries := e.applier.journal()
 	e.mu.Unlock()

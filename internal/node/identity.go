@@ -20,6 +20,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // clockCheck is how often the agent checks whether a renewal is due. Timers do not
@@ -156,7 +157,7 @@ func (id *identity) register(ctx context.Context) {
 			return
 		}
 		out.failed(err)
-		if !pause(ctx, wait.next()) {
+		if !retry.Pause(ctx, wait.Next()) {
 			return
 		}
 	}
@@ -167,7 +168,7 @@ func (id *identity) register(ctx context.Context) {
 func (id *identity) keepRenewed(ctx context.Context) {
 	out := outage{log: id.log, what: "renewal of the node's certificate"}
 	// The old certificate remains valid for a long time, so retry slowly.
-	wait := &backoff{base: time.Second, max: 5 * time.Minute}
+	wait := &retry.Backoff{First: time.Second, Limit: 5 * time.Minute}
 	for id.awaitRenewal(ctx) {
 		if time.Now().After(id.leaf.NotAfter) {
 			id.log.Warn("the node's certificate has expired; registering again")
@@ -180,7 +181,7 @@ func (id *identity) keepRenewed(ctx context.Context) {
 		}
 		if err == nil {
 			out.over()
-			wait.reset()
+			wait.Reset()
 			id.log.Info("renewed the node's certificate", "certificateEnds", id.leaf.NotAfter)
 		} else {
 			if ctx.Err() != nil {
@@ -190,7 +191,7 @@ func (id *identity) keepRenewed(ctx context.Context) {
 		}
 		// Wait after a success too: if the controller issues certificates that are due at once,
 		// the agent must not request them in a loop.
-		if !pause(ctx, wait.next()) {
+		if !retry.Pause(ctx, wait.Next()) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const (
@@ -30,7 +31,7 @@ func poll(ctx context.Context, c *Client, e *engine, o *observer, log *slog.Logg
 	out := outage{log: log, what: "requesting a plan"}
 	// A plan that was refused stays unusable until the controller changes it, so retry it
 	// less often.
-	failed, unusable := newBackoff(), &backoff{base: time.Second, max: 30 * time.Second}
+	failed, unusable := newBackoff(), &retry.Backoff{First: time.Second, Limit: 30 * time.Second}
 	for ctx.Err() == nil {
 		asked := time.Now()
 		have := e.planHash()
@@ -48,18 +49,18 @@ func poll(ctx context.Context, c *Client, e *engine, o *observer, log *slog.Logg
 		case errors.Is(err, ErrBadPlan):
 			e.refuse(err)
 			out.failed(err)
-			pause(ctx, unusable.next())
+			retry.Pause(ctx, unusable.Next())
 			continue
 		case err != nil:
 			out.failed(err)
-			pause(ctx, failed.next())
+			retry.Pause(ctx, failed.Next())
 			continue
 		}
 		out.over()
-		failed.reset()
-		unusable.reset()
+		failed.Reset()
+		unusable.Reset()
 		if !isNew && time.Since(asked) < pollPause {
-			pause(ctx, jitter(pollPause))
+			retry.Pause(ctx, retry.Jitter(pollPause))
 		}
 	}
 }
@@ -127,11 +128,11 @@ func (r *reporter) run(ctx context.Context) {
 			}
 			out.failed(err)
 			r.changed() // try again
-			pause(ctx, wait.next())
+			retry.Pause(ctx, wait.Next())
 			continue
 		}
 		out.over()
-		wait.reset()
+		wait.Reset()
 		r.apply(answer)
 	}
 }
@@ -145,7 +146,7 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 		r.mu.Unlock()
 		// Shorten the interval by up to a tenth, so that nodes started together do not stay
 		// in step.
-		if !pause(ctx, every-jitter(every/10)) {
+		if !retry.Pause(ctx, every-retry.Jitter(every/10)) {
 			return
 		}
 		r.setFacts(s.facts())

@@ -18,6 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const (
@@ -88,7 +89,7 @@ func (n *network) awaitLinks(ctx context.Context, nics []model.VMNetwork) {
 	defer cancel()
 	for _, w := range nics {
 		for _, err := n.nic(w); err != nil; _, err = n.nic(w) {
-			if !pause(ctx, 100*time.Millisecond) {
+			if !retry.Pause(ctx, 100*time.Millisecond) {
 				return
 			}
 		}
@@ -121,7 +122,7 @@ func (n *network) reload(ctx context.Context) {
 			n.log.Info("systemd-networkd has reloaded its configuration")
 			return
 		}
-		if !pause(ctx, 500*time.Millisecond) {
+		if !retry.Pause(ctx, 500*time.Millisecond) {
 			return
 		}
 	}

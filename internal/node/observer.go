@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // minObservationTimeout lets frequent observations succeed on a busy node.
@@ -84,7 +85,7 @@ func (o *observer) observe(ctx context.Context, r *observing) {
 			o.changed()
 		}
 		// A slow observation rests as long as it ran, to spare a node that is overloaded.
-		if took := time.Since(began); !pause(ctx, max(interval-took, took)) {
+		if took := time.Since(began); !retry.Pause(ctx, max(interval-took, took)) {
 			return
 		}
 	}

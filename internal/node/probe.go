@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // Timeouts of a single check.
@@ -43,7 +44,7 @@ func (x *executor) probe(ctx context.Context, p *plan.Probe) error {
 		if last == nil || limited.Err() == nil {
 			last = err
 		}
-		if !pause(limited, interval) {
+		if !retry.Pause(limited, interval) {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -301,17 +300,14 @@ func TestSecondAgent(t *testing.T) {
 func TestBackoff(t *testing.T) {
 	b := newBackoff()
 	for i, whole := range []int{100, 200, 400, 800, 1600, 3200, 5000, 5000} {
-		d, limit := b.next(), time.Duration(whole)*time.Millisecond
+		d, limit := b.Next(), time.Duration(whole)*time.Millisecond
 		if d < limit/2 || d > limit {
 			t.Errorf("attempt %d: got %s, want between half of %s and all of it", i, d, limit)
 		}
 	}
-	b.reset()
-	if d := b.next(); d > 100*time.Millisecond {
+	b.Reset()
+	if d := b.Next(); d > 100*time.Millisecond {
 		t.Errorf("after a reset: got %s, want at most 100ms", d)
-	}
-	if got := fmt.Sprint(doubled(time.Second, 30*time.Second, 1), doubled(time.Second, 30*time.Second, 5), doubled(time.Second, 30*time.Second, 1<<30)); got != "1s 16s 30s" {
-		t.Errorf("doubled: got %s, want 1s 16s 30s", got)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // errAbsent means that a source has no bootstrap document for this node yet.
@@ -160,9 +161,9 @@ func findBootstrap(ctx context.Context, s *state, from []source, nics *network, 
 				return bootstrap.Bootstrap{}, fmt.Errorf("network: %w", err)
 			}
 			// Keep searching, but rarely: vmware-rpctool reports a failure like a missing value.
-			configured, wait = true, &backoff{base: 10 * time.Second, max: 24 * time.Hour}
+			configured, wait = true, &retry.Backoff{First: 10 * time.Second, Limit: 24 * time.Hour}
 		}
-		if !pause(ctx, wait.next()) {
+		if !retry.Pause(ctx, wait.Next()) {
 			return bootstrap.Bootstrap{}, ctx.Err()
 		}
 	}

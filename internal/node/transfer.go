@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/node/wire"
@@ -20,7 +19,7 @@ func (c *Client) transfer(ctx context.Context, t *plan.Transfer, path string) er
 	ctx, cancel := context.WithTimeout(ctx, seconds(t.TimeoutSeconds))
 	defer cancel()
 	c.mu.Lock()
-	urls := slices.Concat(c.urls[c.first:], c.urls[:c.first])
+	urls := c.order.Of(c.urls)
 	c.mu.Unlock()
 	try := c.download
 	if t.Upload {

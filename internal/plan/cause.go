@@ -3,6 +3,8 @@ package plan
 import (
 	"regexp"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // causeLimit is the maximum length of a cause, in bytes.
@@ -24,18 +26,11 @@ func Cause(output string) string {
 	for line := range strings.Lines(output) {
 		line = strings.TrimSpace(line)
 		if causePattern.MatchString(line) {
-			return clip(line)
+			return model.ClipBytes(line, causeLimit)
 		}
 		if line != "" && (last == "" || !hintPattern.MatchString(line)) {
 			last = line
 		}
 	}
-	return clip(last)
-}
-
-func clip(s string) string {
-	if len(s) > causeLimit {
-		return strings.ToValidUTF8(s[:causeLimit], "") + "…"
-	}
-	return s
+	return model.ClipBytes(last, causeLimit)
 }

@@ -67,7 +67,7 @@ func Of(value float64, unit model.Unit) (a Amount, refusal string) {
 	size := sizeOf(unit)
 	switch {
 	case size == 0:
-		return Amount{}, "must have a unit of GB, MB, KB, B or COUNT (was " + strconv.Quote(clip(string(unit))) + ")"
+		return Amount{}, "must have a unit of GB, MB, KB, B or COUNT (was " + strconv.Quote(model.Clip(string(unit))) + ")"
 	case math.IsNaN(value) || math.IsInf(value, 0):
 		return Amount{}, "must be a finite number"
 	case value < 0:
@@ -167,13 +167,4 @@ func text(value float64, unit model.Unit) string {
 		return s
 	}
 	return s + " " + string(unit)
-}
-
-// clip shortens user input for messages.
-func clip(s string) string {
-	const limit = 64
-	if r := []rune(s); len(r) > limit {
-		return string(r[:limit]) + "…"
-	}
-	return s
 }

@@ -31,8 +31,8 @@ func (c Charges) Accept(field string, lines, stored, ticket []model.QuotaLineIte
 		}
 		key, unit, known := c.meaning(l.Key)
 		if meant, missed := missIn(lines, l.Key); missed && !known {
-			return nil, model.Errorf(model.CodeInvalidEntity, "%s is not a known key; did you mean %q?", lineName(field, i, l.Key), clip(meant)).
-				WithAction("correct it; a key of your own needs another name, or a line for %s beside it", clip(meant))
+			return nil, model.Errorf(model.CodeInvalidEntity, "%s is not a known key; did you mean %q?", lineName(field, i, l.Key), model.Clip(meant)).
+				WithAction("correct it; a key of your own needs another name, or a line for %s beside it", model.Clip(meant))
 		}
 		if wrongUnit(l, unit) {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s must have a unit of %s (was %s)", lineName(field, i, key), unitsLike(unit), l.Unit)
@@ -139,5 +139,5 @@ func (s Set) OtherSort(limits Set) Set {
 
 // lineName names a line in an error.
 func lineName(field string, i int, key string) string {
-	return fmt.Sprintf("%s[%d] (%s)", field, i, clip(key))
+	return fmt.Sprintf("%s[%d] (%s)", field, i, model.Clip(key))
 }

@@ -36,7 +36,7 @@ func ValidateFlavor(kind string, cost []model.QuotaLineItem) error {
 		}
 	default:
 		return model.Errorf(model.CodeInvalidEntity, "kind must be %s, %s or %s (was %q)",
-			model.FlavorVM, model.FlavorEphemeralDisk, model.FlavorPersistentDisk, clip(kind))
+			model.FlavorVM, model.FlavorEphemeralDisk, model.FlavorPersistentDisk, model.Clip(kind))
 	}
 	if _, ok := s[KeyPercent]; ok {
 		return model.Errorf(model.CodeInvalidFlavorSpec, "cost must not include %s, which is only for the limits of projects", KeyPercent)

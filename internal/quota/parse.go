@@ -28,7 +28,7 @@ func Parse(field string, lines []model.QuotaLineItem) (Set, error) {
 		if len(l.Key) == 0 || len(l.Key) > KeyLimit || !keyPattern.MatchString(l.Key) {
 			return nil, model.Errorf(model.CodeInvalidEntity,
 				"%s.key must be 1 to %d characters, start with a letter and contain only letters, digits, dots, hyphens and underscores (was %s)",
-				where, KeyLimit, strconv.Quote(clip(l.Key)))
+				where, KeyLimit, strconv.Quote(model.Clip(l.Key)))
 		}
 		a, refusal := Of(l.Value, l.Unit)
 		if refusal != "" {

@@ -30,7 +30,7 @@ func ParseTriples(field, text string) ([]model.QuotaLineItem, error) {
 	for i, item := range items {
 		words := triplePattern.FindStringSubmatch(item)
 		if words == nil {
-			return nil, model.Errorf(model.CodeInvalidEntity, "%s[%d] must be a key, a value and a unit (was %q)", field, i, clip(item)).
+			return nil, model.Errorf(model.CodeInvalidEntity, "%s[%d] must be a key, a value and a unit (was %q)", field, i, model.Clip(item)).
 				WithAction(`write it like "vm.memory 4 GB, vm.cpu 2 COUNT"`)
 		}
 		key, unit := words[1], model.Unit(words[3])

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/api"
-	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -24,7 +24,7 @@ func (l backupDespiteFullStore) Record(ctx context.Context, e model.AuditEntry) 
 
 // onceWritable calls do whenever the store accepts changes, until it succeeds or ctx ends.
 func onceWritable(ctx context.Context, st *store.Store, do func(context.Context) error) {
-	for ; ctx.Err() == nil; reconcile.Wait(ctx, healthCached) {
+	for ; ctx.Err() == nil; retry.Pause(ctx, healthCached) {
 		probe, cancel := context.WithTimeout(ctx, healthTimeout)
 		err := st.Writable(probe)
 		cancel()

@@ -15,6 +15,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // committer runs updates against the cache and commits them to etcd, in batches by group.
@@ -167,7 +169,7 @@ func (c *committer) commit(jobs []*job) (rest []*job) {
 			default:
 			}
 			ctx, cancel := context.WithTimeout(c.life.ctx, requestTimeout)
-			pause(ctx, backoff(attempt, 2*time.Millisecond, 250*time.Millisecond))
+			retry.Pause(ctx, retry.Delay(attempt, 2*time.Millisecond, 250*time.Millisecond))
 			c.reflector.waitFor(ctx, conflict.rev) // if this fails, the next attempt fails too and says why
 			cancel()
 			continue
@@ -358,7 +360,7 @@ func (c *committer) send(l *layer, since int64, jobs []*job, deadline time.Time)
 			return 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, errors.Join(context.Cause(c.life.ctx), err))
 		}
 		c.log.Warn("etcd did not answer a transaction; retrying", "error", err)
-		pause(untilDeadline, backoff(attempt, 20*time.Millisecond, time.Second))
+		retry.Pause(untilDeadline, retry.Delay(attempt, 20*time.Millisecond, time.Second))
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const (
@@ -85,7 +87,7 @@ func (k *keeper) run() {
 			k.tend(k.life.ctx)
 		case <-k.life.full:
 			k.tend(k.life.ctx)
-			pause(k.life.ctx, rescuePause)
+			retry.Pause(k.life.ctx, rescuePause)
 		}
 	}
 }

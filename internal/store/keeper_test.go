@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const smallQuota = 4 << 20
@@ -30,7 +31,7 @@ func secretOf(id, text string) *model.Secret {
 // until waits for a condition of etcd, which has no event.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for ctx := testContext(t); !ok(); pause(ctx, 20*time.Millisecond) {
+	for ctx := testContext(t); !ok(); retry.Pause(ctx, 20*time.Millisecond) {
 		if ctx.Err() != nil {
 			t.Fatalf("timed out waiting for %s", what)
 		}

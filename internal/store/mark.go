@@ -10,6 +10,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/mod/semver"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // oldestPeer is the oldest release that can share a store with this one while both run. Raise it
@@ -169,7 +171,7 @@ func (g *releaseGuard) mark(ctx context.Context, c census, release string) error
 func (g *releaseGuard) run() {
 	g.log.Info("servers of an older release are running; the upgrade is complete when they have stopped")
 	for {
-		pause(g.life.ctx, markPoll)
+		retry.Pause(g.life.ctx, markPoll)
 		complete, err := g.advance(g.life.ctx)
 		if complete || g.life.ctx.Err() != nil {
 			return

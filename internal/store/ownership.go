@@ -9,6 +9,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // Ownership is the exclusive claim of a session to a name, such as a shard. It
@@ -42,7 +44,7 @@ func (x *Session) Campaign(ctx context.Context, name, id string) (*Ownership, er
 		default:
 		}
 		x.log.Warn("cannot take ownership; retrying", "name", name, "error", err)
-		pause(ctx, backoff(attempt, 50*time.Millisecond, 2*time.Second))
+		retry.Pause(ctx, retry.Delay(attempt, 50*time.Millisecond, 2*time.Second))
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // reflector keeps a cache up to date: it loads all objects from etcd and then watches them.
@@ -129,7 +131,7 @@ func (r *reflector) run() {
 			attempt = 0
 		}
 		r.log.Warn("the store's watch ended; restarting it", "error", err)
-		pause(r.life.ctx, backoff(attempt, 50*time.Millisecond, 2*time.Second))
+		retry.Pause(r.life.ctx, retry.Delay(attempt, 50*time.Millisecond, 2*time.Second))
 	}
 }
 

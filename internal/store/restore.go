@@ -15,6 +15,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // Restore creates a store from the pairs that the each callback writes. The destination must
@@ -256,6 +257,6 @@ func (w *restoreWriter) finish(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return fmt.Errorf("%w: if a server can open the store, the restore is complete; otherwise run it again: %w", ErrUnknownOutcome, err)
 		}
-		pause(ctx, backoff(attempt, 50*time.Millisecond, time.Second))
+		retry.Pause(ctx, retry.Delay(attempt, 50*time.Millisecond, time.Second))
 	}
 }

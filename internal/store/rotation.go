@@ -12,6 +12,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // How the sealing key is rotated: the operator puts a new key in the first line of every
@@ -131,7 +133,7 @@ func (k *keyManager) run() {
 		case <-k.announcer.ended():
 			if err := k.announcer.renew(k.life.ctx); err != nil && k.life.ctx.Err() == nil {
 				k.log.Warn("cannot announce this server's sealing keys; retrying", "error", err)
-				pause(k.life.ctx, backoff(0, time.Second, time.Second))
+				retry.Pause(k.life.ctx, retry.Delay(0, time.Second, time.Second))
 			}
 		case <-tick.C:
 			k.refresh()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/version"
 )
 
@@ -151,7 +152,7 @@ func (s *Store) join(ctx context.Context) error {
 
 // joinLater repeats the writes of Open that a full store has refused, and then allows updates.
 func (s *Store) joinLater() {
-	for ctx := s.life.ctx; ctx.Err() == nil; pause(ctx, markPoll) {
+	for ctx := s.life.ctx; ctx.Err() == nil; retry.Pause(ctx, markPoll) {
 		s.announcer.end()
 		err := s.life.outage(s.announcer.begin(ctx))
 		if err == nil {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // syncer waits until the cache has caught up with etcd, with one request at a time.
@@ -81,6 +83,6 @@ func (s *syncer) catchUp() error {
 		if ctx.Err() != nil {
 			return s.life.outage(fmt.Errorf("store: sync: %w", err))
 		}
-		pause(ctx, backoff(0, sendTimeout/20, sendTimeout))
+		retry.Pause(ctx, retry.Delay(0, sendTimeout/20, sendTimeout))
 	}
 }

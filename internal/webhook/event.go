@@ -75,7 +75,7 @@ func Changes(announced map[string]string, cl *model.Cluster, settling bool) (cha
 		if c.Status != health.True {
 			c.Action = health.ActionOf(cl, c)
 		}
-		c.Message, c.Action = clip(c.Message), clip(c.Action)
+		c.Message, c.Action = model.ClipBytes(c.Message, maxText), model.ClipBytes(c.Action, maxText)
 		changed = append(changed, c)
 	}
 	for _, gone := range slices.Sorted(maps.Keys(announced)) {
@@ -84,13 +84,6 @@ func Changes(announced map[string]string, cl *model.Cluster, settling bool) (cha
 		}
 	}
 	return changed
-}
-
-func clip(text string) string {
-	if len(text) <= maxText {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxText], "") + "…"
 }
 
 // chatEscaper keeps a cluster's messages from making links and mentions in a chat.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const (
@@ -232,14 +233,8 @@ func (b *bench) heartbeats(ctx context.Context, servers []*server, c *client.Cli
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	retry.Pause(ctx, d)
+	return context.Cause(ctx)
 }
 
 func (s *server) sample(clusters int, began time.Time) (sample, error) {

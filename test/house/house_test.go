@@ -43,7 +43,7 @@ var rooms = [][]string{
 	{"kinds"},
 	{"internal/kind/simulation"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
-	{"internal/pki"},
+	{"internal/pki", "internal/retry"},
 	{"internal/idp", "internal/kubeconfig", "web"},
 	{"internal/testutil/wiretest", "internal/testutil/porttest", "internal/atomicfile"},
 	{"internal/server/localserver"},

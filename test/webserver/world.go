@@ -16,6 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // bulkPrefix starts the names of the clusters of -clusters. Their nodes skip all steps.
@@ -46,20 +47,12 @@ func newWorld() *world {
 		}
 		var agent sync.WaitGroup
 		agent.Go(func() { nodes.Run(ctx, host, vm) })
-		for vm.Node && pause(ctx, 10*time.Second) == nil {
+		for vm.Node && retry.Pause(ctx, 10*time.Second) {
 			_ = w.Nodes.Heartbeat(ctx, vm.ID) // fails only while the node is being deleted
 		}
 		agent.Wait()
 	}
 	return w
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }
 
 const failureLog = `containerd[212]: starting containerd
@@ -78,7 +71,8 @@ func (w *world) do(ctx context.Context, node bootstrap.Bootstrap, s plan.Step) e
 		<-ctx.Done()
 		return ctx.Err()
 	case w.filled.Load():
-		return pause(ctx, *step)
+		retry.Pause(ctx, *step)
+		return ctx.Err()
 	}
 	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/vmware/govmomi/task"
 	"github.com/vmware/govmomi/vim25/mo"
 	"github.com/vmware/govmomi/vim25/types"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 type reference = types.ManagedObjectReference
@@ -115,18 +117,9 @@ func poll(ctx context.Context, check func() (bool, error)) error {
 		if done, err := check(); done || err != nil {
 			return err
 		}
-		if err := pause(ctx, interval); err != nil {
-			return err
+		if !retry.Pause(ctx, interval) {
+			return ctx.Err()
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/vmware/govmomi/vim25/types"
 
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // keepAliveInterval is well below the 30 minutes after which vSphere ends an idle session.
@@ -211,7 +212,7 @@ func (s *session) checkResult(ctx context.Context, res *types.RetrieveProperties
 
 // keepAlive ignores errors, because the next call of a driver reports them.
 func (s *session) keepAlive(ctx context.Context, interval time.Duration) {
-	for pause(ctx, interval) == nil {
+	for retry.Pause(ctx, interval) {
 		limited, cancel := context.WithTimeout(ctx, queryTimeout)
 		_, _ = methods.GetCurrentTime(limited, s)
 		if s.rest.SessionID() != "" {

@@ -27,6 +27,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // leaseRenewal is well below the five minutes after which vSphere ends a silent lease.
@@ -131,7 +132,7 @@ func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(vm refe
 	active, stop := context.WithCancel(ctx)
 	var renewing sync.WaitGroup
 	renewing.Go(func() {
-		for pause(active, leaseRenewal) == nil {
+		for retry.Pause(active, leaseRenewal) {
 			_ = lease.Progress(active, 50) // the transfer fails if the lease is lost
 		}
 	})

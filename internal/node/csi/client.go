@@ -9,23 +9,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
 const (
-	connectTimeout = 10 * time.Second
 	// requestTimeout is longer than a server waits for an operation.
 	requestTimeout = 90 * time.Second
 	maxAnswer      = 32 << 20
@@ -34,8 +33,8 @@ const (
 // client calls Pleiad's servers. It reads its files for every call, because kubelet replaces them
 // when servers come and go, and when the CA is rotated.
 type client struct {
-	dir     string
-	current atomic.Uint32 // selects the server, and advances when that one fails
+	dir   string
+	order failover.Order[string]
 }
 
 func (c *client) list(ctx context.Context) (all []model.Volume, err error) {
@@ -70,22 +69,20 @@ func (c *client) call(ctx context.Context, method, path string, in, out any) err
 	if err != nil {
 		return status.Errorf(codes.Unavailable, "cannot read the credentials for Pleiad: %v", err)
 	}
-	var failures []error
-	first := c.current.Load()
-	for i := range uint32(len(a.urls)) {
-		err := a.sendPaced(ctx, method, a.urls[(first+i)%uint32(len(a.urls))]+model.VolumesPath+path, in, out)
-		if err == nil {
-			return nil
-		}
+	var refused error
+	err = c.order.Try(ctx, a.urls, func(base string) (failover.Outcome, error) {
+		err := a.sendPaced(ctx, method, base+model.VolumesPath+path, in, out)
 		if refusal, ok := errors.AsType[*model.Error](err); ok && refusal.Code != model.CodeStoreUnavailable {
-			return status.Error(codeOf(refusal.Code), refusal.Error())
+			refused = status.Error(codeOf(refusal.Code), refusal.Error())
+		} else if err != nil {
+			return failover.Failed, err
 		}
-		c.current.Store(first + i + 1)
-		if failures = append(failures, err); ctx.Err() != nil {
-			break
-		}
+		return failover.Answered, nil
+	})
+	if err != nil {
+		return status.Errorf(codes.Unavailable, "no server of Pleiad answers: %v", err)
 	}
-	return status.Errorf(codes.Unavailable, "no server of Pleiad answers: %v", errors.Join(failures...))
+	return refused
 }
 
 // codeOf translates Pleiad's codes. Kubernetes forgets a volume after most errors, so those that
@@ -131,10 +128,8 @@ func (a access) sendPaced(ctx context.Context, method, address string, in, out a
 		if !errors.Is(err, model.ErrorOf(model.CodeTooManyRequests)) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Pause(ctx, time.Second) {
 			return err
-		case <-time.After(time.Second):
 		}
 	}
 }
@@ -155,12 +150,8 @@ func (a access) send(ctx context.Context, method, address string, in, out any) e
 	}
 	req.Header.Set("Authorization", "Bearer "+a.token)
 	req.Header.Set("Content-Type", "application/json")
-	transport := &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
-		TLSClientConfig:     &tls.Config{RootCAs: a.roots, MinVersion: tls.VersionTLS13},
-		TLSHandshakeTimeout: connectTimeout,
-		DisableKeepAlives:   true,
-	}
+	transport := failover.Transport(&tls.Config{RootCAs: a.roots, MinVersion: tls.VersionTLS13})
+	transport.DisableKeepAlives = true
 	res, err := transport.RoundTrip(req)
 	if err != nil {
 		return fmt.Errorf("%s: %w", req.Host, err)

@@ -8,6 +8,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // maxNamed limits the objects that a message names.
@@ -119,7 +121,7 @@ func (d division) refusal() (res result) {
 	if taken != nil {
 		actions = slices.Insert(actions, 0, "delete or rename "+enumerate(taken))
 	}
-	res.Error = clip("the add-on would change objects that it did not create; disable it, or " + strings.Join(actions, ", and "))
+	res.Error = model.ClipBytes("the add-on would change objects that it did not create; disable it, or "+strings.Join(actions, ", and "), maxMessage)
 	return res
 }
 
@@ -130,5 +132,5 @@ func enumerate(items []string) string {
 	return strings.Join(items, ", ")
 }
 
-// clip shortens a message, because all results must fit into one report.
-func clip(message string) string { return fmt.Sprintf("%.900s", message) }
+// maxMessage limits the bytes of a message, because all results must fit into one report.
+const maxMessage = 900

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // watch is an object whose change calls for another run of Apply. With neither Fingerprint nor
@@ -54,7 +56,7 @@ func (s *survey) drift(ctx context.Context, res result) (string, error) {
 		return "", nil
 	}
 	// The number tells a mishap from its repetition, even if no check saw the repair in between.
-	return fmt.Sprintf("%s (after run %d of the installer)", clip(enumerate(changes)), res.Run), nil
+	return fmt.Sprintf("%s (after run %d of the installer)", model.ClipBytes(enumerate(changes), maxMessage), res.Run), nil
 }
 
 // fingerprint changes when someone changes or removes a field that the installer has set and that

@@ -20,6 +20,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // Installer manages the add-ons of one cluster.
@@ -74,7 +75,7 @@ func (in *Installer) Apply(ctx context.Context) error {
 			continue
 		}
 		if err != nil {
-			res.Error = clip(err.Error())
+			res.Error = model.ClipBytes(err.Error(), maxMessage)
 			errs = append(errs, fmt.Errorf("%s: %w", r.Name, err))
 		}
 		res.Revision, res.Run = r.Revision, last.Run+1

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -66,7 +67,7 @@ func (s *Session) claim(ctx context.Context, i int, earlier *claim) *claim {
 		for ctx.Err() == nil {
 			if err := s.own(ctx, i); err != nil && ctx.Err() == nil {
 				s.Log.Warn("cannot acquire a shard; retrying", "shard", i, "error", err)
-				Wait(ctx, retryPause)
+				retry.Pause(ctx, retryPause)
 			}
 		}
 	}()

@@ -2,10 +2,11 @@ package reconcile
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // queue calls a function for each added key, never concurrently for the same key. A key that is
@@ -188,7 +189,7 @@ func (q *queue) done(k key, again time.Duration, err error) {
 	}
 	if err != nil {
 		it.tries++
-		again = backoff(it.tries)
+		again = retry.Delay(it.tries-1, minBackoff, maxBackoff)
 	} else {
 		it.tries = 0
 	}
@@ -202,16 +203,6 @@ func (q *queue) done(k key, again time.Duration, err error) {
 	case err == nil:
 		delete(q.state, k)
 	}
-}
-
-// backoff doubles from minBackoff to maxBackoff. Up to 50% jitter spreads out the retries of
-// keys that failed together.
-func backoff(tries int) time.Duration {
-	d := maxBackoff
-	if tries < 9 {
-		d = min(minBackoff<<(tries-1), maxBackoff)
-	}
-	return d/2 + rand.N(d/2+1)
 }
 
 // Queue is a work queue that ignores shards, for work that every replica does for itself.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -118,7 +119,7 @@ func (s *Session) recordShards(ctx context.Context) {
 			continue
 		}
 		tries++
-		Wait(ctx, backoff(tries))
+		retry.Pause(ctx, retry.Delay(tries-1, minBackoff, maxBackoff))
 		select {
 		case s.changed <- struct{}{}:
 		default:

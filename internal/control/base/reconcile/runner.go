@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -89,7 +90,7 @@ func (r *Runner) Run(ctx context.Context) {
 		if err != nil {
 			if ctx.Err() == nil {
 				r.Log.Warn("cannot open a session with the store; retrying", "error", err)
-				Wait(ctx, retryPause)
+				retry.Pause(ctx, retryPause)
 			}
 			continue
 		}
@@ -101,18 +102,8 @@ func (r *Runner) Run(ctx context.Context) {
 		cancel()
 		if err != nil && ctx.Err() == nil {
 			r.Log.Warn("cannot start reconciling; retrying", "error", err)
-			Wait(ctx, retryPause)
+			retry.Pause(ctx, retryPause)
 		}
-	}
-}
-
-// Wait waits for d, or until ctx ends.
-func Wait(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
 	}
 }
 

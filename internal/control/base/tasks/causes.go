@@ -83,10 +83,7 @@ func (c *Causes) Explain(err error) *model.Error {
 	if errors.Is(err, context.Canceled) { // the work was called off, and nothing has failed
 		return model.AsError(err)
 	}
-	text := c.withoutSecrets(err.Error())
-	if len(text) > maxCauseLength {
-		text = strings.ToValidUTF8(text[:maxCauseLength], "") + "…"
-	}
+	text := model.ClipBytes(c.withoutSecrets(err.Error()), maxCauseLength)
 	mac := hmac.New(sha256.New, c.salt)
 	_, _ = mac.Write([]byte(text)) // a hash cannot fail
 	reference, now := hex.EncodeToString(mac.Sum(nil))[:model.ReferenceLength], c.clock().UnixMilli()

@@ -18,6 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -132,7 +133,7 @@ func (o *Observer) Share(session *reconcile.Session) func(context.Context) {
 			if err := o.Review(ctx, session.Owns, session.Update); err != nil && ctx.Err() == nil {
 				o.Log.Warn("cannot tell the other replicas which clusters are overdue", "error", err)
 			}
-			reconcile.Wait(ctx, reviewInterval)
+			retry.Pause(ctx, reviewInterval)
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -94,7 +94,7 @@ func (r *Reconciler) WatchIsolation(s Replica) func(context.Context) {
 		isolated := false
 		for {
 			if isolated {
-				reconcile.Wait(ctx, retryInterval)
+				retry.Pause(ctx, retryInterval)
 			} else {
 				select {
 				case <-lost:
@@ -111,7 +111,7 @@ func (r *Reconciler) WatchIsolation(s Replica) func(context.Context) {
 			if err := s.SetIsolated(ctx, now); err != nil {
 				if ctx.Err() == nil {
 					r.Log.Warn("cannot tell the other replicas whether this one reaches hosts", "error", err)
-					reconcile.Wait(ctx, retryInterval)
+					retry.Pause(ctx, retryInterval)
 				}
 				continue
 			}
