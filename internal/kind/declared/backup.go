@@ -36,9 +36,9 @@ func (k *Kind) SupportsBackups(image *model.NodeImage) bool {
 // depend on, but no CA or signing key, so that no user's credential is valid in both.
 func (k *Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 	c := newCluster(k, &v)
-	if !c.Control.Responsive() || c.roleOf(c.Control.Leader).Backup == nil {
-		return "", kind.Origin{}, model.Errorf(model.CodeStateError, "no %s of cluster %s can take a backup now", k.control().Name, v.Cluster.Name).
-			WithAction("see the conditions in 'pleiad cluster show %s'", v.Cluster.Name)
+	id, err := c.BackupNode(func(n *node) bool { return c.roleOf(n).Backup != nil })
+	if err != nil {
+		return "", kind.Origin{}, err
 	}
 	origin := kind.Origin{Secrets: map[string]kind.Secret{}}
 	for name := range k.spec.Secrets {
@@ -46,7 +46,7 @@ func (k *Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 			origin.Secrets[name] = s
 		}
 	}
-	return c.Control.Leader.Node.VM.ID, origin, nil
+	return id, origin, nil
 }
 
 // BackupFailure gives up after a few attempts, or if the node is gone.

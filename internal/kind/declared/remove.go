@@ -2,7 +2,6 @@ package declared
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
@@ -12,25 +11,14 @@ import (
 // A leader drains a surplus node and takes its vote. Then the node leaves, the leader forgets it,
 // and its VM is deleted. A node that is gone is neither drained nor asked to leave.
 
-// Ids of a leader's steps for a surplus node.
-func stepDrain(name string) string  { return "drain/" + name }
-func stepDemote(name string) string { return "demote/" + name }
-func stepRemove(name string) string { return "remove/" + name }
-func stepReturn(name string) string { return "return/" + name }
-
-func isRemovalStep(step string) bool {
-	return slices.ContainsFunc([]func(string) string{stepDrain, stepDemote, stepRemove, stepReturn},
-		func(id func(string) string) bool { return strings.HasPrefix(step, id("")) })
-}
-
 // removalSteps returns a leader's steps to remove nodes, and to take back those that are wanted again.
 func (p *planner) removalSteps(leader *node, in scope) (steps []plan.Step) {
 	g := p.groupOf(leader)
 	for _, n := range p.InCharge(g, p.Wanted) {
 		name, undo := n.Spec.Name, in.kind.role(n.Spec.Role).Return
-		if undo != nil && hasAddress(n) && (leader.ToldTo(stepDrain(name)) || leader.ToldTo(stepReturn(name))) {
+		if undo != nil && hasAddress(n) && (leader.ToldTo(lifecycle.Drain.Step(name)) || leader.ToldTo(lifecycle.Return.Step(name))) {
 			in.Subject = p.facts(n)
-			steps = append(steps, undo.step(in, stepReturn(name), "Take back "+name))
+			steps = append(steps, undo.step(in, lifecycle.Return.Step(name), "Take back "+name))
 		}
 	}
 	evictions := lifecycle.Evictions(leader, p.InCharge(g, p.leaving), func(n *node) lifecycle.Eviction { return p.eviction(n, in) })
@@ -42,13 +30,13 @@ func (p *planner) eviction(n *node, in scope) (stages lifecycle.Eviction) {
 	name, r := n.Spec.Name, in.kind.role(n.Spec.Role)
 	in.Subject = p.facts(n)
 	if r.Drain != nil && !n.Health.Gone() {
-		stages = append(stages, lifecycle.Stage{Step: r.Drain.step(in, stepDrain(name), "Drain "+name), Patient: true})
+		stages = append(stages, lifecycle.Stage{Step: r.Drain.step(in, lifecycle.Drain.Step(name), "Drain "+name), Patient: true})
 	}
 	if r.Demote != nil {
-		stages = append(stages, lifecycle.Stage{Step: r.Demote.step(in, stepDemote(name), "Demote "+name)})
+		stages = append(stages, lifecycle.Stage{Step: r.Demote.step(in, lifecycle.Demote.Step(name), "Demote "+name)})
 	}
 	if n.Health.Gone() || n.Did(stepLeave) {
-		stages = append(stages, lifecycle.Stage{Step: r.Forget.step(in, stepRemove(name), "Remove "+name+" from "+in.kind.spec.Words.Cluster)})
+		stages = append(stages, lifecycle.Stage{Step: r.Forget.step(in, lifecycle.Remove.Step(name), "Remove "+name+" from "+in.kind.spec.Words.Cluster)})
 	}
 	return stages
 }
@@ -60,7 +48,7 @@ func (p *planner) leaderHasDone(n *node, step string) bool {
 }
 
 // drained reports whether a leaving node has handed over its work.
-func (p *planner) drained(n *node) bool { return p.leaderHasDone(n, stepDrain(n.Spec.Name)) }
+func (p *planner) drained(n *node) bool { return p.leaderHasDone(n, lifecycle.Drain.Step(n.Spec.Name)) }
 
 // mayLeave reports whether it is a surplus node's turn to run its last script.
 func (p *planner) mayLeave(n *node) bool {
@@ -70,7 +58,7 @@ func (p *planner) mayLeave(n *node) bool {
 	case n.ToldTo(stepLeave), p.handsOver(n):
 		return true
 	}
-	return slices.Contains(p.leaving, n) && p.drained(n) && p.leaderHasDone(n, stepDemote(n.Spec.Name))
+	return slices.Contains(p.leaving, n) && p.drained(n) && p.leaderHasDone(n, lifecycle.Demote.Step(n.Spec.Name))
 }
 
 // handsOver reports whether the only node of a group must stop now, so that its successor can start.

@@ -71,12 +71,12 @@ func (s software) Standing(n *node) lifecycle.Standing {
 	return st
 }
 
-func (software) ForgetStep(n *node) string { return stepRemove(n.Spec.Name) }
+func (software) ForgetStep(n *node) string { return lifecycle.Remove.Step(n.Spec.Name) }
 
 func (s software) Operation(n *node) string {
 	ops, group := s.kind.operations(), s.roleOf(n).Group
 	switch step := n.Current(); {
-	case step != nil && (isRemovalStep(step.ID) || n.Planned(stepLeave)):
+	case step != nil && (lifecycle.IsRemovalStep(step.ID) || n.Planned(stepLeave)):
 		return ops.removal
 	case group == model.GroupService:
 		return ops.service

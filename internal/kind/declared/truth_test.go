@@ -56,7 +56,7 @@ func (c *reality) Mishap(r *rand.Rand, n *kind.Node) string {
 func (c *reality) Effect(n *kind.Node, s plan.Step) bool {
 	what := c.damage[n.VM].what
 	switch {
-	case s.ID == stepTokens, s.ID == stepRotate, isRemovalStep(s.ID):
+	case s.ID == stepTokens, s.ID == stepRotate, lifecycle.IsRemovalStep(s.ID):
 		return what == ""
 	case s.ID != lifecycle.StepRemedy:
 	case slices.Contains(s.Command.Argv, swarm.role("worker").Rejoin.text):

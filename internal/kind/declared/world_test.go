@@ -12,6 +12,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -127,19 +128,19 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 		}
 		return quorum && w.raft[id]
 	}
-	if !isRemovalStep(s.ID) {
+	if !lifecycle.IsRemovalStep(s.ID) {
 		return true
 	}
 	if !quorum || !w.raft[id] {
 		return false
 	}
-	if other, ok := named(stepDemote("")); ok && w.raft[other] {
+	if other, ok := named(lifecycle.Demote.Step("")); ok && w.raft[other] {
 		if w.alive(other) <= (len(w.raft)-1)/2 {
 			return false
 		}
 		delete(w.raft, other)
 	}
-	if other, ok := named(stepRemove("")); ok {
+	if other, ok := named(lifecycle.Remove.Step("")); ok {
 		delete(w.joined, other)
 		return !w.raft[other]
 	}
@@ -171,7 +172,7 @@ func (k checked) Decide(v kind.View) kind.Decision {
 	}
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
-		demote := func(p *plan.Plan) bool { return p != nil && nodestate.HasStep(*p, stepDemote(n.VM.Name)) }
+		demote := func(p *plan.Plan) bool { return p != nil && nodestate.HasStep(*p, lifecycle.Demote.Step(n.VM.Name)) }
 		stops, goes := slices.Contains(d.Stop, n.VM.ID), false
 		for _, o := range v.Nodes {
 			p := d.Apply[o.VM.ID]

@@ -35,9 +35,9 @@ func (Kind) SupportsBackups(image *model.NodeImage) bool {
 // Secrets, so that no credential is valid in both.
 func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 	c := newCluster(&v)
-	if !c.Control.Responsive() || !k.SupportsBackups(c.Control.Leader.Node.Image) {
-		return "", kind.Origin{}, model.Errorf(model.CodeStateError, "no control plane node of cluster %s can take a backup now", v.Cluster.Name).
-			WithAction("see the conditions in 'pleiad cluster show %s'", v.Cluster.Name)
+	id, err := c.BackupNode(func(n *node) bool { return k.SupportsBackups(n.Node.Image) })
+	if err != nil {
+		return "", kind.Origin{}, err
 	}
 	origin := kind.Origin{Volumes: map[string][]string{}, Secrets: map[string]kind.Secret{secretEncryption: v.Secrets[secretEncryption]}}
 	for _, n := range registeredWorkers(c) {
@@ -46,7 +46,7 @@ func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 			origin.Volumes[n.Node.VM.ID] = ids
 		}
 	}
-	return c.Control.Leader.Node.VM.ID, origin, nil
+	return id, origin, nil
 }
 
 func volumesOf(vm *model.VM) (ids []string) {

@@ -20,19 +20,14 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		return kind.Decision{Failed: model.AsError(err)}
 	}
 	s := newSituation(&v)
-	var d kind.Decision
 	requests := append(secretRequests(s.Cluster, s.endpoint), s.addOns.secrets()...)
-	d.Issue = v.Missing(requests)
-	issued := s.endpoint.IsValid() && len(d.Issue) == 0
-	if issued {
-		d.Forget = v.Outdated(requests)
-	}
 	system := newSystem(s.Cluster, img)
 	var egress []model.Condition
-	if issued && !s.store.waitsForCredentials() {
-		egress, d.AddOns = s.setPlans(img, system)
-	}
-	s.Cluster.Decide(&d)
+	d := s.Cluster.Decide(requests, func(d *kind.Decision) {
+		if !s.store.waitsForCredentials() {
+			egress, d.AddOns = s.setPlans(img, system)
+		}
+	})
 	s.restore.retire(&d)
 	d.ForgottenUsers = s.etcd.dropped()
 	s.Report(&d, s.status(system, len(d.Issue) == 0, egress))
@@ -40,8 +35,8 @@ func (Kind) Decide(v kind.View) kind.Decision {
 }
 
 func imagesOf(v kind.View) (images, error) {
-	if v.Image == nil {
-		return images{}, model.Errorf(model.CodeImageNotFound, "image %s of cluster %s does not exist any more", v.Cluster.ImageID, v.Cluster.Name)
+	if err := lifecycle.MissingImage(v); err != nil {
+		return images{}, err
 	}
 	return newImages(v.Image)
 }

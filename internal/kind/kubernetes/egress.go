@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -21,7 +20,8 @@ import (
 // rollOut adds the settings for outbound access to the plans of the nodes, and returns the
 // condition about them, if there is one.
 func rollOut(v kind.View, all nodeList) []model.Condition {
-	var nodes, control []*nodestate.State
+	var nodes []*nodestate.State
+	var control nodeList
 	for _, n := range all {
 		if steps := n.Plan.Steps; len(steps) == 0 || steps[0].ID == floating.StepRelease {
 			continue
@@ -29,15 +29,13 @@ func rollOut(v kind.View, all nodeList) []model.Condition {
 		if n.Spec.Role == RoleWorker {
 			nodes = append(nodes, &n.State)
 		} else {
-			control = append(control, &n.State)
+			control = append(control, n)
 		}
 	}
-	nodes = append(nodes, control...)
-	mayRestart := func(n *nodestate.State) bool {
-		return n.Spec.Role == RoleWorker || !slices.ContainsFunc(control, func(other *nodestate.State) bool {
-			return other != n && !other.AllDone() && !other.Health.Gone() && !other.Health.LongSilent()
-		})
+	for _, n := range control {
+		nodes = append(nodes, &n.State)
 	}
+	mayRestart := func(n *nodestate.State) bool { return n.Spec.Role == RoleWorker || control.MayRestartRuntime(n) }
 	runtime := egress.Runtime{Unit: "containerd.service", Local: []string{".svc", "." + clusterDomain}, MaxRestarts: max(1, len(nodes)/5)}
 	return egress.RollOut(v, runtime, nodes, mayRestart)
 }

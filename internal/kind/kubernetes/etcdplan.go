@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -174,7 +175,7 @@ func (p etcdPlanner) keeperSteps(leaving nodeList) []plan.Step {
 	}
 	for _, n := range leaving {
 		if n.Health.Gone() || n.Health.LongSilent() || n.Node.Report.Done(unusedStep(p.Service.Nodes)) {
-			remove := etcdctl(stepMember(n.Spec.Name), "Remove "+n.Spec.Name+" from etcd", clientURL(keeper.Address()),
+			remove := etcdctl(lifecycle.RemoveMember.Step(n.Spec.Name), "Remove "+n.Spec.Name+" from etcd", clientURL(keeper.Address()),
 				[]string{"PLEIAD_VM=" + n.Node.VM.ID}, memberScript, peerURL(n.Address()))
 			steps = append(steps, nodestate.InLane(nodestate.LaneMembership, remove)...)
 		}

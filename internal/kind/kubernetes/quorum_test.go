@@ -10,6 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -179,7 +180,7 @@ func (h *history) served(without *kind.Node) bool {
 // another one does not run, and a change that would cost the quorum.
 func (h *history) etcdEffect(n *kind.Node, s plan.Step) bool {
 	next := maps.Clone(h.members)
-	leaves, isLeave := strings.CutPrefix(s.ID, stepMember(""))
+	leaves, isLeave := strings.CutPrefix(s.ID, lifecycle.RemoveMember.Step(""))
 	switch {
 	case s.ID == stepInit && len(h.members) == 0:
 		next = map[*model.VM]bool{n.VM: true}

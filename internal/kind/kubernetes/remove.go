@@ -14,13 +14,8 @@ import (
 // member, removed from the cluster, and its VM is deleted. The leader does this: it has the
 // permissions, and it also works if the node does not.
 
-// Ids of the leader's steps for a surplus node. stepCordon is for all of them.
+// stepCordon is the id of the leader's step for all surplus nodes.
 const stepCordon = "cordon"
-
-func stepDrain(node string) string    { return "drain/" + node }
-func stepMember(node string) string   { return "member/" + node }
-func stepRemove(node string) string   { return "remove/" + node }
-func stepUncordon(node string) string { return "uncordon/" + node }
 
 const (
 	// cordonScript takes cordon or uncordon, and the names of nodes, which the cluster may not know.
@@ -52,8 +47,8 @@ func removalSteps(c *lifecycle.Cluster, leaving nodeList) []plan.Step {
 	var steps []plan.Step
 	leader := c.Control.Leader
 	for _, n := range c.InCharge(c.Control, c.Wanted) {
-		if name := n.Spec.Name; leader.ToldTo(stepDrain(name)) || leader.ToldTo(stepUncordon(name)) {
-			steps = append(steps, leader.Once(adminStep(stepUncordon(name), "Let pods run on "+name+" again", shell(cordonScript, "uncordon", name))))
+		if name := n.Spec.Name; leader.ToldTo(lifecycle.Drain.Step(name)) || leader.ToldTo(lifecycle.Uncordon.Step(name)) {
+			steps = append(steps, leader.Once(adminStep(lifecycle.Uncordon.Step(name), "Let pods run on "+name+" again", shell(cordonScript, "uncordon", name))))
 		}
 	}
 	if names := leaving.Names(); len(names) > 0 {
@@ -78,12 +73,12 @@ func eviction(c *lifecycle.Cluster, n *node) lifecycle.Eviction {
 	if spec.ForceDrain {
 		forget = append(forget, "force")
 	}
-	stages := lifecycle.Eviction{{Step: adminStep(stepDrain(name), "Drain "+name, drain), Patient: true}}
+	stages := lifecycle.Eviction{{Step: adminStep(lifecycle.Drain.Step(name), "Drain "+name, drain), Patient: true}}
 	if n.Spec.Role == RoleMaster && !c.Stateless {
-		stages = append(stages, lifecycle.Stage{Step: adminStep(stepMember(name), "Remove "+name+" from etcd", shell(memberScript, peerURL(n.Address())),
+		stages = append(stages, lifecycle.Stage{Step: adminStep(lifecycle.RemoveMember.Step(name), "Remove "+name+" from etcd", shell(memberScript, peerURL(n.Address())),
 			"ETCDCTL_ENDPOINTS="+loopbackURL, "ETCDCTL_CACERT="+stackedClient.CA, "ETCDCTL_CERT="+stackedClient.Certificate, "ETCDCTL_KEY="+stackedClient.Key)})
 	}
-	remove := adminStep(stepRemove(name), "Remove "+name+" from the cluster", forget)
+	remove := adminStep(lifecycle.Remove.Step(name), "Remove "+name+" from the cluster", forget)
 	if spec.AddOn("storage") != nil {
 		remove = nodestate.WithVariable(remove, "VOLUMES", "release")
 	}

@@ -2,7 +2,6 @@ package kubernetes
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/floating"
@@ -84,15 +83,15 @@ func mayBeJoining(c *lifecycle.Cluster, n *node) bool {
 	if !c.Control.Up() || c.Stateless || n.Up || n.Health.Gone() || n.Health.LongSilent() {
 		return false
 	}
-	told := n.Admission == lifecycle.Joining || released(n) && !c.Control.Leader.ToldTo(stepDrain(n.Spec.Name))
+	told := n.Admission == lifecycle.Joining || released(n) && !c.Control.Leader.ToldTo(lifecycle.Drain.Step(n.Spec.Name))
 	return told && !n.Completed(floating.StepRelease)
 }
 
 func (software) ForgetStep(n *node) string {
 	if n.Spec.Role == RoleEtcd {
-		return stepMember(n.Spec.Name)
+		return lifecycle.RemoveMember.Step(n.Spec.Name)
 	}
-	return stepRemove(n.Spec.Name)
+	return lifecycle.Remove.Step(n.Spec.Name)
 }
 
 func (software) Operation(n *node) string {
@@ -101,7 +100,7 @@ func (software) Operation(n *node) string {
 		step = current.ID
 	}
 	switch role := n.Spec.Role; {
-	case step == stepUnused || isRemovalStep(step):
+	case step == stepUnused || step == stepCordon || lifecycle.IsRemovalStep(step):
 		return opRemove
 	case role == RoleEtcd:
 		return opEtcd
@@ -112,12 +111,6 @@ func (software) Operation(n *node) string {
 	default:
 		return opNetwork
 	}
-}
-
-// isRemovalStep reports whether a step of the leader removes a node.
-func isRemovalStep(step string) bool {
-	return step == stepCordon || slices.ContainsFunc([]func(string) string{stepDrain, stepMember, stepRemove, stepUncordon},
-		func(id func(string) string) bool { return strings.HasPrefix(step, id("")) })
 }
 
 func (software) Idle(n *node) string {

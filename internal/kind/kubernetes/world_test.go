@@ -10,6 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -96,7 +97,7 @@ func (w *world) effect(t *testing.T, n *kind.Node, s plan.Step) bool {
 	t.Helper()
 	etcd := map[string]bool{}
 	maps.Copy(etcd, w.etcd)
-	left, leaves := strings.CutPrefix(s.ID, stepMember(""))
+	left, leaves := strings.CutPrefix(s.ID, lifecycle.RemoveMember.Step(""))
 	switch {
 	case s.ID == stepInit:
 		if w.founder == n.VM.ID {

@@ -9,6 +9,16 @@ import (
 
 const backupAttempts = 3
 
+// BackupNode returns the id of the node that takes a backup now. That is the leader, if it is able to.
+func (c *Cluster) BackupNode(able func(*Node) bool) (string, error) {
+	if !c.Control.Responsive() || !able(c.Control.Leader) {
+		name := c.View.Cluster.Name
+		return "", model.Errorf(model.CodeStateError, "no %s of cluster %s can take a backup now", c.ControlNode, name).
+			WithAction("see the conditions in 'pleiad cluster show %s'", name)
+	}
+	return c.Control.Leader.Node.VM.ID, nil
+}
+
 // BackupFailure returns why the running backup cannot succeed, or nil. stepsOf returns its steps for
 // the node that takes it, and nil for the others.
 func (g *Group) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/egress"
-	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
@@ -150,17 +148,4 @@ func (c *Cluster) Observing() bool {
 // suspects reports whether a member has been silent for a while.
 func (c *Cluster) suspects() bool {
 	return c.All.Any(func(n *Node) bool { return n.Member && n.Health.Silence() >= nodestate.SuspectAfter })
-}
-
-// Decide completes a decision once the kind has set all plans. It adds the plans that have changed,
-// and the nodes to stop, delete and replace.
-func (c *Cluster) Decide(d *kind.Decision) {
-	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), replacer{c}.replacements()
-	settled := c.View.Cluster.State != model.ClusterCreating
-	for _, n := range c.All {
-		if n.Member && settled {
-			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepFiles, egress.StepApply, egress.StepBack)
-		}
-		n.Tell(d)
-	}
 }

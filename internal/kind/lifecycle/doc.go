@@ -2,8 +2,8 @@
 // a cluster and which one leads it, when a node may join, which nodes the quorum can spare, how
 // nodes are repaired, replaced and removed, and what users are told about it.
 //
-// A kind describes its [Software], and builds a [Cluster] from each view. It sets the plans of the
-// nodes from what the Cluster says, and [Cluster.Decide] completes the decision.
+// A kind describes its [Software], and builds a [Cluster] from each view. [Cluster.Decide] lets it set
+// the plans of the nodes, and makes the decision. [Cluster.Report] adds what users see.
 //
 // The guarantees:
 //

@@ -1,5 +1,7 @@
 package lifecycle
 
+import "github.com/pleiad/pleiad/internal/kind/nodestate"
+
 // HoldsWithout reports whether a group keeps its quorum once a node has been removed from it. In a
 // group without voters, another node must work. A node that is withdrawn counts as working, or two
 // that leave would wait for each other.
@@ -12,6 +14,12 @@ func (g *Group) HoldsWithout(n *Node) bool {
 func (g *Group) MayRestart(n *Node) bool {
 	voters, working := g.others(n, staysUp)
 	return voters == 0 || working > voters/2
+}
+
+// MayRestartRuntime reports whether one of these nodes may restart a runtime whose containers keep
+// running. That costs no vote unless it goes wrong, so the node only waits until the others are idle.
+func (l Nodes) MayRestartRuntime(n *nodestate.State) bool {
+	return !l.Any(func(o *Node) bool { return &o.State != n && !o.AllDone() && !o.absent() })
 }
 
 // mayStop reports whether a node may be powered off. A voter may work although its agent is

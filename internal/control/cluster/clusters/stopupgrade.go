@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
-	"github.com/pleiad/pleiad/internal/kind/floating"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
@@ -71,7 +70,7 @@ func (r *resize) undoReplacement(tx *store.Tx, cl *model.Cluster, old *model.VM,
 	if successor == nil {
 		return nil
 	}
-	if safe, err := canReturn(tx, old, all); err != nil || !safe {
+	if plans, err := controlPlans(tx, all); err != nil || !lifecycle.MayReturn(old, plans) {
 		return err
 	}
 	group := cl.Group(old.Pool)
@@ -81,12 +80,9 @@ func (r *resize) undoReplacement(tx *store.Tx, cl *model.Cluster, old *model.VM,
 	return errors.Join(store.VMs.Put(tx, &back), store.VMs.Put(tx, &dropped), datadisks.HandOver(tx, cl, successor, old))
 }
 
-// canReturn reports whether a replaced node can be taken back. A worker is only uncordoned. A control
-// plane node must not have been told to leave, which happens once its successor is ready.
-func canReturn(tx *store.Tx, old *model.VM, all []*model.VM) (bool, error) {
-	if old.Pool != "" {
-		return old.Pool != model.ServiceGroup, nil
-	}
+// controlPlans returns the steps that each control plane node was last sent, by its id.
+func controlPlans(tx *store.Tx, all []*model.VM) (map[string][]plan.Step, error) {
+	plans := map[string][]plan.Step{}
 	for _, v := range all {
 		if v.Pool != "" {
 			continue
@@ -95,17 +91,11 @@ func canReturn(tx *store.Tx, old *model.VM, all []*model.VM) (bool, error) {
 		if errors.Is(err, store.ErrNotFound) {
 			continue
 		} else if err != nil {
-			return false, err
+			return nil, err
 		}
-		// The kinds name the steps that remove a node VERB/NODE.
-		removes := func(s plan.Step) bool {
-			return strings.HasSuffix(s.ID, "/"+old.Name) || v.ID == old.ID && s.ID == floating.StepRelease
-		}
-		if slices.ContainsFunc(p.Steps, removes) {
-			return false, nil
-		}
+		plans[v.ID] = p.Steps
 	}
-	return true, nil
+	return plans, nil
 }
 
 // returnToImage gives a cluster the image that all its nodes have, so that later nodes get it too.

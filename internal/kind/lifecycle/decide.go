@@ -1,0 +1,36 @@
+package lifecycle
+
+import (
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/egress"
+	"github.com/pleiad/pleiad/internal/kind/firewall"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// MissingImage returns an error if a cluster's image is gone, without which nothing can be decided.
+func MissingImage(v kind.View) *model.Error {
+	if v.Image != nil {
+		return nil
+	}
+	return model.Errorf(model.CodeImageNotFound, "image %s of cluster %s does not exist any more", v.Cluster.ImageID, v.Cluster.Name)
+}
+
+// Decide requests the missing secrets. Once they and the API's address exist, it calls setPlans. The
+// decision has the plans that have changed, and the nodes to stop, delete and replace.
+func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) kind.Decision {
+	d := kind.Decision{Issue: c.View.Missing(secrets)}
+	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 {
+		d.Forget = c.View.Outdated(secrets)
+		setPlans(&d)
+	}
+	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), replacer{c}.replacements()
+	settled := c.View.Cluster.State != model.ClusterCreating
+	for _, n := range c.All {
+		if n.Member && settled {
+			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepFiles, egress.StepApply, egress.StepBack)
+		}
+		n.Tell(&d)
+	}
+	return d
+}
