@@ -27,6 +27,11 @@ type Clusters interface {
 	IssueCredential(ctx context.Context, clusterID string, user model.ClusterUser) (model.ClusterCredential, error)
 }
 
+// Photon is the service that creates a cluster with the subnet that its extended properties imply.
+type Photon interface {
+	CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error)
+}
+
 // Observer is the service that knows how recent the conditions of a cluster are.
 type Observer interface {
 	Observe(*model.Cluster) model.Cluster
@@ -64,7 +69,10 @@ func clusterRoutes(s *server) {
 	change(s, n.op("createCluster", "POST /v1/projects/{id}/clusters", "Create a cluster"), projects,
 		func(ctx context.Context, id string, spec model.ClusterCreateSpec) (*model.Task, error) {
 			spec.EndpointInRange = !rightsOf(ctx).onSystem(policy.Change)
-			spec.MayDefineSubnet = rightsOf(ctx).onSystem(policy.Change) && rightsOf(ctx).onSystem(policy.Create)
+			mayDefineSubnet := rightsOf(ctx).onSystem(policy.Change) && rightsOf(ctx).onSystem(policy.Create)
+			if mayDefineSubnet && s.Photon != nil {
+				return s.Photon.CreateCluster(ctx, id, spec)
+			}
 			return s.Clusters.CreateCluster(ctx, id, spec)
 		})
 	get(s, n.op("getCluster", "GET /v1/clusters/{id}", "Show a cluster"), n)

@@ -73,6 +73,8 @@ type Services struct {
 	SetupLinks      SetupLinks
 	Prerequisites   Prerequisites
 	ClusterTypes    ClusterTypes
+	// Photon is optional. Without it, no request for a cluster defines a subnet.
+	Photon Photon
 	// Observer is optional. Without it, conditions are shown as they are stored.
 	Observer Observer
 	// Causes is optional. Without it, only the log has the causes of internal errors.
@@ -117,6 +119,7 @@ func ServicesOf(c *control.Controller) Services {
 		SetupLinks:      c.Accounts,
 		Prerequisites:   c.Clusters.Types(),
 		ClusterTypes:    c.Clusters.Types(),
+		Photon:          c.Photon,
 		Observer:        c.Observer,
 		Causes:          c.Causes,
 	}

@@ -124,7 +124,7 @@ func TestClusterCreateFlags(t *testing.T) {
 	want := model.ClusterCreateSpec{
 		Name: "full", Type: "SWARM", VMFlavor: "small", DiskFlavor: "disk", SubnetID: subnetID, WorkerCount: &workers,
 		WorkerBatchExpansionSize: 5, Version: "v1", ImageID: imageID, ControlPlaneCount: &masters,
-		ControlPlaneFlavor: "big", WorkerFlavor: "small", PodCIDR: "10.1.0.0/16", ServiceCIDR: "10.2.0.0/16", MayDefineSubnet: true,
+		ControlPlaneFlavor: "big", WorkerFlavor: "small", PodCIDR: "10.1.0.0/16", ServiceCIDR: "10.2.0.0/16",
 		ExtendedProperties: map[string]string{"dns": "100.64.10.2", "gateway": "100.64.10.1", "netmask": "255.255.255.0",
 			"etcd_ip1": "100.64.10.9", "master_ip": "100.64.10.8"},
 		Egress: model.Egress{Proxy: model.Proxy{HTTPProxy: "http://proxy.example:3128", NoProxy: []string{".example", "10.0.0.0/8"}},

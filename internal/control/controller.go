@@ -20,6 +20,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
+	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
@@ -116,6 +117,7 @@ type Controller struct {
 	Volumes    *volumes.Service
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
+	Photon     *photon.Service
 	AddOns     *addons.Service
 	Monitoring *monitoring.Service
 	Pools      *pools.Service
@@ -186,6 +188,7 @@ func New(cfg Config) *Controller {
 		Base: base, Writer: users, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Ledger: ledger,
 	}
 	networks := &subnets.Networks{Base: base, Hosts: sessions, Owner: cfg.Identity.ID}
+	subnetService := &subnets.Service{Base: base, Writer: users}
 	hostReconciler := &hosts.Reconciler{
 		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
 	}
@@ -230,7 +233,7 @@ func New(cfg Config) *Controller {
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
 		Audit:      recorder,
 		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
-		Subnets:    &subnets.Service{Base: base, Writer: users},
+		Subnets:    subnetService,
 		Hosts:      hostService,
 		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger, Types: core.Types()},
 		VMs:        vmService,
@@ -240,6 +243,7 @@ func New(cfg Config) *Controller {
 		Monitoring: monitor,
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,
+		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,
 		Backups:    &backups.Service{Core: backupCore, Writer: users, Limit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit)},

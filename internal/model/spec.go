@@ -165,8 +165,6 @@ type ClusterCreateSpec struct {
 
 	// EndpointInRange is set for callers who must not claim addresses outside a shared subnet's range.
 	EndpointInRange bool `json:"-"`
-	// MayDefineSubnet is set for callers whose network settings may give a subnet its addresses.
-	MayDefineSubnet bool `json:"-"`
 }
 
 // ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.

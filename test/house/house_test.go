@@ -75,7 +75,7 @@ var rooms = [][]string{
 	{"internal/control/cluster/admission"},
 	{"internal/control/cluster/clusters"},
 	{"internal/control/cluster/monitoring"},
-	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups"},
+	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups", "internal/control/cluster/photon"},
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},

@@ -58,3 +58,12 @@ func (c *Planner) Preview(ctx context.Context, projectID string, spec model.Clus
 	p.Quota, err = ledger.ProjectQuota(c.Store, r.project, r.cost)
 	return p, err
 }
+
+// Refusal returns the error with which a request with these shortages is refused, or nil if there are none.
+func Refusal(missing []model.Error) error {
+	var all shortages
+	for _, shortage := range missing {
+		all = append(all, &shortage)
+	}
+	return all.err()
+}

@@ -31,11 +31,12 @@ func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec mod
 // CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and
 // reserves all of it in one transaction before any VM is created.
 func (s *Service) CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error) {
+	return s.CreateClusterWithWarnings(ctx, projectID, spec, nil)
+}
+
+// CreateClusterWithWarnings is like CreateCluster, and adds the caller's warnings to the task.
+func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID string, spec model.ClusterCreateSpec, warnings []model.Error) (*model.Task, error) {
 	p, err := store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound)
-	if err != nil {
-		return nil, err
-	}
-	warnings, err := s.planner().DefineSubnet(ctx, s.Writer, p, spec)
 	if err != nil {
 		return nil, err
 	}
