@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/cli/clierr"
 )
 
 // Exit codes of Run. The help topic exit-codes explains them.
@@ -101,7 +103,7 @@ To use a server that is set up, choose it with "pleiad target set URL" and log i
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "_", "-"))
 	})
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{Err: err} })
 
 	// These shorthands exist only on the root, as in Photon: subcommands use -n, -l and -d for flags of their own.
 	const nonInteractive = "ask no questions; print only ids and tab-separated lines, for scripts"
@@ -172,11 +174,9 @@ func runGroup(c *cobra.Command, args []string) error {
 }
 
 // usageError means that the command line is wrong or incomplete.
-type usageError struct{ error }
+type usageError = clierr.UsageError
 
-func (e usageError) Unwrap() error { return e.error }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
+func usagef(format string, args ...any) error { return clierr.Usagef(format, args...) }
 
 type unknownCommandError struct {
 	parent, name string

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -58,14 +58,7 @@ var deployments = resource[model.Deployment, client.Deployments]{
 
 // theDeployment returns the only deployment.
 func theDeployment(ctx context.Context, api *client.Client) (*model.Deployment, error) {
-	all, err := api.Deployments.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if len(all) == 0 {
-		return nil, errors.New("the server has no deployment")
-	}
-	return &all[0], nil
+	return lookup.Deployment(ctx, api)
 }
 
 // resolveDeployment returns the id in the arguments, or that of the only deployment.
@@ -336,4 +329,9 @@ func (s *session) changeDeployment(ctx context.Context, api *client.Client, args
 		return err
 	}
 	return s.tasks.finish(ctx, task, id)
+}
+
+// nodeImages returns the images that nodes of a type can start from. An empty type means any.
+func nodeImages(all []model.Image, clusterType string) []model.Image {
+	return lookup.NodeImages(all, clusterType)
 }

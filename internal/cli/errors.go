@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/cli/clierr"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -84,14 +85,9 @@ type errorDocument struct {
 }
 
 // advisedError is an error with the action that the user should take next.
-type advisedError struct {
-	error
-	action string
-}
+type advisedError = clierr.AdvisedError
 
-func (e advisedError) Unwrap() error { return e.error }
-
-func withAction(err error, action string) error { return advisedError{err, action} }
+func withAction(err error, action string) error { return clierr.WithAction(err, action) }
 
 func describeError(err error) errorDocument {
 	d := errorDocument{Message: err.Error()}
@@ -117,7 +113,7 @@ func describeError(err error) errorDocument {
 		d.Action = "if the server's CA was replaced on purpose, confirm the new one with \"pleiad target set\""
 	}
 	if advised, ok := errors.AsType[advisedError](err); ok && !errors.Is(err, client.ErrFingerprint) {
-		d.Action = advised.action
+		d.Action = advised.Action
 	}
 	return d
 }

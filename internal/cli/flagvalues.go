@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
 )
 
@@ -25,13 +25,4 @@ func readLeniently(c *cobra.Command) {
 }
 
 // parseCount reads an argument or an answer that counts something. name is its name in the error.
-func parseCount(name, text string) (int, error) {
-	count, err := input.Count(text)
-	switch {
-	case err != nil:
-		return 0, usagef("%s: %w", name, err)
-	case count < 0:
-		return 0, usagef("%s must be 0 or more (was %q)", name, text)
-	}
-	return int(count), nil
-}
+func parseCount(name, text string) (int, error) { return notation.ParseCount(name, text) }

@@ -8,22 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 // bytesText formats a size in binary units, e.g. "412.0 MiB".
-func bytesText(n int64) string {
-	const unit = 1024
-	if n < unit {
-		return strconv.FormatInt(n, 10) + " B"
-	}
-	value, prefix := float64(n)/unit, 0
-	for value >= unit && prefix < len("KMGTPE")-1 {
-		value, prefix = value/unit, prefix+1
-	}
-	return fmt.Sprintf("%.1f %ciB", value, "KMGTPE"[prefix])
-}
+func bytesText(n int64) string { return notation.Bytes(n) }
 
 // durationText formats a duration, e.g. "0.4s", "3m12s" or "1h02m".
 func durationText(d time.Duration) string {
@@ -52,13 +43,7 @@ func betweenMillis(start, end int64) time.Duration {
 }
 
 // quotaText formats limits the way --limits and --cost accept them.
-func quotaText(lines []model.QuotaLineItem) string {
-	texts := make([]string, len(lines))
-	for i, l := range lines {
-		texts[i] = fmt.Sprintf("%s %s %s", l.Key, strconv.FormatFloat(l.Value, 'f', -1, 64), l.Unit)
-	}
-	return strings.Join(texts, ", ")
-}
+func quotaText(lines []model.QuotaLineItem) string { return notation.Quota(lines) }
 
 // usageText formats the usage of each limit, one per line.
 func usageText(limits, usage []model.QuotaLineItem) string {
@@ -130,3 +115,6 @@ func joined[T any](items []T, separator string, text func(T) string) string {
 	}
 	return strings.Join(texts, separator)
 }
+
+// subnetText describes a subnet in one line.
+func subnetText(spec model.SubnetCreateSpec) string { return notation.Subnet(spec) }

@@ -126,7 +126,7 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 	}
 	typed := spec.Password
 	if err := readAddress(spec); err != nil {
-		return usageError{err}
+		return usageError{Err: err}
 	}
 	if spec.Password != typed && h.passwordFile != "" {
 		return usagef("the address has a password; remove it, or omit --%spassword-file", h.prefix)

@@ -200,7 +200,7 @@ can run the command again if some hosts failed.`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			specs, err := readHostFile(s.env.Stderr, args[0])
 			if err != nil {
-				return usageError{err}
+				return usageError{Err: err}
 			}
 			importer := hostImporter{api: api, tasks: s.tasks}
 			added, err := importer.addHosts(ctx, specs)

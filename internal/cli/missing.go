@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -31,17 +32,7 @@ const setupAdvice = `run these commands, or let "pleiad setup" lead you through 
 
 // mayOperate reports whether the server showed the caller the steps of an operator.
 func mayOperate(status *model.SetupStatus) bool {
-	return stepOf(status, model.SetupHost).ID != ""
-}
-
-// stepOf returns a step of the setup, or the zero value if the caller may not see it.
-func stepOf(status *model.SetupStatus, id string) model.SetupStep {
-	for _, step := range status.Steps {
-		if step.ID == id {
-			return step
-		}
-	}
-	return model.SetupStep{}
+	return lookup.SetupStep(status, model.SetupHost).ID != ""
 }
 
 // sayMissing tells a person what a first cluster still needs.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -193,9 +194,7 @@ func printRow[T any](out io.Writer, columns []column[T], item T) error {
 }
 
 // oneLine replaces tabs and line breaks, which messages and descriptions may contain.
-func oneLine(text string) string {
-	return strings.Join(strings.FieldsFunc(printable(text), func(r rune) bool { return r == '\n' || r == '\t' }), " ")
-}
+func oneLine(text string) string { return notation.OneLine(text) }
 
 // printable escapes control characters other than tabs and line breaks, so that a
 // log or a message cannot control the terminal.

@@ -42,7 +42,7 @@ a copy with them.`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
 			id, err := store.ParseKeyID(args[0])
 			if err != nil {
-				return usageError{err}
+				return usageError{Err: err}
 			}
 			keys, err := api.System.SealKeys(ctx)
 			if err != nil {

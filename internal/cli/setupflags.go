@@ -9,36 +9,22 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/cli/wizard"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
-// setupFlags are the flags of "setup", the content of the files that they name, and the answers
-// that complete them.
+// setupFlags are the flags of "setup", and the content of the files that they name.
 type setupFlags struct {
-	linkFile, fingerprint string
-	link                  setupLink
+	loginChoice
+	host hostFlags
+	plan wizard.Plan
 
-	admin, adminPasswordFile, adminPassword string
+	linkFile, adminPasswordFile, kubeconfigFile string
 
-	host   hostFlags
-	subnet subnetChoice
-	image  nodeImageFile
-
-	tenant, project, limits string
-
-	cluster, kubeconfigFile string
-	workers                 int
-	addOns                  addOnFlags
+	limits string
+	addOns addOnFlags
 }
-
-// The names that "setup" proposes.
-const (
-	firstSubnet  = "nodes"
-	firstTenant  = "main"
-	firstProject = "main"
-	firstCluster = "first"
-)
 
 func (o *setupFlags) addFlags(s *session, c *cobra.Command) {
 	flagGroup(c, "Administrator", func(f *pflag.FlagSet) {
@@ -61,22 +47,31 @@ func (o *setupFlags) addFlags(s *session, c *cobra.Command) {
 	})
 	must(c.RegisterFlagCompletionFunc("host-driver", completeSupported(s, func(i *model.Info) []string { return i.Drivers })))
 	flagGroup(c, "Subnet", func(f *pflag.FlagSet) {
-		f.StringVar(&o.subnet.network, "network", "", "`NAME` of the host's network for the nodes (default: the best one)")
-		f.StringVar(&o.subnet.cidr, "cidr", "", "`CIDR` of that network (default: as the host knows it)")
-		f.StringVar(&o.subnet.addresses, "range", "", "`START-END` of the addresses that nothing but Pleiad's VMs uses")
-		f.StringVar(&o.subnet.gateway, "gateway", "", "`ADDRESS` of the gateway")
-		f.StringVar(&o.subnet.dns, "dns", "", "`ADDRESSES` of DNS servers, comma separated")
+		f.StringVar(&o.plan.Subnet.Network, "network", "", "`NAME` of the host's network for the nodes (default: the best one)")
+		f.StringVar(&o.plan.Subnet.CIDR, "cidr", "", "`CIDR` of that network (default: as the host knows it)")
+		f.StringVar(&o.plan.Subnet.Range, "range", "", "`START-END` of the addresses that nothing but Pleiad's VMs uses")
+		f.StringVar(&o.plan.Subnet.Gateway, "gateway", "", "`ADDRESS` of the gateway")
+		f.StringVar(&o.plan.Subnet.DNS, "dns", "", "`ADDRESSES` of DNS servers, comma separated")
 	})
 	flagGroup(c, "Cluster", func(f *pflag.FlagSet) {
-		f.StringVar(&o.image.path, "image", "", "`FILE` of a node image; it decides the type of the cluster")
-		f.StringVar(&o.tenant, "tenant", "", "`NAME` of the tenant (default "+firstTenant+")")
-		f.StringVar(&o.project, "project", "", "`NAME` of the project (default "+firstProject+")")
+		f.StringVar(&o.plan.Image.Path, "image", "", "`FILE` of a node image; it decides the type of the cluster")
+		f.StringVar(&o.plan.Tenant, "tenant", "", "`NAME` of the tenant (default "+wizard.DefaultTenant+")")
+		f.StringVar(&o.plan.Project, "project", "", "`NAME` of the project (default "+wizard.DefaultProject+")")
 		f.StringVar(&o.limits, "limits", "", "`LIMITS` of both as KEY VALUE UNIT, comma separated (default: the hosts' memory)")
-		f.StringVar(&o.cluster, "cluster", "", "`NAME` of the cluster; empty for none (default "+firstCluster+")")
-		f.IntVar(&o.workers, "worker-count", 1, "`NUMBER` of workers")
+		f.StringVar(&o.plan.Cluster, "cluster", "", "`NAME` of the cluster; empty for none (default "+wizard.DefaultCluster+")")
+		f.IntVar(&o.plan.Workers, "worker-count", 1, "`NUMBER` of workers")
 		f.StringSliceVar(&o.addOns.names, "add-on", nil, "`NAMES` of add-ons, comma separated, or none (default: the image's default add-ons)")
 		f.StringVar(&o.kubeconfigFile, "kubeconfig", "", "`FILE` to add the kubeconfig to (default: the one that kubectl uses)")
 	})
+}
+
+// completePlan fills the fields of the plan that no flag sets directly.
+func (o *setupFlags) completePlan(f *pflag.FlagSet) {
+	o.plan.SkipCluster = f.Changed("cluster") && o.plan.Cluster == ""
+	o.plan.AskWorkers = !f.Changed("worker-count")
+	var spec model.ClusterCreateSpec
+	o.addOns.fill(&spec)
+	o.plan.AddOns = spec.AddOns
 }
 
 // minPassword is the server's rule. Checking it early saves a script a partial setup.
@@ -115,16 +110,16 @@ func (u *setup) readInput() (err error) {
 // sudoCaller is the user who ran this program with sudo.
 type sudoCaller struct{ name, home string }
 
-// validate checks what needs neither a file nor the server.
+// validate checks and parses what needs neither a file nor the server.
 func (o *setupFlags) validate() (err error) {
-	for _, name := range [][2]string{{"--host-name", o.host.spec.Name}, {"--tenant", o.tenant}, {"--project", o.project}, {"--cluster", o.cluster}} {
+	for _, name := range [][2]string{{"--host-name", o.host.spec.Name}, {"--tenant", o.plan.Tenant}, {"--project", o.plan.Project}, {"--cluster", o.plan.Cluster}} {
 		if err := model.ValidateName(name[0], name[1]); name[1] != "" && err != nil {
-			return usageError{errors.New(model.AsError(err).Message)}
+			return usageError{Err: errors.New(model.AsError(err).Message)}
 		}
 	}
 	switch {
-	case o.workers < 0:
-		return usagef("--worker-count must be 0 or more (was %d)", o.workers)
+	case o.plan.Workers < 0:
+		return usagef("--worker-count must be 0 or more (was %d)", o.plan.Workers)
 	case o.adminPasswordFile != "" && o.admin == "":
 		return usagef("--admin-password-file needs --admin")
 	}
@@ -134,12 +129,12 @@ func (o *setupFlags) validate() (err error) {
 		}
 	}
 	if o.limits != "" {
-		if _, err := parseLimits(o.limits); err != nil {
+		if o.plan.Limits, err = parseLines("limits", o.limits); err != nil {
 			return err
 		}
 	}
 	_, err = o.host.metadata.parse()
-	return cmp.Or(err, model.ValidateCPUOvercommit(o.host.spec.CPUOvercommit), o.subnet.validate())
+	return cmp.Or(err, model.ValidateCPUOvercommit(o.host.spec.CPUOvercommit), o.plan.Subnet.Validate())
 }
 
 func (u *setup) readFiles() (err error) {
@@ -167,11 +162,11 @@ func (u *setup) readFiles() (err error) {
 			return fmt.Errorf("--link-file: %w", err)
 		}
 	}
-	if u.image.path == "" {
+	if u.plan.Image.Path == "" {
 		return nil
 	}
-	if err := u.image.open(); err != nil {
+	if err := u.plan.Image.Open(); err != nil {
 		return err
 	}
-	return u.image.checkAddOns(u.addOns.names)
+	return u.plan.Image.CheckAddOns(u.addOns.names)
 }

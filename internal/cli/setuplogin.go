@@ -8,27 +8,44 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/cli/wizard"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// loginStep finds the server, creates its first administrator, and logs in.
-type loginStep struct{ *setup }
+// setupLogin implements wizard.Login. It finds the server, creates its first administrator, and
+// logs in.
+type setupLogin struct {
+	*session
+	loginChoice
+	setupMachine
+	clusterType string // whose requirements the server's status lists
+	server      wizard.Server
+}
 
-// connect chooses the server, and logs in if that is possible without a password.
-func (u loginStep) connect(ctx context.Context) error {
+// loginChoice is what the user says about the server and its administrator.
+type loginChoice struct {
+	link                 setupLink
+	fingerprint          string
+	admin, adminPassword string
+}
+
+func (u *setupLogin) MissingPassword() bool { return u.admin != "" && u.adminPassword == "" }
+
+// Connect chooses the server, and logs in if that is possible without a password.
+func (u *setupLogin) Connect(ctx context.Context) (*wizard.Server, error) {
 	current, err := u.config.load()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	server, err := u.chooseServer(ctx, *current)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	switch {
 	case !sameInstallation(server, *current):
 		if current.Token != "" {
 			if err := u.prompt.confirm(fmt.Sprintf("set up %s and forget your login at %s", server.Target, current.Target)); err != nil {
-				return err
+				return nil, err
 			}
 		}
 		*current = server
@@ -36,19 +53,19 @@ func (u loginStep) connect(ctx context.Context) error {
 		current.Others = append(current.Others, server.Target) // kubeconfigs name the other URL
 	}
 	if err := u.useToken(ctx, current.Token, current.RefreshToken); err != nil {
-		return err
+		return nil, err
 	}
-	if u.status == nil && u.local != nil && u.local.fingerprint == current.Fingerprint {
+	if u.server.Status == nil && u.local != nil && u.local.fingerprint == current.Fingerprint {
 		if err := u.useToken(ctx, u.local.token, ""); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	u.out.say("Setting up the server at %s", u.publicURL())
-	return nil
+	return &u.server, nil
 }
 
 // chooseServer prefers the server of a link, then that of this machine, then the target.
-func (u loginStep) chooseServer(ctx context.Context, current config) (_ config, err error) {
+func (u *setupLogin) chooseServer(ctx context.Context, current config) (_ config, err error) {
 	switch {
 	case u.link.target != "":
 	case u.local != nil && !u.config.overridden():
@@ -69,7 +86,7 @@ func (u loginStep) chooseServer(ctx context.Context, current config) (_ config, 
 	return config{Target: u.link.target, Fingerprint: pin}, err
 }
 
-func (u loginStep) askForLink() error {
+func (u *setupLogin) askForLink() error {
 	text, err := u.prompt.readSecret("", "link-file", "Setup link that the server printed (hidden)")
 	if err == nil {
 		u.link, err = parseSetupLink(text)
@@ -82,52 +99,53 @@ func sameInstallation(a, b config) bool {
 }
 
 // publicURL returns the server's URL for people.
-func (u *setup) publicURL() string {
+func (u *setupLogin) publicURL() string {
 	if c := u.config.loaded; u.local == nil || u.local.fingerprint != c.Fingerprint {
 		return c.Target
 	}
 	return u.local.publicURL
 }
 
-// useToken connects with a token. It leaves u.status nil unless the token is an operator's.
-func (u loginStep) useToken(ctx context.Context, token, refreshToken string) (err error) {
+// useToken connects with a token. It leaves u.server.Status nil unless the token is an operator's.
+func (u *setupLogin) useToken(ctx context.Context, token, refreshToken string) (err error) {
 	u.conn.close()
-	u.conn.client, u.status = nil, nil
+	u.conn.client, u.server.Status = nil, nil
 	u.config.loaded.Token, u.config.loaded.RefreshToken = token, refreshToken
-	if u.api, err = u.conn.api(); err != nil {
+	if u.server.API, err = u.conn.api(); err != nil {
 		return err
 	}
-	if err := u.api.System.Available(ctx); err != nil {
+	if err := u.server.API.System.Available(ctx); err != nil {
 		return withAction(err, `check that the server runs, such as with "systemctl status pleiad" on its machine`)
 	}
 	if token == "" {
 		return nil
 	}
-	status, err := u.api.SetupStatus(ctx, u.clusterType())
+	status, err := u.server.API.SetupStatus(ctx, u.clusterType)
 	switch {
 	case err == nil && mayOperate(status):
-		u.status = status
+		u.server.Status = status
 	case err != nil && model.AsError(err).Code.Status() != http.StatusUnauthorized:
 		return err
 	}
 	return nil
 }
 
-// saveContext stores the server, the login, the tenant and the project for later commands. A token
+// saveLoaded stores the server, the login, the tenant and the project for later commands. A token
 // from the environment stays there.
-func (u *setup) saveContext() error {
-	if u.env.Getenv("PLEIAD_TOKEN") != "" {
+func (cf *contextFile) saveLoaded() error {
+	if cf.getenv("PLEIAD_TOKEN") != "" {
 		return nil
 	}
-	return u.config.change(func(c *config) { *c = *u.config.loaded })
+	return cf.change(func(c *config) { *c = *cf.loaded })
 }
 
-func (u loginStep) ensureAdministrator(ctx context.Context) error {
-	auth, err := u.api.Auth.Info(ctx)
+func (u *setupLogin) EnsureAdministrator(ctx context.Context) (err error) {
+	defer restoreOnError(&err, &u.loginChoice, u.loginChoice)
+	auth, err := u.server.API.Auth.Info(ctx)
 	if err != nil {
 		return err
 	}
-	loggedIn := u.status != nil
+	loggedIn := u.server.Status != nil
 	switch {
 	case auth.SetupRequired && loggedIn && u.admin == "" && !u.prompt.interactive:
 		u.out.say("Skipped without --admin: nobody can sign in to the web page yet")
@@ -136,25 +154,22 @@ func (u loginStep) ensureAdministrator(ctx context.Context) error {
 	case !loggedIn || u.adminPassword != "":
 		err = u.logIn(ctx)
 	default:
-		err = u.skip(model.SetupAdministrator)
+		u.out.say("%s", u.server.SkipText(model.SetupAdministrator))
 	}
 	if err != nil {
 		return err
 	}
-	if err := u.saveContext(); err != nil {
+	if err := u.config.saveLoaded(); err != nil {
 		return err
 	}
 	if u.local != nil && u.config.loaded.Token == u.local.token {
 		u.out.say("Your context file has a copy of admin.token. To replace it with a login of your own, run \"pleiad target login --username NAME\".")
 	}
-	if !loggedIn { // the server would not say what it has before the login
-		return u.checkPlan(ctx)
-	}
 	return nil
 }
 
-func (u loginStep) createAdministrator(ctx context.Context) error {
-	if u.status == nil {
+func (u *setupLogin) createAdministrator(ctx context.Context) error {
+	if u.server.Status == nil {
 		if err := u.checkLink(ctx); err != nil {
 			return err
 		}
@@ -174,14 +189,14 @@ func (u loginStep) createAdministrator(ctx context.Context) error {
 		}
 	}
 	token := u.link.token
-	if u.status != nil {
-		link, err := u.api.NewSetupLink(ctx)
+	if u.server.Status != nil {
+		link, err := u.server.API.NewSetupLink(ctx)
 		if err != nil {
 			return err
 		}
 		token = link.Token
 	}
-	if _, err := u.api.Setup(ctx, model.SetupSpec{Token: token, Name: u.admin, Password: u.adminPassword}); err != nil {
+	if _, err := u.server.API.Setup(ctx, model.SetupSpec{Token: token, Name: u.admin, Password: u.adminPassword}); err != nil {
 		return err
 	}
 	u.out.say("Created administrator %s", u.admin)
@@ -189,7 +204,7 @@ func (u loginStep) createAdministrator(ctx context.Context) error {
 }
 
 // checkLink refuses a link that no longer works, before the user has typed a password.
-func (u loginStep) checkLink(ctx context.Context) error {
+func (u *setupLogin) checkLink(ctx context.Context) error {
 	if u.link.token == "" {
 		if !u.prompt.interactive {
 			return cmp.Or(u.noAccess, usagef("the server has no administrator; pass its setup link with --link-file"))
@@ -198,10 +213,10 @@ func (u loginStep) checkLink(ctx context.Context) error {
 			return err
 		}
 	}
-	return u.api.CheckSetupLink(ctx, u.link.token)
+	return u.server.API.CheckSetupLink(ctx, u.link.token)
 }
 
-func (u loginStep) logIn(ctx context.Context) error {
+func (u *setupLogin) logIn(ctx context.Context) error {
 	err := u.prompt.ask(question{
 		prompt: "Name of an administrator", value: &u.admin, fallback: u.config.loaded.Username,
 		missing: `the server already has an administrator; log in with "pleiad target login", or pass --admin and --admin-password-file`,
@@ -214,14 +229,14 @@ func (u loginStep) logIn(ctx context.Context) error {
 			return err
 		}
 	}
-	t, err := u.api.Auth.Login(ctx, model.LoginSpec{Username: u.admin, Password: u.adminPassword})
+	t, err := u.server.API.Auth.Login(ctx, model.LoginSpec{Username: u.admin, Password: u.adminPassword})
 	if err != nil {
 		return err
 	}
 	if err := u.useToken(ctx, t.AccessToken, t.RefreshToken); err != nil {
 		return err
 	}
-	if u.status == nil {
+	if u.server.Status == nil {
 		return errors.New(u.admin + " has no role on the system; only an administrator can set it up")
 	}
 	u.config.loaded.Username = u.admin

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -145,20 +145,7 @@ func offerNetworks(ctx context.Context, api *client.Client, q *question) {
 }
 
 // parseRange splits START-END. The server checks whether both are in the subnet.
-func parseRange(text string) (start, end string, err error) {
-	if text == "" {
-		return "", "", nil
-	}
-	start, end, _ = strings.Cut(text, "-")
-	for _, address := range []*string{&start, &end} {
-		parsed, err := netip.ParseAddr(strings.TrimSpace(*address))
-		if err != nil {
-			return "", "", usagef("--range must be START-END, two IP addresses (was %q)", text)
-		}
-		*address = parsed.String()
-	}
-	return start, end, nil
-}
+func parseRange(text string) (start, end string, err error) { return notation.ParseRange(text) }
 
 func subnetUpdate(s *session) *cobra.Command {
 	var spec model.SubnetUpdateSpec

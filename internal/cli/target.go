@@ -64,14 +64,14 @@ the CA is still the same.`,
 			for i, text := range args {
 				var err error
 				if targets[i], err = normalizeTarget(text); err != nil {
-					return usageError{err}
+					return usageError{Err: err}
 				}
 			}
 			target := targets[0]
 			var err error
 			if fingerprint != "" {
 				if fingerprint, err = pki.ParseFingerprint(fingerprint); err != nil {
-					return usageError{fmt.Errorf("--%w", err)}
+					return usageError{Err: fmt.Errorf("--%w", err)}
 				}
 			}
 			pin, err := s.trust(cmd.Context(), target, fingerprint, noCheck)

@@ -102,7 +102,7 @@ than what projects have reserved.`
 func parseLines(flag, text string) ([]model.QuotaLineItem, error) {
 	lines, err := quota.ParseTriples("--"+flag, text)
 	if err != nil {
-		return nil, usageError{errors.New(model.AsError(err).Message)}
+		return nil, usageError{Err: errors.New(model.AsError(err).Message)}
 	}
 	return lines, nil
 }

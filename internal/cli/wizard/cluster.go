@@ -1,0 +1,66 @@
+package wizard
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/pleiad/pleiad/internal/cli/clierr"
+	"github.com/pleiad/pleiad/internal/cli/notation"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// clusterStep creates the first cluster, or continues its creation.
+type clusterStep struct{ *run }
+
+func (r clusterStep) ensureCluster(ctx context.Context) error {
+	if r.plan.SkipCluster {
+		r.Terminal.Say("Skipped: --cluster is empty")
+		return nil
+	}
+	all, err := r.server.API.Clusters.List(ctx, r.result.ProjectID)
+	if err != nil {
+		return err
+	}
+	cluster, err := findOrName(r.run, clusters, all, &r.plan.Cluster, Ref{})
+	if err != nil {
+		return err
+	}
+	var task *model.Task
+	switch {
+	case cluster == nil:
+		task, err = r.createCluster(ctx)
+	case cluster.State == model.ClusterReady:
+		r.result.ClusterID = cluster.ID
+		return nil
+	case cluster.State == model.ClusterRecoverableError:
+		task, err = r.server.API.Clusters.Resume(ctx, cluster.ID)
+	case cluster.TaskID != "" && cluster.State != model.ClusterPendingDelete:
+		task, err = r.server.API.Tasks.Get(ctx, cluster.TaskID)
+	default:
+		return clierr.WithAction(fmt.Errorf("cluster %s is %s", cluster.Name, cluster.State),
+			fmt.Sprintf(`delete it with "pleiad cluster delete %s", or choose another name with --cluster`, cluster.Name))
+	}
+	r.result.ClusterID, err = r.await(ctx, task, err)
+	return err
+}
+
+func (r clusterStep) createCluster(ctx context.Context) (_ *model.Task, err error) {
+	if r.plan.AskWorkers {
+		var answer string
+		if err := r.Terminal.Ask(Question{Prompt: "Number of workers", Value: &answer, Fallback: strconv.Itoa(r.plan.Workers)}); err != nil {
+			return nil, err
+		}
+		if r.plan.Workers, err = notation.ParseCount("the number of workers", answer); err != nil {
+			return nil, err
+		}
+	}
+	spec := model.ClusterCreateSpec{
+		Name: r.plan.Cluster, Type: r.nodeImage.Node.ClusterType, WorkerCount: &r.plan.Workers,
+		SubnetID: r.subnetID, AddOns: r.plan.AddOns,
+	}
+	if r.plan.Image.Path != "" {
+		spec.ImageID = r.nodeImage.ID
+	}
+	return r.server.API.Clusters.Create(ctx, r.result.ProjectID, spec)
+}
