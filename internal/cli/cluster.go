@@ -282,7 +282,8 @@ func clusterChangeVersion(s *session) *cobra.Command {
 	})
 	c.Aliases = []string{"upgrade"}
 	c.Long = `Upgrade a cluster by replacing its nodes, one by one, by nodes of another image. The control
-plane comes first. Workers are drained. The cluster keeps serving.
+plane comes first. Workers are drained. A database with one server, or a Spark master, is down
+while it is replaced.
 
 The hosts need room for one additional node. The project's quota does not.`
 	c.Example += " --image-id kubernetes-v1.37.1"

@@ -32,7 +32,8 @@ export const clusterTexts = {
       n === 1 ? `Removes the only ${noun}` : `Removes all ${n} ${noun}s`,
     upgrade: "Upgrade",
     upgradeTitle: (name: string) => `Upgrade ${name}`,
-    upgradeHelp: "Pleiad replaces the nodes one at a time while the cluster keeps running.",
+    upgradeHelp:
+      "Pleiad replaces the nodes one at a time. A database with one server, or a Spark master, is down while it is replaced.",
     deleteHelp: "This deletes all nodes and everything that runs on them. You cannot undo it.",
     upgradeTo: (version: string) => `Upgrade available: ${version}`,
     keptBackups:

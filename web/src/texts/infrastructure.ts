@@ -19,7 +19,7 @@ export const infrastructureTexts = {
     resume: "Return to service",
     drain: "Drain",
     drainHelp: (nodes: number) =>
-      `Pleiad stops placing VMs here, and moves ${count(nodes, "cluster node")} to other hosts. The clusters keep running.`,
+      `Pleiad stops placing VMs here, and moves ${count(nodes, "cluster node")} to other hosts. A database with one server, or a Spark master, is down while it moves.`,
     blocked: (n: number) => `${count(n, "VM")} cannot move`,
     standalone: "Pleiad cannot migrate standalone VMs, so its owner must delete it",
     failedNode: (cluster: string) => `Its cluster ${cluster} has failed, and must be resumed or deleted`,
