@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,6 +121,7 @@ func (m *team) testSecrets(t *testing.T) {
 	}
 
 	issued := get[[]model.AuditEntry](t, b, "audit", "list", "--operation", "breakGlass", "--user", "admin")
+	issued = slices.DeleteFunc(issued, func(e model.AuditEntry) bool { return e.Object.ID != m.cluster.ID }) // other scenarios share the server
 	if len(issued) != 1 || !strings.Contains(issued[0].Detail, "fire drill") {
 		t.Fatalf("got audit entries %+v, want one with the reason", issued)
 	}
