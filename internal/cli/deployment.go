@@ -247,7 +247,7 @@ func askForNodeImage(ctx context.Context, s *session, clusterType string, image 
 		return err
 	}
 	q := question{flag: "image-id", prompt: "Node image (id or name)", value: image}
-	switch usable := nodeImages(all, clusterType); len(usable) {
+	switch usable := lookup.NodeImages(all, clusterType); len(usable) {
 	case 0:
 		return withAction(usagef("there is no node image of type %s", clusterType),
 			`download one of the release or build one with "pleiad image build", and upload it with "pleiad image create FILE"`)
@@ -329,9 +329,4 @@ func (s *session) changeDeployment(ctx context.Context, api *client.Client, args
 		return err
 	}
 	return s.tasks.finish(ctx, task, id)
-}
-
-// nodeImages returns the images that nodes of a type can start from. An empty type means any.
-func nodeImages(all []model.Image, clusterType string) []model.Image {
-	return lookup.NodeImages(all, clusterType)
 }

@@ -115,6 +115,3 @@ func joined[T any](items []T, separator string, text func(T) string) string {
 	}
 	return strings.Join(texts, separator)
 }
-
-// subnetText describes a subnet in one line.
-func subnetText(spec model.SubnetCreateSpec) string { return notation.Subnet(spec) }

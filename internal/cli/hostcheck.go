@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -105,7 +106,7 @@ func printReport(p *printer, report model.HostReport, prefix string) error {
 	if len(report.Subnets) > 0 && prefix == "" {
 		p.say("\nSubnets that would work:")
 		for _, proposal := range report.Subnets {
-			p.say("  %s", oneLine(subnetText(proposal.Spec)))
+			p.say("  %s", oneLine(notation.Subnet(proposal.Spec)))
 		}
 	}
 	if report.Role != nil {
