@@ -20,7 +20,7 @@ func (r *deadlineRecorder) SetReadDeadline(deadline time.Time) error {
 	return nil
 }
 
-// Over HTTP/1.1, net/http cancels a request when its read deadline passes, even after the body has been read.
+// Over HTTP/1.1, a read deadline that is set after the body has been read cancels the request when it passes.
 func TestOperationsRunWithoutReadDeadline(t *testing.T) {
 	handler := newFixture(t).api.handler()
 	for _, row := range table {

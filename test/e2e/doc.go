@@ -2,7 +2,7 @@
 // and clusters of each kind on them. TestVSphere uses the stand-in for vSphere
 // in test/vcenter instead of LXD hosts.
 //
-// `make e2e-quick` runs TestScenarios, which tries each feature once, and `make scenario NAME=…` one of its scenarios.
+// `make e2e-quick` runs TestScenarios without its slow scenarios, and `make scenario NAME=…` runs any of them.
 // `make e2e` runs the long tests, which repeat these steps in harder cases. Both need root.
 //
 // An idle Kubernetes node takes a tenth of a core, so tests share clusters. Two cores carry about ten

@@ -16,8 +16,8 @@ func (g *Group) MayRestart(n *Node) bool {
 	return voters == 0 || working > voters/2
 }
 
-// MayRestartRuntime reports whether one of these nodes may restart a runtime whose containers keep
-// running. That costs no vote unless it goes wrong, so the node only waits until the others are idle.
+// MayRestartRuntime reports whether one of these nodes may restart its container runtime. Its
+// containers keep running, so it keeps its vote. It waits until the others are idle, in case the restart fails.
 func (l Nodes) MayRestartRuntime(n *nodestate.State) bool {
 	return !l.Any(func(o *Node) bool { return &o.State != n && !o.AllDone() && !o.absent() })
 }

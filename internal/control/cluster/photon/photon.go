@@ -26,7 +26,7 @@ type Service struct {
 	Subnets  *subnets.Service
 }
 
-// CreateCluster creates a cluster, and first the subnet that its extended properties imply, if that is missing.
+// CreateCluster defines the subnet that a request implies, if it is missing, and then creates the cluster.
 func (s *Service) CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error) {
 	p, err := store.Lookup(s.Store, store.Projects, projectID, model.CodeProjectNotFound)
 	if err != nil {
