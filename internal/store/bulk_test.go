@@ -48,13 +48,22 @@ func createMany(from, to int) func(*Tx) error {
 
 func TestLargeUpdateCommitsOnceWithDefaultLimits(t *testing.T) {
 	s := open(t, startExternal(t, 1, 0).options(t))
-	s.keeper.tend(t.Context()) // its first round writes a key, which must not count as a commit below
 	network := &lossy{KV: s.etcd.client.KV}
 	s.etcd.client.KV = network
 	network.lose = func(commit func() error) error { return errors.Join(commit(), errLost) }
-	before := s.Revision()
-	if rev := must(t, s, createMany(0, 3000)); rev != before+1 {
-		t.Errorf("got revision %d, want one commit after %d", rev, before)
+	rev := must(t, s, createMany(0, 3000))
+	// The store's own keys also advance its revision, so only the objects show the number of commits.
+	stored, err := s.etcd.client.Get(testContext(t), s.etcd.prefix+"o/test-accounts/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stored.Count != 3000 {
+		t.Fatalf("got %d keys, want 3000", stored.Count)
+	}
+	for _, kv := range stored.Kvs {
+		if kv.Version != 1 || Revision(kv.ModRevision) != rev {
+			t.Fatalf("%s: got %d writes, the last at revision %d; want one at %d", kv.Key, kv.Version, kv.ModRevision, rev)
+		}
 	}
 	if n, _ := accounts.Count(s, Query{}); n != 3000 {
 		t.Fatalf("got %d objects, want 3000", n)
