@@ -52,11 +52,10 @@ func rounds(directory *idptest.LDAP) []round {
 		},
 		{
 			web: []scenario{{"features", features}},
-			lab: []scenario{{"lifecycle", testLifecycle}, {"shared-etcd", testSharedEtcdBriefly}, {"backups", testWarmClusterAndBackups}},
-		},
-		{
-			web: []scenario{{"postgresql", testPostgreSQL}},
-			lab: []scenario{{"nomad", kindBriefly("nomad")}, {"valkey", kindBriefly("valkey")}},
+			lab: []scenario{
+				{"lifecycle", testLifecycle}, {"shared-etcd", testSharedEtcdBriefly}, {"backups", testWarmClusterAndBackups},
+				{"postgresql", testPostgreSQL}, {"nomad", kindBriefly("nomad")}, {"valkey", kindBriefly("valkey")},
+			},
 		},
 	}
 }
