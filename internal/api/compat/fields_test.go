@@ -171,7 +171,7 @@ func (f *fields) table() (rows, missing []string) {
 				}
 			}
 		}
-		rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |", one.owner, one.name, one.kind, state, note))
+		rows = append(rows, fmt.Sprintf("| %s | `%s` | `%s` | %s | %s |", one.owner, one.name, one.kind, state, note))
 	}
 	return rows, missing
 }
@@ -251,7 +251,7 @@ func (f *fields) specs(document openAPI) (rows []string) {
 		if _, ok := schema.Properties[one.name]; !ok && note == "" {
 			state = notYet
 		}
-		rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |", one.owner, one.name, one.kind, state, note))
+		rows = append(rows, fmt.Sprintf("| %s | `%s` | `%s` | %s | %s |", one.owner, one.name, one.kind, state, note))
 	}
 	return rows
 }
