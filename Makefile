@@ -225,7 +225,7 @@ MANUAL_TESTS := ^Test(ManualNamesRealCommands|.*Reference|PhotonCommands|Compat|
 
 .PHONY: manual
 manual: go ## check the manual and the repository's rules
-	$(TEST) -count=1 -parallel 8 ./test/manual ./test/house
+	$(TEST) -count=1 -parallel 8 ./test/manual ./test/house ./internal/manual
 	$(TEST) -run '$(MANUAL_TESTS)' ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/hypervisor/vsphere ./internal/idp ./test/released
 
 # A real server with simulated hosts, for the targets that need a browser.

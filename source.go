@@ -1,5 +1,6 @@
 // Package pleiad holds the source of Pleiad's programs that run inside nodes. The image builder
-// compiles them, so users install one program while nodes run small ones.
+// compiles them, so users install one program while nodes run small ones. It also holds the files
+// that the manual links to.
 package pleiad
 
 import "embed"

@@ -1,4 +1,4 @@
-# Two versions of an application, and a route that sends all requests to blue. See docs/use/add-ons.md.
+# Two versions of an application, and a route that sends all requests to blue. See /manual/use/add-ons on the server.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: blue}

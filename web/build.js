@@ -12,7 +12,7 @@ const budget = 150_000; // gzipped bytes that a browser loads for the first page
 const largestFile = 400_000; // bytes; dist/ is part of the repository
 
 const context = await esbuild.context({
-  entryPoints: ["src/main.tsx", "src/style.css"],
+  entryPoints: ["src/main.tsx", "src/style.css", "src/manual.ts", "src/manual.css"],
   outdir: join(dir, "assets"),
   entryNames: "[name]-[hash]",
   loader: { ".svg": "file", ".woff2": "file" },

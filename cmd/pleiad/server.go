@@ -17,6 +17,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
+	"github.com/pleiad/pleiad/internal/manual"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/version"
 	"github.com/pleiad/pleiad/kinds"
@@ -72,7 +73,7 @@ func runServer(cmd *cobra.Command, s *serverSettings) error {
 	defer stop()
 
 	o := s.Options
-	o.Page, o.Downloads = web.Files(), s.downloadsDir()
+	o.Page, o.Manual, o.Downloads = web.Files(), manual.New(web.Files()), s.downloadsDir()
 	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm())
 	o.Connectors = hypervisor.Connectors{"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}}
 	o.Version, o.Commit = version.Number, version.Commit()

@@ -1,4 +1,4 @@
-# Alert rules for Pleiad's /metrics, scraped as the job "pleiad". See docs/operate/monitoring.md.
+# Alert rules for Pleiad's /metrics, scraped as the job "pleiad". See /manual/operate/monitoring on the server.
 groups:
 - name: pleiad
   rules:

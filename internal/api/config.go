@@ -54,6 +54,8 @@ type Config struct {
 	Audit AuditLog
 	// Page has the files of the web page.
 	Page fs.FS
+	// Manual is optional.
+	Manual Manual
 	// Logger gets one line per request, and the causes of internal errors.
 	Logger *slog.Logger
 	// Metrics is the registry that /metrics shows and that the API adds its own metrics to.

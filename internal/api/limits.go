@@ -16,8 +16,8 @@ import (
 type limits struct {
 	now func() time.Time
 
-	reads, changes, logins, nodeKiB throttle.Rate
-	open, openOfNode, consoles      throttle.Slots
+	reads, changes, logins, manual, nodeKiB throttle.Rate
+	open, openOfNode, consoles              throttle.Slots
 }
 
 func newLimits() *limits {
@@ -26,6 +26,7 @@ func newLimits() *limits {
 		reads:      throttle.Rate{Burst: 1000, Interval: 10 * time.Millisecond},
 		changes:    throttle.Rate{Burst: 200, Interval: time.Second},
 		logins:     throttle.Rate{Burst: 100, Interval: 200 * time.Millisecond},
+		manual:     throttle.Rate{Burst: 300, Interval: 200 * time.Millisecond},
 		nodeKiB:    throttle.Rate{Burst: 10 << 10, Interval: 4 * time.Millisecond},
 		open:       throttle.Slots{Max: 64},
 		consoles:   throttle.Slots{Max: 8},
@@ -43,6 +44,10 @@ func (l *limits) admitUser(n *note, change bool) error {
 
 func (l *limits) admitLogin(n *note) error {
 	return l.admit(n, "address "+n.network(), &l.open, &l.logins, 1)
+}
+
+func (l *limits) admitReader(n *note) error {
+	return l.admit(n, "readers of the manual at "+n.network(), &l.open, &l.manual, 1)
 }
 
 // failRegistration counts a refused registration, and returns the error to answer with. Only

@@ -128,6 +128,10 @@ func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, model.Errorf(model.CodeNotFound, "unknown path %q", shown))
 		return
 	}
+	if s.isForManual(r) {
+		s.serveManual(w, r)
+		return
+	}
 	if name := page.File(s.Page, r); name != "" {
 		noteOf(r.Context()).route = route{pattern: "page", quiet: true}
 		if err := page.Serve(w, r, s.Page, name); err != nil {

@@ -38,7 +38,9 @@ func (s *session) report(cmd *cobra.Command, err error) int {
 	if d.Code != "" {
 		d.Message = nameFlags(cmd, d.Message)
 	}
-	d.write(s.env.Stderr)
+	var text strings.Builder
+	d.write(&text)
+	fmt.Fprint(s.env.Stderr, s.linkManual(text.String()))
 	if code == ExitUsage {
 		fmt.Fprintf(s.env.Stderr, "See \"%s --help\".\n", cmd.CommandPath())
 	}

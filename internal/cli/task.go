@@ -109,7 +109,7 @@ func taskShow(s *session) *cobra.Command {
 			if t.State == model.TaskError {
 				for _, cause := range newTaskError(*t).causes {
 					s.out.say("")
-					writeError(s.out.w, cause.Code, cause.Message, cause.Action)
+					writeError(s.out.w, cause.Code, cause.Message, s.linkManual(cause.Action))
 					writeLogs(s.out.w, &cause)
 				}
 			}

@@ -57,7 +57,7 @@ func check(ctx context.Context, r *io.SectionReader, format archive.Format, node
 	case archive.VMDK:
 		if node {
 			return unsupported("a VMDK cannot declare that it has the Pleiad agent").
-				WithAction("use an OVA or a template with the property %s; see docs/hosts/images.md", agentProperty)
+				WithAction("use an OVA or a template with the property %s; see /manual/hosts/images on the server", agentProperty)
 		}
 		return checkVMDK(r)
 	case archive.Template:

@@ -43,6 +43,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 		Auth:    model.AuthInfo{Enabled: true},
 		Logger:  o.Logger,
 		Page:    o.Page,
+		Manual:  o.Manual,
 		Metrics: registry,
 		Healthy: health.check,
 		Life:    ctx,

@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
@@ -87,6 +88,8 @@ type Options struct {
 	Logger     *slog.Logger
 	// Page has the files of the web page. It is optional.
 	Page fs.FS
+	// Manual serves the manual. It is optional.
+	Manual api.Manual
 	// release lets tests run a server as another release; see store.Options.Release.
 	release string
 	// Started is called before Ready. It is optional, and lets simulated nodes bypass HTTPS.

@@ -81,12 +81,14 @@ var rooms = [][]string{
 	{"internal/api"},
 	{"internal/client"},
 	{"github.com/pleiad/pleiad"}, // the root package
+	{"docs"},
 	{"nodeimage/internal/source"},
 	{"nodeimage/internal/kindrecipe"},
 	{"nodeimage"},
 	{"internal/cli"},
 	{"internal/server"},
 	{"internal/devbox"},
+	{"internal/manual"}, // late, so that a changed page repeats few tests
 	{"cmd"},
 	{"test"},
 }

@@ -86,6 +86,7 @@ func TestRelease(t *testing.T) {
 		`^-rwxr-xr-x .*root.*/bin/pleiad$`, `^-rw-r--r-- .*/lib/systemd/system/pleiad.service$`, `/lib/sysusers.d/pleiad.conf$`,
 		`/share/man/man1/pleiad-server.1.gz$`, `/share/bash-completion/completions/pleiad$`, `/share/zsh/.*/_pleiad$`,
 		`/share/pleiad/downloads/` + clientArchive, `/share/doc/pleiad/THIRD-PARTY-LICENSES.txt$`, `^-rw-r--r-- .*/server.yaml$`,
+		`/share/doc/pleiad/docs/operate/troubleshooting.md$`, `/share/doc/pleiad/examples/web.yaml$`,
 	}
 
 	t.Run("deb", func(t *testing.T) {

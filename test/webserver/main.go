@@ -24,6 +24,7 @@ import (
 	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
+	"github.com/pleiad/pleiad/internal/manual"
 	"github.com/pleiad/pleiad/internal/server"
 )
 
@@ -73,7 +74,7 @@ func run() error {
 		return server.Run(ctx, server.Options{
 			DataDir: dir, Listen: *listen, Advertise: []string{"127.0.0.1"}, UnsafeNoFsync: true, DrainTimeout: time.Second,
 			Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": connector{w.fleet}},
-			IdentityProviders: providers, Page: os.DirFS(*page), Version: "dev",
+			IdentityProviders: providers, Page: os.DirFS(*page), Manual: manual.New(os.DirFS(*page)), Version: "dev",
 			Logger:  slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 			Started: func(c *control.Controller) { w.Controller = c },
 			Ready:   func(address, _ string) { g.Go(func() error { return announce(ctx, w, dir, address) }) },

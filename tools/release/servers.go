@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,8 +26,8 @@ const (
 )
 
 // packServers writes the archives and packages of the server.
-func (r *release) packServers(context.Context) error {
-	shared, err := r.sharedFiles()
+func (r *release) packServers(ctx context.Context) error {
+	shared, err := r.sharedFiles(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,8 +55,11 @@ func (r *release) packServers(context.Context) error {
 }
 
 // sharedFiles returns the files of every format and architecture, relative to /usr or /usr/local.
-func (r *release) sharedFiles() ([]file, error) {
-	var all []file
+func (r *release) sharedFiles(ctx context.Context) ([]file, error) {
+	all, err := r.manualFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
 	add := func(source, name string) { all = append(all, file{source: source, name: name}) }
 	add(packageDir+"sysusers.conf", "lib/sysusers.d/pleiad.conf")
 	add(r.completion("bash"), "share/bash-completion/completions/pleiad")
@@ -102,6 +106,18 @@ func (r *release) serverArchive(_, arch string, contents []file) (name string, c
 	return top + ".tar.gz", content, err
 }
 
+// ownDirs returns the directories of a package that no other package uses.
+func ownDirs(contents []file) []string {
+	dirs := []string{"/etc/pleiad"}
+	for _, f := range contents {
+		for dir := path.Dir(f.name); strings.Contains(dir+"/", "/pleiad/"); dir = path.Dir(dir) {
+			dirs = append(dirs, "/usr/"+dir)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
 // serverPackage returns a .deb or an .rpm.
 func (r *release) serverPackage(format, arch string, contents []file) (name string, content []byte, err error) {
 	zsh := map[string]string{"deb": "vendor-completions", "rpm": "site-functions"}[format]
@@ -120,7 +136,7 @@ func (r *release) serverPackage(format, arch string, contents []file) (name stri
 		info.Contents = append(info.Contents, &files.Content{Source: source, Destination: target, Type: kind, FileInfo: &files.ContentFileInfo{Mode: mode, MTime: r.date}})
 	}
 	// rpm removes only the directories that a package lists.
-	for _, dir := range []string{"/etc/pleiad", "/usr/" + docDir, "/usr/share/pleiad", "/usr/share/pleiad/monitoring", "/usr/" + downloadsDir} {
+	for _, dir := range ownDirs(contents) {
 		add("", dir, files.TypeDir, 0o755)
 	}
 	add(settingsFile, "/etc/pleiad/server.yaml", files.TypeConfigNoReplace, 0o644)

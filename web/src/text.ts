@@ -81,6 +81,11 @@ export const t = {
     infrastructure: "Infrastructure",
     system: "System",
   },
+  manual: {
+    title: "Manual",
+    inSentence: "the manual",
+    read: "Read the manual",
+  },
   notFound: {
     title: "Not found",
     text: "This page does not exist, or your role has no access to it",

@@ -10,6 +10,7 @@ import explanations from "./scenarios/explanations";
 import health from "./scenarios/health";
 import kinds from "./scenarios/kinds";
 import lists from "./scenarios/lists";
+import manual from "./scenarios/manual";
 import navigation from "./scenarios/navigation";
 import operations from "./scenarios/operations";
 import resources from "./scenarios/resources";
@@ -23,7 +24,7 @@ const only = new RegExp(process.argv[2] ?? "");
 // The lanes run side by side, so that one computes while the other waits. Keep them about equally long.
 const lanes: Record<string, Scenario[]> = {
   "getting around, and administration": [navigation, sessions, setup, operations, accounts, health].flat(),
-  "clusters and other resources": [clusters, kinds, restore, resources, lists, explanations].flat(),
+  "clusters and other resources": [clusters, kinds, restore, resources, lists, explanations, manual].flat(),
 };
 
 describe("web page", { concurrency: true }, () => {

@@ -96,5 +96,5 @@ func (e endpoint) refuse() *model.Error {
 	if code == "" {
 		code = model.CodeInvalidOperation
 	}
-	return model.Errorf(code, "%s", e.refusal).WithAction("see docs/reference/photon-compatibility.md for alternatives")
+	return model.Errorf(code, "%s", e.refusal).WithAction("see /manual/reference/photon-compatibility on the server for alternatives")
 }

@@ -47,9 +47,7 @@ func Serve(w http.ResponseWriter, r *http.Request, files fs.FS, name string) err
 		return err
 	}
 	h := w.Header()
-	h.Set("Content-Security-Policy", contentSecurityPolicy)
-	h.Set("Cross-Origin-Opener-Policy", "same-origin")
-	h.Set("Referrer-Policy", "same-origin")
+	Protect(h)
 	if encoding != "" {
 		h.Set("Content-Encoding", encoding)
 	}
@@ -63,6 +61,13 @@ func Serve(w http.ResponseWriter, r *http.Request, files fs.FS, name string) err
 	}
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(content))
 	return nil
+}
+
+// Protect sets the headers that keep a browser from mixing a document with other sites.
+func Protect(h http.Header) {
+	h.Set("Content-Security-Policy", contentSecurityPolicy)
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	h.Set("Referrer-Policy", "same-origin")
 }
 
 // smallest reads the smallest copy of a file that the client accepts.

@@ -1,5 +1,5 @@
 # A working kind: NATS servers that forward messages to each other. Change it step by step, and
-# run "pleiad kind check" after each. The manual lists all keys in reference/kind-yaml.md.
+# run "pleiad kind check" after each. For all keys, see /manual/reference/kind-yaml on the server.
 format: 1
 type: EXAMPLE
 title: NATS

@@ -1,3 +1,3 @@
-# The software of the nodes. The manual lists all keys in reference/recipe-yaml.md.
+# The software of the nodes. For all keys, see /manual/reference/recipe-yaml on the server.
 version: v1.0.0
 packages: [nats-server] # from Debian, with its systemd unit and the user nats

@@ -85,7 +85,7 @@ func (l *loader) expand(s *script, code string, fail func(line int, format strin
 	for i, line := range lines {
 		for _, found := range mention.FindAllStringSubmatch(strings.Join(expansion.FindAllString(line, -1), " "), -1) {
 			if l.kind.variables[found[1]] == nil {
-				fail(i, "unknown variable %s; docs/reference/kind-scripts.md lists those that Pleiad sets", found[1])
+				fail(i, "unknown variable %s; /manual/reference/kind-scripts on the server lists those that Pleiad sets", found[1])
 				continue
 			}
 			s.variables = append(s.variables, found[1])

@@ -1,4 +1,4 @@
-import { LogOut, Menu, Search, SunMoon } from "lucide-preact";
+import { BookOpen, LogOut, Menu, Search, SunMoon } from "lucide-preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { connection, session, signOut } from "../api/stream";
 import { overview } from "../pages/Overview";
@@ -6,6 +6,7 @@ import type { Section } from "../parts/section";
 import { path } from "../router";
 import { t } from "../text";
 import { Button, IconButton } from "../ui/Button";
+import { ManualLink } from "../ui/Manual";
 import { toggleTheme } from "../ui/theme";
 import { toastError } from "../ui/Toasts";
 import { openPalette } from "./Palette";
@@ -41,6 +42,12 @@ export function Sidebar() {
               .map((entry) => (
                 <Entry key={entry.path} to={entry} />
               ))}
+            {title === t.nav.system && (
+              <ManualLink>
+                <BookOpen />
+                {t.manual.title}
+              </ManualLink>
+            )}
           </div>
         ))}
       </nav>

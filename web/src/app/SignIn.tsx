@@ -6,6 +6,7 @@ import { param, setParam } from "../router";
 import { t } from "../text";
 import { Button } from "../ui/Button";
 import { Input, useSubmit } from "../ui/Form";
+import { ManualLink } from "../ui/Manual";
 import { ProblemNotice } from "../ui/Notice";
 import { useAsync } from "../ui/useAsync";
 import { SetupRequired } from "./FirstAdministrator";
@@ -60,6 +61,9 @@ export function SignIn() {
               {t.signIn.provider(name)}
             </Button>
           ))}
+        <small>
+          <ManualLink>{t.manual.read}</ManualLink>
+        </small>
       </form>
     </main>
   );

@@ -1,8 +1,9 @@
 import type { ComponentChildren } from "preact";
 import type { Problem } from "../api/client";
-import { causeOf, sentence } from "../format";
+import { causeOf } from "../format";
 import { t } from "../text";
 import { Copyable } from "./Copy";
+import { NextAction } from "./Manual";
 import { ToneIcon, type Tone } from "./Status";
 
 export function Notice({
@@ -35,7 +36,7 @@ export function ProblemNotice({ problem, tone = "bad" }: { problem?: Problem; to
           {problem.data.log}
         </pre>
       )}
-      {problem.action && <p>{sentence(problem.action)}</p>}
+      {problem.action && <NextAction action={problem.action} />}
       {problem.data?.command && <Copyable block text={problem.data.command} />}
     </Notice>
   );

@@ -10,6 +10,7 @@ import { NumberInput } from "../../parts/fields";
 import { roleTitle, Untested } from "../../parts/kinds";
 import { t } from "../../text";
 import { Checkbox, Checkboxes, Input, Segments, Select, type Option } from "../../ui/Form";
+import { ManualLink } from "../../ui/Manual";
 import { countOf, withCount, withType, type FieldsProps } from "./spec";
 
 const text = t.createCluster;
@@ -21,7 +22,11 @@ export function TypeField({ kinds, kind, change }: FieldsProps & { kinds: Kind[]
   return (
     <Select
       label={t.field.type}
-      hint={kind.description}
+      hint={
+        <>
+          {kind.description} <ManualLink to={`/types/${kind.type}`}>{t.manual.read}</ManualLink>
+        </>
+      }
       options={kinds.map(({ type, title }) => [type, title])}
       value={kind.type}
       onValue={(type) => change(withType(type))}
