@@ -27,12 +27,12 @@ func TestStrangersCanOnlyReadTheManual(t *testing.T) {
 		}
 	}
 	for _, method := range []string{"POST", "PUT", "PATCH", "DELETE"} {
-		f.refused(f.do(method, "/manual/use/web", "admin", nil), http.StatusMethodNotAllowed, model.CodeInvalidOperation)
+		_ = f.refused(f.do(method, "/manual/use/web", "admin", nil), http.StatusMethodNotAllowed, model.CodeInvalidOperation)
 	}
 	for _, path := range []string{"/manuals", "/manual/../v1/tenants"} {
-		f.refused(f.do("GET", path, "", nil), http.StatusNotFound, model.CodeNotFound)
+		_ = f.refused(f.do("GET", path, "", nil), http.StatusNotFound, model.CodeNotFound)
 	}
-	f.refused(f.do("GET", "/v1/tenants", "", nil), http.StatusUnauthorized, model.CodeMissingAuthToken)
+	_ = f.refused(f.do("GET", "/v1/tenants", "", nil), http.StatusUnauthorized, model.CodeMissingAuthToken)
 }
 
 func TestReadersOfTheManualHaveTheirOwnLimit(t *testing.T) {
@@ -40,6 +40,6 @@ func TestReadersOfTheManualHaveTheirOwnLimit(t *testing.T) {
 	f.api.Manual = emptyManual{}
 	f.api.limits.manual.Burst, f.api.limits.logins.Burst = 1, 1
 	checkStatus(f, f.do("GET", "/manual", "", nil), http.StatusNoContent)
-	f.refused(f.do("GET", "/manual", "", nil), http.StatusTooManyRequests, model.CodeTooManyRequests)
+	_ = f.refused(f.do("GET", "/manual", "", nil), http.StatusTooManyRequests, model.CodeTooManyRequests)
 	checkStatus(f, f.do("POST", "/v1/auth/login", "", "{}"), http.StatusCreated)
 }
