@@ -133,7 +133,7 @@ export async function tour(page: Page, stop: (name: string) => Promise<unknown>)
   await page.goto("/clusters/new");
   await see(page, "There is room");
   await stop("Create cluster");
-  for (const section of await menu(page).getByRole("link").allInnerTexts()) {
+  for (const section of await menu(page).locator("a:not([target])").allInnerTexts()) {
     await link(menu(page), section).click();
     await stopAtTabs(section);
     if (["Overview", "Users", "Settings", "Account"].includes(section)) continue;
