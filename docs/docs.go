@@ -1,5 +1,5 @@
-// Package docs embeds the manual. It is apart from the root package, so that a changed page does
-// not compile the image builder and the command line again.
+// Package docs embeds the manual. It is separate from the root package, so that Go does not
+// recompile the image builder and the command line when a page changes.
 package docs
 
 import "embed"

@@ -54,7 +54,7 @@ type Config struct {
 	Audit AuditLog
 	// Page has the files of the web page.
 	Page fs.FS
-	// Manual is optional.
+	// Manual serves /manual. If nil, the server has no manual.
 	Manual Manual
 	// Logger gets one line per request, and the causes of internal errors.
 	Logger *slog.Logger

@@ -26,7 +26,7 @@ var layoutSource string
 // Handler answers requests for /manual and the paths below it.
 type Handler struct {
 	layout *template.Template
-	// site renders the pages when the first reader comes, so that the server starts without them.
+	// site renders the pages at the first request, so that it does not delay the server's start.
 	site func() (*site, error)
 }
 

@@ -63,7 +63,7 @@ func Serve(w http.ResponseWriter, r *http.Request, files fs.FS, name string) err
 	return nil
 }
 
-// Protect sets the headers that keep a browser from mixing a document with other sites.
+// Protect sets the headers that forbid other sites' scripts, styles and frames.
 func Protect(h http.Header) {
 	h.Set("Content-Security-Policy", contentSecurityPolicy)
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
