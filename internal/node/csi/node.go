@@ -81,7 +81,7 @@ func (n *node) stageDevice(ctx context.Context, serial, target string, options [
 	}
 	mounted, err := n.mounter.IsMountPoint(target)
 	if err == nil && !mounted {
-		err = n.mounter.FormatAndMount(device, target, fileSystem, options)
+		err = n.mountDisk(ctx, device, target, options)
 	}
 	if err != nil || slices.Contains(options, "ro") {
 		return err

@@ -10,11 +10,20 @@ if [ -n "$serial" ] && ! mountpoint --quiet "$path"; then
     sleep 0.5
   done
   [ -n "$device" ] || { echo "no disk has the serial number $serial" >&2 && exit 1; }
-  # Only the status 2 says that the disk is empty. Any other failure must not cost its data.
-  status=0
-  blkid --probe "$device" >/dev/null || status=$?
-  [ $status != 2 ] || mkfs.ext4 -q -m 0 "$device"
-  uuid=$(blkid --probe --match-tag UUID --output value "$device")
+  # blkid cannot tell a blank disk from a damaged or unreadable one. These 160 MiB include ext4's first
+  # spare superblock. The mark lets a later attempt finish an interrupted mkfs.
+  mark=/var/lib/pleiad/formatting-$serial
+  if [ -e "$mark" ] || cmp --bytes 160M "$device" /dev/zero >/dev/null; then
+    touch "$mark"
+    sync --file-system "$mark"
+    mkfs.ext4 -q -m 0 "$device"
+    rm "$mark"
+    sync --file-system "${mark%/*}"
+  fi
+  uuid=$(blkid --probe --match-tag UUID --output value "$device" | grep .) || {
+    echo "error: $device has no readable file system, but may hold data; ask an operator to check its storage, or to repair it with e2fsck" >&2
+    exit 1
+  }
   mkdir -p "$path"
   # Services must not start on the root disk if this one is missing.
   chattr +i "$path" 2>/dev/null || true

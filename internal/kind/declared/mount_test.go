@@ -1,0 +1,47 @@
+package declared
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// fakeMount gives the script a file as its disk, and stands in for the programs that need a device.
+const fakeMount = `lsblk() { echo disk serial; }
+chattr() { :; }
+mount() { echo mounted; exit; }
+`
+
+func TestOnlyABlankDiskIsFormatted(t *testing.T) {
+	const blank, used = "truncate -s 600M disk", "truncate -s 600M disk; mkfs.ext4 -q disk"
+	for name, tt := range map[string]struct {
+		prepare            string
+		formatted, mounted bool
+	}{
+		"blank":                {blank, true, true},
+		"used":                 {used, false, true},
+		"unreadable":           {"mkdir disk", false, false},
+		"damaged superblock":   {used + "; dd if=/dev/zero of=disk bs=4K count=1 conv=notrunc", false, false},
+		"zeros at the start":   {used + "; fallocate --punch-hole --length 100M disk", false, false},
+		"interrupted creation": {"echo half >disk; touch formatting-serial; " + blank, true, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			run := func(script string) (string, error) {
+				cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, "sh", "data", "root", "serial")
+				cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH=/usr/sbin:/usr/bin")
+				out, err := cmd.CombinedOutput()
+				return string(out), err
+			}
+			if out, err := run(tt.prepare); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			local := strings.NewReplacer("/etc/", "./", "/var/lib/pleiad/", "./", "sync --file-system", "sync", "mkfs.ext4", "echo formatted && mkfs.ext4")
+			out, err := run(fakeMount + local.Replace(mountScript))
+			if strings.Contains(out, "formatted") != tt.formatted || strings.Contains(out, "mounted") != tt.mounted || (err == nil) != tt.mounted {
+				t.Errorf("got %q and %v, want formatted: %t, mounted: %t", out, err, tt.formatted, tt.mounted)
+			}
+		})
+	}
+}
