@@ -1,6 +1,10 @@
 package kind
 
-import "github.com/pleiad/pleiad/internal/model"
+import (
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
 
 // Restorer is a Kind whose clusters can be backed up and restored. Its decisions carry out
 // Cluster.Backup and Cluster.Restore, with plan.Transfer steps for the file.
@@ -13,6 +17,9 @@ type Restorer interface {
 
 	// BackupFailure returns why the running backup cannot succeed, or nil.
 	BackupFailure(v View) *model.Error
+
+	// BackupTimeout limits a backup from its request to the end of the upload.
+	BackupTimeout() time.Duration
 
 	// PlanRestore returns the ids of the nodes that a restore replaces, or refuses the backup.
 	// For a new cluster, the view has only Cluster and Image.

@@ -218,7 +218,9 @@ type Decision struct {
 	Conditions []model.Condition
 	// NotReady has the names of the wanted nodes that do not work yet, or any more.
 	NotReady []string
-	Ready    bool
+	// Untried has the ids of the wanted nodes that have never worked.
+	Untried []string
+	Ready   bool
 	// Failed is the first reason why the cluster's task cannot continue without help.
 	Failed *model.Error
 }

@@ -37,7 +37,7 @@ var rooms = [][]string{
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
-	{"internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
+	{"internal/kind/diskspace", "internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/lifecycle"},
 	{"internal/kind/kubernetes", "internal/kind/declared"},
 	{"kinds"},

@@ -3,10 +3,10 @@ package declared
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
-	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -55,12 +55,17 @@ func (k *Kind) BackupFailure(v kind.View) *model.Error {
 	return c.Control.BackupFailure(c.backupSteps)
 }
 
-// PlanRestore accepts a backup of the same release or an earlier one, if the cluster works.
+// BackupTimeout allows for the role's script and the upload.
+func (k *Kind) BackupTimeout() time.Duration {
+	return time.Duration(cmp.Or(k.control().Backup.Timeout, backupTimeout)+backupTimeout) * time.Second
+}
+
+// PlanRestore accepts a backup of a version from which the cluster could change to its own, if the cluster works.
 func (k *Kind) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin) ([]string, error) {
 	from := *v.Image
 	from.Version = b.Version
-	if nodespec.ValidateChange(v.Cluster, &from, v.Image) != nil {
-		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, which is later than %s", b.Name, b.Version, v.Cluster.Version).
+	if k.requiredSeries(&from, v.Image) != "" {
+		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
 			WithAction("restore it into a new cluster of version %s", b.Version)
 	}
 	if v.Cluster.Endpoint != "" && !newCluster(k, &v).Control.Responsive() {

@@ -87,6 +87,7 @@ func (l *loader) checkKind() {
 	}
 	l.checkSecret("secrets."+secretCA, secretCA, secretCA)
 	l.checkSettings()
+	l.checkVersions()
 	l.checkConditions()
 	l.checkAccess()
 }
@@ -166,10 +167,13 @@ func (l *loader) checkScript(path, key string, s *script) {
 	if s.HTTP != "" && key != "ready" {
 		l.errorf(path+".http", "only ready can be a URL; use run")
 	}
+	if s.Args != "" && key == "space" {
+		l.errorf(path+".args", "the only argument of space is the disk's level; use variables")
+	}
 	if s.Pattern != "" && key != "invite" {
 		l.errorf(path+".pattern", "only invite has a pattern")
 	}
-	if s.Stdin != "" && slices.Contains([]string{"ready", "check", "survey", "complete", "rejoin"}, key) {
+	if s.Stdin != "" && slices.Contains([]string{"ready", "check", "survey", "complete", "rejoin", "space"}, key) {
 		l.errorf(path+".stdin", "%s has no stdin of its own; read secrets from files", key)
 	}
 }

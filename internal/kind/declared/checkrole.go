@@ -45,7 +45,7 @@ func (l *loader) checkParts(path string, r *role) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Symptoms)) {
-		checkChoice(l, path+".symptoms."+name+".remedy", cmp.Or(r.Symptoms[name].Remedy, remedyNone), remedyRestart, remedyRejoin, remedyNone)
+		l.checkSymptom(path+".symptoms."+name, r.Symptoms[name])
 	}
 	if d := r.Disk; d != nil {
 		l.checkFormat(path+".disk.path", d.Path, pathFormat)
@@ -55,6 +55,13 @@ func (l *loader) checkParts(path string, r *role) {
 	if f := r.Flavor; f != nil {
 		l.checkRange(path+".flavor.cpus", f.CPUs, 1, 1024)
 		l.checkRange(path+".flavor.memoryGb", f.MemoryGB, 1, 65536)
+	}
+}
+
+func (l *loader) checkSymptom(path string, s symptomSpec) {
+	checkChoice(l, path+".remedy", cmp.Or(s.Remedy, remedyNone), remedyRestart, remedyRejoin, remedyReset, remedyNone)
+	if s.Working && (s.Permanent || s.Remedy == remedyReset) {
+		l.errorf(path+".working", "a working node is left alone; remove permanent, and the remedy reset")
 	}
 }
 
@@ -86,6 +93,8 @@ func (l *loader) checkRole(path string, r *role) {
 		{r.Reload != nil && r.Restart != nil, "restart", "a role has either reload or restart"},
 		{renews && r.Reload == nil && r.Restart == nil, "certificates", "add reload or restart, so that the services read a renewed certificate; or make it lasting"},
 		{(r.Backup == nil) != (r.Restore == nil), "backup", "a role has both backup and restore, or neither"},
+		{r.canReset() && r.Disk == nil, "symptoms", "the remedy reset sets the files of a data disk aside; add disk, or choose another remedy"},
+		{r.Space != nil && r.Disk == nil, "space", "this script is about a data disk; add disk, or remove the script"},
 		{r.Revoke != nil && r.Invite == nil, "revoke", "there is no invite that it could revoke"},
 		{r.Group == model.GroupService && r.Backup != nil && l.kind.spec.Defaults.Backup == nil, "backup", "only the control plane takes backups"},
 		{!r.hasLeader() && r.Votes && !l.kind.spec.Defaults.Votes, "votes", "only a control plane or a service can vote"},

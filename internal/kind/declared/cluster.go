@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -30,7 +31,9 @@ func newCluster(k *Kind, v *kind.View) *cluster {
 	s := software{kind: k, view: v, kinds: map[*model.NodeImage]*Kind{v.Image: k}}
 	c := &cluster{Cluster: lifecycle.New(v, k.Nodes(v.Cluster), s), software: s, endpoint: v.Addresses[kind.EndpointAddress], scopes: map[*Kind]scope{}}
 	for _, n := range c.Surplus {
-		if c.isLast(n) && (n.Health.Gone() || n.Did(stepLeave)) {
+		// A broken image may be unable to leave. The successor waits for the disk, so the two cannot overlap.
+		neverServed := c.roleOf(n).Disk != nil && n.ToldTo(stepInit) && !n.Up
+		if c.isLast(n) && (n.Health.Gone() || n.Did(stepLeave) || neverServed) {
 			n.Known = false // nobody is left who could forget it
 		}
 	}
@@ -85,6 +88,9 @@ func (c *cluster) facts(n *node) nodeFacts {
 	}
 	f := nodeFacts{Name: n.Spec.Name, Address: n.Address().String(), Role: n.Spec.Role, Pool: n.Spec.Pool, Number: n.Node.VM.Number,
 		Founder: c.founds(n), Member: n.Member, Gone: n.Health.Gone()}
+	if disk := c.roleOf(n).Disk; disk != nil {
+		f.DiskMB = 1024 * cmp.Or(c.View.Cluster.DataDiskGB, disk.SizeGB)
+	}
 	if n.Node.Report != nil {
 		f.features = n.Node.Report.Facts.Features
 	}

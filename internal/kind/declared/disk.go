@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/kind/diskspace"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -32,7 +33,7 @@ func (s software) awaitsDisk(n *node) bool {
 
 // mountSteps returns the step that makes a node's data disk usable, if it has one.
 func mountSteps(n *node, r *role) []plan.Step {
-	if told := n.Told(stepMount); told != nil {
+	if told := n.Told(stepMount); told != nil && (n.Did(stepMount) || dataDisk(n) == nil) {
 		return []plan.Step{*told}
 	}
 	if r.Disk == nil {
@@ -40,4 +41,12 @@ func mountSteps(n *node, r *role) []plan.Step {
 	}
 	return []plan.Step{{ID: stepMount, Title: "Mount the data disk", Command: &plan.Command{
 		Argv: shell(mountScript, r.Disk.Path, cmp.Or(r.Disk.Owner, "root"), dataDisk(n).Serial), TimeoutSeconds: 600}}}
+}
+
+// guardSteps keep a reserve on the data disk, if the role has a script that reacts to a full one.
+func (r *role) guardSteps(in scope) []plan.Step {
+	if r.Space == nil {
+		return nil
+	}
+	return diskspace.Guard(r.Disk.Path, r.Space.execLine(in)+` "$@"`)
 }

@@ -34,11 +34,15 @@ const (
 	seenNoEndpoint = "-endpoint"
 
 	addressUnit = "keepalived.service"
+
+	adviceWorking = "wait: Pleiad leaves the node alone while it makes progress"
 )
 
 func (p *planner) observations(n *node, in scope) []plan.Observation {
 	r := p.roleOf(n)
-	if !p.Observing() || p.restoring() || !n.Member || r.hasLeader() && !n.Up {
+	hasServed := n.Member && (n.Up || !r.hasLeader())
+	mayInheritDamage := r.canReset() && n.Did(stepJoin)
+	if !p.Observing() || p.restoring() || !hasServed && !mayInheritDamage {
 		return nil
 	}
 	units := r.units(in)
@@ -77,9 +81,14 @@ type finding struct {
 	// stopped are the units that do not run, and said is the output of the role's own script.
 	stopped []string
 	said    string
+	// symptomSpec is what said means, if the role declares it.
+	symptomSpec
+	declared bool
+	// progress is what follows the name of a working symptom.
+	progress string
 }
 
-func findingOf(n *node) (f finding) {
+func (s software) findingOf(n *node) (f finding) {
 	for line := range strings.Lines(n.Look(observeSelf).Output) {
 		line = strings.TrimSpace(line)
 		if unit, ok := strings.CutPrefix(line, seenStopped); ok && unitFormat.pattern.MatchString(unit) {
@@ -88,16 +97,20 @@ func findingOf(n *node) (f finding) {
 			f.said = line
 		}
 	}
+	symptoms := s.roleOf(n).Symptoms
+	if name, progress, _ := strings.Cut(f.said, " "); symptoms[name].Working {
+		f.said, f.progress = name, model.Clip(progress)
+	}
+	f.symptomSpec, f.declared = symptoms[f.said]
 	return f
 }
 
 func (s software) Symptoms(n *node) lifecycle.Symptoms {
-	r, f := s.roleOf(n), findingOf(n)
-	known, declared := r.Symptoms[f.said]
+	r, f := s.roleOf(n), s.findingOf(n)
 	out := lifecycle.Symptoms{Cause: model.Clip(f.said), Unhealthy: r.hasLeader()}
 	switch {
-	case declared:
-		out.Cause, out.Advice, out.Permanent = cmp.Or(known.Cause, f.said), known.Advice, known.Permanent
+	case f.declared:
+		return f.symptoms(r)
 	case len(f.stopped) > 0 && (f.said == "" || f.stopped[0] != addressUnit):
 		out.Cause = strings.TrimSuffix(f.stopped[0], ".service") + " is not running"
 		out.Unhealthy = out.Unhealthy && f.stopped[0] != addressUnit
@@ -105,6 +118,21 @@ func (s software) Symptoms(n *node) lifecycle.Symptoms {
 		out.Cause = "it does not serve"
 	case f.said == "":
 		return lifecycle.Symptoms{}
+	}
+	return out
+}
+
+// symptoms describes a finding that the role declares.
+func (f finding) symptoms(r *role) lifecycle.Symptoms {
+	serves := f.Degraded && len(f.stopped) == 0
+	out := lifecycle.Symptoms{Cause: cmp.Or(f.Cause, f.said), Advice: f.Advice, Permanent: f.Permanent, Working: f.Working, Unhealthy: r.hasLeader() && !serves}
+	switch {
+	case f.Working:
+		out.Phase, out.Advice = f.said+" "+f.progress, cmp.Or(f.Advice, adviceWorking)
+	case f.Remedy == remedyReset:
+		out.Phase, out.Advice = f.said, cmp.Or(f.Advice, adviceDamaged)
+	case serves:
+		out.Phase = f.said
 	}
 	return out
 }
@@ -127,24 +155,23 @@ func (p *planner) mustRejoin(n *node) bool {
 	if !n.Member || r.Rejoin == nil || !n.Health.Responsive() {
 		return false
 	}
-	f := findingOf(n)
-	remedy := r.Symptoms[f.said].Remedy
-	return len(f.stopped) == 0 && (remedy == remedyRejoin || n.Complaint.Reason == lifecycle.ReasonMissing && remedy != remedyRestart)
+	f := p.findingOf(n)
+	return len(f.stopped) == 0 && (f.Remedy == remedyRejoin || n.Complaint.Reason == lifecycle.ReasonMissing && f.Remedy != remedyRestart)
 }
 
 // remedy returns the cheapest command that may mend a troubled node, or nil. A restart stops the
 // node's work, so it is only for a node that the cluster cannot use anyway, or can spare.
 func (p *planner) remedy(n *node) *plan.Step {
-	r, in, f := p.roleOf(n), p.scopeOf(n), findingOf(n)
-	known, declared := r.Symptoms[f.said]
+	r, in, f := p.roleOf(n), p.scopeOf(n), p.findingOf(n)
 	systemctl := func(title, verb string, units []string) *plan.Step {
 		return &plan.Step{Title: title + " " + strings.Join(units, ", "), LogUnits: in.logs,
 			Command: &plan.Command{Argv: slices.Concat([]string{"systemctl", verb}, units), TimeoutSeconds: defaultTimeout}}
 	}
 	g := p.groupOf(n)
-	dispensable := !r.hasLeader() || g.HoldsWithout(n) || len(g.Nodes) == 1 && f.said == seenUnready
+	dispensable := !r.hasLeader() || g.HoldsWithout(n) || len(g.Nodes) == 1 && (f.said == seenUnready || f.Working)
+	unexplained := !f.declared || f.Working && f.Remedy == "" // a working node gets here once it has stalled
 	switch units := r.units(in); {
-	case p.restarting(n) && len(f.stopped) == 0:
+	case p.restarting(n) && len(f.stopped) == 0, n.Planned(stepReset):
 		return nil
 	case p.mustRejoin(n):
 		join, invited := p.joinStep(n, in)
@@ -156,7 +183,7 @@ func (p *planner) remedy(n *node) *plan.Step {
 		return &step
 	case len(f.stopped) > 0:
 		return systemctl("Start", "restart", f.stopped)
-	case len(units) > 0 && (known.Remedy == remedyRestart || !declared && dispensable):
+	case len(units) > 0 && (f.Remedy == remedyRestart || unexplained && dispensable):
 		return systemctl("Restart", "restart", units)
 	}
 	return nil

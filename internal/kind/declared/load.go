@@ -72,7 +72,7 @@ func checkSize(definition map[string]string) error {
 // complete fills in the defaults outside the roles.
 func (s *spec) complete() {
 	s.Title = cmp.Or(s.Title, string(s.Type))
-	s.Words = words{Cluster: cmp.Or(s.Words.Cluster, "the cluster"), Force: cmp.Or(s.Words.Force, "does not wait for the drain")}
+	s.Words.Cluster, s.Words.Force = cmp.Or(s.Words.Cluster, "the cluster"), cmp.Or(s.Words.Force, "does not wait for the drain")
 	if s.Secrets == nil {
 		s.Secrets = map[string]secretSpec{}
 	}

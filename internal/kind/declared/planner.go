@@ -37,6 +37,7 @@ func (c *cluster) setPlans() []model.Condition {
 	}
 	conditions := p.rollOutEgress()
 	p.protect()
+	p.resetDamaged()
 	p.Mend(p.remedy)
 	p.appendBackup()
 	return conditions
@@ -67,7 +68,7 @@ func (p *planner) plan(n *node) {
 // ownSteps set up a node as far as the cluster is ready for it.
 func (p *planner) ownSteps(n *node, r *role, in scope) []plan.Step {
 	u := p.updates[n]
-	steps := append(mountSteps(n, r), u.files...)
+	steps := slices.Concat(mountSteps(n, r), u.files, r.guardSteps(in))
 	if r.Prepare != nil {
 		steps = append(steps, r.Prepare.step(in, stepPrepare, "Prepare the node"))
 	}

@@ -44,7 +44,7 @@ type userFacts struct{ Name, Role string }
 
 type nodeFacts struct {
 	Name, Address, Role, Pool string
-	Number                    int
+	Number, DiskMB            int
 	Founder, Member, Gone     bool
 
 	features []string

@@ -136,6 +136,11 @@ func (s *script) code(in scope) string {
 	if s.shell == "sh" && s.Args == "" && len(s.variables) == 0 {
 		return s.text
 	}
+	return s.execLine(in)
+}
+
+// execLine returns a command of sh that replaces the shell with the script.
+func (s *script) execLine(in scope) string {
 	code := "exec"
 	for _, word := range s.exec(in) {
 		code += " " + quote(word)

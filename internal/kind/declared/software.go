@@ -31,7 +31,7 @@ func (s software) Traits() lifecycle.Traits {
 	t := lifecycle.Traits{
 		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.view.Cluster.Endpoint != "",
 		Endpoint: k.spec.Endpoint.url(s.view.Addresses[kind.EndpointAddress]), Removal: k.operations().removal,
-		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force,
+		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force, Server: k.spec.Words.Server,
 	}
 	if r := k.roleIn(model.GroupService); r != nil {
 		t.ServiceRole = r.Name

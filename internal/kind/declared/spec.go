@@ -22,6 +22,7 @@ type spec struct {
 	Overlay     *overlaySpec           `yaml:"overlay"`
 	Converged   bool                   `yaml:"converged"`
 	Conditions  []conditionSpec        `yaml:"conditions"`
+	Versions    versionsSpec           `yaml:"versions"`
 	Words       words                  `yaml:"words"`
 }
 
@@ -64,6 +65,7 @@ type conditionSpec struct {
 type words struct {
 	Cluster string `yaml:"cluster"`
 	Force   string `yaml:"force"`
+	Server  string `yaml:"server"`
 }
 
 type accessSpec struct {
@@ -123,6 +125,8 @@ type hooks struct {
 	Restart *script `yaml:"restart"`
 	Check   *script `yaml:"check"`
 	Rejoin  *script `yaml:"rejoin"`
+	Reset   *script `yaml:"reset"`
+	Space   *script `yaml:"space"`
 	Leave   *script `yaml:"leave"`
 
 	// The leader of the role's group runs these.
@@ -186,6 +190,8 @@ type symptomSpec struct {
 	Cause     string `yaml:"cause"`
 	Advice    string `yaml:"advice"`
 	Permanent bool   `yaml:"permanent"`
+	Working   bool   `yaml:"working"`
+	Degraded  bool   `yaml:"degraded"`
 	Remedy    string `yaml:"remedy"`
 }
 
@@ -194,4 +200,5 @@ const (
 	remedyNone    = "none"
 	remedyRestart = "restart"
 	remedyRejoin  = "rejoin"
+	remedyReset   = "reset"
 )

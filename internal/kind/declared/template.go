@@ -35,6 +35,7 @@ var functions = template.FuncMap{
 	"uuid":     uuid,
 	"add":      func(a, b int) int { return a + b },
 	"div":      func(a, b int) int { return a / b }, // the template package reports a division by zero
+	"min":      func(a, b int) int { return min(a, b) },
 	"majority": func(n int) int { return n/2 + 1 },
 }
 

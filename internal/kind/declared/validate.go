@@ -94,10 +94,10 @@ func isOverlayRange(cidr string) bool {
 	return err == nil && p.Addr().Is4() && p == p.Masked() && p.Bits() >= overlayBits && p.Bits() <= networkBits
 }
 
-// ValidateChange refuses an earlier release, and a definition whose nodes could not take over from
-// the running ones.
+// ValidateChange refuses a version that the kind does not allow, and a definition whose nodes could not
+// take over from the running ones.
 func (k *Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
-	if err := nodespec.ValidateChange(c, from, to); err != nil {
+	if err := cmp.Or(nodespec.ValidateArchitecture(c, from, to), k.validateVersion(c, from, to)); err != nil {
 		return err
 	}
 	was, now := k.kindOf(from), k.kindOf(to)

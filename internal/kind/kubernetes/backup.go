@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"strings"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
@@ -62,6 +63,9 @@ func volumesOf(vm *model.VM) (ids []string) {
 func (Kind) BackupFailure(v kind.View) *model.Error {
 	return newCluster(&v).Control.BackupFailure(func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
 }
+
+// BackupTimeout is ample, because etcd's quota limits the size.
+func (Kind) BackupTimeout() time.Duration { return 30 * time.Minute }
 
 // appendBackupSteps adds the running backup to its node's plan, where a failure cannot affect the cluster.
 func appendBackupSteps(c *model.Cluster, masters nodeList) {

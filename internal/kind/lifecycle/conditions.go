@@ -31,7 +31,7 @@ type assessor struct{ *Cluster }
 
 // conditions returns these conditions, around those of the kind.
 func (c assessor) conditions(s Status) []model.Condition {
-	all := slices.Concat([]model.Condition{c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)}, s.Conditions, c.upToDateConditions())
+	all := slices.Concat([]model.Condition{c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)}, s.Conditions, c.diskConditions(), c.upToDateConditions())
 	for i := range all {
 		all[i].Time = c.View.Now
 	}
@@ -43,6 +43,8 @@ func (c assessor) controlPlaneCondition() model.Condition {
 	cond := model.Condition{Type: ConditionControlPlane, Status: "False", Reason: "Starting", Message: c.ControlPlaneStatus()}
 	silent := g.Wanted.First(func(n *Node) bool { return n.Up && !n.Health.Responsive() })
 	switch {
+	case c.heir() != nil:
+		cond.Reason, cond.Action = "Lost", "wait for the new node; if a new image keeps it from serving, go back with 'pleiad cluster change-version'"
 	case !g.Up() && c.EverUp:
 		cond.Reason, cond.Action = "Lost", "start the control plane's hosts; if its nodes are gone, restore a backup or create a new cluster"
 	case !g.Up():

@@ -14,6 +14,7 @@
 //     itself may be cut off.
 //   - A node whose agent answers gets a remedy first, and is replaced only if that does not help. A
 //     node that still works stays until its successor can take over.
+//   - A node that is mending itself is left alone while it makes progress.
 //   - A condition is True only while a node that reports keeps checking it.
 //
 // The package is pure. A Cluster belongs to one decision, and is not safe for concurrent use.

@@ -19,8 +19,11 @@ const (
 	selfHealing = 30 * time.Second
 	// secondRemedy is when a remedy is first repeated. The pauses then double.
 	secondRemedy = 2 * time.Minute
+	// stalledAfter is how long a node that is mending itself may go without progress.
+	stalledAfter = 10 * time.Minute
 
 	roundVariable = "ROUND"
+	phaseVariable = "PHASE"
 )
 
 // Mend adds a remedy to the plan of each troubled member. remedy returns a command, or nil if there
@@ -43,22 +46,43 @@ func (c *Cluster) Mend(remedy func(*Node) *plan.Step) {
 // unconfirmed reports whether it is not known that a node has recovered.
 func (c *Cluster) unconfirmed(n *Node) bool { return n.Troubled() || !c.wardenOf(n).Sight.Current() }
 
-// nextRemedy returns the step for the current round. It changes only when the next round begins.
+// nextRemedy returns the step for the current round. It changes only when the next round or phase begins.
 func (n *Node) nextRemedy(remedy func(*Node) *plan.Step) plan.Step {
-	age := n.TroubledFor()
+	age, overdue := n.TroubledFor(), n.overdue()
 	step, round := plan.Step{Title: "Wait for the node to recover", Command: &plan.Command{Argv: []string{"true"}}}, 0
-	if age >= selfHealing || n.Symptoms.Permanent || n.Complaint.Permanent {
+	if overdue >= selfHealing || n.cannotRecover() {
 		if r := remedy(n); r != nil {
-			step, round = *r, 1+bits.Len64(uint64(age/secondRemedy))
+			step, round = *r, 1+bits.Len64(uint64(overdue/secondRemedy))
 		}
 	}
 	if told := n.Told(StepRemedy); told != nil {
-		if was, err := strconv.Atoi(nodestate.Variable(told, roundVariable)); err == nil && was >= round {
+		was, err := strconv.Atoi(nodestate.Variable(told, roundVariable))
+		underWay := was > 0 && !n.hasTried(*told)
+		if err == nil && was >= round && (n.inPhaseOf(told) || underWay) {
 			return *told
 		}
 	}
+	if n.Symptoms.Phase != "" {
+		step = nodestate.WithVariable(step, phaseVariable, n.Symptoms.Phase)
+	}
 	step.ID = StepRemedy
 	return n.Clock.Timed(nodestate.WithVariable(step, roundVariable, strconv.Itoa(round)), age)
+}
+
+func (n *Node) cannotRecover() bool {
+	return !n.Symptoms.Working && (n.Symptoms.Permanent || n.Complaint.Permanent)
+}
+
+func (n *Node) inPhaseOf(remedy *plan.Step) bool {
+	return nodestate.Variable(remedy, phaseVariable) == n.Symptoms.Phase
+}
+
+// overdue returns the part of a node's trouble that its own work does not explain.
+func (n *Node) overdue() time.Duration {
+	if n.Symptoms.Working {
+		return max(n.TroubledFor()-stalledAfter, 0)
+	}
+	return n.TroubledFor()
 }
 
 // hasTried reports whether the node has finished an attempt of a step.
@@ -70,7 +94,7 @@ func (n *Node) hasTried(step plan.Step) bool {
 // TroubledFor returns how long the node has been troubled. Only the time since its agent could be
 // given a remedy counts, so that a node that was switched off gets one before it is replaced.
 func (n *Node) TroubledFor() time.Duration {
-	if told := n.Told(StepRemedy); told != nil {
+	if told := n.Told(StepRemedy); told != nil && n.inPhaseOf(told) {
 		return n.Clock.Age(*told)
 	}
 	return 0

@@ -46,7 +46,7 @@ func (c replacer) failedOf(g *Group) []kind.Replacement {
 		lost, broken := lostReason(n), brokenReason(n)
 		switch {
 		case lost == "" && broken == "":
-		case orphaned && n.Health.Inactive():
+		case orphaned && (n.Health.Inactive() || failedUpgrade(n)):
 			return replace(n, cmp.Or(lost, broken))
 		case g.Responsive() && (broken != "" || !vacating && g.HoldsWithout(n)):
 			return replace(n, cmp.Or(lost, broken))
@@ -54,6 +54,10 @@ func (c replacer) failedOf(g *Group) []kind.Replacement {
 	}
 	return nil
 }
+
+// failedUpgrade reports whether a node never served with an image that the cluster has since left, and
+// will stop before its successor starts.
+func failedUpgrade(n *Node) bool { return !n.Member && n.StopsFirst && n.Health.AwaitsUpgrade() }
 
 // failedWorkers returns the workers that never worked, and lost ones while fewer than a fifth of
 // all are joining.
@@ -100,7 +104,7 @@ func incurableReason(n *Node) string {
 	if n.Unhealthy() {
 		failing = n.group.HoldsWithout(n)
 	}
-	if !failing || !n.Health.Responsive() || n.Health.Unexcused(n.TroubledFor()) < replaceTroubledAfter {
+	if !failing || !n.Health.Responsive() || n.Health.Unexcused(n.overdue()) < replaceTroubledAfter {
 		return ""
 	}
 	return "it has not recovered in " + nodestate.FormatMinutes(n.TroubledFor()) + ": " + n.trouble()

@@ -38,6 +38,8 @@ type Traits struct {
 	// Words for users: a control plane node ("manager"), what has a quorum ("the swarm"), and what
 	// the option --force does ("does not wait for tasks").
 	ControlNode, Quorum, Force string
+	// Server is what answers at the endpoint ("the database"), if that is not an API.
+	Server string
 }
 
 // Admission is how far a node has come in joining its group.
@@ -88,6 +90,11 @@ type Symptoms struct {
 	Unhealthy bool
 	// Permanent is set if the cause will not go away by itself.
 	Permanent bool
+	// Working is set if the node is mending itself, for example by loading its data.
+	Working bool
+	// Phase tells one trouble from the next. When it changes, the time until the remedies and the
+	// replacement starts again. A working node changes it as it makes progress.
+	Phase string
 	// Advice is what a user can do, if Pleiad has no remedy.
 	Advice string
 }

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -49,6 +50,7 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 	if notReady := c.Wanted.Where(func(n *Node) bool { return !ready(n) || !n.Health.Responsive() }); len(notReady) > 0 {
 		d.NotReady = notReady.Names()
 	}
+	d.Untried = ids(c.Wanted.Where(func(n *Node) bool { return HasAddress(n) && !n.Member && !n.Up }))
 	d.Conditions = assessor{c}.conditions(s)
 }
 
@@ -111,8 +113,10 @@ func (c *Cluster) Details(operation, summary, obstacle string) string {
 
 // ControlPlaneStatus describes the state of the control plane.
 func (c *Cluster) ControlPlaneStatus() string {
-	g := c.Control
-	switch {
+	g, server := c.Control, cmp.Or(c.Server, "the API")
+	switch heir := c.heir(); {
+	case heir != nil:
+		return "no " + c.ControlNode + " is ready; " + c.Activity(heir)
 	case !g.Up() && c.EverUp:
 		return "no " + c.ControlNode + " is ready"
 	case !g.Up():
@@ -123,9 +127,9 @@ func (c *Cluster) ControlPlaneStatus() string {
 	case !g.Responsive(): // it is only the leader if no other node works
 		return "leader " + g.Leader.silence()
 	case g.Leader.Unhealthy():
-		return "the API does not answer; " + g.Leader.Spec.Name + ": " + g.Leader.trouble()
+		return server + " does not answer; " + g.Leader.Spec.Name + ": " + g.Leader.trouble()
 	}
-	status := "the API answers at " + c.Endpoint
+	status := server + " answers at " + c.Endpoint
 	if len(g.Wanted) > 1 {
 		status += fmt.Sprintf("; %d of %d %ss are ready", g.Serving(), len(g.Wanted), c.ControlNode)
 	}
@@ -139,6 +143,14 @@ func (c *Cluster) ControlPlaneStatus() string {
 	default:
 		return status + "; " + n.Spec.Name + ": " + n.trouble()
 	}
+}
+
+// heir returns the node that is about to take over a control plane of which no node is left, or nil.
+func (c *Cluster) heir() *Node {
+	if c.Control.Up() || !c.EverUp || !c.Stateless {
+		return nil
+	}
+	return c.Control.Wanted.First(func(n *Node) bool { return HasReported(n) && !n.Up && n.alive() })
 }
 
 // removalStatus describes the progress of removing nodes.

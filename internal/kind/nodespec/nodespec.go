@@ -199,15 +199,23 @@ func ascending(numbers []int) bool {
 // ValidateChange refuses an image for another architecture, and one of an earlier release,
 // which may not support the stored data. An earlier patch of the same release is allowed.
 func ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
-	if from.Architecture != to.Architecture {
-		return model.Errorf(model.CodeInvalidImageState, "the image is for %s, but the nodes of cluster %s have %s", to.Architecture, c.Name, from.Architecture).
-			WithAction("choose an image for %s", from.Architecture)
+	if err := ValidateArchitecture(c, from, to); err != nil {
+		return err
 	}
 	if semver.Compare(semver.MajorMinor(to.Version), semver.MajorMinor(from.Version)) >= 0 {
 		return nil
 	}
 	return model.Errorf(model.CodeInvalidEntity, "cluster %s cannot be changed from version %s to %s, which may not support the stored data",
 		c.Name, from.Version, to.Version).WithAction("choose an image of %s or later", semver.MajorMinor(from.Version))
+}
+
+// ValidateArchitecture refuses an image for another architecture.
+func ValidateArchitecture(c *model.Cluster, from, to *model.NodeImage) error {
+	if from.Architecture != to.Architecture {
+		return model.Errorf(model.CodeInvalidImageState, "the image is for %s, but the nodes of cluster %s have %s", to.Architecture, c.Name, from.Architecture).
+			WithAction("choose an image for %s", from.Architecture)
+	}
+	return nil
 }
 
 // ValidateImage refuses an image for another cluster type, or without the requested version.

@@ -1,0 +1,159 @@
+package declared
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/diskspace"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+var database = map[string]string{"kind.yaml": `type: DATABASE
+endpoint: {scheme: https, port: 443}
+roles:
+  - name: server
+    group: controlPlane
+    votes: true
+    ports: [443]
+    disk: {path: /data, sizeGb: 1}
+    services: [db]
+    ready: "true"
+    check: look
+    symptoms:
+      loading: {cause: it is loading, working: true}
+      full: {degraded: true}
+      torn: {remedy: reset}
+access: {}
+`}
+
+// dataWorld is a ready cluster of the kind database, whose nodes run their observations.
+type dataWorld struct {
+	*gridWorld
+	// says and disks have the outputs of two observations, by the node's number.
+	says, disks map[int]string
+	// done lists the remedies and the replacements.
+	done []string
+}
+
+func newDataWorld(t *testing.T, servers int) *dataWorld {
+	w := &dataWorld{gridWorld: newGrid(t, mustLoad(database), &model.Cluster{ControlPlane: model.NodeGroup{Count: servers}}),
+		says: map[int]string{}, disks: map[int]string{}}
+	w.always = w.FinishDeletions
+	w.finish()
+	w.Agents.Effect = func(n *kind.Node, s plan.Step) bool {
+		if s.ID == stepReset || s.ID == lifecycle.StepRemedy && s.Command.Argv[0] != "true" {
+			w.done = append(w.done, fmt.Sprint(s.ID, " ", n.VM.Number))
+		}
+		return s.ID != stepServe || w.says[n.VM.Number] == ""
+	}
+	w.pass(time.Minute)
+	return w
+}
+
+func (w *dataWorld) pass(d time.Duration) {
+	const tick = 5 * time.Second
+	for range d / tick {
+		w.View.Now += tick.Milliseconds()
+		w.round()
+		for range w.Last.Replace {
+			w.done = append(w.done, "replace")
+		}
+		for _, n := range w.View.Nodes {
+			if n.Plan == nil {
+				continue
+			}
+			outputs := map[string]string{observeSelf: w.says[n.VM.Number], diskspace.ObservationID: w.disks[n.VM.Number]}
+			for _, o := range n.Plan.Observe {
+				w.Agents.Observe(n.VM.Name, o.ID, []string{outputs[o.ID]})
+			}
+		}
+	}
+}
+
+// after checks all that has been done to the nodes once some more time has passed.
+func (w *dataWorld) after(d time.Duration, want ...string) {
+	w.t.Helper()
+	if w.pass(d); !slices.Equal(w.done, want) {
+		w.t.Fatalf("got %q, want %q", w.done, want)
+	}
+}
+
+func (w *dataWorld) checkCondition(condition, want string) {
+	w.t.Helper()
+	c := model.ConditionOf(w.Last.Conditions, condition)
+	if got := strings.Join([]string{c.Status, c.Reason, c.Message, c.Action}, "; "); !strings.Contains(got, want) {
+		w.t.Errorf("got %s: %s, want %s", condition, got, want)
+	}
+}
+
+func TestWorkingNodeIsLeftAloneUntilItStalls(t *testing.T) {
+	for _, servers := range []int{1, 3} {
+		w := newDataWorld(t, servers)
+		for progress := range 6 {
+			w.says[0] = fmt.Sprint("loading ", progress)
+			w.after(5 * time.Minute)
+		}
+		w.checkCondition("NodesReady", "demo-server-0: it is loading; wait")
+		w.after(6*time.Minute, "remedy 0")
+	}
+}
+
+func TestNewTroubleGetsItsOwnTime(t *testing.T) {
+	w := newDataWorld(t, 3)
+	w.says[1] = "full"
+	w.after(30 * time.Minute)
+	w.says[1] = seenUnready
+	w.after(20 * time.Second)
+	w.after(time.Minute, "remedy 1")
+}
+
+func TestDamagedNodesStartOverOnlyFromAHealthyOne(t *testing.T) {
+	w := newDataWorld(t, 3)
+	w.says = map[int]string{0: "torn", 1: "torn", 2: "loading 1"}
+	w.after(5 * time.Minute)
+	w.checkCondition("NodesReady", "--from-backup")
+
+	w.always = func() {
+		if busy := w.with("", func(n *kind.Node) bool { return toldTo(n, stepReset) && !did(n, stepReset) }); len(busy) > 1 {
+			t.Errorf("got %q stopped at once, want one", busy)
+		}
+	}
+	delete(w.says, 2)
+	w.after(5*time.Minute, "reset 0", "reset 1")
+	clear(w.says)
+	w.pass(time.Minute)
+	w.says[0] = "torn"
+	w.after(time.Minute, "reset 0", "reset 1", "reset 0")
+}
+
+func TestOnlyServerKeepsItsDamagedData(t *testing.T) {
+	w := newDataWorld(t, 1)
+	w.says[0] = "torn"
+	w.after(30 * time.Minute)
+}
+
+func TestSuccessorStartsOverFromADamagedDisk(t *testing.T) {
+	w := newDataWorld(t, 3)
+	w.Node("demo-server-1").VM.Leaving, w.says[3] = true, "torn"
+	w.after(5*time.Minute, "replace", "reset 3")
+}
+
+func TestConditionNamesTheFullestDisk(t *testing.T) {
+	w := newDataWorld(t, 3)
+	w.checkCondition("DiskSpace", "True")
+	w.disks[0] = "/ 80"
+	w.after(time.Minute)
+	w.checkCondition("DiskSpace", "False; NearlyFull; the root disk of demo-server-0 is at least 80% full")
+	w.disks[2] = "/ 85\n/data 95"
+	w.after(time.Minute)
+	w.checkCondition("DiskSpace", "False; Full; the data disk of demo-server-2 is at least 95% full; 3 disks")
+	clear(w.disks)
+	w.after(time.Minute)
+	w.checkCondition("DiskSpace", "True")
+}
