@@ -30,7 +30,7 @@ func (s *Service) Undo(ctx context.Context, t *model.Task) (*model.Task, error) 
 	case t.Operation == opResume && (cl.Endpoint == "" || cl.Restore != nil): // there is no earlier state to return to
 		err = r.stopWaiting(ctx)
 	case tasks.HasOpenStep(t, stepReplaceNodes):
-		err = r.stopUpgrade(ctx)
+		err = r.stopUpgrade(ctx, t.Steps[0].Options[optionPreviousImage])
 	case cl.PreviousSize != nil:
 		err = r.revert(ctx)
 	case t.Operation == opResume:

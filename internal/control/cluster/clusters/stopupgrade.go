@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -16,8 +17,10 @@ import (
 )
 
 // stopUpgrade ends a change of version. It undoes the replacement in progress if that is safe.
-// Finished replacements stay, because nodes cannot be downgraded.
-func (r *resize) stopUpgrade(ctx context.Context) error {
+// Finished replacements stay, because nodes cannot be downgraded. If no node has worked with the new
+// image, the cluster returns to previousImage, which may be empty.
+func (r *resize) stopUpgrade(ctx context.Context, previousImage string) error {
+	untried := r.untried(r.before)
 	r.setSteps(slices.Concat(r.kind.Steps(r.after), r.kind.Removal(r.after))...)
 	return r.Update(ctx, func(tx *store.Tx) error {
 		cl, err := store.Lookup(tx, store.Clusters, r.before.ID, model.CodeClusterNotFound)
@@ -34,10 +37,18 @@ func (r *resize) stopUpgrade(ctx context.Context) error {
 			}
 		}
 		var images []string
+		failed := !untried.proven(cl.ImageID, all)
 		for _, v := range all {
-			if hasNode(cl, v) && !slices.Contains(images, v.SourceImageID) {
+			abandoned := v.SourceImageID == cl.ImageID && failed // the kind replaces it
+			if hasNode(cl, v) && !abandoned && !slices.Contains(images, v.SourceImageID) {
 				images = append(images, v.SourceImageID)
 			}
+		}
+		if len(images) == 0 {
+			if _, err := store.Images.Get(tx, previousImage); err != nil {
+				return cmp.Or(store.IgnoreNotFound(err), noWayBack(cl))
+			}
+			images = []string{previousImage}
 		}
 		if len(images) == 1 {
 			if err := r.returnToImage(tx, cl, images[0]); err != nil {
@@ -51,6 +62,11 @@ func (r *resize) stopUpgrade(ctx context.Context) error {
 		}
 		return store.Tasks.Put(tx, r.task)
 	})
+}
+
+func noWayBack(cl *model.Cluster) error {
+	return model.Errorf(model.CodeStateError, "no node of cluster %s works, and the image that it last worked with is unknown or deleted", cl.Name).
+		WithAction("name an image with 'pleiad cluster change-version %s', which also ends this task", cl.Name)
 }
 
 // undoReplacement takes back a node that is being replaced for its image, and drops its successor.

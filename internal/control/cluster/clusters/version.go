@@ -36,6 +36,10 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		return nil, err
 	}
 	task := s.NewTask(opChangeVersion, model.Entity{ID: id, Kind: "cluster"}, stepReplaceNodes)
+	untried := s.untried(cl)
+	if untried.proven(cl.ImageID, slices.Collect(maps.Values(here))) {
+		task.Steps[0].Options = map[string]string{optionPreviousImage: cl.ImageID}
+	}
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		now, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
 		if err != nil {
@@ -56,7 +60,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 			return err
 		}
 		now.Hardened = now.Hardened || op.Harden
-		if err := checkChange(tx, k, now, here, img); err != nil {
+		if err := checkChange(tx, k, now, here, untried, img); err != nil {
 			return err
 		}
 		if err := tasks.SetProject(tx, task, now.ProjectID); err != nil {
@@ -116,8 +120,8 @@ func checkRoles(k kind.Kind, after *model.Cluster, here map[string]*model.VM, to
 }
 
 // checkChange verifies that every registered node can move from its current image to the new
-// one.
-func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*model.VM, to *model.Image) error {
+// one, or back to it from an image that has never worked.
+func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*model.VM, untried untriedNodes, to *model.Image) error {
 	if cl.ImageID == to.ID && !outdated(here, to.ID) {
 		return model.Errorf(model.CodeInvalidEntity, "newImageId: all nodes of cluster %s already have image %s", cl.Name, to.Name).
 			With("id", to.ID).WithAction("name another image, see 'pleiad image list'")
@@ -142,7 +146,8 @@ func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*
 		if err != nil {
 			return err
 		}
-		if err := k.ValidateChange(cl, from.Node, to.Node); err != nil {
+		goesBack := !untried.proven(from.ID, slices.Collect(maps.Values(here))) && k.ValidateChange(cl, to.Node, from.Node) == nil
+		if err := k.ValidateChange(cl, from.Node, to.Node); err != nil && !goesBack {
 			return err
 		}
 	}
