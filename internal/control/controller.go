@@ -227,7 +227,8 @@ func New(cfg Config) *Controller {
 	runner.Register(accounts.Revoker{Auth: auth})
 	meter := usage.New(base, sessions)
 	warmPools := &warm.Service{Core: core, Writer: users}
-	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
+	backupLimit := cmp.Or(cfg.BackupLimit, backups.DefaultLimit)
+	clusterService := &clusters.Service{Core: core, Writer: users, BackupLimit: backupLimit, Claim: warmPools.Claim}
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
@@ -246,7 +247,7 @@ func New(cfg Config) *Controller {
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,
-		Backups:    &backups.Service{Core: backupCore, Writer: users, Limit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit)},
+		Backups:    &backups.Service{Core: backupCore, Writer: users, Limit: backupLimit},
 		Deployment: &deployment.Service{Base: base, Writer: users},
 		Observer:   observed,
 		Webhooks:   &webhooks.Service{Base: base, Writer: users, Sender: sender},

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/minio/sio"
 
@@ -20,6 +21,9 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
+
+// fetchTimeout limits the copy of a backup from another replica.
+const fetchTimeout = 30 * time.Minute
 
 const (
 	// minFree is the disk space that backups leave for the store, in bytes.
@@ -160,7 +164,7 @@ func (f *Files) verify(ctx context.Context, b *model.ClusterBackup) error {
 }
 
 func (f *Files) fetch(ctx context.Context, b *model.ClusterBackup, replica string) error {
-	ctx, cancel := context.WithTimeout(ctx, deadline)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	from, err := store.Replicas.Get(f.Store, replica)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -21,8 +22,6 @@ const (
 	overdueAfter = 5 * time.Minute
 	// reasonOverdue is the reason of BackedUp then.
 	reasonOverdue = "Overdue"
-	// deadline limits a backup from its request to the end of the upload.
-	deadline = 30 * time.Minute
 	// expireAfter is the age at which the scheduled backups of a deleted cluster expire.
 	expireAfter = 30 * 24 * time.Hour
 )
@@ -148,13 +147,19 @@ func (r *Reconciler) supervise(ctx context.Context, w *reconcile.Writer, cl *mod
 	if err != nil {
 		return store.IgnoreNotFound(err)
 	}
-	var cause *model.Error
-	if r.since(b.CreatedTime) >= deadline {
-		cause = model.Errorf(model.CodeNodeNotReporting, "the node did not upload the backup within %.0f minutes", deadline.Minutes()).
-			WithAction("see the conditions in 'pleiad cluster show %s'", cl.Name)
-	} else if k, v, err := r.view(cl); err != nil {
+	k, v, err := r.view(cl)
+	cause, unusable := errors.AsType[*model.Error](err)
+	switch {
+	case unusable: // the cluster has changed to an image that cannot finish the backup
+	case err != nil:
 		return err
-	} else if cause = k.BackupFailure(v); cause == nil {
+	case r.since(b.CreatedTime) >= k.BackupTimeout():
+		cause = model.Errorf(model.CodeNodeNotReporting, "the node did not upload the backup within %.0f minutes", k.BackupTimeout().Minutes()).
+			WithAction("see the conditions in 'pleiad cluster show %s'", cl.Name)
+	default:
+		cause = k.BackupFailure(v)
+	}
+	if cause == nil {
 		return nil
 	}
 	r.Log.Warn("a backup failed", "cluster", cl.ID, "backup", b.ID, "error", cause)
@@ -229,7 +234,7 @@ func (r *Reconciler) expire(ctx context.Context, w *reconcile.Writer, all []*mod
 
 func (r *Reconciler) since(millis int64) time.Duration { return r.Clock().Sub(time.UnixMilli(millis)) }
 
-func removeUnused(ctx context.Context, w *reconcile.Writer, id string) error {
+func removeUnused(ctx context.Context, w tasks.Writer, id string) error {
 	return ignore(w.Update(ctx, func(tx *store.Tx) error { return remove(tx, id) }), model.CodeStateError)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
@@ -20,14 +21,15 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 	if size <= 0 {
 		return model.Errorf(model.CodeInvalidEntity, "Content-Length must be 1 or more (was %d)", size)
 	}
-	if err := s.reserve(ctx, nodeID, id, size); err != nil {
+	displaced, err := s.reserve(ctx, nodeID, id, size)
+	if err != nil {
 		return err
 	}
 	if err := s.Files.write(id, size, r); err != nil {
 		return err
 	}
 	defer s.Files.queue.Add(id) // deletes the file if the backup was canceled in the meantime
-	return s.Update(ctx, func(tx *store.Tx) error {
+	err = s.Update(ctx, func(tx *store.Tx) error {
 		b, err := assigned(tx, nodeID, id)
 		if err != nil {
 			return err
@@ -35,14 +37,30 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 		b.State, b.Replicas = model.StateReady, []string{s.Files.replica}
 		return errors.Join(store.ClusterBackups.Put(tx, b), s.end(tx, b, nil))
 	})
+	if err == nil {
+		s.displace(ctx, displaced)
+	}
+	return err
 }
 
-// reserve counts a backup against its project's limit. It records the size before it adds up all
-// sizes, so that concurrent uploads see each other. Manual backups get only half of the limit,
-// because contributors, who cannot delete them, could otherwise leave no room for scheduled ones.
-func (s *Service) reserve(ctx context.Context, nodeID, id string, size int64) error {
-	var projectID string
-	var scheduled bool
+// displace deletes the backups whose room a complete one has taken. If that fails, the next backup
+// finds them again.
+func (s *Service) displace(ctx context.Context, displaced []*model.ClusterBackup) {
+	// The node hangs up as soon as its plan no longer has the upload.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	for _, b := range displaced {
+		s.Log.Info("deleting a scheduled backup to make room", "cluster", b.ClusterID, "backup", b.ID)
+		if err := removeUnused(ctx, s.Writer, b.ID); err != nil {
+			s.Log.Warn("cannot delete a backup", "backup", b.ID, "error", err)
+		}
+	}
+}
+
+// reserve counts a backup against its project's limit, and returns those that must make room for it.
+// It records the size before it adds up all sizes, so that concurrent uploads see each other.
+func (s *Service) reserve(ctx context.Context, nodeID, id string, size int64) ([]*model.ClusterBackup, error) {
+	var incoming model.ClusterBackup
 	err := s.Update(ctx, func(tx *store.Tx) error {
 		b, err := assigned(tx, nodeID, id)
 		if err != nil {
@@ -51,38 +69,23 @@ func (s *Service) reserve(ctx context.Context, nodeID, id string, size int64) er
 		if b.Size != 0 && b.Size != size {
 			return model.Errorf(model.CodeInvalidEntity, "Content-Length must be %d, as in the first attempt (was %d)", b.Size, size)
 		}
-		b.Size, projectID = min(size, s.Limit), b.ProjectID // a false size must not overflow the sum
-		scheduled = b.Scheduled
+		incoming = *b
+		incoming.Size, b.Size = size, min(size, s.Limit) // a false size must not overflow the sum
 		return store.ClusterBackups.Put(tx, b)
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "projectId", Value: projectID})
+	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "projectId", Value: incoming.ProjectID})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var used, manual int64
-	for _, b := range all {
-		if b.ID == id {
-			continue
-		}
-		if used += b.Size; !b.Scheduled {
-			manual += b.Size
-		}
+	others := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return b.ID == id })
+	displaced, cause := makeRoom(&incoming, others, s.Limit)
+	if cause != nil {
+		return nil, errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, id, cause) }))
 	}
-	var cause *model.Error
-	switch needed := (size-1)>>20 + 1; {
-	case size > s.Limit-used:
-		cause = model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit is %d MiB, and %d MiB are in use", needed, s.Limit>>20, used>>20).
-			WithAction("delete backups, keep fewer with 'pleiad cluster backup schedule', or ask an operator to raise --backup-limit")
-	case !scheduled && size > s.Limit/2-manual:
-		cause = model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit for manual backups is %d MiB, and they use %d MiB", needed, s.Limit/2>>20, manual>>20).
-			WithAction("delete manual backups, or ask an operator to raise --backup-limit")
-	default:
-		return nil
-	}
-	return errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, id, cause) }))
+	return displaced, nil
 }
 
 // assigned returns a running backup if this node takes it.

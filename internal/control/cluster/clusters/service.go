@@ -51,6 +51,8 @@ type Core struct {
 type Service struct {
 	*Core
 	tasks.Writer
+	// BackupLimit is the total size of a project's backups, in bytes.
+	BackupLimit int64
 	// Claim, if set, gives a project a warm cluster in place of a planned one. It returns no task if none fits.
 	Claim func(ctx context.Context, p *model.Project, want *model.Cluster) (*model.Task, error)
 }
