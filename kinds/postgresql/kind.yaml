@@ -6,6 +6,8 @@ title: PostgreSQL
 description: A relational database with replicas and automatic failover.
 endpoint: {scheme: postgresql, port: 5432, check: scripts/is-primary.sh}
 secrets: {users: ca, replicator: password, rewinder: password}
+versions: {upgrade: minor, downgrade: minor} # each major release has its own format of files
+words: {server: the database}
 
 settings:
   - name: synchronous
@@ -37,9 +39,22 @@ defaults:
   reload: systemctl reload patroni.service # etcd reads its certificate for each connection
   check: scripts/check.sh
   rejoin: scripts/rejoin.sh
+  space: scripts/space.sh
   symptoms:
     no-quorum: {cause: its etcd has no quorum, advice: start the other servers' hosts}
     stale: {cause: it is too far behind the primary to catch up, permanent: true, remedy: rejoin}
+    hung: {cause: its PostgreSQL does not answer new clients, remedy: rejoin}
+    copying: {cause: it is copying the database, working: true}
+    recovering: {cause: it is replaying its write-ahead log, working: true}
+    damaged: {cause: its data is damaged, remedy: reset}
+    crowded:
+      cause: all its connections are in use
+      advice: close idle connections in the applications, or give them smaller pools
+      degraded: true
+    full:
+      cause: its data disk is full, so it only serves reads
+      advice: connect with 'psql -U pleiad_rescue', and drop or truncate tables; see /manual/use/postgresql on the server
+      degraded: true
 
 roles:
   - name: server

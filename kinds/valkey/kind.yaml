@@ -4,6 +4,8 @@ title: Valkey
 description: A cache and key-value store that speaks the Redis protocol, with automatic failover.
 endpoint: {scheme: rediss, port: 6379, check: scripts/is-primary.sh}
 secrets: {admin: password}
+versions: {upgrade: major, downgrade: patch} # a release reads the files of all earlier ones
+words: {server: the database}
 
 settings:
   - name: maxMemory
@@ -16,16 +18,26 @@ settings:
     description: Which keys Valkey deletes when the memory is full. With noeviction, writes fail instead.
     default: noeviction
     choices: [noeviction, allkeys-lru, allkeys-lfu, allkeys-random, volatile-lru, volatile-lfu, volatile-random, volatile-ttl]
+  - name: failoverSeconds
+    type: integer
+    description: How long the primary may not answer before another server takes over. No command may take longer.
+    default: 15
+    minimum: 3
+    maximum: 30
+  - name: requireMajority
+    type: boolean
+    description: Whether a primary refuses writes while it is cut off from most servers, because a failover would lose them.
+    default: true
 
 defaults:
   ports: [6379]
   certificates: [{dir: /etc/valkey/tls, owner: valkey}]
   files:
-    /etc/valkey/password: {text: '{{.Secret "admin"}}'}
+    /etc/valkey/password: {text: '{{.Secret "admin"}}', owner: valkey}
     /var/lib/valkey/valkey.conf: {template: templates/valkey.conf, owner: valkey, once: true}
   services: [valkey.service]
   join: scripts/join.sh
-  ready: scripts/ready.sh
+  ready: {run: scripts/ready.sh, timeout: 3600} # a new node loads or copies all data
   reload: scripts/reload.sh
   forget: scripts/forget.sh
 
@@ -39,12 +51,27 @@ roles:
     files:
       /var/lib/valkey/sentinel.conf: {template: templates/sentinel.conf, owner: valkey, once: true}
       /etc/valkey/quorum: {text: "{{majority (len .Nodes.server)}}"}
+      /etc/valkey/min-replicas: {text: "{{if .Settings.requireMajority}}{{div (len .Nodes.server) 2}}{{else}}0{{end}}"}
     services: [sentinel.service]
     found: sed -i "/^replicaof PRIMARY/d; s/ PRIMARY / $PLEIAD_ADDRESS /" /var/lib/valkey/*.conf
     complete: scripts/complete.sh
     drain: scripts/drain.sh
     backup: scripts/backup.sh
     restore: {run: scripts/restore.sh, timeout: 900}
+    check: scripts/check-server.sh
+    space: scripts/space.sh
+    symptoms:
+      loading: {cause: it is loading its data, working: true}
+      copying: {cause: it is copying the data, working: true}
+      yielding:
+        cause: it has restarted, and waits for a server with newer data to take over
+        advice: wait, and start the hosts of the other servers if they are down
+        working: true
+      damaged: {cause: its data is damaged, remedy: reset}
+      full:
+        cause: its data disk is full, so clients can only read and delete
+        advice: delete keys; see /manual/use/valkey on the server
+        degraded: true
   - name: replica
     description: Serves reads, and never becomes the primary.
     group: workers
@@ -52,6 +79,8 @@ roles:
     check: scripts/check.sh
     rejoin: scripts/rejoin.sh
     symptoms:
+      loading: {cause: it is loading its data, working: true}
+      copying: {cause: it is copying the data, working: true}
       detached: {cause: it does not follow the primary, remedy: rejoin}
 
 access:

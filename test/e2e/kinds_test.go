@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -102,6 +103,8 @@ type kindTrial struct {
 	images []string
 	// counts has the present number of nodes by role.
 	counts map[string]int
+	// shape has the numbers of nodes in a new cluster. If it is nil, each role has its smallest.
+	shape map[string]int
 }
 
 func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
@@ -152,8 +155,11 @@ func (k *kindTrial) createCluster(t *testing.T, name string, flags ...string) {
 	t.Helper()
 	args := []string{"cluster", "create", "-n", name, "-k", string(k.kind.Type), "-i", k.images[0], "-v", "small"}
 	for _, r := range k.roles() {
-		first, _ := smallest(r)
-		args = append(args, "--role", fmt.Sprint(r.Name, "=", first))
+		count, _ := smallest(r)
+		if k.shape != nil {
+			count = k.shape[r.Name]
+		}
+		args = append(args, "--role", fmt.Sprint(r.Name, "=", count))
 	}
 	k.b.run(t, 15*time.Minute, slices.Concat(args, k.options, flags)...)
 }
@@ -163,6 +169,7 @@ func (k *kindTrial) create(t *testing.T) {
 	for _, r := range k.roles() {
 		k.counts[r.Name], _ = smallest(r)
 	}
+	maps.Copy(k.counts, k.shape)
 	k.createCluster(t, k.name)
 	k.created = time.Now()
 	k.verify(t, "created")

@@ -1,13 +1,50 @@
 #!/bin/sh
 . scripts/common.sh
+
+# progress prints a number that changes while PostgreSQL copies or replays data.
+progress() {
+  for id in $(pgrep --uid postgres --full '^[^ ]*/(pg_basebackup|pg_rewind|postgres --single)|^postgres: main: startup'); do
+    cat "/proc/$id/stat"
+  done | awk '{ ticks += $14 + $15 } END { if (NR) print int(ticks / 10) }'
+}
+advances() { before=$(progress) && sleep 1 && [ "$(progress)" != "$before" ]; }
+
+damaged() {
+  causes='could not (locate a valid|locate required) checkpoint record|incorrect checksum in control file|invalid page in block'
+  causes="$causes|WAL contains references to invalid pages|.* is not a valid data directory|requested timeline [0-9]+ (is not a child|does not contain)"
+  causes="$causes|could not (open|read) file \"(global|base)/|relation mapping file .* contains|could not access status of transaction"
+  journalctl --quiet --since -30s --output cat "_SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value patroni.service)" |
+    grep -qE "\] (FATAL|PANIC):  ($causes)|is not empty, but system ID is invalid"
+}
+
+# Patroni keeps its connection, so only a new one shows what a client gets.
+try_connection() {
+  crowded=$(sql "SELECT count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+    FROM pg_stat_activity WHERE backend_type = 'client backend'" 2>&1) || true
+  case $crowded in
+    f) [ ! -s /run/postgresql-space.conf ] || echo full ;;
+    t | *"too many clients"*) echo crowded ;;
+    *) if damaged; then echo damaged; else echo hung; fi ;;
+  esac
+}
+
 if [ "$PLEIAD_ROLE" = server ] && ! etcdctl --command-timeout 3s get health >/dev/null 2>&1; then
   echo no-quorum
   exit
 fi
 case $(state 2>/dev/null) in
-  serving) ;;
+  serving) try_connection ;;
   stale) echo stale ;;
-  running) echo it does not follow a primary ;;
-  "") echo its Patroni does not answer ;;
-  *) echo its PostgreSQL does not run ;;
+  "creating replica") echo copying "$(progress)" ;;
+  running) if advances; then echo recovering "$(progress)"; else echo it does not follow a primary; fi ;;
+  "") [ "$PLEIAD_SERVER_COUNT" != 1 ] && echo its Patroni does not answer ;; # the only server is restarted if this fails
+  *)
+    if damaged; then
+      echo damaged
+    elif [ -n "$(progress)" ]; then
+      echo recovering "$(progress)"
+    else
+      echo its PostgreSQL does not run
+    fi
+    ;;
 esac

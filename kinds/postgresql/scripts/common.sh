@@ -10,6 +10,11 @@ patroni() {
     --cert /etc/patroni/tls/cert.pem --key /etc/patroni/tls/key.pem "https://$PLEIAD_ADDRESS:8008$path" "$@"
 }
 
+as_postgres() { setpriv --reuid postgres --regid postgres --init-groups "$@"; }
+
+# sql STATEMENT runs a statement as the superuser, on a new connection.
+sql() { as_postgres timeout 3 /usr/lib/postgresql/17/bin/psql --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
+
 # state prints "serving" on the primary and on a node that follows it, "stale" if the primary no longer
 # has the changes that this node needs, and otherwise Patroni's word. Only the log shows a stale node.
 state() {

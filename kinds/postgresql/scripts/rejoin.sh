@@ -1,3 +1,14 @@
 #!/bin/sh
+# Mends a node that is stale or hangs.
 . scripts/common.sh
-recopy
+state=$(state)
+[ "$state" != stale ] || recopy
+[ "$state" = serving ] && ! sql 'SELECT 1' || exit 0
+
+# A postmaster that hangs ignores a request to stop.
+trap 'systemctl start patroni.service' EXIT
+systemctl stop --no-block patroni.service
+systemctl kill --signal KILL patroni.service || true
+systemctl stop patroni.service
+replaced() { etcdctl get --print-value-only /service/main/leader | grep -qvxF "$PLEIAD_NAME"; }
+[ "$PLEIAD_SERVER_COUNT" = 1 ] || await replaced || true

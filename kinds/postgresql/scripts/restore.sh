@@ -4,13 +4,17 @@
 . scripts/common.sh
 new=/data/restored
 run() { program=$1 && shift && runuser -u postgres -- "/usr/lib/postgresql/17/bin/$program" "$@" </dev/null; }
-recover() { run postgres --single -D $new -c shared_buffers=128MB -c synchronous_standby_names= template1; }
+# Patroni never starts with fewer connections than the last run had.
+recover() {
+  run postgres --single -D $new -c shared_buffers=128MB -c synchronous_standby_names= -c max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" template1
+}
 no_primary() { [ "$(etcdctl get /service/main/leader --write-out json | jq '.count // 0')" = 0 ]; }
 
 cd /
 rm -rf $new
 install -d -o postgres -g postgres -m 700 $new
-runuser -u postgres -- tar -xzC $new <"$PLEIAD_BACKUP_FILE"
+# A backup has its log either in pg_wal, or at the top of a second archive.
+runuser -u postgres -- tar -xzC $new --ignore-zeros --transform 's,^([0-9A-F]{8}|archive_status),pg_wal/&,x' <"$PLEIAD_BACKUP_FILE"
 rm -f $new/patroni.dynamic.json
 recover
 # The identifier is the first field of the control file. pg_resetwal writes it into a new log, and

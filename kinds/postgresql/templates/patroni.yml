@@ -50,6 +50,7 @@ postgresql:
   use_unix_socket_repl: true
   remove_data_directory_on_rewind_failure: true
   basebackup: {checkpoint: fast}
+  callbacks: {on_start: /usr/local/sbin/update-grants, on_role_change: /usr/local/sbin/update-grants}
   authentication:
     superuser: {username: postgres}
     replication: {username: replicator, password: {{json (.Secret "replicator")}}, sslmode: verify-full, sslrootcert: /etc/patroni/tls/ca.pem}
@@ -57,7 +58,9 @@ postgresql:
   parameters:
     unix_socket_directories: /run/postgresql
     shared_buffers: {{.Settings.sharedBuffersMb}}MB
-    max_slot_wal_keep_size: 2GB # a lost node must not fill the primary's disk
+    min_wal_size: {{min 80 (div .Node.DiskMB 32)}}MB
+    max_wal_size: {{min 1024 (div .Node.DiskMB 12)}}MB
+    max_slot_wal_keep_size: {{min 2048 (div .Node.DiskMB 4)}}MB # a lost node must not fill the primary's disk
     hot_standby_feedback: "on"
     createrole_self_grant: set, inherit
     ssl: "on"
@@ -70,8 +73,11 @@ postgresql:
     - hostssl replication replicator {{.Cluster.Subnet}} scram-sha-256
     - hostssl postgres rewinder {{.Cluster.Subnet}} scram-sha-256
     - host all postgres,replicator,rewinder all reject
-    - hostssl all reader,writer all cert map=users
+    - hostssl all reader,pleiad_rescue all cert map=users
+    - include_if_exists /run/postgresql-space-hba.conf # see space.sh
+    - hostssl all writer all cert map=users
     - hostssl all all all scram-sha-256
   pg_ident:
     - "users /^reader: reader"
     - "users /^writer: writer"
+    - "users /^writer: pleiad_rescue"

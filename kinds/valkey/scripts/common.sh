@@ -1,17 +1,22 @@
 #!/bin/sh
 set -e
-VALKEYCLI_AUTH=$(cat /etc/valkey/password)
-export VALKEYCLI_AUTH
+# shellcheck source=/dev/null
+. /usr/local/lib/valkey.sh
 
-# valkey HOST COMMAND... and sentinel HOST COMMAND... run a command as the administrator.
-valkey() { valkey-cli -e -t 2 --tls --cacert /etc/valkey/tls/ca.pem --cert /etc/valkey/tls/cert.pem --key /etc/valkey/tls/key.pem -h "$@"; }
+# sentinel HOST COMMAND... runs a command of the sentinel on HOST.
 sentinel() { host=$1 && shift && valkey "$host" -p 26379 sentinel "$@"; }
 
 # primary HOST prints the primary's address, according to the sentinel on HOST.
 primary() { sentinel "$1" get-primary-addr-by-name main | head -n 1 | grep .; }
 
-# reports HOST PATTERN succeeds if a line of the server's INFO matches.
-reports() { valkey "$1" info replication persistence | grep -qE "^($2)"; }
+# busy prints what this node is loading or copying and how far it is, and fails if it does neither.
+busy() {
+  valkey 127.0.0.1 info persistence replication | tr -d '\r' |
+    sed -n 's/^loading_loaded_bytes:/loading /p; s/^master_sync_read_bytes:/copying /p' | grep -m 1 .
+}
+
+# require_replicas HOST sets the number of replicas without which a primary refuses writes.
+require_replicas() { valkey "$1" config set min-replicas-to-write "$(cat /etc/valkey/min-replicas)" && valkey "$1" config rewrite; }
 
 # knows HOST KIND ADDRESS succeeds if the sentinel on HOST has the address among its replicas or sentinels.
 knows() { sentinel "$1" "$2" main | grep -qxF "$3"; }

@@ -8,3 +8,4 @@ for server in $PLEIAD_SERVER_NODES; do
     [ "$other" = "$(primary "$server")" ] || knows "$server" replicas "$other"
   done
 done
+for server in $PLEIAD_SERVER_NODES; do require_replicas "$server"; done
