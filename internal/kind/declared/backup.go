@@ -62,9 +62,7 @@ func (k *Kind) BackupTimeout() time.Duration {
 
 // PlanRestore accepts a backup of a version from which the cluster could change to its own, if the cluster works.
 func (k *Kind) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin) ([]string, error) {
-	from := *v.Image
-	from.Version = b.Version
-	if k.requiredSeries(&from, v.Image) != "" {
+	if requiredSeries(release{version: b.Version}, release{v.Image.Version, k.spec.Versions}) != "" {
 		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
 			WithAction("restore it into a new cluster of version %s", b.Version)
 	}

@@ -160,7 +160,7 @@ func (e endpointSpec) at(a netip.Addr) string { return a.String() + ":" + strcon
 
 // role returns the role with this name. A node of an unknown role runs nothing.
 func (k *Kind) role(name string) *role {
-	if r := k.firstRole(func(r *role) bool { return r.Name == name }); r != nil {
+	if r := k.spec.firstRole(func(r *role) bool { return r.Name == name }); r != nil {
 		return r
 	}
 	return &role{Name: name, kind: k}
@@ -173,7 +173,7 @@ func (k *Kind) control() *role { return k.roleIn(model.GroupControlPlane) }
 
 // roleIn returns the first role in a group, or nil.
 func (k *Kind) roleIn(group model.RoleGroup) *role {
-	return k.firstRole(func(r *role) bool { return r.Group == group })
+	return k.spec.firstRole(func(r *role) bool { return r.Group == group })
 }
 
 // roleOfPool returns the role of a pool's nodes, or nil if the kind has none for them.
@@ -181,12 +181,12 @@ func (k *Kind) roleOfPool(p model.Pool) *role {
 	if p.Role == "" {
 		return k.roleIn(model.GroupWorkers)
 	}
-	return k.firstRole(func(r *role) bool { return r.Name == p.Role && r.Group == model.GroupExtra })
+	return k.spec.firstRole(func(r *role) bool { return r.Name == p.Role && r.Group == model.GroupExtra })
 }
 
-func (k *Kind) firstRole(match func(*role) bool) *role {
-	for i := range k.spec.Roles {
-		if r := &k.spec.Roles[i]; match(r) {
+func (s *spec) firstRole(match func(*role) bool) *role {
+	for i := range s.Roles {
+		if r := &s.Roles[i]; match(r) {
 			return r
 		}
 	}

@@ -65,7 +65,7 @@ func (v validator) counts() error {
 
 func (v validator) pools() error {
 	for i, p := range v.c.Pools {
-		namesake := v.firstRole(func(r *role) bool { return r.Name == p.Name })
+		namesake := v.spec.firstRole(func(r *role) bool { return r.Name == p.Name })
 		switch {
 		case len(p.Labels)+len(p.Taints) > 0 || p.Autoscales():
 			return v.unsupported("labels, taints or autoscaling in pools").WithAction("omit them")
@@ -97,10 +97,13 @@ func isOverlayRange(cidr string) bool {
 // ValidateChange refuses a version that the kind does not allow, and a definition whose nodes could not
 // take over from the running ones.
 func (k *Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error {
-	if err := cmp.Or(nodespec.ValidateArchitecture(c, from, to), k.validateVersion(c, from, to)); err != nil {
+	if err := nodespec.ValidateArchitecture(c, from, to); err != nil {
 		return err
 	}
 	was, now := k.kindOf(from), k.kindOf(to)
+	if err := validateVersion(c, release{from.Version, was.spec.Versions}, release{to.Version, now.spec.Versions}); err != nil {
+		return err
+	}
 	refuse := func(what string) error {
 		return model.Errorf(model.CodeInvalidImageState, "cluster %s cannot be changed to an image with %s", c.Name, what).
 			WithAction("create a new cluster, and move the data there")

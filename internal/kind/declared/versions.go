@@ -39,25 +39,30 @@ func seriesOf(version, mayChange string) string {
 	}
 }
 
-// requiredSeries returns "" if the software in one image can use the data of another, and otherwise
-// the versions that can, such as "v17.x". The later image knows both formats, so its rule comes first.
-func (k *Kind) requiredSeries(from, to *model.NodeImage) string {
-	was, now := k.kindOf(from).spec.Versions, k.kindOf(to).spec.Versions
-	mayChange := cmp.Or(now.Upgrade, was.Upgrade, partMajor)
-	if semver.Compare(to.Version, from.Version) < 0 {
-		mayChange = cmp.Or(was.Downgrade, now.Downgrade, partPatch)
+// release is a version of a kind's software, with the rules in its image.
+type release struct {
+	version string
+	versionsSpec
+}
+
+// requiredSeries returns "" if one release can use the data of another, and otherwise the versions that
+// can, such as "v17.x". The later release knows both formats, so its rule comes first.
+func requiredSeries(from, to release) string {
+	mayChange := cmp.Or(to.Upgrade, from.Upgrade, partMajor)
+	if semver.Compare(to.version, from.version) < 0 {
+		mayChange = cmp.Or(from.Downgrade, to.Downgrade, partPatch)
 	}
-	if series := seriesOf(from.Version, mayChange); series != seriesOf(to.Version, mayChange) {
+	if series := seriesOf(from.version, mayChange); series != seriesOf(to.version, mayChange) {
 		return series + ".x"
 	}
 	return ""
 }
 
-func (k *Kind) validateVersion(c *model.Cluster, from, to *model.NodeImage) error {
-	series := k.requiredSeries(from, to)
+func validateVersion(c *model.Cluster, from, to release) error {
+	series := requiredSeries(from, to)
 	if series == "" {
 		return nil
 	}
 	return model.Errorf(model.CodeInvalidEntity, "cluster %s cannot be changed from version %s to %s, which may not support the stored data",
-		c.Name, from.Version, to.Version).WithAction("choose an image of %s, or create a new cluster and move the data there", series)
+		c.Name, from.version, to.version).WithAction("choose an image of %s, or create a new cluster and move the data there", series)
 }
