@@ -63,8 +63,9 @@ func backupCreate(s *session) *cobra.Command {
 		return clusterBackups.finish(ctx, s, task, spec.Name)
 	})
 	c.Use, c.Example = "create CLUSTER", "  pleiad cluster backup create demo --name before-upgrade"
-	c.Long = `Back up the objects of a Kubernetes cluster, without the contents of its volumes. The backup
-stays until you delete it, even if you delete the cluster.`
+	c.Long = `Back up the data of a cluster. For a database, that is all its contents. For Kubernetes, it is
+the objects, without the contents of volumes. The backup stays until you delete it, even if you
+delete the cluster.`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the backup (default: the cluster's name and the time)")
 	return c
 }
@@ -103,9 +104,11 @@ func backupRestore(s *session) *cobra.Command {
 		}
 		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
 	})
-	c.Long = `Return a cluster to the state in one of its backups. New nodes replace the control plane and
-the workers that joined or received a volume after the backup. The other workers keep running,
-and the cluster keeps its address and its credentials.
+	c.Long = `Return a cluster to the state in one of its backups. Later changes are lost. The cluster keeps
+its address and its credentials.
+
+In Kubernetes, new nodes replace the control plane and the workers that joined or received a
+volume after the backup. Other types, such as databases, load the backup into their running nodes.
 
 To restore into a new cluster, use "pleiad cluster create --from-backup".`
 	noWaitFlag(c, &noWait)

@@ -29,6 +29,7 @@ export const terms: Dictionary = {
   BackedUp: "Backups",
   ControlPlaneReady: "Control plane",
   DataDisksAttached: "Data disks",
+  DiskSpace: "Disk space",
   DNSReady: "DNS",
   EgressCurrent: "Outbound access",
   EtcdReady: "etcd",
