@@ -18,7 +18,7 @@ var clientPackages = []string{
 	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
 	"internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata",
 	// for "kind init" and "kind check"
-	"internal/kind/declared", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
+	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
 	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/simulation", "internal/input/yamlfile", "kinds",
 }
 

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -99,11 +98,11 @@ func backUpBusyPostgreSQL(t *testing.T, d database) {
 	d.on(t, primary, `printf '#!/bin/sh\nexec /usr/bin/pg_basebackup --max-rate 1M "$@"\n' >/usr/local/bin/pg_basebackup
 chmod +x /usr/local/bin/pg_basebackup
 systemd-run --unit load sh -c "while sleep 1; do `+psqlAsRoot+`-c 'SELECT pg_switch_wal()' -c CHECKPOINT; done"`)
-	backup := get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name)
+	d.b.run(t, 8*time.Minute, "cluster", "backup", "create", d.name, "--name", "busy")
 	d.on(t, primary, "systemctl stop load; rm /usr/local/bin/pg_basebackup")
 
 	twin := d.name + "-copy"
-	d.createCluster(t, twin, "--from-backup", backup.ID, "--set", "maxConnections=30", "--data-disk-size", "2")
+	d.createCluster(t, twin, "--from-backup", "busy", "--set", "maxConnections=30", "--data-disk-size", "2")
 	d.client.connect(t, twin)
 	d.client.readAll(t)
 	d.expect(t, "30", "sql -c 'SHOW max_connections'")

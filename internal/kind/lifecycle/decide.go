@@ -30,7 +30,7 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 		if n.Member && settled {
 			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepFiles, egress.StepApply, egress.StepBack)
 		}
-		n.watchDisks(settled)
+		n.watchDisks(settled && c.View.Cluster.Restore == nil)
 		n.Tell(&d)
 	}
 	return d
