@@ -10,6 +10,10 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// Monitoring is the add-on that sends a cluster's data to the MonitoringStore. Kinds with
+// model.FeatureMetrics get its input too.
+const Monitoring = "monitoring"
+
 // MonitoringStore is the add-on that collects the data of all clusters in a project. Enabling it
 // needs a role on the project, so it is never enabled just because another add-on requires it.
 const MonitoringStore = "monitoring-store"

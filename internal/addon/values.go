@@ -136,6 +136,15 @@ func normalize(valueType, s string) string {
 	return strings.TrimSpace(s)
 }
 
+// NormalizeSetting is for the settings of kinds, which are spelled like the values of add-ons.
+func NormalizeSetting(s model.ClusterSetting, text string) string {
+	text = normalize(s.Type, text)
+	if choice, err := input.Keyword(text, s.Choices...); err == nil {
+		return choice
+	}
+	return text
+}
+
 // ParseValue returns a value with its type. The error completes a sentence that starts with its name.
 func ParseValue(v model.AddOnValue, s string) (any, error) {
 	if len(s) > maxValue {

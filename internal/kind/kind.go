@@ -130,6 +130,8 @@ type View struct {
 	AddOnInputs map[string]AddOnInput
 	// Secrets are the issued secrets, by Request.Name.
 	Secrets map[string]Secret
+	// Passwords are those of the cluster's logins, by ClusterLogin.User.
+	Passwords map[string]string
 	// Nodes are all existing nodes, including those being deleted.
 	Nodes []Node
 	// Provider is a view of the cluster whose service nodes this cluster uses
@@ -218,6 +220,8 @@ type Decision struct {
 	Conditions []model.Condition
 	// NotReady has the names of the wanted nodes that do not work yet, or any more.
 	NotReady []string
+	// Duties has the VM.Duty of the nodes that have one, by id.
+	Duties map[string]string
 	// Untried has the ids of the wanted nodes that have never worked.
 	Untried []string
 	Ready   bool

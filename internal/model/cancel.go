@@ -26,6 +26,8 @@ var cancelEffects = map[string]string{
 	OpResizeCluster:        "return the cluster to its previous size",
 	OpChangeClusterVersion: "stop replacing the cluster's nodes",
 	OpResumeCluster:        "stop the work that it resumed",
+	OpUpdateCluster:        "return the cluster to its previous settings and flavors",
+	OpRunAction:            "interrupt the action, and leave what it has done",
 	OpCreateBackup:         "discard the backup",
 	OpCreateVM:             "delete the VM",
 	OpCreateDisk:           "delete the disk",

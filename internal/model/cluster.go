@@ -82,7 +82,10 @@ type Cluster struct {
 	DiskSizeGB  int    `json:"diskSizeGb,omitempty" doc:"Size of each node's root disk. It is 8 if omitted."`
 	DataDiskGB  int    `json:"dataDiskGb,omitempty" doc:"Size of the data disks of the roles that have one. Default: the size that the type gives each role."`
 
+	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty" doc:"Size up to which the data disks grow by themselves."`
+
 	Settings map[string]string `json:"settings,omitempty" doc:"Values of the settings of the cluster's type."`
+	Logins   []ClusterLogin    `json:"logins,omitempty"`
 
 	SubnetID           string            `json:"subnetId,omitempty"`
 	PodCIDR            string            `json:"podCidr,omitempty"`
@@ -109,6 +112,8 @@ type Cluster struct {
 	BackupSchedule BackupSchedule  `json:"backupSchedule,omitzero"`
 	Backup         *RunningBackup  `json:"runningBackup,omitempty"`
 	Restore        *RunningRestore `json:"runningRestore,omitempty"`
+	Update         *RunningUpdate  `json:"runningUpdate,omitempty"`
+	Action         *RunningAction  `json:"runningAction,omitempty"`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.
 	PreviousSize *ClusterSize `json:"previousSize,omitempty" doc:"Size to which canceling the resize returns the cluster."`
 	// ForceDrain removes nodes without regard to disruption budgets.

@@ -12,7 +12,9 @@ type ClusterKind struct {
 	Description string           `json:"description,omitempty"`
 	Roles       []NodeRole       `json:"roles" doc:"Roles of the nodes, starting with the control plane."`
 	Settings    []ClusterSetting `json:"settings,omitempty"`
-	Features    []KindFeature    `json:"features,omitempty" enum:"addOns,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,podCidr,serviceCidr,sharedService"`
+	Actions     []ClusterAction  `json:"actions,omitempty"`
+	LoginRoles  []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
+	Features    []KindFeature    `json:"features,omitempty" enum:"addOns,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,serviceCidr,sharedService"`
 	Example     string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
@@ -28,7 +30,8 @@ const (
 	FeatureConverged     KindFeature = "converged"    // the control plane can run workloads, or not
 	FeatureHardening     KindFeature = "hardening"
 	FeatureKubeconfig    KindFeature = "kubeconfig"
-	FeatureLabels        KindFeature = "labels" // pools have labels and taints
+	FeatureLabels        KindFeature = "labels"  // pools have labels and taints
+	FeatureMetrics       KindFeature = "metrics" // nodes send metrics to their project's monitoring store
 	FeaturePodCIDR       KindFeature = "podCidr"
 	FeatureServiceCIDR   KindFeature = "serviceCidr"
 	FeatureSharedService KindFeature = "sharedService" // other clusters can use the service nodes
@@ -87,6 +90,8 @@ type ClusterSetting struct {
 	Pattern     string   `json:"pattern,omitempty" doc:"Regular expression that a string, or each item of a list, must match in full."`
 	Minimum     int64    `json:"minimum,omitempty"`
 	Maximum     int64    `json:"maximum,omitempty"`
+
+	Change SettingChange `json:"change,omitempty" enum:"fixed,reload,restart" doc:"How a running cluster takes a new value. Default: fixed."`
 }
 
 // ClientDir stands for the directory of ClientEnvironment.Files in variables and in files.

@@ -116,11 +116,6 @@ type DeploymentUpdateSpec struct {
 	AddressLimit *string `json:"addressLimit,omitempty" maxLength:"16" example:"25%" doc:"Address limit of new tenants: a percentage, a number, or none. Empty returns to the default of 50%. Unchanged if omitted."`
 }
 
-// ClusterUpdateSpec changes settings of a cluster.
-type ClusterUpdateSpec struct {
-	Egress EgressUpdate `json:"egress"`
-}
-
 // ClusterCreateSpec creates a cluster.
 type ClusterCreateSpec struct {
 	Name        string `json:"name"`

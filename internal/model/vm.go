@@ -37,6 +37,7 @@ type VM struct {
 	Reserved  Capacity `json:"reserved"`
 	ClusterID string   `json:"clusterId,omitempty"`
 	Role      string   `json:"role,omitempty" doc:"Role of a node in its cluster."`
+	Duty      string   `json:"duty,omitempty" doc:"What a node does in its cluster at present, such as primary or standby."`
 	Pool      string   `json:"pool,omitempty" doc:"Pool of a worker node; 'etcd' for a dedicated etcd node."`
 	Number    int      `json:"number,omitempty" doc:"Number of a node in its group."`
 	Workload  Workload `json:"workload,omitempty" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`

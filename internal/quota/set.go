@@ -79,6 +79,17 @@ func (s Set) Sub(o Set) (Set, error) {
 	return rest, nil
 }
 
+// Over returns the amounts by which s exceeds o.
+func (s Set) Over(o Set) Set {
+	excess := Set{}
+	for k, a := range s {
+		if a.n -= o[k].n; a.n > 0 {
+			excess[k] = a
+		}
+	}
+	return excess
+}
+
 // Percent returns a percentage of each amount, rounded down, so that parts never add up to
 // more than the whole. percent is 0 to 100.
 func (s Set) Percent(percent Amount) Set {

@@ -23,6 +23,7 @@ type cluster struct {
 	software
 	endpoint netip.Addr
 	scopes   map[*Kind]scope
+	rollout  rollout
 	// failure is the first error of a template.
 	failure error
 }
@@ -37,6 +38,8 @@ func newCluster(k *Kind, v *kind.View) *cluster {
 			n.Known = false // nobody is left who could forget it
 		}
 	}
+	c.rollout = newRollout(c)
+	c.Reconfiguring = c.rollout.underWay()
 	return c
 }
 
@@ -87,9 +90,12 @@ func (c *cluster) facts(n *node) nodeFacts {
 		return nodeFacts{}
 	}
 	f := nodeFacts{Name: n.Spec.Name, Address: n.Address().String(), Role: n.Spec.Role, Pool: n.Spec.Pool, Number: n.Node.VM.Number,
-		Founder: c.founds(n), Member: n.Member, Gone: n.Health.Gone()}
+		Founder: c.founds(n), Member: n.Member, Gone: n.Health.Gone(), MemoryMB: int(n.Node.VM.Reserved.Memory >> 20)}
 	if disk := c.roleOf(n).Disk; disk != nil {
 		f.DiskMB = 1024 * cmp.Or(c.View.Cluster.DataDiskGB, disk.SizeGB)
+		if attached := dataDisk(n); attached != nil { // its host may not have enlarged it yet
+			f.DiskMB = 1024 * attached.CapacityGB
+		}
 	}
 	if n.Node.Report != nil {
 		f.features = n.Node.Report.Facts.Features
@@ -138,6 +144,9 @@ func (c *cluster) scopeOf(n *node) scope {
 	r, g := c.roleOf(n), c.groupOf(n)
 	s := c.shared(r.kind)
 	s.Node = c.facts(n)
+	if kept := c.rollout.kept[n]; kept != nil {
+		s.Settings = r.kind.spec.settingsOf(kept)
+	}
 	if g != c.Control {
 		s.Leader = c.leaderOf(g)
 	}

@@ -22,6 +22,8 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 	s := reporter{c}
 	c.Report(&d, lifecycle.Status{Progress: s.progress(issued), Conditions: append(s.conditions(), egress...)})
 	s.noteEndpoint(&d)
+	s.publishReadEndpoint(&d)
+	c.rollout.report(&d)
 	s.noteTemplates(&d)
 	return d
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	_ "embed"
 	"slices"
+	"strconv"
 
 	"github.com/pleiad/pleiad/internal/kind/diskspace"
 	"github.com/pleiad/pleiad/internal/model"
@@ -13,7 +14,13 @@ import (
 //go:embed scripts/mount.sh
 var mountScript string
 
-const stepMount = "mount"
+//go:embed scripts/grow.sh
+var growScript string
+
+const (
+	stepMount = "mount"
+	stepGrow  = "grow"
+)
 
 // dataDisk returns the disk that the controller has attached to a node, or nil.
 func dataDisk(n *node) *model.AttachedDisk {
@@ -41,6 +48,20 @@ func mountSteps(n *node, r *role) []plan.Step {
 	}
 	return []plan.Step{{ID: stepMount, Title: "Mount the data disk", Command: &plan.Command{
 		Argv: shell(mountScript, r.Disk.Path, cmp.Or(r.Disk.Owner, "root"), dataDisk(n).Serial), TimeoutSeconds: 600}}}
+}
+
+// growSteps let the file system on a block device fill it. A new node does that too, because its
+// predecessor may not have got to it. For a container, the host enlarges the file system.
+func growSteps(n *node, r *role) []plan.Step {
+	d := dataDisk(n)
+	if r.Disk == nil || d == nil || d.Serial == "" {
+		return nil
+	}
+	if n.ToldTo(stepMount) && !n.ToldTo(stepGrow) && d.CapacityGB <= n.Node.VM.DataDisk.SizeGB {
+		return nil
+	}
+	return []plan.Step{{ID: stepGrow, Title: "Enlarge the data disk's file system", Command: &plan.Command{
+		Argv: shell(growScript, r.Disk.Path, strconv.FormatInt(int64(d.CapacityGB)<<30, 10)), TimeoutSeconds: 600}}}
 }
 
 // guardSteps keep a reserve on the data disk, if the role has a script that reacts to a full one.

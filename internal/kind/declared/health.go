@@ -171,7 +171,7 @@ func (p *planner) remedy(n *node) *plan.Step {
 	dispensable := !r.hasLeader() || g.HoldsWithout(n) || len(g.Nodes) == 1 && (f.said == seenUnready || f.Working)
 	unexplained := !f.declared || f.Working && f.Remedy == "" // a working node gets here once it has stalled
 	switch units := r.units(in); {
-	case p.restarting(n) && len(f.stopped) == 0, n.Planned(stepReset):
+	case (p.restarting(n) || applying(n)) && len(f.stopped) == 0, n.Planned(stepReset), acting(n):
 		return nil
 	case p.mustRejoin(n):
 		join, invited := p.joinStep(n, in)

@@ -33,6 +33,7 @@ var _ interface {
 	kind.Describer
 	kind.Connector
 	kind.Restorer
+	kind.Operable
 } = (*Kind)(nil)
 
 // Type returns the type in kind.yaml.
@@ -42,6 +43,10 @@ func (k *Kind) Type() model.ClusterType { return k.spec.Type }
 func (k *Kind) Describe() model.ClusterKind {
 	s := &k.spec
 	d := model.ClusterKind{Type: s.Type, Title: s.Title, Description: s.Description, Settings: s.Settings, Example: s.Access.Example}
+	d.LoginRoles = s.Access.LoginRoles
+	for _, a := range s.Actions {
+		d.Actions = append(d.Actions, model.ClusterAction{Name: a.Name, Description: a.Description, Roles: a.Roles, Duty: a.Duty, NeedsNode: a.NeedsNode})
+	}
 	for _, r := range s.Roles {
 		described := model.NodeRole{Name: r.Name, Description: r.Description, Group: r.Group, Counts: r.Counts, DefaultCount: *r.Count, Untested: r.Untested}
 		if r.Disk != nil {
@@ -56,6 +61,7 @@ func (k *Kind) Describe() model.ClusterKind {
 	for feature, has := range map[model.KindFeature]bool{
 		model.FeatureBackups: k.control().Backup != nil, model.FeatureCertificates: s.Access.Credential == credentialCertificate,
 		model.FeatureConverged: s.Converged, model.FeaturePodCIDR: s.Overlay != nil,
+		model.FeatureMetrics: s.firstRole(func(r *role) bool { return r.Metrics != nil }) != nil,
 	} {
 		if has {
 			d.Features = append(d.Features, feature)
@@ -130,13 +136,13 @@ func (*Kind) Addresses(*model.Cluster) []string { return []string{kind.EndpointA
 // operations are the steps of a cluster's tasks. Their names follow Photon's.
 type operations struct{ initiate, service, control, workers, removal string }
 
-func (k *Kind) operations() operations {
-	create := "CREATE_" + string(k.Type()) + "_CLUSTER_"
+func (s *spec) operations() operations {
+	create := "CREATE_" + string(s.Type) + "_CLUSTER_"
 	ops := operations{
 		initiate: create + "INITIATE", control: create + "SETUP_MASTER", workers: create + "SETUP_WORKERS",
-		removal: "RESIZE_" + string(k.Type()) + "_CLUSTER_REMOVE_NODES",
+		removal: "RESIZE_" + string(s.Type) + "_CLUSTER_REMOVE_NODES",
 	}
-	if r := k.roleIn(model.GroupService); r != nil {
+	if r := s.firstRole(func(r *role) bool { return r.Group == model.GroupService }); r != nil {
 		ops.service = create + "SETUP_" + strings.ToUpper(r.Name)
 	}
 	return ops
@@ -144,7 +150,7 @@ func (k *Kind) operations() operations {
 
 // Steps returns the operations of the task that creates or changes a cluster.
 func (k *Kind) Steps(c *model.Cluster) []string {
-	ops := k.operations()
+	ops := k.spec.operations()
 	if c.State == model.ClusterResizing {
 		ops.initiate = ""
 	}
@@ -152,9 +158,17 @@ func (k *Kind) Steps(c *model.Cluster) []string {
 }
 
 // Removal returns the operation that drains and deletes nodes.
-func (k *Kind) Removal(*model.Cluster) []string { return []string{k.operations().removal} }
+func (k *Kind) Removal(*model.Cluster) []string { return []string{k.spec.operations().removal} }
 
 func (e endpointSpec) url(a netip.Addr) string { return e.Scheme + "://" + e.at(a) }
+
+// readURL returns "" if the kind has no port for reads.
+func (e endpointSpec) readURL(a netip.Addr) string {
+	if e.ReadPort == 0 {
+		return ""
+	}
+	return endpointSpec{Scheme: e.Scheme, Port: e.ReadPort}.url(a)
+}
 
 func (e endpointSpec) at(a netip.Addr) string { return a.String() + ":" + strconv.Itoa(e.Port) }
 

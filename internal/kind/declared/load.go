@@ -49,6 +49,7 @@ func Load(definition map[string]string) (*Kind, error) {
 		l.checkRole(path, r)
 	}
 	l.checkGroups()
+	checkOperation(l)
 	if len(l.errs) == 0 {
 		l.tryTemplates()
 	}
@@ -81,7 +82,7 @@ func (s *spec) complete() {
 	}
 	for i := range s.Settings {
 		setting := &s.Settings[i]
-		setting.Type = cmp.Or(setting.Type, "string")
+		setting.Type, setting.Change = cmp.Or(setting.Type, "string"), cmp.Or(setting.Change, model.ChangeFixed)
 		if setting.Type == "boolean" {
 			setting.Default = cmp.Or(setting.Default, "false")
 		}
@@ -114,6 +115,7 @@ func (l *loader) tryTemplates() {
 		sample.Nodes[r.Name] = slices.Repeat(nodesFacts{{Role: r.Name}}, 3)
 	}
 	sample.Members, sample.Roster = sample.Nodes, sample.Nodes[k.control().Name]
+	sample.logins = []loginFacts{{}}
 	for _, u := range l.uses {
 		for _, r := range k.spec.Roles {
 			in := sample

@@ -45,3 +45,21 @@ func TestOnlyABlankDiskIsFormatted(t *testing.T) {
 		})
 	}
 }
+
+func TestFileSystemGrows(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("it needs a loop device")
+	}
+	const script = `truncate -s 600M disk && mkfs.ext4 -q disk && mkdir data && mount -o loop disk data
+if sh -c "$0" sh data 1073741824; then exit 1; fi
+truncate -s 1G disk && losetup --set-capacity "$(findmnt -no SOURCE data)"
+# Only CAP_SYS_RESOURCE can enlarge a mounted file system.
+setpriv --dump | grep -q sys_resource || offline='resize2fs() { exec 3<"$1"; umount data; e2fsck -fp "$1"; command resize2fs "$1"; mount "$1" data; };'
+sh -c "$offline $0" sh data 1073741824
+fallocate --length 800M data/file`
+	cmd := exec.CommandContext(t.Context(), "unshare", "--mount", "sh", "-ec", script, growScript)
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("got %v, want room for the file:\n%s", err, out)
+	}
+}

@@ -18,8 +18,8 @@ type planner struct {
 	leaving nodeList
 }
 
-// setPlans sets the plans of all nodes, and returns the condition about outbound access, if there
-// is one.
+// setPlans sets the plans of all nodes, and returns the conditions about outbound access and metrics,
+// if there are any.
 func (c *cluster) setPlans() []model.Condition {
 	p := &planner{cluster: c, updates: c.updateFiles()}
 	for _, g := range p.groups() {
@@ -37,10 +37,11 @@ func (c *cluster) setPlans() []model.Condition {
 	}
 	conditions := p.rollOutEgress()
 	p.protect()
+	appendAction(c)
 	p.resetDamaged()
 	p.Mend(p.remedy)
 	p.appendBackup()
-	return conditions
+	return append(conditions, sendMetrics(c)...)
 }
 
 func (p *planner) plan(n *node) {
@@ -54,9 +55,10 @@ func (p *planner) plan(n *node) {
 	case !n.Wanted && !p.founds(n) && !n.ToldTo(stepJoin) && n != p.groupOf(n).Leader: // it was never part of the cluster
 		return
 	case p.awaitsDisk(n):
-		out.Steps = []plan.Step{(*script)(nil).step(in, "await-disk", "Wait for the data disk")}
+		record, _ := p.rollout.steps(n, in)
+		out.Steps = append(record, (*script)(nil).step(in, "await-disk", "Wait for the data disk"))
 	default:
-		out.Steps, out.Observe = p.ownSteps(n, r, in), p.observations(n, in)
+		out.Steps, out.Observe = p.ownSteps(n, r, in), append(p.observations(n, in), r.dutyObservations(n, in)...)
 		if n == p.groupOf(n).Leader {
 			out.Steps = append(out.Steps, p.leaderSteps(n, in)...)
 		}
@@ -68,24 +70,25 @@ func (p *planner) plan(n *node) {
 // ownSteps set up a node as far as the cluster is ready for it.
 func (p *planner) ownSteps(n *node, r *role, in scope) []plan.Step {
 	u := p.updates[n]
-	steps := slices.Concat(mountSteps(n, r), u.files, r.guardSteps(in))
+	apply, confirm := p.rollout.steps(n, in)
+	steps := slices.Concat(mountSteps(n, r), growSteps(n, r), u.files, r.guardSteps(in))
 	if r.Prepare != nil {
 		steps = append(steps, r.Prepare.step(in, stepPrepare, "Prepare the node"))
 	}
 	steps = append(steps, startSteps(n, r, in, true)...)
 	late := startSteps(n, r, in, false)
 	if len(late) == 0 { // joining may need the new files
-		steps, u.reload = append(steps, u.reload...), nil
+		steps, apply, u.reload = slices.Concat(steps, apply, u.reload), nil, nil
 	}
 	entry := p.entryStep(n, r, in)
 	if entry == nil {
-		return steps
+		return append(steps, apply...)
 	}
-	steps = slices.Concat(steps, onceSteps(n, r, in), []plan.Step{n.Once(*entry)}, late, u.reload)
+	steps = slices.Concat(steps, onceSteps(n, r, in), []plan.Step{n.Once(*entry)}, late, apply, u.reload)
 	for _, serve := range r.serveSteps(in, stepServe) {
 		steps = append(steps, n.Once(serve))
 	}
-	return slices.Concat(steps, u.recovery, p.addressSteps(n, r, in))
+	return slices.Concat(steps, u.recovery, confirm, p.addressSteps(n, r, in))
 }
 
 // entryStep returns the step with which a node founds or joins its group, or nil if it must wait.

@@ -42,14 +42,14 @@ func resetting(n *node) bool { return n.ToldTo(stepReset) && !n.Did(stepReset) }
 // as the finding does, so a finding that is out of date cannot set the new copy aside too.
 func (p *planner) resetDamaged() {
 	nodes := p.Wanted.Where(func(n *node) bool { return len(n.Plan.Steps) > 0 })
-	busy := nodes.Any(func(n *node) bool { return resetting(n) && n.Health.Responsive() })
+	busy := nodes.Any(func(n *node) bool { return (resetting(n) || n.Planned(stepAction)) && n.Health.Responsive() })
 	for _, n := range nodes {
 		switch {
 		case n.ToldTo(stepReset):
 			if resetting(n) || p.damaged(n) || !n.Look(observeSelf).Current() {
 				n.Append(nodestate.LaneRepair, *n.Told(stepReset))
 			}
-		case !busy && p.damaged(n) && p.hasSource(n):
+		case !busy && p.damaged(n) && hasSource(p.cluster, n):
 			n.Append(nodestate.LaneRepair, p.roleOf(n).resetStep(p.scopeOf(n)))
 			busy = true
 		}
@@ -58,12 +58,12 @@ func (p *planner) resetDamaged() {
 
 // hasSource reports whether a healthy node has the data that a damaged one needs. That is a node of
 // the same role, or for a worker also one of the control plane.
-func (p *planner) hasSource(n *node) bool {
-	own := p.roleOf(n)
-	return p.Wanted.Any(func(o *node) bool {
-		r := p.roleOf(o)
-		sharesData := r.Disk != nil && (r.Name == own.Name || !own.hasLeader() && r.Group == model.GroupControlPlane)
-		return sharesData && p.works(o) && !o.Troubled() && o.Look(observeSelf).Current()
+func hasSource(c *cluster, n *node) bool {
+	own := c.roleOf(n)
+	return c.Wanted.Any(func(o *node) bool {
+		r := c.roleOf(o)
+		sharesData := o != n && r.Disk != nil && (r.Name == own.Name || !own.hasLeader() && r.Group == model.GroupControlPlane)
+		return sharesData && c.works(o) && !o.Troubled() && o.Look(observeSelf).Current()
 	})
 }
 

@@ -61,6 +61,9 @@ func (r *role) hasLeader() bool {
 	return r.Group == model.GroupControlPlane || r.Group == model.GroupService
 }
 
+// rereads reports whether the role's services can be told about new files.
+func (r *role) rereads() bool { return r.Reload != nil || r.Restart != nil }
+
 // joinsRunning reports whether a node works as soon as it has joined, because nothing starts later.
 func (r *role) joinsRunning() bool {
 	return r.Join != nil && !slices.ContainsFunc(r.Services, func(s serviceSpec) bool { return !s.Early })

@@ -28,6 +28,7 @@ type scope struct {
 	// logs are the units whose journals explain a failure on Node.
 	logs    []string
 	secrets map[string]kind.Secret
+	logins  []loginFacts
 	// revealed is nil while secrets are not allowed, and otherwise notes that one was used.
 	revealed *bool
 	// failure gets the first error of a template.
@@ -35,16 +36,20 @@ type scope struct {
 }
 
 type clusterFacts struct {
-	Name, ID, Endpoint, URL, Subnet, PodCIDR string
-	DNS, Mirrors                             []string
-	Converged, Force                         bool
+	Name, ID, Endpoint, URL, ReadURL, Subnet, PodCIDR string
+	DNS, Mirrors                                      []string
+	Converged, Force                                  bool
 }
 
 type userFacts struct{ Name, Role string }
 
+type loginFacts struct{ User, Role, Password string }
+
+var errSecretHere = errors.New("other processes or users could read the secret here; put it into a file or into stdin")
+
 type nodeFacts struct {
 	Name, Address, Role, Pool string
-	Number, DiskMB            int
+	Number, DiskMB, MemoryMB  int
 	Founder, Member, Gone     bool
 
 	features []string
@@ -83,11 +88,20 @@ func (s scope) Secret(name string) (string, error) {
 	case !exists:
 		return "", fmt.Errorf("kind.yaml has no secret %q, only %s", name, strings.Join(slices.Sorted(maps.Keys(s.kind.spec.Secrets)), ", "))
 	case s.revealed == nil:
-		return "", errors.New("other processes or users could read the secret here; put it into a file or into stdin")
+		return "", errSecretHere
 	}
 	value, private := declared.value(s.secrets[name])
 	*s.revealed = *s.revealed || private
 	return value, nil
+}
+
+// Logins returns the logins of applications, with their passwords.
+func (s scope) Logins() ([]loginFacts, error) {
+	if s.revealed == nil {
+		return nil, errSecretHere
+	}
+	*s.revealed = true
+	return s.logins, nil
 }
 
 // newScope returns the scope of a cluster, without its nodes.
@@ -95,12 +109,17 @@ func (k *Kind) newScope(v *kind.View, failure *error) scope {
 	c, endpoint := v.Cluster, v.Addresses[kind.EndpointAddress]
 	s := scope{kind: k, secrets: v.Secrets, failure: failure, Cluster: clusterFacts{
 		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.spec.Endpoint.url(endpoint), PodCIDR: c.PodCIDR,
-		Mirrors: mirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain,
+		Mirrors: mirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, ReadURL: k.spec.Endpoint.readURL(endpoint),
 	}}
 	if v.Subnet != nil {
 		s.Cluster.Subnet, s.Cluster.DNS = v.Subnet.CIDR, v.Subnet.DNS
 	}
-	s.Settings = k.spec.settingsOf(c)
+	s.Settings = k.spec.settingsOf(c.Settings)
+	for _, l := range c.Logins {
+		if password := v.Passwords[l.User]; password != "" { // it may have been deleted since the cluster was read
+			s.logins = append(s.logins, loginFacts{l.User, l.Role, password})
+		}
+	}
 	return s
 }
 

@@ -78,7 +78,7 @@ func (c *cluster) requests() []kind.Request {
 		r := c.roleOf(n)
 		for i, spec := range r.Certificates {
 			addresses := []netip.Addr{n.Address()}
-			if r.Group == model.GroupControlPlane {
+			if r.Group == model.GroupControlPlane || r.kind.spec.Endpoint.ReadPort != 0 {
 				addresses = append(addresses, c.endpoint)
 			}
 			all = append(all, kind.Request{Name: certificateName(n, i), Certificate: &kind.CertificateRequest{

@@ -32,10 +32,10 @@ func parseSetting(s model.ClusterSetting, text string) (any, error) {
 
 // settingsOf returns a cluster's settings with their types. Where the cluster has no valid value,
 // as after an upgrade, the default applies.
-func (d *spec) settingsOf(c *model.Cluster) map[string]any {
+func (d *spec) settingsOf(texts map[string]string) map[string]any {
 	values := make(map[string]any, len(d.Settings))
 	for _, s := range d.Settings {
-		value, err := parseSetting(s, cmp.Or(c.Settings[s.Name], s.Default))
+		value, err := parseSetting(s, cmp.Or(texts[s.Name], s.Default))
 		if err != nil {
 			value, _ = parseSetting(s, s.Default) // Load has checked it
 		}

@@ -30,7 +30,7 @@ func (s software) Traits() lifecycle.Traits {
 	k, control := s.kind, s.kind.control()
 	t := lifecycle.Traits{
 		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.view.Cluster.Endpoint != "",
-		Endpoint: k.spec.Endpoint.url(s.view.Addresses[kind.EndpointAddress]), Removal: k.operations().removal,
+		Endpoint: k.spec.Endpoint.url(s.view.Addresses[kind.EndpointAddress]), Removal: k.spec.operations().removal,
 		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force, Server: k.spec.Words.Server,
 	}
 	if r := k.roleIn(model.GroupService); r != nil {
@@ -49,6 +49,9 @@ func (s software) Standing(n *node) lifecycle.Standing {
 	st := lifecycle.Standing{Known: admitted(n) || n.ToldTo(stepLeave), StopsFirst: r.StopFirst}
 	if n.Did(stepInit) || n.Did(stepJoin) {
 		st.Member = serves || !n.ToldTo(stepServe) || r.Group == model.GroupControlPlane && r.joinsRunning()
+	}
+	if r.Duty != nil {
+		st.Duty = dutyOf(n)
 	}
 	if !r.hasLeader() {
 		return st
@@ -74,7 +77,7 @@ func (s software) Standing(n *node) lifecycle.Standing {
 func (software) ForgetStep(n *node) string { return lifecycle.Remove.Step(n.Spec.Name) }
 
 func (s software) Operation(n *node) string {
-	ops, group := s.kind.operations(), s.roleOf(n).Group
+	ops, group := s.kind.spec.operations(), s.roleOf(n).Group
 	switch step := n.Current(); {
 	case step != nil && (lifecycle.IsRemovalStep(step.ID) || n.Planned(stepLeave)):
 		return ops.removal

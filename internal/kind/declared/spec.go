@@ -14,6 +14,8 @@ type spec struct {
 	Description string                 `yaml:"description"`
 	Endpoint    endpointSpec           `yaml:"endpoint"`
 	Settings    []model.ClusterSetting `yaml:"settings"`
+	Refusals    []refusalSpec          `yaml:"refusals"`
+	Actions     []actionSpec           `yaml:"actions"`
 	Secrets     map[string]secretSpec  `yaml:"secrets"`
 	Defaults    role                   `yaml:"defaults"`
 	Roles       []role                 `yaml:"roles"`
@@ -27,9 +29,10 @@ type spec struct {
 }
 
 type endpointSpec struct {
-	Scheme string  `yaml:"scheme"`
-	Port   int     `yaml:"port"`
-	Check  *script `yaml:"check"`
+	Scheme   string  `yaml:"scheme"`
+	Port     int     `yaml:"port"`
+	Check    *script `yaml:"check"`
+	ReadPort int     `yaml:"readPort"`
 }
 
 type secretSpec struct {
@@ -78,6 +81,7 @@ type accessSpec struct {
 	Env         map[string]string `yaml:"env"`
 	Files       map[string]string `yaml:"files"`
 	Login       *loginSpec        `yaml:"login"`
+	LoginRoles  []model.LoginRole `yaml:"loginRoles"`
 	Example     string            `yaml:"example"`
 }
 
@@ -123,7 +127,10 @@ type hooks struct {
 	Ready   *script `yaml:"ready"`
 	Reload  *script `yaml:"reload"`
 	Restart *script `yaml:"restart"`
+	Apply   *script `yaml:"apply"`
 	Check   *script `yaml:"check"`
+	Duty    *script `yaml:"duty"`
+	Metrics *script `yaml:"metrics"`
 	Rejoin  *script `yaml:"rejoin"`
 	Reset   *script `yaml:"reset"`
 	Space   *script `yaml:"space"`

@@ -19,7 +19,7 @@ type reporter struct{ *cluster }
 
 // progress reports on each operation. issued is set if all secrets exist.
 func (c reporter) progress(issued bool) map[string]kind.Progress {
-	ops, control := c.kind.operations(), c.Control
+	ops, control := c.kind.spec.operations(), c.Control
 	created, joined := c.Wanted.Count(hasAddress), c.Workers.Count(lifecycle.IsMember)
 	complete := control.Up() && c.InCharge(control, c.Wanted).Every(lifecycle.IsMember) && (control.Leader.Done(stepNodes) || !control.Leader.Planned(stepNodes))
 	all := map[string]kind.Progress{
@@ -86,6 +86,18 @@ func (c reporter) noteEndpoint(d *kind.Decision) {
 		cond.Status, cond.Reason, cond.Message = "False", "NotServing", "nothing answers at "+c.Endpoint
 		cond.Action = "read the console of " + c.Control.Leader.Spec.Name + " if it does not recover"
 	}
+}
+
+// publishReadEndpoint waits until all nodes have the image that offers it, or no longer does.
+func (c reporter) publishReadEndpoint(d *kind.Decision) {
+	url, mixed := c.kind.spec.Endpoint.readURL(c.endpoint), c.Wanted.Any(func(n *node) bool { return n.Health.Outdated() })
+	if d.Endpoint == "" || mixed || url == c.View.Cluster.ExtendedProperties[model.PropertyReadEndpoint] {
+		return
+	}
+	if d.Publish == nil {
+		d.Publish = map[string]string{}
+	}
+	d.Publish[model.PropertyReadEndpoint] = url
 }
 
 // noteTemplates withholds all plans if a template has failed, because they are incomplete.

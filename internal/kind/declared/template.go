@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"text/template"
+
+	"github.com/pleiad/pleiad/internal/input"
 )
 
 const (
@@ -31,10 +33,15 @@ var functions = template.FuncMap{
 		sum := sha1.Sum([]byte(s))
 		return string(sum[:])
 	},
-	"sha256":   digest,
-	"uuid":     uuid,
-	"add":      func(a, b int) int { return a + b },
-	"div":      func(a, b int) int { return a / b }, // the template package reports a division by zero
+	"sha256": digest,
+	"uuid":   uuid,
+	"add":    func(a, b int) int { return a + b },
+	"div":    func(a, b int) int { return a / b }, // the template package reports a division by zero
+	"mul":    func(a, b int) int { return a * b },
+	"megabytes": func(size string) (int, error) {
+		bytes, err := input.Size(size, input.MB)
+		return int(bytes / input.MB), err
+	},
 	"min":      func(a, b int) int { return min(a, b) },
 	"majority": func(n int) int { return n/2 + 1 },
 }

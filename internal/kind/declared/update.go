@@ -1,7 +1,6 @@
 package declared
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
@@ -27,14 +26,14 @@ func (c *cluster) updateFiles() map[*node]fileUpdate {
 	busy, waiting := nodes.Any(c.restarting), false
 	for _, n := range nodes {
 		r, in := c.roleOf(n), c.scopeOf(n)
-		files := plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: append(c.certificateFiles(n), r.files(in, false)...)}
+		files := filesStep(c, n, in)
 		u := fileUpdate{reload: told(n, stepReload), recovery: told(n, stepRecover)}
 		was := n.Told(stepFiles)
 		switch {
 		case len(files.Files) == 0:
 			updates[n] = u
 			continue
-		case was == nil || nodestate.SameWork(*was, files) || cmp.Or(r.Reload, r.Restart) == nil || !mayHaveStarted(n):
+		case was == nil || nodestate.SameWork(*was, files) || !r.rereads() || !mayHaveStarted(n):
 		case r.Restart != nil && !n.Wanted:
 			files = *was
 		case r.Restart != nil && c.works(n) && !c.restarting(n) && (busy || !c.canSpare(n) || c.serviceChangesHands()):
@@ -51,6 +50,10 @@ func (c *cluster) updateFiles() map[*node]fileUpdate {
 	return updates
 }
 
+func filesStep(c *cluster, n *node, in scope) plan.Step {
+	return plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: append(c.certificateFiles(n), c.roleOf(n).files(in, false)...)}
+}
+
 // rereadSteps returns the steps that apply a version of the files. They run again for another one.
 func rereadSteps(r *role, in scope, version string) (u fileUpdate) {
 	if r.Restart == nil {
@@ -58,11 +61,22 @@ func rereadSteps(r *role, in scope, version string) (u fileUpdate) {
 	}
 	u.reload = []plan.Step{nodestate.WithVariable(r.Restart.step(in, stepReload, "Restart with the new configuration"), "FILES", version)}
 	if r.Ready != nil {
-		step := r.Ready.probe(in, stepRecover, "Wait until the "+r.Name+" serves again")
-		step.Probe = &plan.Probe{Exec: append([]string{"env", "FILES=" + version}, r.Ready.test(in)...), IntervalMillis: 500, TimeoutSeconds: step.Probe.TimeoutSeconds}
-		u.recovery = []plan.Step{step}
+		u.recovery = []plan.Step{r.servesAgain(in, stepRecover, "FILES="+version)}
 	}
 	return u
+}
+
+// servesAgain returns a step that waits for a node after an interruption. It runs again for another
+// value of the variable, which has the form NAME=VALUE.
+func (r *role) servesAgain(in scope, id, variable string) plan.Step {
+	title := "Wait until the " + r.Name + " serves again"
+	if r.Ready == nil {
+		const code = `for unit; do systemctl is-active "$unit" || exit; done`
+		return plan.Step{ID: id, Title: title, LogUnits: in.logs, Probe: &plan.Probe{Exec: append([]string{"env", variable}, shell(code, r.units(in)...)...)}}
+	}
+	step := r.Ready.probe(in, id, title)
+	step.Probe = &plan.Probe{Exec: append([]string{"env", variable}, r.Ready.test(in)...), IntervalMillis: 500, TimeoutSeconds: step.Probe.TimeoutSeconds}
+	return step
 }
 
 func told(n *node, id string) []plan.Step {

@@ -75,6 +75,9 @@ type Shortage struct {
 	percent int
 }
 
+// OnDataDisk reports whether it is not the root disk.
+func (s Shortage) OnDataDisk() bool { return !s.root }
+
 // Shortages reads the output of a node's Observation.
 func Shortages(node, output string) (all []Shortage) {
 	for line := range strings.Lines(output) {
@@ -98,7 +101,7 @@ func Condition(all []Shortage) model.Condition {
 		}
 	}
 	cond := model.Condition{Type: ConditionType, Status: "False", Reason: "NearlyFull",
-		Action: "delete data, or move to larger disks; see /manual/use/data-disks on the server"}
+		Action: "delete data, or enlarge the disks with 'pleiad cluster update --data-disk-size'; see /manual/use/data-disks on the server"}
 	disk := "data disk"
 	if worst.root {
 		disk, cond.Action = "root disk", "delete what workloads have stored on the node; see /manual/use/repair on the server"

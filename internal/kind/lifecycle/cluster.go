@@ -23,6 +23,8 @@ type Cluster struct {
 	// Control is the control plane, whose leader is also in charge of the workers. Service is the
 	// group of Traits.ServiceRole, and may be empty.
 	Control, Service *Group
+	// Reconfiguring is set by the kind while nodes take new settings. Healthy nodes are replaced afterwards.
+	Reconfiguring bool
 
 	software Software
 }

@@ -43,7 +43,8 @@ func neededForQuorum(n *Node) bool {
 // nodes cannot do its work yet. On the control plane, that includes holding the API's address. A node
 // that stops first only waits until its successor has booted.
 func (c *Cluster) awaitsSuccessor(n *Node) bool {
-	replaced := n.Health.MoveReason() != "" || n.Complaint.Text != ""
+	updating := c.View.Cluster.Update != nil // after a rollback, the node has the right flavor again
+	replaced := updating || n.Health.MoveReason() != "" || n.Complaint.Text != ""
 	useful := (n.Up || isWorker(n) && n.Member) && !n.Unhealthy() && !n.Health.LongSilent()
 	if !replaced || !useful {
 		return false

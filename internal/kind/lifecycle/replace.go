@@ -24,8 +24,12 @@ func (c replacer) replacements() []kind.Replacement {
 	}
 	// Other nodes go one at a time. If a cause is not in the nodes, the first successor fails as well,
 	// and the cluster does not come to rest.
-	for _, reason := range []func(*Node) string{incurableReason, moveReason} {
-		if n := c.Wanted.First(func(n *Node) bool { return reason(n) != "" }); n != nil {
+	reasons := []func(*Node) string{incurableReason}
+	if !c.Reconfiguring || c.View.Cluster.TaskID == "" {
+		reasons = append(reasons, moveReason)
+	}
+	for _, reason := range reasons {
+		if n := c.Wanted.NextInTurn(func(n *Node) bool { return reason(n) != "" }); n != nil {
 			return replace(n, reason(n))
 		}
 	}
@@ -55,7 +59,7 @@ func (c replacer) failedOf(g *Group) []kind.Replacement {
 	return nil
 }
 
-// failedUpgrade reports whether a node never served with an image that the cluster has since left, and
+// failedUpgrade reports whether a node never served with an image or a flavor that the cluster has since left, and
 // will stop before its successor starts.
 func failedUpgrade(n *Node) bool { return !n.Member && n.StopsFirst && n.Health.AwaitsUpgrade() }
 

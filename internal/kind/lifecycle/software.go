@@ -71,6 +71,8 @@ type Standing struct {
 	Member bool
 	// StopsFirst is set if the node must leave before its successor can join.
 	StopsFirst bool
+	// Duty is what the node says that it does at present, or empty.
+	Duty string
 
 	// The other fields are for the nodes of a group. Up is set once the node has served.
 	Up bool

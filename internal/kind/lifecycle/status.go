@@ -26,7 +26,7 @@ type Status struct {
 // Report sets the fields of a decision that users see. The plans must be set first.
 func (c *Cluster) Report(d *kind.Decision, s Status) {
 	spec := c.View.Cluster
-	upgrading := c.Wanted.Any(func(n *Node) bool { return n.Health.AwaitsUpgrade() })
+	upgrading := c.Reconfiguring || c.Wanted.Any(func(n *Node) bool { return n.Health.AwaitsUpgrade() })
 	mixed := c.Wanted.Any(func(n *Node) bool { return n.Health.Outdated() })
 	if c.Control.Up() {
 		d.Endpoint = c.Endpoint
@@ -51,6 +51,7 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 		d.NotReady = notReady.Names()
 	}
 	d.Untried = ids(c.Wanted.Where(func(n *Node) bool { return HasAddress(n) && !n.Member && !n.Up }))
+	d.Duties = duties(c.All)
 	d.Conditions = assessor{c}.conditions(s)
 }
 

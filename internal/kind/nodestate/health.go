@@ -140,8 +140,10 @@ func (h Health) Outdated() bool {
 	return h.node != nil && h.node.VM.SourceImageID != h.view.Cluster.ImageID
 }
 
-// AwaitsUpgrade reports whether the node must be replaced because it is outdated.
-func (h Health) AwaitsUpgrade() bool { return h.Outdated() && !h.view.Cluster.UpgradeCanceled }
+// AwaitsUpgrade reports whether the node must be replaced for another image or another flavor.
+func (h Health) AwaitsUpgrade() bool {
+	return h.Outdated() && !h.view.Cluster.UpgradeCanceled || h.node != nil && h.view.Cluster.ChangesFlavorOf(h.node.VM)
+}
 
 // MoveReason returns why a healthy node must be replaced, or "" if it can stay. It keeps running
 // until its replacement is ready.
@@ -151,6 +153,8 @@ func (h Health) MoveReason() string {
 		return "it must leave host " + vm.Host
 	case !h.AwaitsUpgrade():
 		return ""
+	case !h.Outdated():
+		return fmt.Sprintf("it has flavor %s, the cluster needs %s", vm.Flavor, h.view.Cluster.Group(vm.Pool).Flavor)
 	case h.node.Image != nil && h.node.Image.Version != h.view.Cluster.Version:
 		return fmt.Sprintf("it has version %s, the cluster needs %s", h.node.Image.Version, h.view.Cluster.Version)
 	default:

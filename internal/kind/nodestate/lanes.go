@@ -19,13 +19,14 @@ const (
 	LaneAddOns = "add-ons"
 	LaneBackup = "backup"
 	LaneRepair = "repair"
+	LaneAction = "action"
 )
 
 // turnLength is how long an agent without lanes retries one failing lane before the next one.
 const turnLength = time.Minute
 
 func inBackground(lane string) bool {
-	return lane == LaneSystem || lane == LaneAddOns || lane == LaneBackup || lane == LaneRepair
+	return slices.Contains([]string{LaneSystem, LaneAddOns, LaneBackup, LaneRepair, LaneAction}, lane)
 }
 
 // InLane returns copies of the steps that are in a lane.

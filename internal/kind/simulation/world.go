@@ -73,7 +73,7 @@ func (w *World) Create(spec kind.NodeSpec) {
 	w.created++
 	w.View.Nodes = append(w.View.Nodes, kind.Node{Image: w.View.Image, VM: &model.VM{
 		Meta: model.Meta{ID: "vm-" + spec.Name, Name: spec.Name}, State: model.VMCreating, SourceImageID: w.View.Cluster.ImageID,
-		Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1", Hardened: w.View.Cluster.Hardened,
+		Flavor: spec.Flavor, Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1", Hardened: w.View.Cluster.Hardened,
 		Networks: []model.VMNetwork{{IPAddress: address.String()}},
 	}})
 }

@@ -1,0 +1,28 @@
+package kind
+
+import "github.com/pleiad/pleiad/internal/model"
+
+// StepUpdateNodes is the operation of Decision.Progress that reports on new settings.
+const StepUpdateNodes = "UPDATE_NODES"
+
+// Operable is a Kind with settings, data disks, actions or logins. Its decisions carry out changes of
+// these, and its Operator follows them.
+type Operable interface {
+	Operator() Operator
+}
+
+// Operator answers the controller's questions about the changes that users make to a running cluster.
+type Operator interface {
+	// Fit returns an error if a node of this size cannot work with the cluster's settings.
+	Fit(c *model.Cluster, node NodeSpec, size model.Capacity) error
+	// PlanAction returns the node that can run one of the kind's actions now. nodeID is the user's choice, or empty.
+	PlanAction(v View, name, nodeID string) (*model.VM, error)
+	// ActionProgress reports on Cluster.Action.
+	ActionProgress(v View) Progress
+	// LoginProgress reports whether the nodes have exactly the cluster's logins.
+	LoginProgress(v View) Progress
+	// GrowthProgress reports whether the nodes use the whole size of their data disks.
+	GrowthProgress(v View) Progress
+	// ShortOfSpace reports whether a data disk is nearly full.
+	ShortOfSpace(v View) bool
+}

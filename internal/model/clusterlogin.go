@@ -1,0 +1,38 @@
+package model
+
+// CodeLoginNotFound means that a cluster has no login of that name.
+const CodeLoginNotFound Code = "LoginNotFound"
+
+// LoginRole is a set of rights that a cluster type offers for logins.
+type LoginRole struct {
+	Name        string `json:"name" example:"writer"`
+	Description string `json:"description"`
+}
+
+// ClusterLogin lets an application connect to a cluster with a password, until the login is deleted.
+type ClusterLogin struct {
+	Name        string `json:"name"`
+	Role        string `json:"role"`
+	User        string `json:"user" doc:"User name in the cluster. Its random end keeps it apart from all other users, including deleted ones."`
+	CreatedTime int64  `json:"createdTime" doc:"Milliseconds since the Unix epoch."`
+	Creator     string `json:"creator,omitempty"`
+}
+
+// ClusterLoginSpec creates a ClusterLogin.
+type ClusterLoginSpec struct {
+	Name string `json:"name" minLength:"1" maxLength:"40"`
+	Role string `json:"role,omitempty" maxLength:"63" doc:"One of the loginRoles of the cluster's type. Default: the first."`
+}
+
+// IssuedLogin is a new login with its password, which no later answer has.
+type IssuedLogin struct {
+	ClusterLogin
+	Password     string `json:"password"`
+	Endpoint     string `json:"endpoint"`
+	ReadEndpoint string `json:"readEndpoint,omitempty"`
+	CA           string `json:"ca" doc:"CA that verifies the cluster, PEM."`
+	TaskID       string `json:"taskId" doc:"Task that completes when the nodes accept the login."`
+}
+
+// PropertyReadEndpoint is the extended property with the URL for reads, if the cluster's type has one.
+const PropertyReadEndpoint = "read_endpoint"
