@@ -21,7 +21,7 @@ const omitted = "(omitted)"
 func detailOf(body any) any {
 	switch b := body.(type) {
 	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation, model.AddressLimitSpec,
-		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus:
+		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus, model.ClusterActionSpec, model.ClusterLoginSpec:
 		return body
 	case model.UserUpdateSpec:
 		return map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
@@ -48,7 +48,8 @@ func detailOf(body any) any {
 		}
 		return detail
 	case model.ClusterUpdateSpec:
-		return model.ClusterUpdateSpec{Egress: redactEgress(b.Egress)}
+		b.Egress = redactEgress(b.Egress) // settings are no secrets: everyone who can view the cluster sees them
+		return b
 	case model.AddOnChange:
 		return model.AddOnChange{Enable: b.Enable, Disable: b.Disable, Values: redactValues(b.Values)}
 	case model.WarmPoolCreateSpec:

@@ -40,6 +40,10 @@ func requireStarter(ctx context.Context, s *server, t *model.Task) error {
 		return require("POST /v1/clusters/{id}/change_version", t.Entity.ID)
 	case model.OpResumeCluster:
 		return require("POST /v1/clusters/{id}/resume", t.Entity.ID)
+	case model.OpUpdateCluster:
+		return require("PATCH /v1/clusters/{id}", t.Entity.ID)
+	case model.OpRunAction:
+		return require("POST /v1/clusters/{id}/actions", t.Entity.ID)
 	case model.OpEnterMaintenance:
 		return require("POST /v1/hosts/{id}/enter_maintenance", t.Entity.ID)
 	case model.OpCreateBackup:

@@ -14,6 +14,8 @@ var taskEntities = map[string]model.Entity{
 	model.OpCreateCluster:        {ID: "cluster", Kind: "cluster"},
 	model.OpChangeClusterVersion: {ID: "cluster", Kind: "cluster"},
 	model.OpResumeCluster:        {ID: "cluster", Kind: "cluster"},
+	model.OpUpdateCluster:        {ID: "cluster", Kind: "cluster"},
+	model.OpRunAction:            {ID: "cluster", Kind: "cluster"},
 	model.OpCreateBackup:         {ID: "backup", Kind: "backup"},
 	model.OpCreateVM:             {ID: "vm", Kind: "vm"},
 	model.OpCreateDisk:           {ID: "persistent-disk", Kind: "persistent-disk"},
@@ -28,6 +30,8 @@ func TestOnlyStartersCancel(t *testing.T) {
 		model.OpCreateCluster:        projectWriters,
 		model.OpChangeClusterVersion: clusterWriters,
 		model.OpResumeCluster:        clusterWriters,
+		model.OpUpdateCluster:        clusterOwners,
+		model.OpRunAction:            clusterWriters,
 		model.OpCreateBackup:         projectWriters, // roles on a cluster do not show others' backup tasks
 		model.OpCreateVM:             projectWriters,
 		model.OpCreateDisk:           projectWriters,

@@ -53,6 +53,8 @@ type Services struct {
 	Deployments     Deployments
 	AddOns          AddOns
 	Clusters        Clusters
+	ClusterActions  ClusterActions
+	ClusterLogins   ClusterLogins
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
@@ -99,6 +101,8 @@ func ServicesOf(c *control.Controller) Services {
 		Deployments:     c.Deployment,
 		AddOns:          c.AddOns,
 		Clusters:        c.Clusters,
+		ClusterActions:  c.Actions,
+		ClusterLogins:   c.Logins,
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,

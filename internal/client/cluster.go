@@ -68,6 +68,21 @@ func (k Clusters) DeleteWithVolumes(ctx context.Context, id string) (*model.Task
 	return k.c.remove(ctx, at("clusters", id)+"?volumes=delete")
 }
 
+// RunAction starts an action of a cluster's type.
+func (k Clusters) RunAction(ctx context.Context, id string, spec model.ClusterActionSpec) (*model.Task, error) {
+	return k.c.create(ctx, at("clusters", id, "actions"), spec)
+}
+
+// CreateLogin creates a login for an application. Only this answer has its password.
+func (k Clusters) CreateLogin(ctx context.Context, id string, spec model.ClusterLoginSpec) (*model.IssuedLogin, error) {
+	return post[model.IssuedLogin](ctx, k.c, at("clusters", id, "logins"), spec)
+}
+
+// DeleteLogin revokes the login of an application.
+func (k Clusters) DeleteLogin(ctx context.Context, id, name string) (*model.Task, error) {
+	return k.c.remove(ctx, at("clusters", id, "logins", name))
+}
+
 // VMs lists a cluster's nodes.
 func (k Clusters) VMs(ctx context.Context, id string) ([]model.VM, error) {
 	return all[model.VM](ctx, k.c, at("clusters", id, "vms"))

@@ -35,6 +35,12 @@ func (c *Controller) CancelTask(ctx context.Context, id string) (*model.Task, er
 		s := *c.Hosts
 		s.Writer = c.base.Canceling(s.Writer, id)
 		return s.ResumeHost(ctx, t.Entity.ID)
+	case model.OpUpdateCluster:
+		return c.Clusters.Updater().Undo(ctx, c.base.Canceling(c.Clusters.Writer, id), t)
+	case model.OpRunAction:
+		s := *c.Actions
+		s.Writer = c.base.Canceling(s.Writer, id)
+		return s.Stop(ctx, t.Entity.ID)
 	default:
 		s := *c.Clusters
 		s.Writer = c.base.Canceling(s.Writer, id)

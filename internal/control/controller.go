@@ -15,13 +15,16 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/base/usage"
+	"github.com/pleiad/pleiad/internal/control/cluster/actions"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
+	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
@@ -117,6 +120,8 @@ type Controller struct {
 	Volumes    *volumes.Service
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
+	Actions    *actions.Service
+	Logins     *logins.Service
 	Photon     *photon.Service
 	AddOns     *addons.Service
 	Monitoring *monitoring.Service
@@ -193,12 +198,13 @@ func New(cfg Config) *Controller {
 		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
 	}
 	kinds := kind.Catalog{BuiltIn: cfg.Kinds, Library: cfg.Library}
-	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
+	backupLimit := cmp.Or(cfg.BackupLimit, backups.DefaultLimit)
+	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler, BackupLimit: backupLimit}
 	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive)
-	monitor := &monitoring.Service{Base: base, Nodes: nodes, Observer: observed}
+	monitor := &monitoring.Service{Base: base, Nodes: nodes, Observer: observed, Clusters: core}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
 		"storage":              volumes.Input(nodes),
 		monitoring.AgentsAddOn: monitor.AgentsInput,
@@ -209,6 +215,7 @@ func New(cfg Config) *Controller {
 		observed.Track(&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity}))
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
+	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
 	runner.Register(webhooks.Announcer{Base: base, Observer: observed}, webhooks.Courier{Base: base, Sender: sender}, webhooks.Sweeper{Base: base})
@@ -227,8 +234,7 @@ func New(cfg Config) *Controller {
 	runner.Register(accounts.Revoker{Auth: auth})
 	meter := usage.New(base, sessions)
 	warmPools := &warm.Service{Core: core, Writer: users}
-	backupLimit := cmp.Or(cfg.BackupLimit, backups.DefaultLimit)
-	clusterService := &clusters.Service{Core: core, Writer: users, BackupLimit: backupLimit, Claim: warmPools.Claim}
+	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
@@ -244,6 +250,8 @@ func New(cfg Config) *Controller {
 		Monitoring: monitor,
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,
+		Actions:    &actions.Service{Base: base, Writer: users, Clusters: core},
+		Logins:     &logins.Service{Core: core, Writer: users},
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,

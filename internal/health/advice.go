@@ -40,6 +40,7 @@ var adviceByType = map[string]advice{
 
 	"RoutingMesh":              {Note, "publish ports with mode=host, and create services with --endpoint-mode dnsrr"},
 	"UpToDate":                 {Note, "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you"},
+	"MetricsSent":              {Note, "see /manual/use/monitoring on the server"},
 	"Hardened":                 {Note, "run 'pleiad cluster change-version CLUSTER --harden'"},
 	model.ConditionAutoscaling: {Note, "see the ranges of the pools with 'pleiad cluster pool list CLUSTER'"},
 }

@@ -82,6 +82,14 @@ func (r *Request) Price() error { return r.sumCosts().err() }
 // calls commit with the result.
 func (r *Request) Replace(ctx context.Context, old *model.VM, before model.NodeGroup, commit func([]placement.Placement) error) error {
 	r.nodes = slices.DeleteFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Pool != old.Pool || before.Has(n.Number) })
+	if err := succeed(ctx, r, old); err != nil {
+		return err
+	}
+	return r.Ledger.Place(ctx, r.placement(), commit)
+}
+
+// succeed makes the request's node the successor of an old one.
+func succeed(ctx context.Context, r *Request, old *model.VM) error {
 	if err := r.Disks.Succeed(r.Store, r.nodes, old); err != nil {
 		return err
 	}
@@ -90,7 +98,7 @@ func (r *Request) Replace(ctx context.Context, old *model.VM, before model.NodeG
 	}
 	r.cost, r.replacing = nil, true
 	r.Disks.AvoidCopy(r.Store, r.nodes[0], func() bool { return r.Ledger.CheckCapacity(ctx, r.placement()) == nil })
-	return r.Ledger.Place(ctx, r.placement(), commit)
+	return nil
 }
 
 // AddressProperty returns the extended property that holds a floating address of a kind.

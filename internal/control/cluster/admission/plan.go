@@ -50,7 +50,10 @@ func (c *Planner) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.C
 	if err := r.plan(spec); err != nil || len(r.absent) > 0 {
 		return nil, cmp.Or(r.absent.err(), err)
 	}
-	return r.cluster, r.sumCosts().err()
+	if err := r.Price(); err != nil {
+		return r.cluster, err
+	}
+	return r.cluster, checkFit(r)
 }
 
 // plan validates a spec and builds the new cluster and its nodes from it. If the cluster type or

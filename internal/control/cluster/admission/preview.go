@@ -30,6 +30,9 @@ func (c *Planner) Preview(ctx context.Context, projectID string, spec model.Clus
 		return p, err
 	}
 	if len(unpriced) == 0 {
+		if err := checkFit(r); err != nil {
+			return p, err
+		}
 		missing = append(missing, ledger.CheckQuota(r.project, r.cost))
 	}
 	if len(unpriced) == 0 && hasHost {

@@ -53,6 +53,7 @@ func (r *Request) Check(ctx context.Context) error {
 	missing := r.sumCosts()
 	priced := len(missing) == 0
 	if priced {
+		missing.add(checkFit(r))
 		missing.add(ledger.CheckQuota(r.project, r.cost))
 	}
 	if len(missing) == 0 {

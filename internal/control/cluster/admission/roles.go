@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
@@ -151,7 +152,9 @@ func chooseSettings(cl *model.Cluster, k model.ClusterKind, spec model.ClusterCr
 		cl.Settings = map[string]string{}
 		maps.Copy(cl.Settings, backup.Settings)
 		maps.DeleteFunc(cl.Settings, func(name, _ string) bool { return k.Setting(name) == nil }) // a later image may have dropped it
-		maps.Copy(cl.Settings, spec.Settings)
+		for name, text := range spec.Settings {
+			cl.Settings[name] = addon.NormalizeSetting(*cmp.Or(k.Setting(name), &model.ClusterSetting{}), text)
+		}
 	}
 	return nil
 }

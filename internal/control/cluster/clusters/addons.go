@@ -24,7 +24,7 @@ func (c *Core) AuthenticateAddOn(name, token string) (*model.Cluster, error) {
 }
 
 // addOnInputs returns the inputs of those add-ons of a cluster that have one.
-func (c *Core) addOnInputs(cl *model.Cluster) (inputs map[string]kind.AddOnInput, err error) {
+func (c *Core) addOnInputs(cl *model.Cluster, k kind.Kind) (inputs map[string]kind.AddOnInput, err error) {
 	inputs = map[string]kind.AddOnInput{}
 	for _, a := range cl.AddOns {
 		if supply := c.AddOnInputs[a.Name]; supply != nil && !a.Removing {
@@ -33,5 +33,8 @@ func (c *Core) addOnInputs(cl *model.Cluster) (inputs map[string]kind.AddOnInput
 			}
 		}
 	}
-	return inputs, nil
+	if supply := c.AddOnInputs[addon.Monitoring]; supply != nil && kind.Describe(k).Has(model.FeatureMetrics) {
+		inputs[addon.Monitoring], err = supply(cl)
+	}
+	return inputs, err
 }

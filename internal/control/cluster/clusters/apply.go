@@ -14,6 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -70,7 +71,7 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 			d.AddOns = nil // a user has changed them in the meantime
 		}
 		switch {
-		case cl.State != was.State || cl.TaskID != was.TaskID:
+		case cl.State != was.State || cl.TaskID != was.TaskID || rollsBack(cl) != rollsBack(was):
 			return nil // another task has begun in the meantime; it gets its own decisions
 		case cl.TaskID == "":
 			return r.recordHealth(tx, cl, d)
@@ -123,8 +124,10 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 	}
 	conditions := cl.Conditions
 	r.describe(cl, d)
-	if cl.State == model.ClusterRecoverableError && d.Ready {
-		markReady(cl)
+	if d.Ready && (cl.State == model.ClusterRecoverableError || cl.Update != nil) {
+		if err := r.markReady(tx, cl); err != nil {
+			return err
+		}
 	}
 	after, err := json.Marshal(cl)
 	if err != nil || bytes.Equal(before, after) {
@@ -183,6 +186,9 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 		tasks.SetStep(task, stepCreateVMs, model.TaskStarted, fmt.Sprintf("%d of %d VMs started%s", count.started, count.total, count.trouble), nil, now)
 	}
 	for op, p := range d.Progress {
+		if op == kind.StepUpdateNodes { // see recordUpdate
+			continue
+		}
 		tasks.SetStep(task, op, p.State, p.Message, p.Error, now)
 		if p.Error != nil && p.State == model.TaskError && failedStep == "" {
 			failedStep = op
@@ -192,25 +198,37 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 	if err := r.recordChange(task, cl, d); err != nil {
 		return err
 	}
+	d.Failed = failed
+	d.Ready = d.Ready && count.started == count.total // a node can be ready before its host confirms the start
 	switch {
+	case updates.Follows(task):
+		if failed, err = r.recordUpdate(tx, cl, task, d); err != nil {
+			return err
+		}
 	case failed != nil:
 		if !tasks.HasOpenStep(task, failedStep) { // the failed step is complete or not part of this task
 			failedStep = tasks.CurrentStep(task)
 		}
 		tasks.Fail(task, failedStep, failed, now)
-		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, failed.Error(), ""
-	case d.Ready && count.started == count.total: // a node can be ready before its host confirms the start
+	case d.Ready:
 		tasks.End(task, nil, now)
-		markReady(cl)
+	}
+	if failed != nil {
+		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, failed.Error(), ""
+	} else if task.State.Finished() {
+		if err := r.markReady(tx, cl); err != nil {
+			return err
+		}
 	}
 	return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl))
 }
 
 // markReady forgets what only the last task needed.
-func markReady(cl *model.Cluster) {
+func (r *Reconciler) markReady(tx *store.Tx, cl *model.Cluster) error {
 	cl.State, cl.ErrorReason, cl.TaskID = model.ClusterReady, "", ""
 	cl.Restore, cl.PreviousSize = nil, nil
 	cl.SetDrain(model.DrainOptions{})
+	return r.Updater().End(tx, cl)
 }
 
 // vmCount says how many of the VMs that a cluster needs have started.
@@ -236,7 +254,7 @@ func (r *Reconciler) countVMs(cl *model.Cluster) (c vmCount, err error) {
 		case v == nil:
 		case v.State == model.VMStarted:
 			c.started++
-		case v.SourceImageID != cl.ImageID && !cl.UpgradeCanceled: // it is being replaced
+		case v.SourceImageID != cl.ImageID && !cl.UpgradeCanceled, cl.ChangesFlavorOf(v): // it is being replaced
 		case v.State == model.VMError && v.Error != nil && c.failed == nil:
 			e := *v.Error
 			e.Message = fmt.Sprintf("VM %s on host %s: %s", v.Name, v.Host, e.Message)

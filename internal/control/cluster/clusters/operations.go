@@ -69,36 +69,6 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 	})
 }
 
-// UpdateCluster changes a cluster's settings. The cluster does not have to be ready, because it
-// may need the new settings to become ready.
-func (s *Service) UpdateCluster(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error) {
-	task := s.CompletedTask(opUpdate, model.Entity{ID: id, Kind: "cluster"})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
-		if err != nil {
-			return err
-		}
-		if cl.State == model.ClusterPendingDelete {
-			return tasks.ClusterStateError(cl, opUpdate, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
-		}
-		if cl.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
-			return err
-		}
-		img, err := store.Lookup(tx, store.Images, cl.ImageID, model.CodeImageNotFound)
-		if err != nil {
-			return err
-		}
-		k, err := s.KindOf(cl)
-		if err != nil {
-			return err
-		}
-		if err := k.Validate(cl, img.Node); err != nil {
-			return err
-		}
-		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
-	})
-}
-
 // TriggerMaintenance reconciles a cluster now. The time of the request is recorded in the
 // cluster, which wakes the replica that owns it.
 func (s *Service) TriggerMaintenance(ctx context.Context, id string) (*model.Task, error) {
@@ -161,6 +131,9 @@ func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, cause *model.Error) er
 // supersedable refuses an operation on a cluster that never became ready, or that has a task of
 // another operation. A task that undoes a canceled one gives way to any.
 func supersedable(r store.Reader, cl *model.Cluster, operation, participle string) error {
+	if cl.Action != nil {
+		return tasks.CheckIdle(r, cl, operation)
+	}
 	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {
 		return nil
 	}

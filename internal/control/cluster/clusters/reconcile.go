@@ -135,7 +135,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	view, err := r.View(cl)
 	if err == nil {
-		view.AddOnInputs, err = r.addOnInputs(cl)
+		view.AddOnInputs, err = r.addOnInputs(cl, k)
 	}
 	if err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
@@ -150,6 +150,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	if cl.TaskID != "" {
 		r.addConsole(ctx, view, d.Failed)
+	}
+	if err := recordDuties(ctx, w, view, d); err != nil {
+		return 0, r.showRetry(ctx, w, id, err)
 	}
 	if err := r.apply(ctx, w, cl, d); err != nil {
 		return 0, r.showRetry(ctx, w, id, err)

@@ -19,7 +19,7 @@ import (
 // the next reconciliation retries it.
 func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
 	sameVersion := func(_ *store.Tx, now *model.Cluster) error {
-		if now.ImageID != cl.ImageID || now.UpgradeCanceled != cl.UpgradeCanceled {
+		if now.ImageID != cl.ImageID || now.UpgradeCanceled != cl.UpgradeCanceled || rollsBack(now) != rollsBack(cl) {
 			return concurrentChange(now) // the reason for the replacement may be gone
 		}
 		return nil

@@ -92,7 +92,7 @@ func (c *Core) lookup(id string, allows func(*model.Cluster) error) (*model.Clus
 
 // changedSince reports whether a cluster's nodes have changed, or another task has begun.
 func changedSince(before, now *model.Cluster) bool {
-	return !now.SameNodes(before) || now.TaskID != "" && now.TaskID != before.TaskID
+	return !now.SameNodes(before) || now.DataDiskGB != before.DataDiskGB || now.TaskID != "" && now.TaskID != before.TaskID
 }
 
 // resize is a change of size that was requested and is not stored yet.
@@ -200,7 +200,7 @@ func (r *resize) grow(ctx context.Context) error {
 // canStay reports whether a node that is being removed can be taken back. A control plane or service
 // node may have left its quorum, so only a worker can.
 func (r *resize) canStay(v *model.VM) bool {
-	upToDate := v.SourceImageID == r.after.ImageID || r.after.UpgradeCanceled
+	upToDate := (v.SourceImageID == r.after.ImageID || r.after.UpgradeCanceled) && !r.after.ChangesFlavorOf(v)
 	return r.after.Pool(v.Pool) != nil && upToDate && len(v.Cost) > 0 && inGoodOrder(v)
 }
 

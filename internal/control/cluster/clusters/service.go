@@ -25,7 +25,6 @@ const (
 	opResize        = model.OpResizeCluster
 	opResume        = model.OpResumeCluster
 	opDelete        = "DELETE_CLUSTER"
-	opUpdate        = "UPDATE_CLUSTER"
 	opChangeVersion = model.OpChangeClusterVersion
 
 	stepReserve      = "RESERVE_RESOURCE"
@@ -43,6 +42,8 @@ type Core struct {
 	Tracker *nodes.Tracker
 	VMs     *vms.Reconciler
 	Backups Backups
+	// BackupLimit is the total size of a project's backups, in bytes.
+	BackupLimit int64
 	// AddOnInputs supplies the add-ons that depend on more than their own cluster, by name.
 	AddOnInputs map[string]func(*model.Cluster) (kind.AddOnInput, error)
 }
@@ -51,8 +52,6 @@ type Core struct {
 type Service struct {
 	*Core
 	tasks.Writer
-	// BackupLimit is the total size of a project's backups, in bytes.
-	BackupLimit int64
 	// Claim, if set, gives a project a warm cluster in place of a planned one. It returns no task if none fits.
 	Claim func(ctx context.Context, p *model.Project, want *model.Cluster) (*model.Task, error)
 }

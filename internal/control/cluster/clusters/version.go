@@ -89,7 +89,7 @@ func withImage(cl *model.Cluster, k kind.Kind, img *model.Image) *model.Cluster 
 	after.Settings = maps.Clone(cl.Settings)
 	maps.DeleteFunc(after.Settings, func(name, _ string) bool { return described.Setting(name) == nil })
 	if !described.HasDataDisks() {
-		after.DataDiskGB = 0
+		after.DataDiskGB, after.DataDiskLimitGB = 0, 0
 	}
 
 	defaults := after.Clone() // most defaults are only for new clusters
@@ -188,7 +188,13 @@ func (r *Reconciler) recordChange(task *model.Task, cl *model.Cluster, d kind.De
 			changed++
 		}
 	}
-	progress := fmt.Sprintf("%d of %d nodes have image %s", changed, len(wanted), img.Name)
+	progress := fmt.Sprintf("%d of %d nodes have image %s", changed, len(wanted), img.Name) + replacementActivity(k, cl, d)
+	tasks.SetStep(task, stepReplaceNodes, model.TaskStarted, progress, nil, r.Now()) // it is completed with the task
+	return nil
+}
+
+// replacementActivity returns what the replacement of a node waits for, with "; " before each part.
+func replacementActivity(k kind.Kind, cl *model.Cluster, d kind.Decision) (progress string) {
 	if cond := model.ConditionOf(cl.Conditions, model.ConditionNodesReplaced); cond.Status == "False" {
 		progress += "; " + cond.Message
 	} else {
@@ -202,6 +208,5 @@ func (r *Reconciler) recordChange(task *model.Task, cl *model.Cluster, d kind.De
 	if wait := diskWait(d.Conditions); wait != "" {
 		progress += "; " + wait
 	}
-	tasks.SetStep(task, stepReplaceNodes, model.TaskStarted, progress, nil, r.Now()) // it is completed with the task
-	return nil
+	return progress
 }

@@ -20,6 +20,8 @@ import (
 type clusterSecrets struct {
 	ClusterID string                 `json:"clusterId"`
 	Secrets   map[string]kind.Secret `json:"secrets"`
+	// Passwords are those of the cluster's logins, by user.
+	Passwords map[string]string `json:"passwords,omitempty"`
 }
 
 // Secrets holds the issued secrets, by cluster id.
@@ -77,7 +79,7 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 		return v, err
 	}
 	if s, err := Secrets.Get(c.Store, cl.ID); err == nil {
-		v.Secrets = s.Secrets
+		v.Secrets, v.Passwords = s.Secrets, s.Passwords
 	} else if !errors.Is(err, store.ErrNotFound) {
 		return v, err
 	}

@@ -27,7 +27,7 @@ import (
 
 // Names of the add-ons.
 const (
-	AgentsAddOn = "monitoring"
+	AgentsAddOn = addon.Monitoring
 	StoreAddOn  = addon.MonitoringStore
 )
 
@@ -42,6 +42,7 @@ type Service struct {
 	tasks.Base
 	Nodes    *nodes.Service
 	Observer *observer.Observer
+	Clusters *clusters.Core
 }
 
 // hub is the cluster that runs a project's store.
@@ -63,8 +64,15 @@ func (s *Service) running(projectID, addOn string) ([]*model.Cluster, error) {
 	all, _, err := store.Clusters.List(s.Store, store.Query{Index: "projectId", Value: projectID})
 	return slices.DeleteFunc(slices.Clone(all), func(cl *model.Cluster) bool {
 		a := cl.AddOn(addOn)
-		return a == nil || a.Removing || cl.Warm || cl.State == model.ClusterPendingDelete
+		runs := a != nil && !a.Removing || addOn == AgentsAddOn && s.hasOwnAgents(cl)
+		return !runs || cl.Warm || cl.State == model.ClusterPendingDelete
 	}), err
+}
+
+// hasOwnAgents reports whether a cluster's nodes send metrics without an add-on.
+func (s *Service) hasOwnAgents(cl *model.Cluster) bool {
+	k, err := s.Clusters.KindOf(cl)
+	return err == nil && kind.Describe(k).Has(model.FeatureMetrics)
 }
 
 // hubOf returns the hub of a project, or nil. If several clusters have the add-on, the one that has

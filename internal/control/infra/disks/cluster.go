@@ -45,7 +45,8 @@ func OwnedFor(r store.Reader, v *model.VM, id string) (*model.Disk, error) {
 
 func dataDiskError(d *model.Disk) error {
 	return model.Errorf(model.CodeInvalidOperation, "disk %s is a data disk of cluster %s, which manages it", d.Name, d.ClusterName).
-		With("id", d.ID).With("clusterId", d.ClusterID).WithAction("shrink the cluster to delete the disk with its node, or delete the cluster to keep the disk")
+		With("id", d.ID).With("clusterId", d.ClusterID).
+		WithAction("enlarge it with 'pleiad cluster update %s --data-disk-size GB'; shrink the cluster to delete the disk with its node, or delete the cluster to keep the disk", d.ClusterName)
 }
 
 // AssignDisk makes a detached disk a volume of a cluster in its project, or of none. Either ends

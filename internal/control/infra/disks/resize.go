@@ -35,18 +35,27 @@ func (s *Service) Resize(ctx context.Context, clusterID, id string, capacityGB i
 		if err != nil {
 			return err
 		}
-		if err := CheckWritable(tx, d, opResize); err != nil {
-			return err
-		}
-		if capacityGB < d.CapacityGB {
-			return tooSmall(d, capacityGB)
-		}
-		d.GrowingFromGB = d.CapacityGB
-		if err := setCapacity(tx, s.Ledger, d, capacityGB); err != nil {
-			return err
-		}
-		return errors.Join(tasks.SetProject(tx, task, d.ProjectID), store.Disks.Put(tx, d), store.Tasks.Put(tx, task))
+		return beginResize(tx, s.Ledger, d, capacityGB, task)
 	})
+}
+
+// Enlarge is like Resize for a data disk, in the caller's transaction.
+func Enlarge(tx *store.Tx, b tasks.Base, l *ledger.Ledger, d *model.Disk, capacityGB int) error {
+	return beginResize(tx, l, d, capacityGB, b.NewTask(opResize, model.Entity{ID: d.ID, Kind: Kind}, opResize))
+}
+
+func beginResize(tx *store.Tx, l *ledger.Ledger, d *model.Disk, capacityGB int, task *model.Task) error {
+	if err := CheckWritable(tx, d, opResize); err != nil {
+		return err
+	}
+	if capacityGB < d.CapacityGB {
+		return tooSmall(d, capacityGB)
+	}
+	d.GrowingFromGB = d.CapacityGB
+	if err := setCapacity(tx, l, d, capacityGB); err != nil {
+		return err
+	}
+	return errors.Join(tasks.SetProject(tx, task, d.ProjectID), store.Disks.Put(tx, d), store.Tasks.Put(tx, task))
 }
 
 func tooSmall(d *model.Disk, capacityGB int) error {
@@ -86,6 +95,26 @@ func (r *Reconciler) grow(ctx context.Context, w *reconcile.Writer, d *model.Dis
 			}
 		}
 		now.GrowingFromGB, now.Conditions = 0, nil
+		if err := showCapacity(tx, now); err != nil {
+			return err
+		}
 		return r.EndOpen(tx, d.ID, opResize, cause)
 	})
+}
+
+// showCapacity copies the capacity of a disk into the VM that has it.
+func showCapacity(tx *store.Tx, d *model.Disk) error {
+	if len(d.VMs) == 0 {
+		return nil
+	}
+	v, err := store.VMs.Get(tx, d.VMs[0])
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	for i := range v.AttachedDisks {
+		if v.AttachedDisks[i].ID == d.ID {
+			v.AttachedDisks[i].CapacityGB = d.CapacityGB
+		}
+	}
+	return store.VMs.Put(tx, v)
 }

@@ -1,0 +1,23 @@
+package api
+
+import (
+	"context"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// fakeOperations is the fake of ClusterActions and ClusterLogins.
+type fakeOperations struct{ *calls }
+
+func (f fakeOperations) RunAction(_ context.Context, id string, s model.ClusterActionSpec) (*model.Task, error) {
+	return f.record("RunAction " + id + " " + s.Name)
+}
+
+func (f fakeOperations) CreateLogin(_ context.Context, id string, s model.ClusterLoginSpec) (*model.IssuedLogin, *model.Task, error) {
+	task, err := f.record("CreateLogin " + id + " " + s.Name)
+	return &model.IssuedLogin{}, task, err
+}
+
+func (f fakeOperations) DeleteLogin(_ context.Context, id, name string) (*model.Task, error) {
+	return f.record("DeleteLogin " + id + " " + name)
+}

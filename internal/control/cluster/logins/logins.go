@@ -1,0 +1,156 @@
+// Package logins gives applications lasting access to clusters. A cluster lists its logins, their
+// passwords are sealed with its secrets, and the kind writes both into the files of the nodes.
+package logins
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/sidetask"
+	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+const (
+	opCreate   = "CREATE_CLUSTER_LOGIN"
+	opDelete   = "DELETE_CLUSTER_LOGIN"
+	stepUpdate = "UPDATE_LOGINS"
+
+	maxLogins = 100
+	// caSecret names the CA that every cluster has.
+	caSecret = "ca"
+)
+
+// Service creates and deletes logins.
+type Service struct {
+	*clusters.Core
+	tasks.Writer
+}
+
+// CreateLogin adds a login to a cluster, and returns it with its password.
+func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.ClusterLoginSpec) (*model.IssuedLogin, *model.Task, error) {
+	if err := model.ValidateName("name", spec.Name); err != nil {
+		return nil, nil, err
+	}
+	task := s.newTask(opCreate, clusterID, spec.Name)
+	issued := &model.IssuedLogin{Password: rand.Text(), TaskID: task.ID, ClusterLogin: model.ClusterLogin{
+		Name: spec.Name, User: strings.ToLower(strings.ReplaceAll(spec.Name, "-", "_") + "_" + rand.Text()[:8]),
+		CreatedTime: s.Now(), Creator: tasks.UserOf(ctx),
+	}}
+	err := s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		if issued.Role, err = s.chooseRole(cl, spec.Role); err != nil {
+			return err
+		}
+		if err := checkRoom(cl, spec.Name); err != nil {
+			return err
+		}
+		secrets, err := clusters.Secrets.Get(tx, clusterID)
+		if err != nil {
+			return err
+		}
+		if secrets.Passwords == nil {
+			secrets.Passwords = map[string]string{}
+		}
+		secrets.Passwords[issued.User] = issued.Password
+		if err := clusters.Secrets.Put(tx, secrets); err != nil {
+			return err
+		}
+		issued.Endpoint, issued.ReadEndpoint = cl.Endpoint, cl.ExtendedProperties[model.PropertyReadEndpoint]
+		issued.CA = string(secrets.Secrets[caSecret].Certificate)
+		cl.Logins = append(slices.Clip(cl.Logins), issued.ClusterLogin)
+		return tasks.PutWithCluster(tx, task, cl)
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	return issued, task, nil
+}
+
+func (s *Service) newTask(operation, clusterID, login string) *model.Task {
+	task := s.NewTask(operation, model.Entity{ID: clusterID, Kind: "cluster"}, stepUpdate)
+	task.Steps[0].Options = map[string]string{model.OptionChange: "login " + login}
+	return task
+}
+
+func (s *Service) chooseRole(cl *model.Cluster, given string) (string, error) {
+	k, err := s.KindOf(cl)
+	if err != nil {
+		return "", err
+	}
+	var names []string
+	for _, r := range kind.Describe(k).LoginRoles {
+		names = append(names, r.Name)
+	}
+	if len(names) == 0 {
+		return "", model.Errorf(model.CodeUnsupported, "the image of cluster %s has no logins for applications", cl.Name).
+			WithAction("use a service account; or upgrade the cluster, if 'pleiad kind show %s' lists login roles", cl.Type)
+	}
+	role, err := input.Keyword(cmp.Or(given, names[0]), names...)
+	if err != nil {
+		return "", model.Errorf(model.CodeInvalidEntity, "role: %v", err).WithAction("see 'pleiad kind show %s'", cl.Type)
+	}
+	return role, nil
+}
+
+func checkRoom(cl *model.Cluster, name string) error {
+	switch {
+	case indexOf(cl, name) >= 0:
+		return model.Errorf(model.CodeNameTaken, "cluster %s already has a login named %s", cl.Name, name).WithAction("choose another name, or delete that login")
+	case len(cl.Logins) >= maxLogins:
+		return model.Errorf(model.CodeInvalidEntity, "cluster %s already has the maximum of %d logins", cl.Name, maxLogins).WithAction("delete one first")
+	}
+	return tasks.CheckWorked(cl, opCreate)
+}
+
+func indexOf(cl *model.Cluster, name string) int {
+	return slices.IndexFunc(cl.Logins, func(l model.ClusterLogin) bool { return strings.EqualFold(l.Name, name) || l.User == name })
+}
+
+// DeleteLogin revokes a login, whatever else the cluster is doing. name may also be the login's user.
+func (s *Service) DeleteLogin(ctx context.Context, clusterID, name string) (*model.Task, error) {
+	task := s.newTask(opDelete, clusterID, name)
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		tx.Frees()
+		cl, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		i := indexOf(cl, name)
+		if i < 0 {
+			return model.Errorf(model.CodeLoginNotFound, "cluster %s has no login %q", cl.Name, model.Clip(name)).
+				WithAction("see 'pleiad cluster login list %s'", cl.Name)
+		}
+		secrets, err := clusters.Secrets.Get(tx, clusterID)
+		if err != nil {
+			return err
+		}
+		delete(secrets.Passwords, cl.Logins[i].User)
+		if err := clusters.Secrets.Put(tx, secrets); err != nil {
+			return err
+		}
+		cl.Logins = slices.Concat(cl.Logins[:i], cl.Logins[i+1:])
+		return tasks.PutWithCluster(tx, task, cl)
+	})
+}
+
+// Follower returns the reconciler that ends the task of a login once the nodes know of the change.
+func Follower(core *clusters.Core) sidetask.Follower {
+	return sidetask.Follower{
+		Base: core.Base, Clusters: core, Step: stepUpdate, Limit: 2 * time.Minute,
+		Check: func(operator kind.Operator, v kind.View) (kind.Progress, error) {
+			return operator.LoginProgress(v), nil
+		},
+	}
+}

@@ -1,0 +1,155 @@
+package updates
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// change is what a request makes of a cluster.
+type change struct {
+	kind          model.ClusterKind
+	before, after *model.Cluster
+	// rolling and disks describe the differences. The first must reach the nodes one at a time.
+	rolling, disks []string
+	grows          bool
+}
+
+// newChange applies a request to a copy of a cluster. The kind has yet to validate the result.
+func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateSpec) (c *change, err error) {
+	c = &change{kind: k, before: cl, after: cl.Clone()}
+	if c.after.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
+		return nil, err
+	}
+	return c, cmp.Or(c.setSettings(spec.Settings), c.setFlavors(spec), c.setDisks(spec))
+}
+
+func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
+
+func (c *change) setSettings(values map[string]string) error {
+	c.after.Settings = maps.Clone(c.before.Settings)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		s := c.kind.Setting(name)
+		if s == nil {
+			return c.unknownSetting(name)
+		}
+		was, value := cmp.Or(c.before.Settings[name], s.Default), cmp.Or(addon.NormalizeSetting(*s, values[name]), s.Default)
+		if value == was {
+			continue
+		}
+		if !s.Changeable() {
+			return model.Errorf(model.CodeInvalidEntity, "settings.%s is fixed in the image of cluster %s", name, c.before.Name).With("setting", name).
+				WithAction("if 'pleiad kind show %s' says that it can change, upgrade the cluster first; otherwise create a new cluster", c.kind.Type)
+		}
+		c.after.Settings[name] = value
+		c.rolling = append(c.rolling, fmt.Sprintf("%s from %s to %s", name, cmp.Or(model.Clip(was), "nothing"), cmp.Or(model.Clip(value), "nothing")))
+	}
+	return nil
+}
+
+func (c *change) unknownSetting(name string) error {
+	var names []string
+	for _, s := range c.kind.Settings {
+		names = append(names, s.Name)
+	}
+	err := model.Errorf(model.CodeInvalidEntity, "cluster %s has no setting %q", c.before.Name, model.Clip(name))
+	switch closest, found := input.Closest(name, names); {
+	case found:
+		return err.WithAction("did you mean %s?", closest)
+	case len(names) > 0:
+		return err.WithAction("choose among %s", strings.Join(names, ", "))
+	case c.kind.Has(model.FeatureAddOns):
+		return err.WithAction("its type has none; for the values of add-ons, see 'pleiad cluster add-on --help'")
+	}
+	return err.WithAction("omit it: its type has none")
+}
+
+// roleOf returns the name of the role of a group's nodes, or "" if the kind has none for them.
+func (c *change) roleOf(group string) string {
+	in := model.GroupWorkers
+	switch {
+	case group == "":
+		in = model.GroupControlPlane
+	case group == model.ServiceGroup:
+		in = model.GroupService
+	case c.before.Pool(group).Role != "":
+		return c.before.Pool(group).Role
+	}
+	return cmp.Or(c.kind.RoleIn(in), &model.NodeRole{}).Name
+}
+
+func (c *change) setFlavors(spec model.ClusterUpdateSpec) error {
+	var known []string
+	for _, name := range c.after.GroupNames() {
+		group, role := c.after.Group(name), c.roleOf(name)
+		if role == "" {
+			continue
+		}
+		title := role
+		if c.after.Pool(name) != nil {
+			title = name
+		}
+		known = append(known, role, title)
+		if flavor := cmp.Or(spec.Flavors[title], spec.Flavors[role], spec.VMFlavor, group.Flavor); flavor != group.Flavor {
+			c.rolling = append(c.rolling, fmt.Sprintf("flavor of %s from %s to %s", title, group.Flavor, model.Clip(flavor)))
+			group.Flavor = flavor
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(spec.Flavors)) {
+		if !slices.Contains(known, name) {
+			return model.Errorf(model.CodeInvalidEntity, "flavors: cluster %s has no role or pool %q", c.before.Name, model.Clip(name)).
+				WithAction("choose among %s", strings.Join(slices.Compact(slices.Sorted(slices.Values(known))), ", "))
+		}
+	}
+	return nil
+}
+
+// diskSize returns the size of a cluster's largest data disks.
+func diskSize(k model.ClusterKind, cl *model.Cluster) (sizeGB int) {
+	for _, r := range k.Roles {
+		sizeGB = max(sizeGB, r.DataDiskGB)
+	}
+	return cmp.Or(cl.DataDiskGB, sizeGB)
+}
+
+func (c *change) setDisks(spec model.ClusterUpdateSpec) error {
+	was, limit := diskSize(c.kind, c.before), spec.DataDiskLimitGB
+	size := cmp.Or(spec.DataDiskGB, was)
+	switch {
+	case spec.DataDiskGB == 0 && limit == nil:
+		return nil
+	case !c.kind.HasDataDisks():
+		return model.Errorf(model.CodeUnsupported, "clusters of type %s have no data disks", c.kind.Type).WithAction("omit their size and their limit")
+	case size < was:
+		return model.Errorf(model.CodeInvalidEntity, "dataDiskGb must be at least %d, because disks cannot shrink (was %d)", was, size).
+			WithAction("for smaller disks, create a new cluster from a backup")
+	case limit != nil && *limit != 0 && *limit < size:
+		return model.Errorf(model.CodeInvalidEntity, "dataDiskLimitGb must be at least %d, the size of the disks (was %d)", size, *limit).
+			WithAction("raise it, or set it to 0 to keep the disks from growing")
+	}
+	if c.grows = spec.DataDiskGB != 0; c.grows {
+		c.after.DataDiskGB, c.disks = size, append(c.disks, fmt.Sprintf("data disks from %d to %d GB", was, size))
+	}
+	if limit != nil {
+		c.after.DataDiskLimitGB, c.disks = *limit, append(c.disks, fmt.Sprintf("limit of the data disks from %d to %d GB", c.before.DataDiskLimitGB, *limit))
+	}
+	return nil
+}
+
+// running returns the record from which the change can be rolled back.
+func (c *change) running() *model.RunningUpdate {
+	u := &model.RunningUpdate{Settings: c.before.Settings, Flavors: map[string]string{}}
+	for _, name := range c.before.GroupNames() {
+		u.Flavors[name] = c.before.Group(name).Flavor
+	}
+	if failed := c.before.Update; failed != nil {
+		u.Held = failed.Held
+	}
+	return u
+}

@@ -1,0 +1,148 @@
+package updates
+
+import (
+	"context"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/cluster/sidetask"
+	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Steps of an update's task, in addition to kind.StepUpdateNodes.
+const (
+	stepGrow     = "GROW_DATA_DISKS"
+	stepRollBack = "ROLL_BACK"
+)
+
+// Updater starts, follows and ends updates. It has no writer of its own.
+type Updater struct {
+	*admission.Planner
+	Clusters sidetask.Clusters
+	// BackupLimit is the total size of a project's backups, in bytes.
+	BackupLimit int64
+}
+
+// Start checks a request, reserves what it needs, and returns its task. Only new settings and flavors
+// need a cluster without a task. It may need the other changes to become ready.
+func (u Updater) Start(ctx context.Context, w tasks.Writer, id string, spec model.ClusterUpdateSpec) (task *model.Task, err error) {
+	planned, err := u.plan(u.Store, id, spec)
+	if err != nil {
+		return nil, err
+	}
+	if len(planned.rolling) > 0 {
+		if err := u.checkNodes(ctx, planned.after); err != nil {
+			return nil, err
+		}
+	}
+	if task, err = u.newTask(planned); err != nil {
+		return nil, err
+	}
+	return task, w.UpdateLedgers(ctx, func(tx *store.Tx) error {
+		c, err := u.plan(tx, id, spec)
+		if err != nil {
+			return err
+		}
+		if !slices.Equal(c.rolling, planned.rolling) {
+			return model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", c.before.Name).WithAction("check the cluster, and try again")
+		}
+		return u.begin(tx, c, task)
+	})
+}
+
+// plan returns the valid change that a request asks for.
+func (u Updater) plan(r store.Reader, id string, spec model.ClusterUpdateSpec) (*change, error) {
+	cl, err := store.Lookup(r, store.Clusters, id, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+	if cl.State == model.ClusterPendingDelete {
+		return nil, tasks.CheckWorked(cl, model.OpUpdateCluster)
+	}
+	img, err := store.Lookup(r, store.Images, cl.ImageID, model.CodeImageNotFound)
+	if err != nil {
+		return nil, err
+	}
+	k, err := u.Clusters.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+	c, err := newChange(kind.Describe(k), cl, spec)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.Validate(c.after, img.Node); err != nil || len(c.rolling) == 0 {
+		return c, err
+	}
+	for _, name := range c.after.GroupNames() { // also of empty pools, which nothing else would check
+		if _, err := tenancy.FlavorNamed(r, model.FlavorVM, c.after.Group(name).Flavor, "flavor"); err != nil {
+			return nil, err
+		}
+	}
+	return c, tasks.CheckIdle(r, cl, model.OpUpdateCluster)
+}
+
+func nodesOf(r store.Reader, cl *model.Cluster) ([]*model.VM, error) {
+	nodes, _, err := store.VMs.List(r, store.Query{Index: "clusterId", Value: cl.ID})
+	return nodes, err
+}
+
+func (u Updater) checkNodes(ctx context.Context, cl *model.Cluster) error {
+	nodes, err := nodesOf(u.Store, cl)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(nodes, func(v *model.VM) bool { return v.SourceImageID != cl.ImageID && !v.Deleting }) {
+		return tasks.ClusterStateError(cl, model.OpUpdateCluster, "the nodes of cluster %s have different images", cl.Name).
+			WithAction("finish or undo the upgrade with 'pleiad cluster change-version'")
+	}
+	p, err := store.Lookup(u.Store, store.Projects, cl.ProjectID, model.CodeProjectNotFound)
+	if err != nil {
+		return err
+	}
+	return u.CheckUpdate(ctx, p, cl, nodes)
+}
+
+func (u Updater) newTask(c *change) (task *model.Task, err error) {
+	switch entity := (model.Entity{ID: c.after.ID, Kind: "cluster"}); {
+	case len(c.rolling) > 0 && c.grows:
+		task = u.NewTask(model.OpUpdateCluster, entity, stepGrow, kind.StepUpdateNodes)
+	case len(c.rolling) > 0:
+		task = u.NewTask(model.OpUpdateCluster, entity, kind.StepUpdateNodes)
+	case c.grows:
+		task = u.NewTask(model.OpGrowDataDisks, entity, stepGrow)
+	default:
+		task = u.CompletedTask(model.OpUpdateCluster, entity)
+	}
+	if text := c.String(); text != "" {
+		task.Steps[0].Options = map[string]string{model.OptionChange: text}
+	}
+	k, err := u.Clusters.KindOf(c.after)
+	if err == nil && c.grows {
+		task.Steps[0].Warnings = admission.BackupWarnings(k, c.after, u.BackupLimit)
+	}
+	return task, err
+}
+
+func (u Updater) begin(tx *store.Tx, c *change, task *model.Task) error {
+	cl := c.after
+	if c.grows {
+		if err := datadisks.Grow(tx, u.Base, u.Ledger, cl); err != nil {
+			return err
+		}
+	}
+	if len(c.rolling) > 0 {
+		cl.State, cl.TaskID, cl.ErrorReason = model.ClusterResizing, task.ID, ""
+		cl.Update, cl.PreviousSize = c.running(), nil
+		cl.SetDrain(model.DrainOptions{})
+		if err := u.reprice(tx, cl); err != nil {
+			return err
+		}
+	}
+	return tasks.PutWithCluster(tx, task, cl)
+}
