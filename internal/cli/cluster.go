@@ -53,6 +53,7 @@ var clusters = resource[model.Cluster, client.Clusters]{
 // clusterChoices are the values that only some types have.
 var clusterChoices = []column[model.Cluster]{
 	{"Data disks", func(c model.Cluster) string { return gigabytesText(c.DataDiskGB) }},
+	{"Disks grow to", func(c model.Cluster) string { return gigabytesText(c.DataDiskLimitGB) }},
 	{"Settings", func(c model.Cluster) string { return pairsText(c.Settings) }},
 }
 
@@ -87,7 +88,7 @@ func init() { register(forTenants, clusterCommand) }
 func clusterCommand(s *session) *cobra.Command {
 	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), clusterCheck(s), clusterVMs(s), clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterEnv(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
-		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
+		clusterRun(s), clusterLogins(s), clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 
 // shownCluster is a cluster and its VMs in one document.
@@ -141,32 +142,6 @@ func etcdText(c model.Cluster) string {
 	default:
 		return ""
 	}
-}
-
-func clusterUpdate(s *session) *cobra.Command {
-	var flags egressFlags
-	c := clusters.objectCommand(s, "update", "Change the outbound access of a cluster", nil)
-	c.Long = `Change the certificates that the nodes of a cluster trust, their proxy and their registry
-mirrors. These settings add to those of the deployment. Settings without a flag stay as they
-are. An empty value removes a setting.`
-	c.Example = "  pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example"
-	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
-		found, err := clusters.find(ctx, s, args[0])
-		if err != nil {
-			return err
-		}
-		update, err := flags.requiredUpdate(c, found.Egress)
-		if err != nil {
-			return err
-		}
-		task, err := api.Clusters.Update(ctx, found.ID, model.ClusterUpdateSpec{Egress: update})
-		if err != nil {
-			return err
-		}
-		return s.tasks.finish(ctx, task, found.Name)
-	})
-	flags.add(c, ownFlags)
-	return c
 }
 
 func clusterResize(s *session) *cobra.Command {

@@ -131,7 +131,7 @@ func observedText(conditions []model.Condition, now time.Time) string {
 	return strings.Join(lines, "\n")
 }
 
-// clusterVMs lists the nodes of a cluster. People also get their readiness.
+// clusterVMs lists the nodes of a cluster. People also get their readiness and their duties.
 func clusterVMs(s *session) *cobra.Command {
 	c := clusters.objectCommand(s, "list-vms", "List the VMs of a cluster", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
@@ -143,7 +143,7 @@ func clusterVMs(s *session) *cobra.Command {
 			return err
 		}
 		shown := vms
-		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found))
+		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found), column[model.VM]{"Duty", func(v model.VM) string { return v.Duty }})
 		return shown.printAll(s.out, nodes)
 	})
 	c.Aliases = []string{"list_vms"}

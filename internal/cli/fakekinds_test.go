@@ -24,8 +24,10 @@ var batchKind = model.ClusterKind{
 	},
 	Settings: []model.ClusterSetting{
 		{Name: "debug", Type: "boolean", Description: "Log more.", Default: "false"},
-		{Name: "slots", Type: "integer", Description: "Jobs on each agent.", Default: "4", Minimum: 1, Maximum: 64},
+		{Name: "slots", Type: "integer", Description: "Jobs on each agent.", Default: "4", Minimum: 1, Maximum: 64, Change: model.ChangeRestart},
 	},
+	Actions:    []model.ClusterAction{{Name: "pause", Description: "Start no more jobs.", NeedsNode: true}},
+	LoginRoles: []model.LoginRole{{Name: "submitter", Description: "Submits jobs."}},
 }
 
 var batchCluster = model.Cluster{
@@ -33,6 +35,7 @@ var batchCluster = model.Cluster{
 	ControlPlane: model.NodeGroup{Count: 3}, Service: model.NodeGroup{Count: 1}, WorkerCount: 3, DataDiskGB: 20,
 	Pools:    []model.Pool{{Name: "workers", NodeGroup: model.NodeGroup{Count: 2}}, {Name: "cron", Role: "cron", NodeGroup: model.NodeGroup{Count: 1}}},
 	Settings: map[string]string{"debug": "true", "slots": "4"},
+	Logins:   []model.ClusterLogin{{Name: "ci", Role: "submitter", User: "ci_abcd2345", Creator: "ada"}},
 }
 
 // fakeKinds has batchKind and Kubernetes enabled.

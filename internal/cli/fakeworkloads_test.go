@@ -44,6 +44,9 @@ func (f *fakeClusters) CreateCluster(_ context.Context, _ string, spec model.Clu
 }
 
 func (f *fakeClusters) UpdateCluster(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error) {
+	if id == batchID {
+		return echoTask(spec)
+	}
 	c, err := f.clusters.Get(ctx, id)
 	if err == nil {
 		c.Egress, err = spec.Egress.Of(c.Egress)

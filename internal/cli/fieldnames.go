@@ -13,6 +13,7 @@ var flagsOfFields = map[string][2]string{
 	"additionalSubnetIds": {"additional-subnets"},
 	"controlPlaneCount":   {"control-plane"},
 	"dataDiskGb":          {"data-disk-size"},
+	"dataDiskLimitGb":     {"data-disk-limit"},
 	"diskSizeGb":          {"disk-size"},
 	"dnsServerAddresses":  {"dns"},
 	"etcdClusterId":       {"etcd-of"},

@@ -33,6 +33,7 @@ var settingColumns = []column[model.ClusterSetting]{
 	{"Setting", func(s model.ClusterSetting) string { return s.Name }},
 	{"Values", allowedText},
 	{"Default", func(s model.ClusterSetting) string { return s.Default }},
+	{"Change", func(s model.ClusterSetting) string { return string(cmp.Or(s.Change, model.ChangeFixed)) }},
 	{"Description", func(s model.ClusterSetting) string { return s.Description }},
 }
 
@@ -116,12 +117,17 @@ func printKind(out *printer, k model.ClusterKind) error {
 	if err := printObject(out, details, k); err != nil {
 		return err
 	}
-	out.say("")
-	if err := printTable(out.w, nodeRoleColumns, k.Roles); err != nil || len(k.Settings) == 0 {
-		return err
+	return cmp.Or(printSection(out, nodeRoleColumns, k.Roles), printSection(out, settingColumns, k.Settings),
+		printSection(out, actionColumns, k.Actions), printSection(out, loginRoleColumns, k.LoginRoles))
+}
+
+// printSection prints a table after an empty line, unless it has no rows.
+func printSection[T any](out *printer, columns []column[T], rows []T) error {
+	if len(rows) == 0 {
+		return nil
 	}
 	out.say("")
-	return printTable(out.w, settingColumns, k.Settings)
+	return printTable(out.w, columns, rows)
 }
 
 func untestedText(k model.ClusterKind) string {

@@ -111,7 +111,10 @@ func settingChoices(setting model.ClusterSetting) []string {
 }
 
 // completeClusterRoles completes NAME=COUNT for the cluster that is the first argument.
-func completeClusterRoles(s *session) cobra.CompletionFunc {
+func completeClusterRoles(s *session) cobra.CompletionFunc { return completeForCluster(s, roleWords) }
+
+// completeForCluster completes a word from the type of the cluster that is the first argument.
+func completeForCluster(s *session, wordsOf func(*model.ClusterKind, string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 		defer cancel()
@@ -127,7 +130,7 @@ func completeClusterRoles(s *session) cobra.CompletionFunc {
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		words, directive := roleWords(k, word)
+		words, directive := wordsOf(k, word)
 		return words, directive | cobra.ShellCompDirectiveNoFileComp
 	}
 }

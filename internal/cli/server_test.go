@@ -179,6 +179,8 @@ func (s *testServer) config() api.Config {
 			Zones:           &fakeZones{ids: ids},
 			Pools:           fakePools{},
 			WarmPools:       fakePools{},
+			ClusterActions:  fakeOperations{},
+			ClusterLogins:   fakeOperations{},
 			Hosts:           &fakeHosts{ids: ids, requests: s.requests},
 			Orphans:         &fakeOrphans{},
 			Subnets:         &fakeSubnets{ids: ids, requests: s.requests},

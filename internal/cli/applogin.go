@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var loginRoleColumns = []column[model.LoginRole]{
+	{"Login role", func(r model.LoginRole) string { return r.Name }},
+	{"Description", func(r model.LoginRole) string { return r.Description }},
+}
+
+var clusterLoginColumns = []column[model.ClusterLogin]{
+	{"Name", func(l model.ClusterLogin) string { return l.Name }},
+	{"Role", func(l model.ClusterLogin) string { return l.Role }},
+	{"User", func(l model.ClusterLogin) string { return l.User }},
+	{"Created", func(l model.ClusterLogin) string { return timeText(l.CreatedTime) }},
+	{"Creator", func(l model.ClusterLogin) string { return l.Creator }},
+}
+
+var issuedLoginColumns = []column[model.IssuedLogin]{
+	{"User", func(l model.IssuedLogin) string { return l.User }},
+	{"Password", func(l model.IssuedLogin) string { return l.Password }},
+	{"Role", func(l model.IssuedLogin) string { return l.Role }},
+	{"Endpoint", func(l model.IssuedLogin) string { return l.Endpoint }},
+	{"Read endpoint", func(l model.IssuedLogin) string { return l.ReadEndpoint }},
+}
+
+func clusterLogins(s *session) *cobra.Command {
+	list := clusters.objectCommand(s, "list", "List the logins of a cluster", func(ctx context.Context, _ *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		return printList(s.out, clusterLoginColumns, append([]model.ClusterLogin{}, found.Logins...), nil)
+	})
+	list.Use, list.Example = "list CLUSTER", "  pleiad cluster login list db"
+	return groupCommand("login", "Give applications lasting access to a cluster", clusterLoginCreate(s), list, clusterLoginDelete(s))
+}
+
+func clusterLoginCreate(s *session) *cobra.Command {
+	var role string
+	c := clusters.objectCommand(s, "create", "Create a login for an application", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		login, err := api.Clusters.CreateLogin(ctx, found.ID, model.ClusterLoginSpec{Name: args[1], Role: role})
+		if err != nil {
+			return err
+		}
+		// The password comes first, because the login exists even if the wait fails.
+		if err := printObject(s.out, issuedLoginColumns, *login); err != nil {
+			return err
+		}
+		s.out.say("\nSave the password now: Pleiad does not show it again. \"pleiad cluster ca %s\" prints the CA.", found.Name)
+		task, err := api.Tasks.Get(ctx, login.TaskID)
+		if err != nil {
+			return err
+		}
+		_, err = s.tasks.follow(ctx, *task, found.Name)
+		return err
+	})
+	c.Use, c.Args = "create CLUSTER NAME", args(2, 2)
+	c.Long = "Create a user with a password, and wait until all nodes accept it. It is valid until you delete it."
+	c.Example = "  pleiad cluster login create db shop\n  pleiad cluster login create db reports --role reader -o json"
+	c.Flags().StringVar(&role, "role", "", "one `ROLE` of the login roles in \"pleiad kind show\" (default: the first)")
+	return c
+}
+
+func clusterLoginDelete(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "delete", "Revoke the login of an application", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.confirm("revoke the login " + args[1] + " of cluster " + found.Name); err != nil {
+			return err
+		}
+		task, err := api.Clusters.DeleteLogin(ctx, found.ID, args[1])
+		if err != nil {
+			return err
+		}
+		return s.tasks.finish(ctx, task, found.Name)
+	})
+	c.Use, c.Args, c.Aliases = "delete CLUSTER NAME", args(2, 2), []string{"revoke"}
+	c.Example = "  pleiad cluster login delete db shop"
+	return c
+}

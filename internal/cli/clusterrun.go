@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var actionColumns = []column[model.ClusterAction]{
+	{"Action", func(a model.ClusterAction) string { return a.Name }},
+	{"Node", func(a model.ClusterAction) string {
+		if a.NeedsNode {
+			return "required"
+		}
+		return "optional"
+	}},
+	{"Description", func(a model.ClusterAction) string { return a.Description }},
+}
+
+func clusterRun(s *session) *cobra.Command {
+	var spec model.ClusterActionSpec
+	var noWait bool
+	c := clusters.objectCommand(s, "run", "Run an action of a cluster's type, such as a switchover", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if len(args) == 1 {
+			return listActions(ctx, s, api, found)
+		}
+		spec.Name = args[1]
+		task, err := api.Clusters.RunAction(ctx, found.ID, spec)
+		if err != nil {
+			return err
+		}
+		if noWait {
+			return s.clusterTask(ctx, task, "Running "+spec.Name+" on", found.Name, true)
+		}
+		return s.tasks.finish(ctx, task, found.Name)
+	})
+	c.Use, c.Args = "run ID|NAME [ACTION]", args(1, 2)
+	c.Long = "Run an action on one node of a cluster, and wait for it. Without ACTION, list the cluster's actions."
+	c.Example = `  pleiad cluster run db
+  pleiad cluster run db switchover
+  pleiad cluster run db start-over --node db-server-2`
+	c.Flags().StringVar(&spec.Node, "node", "", "`ID|NAME` of the node (default: one that can run the action)")
+	noWaitFlag(c, &noWait)
+
+	completeCluster := c.ValidArgsFunction
+	c.ValidArgsFunction = func(c *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		if len(args) == 1 {
+			return completeForCluster(s, actionWords)(c, args, word)
+		}
+		return completeCluster(c, args, word)
+	}
+	return c
+}
+
+func listActions(ctx context.Context, s *session, api *client.Client, cl *model.Cluster) error {
+	k, err := kindOf(ctx, api, cl)
+	if err != nil {
+		return err
+	}
+	return printList(s.out, actionColumns, append([]model.ClusterAction{}, k.Actions...), nil)
+}
+
+func actionWords(k *model.ClusterKind, _ string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+	for _, a := range k.Actions {
+		words = append(words, cobra.CompletionWithDesc(a.Name, oneLine(a.Description)))
+	}
+	return words, cobra.ShellCompDirectiveDefault
+}

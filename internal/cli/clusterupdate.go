@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// updateFlags are the flags of "cluster update".
+type updateFlags struct {
+	spec                       model.ClusterUpdateSpec
+	settings, flavors          []string
+	masterFlavor, workerFlavor string
+	diskLimit                  int
+	egress                     egressFlags
+	noWait                     bool
+}
+
+func clusterUpdate(s *session) *cobra.Command {
+	var f updateFlags
+	c := clusters.objectCommand(s, "update", "Change the settings, flavors, data disks or outbound access of a cluster", nil)
+	c.Long = `Change a running cluster. Whatever has no flag stays as it is.
+
+New settings reach one node at a time, and the primary last. "pleiad kind show" says which need a
+restart. A new flavor replaces the nodes in the same order. If a node does not come up, or you
+cancel the task, the cluster returns to its previous settings and flavors. Data disks grow while
+they are in use, and never shrink.
+
+Certificates, proxies and registry mirrors add to those of the deployment. An empty value removes one.`
+	c.Example = `  pleiad cluster update db --data-disk-size 100 --data-disk-limit 500
+  pleiad cluster update db --vm-flavor large --set sharedBuffersMb=2048
+  pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example`
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := f.parse(c, found); err != nil {
+			return err
+		}
+		if err := f.confirmFlavors(ctx, s, api, found); err != nil {
+			return err
+		}
+		task, err := api.Clusters.Update(ctx, found.ID, f.spec)
+		if err != nil {
+			return err
+		}
+		if f.changesNodes() && len(task.Steps) > 0 && task.Steps[0].Options[model.OptionChange] == "" {
+			fmt.Fprintln(s.env.Stderr, "Warning: the nodes stay as they are: they already have these values, or the server is older than v0.6.0")
+		}
+		if f.noWait && !task.State.Finished() {
+			return s.clusterTask(ctx, task, "Updating", found.Name, true)
+		}
+		return s.tasks.finish(ctx, task, found.Name)
+	})
+	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
+		set.StringArrayVar(&f.settings, "set", nil, "setting of the type as `NAME=VALUE`, or NAME= for its default; may be repeated")
+		set.IntVar(&f.spec.DataDiskGB, "data-disk-size", 0, "new size of the data disks in `GB`")
+		set.IntVar(&f.diskLimit, "data-disk-limit", 0, "size in `GB` up to which the data disks grow by themselves; 0 turns that off")
+		set.StringVarP(&f.spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
+		set.StringVarP(&f.masterFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes")
+		set.StringVarP(&f.workerFlavor, "worker-vm-flavor", "W", "", "`FLAVOR` of the workers in all pools")
+		set.StringSliceVar(&f.flavors, "flavor", nil, "flavor of one role or pool as `NAME=FLAVOR`; may be repeated")
+	})
+	noWaitFlag(c, &f.noWait)
+	f.egress.add(c, "Outbound access")
+	must(c.RegisterFlagCompletionFunc("set", completeForCluster(s, settingWords)))
+	for _, flag := range []string{"vm-flavor", "master-vm-flavor", "worker-vm-flavor"} {
+		flavors.completeFlag(s, c, flag)
+	}
+	return c
+}
+
+func (f *updateFlags) parse(c *cobra.Command, cl *model.Cluster) (err error) {
+	spec := &f.spec
+	if spec.Egress, err = f.egress.update(c, cl.Egress); err != nil {
+		return err
+	}
+	spec.Settings, spec.Flavors = map[string]string{}, map[string]string{}
+	for _, text := range f.settings {
+		name, value, hasValue := strings.Cut(text, "=")
+		if !hasValue {
+			return usagef("--set must be NAME=VALUE (was %q)", text)
+		}
+		spec.Settings[strings.TrimSpace(name)] = value
+	}
+	for _, text := range f.flavors {
+		name, flavor, _ := strings.Cut(text, "=")
+		if strings.TrimSpace(flavor) == "" {
+			return usagef("--flavor must be ROLE=FLAVOR or POOL=FLAVOR (was %q); for all nodes, use --vm-flavor", text)
+		}
+		spec.Flavors[strings.TrimSpace(name)] = strings.TrimSpace(flavor)
+	}
+	if c.Flags().Changed("data-disk-limit") {
+		spec.DataDiskLimitGB = &f.diskLimit
+	}
+	if c.Flags().Changed("data-disk-size") && spec.DataDiskGB < 1 {
+		return usagef("--data-disk-size must be at least 1 (was %d)", spec.DataDiskGB)
+	}
+	if !f.changesNodes() && spec.Egress == (model.EgressUpdate{}) {
+		return usagef("nothing to change: use at least one flag, such as --set or --trust-bundle")
+	}
+	return nil
+}
+
+func (f *updateFlags) changesNodes() bool {
+	return len(f.settings) > 0 || f.hasFlavors() || f.spec.DataDiskGB > 0 || f.spec.DataDiskLimitGB != nil
+}
+
+func (f *updateFlags) hasFlavors() bool {
+	return len(f.flavors) > 0 || f.spec.VMFlavor+f.masterFlavor+f.workerFlavor != ""
+}
+
+// confirmFlavors completes the flavors with the names of the type's roles, and asks before nodes are replaced.
+func (f *updateFlags) confirmFlavors(ctx context.Context, s *session, api *client.Client, cl *model.Cluster) error {
+	if !f.hasFlavors() {
+		return nil
+	}
+	k, err := kindOf(ctx, api, cl)
+	if err != nil {
+		return err
+	}
+	if f.masterFlavor != "" {
+		f.spec.Flavors[k.RoleIn(model.GroupControlPlane).Name] = f.masterFlavor
+	}
+	if f.workerFlavor != "" {
+		workers := k.RoleIn(model.GroupWorkers)
+		if workers == nil {
+			return usagef("type %s has no workers; use --vm-flavor", k.Type)
+		}
+		f.spec.Flavors[workers.Name] = f.workerFlavor
+	}
+	return s.prompt.confirm("replace nodes of cluster " + cl.Name + " and delete what is stored only on their root disks")
+}
