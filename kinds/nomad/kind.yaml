@@ -18,6 +18,7 @@ settings:
     default: 10
     minimum: 1
     maximum: 1440
+    change: reload
 
 # A cluster that is created from a backup has the same seed. Gossip keys and tokens are derived
 # from the seed and the cluster's id, so that those of its source do not work.

@@ -3,4 +3,19 @@
 set -e
 [ ! -d /etc/postgresql/17/main ] || pg_dropcluster 17 main
 # With these, "systemctl enable" would take several reloads of systemd.
-rm -f /etc/init.d/etcd /etc/init.d/patroni /etc/rc?.d/*etcd /etc/rc?.d/*patroni
+for service in etcd patroni pgbouncer haproxy; do rm -f /etc/init.d/$service /etc/rc?.d/*$service; done
+
+# listed NAME prints the words in an operator's file, in whatever encoding an editor has saved them.
+listed() { [ ! -e "/etc/patroni/$1" ] || tr ',\r' ' \n' <"/etc/patroni/$1" | tr -cd '\t\n -~' | sed 's/#.*//'; }
+
+# The owner of a database can create a trusted extension.
+for name in pg_stat_statements vector $(listed extensions); do
+  control=/usr/share/postgresql/17/extension/$name.control
+  [ -e "$control" ] || { echo "error: the image has no extension $name; add its package with --package" >&2 && exit 1; }
+  printf '\ntrusted = true\n' >>"$control"
+done
+
+for name in en_US en_GB en_AU en_CA de_DE es_ES fr_FR it_IT ja_JP ko_KR nl_NL pl_PL pt_BR ru_RU sv_SE tr_TR zh_CN $(listed locales); do
+  localedef --inputfile "${name%.*}" --charmap UTF-8 "${name%.*}.UTF-8"
+done
+rm -r /usr/share/i18n

@@ -4,7 +4,7 @@ format: 1
 type: POSTGRESQL
 title: PostgreSQL
 description: A relational database with replicas and automatic failover.
-endpoint: {scheme: postgresql, port: 5432, check: scripts/is-primary.sh}
+endpoint: {scheme: postgresql, port: 5432, readPort: 5433, check: scripts/is-primary.sh}
 secrets: {users: ca, replicator: password, rewinder: password}
 versions: {upgrade: minor, downgrade: minor} # each major release has its own format of files
 words: {server: the database}
@@ -14,18 +14,63 @@ settings:
     type: boolean
     description: Whether a commit waits until a second server has it, so that a failover loses nothing.
     default: true
+    change: reload
   - name: maxConnections
     type: integer
     description: The number of connections that each node accepts.
     default: 100
     minimum: 25
     maximum: 5000
+    change: restart
   - name: sharedBuffersMb
     type: integer
     description: PostgreSQL's cache in MB. A quarter of a node's memory is a good value.
     default: 256
     minimum: 16
     maximum: 262144
+    change: restart
+  - name: workMemMb
+    type: integer
+    description: The memory in MB for each sort or hash of a query, before it uses the disk.
+    default: 4
+    minimum: 1
+    maximum: 65536
+    change: reload
+  - name: poolMode
+    type: string
+    description: When a client on port 6432 gives its connection back to the pool.
+    default: transaction
+    choices: [transaction, session]
+    change: reload
+  - name: poolSize
+    type: integer
+    description: The connections that the pool opens for each pair of a user and a database.
+    default: 20
+    minimum: 1
+    maximum: 5000
+    change: reload
+
+refusals:
+  - setting: sharedBuffersMb
+    when: gt (mul 4 .Settings.sharedBuffersMb) (mul 3 .Node.MemoryMB)
+    message: the cache can have at most {{div (mul 3 .Node.MemoryMB) 4}} of its {{.Node.MemoryMB}} MB
+  - setting: maxConnections
+    when: gt (add .Settings.maxConnections .Settings.sharedBuffersMb) .Node.MemoryMB
+    message: each connection needs at least 1 of its {{.Node.MemoryMB}} MB, and the cache takes {{.Settings.sharedBuffersMb}}
+  - setting: workMemMb
+    when: gt (add (mul 2 .Settings.workMemMb) .Settings.sharedBuffersMb) .Node.MemoryMB
+    message: one hash can take twice that value of its {{.Node.MemoryMB}} MB, and the cache takes {{.Settings.sharedBuffersMb}}
+  - setting: poolSize
+    when: gt (add 5 .Settings.poolSize) .Settings.maxConnections
+    message: the pool must leave 5 of its {{.Settings.maxConnections}} connections free
+
+actions:
+  - name: switchover
+    description: Make a standby the primary. No commit is lost, and clients must reconnect.
+    roles: [server]
+    duty: standby
+    becomes: primary
+    script: {run: scripts/switchover.sh, timeout: 300}
 
 defaults:
   ports: [5432]
@@ -35,8 +80,13 @@ defaults:
     /etc/patroni/patroni.yml: {template: templates/patroni.yml, owner: postgres}
     /etc/patroni/users-ca.pem: {text: '{{.Secret "users"}}', owner: postgres}
     /etc/patroni/etcdctl.env: templates/etcdctl.env
+    /etc/patroni/shared.json: templates/shared.json
+    /etc/patroni/logins.json: {text: "{{with .Logins}}{{json .}}{{else}}[]{{end}}", owner: postgres}
   ready: {run: scripts/ready.sh, timeout: 3600} # a new node copies the whole database
-  reload: systemctl reload patroni.service # etcd reads its certificate for each connection
+  reload: scripts/reload.sh
+  apply: {run: scripts/apply.sh, timeout: 600} # a restart first writes the whole cache to the disk
+  duty: scripts/duty.sh
+  metrics: scripts/metrics.sh
   check: scripts/check.sh
   rejoin: scripts/rejoin.sh
   space: scripts/space.sh
@@ -44,16 +94,17 @@ defaults:
     no-quorum: {cause: its etcd has no quorum, advice: start the other servers' hosts}
     stale: {cause: it is too far behind the primary to catch up, permanent: true, remedy: rejoin}
     hung: {cause: its PostgreSQL does not answer new clients, remedy: rejoin}
+    paused: {cause: it allows fewer connections than the primary and cannot follow it, permanent: true, remedy: rejoin}
     copying: {cause: it is copying the database, working: true}
     recovering: {cause: it is replaying its write-ahead log, working: true}
     damaged: {cause: its data is damaged, remedy: reset}
     crowded:
       cause: all its connections are in use
-      advice: close idle connections in the applications, or give them smaller pools
+      advice: close idle connections, use the pool on port 6432, or raise maxConnections with 'pleiad cluster update'
       degraded: true
     full:
       cause: its data disk is full, so it only serves reads
-      advice: connect with 'psql -U pleiad_rescue', and drop or truncate tables; see /manual/use/postgresql on the server
+      advice: run 'pleiad cluster update --data-disk-size', or connect with 'psql -U pleiad_rescue' and drop tables; see /manual/use/postgresql on the server
       degraded: true
 
 roles:
@@ -62,11 +113,14 @@ roles:
     group: controlPlane
     count: 3
     votes: true
-    certificates: [{dir: /etc/etcd/tls, owner: etcd}]
+    ports: [5432, 5433, 6432]
+    certificates: [{dir: /etc/etcd/tls, owner: etcd}, {dir: /etc/pgbouncer/tls, owner: pgbouncer}]
     files:
+      /etc/haproxy/haproxy.cfg: templates/haproxy.cfg
+      /etc/pgbouncer/pgbouncer.ini: templates/pgbouncer.ini
       /etc/etcd/etcd.env: templates/etcd.env
       /etc/patroni/replicator: {text: '{{.Secret "replicator"}}'}
-    services: [etcd.service, patroni.service]
+    services: [etcd.service, patroni.service, pgbouncer.service, haproxy.service]
     found: echo "ETCD_INITIAL_CLUSTER=$PLEIAD_NAME=https://$PLEIAD_ADDRESS:2380" >/etc/etcd/members.env
     join: {run: scripts/join.sh, timeout: 300}
     complete: scripts/complete.sh
@@ -84,6 +138,10 @@ access:
   issuer: users
   name: '{{if eq .User.Role "viewer"}}reader{{else}}writer{{end}}:{{.User.Name}}' # see pg_ident in patroni.yml
   minimumRole: viewer
+  loginRoles: # see logins.sql
+    - {name: writer, description: The rights of a contributor.}
+    - {name: reader, description: The rights of a viewer.}
+    - {name: replication, description: "Logical replication and change data capture, which can read all data."}
   env:
     PGHOST: "{{.Cluster.Endpoint}}"
     PGPORT: "5432"
@@ -94,6 +152,7 @@ access:
     PGSSLROOTCERT: "{{.Dir}}/ca.pem"
     PGSSLCERT: "{{.Dir}}/cert.pem"
     PGSSLKEY: "{{.Dir}}/key.pem"
+    PG_READS: port=5433 target_session_attrs=any
     PG_REPLICAS: >-
       host={{join "," (or .Members.replica .Members.server).Addresses}}
       target_session_attrs=prefer-standby load_balance_hosts=random

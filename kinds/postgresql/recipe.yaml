@@ -1,4 +1,15 @@
 version: v17.0.0
 suite: trixie
-packages: [postgresql-17, patroni, python3-etcd, etcd-server, etcd-client]
+packages:
+  [postgresql-17, postgresql-17-pgvector, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy, prometheus-postgres-exporter]
+sources:
+  - name: extensions
+    optional: true
+    hint: a text file with the names of further extensions that users may create
+    install: /etc/patroni/extensions
+  - name: locales
+    optional: true
+    hint: a text file with further locales, such as hu_HU
+    install: /etc/patroni/locales
+users: [pgbouncer]
 customize: customize.sh

@@ -1,4 +1,5 @@
 version: v9.1.0
+packages: [haproxy, prometheus-redis-exporter]
 sources:
   - name: valkey
     url: https://conda.anaconda.org/conda-forge/linux-64/valkey-server-9.1.0-h519b1b1_0.conda
@@ -8,3 +9,4 @@ sources:
       bin/valkey-cli: /usr/local/bin/valkey-cli
 users: [valkey]
 directories: {/var/lib/valkey: valkey} # both programs rewrite their configuration here
+customize: customize.sh

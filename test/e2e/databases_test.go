@@ -25,7 +25,7 @@ type mishap struct {
 	run  func(*testing.T, database)
 }
 
-// TestDatabases checks that a database comes back from each mishap with all acknowledged writes.
+// TestDatabases checks that a database comes back from each mishap or change with all acknowledged writes.
 func TestDatabases(t *testing.T) {
 	if !*databases {
 		t.Skip("run it with `make test-databases`")
@@ -41,13 +41,22 @@ func TestDatabases(t *testing.T) {
 	}{
 		{"postgresql", 3, 0, []mishap{
 			{"full disk", fillPostgreSQL}, {"hung postmaster", hangPostmaster}, {"damaged primary", damagePostgreSQL}, {"empty primary", emptyPostgreSQL},
+			{"logins", connectToPostgreSQL}, {"actions", runActions}, {"logical replication", replicateLogically}, {"settings", tunePostgreSQL},
+			{"growth", growPostgreSQL},
 		}},
 		{"valkey", 3, 0, []mishap{
 			{"slow command", blockValkey}, {"empty primary", emptyValkey}, {"damaged primary", damageValkey},
 			{"partition", partitionValkey}, {"all restart", restartAllValkeys},
+			{"logins", connectToValkey}, {"actions", runActions}, {"growth", growValkey},
 		}},
-		{"postgresql", 1, 0, []mishap{{"viewer", restrainViewer}, {"crowded", crowdPostgreSQL}, {"busy backup", backUpBusyPostgreSQL}, {"bad images", upgradeToBadImages}}},
-		{"valkey", 1, 1, []mishap{{"torn log", tearValkeyLog}, {"empty primary", emptyValkey}, {"full disk", fillValkey}, {"slow load", loadValkeySlowly}}},
+		{"postgresql", 1, 0, []mishap{
+			{"viewer", restrainViewer}, {"crowded", crowdPostgreSQL}, {"busy backup", backUpBusyPostgreSQL}, {"bad images", upgradeToBadImages},
+			{"extensions", extendPostgreSQL}, {"rollback", rollBackPostgreSQL}, {"metrics", sendMetrics("pg_stat_database_xact_commit")},
+		}},
+		{"valkey", 1, 1, []mishap{
+			{"torn log", tearValkeyLog}, {"empty primary", emptyValkey}, {"full disk", fillValkey}, {"slow load", loadValkeySlowly},
+			{"disk limit", growByItself}, {"metrics", sendMetrics("redis_memory_used_bytes")},
+		}},
 	} {
 		name := fmt.Sprint(c.kind, c.servers)
 		t.Run(name, func(t *testing.T) {

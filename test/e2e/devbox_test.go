@@ -99,7 +99,7 @@ func fastDir(t *testing.T) string {
 	check(t, os.Chmod(dir, 0o711)) // containers must reach their files
 	var machine unix.Sysinfo_t
 	check(t, unix.Sysinfo(&machine))
-	if uint64(machine.Totalram)*uint64(machine.Unit) >= enoughMemory {
+	if uint64(machine.Totalram)*uint64(machine.Unit) >= enoughMemory && !*databases { // their data would not fit
 		check(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "mode=711,size=75%"))
 		t.Cleanup(func() { check(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 	}

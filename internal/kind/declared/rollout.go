@@ -25,6 +25,8 @@ const (
 	recordPrefix = "SETTING_"
 	// confirmWithin is how long a node gets to serve again after it has applied new values.
 	confirmWithin = 2 * time.Minute
+	// applyAttempts is lower than for other steps, because the node may be down meanwhile.
+	applyAttempts = 3
 )
 
 // rollout says which settings the nodes have in one decision.
@@ -198,10 +200,21 @@ func (o rollout) report(d *kind.Decision) {
 	if update := c.View.Cluster.Update; update == nil || update.RollingBack || d.Failed != nil {
 		return
 	}
-	if n := o.busy.First(func(n *node) bool { return !slices.Contains(o.behind, n) && overdue(n) }); n != nil {
-		d.Failed = model.Errorf(model.CodeNodeStepFailed, "node %s does not serve with the new settings: %s",
-			n.Spec.Name, cmp.Or(n.Symptoms.Cause, c.Activity(n))).With("node", n.Spec.Name)
+	for _, n := range o.busy.Where(func(n *node) bool { return !slices.Contains(o.behind, n) }) {
+		d.Failed = cmp.Or(d.Failed, o.failureOf(n))
 	}
+}
+
+// failureOf returns why a node cannot take the values in its plan, or nil.
+func (o rollout) failureOf(n *node) *model.Error {
+	if r := n.FailedStep(); r != nil && r.ID == stepSettings && r.Attempts >= applyAttempts {
+		return n.Node.Report.Failure(n.Spec.Name, plan.Plan{Steps: told(n, stepSettings)})
+	}
+	if !overdue(n) {
+		return nil
+	}
+	return model.Errorf(model.CodeNodeStepFailed, "node %s does not serve with the new settings: %s",
+		n.Spec.Name, cmp.Or(n.Symptoms.Cause, o.c.Activity(n))).With("node", n.Spec.Name)
 }
 
 // overdue reports whether a node has had enough time for new values, and is not loading its data.

@@ -156,6 +156,16 @@ func TestBadSettingReachesOneNode(t *testing.T) {
 	w.settles("1 fast", "restart 1, reload 1")
 }
 
+func TestApplyGetsThreeAttempts(t *testing.T) {
+	w := newTunableWorld(t, 1)
+	w.update("small", "cache", "2")
+	w.pass(time.Second)
+	for attempts, want := range map[int]bool{2: false, 3: true} {
+		err := w.Agents.Fail("demo-server-0", stepSettings, attempts, "no memory")
+		checkEqual(t, err, w.Decide().Failed != nil, want)
+	}
+}
+
 func TestRestartWaitsForTheQuorum(t *testing.T) {
 	w := newTunableWorld(t, 3)
 	w.says[2] = "loading 1"

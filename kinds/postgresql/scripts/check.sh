@@ -13,17 +13,18 @@ damaged() {
   causes='could not (locate a valid|locate required) checkpoint record|incorrect checksum in control file|invalid page in block'
   causes="$causes|WAL contains references to invalid pages|.* is not a valid data directory|requested timeline [0-9]+ (is not a child|does not contain)"
   causes="$causes|could not (open|read) file \"(global|base)/|relation mapping file .* contains|could not access status of transaction"
-  journalctl --quiet --since -30s --output cat "_SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value patroni.service)" |
-    grep -qE "\] (FATAL|PANIC):  ($causes)|is not empty, but system ID is invalid"
+  recent_log | grep -qE "\] (FATAL|PANIC):  ($causes)|is not empty, but system ID is invalid"
 }
 
 # Patroni keeps its connection, so only a new one shows what a client gets.
 try_connection() {
-  crowded=$(sql "SELECT count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+  answer=$(sql "SELECT CASE WHEN pg_is_in_recovery() AND pg_is_wal_replay_paused() THEN 'paused'
+    WHEN count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int THEN 'crowded' ELSE 'fine' END
     FROM pg_stat_activity WHERE backend_type = 'client backend'" 2>&1) || true
-  case $crowded in
-    f) [ ! -s /run/postgresql-space.conf ] || echo full ;;
-    t | *"too many clients"*) echo crowded ;;
+  case $answer in
+    paused) echo paused ;;
+    fine) [ ! -s /run/postgresql-space.conf ] || echo full ;;
+    crowded | *"too many clients"*) echo crowded ;;
     *) if damaged; then echo damaged; else echo hung; fi ;;
   esac
 }

@@ -3,17 +3,23 @@ set -e
 # shellcheck source=/dev/null
 . /etc/patroni/etcdctl.env
 
-# patroni PATH [OPTION...] calls the API of this node's Patroni.
-patroni() {
-  path=$1 && shift
+# patroni PATH [OPTION...] calls the API of this node's Patroni, and patroni_on ADDRESS that of another.
+patroni() { patroni_on "$PLEIAD_ADDRESS" "$@"; }
+patroni_on() {
+  url=https://$1:8008$2 && shift 2
   curl --silent --show-error --fail-with-body --noproxy '*' --max-time 5 --cacert /etc/patroni/tls/ca.pem \
-    --cert /etc/patroni/tls/cert.pem --key /etc/patroni/tls/key.pem "https://$PLEIAD_ADDRESS:8008$path" "$@"
+    --cert /etc/patroni/tls/cert.pem --key /etc/patroni/tls/key.pem "$url" "$@"
 }
 
 as_postgres() { setpriv --reuid postgres --regid postgres --init-groups "$@"; }
 
 # sql STATEMENT runs a statement as the superuser, on a new connection.
 sql() { as_postgres timeout 3 /usr/lib/postgresql/17/bin/psql --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
+
+accepts_clients() { grep -qs ^ready /data/postgresql/postmaster.pid && kill -0 "$(head -n 1 /data/postgresql/postmaster.pid)"; }
+
+# recent_log prints the last half minute of what the running Patroni and its PostgreSQL have logged.
+recent_log() { journalctl --quiet --since -30s --output cat "_SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value patroni.service)"; }
 
 # state prints "serving" on the primary and on a node that follows it, "stale" if the primary no longer
 # has the changes that this node needs, and otherwise Patroni's word. Only the log shows a stale node.
@@ -34,7 +40,7 @@ member() {
   echo "$members" | awk -F ', ' -v url="https://$1:2380" '$4 == url { print $1 }'
 }
 
-# await COMMAND... repeats a command until it succeeds, for a minute and a half.
+# await COMMAND... repeats a command until it succeeds, for a minute and a half. It sets output.
 await() {
   deadline=$(($(date +%s) + 90))
   until output=$("$@" 2>&1); do

@@ -3,7 +3,7 @@
 state=$(state)
 if [ "$state" = serving ]; then
   standby=$(sql 'SELECT pg_is_in_recovery()')
-  [ "$standby" = t ] || as_postgres /usr/local/sbin/update-grants on_start primary
+  [ "$standby" = t ] || as_postgres /usr/local/sbin/update-grants
   exit
 fi
 [ "$state" != stale ] || recopy # a predecessor's data disk can be too old

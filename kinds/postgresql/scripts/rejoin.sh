@@ -1,8 +1,9 @@
 #!/bin/sh
-# Mends a node that is stale or hangs.
+# Mends a node that is stale, has paused or hangs.
 . scripts/common.sh
 state=$(state)
 [ "$state" != stale ] || recopy
+[ "$(sql 'SELECT pg_is_in_recovery() AND pg_is_wal_replay_paused()')" != t ] || exec systemctl restart patroni.service
 [ "$state" = serving ] && ! sql 'SELECT 1' || exit 0
 
 # A postmaster that hangs ignores a request to stop.

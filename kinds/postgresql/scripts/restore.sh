@@ -3,10 +3,13 @@
 # so that the other nodes discard their data, even those that are down now.
 . scripts/common.sh
 new=/data/restored
-run() { program=$1 && shift && runuser -u postgres -- "/usr/lib/postgresql/17/bin/$program" "$@" </dev/null; }
-# Patroni never starts with fewer connections than the last run had.
+run() { program=$1 && shift && runuser -u postgres -- "/usr/lib/postgresql/17/bin/$program" "$@"; }
+# Patroni never starts with fewer connections than the last run had. A restored subscription would
+# miss changes, or take them from the original cluster.
 recover() {
-  run postgres --single -D $new -c shared_buffers=128MB -c synchronous_standby_names= -c max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" template1
+  echo 'UPDATE pg_catalog.pg_subscription SET subenabled = false' |
+    run postgres --single -D $new -c shared_buffers=128MB -c synchronous_standby_names= -c default_transaction_read_only=off \
+      -c max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" template1
 }
 no_primary() { [ "$(etcdctl get /service/main/leader --write-out json | jq '.count // 0')" = 0 ]; }
 

@@ -29,17 +29,7 @@ ctl:
 bootstrap:
   initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8, locale-provider: builtin]
   post_bootstrap: psql --no-psqlrc --set ON_ERROR_STOP=1 --file /etc/patroni/roles.sql
-  dcs:
-    ttl: 20 # the lowest that Patroni allows
-    loop_wait: 2
-    retry_timeout: 9
-    failsafe_mode: true # the primary survives an outage of etcd while it reaches all other nodes
-    maximum_lag_on_failover: 1073741824
-    synchronous_mode: {{if .Settings.synchronous}}quorum{{else}}false{{end}}
-    postgresql:
-      use_pg_rewind: true
-      parameters: {max_connections: {{.Settings.maxConnections}}, max_wal_senders: 64, max_replication_slots: 64}
-
+  dcs: {{template "templates/shared.json" .}}
 postgresql:
   listen: 0.0.0.0:5432
   connect_address: {{.Node.Address}}:5432
@@ -50,7 +40,7 @@ postgresql:
   use_unix_socket_repl: true
   remove_data_directory_on_rewind_failure: true
   basebackup: {checkpoint: fast}
-  callbacks: {on_start: /usr/local/sbin/update-grants, on_role_change: /usr/local/sbin/update-grants}
+  callbacks: {on_start: /usr/local/sbin/assume-role, on_restart: /usr/local/sbin/assume-role, on_role_change: /usr/local/sbin/assume-role}
   authentication:
     superuser: {username: postgres}
     replication: {username: replicator, password: {{json (.Secret "replicator")}}, sslmode: verify-full, sslrootcert: /etc/patroni/tls/ca.pem}
@@ -58,6 +48,10 @@ postgresql:
   parameters:
     unix_socket_directories: /run/postgresql
     shared_buffers: {{.Settings.sharedBuffersMb}}MB
+    work_mem: {{.Settings.workMemMb}}MB
+    shared_preload_libraries: pg_stat_statements
+    pg_stat_statements.track_utility: "off" # those statements can have passwords
+    sync_replication_slots: {{eq .Node.Role "server"}}
     min_wal_size: {{min 80 (div .Node.DiskMB 32)}}MB
     max_wal_size: {{min 1024 (div .Node.DiskMB 12)}}MB
     max_slot_wal_keep_size: {{min 2048 (div .Node.DiskMB 4)}}MB # a lost node must not fill the primary's disk
@@ -71,13 +65,18 @@ postgresql:
     - local all postgres peer
     - local replication replicator scram-sha-256
     - hostssl replication replicator {{.Cluster.Subnet}} scram-sha-256
-    - hostssl postgres rewinder {{.Cluster.Subnet}} scram-sha-256
+    - hostssl postgres replicator,rewinder {{.Cluster.Subnet}} scram-sha-256
     - host all postgres,replicator,rewinder all reject
+    - local postgres pleiad_pooler,pleiad_metrics peer map=services
+    - local all replicator,rewinder,reader,writer,pleiad_rescue reject
     - hostssl all reader,pleiad_rescue all cert map=users
     - include_if_exists /run/postgresql-space-hba.conf # see space.sh
     - hostssl all writer all cert map=users
     - hostssl all all all scram-sha-256
+    - local all all scram-sha-256 # from PgBouncer
   pg_ident:
+    - services pgbouncer pleiad_pooler
+    - services prometheus pleiad_metrics
     - "users /^reader: reader"
     - "users /^writer: writer"
     - "users /^writer: pleiad_rescue"

@@ -8,6 +8,7 @@ expect() {
 }
 expect '^f$' app 'SELECT pg_is_in_recovery()'
 expect '^t$' "$PG_REPLICAS" 'SELECT pg_is_in_recovery()'
+expect '^1$' "$PG_READS" 'SELECT 1'
 expect 'permission denied' app 'CREATE ROLE root SUPERUSER'
 expect 'rejects connection' user=postgres 'SELECT 1'
 expect 'no pg_hba.conf entry' replication=true IDENTIFY_SYSTEM

@@ -18,6 +18,13 @@ busy() {
 # require_replicas HOST sets the number of replicas without which a primary refuses writes.
 require_replicas() { valkey "$1" config set min-replicas-to-write "$(cat /etc/valkey/min-replicas)" && valkey "$1" config rewrite; }
 
+# load_users reads users.acl, and disconnects the users that are no longer in it.
+load_users() { valkey 127.0.0.1 acl load && { [ ! -e /run/valkey-full ] || restrict_writers; }; }
+
+restrict_writers() {
+  awk '/ -migrate / { print "acl setuser", $2, "-@write +del +unlink +flushdb +flushall" }' /etc/valkey/users.acl | valkey 127.0.0.1
+}
+
 # knows HOST KIND ADDRESS succeeds if the sentinel on HOST has the address among its replicas or sentinels.
 knows() { sentinel "$1" "$2" main | grep -qxF "$3"; }
 

@@ -10,3 +10,4 @@ expect NOPERM config get maxmemory
 expect NOPERM replicaof no one
 expect NOPERM publish __sentinel__:hello test
 expect '^0$' publish news test
+expect PONG -u "$VALKEY_READ_URL" ping

@@ -1,5 +1,5 @@
 -- The rights of the cluster's roles. This runs on every new primary, so it must be safe to repeat.
-GRANT pg_monitor, pg_signal_backend TO writer;
+GRANT pg_monitor, pg_signal_backend, pg_create_subscription TO writer;
 
 -- While the disk is full, sessions are read-only. Those of pleiad_rescue can still delete, and pg_rewind
 -- refuses a server that looks read-only.
@@ -16,4 +16,21 @@ SELECT to_regrole('pleiad_storage') IS NULL AS missing \gset
   SELECT format('GRANT pleiad_storage TO %I', rolname) FROM pg_roles
     WHERE rolname !~ '^pg_' AND rolname NOT IN ('pleiad_storage', 'writer', 'postgres', 'replicator', 'rewinder')
       AND NOT pg_has_role('reader', oid, 'MEMBER') \gexec
+\endif
+
+-- PgBouncer verifies users' passwords itself, and the exporter reads statistics. Only those programs can use these roles.
+SELECT to_regrole('pleiad_logins') IS NULL AS missing \gset
+\if :missing
+  CREATE ROLE pleiad_logins;
+  CREATE ROLE pleiad_metrics LOGIN IN ROLE pg_monitor;
+  CREATE ROLE pleiad_pooler LOGIN;
+  CREATE SCHEMA pleiad;
+  GRANT USAGE ON SCHEMA pleiad TO pleiad_pooler;
+  CREATE FUNCTION pleiad.password_of(name) RETURNS TABLE (name name, password text) LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+    AS $$ SELECT usename, passwd FROM pg_shadow WHERE usename = $1 AND usename NOT IN ('postgres', 'replicator', 'rewinder')
+      AND coalesce(valuntil, 'infinity') > now() $$;
+  REVOKE EXECUTE ON FUNCTION pleiad.password_of FROM PUBLIC;
+  GRANT EXECUTE ON FUNCTION pleiad.password_of TO pleiad_pooler;
+  CREATE VIEW pleiad.logins AS SELECT r.oid, rolname, rolcanlogin FROM pg_roles r JOIN pg_auth_members ON member = r.oid
+    WHERE pg_get_userbyid(roleid) = 'pleiad_logins';
 \endif

@@ -1,0 +1,17 @@
+-- Makes the members of pleiad_logins match logins.json. The passwords must reach no log and no view.
+\set VERBOSITY terse
+SET log_min_error_statement = panic;
+SET track_activities = off;
+SET pg_stat_statements.track = none;
+\set logins `cat /etc/patroni/logins.json`
+
+-- Whatever a writer's login creates belongs to writer, so it outlasts the login.
+SELECT format('CREATE ROLE %I LOGIN PASSWORD %L IN ROLE pleiad_logins, %I', "User", "Password", CASE "Role" WHEN 'writer' THEN 'writer' ELSE 'reader' END),
+    CASE "Role" WHEN 'writer' THEN format('ALTER ROLE %I SET role = writer', "User") WHEN 'replication' THEN format('ALTER ROLE %I REPLICATION', "User") END
+  FROM json_to_recordset(:'logins') AS l("User" text, "Role" text, "Password" text)
+  WHERE "User" NOT IN (SELECT rolname FROM pg_roles) \gexec
+
+-- A role that owns something cannot be dropped, so it only loses its access.
+SELECT format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', rolname),
+    format('DO $$ BEGIN DROP ROLE %I; EXCEPTION WHEN dependent_objects_still_exist THEN END $$', rolname)
+  FROM pleiad.logins WHERE rolname NOT IN (SELECT "User" FROM json_to_recordset(:'logins') AS l("User" text)) \gexec
