@@ -6,13 +6,20 @@ endpoint: {scheme: amqps, port: 5671}
 
 settings:
   - {name: durable, type: boolean, default: "true", description: Writes each message to disk}
-  - {name: maxMemory, type: integer, default: "256", minimum: 64, maximum: 4096, description: Memory of a broker in MiB}
-  - {name: overflow, type: string, default: block, choices: [block, drop], description: What a full queue does}
+  - {name: maxMemory, type: integer, default: "256", minimum: 64, maximum: 4096, change: restart, description: Memory of a broker in MiB}
+  - {name: overflow, type: string, default: block, choices: [block, drop], change: reload, description: What a full queue does}
   - {name: virtualHost, type: string, default: main, pattern: "[a-z]+", description: Name of the first virtual host}
   - {name: protocols, type: list, default: amqp, choices: [amqp, mqtt, stomp], description: What the brokers speak}
   - {name: queues, type: list, default: jobs, description: Queues that exist from the start}
 
+refusals:
+  - {setting: maxMemory, when: gt .Settings.maxMemory .Node.MemoryMB, message: "it has only {{.Node.MemoryMB}} MB"}
+
+actions:
+  - {name: purge-queues, description: Delete all <messages> of a broker., roles: [broker], needsNode: true, script: queuectl purge}
+
 defaults:
+  reload: queuectl reload
   ready: systemctl is-active queue.service
   services: [queue.service]
 
@@ -35,5 +42,6 @@ roles:
     untested: The dashboard has never run on real nodes.
 
 access:
+  loginRoles: [{name: producer, description: Sends messages.}, {name: consumer, description: Receives messages.}]
   env: {QUEUE_URL: "{{.Cluster.URL}}"}
   example: queuectl list

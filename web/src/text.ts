@@ -126,6 +126,7 @@ export const t = {
     console: "Console",
     disks: "Disks",
     history: "History",
+    logins: "Logins",
     pools: "Node pools",
     recent: "Recent",
     search: "Search",
@@ -304,6 +305,8 @@ export const t = {
       CHANGE_CLUSTER_VERSION:
         "Pleiad stops replacing nodes. Those that it has replaced keep the new version.",
       RESUME_CLUSTER: "Pleiad undoes a resize and stops an upgrade. Otherwise, the cluster stays failed.",
+      UPDATE_CLUSTER: "The cluster returns to its previous settings and flavors. Its disks stay larger.",
+      RUN_CLUSTER_ACTION: "Pleiad interrupts the action, and leaves what it has done.",
       CREATE_BACKUP: "Pleiad discards the backup.",
       CREATE_VM: "Pleiad deletes the VM.",
       CREATE_DISK: "Pleiad deletes the disk.",

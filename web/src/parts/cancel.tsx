@@ -13,7 +13,7 @@ function mayStart({ operation, entity, projectId }: Task) {
   if (operation === "CREATE_BACKUP") return can("change", clusters.get(backups.get(entity.id)?.clusterId));
   if (operation.startsWith("CREATE_")) return can("create", projects.get(projectId));
   const object: Live | undefined = entity.kind === "host" ? hosts.get(entity.id) : clusters.get(entity.id);
-  return can("change", object);
+  return can(operation === "UPDATE_CLUSTER" ? "grant" : "change", object);
 }
 
 export function cancelAction(task: Task): Action {

@@ -35,6 +35,7 @@ export const terms: Dictionary = {
   EtcdReady: "etcd",
   EtcdSpace: "Space in etcd",
   Hardened: "Hardening",
+  MetricsSent: "Metrics",
   NodesReady: "Nodes",
   NodesReplaced: "Repairs",
   Present: "Present on its host",

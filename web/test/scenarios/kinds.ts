@@ -117,4 +117,52 @@ export default [
       await seeGone(page.getByText("only owners can use it"));
     },
   },
+  {
+    name: "an owner changes a cluster, runs an action, and gives an application a login",
+    as: "owner",
+    async run(page) {
+      const dialog = page.getByRole("dialog");
+      await page.goto("/clusters/new");
+      await fill(page, { Name: "mail", Project: "acme / web", Type: "Message queue" });
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+
+      await button(page, "Change").click();
+      await fill(dialog, {
+        "Max memory": "4096",
+        "Data disk": "12",
+        "Grow by": "1 TB",
+        "Flavor: Broker": "cluster-other-vm",
+      });
+      assert.equal(await dialog.getByLabel("Durable").count(), 0, "the dialog offers a fixed setting");
+      await see(dialog, "Pleiad will replace these nodes");
+      await button(dialog, "Change").click();
+      await see(dialog, "does not fit a broker");
+      await checkAccessibility(page, "dialog");
+      await fill(dialog, { "Max memory": "1000" });
+      await button(dialog, "Change").click();
+      await see(card(page, "Settings"), "1000");
+      await see(card(page, "Details"), "12 GiB");
+      await seeGone(rows(card(page, "Nodes")).filter({ hasText: "mail-broker-0" }));
+      await seeState(page, "Ready");
+
+      await act(page, "Purge queues", { Node: "mail-broker-1" });
+      await link(tabs(page), "History").click();
+      await see(page, /ompleted \(purge-queues on mail-broker-1\)/);
+
+      await link(tabs(page), "Logins").click();
+      await button(page, "Add login").click();
+      await fill(dialog, { Name: "shop", Role: "Consumer" });
+      await button(dialog, "Create").click();
+      await see(dialog, /^[A-Z2-7]{26}$/);
+      await checkAccessibility(page, "dialog");
+      await button(dialog, "Close").click();
+      await see(page, "Consumer · shop_");
+      await checkEveryLook(page, "the logins");
+      await act(page, "Revoke shop", { Type: "shop" });
+      await seeGone(page.getByText("Consumer · shop_"));
+      await act(page, "Delete", { "Also delete": true, Type: "mail" });
+      await see(page, "mail has been deleted");
+    },
+  },
 ] satisfies Scenario[];

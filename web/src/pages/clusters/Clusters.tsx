@@ -12,7 +12,7 @@ import { linkTo, projectLink } from "../../parts/links";
 import { Missing } from "../../parts/missing";
 import { Progress, useTasks } from "../../parts/Progress";
 import { detail, ListPage, section, type Section } from "../../parts/section";
-import { clusterState, vmState } from "../../parts/states";
+import { clusterState, isOpen, vmState } from "../../parts/states";
 import { addressColumn, clusterColumns, DiskTable, software } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
 import { Webhooks } from "../../parts/Webhooks";
@@ -30,6 +30,8 @@ import { Connect } from "./Connect";
 import { createClusterAction } from "./Create";
 import { poolsOf } from "./groups";
 import { ClusterHistory } from "./History";
+import { KindActions } from "./KindActions";
+import { Logins } from "./Logins";
 import { Pools } from "./Pools";
 
 export const clusterSection: Section<Schema["Cluster"]> = section({
@@ -60,6 +62,7 @@ function ClusterPage({ of: cluster }: { of: Cluster }) {
         addOns={hasAddOns && <AddOns cluster={cluster} />}
         volumes={volumes.length > 0 && <DiskTable rows={volumes} />}
         backups={supportsBackups(cluster) && <ClusterBackups cluster={cluster} />}
+        logins={Boolean(kind?.loginRoles) && <Logins cluster={cluster} />}
         history={<ClusterHistory cluster={cluster} />}
         webhooks={can("grant", cluster) && <Webhooks scope={{ clusterId: cluster.id }} editable />}
       />
@@ -71,6 +74,7 @@ function Summary({ cluster }: { cluster: Cluster }) {
   const components = images.get(cluster.imageId)?.nodeImage?.components;
   const kind = kindOf(cluster);
   const service = term(roleIn("service", kind)?.name ?? "");
+  const readEndpoint = cluster.extendedProperties.read_endpoint;
   const side = (
     <>
       {cluster.endpoint && can("connect", cluster) && <Connect cluster={cluster} />}
@@ -80,12 +84,14 @@ function Summary({ cluster }: { cluster: Cluster }) {
           [t.field.project, projectLink(cluster.projectId)],
           [t.field.version, software(cluster)],
           [t.field.endpoint, cluster.endpoint && <Copyable text={cluster.endpoint} />],
+          [t.appLogin.readEndpoint, readEndpoint && <Copyable text={readEndpoint} />],
           [t.tabs.addOns, cluster.addOns?.map((addOn) => addOn.name).join(", ")],
           [t.field.image, linkTo(images, cluster.imageId)],
           [t.field.subnet, linkTo(subnets, cluster.subnetId)],
           [t.cluster.podNetwork, cluster.podCidr],
           [t.cluster.serviceNetwork, cluster.serviceCidr],
           [t.cluster.dataDisks, cluster.dataDiskGb ? bytes(cluster.dataDiskGb * GiB) : undefined],
+          [t.update.limitFact, cluster.dataDiskLimitGb ? bytes(cluster.dataDiskLimitGb * GiB) : undefined],
           [t.cluster.serviceOf(service), linkTo(clusters, cluster.etcdClusterId)],
           [t.creator.fact, cluster.creator],
           ...commonFacts(cluster),
@@ -98,7 +104,7 @@ function Summary({ cluster }: { cluster: Cluster }) {
     <Split side={side}>
       <CurrentTask cluster={cluster} />
       <Health cluster={cluster} />
-      <Card title={t.field.nodes}>
+      <Card title={t.field.nodes} aside={<KindActions cluster={cluster} />}>
         <Table
           label={t.field.nodes}
           rows={nodesOf(cluster.id)}
@@ -121,10 +127,12 @@ function Health({ cluster }: { cluster: Cluster }) {
   return <Conditions of={{ conditions }} starting={cluster.state === "CREATING"} />;
 }
 
+const nodeRole = ({ role = "", duty }: VM) => term(role) + (duty && duty !== role ? ` (${duty})` : "");
+
 const nodeColumns: Column<VM>[] = [
   nameColumn(vms),
   stateColumn(vmState),
-  secondary(optional(t.field.role, (vm) => term(vm.role ?? ""))),
+  secondary(optional(t.field.role, (vm) => nodeRole(vm))),
   hostColumn,
   addressColumn,
 ];
@@ -133,7 +141,7 @@ const nodeColumns: Column<VM>[] = [
 export function CurrentTask({ cluster }: { cluster: Cluster }) {
   const all = useTasks(cluster.id);
   const watched = useRef<string>();
-  watched.current = cluster.taskId ?? watched.current;
+  watched.current = cluster.taskId ?? all.find(isOpen)?.id ?? watched.current;
 
   const failed = cluster.state.endsWith("_ERROR");
   const task = all.find(({ id, state }) => (failed ? state === "ERROR" : id === watched.current));

@@ -1,4 +1,4 @@
-import { CircleArrowUp, Play, Scaling, Trash2 } from "lucide-preact";
+import { CircleArrowUp, Play, Scaling, SlidersHorizontal, Trash2 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
@@ -17,6 +17,7 @@ import { kubeconfigAction } from "./Connect";
 import { drainFrom, DrainOptions, type Drain } from "./drain";
 import { groupsOf, resizeGroup } from "./groups";
 import { GroupSize } from "./sizes";
+import { UpdateCluster } from "./Update";
 
 export const canChangeNow = (cluster: Cluster) =>
   can("change", cluster) &&
@@ -37,6 +38,15 @@ export function clusterActions(cluster: Cluster): Action[] {
       icon: Scaling,
       when: canResizeNow(cluster) && Boolean(kindOf(cluster)),
       run: () => openDialog(<ResizeCluster cluster={cluster} />),
+    },
+    {
+      label: t.update.action,
+      icon: SlidersHorizontal,
+      when:
+        can("grant", cluster) &&
+        Boolean(cluster.endpoint && kindOf(cluster)) &&
+        cluster.state !== "PENDING_DELETE",
+      run: () => openDialog(<UpdateCluster cluster={cluster} />),
     },
     {
       label: t.cluster.upgrade,

@@ -116,7 +116,7 @@ interface SettingProps {
 }
 
 /** SettingField shows the default in place of an empty value, because the server treats them alike. */
-function SettingField({ setting, value, error, onValue }: SettingProps) {
+export function SettingField({ setting, value, error, onValue }: SettingProps) {
   const field = { label: spellOut(setting.name), hint: setting.description, error };
   const options = setting.choices?.map((choice): Option => [choice, choice]);
   const preset = setting.default ?? "";

@@ -1,0 +1,101 @@
+import { useState } from "preact/hooks";
+import { api, on, type Schema } from "../../api/client";
+import { kindOf, type Setting } from "../../api/kinds";
+import type { Cluster } from "../../api/store";
+import { flavorOptions, NumberInput } from "../../parts/fields";
+import { t } from "../../text";
+import { FormDialog } from "../../ui/Dialog";
+import { Select, type Values } from "../../ui/Form";
+import { Notice } from "../../ui/Notice";
+import { groupsOf, type Group } from "./groups";
+import { SettingField } from "./kindFields";
+
+const text = t.update;
+
+const keyOf = ({ pool, role }: Group) => pool?.name ?? role.name;
+
+const withEffect = (setting: Setting): Setting =>
+  setting.change === "restart"
+    ? { ...setting, description: `${setting.description} ${text.restarts}` }
+    : setting;
+
+/** UpdateCluster sends only the fields that the user has touched, so that it undoes nobody else's change. */
+export function UpdateCluster({ cluster }: { cluster: Cluster }) {
+  const [settings, setSettings] = useState<Record<string, string>>({});
+  const [flavors, setFlavors] = useState<Record<string, string>>({});
+  const kind = kindOf(cluster);
+  const groups = groupsOf(cluster).sort((a, b) => Number(Boolean(a.pool)) - Number(Boolean(b.pool)));
+  const flavorOf = (group: Group) => flavors[keyOf(group)] ?? group.nodes.flavor;
+  const replaces = groups.some((group) => group.nodes.count > 0 && flavorOf(group) !== group.nodes.flavor);
+  const changeable = kind?.settings?.filter(({ change = "fixed" }) => change !== "fixed");
+  const diskSize =
+    cluster.dataDiskGb ?? Math.max(0, ...(kind?.roles ?? []).map((role) => role.dataDiskGb ?? 0));
+
+  function send(values: Values) {
+    const body: Schema["ClusterUpdateSpec"] = { settings, flavors };
+    const [size, limit] = [Number(values("size")), Number(values("limit"))];
+    if (size > diskSize) body.dataDiskGb = size;
+    if (limit !== (cluster.dataDiskLimitGb ?? 0)) body.dataDiskLimitGb = limit;
+    return api.PATCH("/v1/clusters/{id}", { ...on(cluster), body });
+  }
+
+  return (
+    <FormDialog title={text.title(cluster.name)} description={text.help} verb={text.action} send={send}>
+      {diskSize > 0 && <DiskFields size={diskSize} limit={cluster.dataDiskLimitGb} />}
+      <div class="columns">
+        {groups.map((group) => (
+          <Select
+            key={keyOf(group)}
+            label={text.flavor(group.title)}
+            options={flavorOptions("vm")}
+            value={flavorOf(group)}
+            onValue={(flavor) => {
+              setFlavors({ ...flavors, [keyOf(group)]: flavor });
+            }}
+          />
+        ))}
+      </div>
+      {replaces && (
+        <Notice tone="warn" title={text.replaces}>
+          <p>{text.replacesEffect}</p>
+        </Notice>
+      )}
+      <div class="columns">
+        {changeable?.map((setting) => (
+          <SettingField
+            key={setting.name}
+            setting={withEffect(setting)}
+            value={settings[setting.name] ?? cluster.settings?.[setting.name] ?? setting.default ?? ""}
+            onValue={(value) => {
+              setSettings({ ...settings, [setting.name]: value });
+            }}
+          />
+        ))}
+      </div>
+    </FormDialog>
+  );
+}
+
+function DiskFields({ size, limit }: { size: number; limit?: number }) {
+  const field = { unit: "GB", max: 65536 };
+  return (
+    <div class="columns">
+      <NumberInput
+        {...field}
+        name="size"
+        label={t.createCluster.dataDiskSize}
+        hint={text.diskHint}
+        initial={size}
+        min={size}
+      />
+      <NumberInput
+        {...field}
+        name="limit"
+        label={text.limit}
+        hint={text.limitHint}
+        initial={limit}
+        required={false}
+      />
+    </div>
+  );
+}
