@@ -62,14 +62,14 @@ export const clusterTexts = {
     action: "Change",
     title: (name: string) => `Change ${name}`,
     help: "Changes reach one node at a time, and the primary last. If a node does not come up, Pleiad undoes them.",
-    restarts: "A change restarts each node.",
+    restarts: (description: string) => `${description.replace(/\.$/, "")}. A change restarts each node.`,
     flavor: (group: string) => `Flavor: ${group}`,
     replaces: "Pleiad will replace these nodes",
     replacesEffect:
       "Their data disks stay, and their root disks are deleted. A database with one server is down meanwhile.",
     diskHint: "Disks grow while in use, and never shrink",
-    limit: "Grow by themselves up to, in GiB",
-    limitHint: "Whenever one is 80% full. Leave it empty to turn that off.",
+    limit: "Limit of automatic growth in GiB",
+    limitHint: "With a limit, the disks grow whenever one is 80% full",
     limitFact: "Disks grow up to",
   },
   kindAction: {

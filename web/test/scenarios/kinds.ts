@@ -131,13 +131,13 @@ export default [
       await fill(dialog, {
         "Max memory": "4096",
         "Data disk": "12",
-        "Grow by": "1 TB",
+        Limit: "1 TB",
         "Flavor: Broker": "cluster-other-vm",
       });
       assert.equal(await dialog.getByLabel("Durable").count(), 0, "the dialog offers a fixed setting");
       await see(dialog, "Pleiad will replace these nodes");
       await button(dialog, "Change").click();
-      await see(dialog, "does not fit a broker");
+      await see(dialog, "it has only 2048 MB");
       await checkAccessibility(page, "dialog");
       await fill(dialog, { "Max memory": "1000" });
       await button(dialog, "Change").click();
@@ -157,10 +157,10 @@ export default [
       await see(dialog, /^[A-Z2-7]{26}$/);
       await checkAccessibility(page, "dialog");
       await button(dialog, "Close").click();
-      await see(page, "Consumer · shop_");
+      await see(page, "Consumer · app_shop_");
       await checkEveryLook(page, "the logins");
       await act(page, "Revoke shop", { Type: "shop" });
-      await seeGone(page.getByText("Consumer · shop_"));
+      await seeGone(page.getByText("Consumer · app_shop_"));
       await act(page, "Delete", { "Also delete": true, Type: "mail" });
       await see(page, "mail has been deleted");
     },

@@ -127,12 +127,10 @@ function Health({ cluster }: { cluster: Cluster }) {
   return <Conditions of={{ conditions }} starting={cluster.state === "CREATING"} />;
 }
 
-const nodeRole = ({ role = "", duty }: VM) => term(role) + (duty && duty !== role ? ` (${duty})` : "");
-
 const nodeColumns: Column<VM>[] = [
   nameColumn(vms),
   stateColumn(vmState),
-  secondary(optional(t.field.role, (vm) => nodeRole(vm))),
+  secondary(optional(t.field.role, (vm) => term(vm.duty ?? vm.role ?? ""))),
   hostColumn,
   addressColumn,
 ];

@@ -15,9 +15,7 @@ const text = t.update;
 const keyOf = ({ pool, role }: Group) => pool?.name ?? role.name;
 
 const withEffect = (setting: Setting): Setting =>
-  setting.change === "restart"
-    ? { ...setting, description: `${setting.description} ${text.restarts}` }
-    : setting;
+  setting.change === "restart" ? { ...setting, description: text.restarts(setting.description) } : setting;
 
 /** UpdateCluster sends only the fields that the user has touched, so that it undoes nobody else's change. */
 export function UpdateCluster({ cluster }: { cluster: Cluster }) {
