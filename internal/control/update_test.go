@@ -287,7 +287,7 @@ func TestLoginsReachTheNodes(t *testing.T) {
 	w := newUpdateWorld(t, 1)
 	login, task, err := w.s.Logins.CreateLogin(t.Context(), w.id, model.ClusterLoginSpec{Name: "My-Shop", Role: "Reader"})
 	task = w.Finished(task, err)
-	if got, want := w.users.Load(), login.User+" reader "+login.Password; got != want || !strings.HasPrefix(login.User, "my_shop_") {
+	if got, want := w.users.Load(), login.User+" reader "+login.Password; got != want || !strings.HasPrefix(login.User, "app_my_shop_") {
 		t.Errorf("got the users %q, want %q", got, want)
 	}
 	if shown := fmt.Sprint(getCluster(w.World, w.id), task); strings.Contains(shown, login.Password) {
@@ -299,6 +299,8 @@ func TestLoginsReachTheNodes(t *testing.T) {
 		_, _, err := w.s.Logins.CreateLogin(t.Context(), w.id, spec)
 		checkRefusal(t, err, want)
 	}
+	_, err = w.changeVersion(w.id, w.Done(w.upload("DB", "v1.1.0", tunable, ", {name: reader}", "")))
+	checkRefusal(t, err, "login delete db My-Shop")
 	w.Done(w.s.Logins.DeleteLogin(t.Context(), w.id, "my-shop"))
 	if got := w.users.Load(); got != "" {
 		t.Errorf("got the users %q, want none", got)

@@ -8,12 +8,17 @@ for service in etcd patroni pgbouncer haproxy; do rm -f /etc/init.d/$service /et
 # listed NAME prints the words in an operator's file, in whatever encoding an editor has saved them.
 listed() { [ ! -e "/etc/patroni/$1" ] || tr ',\r' ' \n' <"/etc/patroni/$1" | tr -cd '\t\n -~' | sed 's/#.*//'; }
 
-# The owner of a database can create a trusted extension.
+# The owner of a database can create a trusted extension, but needs a grant to use a foreign data wrapper.
+cd /usr/share/postgresql/17/extension
 for name in pg_stat_statements vector $(listed extensions); do
-  control=/usr/share/postgresql/17/extension/$name.control
-  [ -e "$control" ] || { echo "error: the image has no extension $name; add its package with --package" >&2 && exit 1; }
-  printf '\ntrusted = true\n' >>"$control"
+  [ -e "$name.control" ] || { echo "the image has no extension $name; add its package with --package" >&2 && exit 1; }
+  printf '\ntrusted = true\n' >>"$name.control"
+  for script in "$name"--*.sql; do
+    grants=$(sed -n 's/^CREATE \(FOREIGN DATA WRAPPER [a-z_]*\).*/GRANT USAGE ON \1 TO writer WITH GRANT OPTION;/p' "$script")
+    printf '\n%s\n' "$grants" >>"$script"
+  done
 done
+echo 'GRANT EXECUTE ON FUNCTION pg_stat_statements_reset(oid, oid, bigint, boolean) TO writer;' >>pg_stat_statements--1.10--1.11.sql
 
 for name in en_US en_GB en_AU en_CA de_DE es_ES fr_FR it_IT ja_JP ko_KR nl_NL pl_PL pt_BR ru_RU sv_SE tr_TR zh_CN $(listed locales); do
   localedef --inputfile "${name%.*}" --charmap UTF-8 "${name%.*}.UTF-8"

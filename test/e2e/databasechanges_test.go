@@ -148,7 +148,7 @@ func growValkey(t *testing.T, d database) {
 }
 
 func connectToPostgreSQL(t *testing.T, d database) {
-	shop, reports := d.login(t, "shop", "writer"), d.login(t, "reports", "reader")
+	shop, reports := d.login(t, "shop", "writer"), d.login(t, "pg-reports", "reader")
 	d.expect(t, "pooled", shop+`sql -p 6432 -c 'CREATE TABLE orders AS SELECT 42 AS id' && echo pooled`)
 	d.expect(t, "authentication failed", shop+`PGPASSWORD=guess sql -p 6432 -c 'SELECT 1'`)
 	for _, user := range []string{"postgres", "pleiad_pooler", "writer"} {
@@ -158,7 +158,8 @@ func connectToPostgreSQL(t *testing.T, d database) {
 	d.expect(t, "permission denied", reports+"sql -c 'DELETE FROM orders'")
 	d.repeat(t, "42|t", reports+`sql -d "$PG_READS" -c 'SELECT id, pg_is_in_recovery() FROM orders'`)
 	const sleep, list = " -c 'SELECT pg_sleep(200)'", " -c 'SELECT wait_event FROM pg_stat_activity'"
-	d.revoke(t, "shop", shop+"sql -p 6432"+sleep+` & sql -d "$PG_READS"`+sleep+"; wait", "administrator command", func() {
+	const lockOwnRole = ` -c "BEGIN; SET ROLE NONE; ALTER ROLE $PGUSER PASSWORD 'mine'"`
+	d.revoke(t, "shop", shop+"sql -p 6432"+lockOwnRole+sleep+` & sql -d "$PG_READS"`+sleep+"; wait", "administrator command", func() {
 		d.repeat(t, "PgSleep", "sql"+list)
 		d.repeat(t, "PgSleep", `sql -d "$PG_REPLICAS"`+list)
 	})
@@ -170,6 +171,7 @@ func connectToPostgreSQL(t *testing.T, d database) {
 func extendPostgreSQL(t *testing.T, d database) {
 	d.expect(t, "<->", `sql -c 'CREATE EXTENSION vector' -c 'CREATE EXTENSION pg_stat_statements' -c "SELECT '[0,3]'::vector <-> '[4,0]'" &&
 sql -c 'SELECT query FROM pg_stat_statements' 2>/dev/null`)
+	d.expect(t, "cleared", "sql -c 'SELECT pg_stat_statements_reset()' && echo cleared")
 	d.expect(t, "permission denied", "sql -c 'CREATE EXTENSION file_fdw'")
 	d.expect(t, "sorted|t", `sql -c "CREATE DATABASE english TEMPLATE template0 LOCALE_PROVIDER libc LOCALE 'en_US.UTF-8'" &&
 sql -d english -c "SELECT 'sorted', 'a' < 'B'"`)
@@ -198,18 +200,42 @@ echo subscribed`)
 	d.expect(t, "dropped replication slot", "sql -d mirror -c 'DROP SUBSCRIPTION mirror'")
 }
 
-// rollBackPostgreSQL limits the address space of the server, so that a value which fits cannot start.
+// rollBackPostgreSQL limits the address space of the servers, so that a value which fits cannot start.
 func rollBackPostgreSQL(t *testing.T, d database) {
 	d.b.refuse(t, "does not fit", "cluster", "update", d.name, "--set", "sharedBuffersMb=65536")
-	node := d.holder(t)
-	d.on(t, node, "cd /usr/lib/postgresql/17/bin && mv postgres real && "+
+	onAll := func(code string) {
+		for _, node := range d.others(t, model.VM{}) {
+			d.on(t, node, code)
+		}
+	}
+	onAll("cd /usr/lib/postgresql/17/bin && mv postgres real && " +
 		`printf '#!/bin/bash\nulimit -v 900000\nexec -a "$0" "${0%%/*}/real" "$@"\n' >postgres && chmod +x postgres`)
 	_, stderr, err := d.b.try(t, 10*time.Minute, "cluster", "update", d.name, "--set", "sharedBuffersMb=1000")
-	d.on(t, node, "cd /usr/lib/postgresql/17/bin && mv real postgres")
+	onAll("cd /usr/lib/postgresql/17/bin && mv real postgres")
 	if err == nil || !strings.Contains(stderr, "could not map anonymous shared memory") || !strings.Contains(stderr, "previous settings and flavors again") {
 		t.Fatalf("got %v and %s, want the cause and a rollback", err, stderr)
 	}
-	d.expect(t, "256MB", "sql -c 'SHOW shared_buffers'")
+	d.expectOnAll(t, "SHOW shared_buffers", "256MB")
+}
+
+// pauseStandby stands in for a failover in the middle of an update, to a server that allows more connections.
+func pauseStandby(t *testing.T, d database) {
+	standby := d.others(t, d.holder(t))[0]
+	d.on(t, standby, psqlAsRoot+"-c 'SELECT pg_wal_replay_pause()'")
+	d.awaitOn(t, standby, psqlAsRoot+"-c 'SELECT pg_is_wal_replay_paused()' | grep -x f")
+}
+
+// restoreLogins restores a backup that has a revoked login and a subscription, but not a later login.
+func restoreLogins(t *testing.T, d database) {
+	revoked := d.login(t, "revoked", "writer")
+	d.expect(t, "enabled", `sql -c "CREATE SUBSCRIPTION feed CONNECTION 'host=127.0.0.1 port=1 password=x' PUBLICATION p WITH (connect = false)" \
+  -c 'ALTER SUBSCRIPTION feed ENABLE' && echo enabled`)
+	d.b.run(t, 8*time.Minute, "cluster", "backup", "create", d.name, "--name", "logins")
+	d.b.run(t, 3*time.Minute, "cluster", "login", "delete", d.name, "revoked")
+	later := d.login(t, "later", "reader")
+	d.b.run(t, 8*time.Minute, "cluster", "backup", "restore", "logins")
+	d.expect(t, "authentication failed", revoked+"sql -c 'SELECT 1'")
+	d.expect(t, "feed|f", later+"sql -p 6432 -c 'SELECT subname, subenabled FROM pg_subscription'")
 }
 
 func tunePostgreSQL(t *testing.T, d database) {

@@ -42,7 +42,7 @@ func TestDatabases(t *testing.T) {
 		{"postgresql", 3, 0, []mishap{
 			{"full disk", fillPostgreSQL}, {"hung postmaster", hangPostmaster}, {"damaged primary", damagePostgreSQL}, {"empty primary", emptyPostgreSQL},
 			{"logins", connectToPostgreSQL}, {"actions", runActions}, {"logical replication", replicateLogically}, {"settings", tunePostgreSQL},
-			{"growth", growPostgreSQL},
+			{"paused standby", pauseStandby}, {"rollback", rollBackPostgreSQL}, {"growth", growPostgreSQL},
 		}},
 		{"valkey", 3, 0, []mishap{
 			{"slow command", blockValkey}, {"empty primary", emptyValkey}, {"damaged primary", damageValkey},
@@ -51,7 +51,8 @@ func TestDatabases(t *testing.T) {
 		}},
 		{"postgresql", 1, 0, []mishap{
 			{"viewer", restrainViewer}, {"crowded", crowdPostgreSQL}, {"busy backup", backUpBusyPostgreSQL}, {"bad images", upgradeToBadImages},
-			{"extensions", extendPostgreSQL}, {"rollback", rollBackPostgreSQL}, {"metrics", sendMetrics("pg_stat_database_xact_commit")},
+			{"extensions", extendPostgreSQL}, {"restored logins", restoreLogins}, {"rollback", rollBackPostgreSQL},
+			{"metrics", sendMetrics("pg_stat_database_xact_commit")},
 		}},
 		{"valkey", 1, 1, []mishap{
 			{"torn log", tearValkeyLog}, {"empty primary", emptyValkey}, {"full disk", fillValkey}, {"slow load", loadValkeySlowly},

@@ -46,6 +46,9 @@ func (o operator) fit(c *model.Cluster, n nodeFacts, flavor string) error {
 
 func (o operator) LoginProgress(v kind.View) kind.Progress {
 	c := newCluster(o.kind, &v)
+	if n := c.All.First(func(n *node) bool { return n.Member && len(c.roleOf(n).kind.spec.Access.LoginRoles) == 0 }); n != nil {
+		return nodestate.Progress(true, false, n.Spec.Name+" still has an image without logins")
+	}
 	return progressOf(c, func(n *node) []plan.Step {
 		if !n.ToldTo(stepFiles) {
 			return nil

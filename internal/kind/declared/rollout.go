@@ -184,10 +184,13 @@ func applyStep(r *role, in scope, restart bool) plan.Step {
 
 // report adds the progress to a decision, and fails an update whose values do not come up.
 func (o rollout) report(d *kind.Decision) {
+	c := o.c
+	if c.View.Cluster.Update != nil && c.Wanted.Any(recovering) {
+		d.Ready = false
+	}
 	if !o.underWay() {
 		return
 	}
-	c := o.c
 	left := c.Wanted.Where(func(n *node) bool { return slices.Contains(o.behind, n) || slices.Contains(o.busy, n) })
 	message := fmt.Sprintf("%d of %d nodes have the settings", len(c.Wanted)-len(left), len(c.Wanted))
 	if n := left.First(func(n *node) bool { return o.kept[n] == nil }); n != nil {
@@ -203,6 +206,12 @@ func (o rollout) report(d *kind.Decision) {
 	for _, n := range o.busy.Where(func(n *node) bool { return !slices.Contains(o.behind, n) }) {
 		d.Failed = cmp.Or(d.Failed, o.failureOf(n))
 	}
+}
+
+// recovering reports whether a node's trouble is so recent that its next check may find it gone. The
+// restart of a primary troubles the others for a moment.
+func recovering(n *node) bool {
+	return n.Unhealthy() && n.TroubledFor() < 2*lifecycle.ObserveEvery*time.Second
 }
 
 // failureOf returns why a node cannot take the values in its plan, or nil.

@@ -138,6 +138,12 @@ func TestSettingsReachThePrimaryLast(t *testing.T) {
 	w.pass(time.Second)
 	w.update("small", "cache", "2")
 	w.settles("2 safe", "restart 0, reload 0, restart 2, reload 2, restart 1, reload 1")
+
+	w.says[0] = "loading 1"
+	w.pass(5 * time.Second)
+	checkEqual(t, nil, w.Last.Ready, false)
+	w.pass(time.Minute)
+	checkEqual(t, nil, w.Last.Ready, true)
 }
 
 func TestBadSettingReachesOneNode(t *testing.T) {

@@ -20,7 +20,7 @@ const (
 func (k *Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	v := validator{k, c}
 	return cmp.Or(v.features(), nodespec.ValidateWorkers(c), v.counts(), v.pools(), nodespec.ValidateGroups(c, k.control().Name),
-		nodespec.ValidateImage(c, image, k.Type()), v.mirrors(), v.overlay(), k.spec.validateSettings(c))
+		nodespec.ValidateImage(c, image, k.Type()), v.mirrors(), v.overlay(), v.logins(), k.spec.validateSettings(c))
 }
 
 type validator struct {
@@ -75,6 +75,17 @@ func (v validator) pools() error {
 			return v.unsupported("workers").WithAction("change the number of nodes of the role %s", v.control().Name)
 		case namesake != nil && p.Role != p.Name && i > 0:
 			return model.Errorf(model.CodeInvalidEntity, "a pool cannot be named %q, which is a role", p.Name)
+		}
+	}
+	return nil
+}
+
+// logins refuses an image that could neither serve a login nor revoke it.
+func (v validator) logins() error {
+	for _, l := range v.c.Logins {
+		if !slices.ContainsFunc(v.spec.Access.LoginRoles, func(r model.LoginRole) bool { return r.Name == l.Role }) {
+			return model.Errorf(model.CodeInvalidImageState, "the image has no logins of the role %s", l.Role).
+				WithAction("choose another image, or run 'pleiad cluster login delete %s %s' first", v.c.Name, l.Name)
 		}
 	}
 	return nil

@@ -42,7 +42,7 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 	}
 	task := s.newTask(opCreate, clusterID, spec.Name)
 	issued := &model.IssuedLogin{Password: rand.Text(), TaskID: task.ID, ClusterLogin: model.ClusterLogin{
-		Name: spec.Name, User: strings.ToLower(strings.ReplaceAll(spec.Name, "-", "_") + "_" + rand.Text()[:8]),
+		Name: spec.Name, User: newUser(spec.Name),
 		CreatedTime: s.Now(), Creator: tasks.UserOf(ctx),
 	}}
 	err := s.Update(ctx, func(tx *store.Tx) error {
@@ -76,6 +76,11 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 		return nil, nil, err
 	}
 	return issued, task, nil
+}
+
+// newUser returns a name that needs no quotes. Its prefix avoids those that software reserves, such as "pg_".
+func newUser(login string) string {
+	return strings.ToLower("app_" + strings.ReplaceAll(login, "-", "_") + "_" + rand.Text()[:8])
 }
 
 func (s *Service) newTask(operation, clusterID, login string) *model.Task {

@@ -11,7 +11,9 @@ SELECT format('CREATE ROLE %I LOGIN PASSWORD %L IN ROLE pleiad_logins, %I', "Use
   FROM json_to_recordset(:'logins') AS l("User" text, "Role" text, "Password" text)
   WHERE "User" NOT IN (SELECT rolname FROM pg_roles) \gexec
 
--- A role that owns something cannot be dropped, so it only loses its access.
-SELECT format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', rolname),
+-- A session of a deleted login could hold a lock on its role. A role that owns something cannot be
+-- dropped, so it only loses its access.
+SELECT format('SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usesysid = %s', oid),
+    format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', rolname),
     format('DO $$ BEGIN DROP ROLE %I; EXCEPTION WHEN dependent_objects_still_exist THEN END $$', rolname)
   FROM pleiad.logins WHERE rolname NOT IN (SELECT "User" FROM json_to_recordset(:'logins') AS l("User" text)) \gexec
