@@ -80,6 +80,7 @@ defaults:
     /etc/patroni/patroni.yml: {template: templates/patroni.yml, owner: postgres}
     /etc/patroni/users-ca.pem: {text: '{{.Secret "users"}}', owner: postgres}
     /etc/patroni/etcdctl.env: templates/etcdctl.env
+    /etc/patroni/replicator: {text: '{{.Secret "replicator"}}'}
     /etc/patroni/shared.json: templates/shared.json
     /etc/patroni/logins.json: {text: "{{with .Logins}}{{json .}}{{else}}[]{{end}}", owner: postgres}
   ready: {run: scripts/ready.sh, timeout: 3600} # a new node copies the whole database
@@ -98,6 +99,9 @@ defaults:
     copying: {cause: it is copying the database, working: true}
     recovering: {cause: it is replaying its write-ahead log, working: true}
     damaged: {cause: its data is damaged, remedy: reset}
+    no-room:
+      cause: its data disk is too full for PostgreSQL to start
+      advice: run 'pleiad cluster update --data-disk-size', or drop tables on the primary; see /manual/use/postgresql on the server
     crowded:
       cause: all its connections are in use
       advice: close idle connections, use the pool on port 6432, or raise maxConnections with 'pleiad cluster update'
@@ -119,7 +123,6 @@ roles:
       /etc/haproxy/haproxy.cfg: templates/haproxy.cfg
       /etc/pgbouncer/pgbouncer.ini: templates/pgbouncer.ini
       /etc/etcd/etcd.env: templates/etcd.env
-      /etc/patroni/replicator: {text: '{{.Secret "replicator"}}'}
     services: [etcd.service, patroni.service, pgbouncer.service, haproxy.service]
     found: echo "ETCD_INITIAL_CLUSTER=$PLEIAD_NAME=https://$PLEIAD_ADDRESS:2380" >/etc/etcd/members.env
     join: {run: scripts/join.sh, timeout: 300}

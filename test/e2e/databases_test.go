@@ -40,7 +40,8 @@ func TestDatabases(t *testing.T) {
 		mishaps           []mishap
 	}{
 		{"postgresql", 3, 0, []mishap{
-			{"full disk", fillPostgreSQL}, {"hung postmaster", hangPostmaster}, {"damaged primary", damagePostgreSQL}, {"empty primary", emptyPostgreSQL},
+			{"full disk", fillPostgreSQL}, {"full standby", fillStandby},
+			{"hung postmaster", hangPostmaster}, {"damaged primary", damagePostgreSQL}, {"empty primary", emptyPostgreSQL},
 			{"logins", connectToPostgreSQL}, {"actions", runActions}, {"logical replication", replicateLogically}, {"settings", tunePostgreSQL},
 			{"paused standby", pauseStandby}, {"rollback", rollBackPostgreSQL}, {"growth", growPostgreSQL},
 		}},

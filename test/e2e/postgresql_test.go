@@ -36,6 +36,16 @@ func fillPostgreSQL(t *testing.T, d database) {
 	d.repeat(t, "dropped", `sql -U pleiad_rescue -c 'DROP TABLE IF EXISTS large' && echo dropped`)
 }
 
+// fillStandby gives one standby's database a file that the primary does not have.
+func fillStandby(t *testing.T, d database) {
+	const extra = "/data/postgresql/extra"
+	standby := d.others(t, d.holder(t))[0]
+	d.awaitOn(t, standby, "head -c 1G /dev/urandom >>"+extra+"; test ! -e /data/.pleiad/reserve/0")
+	d.on(t, standby, "head -c 1G /dev/urandom >>"+extra+" || true")
+	d.expect(t, "dropped", `sql -c 'CREATE TABLE large (body text)' -c "`+insertRows+`" -c "`+insertRows+`" -c 'DROP TABLE large' && echo dropped`)
+	d.awaitOn(t, standby, "test ! -e "+extra)
+}
+
 func hangPostmaster(t *testing.T, d database) {
 	primary := d.holder(t)
 	d.on(t, primary, "kill -STOP $(head -n 1 /data/postgresql/postmaster.pid)")

@@ -42,6 +42,8 @@ case $(state 2>/dev/null) in
   *)
     if damaged; then
       echo damaged
+    elif out_of_room; then
+      echo no-room
     elif [ -n "$(progress)" ]; then
       echo recovering "$(progress)"
     else

@@ -21,6 +21,13 @@ accepts_clients() { grep -qs ^ready /data/postgresql/postmaster.pid && kill -0 "
 # recent_log prints the last half minute of what the running Patroni and its PostgreSQL have logged.
 recent_log() { journalctl --quiet --since -30s --output cat "_SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value patroni.service)"; }
 
+# out_of_room succeeds if a full disk keeps PostgreSQL from starting. See space.sh for the file.
+out_of_room() { [ -s /run/postgresql-space-hba.conf ] && ! accepts_clients && recent_log | grep -qE 'No space left on device|Disk quota exceeded'; }
+primary_has_room() {
+  PGPASSWORD=$(cat /etc/patroni/replicator) timeout 3 /usr/lib/postgresql/17/bin/psql --no-psqlrc --quiet --command '' \
+    "host=$PLEIAD_ENDPOINT dbname=postgres user=replicator sslmode=verify-full sslrootcert=/etc/patroni/tls/ca.pem target_session_attrs=read-write"
+}
+
 # state prints "serving" on the primary and on a node that follows it, "stale" if the primary no longer
 # has the changes that this node needs, and otherwise Patroni's word. Only the log shows a stale node.
 state() {
@@ -28,6 +35,8 @@ state() {
   case $word in
     running | starting) journalctl --quiet --unit patroni.service --since -10s | grep -q 'from WAL stream: .* has already been removed' && word=stale ;;
   esac
+  # A standby can fill before its primary does, and then cannot replay the deletion that would make room.
+  if [ "$word" != "creating replica" ] && out_of_room && primary_has_room; then word=stale; fi
   echo "$word"
 }
 
