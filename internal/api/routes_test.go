@@ -410,7 +410,6 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/clusters/{id}/pools/{pool}/resize":       "ResizePool cluster db &{0 3 0}",
 		"DELETE /v1/clusters/{id}/pools/{pool}":            "DeletePool cluster db {false 0}",
 		"POST /v1/clusters/{id}/actions":                   "RunAction cluster switchover",
-		"POST /v1/clusters/{id}/logins":                    "CreateLogin cluster shop",
 		"DELETE /v1/clusters/{id}/logins/{login}":          "DeleteLogin cluster shop",
 		"POST /v1/warm-pools":                              "CreateWarmPool a 2",
 		"POST /v1/warm-pools/{id}/resize":                  "ResizeWarmPool warm-pool 3",
@@ -459,6 +458,9 @@ func TestServiceCalls(t *testing.T) {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if method == http.MethodGet || strings.HasPrefix(path, "/node") || row.allowed == addOnsOnly || uploads(row.pattern) || row.allowed == anyone ||
 			withoutTask[row.pattern] != 0 || issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
+			continue
+		}
+		if strings.HasSuffix(path, "/logins") { // it answers with the login
 			continue
 		}
 		if row.path != "" {

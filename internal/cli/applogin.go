@@ -39,7 +39,7 @@ func clusterLogins(s *session) *cobra.Command {
 		return printList(s.out, clusterLoginColumns, append([]model.ClusterLogin{}, found.Logins...), nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster login list db"
-	return groupCommand("login", "Give applications lasting access to a cluster", clusterLoginCreate(s), list, clusterLoginDelete(s))
+	return groupCommand("login", "Manage the logins of applications", clusterLoginCreate(s), list, clusterLoginDelete(s))
 }
 
 func clusterLoginCreate(s *session) *cobra.Command {

@@ -24,7 +24,7 @@ type updateFlags struct {
 
 func clusterUpdate(s *session) *cobra.Command {
 	var f updateFlags
-	c := clusters.objectCommand(s, "update", "Change the settings, flavors, data disks or outbound access of a cluster", nil)
+	c := clusters.objectCommand(s, "update", "Change a cluster's settings, flavors, data disks or outbound access", nil)
 	c.Long = `Change a running cluster. Whatever has no flag stays as it is.
 
 New settings reach one node at a time, and the primary last. "pleiad kind show" says which need a
