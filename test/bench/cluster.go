@@ -31,8 +31,8 @@ const (
 // request. Durations cannot be compared, because Pleiad's stages overlap.
 type milestones struct{ launched, api, joined, ready float64 }
 
-// cluster creates clusters alternately by hand and with Pleiad.
-func (b *bench) cluster(ctx context.Context) (err error) {
+// onDevbox runs a part on a devbox of its own, which is in dir.
+func onDevbox(ctx context.Context, b *bench, part func(ctx context.Context, b *bench, c *client.Client, dir string) error) (err error) {
 	dir := b.path("box")
 	defer func() {
 		// Clean up even after Ctrl-C.
@@ -50,6 +50,13 @@ func (b *bench) cluster(ctx context.Context) (err error) {
 		return err
 	}
 	defer c.Close()
+	return part(ctx, b, c, dir)
+}
+
+// cluster creates clusters alternately by hand and with Pleiad.
+func (b *bench) cluster(ctx context.Context) error { return onDevbox(ctx, b, timeClusters) }
+
+func timeClusters(ctx context.Context, b *bench, c *client.Client, dir string) error {
 	images, err := c.Images.List(ctx)
 	if err != nil {
 		return err
