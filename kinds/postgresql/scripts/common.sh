@@ -21,8 +21,8 @@ accepts_clients() { grep -qs ^ready /data/postgresql/postmaster.pid && kill -0 "
 # recent_log prints the last half minute of what the running Patroni and its PostgreSQL have logged.
 recent_log() { journalctl --quiet --since -30s --output cat "_SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value patroni.service)"; }
 
-# out_of_room succeeds if a full disk keeps PostgreSQL from starting. See space.sh for the file.
-out_of_room() { [ -s /run/postgresql-space-hba.conf ] && ! accepts_clients && recent_log | grep -qE 'No space left on device|Disk quota exceeded'; }
+# out_of_room succeeds if a full disk has just crashed PostgreSQL, or kept it from starting. See space.sh for the file.
+out_of_room() { [ -s /run/postgresql-space-hba.conf ] && recent_log | grep -qE '(PANIC:|FATAL:|Errno).*(No space left on device|Disk quota exceeded)'; }
 primary_has_room() {
   PGPASSWORD=$(cat /etc/patroni/replicator) timeout 3 /usr/lib/postgresql/17/bin/psql --no-psqlrc --quiet --command '' \
     "host=$PLEIAD_ENDPOINT dbname=postgres user=replicator sslmode=verify-full sslrootcert=/etc/patroni/tls/ca.pem target_session_attrs=read-write"

@@ -2,7 +2,10 @@
 # Mends a node that is stale, has paused or hangs.
 . scripts/common.sh
 state=$(state)
-[ "$state" != stale ] || recopy
+if [ "$state" = stale ]; then
+  recopy
+  exit
+fi
 [ "$(sql 'SELECT pg_is_in_recovery() AND pg_is_wal_replay_paused()')" != t ] || exec systemctl restart patroni.service
 [ "$state" = serving ] && ! sql 'SELECT 1' || exit 0
 
