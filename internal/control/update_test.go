@@ -150,6 +150,14 @@ func TestKubernetesChangesItsFlavors(t *testing.T) {
 	w.checkSettled("large", 8)
 }
 
+func TestDefaultsNeverRefuseNewNodes(t *testing.T) {
+	w := newUpdateWorld(t, 1)
+	w.Done(w.upload("BIG", "v1.0.0", strings.NewReplacer("type: DB", "type: BIG", "default: 100", "default: 3000").Replace(tunable)))
+	w.id = w.create(model.ClusterCreateSpec{Name: "big", Type: "BIG", ControlPlaneCount: new(1)})
+	_, err := w.update(updateSpec{VMFlavor: "lean"})
+	checkRefusal(t, err, "it has 1024 MB")
+}
+
 func TestRefusedUpdateChangesNothing(t *testing.T) {
 	w := newUpdateWorld(t, 3)
 	for want, spec := range map[string]updateSpec{

@@ -13,8 +13,8 @@ type Operable interface {
 
 // Operator answers the controller's questions about the changes that users make to a running cluster.
 type Operator interface {
-	// Fit returns an error if a node of this size cannot work with the cluster's settings.
-	Fit(c *model.Cluster, node NodeSpec, size model.Capacity) error
+	// Fit returns an error if a node of this size cannot work with the cluster's value of one of the settings.
+	Fit(c *model.Cluster, settings []model.ClusterSetting, node NodeSpec, size model.Capacity) error
 	// PlanAction returns the node that can run one of the kind's actions now. nodeID is the user's choice, or empty.
 	PlanAction(v View, name, nodeID string) (*model.VM, error)
 	// ActionProgress reports on Cluster.Action.

@@ -24,16 +24,17 @@ type operator struct{ kind *Kind }
 // Operator implements kind.Operable.
 func (k *Kind) Operator() kind.Operator { return operator{k} }
 
-func (o operator) Fit(c *model.Cluster, n kind.NodeSpec, size model.Capacity) error {
-	return o.fit(c, nodeFacts{Role: n.Role, Pool: n.Pool, DiskMB: n.DataDisk.SizeGB << 10, MemoryMB: int(size.Memory >> 20)}, n.Flavor)
+func (o operator) Fit(c *model.Cluster, settings []model.ClusterSetting, n kind.NodeSpec, size model.Capacity) error {
+	return o.fit(c, settings, nodeFacts{Role: n.Role, Pool: n.Pool, DiskMB: n.DataDisk.SizeGB << 10, MemoryMB: int(size.Memory >> 20)}, n.Flavor)
 }
 
-func (o operator) fit(c *model.Cluster, n nodeFacts, flavor string) error {
+func (o operator) fit(c *model.Cluster, settings []model.ClusterSetting, n nodeFacts, flavor string) error {
 	var failure error
 	in := o.kind.newScope(&kind.View{Cluster: c}, &failure)
 	in.Node = n
 	for _, r := range o.kind.spec.Refusals {
-		if in.holds(r.When) {
+		asked := slices.ContainsFunc(settings, func(s model.ClusterSetting) bool { return s.Name == r.Setting })
+		if asked && in.holds(r.When) {
 			return model.Errorf(model.CodeInvalidEntity, "settings.%s does not fit a %s of flavor %s: %s", r.Setting, n.Role, flavor, in.render(r.Message)).
 				With("setting", r.Setting).WithAction("choose another value of %s, or a larger flavor", r.Setting)
 		}

@@ -112,7 +112,7 @@ func (o rollout) isTooSmall(n *node) bool {
 func (o rollout) fits(n *node, values map[string]string) bool {
 	spec := *o.c.View.Cluster
 	spec.Settings = values
-	return operator{o.c.kind}.fit(&spec, o.c.facts(n), n.Node.VM.Flavor) == nil
+	return operator{o.c.kind}.fit(&spec, o.c.kind.spec.Settings, o.c.facts(n), n.Node.VM.Flavor) == nil
 }
 
 // next returns the nodes whose turn begins now.

@@ -9,8 +9,17 @@ import (
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-// checkFit returns an error if one of the priced nodes cannot work with the cluster's settings.
+// checkFit checks the values that a user has chosen. It skips defaults, so that a request without
+// settings stays valid when a later image has more rules.
 func checkFit(r *Request) error {
+	chosen := slices.DeleteFunc(slices.Clone(kind.Describe(r.kind).Settings), func(s model.ClusterSetting) bool {
+		return r.cluster.Settings[s.Name] == s.Default
+	})
+	return checkSettings(r, chosen)
+}
+
+// checkSettings returns an error if one of the priced nodes cannot work with one of the settings.
+func checkSettings(r *Request, settings []model.ClusterSetting) error {
 	operable, ok := r.kind.(kind.Operable)
 	if !ok {
 		return nil
@@ -19,7 +28,7 @@ func checkFit(r *Request) error {
 		if i > 0 && r.nodes[i-1].Pool == n.Pool {
 			continue
 		}
-		if err := operable.Operator().Fit(r.cluster, n, quota.Capacity(r.costs[i])); err != nil {
+		if err := operable.Operator().Fit(r.cluster, settings, n, quota.Capacity(r.costs[i])); err != nil {
 			return err
 		}
 	}
@@ -56,7 +65,7 @@ func (c *Planner) CheckUpdate(ctx context.Context, p *model.Project, cl *model.C
 	if err != nil {
 		return err
 	}
-	if err := checkFit(all); err != nil {
+	if err := checkSettings(all, kind.Describe(all.kind).Settings); err != nil {
 		return err
 	}
 	for _, name := range cl.GroupNames() {
