@@ -262,6 +262,24 @@ func TestActionRunsOnce(t *testing.T) {
 	}
 }
 
+func TestRepeatedActionReportsTheFirstResult(t *testing.T) {
+	for code, want := range map[string]string{
+		"true":          "<nil> ",
+		"exit 3":        "exit status 3 ",
+		"kill -9 $PPID": "exit status 1 error: the action was interrupted\n",
+	} {
+		argv := shell(actionScript, t.TempDir()+"/action", "task", "sh", "-c", code)
+		var got string
+		for range 2 {
+			out, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput()
+			got = fmt.Sprintf("%v %s", err, out)
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", code, got, want)
+		}
+	}
+}
+
 func TestMistakesInOperationsAreNamed(t *testing.T) {
 	for want, edit := range map[string][2]string{
 		"must be fixed, reload or restart": {"change: reload", "change: live"},
