@@ -101,14 +101,14 @@ defaults:
     damaged: {cause: its data is damaged, remedy: reset}
     no-room:
       cause: its data disk is too full for PostgreSQL to start
-      advice: run 'pleiad cluster update --data-disk-size', or drop tables on the primary; see /manual/use/postgresql on the server
+      advice: run 'pleiad cluster update NAME --data-disk-size GB', or drop tables on the primary; see /manual/use/postgresql on the server
     crowded:
       cause: all its connections are in use
-      advice: close idle connections, use the pool on port 6432, or raise maxConnections with 'pleiad cluster update'
+      advice: close idle connections, use the pool on port 6432, or run 'pleiad cluster update NAME --set maxConnections=NUMBER'
       degraded: true
     full:
       cause: its data disk is full, so it only serves reads
-      advice: run 'pleiad cluster update --data-disk-size', or connect with 'psql -U pleiad_rescue' and drop tables; see /manual/use/postgresql on the server
+      advice: run 'pleiad cluster update NAME --data-disk-size GB', or connect with 'psql -U pleiad_rescue' and drop tables; see /manual/use/postgresql on the server
       degraded: true
 
 roles:

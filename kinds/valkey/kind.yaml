@@ -94,7 +94,7 @@ roles:
       damaged: {cause: its data is damaged, remedy: reset}
       full:
         cause: its data disk is full, so clients can only read and delete
-        advice: delete keys, or run 'pleiad cluster update --data-disk-size'; see /manual/use/valkey on the server
+        advice: delete keys, or run 'pleiad cluster update NAME --data-disk-size GB'; see /manual/use/valkey on the server
         degraded: true
   - name: replica
     description: Serves reads, and never becomes the primary.

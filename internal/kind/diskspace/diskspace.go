@@ -101,7 +101,7 @@ func Condition(all []Shortage) model.Condition {
 		}
 	}
 	cond := model.Condition{Type: ConditionType, Status: "False", Reason: "NearlyFull",
-		Action: "delete data, or enlarge the disks with 'pleiad cluster update --data-disk-size'; see /manual/use/data-disks on the server"}
+		Action: "delete data, or enlarge the disks with 'pleiad cluster update NAME --data-disk-size GB'; see /manual/use/data-disks on the server"}
 	disk := "data disk"
 	if worst.root {
 		disk, cond.Action = "root disk", "delete what workloads have stored on the node; see /manual/use/repair on the server"
