@@ -1,5 +1,7 @@
 // Command pleiad-agent is the agent inside nodes. It is separate from pleiad, because every node
 // would pay with memory for the server's packages. The image builder compiles it.
+//
+// With arguments, it is the tool with which a kind's scripts reach backups and change logs.
 package main
 
 import (
@@ -16,6 +18,9 @@ import (
 var version string
 
 func main() {
+	if len(os.Args) > 1 {
+		os.Exit(node.Tool{Socket: node.BackupSocket, Out: os.Stdout, Err: os.Stderr}.Run(context.Background(), os.Args[1:]))
+	}
 	log := slog.New(slog.NewTextHandler(os.Stdout, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	err := node.Run(ctx, node.Options{Version: version, Log: log})

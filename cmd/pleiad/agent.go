@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"log/slog"
+	"os"
 	"os/signal"
 	"syscall"
 
@@ -18,8 +19,11 @@ import (
 func agentCommand() *cobra.Command {
 	var revision bool
 	c := &cobra.Command{
-		Use: "agent", Short: "Run the agent inside a node", Args: cobra.NoArgs, Hidden: true,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Use: "agent", Short: "Run the agent inside a node", Args: cobra.ArbitraryArgs, Hidden: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 { // scripts depend on the exact status
+				os.Exit(node.Tool{Socket: node.BackupSocket, Out: os.Stdout, Err: os.Stderr}.Run(cmd.Context(), args))
+			}
 			if revision {
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), model.NodeRevision)
 				return err

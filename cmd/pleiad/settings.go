@@ -57,7 +57,7 @@ func (s *serverSettings) flags() *pflag.FlagSet {
 	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store, the same for all servers of an etcd (default: seal.key in the data directory)")
 	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see /manual/operate/identity-providers on the server")
 	f.StringVar(&o.AuditLog, "audit-log", "", "`DESTINATION` of audit entries as JSON lines: a file to append to, or syslog[:SOCKET]")
-	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups in `GB`")
+	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups on the servers in `GB`")
 	f.DurationVar(&o.AuditRetention, "audit-retention", audit.DefaultRetention, "`DURATION` for which the store keeps audit entries")
 	f.Uint32Var(&o.AuditMaxEntries, "audit-max-entries", audit.DefaultMaxEntries, "`NUMBER` of audit entries beyond which the store drops some early")
 	f.StringVar(&o.Downloads, "downloads", "", "`DIRECTORY` with the command line for users to download (default: ../share/pleiad/downloads, seen from this program)")

@@ -43,7 +43,7 @@ data-dir: /var/lib/pleiad/server
 #audit-retention: 2160h
 #audit-max-entries: 100000
 
-# The total size of each project's cluster backups, in GB.
+# The total size of each project's cluster backups on the servers, in GB.
 #backup-limit: 10
 
 # The lifetime of clusters' certificates. They are renewed after two thirds of it.

@@ -21,7 +21,8 @@ const omitted = "(omitted)"
 func detailOf(body any) any {
 	switch b := body.(type) {
 	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation, model.AddressLimitSpec,
-		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus, model.ClusterActionSpec, model.ClusterLoginSpec:
+		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus, model.ClusterActionSpec, model.ClusterLoginSpec,
+		model.ClusterRestoreOperation:
 		return body
 	case model.UserUpdateSpec:
 		return map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
@@ -47,6 +48,12 @@ func detailOf(body any) any {
 			detail["host"] = u.Host
 		}
 		return detail
+	case model.BackupStorageSpec:
+		detail := map[string]any{"url": omitted, "credentialsChanged": b.SecretKey != "", "limitGb": b.LimitGB}
+		if checked, err := b.Checked(); err == nil {
+			detail["url"] = checked.URL
+		}
+		return detail
 	case model.ClusterUpdateSpec:
 		b.Egress = redactEgress(b.Egress) // settings are no secrets: everyone who can view the cluster sees them
 		return b
@@ -62,10 +69,11 @@ func detailOf(body any) any {
 		e = model.Egress{TrustBundle: bundleDigest(e.TrustBundle), Proxy: redactProxy(e.Proxy), RegistryMirrors: redactMirrors(e.RegistryMirrors)}
 		return struct {
 			BackupID    string            `json:"backupId,omitempty"`
+			RestoreTime string            `json:"restoreTime,omitempty"`
 			Egress      model.Egress      `json:"egress,omitzero"`
 			AddOns      []string          `json:"addOns,omitzero"`
 			AddOnValues model.AddOnValues `json:"addOnValues,omitempty"`
-		}{b.BackupID, e, b.AddOns, redactValues(b.AddOnValues)}
+		}{b.BackupID, b.RestoreTime, e, b.AddOns, redactValues(b.AddOnValues)}
 	}
 	return nil
 }

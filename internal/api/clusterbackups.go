@@ -3,7 +3,11 @@ package api
 import (
 	"context"
 	"io"
+	"mime"
 	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
@@ -13,8 +17,7 @@ import (
 // PathReplicaBackup is the path, without the id, where other replicas download a cluster's backup.
 const PathReplicaBackup = "/replica/v1/backups/"
 
-// ClusterBackups is the service that manages the backups of clusters. Their contents go only to
-// nodes and replicas, never to users.
+// ClusterBackups is the service that manages the backups of clusters.
 type ClusterBackups interface {
 	CreateBackup(ctx context.Context, clusterID string, spec model.ClusterBackupCreateSpec) (*model.Task, error)
 	DeleteBackup(ctx context.Context, id string) (*model.Task, error)
@@ -22,8 +25,9 @@ type ClusterBackups interface {
 	RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error)
 
 	UploadBackup(ctx context.Context, nodeID, id string, size int64, r io.Reader) error
-	DownloadBackup(nodeID, id string, w io.Writer) error
-	ExportBackup(id string, w io.Writer) error
+	StreamBackup(ctx context.Context, nodeID, id string, r io.Reader) error
+	DownloadBackup(ctx context.Context, nodeID, id string, w io.Writer) error
+	ExportBackup(ctx context.Context, id string, w io.Writer) error
 }
 
 var clusterBackups = &noun[model.ClusterBackup]{
@@ -47,17 +51,44 @@ func clusterBackupRoutes(s *server) {
 	change(s, n.op("restoreCluster", "POST /v1/clusters/{id}/restore", "Return a cluster to the state in one of its backups"), clusters, service.RestoreCluster)
 	get(s, n.op("getClusterBackup", "GET /v1/backups/{id}", "Show a backup of a cluster"), n)
 	act(s, n.op("deleteClusterBackup", "DELETE /v1/backups/{id}", "Delete a backup of a cluster"), n, service.DeleteBackup)
+	downloadRoute(s, n.op("downloadClusterBackup", "GET /v1/backups/{id}/content", "Download a backup of a cluster, decrypted"))
 
 	s.handle("PUT "+wire.PathBackup+"{id}", route{stream: true}, func(w http.ResponseWriter, r *http.Request) {
-		body := &progressBody{r.Body, http.NewResponseController(w)}
-		if err := service.UploadBackup(r.Context(), nodeOf(r), r.PathValue("id"), r.ContentLength, body); err != nil {
+		if err := receiveBackup(service, w, r); err != nil {
 			s.refuse(w, r, err)
 		}
 	})
 	s.handle("GET "+wire.PathBackup+"{id}", route{stream: true}, func(w http.ResponseWriter, r *http.Request) {
-		sendFile(s, w, r, func(id string, out io.Writer) error { return service.DownloadBackup(nodeOf(r), id, out) })
+		sendFile(s, w, r, func(id string, out io.Writer) error { return service.DownloadBackup(r.Context(), nodeOf(r), id, out) })
 	})
 	s.handle("GET "+PathReplicaBackup+"{id}", route{stream: true, quiet: true}, func(w http.ResponseWriter, r *http.Request) {
-		sendFile(s, w, r, service.ExportBackup)
+		sendFile(s, w, r, func(id string, out io.Writer) error { return service.ExportBackup(r.Context(), id, out) })
+	})
+	changeLogRoutes(s)
+}
+
+// quietBackup is how long a streamed backup may send nothing, as during a database's checkpoint.
+const quietBackup = 30 * time.Minute
+
+func receiveBackup(service ClusterBackups, w http.ResponseWriter, r *http.Request) error {
+	if r.ContentLength < 0 {
+		return service.StreamBackup(r.Context(), nodeOf(r), r.PathValue("id"), newProgressBody(w, r, quietBackup))
+	}
+	return service.UploadBackup(r.Context(), nodeOf(r), r.PathValue("id"), r.ContentLength, newProgressBody(w, r, stallTimeout))
+}
+
+func downloadRoute(s *server, o huma.Operation) {
+	o.Parameters = []*huma.Param{{Name: "id", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString}}}
+	fileRoute(s, o, "application/octet-stream", func(w http.ResponseWriter, r *http.Request) {
+		b, err := clusterBackups.find(r.Context(), s.objects, r.PathValue("id"))
+		if err != nil {
+			s.refuse(w, r, err)
+			return
+		}
+		sendFile(s, w, r, func(id string, out io.Writer) error {
+			w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": b.FileName()}))
+			defer w.Header().Del("Content-Disposition") // an error is no attachment
+			return s.ClusterBackups.ExportBackup(r.Context(), id, out)
+		})
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/wire"
 )
 
 type fakeClusterBackups struct{ *calls }
@@ -29,8 +30,49 @@ func (f fakeClusterBackups) RestoreCluster(_ context.Context, id string, op mode
 func (fakeClusterBackups) UploadBackup(context.Context, string, string, int64, io.Reader) error {
 	return nil
 }
-func (fakeClusterBackups) DownloadBackup(string, string, io.Writer) error { return nil }
-func (fakeClusterBackups) ExportBackup(string, io.Writer) error           { return nil }
+func (fakeClusterBackups) StreamBackup(context.Context, string, string, io.Reader) error { return nil }
+func (fakeClusterBackups) DownloadBackup(context.Context, string, string, io.Writer) error {
+	return nil
+}
+func (fakeClusterBackups) ExportBackup(_ context.Context, id string, w io.Writer) error {
+	_, err := io.WriteString(w, id)
+	return err
+}
+
+type fakeChangeLogs struct{}
+
+func (fakeChangeLogs) PutChanges(context.Context, string, string, int64, io.Reader) error { return nil }
+func (fakeChangeLogs) FindChanges(context.Context, string, string) error                  { return nil }
+func (fakeChangeLogs) MarkChanges(context.Context, string, wire.Mark) error               { return nil }
+func (fakeChangeLogs) CloseChanges(context.Context, string, wire.Mark) error              { return nil }
+func (fakeChangeLogs) GetChanges(context.Context, string, string, io.Writer) error        { return nil }
+func (fakeChangeLogs) EndOfChanges(string) (wire.Mark, error)                             { return wire.Mark{}, nil }
+func (fakeChangeLogs) ExportChanges(context.Context, string, string, io.Writer) error     { return nil }
+
+type fakeBackupStorage struct{ *calls }
+
+func (fakeBackupStorage) BackupStorage(context.Context) (model.BackupStorage, error) {
+	return model.BackupStorage{}, nil
+}
+func (f fakeBackupStorage) SetBackupStorage(_ context.Context, s model.BackupStorageSpec) (*model.Task, error) {
+	return f.record("SetBackupStorage " + s.URL)
+}
+func (f fakeBackupStorage) UnsetBackupStorage(context.Context) (*model.Task, error) {
+	return f.record("UnsetBackupStorage")
+}
+func (f fakeBackupStorage) SaveStore(context.Context) (*model.Task, error) {
+	return f.record("SaveStore")
+}
+
+func TestBucketKeysAreNotAudited(t *testing.T) {
+	s := newSociety()
+	for _, url := range []string{"https://s3.example.com/backups", "https://a:hidden@s3.example.com/backups"} {
+		s.send("system-administrator", "PUT /v1/system/backup-storage", `{"url":"`+url+`","accessKey":"a","secretKey":"hidden"}`)
+		if got := s.audit[0].Detail; strings.Contains(got, "hidden") || !strings.Contains(got, `"credentialsChanged":true`) {
+			t.Errorf("got the detail %s, want the change without the key", got)
+		}
+	}
+}
 
 // A copy of a cluster reveals its secrets, so the right to create clusters is not enough.
 func TestOnlyOwnersCreateClustersFromBackups(t *testing.T) {

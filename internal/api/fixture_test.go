@@ -127,7 +127,7 @@ func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) 
 		Services: Services{
 			Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
-			Pools: fakePools{c}, WarmPools: fakePools{c}, ClusterBackups: fakeClusterBackups{c},
+			Pools: fakePools{c}, WarmPools: fakePools{c}, ClusterBackups: fakeClusterBackups{c}, ChangeLogs: fakeChangeLogs{}, Buckets: fakeBackupStorage{c},
 			ClusterActions: fakeOperations{c}, ClusterLogins: fakeOperations{c},
 			Volumes: fakeVolumes{}, AddOnTokens: fakeVolumes{}, ProviderChecks: fakeProviderChecks{},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c},

@@ -266,10 +266,24 @@ var rules = map[string]rule{
 	"PUT /v1/clusters/{id}/backup_schedule": need(policy.Grant, clusters), // it deletes backups
 	"POST /v1/clusters/{id}/restore":        need(policy.Grant, clusters), // it brings back revoked rights
 	"GET /v1/backups/{id}":                  need(policy.View, clusterBackups),
+	"GET /v1/backups/{id}/content":          need(policy.Use, clusterBackups),
 	"DELETE /v1/backups/{id}":               need(policy.Delete, clusterBackups),
 	"PUT /node/v1/backups/{id}":             {audience: node},
 	"GET /node/v1/backups/{id}":             {audience: node},
 	"GET /replica/v1/backups/{id}":          {audience: replica},
+
+	"PUT /node/v1/changes/files/{id}": {audience: node},
+	"GET /node/v1/changes/files/{id}": {audience: node},
+	"GET /node/v1/changes/saved/{id}": {audience: node},
+	"POST /node/v1/changes/mark":      {audience: node},
+	"GET /node/v1/changes/mark":       {audience: node},
+	"POST /node/v1/changes/close":     {audience: node},
+	"GET /replica/v1/changes/{id}":    {audience: replica},
+
+	"GET /v1/system/backup-storage":       onSystem(policy.View),
+	"PUT /v1/system/backup-storage":       onSystem(policy.Administer),
+	"DELETE /v1/system/backup-storage":    onSystem(policy.Administer),
+	"POST /v1/system/backup-storage/save": onSystem(policy.Administer),
 
 	"GET /v1/webhooks":                anyUser,
 	"POST /v1/webhooks":               onSystem(policy.Create),

@@ -58,6 +58,8 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
+	ChangeLogs      ChangeLogs
+	Buckets         Buckets
 	Webhooks        Webhooks
 	Volumes         Volumes
 	AddOnTokens     AddOnTokens
@@ -106,6 +108,8 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,
+		ChangeLogs:      c.ChangeLogs,
+		Buckets:         c.Buckets,
 		Webhooks:        c.Webhooks,
 		Volumes:         c.Volumes,
 		AddOnTokens:     c.Clusters,

@@ -56,7 +56,7 @@ func registerUpload[I any](s *server, o huma.Operation, parts map[string]*huma.S
 // functions in readers, by the name of the part.
 func filePart(in *upload, readers map[string]func(*multipart.Part) error) (*multipart.Part, error) {
 	r := in.request
-	r.Body = &progressBody{r.Body, http.NewResponseController(in.writer)}
+	r.Body = newProgressBody(in.writer, r, stallTimeout)
 	parts, err := r.MultipartReader()
 	if err != nil {
 		return nil, model.Errorf(model.CodeImageUploadError, "the body must be multipart/form-data with a part named file: %v", err)
@@ -137,12 +137,17 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 // progressBody is a request body without an overall deadline. Each read has its own.
 type progressBody struct {
 	io.ReadCloser
-	conn *http.ResponseController
+	conn  *http.ResponseController
+	stall time.Duration
+}
+
+func newProgressBody(w http.ResponseWriter, r *http.Request, stall time.Duration) *progressBody {
+	return &progressBody{r.Body, http.NewResponseController(w), stall}
 }
 
 func (b *progressBody) Read(p []byte) (int, error) {
 	// Some tests use connections without deadlines, so errors are ignored.
-	_ = b.conn.SetReadDeadline(time.Now().Add(stallTimeout))
+	_ = b.conn.SetReadDeadline(time.Now().Add(b.stall))
 	n, err := b.ReadCloser.Read(p)
 	_ = b.conn.SetReadDeadline(time.Time{}) // the operation may need time to process the data
 	return n, err

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -36,15 +35,21 @@ var clusterBackups = resource[model.ClusterBackup, client.Backups]{
 		{"Pools", func(b model.ClusterBackup) string {
 			return joined(b.Pools, ", ", func(p model.Pool) string { return fmt.Sprintf("%s (%d)", p.Name, p.Count) })
 		}},
-		{"Stored on", func(b model.ClusterBackup) string { return model.Count(len(b.Replicas), "server") }},
+		{"Stored on", func(b model.ClusterBackup) string {
+			if b.BucketID != "" {
+				return "S3-compatible storage"
+			}
+			return model.Count(len(b.Replicas), "server")
+		}},
 	}),
-	list:   client.Backups.List,
-	get:    client.Backups.Get,
-	remove: client.Backups.Delete,
+	optional: []column[model.ClusterBackup]{{"Increment of", func(b model.ClusterBackup) string { return b.BaseID }}},
+	list:     client.Backups.List,
+	get:      client.Backups.Get,
+	remove:   client.Backups.Delete,
 }
 
 func clusterBackupCommand(s *session) *cobra.Command {
-	c := clusterBackups.command(s, backupCreate(s), backupList(s), backupRestore(s), backupSchedule(s))
+	c := clusterBackups.command(s, backupCreate(s), backupList(s), backupTimes(s), backupRestore(s), backupDownload(s), backupSchedule(s))
 	c.Use = "backup"
 	return c
 }
@@ -67,6 +72,7 @@ func backupCreate(s *session) *cobra.Command {
 the objects, without the contents of volumes. The backup stays until you delete it, even if you
 delete the cluster.`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the backup (default: the cluster's name and the time)")
+	c.Flags().BoolVar(&spec.Incremental, "incremental", false, "save only the changes since the last full manual backup, if the type can")
 	return c
 }
 
@@ -82,36 +88,6 @@ func backupList(s *session) *cobra.Command {
 		return clusterBackups.printAll(s.out, found)
 	})
 	c.Use, c.Args, c.Example = "list [CLUSTER]", args(0, 1), "  pleiad cluster backup list demo"
-	return c
-}
-
-func backupRestore(s *session) *cobra.Command {
-	var noWait bool
-	c := clusterBackups.objectCommand(s, "restore", "Restore a cluster from a backup", func(ctx context.Context, api *client.Client, args []string) error {
-		b, err := clusterBackups.find(ctx, s, args[0])
-		if err != nil {
-			return err
-		}
-		if err := s.prompt.confirm(fmt.Sprintf("discard all changes to cluster %s since %s, and replace its control plane nodes and the workers that have joined or received a volume since",
-			b.ClusterName, timeText(b.CreatedTime))); err != nil {
-			return err
-		}
-		task, err := api.Backups.Restore(ctx, b.ClusterID, b.ID)
-		if errors.Is(err, model.ErrorOf(model.CodeClusterNotFound)) {
-			return fmt.Errorf("cluster %s was deleted; create a new one with \"pleiad cluster create --from-backup %s\"", b.ClusterName, args[0])
-		} else if err != nil {
-			return err
-		}
-		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
-	})
-	c.Long = `Return a cluster to the state in one of its backups. Later changes are lost. The cluster keeps
-its address and its credentials.
-
-In Kubernetes, new nodes replace the control plane and the workers that joined or received a
-volume after the backup. Other types, such as databases, load the backup into their running nodes.
-
-To restore into a new cluster, use "pleiad cluster create --from-backup".`
-	noWaitFlag(c, &noWait)
 	return c
 }
 

@@ -75,6 +75,7 @@ settings of a type, with their defaults.`,
 	addClusterFlags(s, c, &flags, &spec)
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup to start from; without --worker-count, also with its pools")
+		f.String("time", "", restoreTimeHelp+"; --from-backup can then name a cluster")
 		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and everything that is missing, and create nothing")
 	})
 	noWaitFlag(c, &flags.noWait)
@@ -154,6 +155,9 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	if err := s.prompt.ask(question{flag: "name", prompt: "Cluster name", value: &spec.Name}); err != nil {
 		return err
 	}
+	if err := fillBackup(ctx, s, c, f.backup, spec); err != nil {
+		return err
+	}
 	if err := f.shape.fill(ctx, s, c, spec); err != nil {
 		return err
 	}
@@ -181,7 +185,6 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 		id      *string
 	}{
 		{f.subnet, subnets.resolve, &spec.SubnetID}, {f.image, images.resolve, &spec.ImageID}, {f.etcdOf, clusters.resolve, &spec.EtcdClusterID},
-		{f.backup, clusterBackups.resolve, &spec.BackupID},
 	} {
 		if named.value == "" {
 			continue

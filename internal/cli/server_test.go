@@ -170,6 +170,8 @@ func (s *testServer) config() api.Config {
 	return api.Config{
 		Services: api.Services{
 			ClusterBackups:  struct{ api.ClusterBackups }{},
+			ChangeLogs:      struct{ api.ChangeLogs }{},
+			Buckets:         struct{ api.Buckets }{},
 			Tenants:         &fakeTenants{ids: ids, tenants: s.tenants},
 			ResourceTickets: &fakeResourceTickets{ids: ids},
 			Projects:        &fakeProjects{ids: ids},

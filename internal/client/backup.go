@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"io"
 	"net/http"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -35,7 +36,21 @@ func (b Backups) Delete(ctx context.Context, id string) (*model.Task, error) {
 
 // Restore returns a cluster to the state in one of its backups.
 func (b Backups) Restore(ctx context.Context, clusterID, id string) (*model.Task, error) {
-	return b.c.create(ctx, at("clusters", clusterID, "restore"), model.ClusterRestoreOperation{BackupID: id})
+	return b.RestoreTo(ctx, clusterID, id, "")
+}
+
+// RestoreTo is like Restore, and then replays the cluster's changes up to a time, or "latest".
+func (b Backups) RestoreTo(ctx context.Context, clusterID, id, time string) (*model.Task, error) {
+	return b.c.create(ctx, at("clusters", clusterID, "restore"), model.ClusterRestoreOperation{BackupID: id, Time: time})
+}
+
+// Download streams the content of a backup, which the caller must close. Only ctx limits the call.
+func (b Backups) Download(ctx context.Context, id string) (io.ReadCloser, error) {
+	response, err := b.c.open(ctx, request{method: http.MethodGet, path: at("backups", id, "content")})
+	if err != nil {
+		return nil, err
+	}
+	return response.Body, nil
 }
 
 // SetSchedule replaces a cluster's schedule.

@@ -168,6 +168,17 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Orphans.List(ctx); return err },
 		func() error { _, err := c.Orphans.Get(ctx, id); return err },
 		func() error { _, err := c.Orphans.Remove(ctx, id); return err },
+		func() error { _, err := c.System.BackupStorage(ctx); return err },
+		func() error { _, err := c.System.SetBackupStorage(ctx, model.BackupStorageSpec{}); return err },
+		func() error { _, err := c.System.UnsetBackupStorage(ctx); return err },
+		func() error { _, err := c.System.SaveStore(ctx); return err },
+		func() error {
+			body, err := c.Backups.Download(ctx, id)
+			if err != nil {
+				return err
+			}
+			return body.Close()
+		},
 		func() error { _, err := c.System.SealKeys(ctx); return err },
 		func() error {
 			body, err := c.System.Backup(ctx)

@@ -94,7 +94,9 @@ func realServer(t *testing.T) (*Client, *operations, *store.Store, *authority, s
 	server := ca.serve(api.New(api.Config{
 		Services: api.Services{
 			Pools: ops, WarmPools: ops, ClusterBackups: struct{ api.ClusterBackups }{},
-			Volumes: struct{ api.Volumes }{}, Webhooks: struct{ api.Webhooks }{},
+			ChangeLogs: struct{ api.ChangeLogs }{},
+			Buckets:    struct{ api.Buckets }{},
+			Volumes:    struct{ api.Volumes }{}, Webhooks: struct{ api.Webhooks }{},
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
 			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
 			Authority: struct{ api.Authority }{},

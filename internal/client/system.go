@@ -42,6 +42,26 @@ func (s System) Backup(ctx context.Context) (io.ReadCloser, error) {
 	return response.Body, nil
 }
 
+// BackupStorage says where backups go.
+func (s System) BackupStorage(ctx context.Context) (*model.BackupStorage, error) {
+	return get[model.BackupStorage](ctx, s.c, at("system", "backup-storage"))
+}
+
+// SetBackupStorage sends new backups to S3-compatible storage.
+func (s System) SetBackupStorage(ctx context.Context, spec model.BackupStorageSpec) (*model.Task, error) {
+	return s.c.change(ctx, http.MethodPut, at("system", "backup-storage"), spec)
+}
+
+// UnsetBackupStorage keeps new backups on the servers.
+func (s System) UnsetBackupStorage(ctx context.Context) (*model.Task, error) {
+	return s.c.remove(ctx, at("system", "backup-storage"))
+}
+
+// SaveStore backs up the store to the bucket now.
+func (s System) SaveStore(ctx context.Context) (*model.Task, error) {
+	return s.c.create(ctx, at("system", "backup-storage", "save"), nil)
+}
+
 // SealKeys returns the keys that seal the stored values.
 func (s System) SealKeys(ctx context.Context) (*model.SealKeys, error) {
 	return get[model.SealKeys](ctx, s.c, at("system", "seal-keys"))

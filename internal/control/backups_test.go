@@ -74,12 +74,15 @@ func (w *backupWorld) do(ctx context.Context, node bootstrap.Bootstrap, step pla
 		return err
 	}
 	service, id := c.(*controltest.Server).Backups, step.Transfer.BackupID
+	if step.Transfer.From != nil {
+		return service.StreamBackup(ctx, node.NodeID, id, strings.NewReader(contentOf(id)))
+	}
 	if step.Transfer.Upload {
 		content := strings.NewReader(contentOf(id))
 		return service.UploadBackup(ctx, node.NodeID, id, content.Size(), content)
 	}
 	var got strings.Builder
-	if err = service.DownloadBackup(node.NodeID, id, &got); got.String() == contentOf(id) {
+	if err = service.DownloadBackup(ctx, node.NodeID, id, &got); got.String() == contentOf(id) {
 		w.restored.Store(id)
 	}
 	return err
@@ -374,7 +377,7 @@ func TestClusterBackupDistrustsNodes(t *testing.T) {
 	}
 	done := w.Done(w.backUp(id))
 	controltest.Refused(t, upload(master, done, 5), model.CodeAccessForbidden)
-	controltest.Refused(t, w.s.Backups.DownloadBackup(master, done, io.Discard), model.CodeAccessForbidden)
+	controltest.Refused(t, w.s.Backups.DownloadBackup(t.Context(), master, done, io.Discard), model.CodeAccessForbidden)
 
 	w.skipUpload.Store(true)
 	begin := func() string {
@@ -395,7 +398,7 @@ func TestClusterBackupDistrustsNodes(t *testing.T) {
 
 	w.Stop() // so that the restore stays running
 	task, err := w.restore(id, done)
-	controltest.Refused(t, w.s.Backups.DownloadBackup(worker, done, io.Discard), model.CodeAccessForbidden)
+	controltest.Refused(t, w.s.Backups.DownloadBackup(t.Context(), worker, done, io.Discard), model.CodeAccessForbidden)
 	_, refusal := w.s.Backups.DeleteBackup(t.Context(), done)
 	controltest.Refused(t, refusal, model.CodeStateError)
 	w.Start()
@@ -438,7 +441,7 @@ func TestClusterBackupIsReplicated(t *testing.T) {
 		return err == nil && len(b.Replicas) == 2
 	})
 	var got strings.Builder
-	if err := second.Backups.ExportBackup(backup, &got); err != nil || got.String() != contentOf(backup) {
+	if err := second.Backups.ExportBackup(t.Context(), backup, &got); err != nil || got.String() != contentOf(backup) {
 		t.Errorf("got %d bytes and %v, want the uploaded content", got.Len(), err)
 	}
 

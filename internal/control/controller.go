@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/audit"
 	"github.com/pleiad/pleiad/internal/control/base/changes"
 	"github.com/pleiad/pleiad/internal/control/base/history"
@@ -18,6 +19,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/actions"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
@@ -29,6 +31,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
 	"github.com/pleiad/pleiad/internal/control/infra/authority"
+	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
@@ -76,8 +79,8 @@ type Config struct {
 	CertificateValidity time.Duration
 	// Workers is how many objects of each noun are reconciled at once; 0 means 32.
 	Workers int
-	// BackupDir is the directory for the backups of clusters.
-	BackupDir string
+	// BackupDir is the directory for the backups of clusters, and ChangesDir that for their change logs.
+	BackupDir, ChangesDir string
 	// BackupLimit is the total size of each project's backups in bytes; 0 means backups.DefaultLimit.
 	BackupLimit int64
 	// Providers are the identity providers that users can log in with.
@@ -94,6 +97,7 @@ type Config struct {
 type Peers interface {
 	images.Peers
 	backups.Peers
+	changelogs.Peers
 }
 
 // Identity holds the keys of the installation, which all replicas share.
@@ -128,6 +132,8 @@ type Controller struct {
 	Pools      *pools.Service
 	WarmPools  *warm.Service
 	Backups    *backups.Service
+	ChangeLogs *changelogs.Service
+	Buckets    *buckets.Service
 	Webhooks   *webhooks.Service
 	Deployment *deployment.Service
 	Accounts   *accounts.Service
@@ -150,7 +156,8 @@ type Controller struct {
 	// Causes explains internal errors to administrators.
 	Causes *tasks.Causes
 
-	base tasks.Base
+	base   tasks.Base
+	mirror changelogs.Mirror
 }
 
 // New returns a Controller. It accepts operations immediately, but reconciles only while Run is
@@ -198,9 +205,12 @@ func New(cfg Config) *Controller {
 		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
 	}
 	kinds := kind.Catalog{BuiltIn: cfg.Kinds, Library: cfg.Library}
-	backupLimit := cmp.Or(cfg.BackupLimit, backups.DefaultLimit)
-	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler, BackupLimit: backupLimit}
-	backupCore := &backups.Core{Base: base, Clusters: core, Files: backups.NewFiles(base, cfg.BackupDir, cfg.Replica, cfg.Peers)}
+	storage := &buckets.Registry{
+		Base: base, Saved: cfg.Store, Installation: cfg.Identity.ID, Version: cfg.Version, ServerLimit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit),
+	}
+	logs := &changelogs.Core{Base: base, Buckets: storage, Dir: blob.Dir(cfg.ChangesDir)}
+	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
+	backupCore := &backups.Core{Base: base, Clusters: core, Buckets: storage, Logs: logs, Files: backups.NewFiles(storage, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive)
@@ -216,7 +226,8 @@ func New(cfg Config) *Controller {
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core))
-	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record})
+	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
+	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket}, buckets.Sweeper{Registry: storage})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
 	runner.Register(webhooks.Announcer{Base: base, Observer: observed}, webhooks.Courier{Base: base, Sender: sender}, webhooks.Sweeper{Base: base})
 	runner.Register(audit.Failures{Recorder: recorder})
@@ -255,7 +266,9 @@ func New(cfg Config) *Controller {
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,
-		Backups:    &backups.Service{Core: backupCore, Writer: users, Limit: backupLimit},
+		Backups:    &backups.Service{Core: backupCore, Writer: users},
+		ChangeLogs: &changelogs.Service{Core: logs, Writer: users},
+		Buckets:    &buckets.Service{Registry: storage, Writer: users},
 		Deployment: &deployment.Service{Base: base, Writer: users},
 		Observer:   observed,
 		Webhooks:   &webhooks.Service{Base: base, Writer: users, Sender: sender},
@@ -268,6 +281,7 @@ func New(cfg Config) *Controller {
 		Sessions:   sessions,
 		Causes:     causes,
 		base:       base,
+		mirror:     changelogs.Mirror{Core: logs, Replica: cfg.Replica, Peers: cfg.Peers},
 	}
 }
 
@@ -275,7 +289,7 @@ func New(cfg Config) *Controller {
 // that it started has stopped.
 func (c *Controller) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
+	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.mirror.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
 		wg.Go(func() { run(ctx) })
 	}
 	wg.Wait()

@@ -307,7 +307,7 @@ func TestKindIsRestoredInPlaceAndCopied(t *testing.T) {
 	w.Stop() // so that no node has been told yet
 	task, err := w.restore(id, backup)
 	for _, node := range before {
-		_ = controltest.Refused(t, w.s.Backups.DownloadBackup(node, backup, io.Discard), model.CodeAccessForbidden)
+		_ = controltest.Refused(t, w.s.Backups.DownloadBackup(t.Context(), node, backup, io.Discard), model.CodeAccessForbidden)
 	}
 	w.s = w.Start()
 	w.Done(task, err)

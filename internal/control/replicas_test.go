@@ -174,13 +174,22 @@ func (b *fakePeers) ImageFile(_ context.Context, endpoints []string, id string) 
 	return io.NopCloser(&out), nil
 }
 
-func (b *fakePeers) BackupFile(_ context.Context, endpoints []string, id string) (io.ReadCloser, error) {
+func (b *fakePeers) ChangesFile(ctx context.Context, endpoints []string, id, name string) (io.ReadCloser, error) {
 	c, ok := b.controllers.Load(endpoints[0])
 	if !ok {
 		return nil, errors.New("connection refused")
 	}
 	var out bytes.Buffer
-	return io.NopCloser(&out), c.(*control.Controller).Backups.ExportBackup(id, &out)
+	return io.NopCloser(&out), c.(*control.Controller).ChangeLogs.ExportChanges(ctx, id, name, &out)
+}
+
+func (b *fakePeers) BackupFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error) {
+	c, ok := b.controllers.Load(endpoints[0])
+	if !ok {
+		return nil, errors.New("connection refused")
+	}
+	var out bytes.Buffer
+	return io.NopCloser(&out), c.(*control.Controller).Backups.ExportBackup(ctx, id, &out)
 }
 
 // replica returns a controller with its own image directory.

@@ -48,7 +48,7 @@ func (c *Controller) WatchTask(ctx context.Context, id string, changed func(mode
 }
 
 // Status reports the health of the controller, of the hosts, and of the other replicas.
-func (c *Controller) Status(context.Context) (model.SystemStatus, error) {
+func (c *Controller) Status(ctx context.Context) (model.SystemStatus, error) {
 	hosts, _, err := store.Hosts.List(c.base.Store, store.Query{})
 	if err != nil {
 		return model.SystemStatus{}, err
@@ -82,6 +82,12 @@ func (c *Controller) Status(context.Context) (model.SystemStatus, error) {
 		s.Status = "PARTIAL_ERROR"
 		s.Components[0].Message = strings.TrimPrefix(s.Components[0].Message+"; ", "; ") +
 			fmt.Sprintf("%d VMs on hosts are missing from the restored store; review them with 'pleiad orphans list'", held)
+	}
+	if storage, err := c.Buckets.BackupStorage(ctx); err != nil {
+		return s, err
+	} else if storage.SaveError != "" {
+		s.Status = "PARTIAL_ERROR"
+		s.Components[0].Message = strings.TrimPrefix(s.Components[0].Message+"; ", "; ") + "the store cannot be backed up; see 'pleiad backup-storage show'"
 	}
 	replicas, _, err := store.Replicas.List(c.base.Store, store.Query{})
 	if err != nil {

@@ -36,6 +36,7 @@ var adviceByType = map[string]advice{
 	"EgressCurrent":              {Problem, "wait for the nodes to get the settings, or correct them with 'pleiad cluster update CLUSTER'"},
 	conditionReconciled:          {Problem, "ask an operator to look at the server's log"},
 	model.ConditionBackedUp:      {Problem, "remove the cause, and " + actionBackUp},
+	model.ConditionChangesSaved:  {Problem, "remove the cause, and " + actionBackUp},
 	model.ConditionNodesReplaced: {Problem, "make room for another node, or ask an operator to"},
 
 	"RoutingMesh":              {Note, "publish ports with mode=host, and create services with --endpoint-mode dnsrr"},

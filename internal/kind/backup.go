@@ -12,6 +12,9 @@ type Restorer interface {
 	// SupportsBackups reports whether the nodes of an image can take and restore backups.
 	SupportsBackups(image *model.NodeImage) bool
 
+	// BackupMethod says how they do that.
+	BackupMethod(image *model.NodeImage) BackupMethod
+
 	// PlanBackup returns the node that can take a backup now, and what a restore will need.
 	PlanBackup(v View) (nodeID string, origin Origin, err error)
 
@@ -25,9 +28,22 @@ type Restorer interface {
 	// For a new cluster, the view has only Cluster and Image.
 	PlanRestore(v View, backup *model.ClusterBackup, origin Origin) (retired []string, err error)
 
+	// BeforeRestore reports whether the running restore has changed nothing yet, so that it can be abandoned.
+	BeforeRestore(v View) bool
+
 	// Lost returns why only a restore can repair the cluster, or "". A restore discards recent
 	// changes, so the kind must be certain.
 	Lost(v View) string
+}
+
+// BackupMethod describes the backups of an image.
+type BackupMethod struct {
+	// Format is the extension for the name of a backup's file, or "".
+	Format string `yaml:"format"`
+	// Log is set if nodes save their changes between backups.
+	Log bool `yaml:"changeLog"`
+	// Incremental is set if a backup can have only the changes since a full one. It needs Log.
+	Incremental bool `yaml:"incremental"`
 }
 
 // Origin describes a cluster at the time of a backup.

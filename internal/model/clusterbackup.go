@@ -3,6 +3,8 @@ package model
 import (
 	"cmp"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/input"
 )
 
 // CodeBackupNotFound means that a cluster backup, or its file, does not exist.
@@ -13,6 +15,9 @@ const CodeVolumesWithoutClaim Code = "VolumesWithoutClaim"
 
 // ConditionBackedUp says whether a cluster's last backup succeeded.
 const ConditionBackedUp = "BackedUp"
+
+// ConditionChangesSaved says whether a cluster's change log keeps up, so that it can be restored to a recent time.
+const ConditionChangesSaved = "ChangesSaved"
 
 // ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs
 // to the project, and outlives the cluster.
@@ -36,16 +41,30 @@ type ClusterBackup struct {
 	Settings   map[string]string `json:"settings,omitempty" doc:"Values of the settings that the cluster had."`
 	RoleCounts map[string]int    `json:"roleCounts,omitempty" doc:"Numbers of nodes that a cluster from this backup gets, except for the workers."`
 	DataDiskGB int               `json:"dataDiskGb,omitempty" doc:"Size of its data disks, unless they had the size that the type gives each role."`
+
+	Format       string `json:"format,omitempty" doc:"Extension for the name of its file, if the type states one." example:"tar.zst"`
+	BucketID     string `json:"bucketId,omitempty" doc:"Set if the file is in S3-compatible storage, and not on the servers."`
+	BaseID       string `json:"baseId,omitempty" doc:"Set if the backup is incremental: it has only the changes since this full backup."`
+	ReceivedTime int64  `json:"receivedTime,omitempty" doc:"When its last data arrived, in milliseconds since the Unix epoch."`
+
+	LogID            string `json:"logId,omitempty" doc:"Change log that continues the backup."`
+	LogOffset        int64  `json:"logOffset,omitempty" doc:"Bytes that the change log had received when the backup began."`
+	RecoverableUntil int64  `json:"recoverableUntil,omitempty" doc:"The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over."`
 }
+
+// FileName returns a name for the backup's file.
+func (b *ClusterBackup) FileName() string { return b.Name + "." + cmp.Or(b.Format, "backup") }
 
 // ClusterBackupCreateSpec requests a backup of a cluster.
 type ClusterBackupCreateSpec struct {
-	Name string `json:"name,omitempty" doc:"Default: the cluster's name and the time."`
+	Name        string `json:"name,omitempty" doc:"Default: the cluster's name and the time."`
+	Incremental bool   `json:"incremental,omitempty" doc:"Save only the changes since the last full backup. If there is no suitable one, the backup is full."`
 }
 
 // ClusterRestoreOperation returns a cluster to the state in one of its backups.
 type ClusterRestoreOperation struct {
 	BackupID string `json:"backupId" minLength:"1"`
+	Time     string `json:"time,omitempty" maxLength:"64" doc:"Replay the change log after the backup up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
 }
 
 // BackupSchedule says when a cluster is backed up. The zero value is the default schedule.
@@ -78,13 +97,52 @@ func (s BackupSchedule) Validate() error {
 type RunningBackup struct {
 	BackupID string `json:"backupId"`
 	NodeID   string `json:"nodeId" doc:"Node that takes the backup."`
+	BaseID   string `json:"baseId,omitempty" doc:"Full backup that an incremental one builds on."`
 }
 
 // RunningRestore is a restore in progress: the control plane loads a backup. It ends when
 // the cluster is ready.
 type RunningRestore struct {
-	BackupID    string   `json:"backupId"`
-	StartedTime int64    `json:"startedTime" doc:"Milliseconds since the Unix epoch."`
-	Copy        bool     `json:"copy,omitempty" doc:"Whether the backup is of another cluster."`
-	Retired     []string `json:"retired,omitempty" doc:"Ids of the nodes that are replaced: the old control plane, and nodes that are newer than the backup."`
+	BackupID    string        `json:"backupId"`
+	StartedTime int64         `json:"startedTime" doc:"Milliseconds since the Unix epoch."`
+	Copy        bool          `json:"copy,omitempty" doc:"Whether the backup is of another cluster."`
+	Retired     []string      `json:"retired,omitempty" doc:"Ids of the nodes that are replaced: the old control plane, and nodes that are newer than the backup."`
+	BaseID      string        `json:"baseId,omitempty" doc:"Full backup that an incremental one builds on."`
+	Target      RestoreTarget `json:"target,omitzero"`
+}
+
+// RestoreTarget says how far a restore replays the change log. The zero value replays nothing.
+type RestoreTarget struct {
+	Time   int64 `json:"time" doc:"Milliseconds since the Unix epoch."`
+	Latest bool  `json:"latest,omitempty" doc:"Replay the whole log. time is then that of the request."`
+}
+
+const latest = "latest"
+
+// ParseRestoreTarget reads a time in the past, or "latest".
+func ParseRestoreTarget(text string, now time.Time) (RestoreTarget, error) {
+	if _, err := input.Keyword(text, latest, "now"); err == nil {
+		return RestoreTarget{Time: now.UnixMilli(), Latest: true}, nil
+	}
+	t, err := input.Time(text, now)
+	if err != nil {
+		return RestoreTarget{}, Errorf(CodeInvalidEntity, "time: %v", err)
+	}
+	target := RestoreTarget{Time: t.UnixMilli()}
+	if target.Time > now.UnixMilli() {
+		return RestoreTarget{}, Errorf(CodeInvalidEntity, "time: %s is in the future", target).
+			WithAction("a time without a zone is in UTC; add your offset, such as +01:00, or pass %s", latest)
+	}
+	return target, nil
+}
+
+// String returns what ParseRestoreTarget reads, and "" for the zero value.
+func (t RestoreTarget) String() string {
+	switch {
+	case t.Latest:
+		return latest
+	case t.Time == 0:
+		return ""
+	}
+	return time.UnixMilli(t.Time).UTC().Format("2006-01-02T15:04:05.999Z")
 }

@@ -140,6 +140,7 @@ type ClusterCreateSpec struct {
 	Converged          *bool  `json:"converged,omitempty" doc:"Whether control plane nodes run workloads. Default: true if the type allows it and there are no workers."`
 	AntiAffinity       string `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role never share a host, and the request fails if there are too few hosts. Default: preferred."`
 	EndpointIP         string `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API. It must be an unused address of the subnet. Default: an address from the subnet's range."`
+	RestoreTime        string `json:"restoreTime,omitempty" maxLength:"64" doc:"With backupId: replay the change log up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
 	BackupID           string `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb, dataDiskGb, settings, roleCounts and the add-ons. Without workerCount, the cluster also gets its pools."`
 	WorkerFlavor       string `json:"workerVmFlavor,omitempty"`
 	DiskSizeGB         int    `json:"diskSizeGb,omitempty" minimum:"8" maximum:"65536" doc:"Size of each node's root disk, including nodes that are added later. Default: 8."`

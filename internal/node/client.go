@@ -61,7 +61,7 @@ type Client struct {
 // fingerprint. A nil dial means a normal network connection.
 func NewClient(b bootstrap.Bootstrap, dial DialFunc) (*Client, error) {
 	if dial == nil {
-		dial = (&net.Dialer{}).DialContext
+		dial = (&net.Dialer{Timeout: requestTimeout}).DialContext
 	}
 	c := &Client{fingerprint: strings.ToLower(b.CAFingerprint), dial: dial}
 	for _, u := range b.ControllerURLs {

@@ -31,6 +31,8 @@ type Cmd struct {
 	Stdin []byte
 	// MaxStdout limits Output.Stdout, in bytes; 0 means plan.MaxOutput.
 	MaxStdout int
+	// Stdout gets the standard output in place of Output, unless it is nil.
+	Stdout *os.File
 }
 
 // Output is what a program printed.
@@ -66,6 +68,9 @@ func (processes) Run(ctx context.Context, c Cmd) (Output, error) {
 		cmd.Stdin = bytes.NewReader(c.Stdin)
 	}
 	cmd.Stdout = io.MultiWriter(stdout, all)
+	if c.Stdout != nil {
+		cmd.Stdout = c.Stdout
+	}
 	cmd.Stderr = all
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.WaitDelay = outputGrace

@@ -47,6 +47,8 @@ func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outco
 		o = x.service(ctx, s.Service)
 	case s.Probe != nil:
 		o.err = x.probe(ctx, s.Probe)
+	case s.Transfer != nil && s.Transfer.From != nil:
+		o = x.uploadOutput(ctx, s.Transfer)
 	case s.Transfer != nil:
 		o.err = x.client.transfer(ctx, s.Transfer, x.path(s.Transfer.Path))
 	}

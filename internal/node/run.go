@@ -100,6 +100,9 @@ func run(ctx context.Context, o Options, st *state) error {
 	rep.setFacts(survey.facts())
 
 	var running sync.WaitGroup
+	if o.Root == "" { // scripts would not find the socket below another root
+		running.Go(listenForScripts(ctx, BackupSocket, client, o.Log))
+	}
 	running.Go(func() { eng.run(ctx) })
 	if reload {
 		running.Go(func() { net.reload(ctx) })

@@ -18,15 +18,12 @@ import (
 func (c *Client) transfer(ctx context.Context, t *plan.Transfer, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, seconds(t.TimeoutSeconds))
 	defer cancel()
-	c.mu.Lock()
-	urls := c.order.Of(c.urls)
-	c.mu.Unlock()
 	try := c.download
 	if t.Upload {
 		try = c.upload
 	}
 	var failures []error
-	for _, base := range urls {
+	for _, base := range c.controllers() {
 		err := try(ctx, base, t.BackupID, path)
 		if err == nil {
 			return nil
@@ -34,6 +31,13 @@ func (c *Client) transfer(ctx context.Context, t *plan.Transfer, path string) er
 		failures = append(failures, err)
 	}
 	return errors.Join(failures...)
+}
+
+// controllers returns the URLs of all controllers, in the order in which to try them.
+func (c *Client) controllers() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.order.Of(c.urls)
 }
 
 func (c *Client) upload(ctx context.Context, base, id, path string) error {
@@ -70,12 +74,20 @@ func (c *Client) download(ctx context.Context, base, id, path string) error {
 	return atomicfile.Commit(f, path)
 }
 
-// stream sends a request to one controller and copies the answer to w.
+// stream sends a request to one controller and copies the answer to w. It uses a connection of its
+// own: an upload that waits for slow storage would block the heartbeats on a shared one.
 func (c *Client) stream(base string, req *http.Request, w io.Writer) error {
-	h, err := c.session(req.Context(), base)
-	if err != nil {
+	if _, err := c.session(req.Context(), base); err != nil {
 		return err
 	}
+	c.mu.Lock()
+	h := c.newSession()
+	c.mu.Unlock()
+	req.Close = true
+	return copyAnswer(h, req, w)
+}
+
+func copyAnswer(h *http.Client, req *http.Request, w io.Writer) error {
 	resp, err := h.Do(req)
 	if err != nil {
 		return err

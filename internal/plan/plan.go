@@ -108,16 +108,6 @@ type Service struct {
 	Enable bool   `json:"enable,omitempty"`
 }
 
-// Transfer downloads a backup from the controllers, or uploads it. Backups are too large for
-// plans and reports.
-type Transfer struct {
-	BackupID string `json:"backupId"`
-	Path     string `json:"path"`
-	Upload   bool   `json:"upload,omitempty"`
-	// TimeoutSeconds limits each run. 0 means 60.
-	TimeoutSeconds int `json:"timeoutSeconds,omitempty"`
-}
-
 // Probe waits until a check succeeds. Exactly one of HTTP, TCP, DNS and Exec is set.
 type Probe struct {
 	HTTP *HTTPProbe `json:"http,omitempty"`
@@ -321,10 +311,7 @@ func (s Step) validate() error {
 	}
 	if t := s.Transfer; t != nil {
 		actions++
-		if t.BackupID == "" || !isFilePath(t.Path) {
-			return fmt.Errorf("a transfer needs a backupId and an absolute and clean path (was %q)", t.Path)
-		}
-		if err := checkTimeout(t.TimeoutSeconds); err != nil {
+		if err := t.validate(); err != nil {
 			return err
 		}
 	}

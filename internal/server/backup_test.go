@@ -55,20 +55,20 @@ func TestBackupAndRestore(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o.UnsafeNoFsync, o.Logger = true, quiet
-			checked, err := CheckBackup(o, file)
+			checked, err := CheckBackup(o, contentOfFile(t, file))
 			if err != nil || checked.Version != "v1.2.3" || checked.Objects["tenants"] != 1 {
 				t.Fatalf("CheckBackup: got %+v, %v; want version v1.2.3 and one tenant", checked, err)
 			}
 			wrong := o
 			wrong.SealKey = filepath.Join(t.TempDir(), "absent")
-			if _, err := Restore(t.Context(), wrong, file); !errors.Is(err, store.ErrKeyMissing) {
+			if _, err := Restore(t.Context(), wrong, contentOfFile(t, file)); !errors.Is(err, store.ErrKeyMissing) {
 				t.Errorf("restore without the key: got %v, want ErrKeyMissing", err)
 			}
-			restored, err := Restore(t.Context(), o, file)
+			restored, err := Restore(t.Context(), o, contentOfFile(t, file))
 			if err != nil || restored.SHA256 != checked.SHA256 {
 				t.Fatalf("Restore: got %+v, %v; want the checksum of CheckBackup", restored, err)
 			}
-			if _, err := Restore(t.Context(), o, file); !errors.Is(err, store.ErrNotEmpty) {
+			if _, err := Restore(t.Context(), o, contentOfFile(t, file)); !errors.Is(err, store.ErrNotEmpty) {
 				t.Errorf("second restore: got %v, want ErrNotEmpty", err)
 			}
 			second := start(t, o)
@@ -101,7 +101,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if err := os.WriteFile(bad, bytes.TrimSuffix(content, []byte("\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Restore(t.Context(), Options{DataDir: t.TempDir(), SealKey: key, Logger: quiet}, bad); !errors.Is(err, backup.ErrDamaged) {
+	if _, err := Restore(t.Context(), Options{DataDir: t.TempDir(), SealKey: key, Logger: quiet}, contentOfFile(t, bad)); !errors.Is(err, backup.ErrDamaged) {
 		t.Errorf("truncated backup: got %v, want ErrDamaged", err)
 	}
 }
@@ -112,4 +112,13 @@ func copyFile(to, from string) error {
 		return err
 	}
 	return os.WriteFile(to, content, 0o600)
+}
+
+func contentOfFile(t *testing.T, path string) io.ReadSeeker {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bytes.NewReader(content)
 }

@@ -90,6 +90,11 @@ func (p peers) BackupFile(ctx context.Context, endpoints []string, id string) (i
 	return p.download(ctx, endpoints, api.PathReplicaBackup+url.PathEscape(id))
 }
 
+// ChangesFile implements changelogs.Peers.
+func (p peers) ChangesFile(ctx context.Context, endpoints []string, id, name string) (io.ReadCloser, error) {
+	return p.download(ctx, endpoints, api.PathReplicaChanges+url.PathEscape(id)+"?name="+url.QueryEscape(name))
+}
+
 func (p peers) download(ctx context.Context, endpoints []string, path string) (io.ReadCloser, error) {
 	trust, err := p.identity.cas.Trust()
 	if err != nil {

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 
 // Restore creates the store from a backup file. The store must not exist yet, and no
 // server may be running. o.SealKey must contain the key that encrypts the backup.
-func Restore(ctx context.Context, o Options, file string) (backup.Summary, error) {
+func Restore(ctx context.Context, o Options, file io.ReadSeeker) (backup.Summary, error) {
 	at, err := o.storeOptions()
 	if err != nil {
 		return backup.Summary{}, err
@@ -25,7 +26,7 @@ func Restore(ctx context.Context, o Options, file string) (backup.Summary, error
 			return backup.Summary{}, err
 		}
 	}
-	s, err := backup.RestoreFile(ctx, at, file, time.Now())
+	s, err := backup.Restore(ctx, at, file, time.Now())
 	switch {
 	case errors.Is(err, store.ErrKeyMissing):
 		err = errors.Join(err, errors.New("nothing was written; pass the key file with --seal-key"))
@@ -36,15 +37,10 @@ func Restore(ctx context.Context, o Options, file string) (backup.Summary, error
 }
 
 // CheckBackup validates a backup like Restore, but writes nothing.
-func CheckBackup(o Options, file string) (backup.Summary, error) {
+func CheckBackup(o Options, file io.Reader) (backup.Summary, error) {
 	at, err := o.storeOptions()
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	f, err := os.Open(file)
-	if err != nil {
-		return backup.Summary{}, err
-	}
-	defer f.Close()
-	return backup.Check(f, at.Sealer)
+	return backup.Check(file, at.Sealer)
 }

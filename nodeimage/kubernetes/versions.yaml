@@ -109,7 +109,7 @@ components:
       - {name: etcdutl, package: go.etcd.io/etcd/etcdutl/v3, node: usr/bin/etcdutl}
 
   - name: etcd-backup
-    version: v1.0.0
+    version: v1.1.0
     module: etcd-backup
     binaries:
       - {name: etcd-backup, package: ., node: usr/bin/etcd-backup}
@@ -266,7 +266,7 @@ layers:
 registry: pleiad.local
 releases:
   - version: v1.37.1
-    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.1.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.37.1
       kube-controller-manager: v1.37.1
@@ -278,7 +278,7 @@ releases:
       flannel: node
       busybox: 1.35.0
   - version: v1.36.3
-    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.0.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
+    components: [kubernetes@v1.36.3, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.1.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]
     tags:
       kube-apiserver: v1.36.3
       kube-controller-manager: v1.36.3

@@ -169,7 +169,7 @@ func (w *World) Config(replica string) control.Config {
 		Store: w.Store, Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": w.Fleet, "managed": w.Manager},
 		Library: new(declared.Library), Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: replica, ReplicaName: "server " + replica, Logger: log, Clock: w.Clock.Now,
-		BackupDir: filepath.Join(w.backupDir, replica),
+		BackupDir: filepath.Join(w.backupDir, replica), ChangesDir: filepath.Join(w.backupDir, "changes", replica),
 	}
 }
 

@@ -3,12 +3,10 @@ package declared
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -20,6 +18,8 @@ const (
 	// backupTimeout is the default for each step that handles a backup, in seconds.
 	backupTimeout = 3600
 
+	stepSave        = "save"
+	stepUnpack      = "unpack"
 	stepLoad        = "load"
 	stepReconfigure = "reconfigure"
 	// These variables make the steps run again for each backup and each restore.
@@ -27,54 +27,21 @@ const (
 	restoreVariable = "RESTORE"
 )
 
-// SupportsBackups reports whether the control plane of an image has the scripts for it.
-func (k *Kind) SupportsBackups(image *model.NodeImage) bool {
-	return image != nil && k.kindOf(image).control().Backup != nil
-}
+type backupFacts struct{ id, base, restore, time string }
 
-// PlanBackup chooses the leader. A copy of the cluster inherits the secrets that the data may
-// depend on, but no CA or signing key, so that no user's credential is valid in both.
-func (k *Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
-	c := newCluster(k, &v)
-	id, err := c.BackupNode(func(n *node) bool { return c.roleOf(n).Backup != nil })
-	if err != nil {
-		return "", kind.Origin{}, err
+// streams reports whether backups pass through pipes, and not through backupFile.
+func (s *spec) streams() bool { return s.Backups.Format != "" }
+
+var extensionFormat = newFormat(`[a-z0-9]{1,10}(\.[a-z0-9]{1,10}){0,2}`, "the extension of a file without the first dot, such as tar.gz")
+
+func checkBackups(l *loader, m kind.BackupMethod) {
+	if m != (kind.BackupMethod{}) {
+		l.checkFormat("backups.format", m.Format, extensionFormat)
 	}
-	origin := kind.Origin{Secrets: map[string]kind.Secret{}}
-	for name := range k.spec.Secrets {
-		if s := v.Secrets[name]; s.Token != "" {
-			origin.Secrets[name] = s
-		}
+	if m.Incremental && !m.Log {
+		l.errorf("backups.incremental", "only a change log tells Pleiad that a cluster still has the data of a backup; add changeLog")
 	}
-	return id, origin, nil
 }
-
-// BackupFailure gives up after a few attempts, or if the node is gone.
-func (k *Kind) BackupFailure(v kind.View) *model.Error {
-	c := newCluster(k, &v)
-	return c.Control.BackupFailure(c.backupSteps)
-}
-
-// BackupTimeout allows for the role's script and the upload.
-func (k *Kind) BackupTimeout() time.Duration {
-	return time.Duration(cmp.Or(k.control().Backup.Timeout, backupTimeout)+backupTimeout) * time.Second
-}
-
-// PlanRestore accepts a backup of a version from which the cluster could change to its own, if the cluster works.
-func (k *Kind) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin) ([]string, error) {
-	if requiredSeries(release{version: b.Version}, release{v.Image.Version, k.spec.Versions}) != "" {
-		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
-			WithAction("restore it into a new cluster of version %s", b.Version)
-	}
-	if v.Cluster.Endpoint != "" && !newCluster(k, &v).Control.Responsive() {
-		return nil, model.Errorf(model.CodeStateError, "no %s of cluster %s works", k.control().Name, v.Cluster.Name).
-			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
-	}
-	return nil, nil
-}
-
-// Lost returns "", because only a user can create the new cluster that a restore would need.
-func (*Kind) Lost(kind.View) string { return "" }
 
 // appendBackup adds the running backup to its node's plan, where a failure cannot affect the cluster.
 func (p *planner) appendBackup() {
@@ -91,8 +58,17 @@ func (c *cluster) backupSteps(n *node) []plan.Step {
 	if running == nil || running.NodeID != n.Node.VM.ID || save == nil {
 		return nil
 	}
-	step := nodestate.WithVariable(save.step(c.scopeOf(n), "save", "Save the cluster's data"), backupVariable, running.BackupID)
+	in := c.scopeOf(n)
+	in.backup = backupFacts{id: running.BackupID, base: running.BaseID}
+	step := nodestate.WithVariable(save.step(in, stepSave, "Save the cluster's data"), backupVariable, running.BackupID)
 	step.Command.TimeoutSeconds = cmp.Or(save.Timeout, backupTimeout)
+	if in.kind.spec.streams() {
+		if told := n.Told(stepSave); told != nil && told.Transfer != nil && told.Transfer.BackupID == running.BackupID {
+			return []plan.Step{*told} // a change of the cluster must not restart it
+		}
+		step.Command, step.Transfer = nil, &plan.Transfer{BackupID: running.BackupID, From: step.Command, Upload: true, TimeoutSeconds: step.Command.TimeoutSeconds}
+		return []plan.Step{step}
+	}
 	return []plan.Step{pinned(n, step, backupVariable), {ID: "upload-backup", Title: "Upload the backup",
 		Transfer: &plan.Transfer{BackupID: running.BackupID, Path: backupFile, Upload: true, TimeoutSeconds: backupTimeout}}}
 }
@@ -100,18 +76,27 @@ func (c *cluster) backupSteps(n *node) []plan.Step {
 // restoreSteps returns the leader's steps for the running restore. A new cluster is complete first.
 func (p *planner) restoreSteps(n *node, in scope) []plan.Step {
 	running, r := p.View.Cluster.Restore, p.roleOf(n)
-	if running == nil || r.Restore == nil || running.Copy && !n.ToldTo(stepLoad) && !p.Wanted.Every(lifecycle.IsMember) {
+	begun := n.ToldTo(stepUnpack) || n.ToldTo(stepLoad)
+	if running == nil || r.Restore == nil || running.Copy && !begun && !p.Wanted.Every(lifecycle.IsMember) {
 		return nil
 	}
 	started := fmt.Sprint(running.StartedTime)
-	load := nodestate.WithVariable(r.Restore.step(in, stepLoad, "Load the backup"), restoreVariable, started)
-	load.Command.TimeoutSeconds = cmp.Or(r.Restore.Timeout, backupTimeout)
-	return []plan.Step{
-		{ID: "download-backup/" + started, Title: "Download the backup", Transfer: &plan.Transfer{BackupID: running.BackupID, Path: backupFile, TimeoutSeconds: backupTimeout}},
-		pinned(n, load, restoreVariable),
-		// The backup may have replaced what the script has set up.
-		nodestate.WithVariable(r.Configure.step(in, stepReconfigure, "Configure "+r.kind.spec.Words.Cluster+" again"), restoreVariable, started),
+	// The backup may have replaced what the script has set up.
+	reconfigure := nodestate.WithVariable(r.Configure.step(in, stepReconfigure, "Configure "+r.kind.spec.Words.Cluster+" again"), restoreVariable, started)
+	in.backup = backupFacts{running.BackupID, running.BaseID, started, running.Target.String()}
+	run := func(s *script, id, title string) plan.Step {
+		step := nodestate.WithVariable(s.step(in, id, title), restoreVariable, started)
+		step.Command.TimeoutSeconds = cmp.Or(s.Timeout, backupTimeout)
+		return pinned(n, step, restoreVariable)
 	}
+	fetch := plan.Step{ID: "download-backup/" + started, Title: "Download the backup",
+		Transfer: &plan.Transfer{BackupID: running.BackupID, Path: backupFile, TimeoutSeconds: backupTimeout}}
+	if r.Unpack != nil {
+		if fetch = run(r.Unpack, stepUnpack, "Unpack the backup"); !n.Node.Report.Done(fetch) {
+			return []plan.Step{fetch} // see BeforeRestore
+		}
+	}
+	return []plan.Step{fetch, run(r.Restore, stepLoad, "Load the backup"), reconfigure}
 }
 
 // restoring reports whether the leader has yet to finish a restore. Services may stop for that, so

@@ -67,6 +67,7 @@ func (l *loader) checkKind() {
 	l.checkFormat("type", string(s.Type), typeFormat)
 	l.checkFormat("endpoint.scheme", s.Endpoint.Scheme, schemeFormat)
 	l.checkRange("endpoint.port", s.Endpoint.Port, 1, 65535)
+	checkBackups(l, s.Backups)
 	l.checkScript("endpoint.check", "check", s.Endpoint.Check)
 	l.checkScript("egress.ready", "check", s.Egress.Ready)
 	for i, unit := range s.Egress.Services {

@@ -93,6 +93,8 @@ func (l *loader) checkRole(path string, r *role) {
 		{r.Reload != nil && r.Restart != nil, "restart", "a role has either reload or restart"},
 		{renews && r.Reload == nil && r.Restart == nil, "certificates", "add reload or restart, so that the services read a renewed certificate; or make it lasting"},
 		{(r.Backup == nil) != (r.Restore == nil), "backup", "a role has both backup and restore, or neither"},
+		{r.Backup != nil && l.kind.spec.streams() && r.Unpack == nil, "unpack", "a kind with backups.format needs this script to read a backup"},
+		{r.Unpack != nil && (r.Backup == nil || !l.kind.spec.streams()), "unpack", "this script reads a streamed backup; add backup, restore and backups.format"},
 		{r.canReset() && r.Disk == nil, "symptoms", "the remedy reset sets the files of a data disk aside; add disk, or choose another remedy"},
 		{r.Space != nil && r.Disk == nil, "space", "this script is about a data disk; add disk, or remove the script"},
 		{r.Revoke != nil && r.Invite == nil, "revoke", "there is no invite that it could revoke"},

@@ -17,6 +17,7 @@ import (
 
 // Kind is a kind of cluster that was loaded from a definition. It does not change.
 type Kind struct {
+	restorer
 	spec   spec
 	source *yamlfile.File
 	// templates has the parsed templates by their text, or by the name of their file.

@@ -31,6 +31,7 @@ func Load(definition map[string]string) (*Kind, error) {
 		return nil, err
 	}
 	k := &Kind{templates: map[string]*template.Template{}}
+	k.restorer = restorer{k}
 	var err error
 	if k.source, err = k.spec.decode(definition[specFile]); err != nil {
 		return nil, err

@@ -29,6 +29,8 @@ type scope struct {
 	logs    []string
 	secrets map[string]kind.Secret
 	logins  []loginFacts
+	// backup is set only for the scripts that write or read one.
+	backup backupFacts
 	// revealed is nil while secrets are not allowed, and otherwise notes that one was used.
 	revealed *bool
 	// failure gets the first error of a template.

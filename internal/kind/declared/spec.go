@@ -3,6 +3,7 @@ package declared
 import (
 	"go.yaml.in/yaml/v3"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -24,6 +25,7 @@ type spec struct {
 	Overlay     *overlaySpec           `yaml:"overlay"`
 	Converged   bool                   `yaml:"converged"`
 	Conditions  []conditionSpec        `yaml:"conditions"`
+	Backups     kind.BackupMethod      `yaml:"backups"`
 	Versions    versionsSpec           `yaml:"versions"`
 	Words       words                  `yaml:"words"`
 }
@@ -143,6 +145,7 @@ type hooks struct {
 	Complete  *script `yaml:"complete"`
 	Survey    *script `yaml:"survey"`
 	Backup    *script `yaml:"backup"`
+	Unpack    *script `yaml:"unpack"`
 	Restore   *script `yaml:"restore"`
 
 	// A leader runs these to remove a node of the role.

@@ -23,6 +23,10 @@ func listVariables(s *spec) map[string]variable {
 	set("FORCE", func(s scope) string { return strconv.FormatBool(s.Cluster.Force) })
 	set("LEADER", func(s scope) string { return s.Leader.Address })
 	set("BACKUP_FILE", func(scope) string { return backupFile })
+	set("BACKUP_ID", func(s scope) string { return s.backup.id })
+	set("BACKUP_BASE", func(s scope) string { return s.backup.base })
+	set("RESTORE_ID", func(s scope) string { return s.backup.restore })
+	set("RESTORE_TIME", func(s scope) string { return s.backup.time })
 	set("SUBJECT_GONE", func(s scope) string { return strconv.FormatBool(s.Subject.Gone) })
 	set("ROSTER", func(s scope) string {
 		return strings.Join(s.Roster.each(func(n nodeFacts) string { return n.Name + " " + n.Address + " " + n.Role }), "\n")

@@ -20,7 +20,9 @@ const (
 
 	// backupProgram is also the name of its component in the node image.
 	backupProgram = "etcd-backup"
-	backupFile    = "/var/lib/pleiad/backup.gz"
+	// fileOnlyVersion of that component is in the images whose nodes cannot stream a backup.
+	fileOnlyVersion = "v1.0.0"
+	backupFile      = "/var/lib/pleiad/backup.gz"
 	// backupTimeout limits each step that handles a backup, in seconds.
 	backupTimeout = 600
 )
@@ -31,6 +33,14 @@ var _ kind.Restorer = Kind{}
 func (Kind) SupportsBackups(image *model.NodeImage) bool {
 	return image != nil && image.Components[backupProgram] != ""
 }
+
+// BackupMethod is the same for all images.
+func (Kind) BackupMethod(*model.NodeImage) kind.BackupMethod {
+	return kind.BackupMethod{Format: "json.gz"}
+}
+
+// BeforeRestore is false, because a restore begins by replacing a node.
+func (Kind) BeforeRestore(kind.View) bool { return false }
 
 // PlanBackup chooses the leader. A copy of the cluster inherits only the key that decrypts its
 // Secrets, so that no credential is valid in both.
@@ -82,6 +92,11 @@ func backupSteps(c *model.Cluster, n *node) []plan.Step {
 	servers := []string{loopbackURL}
 	if hasEtcdNodes(c) {
 		servers = toldServers(n)
+	}
+	if n.Node.Image != nil && n.Node.Image.Components[backupProgram] != fileOnlyVersion {
+		save := &plan.Command{Argv: []string{backupProgram, "-prefix", etcdPrefix(c), "save", "/dev/stdout"}, Env: etcdClientEnv(servers)}
+		return []plan.Step{{ID: stepSave, Title: "Save the cluster's objects",
+			Transfer: &plan.Transfer{BackupID: c.Backup.BackupID, From: save, Upload: true, TimeoutSeconds: backupTimeout}}}
 	}
 	return []plan.Step{
 		{ID: stepSave, Title: "Save the cluster's objects", Command: &plan.Command{

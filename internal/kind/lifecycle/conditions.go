@@ -101,7 +101,8 @@ func (c assessor) upToDateConditions() []model.Condition {
 	cond := model.Condition{Type: conditionUpToDate, Status: "False"}
 	spec := c.View.Cluster
 	kept := c.Wanted.Count(func(n *Node) bool { return spec.UpgradeCanceled && n.Health.Outdated() })
-	older := c.Wanted.Count(func(n *Node) bool { return n.Member && n.Node.Report.Facts.Revision < model.NodeRevision })
+	const safeRevision = 1 // later ones only add features
+	older := c.Wanted.Count(func(n *Node) bool { return n.Member && n.Node.Report.Facts.Revision < safeRevision })
 	switch {
 	case kept > 0:
 		cond.Reason, cond.Message = "UpgradeCanceled", fmt.Sprintf("the change of version was canceled, and %d of %d nodes have another image", kept, len(c.Wanted))

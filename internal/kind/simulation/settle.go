@@ -96,9 +96,8 @@ func (c *cluster) runNodes() (worked bool) {
 
 // output returns the output of a step that a node has done.
 func (c *cluster) output(s plan.Step) string {
-	if t := s.Transfer; t != nil {
-		c.uploaded, c.downloaded = c.uploaded || t.Upload, c.downloaded || !t.Upload
-	}
+	c.uploaded = c.uploaded || s.Transfer != nil && s.Transfer.Upload
+	c.downloaded = c.downloaded || s.Downloads() != ""
 	if s.ID == "tokens" {
 		return c.Invitation
 	}

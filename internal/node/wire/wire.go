@@ -16,7 +16,16 @@ const (
 	PathPlan      = "/node/v1/plan"      // GET with QueryHash and QueryWait; returns 200 and a plan.Plan, or 204
 	PathReport    = "/node/v1/report"    // POST plan.Report; returns Answer
 	PathHeartbeat = "/node/v1/heartbeat" // POST Heartbeat; returns Answer
-	PathBackup    = "/node/v1/backups/"  // followed by an id; PUT with Content-Length, or GET, the file of a plan.Transfer
+	PathBackup    = "/node/v1/backups/"  // followed by an id; PUT or GET the file of a plan.Transfer
+)
+
+// Paths of the change log of the node's cluster.
+const (
+	PathChanges      = "/node/v1/changes/"
+	PathChangesFile  = PathChanges + "files/" // followed by a name; PUT with Content-Length, or GET during a restore
+	PathChangesSaved = PathChanges + "saved/" // followed by a name; GET returns 404 if the log still needs the file
+	PathChangesMark  = PathChanges + "mark"   // POST Mark; during a restore, GET returns the last one
+	PathChangesClose = PathChanges + "close"  // POST Mark, with the time of a lost change or without one
 )
 
 // Query parameters of PathPlan.
@@ -33,6 +42,7 @@ const (
 	MaxRequest = 64 << 10 // register, renew and heartbeat
 	MaxReport  = 8 << 20  // reports, which contain outputs and logs
 	MaxAnswer  = 1 << 20  // all answers except plans, including errors
+	MaxChanges = 64 << 20 // a file of a change log
 )
 
 // RegisterRequest requests a node's first certificate. It can be repeated with the same
@@ -80,4 +90,12 @@ type Answer struct {
 	Controllers []string `json:"controllers,omitempty"`
 	// CAs are the fingerprints of the current CAs. A node that has others renews its credentials.
 	CAs []string `json:"cas,omitempty"`
+}
+
+// Mark says that a change log has all changes up to a time.
+type Mark struct {
+	// Time is in milliseconds since the Unix epoch.
+	Time int64 `json:"time"`
+	// Position is the kind's name for that place in the log.
+	Position string `json:"position"`
 }

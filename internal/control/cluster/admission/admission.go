@@ -16,8 +16,12 @@ import (
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-// Backups lets a new cluster take its settings from a backup.
+// Backups lets a new cluster start from a backup, and knows the room for its own.
 type Backups interface {
+	// Limit returns how much a project can keep of new backups, and what an operator does to raise that.
+	Limit() (bytes int64, advice string, err error)
+	// NewRestore returns the restore of a backup, up to a time in its change log unless that is "".
+	NewRestore(b *model.ClusterBackup, time string) (*model.RunningRestore, error)
 	// Complete fills in the defaults that follow from the spec's backup, whatever the kind, and
 	// returns the backup.
 	Complete(projectID string, spec *model.ClusterCreateSpec) (*model.ClusterBackup, error)

@@ -71,6 +71,8 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 		if backup, err = r.Backups.Complete(r.project.ID, &spec); err != nil {
 			return err
 		}
+	} else if spec.RestoreTime != "" {
+		return model.Errorf(model.CodeInvalidEntity, "restoreTime needs a backupId").WithAction("name a backup or its cluster with --from-backup")
 	}
 	if err := r.chooseKind(t, spec); err != nil {
 		return err
@@ -86,7 +88,10 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	}
 	r.cluster = cl
 	if spec.BackupID != "" {
-		cl.Restore = &model.RunningRestore{BackupID: spec.BackupID, StartedTime: r.Now(), Copy: true}
+		if cl.Restore, err = r.Backups.NewRestore(backup, spec.RestoreTime); err != nil {
+			return err
+		}
+		cl.Restore.Copy = true
 		cl.MaintenanceTime = r.Now() // reinstalls the add-ons that are in the backup
 	}
 	if cl.DiskSizeGB != 0 && cl.DiskSizeGB < model.RootDiskGB {

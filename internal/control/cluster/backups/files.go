@@ -7,17 +7,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
-	"github.com/minio/sio"
-
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -26,9 +23,10 @@ import (
 const fetchTimeout = 30 * time.Minute
 
 const (
-	// minFree is the disk space that backups leave for the store, in bytes.
-	minFree         = 1 << 30
 	parallelFetches = 2
+	// maxVerified is the size up to which a request for a restore reads a whole file from a bucket.
+	// A larger one would outlast the request, and nodes notice damage as they download it.
+	maxVerified = 256 << 20
 )
 
 // Peers downloads backups from other replicas.
@@ -37,114 +35,101 @@ type Peers interface {
 	BackupFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error)
 }
 
-// Files keeps an encrypted copy of every backup on this replica. Each has a directory of its own,
-// so that deleting it also deletes the temporary files of a crash.
+// Files keeps the encrypted files of backups, in their buckets or on this replica. Each has a folder of
+// its own, so that deleting it also deletes the leftovers of a crash.
 type Files struct {
 	tasks.Base
-	dir, replica string
-	peers        Peers
-	queue        *reconcile.Queue
-
-	mu      sync.Mutex
-	writing map[string]int64 // sizes, by backup id
+	buckets *buckets.Registry
+	dir     blob.Dir
+	replica string
+	peers   Peers
+	queue   *reconcile.Queue
+	writing sync.Map // has the ids of the backups that are being written
 }
 
 // NewFiles returns the Files of a replica. It creates dir when it is needed. peers may be nil.
-func NewFiles(base tasks.Base, dir, replica string, peers Peers) *Files {
-	return &Files{Base: base, dir: dir, replica: replica, peers: peers, queue: reconcile.NewQueue(), writing: map[string]int64{}}
+func NewFiles(registry *buckets.Registry, dir, replica string, peers Peers) *Files {
+	return &Files{Base: registry.Base, buckets: registry, dir: blob.Dir(dir), replica: replica, peers: peers, queue: reconcile.NewQueue()}
 }
 
-func (f *Files) path(id string) string { return filepath.Join(f.dir, id, "data") }
-
-func (f *Files) encryption(id string) (sio.Config, error) {
-	s, err := store.Lookup(f.Store, Secrets, id, model.CodeBackupNotFound)
-	if err != nil {
-		return sio.Config{}, err
+func folderOf(b *model.ClusterBackup) string {
+	if b.BucketID == "" {
+		return b.ID
 	}
-	return sio.Config{MinVersion: sio.Version20, CipherSuites: []byte{sio.AES_256_GCM}, Key: s.Key}, nil
+	return "clusters/" + b.ID
 }
 
-// write encrypts and stores exactly size bytes.
-func (f *Files) write(id string, size int64, r io.Reader) error {
-	config, err := f.encryption(id)
+func (f *Files) file(b *model.ClusterBackup) (blob.Encrypted, error) {
+	s, err := store.Lookup(f.Store, Secrets, b.ID, model.CodeBackupNotFound)
 	if err != nil {
-		return err
+		return blob.Encrypted{}, err
 	}
-	path := f.path(id)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
+	file := blob.Encrypted{In: f.dir, Name: folderOf(b) + "/data", Key: s.Key}
+	if b.BucketID != "" {
+		file.In, err = f.buckets.Open(b.BucketID)
 	}
-	if err := f.claim(id, size); err != nil {
-		return err
-	}
-	defer f.release(id)
-	file, err := atomicfile.Create(path)
+	return file, err
+}
+
+// write stores r up to its end.
+func (f *Files) write(ctx context.Context, b *model.ClusterBackup, r io.Reader) error {
+	file, err := f.file(b)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = file.Cleanup() }()
-	rest := &io.LimitedReader{R: r, N: size}
-	if _, err := sio.Encrypt(file, rest, config); err != nil {
-		return fmt.Errorf("store backup %s: %w", id, err)
+	if _, busy := f.writing.LoadOrStore(b.ID, true); busy {
+		return model.Errorf(model.CodeConcurrentTask, "the server is already receiving backup %s", b.ID)
 	}
-	if rest.N > 0 {
-		return model.Errorf(model.CodeInvalidEntity, "the backup ended after %d of %d bytes", size-rest.N, size)
-	}
-	return errors.Join(atomicfile.Commit(file, path), atomicfile.Sync(f.dir))
+	defer f.writing.Delete(b.ID)
+	return file.Put(ctx, r)
 }
 
-// claim sets disk space aside for the only writer of a file.
-func (f *Files) claim(id string, size int64) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if _, busy := f.writing[id]; busy {
-		return model.Errorf(model.CodeConcurrentTask, "the server is already receiving backup %s", id)
-	}
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(f.dir, &disk); err != nil {
-		return fmt.Errorf("get the free space for backups: %w", err)
-	}
-	free := int64(disk.Bavail)*disk.Bsize - minFree
-	for _, claimed := range f.writing {
-		free -= claimed
-	}
-	if size > free {
-		return model.Errorf(model.CodeStorageFull, "the backup would leave less than %d MiB free on the server's disk", minFree>>20).
-			WithAction("ask an operator to free space in the server's data directory")
-	}
-	f.writing[id] = size
-	return nil
-}
-
-func (f *Files) release(id string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	delete(f.writing, id)
-}
-
-// read decrypts this replica's copy. It fails if the file was changed or truncated.
-func (f *Files) read(b *model.ClusterBackup, w io.Writer) error {
-	config, err := f.encryption(b.ID)
+// read decrypts a file. It fails if the file was changed or truncated.
+func (f *Files) read(ctx context.Context, b *model.ClusterBackup, w io.Writer) error {
+	file, err := f.file(b)
 	if err != nil {
 		return err
 	}
-	file, err := os.Open(f.path(b.ID))
-	if errors.Is(err, fs.ErrNotExist) {
+	size, err := file.Copy(ctx, w)
+	if err == nil && size != b.Size {
+		return fmt.Errorf("the file of backup %s has %d of %d bytes", b.ID, size, b.Size)
+	}
+	return explainMissing(b, err)
+}
+
+// find returns nil if a backup's file exists.
+func (f *Files) find(ctx context.Context, b *model.ClusterBackup) error {
+	file, err := f.file(b)
+	if err != nil {
+		return err
+	}
+	return explainMissing(b, file.Check(ctx))
+}
+
+func explainMissing(b *model.ClusterBackup, err error) error {
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case b.BucketID == "":
 		return model.Errorf(model.CodeBackupNotFound, "this server does not have the file of backup %s", b.Name)
-	} else if err != nil {
-		return err
 	}
-	defer file.Close()
-	plain, err := sio.DecryptReader(file, config)
-	if err == nil {
-		_, err = io.CopyN(w, plain, b.Size)
-	}
-	return err
+	return model.Errorf(model.CodeBackupNotFound, "the bucket no longer has the file of backup %s", b.Name).WithAction("choose another backup")
 }
 
-// verify makes sure that this replica has an intact copy, if necessary from another replica.
+// verify makes sure that this replica can read a backup.
 func (f *Files) verify(ctx context.Context, b *model.ClusterBackup) error {
-	err := f.read(b, io.Discard)
+	switch {
+	case b.BucketID == "":
+		return f.obtain(ctx, b)
+	case b.Size > maxVerified:
+		return f.buckets.Conceal(f.find(ctx, b))
+	}
+	return f.buckets.Conceal(f.read(ctx, b, io.Discard))
+}
+
+// obtain makes sure that this replica has an intact copy, if necessary from another replica.
+func (f *Files) obtain(ctx context.Context, b *model.ClusterBackup) error {
+	err := f.read(ctx, b, io.Discard)
 	if err == nil {
 		return nil
 	}
@@ -174,7 +159,7 @@ func (f *Files) fetch(ctx context.Context, b *model.ClusterBackup, replica strin
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.write(b.ID, b.Size, body), body.Close())
+	return errors.Join(f.write(ctx, b, exactly(b.Size, body)), body.Close())
 }
 
 // run fetches missing files and deletes those of deleted backups until ctx ends. Every replica
@@ -201,7 +186,7 @@ func (f *Files) addPresent() error {
 	if err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(f.dir)
+	entries, err := os.ReadDir(string(f.dir))
 	for _, e := range entries {
 		if !slices.ContainsFunc(restores, func(r *model.Restore) bool { return r.MayHaveForgotten(e.Name()) }) {
 			f.queue.Add(e.Name())
@@ -214,14 +199,14 @@ func (f *Files) addPresent() error {
 func (f *Files) sync(ctx context.Context, w tasks.Writer, id string) error {
 	b, err := store.ClusterBackups.Get(f.Store, id)
 	if errors.Is(err, store.ErrNotFound) {
-		return os.RemoveAll(filepath.Dir(f.path(id)))
-	} else if err != nil || b.State != model.StateReady {
+		return os.RemoveAll(f.dir.Path(id))
+	} else if err != nil || b.State != model.StateReady || b.BucketID != "" {
 		return err
 	}
-	if _, err := os.Stat(f.path(id)); err == nil && slices.Contains(b.Replicas, f.replica) {
+	if f.find(ctx, b) == nil && slices.Contains(b.Replicas, f.replica) {
 		return nil
 	}
-	missing := f.verify(ctx, b)
+	missing := f.obtain(ctx, b)
 	return errors.Join(missing, w.Update(ctx, func(tx *store.Tx) error {
 		b, err := store.ClusterBackups.Get(tx, id)
 		if err != nil || slices.Contains(b.Replicas, f.replica) == (missing == nil) {

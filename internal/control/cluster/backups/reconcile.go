@@ -1,7 +1,6 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -10,7 +9,9 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -18,7 +19,9 @@ import (
 const (
 	// firstAfter is the time from the creation of a cluster, a restore or a failure to the next backup.
 	firstAfter = 5 * time.Minute
-	// overdueAfter is how long a scheduled backup may take, from when it is due, before BackedUp is False.
+	// withoutLogAfter is the time between backups while a cluster needs one to open a change log.
+	withoutLogAfter = 15 * time.Minute
+	// overdueAfter is how long a scheduled backup that is due may send no data before BackedUp is False.
 	overdueAfter = 5 * time.Minute
 	// reasonOverdue is the reason of BackedUp then.
 	reasonOverdue = "Overdue"
@@ -52,7 +55,7 @@ func clusterOf(b *model.ClusterBackup) string { return b.ClusterID }
 // Watch implements reconcile.Noun.
 func (r *Reconciler) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) {
-		if e.New == nil || inService(e.New) {
+		if e.New == nil || inService(e.New) || restoreFailed(e.New) {
 			w.Wake(e.ID)
 		}
 	})
@@ -66,15 +69,16 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 
 // Reconcile implements reconcile.Noun.
 func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
-	all, _, err := store.ClusterBackups.List(r.Store, store.Query{Index: "clusterId", Value: id})
+	all, err := newestFirst(r.Store, id)
 	if err != nil {
 		return 0, err
 	}
-	all = slices.SortedFunc(slices.Values(all), func(a, b *model.ClusterBackup) int { return cmp.Compare(b.ID, a.ID) }) // newest first
 	cl, err := store.Clusters.Get(r.Store, id)
 	switch {
 	case errors.Is(err, store.ErrNotFound) && len(all) > 0:
 		return time.Hour, r.expire(ctx, w, all)
+	case err == nil && restoreFailed(cl):
+		return 0, r.abandonRestore(ctx, w, cl)
 	case err != nil || !inService(cl):
 		return 0, store.IgnoreNotFound(err)
 	case r.isOverdue(cl) != showsOverdue(cl):
@@ -91,7 +95,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if why := k.Lost(v); why != "" {
 		return time.Minute, r.rebuild(ctx, w, cl, all, why)
 	}
-	return time.Minute, errors.Join(r.prune(ctx, w, cl, all), r.schedule(ctx, w, cl))
+	return time.Minute, errors.Join(r.prune(ctx, w, cl, all), r.schedule(ctx, w, cl, k.BackupMethod(v.Image)))
 }
 
 func showsOverdue(cl *model.Cluster) bool {
@@ -102,7 +106,16 @@ func showsOverdue(cl *model.Cluster) bool {
 func (r *Reconciler) isOverdue(cl *model.Cluster) bool {
 	last := model.ConditionOf(cl.Conditions, model.ConditionBackedUp)
 	late := last.Status == "True" && r.since(last.Time) >= cl.BackupSchedule.Interval()+overdueAfter
-	return !cl.BackupSchedule.Disabled && (late || showsOverdue(cl))
+	return !cl.BackupSchedule.Disabled && (late && !r.receiving(cl) || showsOverdue(cl))
+}
+
+// receiving reports whether a cluster's running backup has sent data recently.
+func (r *Reconciler) receiving(cl *model.Cluster) bool {
+	if cl.Backup == nil {
+		return false
+	}
+	b, err := store.ClusterBackups.Get(r.Store, cl.Backup.BackupID)
+	return err == nil && r.since(b.ReceivedTime) < overdueAfter
 }
 
 // showOverdue reports an overdue backup, or withdraws the report if the schedule is off.
@@ -125,20 +138,25 @@ func (r *Reconciler) showOverdue(tx *store.Tx, id string) error {
 }
 
 // schedule starts a backup if one is due.
-func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
+func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, method kind.BackupMethod) error {
 	last, wait := model.ConditionOf(cl.Conditions, model.ConditionBackedUp), firstAfter
 	if last.Status == "True" {
 		wait = cl.BackupSchedule.Interval()
 	}
+	if log, err := changelogs.Open(r.Store, cl.ID); err != nil {
+		return err
+	} else if method.Log && log == nil {
+		wait = min(wait, withoutLogAfter)
+	}
 	if r.since(max(last.Time, cl.CreatedTime)) < wait && !showsOverdue(cl) {
 		return nil
 	}
-	b, hidden, nodeID, err := r.plan(cl)
+	d, err := r.plan(cl)
 	if err != nil {
 		return r.report(ctx, w, cl.ID, "", err)
 	}
-	b.Scheduled = true
-	return w.Update(ctx, func(tx *store.Tx) error { return r.begin(tx, b, hidden, nodeID) })
+	d.backup.Scheduled = true
+	return w.Update(ctx, func(tx *store.Tx) error { return r.begin(tx, d) })
 }
 
 // supervise ends the running backup if it has failed. The upload ends one that succeeds.
@@ -179,7 +197,7 @@ func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model
 	} else if paused {
 		return r.report(ctx, w, cl.ID, failed, deployment.PausedError())
 	}
-	task, err := r.restore(ctx, w, cl, all[0].ID, why)
+	task, err := r.restore(ctx, w, cl, model.ClusterRestoreOperation{BackupID: all[0].ID}, why)
 	if err != nil {
 		return r.report(ctx, w, cl.ID, failed, err)
 	}

@@ -26,14 +26,14 @@ func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model
 	if err != nil {
 		return nil, err
 	}
-	return s.restore(ctx, s.Writer, cl, op.BackupID, "a restore was requested")
+	return s.restore(ctx, s.Writer, cl, op, "a restore was requested")
 }
 
 // restore starts a restore in the transaction that replaces the first control plane node, so
 // nothing changes if that node does not fit. The kind replaces the others. If it retires no node,
 // the running ones load the backup.
-func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, backupID, why string) (*model.Task, error) {
-	b, hidden, err := completed(c.Store, cl.ProjectID, backupID)
+func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, op model.ClusterRestoreOperation, why string) (*model.Task, error) {
+	b, hidden, err := completed(c.Store, cl.ProjectID, op.BackupID)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,11 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 		return nil, model.Errorf(model.CodeStateError, "cluster %s is being deleted", cl.Name).
 			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
 	}
-	if err := c.Files.verify(ctx, b); err != nil {
+	running, err := c.NewRestore(b, op.Time)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.verify(ctx, b); err != nil {
 		return nil, err
 	}
 	k, v, err := c.view(cl)
@@ -66,7 +70,8 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
 			return changed
 		}
-		now.Restore = &model.RunningRestore{BackupID: b.ID, StartedTime: c.Now(), Retired: retired}
+		running.StartedTime, running.Retired = c.Now(), retired
+		now.Restore = running
 		hidden.removeAddOns(now, v.Image)
 		return c.takeOver(tx, now, task)
 	}
@@ -96,6 +101,45 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, b
 		}
 	}
 	return task, err
+}
+
+// NewRestore implements admission.Backups.
+func (c *Core) NewRestore(b *model.ClusterBackup, time string) (*model.RunningRestore, error) {
+	target, err := c.Logs.Target(b, time)
+	return &model.RunningRestore{BackupID: b.ID, BaseID: b.BaseID, StartedTime: c.Now(), Target: target}, err
+}
+
+// verify makes sure that this replica can read a backup and its base.
+func (c *Core) verify(ctx context.Context, b *model.ClusterBackup) error {
+	if err := c.Files.verify(ctx, b); err != nil || b.BaseID == "" {
+		return err
+	}
+	base, _, err := completed(c.Store, b.ProjectID, b.BaseID)
+	if err != nil {
+		return err
+	}
+	return c.Files.verify(ctx, base)
+}
+
+func restoreFailed(cl *model.Cluster) bool {
+	return cl.Restore != nil && !cl.Restore.Copy && cl.State == model.ClusterRecoverableError
+}
+
+// abandonRestore lets a cluster continue with its own data if a failed restore has not touched it.
+func (c *Core) abandonRestore(ctx context.Context, w tasks.Writer, cl *model.Cluster) error {
+	k, v, err := c.view(cl)
+	if err != nil || !k.BeforeRestore(v) {
+		return err
+	}
+	return w.Update(ctx, func(tx *store.Tx) error {
+		now, err := store.Clusters.Get(tx, cl.ID)
+		if err != nil || !restoreFailed(now) || now.Restore.StartedTime != cl.Restore.StartedTime {
+			return store.IgnoreNotFound(err)
+		}
+		now.Restore = nil
+		c.setCondition(now, "Unknown", "RestoreFailed", "no backup has been taken since a restore failed; it has not changed the data")
+		return store.Clusters.Put(tx, now)
+	})
 }
 
 func (c *Core) restoreTask(cl *model.Cluster) (*model.Task, error) {
@@ -171,8 +215,12 @@ func completed(r store.Reader, projectID, id string) (*model.ClusterBackup, *sec
 	case err != nil:
 		return nil, nil, err
 	case b.State != model.StateReady:
-		return nil, nil, model.Errorf(model.CodeStateError, "backup %s is still running", b.Name).WithAction("wait until it is READY")
+		return nil, nil, stillRunning(b)
 	}
 	hidden, err := Secrets.Get(r, id)
 	return b, hidden, err
+}
+
+func stillRunning(b *model.ClusterBackup) error {
+	return model.Errorf(model.CodeStateError, "backup %s is still running", b.Name).WithAction("wait until it is READY")
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -12,39 +13,66 @@ import (
 // cluster keeps its newest one, unless the new backup takes its place.
 //
 // Manual backups get only half of the limit, because contributors, who cannot delete them, could
-// otherwise leave no room for scheduled ones.
+// otherwise leave no room for scheduled ones. If the project has change logs, older backups leave
+// them a quarter.
 func makeRoom(b *model.ClusterBackup, others []*model.ClusterBackup, limit int64) ([]*model.ClusterBackup, *model.Error) {
-	var used, manual int64
-	shares := map[string]int64{b.ClusterID: min(b.Size, limit)}
+	u := usage{shares: map[string]int64{b.ClusterID: min(b.Size, limit)}, increments: map[string]int{b.BaseID: 1}}
 	for _, o := range others {
-		if used += o.Size; o.Scheduled {
-			shares[o.ClusterID] += o.Size
-		} else {
-			manual += o.Size
-		}
+		u.add(o, 1)
 	}
-
-	var dropped []*model.ClusterBackup
+	aim := limit
+	if hasLog := func(o *model.ClusterBackup) bool { return o.LogID != "" }; hasLog(b) || slices.ContainsFunc(others, hasLog) {
+		aim -= limit / 4
+	}
 	older, newest := splitScheduled(others)
-	for b.Size > limit-used && len(older) > 0 {
-		next := slices.MaxFunc(older, func(x, y *model.ClusterBackup) int { return cmp.Compare(shares[x.ClusterID], shares[y.ClusterID]) })
-		older = slices.DeleteFunc(older, func(o *model.ClusterBackup) bool { return o == next })
-		dropped, used = append(dropped, next), used-next.Size
-		shares[next.ClusterID] -= next.Size
-	}
-	if last := newest[b.ClusterID]; b.Size > limit-used && b.Scheduled && last != nil {
-		dropped, used = append(dropped, last), used-last.Size
+	u.dropDownTo(aim-b.Size, older)
+	if last := newest[b.ClusterID]; b.Scheduled && last != nil {
+		u.dropDownTo(limit-b.Size, append(older, last))
 	}
 
 	switch needed := (b.Size-1)>>20 + 1; {
-	case b.Size > limit-used:
-		return nil, model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit is %d MiB, and %d MiB are in use by backups that must stay",
-			needed, limit>>20, used>>20).WithAction("delete backups, or ask an operator to raise --backup-limit")
-	case !b.Scheduled && b.Size > limit/2-manual:
-		return nil, model.Errorf(model.CodeQuotaError, "the backup needs %d MiB, the project's limit for manual backups is %d MiB, and they use %d MiB",
-			needed, limit/2>>20, manual>>20).WithAction("delete manual backups, or ask an operator to raise --backup-limit")
+	case b.Size > limit-u.total:
+		return nil, model.Errorf(model.CodeQuotaError, "the backup needs at least %d MiB, the project's limit is %d MiB, and %d MiB are in use by backups that must stay",
+			needed, limit>>20, u.total>>20).WithAction("delete backups, or ask an operator to %s", buckets.LimitAdvice(b.BucketID))
+	case !b.Scheduled && b.Size > limit/2-u.manual:
+		return nil, model.Errorf(model.CodeQuotaError, "the backup needs at least %d MiB, the project's limit for manual backups is %d MiB, and they use %d MiB",
+			needed, limit/2>>20, u.manual>>20).WithAction("delete manual backups, or ask an operator to %s", buckets.LimitAdvice(b.BucketID))
 	}
-	return dropped, nil
+	return u.dropped, nil
+}
+
+// usage adds up a project's backups.
+type usage struct {
+	total, manual int64
+	shares        map[string]int64 // of scheduled backups, by cluster
+	increments    map[string]int   // by the id of their base
+	dropped       []*model.ClusterBackup
+}
+
+// add counts a backup with the sign 1, and takes it out with -1.
+func (u *usage) add(b *model.ClusterBackup, sign int) {
+	size := b.Size * int64(sign)
+	u.total += size
+	u.increments[b.BaseID] += sign
+	if b.Scheduled {
+		u.shares[b.ClusterID] += size
+	} else {
+		u.manual += size
+	}
+}
+
+// dropDownTo drops candidates until the total is small enough. A full backup goes only after its increments.
+func (u *usage) dropDownTo(total int64, candidates []*model.ClusterBackup) {
+	stays := func(b *model.ClusterBackup) bool { return u.increments[b.ID] > 0 || slices.Contains(u.dropped, b) }
+	for u.total > total {
+		free := slices.DeleteFunc(slices.Clone(candidates), stays)
+		if len(free) == 0 {
+			return
+		}
+		next := slices.MaxFunc(free, func(x, y *model.ClusterBackup) int { return cmp.Compare(u.shares[x.ClusterID], u.shares[y.ClusterID]) })
+		u.add(next, -1)
+		u.dropped = append(u.dropped, next)
+	}
 }
 
 // splitScheduled returns the newest complete scheduled backup of each cluster, and the older ones with
@@ -61,4 +89,14 @@ func splitScheduled(all []*model.ClusterBackup) (older []*model.ClusterBackup, n
 		newest[b.ClusterID] = b
 	}
 	return older, newest
+}
+
+// Limit implements admission.Backups.
+func (c *Core) Limit() (bytes int64, advice string, err error) {
+	id, err := c.Buckets.CurrentID()
+	if err != nil {
+		return 0, "", err
+	}
+	bytes, err = c.Buckets.Limit(id)
+	return bytes, buckets.LimitAdvice(id), err
 }

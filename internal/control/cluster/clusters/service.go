@@ -42,8 +42,6 @@ type Core struct {
 	Tracker *nodes.Tracker
 	VMs     *vms.Reconciler
 	Backups Backups
-	// BackupLimit is the total size of a project's backups, in bytes.
-	BackupLimit int64
 	// AddOnInputs supplies the add-ons that depend on more than their own cluster, by name.
 	AddOnInputs map[string]func(*model.Cluster) (kind.AddOnInput, error)
 }

@@ -24,8 +24,6 @@ const (
 type Updater struct {
 	*admission.Planner
 	Clusters sidetask.Clusters
-	// BackupLimit is the total size of a project's backups, in bytes.
-	BackupLimit int64
 }
 
 // Start checks a request, reserves what it needs, and returns its task. Only new settings and flavors
@@ -124,7 +122,7 @@ func (u Updater) newTask(c *change) (task *model.Task, err error) {
 	}
 	k, err := u.Clusters.KindOf(c.after)
 	if err == nil && c.grows {
-		task.Steps[0].Warnings = admission.BackupWarnings(k, c.after, u.BackupLimit)
+		task.Steps[0].Warnings = u.BackupWarnings(k, c.after)
 	}
 	return task, err
 }

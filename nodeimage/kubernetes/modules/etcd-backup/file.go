@@ -56,9 +56,17 @@ func save(ctx context.Context, etcd clientv3.KV, prefix, path string) (err error
 			}
 		}
 		if !page.More {
-			return errors.Join(compressed.Close(), f.Sync())
+			return errors.Join(compressed.Close(), syncFile(f))
 		}
 	}
+}
+
+// syncFile does nothing for a pipe.
+func syncFile(f *os.File) error {
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	return f.Sync()
 }
 
 // load replaces the keys under a prefix. It changes nothing if the file is damaged, and can be

@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/cli/privatefile"
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+func backupDownload(s *session) *cobra.Command {
+	var path string
+	c := clusterBackups.objectCommand(s, "download", "Save a backup to a file", func(ctx context.Context, api *client.Client, args []string) error {
+		b, err := clusterBackups.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if b.BaseID != "" {
+			_, _ = fmt.Fprintf(s.env.Stderr, "The backup is incremental. You also need its base: pleiad cluster backup download %s\n", b.BaseID)
+		}
+		write := func(w io.Writer) error { return copyBackup(ctx, api, b, w) }
+		if path == "-" {
+			return write(s.env.Stdout)
+		}
+		if info, err := os.Stat(cmp.Or(path, ".")); err == nil && info.IsDir() {
+			path = filepath.Join(path, filepath.Base(b.FileName()))
+			if _, err := os.Lstat(path); err == nil {
+				return fmt.Errorf("%s exists; pass --file with that name to replace it, or with another name", path)
+			}
+		}
+		if err := privatefile.Replace(path, write); err != nil {
+			return err
+		}
+		return printObject(s.out, []column[model.ClusterBackup]{
+			{"File", func(model.ClusterBackup) string { return path }},
+			{"Size", func(b model.ClusterBackup) string { return bytesText(b.Size) }},
+		}, *b)
+	})
+	c.Long = `Save a backup to a file that only you can read. The file is not encrypted, and has all data of
+the cluster. Only owners can download a backup.`
+	c.Flags().StringVarP(&path, "file", "f", "", "`FILE` or folder to write to, or - for the standard output (default: the backup's name)")
+	return c
+}
+
+func copyBackup(ctx context.Context, api *client.Client, b *model.ClusterBackup, w io.Writer) error {
+	body, err := api.Backups.Download(ctx, b.ID)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = body.Close() }()
+	if n, err := io.CopyN(w, body, b.Size); err != nil {
+		return fmt.Errorf("the download ended after %d of %d bytes: %w", n, b.Size, err)
+	}
+	return nil
+}

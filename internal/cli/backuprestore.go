@@ -1,0 +1,157 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const restoreTimeHelp = "`TIME` to restore to, such as '2027-01-31 08:00:00+01', '10m ago' or latest"
+
+func backupRestore(s *session) *cobra.Command {
+	var noWait bool
+	c := clusterBackups.objectCommand(s, "restore", "Restore a cluster from a backup, or to a point in time", nil)
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		b, target, err := findRestorePoint(ctx, s, c, args[0])
+		if err != nil {
+			return err
+		}
+		if err := s.prompt.confirm(restoreEffect(b, target)); err != nil {
+			return err
+		}
+		task, err := api.Backups.RestoreTo(ctx, b.ClusterID, b.ID, target.String())
+		if errors.Is(err, model.ErrorOf(model.CodeClusterNotFound)) {
+			source := strings.TrimSuffix(args[0]+" --time "+target.String(), " --time ")
+			return fmt.Errorf("cluster %s was deleted; create a new one with \"pleiad cluster create --from-backup %s\"", b.ClusterName, source)
+		} else if err != nil {
+			return err
+		}
+		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
+	})
+	c.Long = `Return a cluster to the state in one of its backups. Later changes are lost. The cluster keeps
+its address and its credentials. With --time, name the cluster, and the command chooses the backup.
+
+In Kubernetes, new nodes replace the control plane and the workers that joined or received a
+volume after the backup. Other types, such as databases, load the backup into their running nodes.
+
+To restore into a new cluster, use "pleiad cluster create --from-backup".`
+	c.Example = `  pleiad cluster backup restore before-upgrade
+  pleiad cluster backup restore db --time 2027-01-31T08:00:00Z`
+	c.Flags().String("time", "", restoreTimeHelp)
+	noWaitFlag(c, &noWait)
+	return c
+}
+
+func restoreEffect(b *model.ClusterBackup, target model.RestoreTarget) string {
+	if target.Latest {
+		return fmt.Sprintf("replace the data of cluster %s with its last saved state", b.ClusterName)
+	}
+	effect := fmt.Sprintf("discard all changes to cluster %s since %s", b.ClusterName, timeText(cmp.Or(target.Time, b.CreatedTime)))
+	if b.Type == model.Kubernetes {
+		effect += ", and replace its control plane nodes and the workers that have joined or received a volume since"
+	}
+	return effect
+}
+
+// fillBackup lets a new cluster start from what --from-backup names. The backup has the default of the type.
+func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, spec *model.ClusterCreateSpec) (err error) {
+	switch timed := c.Flags().Changed("time"); {
+	case name == "" && timed:
+		return usagef("--time needs --from-backup, with a backup or its cluster")
+	case name == "", spec.Type != "" && !timed:
+		spec.BackupID, err = clusterBackups.optionalID(ctx, s, name)
+		return err
+	}
+	b, target, err := findRestorePoint(ctx, s, c, name)
+	if err != nil {
+		return err
+	}
+	spec.BackupID, spec.RestoreTime, spec.Type = b.ID, target.String(), cmp.Or(spec.Type, string(b.Type))
+	return nil
+}
+
+// findRestorePoint returns the backup that a user names, and the command's --time. With a time, the
+// user can name a cluster instead.
+func findRestorePoint(ctx context.Context, s *session, c *cobra.Command, name string) (b *model.ClusterBackup, target model.RestoreTarget, err error) {
+	if c.Flags().Changed("time") {
+		if target, err = model.ParseRestoreTarget(c.Flag("time").Value.String(), time.Now()); err != nil {
+			return nil, target, usagef("--%v", err)
+		}
+		if own, _ := backupsOf(ctx, s, name); len(own) > 0 { // the id of a backup needs no project
+			b, err = chooseBackup(own, target)
+			return b, target, err
+		}
+	}
+	b, err = clusterBackups.find(ctx, s, name)
+	return b, target, err
+}
+
+// backupsOf returns the backups of a cluster, oldest first. The cluster may have been deleted, so it is not looked up.
+func backupsOf(ctx context.Context, s *session, cluster string) ([]model.ClusterBackup, error) {
+	all, err := clusterBackups.listAll(ctx, s)
+	slices.SortFunc(all, func(a, b model.ClusterBackup) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.DeleteFunc(all, func(b model.ClusterBackup) bool { return b.ClusterID != cluster && b.ClusterName != cluster }), err
+}
+
+// chooseBackup returns the newest backup before a target. The server checks that its log reaches that far.
+func chooseBackup(all []model.ClusterBackup, target model.RestoreTarget) (*model.ClusterBackup, error) {
+	for _, b := range slices.Backward(all) {
+		if b.State == model.StateReady && (target.Latest || b.ReceivedTime <= target.Time) {
+			return &b, nil
+		}
+	}
+	return nil, fmt.Errorf("cluster %s has no backup from before %s; see \"pleiad cluster backup times %[1]s\"", all[0].ClusterName, timeText(target.Time))
+}
+
+// period is a span of time to which a cluster can be restored.
+type period struct {
+	ClusterID string `json:"clusterId"`
+	From      int64  `json:"from"`
+	Until     int64  `json:"until"`
+}
+
+func periodsOf(backups []model.ClusterBackup) (all []period) {
+	last := ""
+	for _, b := range backups {
+		if b.RecoverableUntil == 0 {
+			continue
+		}
+		if b.LogID != last {
+			all, last = append(all, period{ClusterID: b.ClusterID, From: b.ReceivedTime}), b.LogID
+		}
+		all[len(all)-1].Until = b.RecoverableUntil
+	}
+	return all
+}
+
+func backupTimes(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "times", "List the times to which a cluster can be restored", func(ctx context.Context, _ *client.Client, args []string) error {
+		backups, err := backupsOf(ctx, s, args[0])
+		if err == nil && len(backups) == 0 {
+			_, err = clusters.find(ctx, s, args[0])
+		}
+		if err != nil {
+			return err
+		}
+		periods := periodsOf(backups)
+		if len(periods) == 0 && s.out.format == formatTable {
+			_, _ = fmt.Fprintln(s.env.Stderr, "No changes are saved. That needs a type such as POSTGRESQL, the schedule, and a first backup.")
+		}
+		return printList(s.out, []column[period]{
+			{"From", func(p period) string { return timeText(p.From + 999) }}, // the first whole second
+			{"Until", func(p period) string { return timeText(max(p.Until, p.From+999)) }},
+			{"Cluster ID", func(p period) string { return p.ClusterID }},
+		}, periods, nil)
+	})
+	c.Use, c.Example = "times CLUSTER", "  pleiad cluster backup times db"
+	return c
+}

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+func TestTimeChoosesTheBackup(t *testing.T) {
+	backup := func(log string, from, until int64) model.ClusterBackup {
+		return model.ClusterBackup{State: model.StateReady, LogID: log, ReceivedTime: from, RecoverableUntil: until}
+	}
+	all := []model.ClusterBackup{backup("a", 10, 0), backup("a", 20, 30), backup("a", 30, 35), backup("b", 40, 55), {State: model.StateCreating, ReceivedTime: 50}}
+	if got, want := periodsOf(all), []period{{From: 20, Until: 35}, {From: 40, Until: 55}}; !slices.Equal(got, want) {
+		t.Errorf("got the periods %v, want %v", got, want)
+	}
+	for target, want := range map[model.RestoreTarget]int64{{Time: 29}: 20, {Time: 30}: 30, {Time: 52}: 40, {Latest: true}: 40} {
+		if got, err := chooseBackup(all, target); err != nil || got.ReceivedTime != want {
+			t.Errorf("%s: got %+v, %v, want the backup of %d", target, got, err, want)
+		}
+	}
+	if got, err := chooseBackup(all, model.RestoreTarget{Time: 9}); err == nil {
+		t.Errorf("got %+v for a time before all backups, want an error", got)
+	}
+}

@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+func init() { register(forOperators, backupStorageCommand) }
+
+var backupStorageColumns = []column[model.BackupStorage]{
+	{"Backups go to", func(b model.BackupStorage) string { return cmp.Or(b.URL, "the servers' data directories") }},
+	{"Region", func(b model.BackupStorage) string { return b.Region }},
+	{"Access key", func(b model.BackupStorage) string { return b.AccessKey }},
+	{"Limit per project", func(b model.BackupStorage) string { return fmt.Sprint(b.LimitGB, " GB") }},
+	{"Store saved", func(b model.BackupStorage) string { return timeText(b.SavedTime) }},
+	{"Error", func(b model.BackupStorage) string { return b.SaveError }},
+	{"Earlier buckets", func(b model.BackupStorage) string { return strings.Join(b.FormerURLs, ", ") }},
+}
+
+func backupStorageCommand(s *session) *cobra.Command {
+	command := func(name, short string, change func(client.System, context.Context) (*model.Task, error)) *cobra.Command {
+		return &cobra.Command{Use: name, Short: short, Args: args(0, 0), RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+			if change != nil {
+				if _, err := change(api.System, ctx); err != nil {
+					return err
+				}
+			}
+			return showBackupStorage(ctx, s, api)
+		})}
+	}
+	return groupCommand("backup-storage", "Keep backups in S3-compatible storage",
+		command("show", "Show where backups go", nil),
+		backupStorageSet(s),
+		command("save", "Back up the server's store to the bucket now", client.System.SaveStore),
+		command("unset", "Keep new backups on the servers again", client.System.UnsetBackupStorage))
+}
+
+func showBackupStorage(ctx context.Context, s *session, api *client.Client) error {
+	storage, err := api.System.BackupStorage(ctx)
+	if err != nil {
+		return err
+	}
+	return printObject(s.out, backupStorageColumns, *storage)
+}
+
+func backupStorageSet(s *session) *cobra.Command {
+	var flags BucketFlags
+	c := &cobra.Command{
+		Use: "set [URL]", Short: "Send new backups to a bucket, or change its keys or its limit", Args: args(0, 1),
+		Long: `Send new backups of clusters, and of the server's store, to an S3-compatible bucket. The URL
+names the server, an existing bucket, and optionally a folder. Earlier backups stay where they are.
+
+All backups are useless without the server's file seal.key. Keep a copy of it elsewhere.`,
+		Example: `  pleiad backup-storage set https://s3.example.com/backups/pleiad --access-key pleiad --secret-key-file secret.txt
+  pleiad backup-storage set --limit 2TB`,
+	}
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		if c.Flags().Changed("limit") && flags.spec.LimitGB < 1 {
+			return usagef("--limit must be 1 GB or more (was %d)", flags.spec.LimitGB)
+		}
+		current, err := api.System.BackupStorage(ctx)
+		if err != nil {
+			return err
+		}
+		url := append(args, current.URL)[0]
+		if url == "" {
+			return usagef("pass the bucket's URL, such as https://s3.example.com/backups")
+		}
+		spec, err := flags.read(s.prompt, url)
+		if err != nil {
+			return err
+		}
+		if _, err := api.System.SetBackupStorage(ctx, spec); err != nil {
+			return err
+		}
+		if current.URL == "" && s.out.format == formatTable {
+			_, _ = fmt.Fprintln(s.env.Stderr, "Keep a copy of the server's file seal.key elsewhere. No backup can be restored without it.")
+		}
+		return showBackupStorage(ctx, s, api)
+	})
+	flags.Add(c.Flags())
+	c.Flags().IntVar(&flags.spec.LimitGB, "limit", 0, "`GB` of backups that each project can keep in the bucket (at first 1024)")
+	return c
+}
+
+// BucketFlags are the flags that give access to S3-compatible storage.
+type BucketFlags struct {
+	spec                   model.BackupStorageSpec
+	secretFile, bundleFile string
+}
+
+// Add defines the flags.
+func (b *BucketFlags) Add(f *pflag.FlagSet) {
+	f.StringVar(&b.spec.AccessKey, "access-key", "", "`ID` of the bucket's access key")
+	f.StringVar(&b.secretFile, "secret-key-file", "", "read its secret key from `FILE`")
+	f.StringVar(&b.spec.Region, "region", "", "`NAME` of the bucket's region (default: what the storage reports)")
+	f.StringVar(&b.bundleFile, "trust-bundle", "", "`FILE` with the certificate of the storage's CA")
+}
+
+// Spec reads the files that the flags name. Both keys are required.
+func (b *BucketFlags) Spec(url string) (model.BackupStorageSpec, error) {
+	if b.spec.AccessKey == "" {
+		return b.spec, usagef("a bucket needs --access-key and --secret-key-file")
+	}
+	return b.read(&prompter{}, url)
+}
+
+func (b *BucketFlags) read(p *prompter, url string) (spec model.BackupStorageSpec, err error) {
+	spec = b.spec
+	spec.URL = url
+	if spec.TrustBundle, err = readTrustBundle(b.bundleFile); err != nil {
+		return spec, fmt.Errorf("--trust-bundle: %w", err)
+	}
+	if spec.AccessKey != "" || b.secretFile != "" {
+		spec.SecretKey, err = p.readSecret(b.secretFile, "secret-key-file", "Secret key")
+	}
+	return spec, err
+}

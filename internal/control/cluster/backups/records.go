@@ -1,0 +1,174 @@
+package backups
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
+	"github.com/pleiad/pleiad/internal/control/infra/buckets"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// draft is a backup that has not begun.
+type draft struct {
+	kind.BackupMethod
+	backup *model.ClusterBackup
+	hidden *secret
+}
+
+// plan returns a new backup of a cluster.
+func (c *Core) plan(cl *model.Cluster) (draft, error) {
+	k, v, err := c.view(cl)
+	if err != nil {
+		return draft{}, err
+	}
+	b := &model.ClusterBackup{
+		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.Clock().UTC().Format("20060102-150405"))),
+		State: model.StateCreating, ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
+		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR, Converged: cl.Converged, DiskSizeGB: cl.DiskSizeGB,
+		Settings: cl.Settings, DataDiskGB: cl.DataDiskGB,
+	}
+	if b.RoleCounts, err = c.roleCounts(cl); err != nil {
+		return draft{}, err
+	}
+	if b.BucketID, err = c.Buckets.CurrentID(); err != nil {
+		return draft{}, err
+	}
+	for _, p := range cl.Pools {
+		p.Numbers = nil // a copy numbers its own nodes
+		b.Pools = append(b.Pools, p)
+	}
+	hidden := &secret{BackupID: b.ID, Key: make([]byte, 32), AddOns: model.AddOnValues{}}
+	for _, a := range cl.AddOns {
+		hidden.AddOns[a.Name] = a.Values
+	}
+	rand.Read(hidden.Key)
+	if hidden.NodeID, hidden.Origin, err = k.PlanBackup(v); err != nil {
+		return draft{}, err
+	}
+	// During an upgrade, the node can have another image than its cluster.
+	node := v.Nodes[slices.IndexFunc(v.Nodes, func(n kind.Node) bool { return n.VM.ID == hidden.NodeID })]
+	method := k.BackupMethod(cmp.Or(node.Image, v.Image))
+	b.Format = method.Format
+	return draft{method, b, hidden}, nil
+}
+
+// roleCounts returns the sizes that a copy of a cluster inherits, apart from those of its workers' pools.
+func (c *Core) roleCounts(cl *model.Cluster) (map[string]int, error) {
+	k, err := c.Clusters.Types().Describe(cl)
+	if err != nil || k.Has(model.FeatureSharedService) {
+		return nil, err // the copy chooses where its service runs, which limits the size of its control plane
+	}
+	counts := map[string]int{}
+	for _, role := range k.Roles {
+		if g := cl.GroupOf(role); g != nil && role.Group != model.GroupWorkers {
+			counts[role.Name] = g.Count
+		}
+	}
+	return counts, nil
+}
+
+// inService reports whether a cluster has a state that is worth saving.
+func inService(cl *model.Cluster) bool {
+	return cl.Endpoint != "" && cl.Restore == nil && !cl.Warm && cl.State != model.ClusterCreating && cl.State != model.ClusterPendingDelete
+}
+
+// begin stores a new backup. It replaces a scheduled one that is running, so that the schedule
+// never makes a user's request fail.
+func (c *Core) begin(tx *store.Tx, d draft) error {
+	b := d.backup
+	cl, err := store.Lookup(tx, store.Clusters, b.ClusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return err
+	}
+	if !inService(cl) {
+		return model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("wait until it is READY")
+	}
+	if cl.Backup != nil {
+		running, err := store.ClusterBackups.Get(tx, cl.Backup.BackupID)
+		if err != nil {
+			return err
+		}
+		if !running.Scheduled {
+			return model.Errorf(model.CodeConcurrentTask, "backup %s of cluster %s is still running", running.Name, cl.Name).
+				WithAction("wait for it, or cancel it with 'pleiad cluster backup delete %s'", running.ID)
+		}
+		if err := remove(tx, running.ID); err != nil {
+			return err
+		}
+	}
+	if d.Log && !cl.BackupSchedule.Disabled { // without new backups, a log could never be shortened
+		if err := changelogs.Continue(tx, b); err != nil {
+			return err
+		}
+	}
+	if d.Incremental {
+		if b.BaseID, err = c.baseID(tx, cl, d); err != nil {
+			return err
+		}
+	}
+	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, BaseID: b.BaseID}
+	return errors.Join(store.ClusterBackups.Put(tx, b), Secrets.Put(tx, d.hidden), store.Clusters.Put(tx, cl))
+}
+
+// fail deletes a backup, unless it is no longer running.
+func (c *Core) fail(tx *store.Tx, id string, cause *model.Error) error {
+	b, err := store.ClusterBackups.Get(tx, id)
+	if err != nil || b.State != model.StateCreating {
+		return store.IgnoreNotFound(err)
+	}
+	return errors.Join(remove(tx, id), c.end(tx, b, cause))
+}
+
+// end records the outcome of a backup in its task and its cluster. A nil cause means success.
+func (c *Core) end(tx *store.Tx, b *model.ClusterBackup, cause *model.Error) error {
+	if err := c.EndOpen(tx, b.ID, opCreate, cause); err != nil {
+		return err
+	}
+	cl, err := store.Clusters.Get(tx, b.ClusterID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	cl.Backup = nil
+	if cause == nil {
+		c.setCondition(cl, "True", "Completed", "the last backup is "+b.Name)
+	} else {
+		since := max(model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Time, cl.CreatedTime)
+		c.setCondition(cl, "False", string(cause.Code), cause.Error())
+		if !b.Scheduled { // its failure must not postpone the next scheduled backup
+			cl.Conditions[len(cl.Conditions)-1].Time = since
+		}
+	}
+	return store.Clusters.Put(tx, cl)
+}
+
+// setCondition always updates the condition's time, because the schedule counts from there.
+func (c *Core) setCondition(cl *model.Cluster, status, reason, message string) {
+	others := slices.DeleteFunc(slices.Clone(cl.Conditions), func(o model.Condition) bool { return o.Type == model.ConditionBackedUp })
+	cl.Conditions = append(others, model.Condition{Type: model.ConditionBackedUp, Status: status, Reason: reason, Message: message, Time: c.Now()})
+}
+
+// remove deletes a backup's records. The error is StateError while a restore or another backup needs them.
+func remove(tx *store.Tx, id string) error {
+	b, err := store.ClusterBackups.Get(tx, id)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	if err := checkNoIncrements(tx, b); err != nil {
+		return err
+	}
+	users, _, err := store.Clusters.List(tx, store.Query{Index: "restore", Value: id})
+	if err != nil {
+		return err
+	}
+	if len(users) > 0 {
+		return model.Errorf(model.CodeStateError, "cluster %s is being restored from this backup", users[0].Name).
+			WithAction("wait until the cluster is READY")
+	}
+	return errors.Join(store.ClusterBackups.Delete(tx, id), store.IgnoreNotFound(Secrets.Delete(tx, id)), buckets.Discard(tx, b.BucketID, folderOf(b)))
+}

@@ -1,0 +1,151 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/infra/buckets"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// DefaultLimit is the default for the total size of a project's backups on the servers.
+const DefaultLimit = 10 << 30
+
+// A stream counts against its project's limit after this much data or time, and at its end.
+const (
+	reserveBytes = 64 << 20
+	reserveEvery = time.Minute
+)
+
+// UploadBackup receives size bytes from the node that takes a backup, and completes the backup.
+func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int64, r io.Reader) error {
+	if size <= 0 {
+		return model.Errorf(model.CodeInvalidEntity, "Content-Length must be 1 or more (was %d)", size)
+	}
+	b, err := assigned(s.Store, nodeID, id)
+	if err != nil {
+		return err
+	}
+	if b.Size != 0 && b.Size != size {
+		return model.Errorf(model.CodeInvalidEntity, "Content-Length must be %d, as in the first attempt (was %d)", b.Size, size)
+	}
+	displaced, err := s.reserve(ctx, nodeID, *b, size)
+	if err != nil {
+		return err
+	}
+	if err := s.Files.write(ctx, b, exactly(size, r)); err != nil {
+		return s.Buckets.Conceal(err)
+	}
+	return s.complete(ctx, nodeID, b, size, displaced)
+}
+
+// StreamBackup is like UploadBackup, for a backup whose size is known only at its end.
+func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Reader) error {
+	b, err := assigned(s.Store, nodeID, id)
+	if err != nil {
+		return err
+	}
+	var displaced []*model.ClusterBackup
+	reserved, last := int64(0), s.Now()
+	content := &meter{from: r, check: func(size int64, ended bool) (err error) {
+		switch {
+		case ended && size == 0:
+			return model.Errorf(model.CodeInvalidEntity, "the backup is empty")
+		case ended, size-reserved >= reserveBytes, s.Now()-last >= reserveEvery.Milliseconds():
+			reserved, last = size, s.Now()
+			displaced, err = s.reserve(ctx, nodeID, *b, size)
+		}
+		return err
+	}}
+	if err := s.Files.write(ctx, b, content); err != nil {
+		return s.Buckets.Conceal(err)
+	}
+	return s.complete(ctx, nodeID, b, content.size, displaced)
+}
+
+// complete records a stored file, or deletes it if its backup was canceled in the meantime.
+func (s *Service) complete(ctx context.Context, nodeID string, stored *model.ClusterBackup, size int64, displaced []*model.ClusterBackup) error {
+	// The node hangs up as soon as its plan no longer has the upload.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	defer s.Files.queue.Add(stored.ID)
+	err := s.Update(ctx, func(tx *store.Tx) error {
+		b, err := assigned(tx, nodeID, stored.ID)
+		if err != nil {
+			return err
+		}
+		b.State, b.Size, b.ReceivedTime = model.StateReady, size, s.Now()
+		if b.BucketID == "" {
+			b.Replicas = []string{s.Files.replica}
+		}
+		return errors.Join(store.ClusterBackups.Put(tx, b), s.end(tx, b, nil))
+	})
+	if err == nil {
+		s.displace(ctx, displaced)
+		return nil
+	}
+	return errors.Join(err, s.Update(ctx, func(tx *store.Tx) error {
+		if _, err := store.ClusterBackups.Get(tx, stored.ID); !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+		return buckets.Discard(tx, stored.BucketID, folderOf(stored))
+	}))
+}
+
+// displace deletes the backups whose room a complete one has taken. If that fails, the next backup
+// finds them again.
+func (s *Service) displace(ctx context.Context, displaced []*model.ClusterBackup) {
+	for _, b := range displaced {
+		s.Log.Info("deleting a scheduled backup to make room", "cluster", b.ClusterID, "backup", b.ID)
+		if err := removeUnused(ctx, s.Writer, b.ID); err != nil {
+			s.Log.Warn("cannot delete a backup", "backup", b.ID, "error", err)
+		}
+	}
+}
+
+// reserve counts a backup against its project's limit, and returns those that must make room for it.
+// It records the size before it adds up all sizes, so that concurrent uploads see each other.
+func (s *Service) reserve(ctx context.Context, nodeID string, incoming model.ClusterBackup, size int64) ([]*model.ClusterBackup, error) {
+	limit, err := s.Buckets.Limit(incoming.BucketID)
+	if err != nil {
+		return nil, err
+	}
+	err = s.Update(ctx, func(tx *store.Tx) error {
+		b, err := assigned(tx, nodeID, incoming.ID)
+		if err != nil {
+			return err
+		}
+		b.Size, b.ReceivedTime = min(size, limit), s.Now() // a false size must not overflow the sum
+		return store.ClusterBackups.Put(tx, b)
+	})
+	if err != nil {
+		return nil, err
+	}
+	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "projectId", Value: incoming.ProjectID})
+	if err != nil {
+		return nil, err
+	}
+	others := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return b.ID == incoming.ID || b.BucketID != incoming.BucketID })
+	incoming.Size = size
+	displaced, cause := makeRoom(&incoming, others, limit)
+	if cause != nil {
+		return nil, errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, incoming.ID, cause) }))
+	}
+	return displaced, nil
+}
+
+// assigned returns a running backup if this node takes it.
+func assigned(r store.Reader, nodeID, id string) (*model.ClusterBackup, error) {
+	_, cl, err := nodeOf(r, nodeID)
+	if err != nil {
+		return nil, err
+	}
+	if cl.Backup == nil || cl.Backup.BackupID != id || cl.Backup.NodeID != nodeID {
+		return nil, model.Errorf(model.CodeAccessForbidden, "node %s is not taking backup %q", nodeID, model.Clip(id))
+	}
+	return store.ClusterBackups.Get(r, id)
+}

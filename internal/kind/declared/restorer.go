@@ -1,0 +1,84 @@
+package declared
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// restorer answers the controller's questions about the backups of a kind.
+type restorer struct{ kind *Kind }
+
+// BackupMethod returns what the kind of an image declares.
+func (r restorer) BackupMethod(image *model.NodeImage) kind.BackupMethod {
+	return r.kind.kindOf(image).spec.Backups
+}
+
+// SupportsBackups reports whether the control plane of an image has the scripts for it.
+func (r restorer) SupportsBackups(image *model.NodeImage) bool {
+	return image != nil && r.kind.kindOf(image).control().Backup != nil
+}
+
+// PlanBackup chooses the leader. A copy of the cluster inherits the secrets that the data may
+// depend on, but no CA or signing key, so that no user's credential is valid in both.
+func (r restorer) PlanBackup(v kind.View) (string, kind.Origin, error) {
+	c := newCluster(r.kind, &v)
+	id, err := c.BackupNode(func(n *node) bool { return c.roleOf(n).Backup != nil })
+	if err != nil {
+		return "", kind.Origin{}, err
+	}
+	origin := kind.Origin{Secrets: map[string]kind.Secret{}}
+	for name := range r.kind.spec.Secrets {
+		if s := v.Secrets[name]; s.Token != "" {
+			origin.Secrets[name] = s
+		}
+	}
+	return id, origin, nil
+}
+
+// BackupFailure gives up after a few attempts, or if the node is gone.
+func (r restorer) BackupFailure(v kind.View) *model.Error {
+	c := newCluster(r.kind, &v)
+	return c.Control.BackupFailure(c.backupSteps)
+}
+
+// BackupTimeout allows for the role's script and the upload.
+func (r restorer) BackupTimeout() time.Duration {
+	return time.Duration(cmp.Or(r.kind.control().Backup.Timeout, backupTimeout)+backupTimeout) * time.Second
+}
+
+// PlanRestore accepts a backup of a version from which the cluster could change to its own, if the cluster works.
+func (r restorer) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin) ([]string, error) {
+	if requiredSeries(release{version: b.Version}, release{v.Image.Version, r.kind.spec.Versions}) != "" {
+		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
+			WithAction("restore it into a new cluster of version %s", b.Version)
+	}
+	if !r.canRead(v, b) {
+		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has the format %s, which the cluster's image is too old to read", b.Name, b.Format).
+			WithAction("choose a newer image with --image, or move all nodes to one with 'pleiad cluster change-version'")
+	}
+	if v.Cluster.Endpoint != "" && !newCluster(r.kind, &v).Control.Responsive() {
+		return nil, model.Errorf(model.CodeStateError, "no %s of cluster %s works", r.kind.control().Name, v.Cluster.Name).
+			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
+	}
+	return nil, nil
+}
+
+// canRead reports whether the cluster's image and those of its nodes can read a backup.
+func (r restorer) canRead(v kind.View, b *model.ClusterBackup) bool {
+	tooOld := func(n kind.Node) bool { return n.Image != nil && !r.kind.kindOf(n.Image).spec.streams() }
+	return b.Format == "" || r.kind.spec.streams() && !slices.ContainsFunc(v.Nodes, tooOld)
+}
+
+// BeforeRestore reports whether the leader is still unpacking the backup.
+func (r restorer) BeforeRestore(v kind.View) bool {
+	c := newCluster(r.kind, &v)
+	unpacks := func(n *node) bool { return n.ToldTo(stepUnpack) && !n.Did(stepUnpack) }
+	return c.Control.Nodes.Any(unpacks) && !c.Control.Nodes.Any(func(n *node) bool { return n.ToldTo(stepLoad) })
+}
+
+// Lost returns "", because only a user can create the new cluster that a restore would need.
+func (restorer) Lost(kind.View) string { return "" }
