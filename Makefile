@@ -143,7 +143,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' e2e-quick:700 release-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-databases test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -366,6 +366,10 @@ test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clu
 	@hack/install run lxd test
 	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/postgresql kinds/valkey'
 	$(E2E) -run '$(or $(RUN),TestDatabases)' -databases
+
+.PHONY: test-recovery
+test-recovery: ## restore a real PostgreSQL to points in time, and from an S3 server after Pleiad is lost
+	$(MAKE) --no-print-directory test-databases RUN='$(or $(RUN),TestRecovery)'
 
 .PHONY: test-mesos
 test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS

@@ -3,6 +3,7 @@ format: 1
 type: NOMAD
 title: Nomad
 description: A light scheduler for containers and plain programs, with or without Consul.
+backups: {format: tar}
 endpoint: {scheme: https, port: 4646}
 words: {force: stops the node's tasks at once}
 egress: {runtime: docker.service, services: [nomad-client.service]}
@@ -68,6 +69,7 @@ roles:
     demote: scripts/demote.sh
     forget: scripts/server-forget.sh
     backup: {run: scripts/backup.sh, timeout: 900}
+    unpack: umask 077 && pleiad-agent backup "$PLEIAD_BACKUP_ID" >"$PLEIAD_BACKUP_FILE"
     restore: {run: scripts/restore.sh, timeout: 900}
 
   - name: client

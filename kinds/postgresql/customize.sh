@@ -4,6 +4,7 @@ set -e
 [ ! -d /etc/postgresql/17/main ] || pg_dropcluster 17 main
 # With these, "systemctl enable" would take several reloads of systemd.
 for service in etcd patroni pgbouncer haproxy; do rm -f /etc/init.d/$service /etc/rc?.d/*$service; done
+groupadd --system --users postgres pleiad-backup
 
 # listed NAME prints the words in an operator's file, in whatever encoding an editor has saved them.
 listed() { [ ! -e "/etc/patroni/$1" ] || tr ',\r' ' \n' <"/etc/patroni/$1" | tr -cd '\t\n -~' | sed 's/#.*//'; }

@@ -7,6 +7,7 @@ description: A relational database with replicas and automatic failover.
 endpoint: {scheme: postgresql, port: 5432, readPort: 5433, check: scripts/is-primary.sh}
 secrets: {users: ca, replicator: password, rewinder: password}
 versions: {upgrade: minor, downgrade: minor} # each major release has its own format of files
+backups: {format: tar.zst, changeLog: true, incremental: true}
 words: {server: the database}
 
 settings:
@@ -129,7 +130,8 @@ roles:
     complete: scripts/complete.sh
     drain: scripts/drain.sh
     demote: scripts/demote.sh
-    backup: {run: scripts/backup.sh, timeout: 3600}
+    backup: {run: scripts/backup.sh, timeout: 43200}
+    unpack: {run: scripts/unpack.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}
   - name: replica
     description: Serves reads, and never becomes the primary.

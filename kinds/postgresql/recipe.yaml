@@ -1,7 +1,7 @@
 version: v17.0.0
 suite: trixie
 packages:
-  [postgresql-17, postgresql-17-pgvector, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy, prometheus-postgres-exporter]
+  [postgresql-17, postgresql-17-pgvector, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy, prometheus-postgres-exporter, zstd]
 sources:
   - name: extensions
     optional: true

@@ -3,6 +3,7 @@ type: VALKEY
 title: Valkey
 description: A cache and key-value store that speaks the Redis protocol, with automatic failover.
 endpoint: {scheme: rediss, port: 6379, readPort: 6380, check: scripts/is-primary.sh}
+backups: {format: rdb}
 secrets: {admin: password, observer: password}
 versions: {upgrade: major, downgrade: patch} # a release reads the files of all earlier ones
 words: {server: the database}
@@ -81,6 +82,7 @@ roles:
     complete: scripts/complete.sh
     drain: scripts/drain.sh
     backup: scripts/backup.sh
+    unpack: scripts/unpack.sh
     restore: {run: scripts/restore.sh, timeout: 900}
     check: scripts/check-server.sh
     space: scripts/space.sh

@@ -5,7 +5,7 @@
 set -euo pipefail
 mapfile -t nodes < <(lxc list --columns n --format csv)
 bin=/usr/lib/postgresql/17/bin data=/data/by-hand
-units=(pleiad-agent pleiad-disk-guard keepalived haproxy pgbouncer patroni etcd)
+units=(pleiad-agent pleiad-disk-guard keepalived haproxy pgbouncer patroni mark-log etcd)
 user="CREATE ROLE bench LOGIN PASSWORD 'bench'" database='CREATE DATABASE bench OWNER bench'
 
 on() { lxc exec "$1" --cwd / -- runuser -u postgres -- "${@:2}" </dev/null; }

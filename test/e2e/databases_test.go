@@ -27,13 +27,7 @@ type mishap struct {
 
 // TestDatabases checks that a database comes back from each mishap or change with all acknowledged writes.
 func TestDatabases(t *testing.T) {
-	if !*databases {
-		t.Skip("run it with `make test-databases`")
-	}
-	b := &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
-	if *runningBox == "" {
-		b = newBox(t, 13)
-	}
+	b := databaseBox(t, 13)
 	for _, c := range []struct {
 		kind              string
 		servers, replicas int
@@ -63,22 +57,37 @@ func TestDatabases(t *testing.T) {
 		name := fmt.Sprint(c.kind, c.servers)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := database{newKindTrial(t, b, filepath.Join("../../kinds", c.kind))}
-			d.name, d.options = name, []string{"--data-disk-size", "1"}
-			d.shape = map[string]int{"server": c.servers, "replica": c.replicas}
-			check(t, os.Remove(filepath.Join(d.client.root, "test", "prove.sh"))) // it expects read replicas
-			d.create(t)
-			var stages []kindStage
-			for i, m := range c.mishaps {
-				stages = append(stages, kindStage{m.name, func(t *testing.T) {
-					m.run(t, d)
-					d.verify(t, fmt.Sprint("mishap", i))
-				}})
-			}
-			d.run(t, stages)
-			d.delete(t)
+			goThrough(t, b, name, c.kind, map[string]int{"server": c.servers, "replica": c.replicas}, c.mishaps)
 		})
 	}
+}
+
+func databaseBox(t *testing.T, number int) *box {
+	t.Helper()
+	if !*databases {
+		t.Skip("run it with `make test-databases`")
+	}
+	if *runningBox != "" {
+		return &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
+	}
+	return newBox(t, number)
+}
+
+func goThrough(t *testing.T, b *box, name, kind string, shape map[string]int, mishaps []mishap) {
+	d := database{newKindTrial(t, b, filepath.Join("../../kinds", kind))}
+	d.name, d.options = name, []string{"--data-disk-size", "1"}
+	d.shape = shape
+	check(t, os.Remove(filepath.Join(d.client.root, "test", "prove.sh"))) // it expects read replicas
+	d.create(t)
+	var stages []kindStage
+	for i, m := range mishaps {
+		stages = append(stages, kindStage{m.name, func(t *testing.T) {
+			m.run(t, d)
+			d.verify(t, fmt.Sprint("mishap", i))
+		}})
+	}
+	d.run(t, stages)
+	d.delete(t)
 }
 
 // try runs shell code as the cluster's owner, and returns all its output.

@@ -128,13 +128,21 @@ func upgradeToBadImages(t *testing.T, d database) {
 // uploadBroken adds a copy of the image that has another version, and cannot start PostgreSQL.
 func (d database) uploadBroken(t *testing.T, version string) string {
 	t.Helper()
+	return d.uploadChanged(t, version, func(files map[string]string) {
+		files["templates/patroni.yml"] = strings.ReplaceAll(files["templates/patroni.yml"], "/17/bin", "/missing")
+	})
+}
+
+// uploadChanged adds a copy of the image with another version and definition.
+func (d database) uploadChanged(t *testing.T, version string, change func(files map[string]string)) string {
+	t.Helper()
 	file, dir := must(os.Open(d.image)), t.TempDir()
 	defer func() { check(t, file.Close()) }()
 	contents := must(archive.Open(file))
 	check(t, contents.Extract(t.Context(), dir))
 	m := contents.Manifest()
 	m.Version = version
-	m.Definition["templates/patroni.yml"] = strings.ReplaceAll(m.Definition["templates/patroni.yml"], "/17/bin", "/missing")
+	change(m.Definition)
 	broken := must(os.Create(filepath.Join(t.TempDir(), "broken.tar")))
 	check(t, archive.Write(broken, m, dir))
 	check(t, broken.Close())

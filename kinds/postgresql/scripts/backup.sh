@@ -1,12 +1,61 @@
-#!/bin/sh
-# The backup has the primary's files. Loading an SQL dump would run users' functions as the superuser.
-# The write-ahead log is streamed into a second archive, because a busy primary would not keep it.
-set -e
-parts=$PLEIAD_BACKUP_FILE.parts
-trap 'rm -rf "$parts"' EXIT
-rm -rf "$parts" "$PLEIAD_BACKUP_FILE"
-PGPASSWORD=$(cat /etc/patroni/replicator) PGSSLMODE=verify-full PGSSLROOTCERT=/etc/patroni/tls/ca.pem \
-  pg_basebackup --host "$PLEIAD_ENDPOINT" --username replicator --no-password --checkpoint fast \
-  --format tar --compress client-gzip:1 --wal-method stream --no-manifest --pgdata "$parts"
-cat "$parts/pg_wal.tar.gz" >>"$parts/base.tar.gz"
-mv "$parts/base.tar.gz" "$PLEIAD_BACKUP_FILE"
+#!/bin/bash
+# Writes the primary's files as one tar archive. Loading an SQL dump would run users' functions as the superuser.
+# pg_basebackup cannot stream the write-ahead log into a pipe, and a busy primary would not keep it
+# until the end. So pg_receivewal collects it meanwhile.
+set -eo pipefail
+# shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
+. /usr/local/lib/postgresql.sh
+work=/data/backup manifests=/var/lib/pleiad/manifests slot=backup_$RANDOM
+PGPASSWORD=$(cat /etc/patroni/replicator)
+export PGPASSWORD PGHOST=$PLEIAD_ENDPOINT PGUSER=replicator PGSSLMODE=verify-full PGSSLROOTCERT=/etc/patroni/tls/ca.pem PGCONNECT_TIMEOUT=10
+
+await_log() {
+  until compgen -G "$1" >/dev/null; do
+    kill -0 "$receiver" 2>/dev/null || { echo "pg_receivewal has failed" >&2 && return 1; }
+    sleep 0.1
+  done
+}
+
+# unfinished drops the two empty blocks that end a tar archive.
+unfinished() { head --bytes -1024; }
+
+write_files() {
+  mkfifo copy
+  tar --extract --ignore-zeros --file copy backup_manifest &
+  pg_basebackup --no-password --checkpoint fast --format tar --wal-method none --pgdata - \
+    ${PLEIAD_BACKUP_BASE:+--incremental "$manifests/$PLEIAD_BACKUP_BASE"} | tee copy | unfinished
+  wait $!
+}
+
+write_log() {
+  IFS=/ read -r timeline high low < <(jq -r '."WAL-Ranges" | max_by(.Timeline) | "\(.Timeline)/\(."End-LSN")"' backup_manifest)
+  segment=$((((16#$high << 32) + 16#$low - 1) >> 24))
+  last=pg_wal/$(printf %08X "$timeline" $((segment >> 8)) $((segment & 255))).lz4
+  await_log "$last"
+  kill "$receiver"
+  for file in pg_wal/*.lz4; do
+    [[ ! $file > $last ]] || break
+    zstd --decompress --quiet --rm "$file"
+    tar --create --blocking-factor 1 --remove-files "${file%.lz4}" | unfinished
+  done
+  find pg_wal -name '*.history' | tar --create --files-from -
+}
+
+trap 'kill $receiver 2>/dev/null || true; wait; rm -rf $work' EXIT
+umask 077
+rm -rf $work
+mkdir -p $work/pg_wal $manifests
+cd $work
+# Patroni drops the slot as soon as it is idle.
+$bin/pg_receivewal --no-password --slot $slot --create-slot
+$bin/pg_receivewal --no-password --slot $slot --no-loop --status-interval 1 --compress lz4 --directory pg_wal >&2 &
+receiver=$!
+await_log 'pg_wal/*.partial'
+
+{
+  write_files
+  write_log
+} | zstd -1
+# Pleiad builds on a backup for a week at most.
+find $manifests -type f -mtime +7 -delete
+[ -n "$PLEIAD_BACKUP_BASE" ] || mv backup_manifest "$manifests/$PLEIAD_BACKUP_ID"

@@ -37,7 +37,15 @@ case $(state 2>/dev/null) in
   serving) try_connection ;;
   stale) echo stale ;;
   "creating replica") echo copying "$(progress)" ;;
-  running) if advances; then echo recovering "$(progress)"; else echo it does not follow a primary; fi ;;
+  running)
+    if ! has-current-data; then # it was cut off during a restore
+      echo stale
+    elif advances; then
+      echo recovering "$(progress)"
+    else
+      echo it does not follow a primary
+    fi
+    ;;
   "") [ "$PLEIAD_SERVER_COUNT" != 1 ] && echo its Patroni does not answer ;; # the only server is restarted if this fails
   *)
     if damaged; then

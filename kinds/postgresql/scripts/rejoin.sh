@@ -2,7 +2,7 @@
 # Mends a node that is stale, has paused or hangs.
 . scripts/common.sh
 state=$(state)
-if [ "$state" = stale ]; then
+if [ "$state" = stale ] || ! has-current-data; then
   recopy
   exit
 fi

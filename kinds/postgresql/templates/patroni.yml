@@ -40,6 +40,7 @@ postgresql:
   use_unix_socket_repl: true
   remove_data_directory_on_rewind_failure: true
   basebackup: {checkpoint: fast}
+  pre_promote: /usr/local/sbin/has-current-data
   callbacks: {on_start: /usr/local/sbin/assume-role, on_restart: /usr/local/sbin/assume-role, on_role_change: /usr/local/sbin/assume-role}
   authentication:
     superuser: {username: postgres}
@@ -54,7 +55,13 @@ postgresql:
     sync_replication_slots: {{eq .Node.Role "server"}}
     min_wal_size: {{min 80 (div .Node.DiskMB 32)}}MB
     max_wal_size: {{min 1024 (div .Node.DiskMB 12)}}MB
-    max_slot_wal_keep_size: {{min 2048 (div .Node.DiskMB 4)}}MB # a lost node must not fill the primary's disk
+    {{- $kept := min 2048 (div .Node.DiskMB 4)}}
+    max_slot_wal_keep_size: {{$kept}}MB # a lost node must not fill the primary's disk
+    {{- if eq .Node.Role "server"}}
+    archive_mode: always
+    archive_command: /usr/local/sbin/archive-log %p {{div $kept 16}}
+    summarize_wal: "on" # for incremental backups
+    {{- end}}
     hot_standby_feedback: "on"
     createrole_self_grant: set, inherit
     ssl: "on"

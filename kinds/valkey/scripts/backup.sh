@@ -1,3 +1,3 @@
 #!/bin/sh
 . scripts/common.sh
-valkey "$(primary 127.0.0.1)" --rdb "$PLEIAD_BACKUP_FILE"
+valkey "$(primary 127.0.0.1)" --rdb -
