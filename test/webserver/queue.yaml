@@ -3,6 +3,7 @@ type: QUEUE
 title: Message queue
 description: Brokers that keep <messages> on their data disks.
 endpoint: {scheme: amqps, port: 5671}
+backups: {format: json, changeLog: true}
 
 settings:
   - {name: durable, type: boolean, default: "true", description: Writes each message to disk}
@@ -29,6 +30,9 @@ roles:
     group: controlPlane
     ports: [5671]
     disk: {path: /var/lib/queue, sizeGb: 10}
+    backup: queuectl export
+    unpack: pleiad-agent backup "$PLEIAD_BACKUP_ID" | queuectl stage
+    restore: queuectl import
   - name: registry
     description: Knows which broker has which queue.
     group: service

@@ -1,9 +1,9 @@
-import { Archive, ArchiveRestore } from "lucide-preact";
+import { Archive, ArchiveRestore, Download } from "lucide-preact";
 import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { has, kindOf } from "../api/kinds";
-import { backups, backupsOf, clusters, projects, type Backup, type Cluster } from "../api/store";
-import { bytes, dateTime } from "../format";
+import { backups, backupsOf, clusters, type Backup, type Cluster } from "../api/store";
+import { bytes } from "../format";
 import { sortBy } from "../lists";
 import {
   commonFacts,
@@ -18,15 +18,15 @@ import { NumberInput } from "../parts/fields";
 import { linkTo } from "../parts/links";
 import { deleteAction, detail, ListPage, Nothing, section, type Section } from "../parts/section";
 import { software } from "../parts/tables";
-import { navigate } from "../router";
 import { t } from "../text";
 import { Actions, type Action } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
 import { Checkbox, type Values } from "../ui/Form";
 import { Facts, Page } from "../ui/Page";
+import { download } from "../ui/save";
 import { Table, type Column } from "../ui/Table";
 import { canChangeNow } from "./clusters/actions";
-import { createClusterAction } from "./clusters/Create";
+import { canRestore, copyAction, Restore, restoreToTimeAction } from "./Restore";
 
 export const backupSection: Section<Schema["ClusterBackup"]> = section({
   ...t.backup,
@@ -53,7 +53,11 @@ const columns: Column<Backup>[] = [
     (backup) => backup.clusterName,
     (backup) => linkTo(clusters, backup.clusterId, backup.clusterName),
   ),
-  optional(t.field.type, (backup) => (backup.scheduled ? t.backup.scheduled : t.backup.manual)),
+  optional(
+    t.field.type,
+    (backup) =>
+      (backup.scheduled ? t.backup.scheduled : t.backup.manual) + (backup.baseId ? t.backup.incremental : ""),
+  ),
   optional(
     t.field.size,
     (backup) => backup.size,
@@ -68,13 +72,16 @@ function backupActions(backup: Backup): Action[] {
     {
       label: t.backup.restore,
       icon: ArchiveRestore,
-      when: usable && can("grant", clusters.get(backup.clusterId)),
+      when: usable && canRestore(backup),
       run: () => openDialog(<Restore backup={backup} />),
     },
+    copyAction(backup),
+    restoreToTimeAction(backup.clusterId),
     {
-      ...createClusterAction(`?project=${backup.projectId}&backup=${backup.id}`),
-      label: t.backup.copy,
-      when: usable && can("create", projects.get(backup.projectId)),
+      label: t.backup.download,
+      icon: Download,
+      when: usable,
+      run: () => download(backup.name, `/v1/backups/${backup.id}/content`),
     },
     deleteAction(backup, t.backup.deleteHelp, () => api.DELETE("/v1/backups/{id}", on(backup))),
   ];
@@ -95,29 +102,12 @@ function BackupPage({ of: backup }: { of: Backup }) {
         facts={[
           ...factsFrom([projectColumn, ...columns], backup),
           [t.field.version, software(backup)],
+          [t.backup.base, backup.baseId && linkTo(backups, backup.baseId)],
+          [t.backup.storedOn, backup.bucketId ? t.backup.inBucket : t.backup.onServers],
           ...commonFacts(backup),
         ]}
       />
     </Page>
-  );
-}
-
-function Restore({ backup }: { backup: Backup }) {
-  async function send() {
-    await api.POST("/v1/clusters/{id}/restore", {
-      ...on({ id: backup.clusterId }),
-      body: { backupId: backup.id },
-    });
-    navigate(clusters.href(backup.clusterId));
-  }
-  return (
-    <FormDialog
-      title={t.backup.restoreTitle(backup.clusterName)}
-      description={t.backup.restoreHelp(dateTime(backup.createdTime))}
-      verb={t.backup.restore}
-      destroys={backup.clusterName}
-      send={send}
-    />
   );
 }
 
@@ -138,6 +128,7 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
               when: can("grant", cluster),
               run: () => openDialog(<Schedule cluster={cluster} />),
             },
+            restoreToTimeAction(cluster.id),
             {
               label: t.backup.now,
               icon: Archive,

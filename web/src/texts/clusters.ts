@@ -115,7 +115,8 @@ export const clusterTexts = {
     strictHint: "Two nodes with the same role never share a host",
     fits: (nodes: number) => `There is room for ${count(nodes, "node")}`,
     invalid: "Correct the marked field",
-    fromBackup: (name: string) => `The cluster will start from the backup ${name}`,
+    fromBackup: (name: string, time?: string) =>
+      `The cluster will start from the backup ${name}${time ? `, with the changes up to ${time}` : ""}`,
     restorePools: "Restore the node pools of the backup",
     losesPools: (names: string[]) =>
       names.length === 0
@@ -173,9 +174,26 @@ export const clusterTexts = {
     restoreHelp: (time: string) =>
       `This interrupts the control plane. All changes to the cluster's data since ${time} will be lost.`,
     ownersOnly:
-      "Only owners of the project can restore or delete a backup, because it holds all secrets of its cluster.",
+      "Only owners of the project can restore, download or delete a backup, because it holds all secrets of its cluster.",
     clusterGone: "Its cluster has been deleted, so you can restore it only into a new cluster.",
     copy: "Restore into a new cluster",
+    copyHelp: "A new cluster gets the data as it was at that time. Nothing else changes.",
+    toTime: "Go back in time",
+    time: (zone: string) => `Time (${zone})`,
+    thatTime: "that time",
+    period: (from: string, until: string) => `from ${from} to ${until}`,
+    saved: (periods: string[]) =>
+      `Changes are saved ${periods.join(", and ")}. A running cluster saves newer ones within a minute.`,
+    tooEarly: "No changes are saved for that time. Choose a later one.",
+    into: "Restore into",
+    intoNew: "A new cluster",
+    intoSame: "This cluster",
+    download: "Download",
+    incremental: ", incremental",
+    base: "Builds on",
+    storedOn: "Stored on",
+    inBucket: "S3-compatible storage",
+    onServers: "Pleiad's servers",
     deleteHelp: "You will no longer be able to restore this backup.",
   },
 };

@@ -27,6 +27,7 @@ export const terms: Dictionary = {
 
   // Conditions
   BackedUp: "Backups",
+  ChangesSaved: "Change log",
   ControlPlaneReady: "Control plane",
   DataDisksAttached: "Data disks",
   DiskSpace: "Disk space",

@@ -1,8 +1,14 @@
-/** save lets the browser download a text as a file. */
-export function save(name: string, content: string, type: string) {
+/** download lets the browser save what a URL has. A name that the server gives takes precedence. */
+export function download(name: string, url: string) {
   const link = document.createElement("a");
   link.download = name;
-  link.href = URL.createObjectURL(new Blob([content], { type }));
+  link.href = url;
   link.click();
-  URL.revokeObjectURL(link.href);
+}
+
+/** save lets the browser download a text as a file. */
+export function save(name: string, content: string, type: string) {
+  const url = URL.createObjectURL(new Blob([content], { type }));
+  download(name, url);
+  URL.revokeObjectURL(url);
 }

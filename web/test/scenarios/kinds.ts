@@ -79,7 +79,7 @@ export default [
       await see(card(page, "Connect"), /eval "\$\(pleiad cluster env.*orders/s);
       await see(card(page, "Connect"), "queuectl list");
       assert.equal(await button(page, "Download kubeconfig").count(), 0);
-      assert.doesNotMatch(await tabs(page).innerText(), /Add-ons|Backups/);
+      assert.doesNotMatch(await tabs(page).innerText(), /Add-ons/);
       await seeCount(nodes("Registry"), 3);
       await checkEveryLook(page, "the cluster's page");
 

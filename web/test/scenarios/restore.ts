@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import type { Scenario } from "../scenario";
 import {
   act,
@@ -51,6 +52,39 @@ export default [
       await remove(page, "recovered");
       await visit(page, "/clusters", "original");
       await remove(page, "original");
+    },
+  },
+  {
+    name: "an owner downloads a backup, and goes back in time",
+    as: "owner",
+    async run(page) {
+      await page.goto("/clusters/new");
+      await fill(page, { Name: "ledger", Project: "acme / web", Type: "Message queue" });
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+      await link(tabs(page), "Backups").click();
+      await button(page, "Back up now").click();
+      await rows(page).filter({ hasText: "Manual" }).getByRole("link").first().click();
+
+      const saved = page.waitForEvent("download");
+      await button(page, "Download").click();
+      assert.match((await saved).suggestedFilename(), /^ledger-.*\.json$/);
+      assert.equal(await readFile(await (await saved).path(), "utf8"), "etcd".repeat(300_000));
+
+      await button(page, "Go back in time").click();
+      const dialog = page.getByRole("dialog");
+      await see(dialog, "Changes are saved from");
+      await checkAccessibility(page);
+      await page.waitForFunction(
+        (time) => Date.now() > Date.parse(time),
+        await dialog.getByLabel("Time").inputValue(),
+      );
+      await button(dialog, "Restore into a new cluster").click();
+      await see(card(page, "On the command line"), /--time \S*\d{4}-/);
+      await see(page, "There is room");
+
+      await visit(page, "/clusters", "ledger");
+      await remove(page, "ledger");
     },
   },
 ] satisfies Scenario[];

@@ -151,7 +151,7 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
   return (
     <form ref={form} onSubmit={onSubmit}>
       <Split side={side}>
-        {backup && <Notice tone="good" title={text.fromBackup(backup.name)} />}
+        {backup && <Notice tone="good" title={text.fromBackup(backup.name, spec.restoreTime)} />}
         <div class="card">
           <div class="columns">
             <NameInput

@@ -40,6 +40,7 @@ export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec
       "anti-affinity": spec.antiAffinity,
       "add-on": spec.addOns && (spec.addOns.join(",") || "none"),
       "from-backup": spec.backupId,
+      time: spec.restoreTime,
     }),
     ...(spec.converged === undefined ? [] : [`--converged=${spec.converged}`]),
   ];

@@ -83,6 +83,7 @@ export function choicesInAddress(): Choices {
       ?.split(",")
       .filter((name) => name !== "none"),
     backupId: param("backup") || undefined,
+    restoreTime: param("time") || undefined,
   };
 }
 

@@ -1,0 +1,117 @@
+import { History } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { api, on } from "../api/client";
+import { can } from "../api/collection";
+import { backupsOf, clusters, projects, type Backup } from "../api/store";
+import { dateTime } from "../format";
+import { sortBy } from "../lists";
+import { navigate } from "../router";
+import { t } from "../text";
+import type { Action } from "../ui/Actions";
+import { FormDialog, openDialog } from "../ui/Dialog";
+import { Input, Select, type Values } from "../ui/Form";
+import { createClusterAction } from "./clusters/Create";
+
+export const canRestore = (backup: Backup) => can("grant", clusters.get(backup.clusterId));
+
+export function copyAction(backup: Backup, time?: string): Action {
+  return {
+    ...createClusterAction(`?project=${backup.projectId}&backup=${backup.id}${time ? `&time=${time}` : ""}`),
+    label: t.backup.copy,
+    when: backup.state === "READY" && can("use", backup) && can("create", projects.get(backup.projectId)),
+  };
+}
+
+async function restore(backup: Backup, time?: string) {
+  await api.POST("/v1/clusters/{id}/restore", {
+    ...on({ id: backup.clusterId }),
+    body: { backupId: backup.id, time },
+  });
+  navigate(clusters.href(backup.clusterId));
+}
+
+export function Restore({ backup }: { backup: Backup }) {
+  return (
+    <FormDialog
+      title={t.backup.restoreTitle(backup.clusterName)}
+      description={t.backup.restoreHelp(dateTime(backup.createdTime))}
+      verb={t.backup.restore}
+      destroys={backup.clusterName}
+      send={() => restore(backup)}
+    />
+  );
+}
+
+/** startOf returns the first whole second that a backup can reach. */
+const startOf = (backup: Backup) => Math.ceil((backup.receivedTime ?? 0) / 1000) * 1000;
+const endOf = (backup: Backup) => Math.max(backup.recoverableUntil ?? 0, startOf(backup));
+
+/** continued returns the backups that a change log continues, newest first. */
+const continued = (clusterId: string) =>
+  sortBy(
+    backupsOf(clusterId).filter((backup) => backup.recoverableUntil),
+    (backup) => -startOf(backup),
+  );
+
+function periods(list: Backup[]): string[] {
+  return [...new Set(list.map((backup) => backup.logId))].map((id) => {
+    const own = list.filter((backup) => backup.logId === id);
+    return t.backup.period(dateTime(Math.min(...own.map(startOf))), dateTime(Math.max(...own.map(endOf))));
+  });
+}
+
+/** localTime formats a time for an input of the type datetime-local. */
+const localTime = (time: number) =>
+  new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+
+export function restoreToTimeAction(clusterId: string): Action {
+  const [newest] = continued(clusterId);
+  return {
+    label: t.backup.toTime,
+    icon: History,
+    when: !!newest && can("use", newest) && (canRestore(newest) || copyAction(newest).when),
+    run: () => newest && openDialog(<RestoreToTime newest={newest} />),
+  };
+}
+
+function RestoreToTime({ newest }: { newest: Backup }) {
+  const list = continued(newest.clusterId);
+  const canCopy = copyAction(newest).when;
+  const [inPlace, setInPlace] = useState(!canCopy);
+  const backupBefore = (text: string) => list.find((backup) => startOf(backup) <= Date.parse(text));
+  async function send(values: Values) {
+    const backup = backupBefore(values("time")) ?? newest;
+    const time = new Date(values("time")).toISOString();
+    await (inPlace ? restore(backup, time) : copyAction(backup, time).run());
+  }
+  return (
+    <FormDialog
+      title={t.backup.restoreTitle(newest.clusterName)}
+      description={inPlace ? t.backup.restoreHelp(t.backup.thatTime) : t.backup.copyHelp}
+      verb={inPlace ? t.backup.restore : t.backup.copy}
+      destroys={inPlace ? newest.clusterName : undefined}
+      send={send}
+    >
+      <Input
+        label={t.backup.time(Intl.DateTimeFormat().resolvedOptions().timeZone)}
+        hint={t.backup.saved(periods(list))}
+        name="time"
+        type="datetime-local"
+        step={1}
+        required
+        defaultValue={localTime(endOf(newest))}
+        check={(text) => (backupBefore(text) ? "" : t.backup.tooEarly)}
+      />
+      {canCopy && canRestore(newest) && (
+        <Select
+          label={t.backup.into}
+          options={[
+            ["new", t.backup.intoNew],
+            ["same", t.backup.intoSame],
+          ]}
+          onValue={(value) => setInPlace(value === "same")}
+        />
+      )}
+    </FormDialog>
+  );
+}
