@@ -197,6 +197,31 @@ func TestLogThatStopsIsReported(t *testing.T) {
 	w.awaitReason("Current")
 }
 
+func TestLogIsDeletedDuringAnUpload(t *testing.T) {
+	w := newLogWorld(t)
+	b := w.backup(w.Done(w.backUp(w.cluster)))
+	content, node := io.Pipe()
+	defer func() { w.check(node.Close()) }()
+	result := make(chan error, 1)
+	go func() { result <- w.s.ChangeLogs.PutChanges(t.Context(), w.node, "one", 2, content) }()
+	send := func() {
+		_, err := io.WriteString(node, "x")
+		w.check(err)
+	}
+	hasFolder := func() bool {
+		_, err := os.Stat(w.s.ChangeLogs.Dir.Path(b.LogID))
+		return err == nil
+	}
+	send()
+	pollUntil(t, "the log's folder", hasFolder)
+	w.Done(w.s.Backups.DeleteBackup(t.Context(), b.ID))
+	pollUntil(t, "the folder's deletion", func() bool { return !hasFolder() })
+	send()
+	if err := <-result; err != nil || hasFolder() {
+		t.Errorf("got %v, want the file to count as saved, and no folder", err)
+	}
+}
+
 func TestFailedUnpackingLeavesTheClusterInService(t *testing.T) {
 	w := newLogWorld(t)
 	id := w.Done(w.backUp(w.cluster))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"os"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -44,10 +45,20 @@ func (s *Service) PutChanges(ctx context.Context, nodeID, name string, size int6
 	if err := s.makeRoom(ctx, s.Writer, l); err != nil {
 		return err
 	}
-	if err := file.Put(ctx, io.LimitReader(r, size)); err != nil {
+	err = file.Put(ctx, io.LimitReader(r, size))
+	if s.deletedFromDisk(l) {
+		return s.Buckets.Conceal(os.RemoveAll(s.Dir.Path(l.folder())))
+	} else if err != nil {
 		return s.Buckets.Conceal(err)
 	}
 	return s.count(ctx, l, max(size, minFile))
+}
+
+// deletedFromDisk reports whether a log on the servers is gone. An upload has then either lost its
+// folder, or created it again.
+func (s *Service) deletedFromDisk(l *Log) bool {
+	_, err := Logs.Get(s.Store, l.ID)
+	return l.BucketID == "" && errors.Is(err, store.ErrNotFound)
 }
 
 // count records a stored file, even if its node has hung up.
