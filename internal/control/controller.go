@@ -206,7 +206,7 @@ func New(cfg Config) *Controller {
 	}
 	kinds := kind.Catalog{BuiltIn: cfg.Kinds, Library: cfg.Library}
 	storage := &buckets.Registry{
-		Base: base, Saved: cfg.Store, Installation: cfg.Identity.ID, Version: cfg.Version, ServerLimit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit),
+		Base: base, Snapshot: cfg.Store.Snapshot, Installation: cfg.Identity.ID, Version: cfg.Version, ServerLimit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit),
 	}
 	logs := &changelogs.Core{Base: base, Buckets: storage, Dir: blob.Dir(cfg.ChangesDir)}
 	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}

@@ -7,10 +7,12 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
+	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
@@ -48,7 +50,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		&addons.Reconciler{},
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{}, &backups.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
-		&pools.Autoscaler{}, &warm.Reconciler{},
+		&pools.Autoscaler{}, &warm.Reconciler{}, &changelogs.Reconciler{}, &buckets.Keeper{}, &buckets.Sweeper{},
 		&webhooks.Announcer{}, &webhooks.Courier{}, &webhooks.Sweeper{},
 	} {
 		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))

@@ -6,6 +6,7 @@
 package buckets
 
 import (
+	"context"
 	"errors"
 	"sync"
 
@@ -29,8 +30,8 @@ var records = store.NewCollection("buckets", store.Schema[record]{ID: func(r *re
 // Registry opens the buckets of an installation.
 type Registry struct {
 	tasks.Base
-	// Saved is the store that is backed up.
-	Saved *store.Store
+	// Snapshot reads the whole store for its backup.
+	Snapshot func(context.Context) (store.Snapshot, error)
 	// Installation and Version go into the backups of the store.
 	Installation, Version string
 	// ServerLimit is the total size of a project's backups on the servers, in bytes.

@@ -32,11 +32,15 @@ func (r *Registry) save(ctx context.Context, bucketID string, now time.Time) err
 	if err != nil {
 		return err
 	}
+	snapshot, err := r.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
 	content, w := io.Pipe()
 	var writer sync.WaitGroup
 	writer.Go(func() {
 		head := backup.Header{Installation: r.Installation, Version: r.Version, Time: now.UTC().Truncate(time.Second)}
-		w.CloseWithError(backup.Write(ctx, w, r.Saved, head))
+		w.CloseWithError(backup.WriteSnapshot(w, snapshot, head))
 	})
 	err = bucket.Put(ctx, storeFolder+"/"+now.UTC().Format(nameLayout), content)
 	content.CloseWithError(err)
