@@ -17,7 +17,7 @@ import (
 
 func backupDownload(s *session) *cobra.Command {
 	var path string
-	c := clusterBackups.objectCommand(s, "download", "Save a backup to a file", func(ctx context.Context, api *client.Client, args []string) error {
+	c := clusterBackups.objectCommand(s, "download", "Write a backup to a file", func(ctx context.Context, api *client.Client, args []string) error {
 		b, err := clusterBackups.find(ctx, s, args[0])
 		if err != nil {
 			return err
@@ -43,7 +43,7 @@ func backupDownload(s *session) *cobra.Command {
 			{"Size", func(b model.ClusterBackup) string { return bytesText(b.Size) }},
 		}, *b)
 	})
-	c.Long = `Save a backup to a file that only you can read. The file is not encrypted, and has all data of
+	c.Long = `Write a backup to a file that only you can read. The file is not encrypted, and has all data of
 the cluster. Only owners can download a backup.`
 	c.Flags().StringVarP(&path, "file", "f", "", "`FILE` or folder to write to, or - for the standard output (default: the backup's name)")
 	return c

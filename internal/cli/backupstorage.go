@@ -36,11 +36,11 @@ func backupStorageCommand(s *session) *cobra.Command {
 			return showBackupStorage(ctx, s, api)
 		})}
 	}
-	return groupCommand("backup-storage", "Keep backups in S3-compatible storage",
+	return groupCommand("backup-storage", "Manage the S3-compatible storage for backups",
 		command("show", "Show where backups go", nil),
 		backupStorageSet(s),
 		command("save", "Back up the server's store to the bucket now", client.System.SaveStore),
-		command("unset", "Keep new backups on the servers again", client.System.UnsetBackupStorage))
+		command("unset", "Stop sending new backups to a bucket", client.System.UnsetBackupStorage))
 }
 
 func showBackupStorage(ctx context.Context, s *session, api *client.Client) error {
@@ -60,7 +60,7 @@ names the server, an existing bucket, and optionally a folder. Earlier backups s
 
 All backups are useless without the server's file seal.key. Keep a copy of it elsewhere.`,
 		Example: `  pleiad backup-storage set https://s3.example.com/backups/pleiad --access-key pleiad --secret-key-file secret.txt
-  pleiad backup-storage set --limit 2TB`,
+  pleiad backup-storage set --limit 2048`,
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		if c.Flags().Changed("limit") && flags.spec.LimitGB < 1 {

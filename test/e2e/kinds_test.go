@@ -291,7 +291,7 @@ func (k *kindTrial) shrink(t *testing.T) {
 func (k *kindTrial) delete(t *testing.T) {
 	id := get[model.Cluster](t, k.b, "cluster", "show", k.name).ID
 	k.b.run(t, 10*time.Minute, "cluster", "delete", id, "--delete-volumes")
-	for _, backup := range get[[]model.ClusterBackup](t, k.b, "cluster", "backup", "list") {
+	for _, backup := range slices.Backward(get[[]model.ClusterBackup](t, k.b, "cluster", "backup", "list")) { // increments before their bases
 		if strings.HasPrefix(backup.ClusterName, k.name) {
 			k.b.run(t, time.Minute, "cluster", "backup", "delete", backup.ID)
 		}
