@@ -92,13 +92,14 @@ kind-image: build ## build dist/NAME.tar for KIND, a kind that ships with Pleiad
 
 # The folders that test-kinds and bench use. Mesos needs a package from elsewhere.
 KINDS ?= kinds/nomad kinds/postgresql kinds/spark kinds/swarm kinds/valkey examples/rabbitmq examples/zookeeper
+KIND_IMAGES := dist
 
 .PHONY: kind-images
 kind-images: build ## build dist/NAME.tar for each folder in KINDS
 	@hack/install image
-	@mkdir -p dist
+	@mkdir -p $(KIND_IMAGES)
 	for folder in $(abspath $(KINDS)); do \
-	  bin/pleiad image build "$$folder" --file "dist/$${folder##*/}.tar" --cache-dir $(CACHE) $(IMAGE_FLAGS); \
+	  bin/pleiad image build "$$folder" --file "$(KIND_IMAGES)/$${folder##*/}.tar" --cache-dir $(CACHE) $(IMAGE_FLAGS); \
 	done
 
 SCENARIO_KINDS := kinds/nomad kinds/postgresql kinds/valkey
@@ -360,6 +361,12 @@ test-kinds: image swarm-image kind-images ## take a cluster of each folder in KI
 .PHONY: kind-life
 kind-life: ## like test-kinds, without the minutes in which certificates expire
 	$(MAKE) --no-print-directory test-kinds RUN='TestKinds\b'
+
+.PHONY: test-kinds-kvm
+test-kinds-kvm: image ## run each folder in KINDS in emulated virtual machines
+	@hack/install run lxd test disk kvm
+	$(MAKE) --no-print-directory --old-file=build kind-images KIND_IMAGES=dist/kvm IMAGE_FLAGS='--format lxd,qcow2 $(IMAGE_FLAGS)'
+	$(E2E) -run '$(or $(RUN),TestKindsInVMs)' -machines -kinds '$(abspath $(KINDS))' -kind-images $(CURDIR)/dist/kvm
 
 .PHONY: test-databases
 test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clusters

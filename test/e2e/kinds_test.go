@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -96,6 +95,7 @@ type kindTrial struct {
 	b           *box
 	kind        model.ClusterKind
 	name, image string
+	flavor      string
 	options     []string
 	client      *kindClient
 	created     time.Time
@@ -109,7 +109,7 @@ type kindTrial struct {
 
 func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
 	t.Helper()
-	k := &kindTrial{b: b, kind: must(kinds.Load(os.DirFS(folder))).Describe(), counts: map[string]int{}}
+	k := &kindTrial{b: b, kind: must(kinds.Load(os.DirFS(folder))).Describe(), flavor: "small", counts: map[string]int{}}
 	k.name = fmt.Sprintf("try-%s", strings.ToLower(strings.ReplaceAll(string(k.kind.Type), "_", "-")))
 	k.image = filepath.Join(*kindImages, filepath.Base(folder)+".tar")
 	if options, err := os.ReadFile(filepath.Join(folder, "test", "options")); err == nil {
@@ -153,7 +153,7 @@ func (k *kindTrial) roles() []model.NodeRole {
 
 func (k *kindTrial) createCluster(t *testing.T, name string, flags ...string) {
 	t.Helper()
-	args := []string{"cluster", "create", "-n", name, "-k", string(k.kind.Type), "-i", k.images[0], "-v", "small"}
+	args := []string{"cluster", "create", "-n", name, "-k", string(k.kind.Type), "-i", k.images[0], "-v", k.flavor}
 	for _, r := range k.roles() {
 		count, _ := smallest(r)
 		if k.shape != nil {
@@ -180,7 +180,11 @@ func (k *kindTrial) verify(t *testing.T, stage string, without ...string) {
 	t.Helper()
 	nodes := 0
 	for _, r := range k.kind.Roles {
-		nodes += cmp.Or(k.counts[r.Name], r.DefaultCount)
+		count, chosen := k.counts[r.Name]
+		if !chosen {
+			count = r.DefaultCount
+		}
+		nodes += count
 	}
 	k.client.connect(t, k.name)
 	k.b.awaitHealthy(t, k.name, nodes, without...)
@@ -191,18 +195,20 @@ func (k *kindTrial) verify(t *testing.T, stage string, without ...string) {
 
 // renew waits until the certificates of a new cluster have expired. Repair must not have stepped in.
 func (k *kindTrial) renew(t *testing.T) {
-	nodes := func() (ids []string) {
-		for _, v := range get[[]model.VM](t, k.b, "cluster", "list-vms", k.name) {
-			ids = append(ids, v.ID)
-		}
-		return ids
-	}
-	before := nodes()
+	before := k.nodeIDs(t)
 	<-time.After(time.Until(k.created.Add(kindCertificateValidity)))
 	k.verify(t, "renewed")
-	if now := nodes(); !slices.Equal(now, before) {
+	if now := k.nodeIDs(t); !slices.Equal(now, before) {
 		t.Errorf("got the nodes %q, want %q", now, before)
 	}
+}
+
+func (k *kindTrial) nodeIDs(t *testing.T) (ids []string) {
+	t.Helper()
+	for _, v := range get[[]model.VM](t, k.b, "cluster", "list-vms", k.name) {
+		ids = append(ids, v.ID)
+	}
+	return ids
 }
 
 func (k *kindTrial) resize(t *testing.T, role string, count int) {
@@ -232,15 +238,20 @@ func (k *kindTrial) loseVoter(t *testing.T) {
 
 func (k *kindTrial) holder(t *testing.T) model.VM {
 	t.Helper()
+	holders := k.holders(t)
+	if len(holders) != 1 {
+		t.Fatalf("got %d nodes with the endpoint's address, want 1", len(holders))
+	}
+	return holders[0]
+}
+
+func (k *kindTrial) holders(t *testing.T) []model.VM {
+	t.Helper()
 	endpoint := get[model.Cluster](t, k.b, "cluster", "show", k.name).ExtendedProperties["endpoint_ip"]
-	holders := slices.DeleteFunc(get[[]model.VM](t, k.b, "cluster", "list-vms", k.name), func(v model.VM) bool {
+	return slices.DeleteFunc(get[[]model.VM](t, k.b, "cluster", "list-vms", k.name), func(v model.VM) bool {
 		host, name := k.b.instanceOf(t, v)
 		return k.b.lxc(t, host, "exec", name, "--", "ip", "-o", "address", "show", "to", endpoint) == ""
 	})
-	if len(holders) != 1 {
-		t.Fatalf("got %d nodes with the address %s, want 1", len(holders), endpoint)
-	}
-	return holders[0]
 }
 
 func (k *kindTrial) upgrade(t *testing.T) { k.changeImage(t, k.upload(t), "upgraded") }
@@ -250,10 +261,7 @@ func (k *kindTrial) downgrade(t *testing.T) { k.changeImage(t, k.images[0], "rep
 
 func (k *kindTrial) changeImage(t *testing.T, image, stage string) {
 	t.Helper()
-	var old []string
-	for _, v := range get[[]model.VM](t, k.b, "cluster", "list-vms", k.name) {
-		old = append(old, v.ID)
-	}
+	old := k.nodeIDs(t)
 	k.b.run(t, 40*time.Minute, "cluster", "change-version", k.name, "-i", image)
 	k.verify(t, stage, old...)
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -49,6 +50,8 @@ func StartHost(t testing.TB, number int) *Host {
 	run(t, exec.Command("ip", "link", "add", h.Bridge, "address", fmt.Sprintf("02:6b:76:6d:00:%02x", number), "up", "type", "bridge"))
 	t.Cleanup(func() { run(t, exec.Command("ip", "link", "delete", h.Bridge)) })
 	run(t, exec.Command("ip", "address", "add", h.Address+"/24", "dev", h.Bridge))
+	// The guests' packets stay on this machine.
+	must(t, os.WriteFile("/proc/sys/net/ipv4/conf/"+h.Bridge+"/forwarding", []byte("0"), 0o600))
 
 	var log bytes.Buffer
 	first := exec.Command("sh", "-c", initScript, "init", h.Address, uuid.NewString())
