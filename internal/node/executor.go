@@ -20,7 +20,8 @@ const (
 	defaultTimeout = 60 * time.Second  // commands and probes without a timeout of their own
 	serviceTimeout = 120 * time.Second // longer than systemd's timeout, so that systemd reports the reason
 	guardTimeout   = 30 * time.Second  // Command.Unless
-	systemctlQuick = 30 * time.Second  // daemon-reload and enable
+	flushTimeout   = 30 * time.Second
+	systemctlQuick = 30 * time.Second // daemon-reload and enable
 )
 
 // parallelWrites is the number of files that a step writes at once. They share flushes to the disk.
@@ -34,6 +35,8 @@ type executor struct {
 	root   string
 	runner Runner
 	client *Client
+	// ownsDisk is false in a container, whose root file system also has its neighbors' data.
+	ownsDisk bool
 }
 
 func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outcome {
@@ -53,6 +56,7 @@ func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outco
 		o.err = x.client.transfer(ctx, s.Transfer, x.path(s.Transfer.Path))
 	}
 	if o.err == nil {
+		x.flush(ctx, s)
 		return o
 	}
 	if ctx.Err() != nil {
@@ -60,6 +64,15 @@ func (x *executor) perform(ctx context.Context, s plan.Step, cleanup bool) outco
 	}
 	o.logTail = x.logs(ctx, s, o.logTail)
 	return o
+}
+
+// flush writes the files of a step's programs to the disk. Otherwise a power cut could keep the record
+// that the step is done, and lose its work.
+func (x *executor) flush(ctx context.Context, s plan.Step) {
+	if ranPrograms := s.Command != nil || s.Service != nil; ranPrograms && x.ownsDisk {
+		// A slow or full disk must not make the step run again.
+		_, _ = x.run(ctx, flushTimeout, Cmd{Argv: []string{"sync", "--file-system", "/etc", "/var/lib"}})
+	}
 }
 
 func (x *executor) path(p string) string { return filepath.Join(x.root, p) }

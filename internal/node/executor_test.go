@@ -59,6 +59,16 @@ func TestGuardsAndCleanup(t *testing.T) {
 	}
 }
 
+func TestWorkIsOnDiskBeforeAStepIsDone(t *testing.T) {
+	p := &programs{}
+	p.set("sync", func(context.Context, Cmd) (Output, error) { return Output{}, errExit })
+	x := &executor{runner: p, ownsDisk: true}
+	o := x.perform(t.Context(), plan.Step{ID: "s", Command: &plan.Command{Argv: []string{"run"}}}, false)
+	if want := []string{"run", "sync --file-system /etc /var/lib"}; o.err != nil || !slices.Equal(p.all(), want) {
+		t.Errorf("got the commands %q and %v, want %q", p.all(), o.err, want)
+	}
+}
+
 func errText(err error) string {
 	if err == nil {
 		return ""

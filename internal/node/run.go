@@ -89,14 +89,15 @@ func run(ctx context.Context, o Options, st *state) error {
 	// Nothing below can fail. The engine continues with the saved plan even if no controller
 	// can be reached.
 	rep := newReporter(o.Log)
-	x := &executor{root: o.Root, runner: o.Runner, client: client}
+	survey := &surveyor{root: o.Root, version: o.Version, network: boot.Network, links: o.links}
+	ownsDisk := o.Root == "" && !survey.exists(featurePaths["container"])
+	x := &executor{root: o.Root, runner: o.Runner, client: client, ownsDisk: ownsDisk}
 	eng := newEngine(boot.NodeID, st, x, newApplier(saved, results), o.Log, rep.changed)
 	obs := newObserver(x, rep.changed)
 	rep.state, rep.client, rep.engine, rep.observer, rep.identity = st, client, eng, obs, id
 	if saved != nil {
 		obs.follow(ctx, saved.Observe)
 	}
-	survey := &surveyor{root: o.Root, version: o.Version, network: boot.Network, links: o.links}
 	rep.setFacts(survey.facts())
 
 	var running sync.WaitGroup

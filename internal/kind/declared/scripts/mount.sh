@@ -38,4 +38,5 @@ rmdir "$path/lost+found" 2>/dev/null || true
   find "$path" -mindepth 1 -xdev -uid "$(stat --format %u "$path")" -exec chown --no-dereference "$owner:" {} +
   chown "$owner:" "$path"
   chmod 750 "$path"
+  sync --file-system "$path"
 }
