@@ -31,8 +31,7 @@ func TestCluster(t *testing.T) {
 }
 
 func testControlPlane(t *testing.T, in *installation) {
-	// An emulated API server misses its own start-up deadlines and restarts, which uses up attempts.
-	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small 2>&1 || "$PLEIAD" cluster resume demo 2>&1`))
+	t.Log(in.shell(t, `"$PLEIAD" cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small 2>&1`))
 	t.Logf("QEMU's CPU time and memory: %s KiB", in.host.Shell(t, "ps -o time=,rss= -u libvirt-qemu"))
 	capacity := in.shell(t, `tar xf "$PLEIAD_MACHINE_IMAGE" lxd/rootfs.squashfs
 		unsquashfs -d root lxd/rootfs.squashfs usr/bin/kubectl >&2

@@ -223,7 +223,9 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 	}
 	init.LocalAPIEndpoint.AdvertiseAddress = address.String()
 	init.LocalAPIEndpoint.BindPort = apiPort
-	init.Timeouts.ControlPlaneComponentHealthCheck = "2m0s"
+	// This is kubeadm's default. For the node's whole life, the kubelet kills an API server or an etcd
+	// that takes longer to start.
+	init.Timeouts.ControlPlaneComponentHealthCheck = "4m0s"
 	init.Timeouts.KubeletHealthCheck = "1m0s"
 	init.Timeouts.KubernetesAPICall = "2m0s"
 	if !c.Converged {
