@@ -41,6 +41,22 @@ cgroup_controllers = []
 namespaces = []
 END
 
+# A guest's systemd reads two settings from the firmware, which make emulation much faster:
+#   - Fixed addresses. QEMU 7 translates a library again for each address at which it is loaded.
+#   - Timers may be 4 ms late. Go programs sleep for microseconds, and each switch empties QEMU's caches.
+qemu=/usr/bin/qemu-system-x86_64
+mkdir /run/bin
+cp $qemu /run/bin
+ln -s /usr/share /usr/lib /run # QEMU looks for its files next to its directory
+cat >/run/qemu-wrapper <<'END'
+#!/bin/sh
+exec /run/bin/qemu-system-x86_64 "$@" \
+  -smbios 'type=11,value=io.systemd.credential:sysctl.extra=kernel.randomize_va_space=0' \
+  -smbios 'type=11,value=io.systemd.credential:tmpfiles.extra=w /proc/1/timerslack_ns - - - - 4000000'
+END
+chmod 755 /run/qemu-wrapper
+mount --bind /run/qemu-wrapper $qemu
+
 cd /
 virtlogd --daemon
 while sleep 0.1; do libvirtd --listen || true; done &
