@@ -36,6 +36,6 @@ rm -rf "$root/usr/sbin/policy-rc.d" "$root"/var/cache/apt/* "$root"/var/log/*.lo
 # Undo what the base does for containers.
 rm -r "$unit/systemd-udev-trigger.service.d"
 chroot "$root" systemctl --quiet unmask systemd-modules-load.service systemd-timesyncd.service
-chroot "$root" systemctl --quiet enable systemd-timesyncd.service
+chroot "$root" systemctl --quiet enable systemd-timesyncd.service pleiad-network.service
 # No account has a password, and container runtimes load their AppArmor profiles themselves.
 chroot "$root" systemctl --quiet mask serial-getty@.service apparmor.service
