@@ -132,6 +132,19 @@ func TestDamagedNodesStartOverOnlyFromAHealthyOne(t *testing.T) {
 	w.after(time.Minute, "reset 0", "reset 1", "reset 0")
 }
 
+func TestSlowStartIsNotInterrupted(t *testing.T) {
+	w := newDataWorld(t, 1)
+	w.says[0] = "stopped db.service"
+	for _, want := range []string{"start", "restart"} {
+		w.pass(5 * time.Minute)
+		steps := w.Node("demo-server-0").Plan.Steps
+		remedy := steps[slices.IndexFunc(steps, func(s plan.Step) bool { return s.ID == lifecycle.StepRemedy })]
+		if got := remedy.Command.Argv; !slices.Contains(got, want) {
+			t.Errorf("got the remedy %q, want %s", got, want)
+		}
+	}
+}
+
 func TestOnlyServerKeepsItsDamagedData(t *testing.T) {
 	w := newDataWorld(t, 1)
 	w.says[0] = "torn"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
@@ -34,6 +35,8 @@ const (
 	seenNoEndpoint = "-endpoint"
 
 	addressUnit = "keepalived.service"
+
+	slowestStart = 8 * time.Minute
 
 	adviceWorking = "wait: Pleiad leaves the node alone while it makes progress"
 )
@@ -181,6 +184,8 @@ func (p *planner) remedy(n *node) *plan.Step {
 		step := r.Rejoin.step(in, "", join.Title+" again")
 		step.Command.Stdin = join.Command.Stdin
 		return &step
+	case len(f.stopped) > 0 && n.TroubledFor() < slowestStart: // a unit that is still starting counts as stopped
+		return systemctl("Start", "start", f.stopped)
 	case len(f.stopped) > 0:
 		return systemctl("Start", "restart", f.stopped)
 	case len(units) > 0 && (f.Remedy == remedyRestart || unexplained && dispensable):
