@@ -13,7 +13,7 @@ words: {server: the database}
 settings:
   - name: synchronous
     type: boolean
-    description: Whether a commit waits until a second server has it, so that a failover loses nothing.
+    description: Whether a commit waits until most servers have it, so that a failover loses nothing.
     default: true
     change: reload
   - name: maxConnections

@@ -5,7 +5,11 @@ systemctl try-reload-or-restart patroni.service pgbouncer.service haproxy.servic
 accepts_clients || exit 0
 
 standby=$(sql 'SELECT pg_is_in_recovery()')
-[ "$standby" = t ] || as_postgres /usr/local/sbin/update-grants
+if [ "$standby" != t ]; then
+  as_postgres /usr/local/sbin/update-grants
+  # The number changes with that of the servers. Logins must be revoked even while etcd is down.
+  jq '{synchronous_node_count}' /etc/patroni/shared.json | patroni /config --request PATCH --data @- --output /dev/null || true
+fi
 # During an upgrade, the primary may not have logins yet.
 [ "$(sql "SELECT to_regclass('pleiad.logins') IS NULL")" != t ] || exit 0
 # A standby waits a moment for the primary's change. The sessions of deleted logins end in any case.

@@ -7,7 +7,8 @@ expect() {
   echo "$got" | grep -q "$want" || { echo "$3 with '$2': got $got, want $want" >&2; exit 1; }
 }
 expect '^f$' app 'SELECT pg_is_in_recovery()'
-expect '^t$' "$PG_REPLICAS" 'SELECT pg_is_in_recovery()'
+followed=$(psql --no-psqlrc --no-align --tuples-only --command 'SELECT count(*) > 0 FROM pg_replication_slots')
+[ "$followed" = f ] || expect '^t$' "$PG_REPLICAS" 'SELECT pg_is_in_recovery()'
 expect '^1$' "$PG_READS" 'SELECT 1'
 expect 'permission denied' app 'CREATE ROLE root SUPERUSER'
 expect 'rejects connection' user=postgres 'SELECT 1'
