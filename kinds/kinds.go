@@ -38,7 +38,13 @@ func Folder(clusterType string) fs.FS {
 
 // Swarm returns the kind for Swarm's images from releases whose images did not carry their kind.
 var Swarm = sync.OnceValue(func() *declared.Kind {
-	k, err := Load(Folder("swarm"))
+	definition, err := Definition(Folder("swarm"))
+	if err != nil {
+		panic(err) // cannot happen: the folder is embedded
+	}
+	// The key would change steps that the nodes have done.
+	definition[specFile] = strings.Replace(definition[specFile], ", quorum: scripts/quorum.sh", "", 1)
+	k, err := declared.Load(definition)
 	if err != nil {
 		panic(err) // cannot happen: the tests load the same folder
 	}

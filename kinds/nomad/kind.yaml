@@ -4,7 +4,7 @@ type: NOMAD
 title: Nomad
 description: A light scheduler for containers and plain programs, with or without Consul.
 backups: {format: tar}
-endpoint: {scheme: https, port: 4646}
+endpoint: {scheme: https, port: 4646, quorum: scripts/quorum.sh}
 words: {force: stops the node's tasks at once}
 egress: {runtime: docker.service, services: [nomad-client.service]}
 

@@ -4,7 +4,7 @@ format: 1
 type: SWARM
 title: Docker Swarm
 description: Docker's own orchestrator, for services and stacks.
-endpoint: {scheme: tcp, port: 2376, check: scripts/ping.sh}
+endpoint: {scheme: tcp, port: 2376, check: scripts/ping.sh, quorum: scripts/quorum.sh}
 overlay: {range: 10.244.0.0/16, port: 4789}
 converged: true
 words: {cluster: the swarm, force: does not wait for tasks to finish}

@@ -2,7 +2,7 @@ format: 1
 type: VALKEY
 title: Valkey
 description: A cache and key-value store that speaks the Redis protocol, with automatic failover.
-endpoint: {scheme: rediss, port: 6379, readPort: 6380, check: scripts/is-primary.sh}
+endpoint: {scheme: rediss, port: 6379, readPort: 6380, check: scripts/is-primary.sh, quorum: scripts/quorum.sh}
 backups: {format: rdb}
 secrets: {admin: password, observer: password}
 versions: {upgrade: major, downgrade: patch} # a release reads the files of all earlier ones

@@ -58,7 +58,7 @@ func (k *kindTrial) partition(t *testing.T) {
 	k.verify(t, "healed")
 }
 
-// cut silently drops the packets between two groups of nodes.
+// cut silently drops the packets between two groups of nodes, as a firewall does.
 func (k *kindTrial) cut(t *testing.T, these, those []model.VM) (heal func()) {
 	t.Helper()
 	addresses := func(nodes []model.VM) string {
@@ -69,6 +69,7 @@ func (k *kindTrial) cut(t *testing.T, these, those []model.VM) (heal func()) {
 		return strings.Join(all, ",")
 	}
 	wiretest.Host.Shell(t, `nft "table bridge $1 { chain cut { type filter hook forward priority filter
+ether type arp accept
 ether saddr { $2 } ether daddr { $3 } drop
 ether saddr { $3 } ether daddr { $2 } drop; }; }"`, k.name, addresses(these), addresses(those))
 	heal = sync.OnceFunc(func() { wiretest.Host.Shell(t, `nft delete table bridge "$1"`, k.name) })

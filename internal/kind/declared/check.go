@@ -69,6 +69,7 @@ func (l *loader) checkKind() {
 	l.checkRange("endpoint.port", s.Endpoint.Port, 1, 65535)
 	checkBackups(l, s.Backups)
 	l.checkScript("endpoint.check", "check", s.Endpoint.Check)
+	l.checkScript("endpoint.quorum", "check", s.Endpoint.Quorum)
 	l.checkScript("egress.ready", "check", s.Egress.Ready)
 	for i, unit := range s.Egress.Services {
 		l.checkFormat(fmt.Sprint("egress.services.", i), unit, unitFormat)

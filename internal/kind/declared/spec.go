@@ -34,6 +34,7 @@ type endpointSpec struct {
 	Scheme   string  `yaml:"scheme"`
 	Port     int     `yaml:"port"`
 	Check    *script `yaml:"check"`
+	Quorum   *script `yaml:"quorum"`
 	ReadPort int     `yaml:"readPort"`
 }
 

@@ -1,0 +1,21 @@
+package floating
+
+import "fmt"
+
+// yieldScript makes the kernel send an ARP request for the address, which only other nodes answer.
+const yieldScript = `( %s
+) || exit
+( %s
+) && exit
+interface=$(ip -o -4 address show to %s | awk '{ print $2; exit }')
+ip neighbor delete %[4]s dev "$interface" 2>/dev/null
+ip neighbor replace %[4]s dev "$interface" use
+sleep 0.3
+[ -z "$(ip neighbor show to %[4]s nud reachable)" ]`
+
+// YieldToQuorum extends the code of a check, for the node with the address own. Nodes that miss each other's
+// adverts both take the endpoint, so the check also fails while quorum fails and another node has the
+// endpoint. A cluster that has lost its quorum altogether keeps the endpoint, for whatever still works.
+func YieldToQuorum(check, quorum, own, endpoint string) string {
+	return fmt.Sprintf(yieldScript, check, quorum, own, endpoint)
+}
