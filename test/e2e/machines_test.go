@@ -2,6 +2,9 @@ package e2e
 
 import (
 	"flag"
+	"fmt"
+	"net"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,7 +24,7 @@ type machineTrial struct {
 	host *libvirttest.Host
 }
 
-// TestKindsInVMs runs one node for each role of a kind in QEMU's emulation.
+// TestKindsInVMs runs one node for each role that a kind needs, in QEMU's emulation.
 func TestKindsInVMs(t *testing.T) {
 	if !*machines {
 		t.Skip("run it with `make test-kinds-kvm`")
@@ -31,6 +34,10 @@ func TestKindsInVMs(t *testing.T) {
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			m := machineTrial{newKindTrial(t, b, folder), host}
+			m.shape = map[string]int{}
+			for _, r := range m.roles() {
+				m.shape[r.Name] = min(1, r.DefaultCount)
+			}
 			m.flavor, m.options = "machine", append(m.options, "--subnet-id", "machines")
 			t.Cleanup(func() { m.delete(t) }) // the next kind needs the CPUs
 			m.run(t, []kindStage{
@@ -68,12 +75,34 @@ func (m machineTrial) enlargeDisk(t *testing.T) {
 // cutPower resets all nodes, which lose what their kernels have not written. They must come back by themselves.
 func (m machineTrial) cutPower(t *testing.T) {
 	before := m.nodeIDs(t)
-	m.host.Shell(t, `for name in $(virsh list --name); do virsh reset "$name"; done`)
+	<-time.After(3 * time.Second) // Valkey writes its log to the disk once a second
+	m.host.Shell(t, `for id; do virsh reset "$id"; done`, before...)
+	for _, id := range before {
+		eventually(t, "the node has booted again", 10*time.Minute, func() (bool, string) {
+			console := m.console(t, id)
+			return strings.Count(console, "starting the agent") > 1, console
+		})
+	}
+	endpoint := must(url.Parse(get[model.Cluster](t, m.b, "cluster", "show", m.name).Endpoint))
+	eventually(t, "the endpoint is open", 10*time.Minute, func() (bool, string) { // the conditions may be from before the cut
+		conn, err := net.DialTimeout("tcp", endpoint.Host, 5*time.Second)
+		return err == nil && conn.Close() == nil, fmt.Sprint(err)
+	})
 	m.client.write(t, "reset")
 	m.verify(t, "restarted")
+	for _, id := range before {
+		if strings.Contains(m.console(t, id), "Start keepalived.service") {
+			t.Errorf("the cluster's address needed a repair:\n%s", m.console(t, id))
+		}
+	}
 	if now := m.nodeIDs(t); !slices.Equal(now, before) {
 		t.Errorf("got the nodes %q, want %q", now, before)
 	}
 }
 
 func (m machineTrial) replace(t *testing.T) { m.changeImage(t, m.upload(t), "replaced") }
+
+func (m machineTrial) console(t *testing.T, id string) string {
+	t.Helper()
+	return m.host.Shell(t, `cat "/var/log/libvirt/qemu/pleiad/$1/console.log"`, id)
+}
