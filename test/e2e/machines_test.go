@@ -85,7 +85,7 @@ func (m machineTrial) cutPower(t *testing.T) {
 	}
 	endpoint := must(url.Parse(get[model.Cluster](t, m.b, "cluster", "show", m.name).Endpoint))
 	eventually(t, "the endpoint is open", 10*time.Minute, func() (bool, string) { // the conditions may be from before the cut
-		conn, err := net.DialTimeout("tcp", endpoint.Host, 5*time.Second)
+		conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(t.Context(), "tcp", endpoint.Host)
 		return err == nil && conn.Close() == nil, fmt.Sprint(err)
 	})
 	m.client.write(t, "reset")
