@@ -130,7 +130,6 @@ roles:
     complete: scripts/complete.sh
     drain: scripts/drain.sh
     demote: scripts/demote.sh
-    forget: scripts/forget.sh
     backup: {run: scripts/backup.sh, timeout: 43200}
     unpack: {run: scripts/unpack.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}
