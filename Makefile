@@ -144,7 +144,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' e2e-quick:700 release-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-partitions test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
