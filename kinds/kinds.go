@@ -42,7 +42,7 @@ var Swarm = sync.OnceValue(func() *declared.Kind {
 	if err != nil {
 		panic(err) // cannot happen: the folder is embedded
 	}
-	// The key would change steps that the nodes have done.
+	// With endpoint.quorum, the running managers of those images would repeat steps.
 	definition[specFile] = strings.Replace(definition[specFile], ", quorum: scripts/quorum.sh", "", 1)
 	k, err := declared.Load(definition)
 	if err != nil {

@@ -7,7 +7,7 @@ accepts_clients || exit 0
 standby=$(sql 'SELECT pg_is_in_recovery()')
 if [ "$standby" != t ]; then
   as_postgres /usr/local/sbin/update-grants
-  # The number changes with that of the servers. Logins must be revoked even while etcd is down.
+  # A resize changes this number. A failure is ignored, because logins must be revoked even while etcd is down.
   jq '{synchronous_node_count}' /etc/patroni/shared.json | patroni /config --request PATCH --data @- --output /dev/null || true
 fi
 # During an upgrade, the primary may not have logins yet.
