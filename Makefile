@@ -144,7 +144,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' e2e-quick:700 release-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-partitions test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -362,15 +362,37 @@ test-kinds: image swarm-image kind-images ## take a cluster of each folder in KI
 kind-life: ## like test-kinds, without the minutes in which certificates expire
 	$(MAKE) --no-print-directory test-kinds RUN='TestKinds\b'
 
+.PHONY: test-kind-try
+test-kind-try: ## mend a kind with "kind try", and take the examples of "kind init" through their lives
+	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
+
+# RabbitMQ's majority can stop serving too; see docs/reference/tested-platforms.md.
 .PHONY: test-partitions
+test-partitions: KINDS := $(filter-out examples/rabbitmq,$(KINDS))
 test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS
-	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions
+	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions KINDS='$(KINDS)'
+
+.PHONY: test-lost-quorum
+test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor and from a backup
+	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestLostQuorum)'
 
 .PHONY: test-kinds-kvm
 test-kinds-kvm: image ## run each folder in KINDS in emulated virtual machines
 	@hack/install run lxd test disk kvm
 	$(MAKE) --no-print-directory --old-file=build kind-images KIND_IMAGES=dist/kvm IMAGE_FLAGS='--format lxd,qcow2 $(IMAGE_FLAGS)'
 	$(E2E) -run '$(or $(RUN),TestKindsInVMs)' -machines -kinds '$(abspath $(KINDS))' -kind-images $(CURDIR)/dist/kvm
+
+.PHONY: test-essentials
+test-essentials: image ## delete what Pleiad relies on in real clusters
+	@hack/install run lxd test
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/nomad kinds/postgresql'
+	$(E2E) -run '$(or $(RUN),TestEssentials)' -essentials
+
+.PHONY: test-reports
+test-reports: image ## replay public bug reports on real Kubernetes, Nomad and Swarm clusters
+	@hack/install run lxd test
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/nomad kinds/swarm'
+	$(E2E) -run '$(or $(RUN),TestReports)' -reports
 
 .PHONY: test-databases
 test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clusters

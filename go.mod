@@ -53,6 +53,7 @@ require (
 	k8s.io/mount-utils v0.35.12
 	k8s.io/utils v0.0.0-20260108192941-914a6e750570
 	libvirt.org/go/libvirtxml v1.12008.0
+	mvdan.cc/sh/v3 v3.13.1
 	sigs.k8s.io/yaml v1.6.0
 )
 

@@ -4,10 +4,12 @@ package kinds
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -16,7 +18,9 @@ import (
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 const specFile = "kind.yaml"
@@ -25,6 +29,13 @@ const specFile = "kind.yaml"
 //
 //go:embed */*
 var Shipped embed.FS
+
+// retryFile is a script that every folder can include. It goes into the image like the folder's own, so a later
+// release does not change the scripts of running nodes.
+const retryFile = "scripts/pleiad/retry.sh"
+
+//go:embed retry.sh
+var retryScript string
 
 // Folder returns the folder of a kind that ships with Pleiad, or nil.
 func Folder(clusterType string) fs.FS {
@@ -38,13 +49,7 @@ func Folder(clusterType string) fs.FS {
 
 // Swarm returns the kind for Swarm's images from releases whose images did not carry their kind.
 var Swarm = sync.OnceValue(func() *declared.Kind {
-	definition, err := Definition(Folder("swarm"))
-	if err != nil {
-		panic(err) // cannot happen: the folder is embedded
-	}
-	// With endpoint.quorum, the running managers of those images would repeat steps.
-	definition[specFile] = strings.Replace(definition[specFile], ", quorum: scripts/quorum.sh", "", 1)
-	k, err := declared.Load(definition)
+	k, err := Load(Folder("swarm"))
 	if err != nil {
 		panic(err) // cannot happen: the tests load the same folder
 	}
@@ -57,7 +62,11 @@ func Load(folder fs.FS) (*declared.Kind, error) {
 	if err != nil {
 		return nil, err
 	}
-	return declared.Load(definition)
+	k, err := declared.Load(definition)
+	if name, _ := folderfile.Find(folder, specFile); err != nil && name != specFile { // Definition has found it
+		err = errors.New(strings.ReplaceAll(err.Error(), specFile+":", name+":"))
+	}
+	return k, err
 }
 
 // Definition returns the part of a folder that servers need: kind.yaml, the scripts and the
@@ -72,6 +81,7 @@ func Definition(folder fs.FS) (map[string]string, error) {
 		return nil, err
 	}
 	skip := func(name string) bool { return strings.HasPrefix(path.Base(name), ".") || folderfile.IsLeftover(name) }
+	total := 0
 	read := func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
@@ -80,6 +90,9 @@ func Definition(folder fs.FS) (map[string]string, error) {
 			return err
 		}
 		files[name], err = readText(folder, name)
+		if total += len(files[name]); total > int(userfile.Medium) { // Load names the exact size of less
+			return fmt.Errorf("%s:1: the scripts and templates have more than the limit of %d bytes; move large files to files/", name, model.MaxDefinitionSize)
+		}
 		return err
 	}
 	for _, root := range []string{"scripts", "templates"} {
@@ -87,11 +100,14 @@ func Definition(folder fs.FS) (map[string]string, error) {
 			return nil, err
 		}
 	}
+	if slices.ContainsFunc(slices.Collect(maps.Values(files)), func(text string) bool { return strings.Contains(text, retryFile) }) {
+		files[retryFile] = cmp.Or(files[retryFile], retryScript)
+	}
 	return files, nil
 }
 
 func readText(folder fs.FS, name string) (string, error) {
-	data, err := fs.ReadFile(folder, name)
+	data, err := userfile.ReadIn(folder, name, userfile.Small)
 	if err != nil {
 		return "", err
 	}

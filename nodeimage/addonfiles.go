@@ -9,9 +9,12 @@ import (
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/node/installer"
 )
+
+func init() { yamlfile.Register[addOnRecipe]("images.yaml") }
 
 // readAddOnRecipe reads an add-on's images.yaml, which is optional.
 func readAddOnRecipe(folder fs.FS) (own addOnRecipe, err error) {
@@ -58,7 +61,7 @@ func (a addOn) checkStrayFiles(folder fs.FS) error {
 			return fmt.Errorf("%s would be ignored; rename it to images.yaml", name)
 		}
 		// Other files, such as the values of a Helm chart, are the author's own.
-		data, _ := fs.ReadFile(folder, name)
+		data, _ := userfile.ReadIn(folder, name, userfile.Large)
 		text, _ := input.Text(data)
 		if objects, _ := installer.CheckManifest(&a.Description, name, text); objects > 0 {
 			return fmt.Errorf("%s would be ignored; move it to manifests/", name)

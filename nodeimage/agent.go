@@ -16,15 +16,41 @@ import (
 
 const pleiadProgram = "github.com/pleiad/pleiad/cmd/pleiad"
 
-// useAgent makes a pleiad program the nodes' agent, unless nodes could not run it.
-func (b *builder) useAgent(ctx context.Context, name string) (err error) {
-	if b.agentFile, err = filepath.Abs(name); err != nil {
+// packagedAgent is where packages and archives have the agent, seen from the program.
+const packagedAgent = "../lib/pleiad/pleiad-agent"
+
+// findAgent chooses the agent of the package that has a program. Without one, it leaves the agent to be
+// compiled, and without Go it takes the program itself.
+func (b *builder) findAgent(ctx context.Context, program string) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	file := filepath.Join(filepath.Dir(program), packagedAgent)
+	// Someone may have replaced the program, and left the agent of another release.
+	if found, err := (command{name: file, args: []string{"--version"}}).output(ctx); err == nil && found == b.options.AgentVersion {
+		b.agentFile = file
+		b.agentSum, err = fileSum(file)
 		return err
 	}
-	if err := checkAgent(ctx, b.agentFile, b.arch); err != nil {
+	if isAtLeast(b.goVersion, oldestGo) {
+		return nil
+	}
+	if err = b.useAgent(ctx, program); err != nil && !isAtLeast(b.goVersion, switchingGo) {
+		return fmt.Errorf("%w; or %s", err, installGo)
+	}
+	return nil
+}
+
+// useAgent makes a pleiad program the nodes' agent, unless nodes could not run it.
+func (b *builder) useAgent(ctx context.Context, name string) error {
+	file, err := filepath.Abs(name)
+	if err != nil {
+		return err
+	}
+	if err := checkAgent(ctx, file, b.arch); err != nil {
 		return fmt.Errorf("agent %s: %w", name, err)
 	}
-	b.agentSum, err = fileSum(b.agentFile)
+	b.agentFile = file
+	b.agentSum, err = fileSum(file)
 	return err
 }
 

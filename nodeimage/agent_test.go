@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -58,6 +59,34 @@ func TestUnsuitableAgentIsRefused(t *testing.T) {
 		_, err := Build(t.Context(), Options{AgentPath: program, CacheDir: t.TempDir(), Output: "/absent/image.tar"})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
+func TestAgentWithoutGo(t *testing.T) {
+	program := buildProgram(t, pleiadProgram, model.NodeRevision)
+	packaged := filepath.Join(filepath.Dir(program), packagedAgent)
+	if err := writeAt(filepath.Dir(packaged), filepath.Base(packaged), []byte("#!/bin/sh\necho v2\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ release, goVersion, want string }{
+		{"v2", "", packaged}, {"v2", "go1.26.1", packaged}, {"v3", "", program}, {"v3", "go1.19.8", program}, {"v3", "go1.26.1", ""},
+	} {
+		b := &builder{arch: runtime.GOARCH, goVersion: tt.goVersion, options: Options{AgentVersion: tt.release}}
+		if err := b.findAgent(t.Context(), program); err != nil || b.agentFile != tt.want {
+			t.Errorf("%s with %q: got %q and %v, want %q", tt.release, tt.goVersion, b.agentFile, err, tt.want)
+		}
+	}
+}
+
+func TestBuildAsksOnlyForItsTools(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	for _, tt := range []struct{ kind, format, want string }{
+		{"POSTGRESQL", LXD, "squashfs"}, {"POSTGRESQL", "qcow2", "qemu"}, {"POSTGRESQL", Deb, ""}, {Kubernetes, LXD, "gcc squashfs Go"},
+	} {
+		err := checkTools(tt.kind, []string{tt.format}, "")
+		if got := join(regexp.MustCompile("gcc|Go|qemu|squashfs").FindAllString(fmt.Sprint(err), -1)); got != tt.want {
+			t.Errorf("%s as %s: got %v, want only %q of the optional tools", tt.kind, tt.format, err, tt.want)
 		}
 	}
 }

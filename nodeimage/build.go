@@ -68,7 +68,8 @@ type Options struct {
 	// AddOns are the directories of add-ons to include with the built-in ones.
 	AddOns []string
 	// AgentPath is a statically linked pleiad program of this release that nodes run as their
-	// agent. The default is to compile pleiad-agent, which needs less memory.
+	// agent. The default is pleiad-agent, which needs less memory: that of the package, or else a
+	// compiled one. Without either the package or Go, it is the running program.
 	AgentPath string
 	// AgentVersion is the version that the nodes' agent reports. The default is "dev".
 	AgentVersion string
@@ -86,6 +87,8 @@ type Result struct {
 	// Unchanged is true if the archive existed and was up to date.
 	Unchanged bool
 	Elapsed   time.Duration
+	// Warnings name what the kind may use, and the image does not have.
+	Warnings []string
 }
 
 func defaultOutput(o Options, version string) string {
@@ -195,7 +198,8 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	if os.Geteuid() != 0 {
 		return nil, errors.New("must be root to set file owners and mount file systems: run as root or with sudo")
 	}
-	if err := checkTools(anyBootable(o.Formats)); err != nil {
+	b.goVersion = installedGo(ctx)
+	if err := checkTools(kind, o.Formats, b.goVersion); err != nil {
 		return nil, err
 	}
 	if o.CacheDir == "" {
@@ -218,9 +222,10 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		return nil, fmt.Errorf("output: %s is not a directory", filepath.Dir(o.Output))
 	}
 	b.options = o
-	// A go.mod in the working directory could select another toolchain.
-	if b.goVersion, err = (command{name: "go", args: []string{"env", "GOVERSION"}, dir: os.TempDir()}).output(ctx); err != nil {
-		return nil, err
+	if program, err := os.Executable(); err == nil && o.AgentPath == "" {
+		if err := b.findAgent(ctx, program); err != nil {
+			return nil, err
+		}
 	}
 	dir := o.CacheDir
 	if r.folder != nil { // so that different kinds can be built at the same time

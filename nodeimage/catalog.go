@@ -18,7 +18,7 @@ func DefaultOutput(kind, version string) string { return defaultOutput(Options{K
 // also needs Go.
 func Packages() []string {
 	var names []string
-	for _, t := range tools {
+	for _, t := range neededTools(Kubernetes, []string{LXD}) {
 		names = append(names, t.debian)
 	}
 	slices.Sort(names)

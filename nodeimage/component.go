@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 // componentStage is part of a component's cache key. Raise it when a change to
@@ -69,7 +70,7 @@ func moduleFiles(recipe fs.FS, module string) (map[string]string, error) {
 	}
 	files := map[string]string{}
 	for _, name := range names {
-		data, err := fs.ReadFile(recipe, name)
+		data, err := userfile.ReadIn(recipe, name, userfile.Large)
 		if err != nil {
 			return nil, err
 		}

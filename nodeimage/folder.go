@@ -35,6 +35,7 @@ var basePackages = []string{
 // kindFolder is the validated folder of a kind.
 type kindFolder struct {
 	*kindrecipe.Recipe
+	kind        *declared.Kind
 	clusterType string
 	definition  map[string]string
 	// components are the versions of the software. The build adds those that the recipe does not state.
@@ -48,8 +49,8 @@ func CheckFolder(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, err = loadFolder(folder)
-	return err
+	_, err = kindrecipe.Check(folder)
+	return errors.Join(new(kindFolder).loadDefinition(folder), err)
 }
 
 // shippedKinds returns the types of the kinds that are folders.
@@ -101,11 +102,10 @@ func (f *kindFolder) loadDefinition(folder fs.FS) (err error) {
 	if f.definition, err = kinds.Definition(folder); err != nil {
 		return err
 	}
-	k, err := declared.Load(f.definition)
-	if err != nil {
+	if f.kind, err = kinds.Load(folder); err != nil {
 		return err
 	}
-	if f.clusterType = string(k.Type()); f.clusterType == Kubernetes || f.clusterType == archive.Plain {
+	if f.clusterType = string(f.kind.Type()); f.clusterType == Kubernetes || f.clusterType == archive.Plain {
 		var keys struct{ Type yaml.Node }
 		_ = yaml.Unmarshal([]byte(f.definition["kind.yaml"]), &keys) // Load has read the file
 		return fmt.Errorf("kind.yaml:%d: type: Pleiad uses the name %s itself; choose another", keys.Type.Line, f.clusterType)
@@ -136,7 +136,8 @@ func (f *kindFolder) recipe(common fs.FS) *recipe {
 
 // describe adds the definition and the versions of the software to a manifest.
 func (f *kindFolder) describe(m *archive.Manifest) {
-	m.Definition = f.definition
+	m.Definition = maps.Clone(f.definition)
+	declared.Stamp(m.Definition)
 	for _, p := range f.Packages {
 		if p.Version != "" {
 			m.Components[p.Component] = p.Version

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/kinds"
 )
 
@@ -33,6 +34,7 @@ func TestManifestCarriesTheKind(t *testing.T) {
 	for version, components := range map[string]map[string]string{"v1.0.0": {"db": "1", "runc": "1.1"}, "v2.0.0": {"runc": "1.1"}} {
 		m, err := Manifest(dir, version)
 		check(t, err)
+		declared.Stamp(want)
 		if m.Kind != "OWN" || m.Version != version || !maps.Equal(m.Definition, want) || !maps.Equal(m.Components, components) {
 			t.Errorf("got %s %s with %v and %d files, want OWN %s with %v and %d", m.Kind, m.Version, m.Components, len(m.Definition), version, components, len(want))
 		}
@@ -155,6 +157,8 @@ func TestBuildFolder(t *testing.T) {
 	url, keys := serveRepository(t)
 	dir := writeSoftware(t)
 	check(t, os.CopyFS(dir, keys))
+	const spec = "{type: OWN, endpoint: {scheme: tcp, port: 1}, roles: [{name: db, group: controlPlane, ports: [1], services: [db], ready: tool}]}"
+	check(t, writeAt(dir, "kind.yaml", []byte(spec), 0o644)) // the image has no Docker
 	t.Cleanup(func() { check(t, removeTree(filepath.Join(cache, "kinds", "own"))) })
 	o := Options{Kind: dir, CacheDir: cache, Output: filepath.Join(t.TempDir(), "own.tar"), Repositories: []string{url + " signed key=" + dir + "/acme.asc"}}
 	build := func() (res Result, built []string) {

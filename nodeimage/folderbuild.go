@@ -18,6 +18,9 @@ import (
 // this file changes the root file system.
 const folderStage = 1
 
+// listedPackages is how many of a recipe's first packages an image names with their versions.
+const listedPackages = 16
+
 // packagesInfo is the file of a system in the cache that has its installed struct.
 const packagesInfo = "installed.json"
 
@@ -69,7 +72,13 @@ func (b folderBuilder) run(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	return b.writeArchive(ctx, node)
+	warnings, err := f.checkNeeds(ctx, node.path("rootfs"))
+	if err != nil {
+		return Result{}, err
+	}
+	result, err := b.writeArchive(ctx, node)
+	result.Warnings = warnings
+	return result, err
 }
 
 // system returns the Debian base that all folders share, with this folder's packages on top.
@@ -113,9 +122,12 @@ func (b folderBuilder) system(ctx context.Context, sources []software) (_ instal
 	if err := readJSON(e.path(packagesInfo), &system); err != nil {
 		return installed{}, err
 	}
-	for _, p := range f.Packages {
-		if p.Component != "" {
-			f.components[p.Component] = upstream(system.Versions[p.Name])
+	for i, p := range f.Packages {
+		switch version := upstream(system.Versions[p.Name]); {
+		case p.Component != "":
+			f.components[p.Component] = version
+		case i < listedPackages && version != "" && f.components[p.Name] == "": // a virtual package has no version
+			f.components[p.Name] = version
 		}
 	}
 	return system, nil

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/nodeimage/internal/source"
 )
 
@@ -99,7 +100,7 @@ func readFiles(folder fs.FS, dir string) (map[string]string, error) {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		data, err := fs.ReadFile(folder, name)
+		data, err := userfile.ReadIn(folder, name, userfile.Large)
 		files[name] = string(data)
 		return err
 	})

@@ -166,7 +166,7 @@ func (b *builder) verifyAgent(ctx context.Context, cat command) error {
 // compileAgent builds the agent. It changes more often than the rest of a node, so it goes into the
 // payloads, and the earlier stages stay in the cache.
 func (b *builder) compileAgent(ctx context.Context) error {
-	if b.options.AgentPath != "" {
+	if b.agentFile != "" {
 		return nil
 	}
 	files, err := moduleFiles(nil, ownModule)

@@ -48,7 +48,7 @@ type component struct {
 	Requires string   `json:"requires,omitempty"`
 	CGO      bool     `json:"cgo,omitempty"`
 	Tags     []string `json:"tags,omitempty"`
-	LDFlags  []string `json:"ldflags,omitempty"`
+	LDFlags  []string `json:"ldflags,omitempty" input:"text"`
 	Binaries []binary `json:"binaries"`
 
 	folder fs.FS // the folder of the recipe or add-on, which contains modules/
@@ -70,8 +70,8 @@ type imageRecipe struct {
 	Bare       bool              `json:"bare,omitempty"`
 	Layers     []string          `json:"layers,omitempty"`
 	Files      map[string]string `json:"files,omitempty"`
-	Entrypoint []string          `json:"entrypoint,omitempty"`
-	Cmd        []string          `json:"cmd,omitempty"`
+	Entrypoint []string          `json:"entrypoint,omitempty" input:"text"`
+	Cmd        []string          `json:"cmd,omitempty" input:"text"`
 	User       string            `json:"user,omitempty"`
 	Archive    string            `json:"archive,omitempty"`
 

@@ -1,11 +1,14 @@
 package nodeimage
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"go/version"
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 )
 
 // tool is a program or a file that the builder needs, with its Debian package.
@@ -13,20 +16,32 @@ type tool struct {
 	program, file, debian string
 }
 
-var tools = []tool{
+// systemTools install and change the Debian system of every image.
+var systemTools = []tool{
 	{program: "mmdebstrap", debian: "mmdebstrap"},
-	{program: "mksquashfs", debian: "squashfs-tools"},
-	{program: "unsquashfs", debian: "squashfs-tools"},
-	{program: "gcc", debian: "gcc"},
-	{program: "pkg-config", debian: "pkg-config"},
 	{program: "apt-config", debian: "apt"},
-	{program: "patch", debian: "patch"},
+	{program: "dpkg-deb", debian: "dpkg"},
 	{program: "tar", debian: "tar"},
 	{program: "cp", debian: "coreutils"},
 	{program: "chroot", debian: "coreutils"},
+	{program: "mount", debian: "mount"},
+	{program: "unshare", debian: "util-linux"},
+	{file: "/usr/share/keyrings/debian-archive-keyring.gpg", debian: "debian-archive-keyring"},
+}
+
+// compilerTools are needed only for Kubernetes, together with Go.
+var compilerTools = []tool{
+	{program: "gcc", debian: "gcc"},
+	{program: "pkg-config", debian: "pkg-config"},
+	{program: "patch", debian: "patch"},
 	{file: "/usr/include/stdlib.h", debian: "libc6-dev"},
 	{file: "/usr/include/seccomp.h", debian: "libseccomp-dev"},
-	{file: "/usr/share/keyrings/debian-archive-keyring.gpg", debian: "debian-archive-keyring"},
+}
+
+// containerTools are needed only for the format LXD.
+var containerTools = []tool{
+	{program: "mksquashfs", debian: "squashfs-tools"},
+	{program: "unsquashfs", debian: "squashfs-tools"},
 }
 
 // diskTools are needed only for bootable disks.
@@ -39,34 +54,67 @@ var diskTools = []tool{
 	{program: "sfdisk", debian: "fdisk"},
 }
 
-// checkTools returns an error that lists all missing tools and how to install them.
-func checkTools(disks bool) error {
-	needed := tools
-	if disks {
-		needed = slices.Concat(tools, diskTools)
+func (t tool) installed() bool {
+	if t.program != "" {
+		_, err := exec.LookPath(t.program)
+		return err == nil
 	}
-	var missing []string
-	var errs []error
-	for _, t := range needed {
-		var err error
-		if t.program != "" {
-			_, err = exec.LookPath(t.program)
-		} else {
-			_, err = os.Stat(t.file)
+	_, err := os.Stat(t.file)
+	return err == nil
+}
+
+func neededTools(kind string, formats []string) []tool {
+	needed := slices.Clone(systemTools)
+	if kind == Kubernetes {
+		needed = append(needed, compilerTools...)
+	}
+	if slices.Contains(formats, LXD) {
+		needed = append(needed, containerTools...)
+	}
+	if anyBootable(formats) {
+		needed = append(needed, diskTools...)
+	}
+	return needed
+}
+
+const (
+	oldestGo = "go1.26"
+	// switchingGo is the first release that downloads a newer one by itself.
+	switchingGo = "go1.21"
+	installGo   = "install Go 1.26 or newer (https://go.dev/dl/)"
+)
+
+// installedGo returns the version of this machine's Go, or "".
+func installedGo(ctx context.Context) string {
+	// A go.mod in the working directory could select another toolchain.
+	found, err := command{name: "go", args: []string{"env", "GOVERSION"}, dir: os.TempDir()}.output(ctx)
+	if err != nil {
+		return ""
+	}
+	return found
+}
+
+func isAtLeast(goVersion, oldest string) bool {
+	release, _, _ := strings.Cut(strings.TrimPrefix(goVersion, "devel "), " ")
+	return version.Compare(release, oldest) >= 0
+}
+
+// checkTools returns an error that says how to install all that a build needs and the machine does not have.
+func checkTools(kind string, formats []string, goVersion string) error {
+	var packages, steps []string
+	for _, t := range neededTools(kind, formats) {
+		if !t.installed() {
+			packages = append(packages, t.debian)
 		}
-		if err != nil {
-			missing = append(missing, t.debian)
-			errs = append(errs, err)
-		}
 	}
-	if _, err := exec.LookPath("go"); err != nil {
-		errs = append(errs, fmt.Errorf("install Go 1.26 or newer (https://go.dev/dl/): %w", err))
+	if slices.Sort(packages); len(packages) > 0 {
+		steps = append(steps, fmt.Sprintf(`run "apt-get install --no-install-recommends %s"`, join(slices.Compact(packages))))
 	}
-	if len(errs) == 0 {
-		return nil
+	if kind == Kubernetes && !isAtLeast(goVersion, switchingGo) {
+		steps = append(steps, installGo+" to compile Kubernetes, or use the image of a release")
 	}
-	if slices.Sort(missing); len(missing) > 0 {
-		errs = append(errs, fmt.Errorf("install with: apt-get install --no-install-recommends %s", join(slices.Compact(missing))))
+	if len(steps) > 0 {
+		return errors.New("missing tools: " + strings.Join(steps, ", and "))
 	}
-	return fmt.Errorf("missing tools: %w", errors.Join(errs...))
+	return nil
 }

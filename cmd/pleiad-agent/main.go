@@ -1,11 +1,12 @@
 // Command pleiad-agent is the agent inside nodes. It is separate from pleiad, because every node
-// would pay with memory for the server's packages. The image builder compiles it.
+// would pay with memory for the server's packages. Packages have it, and the image builder can compile it.
 //
 // With arguments, it is the tool with which a kind's scripts reach backups and change logs.
 package main
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -18,6 +19,10 @@ import (
 var version string
 
 func main() {
+	if len(os.Args) == 2 && os.Args[1] == "--version" {
+		fmt.Println(version)
+		return
+	}
 	if len(os.Args) > 1 {
 		os.Exit(node.Tool{Socket: node.BackupSocket, Out: os.Stdout, Err: os.Stderr}.Run(context.Background(), os.Args[1:]))
 	}

@@ -8,11 +8,14 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"syscall"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"github.com/pleiad/pleiad/internal/cli/workstation"
 	"github.com/pleiad/pleiad/internal/server"
+	"github.com/pleiad/pleiad/internal/server/localserver"
 )
 
 // service connects a running server to whatever started it: systemd, or a terminal.
@@ -69,10 +72,19 @@ func (s service) showSetupLink(r *server.Running) {
 	switch {
 	case r.SetupLink == "":
 	case isJournal(s.out): // many people and log collectors can read it
-		fmt.Fprintf(s.out, "To create the first administrator, open the one-time link in %s, or run \"sudo pleiad setup\".\n", r.SetupLinkFile)
+		fmt.Fprintf(s.out, "To create the first administrator, open the one-time link in %s, or run \"sudo %s\".\n", r.SetupLinkFile, setupCommand(r))
 	default:
-		fmt.Fprintf(s.out, "To create the first administrator, run \"pleiad setup\" on this machine, or open this one-time link:\n  %s\n", r.SetupLink)
+		fmt.Fprintf(s.out, "To create the first administrator, run \"%s\" on this machine, or open this one-time link:\n  %s\n", setupCommand(r), r.SetupLink)
 	}
+}
+
+// setupCommand returns a command that finds this server from any directory and environment.
+func setupCommand(r *server.Running) string {
+	dir, err := filepath.Abs(filepath.Dir(r.SetupLinkFile))
+	if err != nil || dir == localserver.DefaultDataDir {
+		return "pleiad setup"
+	}
+	return "pleiad setup --data-dir " + workstation.Quote(dir)
 }
 
 // isJournal reports whether an output goes to systemd's journal, which names its stream's device and

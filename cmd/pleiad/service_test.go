@@ -159,8 +159,8 @@ func TestCommandsReadTheSettings(t *testing.T) {
 	}
 	expect(cli.ExitOK, "are valid", "server", "--check")
 	u.configure("log-level: loud")
-	expect(cli.ExitError, "server.yaml:4: log-level must be debug, info, warn or error", "server")
-	u.configure("seal_key: x")
+	expect(cli.ExitError, "server.yaml:4: log-level: must be debug, info, warn or error", "server")
+	u.configure("seel-key: x")
 	expect(cli.ExitError, `did you mean "seal-key"`, "server")
 	expect(cli.ExitOK, "are valid", "server", "--check", "--config", os.DevNull)
 	u.write("damaged.key", "x")

@@ -17,7 +17,9 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/audit"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
-	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/flagvalue"
+	"github.com/pleiad/pleiad/internal/input/userfile"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/server/localserver"
@@ -56,14 +58,18 @@ func (s *serverSettings) flags() *pflag.FlagSet {
 	f.DurationVar(&o.CertificateValidity, "certificate-validity", pki.LeafValidity, "`LIFETIME` of cluster certificates; they are renewed after two thirds of it")
 	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store, the same for all servers of an etcd (default: seal.key in the data directory)")
 	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see /manual/operate/identity-providers on the server")
-	f.StringVar(&o.AuditLog, "audit-log", "", "`DESTINATION` of audit entries as JSON lines: a file to append to, or syslog[:SOCKET]")
+	f.Var((*auditLog)(&o.AuditLog), "audit-log", "`DESTINATION` of audit entries as JSON lines: a file to append to, or syslog[:SOCKET]")
 	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups on the servers in `GB`")
 	f.DurationVar(&o.AuditRetention, "audit-retention", audit.DefaultRetention, "`DURATION` for which the store keeps audit entries")
 	f.Uint32Var(&o.AuditMaxEntries, "audit-max-entries", audit.DefaultMaxEntries, "`NUMBER` of audit entries beyond which the store drops some early")
 	f.StringVar(&o.Downloads, "downloads", "", "`DIRECTORY` with the command line for users to download (default: ../share/pleiad/downloads, seen from this program)")
 	f.Uint32Var(&o.StoreQuotaGB, "store-quota", store.DefaultQuota>>30, "size in `GB` at which the embedded etcd refuses changes")
 	etcdFlags(f, o)
-	f.Var((*maintenance)(&o.EtcdMaintenance), "etcd-maintenance", "`WHEN` to compact and defragment the external etcd: on, off, or auto for as long as it has no keys of other programs")
+	f.StringVar((*string)(&o.EtcdMaintenance), "etcd-maintenance", string(store.MaintenanceAuto), "`WHEN` to compact and defragment the external etcd: on, off, or auto for as long as it has no keys of other programs")
+	flagvalue.Define(f, "listen", "listen")
+	flagvalue.Define(f, "tls-listen", "listen")
+	flagvalue.Define(f, "advertise", "host")
+	flagvalue.Define(f, "etcd-maintenance", "keyword auto|on|off")
 	s.set = f
 	return f
 }
@@ -140,24 +146,36 @@ type logLevel struct{ slog.Level }
 
 func (l *logLevel) Set(text string) error {
 	if l.UnmarshalText([]byte(text)) != nil {
-		return errors.New("must be " + l.Expected())
+		return fmt.Errorf("must be debug, info, warn or error (was %q)", model.Clip(text))
 	}
 	return nil
 }
 
-func (l *logLevel) String() string   { return strings.ToLower(l.Level.String()) }
-func (l *logLevel) Type() string     { return "string" }
-func (l *logLevel) Expected() string { return "debug, info, warn or error" }
+func (l *logLevel) String() string { return strings.ToLower(l.Level.String()) }
+func (l *logLevel) Type() string   { return "string" }
 
-// maintenance is the value of --etcd-maintenance.
-type maintenance store.Maintenance
+// auditLog is the value of --audit-log.
+type auditLog string
 
-func (m *maintenance) Set(text string) error {
-	when, err := input.Keyword(text, store.MaintenanceAuto, store.MaintenanceOn, store.MaintenanceOff)
-	*m = maintenance(when)
+// Resolve implements settings.Resolver.
+func (*auditLog) Resolve(dir, text string) (string, error) {
+	const syslog = "syslog"
+	switch scheme, socket, _ := strings.Cut(strings.TrimSpace(text), ":"); {
+	case !strings.EqualFold(scheme, syslog):
+		return userfile.Path(dir, text)
+	case socket == "":
+		return syslog, nil
+	default:
+		socket, err := userfile.Path(dir, socket)
+		return syslog + ":" + socket, err
+	}
+}
+
+func (a *auditLog) Set(text string) error {
+	destination, err := a.Resolve("", text)
+	*a = auditLog(destination)
 	return err
 }
 
-func (m *maintenance) String() string   { return cmp.Or(string(*m), string(store.MaintenanceAuto)) }
-func (m *maintenance) Type() string     { return "string" }
-func (m *maintenance) Expected() string { return "auto, on or off" }
+func (a *auditLog) String() string { return string(*a) }
+func (a *auditLog) Type() string   { return "string" }

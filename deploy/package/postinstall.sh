@@ -1,10 +1,11 @@
 #!/bin/sh
-# Runs after dpkg ("configure [OLD-VERSION]") or rpm (the number of installed versions) has unpacked the files.
+# Runs after dpkg ("configure [OLD-VERSION]") or rpm (the number of installed versions) has unpacked the files,
+# and after dpkg has given up a removal.
 set -eu
 
 case $1 in
   configure) upgrade=${2:-} ;;
-  1) upgrade= ;;
+  1 | abort-remove) upgrade= ;;
   [2-9]) upgrade=yes ;;
   *) exit 0 ;;
 esac

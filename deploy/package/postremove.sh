@@ -12,7 +12,7 @@ if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
 fi
 if [ "$1" = purge ]; then
-  rm -f /var/lib/pleiad/.package-removed
+  rm -rf /var/lib/pleiad/.package-removed /var/log/pleiad
 fi
 if [ -d /var/lib/pleiad/server ]; then
   echo "Pleiad's data and keys remain in /var/lib/pleiad/server."

@@ -8,7 +8,8 @@ case $1 in
   *) exit 0 ;;
 esac
 
-if [ -d /run/systemd/system ]; then
+may_stop() { [ ! -x /usr/sbin/policy-rc.d ] || /usr/sbin/policy-rc.d pleiad stop; }
+if [ -d /run/systemd/system ] && may_stop; then
   systemctl stop pleiad.service
 fi
 systemctl --quiet disable pleiad.service || true # fails if the service is masked

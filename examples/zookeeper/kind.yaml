@@ -26,6 +26,7 @@ roles:
     configure: {run: zk protect /, stdin: 'client:{{.Secret "zookeeperClient"}}'}
     check: scripts/zookeeper-check.sh
     survey: scripts/zookeeper-survey.sh
+    revive: {run: scripts/zookeeper-revive.sh, timeout: 300}
     demote: zk remove-server $((PLEIAD_SUBJECT_NUMBER + 1)) "$PLEIAD_SUBJECT_ADDRESS"
     symptoms:
       no-quorum: {cause: it has no quorum, advice: start the hosts of the other ZooKeeper nodes}

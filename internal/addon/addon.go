@@ -35,6 +35,8 @@ func isLine(s string) bool {
 	return utf8.RuneCountInString(s) <= maxLine && linePattern.MatchString(s)
 }
 
+func init() { yamlfile.Register[model.AddOn]("addon.yaml") }
+
 // Parse reads the addon.yaml in the folder with the given name.
 func Parse(name string, data []byte) (model.AddOn, error) {
 	var a model.AddOn
@@ -43,8 +45,8 @@ func Parse(name string, data []byte) (model.AddOn, error) {
 		a.Name, a.Description = name, unfold(a.Description)
 		for i := range a.Values {
 			v := &a.Values[i]
-			v.Type, v.Description = strings.ToLower(v.Type), unfold(v.Description)
-			v.Default = normalize(v.Type, v.Default)
+			v.Description = unfold(v.Description)
+			v.Default = Normalize(v.Setting(), v.Default)
 		}
 		err = validate(a)
 	}
@@ -123,7 +125,7 @@ func validateValue(v model.AddOnValue) error {
 	case v.Name == addressesValue && (v.Type != typeInteger || v.Minimum < 0 || v.Maximum > maxAddresses):
 		return fmt.Errorf("must be an integer with limits between 0 and %d", maxAddresses)
 	}
-	if _, err := ParseValue(v, v.Default); err != nil {
+	if _, err := ParseValue(v.Setting(), v.Default); err != nil {
 		return fmt.Errorf("default %w", err)
 	}
 	return nil

@@ -19,7 +19,7 @@ func TestParseRefuses(t *testing.T) {
 		head + "colour: red":                                             "colour",
 		head + "addresses: 65":                                           "addresses must be 0 to 64",
 		head + "values: [{name: a-b}]":                                   `name "a-b"`,
-		head + "values: [{name: a, type: float}]":                        "type must be",
+		head + "values: [{name: a, type: float}]":                        "type: must be",
 		head + "values: [{name: a, type: string, pattern: '('}]":         "pattern",
 		head + "values: [{name: a, type: integer, description: d}]":      "default must be an integer",
 		head + "values: [{name: addresses, type: list, description: d}]": "must be an integer",
@@ -131,7 +131,7 @@ func FuzzValue(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
-		if _, err := ParseValue(model.AddOnValue{Type: typeString}, value); err != nil {
+		if _, err := ParseValue(model.ClusterSetting{Type: typeString}, value); err != nil {
 			return
 		}
 		var got []string

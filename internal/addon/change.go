@@ -114,9 +114,13 @@ func configure(offered *model.AddOn, c *model.Cluster, set map[string]string) (m
 	a := *before
 	a.Removing, a.Values = false, map[string]string{}
 	maps.Copy(a.Values, before.Values)
+	set, err := model.Respell(offered.Name, set, offered.Values, func(v model.AddOnValue) string { return v.Name })
+	if err != nil {
+		return a, err
+	}
 	for name, value := range set {
 		if i := valueIndex(offered, name); i >= 0 {
-			value = normalize(offered.Values[i].Type, value)
+			value = Normalize(offered.Values[i].Setting(), value)
 		}
 		a.Values[name] = value
 	}

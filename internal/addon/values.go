@@ -44,7 +44,7 @@ var (
 func Values(a *model.AddOn, set map[string]string) (map[string]any, error) {
 	values := make(map[string]any, len(a.Values))
 	for _, v := range a.Values {
-		parsed, err := ParseValue(v, cmp.Or(set[v.Name], v.Default))
+		parsed, err := ParseValue(v.Setting(), cmp.Or(set[v.Name], v.Default))
 		if err != nil {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s.%s %v", a.Name, v.Name, err)
 		}
@@ -118,43 +118,36 @@ func items(list string) []string {
 	return strings.Split(list, ",")
 }
 
-// normalize returns the one spelling of a value that ParseValue reads, also in earlier releases.
+// Normalize returns the one spelling of a value that ParseValue reads, also in earlier releases.
 // It leaves an invalid value for ParseValue to refuse.
-func normalize(valueType, s string) string {
-	switch valueType {
-	case typeInteger:
-		if n, err := input.Count(s); err == nil {
-			return strconv.FormatInt(n, 10)
-		}
-	case typeBoolean:
-		if b, err := input.Bool(s); err == nil {
-			return strconv.FormatBool(b)
-		}
-	case typeList:
-		return strings.Join(input.List(s), ",")
+func Normalize(v model.ClusterSetting, text string) string {
+	text = strings.TrimSpace(text)
+	if plain, err := v.Rule().Spell(text); err == nil {
+		text = plain
 	}
-	return strings.TrimSpace(s)
-}
-
-// NormalizeSetting is for the settings of kinds, which are spelled like the values of add-ons.
-func NormalizeSetting(s model.ClusterSetting, text string) string {
-	text = normalize(s.Type, text)
-	if choice, err := input.Keyword(text, s.Choices...); err == nil {
-		return choice
+	if v.Type != typeString || v.Pattern == "" {
+		return text
+	}
+	// A pattern such as [0-9]+(mb|gb) says how the software spells sizes.
+	for _, spelling := range append([]string{text}, input.SizeSpellings(text)...) {
+		if checkText(v, spelling) == nil {
+			return spelling
+		}
 	}
 	return text
 }
 
-// ParseValue returns a value with its type. The error completes a sentence that starts with its name.
-func ParseValue(v model.AddOnValue, s string) (any, error) {
+// ParseValue returns a value of an add-on, or a setting of a kind, with its type. The error completes a
+// sentence that starts with its name.
+func ParseValue(v model.ClusterSetting, s string) (any, error) {
 	if len(s) > maxValue {
 		return nil, fmt.Errorf("has %d bytes, limit is %d", len(s), maxValue)
 	}
 	switch v.Type {
 	case typeInteger:
 		n, err := strconv.ParseInt(s, 10, 64)
-		if err != nil || n < v.Minimum || n > v.Maximum {
-			return nil, fmt.Errorf("must be an integer from %d to %d (was %q)", v.Minimum, v.Maximum, model.Clip(s))
+		if _, outside := v.Rule().Read(s); err != nil || outside != nil {
+			return nil, fmt.Errorf("must be an integer from %s (was %q)", v.Rule().Range(), model.Clip(s))
 		}
 		return n, nil
 	case typeBoolean:
@@ -180,7 +173,7 @@ func ParseValue(v model.AddOnValue, s string) (any, error) {
 	return s, checkText(v, s)
 }
 
-func checkText(v model.AddOnValue, s string) error {
+func checkText(v model.ClusterSetting, s string) error {
 	if !plainText.MatchString(s) {
 		return fmt.Errorf("may contain only letters, digits and *._:/@=+-, and must end with a letter, a digit, / or = (was %q)", model.Clip(s))
 	}

@@ -79,13 +79,33 @@ func roleRoutes[T any](s *server, name string, n *noun[T], bindings func(T) []mo
 		})
 	change(s, whilePaused(n.op("modify"+name+"Iam", "PATCH "+path, "Add or remove a role")), n,
 		func(ctx context.Context, id string, d model.RoleBindingDelta) (*model.Task, error) {
-			if d.Verify && d.Action == "ADD" {
-				if err := verifyPrincipal(ctx, s, d.Principal); err != nil {
+			var warnings []model.Error
+			if d.Action == "ADD" {
+				var err error
+				if warnings, err = reviewPrincipal(ctx, s, d); err != nil {
 					return nil, err
 				}
 			}
-			return s.Roles.SetRoles(ctx, model.OpModifyRoles, n.kind, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) })
+			task, err := s.Roles.SetRoles(ctx, model.OpModifyRoles, n.kind, id, func(before []model.RoleBinding) []model.RoleBinding { return model.ChangeRoles(before, d) })
+			if err == nil && len(warnings) > 0 && len(task.Steps) > 0 {
+				task = new(*task) // the store may share the original
+				task.Steps = slices.Clone(task.Steps)
+				task.Steps[0].Warnings = warnings
+			}
+			return task, err
 		})
+}
+
+// reviewPrincipal only warns of an unknown principal, because Photon's scripts grant roles before they create
+// users and tokens. It refuses one if the request asks for that, or if it is a known one in another case.
+func reviewPrincipal(ctx context.Context, s *server, d model.RoleBindingDelta) ([]model.Error, error) {
+	err := verifyPrincipal(ctx, s, d.Principal)
+	if err == nil || d.Verify || verifyPrincipal(ctx, s, strings.ToLower(d.Principal)) == nil {
+		return nil, err
+	}
+	warning := *model.AsError(err)
+	warning.Message = "the role has no effect yet: " + warning.Message
+	return []model.Error{warning}, nil
 }
 
 // verifyPrincipal refuses a principal that nobody has. Its role would have no effect until

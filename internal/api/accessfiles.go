@@ -75,7 +75,7 @@ func newAccessFile(ctx context.Context, s *server, in *kubeconfigInput, name str
 	part := certificateFiles[name]
 	if !k.Has(model.FeatureCertificates) || part == nil {
 		return nil, model.Errorf(model.CodeNotFound, "a cluster of type %s has no file %q", cl.Type, model.Clip(name)).
-			WithAction("ask for kubeconfig, or for ca.pem, cert.pem or key.pem if the type uses certificates; 'pleiad cluster env' sets up any client")
+			WithAction("ask for kubeconfig, or for ca.pem, cert.pem or key.pem if the type uses certificates; 'pleiad cluster env CLUSTER' sets up any client")
 	}
 	c, err := issueCredentialAs(ctx, s, cl.ID, model.ClusterUser{StableKey: true})
 	if err != nil {

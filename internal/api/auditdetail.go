@@ -20,7 +20,7 @@ const omitted = "(omitted)"
 // secret, even if the body is invalid: refused requests are audited too.
 func detailOf(body any) any {
 	switch b := body.(type) {
-	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation, model.AddressLimitSpec,
+	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation, model.ClusterRecoverOperation, model.AddressLimitSpec,
 		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus, model.ClusterActionSpec, model.ClusterLoginSpec,
 		model.ClusterRestoreOperation:
 		return body
@@ -40,7 +40,8 @@ func detailOf(body any) any {
 		return model.DeploymentUpdateSpec{
 			PrometheusURL: ifSet(b.PrometheusURL, redactURL), Egress: redactEgress(b.Egress), SeparateTenants: b.SeparateTenants,
 			CreatorOwns: b.CreatorOwns, AddressLimit: b.AddressLimit,
-			CPUOvercommit: b.CPUOvercommit, WebhookNetworks: ifSet(b.WebhookNetworks, func(all []string) []string { return mapped(all, redactHost) }),
+			WebhookProxyHosts: ifSet(b.WebhookProxyHosts, func(all []string) []string { names, _ := webhook.CheckProxyHosts(all); return names }),
+			CPUOvercommit:     b.CPUOvercommit, WebhookNetworks: ifSet(b.WebhookNetworks, func(all []string) []string { return mapped(all, redactHost) }),
 		}
 	case model.WebhookCreateSpec:
 		detail := map[string]any{"host": omitted, "signed": b.Secret != ""}

@@ -23,6 +23,8 @@ type ClusterBackups interface {
 	DeleteBackup(ctx context.Context, id string) (*model.Task, error)
 	SetBackupSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error)
 	RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error)
+	PlanRecovery(ctx context.Context, clusterID string, op model.ClusterRecoverOperation) (model.RecoveryPlan, error)
+	RecoverCluster(ctx context.Context, clusterID string, op model.ClusterRecoverOperation) (*model.Task, error)
 
 	UploadBackup(ctx context.Context, nodeID, id string, size int64, r io.Reader) error
 	StreamBackup(ctx context.Context, nodeID, id string, r io.Reader) error
@@ -65,6 +67,7 @@ func clusterBackupRoutes(s *server) {
 		sendFile(s, w, r, func(id string, out io.Writer) error { return service.ExportBackup(r.Context(), id, out) })
 	})
 	changeLogRoutes(s)
+	recoveryRoutes(s)
 }
 
 // quietBackup is how long a streamed backup may send nothing, as during a database's checkpoint.

@@ -88,3 +88,11 @@ func TestOnlyOwnersCreateClustersFromBackups(t *testing.T) {
 		}
 	}
 }
+
+func (fakeClusterBackups) PlanRecovery(_ context.Context, _ string, op model.ClusterRecoverOperation) (model.RecoveryPlan, error) {
+	return model.RecoveryPlan{Operation: op, Replaced: []string{}, Losses: []string{}}, nil
+}
+
+func (f fakeClusterBackups) RecoverCluster(_ context.Context, id string, op model.ClusterRecoverOperation) (*model.Task, error) {
+	return f.record("RecoverCluster " + id + " " + op.BackupID)
+}

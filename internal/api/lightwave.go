@@ -39,7 +39,7 @@ func lightwaveToken(s *server, w http.ResponseWriter, r *http.Request) {
 	// "service get-kubectl-auth" makes kubectl send these tokens to a cluster that it does not verify.
 	if form.Has("client_id") && slices.Contains(scopes, scopeOf12) {
 		refuseGrant(s, w, r, "unauthorized_client", model.Errorf(model.CodeInvalidOperation,
-			"a login for a service is not supported, because kubectl would not verify the cluster; download a kubeconfig at %s, or run 'pleiad cluster kubeconfig'", originOf(r)))
+			"a login for a service is not supported, because kubectl would not verify the cluster; download a kubeconfig at %s, or run 'pleiad cluster kubeconfig CLUSTER'", originOf(r)))
 		return
 	}
 	token, err := logIn(r.Context(), s, spec)

@@ -253,6 +253,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","etcdClusterId":"{id}"}`},
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES","backupId":"{id}"}`},
+		{"POST /v1/clusters/cluster/recovery", `{"backupId":"{id}"}`},
 		{"POST /v1/clusters/cluster/restore", `{"backupId":"{id}"}`},
 		{"POST /v1/clusters/cluster/change_version", `{"newImageId":"{id}"}`},
 		{"POST /v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},

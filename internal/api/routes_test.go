@@ -69,6 +69,7 @@ func TestServiceCalls(t *testing.T) {
 		"DELETE /v1/webhooks/{id}":                         "DeleteWebhook webhook",
 		"POST /v1/clusters/{id}/backups":                   "CreateBackup cluster a",
 		"PUT /v1/clusters/{id}/backup_schedule":            "SetBackupSchedule cluster 3",
+		"POST /v1/clusters/{id}/recovery":                  "RecoverCluster cluster backup",
 		"POST /v1/clusters/{id}/restore":                   "RestoreCluster cluster backup",
 		"DELETE /v1/backups/{id}":                          "DeleteBackup backup",
 		"PUT /v1/system/backup-storage":                    "SetBackupStorage a",

@@ -68,6 +68,8 @@ var table = []struct {
 	{"GET /v1/clusters/{id}/backups", clusterReaders, "/v1/clusters/cluster/backups", ""},
 	{"POST /v1/clusters/{id}/backups", clusterWriters, "/v1/clusters/cluster/backups", `{"name":"a"}`},
 	{"PUT /v1/clusters/{id}/backup_schedule", clusterOwners, "/v1/clusters/cluster/backup_schedule", `{"keep":3}`},
+	{"GET /v1/clusters/{id}/recovery", clusterOwners, "/v1/clusters/cluster/recovery", ""},
+	{"POST /v1/clusters/{id}/recovery", clusterOwners, "/v1/clusters/cluster/recovery", `{"backupId":"backup"}`},
 	{"POST /v1/clusters/{id}/restore", clusterOwners, "/v1/clusters/cluster/restore", `{"backupId":"backup"}`},
 	{"GET /v1/backups/{id}", clusterReaders, "/v1/backups/backup", ""},
 	{"DELETE /v1/backups/{id}", clusterOwners, "/v1/backups/backup", ""},

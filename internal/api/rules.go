@@ -265,6 +265,8 @@ var rules = map[string]rule{
 	"POST /v1/clusters/{id}/backups":        need(policy.Change, clusters),
 	"PUT /v1/clusters/{id}/backup_schedule": need(policy.Grant, clusters), // it deletes backups
 	"POST /v1/clusters/{id}/restore":        need(policy.Grant, clusters), // it brings back revoked rights
+	"GET /v1/clusters/{id}/recovery":        need(policy.Grant, clusters),
+	"POST /v1/clusters/{id}/recovery":       need(policy.Grant, clusters),
 	"GET /v1/backups/{id}":                  need(policy.View, clusterBackups),
 	"GET /v1/backups/{id}/content":          need(policy.Use, clusterBackups),
 	"DELETE /v1/backups/{id}":               need(policy.Delete, clusterBackups),
@@ -385,6 +387,8 @@ func referencesOf(body any) (all []reference) {
 		add(need(policy.Use, clusters), b.EtcdClusterID)
 		add(need(policy.Use, clusterBackups), b.BackupID)
 	case model.ClusterRestoreOperation:
+		add(need(policy.Use, clusterBackups), b.BackupID)
+	case model.ClusterRecoverOperation:
 		add(need(policy.Use, clusterBackups), b.BackupID)
 	case model.ClusterChangeVersionOperation:
 		add(need(policy.Use, images), b.NewImageID)

@@ -42,9 +42,11 @@ var sizes = map[string]size{
 
 	"addOns": wordsSize, "additionalSubnetIds": wordsSize, "disable": wordsSize, "dnsServerAddresses": wordsSize, "enable": wordsSize,
 	"items": wordsSize, "names": wordsSize, "networks": wordsSize, "nodes": wordsSize, "subnets": wordsSize, "usageTags": wordsSize,
-	"securityGroups":  {characters: 255, items: 200},
-	"webhookNetworks": {characters: 255, items: 100},
-	"tags":            {characters: 64},
+	"securityGroups":    {characters: 255, items: 200},
+	"survivors":         {characters: 255, items: 2},
+	"webhookProxyHosts": {characters: 255, items: 100},
+	"webhookNetworks":   {characters: 255, items: 100},
+	"tags":              {characters: 64},
 
 	"url": urlSize, "nextPageLink": urlSize, "previousPageLink": urlSize,
 	"httpProxy": {characters: 512}, "httpsProxy": {characters: 512}, "noProxy": {characters: 512}, "endpoints": {characters: 512},

@@ -69,7 +69,7 @@ func relateTenant(ctx context.Context, from objects, t *model.Tenant) error {
 		for _, w := range shown.Warnings {
 			t.Warnings = append(t.Warnings, "resource ticket "+ticket.Name+": "+w)
 		}
-		if ticket.Name == model.QuotaTicket {
+		if ticket.Name == model.QuotaTicket || len(found) == 1 {
 			t.Quota = model.QuotaOf(ticket.Limits, ticket.Usage)
 		}
 	}

@@ -68,7 +68,7 @@ func (d Dir) checkRoom() error {
 	}
 	if int64(disk.Bavail)*disk.Bsize < minFree+checkEvery {
 		return model.Errorf(model.CodeStorageFull, "the backup would leave less than %d MiB free on the server's disk", minFree>>20).
-			WithAction("ask an operator to free space in the server's data directory, or to run 'pleiad backup-storage set'")
+			WithAction("ask an operator to free space in the server's data directory, or to run 'pleiad backup-storage set URL'")
 	}
 	return nil
 }

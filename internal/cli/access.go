@@ -36,6 +36,11 @@ func quotaCommand[T any, C limited](s *session, r resource[T, C]) *cobra.Command
 		if err != nil {
 			return err
 		}
+		if r.noun == tenants.noun {
+			if shown, err := showTickets(ctx, s, api, found); shown || err != nil {
+				return err
+			}
+		}
 		if s.out.format.structured() {
 			return s.out.printDocument(quota)
 		}

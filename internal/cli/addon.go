@@ -254,7 +254,7 @@ func parseAddOnValues(settings []string) (model.AddOnValues, error) {
 		if !hasValue || !hasName {
 			return nil, usagef("a value must have the form ADD-ON.NAME=VALUE (was %q)", setting)
 		}
-		if values[addOn] == nil {
+		if addOn = strings.ToLower(strings.TrimSpace(addOn)); values[addOn] == nil {
 			values[addOn] = map[string]string{}
 		}
 		values[addOn][name] = value

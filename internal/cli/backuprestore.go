@@ -84,15 +84,30 @@ func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, 
 func findRestorePoint(ctx context.Context, s *session, c *cobra.Command, name string) (b *model.ClusterBackup, target model.RestoreTarget, err error) {
 	if c.Flags().Changed("time") {
 		if target, err = model.ParseRestoreTarget(c.Flag("time").Value.String(), time.Now()); err != nil {
-			return nil, target, usagef("--%v", err)
+			cause := model.AsError(err)
+			return nil, target, withAction(usagef("--%s", cause.Message), cause.Action)
 		}
 		if own, _ := backupsOf(ctx, s, name); len(own) > 0 { // the id of a backup needs no project
 			b, err = chooseBackup(own, target)
 			return b, target, err
 		}
 	}
-	b, err = clusterBackups.find(ctx, s, name)
-	return b, target, err
+	if b, err = clusterBackups.find(ctx, s, name); err != nil {
+		return nil, target, cmp.Or(clusterInPlaceOfBackup(ctx, s, name), err)
+	}
+	return b, target, nil
+}
+
+// clusterInPlaceOfBackup explains why a cluster's name does not select a backup. It returns nil for other names.
+func clusterInPlaceOfBackup(ctx context.Context, s *session, name string) error {
+	own, listErr := backupsOf(ctx, s, name)
+	if len(own) > 0 {
+		return fmt.Errorf("%s is a cluster; pass the id of a backup from \"pleiad cluster backup list\", or --time if the cluster saves its changes", name)
+	}
+	if _, err := clusters.resolve(ctx, s, name); err == nil && listErr == nil {
+		return fmt.Errorf("cluster %s has no backup; take one with \"pleiad cluster backup create %[1]s\"", name)
+	}
+	return nil
 }
 
 // backupsOf returns the backups of a cluster, oldest first. The cluster may have been deleted, so it is not looked up.

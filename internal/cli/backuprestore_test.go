@@ -2,6 +2,7 @@ package cli
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -22,5 +23,21 @@ func TestTimeChoosesTheBackup(t *testing.T) {
 	}
 	if got, err := chooseBackup(all, model.RestoreTarget{Time: 9}); err == nil {
 		t.Errorf("got %+v for a time before all backups, want an error", got)
+	}
+}
+
+func TestRestoreSaysWhatIsWrong(t *testing.T) {
+	c := loggedIn(t, newTestServer(t))
+	for args, want := range map[string]string{
+		"demo --time soon":       `Error: --time: "soon" is not a time`,
+		"demo --time 2099-01-01": "Error: --time: 2099-01-01T00:00:00Z is in the future\nNext: a time without a zone",
+		"demo --time latest":     "cluster demo has no backup",
+		"demo":                   "cluster demo has no backup",
+		"other":                  `there is no cluster backup "other"`,
+	} {
+		_, stderr, code := c.run("", strings.Fields("cluster backup restore -t acme -p web "+args)...)
+		if code == ExitOK || !strings.Contains(stderr, want) {
+			t.Errorf("%s: got exit %d and %q, want %q", args, code, stderr, want)
+		}
 	}
 }

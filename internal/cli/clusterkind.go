@@ -35,7 +35,7 @@ func enabledKinds(ctx context.Context, api *client.Client) ([]model.ClusterKind,
 
 // kindNamed returns the description of a type in any case, or nil.
 func kindNamed(all []model.ClusterKind, clusterType string) *model.ClusterKind {
-	if i := slices.IndexFunc(all, func(k model.ClusterKind) bool { return strings.EqualFold(string(k.Type), clusterType) }); i >= 0 {
+	if i := slices.IndexFunc(all, func(k model.ClusterKind) bool { return k.Type == model.ClusterTypeOf(clusterType) }); i >= 0 {
 		return &all[i]
 	}
 	return nil

@@ -13,16 +13,27 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const (
 	clusterLoginTimeout = 20 * time.Second
 	maxLoginAnswer      = 1 << 20
+	loginRetries        = 5
 )
+
+// clusterFault is an answer with a status of 500 or more, as a cluster gives while it elects a leader.
+type clusterFault struct{ error }
 
 // logInToCluster exchanges a credential for a token of the cluster's own.
 func logInToCluster(ctx context.Context, login model.ClientLogin, credential *model.ClusterCredential) (string, error) {
 	answer, err := postLogin(ctx, login, credential)
+	for attempt := 1; errors.As(err, new(clusterFault)); attempt++ {
+		if attempt > loginRetries || !retry.Pause(ctx, retry.Delay(attempt, 500*time.Millisecond, 3*time.Second)) {
+			return "", withAction(fmt.Errorf("log in to the cluster: %w", err), `see what is wrong with "pleiad cluster check"`)
+		}
+		answer, err = postLogin(ctx, login, credential)
+	}
 	if err != nil {
 		return "", withAction(fmt.Errorf("log in to the cluster: %w", err),
 			`check that this machine can reach the cluster's subnet, and run "pleiad cluster check"`)
@@ -67,7 +78,11 @@ func postLogin(ctx context.Context, login model.ClientLogin, credential *model.C
 		if credential.Token != "" {
 			text = strings.ReplaceAll(text, credential.Token, "[token]")
 		}
-		return nil, fmt.Errorf("%s answered %s: %.300s", login.URL, response.Status, oneLine(text))
+		err := fmt.Errorf("%s answered %s: %.300s", login.URL, response.Status, oneLine(text))
+		if response.StatusCode >= http.StatusInternalServerError {
+			return nil, clusterFault{err}
+		}
+		return nil, err
 	}
 	return answer, nil
 }

@@ -57,7 +57,7 @@ func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spe
 	if err := s.prompt.ask(typeQuestion); err != nil {
 		return err
 	}
-	spec.Type = strings.ToUpper(spec.Type)
+	spec.Type = string(model.ClusterTypeOf(spec.Type))
 	f.kind = kindNamed(all, spec.Type)
 	// Another image may define the type differently, so only the server can check the names then.
 	if f.kind != nil && !c.Flags().Changed("image-id") {
@@ -137,6 +137,9 @@ func kindsFor(ctx context.Context, s *session, spec *model.ClusterCreateSpec) ([
 
 // checkNames refuses roles and settings that a type does not have.
 func checkNames(k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
+	if err := k.RespellSpec(spec); err != nil {
+		return err
+	}
 	for _, name := range slices.Sorted(maps.Keys(spec.RoleCounts)) {
 		if k.Role(name) == nil {
 			return unknownRole(k, name)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
+	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // ref identifies an object. Name is empty if it is not known.
@@ -130,7 +132,8 @@ func (cf *contextFile) load() (*config, error) {
 		}
 	}
 	if fingerprint := cf.variable("PLEIAD_FINGERPRINT"); fingerprint != "" {
-		c.Fingerprint, c.NextFingerprint = fingerprint, ""
+		plain, _ := pki.ParseFingerprint(fingerprint) // the client refuses an invalid one
+		c.Fingerprint, c.NextFingerprint = cmp.Or(plain, fingerprint), ""
 	}
 	if token := cf.variable("PLEIAD_TOKEN"); token != "" {
 		c.Token, c.RefreshToken = token, ""

@@ -9,7 +9,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // connection provides the API client for the target, and probes other servers.
@@ -116,7 +115,7 @@ func (cn *connection) checkSameInstallation(ctx context.Context, target, other, 
 	}
 	if shown.Fingerprint != pin {
 		return fmt.Errorf("the servers at %s and %s have different CAs, so they do not belong to the same installation; the target was not changed\n  %s: %s\n  %s: %s",
-			other, target, other, pki.FormatFingerprint(shown.Fingerprint), target, pki.FormatFingerprint(pin))
+			other, target, other, shown.Fingerprint, target, pin)
 	}
 	return nil
 }

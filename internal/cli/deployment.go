@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -51,6 +52,7 @@ var deployments = resource[model.Deployment, client.Deployments]{
 			return overcommitText(d.CPUOvercommit, d.EffectiveCPUOvercommit, "default")
 		}},
 		{"Webhook networks", func(d model.Deployment) string { return strings.Join(d.WebhookNetworks, ",") }},
+		{"Webhook proxy hosts", func(d model.Deployment) string { return strings.Join(d.WebhookProxyHosts, ",") }},
 	},
 	list: all(client.Deployments.List),
 	get:  client.Deployments.Get,
@@ -134,7 +136,7 @@ func deploymentUpdate(s *session) *cobra.Command {
 	var separate, creatorOwns bool
 	var prometheus, addressLimit string
 	var overcommit float64
-	var webhookNetworks string
+	var webhookNetworks, webhookProxyHosts string
 	c := &cobra.Command{
 		Use: "update [ID]", Short: "Change the settings of the installation", Args: args(0, 1),
 		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
@@ -170,6 +172,9 @@ value removes a setting.`,
 		if c.Flags().Changed(overcommitFlag) {
 			spec.CPUOvercommit, egress = &overcommit, flags.update
 		}
+		if c.Flags().Changed("webhook-proxy-hosts") {
+			spec.WebhookProxyHosts, egress = new(append([]string{}, input.List(webhookProxyHosts)...)), flags.update
+		}
 		if c.Flags().Changed("webhook-networks") {
 			spec.WebhookNetworks, egress = new(append([]string{}, splitList(webhookNetworks)...)), flags.update
 		}
@@ -185,6 +190,7 @@ value removes a setting.`,
 	flags.add(c, ownFlags)
 	c.Flags().StringVar(&prometheus, "prometheus-url", "", "`URL` of a Prometheus that the web page links to; empty for none")
 	addOvercommitFlag(c.Flags(), &overcommit, fmt.Sprintf("the default of %d", model.DefaultCPUOvercommit))
+	c.Flags().StringVar(&webhookProxyHosts, "webhook-proxy-hosts", "", "comma-separated `LIST` of names, such as *.example.com, that webhooks pass to the proxy unresolved")
 	c.Flags().StringVar(&webhookNetworks, "webhook-networks", "", "comma-separated `LIST` of private addresses and ranges that webhooks may connect to")
 	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	c.Flags().BoolVar(&creatorOwns, "creator-owns", false, "make the creator of a new cluster its owner; on until you pass --creator-owns=false")
@@ -209,7 +215,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 			if err := s.prompt.ask(question{flag: "type", prompt: "Cluster type", value: &clusterType, fallback: defaultClusterType}); err != nil {
 				return err
 			}
-			spec := model.ClusterConfigurationSpec{Type: strings.ToUpper(clusterType)}
+			spec := model.ClusterConfigurationSpec{Type: string(model.ClusterTypeOf(clusterType))}
 			if enable {
 				if err := askForNodeImage(ctx, s, spec.Type, &image); err != nil {
 					return err

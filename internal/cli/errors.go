@@ -116,6 +116,9 @@ func describeError(err error) errorDocument {
 	}
 	if advised, ok := errors.AsType[advisedError](err); ok && !errors.Is(err, client.ErrFingerprint) {
 		d.Action = advised.Action
+		for i := range d.Causes {
+			d.Causes[i].Action = advised.Action
+		}
 	}
 	return d
 }

@@ -24,7 +24,7 @@ var batchKind = model.ClusterKind{
 	},
 	Settings: []model.ClusterSetting{
 		{Name: "debug", Type: "boolean", Description: "Log more.", Default: "false"},
-		{Name: "slots", Type: "integer", Description: "Jobs on each agent.", Default: "4", Minimum: 1, Maximum: 64, Change: model.ChangeRestart},
+		{Name: "slots", Type: "integer", Description: "Jobs on each agent.", Default: "4", Minimum: 1, Maximum: new(int64(64)), Change: model.ChangeRestart},
 	},
 	Actions:    []model.ClusterAction{{Name: "pause", Description: "Start no more jobs.", NeedsNode: true}},
 	LoginRoles: []model.LoginRole{{Name: "submitter", Description: "Submits jobs."}},

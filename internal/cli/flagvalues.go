@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"strings"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -8,7 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
 )
 
-// readLeniently applies package flagvalue to the flags of a command and of all below it.
+// readLeniently applies package flagvalue to the flags and arguments of a command and of all below it.
 func readLeniently(c *cobra.Command) {
 	wrap := func(f *pflag.Flag) {
 		meant := f
@@ -19,9 +21,28 @@ func readLeniently(c *cobra.Command) {
 	}
 	c.Flags().VisitAll(wrap)
 	c.PersistentFlags().VisitAll(wrap)
+	if run := c.RunE; run != nil {
+		c.RunE = func(c *cobra.Command, args []string) error {
+			if err := readArguments(c, args); err != nil {
+				return err
+			}
+			return run(c, args)
+		}
+	}
 	for _, child := range c.Commands() {
 		readLeniently(child)
 	}
+}
+
+// readArguments rewrites arguments by the rules of their placeholders, of which the last may repeat.
+func readArguments(c *cobra.Command, args []string) (err error) {
+	placeholders := strings.Fields(c.Use)
+	for i := range args {
+		if args[i], err = flagvalue.Read(flagvalue.RuleFor(placeholders[min(i+1, len(placeholders)-1)]), args[i]); err != nil {
+			return usageError{Err: err}
+		}
+	}
+	return nil
 }
 
 // parseCount reads an argument or an answer that counts something. name is its name in the error.

@@ -56,8 +56,8 @@ func TestCheckAndWebhooks(t *testing.T) {
 		}
 		return stdout
 	}
-	wantAll(t, check("cluster", "check", "demo"), "Cluster demo has ", "RESIZE_CLUSTER: failed", "the disk is full", "demo-worker-0: not Ready", "Next: ")
-	wantAll(t, check("-n", "cluster", "check"), "demo\tproblem\tnode\tdemo-worker-0\tnot Ready\trun ")
+	wantAll(t, check("cluster", "check", "demo"), "Cluster demo has 1 problem", "RESIZE_CLUSTER: failed", "the disk is full", "then run 'pleiad cluster resume demo'")
+	wantAll(t, check("-n", "cluster", "check"), "demo\tproblem\ttask\tRESIZE_CLUSTER\tfailed: ")
 	var reports []health.Report
 	if err := json.Unmarshal([]byte(check("cluster", "check", "-o", "json")), &reports); err != nil || len(reports) != 1 || reports[0].Healthy {
 		t.Errorf("got %+v, %v; want one unhealthy cluster", reports, err)

@@ -195,14 +195,11 @@ func parseMetadata(text string) (map[string]string, error) {
 	}
 	m := map[string]string{}
 	if !strings.HasPrefix(strings.TrimSpace(text), "{") {
-		for _, pair := range splitList(text) {
-			key, value, ok := strings.Cut(pair, "=")
-			if !ok || key == "" {
-				return nil, usagef("--metadata must be KEY=VALUE,KEY=VALUE or a JSON object; a list in a value uses semicolons (was %q)", pair)
-			}
-			m[strings.TrimSpace(key)] = strings.TrimSpace(value)
+		pairs, err := input.Pairs(text, "=")
+		if err != nil {
+			return nil, usagef("--metadata: %w; a list in a value uses semicolons", err)
 		}
-		return m, nil
+		return pairs, nil
 	}
 	if !strings.Contains(text, `"`) {
 		text = strings.ReplaceAll(text, "'", `"`)

@@ -3,8 +3,10 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -38,7 +40,8 @@ var addressHints = map[string]string{
 	"vsphere": " (vCenter or ESXi)",
 }
 
-const trustTokenHint = `Create a trust token on the host with "lxc config trust add --name pleiad" or "incus config trust add pleiad".`
+const trustTokenHint = `Let the host listen with "lxc config set core.https_address :8443", or the same with incus.
+Create a trust token on the host with "lxc config trust add --name pleiad" or "incus config trust add pleiad".`
 
 // checkDriver refuses an unknown driver before the user is asked for a password.
 func (h *hostFlags) checkDriver(ctx context.Context, api *client.Client) error {
@@ -213,6 +216,30 @@ func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) 
 	return err
 }
 
+// askForDriver takes a driver's number or name, or the name of its hypervisor.
+func askForDriver(p *prompter, drivers []string) (string, error) {
+	titles := map[string]string{"lxd": " (LXD or Incus)", "libvirt": " (KVM)", "vsphere": " (vCenter or ESXi)"}
+	var offered []string
+	for _, driver := range drivers {
+		offered = append(offered, driver+titles[driver])
+	}
+	fmt.Fprintln(p.out, "Type of hypervisor:")
+	p.listValues(offered)
+	q := question{prompt: "Number or name", fallback: strconv.Itoa(1 + max(0, slices.Index(drivers, "lxd")))}
+	for {
+		answer, err := p.readLine(q.text())
+		if errors.Is(err, errNoAnswer) {
+			return "", nil
+		} else if err != nil {
+			return "", err
+		}
+		if driver := pickValues(model.HostChoice{Values: drivers}, cmp.Or(driversOf[strings.ToLower(answer)], answer, q.fallback)); driver != "" {
+			return driver, nil
+		}
+		p.refuseChoice(answer, drivers)
+	}
+}
+
 // ask completes the spec of a host that will be registered.
 func (h *hostFlags) ask(ctx context.Context, p *prompter, api *client.Client) error {
 	if err := h.checkDriver(ctx, api); err != nil {
@@ -223,8 +250,7 @@ func (h *hostFlags) ask(ctx context.Context, p *prompter, api *client.Client) er
 		if err != nil {
 			return err
 		}
-		h.spec.Driver, err = p.choose(model.HostChoice{HostSetting: model.HostSetting{Key: "driver", Help: "type of hypervisor; lxd is also for Incus, libvirt is for KVM"}, Values: info.Drivers, Required: true})
-		if err != nil {
+		if h.spec.Driver, err = askForDriver(p, info.Drivers); err != nil {
 			return err
 		}
 	}

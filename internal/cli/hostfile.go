@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -28,6 +28,8 @@ type hostFile struct {
 	Deployment map[string][]string `yaml:"deployment"`
 }
 
+func init() { yamlfile.Register[hostFile]("hosts.yaml") }
+
 // hostEntry describes one or more hosts with the same properties. Photon's files
 // have no Name, Driver or Fingerprint.
 type hostEntry struct {
@@ -37,7 +39,7 @@ type hostEntry struct {
 	Password         *string             `yaml:"password"`
 	AvailabilityZone string              `yaml:"availability_zone"`
 	UsageTags        []string            `yaml:"usage_tags"`
-	Metadata         map[string][]string `yaml:"metadata"`
+	Metadata         map[string][]string `yaml:"metadata" input:"text"`
 	Driver           string              `yaml:"driver"`
 	Fingerprint      string              `yaml:"fingerprint"`
 }
@@ -104,7 +106,7 @@ func (e hostEntry) specs() ([]model.HostCreateSpec, error) {
 
 // readHostFile returns the hosts in a file. It writes warnings to w.
 func readHostFile(w io.Writer, path string) ([]model.HostCreateSpec, error) {
-	text, err := os.ReadFile(path)
+	text, err := userfile.Read(path, userfile.Medium)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +138,7 @@ func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
 				return nil, d.File.Errorf(at, "%w", err)
 			}
 			// YAML reads a password that starts with # as a comment, and one like ~ as no value.
-			if hasKey := d.File.Line(at+".password") != d.File.Line(at); hasKey && e.Password == nil && e.Username != "" {
+			if d.File.Has(at+".password") && e.Password == nil && e.Username != "" {
 				return nil, d.File.Errorf(at+".password", "has no value; put the password in quotes, or remove the line")
 			}
 			for _, spec := range specs {

@@ -44,7 +44,7 @@ func TestHostFile(t *testing.T) {
 		"hosts:\n- address_ranges: a\n  password: !hunter2":                          "quotes",
 		"hosts:\n- address_ranges: a\n  password: &hunter2":                          "quotes",
 		"hosts:\n- address_ranges: a\n  password: *hunter2":                          "quotes",
-		"hosts:\n- address_ranges: a\n  username: root\n  password: #hunter2":        "hosts.yml:4: hosts.0.password: has no value; put the password in quotes",
+		"hosts:\n- address_ranges: a\n  username: root\n  password: #hunter2":        "hosts.yml:4: a value that starts with # must be in quotes",
 		"hosts: [{address_ranges: 'https://root:hunter2@a/b'}]":                      "has a path",
 		"hosts: [{address_ranges: a}]\n---\nhosts: [{address_ranges: 'https://a/'}]": "hosts.yml:3: hosts.0: duplicate address a",
 	} {

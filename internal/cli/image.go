@@ -113,7 +113,11 @@ To use your own disk, OVA or template for cluster nodes, install the package fro
 			if err != nil {
 				return err
 			}
-			return images.finish(ctx, s, task, name)
+			if err := images.finish(ctx, s, task, name); err != nil {
+				return err
+			}
+			s.sayIfDefault(ctx, api, task.Entity.ID)
+			return nil
 		}),
 	}
 	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the image (default: name of the file or template)")
@@ -125,6 +129,20 @@ To use your own disk, OVA or template for cluster nodes, install the package fro
 	must(c.Flags().MarkHidden("scope"))
 	refuse(c, "All projects share uploaded images", "project/p")
 	return c
+}
+
+// sayIfDefault tells a person that new clusters use an image. If they do not, the upload's task has a warning.
+func (s *session) sayIfDefault(ctx context.Context, api *client.Client, imageID string) {
+	deployment, err := theDeployment(ctx, api)
+	if err != nil {
+		s.log.logger().Warn("cannot read the images of new clusters", "error", err)
+		return
+	}
+	for _, c := range deployment.ClusterConfigurations {
+		if c.ImageID == imageID {
+			s.out.say("New %s clusters use this image.", c.Type)
+		}
+	}
 }
 
 // nameAfter returns the default name of an image or a disc.

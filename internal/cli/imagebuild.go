@@ -31,20 +31,15 @@ Name a kind that ships with Pleiad, or the folder of your own. The image carries
 One file can hold the formats lxd (system containers), qcow2 (KVM) and ova (vSphere).
 The format deb is a Debian package that turns your own template into a node image.
 
-The command must run as root. It uses the machine's apt sources and the Go module
-proxy from "go env". The first build of Kubernetes takes about 20 minutes, and that of
-another kind a few; later ones reuse their results.`,
+The command must run as root, and uses the machine's apt sources. A first build takes a few
+minutes, and later ones reuse its results. Only Kubernetes needs Go and a C compiler, and
+about 20 minutes.`,
 		ValidArgsFunction: completeKindOrFolder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				options.Kind = args[0]
 			}
-			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
-			defer stop()
-			show, stopDisplay := s.progress.showBuild()
-			options.Progress, options.AgentVersion = show, releaseOf(cmd.Root().Version)
-			result, err := nodeimage.Build(ctx, options)
-			stopDisplay()
+			result, err := s.buildImage(cmd, options)
 			if err != nil {
 				return err
 			}
@@ -67,9 +62,23 @@ another kind a few; later ones reuse their results.`,
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
 	f.StringArrayVar(&options.AddOns, "add-on", nil, "`DIRECTORY` of an add-on to include with the built-in ones (repeatable)")
 	must(c.MarkFlagDirname("add-on"))
-	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: compile a smaller agent)")
+	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: the smaller pleiad-agent)")
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
 	return c
+}
+
+// buildImage shows the progress and the warnings of a build. An interrupt lets the builder clean up.
+func (s *session) buildImage(cmd *cobra.Command, options nodeimage.Options) (nodeimage.Result, error) {
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	show, stopDisplay := s.progress.showBuild()
+	options.Progress, options.AgentVersion = show, releaseOf(cmd.Root().Version)
+	result, err := nodeimage.Build(ctx, options)
+	stopDisplay()
+	for _, warning := range result.Warnings {
+		fmt.Fprintln(s.env.Stderr, "Warning:", oneLine(warning))
+	}
+	return result, err
 }
 
 // releaseOf returns a version without its commit. With the commit in the agent, every commit would

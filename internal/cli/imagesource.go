@@ -98,7 +98,7 @@ func unpackImage(ctx context.Context, s *session, file, scratch string) (string,
 	unpacked, format, err := imagefile.Unpack(ctx, content, scratch)
 	switch {
 	case errors.Is(err, imagefile.ErrNotBare):
-		err = usagef("%s is not a qcow2 disk, an OVA or an LXD image; an archive from 'pleiad image build' needs no --cluster-type", file)
+		err = usagef("%s is not a qcow2 disk, an OVA or an LXD image; an archive from 'pleiad image build KIND' needs no --cluster-type", file)
 	case errors.Is(err, syscall.ENOSPC):
 		err = withAction(err, "set TMPDIR to a directory with room for the unpacked image")
 	}

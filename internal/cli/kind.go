@@ -57,8 +57,8 @@ func allowedText(s model.ClusterSetting) string {
 		text = strings.Join(choices, " or ")
 	case s.Pattern != "":
 		text = "text that matches " + s.Pattern
-	case s.Type == "integer" && s.Maximum != 0:
-		text = fmt.Sprintf("%d to %d", s.Minimum, s.Maximum)
+	case s.Type == "integer" && s.Maximum != nil:
+		text = s.Rule().Range()
 	case s.Type == "integer":
 		text = fmt.Sprintf("%d or more", s.Minimum)
 	}
@@ -81,7 +81,7 @@ func kindCommand(s *session) *cobra.Command {
 			return printList(s.out, kindColumns, all, nil)
 		}),
 	}
-	return groupCommand("kind", "Show the kinds of cluster, and write your own", list, kindShow(s), kindInit(s), kindCheck(s))
+	return groupCommand("kind", "Show the kinds of cluster, and write your own", list, kindShow(s), kindInit(s), kindCheck(s), kindTry(s), kindSchema(s))
 }
 
 func kindShow(s *session) *cobra.Command {

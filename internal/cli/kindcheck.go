@@ -1,17 +1,13 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
-	"maps"
 	"os"
-	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,33 +15,29 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/kinds"
 )
 
-const syntaxTimeout = 30 * time.Second
-
 func kindCheck(s *session) *cobra.Command {
-	return &cobra.Command{
+	var renderTo string
+	c := &cobra.Command{
 		Use: "check DIRECTORY", Short: "Check a kind and simulate its lifecycle", Args: args(1, 1),
 		Long: `Validate a kind's folder, and take a simulated cluster of that kind through its lifecycle:
 creation, access, resizing, the loss of nodes, an upgrade, new certificates, backup and restore.
 
-The command renders the templates and checks the syntax of the scripts, but runs none of them.
-It needs no server, no network and no root.`,
-		Example:           "  pleiad kind check ./broker",
+The command renders the templates and reads the scripts, but runs none of them. A warning is
+about something that is probably a mistake. It needs no server, no network and no root.`,
+		Example:           "  pleiad kind check ./broker\n  pleiad kind check ./broker --render -",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs),
-		RunE: func(c *cobra.Command, args []string) error {
-			report := stageReport{out: s.out}
-			k, err := loadKind(c.Context(), args[0], &report)
-			if err != nil {
-				return err
+		RunE: func(_ *cobra.Command, args []string) error {
+			if renderTo == "-" && s.out.format != formatTable {
+				return usagef("--render - cannot be combined with output for scripts; name a directory")
 			}
-			rehearsal := simulation.Rehearsal{Kind: k, Invitation: k.SampleInvitation(), StartsOver: k.StartsOver, CheckEnvironment: checkEnvironment}
-			for stage, err := range rehearsal.Stages() {
-				if err != nil {
-					return stageError(stage, err)
-				}
-				report.add(stage)
+			report, files := stageReport{out: s.out}, renderedFiles{}
+			k, err := checkKind(s, args[0], report.add, files)
+			if err := errors.Join(err, files.show(s.out, renderTo)); err != nil {
+				return err
 			}
 			if s.out.format.structured() {
 				return s.out.printDocument(report.stages)
@@ -54,6 +46,33 @@ It needs no server, no network and no root.`,
 			return nil
 		},
 	}
+	c.Flags().StringVar(&renderTo, "render", "", "`DIRECTORY` for the files of each role's first node, with made-up secrets; - prints them")
+	return c
+}
+
+// checkKind validates a folder and plays its lifecycle. It fills files, also if it fails.
+func checkKind(s *session, dir string, report func(simulation.Stage), files renderedFiles) (*declared.Kind, error) {
+	k, err := loadKind(s.env.Stderr, dir, report)
+	if err != nil {
+		return nil, err
+	}
+	var invalid error
+	rehearsal := simulation.Rehearsal{Kind: k, Invitation: k.SampleInvitation(), StartsOver: k.StartsOver, CheckEnvironment: checkEnvironment}
+	rehearsal.Watch = func(role string, step plan.Step) {
+		if invalid == nil {
+			invalid = files.add(k, role, step)
+		}
+	}
+	for stage, err := range rehearsal.Stages() {
+		switch {
+		case err != nil:
+			return nil, stageError(stage, err)
+		case invalid != nil:
+			return nil, withAction(stageError(stage, invalid), fmt.Sprintf(`see the file with "pleiad kind check %s --render -"`, pathWord(dir)))
+		}
+		report(stage)
+	}
+	return k, nil
 }
 
 // stageReport prints each stage as it ends, unless the output is one document.
@@ -84,24 +103,25 @@ func stageError(stage simulation.Stage, err error) error {
 }
 
 // loadKind validates a folder, and reports all mistakes in it together.
-func loadKind(ctx context.Context, dir string, report *stageReport) (*declared.Kind, error) {
+func loadKind(warnings io.Writer, dir string, report func(simulation.Stage)) (*declared.Kind, error) {
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return nil, withAction(fmt.Errorf("%s is a file, and a kind is a folder", dir), "name the folder that has kind.yaml; unpack an archive first")
+	}
 	folder := os.DirFS(dir)
 	if _, err := folderfile.Find(folder, "kind.yaml"); errors.Is(err, fs.ErrNotExist) {
 		return nil, withAction(fmt.Errorf("%s is not a folder with a kind.yaml", dir), `write one with "pleiad kind init"`)
 	}
-	definition, err := kinds.Definition(folder)
-	if err != nil {
-		return nil, err
+	k, definitionErr := kinds.Load(folder)
+	if definitionErr == nil {
+		definitionErr = lintKind(warnings, k, folder)
 	}
-	k, definitionErr := declared.Load(definition)
 	recipe, recipeErr := checkRecipe(dir)
-	scripts, scriptsErr := checkScripts(ctx, definition)
-	if err := errors.Join(definitionErr, recipeErr, scriptsErr); err != nil {
+	if err := errors.Join(definitionErr, recipeErr); err != nil {
 		return nil, fmt.Errorf("the folder %s has mistakes:\n%s", dir, distinctLines(err.Error()))
 	}
-	report.add(simulation.Stage{Name: "definition", Result: fmt.Sprintf("type %s, with the roles %s", k.Type(), nodeRoleNames(k.Describe(), ", "))})
-	report.add(recipe)
-	report.add(scripts)
+	report(simulation.Stage{Name: "definition", Result: fmt.Sprintf("type %s, with the roles %s", k.Type(), nodeRoleNames(k.Describe(), ", "))})
+	report(recipe)
+	report(simulation.Stage{Name: "scripts", Result: "their syntax is valid"})
 	return k, nil
 }
 
@@ -114,47 +134,4 @@ func distinctLines(text string) string {
 		}
 	}
 	return strings.Join(lines, "\n")
-}
-
-// shellComplaint matches the first message of dash, bash and BusyBox about their standard input.
-var shellComplaint = regexp.MustCompile(`^\S+: (?:line )?(\d+): (.*)`)
-
-// checkScripts lets this machine's shells parse the scripts.
-func checkScripts(ctx context.Context, definition map[string]string) (simulation.Stage, error) {
-	ctx, cancel := context.WithTimeout(ctx, syntaxTimeout)
-	defer cancel()
-	stage := simulation.Stage{Name: "scripts", Result: "their syntax is valid"}
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(definition)) {
-		if !strings.HasPrefix(name, "scripts/") {
-			continue
-		}
-		shell := shellOf(name, definition)
-		parse := exec.CommandContext(ctx, shell, "-n")
-		parse.Stdin = strings.NewReader(definition[name])
-		output, err := parse.CombinedOutput()
-		switch complaint := shellComplaint.FindSubmatch(output); {
-		case err == nil:
-		case errors.Is(err, exec.ErrNotFound):
-			stage.Skipped, stage.Result = true, "this machine has no "+shell
-		case complaint != nil:
-			errs = append(errs, fmt.Errorf("%s:%s: %s", name, complaint[1], complaint[2]))
-		default:
-			errs = append(errs, fmt.Errorf("%s:1: %s -n: %w: %s", name, shell, err, oneLine(string(output))))
-		}
-	}
-	return stage, errors.Join(errs...)
-}
-
-// shellOf returns the shell that reads a script on a node: bash if its first line says so, or if
-// such a script includes it.
-func shellOf(name string, definition map[string]string) string {
-	for other, text := range definition {
-		first, _, _ := strings.Cut(text, "\n")
-		isBash := strings.HasPrefix(first, "#!") && strings.Contains(first, "bash")
-		if isBash && (other == name || strings.Contains(text, ". "+name+"\n")) {
-			return "bash"
-		}
-	}
-	return "sh"
 }

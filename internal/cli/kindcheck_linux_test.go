@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,10 +20,12 @@ func TestAllKindsInTheRepositoryPassTheCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range append(shipped, examples...) {
+	for _, file := range slices.Concat(shipped, examples, []string{"examplekinds/nats/", "examplekinds/etcd/"}) {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
 			t.Parallel()
-			t.Log(newConsole(t).mustRun("", "kind", "check", filepath.Dir(file)))
+			if _, stderr, code := newConsole(t).run("", "kind", "check", filepath.Dir(file)); code != ExitOK || stderr != "" {
+				t.Errorf("got exit %d and %s, want no error and no warning", code, stderr)
+			}
 		})
 	}
 }
@@ -36,8 +39,8 @@ func TestCheckLosesAStatelessMaster(t *testing.T) {
 func TestInitWritesAKindThatPassesTheCheck(t *testing.T) {
 	c := newConsole(t)
 	dir := filepath.Join(c.home, "my-broker")
-	if got := c.mustRun("", "kind", "init", dir); !strings.Contains(got, "--type MYBROKER") {
-		t.Errorf("got %q, want the command that creates a cluster of type MYBROKER", got)
+	if got := c.mustRun("", "kind", "init", dir); !strings.Contains(got, "--type MY_BROKER") {
+		t.Errorf("got %q, want the command that creates a cluster of type MY_BROKER", got)
 	}
 	var stages []simulation.Stage
 	if err := json.Unmarshal([]byte(c.mustRun("", "-o", "json", "kind", "check", dir)), &stages); err != nil {
@@ -69,8 +72,8 @@ func TestInitWritesNothingAfterAMistake(t *testing.T) {
 func TestCheckNamesTheMistake(t *testing.T) {
 	const template = "templates/nats-server.conf"
 	for _, test := range []struct{ file, old, new, want string }{
-		{"kind.yaml", "title:", "titel:", "kind.yaml:5: "},
-		{"recipe.yaml", "packages:", "pakages:", "recipe.yaml:3: "},
+		{"kind.yaml", "title:", "titel:", "kind.yaml:6: "},
+		{"recipe.yaml", "packages:", "pakages:", "recipe.yaml:4: "},
 		{"scripts/complete.sh", "set -e", "fi", "scripts/complete.sh:3: "},
 		{template, "port: 4222", "{{if .Settings.debug}}{{index .Nodes.server 7}}{{end}}", template + ":2"},
 		{template, "port: 4222", "{{if eq (len .Nodes.server) 5}}{{index .Nodes.server 7}}{{end}}", "create --role server=5: "},

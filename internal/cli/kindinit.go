@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
@@ -14,36 +15,44 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/internal/cli/workstation"
+	"github.com/pleiad/pleiad/internal/input/flagvalue"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/kinds"
 )
 
-//go:embed examplekind
-var exampleKind embed.FS
+//go:embed examplekinds
+var exampleKinds embed.FS
+
+const defaultExample = "nats"
 
 var (
-	notInType = regexp.MustCompile(`[^A-Z0-9]`)
+	notInType = regexp.MustCompile(`[^A-Z0-9]+`)
 	// typeLine matches the type in the example's kind.yaml.
 	typeLine = regexp.MustCompile(`(?m)^type: .*$`)
 )
 
 func kindInit(s *session) *cobra.Command {
-	var clusterType string
+	var clusterType, example string
 	c := &cobra.Command{
 		Use: "init DIRECTORY", Short: "Write a working kind to start from", Args: args(1, 1),
-		Long: `Write the folder of a small kind that works as it is: NATS servers from Debian, with mutual TLS.
+		Long: `Write the folder of a small kind that works as it is, with software from Debian and mutual TLS.
+The example nats has no state. The example etcd has data disks and members that vote.
+
 The command needs no server, and replaces no file.`,
-		Example:           "  pleiad kind init ./broker",
+		Example:           "  pleiad kind init ./broker\n  pleiad kind init ./store --example etcd",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs),
 		RunE: func(c *cobra.Command, args []string) error {
 			dir, err := filepath.Abs(args[0])
 			if err != nil {
 				return err
 			}
-			if clusterType = strings.ToUpper(clusterType); !c.Flags().Changed("type") {
-				clusterType = notInType.ReplaceAllString(strings.ToUpper(filepath.Base(dir)), "")
+			if clusterType = string(model.ClusterTypeOf(clusterType)); !c.Flags().Changed("type") {
+				clusterType = strings.Trim(notInType.ReplaceAllString(strings.ToUpper(filepath.Base(dir)), "_"), "_")
 			}
-			files, err := exampleFiles(clusterType)
+			files, err := exampleFiles(cmp.Or(example, defaultExample), clusterType)
 			if err != nil {
 				return err
 			}
@@ -54,34 +63,48 @@ The command needs no server, and replaces no file.`,
 		},
 	}
 	c.Flags().StringVarP(&clusterType, "type", "k", "", "`NAME` of the cluster type (default: the directory's name in capitals)")
+	c.Flags().StringVar(&example, "example", defaultExample, "`NAME` of the example: nats, or etcd for one that keeps state")
+	flagvalue.Define(c.Flags(), "example", "keyword nats|etcd")
 	return c
 }
 
 // exampleFiles returns the files of the example by path, with another type.
-func exampleFiles(clusterType string) (map[string]string, error) {
-	folder, err := fs.Sub(exampleKind, "examplekind")
+func exampleFiles(example, clusterType string) (map[string]string, error) {
+	folder, err := fs.Sub(exampleKinds, "examplekinds/"+example)
 	if err != nil {
 		return nil, err
 	}
-	files, err := kinds.Definition(folder)
+	files := map[string]string{}
+	err = fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		content, err := userfile.ReadIn(folder, name, userfile.Small)
+		files[name] = string(content)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
 	files["kind.yaml"] = typeLine.ReplaceAllLiteralString(files["kind.yaml"], "type: "+clusterType)
-	switch k, err := declared.Load(files); {
+	addSchemas(files)
+	return files, checkTypeName(folder, files["kind.yaml"], clusterType)
+}
+
+// checkTypeName loads an example with another kind.yaml.
+func checkTypeName(example fs.FS, spec, clusterType string) error {
+	definition, err := kinds.Definition(example)
+	if err != nil {
+		return err
+	}
+	definition["kind.yaml"] = spec
+	switch k, err := declared.Load(definition); {
 	case err != nil:
-		return nil, usagef("%q cannot be the name of a type: %w; choose another with --type", clusterType, err)
+		return usagef("%q cannot be the name of a type: %w; choose another with --type", clusterType, err)
 	case string(k.Type()) != clusterType, clusterType == defaultClusterType:
-		return nil, usagef("%q cannot be the name of a type; choose another with --type", clusterType)
+		return usagef("%q cannot be the name of a type; choose another with --type", clusterType)
 	}
-	for _, name := range []string{"recipe.yaml", "test/prove.sh"} {
-		content, err := fs.ReadFile(folder, name)
-		if err != nil {
-			return nil, err
-		}
-		files[name] = string(content)
-	}
-	return files, nil
+	return nil
 }
 
 // writeNewFiles writes all files into dir, or none if one of them exists.
@@ -114,12 +137,27 @@ func printNewKind(out *printer, dir, clusterType string, files []string) error {
 	if !filepath.IsAbs(dir) && !strings.HasPrefix(dir, ".") { // a bare word could name a kind that ships
 		dir = "./" + dir
 	}
-	image := strings.ToLower(clusterType)
+	image := strings.ReplaceAll(strings.ToLower(clusterType), "_", "-")
 	out.say(`Wrote %s into %s. Next:
 
   pleiad kind check %[2]s
+  sudo pleiad kind try %[2]s
+
+When it works, offer it to users:
+
   sudo pleiad image build %[2]s --file %[3]s.tar
   pleiad image create %[3]s.tar --name %[3]s
-  pleiad cluster create --name demo --type %[4]s`, strings.Join(files, ", "), dir, image, clusterType)
+  pleiad deployment enable-cluster-type --type %[4]s --image-id %[3]s
+  pleiad cluster create --name demo --type %[4]s`, strings.Join(files, ", "), pathWord(dir), image, clusterType)
 	return nil
+}
+
+var plainPath = regexp.MustCompile(`^[\w./:-]+$`)
+
+// pathWord returns a path as one word of a command.
+func pathWord(path string) string {
+	if plainPath.MatchString(filepath.ToSlash(path)) {
+		return path
+	}
+	return workstation.Quote(path)
 }

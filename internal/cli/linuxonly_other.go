@@ -3,6 +3,8 @@
 package cli
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/nodeimage/archive"
@@ -11,6 +13,10 @@ import (
 // The parts of the command line that need the image builder or the store.
 
 func imageBuild(*session) *cobra.Command { return LinuxOnly("build", "Build a node image") }
+
+func kindTry(*session) *cobra.Command {
+	return LinuxOnly("try", "Build a kind and run it on real nodes")
+}
 
 func sealKeyAdd(*session) *cobra.Command { return LinuxOnly("add", "Add a key to a server's key file") }
 
@@ -24,6 +30,8 @@ func nodeManifest(string, string) (archive.Manifest, error) {
 
 // No server runs on other systems, so "setup" finds none and has no use for sudo.
 
-func findLocalServer(func(string) string) (*localServer, error) { return nil, nil }
+func findLocalServer(func(string) string) (*localServer, error) {
+	return nil, noServerError{errors.New("only Linux can run one")}
+}
 
 func leaveSudo(func(string) string) (*sudoCaller, error) { return nil, nil }

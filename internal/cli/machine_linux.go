@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 // parentProgram returns the name of the program that started this one, or "".
 func parentProgram() string {
-	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", os.Getppid()))
+	name, _ := userfile.Read(fmt.Sprintf("/proc/%d/comm", os.Getppid()), userfile.Small)
 	return strings.TrimSpace(string(name))
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/client"
@@ -62,7 +61,7 @@ func explainMissing(ctx context.Context, api *client.Client, clusterType string,
 	if !errors.Is(cause, errNoneVisible) {
 		return cause
 	}
-	status, err := api.SetupStatus(ctx, strings.ToUpper(clusterType))
+	status, err := api.SetupStatus(ctx, string(model.ClusterTypeOf(clusterType)))
 	if err != nil || status.Ready {
 		return cause
 	}

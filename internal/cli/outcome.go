@@ -12,7 +12,7 @@ import (
 // outcomes says what an operation did to its object. An entry without an underscore is for all
 // other operations that start with that word.
 var outcomes = map[string]string{
-	"ASSIGN": "Changed the cluster of %s", "CREATE": "Created %s", "DELETE": "Deleted %s", "RELEASE": "Released %s",
+	"ASSIGN": "Changed the cluster of %s", "CREATE": "Created %s", "DELETE": "Deleted %s", "RECOVER": "Recovered %s", "RELEASE": "Released %s",
 	"RESIZE": "Resized %s", "RESTART": "Restarted %s", "RESTORE": "Restored %s", "RESUME": "Resumed %s", "REVOKE": "Revoked %s",
 	"START": "Started %s", "STOP": "Stopped %s", "SUSPEND": "Suspended %s", "TEST": "Tested %s", "UPDATE": "Updated %s",
 

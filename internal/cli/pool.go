@@ -199,7 +199,7 @@ supersedes one that is still running.`,
 	flagGroup(c, "Autoscaling", func(f *pflag.FlagSet) { f.BoolVar(&fixed, "fixed", false, "turn autoscaling off") })
 	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
 		var a model.Autoscaling
-		if p := cl.Pool(args[0]); p != nil && !fixed {
+		if p := cl.Pool(strings.ToLower(args[0])); p != nil && !fixed {
 			a = p.Autoscaling
 		}
 		switch given, err := scaling.apply(c, &a); {

@@ -65,7 +65,7 @@ func (v *taskView) render(now time.Time, frame int) []string {
 	defer v.mu.Unlock()
 	width := 0
 	for _, step := range v.task.Steps {
-		width = max(width, len(stepTitle(step.Operation)))
+		width = max(width, len(stepTitle(v.task.Entity, step.Operation)))
 	}
 	lines := []string{heading(v.task, v.label)}
 	for _, step := range v.task.Steps {
@@ -82,7 +82,7 @@ func (v *taskView) render(now time.Time, frame int) []string {
 		case model.TaskError:
 			mark, elapsed = "✘", durationText(betweenMillis(step.StartedTime, step.EndTime))
 		}
-		line := fmt.Sprintf(" %s %-*s  %6s  %s", mark, width, stepTitle(step.Operation), elapsed, stepMessage(step))
+		line := fmt.Sprintf(" %s %-*s  %6s  %s", mark, width, stepTitle(v.task.Entity, step.Operation), elapsed, stepMessage(step))
 		lines = append(lines, strings.TrimRight(line, " "))
 	}
 	return lines

@@ -24,20 +24,20 @@ func TestTaskView(t *testing.T) {
 		}
 	}
 	check(0, "CREATE_CLUSTER fail",
-		" ✔ Reserve resource      0.0s",
-		" · Set up the workers")
+		" ✔ Reserve quota and capacity    0.0s",
+		" · Join the other nodes")
 	v.show(events[1])
 	check(1, "CREATE_CLUSTER fail",
-		" ✔ Reserve resource      0.0s",
-		" ⠙ Set up the workers    0.0s  1 of 2 nodes joined")
+		" ✔ Reserve quota and capacity    0.0s",
+		" ⠙ Join the other nodes          0.0s  1 of 2 nodes joined")
 	now = now.Add(3100 * time.Millisecond)
 	check(2, "CREATE_CLUSTER fail",
-		" ✔ Reserve resource      0.0s",
-		" ⠹ Set up the workers    3.1s  1 of 2 nodes joined")
+		" ✔ Reserve quota and capacity    0.0s",
+		" ⠹ Join the other nodes          3.1s  1 of 2 nodes joined")
 	v.show(events[2])
 	check(3, "CREATE_CLUSTER fail",
-		" ✔ Reserve resource      0.0s",
-		" ✘ Set up the workers   11.2s")
+		" ✔ Reserve quota and capacity    0.0s",
+		" ✘ Join the other nodes         11.2s")
 }
 
 func TestBuildView(t *testing.T) {

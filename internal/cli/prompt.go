@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -118,6 +118,7 @@ func (p *prompter) choose(c model.HostChoice) (string, error) {
 		if value := pickValues(c, answer); value != "" {
 			return value, nil
 		}
+		p.refuseChoice(answer, c.Values)
 	}
 }
 
@@ -133,7 +134,12 @@ func (p *prompter) pick(heading string, values []string) (string, error) {
 		if value := pickValues(model.HostChoice{Values: values}, cmp.Or(answer, "1")); value != "" {
 			return value, nil
 		}
+		p.refuseChoice(answer, values)
 	}
+}
+
+func (p *prompter) refuseChoice(answer string, values []string) {
+	fmt.Fprintf(p.out, "%q is not in the list. Type a name from it, or a number from 1 to %d.\n", model.Clip(answer), len(values))
 }
 
 func (p *prompter) listValues(values []string) {
@@ -149,9 +155,11 @@ func pickValues(c model.HostChoice, answer string) string {
 		picked = splitList(answer)
 	}
 	for i, word := range picked {
-		if n, err := strconv.Atoi(word); err == nil && n >= 1 && n <= len(c.Values) {
+		if n, err := input.Count(word); err == nil && n >= 1 && n <= int64(len(c.Values)) {
 			picked[i] = c.Values[n-1]
-		} else if !slices.Contains(c.Values, word) {
+		} else if value := input.Find(c.Values, word, strings.Clone); value != nil {
+			picked[i] = *value
+		} else {
 			return ""
 		}
 	}
@@ -282,11 +290,14 @@ func decodeAnswer(line []byte) (string, error) {
 // readSecret reads a secret from a file, or asks for it without echo.
 func (p *prompter) readSecret(file, fileFlag, prompt string) (string, error) {
 	if file != "" {
-		b, err := readText(file)
+		b, err := userfile.Read(file, userfile.Small)
 		if err != nil {
 			return "", fmt.Errorf("--%s: %w", fileFlag, err)
 		}
-		secret := strings.TrimSpace(string(b))
+		secret, err := input.Secret(b)
+		if err != nil {
+			return "", fmt.Errorf("--%s: %s: %w", fileFlag, file, err)
+		}
 		if secret == "" {
 			return "", fmt.Errorf("--%s: %s is empty", fileFlag, file)
 		}

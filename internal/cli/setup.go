@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -13,12 +14,14 @@ type setup struct {
 	*session
 	setupFlags
 	setupMachine
+	dataDir string
 }
 
 // setupMachine is what "setup" learns about this machine before it gives up root.
 type setupMachine struct {
 	local    *localServer // nil if this machine has no server, or its files cannot be read
 	noAccess error        // why the files of this machine's server cannot be read
+	noServer error        // where the command has found no server
 	caller   string       // name of the user who ran sudo, or ""
 }
 
@@ -58,6 +61,7 @@ and checks the flags and the host before it creates anything.`,
 		return u.run(c.Context())
 	}
 	u.addFlags(s, c)
+	dataDirFlag(c, &u.dataDir)
 	c.AddCommand(setupLinkCommand(s))
 	return c
 }
@@ -94,6 +98,9 @@ func (u *setup) run(ctx context.Context) error {
 
 // conclude prints the result for a script, or tells a person how to go on.
 func (u *setup) conclude(result setupResult, webPage, next string) error {
+	if u.out.format == formatBare {
+		fmt.Fprintln(u.env.Stderr, u.safekeeping())
+	}
 	if u.out.format != formatTable {
 		return printObject(u.out, []column[setupResult]{
 			{"Cluster", func(r setupResult) string { return r.ClusterID }},
@@ -103,7 +110,19 @@ func (u *setup) conclude(result setupResult, webPage, next string) error {
 	}
 	u.out.say("\nThe setup is complete. The web page is at %s", webPage)
 	u.out.say("Next:\n  %s", next)
+	u.out.say("\n%s", u.safekeeping())
 	return nil
+}
+
+// safekeeping is the last step of the setup. Only the operator knows a safe place, and the key never leaves the server through the API.
+func (u *setup) safekeeping() string {
+	key := "seal.key in the server's data directory"
+	if u.local != nil && u.local.fingerprint == u.config.loaded.Fingerprint {
+		key = u.local.sealKey
+	}
+	return `Last, save what you need if the server is lost, in two places away from it:
+  1. Copy ` + key + `. No backup opens without this key.
+  2. Run "pleiad backup pleiad.backup", and again after changes.`
 }
 
 // restoreOnError resets the answers of a step that failed, so that the next attempt asks again.

@@ -17,11 +17,11 @@ import (
 	"github.com/pleiad/pleiad/internal/server/localserver"
 )
 
-// findLocalServer returns the server on this machine, or nil if there is none.
+// findLocalServer returns the server on this machine, or a noServerError.
 func findLocalServer(getenv func(string) string) (*localServer, error) {
 	found, err := localserver.Find(getenv)
 	if errors.Is(err, localserver.ErrNone) {
-		return nil, nil
+		return nil, noServerError{err}
 	}
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func findLocalServer(getenv func(string) string) (*localServer, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the administrator's token: %w", err)
 	}
-	return &localServer{found.URL, found.PublicURL, found.Fingerprint, strings.TrimSpace(string(token))}, nil
+	return &localServer{found.URL, found.PublicURL, found.Fingerprint, found.SealKey, strings.TrimSpace(string(token))}, nil
 }
 
 // leaveSudo gives up root for good and becomes the user who ran this program with sudo, so that

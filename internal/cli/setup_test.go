@@ -51,7 +51,7 @@ func TestSetupFromFlags(t *testing.T) {
 		"--add-on must be one of none":         {"--add-on", "ingres"},
 		"not a kubeconfig":                     {"--kubeconfig", short},
 		"not a setup link":                     {"--link-file", short},
-		"--worker-count must be 0 or more":     {"--worker-count=-1"},
+		"flag: must be 0 or more":              {"--worker-count=-1"},
 		"--range must not end before it start": {"--range", "100.64.30.20-100.64.30.10"},
 	} {
 		wantAll(t, c.mustFail("", in.setupLine(flags...)...), want)

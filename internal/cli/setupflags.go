@@ -85,30 +85,15 @@ func (u *setup) readInput() (err error) {
 	if err := u.readFiles(); err != nil {
 		return err
 	}
-	if u.local, u.noAccess = findLocalServer(u.env.Getenv); u.noAccess != nil {
+	if u.setupMachine = u.findMachine(u.dataDir); u.dataDir != "" && u.local == nil {
+		return cmp.Or(u.noAccess, u.noServer)
+	}
+	if u.noAccess != nil {
 		u.log.logger().Warn("cannot use this machine's server", "error", u.noAccess)
 	}
-	caller, err := leaveSudo(u.env.Getenv)
-	if err != nil || caller == nil {
-		return err
-	}
-	u.caller = caller.name
-	getenv := u.env.Getenv
-	u.env.Getenv = func(name string) string {
-		switch name {
-		case "HOME":
-			return caller.home
-		case "PATH": // sudo has replaced it, so it says nothing about the user's
-			return ""
-		}
-		return getenv(name)
-	}
-	u.config.getenv, u.config.loaded = u.env.Getenv, nil
-	return nil
+	u.caller, err = u.becomeCaller()
+	return err
 }
-
-// sudoCaller is the user who ran this program with sudo.
-type sudoCaller struct{ name, home string }
 
 // validate checks and parses what needs neither a file nor the server.
 func (o *setupFlags) validate() (err error) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -34,9 +35,32 @@ const newLinkAdvice = `run "sudo pleiad setup link" on the server's machine to g
 
 // localServer is the server on this machine.
 type localServer struct {
-	url, publicURL, fingerprint string
+	url, publicURL, fingerprint, sealKey string
 	// token is the content of admin.token, or "" if the operator has removed that file.
 	token string
+}
+
+// noServerError says where the command has looked for this machine's server.
+type noServerError struct{ error }
+
+const noServerAdvice = `if the server should run here, see "systemctl status pleiad", or name its directory with --data-dir`
+
+// findMachine looks for this machine's server, in dataDir unless that is empty.
+func (s *session) findMachine(dataDir string) (m setupMachine) {
+	m.local, m.noAccess = findLocalServer(func(name string) string {
+		if name == "PLEIAD_DATA_DIR" && dataDir != "" {
+			return dataDir
+		}
+		return s.env.Getenv(name)
+	})
+	if none, ok := errors.AsType[noServerError](m.noAccess); ok {
+		m.noAccess, m.noServer = nil, none
+	}
+	return m
+}
+
+func dataDirFlag(c *cobra.Command, dir *string) {
+	c.Flags().StringVar(dir, "data-dir", "", "`DIRECTORY` of this machine's server (default: as its settings say)")
 }
 
 func setupLinkCommand(s *session) *cobra.Command {
@@ -44,7 +68,8 @@ func setupLinkCommand(s *session) *cobra.Command {
 		Link        string `json:"link"`
 		ExpiresTime int64  `json:"expiresTime"`
 	}
-	return &cobra.Command{
+	var dataDir string
+	c := &cobra.Command{
 		Use: "link", Short: "Print a new link that creates the first administrator", Args: args(0, 0),
 		Long: `Print a new link that creates the first administrator, in a browser or with "pleiad setup" on
 another machine. The link is a secret and works once. There are no more links once an
@@ -53,7 +78,7 @@ administrator can sign in.
 Run the command with sudo on the server's machine, or log in with admin.token first.`,
 		Example: "  sudo pleiad setup link",
 		RunE: func(c *cobra.Command, _ []string) error {
-			server, public, err := s.serverForLink()
+			server, public, err := s.serverForLink(dataDir)
 			if err != nil {
 				return err
 			}
@@ -77,11 +102,17 @@ Run the command with sudo on the server's machine, or log in with admin.token fi
 			return err
 		},
 	}
+	dataDirFlag(c, &dataDir)
+	return c
 }
 
 // serverForLink returns this machine's server or else the target, and its URL for other machines.
-func (s *session) serverForLink() (_ config, public string, _ error) {
-	local, noAccess := findLocalServer(s.env.Getenv)
+func (s *session) serverForLink(dataDir string) (_ config, public string, _ error) {
+	m := s.findMachine(dataDir)
+	local, noAccess := m.local, m.noAccess
+	if dataDir != "" && local == nil {
+		return config{}, "", cmp.Or(noAccess, m.noServer)
+	}
 	if local != nil && local.token != "" && !s.config.overridden() {
 		return config{Target: local.url, Fingerprint: local.fingerprint, Token: local.token}, local.publicURL, nil
 	}
@@ -91,8 +122,10 @@ func (s *session) serverForLink() (_ config, public string, _ error) {
 		return config{}, "", err
 	case c.Token == "" && noAccess != nil:
 		return config{}, "", noAccess
+	case c.Target == "" && local != nil:
+		return config{}, "", withAction(errors.New("the server's data directory has no admin.token"), "restart the server, which writes a new link to setup.link there")
 	case c.Target == "":
-		return config{}, "", withAction(errors.New("this machine has no server, and no target is set"), newLinkAdvice)
+		return config{}, "", withAction(fmt.Errorf("this machine has no server, and no target is set: %w", m.noServer), noServerAdvice)
 	}
 	return *c, c.Target, nil
 }

@@ -8,8 +8,10 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // setupLogin implements wizard.Login. It finds the server, creates its first administrator, and
@@ -75,9 +77,10 @@ func (u *setupLogin) chooseServer(ctx context.Context, current config) (_ config
 	case u.noAccess != nil:
 		return config{}, u.noAccess
 	case !u.prompt.interactive:
-		return config{}, usagef("this machine has no server, and no target is set; pass the server's setup link with --link-file")
+		return config{}, withAction(usagef("this machine has no server, and no target is set: %v", u.noServer), "pass the server's setup link with --link-file; "+noServerAdvice)
 	default:
-		fmt.Fprintln(u.env.Stderr, `This machine has no server. If yours has an administrator, press Ctrl+C and run "pleiad target set URL".`)
+		fmt.Fprintf(u.env.Stderr, "This machine has no server: %v.\n%s.\n", u.noServer, capitalized(noServerAdvice))
+		fmt.Fprintln(u.env.Stderr, `If yours is elsewhere and has an administrator, press Ctrl+C and run "pleiad target set URL".`)
 		if err := u.askForLink(); err != nil {
 			return config{}, err
 		}
@@ -120,7 +123,7 @@ func (u *setupLogin) useToken(ctx context.Context, token, refreshToken string) (
 	if token == "" {
 		return nil
 	}
-	status, err := u.server.API.SetupStatus(ctx, u.clusterType)
+	status, err := lookup.SetupStatus(ctx, u.server.API, u.clusterType)
 	switch {
 	case err == nil && mayOperate(status):
 		u.server.Status = status
@@ -175,11 +178,14 @@ func (u *setupLogin) createAdministrator(ctx context.Context) error {
 		}
 	}
 	proposed := u.caller
-	if model.ValidateName("", proposed) != nil || proposed == "admin" { // the server reserves that name
+	if policy.ValidateName("", proposed) != nil {
 		proposed = ""
 	}
 	err := u.prompt.ask(question{flag: "admin", prompt: "Name of the first administrator", value: &u.admin, fallback: proposed})
 	if err != nil {
+		return err
+	}
+	if err := policy.ValidateName("the name", u.admin); err != nil { // before the user types a password twice
 		return err
 	}
 	if u.adminPassword == "" {

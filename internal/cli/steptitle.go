@@ -3,24 +3,32 @@ package cli
 import (
 	"regexp"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // clusterStepName matches the steps that build or resize a cluster of any type.
 var clusterStepName = regexp.MustCompile(`^(?:CREATE|RESIZE)_[A-Z0-9_-]+?_CLUSTER_(.+)$`)
 
-// clusterStepTitles has the steps that are not named after a service role.
+// clusterStepTitles has the steps that are not named after a service role. The web page has the same titles.
 var clusterStepTitles = map[string]string{
-	"INITIATE":                   "Create the nodes",
-	"SETUP_MASTER":               "Set up the control plane",
-	"SETUP_WORKERS":              "Set up the workers",
-	"SETUP_NETWORK":              "Set up the network",
+	"INITIATE":                   "Prepare the cluster",
+	"SETUP_MASTER":               "Start the control plane",
+	"SETUP_WORKERS":              "Join the other nodes",
+	"SETUP_NETWORK":              "Check the network and DNS",
 	"UPDATE_EXTENDED_PROPERTIES": "Publish the endpoint",
-	"REMOVE_NODES":               "Remove nodes",
+	"REMOVE_NODES":               "Drain and remove the nodes",
 }
 
 // stepTitle words the operation of a step for the display on a terminal. Logs and errors keep the
 // operation itself, so that people can search for it.
-func stepTitle(operation string) string {
+func stepTitle(entity model.Entity, operation string) string {
+	switch {
+	case operation == "RESERVE_RESOURCE":
+		return "Reserve quota and capacity"
+	case operation == "CREATE_VM" && entity.Kind == "cluster":
+		return "Create the nodes"
+	}
 	if match := clusterStepName.FindStringSubmatch(operation); match != nil {
 		operation = match[1]
 		if title, known := clusterStepTitles[operation]; known {
@@ -31,7 +39,7 @@ func stepTitle(operation string) string {
 	for i, word := range words {
 		switch word {
 		case "setup":
-			words[i] = "set up"
+			words[i] = "start"
 		case "vm", "iso", "ca", "ip":
 			words[i] = strings.ToUpper(word)
 		case "vms":

@@ -24,7 +24,7 @@ func targetCommand(s *session) *cobra.Command {
 		targetSet(s), targetShow(s), targetLogin(s), targetLogout(s), targetInfo(s))
 }
 
-// normalizeTarget returns a server's URL without a path. The default scheme is https.
+// normalizeTarget returns a server's URL, also from the address of one of its pages. The default scheme is https.
 func normalizeTarget(text string) (string, error) {
 	if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
 		text = "https://" + text
@@ -36,7 +36,7 @@ func normalizeTarget(text string) (string, error) {
 	if u.Scheme != "https" {
 		return "", fmt.Errorf("the target must be an https URL, so that tokens are encrypted (was %q)", text)
 	}
-	if u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
+	if u.Hostname() == "" || u.User != nil {
 		return "", fmt.Errorf("the target must have the form https://host:port (was %q)", u.Redacted())
 	}
 	return "https://" + u.Host, nil
@@ -51,8 +51,9 @@ func targetSet(s *session) *cobra.Command {
 does not answer, the next one is used. "pleiad target login" finds the other servers by itself.
 
 If this machine does not trust the server's certificate, you have to confirm the SHA-256 of
-its CA. "pleiad server" prints it when it starts. Compare it with the one shown here, or give
-it with --fingerprint. From then on only this CA is accepted.
+its CA. The web page has it under Account > Command line, and "pleiad server" prints it when it
+starts. Compare it with the one shown here, or give it with --fingerprint.
+From then on only this CA is accepted.
 
 --nocertcheck accepts the CA that the server shows now without asking. An attacker in the
 network could impersonate the server at this moment. Unlike Photon, later calls check that
@@ -137,12 +138,12 @@ func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck
 	if err != nil {
 		return "", err
 	}
-	readable := pki.FormatFingerprint(shown.Fingerprint)
+	readable := shown.Fingerprint // as the server prints it, and as the page shows it
 	switch {
 	case fingerprint != "":
 		if shown.Fingerprint != fingerprint {
 			return "", fmt.Errorf("the server's CA does not match --fingerprint; the target was not changed\n  server: %s\n  given:  %s",
-				readable, pki.FormatFingerprint(fingerprint))
+				readable, fingerprint)
 		}
 	case noCheck:
 		s.out.say("Accepted the server's CA without a check: SHA-256 %s\nFrom now on only this CA is accepted.", readable)
@@ -153,7 +154,7 @@ func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck
 		if s.prompt.interactive {
 			const question = "Do you trust this certificate for future communication? (yes/no): "
 			yes, err = s.prompt.yesNo(fmt.Sprintf("This machine does not know the CA of the server at %s.\n  Subject: %s\n  SHA-256: %s\n"+
-				"Compare the SHA-256 with the one that \"pleiad server\" printed when it started.\n%s",
+				"Compare the SHA-256 with the one on the web page, under Account > Command line, or ask an operator for it.\n%s",
 				target, oneLine(shown.CA.Subject.String()), readable, question), question)
 		}
 		if errors.Is(err, errNoAnswer) {
@@ -183,7 +184,12 @@ func targetShow(s *session) *cobra.Command {
 			return printObject(s.out, []column[contextView]{
 				{"Target", func(v contextView) string { return v.Target }},
 				{"Other servers", func(v contextView) string { return strings.Join(v.Others, " ") }},
-				{"CA SHA-256", func(v contextView) string { return pki.FormatFingerprint(v.Fingerprint) }},
+				{"CA SHA-256", func(v contextView) string {
+					if s.out.format == formatBare { // scripts may compare this form
+						return pki.FormatFingerprint(v.Fingerprint)
+					}
+					return v.Fingerprint
+				}},
 				{"Logged in", func(v contextView) string { return strconv.FormatBool(v.LoggedIn) }},
 			}, contextView{c.Target, c.Others, c.Fingerprint, c.Token != ""})
 		},

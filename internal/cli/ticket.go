@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -96,6 +98,23 @@ than what projects have reserved.`
 	c.Example += " --limits " + exampleLimits
 	c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage)
 	return c
+}
+
+// showTickets prints the quota of a tenant that has several tickets. Output for scripts has room only for one.
+func showTickets(ctx context.Context, s *session, api *client.Client, tenant ref) (shown bool, _ error) {
+	all, err := api.ResourceTickets.List(ctx, tenant.ID)
+	switch {
+	case err != nil || len(all) < 2:
+		return false, err
+	case s.out.format != formatTable:
+		fmt.Fprintf(s.env.Stderr, "Warning: the tenant has %d resource tickets; \"pleiad resource-ticket list --tenant %s\" shows them all\n", len(all), cmp.Or(tenant.Name, tenant.ID))
+		return false, nil
+	}
+	return true, printList(s.out, []column[model.ResourceTicket]{
+		{"Resource ticket", func(t model.ResourceTicket) string { return t.Name }},
+		{"Limits", func(t model.ResourceTicket) string { return quotaText(t.Limits) }},
+		{"Used", func(t model.ResourceTicket) string { return quotaText(t.Usage) }},
+	}, all, nil)
 }
 
 // parseLines parses --limits or --cost.

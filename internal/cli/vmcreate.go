@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userdata"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -137,7 +137,7 @@ func (f vmFlags) readUserData() (string, error) {
 	case path == "":
 		return "", nil
 	}
-	data, err := privatefile.Read(path)
+	data, err := userfile.Read(path, userfile.Small)
 	if err != nil {
 		return "", err
 	}
@@ -191,16 +191,9 @@ func parseDisk(text string) (disk model.AttachedDiskCreateSpec, err error) {
 
 // parsePairs parses NAME:VALUE pairs. A value may contain colons.
 func parsePairs(flag, text string) (map[string]string, error) {
-	var pairs map[string]string
-	for _, item := range splitList(text) {
-		name, value, ok := strings.Cut(item, ":")
-		if !ok || name == "" {
-			return nil, usagef("--%s: each must be NAME:VALUE (was %q)", flag, item)
-		}
-		if pairs == nil {
-			pairs = map[string]string{}
-		}
-		pairs[name] = value
+	pairs, err := input.Pairs(text, ":")
+	if err != nil {
+		return nil, usagef("--%s: %w", flag, err)
 	}
 	return pairs, nil
 }

@@ -20,7 +20,7 @@ var withoutMethod = map[string]bool{
 	"getKubeconfig": true, "getAccessFile": true, // for clients of v0.3.0
 
 	"signIn": true, "signOut": true, "getSession": true, "followObjects": true, "openConsole": true, "createKubeconfig": true,
-	"getHostUsage": true, "getVMUsage": true, "getClusterUsage": true, "getClusterHistory": true,
+	"getHostUsage": true, "getVMUsage": true, "getClusterUsage": true,
 }
 
 // TestMethodsCoverTheAPI checks that every other operation in the OpenAPI document has a method, and
@@ -221,6 +221,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Hosts.ExitMaintenance(ctx, id); return err },
 		func() error { _, err := c.Clusters.Delete(ctx, id); return err },
 		func() error { _, err := c.Clusters.VMs(ctx, id); return err },
+		func() error { _, err := c.Clusters.History(ctx, id); return err },
 		func() error { _, err := c.Projects.MonitoringCredential(ctx, id); return err },
 		func() error { _, err := c.Clusters.Credential(ctx, id); return err },
 		func() error { _, err := c.Clusters.BreakGlass(ctx, id, model.BreakGlassSpec{Reason: "a"}); return err },
@@ -274,6 +275,8 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Backups.Create(ctx, id, model.ClusterBackupCreateSpec{}); return err },
 		func() error { _, err := c.Backups.Delete(ctx, id); return err },
 		func() error { _, err := c.Backups.Restore(ctx, id, id); return err },
+		func() error { _, err := c.Backups.PlanRecovery(ctx, id, model.ClusterRecoverOperation{}); return err },
+		func() error { _, err := c.Backups.Recover(ctx, id, model.ClusterRecoverOperation{}); return err },
 		func() error { _, err := c.Clusters.RunAction(ctx, id, model.ClusterActionSpec{}); return err },
 		func() error { _, err := c.Clusters.CreateLogin(ctx, id, model.ClusterLoginSpec{}); return err },
 		func() error { _, err := c.Clusters.DeleteLogin(ctx, id, id); return err },

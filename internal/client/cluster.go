@@ -88,6 +88,11 @@ func (k Clusters) VMs(ctx context.Context, id string) ([]model.VM, error) {
 	return all[model.VM](ctx, k.c, at("clusters", id, "vms"))
 }
 
+// History lists what happened to a cluster, the newest event first.
+func (k Clusters) History(ctx context.Context, id string) ([]model.ClusterEvent, error) {
+	return all[model.ClusterEvent](ctx, k.c, at("clusters", id, "history"))
+}
+
 // Credential creates a short-lived credential with the caller's rights in a cluster.
 func (k Clusters) Credential(ctx context.Context, id string) (*model.ClusterCredential, error) {
 	return post[model.ClusterCredential](ctx, k.c, at("clusters", id, "credentials"), nil)

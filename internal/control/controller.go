@@ -186,7 +186,7 @@ func New(cfg Config) *Controller {
 	cas := &authority.Source{Store: cfg.Store, First: cfg.Identity.CA}
 	nodes := &nodes.Service{
 		Base: base, Writer: users, Trust: cas.Trust, FirstCA: cfg.Identity.CA, FirstTokens: cfg.Identity.Tokens,
-		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica,
+		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica, Passwords: clusters.Passwords,
 	}
 
 	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Files: files}

@@ -32,6 +32,7 @@ var adviceByType = map[string]advice{
 	"ControlPlaneReady":          {Problem, actionNodes},
 	conditionNodesReady:          {Problem, actionNodes},
 	"EtcdReady":                  {Problem, actionNodes},
+	"ConfigurationSound":         {Problem, "undo the change that the message names"},
 	"EtcdSpace":                  {Problem, "delete objects that the cluster no longer needs"},
 	"EgressCurrent":              {Problem, "wait for the nodes to get the settings, or correct them with 'pleiad cluster update CLUSTER'"},
 	conditionReconciled:          {Problem, "ask an operator to look at the server's log"},
@@ -39,11 +40,12 @@ var adviceByType = map[string]advice{
 	model.ConditionChangesSaved:  {Problem, "remove the cause, and " + actionBackUp},
 	model.ConditionNodesReplaced: {Problem, "make room for another node, or ask an operator to"},
 
-	"RoutingMesh":              {Note, "publish ports with mode=host, and create services with --endpoint-mode dnsrr"},
-	"UpToDate":                 {Note, "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you"},
-	"MetricsSent":              {Note, "see /manual/use/monitoring on the server"},
-	"Hardened":                 {Note, "run 'pleiad cluster change-version CLUSTER --harden'"},
-	model.ConditionAutoscaling: {Note, "see the ranges of the pools with 'pleiad cluster pool list CLUSTER'"},
+	"RoutingMesh":               {Note, "publish ports with mode=host, and create services with --endpoint-mode dnsrr"},
+	"UpToDate":                  {Note, "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you"},
+	"MetricsSent":               {Note, "see /manual/use/monitoring on the server"},
+	"Hardened":                  {Note, "run 'pleiad cluster change-version CLUSTER --harden'"},
+	model.ConditionVotersPlaced: {Note, "see the hosts of the nodes with 'pleiad cluster list-vms CLUSTER'"},
+	model.ConditionAutoscaling:  {Note, "see the ranges of the pools with 'pleiad cluster pool list CLUSTER'"},
 }
 
 // SeverityOf returns what it means if a type of condition is not True. Unknown types are problems.
@@ -57,5 +59,5 @@ func ActionOf(cl *model.Cluster, c model.Condition) string {
 }
 
 func named(cl *model.Cluster, action string) string {
-	return strings.ReplaceAll(action, "CLUSTER", cl.Name)
+	return strings.ReplaceAll(action, " CLUSTER", " "+cl.Name)
 }

@@ -58,8 +58,11 @@ type Report struct {
 func Check(f Facts) Report {
 	all := f.task()
 	// Nobody expects a cluster to work before it is built, or while it is being deleted.
-	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) {
+	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) && !NeverReady(f.Cluster) {
 		all = slices.Concat(all, f.conditions(), f.addOns(), f.nodes(), f.backups())
+	}
+	if i := slices.IndexFunc(f.Cluster.Conditions, lostQuorum); i >= 0 && Watched(f.Cluster) {
+		all = []Finding{f.findingOf(f.Cluster.Conditions[i])} // all others follow from it, and their advice would not work
 	}
 	r := Report{ID: f.Cluster.ID, Name: f.Cluster.Name, Healthy: true, Findings: []Finding{}}
 	for _, severity := range []Severity{Problem, Note} {
@@ -77,8 +80,8 @@ func (f Facts) since(at int64) time.Duration { return time.Duration(f.Now-at) * 
 
 func (f Facts) task() []Finding {
 	cl := f.Cluster
-	if cl.State == model.ClusterRecoverableError || cl.State == model.ClusterFatalError {
-		return []Finding{f.failure()}
+	if Failed(cl) {
+		return []Finding{withConsequences(cl, f.failure())}
 	}
 	if cl.TaskID == "" && cl.State == model.ClusterReady {
 		return nil
@@ -121,7 +124,7 @@ func (f Facts) failure() Finding {
 		for _, s := range task.Steps {
 			for _, cause := range s.Errors {
 				if strings.Contains(cl.ErrorReason, cause.Message) {
-					failed.Subject, failed.Message, failed.Action = task.Operation, "failed: "+cause.Message, cmp.Or(cause.Action, failed.Action)
+					failed.Subject, failed.Message, failed.Action = task.Operation, "failed: "+cause.Message, cmp.Or(thenResume(cl, cause.Action), failed.Action)
 					return failed
 				}
 			}
@@ -130,17 +133,37 @@ func (f Facts) failure() Finding {
 	return failed
 }
 
+// thenResume completes the advice of a task's error, after which the cluster would still wait.
+func thenResume(cl *model.Cluster, action string) string {
+	if action == "" || cl.State != model.ClusterRecoverableError || strings.Contains(action, "'pleiad cluster resume") {
+		return action
+	}
+	if before, after, says := strings.Cut(action, "resume the cluster"); says {
+		return before + named(cl, "run 'pleiad cluster resume CLUSTER'") + after
+	}
+	return action + named(cl, "; to go on, run 'pleiad cluster resume CLUSTER'")
+}
+
 func (f Facts) conditions() (all []Finding) {
 	for _, c := range f.Cluster.Conditions {
+		if c.Reason == model.ReasonMajorityOnOneHost {
+			all = append(all, Finding{Note, "condition", c.Type, c.Message, c.Action})
+		}
 		severity := SeverityOf(c.Type)
-		if c.Status == True || severity == Note && Stale(c) {
+		if c.Status == True || severity == Note && Stale(c) || followsFromFailure(f.Cluster, c) {
 			continue
 		}
-		all = append(all, Finding{severity, "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)})
+		all = append(all, f.findingOf(c))
 	}
 	slices.SortFunc(all, func(a, b Finding) int { return strings.Compare(a.Subject, b.Subject) })
 	return all
 }
+
+func (f Facts) findingOf(c model.Condition) Finding {
+	return Finding{SeverityOf(c.Type), "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)}
+}
+
+func lostQuorum(c model.Condition) bool { return c.Reason == model.ReasonQuorumLost }
 
 func (f Facts) addOns() (all []Finding) {
 	for _, a := range f.Cluster.AddOns {
@@ -164,6 +187,9 @@ func (f Facts) nodes() (all []Finding) {
 			continue // it is being removed, or the condition NodesReady says why nothing is known
 		}
 		finding := Finding{Problem, "node", n.Name, "not Ready", named(f.Cluster, actionRepair)}
+		if Failed(f.Cluster) && slices.Contains(strings.Fields(strings.ReplaceAll(f.Cluster.ErrorReason, ":", " ")), n.Name) {
+			continue
+		}
 		if n.State != model.VMStarted {
 			finding.Message += "; its VM is " + string(n.State)
 		}
@@ -181,7 +207,7 @@ func (f Facts) backups() []Finding {
 		return nil
 	}
 	if cl.BackupSchedule.Disabled {
-		return []Finding{{Note, "backup", "Backups", "scheduled backups are off", named(cl, "turn them on with 'pleiad cluster backup schedule CLUSTER'")}}
+		return []Finding{{Note, "backup", "Backups", "scheduled backups are off", named(cl, "turn them on with 'pleiad cluster backup schedule CLUSTER --on'")}}
 	}
 	var newest int64
 	for _, b := range f.Backups {

@@ -151,3 +151,12 @@ func TestCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestLostQuorumIsTheOnlyFinding(t *testing.T) {
+	cl := &model.Cluster{State: model.ClusterReady, Conditions: []model.Condition{
+		{Type: "NodesReady", Status: "False"}, {Type: "ControlPlaneReady", Status: "False", Reason: model.ReasonQuorumLost, Action: "recover"},
+	}}
+	if r := Check(Facts{Cluster: cl}); r.Healthy || len(r.Findings) != 1 || r.Findings[0].Action != "recover" {
+		t.Errorf("got %+v, want one problem with the advice to recover", r)
+	}
+}

@@ -52,6 +52,7 @@ func Observe(cl model.Cluster, e Evidence) model.Cluster {
 	}
 	cl.Conditions, cl.AddOns = slices.Clone(cl.Conditions), slices.Clone(cl.AddOns)
 	for i, c := range cl.Conditions {
+		c.Action = named(&cl, c.Action)
 		cl.Conditions[i] = e.confirm(c)
 	}
 	for i, a := range cl.AddOns {

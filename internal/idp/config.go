@@ -6,19 +6,21 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/policy"
 )
 
+func init() { yamlfile.Register[Providers]("providers.yaml") }
+
 // Load reads and validates a file of providers. Paths in it are relative to its directory.
 func Load(path string) (Providers, error) {
-	data, err := os.ReadFile(path)
+	data, err := userfile.Read(path, userfile.Medium)
 	if err != nil {
 		return Providers{}, err
 	}
@@ -85,10 +87,10 @@ func (dir folder) read(setting, value, path string) (data []byte, key string, er
 		return []byte(value), setting, nil
 	case value != "":
 		return nil, setting, fmt.Errorf("%sFile is set too; remove one of them", setting)
-	case !filepath.IsAbs(path):
-		path = filepath.Join(string(dir), path)
 	}
-	data, err = os.ReadFile(path)
+	if path, err = userfile.Path(string(dir), path); err == nil {
+		data, err = userfile.Read(path, userfile.Medium)
+	}
 	return data, setting + "File", err
 }
 
@@ -99,7 +101,7 @@ func (dir folder) secret(setting, value, path string) (string, error) {
 	}
 	data, key, err := dir.read(setting, value, path)
 	if err == nil {
-		value, err = input.Secret(data)
+		value, err = input.SecretLine(data)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", key, err)

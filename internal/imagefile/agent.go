@@ -41,7 +41,7 @@ func CheckAgent(file io.ReaderAt, size int64) error {
 
 func noAgent(image string) error {
 	return unsupported("the %s does not contain the Pleiad agent", image).
-		WithAction("install the package from 'pleiad image build --format deb' in it, or leave out --cluster-type for a plain image; see /manual/hosts/images on the server")
+		WithAction("install the package from 'pleiad image build KIND --format deb' in it, or leave out --cluster-type for a plain image; see /manual/hosts/images on the server")
 }
 
 // diskContains searches the allocated parts of a qcow2 disk for a text.

@@ -21,7 +21,7 @@ const (
 	unrecognized = "the file is not an image, or is a raw disk without a partition table"
 
 	convertDisk = "convert it with 'qemu-img convert -O qcow2 FILE NEW.qcow2'"
-	useImage    = "upload a file made by 'pleiad image build', an LXD image in one file, a qcow2 or raw disk, an OVA or a stream-optimized VMDK"
+	useImage    = "upload a file made by 'pleiad image build KIND', an LXD image in one file, a qcow2 or raw disk, an OVA or a stream-optimized VMDK"
 	useUnified  = "make one file of both parts: import them with 'lxc image import', start an instance, and use 'lxc publish' and 'lxc image export'"
 )
 
@@ -48,7 +48,7 @@ var lookalikes = []struct {
 	{64, "\x7f\x10\xda\xbe", "a VirtualBox disk", convertDisk},
 	{0, "hsqs", "only the root file system of an LXD image", useUnified},
 	{0, "<?xml", "XML, such as an OVF descriptor without its disk", "upload the VM's OVA or VMDK"},
-	{discDescriptors + 1, iso9660, "an ISO image", "insert it into a VM with 'pleiad vm attach-iso'"},
+	{discDescriptors + 1, iso9660, "an ISO image", "insert it into a VM with 'pleiad vm attach-iso VM --path FILE'"},
 }
 
 // identify returns what a file is by its first bytes, or an error that says what it is instead.

@@ -46,7 +46,7 @@ func OpenDisc(ctx context.Context, file io.Reader) (*Disc, error) {
 	}
 	content, err := decompress(ctx, packed, maxUnpackedDisc)
 	if err == nil && !hasAt(content.head, discDescriptors+1, iso9660) && !hasAt(content.head, discDescriptors+1, udf) {
-		err = unsupported("the file is not an ISO image").WithAction("upload a disc in the format ISO 9660 or UDF; for a disk, use 'pleiad image create'")
+		err = unsupported("the file is not an ISO image").WithAction("upload a disc in the format ISO 9660 or UDF; for a disk, use 'pleiad image create FILE'")
 	}
 	if err != nil {
 		d.Close()

@@ -57,7 +57,7 @@ func checkOVA(ctx context.Context, file *io.SectionReader, node bool) error {
 	}
 	if node && !slices.Contains(slices.Concat(e.System.Properties, e.System.Settings), ovfKey{agentProperty}) {
 		return unsupported("the OVA does not declare the Pleiad agent, which cluster nodes need").
-			WithAction("install the package from 'pleiad image build --format deb' in the VM, add the vApp property %s, and export it again; see /manual/hosts/images on the server", agentProperty)
+			WithAction("install the package from 'pleiad image build KIND --format deb' in the VM, add the vApp property %s, and export it again; see /manual/hosts/images on the server", agentProperty)
 	}
 	for missing := e.Files; ; {
 		h, err := entries.Next()

@@ -91,6 +91,8 @@ func CertificatesOf(block *pem.Block) ([]*x509.Certificate, error) {
 
 var (
 	blockStart = regexp.MustCompile(`-----BEGIN ([A-Z0-9 #]+)-----`)
+	// anyBlockStart also matches a block whose hyphens were replaced or lost, in any encoding.
+	anyBlockStart = regexp.MustCompile(`BEGIN[\s\pZ][A-Z0-9 ]*(CERTIFICATE|KEY|PKCS7|CMS)[^A-Za-z0-9#]+[A-Za-z0-9+/]{40}`)
 	// blank also matches line breaks that were escaped for JSON or for a variable.
 	blank = regexp.MustCompile(`[\s\pZ]+|\\[nr]`)
 )
@@ -101,16 +103,13 @@ func Blocks(data []byte) ([]*pem.Block, error) {
 	if block := derBlock(data); block != nil {
 		return []*pem.Block{block}, nil
 	}
-	text, err := Text(data)
-	if err != nil {
-		// The blocks are ASCII, so the encoding of the comments between them does not matter.
-		if text = string(data); !blockStart.MatchString(text) {
-			return nil, ErrNoCertificate
-		}
-	}
+	text := pemText(data)
 	pieces := strings.Split(text, "-----BEGIN")
 	if strings.Count(text, "-----END") >= len(pieces) {
 		return nil, errors.New("a PEM block has no BEGIN line; check that the file is complete")
+	}
+	if len(anyBlockStart.FindAllString(text, -1)) >= len(pieces) {
+		return nil, errors.New("a PEM block does not start with five plain hyphens, which word processors replace; copy it again from the original file")
 	}
 	var blocks []*pem.Block
 	for i, piece := range pieces[1:] {
@@ -124,6 +123,16 @@ func Blocks(data []byte) ([]*pem.Block, error) {
 		blocks = append(blocks, derBlock(der))
 	}
 	return blocks, nil
+}
+
+// pemText returns a file's text, with every block readable. Appending to a file can mix UTF-8 and UTF-16.
+// Blocks are ASCII, so dropping zero bytes decodes them, and the text between them does not matter.
+func pemText(data []byte) string {
+	ascii := strings.ReplaceAll(string(data), "\x00", "")
+	if text, err := Text(data); err == nil && strings.Count(text, "BEGIN") >= strings.Count(ascii, "BEGIN") {
+		return text
+	}
+	return ascii
 }
 
 // pemBlock reads the block at the start of text.

@@ -125,3 +125,18 @@ func FuzzCertificates(f *testing.F) {
 		}
 	})
 }
+
+func TestNoCertificateIsLost(t *testing.T) {
+	first, second := asPEM("CERTIFICATE", newCertificate(t, "a")), asPEM("CERTIFICATE", newCertificate(t, "b"))
+	wide := "\xff\xfe" + strings.Join(strings.Split(second, ""), "\x00") + "\x00"
+	for i, text := range []string{first + wide, wide + first, wide + first + "\n"} {
+		if got, err := Certificates([]byte(text)); len(got) != 2 {
+			t.Errorf("mixed file %d: got %d certificates and %v, want 2", i, len(got), err)
+		}
+	}
+	for _, dashes := range []string{"—–", "----", "\x97\x96"} {
+		if got, err := Certificates([]byte(first + strings.ReplaceAll(second, "-----", dashes))); err == nil {
+			t.Errorf("%q: got %d certificates, want an error", dashes, len(got))
+		}
+	}
+}

@@ -103,6 +103,25 @@ func Gigabytes(text string) (int64, error) {
 	return size / GB, err
 }
 
+// SizeSpellings returns the exact ways in which other programs write a size, with the largest unit first.
+// It returns nil unless the text is a size with a unit.
+func SizeSpellings(text string) (spellings []string) {
+	size, err := Size(text, 0)
+	if err != nil {
+		return nil
+	}
+	for _, prefix := range []string{"T", "G", "M", "K"} {
+		if size%Unit(prefix) != 0 {
+			continue
+		}
+		for _, suffix := range []string{"iB", "i", "B", ""} {
+			spelling := fmt.Sprint(size/Unit(prefix), prefix, suffix)
+			spellings = append(spellings, spelling, strings.ToLower(spelling))
+		}
+	}
+	return spellings
+}
+
 // Unit returns the bytes in a unit of size such as GB, GiB, Gi or G, in any case. It returns 0 for
 // other words.
 func Unit(name string) int64 {

@@ -37,6 +37,18 @@ func Secret(data []byte) (string, error) {
 	return strings.TrimSpace(text), err
 }
 
+// Length returns the number of characters in a text, which is what limits count.
+func Length(text string) int { return utf8.RuneCountInString(text) }
+
+// SecretLine is like Secret for a secret that people also type, so that it cannot have a second line.
+func SecretLine(data []byte) (string, error) {
+	secret, err := Secret(data)
+	if strings.Contains(secret, "\n") {
+		return "", errors.New("the content has more than one line; remove all but the line with the secret")
+	}
+	return secret, err
+}
+
 // cleanLines removes byte order marks from the start of every line, where concatenated files
 // have them, and carriage returns from the end.
 func cleanLines(text string) string {

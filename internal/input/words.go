@@ -46,6 +46,57 @@ func Keyword[T ~string](text string, known ...T) (T, error) {
 	return "", fmt.Errorf("%s is not one of the %d known values, such as %s", quote(text), len(words), strings.Join(words[:3], ", "))
 }
 
+// Pairs reads a list of names and values such as "a=1, b=2". A value may contain the separator.
+func Pairs(text, separator string) (map[string]string, error) {
+	var pairs map[string]string
+	for _, item := range List(text) {
+		name, value, found := strings.Cut(item, separator)
+		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+		switch earlier, repeated := pairs[name]; {
+		case !found || name == "" || strings.Contains(name, "="):
+			return nil, fmt.Errorf("each must be NAME%sVALUE (was %s)", separator, quote(item))
+		case repeated && earlier != value:
+			return nil, fmt.Errorf("%s has two values; remove one of them", quote(name))
+		case pairs == nil:
+			pairs = map[string]string{}
+		}
+		pairs[name] = value
+	}
+	return pairs, nil
+}
+
+// Find returns the item that has a name, or nil. An exact match wins. Otherwise the name can be spelled
+// like a keyword, unless that fits several items.
+func Find[T any](items []T, name string, nameOf func(T) string) *T {
+	if i := slices.IndexFunc(items, func(item T) bool { return nameOf(item) == name }); i >= 0 {
+		return &items[i]
+	}
+	alike := func(item T) bool { return fold(nameOf(item)) == fold(name) }
+	if i := slices.IndexFunc(items, alike); i >= 0 && !slices.ContainsFunc(items[i+1:], alike) {
+		return &items[i]
+	}
+	return nil
+}
+
+// Rekey returns values under the names of the items that Find finds for their keys. It keeps unknown
+// keys for the caller to refuse.
+func Rekey[T, V any](values map[string]V, items []T, nameOf func(T) string) (map[string]V, error) {
+	if len(values) == 0 {
+		return values, nil
+	}
+	rekeyed := make(map[string]V, len(values))
+	for key, value := range values {
+		if item := Find(items, key, nameOf); item != nil {
+			key = nameOf(*item)
+		}
+		if _, twice := rekeyed[key]; twice {
+			return nil, fmt.Errorf("%s is given in two spellings; remove one of them", key)
+		}
+		rekeyed[key] = value
+	}
+	return rekeyed, nil
+}
+
 // Bool reads true, yes, on and 1, or their opposites, in any case.
 func Bool(text string) (bool, error) {
 	switch strings.ToLower(strings.TrimSpace(text)) {

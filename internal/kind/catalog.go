@@ -28,12 +28,12 @@ func (c Catalog) Of(image *model.NodeImage) (Kind, error) {
 			return k, nil
 		}
 		return nil, model.Errorf(model.CodeInvalidImageState, "neither the image nor the server has the kind of cluster type %s", model.Clip(image.ClusterType)).
-			WithAction("build the image from the kind's folder with 'pleiad image build'")
+			WithAction("build the image from the kind's folder with 'pleiad image build KIND'")
 	}
 	k, err := c.load(image)
 	if err != nil {
 		return nil, model.Errorf(model.CodeInvalidImageState, "cannot use the kind that the image carries: %v", err).
-			WithAction("correct the kind's folder until 'pleiad kind check' accepts it, and build the image again")
+			WithAction("correct the kind's folder until 'pleiad kind check DIRECTORY' accepts it, and build the image again")
 	}
 	return k, nil
 }

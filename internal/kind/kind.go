@@ -161,6 +161,8 @@ type Node struct {
 	HostSilent bool
 	// HostRestarts is true if the hypervisor restarts the VM after its machine has failed.
 	HostRestarts bool
+	// HostSpreads is true if the host has several machines, over which the hypervisor spreads VMs.
+	HostSpreads bool
 }
 
 // Address returns the node's first address, or the zero Addr if it has none.

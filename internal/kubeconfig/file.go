@@ -156,6 +156,7 @@ func (f *File) Bytes() ([]byte, error) {
 		useBlocks(f.root())
 	}
 	for _, document := range f.documents {
+		yamlfile.Walk(document, unfold)
 		if err := encoder.Encode(document); err != nil {
 			return nil, fmt.Errorf("%s: %w", f.name, err)
 		}
@@ -173,4 +174,11 @@ func (f *File) Bytes() ([]byte, error) {
 		return nil, fmt.Errorf("%s has YAML that cannot be rewritten safely; use another file", f.name)
 	}
 	return b.Bytes(), nil
+}
+
+// unfold writes a text with | in place of >, to which the library adds empty lines.
+func unfold(n *yaml.Node) {
+	if n.Style&yaml.FoldedStyle != 0 {
+		n.Style ^= yaml.FoldedStyle | yaml.LiteralStyle
+	}
 }

@@ -21,10 +21,10 @@ type AddOnValue struct {
 	Name        string `json:"name"`
 	Type        string `json:"type" enum:"string,integer,boolean,list" doc:"The items of a list are separated by commas."`
 	Description string `json:"description"`
-	Default     string `json:"default,omitempty"`
+	Default     string `json:"default,omitempty" input:"list"`
 	Pattern     string `json:"pattern,omitempty" doc:"Regular expression that a string, or each item of a list, must match in full."`
-	Minimum     int64  `json:"minimum,omitempty"`
-	Maximum     int64  `json:"maximum,omitempty"`
+	Minimum     int64  `json:"minimum,omitempty" input:"count"`
+	Maximum     int64  `json:"maximum,omitempty" input:"count"`
 }
 
 // AddOnCertificate requests a server certificate from the cluster's CA. It also covers the

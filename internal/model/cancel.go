@@ -40,7 +40,7 @@ func (t *Task) CancelEffect() (string, error) {
 	why, next := "it cannot be interrupted safely", "wait until it ends"
 	switch effect := cancelEffects[t.Operation]; {
 	case t.State == TaskError && t.Entity.Kind == "cluster":
-		why, next = "it has already ended", "see 'pleiad cluster show'; to undo a failed change, resize the cluster or change its version again"
+		why, next = "it has already ended", "see 'pleiad cluster show CLUSTER'; to undo a failed change, resize the cluster or change its version again"
 	case t.State.Finished():
 		why, next = "it has already ended", "see its result with 'pleiad task show "+t.ID+"'"
 	case effect != "":
@@ -49,6 +49,8 @@ func (t *Task) CancelEffect() (string, error) {
 		why = "a deletion cannot be undone"
 	case t.Operation == "RESTORE_CLUSTER":
 		why, next = "the restore has begun to replace the control plane", "wait until it ends, or restore another backup"
+	case t.Operation == OpRecover:
+		why = "the recovery has given up the cluster's former nodes"
 	case t.Operation == OpCancel:
 		why, next = "it undoes a canceled task", "wait until it ends, or supersede it with a resize or a change of version"
 	case t.Entity.Kind == "image":

@@ -109,11 +109,12 @@ type Cluster struct {
 	// when the cluster is deleted.
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`
 	// BackupSchedule applies if the cluster's type and image support backups.
-	BackupSchedule BackupSchedule  `json:"backupSchedule,omitzero"`
-	Backup         *RunningBackup  `json:"runningBackup,omitempty"`
-	Restore        *RunningRestore `json:"runningRestore,omitempty"`
-	Update         *RunningUpdate  `json:"runningUpdate,omitempty"`
-	Action         *RunningAction  `json:"runningAction,omitempty"`
+	BackupSchedule BackupSchedule   `json:"backupSchedule,omitzero"`
+	Backup         *RunningBackup   `json:"runningBackup,omitempty"`
+	Restore        *RunningRestore  `json:"runningRestore,omitempty"`
+	Recovery       *RunningRecovery `json:"runningRecovery,omitempty"`
+	Update         *RunningUpdate   `json:"runningUpdate,omitempty"`
+	Action         *RunningAction   `json:"runningAction,omitempty"`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.
 	PreviousSize *ClusterSize `json:"previousSize,omitempty" doc:"Size to which canceling the resize returns the cluster."`
 	// ForceDrain removes nodes without regard to disruption budgets.

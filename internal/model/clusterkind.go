@@ -1,9 +1,20 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // MaxDefinitionSize limits the sum of the names and contents in NodeImage.Definition, in bytes.
 const MaxDefinitionSize = 128 << 10
+
+// ShippedKind says how an operator gets a cluster type that ships with Pleiad.
+type ShippedKind struct {
+	Type     ClusterType `json:"type" example:"POSTGRESQL"`
+	Title    string      `json:"title" example:"PostgreSQL"`
+	Commands []string    `json:"commands" doc:"Commands that build and upload a node image."`
+	Needs    []string    `json:"needs,omitempty" doc:"What the build needs apart from Pleiad's package."`
+}
 
 // ClusterKind describes a cluster type, so that clients need not know it by name.
 type ClusterKind struct {
@@ -40,9 +51,9 @@ const (
 // Has reports whether the type has a feature.
 func (k ClusterKind) Has(f KindFeature) bool { return slices.Contains(k.Features, f) }
 
-// Role returns the role with this name, or nil.
+// Role returns the role with this name in any case, or nil.
 func (k ClusterKind) Role(name string) *NodeRole {
-	return k.firstRole(func(r NodeRole) bool { return r.Name == name })
+	return k.firstRole(func(r NodeRole) bool { return strings.EqualFold(r.Name, name) })
 }
 
 // RoleIn returns the first role in a group, or nil.
@@ -84,12 +95,12 @@ const (
 type ClusterSetting struct {
 	Name        string   `json:"name"`
 	Type        string   `json:"type" enum:"string,integer,boolean,list" doc:"The items of a list are separated by commas."`
-	Description string   `json:"description"`
-	Default     string   `json:"default,omitempty"`
-	Choices     []string `json:"choices,omitempty" doc:"Allowed values of a string, or of the items of a list."`
-	Pattern     string   `json:"pattern,omitempty" doc:"Regular expression that a string, or each item of a list, must match in full."`
-	Minimum     int64    `json:"minimum,omitempty"`
-	Maximum     int64    `json:"maximum,omitempty"`
+	Description string   `json:"description" input:"text ..1024"`
+	Default     string   `json:"default,omitempty" input:"list"`
+	Choices     []string `json:"choices,omitempty" input:"word ..255" doc:"Allowed values of a string, or of the items of a list."`
+	Pattern     string   `json:"pattern,omitempty" input:"text ..1024" doc:"Regular expression that a string, or each item of a list, must match in full."`
+	Minimum     int64    `json:"minimum,omitempty" input:"count"`
+	Maximum     *int64   `json:"maximum,omitempty" input:"count"`
 
 	Change SettingChange `json:"change,omitempty" enum:"fixed,reload,restart" doc:"How a running cluster takes a new value. Default: fixed."`
 }

@@ -6,7 +6,7 @@ const CodeLoginNotFound Code = "LoginNotFound"
 // LoginRole is a set of rights that a cluster type offers for logins.
 type LoginRole struct {
 	Name        string `json:"name" example:"writer"`
-	Description string `json:"description"`
+	Description string `json:"description" input:"text ..1024"`
 }
 
 // ClusterLogin lets an application connect to a cluster with a password, until the login is deleted.

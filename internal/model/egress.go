@@ -185,8 +185,8 @@ func checkURL(field, s string) error {
 	case strings.Contains(s, "@"):
 		return Errorf(CodeInvalidEntity, "%s must not contain a user and a password: every process on a node could read them", field).
 			WithAction("let the proxy or mirror authorise the nodes by their addresses")
-	case len(s) > maxURL:
-		return Errorf(CodeInvalidEntity, "%s has %d characters, at most %d are allowed", field, len(s), maxURL)
+	case input.Length(s) > maxURL:
+		return Errorf(CodeInvalidEntity, "%s has %d characters, at most %d are allowed", field, input.Length(s), maxURL)
 	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || !hostPattern.MatchString(u.Host):
 		return Errorf(CodeInvalidEntity, "%s must be a URL such as https://mirror.example:5000", field)
 	case strings.ContainsAny(s, "?#") || !pathPattern.MatchString(u.EscapedPath()):

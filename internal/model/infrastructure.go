@@ -356,7 +356,8 @@ type Deployment struct {
 	SeparateTenants bool          `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time."`
 	RoleBindings    []RoleBinding `json:"roleBindings,omitempty"`
 
-	WebhookNetworks []string `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to."`
+	WebhookNetworks   []string `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to."`
+	WebhookProxyHosts []string `json:"webhookProxyHosts,omitempty" doc:"Names that webhooks pass to the HTTPS proxy unresolved."`
 
 	DisabledClusterTypes []ClusterType `json:"disabledClusterTypes,omitempty" doc:"Types that an operator has disabled. A new node image does not enable them."`
 
@@ -398,3 +399,9 @@ type Secret struct {
 
 // Key returns the lease's key in the store.
 func (l *Lease) Key() string { return l.SubnetID + "," + l.Address }
+
+// SupersededName returns the name that an image gets when a newer node image takes its own.
+func SupersededName(name, id string) string {
+	suffix := "-" + id[max(0, len(id)-8):]
+	return name[:min(len(name), NameLimit-len(suffix))] + suffix
+}

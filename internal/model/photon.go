@@ -58,10 +58,10 @@ func StaticAddresses(properties map[string]string) []string {
 func (c *Cluster) PropertyWarnings(s *Subnet) (warnings []string) {
 	p := c.ExtendedProperties
 	if p[PropertySecondMaster] != "" && c.ControlPlane.Count < 2 {
-		warnings = append(warnings, "master_ip2 asks for a second master, but the cluster has one; add more with 'pleiad cluster resize --control-plane 3'")
+		warnings = append(warnings, "master_ip2 asks for a second master, but the cluster has one; add more with 'pleiad cluster resize CLUSTER --control-plane 3'")
 	}
 	if p["etcd_ip2"] != "" && c.Service.Count == 0 {
-		warnings = append(warnings, "etcd_ip2 adds no etcd node; to survive the loss of a node, run 'pleiad cluster resize --control-plane 3'")
+		warnings = append(warnings, "etcd_ip2 adds no etcd node; to survive the loss of a node, run 'pleiad cluster resize CLUSTER --control-plane 3'")
 	}
 	if unused := slices.DeleteFunc(StaticAddresses(p), func(name string) bool { return p[name] == p["endpoint_ip"] }); len(unused) > 0 {
 		warnings = append(warnings, fmt.Sprintf("the addresses in %s are not used; nodes get theirs from subnet %s", strings.Join(unused, ", "), s.Name))
@@ -80,7 +80,7 @@ func (c *Cluster) PropertyWarnings(s *Subnet) (warnings []string) {
 		}
 	}
 	if p["ssh_key"] != "" {
-		warnings = append(warnings, "ssh_key is not used, because nodes run no SSH server; use 'pleiad cluster env' to reach the cluster")
+		warnings = append(warnings, "ssh_key is not used, because nodes run no SSH server; use 'pleiad cluster env CLUSTER' to reach the cluster")
 	}
 	return warnings
 }

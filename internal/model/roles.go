@@ -66,5 +66,5 @@ func (k ClusterKind) NoWorkers(field string) error {
 		return nil
 	}
 	return Errorf(CodeUnsupported, "%s: clusters of type %s have no workers", field, k.Type).
-		WithAction("set the number of nodes of role %s instead", k.Roles[0].Name)
+		WithAction("set the number of nodes of role %s instead, as with --role %[1]s=COUNT", k.Roles[0].Name)
 }

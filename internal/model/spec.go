@@ -106,11 +106,12 @@ type ClusterConfigurationSpec struct {
 
 // DeploymentUpdateSpec changes settings of the deployment.
 type DeploymentUpdateSpec struct {
-	PrometheusURL   *string      `json:"prometheusUrl,omitempty" maxLength:"2048" doc:"Prometheus that the web page links to. Empty removes it. Unchanged if omitted."`
-	Egress          EgressUpdate `json:"egress" required:"false"`
-	SeparateTenants *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
-	CPUOvercommit   *float64     `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted."`
-	WebhookNetworks *[]string    `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to, at most 100. They replace all present ones. Unchanged if omitted."`
+	PrometheusURL     *string      `json:"prometheusUrl,omitempty" maxLength:"2048" doc:"Prometheus that the web page links to. Empty removes it. Unchanged if omitted."`
+	Egress            EgressUpdate `json:"egress" required:"false"`
+	SeparateTenants   *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
+	CPUOvercommit     *float64     `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted."`
+	WebhookProxyHosts *[]string    `json:"webhookProxyHosts,omitempty" doc:"Names, such as *.example.com, that webhooks pass to the HTTPS proxy unresolved. They replace all present ones. Unchanged if omitted."`
+	WebhookNetworks   *[]string    `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to, at most 100. They replace all present ones. Unchanged if omitted."`
 
 	CreatorOwns  *bool   `json:"creatorOwns,omitempty" doc:"Whether the creator of a new cluster becomes its owner. Unchanged if omitted."`
 	AddressLimit *string `json:"addressLimit,omitempty" maxLength:"16" example:"25%" doc:"Address limit of new tenants: a percentage, a number, or none. Empty returns to the default of 50%. Unchanged if omitted."`
@@ -205,6 +206,7 @@ type Info struct {
 	Drivers       []string `json:"drivers,omitempty" doc:"Hypervisor drivers that the server supports."`
 	ClusterTypes  []string `json:"clusterTypes,omitempty" doc:"Cluster types that the server has, or that its images carry."`
 
+	ShippedKinds   []ShippedKind            `json:"shippedKinds,omitempty" doc:"Kinds whose images this release can build."`
 	DriverSettings map[string][]HostSetting `json:"driverSettings,omitempty" doc:"Keys of a host's metadata that each driver understands."`
 }
 

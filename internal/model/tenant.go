@@ -1,5 +1,7 @@
 package model
 
+import "github.com/pleiad/pleiad/internal/input"
+
 // Unit of a quota line.
 type Unit string
 
@@ -28,12 +30,24 @@ type Tenant struct {
 	AddressLimit   string          `json:"addressLimit,omitempty" example:"50%" doc:"Addresses that the tenant may hold in each shared subnet: a percentage of its range, a number, or none. Omitted for tenants of earlier releases, which have no limit."`
 	// ResourceTickets and Quota are stored as separate objects, and added to answers.
 	ResourceTickets []ResourceTicket `json:"resourceTickets,omitzero" doc:"The tenant's resource tickets."`
-	Quota           *Quota           `json:"quota,omitempty" doc:"Limits and usage of the resource ticket named quota."`
+	Quota           *Quota           `json:"quota,omitempty" doc:"Limits and usage of the only resource ticket, or else of the one named quota."`
 }
 
 // QuotaTicket is the name of the resource ticket that clients of Photon 1.2, which has no
 // tickets, see as the tenant's quota.
 const QuotaTicket = "quota"
+
+// TicketNamed returns the one of a tenant's tickets that has a name in any case, or nil. QuotaTicket also
+// stands for the only one.
+func TicketNamed(tickets []*ResourceTicket, name string) *ResourceTicket {
+	if name == QuotaTicket && len(tickets) == 1 {
+		return tickets[0]
+	}
+	if found := input.Find(tickets, name, func(t *ResourceTicket) string { return t.Name }); found != nil {
+		return *found
+	}
+	return nil
+}
 
 // SecurityGroup names a group of users who own a tenant or contribute to a project.
 type SecurityGroup struct {

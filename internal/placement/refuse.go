@@ -97,7 +97,7 @@ var names = [reasons]string{
 func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	code, action := verdict(t)
 	if t.overbooked {
-		action += "; or raise the CPU overcommitment with 'pleiad deployment update --cpu-overcommit N', or with 'pleiad host update' for one host"
+		action += "; or raise the CPU overcommitment with 'pleiad deployment update --cpu-overcommit N', or with 'pleiad host update HOST' for one host"
 	}
 	err := model.Errorf(code, "there is no host for node %s (%s)", n.Name, size(n.Resources)).WithAction("%s", action)
 	err.With("node", n.Name).With("hosts", strconv.Itoa(hosts))

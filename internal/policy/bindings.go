@@ -75,7 +75,7 @@ func ValidateSubject(subject string) error {
 		return model.Errorf(model.CodeInvalidEntity, "subject %q is reserved", subject).WithAction("choose another name")
 	case separator >= 0 && subject[separator] == ':':
 		return model.Errorf(model.CodeInvalidEntity, "subject %q has the form of a provider's user or a service account", model.Clip(subject)).
-			WithAction("choose a name without a colon, or run 'pleiad service-account create-token'")
+			WithAction("choose a name without a colon, or run 'pleiad service-account create-token NAME'")
 	}
 	return nil
 }

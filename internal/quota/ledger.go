@@ -76,6 +76,13 @@ func refuse(limits, usage, request Set, keys []string) *model.Error {
 		WithAction("request less, delete unused objects, or raise the limit: a tenant's owners can for its projects, and administrators for a tenant")
 }
 
+// Within adds the owner of the limits to an error of Reserve.
+func Within(err error, owner string) error {
+	refusal := *model.AsError(err)
+	refusal.Message += " in " + owner
+	return &refusal
+}
+
 // Relimit returns usage under new limits, each key in the unit of its limit. The error is a
 // QuotaError that names every limit below the present usage, with the same data as Check,
 // or an InvalidEntity that names a key with incompatible units.

@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/kinds"
 )
 
 // apiConfig connects the API to the services of the controller.
@@ -38,7 +39,7 @@ func apiConfig(ctx context.Context, o Options, st *store.Store, id *identity, c 
 		ReplicaCertificate: isReplica, Peers: c.Images.Files, Current: c.Replicas.Current,
 		Info: model.Info{
 			BaseVersion: o.Version, FullVersion: strings.TrimSuffix(o.Version+"+"+o.Commit, "+"), GitCommitHash: o.Commit, NetworkType: "PHYSICAL",
-			Drivers: o.Connectors.Names(), DriverSettings: settings, ClusterTypes: o.Kinds.Types(),
+			Drivers: o.Connectors.Names(), DriverSettings: settings, ClusterTypes: o.Kinds.Types(), ShippedKinds: kinds.Offers(),
 		},
 		Auth:    model.AuthInfo{Enabled: true},
 		Logger:  o.Logger,

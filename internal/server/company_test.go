@@ -306,6 +306,7 @@ func TestSetupLinkAndLocalServer(t *testing.T) {
 	supervised := supervise(&o)
 	r := start(t, o)
 	want := localserver.Server{URL: r.url, PublicURL: byName(r.url), Fingerprint: r.fingerprint, TokenFile: filepath.Join(r.dir, "admin.token")}
+	want.SealKey = filepath.Join(r.dir, "seal.key")
 	if got, err := find(); got != want || err != nil {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 // readKeyPair reads the files of the settings PREFIX-cert and PREFIX-key, which can be one file.
@@ -40,7 +41,7 @@ func readKeyPair(prefix, certificateFile, keyFile string) (pair tls.Certificate,
 }
 
 func readBlocks(file string) ([]*pem.Block, error) {
-	content, err := os.ReadFile(file)
+	content, err := userfile.Read(file, userfile.Medium)
 	if errors.Is(err, os.ErrPermission) {
 		return nil, fmt.Errorf("%w; let the server's user read it", err)
 	}

@@ -32,7 +32,7 @@ func OpenOffline(ctx context.Context, o Options) (*OfflineStore, error) {
 	st, err := store.OpenOffline(ctx, at)
 	switch {
 	case errors.Is(err, store.ErrInUse):
-		return nil, fmt.Errorf("a server is using the store in %s, and frees space there by itself; stop it first, or use 'pleiad system status' and 'pleiad backup'", o.DataDir)
+		return nil, fmt.Errorf("a server is using the store in %s, and frees space there by itself; stop it first, or use 'pleiad system status' and 'pleiad backup FILE'", o.DataDir)
 	case errors.Is(err, store.ErrNotFound):
 		return nil, fmt.Errorf("there is no store in %s; pass the server's --data-dir or --etcd-endpoints", o.DataDir)
 	case err != nil:

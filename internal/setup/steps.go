@@ -228,7 +228,7 @@ func (in Installation) Image() model.SetupStep {
 	if in.Type != "" {
 		missing += " for clusters of type " + string(in.Type)
 	}
-	return todo(id, missing+"; a release has one, and 'pleiad image build' builds one", create)
+	return todo(id, missing+"; a release has one, and 'pleiad image build KIND' builds one", create)
 }
 
 // ClusterType is the step that enables the type of the cluster.

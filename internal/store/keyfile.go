@@ -18,6 +18,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 // FileSealer is a Sealer that reads its keys from a file. Each line is a key of 32 bytes in
@@ -99,7 +100,7 @@ func readKeyFile(path string) (text []byte, keys []fileKey, err error) {
 		return nil, nil, fmt.Errorf("store: key file %s has mode %04o, which gives other users access: change it to 0600",
 			path, info.Mode().Perm())
 	}
-	text, err = os.ReadFile(path)
+	text, err = userfile.Read(path, userfile.Small)
 	if err != nil {
 		return nil, nil, fmt.Errorf("store: key file: %w", err)
 	}

@@ -1,12 +1,14 @@
 package webhook
 
 import (
+	"errors"
 	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -97,18 +99,25 @@ func CheckSpec(spec model.WebhookCreateSpec) (*url.URL, error) {
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return nil, err
 	}
-	u, err := url.Parse(spec.URL)
-	switch n := len(spec.Secret); {
-	case len(spec.URL) > maxURL:
-		return nil, model.Errorf(model.CodeInvalidEntity, "url has %d characters, at most %d are allowed", len(spec.URL), maxURL)
+	u, err := url.Parse(strings.TrimSpace(spec.URL))
+	switch n := input.Length(spec.Secret); {
+	case input.Length(spec.URL) > maxURL:
+		return nil, model.Errorf(model.CodeInvalidEntity, "url has %d characters, at most %d are allowed", input.Length(spec.URL), maxURL)
+	case errors.As(err, new(url.EscapeError)), err != nil && strings.Contains(spec.URL, "@"):
+		return nil, model.Errorf(model.CodeInvalidEntity, "url has a character that must be escaped, probably in its password").
+			WithAction("write %% as %%25, / as %%2F, # as %%23, ? as %%3F and a space as %%20")
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || !hostPattern.MatchString(u.Host):
 		return nil, model.Errorf(model.CodeInvalidEntity, "url must be an http or https URL such as https://chat.example/hooks/1")
 	case n > 0 && (n < minSecret || n > maxSecret):
 		return nil, model.Errorf(model.CodeInvalidEntity, "secret must have %d to %d characters (has %d)", minSecret, maxSecret, n).
 			WithAction("generate one with 'openssl rand -hex 32'")
 	}
+	u.RawQuery = rawInQuery.ReplaceAllStringFunc(u.RawQuery, url.PathEscape)
 	return u, nil
 }
+
+// rawInQuery matches what a browser escapes in a query, and package url sends as it is.
+var rawInQuery = regexp.MustCompile(`[^!-~]|["<>]`)
 
 // HostOf returns the name or IP address in the address of a hypervisor, a server or the store, or "" for a socket.
 func HostOf(address string) string {

@@ -73,6 +73,9 @@ func Changes(announced map[string]string, cl *model.Cluster, settling bool) (cha
 			continue
 		}
 		if c.Status != health.True {
+			if health.NeverReady(cl) && (len(announced)+len(changed) > 0 || health.SeverityOf(c.Type) == health.Note) {
+				continue // one event has the cause of all
+			}
 			c.Action = health.ActionOf(cl, c)
 		}
 		c.Message, c.Action = model.ClipBytes(c.Message, maxText), model.ClipBytes(c.Action, maxText)

@@ -42,6 +42,7 @@ roles:
     configure: {run: zk protect /, stdin: 'client:{{.Secret "zookeeperClient"}}'}
     check: scripts/zookeeper-check.sh
     survey: scripts/zookeeper-survey.sh
+    revive: {run: scripts/zookeeper-revive.sh, timeout: 300}
     demote: zk remove-server $((PLEIAD_SUBJECT_NUMBER + 1)) "$PLEIAD_SUBJECT_ADDRESS"
     symptoms:
       no-quorum: {cause: it has no quorum, advice: start the hosts of the other ZooKeeper nodes}
@@ -68,6 +69,7 @@ roles:
     check: scripts/master-check.sh
     complete: {run: scripts/complete.sh, timeout: 300}
     survey: scripts/survey.sh
+    revive: scripts/master-found.sh # the master restarts with a quorum of one
     demote: scripts/master-demote.sh
     forget: zk delete "/pleiad/masters/$PLEIAD_SUBJECT_ADDRESS"
     symptoms:
@@ -113,7 +115,7 @@ roles:
       /etc/mesos/marathon.env: templates/marathon.env
     services: [marathon.service]
     prepare: {run: scripts/framework-prepare.sh, args: marathon /opt/marathon/lib}
-    ready: {run: 'ss -Hltn sport = :8443 | grep -q .', timeout: 300}
+    ready: {run: scripts/framework-ready.sh, timeout: 300}
     restart: systemctl restart marathon.service
 
   - name: chronos
@@ -130,7 +132,7 @@ roles:
       /etc/mesos/chronos.args: {template: templates/chronos.args, owner: mesos}
     services: [chronos.service]
     prepare: {run: scripts/framework-prepare.sh, args: chronos /opt/chronos/chronos.jar}
-    ready: {run: 'ss -Hltn sport = :8443 | grep -q .', timeout: 300}
+    ready: {run: scripts/framework-ready.sh, timeout: 300}
     restart: systemctl restart chronos.service
 
 access:

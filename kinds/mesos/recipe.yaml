@@ -5,7 +5,7 @@ sources:
     hint: Debian does not have it. Use a package of Apache Mesos or ClusterD that is built for Debian 12, with TLS.
   - name: marathon
     optional: true
-    hint: Marathon's release archive, 1.5 or later, which has its jars in lib/.
+    hint: Marathon's release archive, 1.7 or later, which has its jars in lib/.
     install: {lib: /opt/marathon/lib}
   - name: chronos
     optional: true
@@ -13,7 +13,7 @@ sources:
     install: /opt/chronos/chronos.jar
   - name: java8
     optional: true
-    hint: The archive of a Java 8 JRE, for Marathon and Chronos.
+    hint: The archive of a current Java 8 JRE, for Marathon and Chronos. Old updates cannot read their key store.
     install: {bin: /opt/java8/bin, lib: /opt/java8/lib}
 users: [zookeeper, mesos, tasks]
 directories: {/var/lib/zookeeper: zookeeper}

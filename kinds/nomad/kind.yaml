@@ -61,11 +61,17 @@ roles:
         when: .Settings.consul
     services: [{unit: consul.service, when: .Settings.consul}, nomad-server.service]
     found: scripts/found.sh
+    invite: {run: "jq --raw-output '.[]' /var/lib/nomad/server/serf.keyring", title: Read the gossip keys, pattern: '([A-Za-z0-9+/=]{24,44}\s*)+'}
+    join: {run: scripts/server-join.sh, stdin: '{{join " " .Invitation}}'}
     ready: scripts/server-ready.sh
     check: scripts/server-check.sh
+    missing: scripts/missing.sh
+    putBack: scripts/put-back.sh
     configure: {run: scripts/configure.sh, title: Set up the ACLs}
     complete: scripts/complete.sh
     survey: scripts/survey.sh
+    review: scripts/review.sh
+    revive: {run: scripts/revive.sh, timeout: 400}
     demote: scripts/demote.sh
     forget: scripts/server-forget.sh
     backup: {run: scripts/backup.sh, timeout: 900}

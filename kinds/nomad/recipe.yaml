@@ -1,7 +1,7 @@
 # The last Nomad under the MPL on conda-forge, and its only Consul. Later releases are under the
 # BUSL, so operators supply them with --source.
 version: v1.6.3
-packages: [docker.io, containernetworking-plugins, busybox] # the tests run BusyBox as a task
+packages: [docker.io, containernetworking-plugins, busybox] # BusyBox is the program of the pause image
 sources:
   - name: nomad
     url: https://conda.anaconda.org/conda-forge/linux-64/nomad-1.6.3-hd590300_0.conda
@@ -13,3 +13,4 @@ sources:
     install: {bin/consul: /usr/local/bin/consul}
 users: [nomad, consul]
 directories: {/var/lib/nomad: nomad, /var/lib/consul: consul}
+customize: customize.sh

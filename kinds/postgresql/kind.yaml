@@ -127,9 +127,13 @@ roles:
     services: [etcd.service, patroni.service, pgbouncer.service, haproxy.service]
     found: echo "ETCD_INITIAL_CLUSTER=$PLEIAD_NAME=https://$PLEIAD_ADDRESS:2380" >/etc/etcd/members.env
     join: {run: scripts/join.sh, timeout: 300}
+    missing: scripts/missing.sh
+    putBack: scripts/put-back.sh
     complete: scripts/complete.sh
     drain: scripts/drain.sh
+    revive: {run: scripts/revive.sh, timeout: 1800}
     demote: scripts/demote.sh
+    forget: scripts/forget.sh
     backup: {run: scripts/backup.sh, timeout: 43200}
     unpack: {run: scripts/unpack.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}
@@ -159,6 +163,6 @@ access:
     PGSSLKEY: "{{.Dir}}/key.pem"
     PG_READS: port=5433 target_session_attrs=any
     PG_REPLICAS: >-
-      host={{join "," (or .Members.replica .Members.server).Addresses}}
+      host={{join "," (or .Members.replica .Members.server .Nodes.server).Addresses}}
       target_session_attrs=prefer-standby load_balance_hosts=random
   example: psql

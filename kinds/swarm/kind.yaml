@@ -35,6 +35,9 @@ defaults:
     demoted:
       cause: it has been demoted to a worker
       advice: promote it with 'docker node promote', or wait until Pleiad replaces it
+    broken:
+      cause: its swarm does not start, for example because its certificate has expired
+      advice: wait for its replacement; if no manager works, run 'pleiad cluster recover NAME --from NODE'
     locked:
       cause: it is locked
       advice: run 'docker swarm unlock' with the node's own address in DOCKER_HOST; Pleiad replaces it if the other managers have a quorum
@@ -58,6 +61,11 @@ roles:
     revoke: {run: scripts/rotate.sh, title: Rotate the join tokens}
     complete: {run: scripts/nodes.sh, args: '{{join " " .Roster.Names}}'}
     survey: {run: scripts/down.sh, args: '{{join " " .Roster.Names}}'}
+    missing: {run: scripts/missing.sh, args: '{{join " " .Roster.Names}}'}
+    putBack: {run: scripts/merge.sh, title: Merge the entries of workers that joined again}
+    review: scripts/review.sh
+    revive: {run: scripts/revive.sh, timeout: 300}
+    mayRestart: "! grep -qs ENCRYPTED /var/lib/docker/swarm/certificates/swarm-node.key" # with autolock, a restart locks the manager
     demote: {run: scripts/demote.sh, title: "Demote {{.Subject.Name}} to a worker", args: "{{.Subject.Name}}"}
   - name: worker
     description: Runs tasks.

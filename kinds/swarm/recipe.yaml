@@ -1,4 +1,4 @@
-# Debian's Docker Engine, with its security updates.
+# Debian's Docker Engine. From Debian 13 on, its client is in the package docker-cli.
 version: v20.10.24
 packages:
   - busybox # tests run it in containers

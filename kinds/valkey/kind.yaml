@@ -81,6 +81,7 @@ roles:
     found: sed -i "/^replicaof PRIMARY/d; s/ PRIMARY / $PLEIAD_ADDRESS /" /var/lib/valkey/*.conf
     complete: scripts/complete.sh
     drain: scripts/drain.sh
+    revive: {run: scripts/revive.sh, timeout: 900}
     backup: scripts/backup.sh
     unpack: scripts/unpack.sh
     restore: {run: scripts/restore.sh, timeout: 900}

@@ -11,7 +11,7 @@ mount -t tmpfs tmpfs "$root/dev/shm"
 mount -t tmpfs -o mode=755 tmpfs "$root/run"
 mkdir "$root/run/build" "$root/run/lock"
 mount --bind . "$root/run/build"
-echo localhost >/proc/sys/kernel/hostname
+echo localhost >"$root/proc/sys/kernel/hostname" # in a container, /proc/sys is read-only
 chroot "$root" /bin/ip link set lo up
 
 printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # start no services

@@ -62,6 +62,7 @@ func (d database) revoke(t *testing.T, name, sessions, want string, awaitOpen fu
 	t.Cleanup(client.Wait)
 	client.Go(func() {
 		out, _ := d.try(t, sessions)
+		t.Logf("the sessions of %s ended with %q", name, out)
 		ended <- out
 	})
 	awaitOpen()
@@ -157,9 +158,12 @@ func connectToPostgreSQL(t *testing.T, d database) {
 	d.expect(t, "permission denied", `sql -d postgres -c "SELECT pleiad.password_of('writer')"`)
 	d.expect(t, "permission denied", reports+"sql -c 'DELETE FROM orders'")
 	d.repeat(t, "42|t", reports+`sql -d "$PG_READS" -c 'SELECT id, pg_is_in_recovery() FROM orders'`)
+	for _, node := range d.others(t, model.VM{}) { // a standby may be behind
+		d.awaitOn(t, node, psqlAsRoot+"-d app -c 'TABLE orders'")
+	}
 	const sleep, list = " -c 'SELECT pg_sleep(200)'", " -c 'SELECT wait_event FROM pg_stat_activity'"
 	const lockOwnRole = ` -c "BEGIN; SET ROLE NONE; ALTER ROLE $PGUSER PASSWORD 'mine'"`
-	d.revoke(t, "shop", shop+"sql -p 6432"+lockOwnRole+sleep+` & sql -d "$PG_READS"`+sleep+"; wait", "administrator command", func() {
+	d.revoke(t, "shop", shop+"sql -p 6432"+lockOwnRole+sleep+` & sql -d "$PG_REPLICAS"`+sleep+"; wait", "administrator command", func() {
 		d.repeat(t, "PgSleep", "sql"+list)
 		d.repeat(t, "PgSleep", `sql -d "$PG_REPLICAS"`+list)
 	})

@@ -34,7 +34,7 @@ func TestDatabases(t *testing.T) {
 		mishaps           []mishap
 	}{
 		{"postgresql", 3, 0, []mishap{
-			{"full disk", fillPostgreSQL}, {"full standby", fillStandby},
+			{"idle standby", promoteIdleStandby}, {"full disk", fillPostgreSQL}, {"full standby", fillStandby},
 			{"hung postmaster", hangPostmaster}, {"damaged primary", damagePostgreSQL}, {"empty primary", emptyPostgreSQL},
 			{"logins", connectToPostgreSQL}, {"actions", runActions}, {"logical replication", replicateLogically}, {"settings", tunePostgreSQL},
 			{"paused standby", pauseStandby}, {"rollback", rollBackPostgreSQL}, {"growth", growPostgreSQL},
@@ -75,8 +75,10 @@ func databaseBox(t *testing.T, number int) *box {
 
 func goThrough(t *testing.T, b *box, name, kind string, shape map[string]int, mishaps []mishap) {
 	d := database{newKindTrial(t, b, filepath.Join("../../kinds", kind))}
-	d.name, d.options = name, []string{"--data-disk-size", "1"}
-	d.shape = shape
+	d.name, d.shape = name, shape
+	if slices.Contains(d.options, "--data-disk-size") {
+		d.options = []string{"--data-disk-size", "1"}
+	}
 	check(t, os.Remove(filepath.Join(d.client.root, "test", "prove.sh"))) // it expects read replicas
 	d.create(t)
 	var stages []kindStage

@@ -257,7 +257,9 @@ func (b *box) instances(t *testing.T, host int) string {
 // lxc runs LXD's own client on a host.
 func (b *box) lxc(t *testing.T, host int, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "lxc", args...)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "lxc", args...)
 	cmd.Env = append(os.Environ(), "LXD_DIR="+b.hostDir(host))
 	var errOut bytes.Buffer
 	cmd.Stderr = &errOut

@@ -249,8 +249,7 @@ func (k *kindTrial) holders(t *testing.T) []model.VM {
 	t.Helper()
 	endpoint := get[model.Cluster](t, k.b, "cluster", "show", k.name).ExtendedProperties["endpoint_ip"]
 	return slices.DeleteFunc(get[[]model.VM](t, k.b, "cluster", "list-vms", k.name), func(v model.VM) bool {
-		host, name := k.b.instanceOf(t, v)
-		return k.b.lxc(t, host, "exec", name, "--", "ip", "-o", "address", "show", "to", endpoint) == ""
+		return k.b.machine(t, v).Shell(t, `ip -o address show to "$1"`, endpoint) == "" // "lxc exec" can hang after a short command
 	})
 }
 

@@ -24,6 +24,8 @@ func TestMishaps(t *testing.T) {
 	}{
 		{"CoreDNS and a Node are deleted", func(t *testing.T, b *box) { testDeletions(t, b, "demo") }},
 		{"the control plane's Node is deleted", testMasterNodeDeleted},
+		{"kubelets create their Nodes again", testNodesReturn},
+		{"a worker is under pressure", testPressure},
 		{"users' settings stay", testUsersSettings},
 		{"a drain waits for a budget", testDrainWaits},
 		{"a webhook is down while a node joins", testWebhookDown},
@@ -121,6 +123,47 @@ func testMasterNodeDeleted(t *testing.T, b *box) {
 		return strings.HasPrefix(before, "NoSchedule") && strings.HasPrefix(out, "NoSchedule") && strings.Contains(out, `"node-role.kubernetes.io/control-plane"`), out
 	})
 	runLookup(t, b, "demo", "demo-master-0")
+}
+
+// testNodesReturn restarts kubelets before Pleiad has noticed that their Nodes are gone.
+func testNodesReturn(t *testing.T, b *box) {
+	const master = "demo-master-0"
+	nodes := []string{master, workerNames(t, b, "demo")[0]}
+	field := func(node, path string) string {
+		return b.kube(t, "demo", "get", "node", node, "-o", "jsonpath={"+path+"}")
+	}
+	for _, node := range nodes {
+		b.kube(t, "demo", "delete", "node", node)
+		onNode(t, b, "demo", node, "systemctl restart kubelet")
+		b.kube(t, "demo", "wait", "--for", "create", "node/"+node)
+	}
+	if taints := field(master, ".spec.taints"); !strings.Contains(taints, "control-plane") {
+		t.Errorf("got the taints %q, want that of the control plane from the start", taints)
+	}
+	for _, node := range nodes {
+		eventually(t, node+" uses its new range", 4*time.Minute, func() (bool, string) {
+			used, given := onNode(t, b, "demo", node, "cat /run/flannel/subnet.env || true"), field(node, ".spec.podCIDR")
+			return given != "" && strings.Contains(used, strings.Replace(given, ".0/", ".1/", 1)), used + given
+		})
+	}
+	b.awaitHealthy(t, "demo", 3)
+	if labels := field(master, ".metadata.labels"); !strings.Contains(labels, "control-plane") {
+		t.Errorf("got the labels %s, want that of the control plane", labels)
+	}
+	for _, node := range nodes {
+		runLookup(t, b, "demo", node)
+	}
+}
+
+// testPressure raises a kubelet's threshold, so that no disk must fill.
+func testPressure(t *testing.T, b *box) {
+	const file = "/run/pleiad-node/kubelet/90-test.conf"
+	const config = "{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, evictionHard: {nodefs.available: 99.9%}}"
+	worker := workerNames(t, b, "demo")[0]
+	onNode(t, b, "demo", worker, `printf -- '---\n%s\n' "$1" >"$2"; systemctl restart kubelet`, config, file)
+	awaitCondition(t, b, "demo", noticeWithin, "NodeResources", "False", worker+" is under disk pressure")
+	onNode(t, b, "demo", worker, `rm "$1"; systemctl restart kubelet`, file)
+	awaitCondition(t, b, "demo", noticeWithin, "NodeResources", "True", "")
 }
 
 func testUsersSettings(t *testing.T, b *box) {
@@ -332,7 +375,24 @@ func TestSwarmMishaps(t *testing.T) {
 			}
 		}
 	}
-	t.Run("a worker leaves", mends("crew-worker-0", "docker swarm leave", "NodesReady", "crew-worker-0"))
+	t.Run("a worker leaves", func(t *testing.T) {
+		onNode(t, b, "crew", "crew-manager-1", "docker node update --label-add 'disk=fast, large' --availability pause crew-worker-0")
+		onNode(t, b, "crew", "crew-manager-1", "docker node update --availability active crew-manager-1") // some node must take tasks
+		mends("crew-worker-0", "docker swarm leave", "NodesReady", "crew-worker-0")(t)
+		eventually(t, "the worker has one entry with its labels", noticeWithin, func() (bool, string) {
+			got := strings.TrimSpace(onNode(t, b, "crew", "crew-manager-1", `docker node ls --quiet --filter role=worker |
+xargs docker node inspect --format '{{.Status.State}} {{.Spec.Availability}} {{.Spec.Labels.disk}}' || true`))
+			return got == "ready pause fast, large", got
+		})
+	})
+	t.Run("a worker runs short of processes", func(t *testing.T) {
+		host, instance := b.instanceOf(t, b.node(t, "crew", "crew-worker-0"))
+		b.lxc(t, host, "config", "set", instance, "limits.processes=1000")
+		onNode(t, b, "crew", "crew-worker-0", `used=$(ps -eL | wc -l)
+systemd-run --unit many --property TasksMax=infinity sh -c "seq $((930 - used)) | xargs -P 0 -n 1 sleep 1h"`)
+		awaitCondition(t, b, "crew", noticeWithin, "NodeResources", "False", "crew-worker-0 is under process pressure")
+		onNode(t, b, "crew", "crew-worker-0", "systemctl stop many")
+	})
 	t.Run("a worker is removed", mends("crew-manager-1", "docker node ls --quiet --filter role=worker | xargs docker node rm --force", "NodesReady", "crew-worker-0"))
 	t.Run("an Engine stops", mends("crew-manager-2", "systemctl stop docker", "ControlPlaneReady", "its Engine does not answer"))
 	t.Run("keepalived stops", mends("crew-manager-2", "systemctl stop keepalived", "ControlPlaneReady", "keepalived is not running"))
@@ -341,6 +401,18 @@ func TestSwarmMishaps(t *testing.T) {
 		awaitCondition(t, b, "crew", noticeWithin, "ControlPlaneReady", "False", "it is locked")
 		onNode(t, b, "crew", "crew-manager-1", "docker swarm unlock </root/key")
 		b.awaitHealthy(t, "crew", 4)
+	})
+	t.Run("an unlocked manager is slow", func(t *testing.T) {
+		engine := onNode(t, b, "crew", "crew-manager-1", "pidof dockerd; pkill -STOP dockerd")
+		eventually(t, "the remedy has begun", 3*time.Minute, func() (bool, string) {
+			log := onNode(t, b, "crew", "crew-manager-1", "journalctl --unit pleiad-agent --lines 10")
+			return strings.Contains(log, "Restart docker.service"), log
+		})
+		onNode(t, b, "crew", "crew-manager-1", "pkill -CONT dockerd")
+		b.awaitHealthy(t, "crew", 4)
+		if now := onNode(t, b, "crew", "crew-manager-1", "pidof dockerd"); now != engine {
+			t.Errorf("got the Engine's process %s, want %s", now, engine)
+		}
 	})
 	b.run(t, 5*time.Minute, "cluster", "delete", "crew")
 }

@@ -53,6 +53,17 @@ func hangPostmaster(t *testing.T, d database) {
 	d.awaitFailover(t, primary)
 }
 
+// promoteIdleStandby first makes the WAL summarizers sleep as long as they do in an idle database. Each
+// signal doubles that time.
+func promoteIdleStandby(t *testing.T, d database) {
+	for _, standby := range d.others(t, d.holder(t)) {
+		d.on(t, standby, "for _ in $(seq 10); do pkill -HUP -u postgres -f walsummarizer; sleep 0.1; done")
+	}
+	d.switchOver(t)
+	d.client.write(t, "promoted")
+	d.on(t, d.holder(t), "! journalctl --unit patroni.service | grep 'still waiting for WAL summarization'")
+}
+
 func damagePostgreSQL(t *testing.T, d database) {
 	primary := d.holder(t)
 	d.on(t, primary, crashPostgreSQL("echo garbage >/data/postgresql/global/pg_control"))

@@ -84,8 +84,11 @@ func downloadPostgreSQL(t *testing.T, d database) {
 	d.expect(t, "in the increment", `set -e; cd /tmp; PATH=$PATH:/usr/lib/postgresql/17/bin
 for name in full increment; do mkdir -m 700 $name; tar -xf $name.tar.zst -C $name; pg_verifybackup $name; done
 pg_combinebackup full increment --output data
-chown -R postgres data
-echo 'TABLE downloaded' | setpriv --reuid postgres postgres --single -D data --config_file=/dev/null app`)
+echo "listen_addresses = ''" >data/postgresql.conf && echo 'local all all trust' >data/pg_hba.conf
+chown -R nobody data
+setpriv --reuid nobody pg_ctl -D data -l data/log -o "-k $PWD/data" start || { cat data/log; exit 1; }
+trap 'setpriv --reuid nobody pg_ctl -D data stop' EXIT
+psql -h "$PWD/data" -U postgres app -c 'TABLE downloaded'`)
 }
 
 // recoverTable loses the primary between the backup and the mistake, before it has saved its last changes.

@@ -15,9 +15,9 @@ type network struct {
 // Users, nodes and other servers reach a server over toUsers. etcd and the hosts each have a
 // separate network.
 var (
-	toUsers = network{"pltfu", "100.64.61.1"}
-	toEtcd  = network{"pltfe", "100.64.62.1"}
-	toHosts = network{"pltfh", "100.64.63.1"}
+	toUsers = network{"pltfu", "100.64.241.1"}
+	toEtcd  = network{"pltfe", "100.64.242.1"}
+	toHosts = network{"pltfh", "100.64.243.1"}
 )
 
 // link connects a server to a network. While it is down, packets are dropped silently.

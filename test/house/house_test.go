@@ -29,6 +29,7 @@ const (
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
 	{"internal/input"},
+	{"internal/input/userfile"},
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
 	{"internal/model", "internal/version", "internal/server/settings"},
 	{"internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
@@ -36,7 +37,7 @@ var rooms = [][]string{
 	{"internal/webhook"},
 	{"internal/plan"},
 	{"internal/kind"},
-	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale"},
+	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale", "internal/kind/shellcode"},
 	{"internal/kind/diskspace", "internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/lifecycle"},
 	{"internal/kind/kubernetes", "internal/kind/declared"},
@@ -98,7 +99,7 @@ var rooms = [][]string{
 var pure = []string{"internal/input", "internal/model", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
 // impure packages lie inside pure rooms, but read files or flags.
-var impure = []string{"internal/kind/kindtest", "internal/input/folderfile", "internal/input/flagvalue"}
+var impure = []string{"internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}
 
 // banned lists the packages that pure rooms must not import.
 var banned = []string{

@@ -25,9 +25,10 @@ const (
 func TestInstall(t *testing.T) {
 	env(t, "PLEIAD_NODE_IMAGE")
 	system := filepath.Join(t.TempDir(), "debian")
-	run(t, "./debian.sh", system)
+	run(t, "./debian.sh", system, "trixie")
 	t.Run("package", func(t *testing.T) { testPackage(t, system) })
 	t.Run("package and page", func(t *testing.T) { testPage(t, system) })
+	t.Run("package alone", func(t *testing.T) { testPackageAlone(t, system) })
 	t.Run("go install", func(t *testing.T) { testGoInstall(t, system) })
 }
 
@@ -123,6 +124,12 @@ func (m *machine) checkUpgradeAndRemoval() {
 		expect(t, m.run("timeout 60 pleiad "+command+" || true"), "sudo -u pleiad")
 	}
 	m.run("systemctl enable --now pleiad")
+
+	const scripts, policy = "/var/lib/dpkg/info/pleiad.", "/usr/sbin/policy-rc.d"
+	m.run("printf '#!/bin/sh\\nexit 101\\n' >" + policy + "; chmod +x " + policy + "; " + scripts + "prerm remove; rm " + policy)
+	expect(t, m.run("systemctl show pleiad"), "^ActiveState=active$")
+	m.run(scripts + "prerm remove; " + scripts + "postinst abort-remove")
+	expect(t, m.run("systemctl show pleiad"), "^ActiveState=active$", "^UnitFileState=enabled$")
 
 	for _, removal := range []string{"--remove", "--purge"} {
 		expect(t, m.run("dpkg "+removal+" pleiad"), "data and keys remain")

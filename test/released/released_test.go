@@ -17,6 +17,7 @@ import (
 const (
 	repository  = "../.."
 	upgradePage = "docs/operate/upgrade.md"
+	earlierPage = "docs/operate/upgrade-earlier.md"
 	// differencesFile lists what a release had and no later one can have. A subject is a line
 	// of the upgrade page, and its facts are regular expressions for "SUBJECT: FACT".
 	differencesFile = "differences.txt"
@@ -172,7 +173,7 @@ func replacements(lost, now []string) string {
 func TestUpgradePageListsTheDifferences(t *testing.T) {
 	for _, version := range releases(t) {
 		heading := "### Programs written for " + version + "\n"
-		_, section, _ := strings.Cut(read(t, repository, upgradePage), heading)
+		_, section, _ := strings.Cut(read(t, repository, upgradePage)+read(t, repository, earlierPage), heading)
 		section, _, _ = strings.Cut(section, "\n#")
 		var listed []string
 		for _, item := range strings.Split(section, "\n- ")[1:] {

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/klauspost/compress/gzip"
 )
@@ -120,7 +121,8 @@ func gzipFile(source, target string) error {
 		return err
 	}
 	var out bytes.Buffer
-	compressor := gzip.NewWriter(&out)
+	compressor, _ := gzip.NewWriterLevel(&out, gzip.BestCompression) // the level is valid
+	compressor.ModTime = time.Unix(0, 0)                             // "no date"; the library writes the zero time as one in 2042
 	_, err = compressor.Write(content)
 	if err := errors.Join(err, compressor.Close()); err != nil {
 		return err

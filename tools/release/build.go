@@ -95,6 +95,14 @@ func (r *release) compile(ctx context.Context) error {
 	return nil
 }
 
+// compileAgent builds the agent that "image build" puts into nodes, so that operators need no Go.
+func (r *release) compileAgent(ctx context.Context, arch string) (string, error) {
+	agent := filepath.Join(r.work, "agent-"+arch)
+	env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
+	_, err := output(ctx, env, "go", "build", "-trimpath", "-ldflags", "-s -w -X main.version=v"+r.version, "-o", agent, "./cmd/pleiad-agent")
+	return agent, err
+}
+
 // identify sets the version and the date.
 func (r *release) identify(ctx context.Context) error {
 	out, err := output(ctx, nil, r.programs[ownPlatform], "version", "--output", "json")

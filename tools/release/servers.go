@@ -36,7 +36,11 @@ func (r *release) packServers(ctx context.Context) error {
 		if !isServer {
 			continue
 		}
-		contents := append([]file{{r.programs[platform], "bin/pleiad", true}}, shared...)
+		agent, err := r.compileAgent(ctx, arch)
+		if err != nil {
+			return err
+		}
+		contents := append([]file{{r.programs[platform], "bin/pleiad", true}, {agent, "lib/pleiad/pleiad-agent", true}}, shared...)
 		for _, format := range r.formats {
 			pack := r.serverPackage
 			if format == "tar" {
@@ -64,7 +68,11 @@ func (r *release) sharedFiles(ctx context.Context) ([]file, error) {
 	add(packageDir+"sysusers.conf", "lib/sysusers.d/pleiad.conf")
 	add(r.completion("bash"), "share/bash-completion/completions/pleiad")
 	add(r.completion("fish"), "share/fish/vendor_completions.d/pleiad.fish")
-	add("LICENSE", docDir+"copyright")
+	changelog := filepath.Join(r.work, "changelog.gz")
+	if err := gzipFile("CHANGELOG.md", changelog); err != nil {
+		return nil, err
+	}
+	add(changelog, docDir+"changelog.gz")
 	add(r.licensesFile(), docDir+licensesName)
 	add(r.sbomFile(), docDir+"sbom.cdx.json")
 	add(r.indexFile(), downloadsDir+"index.json")
@@ -100,6 +108,7 @@ func (r *release) serverArchive(_, arch string, contents []file) (name string, c
 	}
 	top := "pleiad_" + r.version + "_linux_" + arch
 	content, err = r.tarOf(top, append(contents,
+		file{source: "LICENSE", name: docDir + "copyright"},
 		file{source: localUnit, name: unitName},
 		file{source: settingsFile, name: docDir + "server.yaml"},
 		file{source: r.completion("zsh"), name: "share/zsh/site-functions/_pleiad"}))
@@ -122,14 +131,21 @@ func ownDirs(contents []file) []string {
 func (r *release) serverPackage(format, arch string, contents []file) (name string, content []byte, err error) {
 	zsh := map[string]string{"deb": "vendor-completions", "rpm": "site-functions"}[format]
 	contents = append(contents, file{source: unitSource, name: unitName}, file{source: r.completion("zsh"), name: "share/zsh/" + zsh + "/_pleiad"})
+	license := map[string]string{"deb": packageDir + "copyright", "rpm": "LICENSE"}[format] // Debian has the text itself
+	contents = append(contents, file{source: license, name: docDir + "copyright"})
 	info := &nfpm.Info{
 		Name: "pleiad", Version: r.version, Arch: arch, MTime: r.date, DisableGlobbing: true,
 		Section: "admin", Priority: "optional", License: "Apache-2.0",
 		Maintainer: "The Pleiad project", Homepage: "https://github.com/pleiad/pleiad",
-		Description: "Self-service Kubernetes and Docker Swarm clusters on hypervisor hosts\n" +
+		Description: "Self-service clusters on vSphere, KVM, LXD and Incus hosts\n" +
+			"Teams create clusters of Kubernetes, Swarm, Nomad, Mesos, PostgreSQL, Valkey,\nSpark, or a kind of their own, within quotas.\n" +
 			"This package contains the server with its web page, and the command line.",
 	}
-	info.Depends, info.Recommends = []string{"systemd"}, []string{"ca-certificates"}
+	info.Depends, info.Recommends = []string{"systemd"}, []string{"ca-certificates", "logrotate"}
+	if format == "deb" { // for "image build", which needs Debian
+		info.Recommends = append(info.Recommends, "mmdebstrap", "squashfs-tools")
+		info.Suggests = []string{"dosfstools", "e2fsprogs", "fdisk", "mtools", "qemu-utils"}
+	}
 	info.Scripts = nfpm.Scripts{PostInstall: packageDir + "postinstall.sh", PreRemove: packageDir + "preremove.sh", PostRemove: packageDir + "postremove.sh"}
 	info.RPM.BuildHost = "localhost"
 	add := func(source, target, kind string, mode os.FileMode) {
@@ -140,6 +156,7 @@ func (r *release) serverPackage(format, arch string, contents []file) (name stri
 		add("", dir, files.TypeDir, 0o755)
 	}
 	add(settingsFile, "/etc/pleiad/server.yaml", files.TypeConfigNoReplace, 0o644)
+	add(packageDir+"logrotate", "/etc/logrotate.d/pleiad", files.TypeConfigNoReplace, 0o644)
 	for _, f := range contents {
 		add(f.source, "/usr/"+f.name, files.TypeFile, f.mode())
 	}

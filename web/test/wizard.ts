@@ -39,6 +39,8 @@ export async function createAdministrator(
 ) {
   await page.goto(plan.link);
   await arrive(button(page, "Create and sign in"));
+  await page.reload(); // The address no longer has the token.
+  await arrive(button(page, "Create and sign in"));
   await fill(page, { Username: plan.username, Password: plan.password, Repeat: plan.password });
   await stop("First administrator");
   await button(page, "Create and sign in").click();

@@ -203,6 +203,7 @@ var changes = map[string]func(w *world, id string){
 	"POST /deployments/{id}/disable_cluster_type": func(w *world, _ string) {
 		w.send("POST", "/deployments/default/enable_cluster_type", typeSpec(w))
 	},
+	"PUT /tenants/{id}/quota":    func(*world, string) {},
 	"PATCH /tenants/{id}/quota":  setQuota,
 	"DELETE /tenants/{id}/quota": setQuota,
 	"DELETE /projects/{id}/quota": func(w *world, id string) {

@@ -39,3 +39,13 @@ func SetupStep(status *model.SetupStatus, id string) model.SetupStep {
 	}
 	return model.SetupStep{}
 }
+
+// SetupStatus returns what is missing for a first cluster of a type. A server knows most types only after
+// the upload of their image; until then, the result is that for any type.
+func SetupStatus(ctx context.Context, api *client.Client, clusterType string) (*model.SetupStatus, error) {
+	status, err := api.SetupStatus(ctx, clusterType)
+	if errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) {
+		return api.SetupStatus(ctx, "")
+	}
+	return status, err
+}

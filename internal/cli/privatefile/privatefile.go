@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 // Write atomically replaces the file at path. It creates missing directories.
@@ -103,7 +105,7 @@ func followLinks(path string) string {
 // Read reads a file that another process may be replacing.
 func Read(path string) (content []byte, err error) {
 	err = whileBusy(func() (err error) {
-		content, err = os.ReadFile(path)
+		content, err = userfile.Read(path, userfile.Large)
 		return err
 	})
 	return content, err

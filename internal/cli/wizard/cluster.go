@@ -45,18 +45,36 @@ func (r clusterStep) ensureCluster(ctx context.Context) error {
 	return err
 }
 
-func (r clusterStep) createCluster(ctx context.Context) (_ *model.Task, err error) {
-	if r.plan.AskWorkers {
-		var answer string
-		if err := r.Terminal.Ask(Question{Prompt: "Number of workers", Value: &answer, Fallback: strconv.Itoa(r.plan.Workers)}); err != nil {
-			return nil, err
-		}
-		if r.plan.Workers, err = notation.ParseCount("the number of workers", answer); err != nil {
-			return nil, err
+// workerCount returns nil for a type without workers.
+func (r clusterStep) workerCount(ctx context.Context) (*int, error) {
+	if !r.plan.AskWorkers {
+		return &r.plan.Workers, nil
+	}
+	role := &model.NodeRole{Name: "worker", DefaultCount: r.plan.Workers}
+	kinds, _ := r.server.API.ClusterTypes(ctx) // earlier servers do not describe their types
+	for _, k := range kinds {
+		if string(k.Type) == r.nodeImage.Node.ClusterType {
+			role = k.RoleIn(model.GroupWorkers)
 		}
 	}
+	if role == nil {
+		return nil, nil
+	}
+	var answer string
+	if err := r.Terminal.Ask(Question{Prompt: "Number of " + role.Name + "s", Value: &answer, Fallback: strconv.Itoa(min(role.DefaultCount, r.plan.Workers))}); err != nil {
+		return nil, err
+	}
+	count, err := notation.ParseCount("the number of "+role.Name+"s", answer)
+	return &count, err
+}
+
+func (r clusterStep) createCluster(ctx context.Context) (*model.Task, error) {
+	workers, err := r.workerCount(ctx)
+	if err != nil {
+		return nil, err
+	}
 	spec := model.ClusterCreateSpec{
-		Name: r.plan.Cluster, Type: r.nodeImage.Node.ClusterType, WorkerCount: &r.plan.Workers,
+		Name: r.plan.Cluster, Type: r.nodeImage.Node.ClusterType, WorkerCount: workers,
 		SubnetID: r.subnetID, AddOns: r.plan.AddOns,
 	}
 	if r.plan.Image.Path != "" {

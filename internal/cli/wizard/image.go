@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/cli/lookup"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
@@ -92,6 +93,10 @@ func (r imageStep) uploadImage(ctx context.Context) (*model.Image, error) {
 		}
 		if rest, inHome := strings.CutPrefix(n.Path, "~/"); inHome { // no shell has seen the answer
 			n.Path = filepath.Join(r.Workstation.HomeDir(), rest)
+		}
+		var err error
+		if n.Path, err = userfile.Path("", n.Path); err != nil {
+			return nil, err
 		}
 		if err := n.Open(); err != nil {
 			return nil, err

@@ -92,7 +92,7 @@ func (r *run) refresh(ctx context.Context) error {
 	if r.server.Status == nil {
 		return nil
 	}
-	status, err := r.server.API.SetupStatus(ctx, r.plan.Image.ClusterType())
+	status, err := lookup.SetupStatus(ctx, r.server.API, r.plan.Image.ClusterType())
 	if err == nil {
 		r.server.Status = status
 	}

@@ -38,7 +38,7 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 			part, ok := payload.Parts[formatQCOW2]
 			if !ok {
 				return model.Errorf(model.CodeUnsupported, "image %s has no qcow2 disk, which libvirt needs", cmp.Or(image.Name, image.ID)).
-					WithAction("build it with 'pleiad image build --format qcow2'")
+					WithAction("build it with 'pleiad image build KIND --format qcow2'")
 			}
 			return uploadImage(r, image.ID, part)
 		})

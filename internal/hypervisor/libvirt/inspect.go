@@ -81,7 +81,7 @@ func acceleratorFinding(setting string, caps libvirtxml.Caps) model.Finding {
 	f := model.Finding{Check: "accelerator", Severity: model.SeverityOK, Message: "libvirt offers KVM"}
 	switch accel, known := knownAcceleration(setting, caps); {
 	case !known:
-		f.Message += "; Pleiad tests it, and 'pleiad host show' has a note if it does not work"
+		f.Message += "; Pleiad tests it, and 'pleiad host show HOST' has a note if it does not work"
 	case accel.domainType == typeKVM && !offers(caps, typeKVM):
 		f.Severity, f.Message, f.Action = model.SeverityError, "the host has the setting accelerator=kvm, but libvirt does not offer KVM", enableKVM
 	case !offers(caps, accel.domainType):

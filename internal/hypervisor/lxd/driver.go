@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -65,6 +66,10 @@ func (h host) explain(action string, err error) error {
 	if strings.HasPrefix(h.Address, "unix:") && errors.Is(err, fs.ErrPermission) {
 		return h.Unreachable(action, withoutURL(err)).
 			WithAction("add the user that runs the Pleiad server to the group lxd or incus-admin, and restart the server")
+	}
+	if !strings.HasPrefix(h.Address, "unix:") && errors.Is(err, syscall.ECONNREFUSED) {
+		return h.Unreachable(action, withoutURL(err)).
+			WithAction("check that the host is running, and its address and port; a new host listens only after 'lxc config set core.https_address :8443', or the same with incus")
 	}
 	if !isAnswer(err) {
 		return h.Unreachable(action, withoutURL(err))

@@ -83,7 +83,7 @@ func imageDiskSize(ctx context.Context, c *lxdapi.Client, imageID string) (int64
 func uploadQCOW2(ctx context.Context, c *lxdapi.Client, image hypervisor.Image, part hypervisor.Part) (string, error) {
 	if part.Reader == nil {
 		return "", model.Errorf(model.CodeUnsupported, "image %s has no qcow2 disk, which virtual machines need", image.ID).
-			WithAction("build it with 'pleiad image build --format qcow2'")
+			WithAction("build it with 'pleiad image build KIND --format qcow2'")
 	}
 	disk := driverkit.ReadPart(partQCOW2, part)
 	header, err := io.ReadAll(io.LimitReader(disk, imagefile.QCOW2HeaderSize))

@@ -144,7 +144,7 @@ func routeFailed(err error, reason string) bool {
 	return strings.Contains(message, "route") && strings.Contains(message, reason)
 }
 
-const actionNextHop = "give the bridge an address in the subnet, use an unfiltered subnet, or run Incus 6.0 or LXD on the host"
+const actionNextHop = "run 'ip route add SUBNET dev BRIDGE' on the host at each boot, give the bridge an address in the subnet, use an unfiltered subnet, or run Incus 6.0 or LXD on the host"
 
 // checkNextHops warns that Incus 7 makes the instance's address the next hop of its routes. No
 // API extension announces that, and no setting turns it off.

@@ -95,7 +95,7 @@ func (h *host) explain(action string, err error) error {
 }
 
 const (
-	actionCheck     = "run 'pleiad host check' to see all missing privileges and a role that has them"
+	actionCheck     = "run 'pleiad host check HOST' to see all missing privileges and a role that has them"
 	actionReconnect = "reconnect the machine and its datastores, or remove it from vCenter if it is gone for good"
 )
 

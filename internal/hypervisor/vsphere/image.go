@@ -164,7 +164,7 @@ func (im images) upload(ctx context.Context, at site, m mark, image hypervisor.I
 
 func noAgent(what string) error {
 	return model.Errorf(model.CodeUnsupported, "%s does not declare Pleiad's agent, so its VMs would never join a cluster", what).
-		WithAction("install the agent and set the vApp property or advanced setting %s, or use 'pleiad image build --format ova'", agentKey)
+		WithAction("install the agent and set the vApp property or advanced setting %s, or use 'pleiad image build KIND --format ova'", agentKey)
 }
 
 // copyTemplate makes a full clone of an existing template, which its owner can then change or delete.

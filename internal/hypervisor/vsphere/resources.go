@@ -191,7 +191,7 @@ func (h *host) chooseMachine(r *resources, peers map[reference]int, needs ...ref
 	candidates := having(r.machines, needs...)
 	if len(candidates) == 0 {
 		return reference{}, h.Errorf(model.CodeHypervisorError, "has no available machine with the required datastore and networks").
-			WithAction("run 'pleiad host check' to see what each machine is missing")
+			WithAction("run 'pleiad host check HOST' to see what each machine is missing")
 	}
 	first := h.turn.Add(1) % uint32(len(candidates))
 	return slices.MinFunc(slices.Concat(candidates[first:], candidates[:first]), func(a, b mo.HostSystem) int {

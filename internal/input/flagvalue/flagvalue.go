@@ -1,39 +1,28 @@
-// Package flagvalue makes plain flags read their values with package input, so that every flag and
-// setting takes 30d, 20GB, 08 and "a, b".
+// Package flagvalue makes plain flags read their values with an input.Rule, so that every flag and
+// setting takes 30d, 20GB, 08, yes and "a, b", and refuses what is out of range.
 package flagvalue
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
-// Lenient returns a value that changes the same variable as the flag's. An integer whose
-// placeholder is GB also takes sizes with a unit.
+// Lenient returns a value that changes the same variable as the flag's, and follows RuleOf.
 func Lenient(f *pflag.Flag) pflag.Value {
-	switch f.Value.(type) {
-	case cleaned, trimmed:
-		return f.Value
+	switch v := f.Value.(type) {
+	case *single, *list:
+		return v
+	case listValue:
+		return &list{v, RuleOf(f)}
+	default:
+		return &single{v, RuleOf(f)}
 	}
-	switch f.Value.Type() {
-	case "stringSlice":
-		if list, ok := f.Value.(listValue); ok {
-			return trimmed{list}
-		}
-	case "duration":
-		return cleanedBy(input.Duration, f.Value)
-	case "float64":
-		return cleanedBy(input.Number, f.Value)
-	case "int", "int32", "int64", "uint", "uint16", "uint32", "uint64":
-		if placeholder, _ := pflag.UnquoteUsage(f); placeholder == "GB" {
-			return cleanedBy(input.Gigabytes, f.Value)
-		}
-		return cleanedBy(input.Count, f.Value)
-	}
-	return f.Value
 }
 
 // Plain returns a copy of a flag with pflag's own value, for the help: pflag leaves out an empty
@@ -41,36 +30,45 @@ func Lenient(f *pflag.Flag) pflag.Value {
 func Plain(f *pflag.Flag) *pflag.Flag {
 	plain := *f
 	switch v := f.Value.(type) {
-	case cleaned:
+	case *single:
 		plain.Value = v.Value
-	case trimmed:
+	case *list:
 		plain.Value = v.listValue
 	}
 	return &plain
 }
 
-// cleaned rewrites what the user typed into the form that pflag reads.
-type cleaned struct {
+// Read is like Rule.Read, and also finds a file on this machine.
+func Read(rule input.Rule, text string) (string, error) {
+	if rule.Type == input.TypeFile {
+		return userfile.Path("", text)
+	}
+	return rule.Read(text)
+}
+
+// single rewrites what the user typed into the form that pflag reads.
+type single struct {
 	pflag.Value
-	clean func(string) (string, error)
+	rule input.Rule
 }
 
-func cleanedBy[T any](parse func(string) (T, error), value pflag.Value) cleaned {
-	return cleaned{value, func(text string) (string, error) {
-		parsed, err := parse(text)
-		return fmt.Sprint(parsed), err
-	}}
-}
+var spacedSeparator = regexp.MustCompile(`\s*([,=])\s*`)
 
-func (v cleaned) Set(text string) error {
-	text, err := v.clean(text)
+func (v *single) Set(text string) error {
+	text, err := Read(v.rule, text)
 	if err != nil {
 		return err
 	}
-	if v.Value.Set(text) != nil {
+	if v.Type() == "stringToString" {
+		if _, err := input.Pairs(text, "="); err != nil {
+			return err
+		}
+		text = strings.Trim(spacedSeparator.ReplaceAllString(text, "$1"), ",")
+	}
+	if err = v.Value.Set(text); err != nil && v.rule.IsNumeric() {
 		return fmt.Errorf("%s is out of range", text)
 	}
-	return nil
+	return err
 }
 
 type listValue interface {
@@ -78,19 +76,36 @@ type listValue interface {
 	pflag.SliceValue
 }
 
-// trimmed drops the spaces around the items of a list, and empty items.
-type trimmed struct{ listValue }
+// list applies a rule to each item.
+type list struct {
+	listValue
+	rule input.Rule
+}
 
-func (v trimmed) Set(text string) error {
-	// pflag would drop all lines but the first.
-	if err := v.listValue.Set(strings.NewReplacer("\r", "", "\n", ",").Replace(text)); err != nil {
+// splits is false for a flag that takes one item each time that it is given.
+func (v *list) splits() bool { return v.Type() != "stringArray" }
+
+func (v *list) Set(text string) error {
+	if v.splits() { // pflag would drop all lines but the first
+		text = strings.NewReplacer("\r", "", "\n", ",").Replace(text)
+	}
+	if err := v.listValue.Set(text); err != nil {
 		return err
 	}
+	return v.Replace(v.GetSlice())
+}
+
+func (v *list) Replace(texts []string) error {
 	items := []string{}
-	for _, item := range v.GetSlice() {
-		if item = strings.TrimSpace(item); item != "" {
-			items = append(items, item)
+	for _, text := range texts {
+		if v.splits() && strings.TrimSpace(text) == "" {
+			continue
 		}
+		item, err := Read(v.rule, text)
+		if err != nil {
+			return err
+		}
+		items = append(items, item)
 	}
-	return v.Replace(items)
+	return v.listValue.Replace(items)
 }

@@ -8,6 +8,9 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 // IsYAML reports whether a file's name says that it has YAML or JSON.
@@ -46,7 +49,7 @@ func Read(folder fs.FS, name string) (string, []byte, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	data, err := fs.ReadFile(folder, name)
+	data, err := userfile.ReadIn(folder, name, userfile.Medium)
 	return name, data, err
 }
 
@@ -73,8 +76,13 @@ func matches(patterns []string, name string) bool {
 	})
 }
 
-// Walk is like fs.WalkDir, without the files and directories for which skip is true.
+// Walk is like fs.WalkDir, without the files and directories for which skip is true. It refuses a root in
+// another case, which only some systems would find.
 func Walk(folder fs.FS, root string, skip func(name string) bool, visit fs.WalkDirFunc) error {
+	entries, _ := fs.ReadDir(folder, ".") // WalkDir reports the error
+	if e := input.Find(entries, root, fs.DirEntry.Name); e != nil && (*e).Name() != root && strings.EqualFold((*e).Name(), root) {
+		return fmt.Errorf("%s:1: the name must be in lower case; rename it to %s", (*e).Name(), root)
+	}
 	return fs.WalkDir(folder, root, func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil || !skip(name):

@@ -31,7 +31,7 @@ const (
 
 var (
 	// headers start the formats of cloud-init, and Ignition's JSON.
-	headers = []string{"#cloud-", "#!", "#include", "#part-handler", "#upstart-job", "## template:", "{"}
+	headers = []string{"#cloud-config", "#cloud-boothook", "#!", "#include", "#part-handler", "#upstart-job", "## template:", "{"}
 	// windowsHeaders start scripts for cloudbase-init, which may need their carriage returns.
 	windowsHeaders = []string{"rem cmd", "#ps1", "<powershell>", "<script>"}
 

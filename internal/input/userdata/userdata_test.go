@@ -148,3 +148,9 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestWrongHeaderGetsAWarning(t *testing.T) {
+	if got := Warnings("#cloud-init\npackages: [jq]\n"); len(got) != 1 {
+		t.Errorf("got %q, want one warning", got)
+	}
+}

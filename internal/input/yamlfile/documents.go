@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -21,29 +20,55 @@ var ErrEmpty = errors.New("the file is empty")
 // Documents returns the root of each document in a file that is not empty. It refuses what YAML
 // would read differently from what its author meant.
 func Documents(name string, data []byte) ([]*yaml.Node, error) {
-	documents, err := Parse(name, data)
+	roots, err := readRoots(name, data)
+	var nodes []*yaml.Node
+	for _, r := range roots {
+		if len(r.doubts) > 0 {
+			return nil, errors.Join(r.doubts...)
+		}
+		nodes = append(nodes, r.Node)
+	}
+	return nodes, err
+}
+
+// root is the content of a document, with the values that YAML has probably misread.
+type root struct {
+	*yaml.Node
+	doubts []error
+}
+
+func readRoots(name string, data []byte) ([]root, error) {
+	text, err := textOf(name, data)
 	if err != nil {
 		return nil, err
 	}
-	var roots []*yaml.Node
+	documents, err := parse(text)
+	if err != nil {
+		documents, err = parseRewritten(text)
+	}
+	if err != nil {
+		return nil, explainSyntax(name, text, err)
+	}
+	var roots []root
+	lines := strings.Split(text, "\n")
 	for _, document := range documents {
-		root := document.Content[0]
-		if line, problem := misread(root); problem != "" {
+		content := document.Content[0]
+		if line, problem := misread(content); problem != "" {
 			return nil, fmt.Errorf("%s:%d: %s", name, line, problem)
 		}
 		var discard any // only a full decoding refuses duplicate keys, and aliases that expand without end
-		if err := root.Decode(&discard); err != nil {
+		if err := content.Decode(&discard); err != nil {
 			return nil, translate(name, err)
 		}
 		if discard != nil {
-			roots = append(roots, root)
+			roots = append(roots, root{content, doubts(name, lines, content)})
 		}
 	}
 	return roots, nil
 }
 
-func nonEmptyDocuments(name string, data []byte) ([]*yaml.Node, error) {
-	roots, err := Documents(name, data)
+func nonEmptyDocuments(name string, data []byte) ([]root, error) {
+	roots, err := readRoots(name, data)
 	if err == nil && len(roots) == 0 {
 		err = fmt.Errorf("%s:1: %w", name, ErrEmpty)
 	}
@@ -53,22 +78,52 @@ func nonEmptyDocuments(name string, data []byte) ([]*yaml.Node, error) {
 // Parse returns the documents of a file with their comments, and checks only the syntax. It is for
 // files that belong to other programs.
 func Parse(name string, data []byte) ([]*yaml.Node, error) {
+	text, err := textOf(name, data)
+	if err != nil {
+		return nil, err
+	}
+	documents, err := parse(text)
+	if err != nil {
+		return nil, explainSyntax(name, text, err)
+	}
+	return documents, nil
+}
+
+// CheckSyntax is like Parse, and also accepts what only this package's YAML library refuses.
+func CheckSyntax(name string, data []byte) error {
+	if _, err := parseRewritten(string(data)); err == nil {
+		return nil
+	}
+	_, err := Parse(name, data)
+	return err
+}
+
+// Walk calls visit for a node and for all nodes in it. It does not follow aliases.
+func Walk(n *yaml.Node, visit func(*yaml.Node)) {
+	visit(n)
+	for _, child := range n.Content {
+		Walk(child, visit)
+	}
+}
+
+func textOf(name string, data []byte) (string, error) {
 	text, err := input.Text(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return "", fmt.Errorf("%s: %w", name, err)
 	}
 	if json.Valid([]byte(text)) {
 		text = jsonAsYAML(text)
 	}
-	var documents []*yaml.Node
+	return text, nil
+}
+
+func parse(text string) (documents []*yaml.Node, _ error) {
 	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
 		document := new(yaml.Node)
 		if err := decoder.Decode(document); errors.Is(err, io.EOF) {
 			return documents, nil
-		} else if before, _, pasted := strings.Cut(text, ":\u00a0"); err != nil && pasted {
-			return nil, fmt.Errorf("%s:%d: the space after the colon is a non-breaking one; type it again", name, 1+strings.Count(before, "\n"))
 		} else if err != nil {
-			return nil, translate(name, err)
+			return nil, err
 		}
 		documents = append(documents, document)
 	}
@@ -84,45 +139,4 @@ func jsonAsYAML(text string) string {
 		_ = json.Unmarshal([]byte(quoted), &s) // the whole text is valid
 		return strconv.Quote(s)
 	})
-}
-
-// misread finds the first value that starts with a character that YAML takes for syntax. It does
-// not repeat the value, which is often a password.
-func misread(n *yaml.Node) (line int, problem string) {
-	switch {
-	case n.Kind == yaml.MappingNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode:
-		return n.Line, "a value that starts with {{ must be in quotes"
-	case !slices.Contains(standardTags, n.ShortTag()):
-		return n.Line, "a value that starts with ! must be in quotes"
-	case n.Kind == yaml.ScalarNode && n.Anchor != "" && n.ShortTag() == "!!null":
-		return n.Line, "a value that starts with & must be in quotes"
-	}
-	for _, child := range n.Content {
-		if line, problem := misread(child); problem != "" {
-			return line, problem
-		}
-	}
-	return 0, ""
-}
-
-var standardTags = []string{"!!map", "!!seq", "!!str", "!!int", "!!float", "!!bool", "!!null", "!!timestamp", "!!binary", "!!merge"}
-
-var linePrefix = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s+)?(?:line (\d+): )?`)
-
-// translate gives an error of the YAML library the form of the others.
-func translate(name string, err error) error {
-	found := linePrefix.FindStringSubmatch(err.Error())
-	line, _ := strconv.Atoi(found[1]) // some errors have no line
-	problem := err.Error()[len(found[0]):]
-	switch {
-	case strings.HasPrefix(problem, "unknown anchor"): // the library repeats the value, which may be a password
-		return fmt.Errorf("%s: an alias has no anchor; a value that starts with * must be in quotes", name)
-	case problem == "found character that cannot start any token":
-		problem += "; indent with spaces, and put a value that starts with @, % or ` in quotes"
-	case problem == "did not find expected alphabetic or numeric character":
-		problem = "a value that starts with & or * must be in quotes"
-	case problem == "found unknown escape character":
-		problem += "; put a value with a backslash in single quotes"
-	}
-	return fmt.Errorf("%s:%d: %s", name, max(line, 1), problem)
 }

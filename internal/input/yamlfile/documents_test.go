@@ -43,7 +43,7 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		"password: *Secret7":           "a value that starts with * must be in quotes",
 		"count: 1\n---\ncount: 2":      "f.yaml:3: a second document starts here",
 		"password:\u00a0a\ncount: 1":   "f.yaml:1: the space after the colon is a non-breaking one",
-		"count: 1.5":                   `got "1.5", want a whole number`,
+		"count: 1.5":                   `"1.5" is not a whole number`,
 		"max_age: 1d\nMaxAge: 2d":      "f.yaml:2: maxAge: is given as max_age and as MaxAge",
 		"count: 1\npassword: S\xe9c":   "f.yaml: line 2 is not valid UTF-8",
 	} {

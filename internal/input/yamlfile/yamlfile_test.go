@@ -62,7 +62,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 		"":                                     "f.yaml:1: the file is empty",
 		"roles:\n  a:\n    count: 1":           "f.yaml:3: roles.a.count: unknown key; use one of counts, join, mode",
 		"roles:\n  a:\n    join: {ran: x}":     "f.yaml:3: roles.a.join.ran: unknown key; use one of run, title",
-		"roles:\n  a:\n    counts:\n    - one": `f.yaml:4: roles.a.counts.0: got "one", want a whole number`,
+		"roles:\n  a:\n    counts:\n    - one": `f.yaml:4: roles.a.counts.0: "one" is not a number`,
 		"roles:\n  a:\n    counts: {a: 1}":     `f.yaml:3: roles.a.counts: got keys and values, want a list`,
 		"roles:\n  a: {}\n  a: {}":             `f.yaml:3: mapping key "a" already defined at line 2`,
 		"roles:\n\ta: 1":                       "f.yaml:2: found character that cannot start any token; indent with spaces, and put a value that starts with @, % or ` in quotes",

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
@@ -27,7 +28,7 @@ const (
 
 type actionSpec struct {
 	Name        string   `yaml:"name"`
-	Description string   `yaml:"description"`
+	Description string   `yaml:"description" input:"text ..1024"`
 	Roles       []string `yaml:"roles"`
 	Duty        string   `yaml:"duty"`
 	Becomes     string   `yaml:"becomes"`
@@ -53,7 +54,7 @@ func actionObstacle(c *cluster, n *node, name string) string {
 	case a == nil:
 		return "its image does not have that action"
 	case len(a.Roles) > 0 && !slices.Contains(a.Roles, n.Spec.Role):
-		return "it is not a " + alternatives(a.Roles)
+		return "it is not a " + input.Alternatives(a.Roles)
 	case !n.Wanted || !n.Did(stepInit) && !n.Did(stepJoin):
 		return "it is joining or leaving the cluster"
 	case !n.Health.Responsive() || n.Health.Gone():

@@ -11,7 +11,7 @@ import (
 )
 
 // The leader of the control plane takes a backup, and loads one into the running cluster. So a
-// restore replaces no node, and a cluster without a control plane is restored into a new one.
+// restore replaces no node, unless it is part of a recovery.
 
 const (
 	backupFile = "/var/lib/pleiad/backup"

@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
@@ -44,7 +43,14 @@ func (l *loader) checkFormat(path, value string, f format) {
 
 func checkChoice[T comparable](l *loader, path string, value T, choices ...T) {
 	if !slices.Contains(choices, value) {
-		l.errorf(path, "must be %s (was %q)", alternatives(choices), model.Clip(fmt.Sprint(value)))
+		l.errorf(path, "must be %s (was %q)", input.Alternatives(choices), model.Clip(fmt.Sprint(value)))
+	}
+}
+
+// require notes a value that is missing. The field's rule has checked one that is there.
+func require[T comparable](l *loader, path string, value T, example string) {
+	if value == *new(T) {
+		l.errorf(path, "is missing; set it to a value such as %s", example)
 	}
 }
 
@@ -66,7 +72,7 @@ func (l *loader) checkKind() {
 	s := &l.kind.spec
 	l.checkFormat("type", string(s.Type), typeFormat)
 	l.checkFormat("endpoint.scheme", s.Endpoint.Scheme, schemeFormat)
-	l.checkRange("endpoint.port", s.Endpoint.Port, 1, 65535)
+	require(l, "endpoint.port", s.Endpoint.Port, "443")
 	checkBackups(l, s.Backups)
 	l.checkScript("endpoint.check", "check", s.Endpoint.Check)
 	l.checkScript("endpoint.quorum", "check", s.Endpoint.Quorum)
@@ -78,18 +84,17 @@ func (l *loader) checkKind() {
 		l.checkFormat("egress.runtime", s.Egress.Runtime, unitFormat)
 	}
 	if o := s.Overlay; o != nil {
-		l.checkRange("overlay.port", o.Port, 1, 65535)
+		require(l, "overlay.port", o.Port, "4789")
 		if !isOverlayRange(o.Range) {
 			l.errorf("overlay.range", "must be a range of IPv4 addresses of /%d to /%d (was %q)", overlayBits, networkBits, model.Clip(o.Range))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Secrets)) {
 		l.checkFormat("secrets."+name, name, nameFormat)
-		checkChoice(l, "secrets."+name, s.Secrets[name].Type, secretTypes...)
+		require(l, "secrets."+name, s.Secrets[name].Type, secretPassword)
 	}
 	l.checkSecret("secrets."+secretCA, secretCA, secretCA)
 	l.checkSettings()
-	l.checkVersions()
 	l.checkConditions()
 	l.checkAccess()
 }
@@ -103,7 +108,6 @@ func (l *loader) checkSettings() {
 	for i, s := range all {
 		path := fmt.Sprint("settings.", i)
 		l.checkFormat(path+".name", s.Name, settingFormat)
-		checkChoice(l, path+".type", s.Type, "string", "integer", "boolean", "list")
 		if slices.ContainsFunc(all[:i], func(o model.ClusterSetting) bool { return shouted(o.Name) == shouted(s.Name) }) {
 			l.errorf(path+".name", "another setting has the name %s", s.Name)
 		}
@@ -120,7 +124,7 @@ func (l *loader) checkConditions() {
 		l.checkFormat(fmt.Sprint("conditions.", i, ".type"), c.Type, wordFormat)
 		for j, one := range c.Cases {
 			path := fmt.Sprint("conditions.", i, ".cases.", j)
-			checkChoice(l, path+".status", one.Status, "True", "False")
+			require(l, path+".status", one.Status, "True")
 			l.checkFormat(path+".reason", one.Reason, wordFormat)
 			l.compile(path+".when", condition(one.When), withoutSecrets)
 			l.compile(path+".message", one.Message, withoutSecrets)
@@ -130,17 +134,12 @@ func (l *loader) checkConditions() {
 
 func (l *loader) checkAccess() {
 	a := l.kind.spec.Access
-	checkChoice(l, "access.credential", a.Credential, credentialCertificate, credentialToken)
-	checkChoice(l, "access.minimumRole", a.MinimumRole, userRoles...)
 	if a.Credential == credentialToken {
 		l.checkSecret("access.issuer", a.Issuer, secretSigningKey)
 	} else {
 		l.checkSecret("access.issuer", a.Issuer, secretCA)
 	}
-	var err error
-	if l.kind.lifetime, err = input.Duration(a.Lifetime); err != nil || l.kind.lifetime < time.Minute || l.kind.lifetime > 24*time.Hour {
-		l.errorf("access.lifetime", "must be a duration from 1m to 24h (was %q)", model.Clip(a.Lifetime))
-	}
+	l.kind.lifetime, _ = input.Duration(a.Lifetime) // its rule has checked it
 	l.compile("access.name", a.Name, withoutSecrets)
 	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
 		l.checkFormat("access.env."+name, name, variableFormat)
@@ -175,7 +174,7 @@ func (l *loader) checkScript(path, key string, s *script) {
 	if s.Pattern != "" && key != "invite" {
 		l.errorf(path+".pattern", "only invite has a pattern")
 	}
-	if s.Stdin != "" && slices.Contains([]string{"ready", "check", "survey", "complete", "rejoin", "space", "duty", "metrics"}, key) {
+	if s.Stdin != "" && slices.Contains([]string{"ready", "check", "survey", "complete", "rejoin", "space", "duty", "metrics", "missing"}, key) {
 		l.errorf(path+".stdin", "%s has no stdin of its own; read secrets from files", key)
 	}
 }

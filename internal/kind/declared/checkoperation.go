@@ -16,7 +16,6 @@ var (
 // checkOperation checks and compiles what a kind offers for running clusters. The roles must be complete.
 func checkOperation(l *loader) {
 	s := &l.kind.spec
-	l.checkRange("endpoint.readPort", s.Endpoint.ReadPort, 0, 65535)
 	for i, setting := range s.Settings {
 		checkChange(l, fmt.Sprint("settings.", i, ".change"), setting)
 	}
@@ -44,7 +43,6 @@ func checkOperation(l *loader) {
 }
 
 func checkChange(l *loader, path string, setting model.ClusterSetting) {
-	checkChoice(l, path, setting.Change, model.ChangeFixed, model.ChangeReload, model.ChangeRestart)
 	if !setting.Changeable() {
 		return
 	}

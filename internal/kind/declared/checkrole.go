@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
@@ -40,7 +41,8 @@ func (l *loader) checkParts(path string, r *role) {
 		l.compile(at+".when", condition(s.When), withoutSecrets)
 	}
 	for i, text := range r.Ports {
-		if _, err := firewall.ParsePorts(text); err != nil && text != allPorts {
+		r.Ports[i] = strings.ToLower(text)
+		if _, err := firewall.ParsePorts(text); err != nil && r.Ports[i] != allPorts {
 			l.errorf(fmt.Sprint(path, ".ports.", i), "%v", err)
 		}
 	}
@@ -50,16 +52,11 @@ func (l *loader) checkParts(path string, r *role) {
 	if d := r.Disk; d != nil {
 		l.checkFormat(path+".disk.path", d.Path, pathFormat)
 		l.checkFormat(path+".disk.owner", d.Owner, ownerFormat)
-		l.checkRange(path+".disk.sizeGb", d.SizeGB, 1, model.MaxDiskGB)
-	}
-	if f := r.Flavor; f != nil {
-		l.checkRange(path+".flavor.cpus", f.CPUs, 1, 1024)
-		l.checkRange(path+".flavor.memoryGb", f.MemoryGB, 1, 65536)
+		require(l, path+".disk.sizeGb", d.SizeGB, "10")
 	}
 }
 
 func (l *loader) checkSymptom(path string, s symptomSpec) {
-	checkChoice(l, path+".remedy", cmp.Or(s.Remedy, remedyNone), remedyRestart, remedyRejoin, remedyReset, remedyNone)
 	if s.Working && (s.Permanent || s.Remedy == remedyReset) {
 		l.errorf(path+".working", "a working node is left alone; remove permanent, and the remedy reset")
 	}
@@ -97,6 +94,9 @@ func (l *loader) checkRole(path string, r *role) {
 		{r.Unpack != nil && (r.Backup == nil || !l.kind.spec.streams()), "unpack", "this script reads a streamed backup; add backup, restore and backups.format"},
 		{r.canReset() && r.Disk == nil, "symptoms", "the remedy reset sets the files of a data disk aside; add disk, or choose another remedy"},
 		{r.Space != nil && r.Disk == nil, "space", "this script is about a data disk; add disk, or remove the script"},
+		{r.Missing != nil && r.PutBack == nil, "missing", "add putBack, which brings back what this script prints"},
+		{r.PutBack != nil && r.Missing == nil, "putBack", "add missing, which says when this script must run"},
+		{r.Revive != nil && !r.Votes && l.kind.spec.Defaults.Revive == nil, "revive", "this script is for the last voter of a quorum; add votes, or remove the script"},
 		{r.Revoke != nil && r.Invite == nil, "revoke", "there is no invite that it could revoke"},
 		{r.Group == model.GroupService && r.Backup != nil && l.kind.spec.Defaults.Backup == nil, "backup", "only the control plane takes backups"},
 		{!r.hasLeader() && r.Votes && !l.kind.spec.Defaults.Votes, "votes", "only a control plane or a service can vote"},

@@ -25,9 +25,15 @@ roles:
     services: [db]
     ready: "true"
     check: look
+    missing: list
+    putBack: create
+    revive: alone
+    review: audit
     symptoms:
       loading: {cause: it is loading, working: true}
       full: {degraded: true}
+      locked: {advice: unlock it}
+      slow: {remedy: restart}
       torn: {remedy: reset}
 access: {}
 `}
@@ -35,19 +41,19 @@ access: {}
 // dataWorld is a ready cluster of the kind database, whose nodes run their observations.
 type dataWorld struct {
 	*gridWorld
-	// says and disks have the outputs of two observations, by the node's number.
-	says, disks map[int]string
+	// These have the outputs of observations, by the node's number.
+	says, disks, misses, pressure, review map[int]string
 	// done lists the remedies and the replacements.
 	done []string
 }
 
 func newDataWorld(t *testing.T, servers int) *dataWorld {
 	w := &dataWorld{gridWorld: newGrid(t, mustLoad(database), &model.Cluster{ControlPlane: model.NodeGroup{Count: servers}}),
-		says: map[int]string{}, disks: map[int]string{}}
+		says: map[int]string{}, disks: map[int]string{}, misses: map[int]string{}}
 	w.always = w.FinishDeletions
 	w.finish()
 	w.Agents.Effect = func(n *kind.Node, s plan.Step) bool {
-		if s.ID == stepReset || s.ID == lifecycle.StepRemedy && s.Command.Argv[0] != "true" {
+		if s.ID == stepReset || s.ID == lifecycle.StepEssentials || s.ID == lifecycle.StepRemedy && s.Command.Argv[0] != "true" {
 			w.done = append(w.done, fmt.Sprint(s.ID, " ", n.VM.Number))
 		}
 		return s.ID != stepServe || w.says[n.VM.Number] == ""
@@ -68,7 +74,8 @@ func (w *dataWorld) pass(d time.Duration) {
 			if n.Plan == nil {
 				continue
 			}
-			outputs := map[string]string{observeSelf: w.says[n.VM.Number], diskspace.ObservationID: w.disks[n.VM.Number]}
+			outputs := map[string]string{observeSelf: w.says[n.VM.Number], diskspace.ObservationID: w.disks[n.VM.Number],
+				observeMissing: w.misses[n.VM.Number], observePressure: w.pressure[n.VM.Number], observeReview: w.review[n.VM.Number]}
 			for _, o := range n.Plan.Observe {
 				w.Agents.Observe(n.VM.Name, o.ID, []string{outputs[o.ID]})
 			}
@@ -111,6 +118,25 @@ func TestNewTroubleGetsItsOwnTime(t *testing.T) {
 	w.says[1] = seenUnready
 	w.after(20 * time.Second)
 	w.after(time.Minute, "remedy 1")
+}
+
+func TestNewSymptomGetsAGracePeriod(t *testing.T) {
+	w := newDataWorld(t, 3)
+	w.says = map[int]string{0: "locked", 1: "locked", 2: "locked"}
+	w.after(time.Hour)
+	w.says = map[int]string{1: "slow"}
+	w.after(30 * time.Second)
+	w.after(time.Minute, "remedy 1")
+	w.after(time.Minute, "remedy 1", "replace")
+}
+
+func TestChangingSymptomsDoNotPutOffRepair(t *testing.T) {
+	w := newDataWorld(t, 3)
+	for i := range 32 {
+		w.says[1] = fmt.Sprint("error ", i)
+		w.pass(20 * time.Second)
+	}
+	w.after(0, "remedy 1", "remedy 1", "remedy 1", "replace")
 }
 
 func TestDamagedNodesStartOverOnlyFromAHealthyOne(t *testing.T) {
@@ -169,4 +195,15 @@ func TestConditionNamesTheFullestDisk(t *testing.T) {
 	clear(w.disks)
 	w.after(time.Minute)
 	w.checkCondition("DiskSpace", "True")
+}
+
+func TestReviewNamesAndChangesNothing(t *testing.T) {
+	w := newDataWorld(t, 3)
+	w.review = map[int]string{0: "it is paused; resume it\nit is closed; open it"}
+	w.after(20 * time.Minute)
+	w.checkCondition(conditionReview, "False; ChangedByOwner; it is paused; resume it")
+	w.StoreStatus()
+	clear(w.review)
+	w.after(time.Minute)
+	w.checkCondition(conditionReview, "True")
 }

@@ -12,6 +12,10 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 		return kind.Decision{Failed: err}
 	}
 	c := newCluster(k, &v)
+	if d, waits := lifecycle.Revive(c.Cluster, c.reviveStep); waits {
+		reporter{c}.noteTemplates(&d)
+		return d
+	}
 	var secrets []kind.Request
 	if c.endpoint.IsValid() { // the certificates name it
 		secrets = c.requests()
@@ -19,6 +23,7 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 	var egress []model.Condition
 	var issued bool
 	d := c.Decide(secrets, func(*kind.Decision) { egress, issued = c.setPlans(), true })
+	lifecycle.Retire(c.Cluster, &d, true)
 	s := reporter{c}
 	c.Report(&d, lifecycle.Status{Progress: s.progress(issued), Conditions: append(s.conditions(), egress...)})
 	s.noteEndpoint(&d)

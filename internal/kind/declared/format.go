@@ -13,7 +13,7 @@ const (
 // decode fills the spec from the text of kind.yaml. A newer format is the only problem that it
 // reports about such a file, because the unknown keys in it are no mistakes.
 func (s *spec) decode(text string) (*yamlfile.File, error) {
-	source, err := yamlfile.Decode(specFile, []byte(text), s)
+	source, err := yamlfile.Read(specFile, []byte(text), s)
 	switch {
 	case s.Format == nil:
 		return source, err

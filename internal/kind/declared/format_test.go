@@ -14,7 +14,7 @@ func TestFormat(t *testing.T) {
 		"format: 2":              newer,
 		"format: 2\nfuture: yes": newer,
 		"format: 0":              `kind.yaml:1: format: there is no format 0; write "format: 1"`,
-		"format: one":            `kind.yaml:1: format: got "one", want a whole number`,
+		"format: one":            `kind.yaml:1: format: "one" is not a number`,
 	} {
 		_, err := Load(edited(small, "kind.yaml", "type: SMALL", lines+"\ntype: SMALL"))
 		if got := fmt.Sprint(err); got != want {

@@ -76,7 +76,7 @@ func (w *gridWorld) round() {
 	w.always()
 	w.View.Nodes = slices.DeleteFunc(w.View.Nodes, func(n kind.Node) bool { return n.VM.Deleting })
 	for i := range w.View.Nodes {
-		if n := &w.View.Nodes[i]; !n.Missing {
+		if n := &w.View.Nodes[i]; !n.Missing && !n.VM.PowerOff {
 			n.VM.State = model.VMStarted
 			w.Agents.RunSteps(n, 1)
 		}

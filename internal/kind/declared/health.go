@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
@@ -43,9 +44,8 @@ const (
 
 func (p *planner) observations(n *node, in scope) []plan.Observation {
 	r := p.roleOf(n)
-	hasServed := n.Member && (n.Up || !r.hasLeader())
 	mayInheritDamage := r.canReset() && n.Did(stepJoin)
-	if !p.Observing() || p.restoring() || !hasServed && !mayInheritDamage {
+	if !p.Observing() || p.restoring() || !r.hasServed(n) && !mayInheritDamage {
 		return nil
 	}
 	units := r.units(in)
@@ -59,12 +59,15 @@ func (p *planner) observations(n *node, in scope) []plan.Observation {
 	case r.Ready != nil:
 		own = append([]string{"ready"}, r.Ready.test(in)...)
 	}
-	all := []plan.Observation{{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: append(shell(selfScript, strings.Join(units, " ")), own...)}}
+	all := []plan.Observation{{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: append(shell(firewall.WithCheck(selfScript), strings.Join(units, " ")), own...)}}
 	if n == p.groupOf(n).Leader {
 		all = append(all, plan.Observation{ID: observeDown, IntervalSeconds: lifecycle.ObserveEvery, Argv: r.survey(in)})
+		all = append(all, r.reviewObservations(in)...)
 	}
-	return all
+	return append(all, pressureObservation)
 }
+
+func (r *role) hasServed(n *node) bool { return n.Member && (n.Up || !r.hasLeader()) }
 
 func (r *role) survey(in scope) []string {
 	endpoint := ""
@@ -114,9 +117,9 @@ func (s software) Symptoms(n *node) lifecycle.Symptoms {
 	switch {
 	case f.declared:
 		return f.symptoms(r)
-	case len(f.stopped) > 0 && (f.said == "" || f.stopped[0] != addressUnit):
+	case len(f.stopped) > 0 && (f.said == "" || !isAuxiliary(f.stopped[0])):
 		out.Cause = strings.TrimSuffix(f.stopped[0], ".service") + " is not running"
-		out.Unhealthy = out.Unhealthy && f.stopped[0] != addressUnit
+		out.Unhealthy = out.Unhealthy && !isAuxiliary(f.stopped[0])
 	case f.said == seenUnready:
 		out.Cause = "it does not serve"
 	case f.said == "":
@@ -124,6 +127,9 @@ func (s software) Symptoms(n *node) lifecycle.Symptoms {
 	}
 	return out
 }
+
+// isAuxiliary reports whether a node can serve without a unit.
+func isAuxiliary(unit string) bool { return unit == addressUnit || unit == firewall.Unit }
 
 // symptoms describes a finding that the role declares.
 func (f finding) symptoms(r *role) lifecycle.Symptoms {
@@ -189,7 +195,11 @@ func (p *planner) remedy(n *node) *plan.Step {
 	case len(f.stopped) > 0:
 		return systemctl("Start", "restart", f.stopped)
 	case len(units) > 0 && (f.Remedy == remedyRestart || unexplained && dispensable):
-		return systemctl("Restart", "restart", units)
+		step := systemctl("Restart", "restart", units)
+		if r.MayRestart != nil {
+			step.Command.Argv = shell("("+r.MayRestart.execLine(in)+`) || exit 0; exec "$@"`, step.Command.Argv...)
+		}
+		return step
 	}
 	return nil
 }

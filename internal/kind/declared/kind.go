@@ -20,6 +20,10 @@ type Kind struct {
 	restorer
 	spec   spec
 	source *yamlfile.File
+	// files, scripts and uses are all that the definition has, for Lint and Needs.
+	files   map[string]string
+	scripts []*script
+	uses    []use
 	// templates has the parsed templates by their text, or by the name of their file.
 	templates map[string]*template.Template
 	variables map[string]variable

@@ -40,7 +40,7 @@ func (l *Library) load(definition map[string]string) (*Kind, error) {
 	if i := slices.IndexFunc(l.loaded, func(e loaded) bool { return maps.Equal(e.definition, definition) }); i >= 0 {
 		return l.loaded[i].kind, nil
 	}
-	k, err := Load(definition)
+	k, err := load(definition, originOf(definition))
 	if err != nil {
 		return nil, err
 	}

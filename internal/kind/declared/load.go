@@ -9,6 +9,8 @@ import (
 	"strings"
 	"text/template"
 
+	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -17,20 +19,22 @@ const specFile = "kind.yaml"
 
 // loader builds a Kind, and collects all that is wrong with its definition.
 type loader struct {
-	files map[string]string
-	kind  *Kind
-	root  *template.Template
-	uses  []use
-	errs  []error
+	files  map[string]string
+	origin origin
+	kind   *Kind
+	root   *template.Template
+	errs   []error
 }
 
 // Load returns the kind that a definition describes. The definition has the contents of its files
 // by path. The error has a line FILE:LINE: CAUSE for each problem.
-func Load(definition map[string]string) (*Kind, error) {
+func Load(definition map[string]string) (*Kind, error) { return load(definition, fromAuthor) }
+
+func load(definition map[string]string, from origin) (*Kind, error) {
 	if err := checkSize(definition); err != nil {
 		return nil, err
 	}
-	k := &Kind{templates: map[string]*template.Template{}}
+	k := &Kind{files: definition, templates: map[string]*template.Template{}}
 	k.restorer = restorer{k}
 	var err error
 	if k.source, err = k.spec.decode(definition[specFile]); err != nil {
@@ -38,7 +42,8 @@ func Load(definition map[string]string) (*Kind, error) {
 	}
 	k.spec.complete()
 	k.variables = listVariables(&k.spec)
-	l := &loader{files: definition, kind: k, root: template.New("").Funcs(functions).Option("missingkey=error")}
+	l := &loader{files: definition, origin: from, kind: k, root: template.New("").Funcs(functions).Option("missingkey=error")}
+	from.apply(l)
 	l.parseTemplates()
 	l.checkKind()
 	l.checkParts("defaults", &k.spec.Defaults)
@@ -84,6 +89,9 @@ func (s *spec) complete() {
 	for i := range s.Settings {
 		setting := &s.Settings[i]
 		setting.Type, setting.Change = cmp.Or(setting.Type, "string"), cmp.Or(setting.Change, model.ChangeFixed)
+		if _, err := parseSetting(*setting, setting.Default); err != nil {
+			setting.Default = addon.Normalize(*setting, setting.Default)
+		}
 		if setting.Type == "boolean" {
 			setting.Default = cmp.Or(setting.Default, "false")
 		}
@@ -117,7 +125,7 @@ func (l *loader) tryTemplates() {
 	}
 	sample.Members, sample.Roster = sample.Nodes, sample.Nodes[k.control().Name]
 	sample.logins = []loginFacts{{}}
-	for _, u := range l.uses {
+	for _, u := range k.uses {
 		for _, r := range k.spec.Roles {
 			in := sample
 			in.Node, in.Subject = sample.Nodes[r.Name][0], sample.Nodes[r.Name][0]
@@ -138,7 +146,10 @@ func (l *loader) add(err error) {
 	}
 }
 
-// errorf notes a problem at a path in kind.yaml.
+// errorf notes a problem at a path in kind.yaml, unless the value there has already broken its rule.
 func (l *loader) errorf(path, format string, args ...any) {
-	l.add(l.kind.source.Errorf(path, format, args...))
+	noted := func(o yamlfile.Objection) bool { return o.Path == path && l.origin.refuses(o) }
+	if !slices.ContainsFunc(l.kind.source.Objections, noted) {
+		l.add(l.kind.source.Errorf(path, format, args...))
+	}
 }

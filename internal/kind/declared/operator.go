@@ -15,8 +15,8 @@ import (
 // refusalSpec is a rule for the settings that a node can work with.
 type refusalSpec struct {
 	Setting string `yaml:"setting"`
-	When    string `yaml:"when"`
-	Message string `yaml:"message"`
+	When    string `yaml:"when" input:"text"`
+	Message string `yaml:"message" input:"text ..1024"`
 }
 
 type operator struct{ kind *Kind }

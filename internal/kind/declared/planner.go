@@ -63,6 +63,9 @@ func (p *planner) plan(n *node) {
 			out.Steps = append(out.Steps, p.leaderSteps(n, in)...)
 		}
 		out.Steps = append(out.Steps, p.restoredSteps(n, in)...)
+		if guardsEssentials(p.cluster, n) {
+			r.guardEssentials(n, in, &out)
+		}
 	}
 	n.SetPlan(out)
 }
@@ -111,7 +114,7 @@ func (p *planner) entryStep(n *node, r *role, in scope) *plan.Step {
 // mayFound reports whether a founder has what it needs: the service, and the other founders.
 func (p *planner) mayFound(n *node) bool {
 	g := p.groupOf(n)
-	if g == p.Control && len(p.Service.Wanted) > 0 && !p.configured(p.Service) {
+	if len(p.Retired) > 0 || g == p.Control && len(p.Service.Wanted) > 0 && !p.configured(p.Service) {
 		return false
 	}
 	return !p.roleOf(n).Together || g.Wanted.Every(func(o *node) bool { return hasAddress(o) && !p.awaitsDisk(o) })
@@ -119,7 +122,7 @@ func (p *planner) mayFound(n *node) bool {
 
 func (p *planner) mayJoin(n *node) bool {
 	r, g := p.roleOf(n), p.groupOf(n)
-	if !p.configured(g) || r.hasLeader() && n != g.NextToJoin() {
+	if !p.configured(g) || g == p.Control && p.awaitsData() || r.hasLeader() && n != g.NextToJoin() {
 		return false
 	}
 	if !r.StopFirst || admitted(n) {
@@ -145,7 +148,7 @@ func (p *planner) joinStep(n *node, in scope) (step plan.Step, invited bool) {
 // addressSteps let a control plane node hold the endpoint's address.
 func (p *planner) addressSteps(n *node, r *role, in scope) []plan.Step {
 	switch {
-	case r.Group != model.GroupControlPlane || !n.Up:
+	case r.Group != model.GroupControlPlane || !n.Up || p.awaitsData():
 		return nil
 	case slices.Contains(p.leaving, n) && p.drained(n): // until then it may be the only one that can take writes
 		return []plan.Step{floating.Release()}

@@ -21,7 +21,7 @@ const (
 	resetTimeout = 600 // seconds, without the role's own script
 
 	adviceDamaged = "wait: Pleiad sets the node's files aside once a healthy node has the data; if none has it, " +
-		"create a new cluster with 'pleiad cluster create --from-backup'"
+		"create a new cluster with 'pleiad cluster create --from-backup BACKUP'"
 )
 
 // canReset reports whether the role can tell that a node's data is damaged.

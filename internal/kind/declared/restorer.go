@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -50,21 +51,29 @@ func (r restorer) BackupTimeout() time.Duration {
 	return time.Duration(cmp.Or(r.kind.control().Backup.Timeout, backupTimeout)+backupTimeout) * time.Second
 }
 
-// PlanRestore accepts a backup of a version from which the cluster could change to its own, if the cluster works.
+// PlanRestore accepts a backup if the cluster works.
 func (r restorer) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin) ([]string, error) {
+	if err := r.checkBackup(v, b); err != nil || v.Cluster.Endpoint == "" {
+		return nil, err
+	}
+	if c := newCluster(r.kind, &v); !c.Control.Responsive() || lifecycle.NeedsRecovery(c.Cluster) {
+		return nil, model.Errorf(model.CodeStateError, "no %s of cluster %s works", r.kind.control().Name, v.Cluster.Name).
+			WithAction("see 'pleiad cluster recover %s --dry-run', or run 'pleiad cluster create --from-backup %s'", v.Cluster.Name, b.Name)
+	}
+	return nil, nil
+}
+
+// checkBackup accepts a backup of a version from which the cluster could change to its own.
+func (r restorer) checkBackup(v kind.View, b *model.ClusterBackup) error {
 	if requiredSeries(release{version: b.Version}, release{v.Image.Version, r.kind.spec.Versions}) != "" {
-		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
+		return model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
 			WithAction("restore it into a new cluster of version %s", b.Version)
 	}
 	if !r.canRead(v, b) {
-		return nil, model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has the format %s, which the cluster's image is too old to read", b.Name, b.Format).
-			WithAction("choose a newer image with --image, or move all nodes to one with 'pleiad cluster change-version'")
+		return model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has the format %s, which the cluster's image is too old to read", b.Name, b.Format).
+			WithAction("choose a newer image with --image-id, or move all nodes to one with 'pleiad cluster change-version CLUSTER --image-id IMAGE'")
 	}
-	if v.Cluster.Endpoint != "" && !newCluster(r.kind, &v).Control.Responsive() {
-		return nil, model.Errorf(model.CodeStateError, "no %s of cluster %s works", r.kind.control().Name, v.Cluster.Name).
-			WithAction("restore into a new cluster with 'pleiad cluster create --from-backup %s'", b.Name)
-	}
-	return nil, nil
+	return nil
 }
 
 // canRead reports whether the cluster's image and those of its nodes can read a backup.
@@ -77,8 +86,8 @@ func (r restorer) canRead(v kind.View, b *model.ClusterBackup) bool {
 func (r restorer) BeforeRestore(v kind.View) bool {
 	c := newCluster(r.kind, &v)
 	unpacks := func(n *node) bool { return n.ToldTo(stepUnpack) && !n.Did(stepUnpack) }
-	return c.Control.Nodes.Any(unpacks) && !c.Control.Nodes.Any(func(n *node) bool { return n.ToldTo(stepLoad) })
+	return !v.Cluster.Restore.Rebuilds() && c.Control.Nodes.Any(unpacks) && !c.Control.Nodes.Any(func(n *node) bool { return n.ToldTo(stepLoad) })
 }
 
-// Lost returns "", because only a user can create the new cluster that a restore would need.
+// Lost returns "", because only a user can decide to give up the data of the nodes.
 func (restorer) Lost(kind.View) string { return "" }

@@ -41,6 +41,9 @@ func (r *role) inherit(defaults role) {
 	}
 
 	r.Workload = cmp.Or(r.Workload, model.WorkloadPrograms)
+	if f := r.Flavor; f != nil {
+		f.CPUs, f.MemoryGB = cmp.Or(f.CPUs, 2), cmp.Or(f.MemoryGB, 2)
+	}
 	r.StopFirst = r.StopFirst || r.Disk != nil
 	if len(r.Counts) == 0 && r.hasLeader() {
 		r.Counts = []int{1, 3, 5}

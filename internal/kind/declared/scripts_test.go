@@ -100,7 +100,7 @@ func TestScripts(t *testing.T) {
 		{name: "drain, swarm does not answer", script: drainScript, args: []string{"a", "60"}, fails: true, out: "nodes"},
 		{name: "demote", script: demoteScript, args: []string{"a"}, files: map[string]string{"nodes": "1 a Ready\n2 b Ready\n"}, log: "node demote 1"},
 		{name: "remove all nodes with a name", script: removeScript, args: []string{"a"}, files: map[string]string{"nodes": "1 a Down\n2 b Ready\n3 a Down\n"},
-			log: "node rm --force 1\nnode rm --force 3"},
+			log: "node demote 1\nnode rm --force 1\nnode demote 3\nnode rm --force 3"},
 		{name: "return before leaving", script: returnScript, args: []string{"a", "active", "60"}, files: map[string]string{"nodes": "1 a Ready\n2 b Down\n"},
 			log: "node update --availability active 1"},
 		{name: "return while starting", script: returnScript, args: []string{"a", "active", "60"},

@@ -23,8 +23,6 @@ const (
 	secretKey        = "key"
 )
 
-var secretTypes = []string{secretPassword, secretUUID, secretKey, secretSigningKey, secretCA}
-
 // The files of a certificate, on nodes and for users.
 const (
 	caFile          = "ca.pem"

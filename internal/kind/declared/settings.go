@@ -4,24 +4,24 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 // parseSetting returns a value with its type. Settings follow the rules of add-ons' values, whose
 // text cannot add anything to a file or a command.
 func parseSetting(s model.ClusterSetting, text string) (any, error) {
-	value, err := addon.ParseValue(model.AddOnValue{Type: s.Type, Pattern: s.Pattern, Minimum: s.Minimum, Maximum: cmp.Or(s.Maximum, math.MaxInt32)}, text)
+	value, err := addon.ParseValue(s, text)
 	if err != nil {
 		return nil, err
 	}
 	for item := range strings.SplitSeq(text, ",") {
 		if len(s.Choices) > 0 && item != "" && !slices.Contains(s.Choices, item) {
-			return nil, fmt.Errorf("must be %s (was %q)", alternatives(s.Choices), model.Clip(item))
+			return nil, fmt.Errorf("must be %s (was %q)", input.Alternatives(s.Choices), model.Clip(item))
 		}
 	}
 	if n, ok := value.(int64); ok {
@@ -74,16 +74,4 @@ func (d *spec) validateSettings(c *model.Cluster) error {
 		}
 	}
 	return nil
-}
-
-// alternatives returns "1, 3 or 5".
-func alternatives[T any](items []T) string {
-	texts := make([]string, len(items))
-	for i, item := range items {
-		texts[i] = fmt.Sprint(item)
-	}
-	if last := len(texts) - 1; last > 0 {
-		return strings.Join(texts[:last], ", ") + " or " + texts[last]
-	}
-	return strings.Join(texts, "")
 }

@@ -29,7 +29,7 @@ func (s software) roleOf(n *node) *role {
 func (s software) Traits() lifecycle.Traits {
 	k, control := s.kind, s.kind.control()
 	t := lifecycle.Traits{
-		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.view.Cluster.Endpoint != "",
+		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.everUp(), Restorable: control.Backup != nil,
 		Endpoint: k.spec.Endpoint.url(s.view.Addresses[kind.EndpointAddress]), Removal: k.spec.operations().removal,
 		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force, Server: k.spec.Words.Server,
 	}
@@ -62,6 +62,7 @@ func (s software) Standing(n *node) lifecycle.Standing {
 	st.Up = serves && st.Departure == lifecycle.Staying
 	withoutVote := n.Did(stepLeave) && r.Demote != nil // otherwise it counts until it is forgotten
 	st.Voter = r.Votes && (n.Founder || st.Known) && !withoutVote
+	st.Revivable = r.Revive != nil
 	st.Leads = n.ToldTo(stepTokens) || n.ToldTo(stepRotate) || n.ToldTo(stepConfigure)
 	switch {
 	case st.Member && st.Up:

@@ -1,8 +1,7 @@
 package declared
 
 import (
-	"go.yaml.in/yaml/v3"
-
+	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -11,8 +10,8 @@ import (
 type spec struct {
 	Format      *int                   `yaml:"format"`
 	Type        model.ClusterType      `yaml:"type"`
-	Title       string                 `yaml:"title"`
-	Description string                 `yaml:"description"`
+	Title       string                 `yaml:"title" input:"text ..255"`
+	Description string                 `yaml:"description" input:"text ..1024"`
 	Endpoint    endpointSpec           `yaml:"endpoint"`
 	Settings    []model.ClusterSetting `yaml:"settings"`
 	Refusals    []refusalSpec          `yaml:"refusals"`
@@ -30,21 +29,20 @@ type spec struct {
 	Words       words                  `yaml:"words"`
 }
 
+func init() { yamlfile.Register[spec](specFile) }
+
 type endpointSpec struct {
-	Scheme   string  `yaml:"scheme"`
-	Port     int     `yaml:"port"`
+	Scheme   string  `yaml:"scheme" input:"word ..63"`
+	Port     int     `yaml:"port" input:"count 1..65535"`
 	Check    *script `yaml:"check"`
 	Quorum   *script `yaml:"quorum"`
-	ReadPort int     `yaml:"readPort"`
+	ReadPort int     `yaml:"readPort" input:"count 0..65535"`
 }
 
 type secretSpec struct {
-	Type       string `yaml:"type"`
-	CommonName string `yaml:"commonName"`
+	Type       string `yaml:"type" input:"keyword password|uuid|key|signing-key|ca" short:"true"`
+	CommonName string `yaml:"commonName" input:"text ..255"`
 }
-
-// UnmarshalYAML reads the short form.
-func (s *secretSpec) UnmarshalYAML(n *yaml.Node) error { return n.Decode(&s.Type) }
 
 type egressSpec struct {
 	Runtime  string   `yaml:"runtime"`
@@ -54,52 +52,52 @@ type egressSpec struct {
 
 type overlaySpec struct {
 	Range string `yaml:"range"`
-	Port  int    `yaml:"port"`
+	Port  int    `yaml:"port" input:"count 1..65535"`
 }
 
 type conditionSpec struct {
 	Type    string `yaml:"type"`
-	Waiting string `yaml:"waiting"`
+	Waiting string `yaml:"waiting" input:"text ..1024"`
 	Cases   []struct {
-		When    string `yaml:"when"`
-		Status  string `yaml:"status"`
+		When    string `yaml:"when" input:"text"`
+		Status  string `yaml:"status" input:"keyword True|False"`
 		Reason  string `yaml:"reason"`
-		Message string `yaml:"message"`
+		Message string `yaml:"message" input:"text ..1024"`
 	} `yaml:"cases"`
 }
 
 type words struct {
-	Cluster string `yaml:"cluster"`
-	Force   string `yaml:"force"`
-	Server  string `yaml:"server"`
+	Cluster string `yaml:"cluster" input:"text ..255"`
+	Force   string `yaml:"force" input:"text ..255"`
+	Server  string `yaml:"server" input:"text ..255"`
 }
 
 type accessSpec struct {
-	Credential  string            `yaml:"credential"`
+	Credential  string            `yaml:"credential" input:"keyword certificate|token"`
 	Issuer      string            `yaml:"issuer"`
-	Name        string            `yaml:"name"`
-	Lifetime    string            `yaml:"lifetime"`
-	MinimumRole model.Role        `yaml:"minimumRole"`
-	Refusal     string            `yaml:"refusal"`
-	Env         map[string]string `yaml:"env"`
-	Files       map[string]string `yaml:"files"`
+	Name        string            `yaml:"name" input:"text ..1024"`
+	Lifetime    string            `yaml:"lifetime" input:"duration 1m..24h"`
+	MinimumRole model.Role        `yaml:"minimumRole" input:"keyword viewer|contributor|owner"`
+	Refusal     string            `yaml:"refusal" input:"text ..1024"`
+	Env         map[string]string `yaml:"env" input:"text"`
+	Files       map[string]string `yaml:"files" input:"text"`
 	Login       *loginSpec        `yaml:"login"`
 	LoginRoles  []model.LoginRole `yaml:"loginRoles"`
-	Example     string            `yaml:"example"`
+	Example     string            `yaml:"example" input:"text ..1024"`
 }
 
 type loginSpec struct {
-	Path     string `yaml:"path"`
-	Body     string `yaml:"body"`
+	Path     string `yaml:"path" input:"text ..1024"`
+	Body     string `yaml:"body" input:"text"`
 	Field    string `yaml:"field"`
 	Variable string `yaml:"variable"`
 }
 
 type role struct {
 	Name         string                 `yaml:"name"`
-	Description  string                 `yaml:"description"`
-	Untested     string                 `yaml:"untested"`
-	Group        model.RoleGroup        `yaml:"group"`
+	Description  string                 `yaml:"description" input:"text ..1024"`
+	Untested     string                 `yaml:"untested" input:"text ..1024"`
+	Group        model.RoleGroup        `yaml:"group" input:"keyword controlPlane|service|workers|extra"`
 	Counts       []int                  `yaml:"counts"`
 	Count        *int                   `yaml:"count"`
 	Votes        bool                   `yaml:"votes"`
@@ -108,12 +106,12 @@ type role struct {
 	Stateless    bool                   `yaml:"stateless"`
 	Disk         *diskSpec              `yaml:"disk"`
 	Flavor       *flavorSpec            `yaml:"flavor"`
-	Workload     model.Workload         `yaml:"workload"`
+	Workload     model.Workload         `yaml:"workload" input:"keyword programs|containers"`
 	Ports        []string               `yaml:"ports"`
 	Certificates []certificateSpec      `yaml:"certificates"`
 	Files        map[string]fileSpec    `yaml:"files"`
 	Services     []serviceSpec          `yaml:"services"`
-	Logs         []string               `yaml:"logs"`
+	Logs         []string               `yaml:"logs" input:"text ..255"`
 	Symptoms     map[string]symptomSpec `yaml:"symptoms"`
 	hooks
 
@@ -124,20 +122,24 @@ type role struct {
 // hooks are the scripts of a role. Each may be nil.
 type hooks struct {
 	// A node runs these.
-	Prepare *script `yaml:"prepare"`
-	Found   *script `yaml:"found"`
-	Join    *script `yaml:"join"`
-	Ready   *script `yaml:"ready"`
-	Reload  *script `yaml:"reload"`
-	Restart *script `yaml:"restart"`
-	Apply   *script `yaml:"apply"`
-	Check   *script `yaml:"check"`
-	Duty    *script `yaml:"duty"`
-	Metrics *script `yaml:"metrics"`
-	Rejoin  *script `yaml:"rejoin"`
-	Reset   *script `yaml:"reset"`
-	Space   *script `yaml:"space"`
-	Leave   *script `yaml:"leave"`
+	Prepare    *script `yaml:"prepare"`
+	Found      *script `yaml:"found"`
+	Join       *script `yaml:"join"`
+	Ready      *script `yaml:"ready"`
+	Reload     *script `yaml:"reload"`
+	Restart    *script `yaml:"restart"`
+	Apply      *script `yaml:"apply"`
+	Check      *script `yaml:"check"`
+	Duty       *script `yaml:"duty"`
+	Metrics    *script `yaml:"metrics"`
+	Rejoin     *script `yaml:"rejoin"`
+	Reset      *script `yaml:"reset"`
+	Space      *script `yaml:"space"`
+	Missing    *script `yaml:"missing"`
+	PutBack    *script `yaml:"putBack"`
+	Leave      *script `yaml:"leave"`
+	Revive     *script `yaml:"revive"`
+	MayRestart *script `yaml:"mayRestart"`
 
 	// The leader of the role's group runs these.
 	Configure *script `yaml:"configure"`
@@ -145,6 +147,7 @@ type hooks struct {
 	Revoke    *script `yaml:"revoke"`
 	Complete  *script `yaml:"complete"`
 	Survey    *script `yaml:"survey"`
+	Review    *script `yaml:"review"`
 	Backup    *script `yaml:"backup"`
 	Unpack    *script `yaml:"unpack"`
 	Restore   *script `yaml:"restore"`
@@ -157,18 +160,18 @@ type hooks struct {
 }
 
 type diskSpec struct {
-	Path   string `yaml:"path"`
-	SizeGB int    `yaml:"sizeGb"`
+	Path   string `yaml:"path" input:"path"`
+	SizeGB int    `yaml:"sizeGb" input:"gigabytes 1..65536"`
 	Owner  string `yaml:"owner"`
 }
 
 type flavorSpec struct {
-	CPUs     int `yaml:"cpus"`
-	MemoryGB int `yaml:"memoryGb"`
+	CPUs     int `yaml:"cpus" input:"count 1..1024"`
+	MemoryGB int `yaml:"memoryGb" input:"gigabytes 1..65536"`
 }
 
 type certificateSpec struct {
-	Dir     string   `yaml:"dir"`
+	Dir     string   `yaml:"dir" input:"path"`
 	Owner   string   `yaml:"owner"`
 	Issuer  string   `yaml:"issuer"`
 	Names   []string `yaml:"names"`
@@ -176,34 +179,28 @@ type certificateSpec struct {
 }
 
 type fileSpec struct {
-	Template string `yaml:"template"`
-	Text     string `yaml:"text"`
+	Template string `yaml:"template" input:"path" short:"true"`
+	Text     string `yaml:"text" input:"text"`
 	Owner    string `yaml:"owner"`
 	Mode     string `yaml:"mode"`
-	When     string `yaml:"when"`
+	When     string `yaml:"when" input:"text"`
 	Once     bool   `yaml:"once"`
 }
 
-// UnmarshalYAML reads the short form.
-func (f *fileSpec) UnmarshalYAML(n *yaml.Node) error { return n.Decode(&f.Template) }
-
 type serviceSpec struct {
-	Unit  string `yaml:"unit"`
-	Title string `yaml:"title"`
-	When  string `yaml:"when"`
+	Unit  string `yaml:"unit" short:"true"`
+	Title string `yaml:"title" input:"text ..255"`
+	When  string `yaml:"when" input:"text"`
 	Early bool   `yaml:"early"`
 }
 
-// UnmarshalYAML reads the short form.
-func (s *serviceSpec) UnmarshalYAML(n *yaml.Node) error { return n.Decode(&s.Unit) }
-
 type symptomSpec struct {
-	Cause     string `yaml:"cause"`
-	Advice    string `yaml:"advice"`
+	Cause     string `yaml:"cause" input:"text ..1024"`
+	Advice    string `yaml:"advice" input:"text ..1024"`
 	Permanent bool   `yaml:"permanent"`
 	Working   bool   `yaml:"working"`
 	Degraded  bool   `yaml:"degraded"`
-	Remedy    string `yaml:"remedy"`
+	Remedy    string `yaml:"remedy" input:"keyword restart|rejoin|reset|none"`
 }
 
 // Values of symptomSpec.Remedy.

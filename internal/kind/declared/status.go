@@ -22,11 +22,15 @@ func (c reporter) progress(issued bool) map[string]kind.Progress {
 	ops, control := c.kind.spec.operations(), c.Control
 	created, joined := c.Wanted.Count(hasAddress), c.Workers.Count(lifecycle.IsMember)
 	complete := control.Up() && c.InCharge(control, c.Wanted).Every(lifecycle.IsMember) && (control.Leader.Done(stepNodes) || !control.Leader.Planned(stepNodes))
+	joining := fmt.Sprintf("%d of %d workers joined", joined, len(c.Workers))
+	if len(c.Workers) == 0 {
+		joining = fmt.Sprintf("%d of %d nodes joined", c.Wanted.Count(lifecycle.IsMember), len(c.Wanted))
+	}
 	all := map[string]kind.Progress{
 		ops.initiate: nodestate.Progress(true, created == len(c.Wanted) && issued, fmt.Sprintf("%d of %d nodes have an address", created, len(c.Wanted))),
 		ops.control: nodestate.Progress(created > 0 && (ops.service == "" || c.Service.Up()), control.Serving() == len(control.Wanted) && !c.restoring(),
 			c.ControlPlaneStatus()),
-		ops.workers: nodestate.Progress(control.Up(), complete, c.Details(ops.workers, fmt.Sprintf("%d of %d workers joined", joined, len(c.Workers)), "")),
+		ops.workers: nodestate.Progress(control.Up(), complete, c.Details(ops.workers, joining, "")),
 	}
 	if ops.service != "" {
 		cond := c.serviceCondition()
@@ -35,7 +39,7 @@ func (c reporter) progress(issued bool) map[string]kind.Progress {
 	return all
 }
 
-// conditions returns the condition of the service, and those that the definition declares.
+// conditions returns those that only kinds in folders have, or that they observe in their own way.
 func (c reporter) conditions() (all []model.Condition) {
 	if len(c.Service.Wanted) > 0 {
 		all = append(all, c.serviceCondition())
@@ -43,7 +47,7 @@ func (c reporter) conditions() (all []model.Condition) {
 	for _, spec := range c.kind.spec.Conditions {
 		all = append(all, c.declaredCondition(spec))
 	}
-	return all
+	return slices.Concat(all, essentialsConditions(c.cluster), pressureConditions(c.cluster), reviewConditions(c.cluster))
 }
 
 func (c reporter) serviceCondition() model.Condition {

@@ -13,6 +13,7 @@ import (
 // Ids of the steps that a node does for itself.
 const (
 	stepFiles   = "files"
+	stepOnce    = "once" // followed by a file's path
 	stepPrepare = "prepare"
 	stepInit    = "init"
 	stepJoin    = "join"
@@ -45,7 +46,7 @@ func (r *role) files(in scope, once bool) (files []plan.File) {
 // onceSteps write the files that the software takes over. A file on a data disk may exist already.
 func onceSteps(n *node, r *role, in scope) (steps []plan.Step) {
 	for _, f := range r.files(in, true) {
-		steps = append(steps, n.Once(plan.Step{ID: "once" + f.Path, Title: "Write " + f.Path, Command: &plan.Command{
+		steps = append(steps, n.Once(plan.Step{ID: stepOnce + f.Path, Title: "Write " + f.Path, Command: &plan.Command{
 			Argv: shell(onceScript, f.Path, f.Mode, cmp.Or(f.Owner, "root")), Stdin: f.Content, Creates: f.Path}}))
 	}
 	return steps

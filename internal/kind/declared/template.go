@@ -7,7 +7,9 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -89,7 +91,7 @@ func (l *loader) compile(path, source string, secrets bool) {
 		}
 		k.templates[source] = t
 	}
-	l.uses = append(l.uses, use{path, source, secrets})
+	k.uses = append(k.uses, use{path, source, secrets})
 }
 
 func isFile(source string) bool {
@@ -141,6 +143,9 @@ func (k *Kind) explain(err error) error {
 		return err
 	}
 	name, line, cause := found[1], found[2], goType.ReplaceAllString(found[3], "")
+	if strings.HasPrefix(cause, "function ") {
+		cause += "; in addition to Go's own, there are " + strings.Join(slices.Sorted(maps.Keys(functions)), ", ")
+	}
 	if strings.HasPrefix(name, templateDir) {
 		return fmt.Errorf("%s:%s: %s", name, line, cause)
 	}

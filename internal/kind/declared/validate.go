@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -54,7 +55,7 @@ func (v validator) counts() error {
 		if len(r.Counts) == 0 || slices.Contains(r.Counts, n) {
 			continue
 		}
-		err := model.Errorf(model.CodeInvalidEntity, "a cluster of type %s must have %s nodes of the role %s (was %d)", v.Type(), alternatives(r.Counts), r.Name, n)
+		err := model.Errorf(model.CodeInvalidEntity, "a cluster of type %s must have %s nodes of the role %s (was %d)", v.Type(), input.Alternatives(r.Counts), r.Name, n)
 		if r.Votes && r.hasLeader() && n%2 == 0 {
 			err.Message += ": an even number tolerates no more failures than one node less"
 		}

@@ -10,8 +10,8 @@ import (
 
 // versionsSpec has the most significant part of the version that a change in each direction may alter.
 type versionsSpec struct {
-	Upgrade   string `yaml:"upgrade"`
-	Downgrade string `yaml:"downgrade"`
+	Upgrade   string `yaml:"upgrade" input:"keyword patch|minor|major"`
+	Downgrade string `yaml:"downgrade" input:"keyword patch|minor|major"`
 }
 
 // Values of the fields of versionsSpec.
@@ -20,12 +20,6 @@ const (
 	partMinor = "minor"
 	partMajor = "major"
 )
-
-func (l *loader) checkVersions() {
-	v := l.kind.spec.Versions
-	checkChoice(l, "versions.upgrade", cmp.Or(v.Upgrade, partMajor), partPatch, partMinor, partMajor)
-	checkChoice(l, "versions.downgrade", cmp.Or(v.Downgrade, partPatch), partPatch, partMinor, partMajor)
-}
 
 // seriesOf returns the part of a version that must stay the same.
 func seriesOf(version, mayChange string) string {

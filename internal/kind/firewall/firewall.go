@@ -84,6 +84,15 @@ ln -sf ../pleiad-firewall.service multi-user.target.wants/
 sync $rules.new pleiad-firewall.service
 mv $rules.new $rules`
 
+// Unit loads a node's rules each time it is started.
+const Unit = "pleiad-firewall.service"
+
+// WithCheck extends a script, so that it finally prints "stopped" and Unit if a program has flushed the node's rules.
+func WithCheck(script string) string {
+	return "(" + script + `) || exit
+[ ! -e /etc/pleiad-firewall.nft ] || nft list tables inet | grep -q ' pleiad' || echo stopped ` + Unit
+}
+
 // Rules are the firewall of all nodes of a cluster.
 type Rules []byte
 

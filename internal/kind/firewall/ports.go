@@ -16,13 +16,13 @@ type Ports struct {
 
 // ParsePorts reads a text such as 6379, 8600/udp or 20000-32000.
 func ParsePorts(text string) (Ports, error) {
-	numbers, udp := strings.CutSuffix(strings.TrimSuffix(text, "/tcp"), "/udp")
+	numbers, udp := strings.CutSuffix(strings.TrimSuffix(strings.ToLower(text), "/tcp"), "/udp")
 	from, to, isRange := strings.Cut(numbers, "-")
 	if !isRange {
 		to = from
 	}
-	first, err1 := strconv.Atoi(from)
-	last, err2 := strconv.Atoi(to)
+	first, err1 := strconv.Atoi(strings.TrimSpace(from))
+	last, err2 := strconv.Atoi(strings.TrimSpace(to))
 	if err1 != nil || err2 != nil || first < 1 || last < first || last > 65535 {
 		return Ports{}, fmt.Errorf("must be a port or a range, such as 6379, 8600/udp or 20000-32000 (was %q)", text)
 	}

@@ -229,7 +229,9 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 	init.Timeouts.KubeletHealthCheck = "1m0s"
 	init.Timeouts.KubernetesAPICall = "2m0s"
 	if !c.Converged {
-		init.NodeRegistration.Taints = []model.Taint{{Key: masterTaint, Effect: "NoSchedule"}}
+		// kubeadm adds the taint only once. The kubelet needs it for a Node that it creates again.
+		taint, r := model.Taint{Key: masterTaint, Effect: "NoSchedule"}, &init.NodeRegistration
+		r.Taints, r.KubeletExtraArgs = []model.Taint{taint}, append(r.KubeletExtraArgs, argument{"register-with-taints", taint.String()})
 	}
 
 	cluster := clusterConfiguration{

@@ -20,6 +20,9 @@ func (Kind) Decide(v kind.View) kind.Decision {
 		return kind.Decision{Failed: model.AsError(err)}
 	}
 	s := newSituation(&v)
+	if d, waits := lifecycle.Revive(s.Cluster, reviveStep); waits {
+		return d
+	}
 	requests := append(secretRequests(s.Cluster, s.endpoint), s.addOns.secrets()...)
 	system := newSystem(s.Cluster, img)
 	var egress []model.Condition

@@ -35,7 +35,7 @@ func etcdStanding(v *kind.View, n *node) lifecycle.Standing {
 	// If etcd was started again with another configuration, earlier results do not count.
 	serve := n.Told(stepServe)
 	up := n.Did(stepServe) && n.Did(stepServing) && nodestate.SameWork(*n.Told(stepServing), servingStep(n.Address(), serve.Hash()))
-	st := lifecycle.Standing{Known: serve != nil && etcdInUse(v), Member: up, Up: up, Voter: serve != nil, Leads: n.ToldTo(stepUsers)}
+	st := lifecycle.Standing{Known: serve != nil && etcdInUse(v), Member: up, Up: up, Voter: serve != nil, Revivable: true, Leads: n.ToldTo(stepUsers)}
 	switch {
 	case up:
 		st.Admission = lifecycle.Joined

@@ -132,12 +132,16 @@ type etcdPlanner struct{ etcdCluster }
 func (p etcdPlanner) setPlans() {
 	g := p.Service
 	next, leaving := g.NextToJoin(), p.Leaving(g)
+	// Without a quorum no node stays the keeper, so each must check itself.
+	mostSilent := 2*g.Nodes.Count(func(n *node) bool { return n.Up && !n.Health.Responsive() }) >= g.Nodes.Count(lifecycle.IsMember)
 	for _, n := range g.Nodes {
 		steps := []plan.Step{{ID: stepFiles, Title: "Write certificates and etcd's unit", Files: p.files(n)}}
 		steps = append(steps, p.startSteps(n, n == next)...)
 		var observe []plan.Observation
 		if n == g.Leader {
 			steps = append(steps, p.keeperSteps(leaving)...)
+		}
+		if n == g.Leader || n.Up && mostSilent {
 			observe = p.healthObservation()
 		}
 		if slices.Contains(leaving, n) {

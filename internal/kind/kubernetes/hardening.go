@@ -82,7 +82,7 @@ func hardeningConditions(v *kind.View) []model.Condition {
 	switch {
 	case !hardened(v):
 		return []model.Condition{{Type: conditionHardened, Status: "False", Reason: "OlderNodes",
-			Message: "some API servers have no Pod Security, audit log or encryption; replace them with 'pleiad cluster change-version --harden'"}}
+			Message: "some API servers have no Pod Security, audit log or encryption; replace them with 'pleiad cluster change-version CLUSTER --harden'"}}
 	case slices.ContainsFunc(v.Cluster.Conditions, func(c model.Condition) bool { return c.Type == conditionHardened }):
 		return []model.Condition{{Type: conditionHardened, Status: "True", Reason: "AllNodes",
 			Message: "all API servers enforce Pod Security, keep an audit log and encrypt the secrets that they write"}}

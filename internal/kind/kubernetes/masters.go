@@ -63,7 +63,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool, leaving nodeList) plan.Pla
 	if n == p.Control.Leader {
 		// An agent without lanes must do these before the final checks, which need a DNS server
 		// that may be missing, or on a node that is gone.
-		out.Steps = slices.Concat(out.Steps, p.system.putBackStep(n), removalSteps(p.Cluster, leaving))
+		out.Steps = slices.Concat(out.Steps, essentialsSteps(p.View, n, p.system.lost), p.system.putBackStep(n), removalSteps(p.Cluster, leaving))
 	}
 	out.Steps = slices.Concat(out.Steps, verify(*p.View, n.Spec.Name), policySteps(*p.View, n.Node))
 	out.Observe = p.observations(n, nodestate.HasStep(out, floating.StepHold))
@@ -144,7 +144,7 @@ func (p *masterPlanner) observations(n *node, holdsAddress bool) []plan.Observat
 		return out
 	}
 	return slices.Concat(out, podObservations(p.View.Cluster, n.Node), obstacleObservations(p.Cluster),
-		[]plan.Observation{nodesObservation(p.Cluster), p.system.observation()})
+		[]plan.Observation{nodesObservation(p.Cluster), withEssentials(p.Cluster, p.system.observation())})
 }
 
 // imagesOf returns the images that a node has, which may differ from the cluster's.

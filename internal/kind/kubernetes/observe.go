@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -23,7 +25,9 @@ const (
 	seenDNSFails    = "dns"
 	seenCertificate = "certificate"
 	seenStopped     = "stopped "
+	seenOldRange    = "range"
 	seenMissing     = "missing"
+	seenUnannounced = "unannounced"
 )
 
 // The programs that a node checks, by what their failure affects.
@@ -57,7 +61,7 @@ func selfObservation(c *lifecycle.Cluster, n *node) []plan.Observation {
 	if n.Completed(floating.StepHold) {
 		args = append(args, addressProgram)
 	}
-	return []plan.Observation{{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: shell(selfCheckScript, args...)}}
+	return []plan.Observation{{ID: observeSelf, IntervalSeconds: lifecycle.ObserveEvery, Argv: shell(firewall.WithCheck(selfCheckScript), args...)}}
 }
 
 // nodesObservation asks only about members, so an older result cannot accuse a node that has just joined.
@@ -67,7 +71,7 @@ func nodesObservation(c *lifecycle.Cluster) plan.Observation {
 
 func (software) Symptoms(n *node) lifecycle.Symptoms {
 	if n.Spec.Role == RoleEtcd {
-		if n.Look(observeUnhealthy).Has(n.Spec.Name) { // only the keeper asks
+		if n.Look(observeUnhealthy).Has(n.Spec.Name) { // usually only the keeper asks
 			return lifecycle.Symptoms{Unhealthy: true}
 		}
 		return lifecycle.Symptoms{}
@@ -80,6 +84,10 @@ func (software) Symptoms(n *node) lifecycle.Symptoms {
 		s.Cause = "its API server does not answer"
 	case program != "":
 		s.Cause = program + " is not running"
+	case self.Has(seenOldRange):
+		s.Cause, s.Permanent = "its pods have addresses of its former range", true
+	case self.Has(seenStopped + firewall.Unit):
+		s.Cause, s.Permanent = "its firewall has been flushed", true
 	}
 	return s
 }
@@ -106,11 +114,39 @@ func (software) Complaints(leader *node) (map[string]lifecycle.Complaint, lifecy
 	sight := leader.Look(observeNotReady)
 	for line := range strings.Lines(sight.Output) {
 		name, state, _ := strings.Cut(strings.TrimSpace(line), " ")
-		complaint := lifecycle.Complaint{Reason: lifecycle.ReasonNotReady, Text: "Kubernetes reports it as not Ready"}
-		if state == seenMissing {
-			complaint = lifecycle.Complaint{Reason: lifecycle.ReasonMissing, Text: "Kubernetes has no Node for it", Permanent: true}
+		switch {
+		case state == seenMissing:
+			complaints[name] = lifecycle.Complaint{Reason: lifecycle.ReasonMissing, Text: "Kubernetes has no Node for it", Permanent: true}
+		case state == seenUnannounced:
+			if runsFlannel(leader) {
+				complaints[name] = offNetwork
+			}
+		case !isPressure(state): // earlier releases ask for a time after the name
+			complaints[name] = lifecycle.Complaint{Reason: lifecycle.ReasonNotReady, Text: "Kubernetes reports it as not Ready"}
 		}
-		complaints[name] = complaint
 	}
 	return complaints, sight
 }
+
+// offNetwork is the complaint about a Node that its kubelet has created again. flannel announces a node,
+// and reads the range of its pods, only when it starts.
+var offNetwork = lifecycle.Complaint{Reason: lifecycle.ReasonMissing, Text: "the network of the pods does not have it"}
+
+// runsFlannel is false in a cluster whose owner has installed another network.
+func runsFlannel(n *node) bool {
+	self := n.Look(observeSelf)
+	return self.Current() && !self.Has(seenStopped+"flanneld")
+}
+
+// pressureConditions names the nodes whose kubelets evict pods.
+func pressureConditions(c *lifecycle.Cluster) []model.Condition {
+	var all []lifecycle.Pressure
+	for line := range strings.Lines(c.Control.Sight.Output) {
+		if name, state, _ := strings.Cut(strings.TrimSpace(line), " "); isPressure(state) {
+			all = append(all, lifecycle.Pressure{Node: name, Reason: state})
+		}
+	}
+	return lifecycle.PressureConditions(c, all, c.Control.Sight)
+}
+
+func isPressure(state string) bool { return strings.HasSuffix(state, "Pressure") }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -26,8 +27,10 @@ func remedy(v *kind.View, n *node) *plan.Step {
 		issued := v.Secrets[kubeletSecret(n).Name]
 		step.Title, step.Command.Argv = "Give the kubelet a new certificate", shell(certificateScript, kubeletFirstCert, kubeletCert)
 		step.Command.Stdin = slices.Concat(issued.Certificate, issued.Key)
-	case n.Complaint.Reason == lifecycle.ReasonMissing && !n.Unhealthy():
+	case mustRegister(n) && !n.Unhealthy():
 		step.Title, step.Command.Argv = "Register the node again", shell(registerScript)
+	case n.Look(observeSelf).Has(seenStopped + firewall.Unit):
+		step.Title, step.Command.Argv = "Load the firewall again", []string{"systemctl", "start", firewall.Unit}
 	case n.Did(floating.StepHold):
 		step.Title, step.Command.Argv = "Restart the kubelet", shell(restartScript, "keepalived.service")
 	default:
@@ -39,3 +42,8 @@ func remedy(v *kind.View, n *node) *plan.Step {
 // needsCertificate reports whether a member's kubelet has missed the renewal of its certificate. A
 // node that lies about this gains nothing: the certificate has its own name.
 func needsCertificate(n *node) bool { return n.Member && n.Look(observeSelf).Has(seenCertificate) }
+
+// mustRegister reports whether a node's Node was deleted, even if its kubelet has created another one since.
+func mustRegister(n *node) bool {
+	return n.Complaint.Reason == lifecycle.ReasonMissing || n.Look(observeSelf).Has(seenOldRange)
+}

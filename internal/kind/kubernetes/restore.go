@@ -211,15 +211,5 @@ func (r restore) retire(d *kind.Decision) {
 		last = stepDownload
 	}
 	prepared := r.EverUp || slices.ContainsFunc(r.Control.Nodes, func(n *node) bool { return n.Done(last) })
-	for _, n := range r.Retired {
-		switch vm := n.Node.VM; {
-		case n.Wanted:
-			d.Replace = append(d.Replace, kind.Replacement{NodeID: vm.ID, Why: "the cluster is restored from a backup"})
-		case !prepared || vm.Deleting:
-		case n.Health.Gone():
-			d.Remove = append(d.Remove, vm.ID)
-		case !vm.PowerOff:
-			d.Stop = append(d.Stop, vm.ID)
-		}
-	}
+	lifecycle.Retire(r.Cluster, d, prepared)
 }

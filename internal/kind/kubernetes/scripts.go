@@ -19,6 +19,8 @@ var (
 	systemScript string
 	//go:embed scripts/put-back.sh
 	putBackScript string
+	//go:embed scripts/revive.sh
+	reviveScript string
 	//go:embed scripts/drain.sh
 	drainScript string
 	//go:embed scripts/forget.sh

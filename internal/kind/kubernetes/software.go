@@ -26,7 +26,7 @@ func newCluster(v *kind.View) *lifecycle.Cluster {
 
 func (s software) Traits() lifecycle.Traits {
 	return lifecycle.Traits{
-		ControlRole: RoleMaster, ServiceRole: RoleEtcd, Stateless: hasEtcdNodes(s.view.Cluster), EverUp: s.everUp(),
+		ControlRole: RoleMaster, ServiceRole: RoleEtcd, Stateless: hasEtcdNodes(s.view.Cluster), EverUp: s.everUp(), Restorable: true,
 		Endpoint: endpointURL(s.view.Addresses[kind.EndpointAddress]), Removal: opRemove,
 		ControlNode: "control plane node", Quorum: "etcd", Force: "ignores disruption budgets and finalizers",
 	}
@@ -55,10 +55,11 @@ func (s software) Standing(n *node) lifecycle.Standing {
 
 func (s software) masterStanding(n *node) lifecycle.Standing {
 	st := lifecycle.Standing{
-		Known:  n.ToldTo(stepInit) || n.ToldTo(stepKubelet) || released(n),
-		Member: n.Completed(stepReady),
-		Up:     n.Founder && n.Completed(stepInit) || !n.Founder && n.Completed(stepAPI),
-		Leads:  n.ToldTo(stepSystem) || n.Observes(observeNotReady),
+		Known:     n.ToldTo(stepInit) || n.ToldTo(stepKubelet) || released(n),
+		Member:    n.Completed(stepReady),
+		Up:        n.Founder && n.Completed(stepInit) || !n.Founder && n.Completed(stepAPI),
+		Revivable: true,
+		Leads:     n.ToldTo(stepSystem) || n.Observes(observeNotReady),
 	}
 	if released(n) {
 		st.Departure = lifecycle.Withdrawn

@@ -18,7 +18,7 @@ func (s *situation) status(system *system, issued bool, egress []model.Condition
 	return lifecycle.Status{
 		Progress: s.progress(issued, why), Obstacle: why,
 		Conditions: slices.Concat([]model.Condition{s.dnsCondition(system)}, s.etcdConditions(), system.conditions(), s.spaceConditions(),
-			egress, hardeningConditions(s.View)),
+			pressureConditions(s.Cluster), egress, hardeningConditions(s.View)),
 	}
 }
 
@@ -55,9 +55,13 @@ func (s *situation) dnsCondition(system *system) model.Condition {
 	checked := nodes.Where(resolvesNames)
 	failing := checked.Where(func(n *node) bool { return n.Look(observeSelf).Has(seenDNSFails) })
 	cond := nodestate.CountCondition("DNSReady", len(checked)-len(failing), len(nodes), "nodes resolve names through the cluster's DNS")
+	service, exists := system.live[dnsService]
 	switch missing := system.missingForDNS(); {
 	case missing != "":
 		cond.Status, cond.Reason, cond.Message, cond.Action = "False", reasonFails, missing+" is missing", "wait: Pleiad puts it back"
+	case len(failing) > 0 && exists && service["ours"] == "":
+		cond.Reason, cond.Action = reasonFails, "check its address, or run 'kubectl -n kube-system delete service kube-dns' to get Pleiad's back"
+		cond.Message = fmt.Sprintf("lookups at %s fail, and a user has replaced %s", serviceAddress(s.View.Cluster, dnsServiceIndex), dnsService)
 	case len(failing) > 0:
 		cond.Reason, cond.Action = reasonFails, "see 'kubectl -n kube-system logs deploy/coredns', the Corefile, and network policies in kube-system"
 		cond.Message += "; a lookup fails on " + failing[0].Spec.Name

@@ -30,8 +30,6 @@ const (
 	dnsDeployment = "Deployment/coredns"
 	dnsService    = "Service/kube-dns"
 	dnsCorefile   = "ConfigMap/coredns"
-
-	conditionSystem = "SystemReady"
 )
 
 // systemIdentities are the objects without their content, which is the same for all clusters.
@@ -44,10 +42,13 @@ type system struct {
 	sight   lifecycle.Sight
 	// live has the settings of each object that exists, as systemScript prints them.
 	live map[string]map[string]string
+	// lost are the missing essentials.
+	lost []string
 }
 
 func newSystem(c *lifecycle.Cluster, img images) *system {
-	s := &system{cluster: c, values: newSystemValues(c.View, img), sight: c.Control.Look(observeSystem), live: map[string]map[string]string{}}
+	s := &system{cluster: c, values: newSystemValues(c.View, img), live: map[string]map[string]string{}}
+	s.lost, s.sight = cutEssentials(c.Control.Look(observeSystem))
 	for line := range strings.Lines(s.sight.Output) {
 		id, words, _ := strings.Cut(strings.TrimSpace(line), " ")
 		s.live[id] = map[string]string{}
@@ -195,8 +196,11 @@ func (s *system) missingForDNS() string {
 }
 
 func (s *system) conditions() []model.Condition {
-	return s.cluster.Observed(conditionSystem, s.sight, func(string) model.Condition {
-		cond := model.Condition{Type: conditionSystem, Status: "False", Action: "wait: Pleiad puts it back"}
+	if len(s.lost) > 0 {
+		return []model.Condition{s.cluster.Confirm(s.cluster.Control.Leader.MissingCondition(s.lost), s.sight)}
+	}
+	return s.cluster.Observed(lifecycle.ConditionSystem, s.sight, func(string) model.Condition {
+		cond := model.Condition{Type: lifecycle.ConditionSystem, Status: "False", Action: "wait: Pleiad puts it back"}
 		c := s.cluster
 		result, missing := c.Control.Leader.Node.Report.Result(stepPutBack), s.missing()
 		lacking := c.InCharge(c.Control, c.Wanted).First(func(n *node) bool { return resolvesNames(n) && stopped(n.Look(observeSelf), systemPrograms) != "" })
@@ -210,7 +214,7 @@ func (s *system) conditions() []model.Condition {
 			cond.Reason, cond.Message = "NotRunning", stopped(lacking.Look(observeSelf), systemPrograms)+" is not running on "+lacking.Spec.Name
 			cond.Action = "see 'kubectl -n kube-system get pods,events'"
 		default:
-			return model.Condition{Type: conditionSystem, Status: "True", Reason: "Installed", Message: "the network, kube-proxy, DNS and users' roles are in place"}
+			return model.Condition{Type: lifecycle.ConditionSystem, Status: "True", Reason: "Installed", Message: "the network, kube-proxy, DNS and users' roles are in place"}
 		}
 		return cond
 	})

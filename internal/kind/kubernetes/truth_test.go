@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/etcdspace"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -147,7 +148,7 @@ func (c *reality) Holds(condition string) bool {
 		return all(func(n *kind.Node) bool { return runs(n) && !kubeletIsDown(c.damage[n.VM]) })
 	case "DNSReady":
 		return c.dnsWorks() && all(runs)
-	case conditionSystem:
+	case lifecycle.ConditionSystem:
 		return len(c.deleted) == 0
 	case etcdspace.ConditionType:
 		return !c.etcdFull

@@ -41,6 +41,9 @@ func New(v *kind.View, specs []kind.NodeSpec, software Software) *Cluster {
 		if n.Standing = software.Standing(n); n.Member || n.Up {
 			n.Symptoms = software.Symptoms(n)
 		}
+		if (recovery{c}).abandons(n) {
+			n.Up, n.Voter, n.Departure = false, false, Dismissed
+		}
 	}
 	for _, g := range []*Group{c.Control, c.Service} {
 		g.findLeader()

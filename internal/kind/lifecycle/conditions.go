@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
@@ -19,7 +20,10 @@ const (
 // ConditionControlPlane is True while all control plane nodes serve.
 const ConditionControlPlane = "ControlPlaneReady"
 
-const conditionUpToDate = "UpToDate"
+const (
+	conditionNodes    = "NodesReady"
+	conditionUpToDate = "UpToDate"
+)
 
 const (
 	actionSilent = "check that the node runs and reaches the server; Pleiad replaces it once it is lost"
@@ -31,7 +35,9 @@ type assessor struct{ *Cluster }
 
 // conditions returns these conditions, around those of the kind.
 func (c assessor) conditions(s Status) []model.Condition {
-	all := slices.Concat([]model.Condition{c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)}, s.Conditions, c.diskConditions(), c.upToDateConditions())
+	control, nodes := c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)
+	outage(c).explain(&control, &nodes)
+	all := slices.Concat([]model.Condition{control, nodes}, s.Conditions, c.diskConditions(), c.spreadConditions(), c.upToDateConditions())
 	for i := range all {
 		all[i].Time = c.View.Now
 	}
@@ -44,7 +50,7 @@ func (c assessor) controlPlaneCondition() model.Condition {
 	silent := g.Wanted.First(func(n *Node) bool { return n.Up && !n.Health.Responsive() })
 	switch {
 	case c.heir() != nil:
-		cond.Reason, cond.Action = "Lost", "wait for the new node; if a new image keeps it from serving, go back with 'pleiad cluster change-version'"
+		cond.Reason, cond.Action = "Lost", "wait for the new node; if a new image keeps it from serving, go back with 'pleiad cluster change-version CLUSTER --image-id IMAGE'"
 	case !g.Up() && c.EverUp:
 		cond.Reason, cond.Action = "Lost", "start the control plane's hosts; if its nodes are gone, restore a backup or create a new cluster"
 	case !g.Up():
@@ -68,7 +74,7 @@ func (c assessor) controlPlaneCondition() model.Condition {
 // nodesCondition describes the worst of the nodes: one that is lost, troubled, joining, or silent.
 func (c assessor) nodesCondition(obstacle string) model.Condition {
 	nodes := c.InCharge(c.Control, c.Wanted)
-	cond := nodestate.CountCondition("NodesReady", nodes.Count(ready), len(nodes), "nodes are Ready")
+	cond := nodestate.CountCondition(conditionNodes, nodes.Count(ready), len(nodes), "nodes are Ready")
 	silent := c.Wanted.Where(func(n *Node) bool {
 		return n.Node != nil && n.Node.Report != nil && n.Health.Silence() >= 2*nodestate.SuspectAfter
 	})
@@ -106,14 +112,28 @@ func (c assessor) upToDateConditions() []model.Condition {
 	switch {
 	case kept > 0:
 		cond.Reason, cond.Message = "UpgradeCanceled", fmt.Sprintf("the change of version was canceled, and %d of %d nodes have another image", kept, len(c.Wanted))
-		cond.Action = "finish or undo it with 'pleiad cluster change-version'"
+		cond.Action = "finish or undo it with 'pleiad cluster change-version CLUSTER --image-id IMAGE'"
 	case older > 0:
 		cond.Reason, cond.Message = "OlderNodes", fmt.Sprintf("%d of %d nodes have the agent and the settings of an earlier release of Pleiad", older, len(c.Wanted))
-		cond.Action = "when it suits you, run 'pleiad cluster change-version' with an image that this release has built"
+		cond.Action = "when it suits you, run 'pleiad cluster change-version CLUSTER --image-id IMAGE' with an image that this release has built"
 	case model.ConditionOf(spec.Conditions, conditionUpToDate).Type != "":
 		cond.Status, cond.Reason, cond.Message = "True", "AllNodes", "all nodes have the agent and the settings of this release of Pleiad"
 	default:
 		return nil
 	}
 	return []model.Condition{cond}
+}
+
+// listOf joins the first few of the texts that nodes have reported, and counts the rest.
+func listOf(items []string) string {
+	const most, longest = 5, 160
+	var named []string
+	for _, item := range items[:min(len(items), most)] {
+		named = append(named, model.ClipBytes(item, longest))
+	}
+	text := strings.Join(named, ", ")
+	if more := len(items) - most; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }

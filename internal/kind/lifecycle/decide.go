@@ -23,6 +23,7 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 {
 		d.Forget = c.View.Outdated(secrets)
 		setPlans(&d)
+		recovery{c}.remember()
 	}
 	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), replacer{c}.replacements()
 	settled := c.View.Cluster.State != model.ClusterCreating

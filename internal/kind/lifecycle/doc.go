@@ -9,6 +9,7 @@
 //
 //   - No decision costs a group its quorum. Voters join and leave one at a time, and a member that
 //     is silent or does not answer counts as failed.
+//   - Only a user starts the recovery of a lost quorum. See [PlanRecovery] and [Revive].
 //   - A node is lost only if two sources agree: its agent is silent, and its host or the cluster
 //     reports it as failed. While the leader is silent, nothing is replaced, because the server
 //     itself may be cut off.

@@ -26,7 +26,8 @@ func (g *Group) add(n *Node) {
 // Ranks of the candidates for leader, from the worst to the best.
 const (
 	unfit = iota
-	doubtful
+	silent
+	unhealthy
 	leaving
 	willing
 	incumbent
@@ -36,8 +37,10 @@ func rank(n *Node) int {
 	switch {
 	case !n.Up || n.Health.Gone():
 		return unfit
-	case !n.Health.Responsive() || n.Unhealthy():
-		return doubtful
+	case !n.Health.Responsive():
+		return silent
+	case n.Unhealthy():
+		return unhealthy
 	case !n.Wanted:
 		return leaving
 	case !n.Leads:

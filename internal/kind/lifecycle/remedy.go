@@ -3,7 +3,6 @@ package lifecycle
 import (
 	"math/bits"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,7 +21,6 @@ const (
 	// stalledAfter is how long a node that is mending itself may go without progress.
 	stalledAfter = 10 * time.Minute
 
-	roundVariable = "ROUND"
 	phaseVariable = "PHASE"
 )
 
@@ -46,27 +44,28 @@ func (c *Cluster) Mend(remedy func(*Node) *plan.Step) {
 // unconfirmed reports whether it is not known that a node has recovered.
 func (c *Cluster) unconfirmed(n *Node) bool { return n.Troubled() || !c.wardenOf(n).Sight.Current() }
 
-// nextRemedy returns the step for the current round. It changes only when the next round or phase begins.
+// nextRemedy returns the step for the current round. It changes only with the round, the phase or the symptom.
 func (n *Node) nextRemedy(remedy func(*Node) *plan.Step) plan.Step {
-	age, overdue := n.TroubledFor(), n.overdue()
-	step, round := plan.Step{Title: "Wait for the node to recover", Command: &plan.Command{Argv: []string{"true"}}}, 0
-	if overdue >= selfHealing || n.cannotRecover() {
-		if r := remedy(n); r != nil {
-			step, round = *r, 1+bits.Len64(uint64(overdue/secondRemedy))
+	told := n.Told(StepRemedy)
+	if told != nil && treatmentOf(told).round > 0 && !n.hasTried(*told) {
+		return *told
+	}
+	t := n.treatment()
+	step := plan.Step{Title: "Wait for the node to recover", Command: &plan.Command{Argv: []string{"true"}}}
+	if min(n.overdue(), n.symptomFor()) >= selfHealing || n.cannotRecover() {
+		round := 1 + bits.Len64(uint64(n.overdue()/secondRemedy))
+		if r := remedy(n); r != nil && (round > t.round || t.differsFrom(r)) {
+			step, t.round, t.tried = *r, round, r.Title
 		}
 	}
-	if told := n.Told(StepRemedy); told != nil {
-		was, err := strconv.Atoi(nodestate.Variable(told, roundVariable))
-		underWay := was > 0 && !n.hasTried(*told)
-		if err == nil && was >= round && (n.inPhaseOf(told) || underWay) {
-			return *told
-		}
+	if told != nil && n.inPhaseOf(told) && t == treatmentOf(told) {
+		return *told
 	}
 	if n.Symptoms.Phase != "" {
 		step = nodestate.WithVariable(step, phaseVariable, n.Symptoms.Phase)
 	}
 	step.ID = StepRemedy
-	return n.Clock.Timed(nodestate.WithVariable(step, roundVariable, strconv.Itoa(round)), age)
+	return n.Clock.Timed(t.recordIn(step), n.TroubledFor())
 }
 
 func (n *Node) cannotRecover() bool {

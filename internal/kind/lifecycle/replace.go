@@ -16,6 +16,9 @@ type replacer struct{ *Cluster }
 
 // replacements returns the nodes to replace now, as many as the cluster can spare at once.
 func (c replacer) replacements() []kind.Replacement {
+	if abandoned := recovery(c).replacements(); len(abandoned) > 0 {
+		return abandoned
+	}
 	out := c.failedOf(c.Control)
 	out = append(out, c.failedWorkers()...)
 	out = append(out, c.failedOf(c.Service)...)
@@ -108,10 +111,15 @@ func incurableReason(n *Node) string {
 	if n.Unhealthy() {
 		failing = n.group.HoldsWithout(n)
 	}
-	if !failing || !n.Health.Responsive() || n.Health.Unexcused(n.overdue()) < replaceTroubledAfter {
+	if !failing || !n.Health.Responsive() || mayStillRecover(n) {
 		return ""
 	}
 	return "it has not recovered in " + nodestate.FormatMinutes(n.TroubledFor()) + ": " + n.trouble()
+}
+
+// mayStillRecover reports whether the remedies for a node's trouble, or for its latest symptom, need more time.
+func mayStillRecover(n *Node) bool {
+	return n.Health.Unexcused(n.overdue()) < replaceTroubledAfter || n.symptomFor() < secondRemedy
 }
 
 func moveReason(n *Node) string { return n.Health.MoveReason() }

@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,6 +29,8 @@ type Sight struct {
 	Pending bool
 	// Failure says why there is no current result.
 	Failure string
+	// advice is set if the node reports, so that the cause of the failure is not on its way to the server.
+	advice string
 	// Observer is the id of the node.
 	Observer string
 }
@@ -43,14 +47,26 @@ func (n *Node) Look(observation string) Sight {
 		s.Failure = n.silence()
 	case report != nil && report.Refused != "":
 		s.Failure = name + " refuses its plan: " + model.Clip(report.Refused)
+		s.advice = "give the cluster a current image with 'pleiad cluster change-version CLUSTER --image-id IMAGE'"
 	case i < 0:
 		s.Pending = true
 	case report.Observed[i].Error != "":
 		s.Failure = "the check on " + name + " fails: " + report.Observed[i].Error
+		s.advice = adviceAfter(report.Observed[i].Error)
 	default:
 		s.Output = report.Observed[i].Output
 	}
 	return s
+}
+
+var refusal = regexp.MustCompile(`(?i)forbidden|unauthorized|must be logged in|(permission|access) denied|token not found|authentication failed|error: 40[13]|noauth|noperm|wrongpass`)
+
+// adviceAfter says what to do about the error of a check.
+func adviceAfter(failure string) string {
+	if refusal.MatchString(failure) {
+		return "the cluster refuses Pleiad's credentials; if this lasts, undo the last change to its roles or tokens, and see /manual/reference/essentials on the server"
+	}
+	return "the node reports, but its check fails inside the cluster; if this lasts, remove the cause that the message names"
 }
 
 // Look returns the result of one of the leader's observations.
@@ -98,7 +114,7 @@ func (c *Cluster) Confirm(cond model.Condition, s Sight, observedReasons ...stri
 	case cond.Status != "True":
 	case s.Failure != "":
 		cond.Status, cond.Reason, cond.Message = "Unknown", reasonNotObserved, s.Failure
-		cond.Action = "if this lasts, check that the node runs and reaches the server"
+		cond.Action = cmp.Or(s.advice, "if this lasts, check that the node runs and reaches the server")
 	case s.Pending && (was.Reason == reasonNotObserved || slices.Contains(observedReasons, was.Reason)):
 		cond = was
 	}

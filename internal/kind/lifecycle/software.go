@@ -30,6 +30,8 @@ type Traits struct {
 	Stateless bool
 	// EverUp is set if the API has ever worked. Until then, a new founder may start from nothing.
 	EverUp bool
+	// Restorable is set if the cluster can have backups.
+	Restorable bool
 	// Endpoint is the URL of the cluster's API.
 	Endpoint string
 	// Removal is the operation that removes nodes.
@@ -78,6 +80,8 @@ type Standing struct {
 	Up bool
 	// Voter is set if the node may count for the group's quorum.
 	Voter bool
+	// Revivable is set if the node can make itself the only voter.
+	Revivable bool
 	// Leads is set if the node's last plan has the leader's work.
 	Leads     bool
 	Admission Admission

@@ -36,6 +36,9 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 	}
 	d.Progress = s.Progress
 	d.Progress[c.Removal] = nodestate.Progress(true, c.left() == 0, c.removalStatus())
+	if spec.Recovery != nil {
+		d.Progress[kind.StepRevive] = nodestate.Progress(true, true, "from "+listOf(recovery{c}.survivors().Names()))
+	}
 	if n, err := c.failure(); err != nil {
 		if s.Obstacle != "" && !n.Member {
 			err.Message += "; " + s.Obstacle
@@ -69,7 +72,7 @@ func (c *Cluster) left() int { return len(c.Surplus) + len(c.Retired) }
 // works without it, and the control plane comes before the workers.
 func (c *Cluster) failure() (*Node, *model.Error) {
 	for _, n := range slices.Concat(c.InCharge(c.Service, c.All), c.InCharge(c.Control, c.All)) {
-		if n.Node == nil || n.AllDone() || !c.canFailTask(n) {
+		if n.Node == nil || n.AllDone() || !c.canFailTask(n) || (recovery{c}).abandons(n) {
 			continue
 		}
 		next := "resume the cluster"

@@ -175,7 +175,7 @@ func validateRange(p model.Pool) error {
 		return model.Errorf(model.CodeInvalidEntity, "autoscaling of pool %s: max must be 1 to %d, and min 0 to max (was %d to %d)", p.Name, model.MaxWorkers, a.Min, a.Max)
 	case p.Count < a.Min || p.Count > a.Max:
 		return model.Errorf(model.CodeInvalidEntity, "count of pool %s must be in its range of %d to %d (was %d)", p.Name, a.Min, a.Max, p.Count).
-			WithAction("change the range with 'pleiad cluster pool resize'")
+			WithAction("change the range with 'pleiad cluster pool resize CLUSTER POOL --min MIN --max MAX'")
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // Rehearsal takes a kind through the lifecycle of a cluster. All steps of the nodes succeed, so it
@@ -23,6 +24,8 @@ type Rehearsal struct {
 	StartsOver func(role string, count int) bool
 	// CheckEnvironment refuses the settings for a user's client. It may be nil.
 	CheckEnvironment func(model.ClientEnvironment) error
+	// Watch sees each step that a node of a role does. It may be nil.
+	Watch func(role string, s plan.Step)
 }
 
 // Stage is a part of the lifecycle that has been played.
@@ -73,6 +76,8 @@ func (r Rehearsal) Stages() iter.Seq2[Stage, error] {
 			{"back up", c.backUp},
 			{"restore", c.restore},
 			{"copy from a backup", c.copy},
+			{"lose the quorum", c.revive},
+			{"lose all voters", c.rebuild},
 			{"shrink", c.shrink},
 		} {
 			if !play(stage.name, stage.play) {

@@ -46,7 +46,7 @@ func (c *cluster) settle(done func() bool) error {
 		switch worked := c.runNodes(); {
 		case worked || !Idle(d):
 		case d.Ready && spec.TaskID != "":
-			spec.State, spec.TaskID, spec.Restore = model.ClusterReady, "", nil
+			spec.State, spec.TaskID, spec.Restore, spec.Recovery = model.ClusterReady, "", nil, nil
 		case d.Ready && (done == nil || done()):
 			return nil
 		case waited >= patience:

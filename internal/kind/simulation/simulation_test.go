@@ -16,7 +16,7 @@ type: DATABASE
 endpoint: {scheme: tcp, port: 5000}
 defaults: {ports: [5000]}
 roles:
-  - {name: server, group: controlPlane, votes: true, counts: [1, 3], disk: {path: /data, sizeGb: 1}, ready: "true", backup: "true", restore: "true"}
+  - {name: server, group: controlPlane, votes: true, counts: [1, 3], disk: {path: /data, sizeGb: 1}, ready: "true", backup: "true", restore: "true", revive: "true"}
   - {name: reader, group: workers}
 access: {env: {DATABASE_URL: "{{.Cluster.URL}}"}}
 `

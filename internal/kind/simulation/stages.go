@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 const backupID = "backup-id"
@@ -44,6 +45,12 @@ func (c *cluster) create(s shape, prepare func(*World) error) (string, error) {
 	countWorkers(spec)
 	c.world = New(c.Kind, spec, &model.NodeImage{ClusterType: string(c.Kind.Type()), Version: "v1.0.0"})
 	c.world.Agents.Output = c.output
+	if c.Watch != nil {
+		c.world.Agents.Effect = func(n *kind.Node, s plan.Step) bool {
+			c.Watch(n.VM.Role, s)
+			return true
+		}
+	}
 	spec.Converged = spec.Workers() == 0 && c.described.Has(model.FeatureConverged)
 	if err := c.Kind.Validate(spec, c.world.View.Image); err != nil {
 		return s.String(), err

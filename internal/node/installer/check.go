@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -38,7 +39,7 @@ func ReadManifests(folder fs.FS) (map[string]string, error) {
 }
 
 func readManifest(folder fs.FS, name string) (string, error) {
-	data, err := fs.ReadFile(folder, name)
+	data, err := userfile.ReadIn(folder, name, userfile.Large)
 	if err != nil {
 		return "", err
 	}

@@ -3,6 +3,7 @@
 package localserver
 
 import (
+	"cmp"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -41,6 +42,8 @@ type Server struct {
 	Fingerprint string
 	// TokenFile is the path of the administrator's token.
 	TokenFile string
+	// SealKey is the path of the key that encrypts the store, unless a flag of the server names another.
+	SealKey string
 }
 
 // Announce records the URLs of the server that uses a data directory.
@@ -57,6 +60,7 @@ func Find(getenv func(string) string) (Server, error) {
 	}
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	dir := flags.String("data-dir", DefaultDataDir, "`DIRECTORY`")
+	key := flags.String("seal-key", "", "`FILE`")
 	if err := sources.Apply(flags); err != nil {
 		return Server{}, err
 	}
@@ -71,7 +75,7 @@ func Find(getenv func(string) string) (Server, error) {
 	}
 	fingerprint, err := issuer(filepath.Join(*dir, CertificateFile))
 	url, publicURL, _ := strings.Cut(strings.TrimSpace(string(urls)), "\n")
-	return Server{url, publicURL, fingerprint, filepath.Join(*dir, TokenFile)}, err
+	return Server{url, publicURL, fingerprint, filepath.Join(*dir, TokenFile), cmp.Or(*key, filepath.Join(*dir, "seal.key"))}, err
 }
 
 // issuer returns the fingerprint of the last certificate in a file, which is the CA.

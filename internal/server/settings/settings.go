@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 const (
@@ -37,7 +37,10 @@ type Sources struct {
 
 // Read reads the named file, or else that of FileVariable, or else DefaultFile.
 func Read(file string, getenv func(string) string) (Sources, error) {
-	file = cmp.Or(file, getenv(FileVariable))
+	file, err := userfile.Path("", cmp.Or(file, strings.TrimSpace(getenv(FileVariable))))
+	if err != nil {
+		return Sources{}, err
+	}
 	entries, err := readFile(cmp.Or(file, DefaultFile))
 	if file == "" && errors.Is(err, fs.ErrNotExist) {
 		err = nil
@@ -45,72 +48,65 @@ func Read(file string, getenv func(string) string) (Sources, error) {
 	return Sources{getenv, entries}, err
 }
 
-// Validate reports all keys of the file that are not among the flags.
+// Validate reports all keys of the file that are not among the flags, or are repeated.
 func (s Sources) Validate(flags *pflag.FlagSet) error {
-	var unknown []error
+	var wrong []error
+	lines := map[*pflag.Flag]int{}
 	for _, e := range s.entries {
-		if f := flags.Lookup(e.key); f != nil && f.Name == e.key {
+		if f := e.flag(flags); f != nil {
+			if first, repeated := lines[f]; repeated {
+				wrong = append(wrong, fmt.Errorf("%s: %s is already set in line %d; remove one of them", e.place(), f.Name, first))
+			}
+			lines[f] = e.line
 			continue
 		}
 		hint := `the keys are the flags that "pleiad server --help" lists`
 		if similar := closest(e.key, flags); similar != "" {
 			hint = fmt.Sprintf("did you mean %q?", similar)
 		}
-		unknown = append(unknown, fmt.Errorf("%s: unknown key %q; %s", e.place(), e.key, hint))
+		wrong = append(wrong, fmt.Errorf("%s: unknown key %q; %s", e.place(), e.key, hint))
 	}
-	return errors.Join(unknown...)
+	return errors.Join(wrong...)
 }
 
 // Apply sets the flags that the command line has not set. An empty variable counts as unset.
 func (s Sources) Apply(flags *pflag.FlagSet) error {
 	var wrong []error
 	for _, e := range s.entries {
-		if f := flags.Lookup(e.key); f != nil && !f.Changed {
+		if f := e.flag(flags); f != nil && !f.Changed {
 			wrong = append(wrong, e.assign(f))
 		}
 	}
 	flags.VisitAll(func(f *pflag.Flag) {
-		if text := strings.TrimSpace(s.getenv(Variable(f.Name))); text != "" && !f.Changed && set(f, text) != nil {
-			wrong = append(wrong, fmt.Errorf("%s must be %s (was %q)", Variable(f.Name), expected(f), text))
+		text := strings.TrimSpace(s.getenv(Variable(f.Name)))
+		if text == "" || f.Changed {
+			return
+		}
+		if err := set(f, text); err != nil {
+			wrong = append(wrong, fmt.Errorf("%s: %w", Variable(f.Name), err))
 		}
 	})
 	return errors.Join(wrong...)
 }
 
-// set replaces the value of a flag. Commas separate the items of a list.
+// set replaces the value of a flag. Commas or spaces separate the items of a list.
 func set(f *pflag.Flag, text string) error {
-	if list, ok := f.Value.(pflag.SliceValue); ok {
+	value := flagvalue.Lenient(f)
+	if list, ok := value.(pflag.SliceValue); ok {
 		return list.Replace(strings.Fields(strings.ReplaceAll(text, ",", " ")))
 	}
-	if value, err := input.Bool(text); err == nil && f.Value.Type() == "bool" {
-		text = strconv.FormatBool(value)
-	}
-	return flagvalue.Lenient(f).Set(text)
+	return value.Set(text)
 }
 
-// expected describes the values of a flag. A flag with a type of its own can describe itself.
-func expected(f *pflag.Flag) string {
-	if own, ok := f.Value.(interface{ Expected() string }); ok {
-		return own.Expected()
-	}
-	switch f.Value.Type() {
-	case "bool":
-		return "true or false"
-	case "duration":
-		return "a duration such as 90m, 8h or 30d"
-	case "uint32":
-		return "a whole number from 0 to 4294967295"
-	case "stringSlice":
-		return "a list of texts"
-	}
-	return "text"
+func namesOf(flags *pflag.FlagSet) (names []string) {
+	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	return names
 }
 
 // closest returns the flag that a wrong key probably means, or "".
 func closest(key string, flags *pflag.FlagSet) string {
 	key = strings.TrimPrefix(strings.NewReplacer("_", "-", ".", "-").Replace(strings.ToLower(key)), "pleiad-")
-	var names []string
-	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	names := namesOf(flags)
 	if name, found := input.Closest(key, names); found {
 		return name
 	}

@@ -94,15 +94,14 @@ func TestOrdinaryFiles(t *testing.T) {
 func TestMistakes(t *testing.T) {
 	for content, want := range map[string]string{
 		"\nlisen: x":                `DIR/server.yaml:2: unknown key "lisen"; did you mean "listen"?`,
-		"dataDir: x":                `did you mean "data-dir"?`,
-		"data_dir: x":               `did you mean "data-dir"?`,
+		"dataDir: x\ndata_dir: y":   "DIR/server.yaml:2: data-dir is already set in line 1",
 		"tls-certificate: x":        `did you mean "tls-cert"?`,
 		"colour: x\nflavour: y":     `DIR/server.yaml:2: unknown key "flavour"; the keys are the flags`,
-		"allow: maybe":              `DIR/server.yaml:1: allow must be true or false (was "maybe")`,
-		"audit-retention: 90":       `must be a duration such as 90m, 8h or 30d (was "90")`,
-		"backup-limit: -1":          "must be a whole number",
-		"listen: [a]":               "listen must be text (was a list)",
-		"listen:\n  port: 1":        "listen must be text (was a mapping)",
+		"allow: maybe":              `DIR/server.yaml:1: allow: "maybe" is neither true nor false`,
+		"audit-retention: 90":       `"90" has no unit; add s, m, h or d`,
+		"backup-limit: -1":          "must be 0 or more (was -1)",
+		"listen: [a]":               "listen: takes one value",
+		"listen:\n  port: 1":        "listen: takes no keys",
 		"advertise:\n- a\n- b: c":   "item in line 3",
 		"listen: a\n---\nlisten: b": "DIR/server.yaml:3: listen is already set in line 1",
 		"listen=x":                  `DIR/server.yaml:1: each setting must have the form "key: value"`,
@@ -113,7 +112,7 @@ func TestMistakes(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", content, got, want)
 		}
 	}
-	const want = `PLEIAD_ALLOW must be true or false (was "2")`
+	const want = `PLEIAD_ALLOW: "2" is neither true nor false`
 	if _, got := load(t, "", map[string]string{"PLEIAD_ALLOW": "2"}); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -33,6 +33,8 @@ verify_outgoing = true'
     printf '%s\nverify_server_hostname = true\n' "$tls"
   fi
   if [ "$PLEIAD_ROLE" = server ]; then
+    # Consul would refuse to start after a week without power. Pleiad decides which servers are lost.
+    if since 1.15.3; then echo 'server_rejoin_age_max = "87600h"'; fi
     since 1.11 && key=initial_management || key=master
     echo "acl { tokens { $key = \"$(cat /etc/consul.d/acl/token)\" } }"
   fi

@@ -37,3 +37,7 @@ fi
 # Jobs must not wait for clients that this cluster does not have, and their secrets must not work.
 strangers=$(query nomad nodes --argjson ours "$clients" 'map(.ID) - $ours | .[]')
 for id in $strangers; do nomad POST "node/$id/purge" >/dev/null; done
+
+# From 1.11 on, clients have identities, whose signing key the snapshot may not have. See put-back.sh.
+release=$(query nomad agent/self .member.Tags.build)
+if dpkg --compare-versions "$release" ge 1.11; then touch /var/lib/nomad/stale-identities; fi

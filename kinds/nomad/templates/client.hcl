@@ -42,3 +42,9 @@ client {
     "{{if .Settings.consul}}/etc/nomad.d{{else}}/run/systemd/resolve{{end}}/resolv.conf" = "/etc/resolv.conf"
   }
 }
+
+plugin "docker" {
+  config {
+    infra_image = "pleiad.local/pause:1"
+  }
+}

@@ -11,6 +11,7 @@ variable "provider" {}
 job "proof" {
   group "web" {
     network {
+      mode = "bridge"
       port "exec" {}
       port "docker" { to = 80 }
     }

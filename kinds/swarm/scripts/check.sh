@@ -4,6 +4,7 @@ state=$(timeout 4 docker info --format '{{.Swarm.LocalNodeState}} {{.Swarm.Contr
 case "$1 $state" in
   "manager active true") timeout 2 docker node ls --quiet >/dev/null 2>&1 || echo no-quorum ;;
   "manager active false") echo demoted ;;
+  "manager error "*) echo broken ;;
   *" active "*) ;;
   *" inactive "* | *" error "*) echo left ;;
   *" locked "*) echo locked ;;

@@ -34,7 +34,6 @@ const account = `[a-z_][a-z0-9_-]{0,31}`
 var (
 	imageVersion    = newRule(`v[0-9]+\.[0-9]+\.[0-9]+([.-][0-9A-Za-z.-]*[0-9A-Za-z])?`, "a version such as v1.2.3")
 	softwareVersion = newRule(`([0-9A-Za-z][0-9A-Za-z.+~:_-]{0,99})?`, "a version such as 1.2.3")
-	debianSuite     = newRule(`bookworm|trixie`, "bookworm or trixie")
 	shortName       = newRule(`[a-z0-9][a-z0-9._-]{0,62}`, "a name of lower-case letters, digits, dots and dashes")
 	packageName     = newRule(`[a-z0-9][a-z0-9.+-]*[a-z0-9+]`, "the name of a Debian package")
 	aptWord         = newRule(`[A-Za-z0-9./][A-Za-z0-9./_+~-]*`, "one word, such as stable or main")
@@ -45,7 +44,7 @@ var (
 )
 
 func (r *Recipe) check() error {
-	errs := []error{imageVersion.check(r.Origin.At("version"), r.Version), debianSuite.check(r.Origin.At("suite"), r.Suite)}
+	errs := []error{imageVersion.check(r.Origin.At("version"), r.Version)}
 	for i, user := range r.Users {
 		errs = append(errs, userName.check(r.Origin.item("users", i), user))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/input/userfile"
 )
 
 const byteOrderMark = "\ufeff"
@@ -36,7 +37,7 @@ func readFile(at Origin, folder fs.FS, name string) ([]byte, error) {
 	if err := checkFile(at, folder, name); err != nil {
 		return nil, err
 	}
-	return fs.ReadFile(folder, name)
+	return userfile.ReadIn(folder, name, userfile.Medium)
 }
 
 func (r *Recipe) loadScript(folder fs.FS) error {
@@ -50,28 +51,51 @@ func (r *Recipe) loadScript(folder fs.FS) error {
 	return err
 }
 
-func (r *Recipe) loadFiles(folder fs.FS) error {
-	const root = "files"
+const (
+	filesDir = "files"
+	// maxFiles limits the size of that folder, which a build holds in memory.
+	maxFiles = input.GB
+)
+
+func (r *Recipe) listFiles(folder fs.FS) error {
+	var total int64
 	r.Files = map[string]string{}
-	return folderfile.Walk(folder, root, folderfile.IsLitter, func(name string, d fs.DirEntry, err error) error {
+	return folderfile.Walk(folder, filesDir, folderfile.IsLitter, func(name string, d fs.DirEntry, err error) error {
 		switch {
-		case name == root && errors.Is(err, fs.ErrNotExist):
+		case name == filesDir && errors.Is(err, fs.ErrNotExist):
 			return nil
 		case err != nil || d.IsDir():
 			return err
-		case name == root:
+		case name == filesDir:
 			return fmt.Errorf("%s:1: want a directory, whose content is copied into the image", name)
 		case !d.Type().IsRegular():
 			return fmt.Errorf("%s:1: only regular files can be copied into the image; create links in the customize script", name)
 		}
-		data, err := fs.ReadFile(folder, name)
-		content := string(data)
-		if text := unixText(content); needsUnixText(name, text) {
-			content = text
+		info, err := d.Info()
+		if err != nil {
+			return err
 		}
-		r.Files[strings.TrimPrefix(name, root+"/")] = content
-		return err
+		if total += info.Size(); total > maxFiles {
+			return fmt.Errorf("%s:1: files/ has more than %d GiB, which is the limit; list large files under sources in %s", name, maxFiles/input.GB, FileName)
+		}
+		r.Files[strings.TrimPrefix(name, filesDir+"/")] = ""
+		return nil
 	})
+}
+
+func (r *Recipe) readFiles(folder fs.FS) error {
+	for target := range r.Files {
+		name := path.Join(filesDir, target)
+		data, err := userfile.ReadIn(folder, name, maxFiles)
+		if err != nil {
+			return err
+		}
+		r.Files[target] = string(data)
+		if text := unixText(r.Files[target]); needsUnixText(name, text) {
+			r.Files[target] = text
+		}
+	}
+	return nil
 }
 
 // needsUnixText reports whether a file is a script, belongs to systemd, or is configuration.

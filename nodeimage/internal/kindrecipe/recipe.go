@@ -21,8 +21,8 @@ const FileName = "recipe.yaml"
 
 // Recipe says which software the nodes of a kind have.
 type Recipe struct {
-	Version      string            `yaml:"version"`
-	Suite        string            `yaml:"suite"`
+	Version      string            `yaml:"version" input:"version"`
+	Suite        string            `yaml:"suite" input:"keyword bookworm|trixie"`
 	Repositories []Repository      `yaml:"repositories"`
 	Packages     []Package         `yaml:"packages"`
 	Sources      []Source          `yaml:"sources"`
@@ -38,6 +38,8 @@ type Recipe struct {
 	// Origin is the whole file.
 	Origin Origin
 }
+
+func init() { yamlfile.Register[Recipe](FileName) }
 
 // Repository is a signed apt repository.
 type Repository struct {
@@ -84,7 +86,7 @@ type Source struct {
 	URL      string  `yaml:"url"`
 	SHA256   string  `yaml:"sha256"`
 	Install  Install `yaml:"install"`
-	Hint     string  `yaml:"hint"`
+	Hint     string  `yaml:"hint" input:"text ..1024"`
 	Optional bool    `yaml:"optional"`
 
 	// Folder contains File.
@@ -129,6 +131,15 @@ func (o Origin) Errorf(format string, args ...any) error {
 
 // Load reads and validates the recipe of a folder, and the files that it names. It uses no network.
 func Load(folder fs.FS) (*Recipe, error) {
+	r, err := Check(folder)
+	if err != nil {
+		return nil, err
+	}
+	return r, r.readFiles(folder)
+}
+
+// Check is like Load, but leaves the contents in Files empty.
+func Check(folder fs.FS) (*Recipe, error) {
 	name, data, err := folderfile.Read(folder, FileName)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s:1: the file is missing; it needs at least a version, such as \"version: v1.0.0\"", FileName)
@@ -157,7 +168,7 @@ func Load(folder fs.FS) (*Recipe, error) {
 		s.Origin, s.Folder = r.Origin.item("sources", i), folder
 		errs = append(errs, s.load(r.Sources[:i]))
 	}
-	errs = append(errs, r.loadScript(folder), r.loadFiles(folder))
+	errs = append(errs, r.loadScript(folder), r.listFiles(folder))
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}

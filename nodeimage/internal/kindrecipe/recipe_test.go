@@ -37,7 +37,7 @@ func TestLoadNamesTheLine(t *testing.T) {
 	zeros := strings.Repeat("0", 64)
 	for text, want := range map[string]string{
 		"pakages: [a]":                  "2: pakages: unknown key",
-		"suite: sid":                    `2: suite: got "sid", want bookworm or trixie`,
+		"suite: sid":                    `2: suite: must be bookworm or trixie (was "sid")`,
 		"packages:\n- curl\n- --purge":  "4: packages.1: got",
 		"users: [a b]":                  "2: users.0: got",
 		"units: [docker]":               "2: units.0: got",

@@ -14,16 +14,20 @@ interface Upload {
 
 export const upload = signal<Upload | undefined>(undefined);
 export const uploadProblem = signal<Problem | undefined>(undefined);
+/** uploadWarnings say which image new clusters use after the last upload. */
+export const uploadWarnings = signal<Problem[]>([]);
 
 const warnOnLeaving = (event: Event) => event.preventDefault();
 
 /** uploadImage reports whether the image was stored. A failure is in uploadProblem. */
 export async function uploadImage(file: File, name: string): Promise<boolean> {
   uploadProblem.value = undefined;
+  uploadWarnings.value = [];
   addEventListener("beforeunload", warnOnLeaving);
   try {
     const task = await send(file, name);
     if (task) await completed(task);
+    uploadWarnings.value = task?.steps?.flatMap((step) => step.warnings ?? []) ?? [];
     return Boolean(task);
   } catch (error) {
     uploadProblem.value = problemOf(error);

@@ -16,12 +16,18 @@ const text = t.firstAdministrator;
 
 export const setupToken = signal("");
 
+/** The tab keeps the token under this key until it is used, so that a reload does not lose it. */
+const tokenKey = "setupToken";
+
 /** takeSetupToken moves the token out of the address, and so out of the history and of screenshots. */
 export function takeSetupToken() {
+  if (location.pathname !== setupPath) return;
   // The link to skip the navigation is the page's only other fragment.
-  if (location.pathname !== setupPath || ["", "#main"].includes(location.hash)) return;
-  setupToken.value = location.hash.slice(1);
-  history.replaceState(null, "", setupPath);
+  if (!["", "#main"].includes(location.hash)) {
+    sessionStorage.setItem(tokenKey, location.hash.slice(1));
+    history.replaceState(null, "", setupPath);
+  }
+  setupToken.value = sessionStorage.getItem(tokenKey) ?? "";
 }
 
 const isAboutLink = (problem?: Problem) => problem?.code?.startsWith("Setup");
@@ -31,6 +37,7 @@ export function FirstAdministrator({ token }: { token: string }) {
   const { busy, problem, onSubmit } = useSubmit(async (values) => {
     const [name, password] = [values("username"), values("password")];
     await api.POST("/v1/setup", { body: { token, name, password } });
+    sessionStorage.removeItem(tokenKey);
     await api.POST("/v1/session", { body: { username: name, password } });
     location.replace(setupPath);
   });
@@ -38,8 +45,10 @@ export function FirstAdministrator({ token }: { token: string }) {
     document.title = `${text.title} · ${t.product}`;
   }, []);
 
-  if (!check.value && !check.problem) return <Loading />;
   const refusal = [check.problem, problem].find(isAboutLink);
+  useLayoutEffect(() => refusal && sessionStorage.removeItem(tokenKey), [refusal]);
+
+  if (!check.value && !check.problem) return <Loading />;
   return (
     <main class="sign-in">
       {refusal ? (
@@ -56,7 +65,14 @@ export function FirstAdministrator({ token }: { token: string }) {
             <h1>{text.title}</h1>
             <p class="muted">{text.summary}</p>
           </div>
-          <Input label={t.signIn.username} name="username" autocomplete="username" required autofocus />
+          <Input
+            label={t.signIn.username}
+            name="username"
+            hint={text.nameRule}
+            autocomplete="username"
+            required
+            autofocus
+          />
           <PasswordFields />
           <ProblemNotice problem={problem} />
           <Button type="submit" variant="primary" aria-busy={busy}>

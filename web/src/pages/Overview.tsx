@@ -75,14 +75,16 @@ const urgency = (state: string) => ["bad", "warn", "busy", "good", "idle"].index
 /** Stat counts the objects of a section, and names the state that needs attention most. */
 function Stat({ of, states }: { of: Section; states: string[] }) {
   const [worst] = sortBy([...new Set(states)], urgency);
+  // Nodes are Ready where other VMs are Running, and both mean that all is well.
+  const alike = states.filter(
+    (state) => state === worst || [state, worst].every((s) => toneOf(s ?? "") === "good"),
+  );
   return (
     <a class="card" href={of.path}>
       <span class="muted">{of.title}</span>
       <strong>{of.collection.synced ? number(states.length) : "…"}</strong>
       <small class="status" data-tone={toneOf(worst ?? "")}>
-        {worst
-          ? `${number(states.filter((state) => state === worst).length)} ${term(worst).toLowerCase()}`
-          : of.collection.synced && t.none}
+        {worst ? `${number(alike.length)} ${term(worst).toLowerCase()}` : of.collection.synced && t.none}
       </small>
     </a>
   );

@@ -1,7 +1,6 @@
 import type { RenderableProps } from "preact";
 import { answer, api, nextPage } from "../api/client";
-import { kindOf, roleIn } from "../api/kinds";
-import { clusters, tasks, tasksOf, type Task } from "../api/store";
+import { tasks, tasksOf, type Task } from "../api/store";
 import { term } from "../format";
 import { sortBy } from "../lists";
 import { t } from "../text";
@@ -29,12 +28,10 @@ async function listTasks(query?: { entityId?: string; pageLink?: string }): Prom
   return [...page.items, ...(await listTasks(nextPage(page)))];
 }
 
-/** stepName words the steps that mean something else for a cluster, or for one without workers. */
+/** stepName words the steps that mean something else for a cluster. */
 function stepName({ entity }: Task, step: string): string {
   if (entity.kind === "cluster" && step === "CREATE_VM") return t.task.createNodes;
-  const cluster = clusters.get(entity.id);
-  const kind = cluster && step.endsWith("_SETUP_WORKERS") && kindOf(cluster);
-  return kind && !roleIn("workers", kind) ? t.task.joinOthers : term(step);
+  return term(step);
 }
 
 /** Progress shows the steps of a task with their times and errors. */

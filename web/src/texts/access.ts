@@ -110,6 +110,8 @@ export const accessTexts = {
   commandLine: {
     title: "Command line",
     download: "Download the archive for your computer, and put the program on your PATH.",
+    fingerprint:
+      "The fingerprint is the SHA-256 of this server's CA. If your browser warned about this page, compare it with an operator's. Behind a proxy that has its own certificate, leave it out.",
     noDownloads: "This server offers no downloads. Ask your administrator for the program “pleiad”.",
     connect: "Connect it to this server, and sign in:",
     systems: { linux: "Linux", darwin: "macOS", windows: "Windows" } as Record<string, string>,

@@ -18,6 +18,14 @@ export const clusterTexts = {
     resumeHere: "Resume from the failed step",
     resizeHelp: "New nodes count against the quota. Nodes are drained before they are removed.",
     resumeTitle: (name: string) => `Resume ${name}`,
+    recovery: {
+      action: "Recover",
+      title: (name: string) => `Recover ${name}`,
+      help: "If you can bring the missing nodes back, do that instead, and nothing is lost.",
+      source: (source: string) => `The data comes from ${source}.`,
+      replaced: (names: string[]) => (names.length > 0 ? `New nodes replace ${names.join(", ")}.` : ""),
+      lost: "This will be lost",
+    },
     drain: {
       title: "Drain options",
       timeout: "Minutes to wait for each node",
@@ -106,7 +114,10 @@ export const clusterTexts = {
     diskSize: "Root disk of each node in GiB",
     diskSizeHint: "Holds the system, container images and logs",
     dataDiskSize: "Data disk of each node in GiB",
-    dataDiskHint: (roles: string[]) => `${roles.join(" and ")} keep their data when they are replaced`,
+    dataDiskHint: (roles: string[]) =>
+      `${roles.join(" and ")} keep their data when they are replaced. The disks can grow later, but not shrink.`,
+    moreTypes: "Get other types",
+    askForTypes: "An operator can add other types.",
     listHint: (description: string) => `${description.replace(/\.$/, "")}. Separate the items with commas.`,
     converged: "Run workloads on the control plane",
     convergedHint: "This is the default for a cluster without workers",

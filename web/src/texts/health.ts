@@ -24,6 +24,8 @@ export const healthTexts = {
     networks: "Webhook networks",
     networksHelp:
       "Webhooks reach only public addresses and these. A range never includes hypervisors, servers, etcd, loopback or link-local addresses.",
+    proxyHosts: "Names that the proxy resolves",
+    proxyHostsHint: "Such as hooks.example.com, *.example.org. Pleiad cannot check where they lead.",
     networksField: "Addresses and ranges",
     networksHint: "Such as 10.1.0.0/16, 192.168.4.7",
   },

@@ -50,8 +50,10 @@ export const infrastructureTexts = {
         example: "10.0.0.11:8443",
         address: "Address and port, or unix:PATH for a socket on the server",
         secret: "Trust token",
-        prepare: "To create a trust token, run one of these on the host. A socket needs none.",
-        command: "lxc config trust add --name pleiad\nincus config trust add pleiad",
+        prepare:
+          "Run these on the host, to let it listen and to create a trust token. A socket needs neither.",
+        command:
+          "# LXD\nlxc config set core.https_address :8443\nlxc config trust add --name pleiad\n# Incus\nincus config set core.https_address :8443\nincus config trust add pleiad",
       },
       libvirt: {
         example: "qemu+ssh://pleiad@kvm1.example",

@@ -4,6 +4,7 @@ export const setupTexts = {
   firstAdministrator: {
     title: "Create the first administrator",
     summary: "This account can do everything. The link works only once.",
+    nameRule: "A lower-case letter, then also digits, dots or hyphens. The name admin is reserved.",
     submit: "Create and sign in",
     unusable: "This setup link does not work",
     required: "This server has no administrator yet",
@@ -44,6 +45,14 @@ export const setupTexts = {
     clusterIs: (name: string, state: string) => `${name}: ${state}`,
     ready: (name: string) => `${name} is ready`,
     openCluster: "Open the cluster",
+    safekeeping: "Last step: save the key and a backup",
+    saveKey:
+      "No backup opens without the file seal.key in the server's data directory. On the server, copy it to a safe place elsewhere:",
+    saveKeyCommand: "sudo cp /var/lib/pleiad/server/seal.key DESTINATION",
+    saveBackup: "Then back up the store, and keep that file apart from the key:",
+    saveBackupCommand: "pleiad backup pleiad.backup",
+    connectFirst: "Connect the command line",
+    scheduleBackups: "Schedule backups",
     next: "What to do next",
     nextUsers: "Create users, and give them roles on the project",
     nextHosts: "Add more hosts",
@@ -91,6 +100,9 @@ export const setupTexts = {
     title: "Cluster types",
     disabled: "Disabled",
     noImage: "No node image yet",
+    howToGet: (title: string) => `How to get ${title}`,
+    build:
+      "Run these on Debian 12 or 13. For virtual machines, add --format qcow2, or --format ova for vSphere.",
     enable: "Enable",
     changeImage: "Change image",
     image: "Image for new clusters",

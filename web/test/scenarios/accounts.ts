@@ -119,6 +119,7 @@ export default [
       await page.goBack();
       await link(page, "Get the command line").click();
       await see(page, "This server offers no downloads");
+      await see(page, /pleiad target set \S+ --fingerprint [0-9a-f]{64}/);
 
       const url = "/downloads/pleiad.zip";
       const files = [{ os: "windows", arch: "amd64", name: "pleiad.zip", url, size: 1 }];

@@ -37,6 +37,9 @@ export default [
         assert.equal(await page.getByLabel(absent).count(), 0, `the form has the field ${absent}`);
       assert.equal(await page.getByText("not fully tested").count(), 0);
 
+      await page.getByLabel("Broker flavor").waitFor();
+      await see(card(page, "Settings"), "Cannot be changed later");
+
       await fill(page, { "Max memory": "32" });
       await see(card(page, "Settings"), "Enter a whole number from 64 to 4096");
       await fill(page, { "Max memory": "512", "Virtual host": "Shop" });

@@ -91,6 +91,8 @@ export default [
       await see(rows(page).filter({ hasText: "nodes" }), "Default");
       await seeCount(rows(page), 1);
       await link(menu(page), "Settings").click();
+      await page.getByText(/How to get .*Mesos/).click();
+      await see(card(page, "Cluster types"), "pleiad image build mesos --source mesos=FILE");
       await act(card(page, "Cluster types"), "Disable");
       await see(card(page, "Cluster types"), "Disabled");
       await visit(page, "/images", "nodes");

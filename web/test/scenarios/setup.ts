@@ -26,6 +26,7 @@ export default [
     async run(page, lab) {
       await setUp(page, planFor(lab), (name) => checkEveryLook(page, name));
       await see(page, "first is ready");
+      await see(card(page, "Last step: save the key and a backup"), "seal.key");
       await see(card(page, "Connect"), "pleiad cluster kubeconfig --merge");
       const download = await downloadKubeconfig(page);
       assert.match(await readFile(await download.path(), "utf8"), /server"?: "?https:/);
@@ -34,7 +35,7 @@ export default [
       await seeState(page, "Ready");
       await seeGone(link(menu(page), "Setup"));
       await link(menu(page), "Overview").click();
-      await see(card(page, "Quota of main / default"), "4 of 128"); // 32 CPUs, overcommitted
+      await see(card(page, "Quota of main / main"), "4 of 128"); // 32 CPUs, overcommitted
 
       await link(menu(page), "Flavors").click();
       await actOnRow(page, "default-disk", "Delete", { Type: "default-disk" });

@@ -20,7 +20,7 @@ func ReserveQuota(p *model.Project, cost quota.Set) error {
 	}
 	usage, err = quota.Reserve(limits, usage, cost)
 	if err != nil {
-		return err
+		return quota.Within(err, "project "+p.Name+", on resource ticket "+p.ResourceTicket.TenantTicketName)
 	}
 	p.ResourceTicket.Usage = usage.Lines()
 	return nil

@@ -31,7 +31,7 @@ func Dedicate(tx *store.Tx, h *model.Host, tenantID string) error {
 	}
 	if tenantID != "" && u.Nodes > 0 && u.Occupant != tenantID {
 		return model.Errorf(model.CodeHostHasVMs, "host %s has orphans or VMs of other tenants", h.Title()).
-			With("id", h.ID).WithAction("evacuate it with 'pleiad host enter-maintenance' first")
+			With("id", h.ID).WithAction("evacuate it with 'pleiad host enter-maintenance HOST' first")
 	}
 	h.TenantID, u.DedicatedTo = tenantID, tenantID
 	return HostUsages.Put(tx, u)

@@ -1,6 +1,8 @@
 package tasks
 
 import (
+	"fmt"
+
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -40,12 +42,29 @@ func CheckIdle(r store.Reader, cl *model.Cluster, operation string) error {
 func CheckWorked(cl *model.Cluster, operation string) error {
 	switch {
 	case cl.State == model.ClusterPendingDelete:
-		return ClusterStateError(cl, operation, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+		return ClusterStateError(cl, operation, "cluster %s is being deleted", cl.Name).WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)
 	case cl.Warm:
 		return ClusterStateError(cl, operation, "cluster %s is in a warm pool", cl.Name).WithAction("claim it with 'pleiad cluster create'")
 	case cl.Endpoint == "" || cl.State == model.ClusterFatalError:
 		return ClusterStateError(cl, operation, "cluster %s is %s, and is not up", cl.Name, cl.State).
-			WithAction("see what it needs with 'pleiad cluster check %s'", cl.Name)
+			WithAction("%s", UntilReady(cl))
 	}
 	return nil
+}
+
+// UntilReady says how a cluster becomes READY. Waiting helps only while it has a task.
+func UntilReady(cl *model.Cluster) string {
+	switch {
+	case cl.State == model.ClusterPendingDelete, cl.State == model.ClusterFatalError:
+		return "use another cluster, because this one will not work again"
+	case cl.TaskID != "":
+		return "wait for its task with 'pleiad task monitor " + cl.TaskID + "'"
+	case cl.State != model.ClusterRecoverableError:
+		return "see what it needs with 'pleiad cluster check " + cl.Name + "'"
+	}
+	advice := fmt.Sprintf("see why its task failed with 'pleiad cluster check %s', and then run 'pleiad cluster resume %[1]s'", cl.Name)
+	if cl.Endpoint == "" {
+		advice += "; for another image or size, run 'pleiad cluster delete " + cl.Name + "' and create it again"
+	}
+	return advice
 }

@@ -66,7 +66,7 @@ func idleCluster(r store.Reader, id string) (*model.Cluster, error) {
 func find(cl *model.Cluster, offered []model.ClusterAction, name string) (none model.ClusterAction, _ error) {
 	if len(offered) == 0 {
 		return none, model.Errorf(model.CodeUnsupported, "the image of cluster %s offers no actions", cl.Name).
-			WithAction("if 'pleiad kind show %s' lists some, upgrade the cluster with 'pleiad cluster change-version'", cl.Type)
+			WithAction("if 'pleiad kind show %s' lists some, upgrade the cluster with 'pleiad cluster change-version CLUSTER --image-id IMAGE'", cl.Type)
 	}
 	var names []string
 	for _, a := range offered {

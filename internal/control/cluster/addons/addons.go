@@ -33,7 +33,7 @@ func (s *Service) ChangeAddOns(ctx context.Context, id string, change model.AddO
 			return err
 		}
 		if cl.State == model.ClusterPendingDelete {
-			return model.Errorf(model.CodeStateError, "cluster %s is being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+			return model.Errorf(model.CodeStateError, "cluster %s is being deleted", cl.Name).WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)
 		}
 		if slices.Contains(change.Disable, "storage") {
 			if err := checkDetached(tx, cl); err != nil {

@@ -230,7 +230,7 @@ func CheckProvider(r store.Reader, cl *model.Cluster) error {
 			WithAction("name a cluster that was created with etcd nodes")
 	case other.State == model.ClusterPendingDelete || other.Endpoint == "":
 		return tasks.ClusterStateError(other, model.OpCreateCluster, "etcdClusterId: cluster %s is %s; it must have been READY", other.Name, other.State).
-			WithAction("wait until it is READY")
+			WithAction("%s", tasks.UntilReady(other))
 	}
 	return nil
 }

@@ -20,6 +20,9 @@ const maxAddressProperties = 9
 // spec, the backup or the kind, in this order. It sets spec.WorkerCount unless the backup's pools apply.
 func (r *Request) chooseRoles(spec *model.ClusterCreateSpec, backup *model.ClusterBackup) error {
 	cl, k := r.cluster, kind.Describe(r.kind)
+	if err := k.RespellSpec(spec); err != nil {
+		return err
+	}
 	if err := countProperties(k, spec); err != nil {
 		return err
 	}
@@ -153,7 +156,7 @@ func chooseSettings(cl *model.Cluster, k model.ClusterKind, spec model.ClusterCr
 		maps.Copy(cl.Settings, backup.Settings)
 		maps.DeleteFunc(cl.Settings, func(name, _ string) bool { return k.Setting(name) == nil }) // a later image may have dropped it
 		for name, text := range spec.Settings {
-			cl.Settings[name] = addon.NormalizeSetting(*cmp.Or(k.Setting(name), &model.ClusterSetting{}), text)
+			cl.Settings[name] = addon.Normalize(*cmp.Or(k.Setting(name), &model.ClusterSetting{}), text)
 		}
 	}
 	return nil

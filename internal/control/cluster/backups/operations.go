@@ -81,7 +81,7 @@ func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model
 			return err
 		} else if n >= maxManual {
 			return model.Errorf(model.CodeQuotaError, "the project has reached the limit of %d manual backups", maxManual).
-				WithAction("delete some with 'pleiad cluster backup delete'")
+				WithAction("delete some with 'pleiad cluster backup delete BACKUP'")
 		}
 		// Names are not a unique key, because a generated name must never be refused.
 		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "name", Value: store.Key(b.ProjectID, b.Name)}); err != nil {
@@ -172,7 +172,7 @@ func (c *Core) restorer(cl *model.Cluster) (kind.Restorer, *model.NodeImage, err
 	}
 	if !k.SupportsBackups(img.Node) {
 		return nil, nil, model.Errorf(model.CodeUnsupported, "image %s of cluster %s is too old for backups", img.Name, cl.Name).
-			WithAction("use a newer image; 'pleiad cluster change-version' moves a cluster to one")
+			WithAction("use a newer image; 'pleiad cluster change-version CLUSTER --image-id IMAGE' moves a cluster to one")
 	}
 	return k, img.Node, nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -87,7 +88,7 @@ func (c *Core) begin(tx *store.Tx, d draft) error {
 		return err
 	}
 	if !inService(cl) {
-		return model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("wait until it is READY")
+		return model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl))
 	}
 	if cl.Backup != nil {
 		running, err := store.ClusterBackups.Get(tx, cl.Backup.BackupID)
@@ -168,7 +169,7 @@ func remove(tx *store.Tx, id string) error {
 	}
 	if len(users) > 0 {
 		return model.Errorf(model.CodeStateError, "cluster %s is being restored from this backup", users[0].Name).
-			WithAction("wait until the cluster is READY")
+			WithAction("%s", tasks.UntilReady(users[0]))
 	}
 	return errors.Join(store.ClusterBackups.Delete(tx, id), store.IgnoreNotFound(Secrets.Delete(tx, id)), buckets.Discard(tx, b.BucketID, folderOf(b)))
 }

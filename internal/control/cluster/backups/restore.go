@@ -29,10 +29,27 @@ func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model
 	return s.restore(ctx, s.Writer, cl, op, "a restore was requested")
 }
 
-// restore starts a restore in the transaction that replaces the first control plane node, so
-// nothing changes if that node does not fit. The kind replaces the others. If it retires no node,
-// the running ones load the backup.
+// restoration is a restore that has been checked.
+type restoration struct {
+	backup  *model.ClusterBackup
+	hidden  *secret
+	running *model.RunningRestore
+	view    kind.View
+}
+
+// planner is kind.Restorer.PlanRestore or kind.Recoverer.PlanRebuild.
+type planner func(kind.View, *model.ClusterBackup, kind.Origin) (retired []string, err error)
+
 func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, op model.ClusterRestoreOperation, why string) (*model.Task, error) {
+	r, err := c.planRestore(cl, op, nil)
+	if err != nil {
+		return nil, err
+	}
+	return c.startRestore(ctx, w, r, clusters.OpRestore, why)
+}
+
+// planRestore checks a request, but not the backup's file. If plan is nil, it is the kind's PlanRestore.
+func (c *Core) planRestore(cl *model.Cluster, op model.ClusterRestoreOperation, plan planner) (*restoration, error) {
 	b, hidden, err := completed(c.Store, cl.ProjectID, op.BackupID)
 	if err != nil {
 		return nil, err
@@ -49,33 +66,40 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, o
 	if err != nil {
 		return nil, err
 	}
-	if err := c.verify(ctx, b); err != nil {
-		return nil, err
-	}
 	k, v, err := c.view(cl)
 	if err != nil {
 		return nil, err
 	}
-	retired, err := k.PlanRestore(v, b, hidden.Origin)
-	if err != nil {
+	if plan == nil {
+		plan = k.PlanRestore
+	}
+	running.Retired, err = plan(v, b, hidden.Origin)
+	return &restoration{b, hidden, running, v}, err
+}
+
+// startRestore starts a restore in the transaction that replaces the first control plane node, so
+// nothing changes if that node does not fit. The kind replaces the others. If it retires no node,
+// the running ones load the backup.
+func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration, operation, why string) (*model.Task, error) {
+	b, v, cl := r.backup, r.view, r.view.Cluster
+	if err := c.verify(ctx, b); err != nil {
 		return nil, err
 	}
-	task, err := c.restoreTask(cl)
+	task, err := c.restoreTask(cl, operation, stepVerify)
 	if err != nil {
 		return nil, err
 	}
 	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
-	changed := model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", cl.Name).WithAction("check the cluster, and try again")
+	changed := clusters.ConcurrentChange(cl)
 	start := func(tx *store.Tx, now *model.Cluster) error {
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
 			return changed
 		}
-		running.StartedTime, running.Retired = c.Now(), retired
-		now.Restore = running
-		hidden.removeAddOns(now, v.Image)
+		r.running.StartedTime, now.Restore = c.Now(), r.running
+		r.hidden.removeAddOns(now, v.Image)
 		return c.takeOver(tx, now, task)
 	}
-	if len(retired) == 0 {
+	if !r.running.Rebuilds() {
 		return task, w.Update(ctx, func(tx *store.Tx) error {
 			now, err := store.Lookup(tx, store.Clusters, cl.ID, model.CodeClusterNotFound)
 			if err != nil {
@@ -142,18 +166,17 @@ func (c *Core) abandonRestore(ctx context.Context, w tasks.Writer, cl *model.Clu
 	})
 }
 
-func (c *Core) restoreTask(cl *model.Cluster) (*model.Task, error) {
+func (c *Core) restoreTask(cl *model.Cluster, operation, firstStep string) (*model.Task, error) {
 	k, err := c.Clusters.KindOf(cl)
 	if err != nil {
 		return nil, err
 	}
 	changing := cl.Clone()
 	changing.State = model.ClusterResizing
-	return c.NewTask(clusters.OpRestore, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{stepVerify}, k.Steps(changing), k.Removal(changing))...), nil
+	return c.NewTask(operation, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{firstStep}, k.Steps(changing), k.Removal(changing))...), nil
 }
 
-// takeOver makes a restore the cluster's task. It cancels the previous one, which may be waiting
-// for a control plane that will never answer.
+// takeOver makes a restore the cluster's task.
 func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error {
 	b, _, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
 	if err != nil {
@@ -162,7 +185,14 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 	if task.Steps[0].Warnings, err = newerVolumes(tx, b); err != nil {
 		return err
 	}
-	canceled := model.Errorf(model.CodeConcurrentTask, "the cluster is being restored from backup %s", b.Name).With("task", task.ID)
+	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
+	return c.supersede(tx, cl, task, "the cluster is being restored from backup "+b.Name)
+}
+
+// supersede gives a cluster a task. It cancels the previous one and the running backup, which may be waiting
+// for a control plane that will never answer.
+func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, task *model.Task, why string) (err error) {
+	canceled := model.Errorf(model.CodeConcurrentTask, "%s", why).With("task", task.ID)
 	if cl.Backup != nil {
 		err = errors.Join(remove(tx, cl.Backup.BackupID), c.EndOpen(tx, cl.Backup.BackupID, opCreate, canceled))
 	}
@@ -170,7 +200,6 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 		err = errors.Join(err, tasks.EndByID(tx, cl.TaskID, canceled, c.Now()))
 	}
 	cl.State, cl.TaskID, cl.ErrorReason, cl.Backup = model.ClusterResizing, task.ID, "", nil
-	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
 	return errors.Join(err, tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
 }
 
@@ -192,7 +221,7 @@ func newerVolumes(r store.Reader, b *model.ClusterBackup) ([]model.Error, error)
 		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
 	}
 	warning := model.Errorf(model.CodeVolumesWithoutClaim, "volumes that are newer than backup %s lose their claims, but still use quota: %s", b.Name, strings.Join(names, ", ")).
-		WithAction("create a PersistentVolume for each, or remove it with 'pleiad disk unassign' and 'pleiad disk delete'")
+		WithAction("create a PersistentVolume for each, or remove it with 'pleiad disk unassign DISK' and 'pleiad disk delete DISK'")
 	return []model.Error{*warning}, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -25,7 +26,7 @@ func (s *Service) IssueCredential(_ context.Context, clusterID string, user mode
 	}
 	if cl.Endpoint == "" {
 		return c, model.Errorf(model.CodeStateError, "the API of cluster %s is not up yet", cl.Name).
-			WithAction("wait for the cluster's task to complete")
+			WithAction("%s", tasks.UntilReady(cl))
 	}
 	view, err := s.View(cl)
 	if err != nil {

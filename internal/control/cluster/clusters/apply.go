@@ -226,7 +226,7 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 // markReady forgets what only the last task needed.
 func (r *Reconciler) markReady(tx *store.Tx, cl *model.Cluster) error {
 	cl.State, cl.ErrorReason, cl.TaskID = model.ClusterReady, "", ""
-	cl.Restore, cl.PreviousSize = nil, nil
+	cl.Restore, cl.Recovery, cl.PreviousSize = nil, nil, nil
 	cl.SetDrain(model.DrainOptions{})
 	return r.Updater().End(tx, cl)
 }

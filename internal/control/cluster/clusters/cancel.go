@@ -19,7 +19,7 @@ func (s *Service) Undo(ctx context.Context, t *model.Task) (*model.Task, error) 
 	}
 	r, err := s.newResize(t.Entity.ID, model.OpCancel, func(cl *model.Cluster) error {
 		if cl.TaskID != t.ID {
-			return concurrentChange(cl)
+			return ConcurrentChange(cl)
 		}
 		return nil
 	})

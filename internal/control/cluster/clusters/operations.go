@@ -102,7 +102,7 @@ func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.T
 			return err
 		}
 		if cl.State == model.ClusterPendingDelete {
-			return tasks.ClusterStateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow task %s", cl.TaskID)
+			return tasks.ClusterStateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)
 		}
 		users, err := serviceUsers(tx, id)
 		if err != nil {
@@ -138,7 +138,7 @@ func supersedable(r store.Reader, cl *model.Cluster, operation, participle strin
 		return nil
 	}
 	refusal := tasks.ClusterStateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
-		WithAction("wait until its task ends, or delete it")
+		WithAction("%s", tasks.UntilReady(cl))
 	if cl.State != model.ClusterResizing {
 		return refusal
 	}

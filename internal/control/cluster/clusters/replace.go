@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
@@ -20,7 +21,7 @@ import (
 func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
 	sameVersion := func(_ *store.Tx, now *model.Cluster) error {
 		if now.ImageID != cl.ImageID || now.UpgradeCanceled != cl.UpgradeCanceled || rollsBack(now) != rollsBack(cl) {
-			return concurrentChange(now) // the reason for the replacement may be gone
+			return ConcurrentChange(now) // the reason for the replacement may be gone
 		}
 		return nil
 	}
@@ -75,7 +76,7 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 	}
 	i := slices.IndexFunc(k.Nodes(before), func(n kind.NodeSpec) bool { return here[n.Name] != nil && here[n.Name].ID == lost.NodeID })
 	if i < 0 {
-		return "", "", concurrentChange(before)
+		return "", "", ConcurrentChange(before)
 	}
 	old := k.Nodes(before)[i]
 	after := before.Clone()
@@ -98,7 +99,7 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 				return err
 			}
 			if now.State == model.ClusterPendingDelete || !now.SameNodes(before) {
-				return concurrentChange(now)
+				return ConcurrentChange(now)
 			}
 			v, err := store.Lookup(tx, store.VMs, lost.NodeID, model.CodeVMNotFound)
 			if err != nil {
@@ -113,14 +114,15 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			now.SetNodes(after)
 			message := fmt.Sprintf("%s replaces %s: %s", to, old.Name, lost.Why)
 			now.Conditions = model.SetCondition(now.Conditions, model.Condition{Type: model.ConditionNodesReplaced, Status: "True", Reason: "Replaced",
-				Message: message, Time: c.Now()})
+				Message: "last repair, started " + time.UnixMilli(c.Now()).UTC().Format("2006-01-02 15:04 UTC: ") + message, Time: c.Now()})
 			return errors.Join(store.VMs.Put(tx, v), r.Reserve(tx, places), store.Clusters.Put(tx, now), history.NoteNode(tx, v, message, c.Now()))
 		})
 	})
 	return old.Name, to, err
 }
 
-func concurrentChange(cl *model.Cluster) error {
+// ConcurrentChange is the error of an operation whose cluster has changed since it was read.
+func ConcurrentChange(cl *model.Cluster) error {
 	return model.Errorf(model.CodeConcurrentTask, "cluster %s changed in the meantime", cl.Name).
 		With("id", cl.ID).WithAction("check the cluster, and try again")
 }

@@ -42,7 +42,7 @@ func (s *Service) ChangePool(ctx context.Context, before *model.Cluster, c PoolC
 	drain := model.DrainOptions{Force: c.Force, TimeoutSeconds: c.DrainTimeoutSeconds}
 	return s.resize(ctx, before.ID, c.Nodes, drain, func(r *resize) error {
 		if changedSince(before, r.before) {
-			return concurrentChange(before)
+			return ConcurrentChange(before)
 		}
 		r.group, r.more, r.after.Pools = c.Name, c.More, slices.Clone(c.Pools)
 		r.after.WorkerCount += c.More
@@ -151,11 +151,11 @@ func (r *resize) commit(tx *store.Tx) error {
 		return err
 	}
 	if changedSince(r.before, now) {
-		return concurrentChange(now)
+		return ConcurrentChange(now)
 	}
 	for _, id := range r.stay {
 		if v, err := store.VMs.Get(tx, id); err != nil || !inGoodOrder(v) {
-			return concurrentChange(now)
+			return ConcurrentChange(now)
 		}
 	}
 	superseded := model.Errorf(model.CodeConcurrentTask, "a later resize, task %s, has superseded this one", r.task.ID).

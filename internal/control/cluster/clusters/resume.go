@@ -85,5 +85,5 @@ func resumable(cl *model.Cluster) error {
 		return nil
 	}
 	return tasks.ClusterStateError(cl, opResume, "cluster %s is %s; there is nothing to resume", cl.Name, cl.State).
-		WithAction("only a cluster in state RECOVERABLE_ERROR can be resumed")
+		WithAction("if something is wrong, 'pleiad cluster check %s' says what to do", cl.Name)
 }

@@ -99,5 +99,5 @@ func otherPoolsError(cl *model.Cluster, asked roleCount, least int) error {
 		}
 	}
 	return model.Errorf(model.CodeInvalidEntity, "%s must be at least %d (was %d): it is the total of all pools, and only pool %s changes; %s",
-		asked.field, least, *asked.count, cl.Pools[0].Name, strings.Join(others, ", ")).WithAction("shrink another pool with 'pleiad cluster pool resize'")
+		asked.field, least, *asked.count, cl.Pools[0].Name, strings.Join(others, ", ")).WithAction("shrink another pool with 'pleiad cluster pool resize CLUSTER POOL NODES'")
 }

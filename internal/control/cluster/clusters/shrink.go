@@ -29,9 +29,9 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 	}
 	if len(named) > 0 {
 		return model.Errorf(model.CodeInvalidEntity, "nodes: cluster %s has no node %q in the group being resized", r.before.Name, model.Clip(named[0])).
-			WithAction("see 'pleiad cluster list-vms' for its nodes")
+			WithAction("see 'pleiad cluster list-vms CLUSTER' for its nodes")
 	}
-	slices.SortFunc(candidates, candidate.removedBefore)
+	sortForRemoval(candidates)
 	if group := r.after.Group(r.group); group != nil {
 		for _, c := range candidates[:-r.more] {
 			*group = group.Without(c.number)
@@ -64,6 +64,9 @@ type candidate struct {
 	// added is set if an unfinished resize has added the node.
 	added            bool
 	silent, notReady bool
+	// host is set for the nodes of a control plane or a service. onMachine and inZone count the others there.
+	host              *model.Host
+	onMachine, inZone int
 }
 
 // candidates returns the nodes of one of a cluster's groups.
@@ -75,6 +78,9 @@ func (r *resize) candidates(cl *model.Cluster, group string, here map[string]*mo
 		c := candidate{name: n.Name, number: n.Number, vm: here[n.Name], notReady: slices.Contains(cl.NotReadyNodes, n.Name)}
 		c.added = cl.PreviousSize != nil && !cl.PreviousSize.Group(group).Has(n.Number)
 		c.silent = c.vm != nil && r.isSilent(c.vm)
+		if mayVote := group == "" || group == model.ServiceGroup; mayVote && c.vm != nil {
+			c.host, _ = store.Hosts.Get(r.Store, c.vm.HostID) // a node whose host is gone crowds nobody
+		}
 		all = append(all, c)
 	}
 	return all
@@ -84,9 +90,39 @@ func (c *Core) isSilent(v *model.VM) bool {
 	return c.Tracker.Silent(v.ID, c.Now()) >= silentAfter.Milliseconds()
 }
 
-// removedBefore orders nodes for removal: by what the cluster loses, then the newest first.
+// sortForRemoval chooses one node after the other, because each leaves its host less crowded.
+func sortForRemoval(all []candidate) {
+	slices.SortFunc(all, candidate.removedBefore)
+	for rest := all; slices.ContainsFunc(rest, func(c candidate) bool { return c.host != nil }); rest = rest[1:] {
+		for i, c := range rest {
+			rest[i].onMachine, rest[i].inZone = c.neighbors(rest)
+		}
+		slices.SortFunc(rest, candidate.removedBefore)
+	}
+}
+
+func (c candidate) neighbors(all []candidate) (onMachine, inZone int) {
+	if c.host == nil {
+		return 0, 0
+	}
+	onHost := 0
+	for _, o := range all {
+		if o.host == nil || o.number == c.number {
+			continue
+		}
+		if o.host.ID == c.host.ID {
+			onHost++
+		}
+		if o.host.AvailabilityZone == c.host.AvailabilityZone {
+			inZone++
+		}
+	}
+	return onHost / max(1, c.host.Facts.Machines), inZone
+}
+
+// removedBefore orders nodes for removal: by what the cluster loses, then the most crowded first, then the highest number.
 func (c candidate) removedBefore(o candidate) int {
-	return cmp.Or(cmp.Compare(c.loss(), o.loss()), cmp.Compare(o.number, c.number))
+	return cmp.Or(cmp.Compare(c.loss(), o.loss()), cmp.Compare(o.onMachine, c.onMachine), cmp.Compare(o.inZone, c.inZone), cmp.Compare(o.number, c.number))
 }
 
 // loss ranks how much the cluster would miss the node.

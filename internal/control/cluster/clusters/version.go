@@ -49,7 +49,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 			return err
 		}
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
-			return concurrentChange(now)
+			return ConcurrentChange(now)
 		}
 		img, err := deployment.NodeImage(tx, op.NewImageID, now.Type)
 		if err != nil {

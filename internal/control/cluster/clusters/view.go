@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"errors"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -28,6 +29,21 @@ type clusterSecrets struct {
 var Secrets = store.NewCollection("cluster-secrets", store.Schema[clusterSecrets]{
 	ID: func(s *clusterSecrets) string { return s.ClusterID },
 })
+
+// Passwords returns the passwords and tokens of a cluster and of its logins.
+func Passwords(r store.Reader, clusterID string) ([]string, error) {
+	s, err := Secrets.Get(r, clusterID)
+	if err != nil {
+		return nil, store.IgnoreNotFound(err)
+	}
+	all := slices.Collect(maps.Values(s.Passwords))
+	for _, secret := range s.Secrets {
+		if secret.Token != "" {
+			all = append(all, secret.Token)
+		}
+	}
+	return all, nil
+}
 
 // View collects the state that a kind needs to decide about a cluster. It includes the service
 // nodes of the cluster's provider, and the clusters that use its own service nodes.
@@ -131,6 +147,7 @@ func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, er
 	off := model.ConditionOf(vm.Conditions, vms.ConditionPoweredOff)
 	h, err := store.Hosts.Get(c.Store, vm.HostID)
 	n.HostRestarts = err == nil && h.Facts.RestartsVMs
+	n.HostSpreads = err == nil && h.Facts.Machines > 1
 	n.HostSilent = err != nil || !h.Answers() || (off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds())
 	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil {
 		n.Plan = p

@@ -22,6 +22,8 @@ type situation struct {
 	now int64
 	// taskStart is when the cluster's running task was queued, or 0 if it has none.
 	taskStart int64
+	// rebuildStart is when the cluster began to be rebuilt from a backup, or 0.
+	rebuildStart int64
 	// nodes are the wanted nodes that need a disk.
 	nodes []node
 }
@@ -94,6 +96,8 @@ func (s situation) next(n node) step {
 		return wait("its predecessor has not been deleted yet")
 	case d.Blank && (!n.near || n.obstacle != nil): // nothing is worth a copy, or a wait
 		return creating()
+	case !d.Blank && d.CreatedTime < s.rebuildStart:
+		return startingOver("the cluster is rebuilt from a backup")
 	case d.State == model.DiskError:
 		return s.retry(n, d.CreatedTime, creating(), d.Error)
 	case d.State == model.DiskCreating && len(d.Conditions) > 0:
@@ -155,7 +159,7 @@ func (s situation) obstructed(n node) step {
 		return startingOver("host " + o.host + " does not answer")
 	}
 	return step{trouble: model.Errorf(model.CodeHostUnreachable, "the disk depends on host %s, which does not answer, and no other node has the data", o.host).
-		WithAction("ask an operator to bring host %s back; if it is lost for good, create a new cluster from a backup, and delete this one", o.host)}
+		WithAction("ask an operator to bring host %s back; if it is lost for good, run 'pleiad cluster recover NAME --backup BACKUP'", o.host)}
 }
 
 // replicated reports whether another node of the same group can give a node its data.

@@ -12,6 +12,9 @@ import (
 // observe collects the situation of a cluster with these VMs and data disks.
 func (k *Keeper) observe(cl *model.Cluster, vms []*model.VM, all []*model.Disk) (situation, error) {
 	s := situation{now: k.Now()}
+	if cl.Restore.Rebuilds() {
+		s.rebuildStart = cl.Restore.StartedTime
+	}
 	if cl.TaskID != "" {
 		t, err := store.Tasks.Get(k.Store, cl.TaskID)
 		if err != nil {

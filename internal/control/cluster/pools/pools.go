@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
@@ -79,6 +80,7 @@ func (s *Service) ResizePool(ctx context.Context, clusterID, name string, op mod
 	if op.Count == nil && op.Autoscaling == nil {
 		return nil, model.Errorf(model.CodeInvalidEntity, "count is missing").WithAction("set count, autoscaling or both")
 	}
+	name = strings.ToLower(name) // as the names of all pools are
 	cl, err := s.clusterWith(clusterID, name)
 	if err != nil {
 		return nil, err
@@ -117,6 +119,7 @@ func (s *Service) DeletePool(ctx context.Context, clusterID, name string, force 
 
 // DeletePoolWith is like DeletePool, with all options for draining.
 func (s *Service) DeletePoolWith(ctx context.Context, clusterID, name string, drain model.DrainOptions) (*model.Task, error) {
+	name = strings.ToLower(name) // as the names of all pools are
 	cl, err := s.clusterWith(clusterID, name)
 	if err != nil {
 		return nil, err

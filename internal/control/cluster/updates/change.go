@@ -33,13 +33,17 @@ func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateS
 func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
 
 func (c *change) setSettings(values map[string]string) error {
+	values, err := c.kind.RespellSettings(values)
+	if err != nil {
+		return err
+	}
 	c.after.Settings = maps.Clone(c.before.Settings)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		s := c.kind.Setting(name)
 		if s == nil {
 			return c.unknownSetting(name)
 		}
-		was, value := cmp.Or(c.before.Settings[name], s.Default), cmp.Or(addon.NormalizeSetting(*s, values[name]), s.Default)
+		was, value := cmp.Or(c.before.Settings[name], s.Default), cmp.Or(addon.Normalize(*s, values[name]), s.Default)
 		if value == was {
 			continue
 		}
@@ -85,6 +89,10 @@ func (c *change) roleOf(group string) string {
 }
 
 func (c *change) setFlavors(spec model.ClusterUpdateSpec) error {
+	flavors := map[string]string{}
+	for name, flavor := range spec.Flavors {
+		flavors[strings.ToLower(name)] = flavor // as the names of all roles and pools are
+	}
 	var known []string
 	for _, name := range c.after.GroupNames() {
 		group, role := c.after.Group(name), c.roleOf(name)
@@ -96,12 +104,12 @@ func (c *change) setFlavors(spec model.ClusterUpdateSpec) error {
 			title = name
 		}
 		known = append(known, role, title)
-		if flavor := cmp.Or(spec.Flavors[title], spec.Flavors[role], spec.VMFlavor, group.Flavor); flavor != group.Flavor {
+		if flavor := cmp.Or(flavors[title], flavors[role], spec.VMFlavor, group.Flavor); flavor != group.Flavor {
 			c.rolling = append(c.rolling, fmt.Sprintf("flavor of %s from %s to %s", title, group.Flavor, model.Clip(flavor)))
 			group.Flavor = flavor
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(spec.Flavors)) {
+	for _, name := range slices.Sorted(maps.Keys(flavors)) {
 		if !slices.Contains(known, name) {
 			return model.Errorf(model.CodeInvalidEntity, "flavors: cluster %s has no role or pool %q", c.before.Name, model.Clip(name)).
 				WithAction("choose among %s", strings.Join(slices.Compact(slices.Sorted(slices.Values(known))), ", "))

@@ -97,7 +97,7 @@ func (u Updater) checkNodes(ctx context.Context, cl *model.Cluster) error {
 	}
 	if slices.ContainsFunc(nodes, func(v *model.VM) bool { return v.SourceImageID != cl.ImageID && !v.Deleting }) {
 		return tasks.ClusterStateError(cl, model.OpUpdateCluster, "the nodes of cluster %s have different images", cl.Name).
-			WithAction("finish or undo the upgrade with 'pleiad cluster change-version'")
+			WithAction("finish or undo the upgrade with 'pleiad cluster change-version CLUSTER --image-id IMAGE'")
 	}
 	p, err := store.Lookup(u.Store, store.Projects, cl.ProjectID, model.CodeProjectNotFound)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
+	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/webhook"
@@ -61,11 +62,30 @@ func (a Announcer) Reconcile(ctx context.Context, w *reconcile.Writer, id string
 	if len(hooks) == 0 {
 		return 0, nil
 	}
-	settling, observed := a.Observer.Settling(), a.Observer.Observe(cl)
+	settling := a.Observer.Settling()
+	observed, err := a.explain(cl)
+	if err != nil {
+		return 0, err
+	}
 	for _, hook := range hooks {
 		err = errors.Join(err, a.announce(ctx, w, hook.ID, &observed, settling))
 	}
 	return staleInterval, err
+}
+
+// explain returns a cluster with the advice that "cluster check" gives.
+func (a Announcer) explain(cl *model.Cluster) (model.Cluster, error) {
+	var own []model.Task
+	if health.Failed(cl) {
+		stored, _, err := store.Tasks.List(a.Store, store.Query{Index: "entityId", Value: cl.ID})
+		if err != nil {
+			return model.Cluster{}, err
+		}
+		for _, t := range stored {
+			own = append(own, *t)
+		}
+	}
+	return health.Explain(a.Observer.Observe(cl), own), nil
 }
 
 func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID string, cl *model.Cluster, settling bool) error {

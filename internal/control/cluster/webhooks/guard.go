@@ -48,14 +48,15 @@ func newGuard(base tasks.Base, storeEndpoints []string) *guard {
 // denied does not say what a name resolves to, which would show tenants the internal DNS.
 func denied(code model.Code, host string) *model.Error {
 	return model.Errorf(code, "webhooks may not connect to %s, which has a private or protected address", host).
-		WithAction("ask an operator to allow the address with 'pleiad deployment update --webhook-networks'")
+		WithAction("ask an operator to allow the address under Settings on the web page, or with 'pleiad deployment update --webhook-networks LIST'")
 }
 
 // resolve returns those addresses of a receiver that a webhook may connect to, IPv4 first. There is at least one.
 func (g *guard) resolve(ctx context.Context, host string, networks []string) (allowed []netip.Addr, _ error) {
 	all, err := g.addresses(ctx, host)
 	if err != nil || len(all) == 0 {
-		return nil, model.Errorf(model.CodeWebhookFailed, "the server cannot resolve the name %s", host).WithAction("check the URL, and the server's DNS")
+		return nil, model.Errorf(model.CodeWebhookFailed, "the server cannot resolve the name %s", host).
+			WithAction("check the URL, and the server's DNS; if only a proxy can resolve it, " + adviceProxyHosts)
 	}
 	protected := sync.OnceValues(func() ([]netip.Addr, error) { return g.protected(ctx) })
 	for _, a := range all {

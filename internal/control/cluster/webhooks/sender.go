@@ -33,6 +33,8 @@ const (
 	// dialTimeout leaves time for another address of the host.
 	dialTimeout = 4 * time.Second
 	maxHeader   = 64 << 10
+
+	adviceProxyHosts = "ask an operator to list the name with 'pleiad deployment update --webhook-proxy-hosts LIST'"
 )
 
 // Sender makes the requests of webhooks.
@@ -76,7 +78,7 @@ func (s *Sender) send(ctx context.Context, hookID string, e webhook.Event) error
 		return explain(r.Host, err)
 	}
 	defer answer.Body.Close()
-	switch status := strings.TrimSpace(fmt.Sprint(answer.StatusCode, " ", http.StatusText(answer.StatusCode))); answer.StatusCode / 100 {
+	switch status := statusOf(answer); answer.StatusCode / 100 {
 	case 2:
 		return nil
 	case 3:
@@ -112,32 +114,49 @@ func (s *Sender) request(ctx context.Context, t *target, e webhook.Event) (*http
 
 // route returns a transport for one request. It connects only to addresses that the guard has just
 // checked, and gives a proxy one of them instead of the name, so no second lookup can lead elsewhere.
+// Only a name that operators have listed goes to the proxy as it is.
 func (s *Sender) route(r *http.Request) (*http.Transport, error) {
 	settings, host := s.settings(), r.URL.Hostname()
-	addresses, err := s.guard.resolve(r.Context(), host, settings.WebhookNetworks)
-	if err != nil {
-		return nil, err
-	}
 	t := &http.Transport{DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeader, TLSHandshakeTimeout: s.timeout}
 	t.TLSClientConfig = &tls.Config{ServerName: host, RootCAs: roots(settings.Egress.TrustBundle), MinVersion: tls.VersionTLS12}
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	// Only HTTPS uses the proxy: for plain HTTP, a proxy would look up the name itself.
 	config := httpproxy.Config{HTTPSProxy: settings.Egress.Proxy.HTTPSProxy, NoProxy: strings.Join(settings.Egress.Proxy.NoProxy, ",")}
 	proxy, err := config.ProxyFunc()(r.URL)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("choose the proxy: %w", err)
-	case proxy == nil:
+	}
+	if proxy == nil {
+		addresses, err := s.guard.resolve(r.Context(), host, settings.WebhookNetworks)
 		t.DialContext = dialAny(dialer, addresses)
-		return t, nil
-	case proxy.Scheme == "https": // the proxy's certificate has its own name
+		return t, err
+	}
+	advice := "ask the operator of the proxy to allow it"
+	if !webhook.ProxyResolves(host, settings.WebhookProxyHosts) {
+		addresses, err := s.guard.resolve(r.Context(), host, settings.WebhookNetworks)
+		if err != nil {
+			return nil, err
+		}
+		r.URL.Host, advice = hostPort(addresses[0].String(), r.URL), "if it allows only names, "+adviceProxyHosts
+	}
+	t.DialContext = dialer.DialContext
+	if proxy.Scheme == "https" { // the proxy's certificate has its own name
 		secure := &tls.Dialer{NetDialer: dialer, Config: &tls.Config{RootCAs: t.TLSClientConfig.RootCAs, MinVersion: tls.VersionTLS12}}
 		t.DialContext, proxy = secure.DialContext, &url.URL{Scheme: "http", Host: hostPort(proxy.Hostname(), proxy)}
-	default:
-		t.DialContext = dialer.DialContext
 	}
-	t.Proxy, r.URL.Host = http.ProxyURL(proxy), hostPort(addresses[0].String(), r.URL)
+	t.Proxy = http.ProxyURL(proxy)
+	t.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, _ *http.Request, answer *http.Response) error {
+		if answer.StatusCode == http.StatusOK {
+			return nil
+		}
+		return model.Errorf(model.CodeWebhookFailed, "the proxy answered %s for %s", statusOf(answer), host).WithAction("%s", advice)
+	}
 	return t, nil
+}
+
+// statusOf returns the code of an answer with its standard text, so that no text of a receiver reaches users.
+func statusOf(answer *http.Response) string {
+	return strings.TrimSpace(fmt.Sprint(answer.StatusCode, " ", http.StatusText(answer.StatusCode)))
 }
 
 // hostPort returns a host with the port of an https URL.
@@ -177,8 +196,11 @@ func explain(host string, err error) *model.Error {
 		certificate *tls.CertificateVerificationError
 		network     *net.OpError
 		timeout     net.Error
+		refusal     *model.Error
 	)
 	switch {
+	case errors.As(err, &refusal):
+		return refusal
 	case errors.As(err, &network) && network.Op == "proxyconnect":
 		return failure("cannot connect to the proxy for %s").WithAction("ask an operator to check the deployment's proxy")
 	case errors.As(err, &certificate):

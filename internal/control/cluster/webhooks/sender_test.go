@@ -2,6 +2,7 @@ package webhooks
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/store/storetest"
@@ -151,16 +153,7 @@ func TestSenderUsesTrustBundleAndProxy(t *testing.T) {
 			return
 		}
 		tunnels.Add(1)
-		out, err1 := new(net.Dialer).DialContext(r.Context(), "tcp", address)
-		in, _, err2 := http.NewResponseController(w).Hijack()
-		if err := errors.Join(err1, err2); err != nil {
-			t.Error(err)
-			return
-		}
-		defer in.Close()
-		_, _ = io.WriteString(in, "HTTP/1.1 200 OK\r\n\r\n")
-		go func() { _, _ = io.Copy(out, in); out.Close() }()
-		_, _ = io.Copy(in, out)
+		relay(t, w, address)
 	})
 	url := strings.Replace(receiver.URL, "127.0.0.1", "example.com", 1)
 
@@ -183,4 +176,41 @@ func TestSenderUsesTrustBundleAndProxy(t *testing.T) {
 			t.Errorf("%s: got %d tunnels, want 2", proxy.URL, n)
 		}
 	}
+}
+
+func TestProxyGetsListedNames(t *testing.T) {
+	b := newBench(t, map[string]string{"known.test": "127.0.0.1"})
+	receiver := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer receiver.Close()
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Host != "example.com:443" {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		relay(t, w, receiver.Listener.Addr().String())
+	}))
+	defer proxy.Close()
+	egress := model.Egress{Proxy: model.Proxy{HTTPSProxy: proxy.URL}, TrustBundle: input.PEM([]*x509.Certificate{receiver.Certificate()})}
+	b.allow(egress, "127.0.0.1/32")
+	b.expect("https://example.com", "--webhook-proxy-hosts")
+	b.expect("https://known.test", "the proxy answered 403 Forbidden for known.test")
+
+	put(b, store.Deployments, &model.Deployment{Meta: model.Meta{ID: deployment.ID}, Egress: egress, WebhookProxyHosts: []string{"example.com", "known.test"}})
+	b.expect("https://example.com", "")
+	b.expect("https://known.test", "operator of the proxy")
+	b.expect("http://known.test", "may not connect") // without the proxy, the list opens nothing
+}
+
+// relay answers a CONNECT with a tunnel to an address.
+func relay(t *testing.T, w http.ResponseWriter, address string) {
+	out, err1 := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+	in, _, err2 := http.NewResponseController(w).Hijack()
+	if err := errors.Join(err1, err2); err != nil {
+		t.Error(err)
+		return
+	}
+	defer in.Close()
+	_, _ = io.WriteString(in, "HTTP/1.1 200 OK\r\n\r\n")
+	go func() { _, _ = io.Copy(out, in); out.Close() }()
+	_, _ = io.Copy(in, out)
 }

@@ -86,9 +86,9 @@ func (s *Service) create(ctx context.Context, hook model.Webhook, spec model.Web
 		}
 		if n >= MaxPerScope {
 			return model.Errorf(model.CodeInvalidEntity, "there are already %d webhooks for these clusters, which is the limit", n).
-				WithAction("delete one with 'pleiad webhook delete'")
+				WithAction("delete one with 'pleiad webhook delete NAME'")
 		}
-		return errors.Join(store.Webhooks.Put(tx, &hook), targets.Put(tx, &target{hook.ID, spec.URL, spec.Secret}))
+		return errors.Join(store.Webhooks.Put(tx, &hook), targets.Put(tx, &target{hook.ID, u.String(), spec.Secret}))
 	})
 }
 

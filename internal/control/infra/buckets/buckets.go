@@ -72,7 +72,7 @@ func (r *Registry) Limit(id string) (int64, error) {
 // LimitAdvice says what an operator does so that projects can keep more than Limit(id).
 func LimitAdvice(id string) string {
 	if id == "" {
-		return "raise --backup-limit, or to run 'pleiad backup-storage set'"
+		return "raise --backup-limit, or to run 'pleiad backup-storage set URL'"
 	}
 	return "run 'pleiad backup-storage set --limit GB'"
 }

@@ -76,7 +76,7 @@ func (s *Service) SaveStore(ctx context.Context) (*model.Task, error) {
 	}
 	if b.ID == "" {
 		return nil, model.Errorf(model.CodeStateError, "no bucket is set for backups").
-			WithAction("run 'pleiad backup-storage set', or write a file with 'pleiad backup FILE'")
+			WithAction("run 'pleiad backup-storage set URL', or write a file with 'pleiad backup FILE'")
 	}
 	started := s.Clock()
 	if err := s.save(ctx, b.ID, started); err != nil {
@@ -137,7 +137,7 @@ func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (stri
 		return "", err
 	case m.Installation != s.Installation || uuid.Validate(m.ID) != nil:
 		return "", model.Errorf(model.CodeStateError, "%s has the backups of another installation", spec.URL).
-			WithAction("add another folder to the URL; to bring that installation back, use 'pleiad restore'")
+			WithAction("add another folder to the URL; to bring that installation back, use 'pleiad restore URL'")
 	}
 	return m.ID, nil
 }

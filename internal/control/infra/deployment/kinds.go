@@ -22,7 +22,7 @@ func (c Types) KindOf(cl *model.Cluster) (kind.Kind, error) {
 	}
 	k, err := c.Kinds.Of(img.Node)
 	if err != nil {
-		return nil, model.AsError(err).WithAction("move cluster %s to another image with 'pleiad cluster change-version', or delete it", cl.Name)
+		return nil, model.AsError(err).WithAction("move cluster %s to another image with 'pleiad cluster change-version CLUSTER --image-id IMAGE', or delete it", cl.Name)
 	}
 	return k, nil
 }
@@ -84,7 +84,7 @@ func (c Types) Carried() (types []string, _ error) {
 
 // Named returns the cluster type with a name in any case, if the server or an image has its kind.
 func (c Types) Named(name string) (model.ClusterType, error) {
-	t := model.ClusterType(strings.ToUpper(name))
+	t := model.ClusterTypeOf(name)
 	if c.Kinds.BuiltIn[t] != nil {
 		return t, nil
 	}
@@ -94,7 +94,7 @@ func (c Types) Named(name string) (model.ClusterType, error) {
 	}
 	known := slices.Compact(slices.Sorted(slices.Values(append(carried, c.Kinds.BuiltIn.Types()...))))
 	return "", model.Errorf(model.CodeInvalidEntity, "type must be one of %s (was %q)", strings.Join(known, " "), model.Clip(name)).
-		WithAction("choose one of these, or ask an operator to add the type with 'pleiad image build' and 'pleiad image create'")
+		WithAction("choose one of these, or ask an operator to add the type with 'pleiad image build KIND' and 'pleiad image create FILE'")
 }
 
 // Likely returns the kind that clusters of a type will probably have once it is enabled: that of its

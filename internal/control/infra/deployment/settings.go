@@ -106,6 +106,11 @@ func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpd
 				return err
 			}
 		}
+		if spec.WebhookProxyHosts != nil {
+			if d.WebhookProxyHosts, err = webhook.CheckProxyHosts(*spec.WebhookProxyHosts); err != nil {
+				return err
+			}
+		}
 		if spec.WebhookNetworks != nil {
 			if d.WebhookNetworks, err = webhook.CheckNetworks(*spec.WebhookNetworks); err != nil {
 				return err

@@ -92,7 +92,7 @@ func (c Types) configure(ctx context.Context, w tasks.Writer, operation, cluster
 // NotEnabled returns the error for a cluster type that is not enabled.
 func NotEnabled(t model.ClusterType) error {
 	return model.Errorf(model.CodeClusterTypeNotConfigured, "cluster type %s is not enabled", t).
-		With("type", string(t)).WithAction("ask an operator to enable it with 'pleiad deployment enable-cluster-type'")
+		With("type", string(t)).WithAction("ask an operator to enable it with 'pleiad deployment enable-cluster-type --type %s --image-id IMAGE'", t)
 }
 
 // NodeImage returns an image after checking that it is a usable node image for the cluster type.
@@ -114,7 +114,7 @@ func CheckNodeImage(img *model.Image, t model.ClusterType) error {
 			With("id", img.ID).WithAction("see why with 'pleiad image show %s', then delete it and create it again", img.ID)
 	case img.Node == nil || !strings.EqualFold(img.Node.ClusterType, string(t)):
 		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
-			With("id", img.ID).WithAction("build one with 'pleiad image build'")
+			With("id", img.ID).WithAction("build one with 'pleiad image build KIND'")
 	}
 	return nil
 }

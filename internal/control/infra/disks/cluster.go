@@ -32,7 +32,7 @@ func Owned(r store.Reader, clusterID, id string) (*model.Disk, error) {
 		return nil, dataDiskError(d)
 	}
 	return nil, model.Errorf(model.CodeInvalidOperation, "disk %s is a volume of cluster %s, which manages it", d.Name, d.ClusterID).
-		With("id", id).With("clusterId", d.ClusterID).WithAction("change its claim in the cluster, or take it back with 'pleiad disk unassign'")
+		With("id", id).With("clusterId", d.ClusterID).WithAction("change its claim in the cluster, or take it back with 'pleiad disk unassign DISK'")
 }
 
 // OwnedFor is like Owned for the cluster of a VM, but also returns the VM's own data disk.

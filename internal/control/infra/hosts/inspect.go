@@ -128,7 +128,7 @@ func (s *Service) examineImages(r *report, h *model.Host) error {
 		needs := placement.Image{Architecture: img.Node.Architecture, Formats: img.Formats}
 		switch failed := img.Hosts[h.ID].Error; {
 		case !needs.RunsOn(h.Facts.Architecture, formats):
-			r.add("images", model.SeverityWarning, "build an image for this host with 'pleiad image build --format', and enable the cluster type with it",
+			r.add("images", model.SeverityWarning, "build an image for this host with 'pleiad image build KIND --format FORMAT', and enable the cluster type with it",
 				"image %s is %s, but the host needs one %s", img.Name, needs, placement.Image{Architecture: h.Facts.Architecture, Formats: formats})
 		case failed != nil:
 			r.add("images", model.SeverityError, failed.Action, "image %s could not be copied to the host: %s", img.Name, failed.Message)
@@ -210,6 +210,6 @@ func (r *report) err() error {
 	if len(messages) == 0 {
 		return nil
 	}
-	actions = append(actions, "'pleiad host check' prints the full report")
+	actions = append(actions, "'pleiad host check HOST' prints the full report")
 	return model.Errorf(model.CodeHostCheckFailed, "%s", strings.Join(messages, "; ")).WithAction("%s", strings.Join(actions, "; "))
 }

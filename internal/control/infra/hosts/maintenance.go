@@ -68,7 +68,7 @@ func hostInState(tx *store.Tx, id, operation string, states ...model.HostState) 
 	}
 	return nil, model.Errorf(model.CodeStateError, "host %s is %s; for %s it must be %v", h.Title(), h.State, operation, states).
 		With("id", id).With("kind", "host").With("operation", operation).With("state", string(h.State)).
-		WithAction("see 'pleiad host show' for its state")
+		WithAction("see 'pleiad host show HOST' for its state")
 }
 
 // EnterMaintenance evacuates a host: no VM is placed on it any more, and its cluster nodes
@@ -87,7 +87,7 @@ func (s *Service) EnterMaintenance(ctx context.Context, id string) (*model.Task,
 		}
 		if open {
 			return model.Errorf(model.CodeConcurrentTask, "host %s is already being evacuated", h.Title()).
-				With("id", id).WithAction("follow its task, see 'pleiad host tasks'")
+				With("id", id).WithAction("follow its task, see 'pleiad host tasks HOST'")
 		}
 		h.State = model.HostSuspended
 		// Request a check, because an already suspended host has no state change to wake it.

@@ -167,7 +167,7 @@ func (s *Service) DeleteZone(ctx context.Context, id string) (*model.Task, error
 			return err
 		} else if n > 0 {
 			return tasks.NotEmpty("availability-zone", z.Meta, "pools of "+model.Count(n, "cluster")).
-				WithAction("delete them with 'pleiad cluster pool delete'")
+				WithAction("delete them with 'pleiad cluster pool delete CLUSTER POOL'")
 		}
 		return errors.Join(store.Zones.Delete(tx, id), store.Tasks.Put(tx, task))
 	})
@@ -232,7 +232,7 @@ func checkEmpty(r store.Reader, id string) error {
 		return err
 	} else if n > 0 {
 		return model.Errorf(model.CodeStateError, "the host is the gateway of %s", model.Count(n, "subnet")).
-			With("id", id).WithAction("move each with 'pleiad subnet update --host', or delete it")
+			With("id", id).WithAction("move each with 'pleiad subnet update SUBNET --host HOST', or delete it")
 	}
 	if n, err := store.Disks.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
 		return err

@@ -94,7 +94,7 @@ func checkUnique(r store.Reader, h *model.Host) error {
 	for _, other := range same {
 		if other.ID != h.ID {
 			return model.Errorf(model.CodeDuplicateHost, "the host at %s is already registered as %s", h.Address, other.Title()).
-				With("address", h.Address).With("id", other.ID).WithAction("change it with 'pleiad host update', or delete it first")
+				With("address", h.Address).With("id", other.ID).WithAction("change it with 'pleiad host update HOST', or delete it first")
 		}
 	}
 	return nil

@@ -264,10 +264,13 @@ func (f *Files) Await(ctx context.Context, id string) error {
 	return context.Cause(ctx)
 }
 
-// findLost returns the image with this name and file, if no server has the file any more.
+// findLost returns the image that was uploaded with this name and file, if no server has the file any more.
 func (f *Files) findLost(name string, file *imagefile.File) (*model.Image, error) {
-	images, _, err := store.Images.List(f.Store, store.Query{Index: "name", Value: name})
+	images, _, err := store.Images.List(f.Store, store.Query{})
 	for _, img := range images {
+		if img.Name != name && img.Name != model.SupersededName(name, img.ID) {
+			continue
+		}
 		// An earlier release may have taken the same file for another format.
 		if img.SHA256 == file.SHA256 && slices.Equal(img.Formats, formats(file)) && f.lost(img) != nil {
 			return img, nil

@@ -61,7 +61,10 @@ func (s *Service) CreateImage(ctx context.Context, name, replication string, bod
 		return nil, errors.Join(err, s.Files.local.Delete(img.ID))
 	}
 	tasks.SetStep(task, stepUpload, model.TaskCompleted, fmt.Sprintf("%d MB", f.Size>>20), nil, s.Now())
-	err = s.Update(ctx, func(tx *store.Tx) error {
+	err = s.Update(ctx, func(tx *store.Tx) (err error) {
+		if task.Steps[0].Warnings, err = succeed(tx, img); err != nil {
+			return err
+		}
 		return errors.Join(store.Images.Put(tx, img), store.Tasks.Put(tx, task))
 	})
 	if err != nil && !errors.Is(err, store.ErrUnknownOutcome) {
@@ -140,7 +143,7 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 		for _, conf := range dep.ClusterConfigurations {
 			if conf.ImageID == id && !conf.Automatic {
 				return model.Errorf(model.CodeInvalidImageState, "cluster type %s is enabled with image %s", conf.Type, img.Name).
-					With("id", id).WithAction("disable the cluster type first")
+					With("id", id).WithAction("enable the type with another image, or run 'pleiad deployment disable-cluster-type --type %s'", conf.Type)
 			}
 		}
 		in := store.Query{Index: "image", Value: id}
@@ -152,7 +155,7 @@ func (s *Service) DeleteImage(ctx context.Context, id string) (*model.Task, erro
 		if clusters+vms > 0 {
 			refusal := tasks.NotEmpty("image", img.Meta, fmt.Sprintf("%s and %s created from it", model.Count(clusters, "cluster"), model.Count(vms, "VM")))
 			if clusters > 0 { // they need it for new nodes, and for their kind
-				return refusal.WithAction("move the clusters to another image with 'pleiad cluster change-version', or delete them first")
+				return refusal.WithAction("move the clusters to another image with 'pleiad cluster change-version CLUSTER --image-id IMAGE', or delete them first")
 			}
 			return refusal
 		}

@@ -47,6 +47,8 @@ type Service struct {
 	tasks.Writer
 	// Trust returns the CAs of the installation.
 	Trust func() (pki.Trust, error)
+	// Passwords returns the passwords and tokens of a cluster.
+	Passwords func(r store.Reader, clusterID string) ([]string, error)
 	// FirstTokens signs the one-time tokens of nodes until FirstCA has been replaced.
 	FirstCA     *pki.Authority
 	FirstTokens *pki.Tokens
@@ -223,8 +225,28 @@ func (s *Service) Report(ctx context.Context, id string, r plan.Report) error {
 		if store.IgnoreNotFound(err) != nil || err == nil && r.Before(was) {
 			return store.IgnoreNotFound(err)
 		}
+		if err := s.redact(&r, v); err != nil {
+			return err
+		}
 		return Reports.Put(tx, &r)
 	})
+}
+
+// redact removes the cluster's secrets from a report's errors and logs, because viewers can read those.
+func (s *Service) redact(r *plan.Report, v *model.VM) error {
+	if !r.HasExcerpts() {
+		return nil
+	}
+	secrets, err := s.Passwords(s.Store, v.ClusterID)
+	if err != nil {
+		return err
+	}
+	p, err := Plans.Get(s.Store, v.ID)
+	if err == nil {
+		secrets = append(secrets, p.Secrets()...)
+	}
+	r.Redact(secrets)
+	return store.IgnoreNotFound(err)
 }
 
 // Heartbeat records that a node is alive.

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -19,7 +20,7 @@ func complete(s *model.SubnetCreateSpec) error {
 		return bad("portGroups.names", "must name at least one network of the hosts")
 	}
 	for i, p := range s.PortGroups.Names {
-		if p == "" || len(p) > 255 {
+		if p == "" || input.Length(p) > 255 {
 			return bad(fmt.Sprintf("portGroups.names[%d]", i), "must have 1 to 255 characters")
 		}
 	}
@@ -40,7 +41,7 @@ func complete(s *model.SubnetCreateSpec) error {
 	}
 	if reserved := model.ReservedRange(p); reserved != "" {
 		return model.Errorf(model.CodeInvalidNetworkConfig, "privateIpCidr (%s) contains %s, which VMs cannot use", p, reserved).
-			WithAction("choose the addresses of the hosts' network; 'pleiad host check' proposes some")
+			WithAction("choose the addresses of the hosts' network; 'pleiad host check HOST' proposes some")
 	}
 	inside := func(field, v string) (netip.Addr, error) {
 		a, err := netip.ParseAddr(v)

@@ -64,7 +64,7 @@ func (s *Service) beginTask(ctx context.Context, task *model.Task, clusterID, id
 		}
 		if v.TaskID != "" {
 			return model.Errorf(model.CodeConcurrentTask, "VM %s is busy with another task", v.Name).With("task", v.TaskID).
-				WithAction("wait for task %s", v.TaskID)
+				WithAction("wait with 'pleiad task monitor %s'", v.TaskID)
 		}
 		if from := operations[operation].from; !slices.Contains(from, v.State) {
 			return stateError(v, operation, "it must be "+oneOf(from))
@@ -98,7 +98,7 @@ func ownedVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 		return nil, err
 	case v.ClusterID != clusterID:
 		return nil, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s, which manages its nodes itself", v.Name, v.ClusterID).
-			With("id", id).With("clusterId", v.ClusterID).WithAction("to remove this node, shrink the cluster and name the node in the request")
+			With("id", id).With("clusterId", v.ClusterID).WithAction("to remove this node, shrink the cluster with 'pleiad cluster resize CLUSTER --role ROLE=COUNT --node NODE'")
 	case v.Deleting:
 		return nil, stateError(v, operation, "it is being deleted")
 	}

@@ -31,6 +31,10 @@ func validatePassword(password string) error {
 	if utf8.RuneCountInString(password) < minPassword {
 		return model.Errorf(model.CodeInvalidEntity, "the password must have at least %d characters", minPassword)
 	}
+	if strings.ContainsAny(password, "\r\n") {
+		return model.Errorf(model.CodeInvalidEntity, "the password has more than one line, so nobody could type it").
+			WithAction("remove all but the line with the password from its file")
+	}
 	return nil
 }
 
@@ -63,7 +67,7 @@ func (a *Authenticator) wrongPassword() error {
 	providers := a.providers.Current()
 	if users, err := store.Users.Count(a.Store, store.Query{}); err == nil && users == 0 && len(providers.List()) == 0 {
 		return model.Errorf(model.CodeLoginFailed, "this server has no users yet").
-			WithAction("open the setup link that the server printed when it started, or run 'pleiad setup' on its machine")
+			WithAction("open the setup link that the server printed when it started, or run 'sudo pleiad setup' on its machine")
 	}
 	e := model.Errorf(model.CodeLoginFailed, "the user name or the password is wrong")
 	if len(providers.LDAP) > 0 {

@@ -96,7 +96,7 @@ func (s *Service) reserveFromTicket(task *model.Task, t *model.ResourceTicket, l
 	}
 	usage, err = quota.Reserve(limits, usage, part)
 	if err != nil {
-		return nil, err
+		return nil, quota.Within(err, "resource ticket "+t.Name)
 	}
 	t.Usage, task.Steps[0].Warnings = usage.Lines(), charges.LimitWarnings(part.Lines())
 	return part, nil

@@ -3,8 +3,10 @@ package tenancy
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
@@ -61,7 +63,7 @@ func (s *Service) DeleteTenant(ctx context.Context, id string) (*model.Task, err
 			return err
 		} else if subnets+hosts > 0 {
 			return tasks.NotEmpty("tenant", t.Meta, model.Count(subnets, "subnet")+" and "+model.Count(hosts, "dedicated host")).
-				WithAction("delete its subnets, and release its hosts with \"host update --tenant ''\"")
+				WithAction("delete its subnets, and release its hosts with \"pleiad host update HOST --tenant ''\"")
 		}
 		if n, err := store.WarmPools.Count(tx, store.Query{Index: "tenantId", Value: id}); err != nil {
 			return err
@@ -81,27 +83,42 @@ func (s *Service) DeleteTenant(ctx context.Context, id string) (*model.Task, err
 	})
 }
 
-// SetTenantQuota changes the limits of the resource ticket that holds the tenant's quota.
+// SetTenantQuota changes the limits of a tenant's only resource ticket.
 // It creates the ticket if there is none.
 func (s *Service) SetTenantQuota(ctx context.Context, operation, id string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
 	task := s.CompletedTask(operation, model.Entity{ID: id, Kind: "tenant"})
 	task.TenantID = id
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		if _, err := store.Lookup(tx, store.Tenants, id, model.CodeTenantNotFound); err != nil {
+		tenant, err := store.Lookup(tx, store.Tenants, id, model.CodeTenantNotFound)
+		if err != nil {
 			return err
 		}
-		t, err := ticketNamed(tx, id, model.QuotaTicket)
+		var t *model.ResourceTicket
+		tickets, _, err := store.ResourceTickets.List(tx, store.Query{Index: "tenantId", Value: id})
 		switch {
-		case errors.Is(err, model.ErrorOf(model.CodeResourceTicketNotFound)):
+		case err != nil:
+		case len(tickets) == 0:
 			t, err = s.newTicket(task, id, model.QuotaTicket, change(nil))
-		case err == nil:
+		case len(tickets) == 1:
+			t = tickets[0]
 			err = s.setTicketLimits(tx, task, t, change(t.Limits))
+		default:
+			err = severalTickets(tenant, tickets)
 		}
 		if err != nil {
 			return err
 		}
 		return errors.Join(store.ResourceTickets.Put(tx, t), store.Tasks.Put(tx, task))
 	})
+}
+
+func severalTickets(tenant *model.Tenant, tickets []*model.ResourceTicket) error {
+	var names []string
+	for _, t := range tickets {
+		names = append(names, t.Name)
+	}
+	return model.Errorf(model.CodeInvalidEntity, "the quota of tenant %s is the sum of its resource tickets %s", tenant.Name, strings.Join(names, ", ")).
+		WithAction("change one of them with 'pleiad resource-ticket update %s --tenant %s --limits LIMITS'", names[0], tenant.Name)
 }
 
 // SetTenantGroups replaces the security groups of a tenant.
@@ -120,7 +137,7 @@ func SecurityGroups(names []string) ([]model.SecurityGroup, error) {
 	}
 	var groups []model.SecurityGroup
 	for i, n := range names {
-		if n == "" || len(n) > 255 {
+		if n == "" || input.Length(n) > 255 {
 			return nil, model.Errorf(model.CodeInvalidEntity, "securityGroups[%d] must have 1 to 255 characters", i)
 		}
 		groups = append(groups, model.SecurityGroup{Name: n})

@@ -162,10 +162,8 @@ func ticketNamed(tx *store.Tx, tenantID, name string) (*model.ResourceTicket, er
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range tickets {
-		if t.Name == name {
-			return t, nil
-		}
+	if t := model.TicketNamed(tickets, name); t != nil {
+		return t, nil
 	}
 	return nil, model.Errorf(model.CodeResourceTicketNotFound, "the tenant has no resource ticket named %q", model.Clip(name)).
 		With("id", model.Clip(name))

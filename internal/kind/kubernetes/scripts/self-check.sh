@@ -11,6 +11,9 @@ look() {
     case $running in *" $(printf %.15s "$program") "*) ;; *) echo "stopped $program" ;; esac
   done
   timeout 2 busybox nslookup -type=a "$name" "$server" >/dev/null 2>&1 || echo dns
+  # The pods' bridge keeps its address when flannel gets another range.
+  range=$(sed -n 's/^FLANNEL_SUBNET=//p' /run/flannel/subnet.env 2>/dev/null)
+  case $(ip -o -4 address show dev cni0 2>/dev/null) in "" | *" $range"*) ;; *) echo range ;; esac
 }
 
 # A single failure proves nothing.

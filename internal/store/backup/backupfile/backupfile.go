@@ -12,6 +12,7 @@ package backupfile
 
 import (
 	"bufio"
+	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -76,6 +77,9 @@ type Line struct {
 func Read[R ~int64](r io.Reader, pair func(key string, value []byte) error) (Summary[R], error) {
 	in := &lines{r: bufio.NewReaderSize(r, 256<<10), sum: sha256.New()}
 	var s Summary[R]
+	if err := in.decompress(); err != nil {
+		return s, err
+	}
 	first, err := in.next()
 	if err != nil {
 		return s, err
@@ -118,6 +122,29 @@ type lines struct {
 	sum   hash.Hash
 	bytes int64
 	buf   []byte
+}
+
+// unpackers has the commands for the other formats in which people keep backups, by their first bytes.
+var unpackers = map[string]string{"\xfd7z": "unxz", "\x28\xb5\x2f": "unzstd", "BZh": "bunzip2", "PK\x03": "unzip"}
+
+// decompress reads through gzip if the file is in that format.
+func (l *lines) decompress() error {
+	const gzipMagic = "\x1f\x8b\x08"
+	start, err := l.r.Peek(len(gzipMagic))
+	switch command := unpackers[string(start)]; {
+	case err != nil && !errors.Is(err, io.EOF):
+		return fmt.Errorf("read the backup: %w", err)
+	case command != "":
+		return fmt.Errorf("the file is compressed; unpack it with %s first", command)
+	case string(start) != gzipMagic:
+		return nil
+	}
+	plain, err := gzip.NewReader(l.r)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	l.r = bufio.NewReaderSize(plain, l.r.Size())
+	return nil
 }
 
 // next returns the next line, which is valid until the next call.

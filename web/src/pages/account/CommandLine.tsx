@@ -1,4 +1,5 @@
 import { Download } from "lucide-preact";
+import { api } from "../../api/client";
 import { session } from "../../api/stream";
 import { bytes, shellWord } from "../../format";
 import { t } from "../../text";
@@ -22,14 +23,22 @@ async function listArchives(): Promise<Archive[]> {
   return response.ok ? ((await response.json()) as { files: Archive[] }).files : [];
 }
 
-function loginCommands(): string {
+/** readFingerprint returns the SHA-256 of the server's CA, which every answer has in a header. */
+async function readFingerprint(): Promise<string | undefined> {
+  const { response } = await api.GET("/v1/info");
+  return response.headers.get("Pleiad-Ca")?.split(",")[0];
+}
+
+function loginCommands(fingerprint?: string): string {
+  const pin = fingerprint ? ` --fingerprint ${shellWord(fingerprint)}` : "";
   const subject = session.value?.subject ?? "";
   const login = subject.includes(":") ? "" : ` --username ${shellWord(subject)}`;
-  return `pleiad target set ${location.origin}\npleiad target login${login}`;
+  return `pleiad target set ${location.origin}${pin}\npleiad target login${login}`;
 }
 
 export function CommandLine() {
   const { value, problem } = useAsync(listArchives, []);
+  const fingerprint = useAsync(readFingerprint, []).value;
   if (!value && !problem) return <Loading />;
   const archives = value ?? [];
   return (
@@ -45,7 +54,8 @@ export function CommandLine() {
           ))}
         </div>
         <p class="muted">{text.connect}</p>
-        <Copyable block text={loginCommands()} />
+        <Copyable block text={loginCommands(fingerprint)} />
+        {fingerprint && <p class="muted">{text.fingerprint}</p>}
       </Card>
     </div>
   );

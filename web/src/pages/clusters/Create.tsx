@@ -1,7 +1,7 @@
 import { Boxes, Plus } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { api, on, type Problem, type Schema } from "../../api/client";
-import { enabledKinds, has, roleIn, type Kind } from "../../api/kinds";
+import { enabledKinds, has, roleIn, type Kind, type Role } from "../../api/kinds";
 import { backups, clusters, clustersIn, flavors, projects, subnets } from "../../api/store";
 import { session } from "../../api/stream";
 import { term } from "../../format";
@@ -23,6 +23,7 @@ import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { Button } from "../../ui/Button";
 import { Copyable } from "../../ui/Copy";
+import { final } from "../../ui/Final";
 import { Checkbox, Input, Select, useSubmit, type Option } from "../../ui/Form";
 import { MeterLegend } from "../../ui/Meter";
 import { Notice, ProblemNotice } from "../../ui/Notice";
@@ -35,6 +36,7 @@ import { RoleFields, SettingFields, settingIn, TypeField } from "./kindFields";
 import { previewCluster } from "./preview";
 import {
   choicesInAddress,
+  countOf,
   saveInAddress,
   suggestedWorkers,
   type Choices,
@@ -155,13 +157,20 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
         <div class="card">
           <div class="columns">
             <NameInput
+              hint={final(t.nameRule)}
               value={fields.name}
               placeholder={spec.name}
               required={false}
               autofocus
               onValue={(name) => change({ name })}
             />
-            <Select label={t.field.project} options={projectOptions()} value={id} onValue={chooseProject} />
+            <Select
+              label={t.field.project}
+              hint={final()}
+              options={projectOptions()}
+              value={id}
+              onValue={chooseProject}
+            />
           </div>
           <div class="columns">
             <TypeField {...props} kinds={kinds} />
@@ -208,27 +217,45 @@ export function Verdict({ value, problem }: { value?: Schema["ClusterPreview"]; 
 const orDefault = (options: Option[]): Option[] => [["", t.default], ...options];
 
 function SizeFields(props: FieldsProps) {
-  const { kind, spec, change, planned } = props;
-  const flavor = flavors.all.find(({ kind, name }) => kind === "vm" && name === planned?.pools[0]?.flavor);
+  const { kind, spec, planned } = props;
   const restoresPools = spec.workerCount === undefined && backups.get(spec.backupId)?.pools;
   const workers = roleIn("workers", kind);
   return (
     <RoleFields {...props} roles={kind.roles.filter((role) => role !== workers || !restoresPools)}>
-      {workers && !restoresPools && (
-        <Select
-          label={t.role.flavor(term(workers.name))}
-          hint={flavor && sizeOf(flavor)}
-          options={orDefault(flavorOptions("vm"))}
-          value={spec.workerVmFlavor ?? ""}
-          onValue={(name) => change({ workerVmFlavor: name || undefined })}
-        />
+      <FlavorField
+        {...props}
+        role={kind.roles[0]!}
+        field="masterVmFlavor"
+        used={planned?.controlPlane.flavor}
+      />
+      {workers && !restoresPools && countOf(workers, spec) > 0 && (
+        <FlavorField {...props} role={workers} field="workerVmFlavor" used={planned?.pools[0]?.flavor} />
       )}
     </RoleFields>
   );
 }
 
+interface FlavorProps extends FieldsProps {
+  role: Role;
+  field: "masterVmFlavor" | "workerVmFlavor";
+  /** The flavor that the server would give the role's nodes. */
+  used?: string;
+}
+
+function FlavorField({ role, field, used, spec, change }: FlavorProps) {
+  const flavor = flavors.all.find(({ kind, name }) => kind === "vm" && name === used);
+  return (
+    <Select
+      label={t.role.flavor(term(role.name))}
+      hint={flavor && sizeOf(flavor)}
+      options={orDefault(flavorOptions("vm"))}
+      value={spec[field] ?? ""}
+      onValue={(name) => change({ [field]: name || undefined })}
+    />
+  );
+}
+
 const moreFields = [
-  "masterVmFlavor",
   "vmNetworkId",
   "podCidr",
   "serviceCidr",
@@ -250,13 +277,8 @@ function MoreFields({ kind, spec, change, planned }: FieldsProps) {
       <div class="stack">
         <div class="columns">
           <Select
-            label={t.role.flavor(term(kind.roles[0]!.name))}
-            options={orDefault(flavorOptions("vm"))}
-            value={spec.masterVmFlavor ?? ""}
-            onValue={(name) => change({ masterVmFlavor: name || undefined })}
-          />
-          <Select
             label={t.field.subnet}
+            hint={final()}
             options={orDefault(optionsOf(subnets.all))}
             value={spec.vmNetworkId ?? ""}
             onValue={(id) => change({ vmNetworkId: id || undefined })}
@@ -267,7 +289,7 @@ function MoreFields({ kind, spec, change, planned }: FieldsProps) {
               <Input
                 key={name}
                 label={label}
-                hint={text.rangeHint}
+                hint={final(text.rangeHint)}
                 placeholder={planned?.[name]}
                 value={spec[name] ?? ""}
                 onValue={(range) => change({ [name]: range || undefined })}
@@ -282,19 +304,19 @@ function MoreFields({ kind, spec, change, planned }: FieldsProps) {
           required={false}
           min={8}
           max={65536}
-          hint={text.diskSizeHint}
+          hint={final(text.diskSizeHint)}
           onValue={(n) => change({ diskSizeGb: Number(n) || undefined })}
         />
         <Checkbox
           label={text.strict}
-          hint={text.strictHint}
+          hint={final(text.strictHint)}
           checked={spec.antiAffinity === "strict"}
           onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : undefined })}
         />
         {has("converged", kind) && (
           <Checkbox
             label={text.converged}
-            hint={text.convergedHint}
+            hint={final(text.convergedHint)}
             checked={spec.converged ?? planned?.converged ?? false}
             onChange={(event) => change({ converged: event.currentTarget.checked })}
           />

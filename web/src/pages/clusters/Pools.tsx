@@ -9,6 +9,7 @@ import { flavorOptions, NameInput, NumberInput, optionsOf } from "../../parts/fi
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
+import { final } from "../../ui/Final";
 import { Checkbox, Input, Select, type Values } from "../../ui/Form";
 import { Facts } from "../../ui/Page";
 import { canResizeNow } from "./actions";
@@ -153,9 +154,14 @@ function AddPool({ cluster }: { cluster: Cluster }) {
       <NameInput maxLength={20} />
       <div class="columns">
         <Select label={t.field.flavor} name="flavor" options={[["", t.default], ...flavorOptions("vm")]} />
-        <Select label={t.field.zone} name="zone" options={[["", t.pool.anyZone], ...optionsOf(zones.all)]} />
-        {hasLabels && <Input label={t.pool.labels} name="labels" hint={t.pool.labelsHint} />}
-        {hasLabels && <Input label={t.pool.taints} name="taints" hint={t.pool.taintsHint} />}
+        <Select
+          label={t.field.zone}
+          name="zone"
+          hint={final()}
+          options={[["", t.pool.anyZone], ...optionsOf(zones.all)]}
+        />
+        {hasLabels && <Input label={t.pool.labels} name="labels" hint={final(t.pool.labelsHint)} />}
+        {hasLabels && <Input label={t.pool.taints} name="taints" hint={final(t.pool.taintsHint)} />}
       </div>
       <PoolSize cluster={cluster} />
     </FormDialog>

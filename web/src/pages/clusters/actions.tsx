@@ -16,6 +16,7 @@ import { scopeFlags } from "./command";
 import { kubeconfigAction } from "./Connect";
 import { drainFrom, DrainOptions, type Drain } from "./drain";
 import { groupsOf, resizeGroup } from "./groups";
+import { recoverAction } from "./Recover";
 import { GroupSize } from "./sizes";
 import { UpdateCluster } from "./Update";
 
@@ -57,6 +58,7 @@ export function clusterActions(cluster: Cluster): Action[] {
     deleteClusterAction(cluster),
     kubeconfigAction(cluster),
     resumeAction(cluster),
+    recoverAction(cluster),
   ];
 }
 

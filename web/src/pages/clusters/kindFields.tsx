@@ -1,14 +1,16 @@
 // The fields that a cluster type describes: the type itself, its roles and its settings.
-import type { RenderableProps } from "preact";
+import type { ComponentChildren, RenderableProps } from "preact";
 import { useState } from "preact/hooks";
 import type { Problem } from "../../api/client";
 import { allowedCounts, roleIn, type Kind, type Role, type Setting } from "../../api/kinds";
 import { backups } from "../../api/store";
+import { canOnSystem } from "../../api/stream";
 import { sentence, spellOut } from "../../format";
 import { words } from "../../input";
 import { NumberInput } from "../../parts/fields";
 import { roleTitle, Untested } from "../../parts/kinds";
 import { t } from "../../text";
+import { final } from "../../ui/Final";
 import { Checkbox, Checkboxes, Input, Segments, Select, type Option } from "../../ui/Form";
 import { ManualLink } from "../../ui/Manual";
 import { countOf, withCount, withType, type FieldsProps } from "./spec";
@@ -22,11 +24,12 @@ export function TypeField({ kinds, kind, change }: FieldsProps & { kinds: Kind[]
   return (
     <Select
       label={t.field.type}
-      hint={
+      hint={final(
         <>
-          {kind.description} <ManualLink to={`/types/${kind.type}`}>{t.manual.read}</ManualLink>
-        </>
-      }
+          {kind.description} <ManualLink to={`/types/${kind.type}`}>{t.manual.read}</ManualLink> ·{" "}
+          {canOnSystem("change") ? <a href="/settings">{text.moreTypes}</a> : text.askForTypes}
+        </>,
+      )}
       options={kinds.map(({ type, title }) => [type, title])}
       value={kind.type}
       onValue={(type) => change(withType(type))}
@@ -74,7 +77,7 @@ function RoleCount({ role, kind, spec, change }: FieldsProps & { role: Role }) {
   const count = countOf(role, spec);
   const field = {
     label: roleTitle(role),
-    hint: role.description,
+    hint: role === service && count === 0 ? final(role.description) : role.description,
     onValue: (value: string) => change(withCount(role, Number(value), spec)),
   };
   if (!counts) return <NumberInput {...field} initial={count} max={1000} />;
@@ -117,7 +120,10 @@ interface SettingProps {
 
 /** SettingField shows the default in place of an empty value, because the server treats them alike. */
 export function SettingField({ setting, value, error, onValue }: SettingProps) {
-  const field = { label: spellOut(setting.name), hint: setting.description, error };
+  const isTypedList = setting.type === "list" && !setting.choices;
+  const help = isTypedList ? text.listHint(setting.description) : setting.description;
+  const hint = (setting.change ?? "fixed") === "fixed" ? final(help) : help;
+  const field = { label: spellOut(setting.name), hint, error };
   const options = setting.choices?.map((choice): Option => [choice, choice]);
   const preset = setting.default ?? "";
   switch (setting.type) {
@@ -151,16 +157,19 @@ export function SettingField({ setting, value, error, onValue }: SettingProps) {
   }
 }
 
-type ListProps = Omit<SettingProps, "setting"> & { label: string; hint: string; placeholder: string };
+type ListProps = Omit<SettingProps, "setting"> & {
+  label: string;
+  hint: ComponentChildren;
+  placeholder: string;
+};
 
 /** ListInput keeps the separators that the user has typed, and reports the items with commas only. */
-function ListInput({ hint, value, onValue, ...rest }: ListProps) {
+function ListInput({ value, onValue, ...rest }: ListProps) {
   const [typed, setTyped] = useState(value);
   const normalize = (list: string) => words(list).join();
   return (
     <Input
       {...rest}
-      hint={text.listHint(hint)}
       value={normalize(typed) === value ? typed : value}
       onValue={(list) => {
         setTyped(list);

@@ -4,6 +4,7 @@ import { zones } from "../../api/store";
 import { sentence, term } from "../../format";
 import { t } from "../../text";
 import { Copyable } from "../../ui/Copy";
+import { final } from "../../ui/Final";
 import { Checkboxes, Input, Select, Suggestions, type Option } from "../../ui/Form";
 import { useAsync } from "../../ui/useAsync";
 
@@ -89,7 +90,7 @@ export function ZoneInput({ required }: { required?: boolean }) {
     <Suggestions
       label={t.field.zone}
       name="zone"
-      hint={t.host.zoneHint}
+      hint={final(t.host.zoneHint)}
       required={required}
       values={zones.all.map((zone) => zone.name)}
     />

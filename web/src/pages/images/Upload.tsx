@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { upload, uploadImage, uploadProblem } from "../../api/upload";
+import { upload, uploadImage, uploadProblem, uploadWarnings } from "../../api/upload";
 import { bytes } from "../../format";
 import { t } from "../../text";
 import { Button } from "../../ui/Button";
@@ -72,9 +72,20 @@ export function UploadForm() {
   );
 }
 
+function UploadResult() {
+  return (
+    <>
+      <ProblemNotice problem={uploadProblem.value} />
+      {uploadWarnings.value.map((warning) => (
+        <ProblemNotice key={warning.message} tone="warn" problem={warning} />
+      ))}
+    </>
+  );
+}
+
 /** UploadProgress shows the running upload, or why the last one failed. */
 export function UploadProgress() {
-  if (!upload.value) return <ProblemNotice problem={uploadProblem.value} />;
+  if (!upload.value) return <UploadResult />;
   const { name, sent, size, cancel } = upload.value;
   const sending = sent < size;
   return (

@@ -1,5 +1,5 @@
 // Which types of clusters users can create, and which image new clusters start from.
-import { answer, api, theDeployment } from "../../api/client";
+import { answer, api, theDeployment, type Schema } from "../../api/client";
 import { images, type Image } from "../../api/store";
 import { canOnSystem, session } from "../../api/stream";
 import { versionOptions } from "../../parts/fields";
@@ -7,6 +7,7 @@ import { typeTitle } from "../../parts/kinds";
 import { linkTo } from "../../parts/links";
 import { t } from "../../text";
 import { Actions, type Action } from "../../ui/Actions";
+import { Copyable } from "../../ui/Copy";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Select, type Values } from "../../ui/Form";
 import { Card } from "../../ui/Page";
@@ -30,22 +31,47 @@ export function forNewClustersAction(image: Image): Action {
 }
 
 export function ClusterTypes() {
-  const builtIn = useAsync(() => answer(api.GET("/v1/info")), []).value?.clusterTypes ?? [];
+  const info = useAsync(() => answer(api.GET("/v1/info")), []).value;
+  const shipped = new Map(info?.shippedKinds?.map((kind) => [kind.type, kind]));
   const carried = images.all.flatMap((image) => image.nodeImage?.clusterType ?? []);
-  const types = [...new Set([...builtIn, ...carried])].sort();
+  const types = [...new Set([...(info?.clusterTypes ?? []), ...carried, ...shipped.keys()])].sort();
   return (
     <Card title={text.title}>
       {types.map((type) => (
-        <div key={type} class="toolbar" role="group" aria-label={typeTitle(type)}>
-          <p>
-            <strong>{typeTitle(type)}</strong> ·{" "}
-            {linkTo(images, imageFor(type)) ??
-              (versionOptions(type).length > 0 ? text.disabled : text.noImage)}
-          </p>
-          <Actions actions={typeActions(type)} />
-        </div>
+        <TypeRow key={type} type={type} offer={shipped.get(type)} />
       ))}
     </Card>
+  );
+}
+
+type Offer = Schema["ShippedKind"];
+
+function TypeRow({ type, offer }: { type: string; offer?: Offer }) {
+  const title = offer?.title ?? typeTitle(type);
+  const missing = versionOptions(type).length === 0;
+  return (
+    <div role="group" aria-label={title}>
+      <div class="toolbar">
+        <p>
+          <strong>{title}</strong> ·{" "}
+          {linkTo(images, imageFor(type)) ?? (missing ? text.noImage : text.disabled)}
+        </p>
+        <Actions actions={typeActions(type)} />
+      </div>
+      {missing && offer && <HowToGet offer={offer} />}
+    </div>
+  );
+}
+
+function HowToGet({ offer }: { offer: Offer }) {
+  return (
+    <details>
+      <summary>{text.howToGet(offer.title)}</summary>
+      <div class="stack">
+        <p class="muted">{[text.build, ...(offer.needs ?? [])].join(" ")}</p>
+        <Copyable block text={offer.commands.join("\n")} />
+      </div>
+    </details>
   );
 }
 

@@ -42,7 +42,10 @@ function Settings() {
         <SelfService deployment={deployment} />
         <Outbound egress={deployment.egress ?? {}} />
         <Webhooks scope={{}} editable={canOnSystem("create")} />
-        <WebhookNetworks networks={deployment.webhookNetworks?.join(", ")} />
+        <WebhookNetworks
+          networks={deployment.webhookNetworks?.join(", ")}
+          proxyHosts={deployment.webhookProxyHosts?.join(", ")}
+        />
       </div>
     </Page>
   );
@@ -76,22 +79,36 @@ function pauseActions({ state }: Deployment): Action[] {
   ];
 }
 
-function WebhookNetworks({ networks }: { networks?: string }) {
+function WebhookNetworks({ networks, proxyHosts }: { networks?: string; proxyHosts?: string }) {
   return (
     <Setting
       title={t.webhook.networks}
       help={t.webhook.networksHelp}
       fields={
-        <Input
-          label={t.webhook.networksField}
-          name="networks"
-          hint={t.webhook.networksHint}
-          defaultValue={networks}
-        />
+        <>
+          {" "}
+          <Input
+            label={t.webhook.networksField}
+            name="networks"
+            hint={t.webhook.networksHint}
+            defaultValue={networks}
+          />
+          <Input
+            label={t.webhook.proxyHosts}
+            name="proxyHosts"
+            hint={t.webhook.proxyHostsHint}
+            defaultValue={proxyHosts}
+          />
+        </>
       }
-      send={(values) => changeSettings({ webhookNetworks: words(values("networks")) })}
+      send={(values) =>
+        changeSettings({
+          webhookNetworks: words(values("networks")),
+          webhookProxyHosts: words(values("proxyHosts")),
+        })
+      }
     >
-      {networks && <p>{networks}</p>}
+      {(networks || proxyHosts) && <p>{[networks, proxyHosts].filter(Boolean).join(", ")}</p>}
     </Setting>
   );
 }

@@ -9,8 +9,10 @@ import { NameInput, projectOptions } from "../../parts/fields";
 import { firstCluster } from "../../parts/missing";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
+import { Copyable } from "../../ui/Copy";
 import { Select, type Values } from "../../ui/Form";
 import { InlineForm } from "../../ui/InlineForm";
+import { ManualLink } from "../../ui/Manual";
 import { Notice, ProblemNotice } from "../../ui/Notice";
 import { Card, Loading } from "../../ui/Page";
 import { useAsync } from "../../ui/useAsync";
@@ -94,6 +96,7 @@ function Outcome({ cluster }: { cluster: Cluster }) {
         </Notice>
       </div>
       {can("connect", cluster) && <Connect cluster={cluster} />}
+      <Safekeeping />
       <Card title={text.next}>
         {canOnSystem("administer") && (
           <p>
@@ -105,5 +108,20 @@ function Outcome({ cluster }: { cluster: Cluster }) {
         </p>
       </Card>
     </>
+  );
+}
+
+function Safekeeping() {
+  return (
+    <Card title={text.safekeeping}>
+      <p>{text.saveKey}</p>
+      <Copyable block text={text.saveKeyCommand} />
+      <p>{text.saveBackup}</p>
+      <Copyable block text={text.saveBackupCommand} />
+      <p>
+        <a href="/account?tab=commandLine">{text.connectFirst}</a> ·{" "}
+        <ManualLink to="/operate/backup-and-restore">{text.scheduleBackups}</ManualLink>
+      </p>
+    </Card>
   );
 }

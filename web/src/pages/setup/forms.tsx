@@ -56,7 +56,7 @@ export function TenantForm() {
     <InlineForm verb={t.setup.tenantAndProject} send={send}>
       <div class="columns">
         <NameInput label={t.field.tenant} defaultValue="main" />
-        <NameInput label={t.field.project} name="project" defaultValue="default" />
+        <NameInput label={t.field.project} name="project" defaultValue="main" />
       </div>
       <p class="muted">{t.setup.quotaHint}</p>
       <LimitFields limits={capacityOfHosts()} />
@@ -70,7 +70,7 @@ export function ProjectForm() {
     <InlineForm verb={t.project.add} send={(values) => createProject(values("tenant"), values("name"))}>
       <div class="columns">
         <Select label={t.field.tenant} name="tenant" options={optionsOf(tenants.all)} />
-        <NameInput label={t.field.project} defaultValue="default" />
+        <NameInput label={t.field.project} defaultValue="main" />
       </div>
     </InlineForm>
   );

@@ -7,6 +7,7 @@ import { items, words } from "../../input";
 import { NameInput, optionsOf } from "../../parts/fields";
 import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";
+import { final } from "../../ui/Final";
 import { Input, Select, type Option, type Values } from "../../ui/Form";
 import { Notice, ProblemNotice } from "../../ui/Notice";
 import { useAsync } from "../../ui/useAsync";
@@ -113,6 +114,7 @@ function AddressFields({ spec, required }: { spec: Partial<Spec>; required?: boo
       <Input
         label={text.cidr}
         name="cidr"
+        hint={final()}
         defaultValue={spec.privateIpCidr}
         placeholder="10.0.0.0/24"
         required={required}

@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+var eventColumns = []column[model.ClusterEvent]{
+	{"Time", func(e model.ClusterEvent) string { return timeText(e.Time) }},
+	{"Level", func(e model.ClusterEvent) string { return e.Level }},
+	{"Subject", func(e model.ClusterEvent) string { return e.Subject }},
+	{"User", func(e model.ClusterEvent) string { return e.User }},
+	{"Message", func(e model.ClusterEvent) string { return e.Message }},
+}
+
+func clusterHistory(s *session) *cobra.Command {
+	c := clusters.objectCommand(s, "history", "List what happened to a cluster", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		events, err := api.Clusters.History(ctx, found.ID)
+		if err != nil {
+			return err
+		}
+		return printList(s.out, eventColumns, events, nil)
+	})
+	c.Long = "List a cluster's tasks, its repairs and the changes of its conditions, the newest first."
+	return c
+}

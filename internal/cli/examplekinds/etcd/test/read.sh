@@ -1,0 +1,2 @@
+#!/bin/sh
+exec etcdctl get "$1" --print-value-only

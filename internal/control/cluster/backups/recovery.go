@@ -1,0 +1,140 @@
+package backups
+
+import (
+	"context"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// recovery is a checked request to rebuild a cluster that has lost its quorum.
+type recovery struct {
+	kind.Recovery
+	view kind.View
+	// restore is nil if there are survivors.
+	restore *restoration
+}
+
+// PlanRecovery says what RecoverCluster would do, and changes nothing.
+func (s *Service) PlanRecovery(_ context.Context, clusterID string, op model.ClusterRecoverOperation) (model.RecoveryPlan, error) {
+	r, err := s.planRecovery(clusterID, op)
+	if err != nil {
+		return model.RecoveryPlan{}, err
+	}
+	return r.describe(), nil
+}
+
+// RecoverCluster rebuilds a cluster that has lost its quorum, from surviving nodes or from a backup.
+func (s *Service) RecoverCluster(ctx context.Context, clusterID string, op model.ClusterRecoverOperation) (*model.Task, error) {
+	r, err := s.planRecovery(clusterID, op)
+	if err != nil {
+		return nil, err
+	}
+	if r.restore != nil {
+		return s.startRestore(ctx, s.Writer, r.restore, model.OpRecover, r.Obstacle)
+	}
+	task, err := s.restoreTask(r.view.Cluster, model.OpRecover, kind.StepRevive)
+	if err != nil {
+		return nil, err
+	}
+	return task, s.Update(ctx, func(tx *store.Tx) error { return s.startRecovery(tx, r, task) })
+}
+
+func (s *Service) planRecovery(clusterID string, op model.ClusterRecoverOperation) (*recovery, error) {
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+	if op.BackupID != "" && len(op.Survivors) > 0 {
+		return nil, model.Errorf(model.CodeInvalidEntity, "a recovery takes its data from survivors or from a backup").WithAction("leave one of them out")
+	}
+	k, err := s.Clusters.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+	recoverer, ok := k.(kind.Recoverer)
+	if !ok || !hasServed(cl) {
+		return nil, model.Errorf(model.CodeStateError, "cluster %s is %s, and has nothing to recover", cl.Name, cl.State).WithAction("see 'pleiad cluster check %s'", cl.Name)
+	}
+	r := &recovery{}
+	if r.view, err = s.Clusters.View(cl); err != nil {
+		return nil, err
+	}
+	if r.Recovery, err = recoverer.PlanRecovery(r.view, op); err != nil || r.Obstacle == "" {
+		return r, err
+	}
+	if len(op.Survivors) > 0 {
+		return nil, model.Errorf(model.CodeStateError, "cluster %s cannot continue from a node: %s", cl.Name, r.Obstacle).WithAction("leave out --from, and add --dry-run to see what a backup would bring back")
+	}
+	source, err := s.lastSaved(cl, op.BackupID, r.Obstacle)
+	if err != nil {
+		return nil, err
+	}
+	r.restore, err = s.planRestore(cl, source, recoverer.PlanRebuild)
+	return r, err
+}
+
+func hasServed(cl *model.Cluster) bool {
+	return cl.Endpoint != "" && !slices.Contains([]model.ClusterState{model.ClusterCreating, model.ClusterPendingDelete, model.ClusterFatalError}, cl.State)
+}
+
+// lastSaved returns a backup, by default the newest, and the changes after it if they were saved.
+func (s *Service) lastSaved(cl *model.Cluster, id, obstacle string) (op model.ClusterRestoreOperation, _ error) {
+	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "clusterId", Value: cl.ID})
+	if err != nil {
+		return op, err
+	}
+	op.BackupID = id
+	for _, b := range all {
+		if id == "" && b.State == model.StateReady {
+			op.BackupID = max(op.BackupID, b.ID) // ids grow with time
+		}
+	}
+	if op.BackupID == "" {
+		return op, model.Errorf(model.CodeStateError, "cluster %s cannot be recovered: %s, and it has no backup", cl.Name, obstacle).
+			WithAction("bring its nodes or their hosts back, or create a new cluster")
+	}
+	b, _, err := completed(s.Store, cl.ProjectID, op.BackupID)
+	if err != nil {
+		return op, err
+	}
+	latest := model.RestoreTarget{Time: s.Now(), Latest: true}.String()
+	if _, unsaved := s.Logs.Target(b, latest); unsaved == nil {
+		op.Time = latest
+	}
+	return op, nil
+}
+
+// startRecovery powers off the abandoned nodes at once, so that the survivors need not wait for room for new ones.
+func (s *Service) startRecovery(tx *store.Tx, r *recovery, task *model.Task) error {
+	was := r.view.Cluster
+	cl, err := store.Lookup(tx, store.Clusters, was.ID, model.CodeClusterNotFound)
+	if err != nil {
+		return err
+	}
+	if !cl.SameNodes(was) || cl.TaskID != was.TaskID {
+		return clusters.ConcurrentChange(cl)
+	}
+	for _, id := range r.Abandoned {
+		vm, err := store.Lookup(tx, store.VMs, id, model.CodeVMNotFound)
+		if err != nil {
+			return err
+		}
+		vm.PowerOff = true
+		if err := store.VMs.Put(tx, vm); err != nil {
+			return err
+		}
+	}
+	running := &model.RunningRecovery{StartedTime: s.Now(), Survivors: r.Survivors, Abandoned: r.Abandoned}
+	if cl.Recovery != nil { // its nodes may be of another role
+		running.Abandoned = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Abandoned, cl.Recovery.Abandoned))))
+	}
+	cl.Recovery, cl.Restore, cl.PreviousSize = running, nil, nil
+	if err := s.supersede(tx, cl, task, "the cluster is being recovered"); err != nil {
+		return err
+	}
+	return store.Clusters.Put(tx, cl)
+}

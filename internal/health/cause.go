@@ -1,0 +1,55 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Failed reports whether a cluster's task has failed, so that it waits for a user.
+func Failed(cl *model.Cluster) bool {
+	return cl.State == model.ClusterRecoverableError || cl.State == model.ClusterFatalError
+}
+
+// NeverReady reports whether a cluster's creation has failed before its control plane came up. All that is wrong with it then has that one cause.
+func NeverReady(cl *model.Cluster) bool { return Failed(cl) && cl.Endpoint == "" }
+
+// followsFromFailure reports whether a cluster's failed task is the best explanation of a condition.
+func followsFromFailure(cl *model.Cluster, c model.Condition) bool {
+	hasOwnAdvice := c.Action != "" || cmp.Or(adviceByType[c.Type].action, actionNodes) != actionNodes
+	return c.Status != True && (NeverReady(cl) || Failed(cl) && !hasOwnAdvice)
+}
+
+// Explain returns a cluster whose conditions have the advice of Check: that for a lost quorum or a failed task,
+// where one of these is their cause. tasks are needed only if the cluster has Failed.
+func Explain(cl model.Cluster, tasks []model.Task) model.Cluster {
+	lost := slices.IndexFunc(cl.Conditions, lostQuorum)
+	cl.Conditions = slices.Clone(cl.Conditions)
+	for i, c := range cl.Conditions {
+		switch {
+		case c.Status == True || SeverityOf(c.Type) == Note:
+		case lost >= 0:
+			cl.Conditions[i].Action = ActionOf(&cl, cl.Conditions[lost])
+		case followsFromFailure(&cl, c):
+			failure := Facts{Cluster: &cl, Tasks: tasks}.failure()
+			cl.Conditions[i].Message, cl.Conditions[i].Action = cmp.Or(c.Message, c.Reason)+"; the cluster's task "+failure.Message, failure.Action
+		}
+	}
+	return cl
+}
+
+// withConsequences adds the conditions that a failure explains to its finding, in place of their own.
+func withConsequences(cl *model.Cluster, failure Finding) Finding {
+	var types []string
+	for _, c := range cl.Conditions {
+		if followsFromFailure(cl, c) && Watched(cl) && !NeverReady(cl) {
+			types = append(types, c.Type+" is "+c.Status)
+		}
+	}
+	if len(types) > 0 {
+		failure.Message += "; " + strings.Join(types, ", ")
+	}
+	return failure
+}

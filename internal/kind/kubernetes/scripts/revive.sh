@@ -1,0 +1,34 @@
+#!/bin/sh
+# Makes this node the only member of etcd. It takes the node's name, its peer URL and the URL of its API server.
+# Unlike --force-new-cluster, a restore gives etcd a new identity, which shuts out former members. It also raises
+# the revision, so that clients discard the changes that this node has missed.
+set -e
+manifest=/etc/kubernetes/manifests/etcd.yaml parked=/etc/kubernetes/etcd.yaml.parked api=$3
+if [ -e /etc/etcd/etcd.env ]; then
+  data=$(sed -n 's/^ETCD_DATA_DIR=//p' /etc/etcd/etcd.env)
+  stop() { systemctl stop etcd.service; }
+  start() { systemctl start etcd.service; }
+  serves() { etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/etcd/ca.crt --cert /etc/etcd/admin.crt --key /etc/etcd/admin.key endpoint health; }
+else
+  data=/var/lib/etcd
+  stop() {
+    [ ! -e $manifest ] || mv $manifest $parked
+    systemctl start kubelet.service
+    while pidof etcd >/dev/null; do sleep 1; done
+  }
+  # The kubelet would wait for minutes before it starts the programs that have failed without etcd.
+  start() { mv $parked $manifest && systemctl restart kubelet.service; }
+  serves() { kubectl --kubeconfig /etc/kubernetes/admin.conf --server "$api" --request-timeout 5s get --raw /readyz; }
+fi
+
+stop
+[ -d "$data/member" ] || mv "$data/former" "$data/member" # an earlier run was interrupted
+rm -rf "$data/former" "$data/revived"
+etcdutl snapshot restore "$data/member/snap/db" --skip-hash-check --data-dir "$data/revived" --name "$1" --initial-cluster "$1=$2" \
+  --initial-advertise-peer-urls "$2" --initial-cluster-token "$(date +%s)" --bump-revision 1000000000 --mark-compacted
+chown -R --reference "$data/member" "$data/revived"
+mv "$data/member" "$data/former"
+mv "$data/revived/member" "$data/member"
+start
+until serves >/dev/null 2>&1; do sleep 1; done
+rm -rf "$data/former" "$data/revived"
