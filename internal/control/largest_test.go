@@ -118,20 +118,22 @@ func TestGrowToLargestCluster(t *testing.T) {
 // A cluster that exceeds etcd's limit of bytes is refused without a trace, and the advice works.
 func TestClusterBeyondRequestLimitGrowsInSteps(t *testing.T) {
 	t.Parallel()
+	// Only the reservation may reach the limit. The plan of a control plane node takes half of it.
+	const requestBytes, tooMany = 64 << 10, 64
 	w := controltest.New(t, func(w *controltest.World) {
-		w.Opts.Endpoints = storetest.EtcdWith(t, 1, func(cfg *embed.Config) { cfg.MaxRequestBytes = 32 << 10 })
+		w.Opts.Endpoints = storetest.EtcdWith(t, 1, func(cfg *embed.Config) { cfg.MaxRequestBytes = requestBytes })
 	})
 	s := w.Start()
-	w.SetUp(s, controltest.Memory(100), "h0")
+	w.SetUp(s, controltest.Memory(200), "h0", "h1")
 	w.Stop()
 	before := w.Dump()
-	_, err := w.Controller("b").Clusters.CreateCluster(t.Context(), w.Project, largeSpec(32))
+	_, err := w.Controller("b").Clusters.CreateCluster(t.Context(), w.Project, largeSpec(tooMany))
 	if e := controltest.Refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Action, "in steps") {
 		t.Errorf("got %+v, want the advice to grow in steps", e)
 	}
 	controltest.Same(t, before, w.Dump())
 	s = w.Start()
-	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, largeSpec(16)))
-	w.Done(s.Clusters.ResizeCluster(t.Context(), id, model.ClusterResizeOperation{NewWorkerCount: new(32)}))
+	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, largeSpec(tooMany/2)))
+	w.Done(s.Clusters.ResizeCluster(t.Context(), id, model.ClusterResizeOperation{NewWorkerCount: new(tooMany)}))
 	w.Audit()
 }

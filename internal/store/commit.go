@@ -347,7 +347,8 @@ func (c *committer) send(l *layer, since int64, jobs []*job, deadline time.Time)
 			}
 			return 0, &conflictError{Revision(resp.Header.Revision)}
 		case exceedsLimit(err):
-			return 0, fmt.Errorf("%w: etcd accepts %d operations and %d bytes: %w", ErrTooLarge, c.etcd.maxOps, c.etcd.requestBytes, err)
+			return 0, fmt.Errorf("%w: etcd accepts %d operations and %d bytes, and the largest object is %s: %w",
+				ErrTooLarge, c.etcd.maxOps, c.etcd.requestBytes, l.largest(), err)
 		case errors.Is(err, rpctypes.ErrNoSpace) && mark != nil:
 			return c.landedWhenFull(untilDeadline, mark)
 		case leaseGone(err):

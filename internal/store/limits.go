@@ -99,3 +99,14 @@ func (b *backend) measureLimits(ctx context.Context) (err error) {
 func (b *backend) assumeLimits() {
 	b.maxOps, b.requestBytes, b.maxBytes = cmp.Or(b.maxOps, externalTxnOps), defaultRequestBytes, batchBytes(defaultRequestBytes)
 }
+
+// largest returns the key of the largest object that a layer writes.
+func (l *layer) largest() string {
+	key, size := "none", 0
+	for k, st := range l.writes {
+		if st != nil && len(st.raw) > size {
+			key, size = k.String(), len(st.raw)
+		}
+	}
+	return key
+}
