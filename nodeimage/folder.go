@@ -184,7 +184,7 @@ func (r *recipe) chooseRelease(o Options) (*release, error) {
 // sources, the operator may have replaced them, and only the image's version is known.
 func (r *recipe) packagedRelease(version string) (*release, error) {
 	f := r.folder
-	if f == nil || len(f.Sources) == 0 || cmp.Or(version, f.Version) == f.Version {
+	if f == nil || len(f.Sources) == 0 && f.VersionFrom == "" || cmp.Or(version, f.Version) == f.Version {
 		return r.release(version)
 	}
 	f.Sources = nil

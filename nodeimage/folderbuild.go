@@ -1,6 +1,7 @@
 package nodeimage
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"golang.org/x/mod/semver"
 
 	"github.com/pleiad/pleiad/nodeimage/internal/source"
 )
@@ -61,6 +64,9 @@ func (b folderBuilder) run(ctx context.Context) (Result, error) {
 	system, err := b.system(ctx, sources)
 	if err != nil {
 		return Result{}, err
+	}
+	if b.options.Version == "" {
+		b.release.version = cmp.Or(imageVersionOf(system.Versions[f.VersionFrom]), b.release.version)
 	}
 	if err := b.compileAgent(ctx); err != nil {
 		return Result{}, err
@@ -132,6 +138,9 @@ func (b folderBuilder) system(ctx context.Context, sources []software) (_ instal
 	}
 	return system, nil
 }
+
+// imageVersionOf converts the version of a Debian package, or returns "" if it is not one to three numbers.
+func imageVersionOf(debian string) string { return semver.Canonical("v" + upstream(debian)) }
 
 func identities(sources []software) []string {
 	ids := make([]string, len(sources))

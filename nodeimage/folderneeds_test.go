@@ -42,3 +42,11 @@ files/etc/systemd/system/own.service:3 program /usr/bin/absent2`
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestImageVersionOf(t *testing.T) {
+	for debian, want := range map[string]string{"17.6-0+deb13u1": "v17.6.0", "5:7.0.15-1~deb12u1": "v7.0.15", "2025b-1": "", "": ""} {
+		if got := imageVersionOf(debian); got != want {
+			t.Errorf("%q: got %q, want %q", debian, got, want)
+		}
+	}
+}

@@ -117,6 +117,9 @@ func (t *trial) replace(ctx context.Context, projectID string, last *model.Clust
 	case t.upgrades(last):
 		return t.api.Clusters.ChangeVersion(ctx, last.ID, model.ClusterChangeVersionOperation{NewImageID: t.spec.ImageID})
 	default:
+		if err := t.validate(ctx, projectID); err != nil {
+			return nil, err
+		}
 		task, err := t.api.Clusters.Delete(ctx, last.ID)
 		if err != nil {
 			return nil, err
@@ -126,6 +129,20 @@ func (t *trial) replace(ctx context.Context, projectID string, last *model.Clust
 		}
 	}
 	return t.api.Clusters.Create(ctx, projectID, t.spec)
+}
+
+// validate refuses wrong values and flavors. Other shortages may end when the last cluster is gone.
+func (t *trial) validate(ctx context.Context, projectID string) error {
+	preview, err := t.api.Clusters.Preview(ctx, projectID, t.spec)
+	if err != nil {
+		return err
+	}
+	for _, shortage := range preview.Shortages {
+		if shortage.Code == model.CodeFlavorNotFound {
+			return &shortage
+		}
+	}
+	return nil
 }
 
 // deleteEarlierImages relies on the server to keep an image that a cluster still has.

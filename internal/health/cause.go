@@ -53,3 +53,36 @@ func withConsequences(cl *model.Cluster, failure Finding) Finding {
 	}
 	return failure
 }
+
+// oncePerNode merges the findings about a node that is down into the first condition that names it. That
+// condition knows the symptom, and its advice is also the webhook's.
+func oncePerNode(conditions, nodes []Finding) []Finding {
+	var unexplained []Finding
+	for _, node := range nodes {
+		about := func(c Finding) bool { return countsNodes(c.Subject) && mentions(c.Message, node.Subject) }
+		first := slices.IndexFunc(conditions, about)
+		if first < 0 {
+			unexplained = append(unexplained, node)
+			continue
+		}
+		merged := conditions[first]
+		for _, other := range conditions[first+1:] {
+			if about(other) {
+				merged.Message += "; " + other.Subject + " is " + other.Message
+			}
+		}
+		if node.Message != notReady {
+			merged.Message += "; " + node.Subject + " is " + node.Message
+		}
+		conditions = slices.Insert(slices.DeleteFunc(conditions, about), first, merged)
+	}
+	return append(conditions, unexplained...)
+}
+
+// countsNodes reports whether a type of condition fails whenever one of its nodes is down.
+func countsNodes(conditionType string) bool { return adviceByType[conditionType].action == actionNodes }
+
+// mentions reports whether a text has a name as a whole word.
+func mentions(text, name string) bool {
+	return slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" :;,()", r) }), name)
+}

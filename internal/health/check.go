@@ -17,6 +17,8 @@ const (
 	backupGrace = 15 * time.Minute
 	// backupComponent is the program that a node image needs for backups.
 	backupComponent = "etcd-backup"
+	// notReady starts the message about a node.
+	notReady = "not Ready"
 )
 
 // Facts are what Check needs to know about a cluster.
@@ -59,7 +61,7 @@ func Check(f Facts) Report {
 	all := f.task()
 	// Nobody expects a cluster to work before it is built, or while it is being deleted.
 	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) && !NeverReady(f.Cluster) {
-		all = slices.Concat(all, f.conditions(), f.addOns(), f.nodes(), f.backups())
+		all = slices.Concat(all, oncePerNode(f.conditions(), f.nodes()), f.addOns(), f.backups())
 	}
 	if i := slices.IndexFunc(f.Cluster.Conditions, lostQuorum); i >= 0 && Watched(f.Cluster) {
 		all = []Finding{f.findingOf(f.Cluster.Conditions[i])} // all others follow from it, and their advice would not work
@@ -186,8 +188,8 @@ func (f Facts) nodes() (all []Finding) {
 		if n.Deleting || n.PowerOff || ReadinessOf(f.Cluster, &n) != NodeNotReady {
 			continue // it is being removed, or the condition NodesReady says why nothing is known
 		}
-		finding := Finding{Problem, "node", n.Name, "not Ready", named(f.Cluster, actionRepair)}
-		if Failed(f.Cluster) && slices.Contains(strings.Fields(strings.ReplaceAll(f.Cluster.ErrorReason, ":", " ")), n.Name) {
+		finding := Finding{Problem, "node", n.Name, notReady, named(f.Cluster, actionRepair)}
+		if Failed(f.Cluster) && mentions(f.Cluster.ErrorReason, n.Name) {
 			continue
 		}
 		if n.State != model.VMStarted {

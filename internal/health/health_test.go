@@ -130,6 +130,11 @@ func TestCheck(t *testing.T) {
 		"overdue backup":      {func(f *Facts) { f.Backups[0].CreatedTime = ago(3 * time.Hour) }, "problem Backups the newest backup is 3 hours old, but one is due every 60 minutes"},
 		"backups off":         {func(f *Facts) { f.Backups, f.Cluster.BackupSchedule.Disabled = nil, true }, "note Backups scheduled backups are off"},
 		"backups unsupported": {func(f *Facts) { f.Backups, f.Image.Components = nil, nil }, ""},
+		"node that conditions name": {func(f *Facts) {
+			f.Nodes[0].State = model.VMStopped
+			set(model.Condition{Type: "ControlPlaneReady", Status: False, Message: "w0 is silent", Action: "wait"})(f)
+			set(model.Condition{Type: "NodesReady", Status: False, Message: "w0: down"})(f)
+		}, "problem ControlPlaneReady False: w0 is silent; NodesReady is False: w0: down; w0 is not Ready; its VM is STOPPED / wait"},
 		"failed task": {func(f *Facts) {
 			cause := model.Errorf(model.CodeStateError, "no room").WithAction("make room")
 			f.Cluster.State, f.Cluster.ErrorReason = model.ClusterRecoverableError, cause.Error()

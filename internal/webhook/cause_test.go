@@ -28,3 +28,14 @@ func TestOneCauseHasOneAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondFailureIsNews(t *testing.T) {
+	cl := &model.Cluster{State: model.ClusterRecoverableError, Conditions: []model.Condition{{Type: "ControlPlaneReady", Status: health.False}}}
+	box := Outbox{FailedTask: "first"}
+	box.Announce(Cluster{}, box.News(cl, "first", false), 1)
+	for task, want := range map[string]int{"first": 0, "second": 1} {
+		if got := box.News(cl, task, false); len(got) != want {
+			t.Errorf("after the %s task: got %+v, want %d events", task, got, want)
+		}
+	}
+}

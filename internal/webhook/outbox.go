@@ -26,6 +26,8 @@ type Outbox struct {
 	ClusterID string `json:"clusterId"`
 	// Announced has the status of each condition whose latest event was not True.
 	Announced map[string]string `json:"announced,omitempty"`
+	// FailedTask is the latest task whose failure an event has reported.
+	FailedTask string `json:"failedTask,omitempty"`
 	// Sequence is the number of the latest event.
 	Sequence int64   `json:"sequence"`
 	Pending  []Event `json:"pending,omitempty"`
@@ -36,6 +38,18 @@ type Outbox struct {
 	ErrorTime     int64         `json:"errorTime,omitempty"`
 	Backoff       time.Duration `json:"backoff,omitempty"`
 	RetryTime     int64         `json:"retryTime,omitempty"`
+}
+
+// News is like Changes. If a resumed task has failed and no condition has changed, it repeats one, so
+// that the receiver learns the new cause. failedTask is empty unless the cluster has failed.
+func (o *Outbox) News(cl *model.Cluster, failedTask string, settling bool) []model.Condition {
+	changed := Changes(o.Announced, cl, settling)
+	failedAgain := failedTask != "" && o.FailedTask != "" && failedTask != o.FailedTask
+	if len(changed) > 0 || !failedAgain {
+		return changed
+	}
+	problems := slices.DeleteFunc(Changes(nil, cl, settling), func(c model.Condition) bool { return health.SeverityOf(c.Type) == health.Note })
+	return problems[:min(len(problems), 1)]
 }
 
 // Announce queues an event for each changed condition.

@@ -1,4 +1,5 @@
 version: v17.0.0
+versionFrom: postgresql-17
 suite: trixie
 packages:
   [postgresql-17, postgresql-17-pgvector, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy, prometheus-postgres-exporter, zstd]

@@ -34,6 +34,7 @@ func TestKindTry(t *testing.T) {
 	tryWith("found: scripts/found.sh", "found: cat /absent", "run this command again")
 	tryWith("", "", "")
 	first := get[model.Cluster](t, b, "cluster", "show", "try-store")
+	tryWith("", "", "absent", "-v", "absent", "--yes") // must leave the cluster alone
 	tryWith("title: etcd", "title: Store", "", "--upgrade")
 	if now := get[model.Cluster](t, b, "cluster", "show", "try-store"); now.ID != first.ID || now.ImageID == first.ImageID {
 		t.Errorf("got cluster %s with image %s, want %s with a new image", now.ID, now.ImageID, first.ID)

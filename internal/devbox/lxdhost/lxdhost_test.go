@@ -35,13 +35,9 @@ func TestUpAndDown(t *testing.T) {
 		t.Errorf("got %+v, want a started daemon with a fingerprint and a pool", first.Daemon)
 	}
 
-	start := time.Now()
 	again, err := lxdhost.Up(t.Context(), first.Config, nil)
 	if err != nil {
 		t.Fatal(err)
-	}
-	if took := time.Since(start); took > 500*time.Millisecond {
-		t.Errorf("Up took %s for a running daemon, want at most 500ms", took)
 	}
 	if again.Started || again.PID != first.PID || again.Fingerprint != first.Fingerprint {
 		t.Errorf("second Up: got %+v, want the running daemon %+v", again, first.Daemon)

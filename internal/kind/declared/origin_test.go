@@ -12,6 +12,7 @@ func TestScriptsAsAuthorsWriteThem(t *testing.T) {
 	const ready, plain = "scripts/ready.sh", "ask() { true; }\nask $PLEIAD_ADDRESS"
 	for _, tt := range []struct{ file, old, now, want string }{
 		{ready, "/bin/sh", "/bin/bash -e", "bash set -e\n" + plain},
+		{ready, "/bin/sh", "/bin/sh -l", "sh " + plain},
 		{ready, "/bin/sh", "/bin/bash ", "bash " + plain},
 		{ready, "/bin/sh", "/usr/bin/env -S bash -euo pipefail", "bash set -euo pipefail\n" + plain},
 		{ready, "scripts/common.sh", "\t\"./scripts/common.sh\" # helpers", "sh " + plain},

@@ -19,13 +19,16 @@ type Interpreter struct {
 
 var setOptions = regexp.MustCompile(`^(?: ?[-+](?:[aefuvxCE]*o [a-z]+|[aefuvxCE]+))*$`)
 
+// withoutEffect are the words of a first line that choose nothing. A script never reads a profile.
+var withoutEffect = []string{"-S", "-", "--", "-l", "--login", "--noprofile", "--norc"}
+
 // InterpreterOf reads the line #! of a script. Without one, the script is for sh.
 func InterpreterOf(code string) (Interpreter, error) {
 	first, _, _ := strings.Cut(strings.TrimLeft(code, " \t\n"), "\n")
 	command, named := strings.CutPrefix(first, "#!")
 	command, _, _ = strings.Cut(command, " #")
 	words := slices.DeleteFunc(strings.Fields(command), func(word string) bool {
-		return path.Base(word) == "env" || slices.Contains([]string{"-S", "-", "--"}, word)
+		return path.Base(word) == "env" || slices.Contains(withoutEffect, word)
 	})
 	if !named || len(words) == 0 {
 		return Interpreter{}, nil

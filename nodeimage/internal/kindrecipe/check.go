@@ -45,6 +45,9 @@ var (
 
 func (r *Recipe) check() error {
 	errs := []error{imageVersion.check(r.Origin.At("version"), r.Version)}
+	if r.VersionFrom != "" && !slices.ContainsFunc(r.Packages, func(p Package) bool { return p.Name == r.VersionFrom }) {
+		errs = append(errs, r.Origin.At("versionFrom").Errorf("%.60q is not in packages; add it there, or correct the name", r.VersionFrom))
+	}
 	for i, user := range r.Users {
 		errs = append(errs, userName.check(r.Origin.item("users", i), user))
 	}

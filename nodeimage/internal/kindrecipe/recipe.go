@@ -22,6 +22,7 @@ const FileName = "recipe.yaml"
 // Recipe says which software the nodes of a kind have.
 type Recipe struct {
 	Version      string            `yaml:"version" input:"version"`
+	VersionFrom  string            `yaml:"versionFrom"`
 	Suite        string            `yaml:"suite" input:"keyword bookworm|trixie"`
 	Repositories []Repository      `yaml:"repositories"`
 	Packages     []Package         `yaml:"packages"`

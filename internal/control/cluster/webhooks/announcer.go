@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -63,33 +64,36 @@ func (a Announcer) Reconcile(ctx context.Context, w *reconcile.Writer, id string
 		return 0, nil
 	}
 	settling := a.Observer.Settling()
-	observed, err := a.explain(cl)
+	observed, failedTask, err := a.explain(cl)
 	if err != nil {
 		return 0, err
 	}
 	for _, hook := range hooks {
-		err = errors.Join(err, a.announce(ctx, w, hook.ID, &observed, settling))
+		err = errors.Join(err, a.announce(ctx, w, hook.ID, &observed, failedTask, settling))
 	}
 	return staleInterval, err
 }
 
-// explain returns a cluster with the advice that "cluster check" gives.
-func (a Announcer) explain(cl *model.Cluster) (model.Cluster, error) {
+// explain returns a cluster with the advice that "cluster check" gives, and the id of the task that has made it fail.
+func (a Announcer) explain(cl *model.Cluster) (_ model.Cluster, failedTask string, _ error) {
 	var own []model.Task
 	if health.Failed(cl) {
 		stored, _, err := store.Tasks.List(a.Store, store.Query{Index: "entityId", Value: cl.ID})
 		if err != nil {
-			return model.Cluster{}, err
+			return model.Cluster{}, "", err
 		}
 		for _, t := range stored {
 			own = append(own, *t)
+			if t.State == model.TaskError {
+				failedTask = t.ID
+			}
 		}
 	}
-	return health.Explain(a.Observer.Observe(cl), own), nil
+	return health.Explain(a.Observer.Observe(cl), own), failedTask, nil
 }
 
-func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID string, cl *model.Cluster, settling bool) error {
-	if box, err := outboxOf(a.Store, hookID, cl.ID); err != nil || len(webhook.Changes(box.Announced, cl, settling)) == 0 {
+func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID string, cl *model.Cluster, failedTask string, settling bool) error {
+	if box, err := outboxOf(a.Store, hookID, cl.ID); err != nil || len(box.News(cl, failedTask, settling)) == 0 {
 		return err
 	}
 	from := webhook.Cluster{ID: cl.ID, Name: cl.Name, ProjectID: cl.ProjectID, Project: a.projectName(cl.ProjectID)}
@@ -98,7 +102,8 @@ func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID str
 		if err != nil {
 			return err
 		}
-		box.Announce(from, webhook.Changes(box.Announced, cl, settling), a.Now())
+		box.Announce(from, box.News(cl, failedTask, settling), a.Now())
+		box.FailedTask = cmp.Or(failedTask, box.FailedTask)
 		return Outboxes.Put(tx, box)
 	})
 }
