@@ -125,7 +125,8 @@ record-release: ## record what the release VERSION offers to programs, from its 
 	$(TEST) -count=1 -v ./test/released -run TestRecord -record $(or $(VERSION),$(error set VERSION, such as v0.5.0)) -commit '$(COMMIT)'
 
 .PHONY: docs
-docs: ## rewrite the generated pages of the manual
+docs: ## rewrite the generated pages of the manual, and the types of the Go client
+	$(TEST) ./client/internal/typegen -update
 	$(TEST) ./cmd/pleiad ./test/manual -run Reference -update
 	$(TEST) ./internal/cli -run PhotonCommands -update
 	$(TEST) ./internal/api/compat -run Compat -update
@@ -197,7 +198,7 @@ SIMULATED := ./internal/hypervisor/vsphere ./internal/devbox
 LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
 PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon
-RACED = $(filter-out $(call list,$(PLAIN) $(CONFORMANCE)),$(call list,./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
+RACED = $(filter-out $(call list,$(PLAIN) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released
 

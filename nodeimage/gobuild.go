@@ -6,7 +6,11 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // goBuild runs the go command in a component's module and reports its progress.
@@ -55,7 +59,7 @@ func (g *goBuild) run(ctx context.Context, binaries []binary, out string) error 
 			all = append(all, bin.Package)
 		}
 	}
-	if err := g.findStale(ctx, all); err != nil {
+	if err := retryDownload(ctx, func() error { return g.findStale(ctx, all) }); err != nil {
 		return err
 	}
 	// Binaries whose names match their packages are built by one command, which links them in
@@ -76,6 +80,24 @@ func (g *goBuild) run(ctx context.Context, binaries []binary, out string) error 
 		return nil
 	}
 	return g.build(ctx, out+string(filepath.Separator), together...)
+}
+
+// networkFailure matches the go command's errors that may not happen again.
+var networkFailure = regexp.MustCompile(`timeout|connection reset|unexpected EOF|: 50[234] `)
+
+// retryDownload repeats a download that the network has interrupted, which the go command does not do itself.
+// Modules that have arrived stay in its cache.
+func retryDownload(ctx context.Context, download func() error) error {
+	const attempts = 4
+	for attempt := 1; ; attempt++ {
+		err := download()
+		if err == nil || attempt == attempts || !networkFailure.MatchString(err.Error()) {
+			return err
+		}
+		if !retry.Pause(ctx, retry.Delay(attempt, time.Second, 10*time.Second)) {
+			return err
+		}
+	}
 }
 
 // findStale downloads the modules and lists the packages that "go build" will have to

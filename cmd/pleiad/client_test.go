@@ -13,7 +13,7 @@ const module = "github.com/pleiad/pleiad/"
 // clientPackages are the packages of this module that the program may link on macOS and Windows,
 // in addition to those under internal/cli.
 var clientPackages = []string{
-	"cmd/pleiad", "internal/addon", "internal/store/backup/backupfile", "internal/client", "internal/health", "internal/imagefile",
+	"cmd/pleiad", "internal/addon", "internal/store/backup/backupfile", "client", "client/types", "internal/health", "internal/imagefile",
 	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
 	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
 	"internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",

@@ -16,8 +16,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/cli"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/store/backup"
 )
@@ -115,5 +117,5 @@ func (s backupSource) open(ctx context.Context, name string) (io.ReadSeekCloser,
 			return nil, fmt.Errorf("--time: %w", err)
 		}
 	}
-	return buckets.OpenStoreBackup(ctx, spec, until)
+	return buckets.OpenStoreBackup(ctx, convert.To[model.BackupStorageSpec](spec), until)
 }

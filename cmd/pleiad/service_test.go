@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/internal/cli"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/server/localserver"
 	"github.com/pleiad/pleiad/internal/server/settings"
 )

@@ -16,7 +16,7 @@ type Flavors interface {
 var flavors = &noun[model.Flavor]{
 	description: description{tag: "flavors", kind: "flavor", path: "/v1/flavors", notFound: model.CodeFlavorNotFound},
 	source:      stored(store.Flavors, "kind"),
-	head:        func(v *model.Flavor) head { return head{&v.ID, nil, &v.SelfLink, v.Name, &v.Warnings} },
+	head:        func(v *model.Flavor) head { return head{&v.ID, nil, &v.SelfLink, v.Name, &v.Warnings, nil} },
 	place:       sharedPlace[model.Flavor],
 	filters: map[string]func(*model.Flavor) []string{
 		"name": value(func(v *model.Flavor) string { return v.Name }),

@@ -216,12 +216,16 @@ func (a adapter) Handle(op *huma.Operation, handler func(huma.Context)) {
 	if body := bodySchema(op); body != nil {
 		limitSizes(a.s.huma.OpenAPI().Components.Schemas, body)
 	}
+	serve := func(w http.ResponseWriter, r *http.Request) { handler(humago.NewContext(op, r, w)) }
+	if changes := op.Method != http.MethodGet && !rt.readOnly; changes && ruleOf(op.Method+" "+op.Path).audience == user {
+		serve = withPreconditions(a.s, op, serve)
+	}
 	a.s.handle(op.Method+" "+op.Path, rt, func(w http.ResponseWriter, r *http.Request) {
 		if err := respell(a.s, op, r); err != nil {
 			a.s.refuse(w, r, err)
 			return
 		}
-		handler(humago.NewContext(op, r, w))
+		serve(w, r)
 	})
 }
 

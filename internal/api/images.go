@@ -43,7 +43,7 @@ var images = &noun[model.Image]{
 		if r := rightsOf(ctx); !r.onSystem(policy.View) {
 			v.Hosts, v.Replicas = nil, nil
 			if at := imagePlace(v); at.shared && !r.allows(ctx, policy.Grant, at) {
-				v.RoleBindings = nil // they may name users of other tenants
+				v.RoleBindings, v.ResourceVersion = nil, "" // they may name users of other tenants
 			}
 		}
 		return nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 )
@@ -65,9 +66,12 @@ type head struct {
 	id, kind, selfLink *string
 	name               string
 	warnings           *[]string // nil for a noun without names
+	version            *string   // nil for a noun without Meta
 }
 
-func headOf(m *model.Meta) head { return head{&m.ID, &m.Kind, &m.SelfLink, m.Name, &m.Warnings} }
+func headOf(m *model.Meta) head {
+	return head{&m.ID, &m.Kind, &m.SelfLink, m.Name, &m.Warnings, &m.ResourceVersion}
+}
 
 func (n *noun[T]) id(v *T) string { return *n.head(v).id }
 
@@ -91,6 +95,9 @@ func (n *noun[T]) presentRelated(ctx context.Context, from objects, v *T) (T, er
 		return n.present(n.outline(v)), nil
 	}
 	out := n.present(v)
+	if version := n.head(&out).version; version != nil {
+		*version = preconditions.VersionOf(v)
+	}
 	if err := n.warnOfNamesakes(from, &out); err != nil || n.relate == nil {
 		return out, err
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api/compat"
 	"github.com/pleiad/pleiad/internal/api/page"
+	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -36,6 +37,8 @@ type note struct {
 	// entry is recorded if audited is set.
 	entry   model.AuditEntry
 	audited bool
+	// preconditions are empty unless the request has their headers.
+	preconditions preconditions.Request
 	// scanned counts the objects that lists have examined. The caller pays for them afterwards.
 	scanned int
 	// release returns the request's slot in the caller's limits.

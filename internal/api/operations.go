@@ -162,6 +162,9 @@ func answered[T any](ctx context.Context, s *server, v T, err error) (*answer[T]
 func answerTask(ctx context.Context, s *server) func(*model.Task, error) (*answer[model.Task], error) {
 	return func(t *model.Task, err error) (*answer[model.Task], error) {
 		if err != nil {
+			t, err = overtaken(ctx, s, err)
+		}
+		if err != nil {
 			return answered(ctx, s, model.Task{}, err)
 		}
 		auditTask(ctx, s, t)

@@ -72,8 +72,10 @@ func newServer(cfg Config) *server {
 	s.objects = objects{cfg.Store, cfg.Overrides, cfg.Observer, cfg.Webhooks, cfg.Images}
 	s.huma = huma.NewAPI(s.humaConfig(), adapter{s})
 	for _, n := range nouns {
-		n.routes(s)
 		s.locators[n.noun.describe().kind] = n.noun
+	}
+	for _, n := range nouns {
+		n.routes(s)
 	}
 	systemRoutes(s)
 	setupRoutes(s)

@@ -33,7 +33,7 @@ var tasks = &noun[model.Task]{
 	source: func(from objects) Source[model.Task] {
 		return withQueries{stored(store.Tasks, "entityId", "state", "projectId", "tenantId")(from), vmSource(from)}
 	},
-	head:  func(v *model.Task) head { return head{&v.ID, &v.Kind, &v.SelfLink, "", nil} },
+	head:  func(v *model.Task) head { return head{&v.ID, &v.Kind, &v.SelfLink, "", nil, nil} },
 	place: taskPlace,
 	filters: map[string]func(*model.Task) []string{
 		"state":      value(func(v *model.Task) string { return string(v.State) }),

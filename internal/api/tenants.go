@@ -5,6 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -73,5 +74,6 @@ func relateTenant(ctx context.Context, from objects, t *model.Tenant) error {
 			t.Quota = model.QuotaOf(ticket.Limits, ticket.Usage)
 		}
 	}
+	t.ResourceVersion = preconditions.VersionOf(t)
 	return inheritGroups(ctx, from, &t.SecurityGroups, nil)
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // limitsUsage describes flags such as --limits.
@@ -19,10 +19,10 @@ const exampleLimits = "'vm.memory 64 GB, vm.cpu 32 COUNT'"
 
 // limited is the client of a noun whose objects have a quota.
 type limited interface {
-	Quota(ctx context.Context, id string) (*model.Quota, error)
-	SetQuota(ctx context.Context, id string, limits map[string]model.QuotaStatus) (*model.Task, error)
-	UpdateQuota(ctx context.Context, id string, limits map[string]model.QuotaStatus) (*model.Task, error)
-	ExcludeQuota(ctx context.Context, id string, limits map[string]model.QuotaStatus) (*model.Task, error)
+	Quota(ctx context.Context, id string) (*types.Quota, error)
+	SetQuota(ctx context.Context, id string, limits map[string]types.QuotaStatus) (*types.Task, error)
+	UpdateQuota(ctx context.Context, id string, limits map[string]types.QuotaStatus) (*types.Task, error)
+	ExcludeQuota(ctx context.Context, id string, limits map[string]types.QuotaStatus) (*types.Task, error)
 }
 
 // quotaCommand returns the commands for the quota of a noun's objects.
@@ -44,14 +44,14 @@ func quotaCommand[T any, C limited](s *session, r resource[T, C]) *cobra.Command
 		if s.out.format.structured() {
 			return s.out.printDocument(quota)
 		}
-		return printList(s.out, []column[model.QuotaLineItem]{
-			{"Limit", func(l model.QuotaLineItem) string { return l.Key }},
-			{"Value", func(l model.QuotaLineItem) string { return amountText(l.Value, l.Unit) }},
-			{"Used", func(l model.QuotaLineItem) string { return amountText(quota.Items[l.Key].Usage, l.Unit) }},
-		}, model.LimitLines(quota.Items), nil)
+		return printList(s.out, []column[types.QuotaLineItem]{
+			{"Limit", func(l types.QuotaLineItem) string { return l.Key }},
+			{"Value", func(l types.QuotaLineItem) string { return amountText(l.Value, l.Unit) }},
+			{"Used", func(l types.QuotaLineItem) string { return amountText(quota.Items[l.Key].Usage, l.Unit) }},
+		}, types.LimitLines(quota.Items), nil)
 	})
 	show.Example = "  pleiad " + r.noun + " quota show " + r.example
-	change := func(name, short string, send func(limited, context.Context, string, map[string]model.QuotaStatus) (*model.Task, error)) *cobra.Command {
+	change := func(name, short string, send func(limited, context.Context, string, map[string]types.QuotaStatus) (*types.Task, error)) *cobra.Command {
 		var limits string
 		c := r.objectCommand(s, name, short+" "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
 			if err := s.prompt.ask(limitsQuestion(&limits)); err != nil {
@@ -61,7 +61,7 @@ func quotaCommand[T any, C limited](s *session, r resource[T, C]) *cobra.Command
 			if err != nil {
 				return err
 			}
-			return r.change(ctx, s, args[0], func(id string) (*model.Task, error) { return send(r.client(api), ctx, id, items) })
+			return r.change(ctx, s, args[0], func(id string) (*types.Task, error) { return send(r.client(api), ctx, id, items) })
 		})
 		c.Example = "  pleiad " + r.noun + " quota " + name + " " + r.example + " --limits " + exampleLimits
 		c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage)
@@ -78,26 +78,26 @@ func limitsQuestion(limits *string) question {
 }
 
 // parseLimits parses --limits and returns the limits by key.
-func parseLimits(text string) (map[string]model.QuotaStatus, error) {
+func parseLimits(text string) (map[string]types.QuotaStatus, error) {
 	lines, err := parseLines("limits", text)
 	if err != nil {
 		return nil, err
 	}
-	items := map[string]model.QuotaStatus{}
+	items := map[string]types.QuotaStatus{}
 	for _, l := range lines {
-		items[l.Key] = model.QuotaStatus{Unit: string(l.Unit), Limit: l.Value}
+		items[l.Key] = types.QuotaStatus{Unit: string(l.Unit), Limit: l.Value}
 	}
 	return items, nil
 }
 
-func amountText(value float64, unit model.Unit) string {
+func amountText(value float64, unit types.Unit) string {
 	return strconv.FormatFloat(value, 'f', -1, 64) + " " + string(unit)
 }
 
 // bound is the client of a noun whose objects have role bindings.
 type bound interface {
-	RoleBindings(ctx context.Context, id string) ([]model.RoleBinding, error)
-	ChangeRoleBinding(ctx context.Context, id string, d model.RoleBindingDelta) (*model.Task, error)
+	RoleBindings(ctx context.Context, id string) ([]types.RoleBinding, error)
+	ChangeRoleBinding(ctx context.Context, id string, d types.RoleBindingDelta) (*types.Task, error)
 }
 
 // iamCommand returns the commands for the role bindings of a noun's objects.
@@ -125,8 +125,8 @@ func iamCommand[T any, C bound](s *session, r resource[T, C]) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return r.change(ctx, s, args[0], func(id string) (*model.Task, error) {
-				return r.client(api).ChangeRoleBinding(ctx, id, model.RoleBindingDelta{Principal: principal, Action: action, Role: model.Role(role)})
+			return r.change(ctx, s, args[0], func(id string) (*types.Task, error) {
+				return r.client(api).ChangeRoleBinding(ctx, id, types.RoleBindingDelta{Principal: principal, Action: action, Role: types.Role(role)})
 			})
 		})
 		c.Example = "  pleiad " + r.noun + " iam " + name + " " + r.example + " --principal ada --role viewer"
@@ -142,11 +142,11 @@ func iamCommand[T any, C bound](s *session, r resource[T, C]) *cobra.Command {
 	return iam
 }
 
-var roleNames = []string{string(model.RoleOwner), string(model.RoleContributor), string(model.RoleViewer)}
+var roleNames = []string{string(types.RoleOwner), string(types.RoleContributor), string(types.RoleViewer)}
 
 // grouped is the client of a noun whose objects have security groups.
 type grouped interface {
-	SetSecurityGroups(ctx context.Context, id string, groups []string) (*model.Task, error)
+	SetSecurityGroups(ctx context.Context, id string, groups []string) (*types.Task, error)
 }
 
 // securityGroupsUsage describes flags that set security groups.
@@ -155,7 +155,7 @@ const securityGroupsUsage = "security `GROUPS`, comma separated; they own a tena
 // securityGroupsCommand returns the command that sets the security groups of an object.
 func securityGroupsCommand[T any, C grouped](s *session, r resource[T, C]) *cobra.Command {
 	c := r.objectCommand(s, "set-security-groups", "Set the security groups of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
-		return r.change(ctx, s, args[0], func(id string) (*model.Task, error) {
+		return r.change(ctx, s, args[0], func(id string) (*types.Task, error) {
 			return r.client(api).SetSecurityGroups(ctx, id, splitList(args[1]))
 		})
 	})

@@ -13,14 +13,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // shownAddOn is an add-on that a cluster's image offers, with its status if it is enabled.
 type shownAddOn struct {
-	model.AddOn
-	Status model.ClusterAddOn `json:"status,omitzero"`
+	types.AddOn
+	Status types.ClusterAddOn `json:"status,omitzero"`
 }
 
 var addOnColumns = []column[shownAddOn]{
@@ -31,15 +31,15 @@ var addOnColumns = []column[shownAddOn]{
 	{"Details", func(a shownAddOn) string { return cmp.Or(a.Status.Health.Message, a.Description) }},
 }
 
-func addOnState(a model.ClusterAddOn) string {
+func addOnState(a types.ClusterAddOn) string {
 	if a.Removing {
 		return "Removing"
 	}
 	return cmp.Or(a.Health.Reason, "Disabled")
 }
 
-func addOnsText(c model.Cluster) string {
-	return joined(c.AddOns, ", ", func(a model.ClusterAddOn) string { return a.Name + " (" + addOnState(a) + ")" })
+func addOnsText(c types.Cluster) string {
+	return joined(c.AddOns, ", ", func(a types.ClusterAddOn) string { return a.Name + " (" + addOnState(a) + ")" })
 }
 
 func addOnsOf(ctx context.Context, s *session, cluster string) (all []shownAddOn, err error) {
@@ -52,7 +52,7 @@ func addOnsOf(ctx context.Context, s *session, cluster string) (all []shownAddOn
 		return nil, err
 	}
 	for _, a := range image.Node.AddOns {
-		all = append(all, shownAddOn{a, *cmp.Or(found.AddOn(a.Name), &model.ClusterAddOn{})})
+		all = append(all, shownAddOn{a, *cmp.Or(found.AddOn(a.Name), &types.ClusterAddOn{})})
 	}
 	return all, nil
 }
@@ -69,19 +69,19 @@ func clusterAddOn(s *session) *cobra.Command {
 
 	var settings []string
 	enable := addOnChange(s, "enable CLUSTER ADD-ON...", "Enable add-ons and those that they require", "ingress --set ingress.domains=shop.example.com",
-		func(names []string) (model.AddOnChange, error) {
+		func(names []string) (types.AddOnChange, error) {
 			values, err := parseAddOnValues(settings)
-			return model.AddOnChange{Enable: splitList(strings.Join(names, ",")), Values: values}, err
+			return types.AddOnChange{Enable: splitList(strings.Join(names, ",")), Values: values}, err
 		})
 	addOnValuesFlag(enable.Flags(), &settings)
 
-	disable := addOnChange(s, "disable CLUSTER ADD-ON...", "Remove add-ons and keep their data", "ingress load-balancer", func(names []string) (model.AddOnChange, error) {
-		return model.AddOnChange{Disable: splitList(strings.Join(names, ","))}, s.prompt.confirm("disable " + strings.Join(names, ", "))
+	disable := addOnChange(s, "disable CLUSTER ADD-ON...", "Remove add-ons and keep their data", "ingress load-balancer", func(names []string) (types.AddOnChange, error) {
+		return types.AddOnChange{Disable: splitList(strings.Join(names, ","))}, s.prompt.confirm("disable " + strings.Join(names, ", "))
 	})
 
-	set := addOnChange(s, "set CLUSTER ADD-ON.NAME=VALUE...", "Change values of add-ons", "load-balancer.addresses=8", func(settings []string) (model.AddOnChange, error) {
+	set := addOnChange(s, "set CLUSTER ADD-ON.NAME=VALUE...", "Change values of add-ons", "load-balancer.addresses=8", func(settings []string) (types.AddOnChange, error) {
 		values, err := parseAddOnValues(settings)
-		return model.AddOnChange{Values: values}, err
+		return types.AddOnChange{Values: values}, err
 	})
 	set.Long = "Change values of add-ons. An empty value restores the default. \"pleiad cluster add-on show\"\nlists the values of an add-on."
 	set.ValidArgsFunction = completeAddOns(s, cobra.ShellCompDirectiveNoSpace, func(a shownAddOn) (words []cobra.Completion) {
@@ -137,10 +137,10 @@ func addOnShow(s *session) *cobra.Command {
 			return err
 		}
 		s.out.say("")
-		return printTable(s.out.w, []column[model.AddOnValue]{
-			{"Name", func(v model.AddOnValue) string { return a.Name + "." + v.Name }},
-			{"Value", func(v model.AddOnValue) string { return cmp.Or(a.Status.Values[v.Name], v.Default) }},
-			{"Description", func(v model.AddOnValue) string { return v.Description }},
+		return printTable(s.out.w, []column[types.AddOnValue]{
+			{"Name", func(v types.AddOnValue) string { return a.Name + "." + v.Name }},
+			{"Value", func(v types.AddOnValue) string { return cmp.Or(a.Status.Values[v.Name], v.Default) }},
+			{"Description", func(v types.AddOnValue) string { return v.Description }},
 		}, a.Values)
 	})
 	c.Args = args(2, 2)
@@ -148,7 +148,7 @@ func addOnShow(s *session) *cobra.Command {
 }
 
 // addOnChange returns a command that changes add-ons and waits for the result.
-func addOnChange(s *session, use, short, example string, parse func(args []string) (model.AddOnChange, error)) *cobra.Command {
+func addOnChange(s *session, use, short, example string, parse func(args []string) (types.AddOnChange, error)) *cobra.Command {
 	var noWait bool
 	waiter := addOnWaiter{s: s}
 	c := addOnCommand(s, use, short, example, func(ctx context.Context, api *client.Client, args []string) error {
@@ -212,12 +212,12 @@ func (w *addOnWaiter) wait(ctx context.Context, api *client.Client, clusterID st
 		}
 		pending := ""
 		for _, name := range names {
-			a := cmp.Or(cl.AddOn(name), &model.ClusterAddOn{})
+			a := cmp.Or(cl.AddOn(name), &types.ClusterAddOn{})
 			line := strings.TrimSuffix(name+": "+addOnState(*a)+": "+oneLine(a.Health.Message), ": ")
 			switch a.Health.Reason {
-			case model.AddOnFailed:
+			case types.AddOnFailed:
 				return fmt.Errorf("%s; Pleiad keeps retrying", line)
-			case model.AddOnAvailable, "":
+			case types.AddOnAvailable, "":
 			default:
 				pending = line
 			}
@@ -246,8 +246,8 @@ func addOnValuesFlag(f *pflag.FlagSet, settings *[]string) {
 	f.StringArrayVar(settings, "set", nil, "`ADD-ON.NAME=VALUE` to set; may be repeated")
 }
 
-func parseAddOnValues(settings []string) (model.AddOnValues, error) {
-	values := model.AddOnValues{}
+func parseAddOnValues(settings []string) (types.AddOnValues, error) {
+	values := types.AddOnValues{}
 	for _, setting := range settings {
 		key, value, hasValue := strings.Cut(setting, "=")
 		addOn, name, hasName := strings.Cut(key, ".")
@@ -275,7 +275,7 @@ func (a *addOnFlags) add(s *session, c *cobra.Command) {
 		all, _ := images.listAll(ctx, s) // the shell cannot show an error
 		words, earlier := []string{"none"}, word[:strings.LastIndex(word, ",")+1]
 		for _, image := range all {
-			for _, offered := range cmp.Or(image.Node, &model.NodeImage{}).AddOns {
+			for _, offered := range cmp.Or(image.Node, &types.NodeImage{}).AddOns {
 				words = append(words, earlier+offered.Name)
 			}
 		}
@@ -284,7 +284,7 @@ func (a *addOnFlags) add(s *session, c *cobra.Command) {
 	}))
 }
 
-func (a *addOnFlags) fill(spec *model.ClusterCreateSpec) {
+func (a *addOnFlags) fill(spec *types.ClusterCreateSpec) {
 	spec.AddOns = a.names
 	if len(a.names) == 1 && strings.EqualFold(a.names[0], "none") {
 		spec.AddOns = []string{}

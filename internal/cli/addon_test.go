@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func TestAddOnFlags(t *testing.T) {
@@ -14,7 +14,7 @@ func TestAddOnFlags(t *testing.T) {
 		`"addOns":[]`:        {names: []string{"none"}},
 		`"addOns":["a","b"]`: {names: []string{"a", "b"}},
 	} {
-		var spec model.ClusterCreateSpec
+		var spec types.ClusterCreateSpec
 		var got strings.Builder
 		flags.fill(&spec)
 		if err := json.NewEncoder(&got).Encode(spec); err != nil {

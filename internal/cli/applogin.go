@@ -5,29 +5,29 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var loginRoleColumns = []column[model.LoginRole]{
-	{"Login role", func(r model.LoginRole) string { return r.Name }},
-	{"Description", func(r model.LoginRole) string { return r.Description }},
+var loginRoleColumns = []column[types.LoginRole]{
+	{"Login role", func(r types.LoginRole) string { return r.Name }},
+	{"Description", func(r types.LoginRole) string { return r.Description }},
 }
 
-var clusterLoginColumns = []column[model.ClusterLogin]{
-	{"Name", func(l model.ClusterLogin) string { return l.Name }},
-	{"Role", func(l model.ClusterLogin) string { return l.Role }},
-	{"User", func(l model.ClusterLogin) string { return l.User }},
-	{"Created", func(l model.ClusterLogin) string { return timeText(l.CreatedTime) }},
-	{"Creator", func(l model.ClusterLogin) string { return l.Creator }},
+var clusterLoginColumns = []column[types.ClusterLogin]{
+	{"Name", func(l types.ClusterLogin) string { return l.Name }},
+	{"Role", func(l types.ClusterLogin) string { return l.Role }},
+	{"User", func(l types.ClusterLogin) string { return l.User }},
+	{"Created", func(l types.ClusterLogin) string { return timeText(l.CreatedTime) }},
+	{"Creator", func(l types.ClusterLogin) string { return l.Creator }},
 }
 
-var issuedLoginColumns = []column[model.IssuedLogin]{
-	{"User", func(l model.IssuedLogin) string { return l.User }},
-	{"Password", func(l model.IssuedLogin) string { return l.Password }},
-	{"Role", func(l model.IssuedLogin) string { return l.Role }},
-	{"Endpoint", func(l model.IssuedLogin) string { return l.Endpoint }},
-	{"Read endpoint", func(l model.IssuedLogin) string { return l.ReadEndpoint }},
+var issuedLoginColumns = []column[types.IssuedLogin]{
+	{"User", func(l types.IssuedLogin) string { return l.User }},
+	{"Password", func(l types.IssuedLogin) string { return l.Password }},
+	{"Role", func(l types.IssuedLogin) string { return l.Role }},
+	{"Endpoint", func(l types.IssuedLogin) string { return l.Endpoint }},
+	{"Read endpoint", func(l types.IssuedLogin) string { return l.ReadEndpoint }},
 }
 
 func clusterLogins(s *session) *cobra.Command {
@@ -36,7 +36,7 @@ func clusterLogins(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printList(s.out, clusterLoginColumns, append([]model.ClusterLogin{}, found.Logins...), nil)
+		return printList(s.out, clusterLoginColumns, append([]types.ClusterLogin{}, found.Logins...), nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster login list db"
 	return groupCommand("login", "Manage the logins of applications", clusterLoginCreate(s), list, clusterLoginDelete(s))
@@ -49,7 +49,7 @@ func clusterLoginCreate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		login, err := api.Clusters.CreateLogin(ctx, found.ID, model.ClusterLoginSpec{Name: args[1], Role: role})
+		login, err := api.Clusters.CreateLogin(ctx, found.ID, types.ClusterLoginSpec{Name: args[1], Role: role})
 		if err != nil {
 			return err
 		}

@@ -9,21 +9,21 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
-var auditColumns = []column[model.AuditEntry]{
-	{"Time", func(e model.AuditEntry) string { return timeText(e.CreatedTime) }},
-	{"User", func(e model.AuditEntry) string { return e.User }},
-	{"Source", func(e model.AuditEntry) string { return e.Source }},
-	{"Operation", func(e model.AuditEntry) string { return e.Operation }},
-	{"Object", func(e model.AuditEntry) string {
+var auditColumns = []column[types.AuditEntry]{
+	{"Time", func(e types.AuditEntry) string { return timeText(e.CreatedTime) }},
+	{"User", func(e types.AuditEntry) string { return e.User }},
+	{"Source", func(e types.AuditEntry) string { return e.Source }},
+	{"Operation", func(e types.AuditEntry) string { return e.Operation }},
+	{"Object", func(e types.AuditEntry) string {
 		return strings.Trim(e.Object.Kind+"/"+cmp.Or(e.ObjectName, e.Object.ID), "/")
 	}},
-	{"Result", func(e model.AuditEntry) string { return cmp.Or(string(e.Error), strconv.Itoa(e.Status)) }},
-	{"Detail", func(e model.AuditEntry) string { return e.Detail }},
+	{"Result", func(e types.AuditEntry) string { return cmp.Or(string(e.Error), strconv.Itoa(e.Status)) }},
+	{"Detail", func(e types.AuditEntry) string { return e.Detail }},
 }
 
 func init() { register(forOperators, auditCommand) }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func init() { register(forEveryone, authCommand) }
@@ -22,17 +22,17 @@ func authCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printObject(s.out, []column[model.AuthInfo]{
-				{"Enabled", func(a model.AuthInfo) string { return strconv.FormatBool(a.Enabled) }},
-				{"Endpoint", func(a model.AuthInfo) string { return a.Endpoint }},
-				{"Port", func(a model.AuthInfo) string {
+			return printObject(s.out, []column[types.AuthInfo]{
+				{"Enabled", func(a types.AuthInfo) string { return strconv.FormatBool(a.Enabled) }},
+				{"Endpoint", func(a types.AuthInfo) string { return a.Endpoint }},
+				{"Port", func(a types.AuthInfo) string {
 					if a.Port == 0 {
 						return ""
 					}
 					return strconv.Itoa(a.Port)
 				}},
-				{"Providers", func(a model.AuthInfo) string {
-					return joined(a.Providers, ", ", func(p model.IdentityProvider) string { return p.Name + " (" + p.Type + ")" })
+				{"Providers", func(a types.AuthInfo) string {
+					return joined(a.Providers, ", ", func(p types.IdentityProvider) string { return p.Name + " (" + p.Type + ")" })
 				}},
 			}, *auth)
 		}),
@@ -59,9 +59,9 @@ func authShowLoginToken(s *session) *cobra.Command {
 					return err
 				}
 			}
-			return printObject(s.out, []column[model.Token]{
-				{"Access token", func(t model.Token) string { return t.AccessToken }},
-			}, model.Token{AccessToken: c.Token})
+			return printObject(s.out, []column[types.Token]{
+				{"Access token", func(t types.Token) string { return t.AccessToken }},
+			}, types.Token{AccessToken: c.Token})
 		},
 	}
 }
@@ -74,10 +74,10 @@ func authWhoAmI(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printObject(s.out, []column[model.Caller]{
-				{"Principal", func(c model.Caller) string { return c.Subject }},
-				{"Groups", func(c model.Caller) string { return strings.Join(c.Groups, "\n") }},
-				{"Token ID", func(c model.Caller) string { return c.TokenID }},
+			return printObject(s.out, []column[types.Caller]{
+				{"Principal", func(c types.Caller) string { return c.Subject }},
+				{"Groups", func(c types.Caller) string { return strings.Join(c.Groups, "\n") }},
+				{"Token ID", func(c types.Caller) string { return c.TokenID }},
 			}, *caller)
 		}),
 	}

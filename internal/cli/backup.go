@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/store/backup/backupfile"
 )
 

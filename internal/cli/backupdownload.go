@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 func backupDownload(s *session) *cobra.Command {
@@ -38,9 +38,9 @@ func backupDownload(s *session) *cobra.Command {
 		if err := privatefile.Replace(path, write); err != nil {
 			return err
 		}
-		return printObject(s.out, []column[model.ClusterBackup]{
-			{"File", func(model.ClusterBackup) string { return path }},
-			{"Size", func(b model.ClusterBackup) string { return bytesText(b.Size) }},
+		return printObject(s.out, []column[types.ClusterBackup]{
+			{"File", func(types.ClusterBackup) string { return path }},
+			{"Size", func(b types.ClusterBackup) string { return bytesText(b.Size) }},
 		}, *b)
 	})
 	c.Long = `Write a backup to a file that only you can read. The file is not encrypted, and has all data of
@@ -49,7 +49,7 @@ the cluster. Only owners can download a backup.`
 	return c
 }
 
-func copyBackup(ctx context.Context, api *client.Client, b *model.ClusterBackup, w io.Writer) error {
+func copyBackup(ctx context.Context, api *client.Client, b *types.ClusterBackup, w io.Writer) error {
 	body, err := api.Backups.Download(ctx, b.ID)
 	if err != nil {
 		return err

@@ -11,7 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -29,7 +30,7 @@ func backupRestore(s *session) *cobra.Command {
 			return err
 		}
 		task, err := api.Backups.RestoreTo(ctx, b.ClusterID, b.ID, target.String())
-		if errors.Is(err, model.ErrorOf(model.CodeClusterNotFound)) {
+		if errors.Is(err, types.ErrorOf(types.CodeClusterNotFound)) {
 			source := strings.TrimSuffix(args[0]+" --time "+target.String(), " --time ")
 			return fmt.Errorf("cluster %s was deleted; create a new one with \"pleiad cluster create --from-backup %s\"", b.ClusterName, source)
 		} else if err != nil {
@@ -51,19 +52,19 @@ To restore into a new cluster, use "pleiad cluster create --from-backup".`
 	return c
 }
 
-func restoreEffect(b *model.ClusterBackup, target model.RestoreTarget) string {
+func restoreEffect(b *types.ClusterBackup, target model.RestoreTarget) string {
 	if target.Latest {
 		return fmt.Sprintf("replace the data of cluster %s with its last saved state", b.ClusterName)
 	}
 	effect := fmt.Sprintf("discard all changes to cluster %s since %s", b.ClusterName, timeText(cmp.Or(target.Time, b.CreatedTime)))
-	if b.Type == model.Kubernetes {
+	if b.Type == types.Kubernetes {
 		effect += ", and replace its control plane nodes and the workers that have joined or received a volume since"
 	}
 	return effect
 }
 
 // fillBackup lets a new cluster start from what --from-backup names. The backup has the default of the type.
-func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, spec *model.ClusterCreateSpec) (err error) {
+func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, spec *types.ClusterCreateSpec) (err error) {
 	switch timed := c.Flags().Changed("time"); {
 	case name == "" && timed:
 		return usagef("--time needs --from-backup, with a backup or its cluster")
@@ -81,7 +82,7 @@ func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, 
 
 // findRestorePoint returns the backup that a user names, and the command's --time. With a time, the
 // user can name a cluster instead.
-func findRestorePoint(ctx context.Context, s *session, c *cobra.Command, name string) (b *model.ClusterBackup, target model.RestoreTarget, err error) {
+func findRestorePoint(ctx context.Context, s *session, c *cobra.Command, name string) (b *types.ClusterBackup, target model.RestoreTarget, err error) {
 	if c.Flags().Changed("time") {
 		if target, err = model.ParseRestoreTarget(c.Flag("time").Value.String(), time.Now()); err != nil {
 			cause := model.AsError(err)
@@ -111,16 +112,16 @@ func clusterInPlaceOfBackup(ctx context.Context, s *session, name string) error 
 }
 
 // backupsOf returns the backups of a cluster, oldest first. The cluster may have been deleted, so it is not looked up.
-func backupsOf(ctx context.Context, s *session, cluster string) ([]model.ClusterBackup, error) {
+func backupsOf(ctx context.Context, s *session, cluster string) ([]types.ClusterBackup, error) {
 	all, err := clusterBackups.listAll(ctx, s)
-	slices.SortFunc(all, func(a, b model.ClusterBackup) int { return cmp.Compare(a.ID, b.ID) })
-	return slices.DeleteFunc(all, func(b model.ClusterBackup) bool { return b.ClusterID != cluster && b.ClusterName != cluster }), err
+	slices.SortFunc(all, func(a, b types.ClusterBackup) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.DeleteFunc(all, func(b types.ClusterBackup) bool { return b.ClusterID != cluster && b.ClusterName != cluster }), err
 }
 
 // chooseBackup returns the newest backup before a target. The server checks that its log reaches that far.
-func chooseBackup(all []model.ClusterBackup, target model.RestoreTarget) (*model.ClusterBackup, error) {
+func chooseBackup(all []types.ClusterBackup, target model.RestoreTarget) (*types.ClusterBackup, error) {
 	for _, b := range slices.Backward(all) {
-		if b.State == model.StateReady && (target.Latest || b.ReceivedTime <= target.Time) {
+		if b.State == types.StateReady && (target.Latest || b.ReceivedTime <= target.Time) {
 			return &b, nil
 		}
 	}
@@ -134,7 +135,7 @@ type period struct {
 	Until     int64  `json:"until"`
 }
 
-func periodsOf(backups []model.ClusterBackup) (all []period) {
+func periodsOf(backups []types.ClusterBackup) (all []period) {
 	last := ""
 	for _, b := range backups {
 		if b.RecoverableUntil == 0 {

@@ -5,14 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 func TestTimeChoosesTheBackup(t *testing.T) {
-	backup := func(log string, from, until int64) model.ClusterBackup {
-		return model.ClusterBackup{State: model.StateReady, LogID: log, ReceivedTime: from, RecoverableUntil: until}
+	backup := func(log string, from, until int64) types.ClusterBackup {
+		return types.ClusterBackup{State: types.StateReady, LogID: log, ReceivedTime: from, RecoverableUntil: until}
 	}
-	all := []model.ClusterBackup{backup("a", 10, 0), backup("a", 20, 30), backup("a", 30, 35), backup("b", 40, 55), {State: model.StateCreating, ReceivedTime: 50}}
+	all := []types.ClusterBackup{backup("a", 10, 0), backup("a", 20, 30), backup("a", 30, 35), backup("b", 40, 55), {State: types.StateCreating, ReceivedTime: 50}}
 	if got, want := periodsOf(all), []period{{From: 20, Until: 35}, {From: 40, Until: 55}}; !slices.Equal(got, want) {
 		t.Errorf("got the periods %v, want %v", got, want)
 	}

@@ -9,24 +9,24 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func init() { register(forOperators, backupStorageCommand) }
 
-var backupStorageColumns = []column[model.BackupStorage]{
-	{"Backups go to", func(b model.BackupStorage) string { return cmp.Or(b.URL, "the servers' data directories") }},
-	{"Region", func(b model.BackupStorage) string { return b.Region }},
-	{"Access key", func(b model.BackupStorage) string { return b.AccessKey }},
-	{"Limit per project", func(b model.BackupStorage) string { return fmt.Sprint(b.LimitGB, " GB") }},
-	{"Store saved", func(b model.BackupStorage) string { return timeText(b.SavedTime) }},
-	{"Error", func(b model.BackupStorage) string { return b.SaveError }},
-	{"Earlier buckets", func(b model.BackupStorage) string { return strings.Join(b.FormerURLs, ", ") }},
+var backupStorageColumns = []column[types.BackupStorage]{
+	{"Backups go to", func(b types.BackupStorage) string { return cmp.Or(b.URL, "the servers' data directories") }},
+	{"Region", func(b types.BackupStorage) string { return b.Region }},
+	{"Access key", func(b types.BackupStorage) string { return b.AccessKey }},
+	{"Limit per project", func(b types.BackupStorage) string { return fmt.Sprint(b.LimitGB, " GB") }},
+	{"Store saved", func(b types.BackupStorage) string { return timeText(b.SavedTime) }},
+	{"Error", func(b types.BackupStorage) string { return b.SaveError }},
+	{"Earlier buckets", func(b types.BackupStorage) string { return strings.Join(b.FormerURLs, ", ") }},
 }
 
 func backupStorageCommand(s *session) *cobra.Command {
-	command := func(name, short string, change func(client.System, context.Context) (*model.Task, error)) *cobra.Command {
+	command := func(name, short string, change func(client.System, context.Context) (*types.Task, error)) *cobra.Command {
 		return &cobra.Command{Use: name, Short: short, Args: args(0, 0), RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 			if change != nil {
 				if _, err := change(api.System, ctx); err != nil {
@@ -93,7 +93,7 @@ All backups are useless without the server's file seal.key. Keep a copy of it el
 
 // BucketFlags are the flags that give access to S3-compatible storage.
 type BucketFlags struct {
-	spec                   model.BackupStorageSpec
+	spec                   types.BackupStorageSpec
 	secretFile, bundleFile string
 }
 
@@ -106,14 +106,14 @@ func (b *BucketFlags) Add(f *pflag.FlagSet) {
 }
 
 // Spec reads the files that the flags name. Both keys are required.
-func (b *BucketFlags) Spec(url string) (model.BackupStorageSpec, error) {
+func (b *BucketFlags) Spec(url string) (types.BackupStorageSpec, error) {
 	if b.spec.AccessKey == "" {
 		return b.spec, usagef("a bucket needs --access-key and --secret-key-file")
 	}
 	return b.read(&prompter{}, url)
 }
 
-func (b *BucketFlags) read(p *prompter, url string) (spec model.BackupStorageSpec, err error) {
+func (b *BucketFlags) read(p *prompter, url string) (spec types.BackupStorageSpec, err error) {
 	spec = b.spec
 	spec.URL = url
 	if spec.TrustBundle, err = readTrustBundle(b.bundleFile); err != nil {

@@ -10,40 +10,42 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var clusterColumns = []column[model.Cluster]{
-	{"ID", func(c model.Cluster) string { return c.ID }},
-	{"Name", func(c model.Cluster) string { return c.Name }},
-	{"Type", func(c model.Cluster) string { return string(c.Type) }},
-	{"State", func(c model.Cluster) string { return string(c.State) }},
-	{"Worker Count", func(c model.Cluster) string { return strconv.Itoa(c.WorkerCount) }},
+var clusterColumns = []column[types.Cluster]{
+	{"ID", func(c types.Cluster) string { return c.ID }},
+	{"Name", func(c types.Cluster) string { return c.Name }},
+	{"Type", func(c types.Cluster) string { return string(c.Type) }},
+	{"State", func(c types.Cluster) string { return string(c.State) }},
+	{"Worker Count", func(c types.Cluster) string { return strconv.Itoa(c.WorkerCount) }},
 }
 
-var clusters = resource[model.Cluster, client.Clusters]{
+var clusters = resource[types.Cluster, client.Clusters]{
 	noun: "cluster", aliases: []string{"service"}, short: "Create and manage clusters", example: "demo", scope: inProject,
 	client:  func(c *client.Client) client.Clusters { return c.Clusters },
-	ref:     func(c model.Cluster) ref { return ref{c.ID, c.Name} },
+	ref:     func(c types.Cluster) ref { return ref{c.ID, c.Name} },
 	columns: clusterColumns,
 	// As in Photon, the state comes before the type here.
-	details: slices.Concat(clusterColumns[:2], []column[model.Cluster]{clusterColumns[3], clusterColumns[2], clusterColumns[4]}, []column[model.Cluster]{
-		{"Version", func(c model.Cluster) string { return c.Version }},
-		{"Control plane", func(c model.Cluster) string { return strconv.Itoa(c.ControlPlane.Count) }},
+	details: slices.Concat(clusterColumns[:2], []column[types.Cluster]{clusterColumns[3], clusterColumns[2], clusterColumns[4]}, []column[types.Cluster]{
+		{"Version", func(c types.Cluster) string { return c.Version }},
+		{"Control plane", func(c types.Cluster) string { return strconv.Itoa(c.ControlPlane.Count) }},
 		{"Etcd", etcdText},
-		{"Endpoint", func(c model.Cluster) string { return c.Endpoint }},
-		{"Error", func(c model.Cluster) string { return c.ErrorReason }},
-		{"Properties", func(c model.Cluster) string { return pairsText(c.ExtendedProperties) }},
-		{"Conditions", func(c model.Cluster) string { return observedText(c.Conditions, time.Now()) }},
-		{"Current task", func(c model.Cluster) string { return c.TaskID }},
-	}, egressColumns(func(c model.Cluster) model.Egress { return c.Egress }), []column[model.Cluster]{
+		{"Endpoint", func(c types.Cluster) string { return c.Endpoint }},
+		{"Error", func(c types.Cluster) string { return c.ErrorReason }},
+		{"Properties", func(c types.Cluster) string { return pairsText(c.ExtendedProperties) }},
+		{"Conditions", func(c types.Cluster) string { return observedText(c.Conditions, time.Now()) }},
+		{"Current task", func(c types.Cluster) string { return c.TaskID }},
+	}, egressColumns(func(c types.Cluster) types.Egress { return c.Egress }), []column[types.Cluster]{
 		{"Add-ons", addOnsText},
-		{"Root disks", func(c model.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
+		{"Root disks", func(c types.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
 	}),
-	scripted: map[string]func(model.Cluster) string{"Conditions": func(c model.Cluster) string { return conditionsText(c.Conditions) }},
+	scripted: map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
 	fetched:  rolesColumn,
-	state:    func(c model.Cluster) string { return string(c.State) },
+	state:    func(c types.Cluster) string { return string(c.State) },
 	list:     client.Clusters.List,
 	get:      client.Clusters.Get,
 	remove:   client.Clusters.Delete,
@@ -51,14 +53,14 @@ var clusters = resource[model.Cluster, client.Clusters]{
 }
 
 // clusterChoices are the values that only some types have.
-var clusterChoices = []column[model.Cluster]{
-	{"Data disks", func(c model.Cluster) string { return gigabytesText(c.DataDiskGB) }},
-	{"Disks grow to", func(c model.Cluster) string { return gigabytesText(c.DataDiskLimitGB) }},
-	{"Settings", func(c model.Cluster) string { return pairsText(c.Settings) }},
+var clusterChoices = []column[types.Cluster]{
+	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
+	{"Disks grow to", func(c types.Cluster) string { return gigabytesText(c.DataDiskLimitGB) }},
+	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},
 }
 
 // printCluster prints the details of a cluster, for people in the words of its type.
-func printCluster(ctx context.Context, out *printer, api *client.Client, c *model.Cluster) error {
+func printCluster(ctx context.Context, out *printer, api *client.Client, c *types.Cluster) error {
 	if out.format != formatTable {
 		return clusters.print(out, *c)
 	}
@@ -66,13 +68,13 @@ func printCluster(ctx context.Context, out *printer, api *client.Client, c *mode
 	if err != nil { // a cluster whose type is broken needs to be shown most
 		k = assumedKind(string(c.Type))
 	}
-	var details []column[model.Cluster]
+	var details []column[types.Cluster]
 	for _, d := range slices.Concat(clusters.details, clusterChoices) {
-		if service := k.RoleIn(model.GroupService); d.title == "Etcd" && service != nil {
+		if service := k.RoleIn(types.GroupService); d.title == "Etcd" && service != nil {
 			d.title = capitalized(service.Name)
 		}
 		if d.title == "Endpoint" {
-			details = append(details, column[model.Cluster]{"Roles", func(c model.Cluster) string { return roleCountsText(k, &c) }})
+			details = append(details, column[types.Cluster]{"Roles", func(c types.Cluster) string { return roleCountsText(k, &c) }})
 		}
 		details = append(details, d)
 	}
@@ -80,7 +82,7 @@ func printCluster(ctx context.Context, out *printer, api *client.Client, c *mode
 }
 
 func clusterTypes(s *session) cobra.CompletionFunc {
-	return completeSupported(s, func(i *model.Info) []string { return i.ClusterTypes })
+	return completeSupported(s, func(i *types.Info) []string { return i.ClusterTypes })
 }
 
 func init() { register(forTenants, clusterCommand) }
@@ -91,10 +93,10 @@ func clusterCommand(s *session) *cobra.Command {
 		clusterRun(s), clusterHistory(s), clusterLogins(s), clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 
-// shownCluster is a cluster and its VMs in one document.
+// shownCluster is a cluster and its VMs in one document. An embedded types.Cluster would encode only itself.
 type shownCluster struct {
 	model.Cluster
-	VMs []model.VM `json:"vms"`
+	VMs []types.VM `json:"vms"`
 }
 
 func clusterShow(s *session) *cobra.Command {
@@ -108,20 +110,20 @@ func clusterShow(s *session) *cobra.Command {
 			return err
 		}
 		if s.out.format.structured() {
-			return s.out.printDocument(shownCluster{*found, nodes})
+			return s.out.printDocument(shownCluster{convert.To[model.Cluster](found), nodes})
 		}
 		if err := printCluster(ctx, s.out, api, found); err != nil {
 			return err
 		}
-		var controlPlane []model.VM
+		var controlPlane []types.VM
 		for _, v := range nodes {
-			if v.Pool == "" || v.Pool == model.ServiceGroup { // all workers are in other pools
+			if v.Pool == "" || v.Pool == types.ServiceGroup { // all workers are in other pools
 				controlPlane = append(controlPlane, v)
 			}
 		}
-		columns := []column[model.VM]{
-			{"VM ID", func(v model.VM) string { return v.ID }},
-			{"VM Name", func(v model.VM) string { return v.Name }},
+		columns := []column[types.VM]{
+			{"VM ID", func(v types.VM) string { return v.ID }},
+			{"VM Name", func(v types.VM) string { return v.Name }},
 			{"VM IP", addressOf},
 		}
 		if s.out.format == formatBare {
@@ -133,7 +135,7 @@ func clusterShow(s *session) *cobra.Command {
 }
 
 // etcdText describes where a cluster's etcd runs, unless that is on the control plane.
-func etcdText(c model.Cluster) string {
+func etcdText(c types.Cluster) string {
 	switch {
 	case c.Service.Count > 0:
 		return strconv.Itoa(c.Service.Count) + " nodes"
@@ -148,7 +150,7 @@ func clusterResize(s *session) *cobra.Command {
 	var noWait bool
 	var controlPlane, etcd int
 	var roles []string
-	var op model.ClusterResizeOperation
+	var op types.ClusterResizeOperation
 	var drain drainFlags
 	c := clusters.objectCommand(s, "resize", "Change the number of a cluster's nodes", nil)
 	c.Use, c.Args = "resize ID|NAME [WORKERS]", args(1, 2)
@@ -247,7 +249,7 @@ func clusterChangeVersion(s *session) *cobra.Command {
 			found.Name, found.Version, version, to.Name)); err != nil {
 			return err
 		}
-		task, err := api.Clusters.ChangeVersion(ctx, found.ID, model.ClusterChangeVersionOperation{
+		task, err := api.Clusters.ChangeVersion(ctx, found.ID, types.ClusterChangeVersionOperation{
 			NewImageID: to.ID, Harden: harden, Force: o.Force, DrainTimeoutSeconds: o.TimeoutSeconds,
 		})
 		if err != nil {
@@ -295,7 +297,7 @@ func clusterResume(s *session) *cobra.Command {
 }
 
 // clusterTask waits for the task of a cluster. With --no-wait it only says how to follow the task.
-func (s *session) clusterTask(ctx context.Context, task *model.Task, doing, name string, noWait bool) error {
+func (s *session) clusterTask(ctx context.Context, task *types.Task, doing, name string, noWait bool) error {
 	if !noWait {
 		return clusters.finish(ctx, s, task, name)
 	}

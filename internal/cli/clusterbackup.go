@@ -10,39 +10,40 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var backupColumns = []column[model.ClusterBackup]{
-	{"ID", func(b model.ClusterBackup) string { return b.ID }},
-	{"Name", func(b model.ClusterBackup) string { return b.Name }},
-	{"Cluster", func(b model.ClusterBackup) string { return b.ClusterName }},
-	{"State", func(b model.ClusterBackup) string { return string(b.State) }},
-	{"Created", func(b model.ClusterBackup) string { return timeText(b.CreatedTime) }},
-	{"Size", func(b model.ClusterBackup) string { return bytesText(b.Size) }},
-	{"Scheduled", func(b model.ClusterBackup) string { return strconv.FormatBool(b.Scheduled) }},
+var backupColumns = []column[types.ClusterBackup]{
+	{"ID", func(b types.ClusterBackup) string { return b.ID }},
+	{"Name", func(b types.ClusterBackup) string { return b.Name }},
+	{"Cluster", func(b types.ClusterBackup) string { return b.ClusterName }},
+	{"State", func(b types.ClusterBackup) string { return string(b.State) }},
+	{"Created", func(b types.ClusterBackup) string { return timeText(b.CreatedTime) }},
+	{"Size", func(b types.ClusterBackup) string { return bytesText(b.Size) }},
+	{"Scheduled", func(b types.ClusterBackup) string { return strconv.FormatBool(b.Scheduled) }},
 }
 
-var clusterBackups = resource[model.ClusterBackup, client.Backups]{
+var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 	noun: "cluster backup", short: "Back up and restore clusters", example: "before-upgrade", scope: inProject,
 	client:  func(c *client.Client) client.Backups { return c.Backups },
-	ref:     func(b model.ClusterBackup) ref { return ref{b.ID, b.Name} },
+	ref:     func(b types.ClusterBackup) ref { return ref{b.ID, b.Name} },
 	columns: backupColumns,
-	details: slices.Concat(backupColumns, []column[model.ClusterBackup]{
-		{"Cluster ID", func(b model.ClusterBackup) string { return b.ClusterID }},
-		{"Version", func(b model.ClusterBackup) string { return b.Version }},
-		{"Pools", func(b model.ClusterBackup) string {
-			return joined(b.Pools, ", ", func(p model.Pool) string { return fmt.Sprintf("%s (%d)", p.Name, p.Count) })
+	details: slices.Concat(backupColumns, []column[types.ClusterBackup]{
+		{"Cluster ID", func(b types.ClusterBackup) string { return b.ClusterID }},
+		{"Version", func(b types.ClusterBackup) string { return b.Version }},
+		{"Pools", func(b types.ClusterBackup) string {
+			return joined(b.Pools, ", ", func(p types.Pool) string { return fmt.Sprintf("%s (%d)", p.Name, p.Count) })
 		}},
-		{"Stored on", func(b model.ClusterBackup) string {
+		{"Stored on", func(b types.ClusterBackup) string {
 			if b.BucketID != "" {
 				return "S3-compatible storage"
 			}
 			return model.Count(len(b.Replicas), "server")
 		}},
 	}),
-	optional: []column[model.ClusterBackup]{{"Increment of", func(b model.ClusterBackup) string { return b.BaseID }}},
+	optional: []column[types.ClusterBackup]{{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }}},
 	list:     client.Backups.List,
 	get:      client.Backups.Get,
 	remove:   client.Backups.Delete,
@@ -55,7 +56,7 @@ func clusterBackupCommand(s *session) *cobra.Command {
 }
 
 func backupCreate(s *session) *cobra.Command {
-	var spec model.ClusterBackupCreateSpec
+	var spec types.ClusterBackupCreateSpec
 	c := clusters.objectCommand(s, "create", "Back up a cluster", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.resolve(ctx, s, args[0])
 		if err != nil {
@@ -83,7 +84,7 @@ func backupList(s *session) *cobra.Command {
 			return err
 		}
 		if len(args) > 0 { // the cluster may have been deleted, so do not look it up
-			found = slices.DeleteFunc(found, func(b model.ClusterBackup) bool { return b.ClusterID != args[0] && b.ClusterName != args[0] })
+			found = slices.DeleteFunc(found, func(b types.ClusterBackup) bool { return b.ClusterID != args[0] && b.ClusterName != args[0] })
 		}
 		return clusterBackups.printAll(s.out, found)
 	})
@@ -112,7 +113,7 @@ func backupSchedule(s *session) *cobra.Command {
 			return err
 		}
 		was := found.BackupSchedule
-		schedule := model.BackupSchedule{
+		schedule := types.BackupSchedule{
 			Disabled: off || was.Disabled && !on, IntervalMinutes: int(cmp.Or(every, was.Interval()).Minutes()), Keep: cmp.Or(keep, was.Kept()),
 		}
 		if slices.ContainsFunc([]string{"every", "keep", "on", "off"}, changed) {
@@ -120,10 +121,10 @@ func backupSchedule(s *session) *cobra.Command {
 				return err
 			}
 		}
-		return printObject(s.out, []column[model.BackupSchedule]{
-			{"Enabled", func(b model.BackupSchedule) string { return strconv.FormatBool(!b.Disabled) }},
-			{"Every", func(b model.BackupSchedule) string { return b.Interval().String() }},
-			{"Keep", func(b model.BackupSchedule) string { return strconv.Itoa(b.Keep) }},
+		return printObject(s.out, []column[types.BackupSchedule]{
+			{"Enabled", func(b types.BackupSchedule) string { return strconv.FormatBool(!b.Disabled) }},
+			{"Every", func(b types.BackupSchedule) string { return b.Interval().String() }},
+			{"Keep", func(b types.BackupSchedule) string { return strconv.Itoa(b.Keep) }},
 		}, schedule)
 	})
 	f := c.Flags()

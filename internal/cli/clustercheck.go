@@ -10,7 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -49,7 +51,7 @@ With -n, each finding is a line: cluster, severity, kind, subject, message and a
 	return c
 }
 
-func clustersToCheck(ctx context.Context, s *session, args []string) ([]model.Cluster, error) {
+func clustersToCheck(ctx context.Context, s *session, args []string) ([]types.Cluster, error) {
 	if len(args) == 0 {
 		return clusters.listAll(ctx, s)
 	}
@@ -57,27 +59,30 @@ func clustersToCheck(ctx context.Context, s *session, args []string) ([]model.Cl
 	if err != nil {
 		return nil, err
 	}
-	return []model.Cluster{*found}, nil
+	return []types.Cluster{*found}, nil
 }
 
-func factsOf(ctx context.Context, api *client.Client, cl *model.Cluster) (f health.Facts, err error) {
-	f.Now, f.Cluster = time.Now().UnixMilli(), cl
-	if f.Nodes, err = api.Clusters.VMs(ctx, cl.ID); err != nil {
+func factsOf(ctx context.Context, api *client.Client, cl *types.Cluster) (f health.Facts, err error) {
+	nodes, err := api.Clusters.VMs(ctx, cl.ID)
+	if err != nil {
 		return f, err
 	}
-	if cl.TaskID != "" || cl.State != model.ClusterReady {
-		if f.Tasks, err = api.Clusters.Tasks(ctx, cl.ID); err != nil {
+	f.Now, f.Cluster, f.Nodes = time.Now().UnixMilli(), convert.To[*model.Cluster](cl), convert.To[[]model.VM](nodes)
+	if cl.TaskID != "" || cl.State != types.ClusterReady {
+		tasks, err := api.Clusters.Tasks(ctx, cl.ID)
+		if err != nil {
 			return f, err
 		}
+		f.Tasks = convert.To[[]model.Task](tasks)
 	}
 	image, err := api.Images.Get(ctx, cl.ImageID)
-	if errors.Is(err, model.ErrorOf(model.CodeImageNotFound)) {
+	if errors.Is(err, types.ErrorOf(types.CodeImageNotFound)) {
 		return f, nil // a role on the cluster does not show its project's own images
 	} else if err != nil {
 		return f, err
 	}
-	f.Image = image.Node
-	f.Backups, err = api.Backups.OfCluster(ctx, cl.ID)
+	backups, err := api.Backups.OfCluster(ctx, cl.ID)
+	f.Image, f.Backups = convert.To[*model.NodeImage](image.Node), convert.To[[]model.ClusterBackup](backups)
 	return f, err
 }
 
@@ -116,10 +121,10 @@ func verdictText(r health.Report) string {
 }
 
 // observedText is like conditionsText, and adds the age of each condition and its action.
-func observedText(conditions []model.Condition, now time.Time) string {
+func observedText(conditions []types.Condition, now time.Time) string {
 	var lines []string
 	for _, c := range conditions {
-		line := conditionsText([]model.Condition{c})
+		line := conditionsText([]types.Condition{c})
 		if c.ObservedTime > 0 {
 			line += fmt.Sprintf(" (checked %s ago)", max(now.Sub(time.UnixMilli(c.ObservedTime)), 0).Round(time.Second))
 		}
@@ -143,13 +148,14 @@ func clusterVMs(s *session) *cobra.Command {
 			return err
 		}
 		shown := vms
-		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found), column[model.VM]{"Duty", func(v model.VM) string { return v.Duty }})
+		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found), column[types.VM]{"Duty", func(v types.VM) string { return v.Duty }})
 		return shown.printAll(s.out, nodes)
 	})
 	c.Aliases = []string{"list_vms"}
 	return c
 }
 
-func readinessColumn(cl *model.Cluster) column[model.VM] {
-	return column[model.VM]{"Readiness", func(v model.VM) string { return string(health.ReadinessOf(cl, &v)) }}
+func readinessColumn(cl *types.Cluster) column[types.VM] {
+	observed := convert.To[*model.Cluster](cl)
+	return column[types.VM]{"Readiness", func(v types.VM) string { return string(health.ReadinessOf(observed, convert.To[*model.VM](v))) }}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // clusterFlags are the flags of "cluster create" that need parsing.
@@ -34,7 +34,7 @@ var propertyFlags = []struct{ flag, property string }{
 }
 
 func clusterCreate(s *session) *cobra.Command {
-	var spec model.ClusterCreateSpec
+	var spec types.ClusterCreateSpec
 	flags := clusterFlags{properties: map[string]*string{}}
 	c := &cobra.Command{
 		Use: "create", Short: "Create a cluster", Args: args(0, 0),
@@ -94,7 +94,7 @@ settings of a type, with their defaults.`,
 }
 
 // addClusterFlags adds the flags that describe both a new cluster and those of a warm pool.
-func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *model.ClusterCreateSpec) {
+func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *types.ClusterCreateSpec) {
 	flags.shape.add(s, c, spec)
 	flagGroup(c, "Nodes", func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
@@ -131,7 +131,7 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *mo
 }
 
 // addPhotonFlags adds the flags that "cluster create" has only for compatibility with Photon.
-func addPhotonFlags(c *cobra.Command, properties map[string]*string, spec *model.ClusterCreateSpec) {
+func addPhotonFlags(c *cobra.Command, properties map[string]*string, spec *types.ClusterCreateSpec) {
 	alias(c, "worker-count", "slave-count/s")
 	alias(c, "control-plane", "number-of-masters")
 	alias(c, "etcd", "number-of-etcds")
@@ -148,7 +148,7 @@ func addPhotonFlags(c *cobra.Command, properties map[string]*string, spec *model
 }
 
 // fill asks for missing values, parses the flags into a spec, and replaces names with ids.
-func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, spec *model.ClusterCreateSpec) error {
+func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, spec *types.ClusterCreateSpec) error {
 	if c.Flags().Changed("wait-for-ready") && c.Flags().Changed("no-wait") {
 		return usagef("--wait-for-ready and --no-wait exclude each other")
 	}
@@ -165,11 +165,11 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 		spec.Converged = &f.converged
 	}
 	f.addOns.fill(spec)
-	egress, err := f.egress.update(c, model.Egress{})
+	egress, err := f.egress.update(c, types.Egress{})
 	if err != nil {
 		return err
 	}
-	if spec.Egress, err = egress.Of(model.Egress{}); err != nil {
+	if spec.Egress, err = updatedEgress(types.Egress{}, egress); err != nil {
 		return err
 	}
 	for _, name := range splitList(f.additionalSubnets) {

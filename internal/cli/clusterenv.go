@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/cli/workstation"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // envFlags are the flags of the commands that set up a cluster's own client.
@@ -80,7 +80,7 @@ func clusterEnv(s *session) *cobra.Command {
 			return err
 		}
 		shown := shownEnv{Variables: map[string]string{}, Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
-		if renews := k.Has(model.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
+		if renews := k.Has(types.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
 			shown.ExpiresTime = credential.ExpiresTime
 		}
 		if s.out.format.structured() {
@@ -136,12 +136,12 @@ func envHint(evaluate, example string, expires int64) string {
 }
 
 // clientEnvironment returns all files and variables that go with a credential.
-func (s *session) clientEnvironment(c *model.Cluster, k *model.ClusterKind, credential *model.ClusterCredential, emergency breakGlass) (model.ClientEnvironment, error) {
-	if k.Has(model.FeatureKubeconfig) {
+func (s *session) clientEnvironment(c *types.Cluster, k *types.ClusterKind, credential *types.ClusterCredential, emergency breakGlass) (types.ClientEnvironment, error) {
+	if k.Has(types.FeatureKubeconfig) {
 		content, err := s.kubeconfigFor(c, credential, emergency)
-		return model.ClientEnvironment{
+		return types.ClientEnvironment{
 			Files:     map[string]string{"kubeconfig": string(content)},
-			Variables: []model.ClientVariable{{Name: "KUBECONFIG", Value: model.ClientDir + string(filepath.Separator) + "kubeconfig"}},
+			Variables: []types.ClientVariable{{Name: "KUBECONFIG", Value: types.ClientDir + string(filepath.Separator) + "kubeconfig"}},
 		}, err
 	}
 	env := environmentOf(c, credential)
@@ -153,8 +153,8 @@ func (s *session) clientEnvironment(c *model.Cluster, k *model.ClusterKind, cred
 }
 
 // environmentOf returns a credential's environment, with the credential's own files added.
-func environmentOf(c *model.Cluster, credential *model.ClusterCredential) model.ClientEnvironment {
-	env := model.ClientEnvironment{Variables: dockerVariables(c.Endpoint, model.ClientDir)} // all that earlier servers had
+func environmentOf(c *types.Cluster, credential *types.ClusterCredential) types.ClientEnvironment {
+	env := types.ClientEnvironment{Variables: dockerVariables(c.Endpoint, types.ClientDir)} // all that earlier servers had
 	if credential.Environment != nil {
 		env = *credential.Environment
 	}
@@ -168,7 +168,7 @@ func environmentOf(c *model.Cluster, credential *model.ClusterCredential) model.
 }
 
 // checkEnvironment keeps a type from reaching beyond its own client on the user's machine.
-func checkEnvironment(env model.ClientEnvironment) error {
+func checkEnvironment(env types.ClientEnvironment) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(env.Files)) {
 		errs = append(errs, workstation.CheckFileName(name))
@@ -183,21 +183,21 @@ func checkEnvironment(env model.ClientEnvironment) error {
 }
 
 // installEnvironment logs in if necessary, writes the files into dir, and returns the variables.
-func installEnvironment(ctx context.Context, env model.ClientEnvironment, credential *model.ClusterCredential, dir string) ([]model.ClientVariable, error) {
-	var variables []model.ClientVariable
+func installEnvironment(ctx context.Context, env types.ClientEnvironment, credential *types.ClusterCredential, dir string) ([]types.ClientVariable, error) {
+	var variables []types.ClientVariable
 	for _, v := range env.Variables {
-		variables = append(variables, model.ClientVariable{Name: v.Name, Value: strings.ReplaceAll(v.Value, model.ClientDir, dir)})
+		variables = append(variables, types.ClientVariable{Name: v.Name, Value: strings.ReplaceAll(v.Value, types.ClientDir, dir)})
 	}
 	if env.Login != nil {
 		token, err := logInToCluster(ctx, *env.Login, credential)
 		if err != nil {
 			return nil, err
 		}
-		variables = append(variables, model.ClientVariable{Name: env.Login.Variable, Value: token})
+		variables = append(variables, types.ClientVariable{Name: env.Login.Variable, Value: token})
 	}
 	for name, content := range env.Files {
 		// Most formats take a backslash for an escape, and Windows accepts slashes.
-		content = strings.ReplaceAll(content, model.ClientDir, filepath.ToSlash(dir))
+		content = strings.ReplaceAll(content, types.ClientDir, filepath.ToSlash(dir))
 		if err := privatefile.Write(filepath.Join(dir, name), []byte(content)); err != nil {
 			return nil, err
 		}
@@ -206,7 +206,7 @@ func installEnvironment(ctx context.Context, env model.ClientEnvironment, creden
 }
 
 // export prints the commands that put variables into a shell's environment, or nothing after an error.
-func export(w io.Writer, shell workstation.Shell, variables []model.ClientVariable) error {
+func export(w io.Writer, shell workstation.Shell, variables []types.ClientVariable) error {
 	var lines strings.Builder
 	for _, v := range variables {
 		line, err := shell.Export(v.Name, v.Value)

@@ -5,16 +5,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var eventColumns = []column[model.ClusterEvent]{
-	{"Time", func(e model.ClusterEvent) string { return timeText(e.Time) }},
-	{"Level", func(e model.ClusterEvent) string { return e.Level }},
-	{"Subject", func(e model.ClusterEvent) string { return e.Subject }},
-	{"User", func(e model.ClusterEvent) string { return e.User }},
-	{"Message", func(e model.ClusterEvent) string { return e.Message }},
+var eventColumns = []column[types.ClusterEvent]{
+	{"Time", func(e types.ClusterEvent) string { return timeText(e.Time) }},
+	{"Level", func(e types.ClusterEvent) string { return e.Level }},
+	{"Subject", func(e types.ClusterEvent) string { return e.Subject }},
+	{"User", func(e types.ClusterEvent) string { return e.User }},
+	{"Message", func(e types.ClusterEvent) string { return e.Message }},
 }
 
 func clusterHistory(s *session) *cobra.Command {

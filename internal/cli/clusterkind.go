@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // defaultClusterType is the type that commands have always assumed without --type.
-const defaultClusterType = string(model.Kubernetes)
+const defaultClusterType = string(types.Kubernetes)
 
 // errNoKinds means that the server is of a release that does not describe its cluster types.
 var errNoKinds = errors.New("the server does not describe its cluster types, which needs v0.5.0 or later")
@@ -25,7 +25,7 @@ func isNotFound(err error) bool {
 }
 
 // enabledKinds returns the types that users can create, or errNoKinds.
-func enabledKinds(ctx context.Context, api *client.Client) ([]model.ClusterKind, error) {
+func enabledKinds(ctx context.Context, api *client.Client) ([]types.ClusterKind, error) {
 	all, err := api.ClusterTypes(ctx)
 	if isNotFound(err) {
 		return nil, errNoKinds
@@ -34,19 +34,19 @@ func enabledKinds(ctx context.Context, api *client.Client) ([]model.ClusterKind,
 }
 
 // kindNamed returns the description of a type in any case, or nil.
-func kindNamed(all []model.ClusterKind, clusterType string) *model.ClusterKind {
-	if i := slices.IndexFunc(all, func(k model.ClusterKind) bool { return k.Type == model.ClusterTypeOf(clusterType) }); i >= 0 {
+func kindNamed(all []types.ClusterKind, clusterType string) *types.ClusterKind {
+	if i := slices.IndexFunc(all, func(k types.ClusterKind) bool { return k.Type == types.ClusterTypeOf(clusterType) }); i >= 0 {
 		return &all[i]
 	}
 	return nil
 }
 
-func typeNames(all []model.ClusterKind) string {
-	return joined(all, ", ", func(k model.ClusterKind) string { return string(k.Type) })
+func typeNames(all []types.ClusterKind) string {
+	return joined(all, ", ", func(k types.ClusterKind) string { return string(k.Type) })
 }
 
 // kindOf describes the type of a cluster as its own image defines it.
-func kindOf(ctx context.Context, api *client.Client, c *model.Cluster) (*model.ClusterKind, error) {
+func kindOf(ctx context.Context, api *client.Client, c *types.Cluster) (*types.ClusterKind, error) {
 	k, err := api.ClusterKind(ctx, c.ID)
 	if !isNotFound(err) {
 		return k, err
@@ -54,34 +54,34 @@ func kindOf(ctx context.Context, api *client.Client, c *model.Cluster) (*model.C
 	// The clusters of earlier servers serve either Docker's API over tcp://, or Kubernetes' API.
 	k = assumedKind(string(c.Type))
 	if !strings.HasPrefix(c.Endpoint, "tcp://") {
-		k.Features = []model.KindFeature{model.FeatureKubeconfig}
+		k.Features = []types.KindFeature{types.FeatureKubeconfig}
 	}
 	return k, nil
 }
 
 // assumedKind stands in for a type that the server does not describe.
-func assumedKind(clusterType string) *model.ClusterKind {
-	return &model.ClusterKind{Type: model.ClusterType(clusterType), Title: clusterType, Roles: []model.NodeRole{
-		{Name: "master", Group: model.GroupControlPlane, DefaultCount: 1},
-		{Name: model.ServiceGroup, Group: model.GroupService},
-		{Name: "worker", Group: model.GroupWorkers, DefaultCount: 1},
+func assumedKind(clusterType string) *types.ClusterKind {
+	return &types.ClusterKind{Type: types.ClusterType(clusterType), Title: clusterType, Roles: []types.NodeRole{
+		{Name: "master", Group: types.GroupControlPlane, DefaultCount: 1},
+		{Name: types.ServiceGroup, Group: types.GroupService},
+		{Name: "worker", Group: types.GroupWorkers, DefaultCount: 1},
 	}}
 }
 
 // roleOfPool returns the name of the role that the nodes of a pool have, or "" if there can be none.
-func roleOfPool(k *model.ClusterKind, p model.Pool) string {
-	if workers := k.RoleIn(model.GroupWorkers); p.Role == "" && workers != nil {
+func roleOfPool(k *types.ClusterKind, p types.Pool) string {
+	if workers := k.RoleIn(types.GroupWorkers); p.Role == "" && workers != nil {
 		return workers.Name
 	}
 	return p.Role
 }
 
 // roleCount returns how many nodes of a role a cluster should have.
-func roleCount(k *model.ClusterKind, c *model.Cluster, role model.NodeRole) (count int) {
+func roleCount(k *types.ClusterKind, c *types.Cluster, role types.NodeRole) (count int) {
 	switch role.Group {
-	case model.GroupControlPlane:
+	case types.GroupControlPlane:
 		return c.ControlPlane.Count
-	case model.GroupService:
+	case types.GroupService:
 		return c.Service.Count
 	default:
 		for _, p := range c.Pools {
@@ -94,7 +94,7 @@ func roleCount(k *model.ClusterKind, c *model.Cluster, role model.NodeRole) (cou
 }
 
 // roleCountsText lists the roles that have nodes, in the form of --role.
-func roleCountsText(k *model.ClusterKind, c *model.Cluster) string {
+func roleCountsText(k *types.ClusterKind, c *types.Cluster) string {
 	var texts []string
 	for _, role := range k.Roles {
 		if count := roleCount(k, c, role); count > 0 {
@@ -105,9 +105,9 @@ func roleCountsText(k *model.ClusterKind, c *model.Cluster) string {
 }
 
 // rolesColumn returns the column for lists of clusters. It is empty for types that are not enabled.
-func rolesColumn(ctx context.Context, api *client.Client) column[model.Cluster] {
+func rolesColumn(ctx context.Context, api *client.Client) column[types.Cluster] {
 	all, _ := enabledKinds(ctx, api) // the list is useful without the column
-	return column[model.Cluster]{"Roles", func(c model.Cluster) string {
+	return column[types.Cluster]{"Roles", func(c types.Cluster) string {
 		if k := kindNamed(all, string(c.Type)); k != nil {
 			return roleCountsText(k, &c)
 		}
@@ -116,7 +116,7 @@ func rolesColumn(ctx context.Context, api *client.Client) column[model.Cluster] 
 }
 
 // warnUntested prints what the authors of a type could not test in the roles that a cluster has.
-func (s *session) warnUntested(k *model.ClusterKind, c *model.Cluster) {
+func (s *session) warnUntested(k *types.ClusterKind, c *types.Cluster) {
 	for _, role := range k.Roles {
 		if roleCount(k, c, role) > 0 {
 			s.warnOfRole(role)
@@ -124,14 +124,14 @@ func (s *session) warnUntested(k *model.ClusterKind, c *model.Cluster) {
 	}
 }
 
-func (s *session) warnOfRole(role model.NodeRole) {
+func (s *session) warnOfRole(role types.NodeRole) {
 	if role.Untested != "" {
 		fmt.Fprintf(s.env.Stderr, "Warning: role %s is not fully tested: %s\n", oneLine(role.Name), oneLine(role.Untested))
 	}
 }
 
 // checkResizedRole refuses a role that a cluster cannot have, and warns about an untested one.
-func (s *session) checkResizedRole(ctx context.Context, api *client.Client, c *model.Cluster, op model.ClusterResizeOperation) error {
+func (s *session) checkResizedRole(ctx context.Context, api *client.Client, c *types.Cluster, op types.ClusterResizeOperation) error {
 	if op.Role == "" {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (s *session) checkResizedRole(ctx context.Context, api *client.Client, c *m
 	return nil
 }
 
-func unknownRole(k *model.ClusterKind, name string) error {
+func unknownRole(k *types.ClusterKind, name string) error {
 	return usagef("type %s has no role %q; its roles are %s", k.Type, name, nodeRoleNames(*k, ", "))
 }
 

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -29,8 +31,8 @@ func TestCreateSendsOnlyWhatTheUserChose(t *testing.T) {
 }
 
 func TestWarmPoolKeepsTheCountsOfItsType(t *testing.T) {
-	spec := model.ClusterCreateSpec{RoleCounts: map[string]int{"agent": 4, "cron": 1}}
-	(&shapeFlags{kind: &batchKind}).pinCounts(&spec)
+	spec := types.ClusterCreateSpec{RoleCounts: map[string]int{"agent": 4, "cron": 1}}
+	(&shapeFlags{kind: convert.To[*types.ClusterKind](batchKind)}).pinCounts(&spec)
 	if *spec.ControlPlaneCount != 3 || *spec.WorkerCount != 4 || len(spec.RoleCounts) != 1 {
 		t.Errorf("got %d+%d and %v, want 3+4 and only cron", *spec.ControlPlaneCount, *spec.WorkerCount, spec.RoleCounts)
 	}
@@ -73,7 +75,7 @@ func TestStepTitle(t *testing.T) {
 		"CREATE_VM":                            "Create VM",
 		"":                                     "",
 	} {
-		if got := stepTitle(model.Entity{}, operation); got != want {
+		if got := stepTitle(types.Entity{}, operation); got != want {
 			t.Errorf("%s: got %q, want %q", operation, got, want)
 		}
 	}

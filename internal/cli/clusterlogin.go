@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/retry"
 )
 
@@ -26,7 +26,7 @@ const (
 type clusterFault struct{ error }
 
 // logInToCluster exchanges a credential for a token of the cluster's own.
-func logInToCluster(ctx context.Context, login model.ClientLogin, credential *model.ClusterCredential) (string, error) {
+func logInToCluster(ctx context.Context, login types.ClientLogin, credential *types.ClusterCredential) (string, error) {
 	answer, err := postLogin(ctx, login, credential)
 	for attempt := 1; errors.As(err, new(clusterFault)); attempt++ {
 		if attempt > loginRetries || !retry.Pause(ctx, retry.Delay(attempt, 500*time.Millisecond, 3*time.Second)) {
@@ -47,7 +47,7 @@ func logInToCluster(ctx context.Context, login model.ClientLogin, credential *mo
 	return token, nil
 }
 
-func postLogin(ctx context.Context, login model.ClientLogin, credential *model.ClusterCredential) ([]byte, error) {
+func postLogin(ctx context.Context, login types.ClientLogin, credential *types.ClusterCredential) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, clusterLoginTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, login.URL, strings.NewReader(login.Body))
@@ -88,7 +88,7 @@ func postLogin(ctx context.Context, login model.ClientLogin, credential *model.C
 }
 
 // clusterTLS trusts only the credential's CA, and presents its certificate if it has one.
-func clusterTLS(credential *model.ClusterCredential) (*tls.Config, error) {
+func clusterTLS(credential *types.ClusterCredential) (*tls.Config, error) {
 	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	if !config.RootCAs.AppendCertsFromPEM([]byte(credential.CA)) {
 		return nil, errors.New("the credential has no CA certificate")

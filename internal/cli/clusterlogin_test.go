@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 func TestLoginOutlastsAnElection(t *testing.T) {
@@ -22,8 +22,8 @@ func TestLoginOutlastsAnElection(t *testing.T) {
 		_, _ = io.WriteString(w, `{"id": "token"}`)
 	}))
 	defer cluster.Close()
-	credential := &model.ClusterCredential{CA: input.PEM([]*x509.Certificate{cluster.Certificate()})}
-	if got, err := logInToCluster(t.Context(), model.ClientLogin{URL: cluster.URL, Field: "id"}, credential); got != "token" {
+	credential := &types.ClusterCredential{CA: input.PEM([]*x509.Certificate{cluster.Certificate()})}
+	if got, err := logInToCluster(t.Context(), types.ClientLogin{URL: cluster.URL, Field: "id"}, credential); got != "token" {
 		t.Errorf("got %q and %v, want the token of the second attempt", got, err)
 	}
 }

@@ -5,25 +5,25 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var previewNodeColumns = []column[model.NodePreview]{
-	{"Node", func(n model.NodePreview) string { return n.Name }},
-	{"Role", func(n model.NodePreview) string { return n.Role }},
-	{"Flavor", func(n model.NodePreview) string { return n.Flavor }},
+var previewNodeColumns = []column[types.NodePreview]{
+	{"Node", func(n types.NodePreview) string { return n.Name }},
+	{"Role", func(n types.NodePreview) string { return n.Role }},
+	{"Flavor", func(n types.NodePreview) string { return n.Flavor }},
 }
 
-var previewQuotaColumns = []column[model.QuotaUse]{
-	{"Quota", func(q model.QuotaUse) string { return q.Key }},
-	{"Requested", func(q model.QuotaUse) string { return amountText(q.Requested, q.Unit) }},
-	{"Free", func(q model.QuotaUse) string { return amountText(q.Free, q.Unit) }},
-	{"Limit", func(q model.QuotaUse) string { return amountText(q.Limit, q.Unit) }},
+var previewQuotaColumns = []column[types.QuotaUse]{
+	{"Quota", func(q types.QuotaUse) string { return q.Key }},
+	{"Requested", func(q types.QuotaUse) string { return amountText(q.Requested, q.Unit) }},
+	{"Free", func(q types.QuotaUse) string { return amountText(q.Free, q.Unit) }},
+	{"Limit", func(q types.QuotaUse) string { return amountText(q.Limit, q.Unit) }},
 }
 
 // previewCluster shows what a request would do. k may be nil. It fails if the request would be refused.
-func previewCluster(ctx context.Context, s *session, api *client.Client, projectID string, spec model.ClusterCreateSpec, k *model.ClusterKind) error {
+func previewCluster(ctx context.Context, s *session, api *client.Client, projectID string, spec types.ClusterCreateSpec, k *types.ClusterKind) error {
 	p, err := api.Clusters.Preview(ctx, projectID, spec)
 	if err != nil {
 		return err
@@ -41,11 +41,11 @@ func previewCluster(ctx context.Context, s *session, api *client.Client, project
 	return nil
 }
 
-func shortageText(e model.Error) string {
+func shortageText(e types.Error) string {
 	return listEntry(fmt.Sprintf("%s (%s)", e.Message, e.Code), cmp.Or(e.Data["command"], e.Action))
 }
 
-func printPreview(out *printer, p *model.ClusterPreview) error {
+func printPreview(out *printer, p *types.ClusterPreview) error {
 	switch {
 	case out.format.structured():
 		return out.printDocument(p)

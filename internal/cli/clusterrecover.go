@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 type recoverFlags struct {
@@ -46,7 +46,7 @@ func (f *recoverFlags) run(ctx context.Context, s *session, api *client.Client, 
 	if err != nil {
 		return err
 	}
-	plan, err := api.Backups.PlanRecovery(ctx, found.ID, model.ClusterRecoverOperation{Survivors: f.survivors, BackupID: backupID})
+	plan, err := api.Backups.PlanRecovery(ctx, found.ID, types.ClusterRecoverOperation{Survivors: f.survivors, BackupID: backupID})
 	switch {
 	case err != nil:
 		return err
@@ -67,7 +67,7 @@ func (f *recoverFlags) run(ctx context.Context, s *session, api *client.Client, 
 	return s.clusterTask(ctx, task, "Recovering", found.Name, f.noWait)
 }
 
-func printRecovery(w io.Writer, plan *model.RecoveryPlan) {
+func printRecovery(w io.Writer, plan *types.RecoveryPlan) {
 	row := func(label string, values ...string) {
 		for _, v := range values {
 			fmt.Fprintf(w, "%-11s%s\n", label, printable(v))

@@ -5,23 +5,23 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var actionColumns = []column[model.ClusterAction]{
-	{"Action", func(a model.ClusterAction) string { return a.Name }},
-	{"Node", func(a model.ClusterAction) string {
+var actionColumns = []column[types.ClusterAction]{
+	{"Action", func(a types.ClusterAction) string { return a.Name }},
+	{"Node", func(a types.ClusterAction) string {
 		if a.NeedsNode {
 			return "required"
 		}
 		return "optional"
 	}},
-	{"Description", func(a model.ClusterAction) string { return a.Description }},
+	{"Description", func(a types.ClusterAction) string { return a.Description }},
 }
 
 func clusterRun(s *session) *cobra.Command {
-	var spec model.ClusterActionSpec
+	var spec types.ClusterActionSpec
 	var noWait bool
 	c := clusters.objectCommand(s, "run", "Run an action of a cluster's type, such as a switchover", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
@@ -59,15 +59,15 @@ func clusterRun(s *session) *cobra.Command {
 	return c
 }
 
-func listActions(ctx context.Context, s *session, api *client.Client, cl *model.Cluster) error {
+func listActions(ctx context.Context, s *session, api *client.Client, cl *types.Cluster) error {
 	k, err := kindOf(ctx, api, cl)
 	if err != nil {
 		return err
 	}
-	return printList(s.out, actionColumns, append([]model.ClusterAction{}, k.Actions...), nil)
+	return printList(s.out, actionColumns, append([]types.ClusterAction{}, k.Actions...), nil)
 }
 
-func actionWords(k *model.ClusterKind, _ string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+func actionWords(k *types.ClusterKind, _ string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
 	for _, a := range k.Actions {
 		words = append(words, cobra.CompletionWithDesc(a.Name, oneLine(a.Description)))
 	}

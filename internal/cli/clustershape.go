@@ -13,7 +13,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -23,10 +25,10 @@ type shapeFlags struct {
 	roles, values         []string
 
 	// kind is the description of the enabled type, or nil if the server gives none. fill sets it.
-	kind *model.ClusterKind
+	kind *types.ClusterKind
 }
 
-func (f *shapeFlags) add(s *session, c *cobra.Command, spec *model.ClusterCreateSpec) {
+func (f *shapeFlags) add(s *session, c *cobra.Command, spec *types.ClusterCreateSpec) {
 	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
 		set.StringVarP(&spec.Type, "type", "k", "", "`TYPE` of the cluster; \"pleiad kind list\" shows the types")
 		set.IntVarP(&f.workers, "worker-count", "c", 1, "`NUMBER` of workers; a type can have its own default")
@@ -41,7 +43,7 @@ func (f *shapeFlags) add(s *session, c *cobra.Command, spec *model.ClusterCreate
 
 // fill sets the type, the settings and the counts that the user gives or answers. The questions
 // come in Photon's order, because scripts pipe their answers in.
-func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spec *model.ClusterCreateSpec) error {
+func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spec *types.ClusterCreateSpec) error {
 	if err := f.parse(c, spec); err != nil {
 		return err
 	}
@@ -57,7 +59,7 @@ func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spe
 	if err := s.prompt.ask(typeQuestion); err != nil {
 		return err
 	}
-	spec.Type = string(model.ClusterTypeOf(spec.Type))
+	spec.Type = string(types.ClusterTypeOf(spec.Type))
 	f.kind = kindNamed(all, spec.Type)
 	// Another image may define the type differently, so only the server can check the names then.
 	if f.kind != nil && !c.Flags().Changed("image-id") {
@@ -75,7 +77,7 @@ func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spe
 	return askForSettings(s.prompt, k, spec)
 }
 
-func (f *shapeFlags) parse(c *cobra.Command, spec *model.ClusterCreateSpec) (err error) {
+func (f *shapeFlags) parse(c *cobra.Command, spec *types.ClusterCreateSpec) (err error) {
 	if c.Flags().Changed("worker-count") {
 		spec.WorkerCount = &f.workers
 	}
@@ -120,7 +122,7 @@ func parseRoleCount(text string) (name string, count int, _ error) {
 
 // kindsFor returns the enabled types. An earlier server has none, and can serve a spec only if that
 // uses none of the fields which it would ignore.
-func kindsFor(ctx context.Context, s *session, spec *model.ClusterCreateSpec) ([]model.ClusterKind, error) {
+func kindsFor(ctx context.Context, s *session, spec *types.ClusterCreateSpec) ([]types.ClusterKind, error) {
 	api, err := s.conn.api()
 	if err != nil {
 		return nil, err
@@ -136,10 +138,12 @@ func kindsFor(ctx context.Context, s *session, spec *model.ClusterCreateSpec) ([
 }
 
 // checkNames refuses roles and settings that a type does not have.
-func checkNames(k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
-	if err := k.RespellSpec(spec); err != nil {
+func checkNames(k *types.ClusterKind, spec *types.ClusterCreateSpec) error {
+	respelled := convert.To[*model.ClusterCreateSpec](spec)
+	if err := convert.To[*model.ClusterKind](k).RespellSpec(respelled); err != nil {
 		return err
 	}
+	*spec = convert.To[types.ClusterCreateSpec](respelled)
 	for _, name := range slices.Sorted(maps.Keys(spec.RoleCounts)) {
 		if k.Role(name) == nil {
 			return unknownRole(k, name)
@@ -153,8 +157,8 @@ func checkNames(k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
 	return nil
 }
 
-func askForWorkers(p *prompter, k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
-	role := k.RoleIn(model.GroupWorkers)
+func askForWorkers(p *prompter, k *types.ClusterKind, spec *types.ClusterCreateSpec) error {
+	role := k.RoleIn(types.GroupWorkers)
 	if role == nil || spec.WorkerCount != nil {
 		return nil
 	}
@@ -174,7 +178,7 @@ func askForWorkers(p *prompter, k *model.ClusterKind, spec *model.ClusterCreateS
 	return nil
 }
 
-func askForSettings(p *prompter, k *model.ClusterKind, spec *model.ClusterCreateSpec) error {
+func askForSettings(p *prompter, k *types.ClusterKind, spec *types.ClusterCreateSpec) error {
 	for _, setting := range k.Settings {
 		if _, given := spec.Settings[setting.Name]; given {
 			continue
@@ -194,9 +198,9 @@ func askForSettings(p *prompter, k *model.ClusterKind, spec *model.ClusterCreate
 
 // pinCounts writes the numbers of control plane nodes and workers into the template of a warm pool,
 // where its list reads them.
-func (f *shapeFlags) pinCounts(spec *model.ClusterCreateSpec) {
+func (f *shapeFlags) pinCounts(spec *types.ClusterCreateSpec) {
 	k := cmp.Or(f.kind, assumedKind(spec.Type))
-	pin := func(count **int, group model.RoleGroup) {
+	pin := func(count **int, group types.RoleGroup) {
 		role := k.RoleIn(group)
 		switch {
 		case *count != nil:
@@ -210,13 +214,13 @@ func (f *shapeFlags) pinCounts(spec *model.ClusterCreateSpec) {
 			}
 		}
 	}
-	pin(&spec.ControlPlaneCount, model.GroupControlPlane)
-	pin(&spec.WorkerCount, model.GroupWorkers)
+	pin(&spec.ControlPlaneCount, types.GroupControlPlane)
+	pin(&spec.WorkerCount, types.GroupWorkers)
 }
 
 // warnOfNewCluster warns about the untested roles of a cluster that the server has accepted.
 func (s *session) warnOfNewCluster(ctx context.Context, api *client.Client, id string) {
-	var k *model.ClusterKind
+	var k *types.ClusterKind
 	c, err := api.Clusters.Get(ctx, id)
 	if err == nil {
 		k, err = kindOf(ctx, api, c)

@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // updateFlags are the flags of "cluster update".
 type updateFlags struct {
-	spec                       model.ClusterUpdateSpec
+	spec                       types.ClusterUpdateSpec
 	settings, flavors          []string
 	masterFlavor, workerFlavor string
 	diskLimit                  int
@@ -51,7 +51,7 @@ Certificates, proxies and registry mirrors add to those of the deployment. An em
 		if err != nil {
 			return err
 		}
-		if f.changesNodes() && len(task.Steps) > 0 && task.Steps[0].Options[model.OptionChange] == "" {
+		if f.changesNodes() && len(task.Steps) > 0 && task.Steps[0].Options[types.OptionChange] == "" {
 			fmt.Fprintln(s.env.Stderr, "Warning: the nodes stay as they are: they already have these values, or the server is older than v0.6.0")
 		}
 		if f.noWait && !task.State.Finished() {
@@ -77,7 +77,7 @@ Certificates, proxies and registry mirrors add to those of the deployment. An em
 	return c
 }
 
-func (f *updateFlags) parse(c *cobra.Command, cl *model.Cluster) (err error) {
+func (f *updateFlags) parse(c *cobra.Command, cl *types.Cluster) (err error) {
 	spec := &f.spec
 	if spec.Egress, err = f.egress.update(c, cl.Egress); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (f *updateFlags) parse(c *cobra.Command, cl *model.Cluster) (err error) {
 	if c.Flags().Changed("data-disk-size") && spec.DataDiskGB < 1 {
 		return usagef("--data-disk-size must be at least 1 (was %d)", spec.DataDiskGB)
 	}
-	if !f.changesNodes() && spec.Egress == (model.EgressUpdate{}) {
+	if !f.changesNodes() && spec.Egress == (types.EgressUpdate{}) {
 		return usagef("nothing to change: use at least one flag, such as --set or --trust-bundle")
 	}
 	return nil
@@ -118,7 +118,7 @@ func (f *updateFlags) hasFlavors() bool {
 }
 
 // confirmFlavors completes the flavors with the names of the type's roles, and asks before nodes are replaced.
-func (f *updateFlags) confirmFlavors(ctx context.Context, s *session, api *client.Client, cl *model.Cluster) error {
+func (f *updateFlags) confirmFlavors(ctx context.Context, s *session, api *client.Client, cl *types.Cluster) error {
 	if !f.hasFlavors() {
 		return nil
 	}
@@ -127,10 +127,10 @@ func (f *updateFlags) confirmFlavors(ctx context.Context, s *session, api *clien
 		return err
 	}
 	if f.masterFlavor != "" {
-		f.spec.Flavors[k.RoleIn(model.GroupControlPlane).Name] = f.masterFlavor
+		f.spec.Flavors[k.RoleIn(types.GroupControlPlane).Name] = f.masterFlavor
 	}
 	if f.workerFlavor != "" {
-		workers := k.RoleIn(model.GroupWorkers)
+		workers := k.RoleIn(types.GroupWorkers)
 		if workers == nil {
 			return usagef("type %s has no workers; use --vm-flavor", k.Type)
 		}

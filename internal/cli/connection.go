@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // connection provides the API client for the target, and probes other servers.
@@ -64,7 +64,7 @@ func (cn *connection) keepCAs(current, next string) {
 }
 
 // keep saves a renewed token. If that fails, the next command renews it again.
-func (cn *connection) keep(t model.Token) {
+func (cn *connection) keep(t types.Token) {
 	cn.config.loaded.Token = t.AccessToken
 	err := cn.config.remember(func(c *config) {
 		if c.RefreshToken == t.RefreshToken { // otherwise the user has logged out in the meantime
@@ -139,7 +139,7 @@ func (cn *connection) discoverServers(ctx context.Context, c config) []string {
 		cn.log.logger().Warn("cannot list the other servers", "error", err)
 		return c.Others
 	}
-	all = slices.DeleteFunc(all, func(r model.Replica) bool { return r.State != model.ReplicaReady })
+	all = slices.DeleteFunc(all, func(r types.Replica) bool { return r.State != types.ReplicaReady })
 	others := slices.Clone(c.Others)
 	for _, r := range all {
 		if len(all) == 1 || slices.ContainsFunc(r.Endpoints, func(u string) bool { return slices.Contains(c.servers(), u) }) {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 const (
@@ -39,10 +39,10 @@ func (b *breakGlass) addFlags(c *cobra.Command) {
 }
 
 // credential returns the user's ordinary credential, unless the flags ask for emergency access.
-func (b *breakGlass) credential(ctx context.Context, api *client.Client, id string) (*model.ClusterCredential, error) {
+func (b *breakGlass) credential(ctx context.Context, api *client.Client, id string) (*types.ClusterCredential, error) {
 	switch {
 	case b.reason != "":
-		return api.Clusters.BreakGlass(ctx, id, model.BreakGlassSpec{Reason: b.reason, TTLSeconds: int64(b.ttl.Seconds())})
+		return api.Clusters.BreakGlass(ctx, id, types.BreakGlassSpec{Reason: b.reason, TTLSeconds: int64(b.ttl.Seconds())})
 	case b.ttl != 0:
 		return nil, usagef("--ttl needs --break-glass")
 	}
@@ -70,7 +70,7 @@ type execStatus struct {
 	Renew       time.Time `json:"expirationTimestamp"`
 }
 
-func execStatusOf(c *model.ClusterCredential) execStatus {
+func execStatusOf(c *types.ClusterCredential) execStatus {
 	return execStatus{c.Token, c.Certificate, c.Key, time.UnixMilli(c.ExpiresTime).Add(-renewBefore).UTC()}
 }
 
@@ -139,7 +139,7 @@ func (c credentialCache) load() (status execStatus, ok bool) {
 }
 
 // save only logs errors, so that kubectl works with a read-only home directory.
-func (c credentialCache) save(credential *model.ClusterCredential) {
+func (c credentialCache) save(credential *types.ClusterCredential) {
 	content, err := json.Marshal(cachedCredential{c.login, execStatusOf(credential)})
 	if err == nil {
 		err = privatefile.Write(c.path, content)

@@ -9,20 +9,21 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var deployments = resource[model.Deployment, client.Deployments]{
+var deployments = resource[types.Deployment, client.Deployments]{
 	noun: "deployment", short: "Manage the settings of the installation", example: "ID",
 	client: func(c *client.Client) client.Deployments { return c.Deployments },
-	ref:    func(d model.Deployment) ref { return ref{d.ID, d.Name} },
-	columns: []column[model.Deployment]{
-		{"ID", func(d model.Deployment) string { return d.ID }},
-		{"State", func(d model.Deployment) string { return string(d.State) }},
-		{"Cluster types", func(d model.Deployment) string {
+	ref:    func(d types.Deployment) ref { return ref{d.ID, d.Name} },
+	columns: []column[types.Deployment]{
+		{"ID", func(d types.Deployment) string { return d.ID }},
+		{"State", func(d types.Deployment) string { return string(d.State) }},
+		{"Cluster types", func(d types.Deployment) string {
 			types := make([]string, len(d.ClusterConfigurations))
 			for i, c := range d.ClusterConfigurations {
 				types[i] = string(c.Type)
@@ -30,36 +31,36 @@ var deployments = resource[model.Deployment, client.Deployments]{
 			return strings.Join(types, ",")
 		}},
 	},
-	details: slices.Concat([]column[model.Deployment]{
-		{"ID", func(d model.Deployment) string { return d.ID }},
-		{"State", func(d model.Deployment) string { return string(d.State) }},
-		{"Auth enabled", func(d model.Deployment) string { return strconv.FormatBool(d.Auth.Enabled) }},
-		{"Image datastores", func(d model.Deployment) string { return strings.Join(d.ImageDatastores, ",") }},
-		{"Cluster types", func(d model.Deployment) string {
+	details: slices.Concat([]column[types.Deployment]{
+		{"ID", func(d types.Deployment) string { return d.ID }},
+		{"State", func(d types.Deployment) string { return string(d.State) }},
+		{"Auth enabled", func(d types.Deployment) string { return strconv.FormatBool(d.Auth.Enabled) }},
+		{"Image datastores", func(d types.Deployment) string { return strings.Join(d.ImageDatastores, ",") }},
+		{"Cluster types", func(d types.Deployment) string {
 			types := make([]string, len(d.ClusterConfigurations))
 			for i, c := range d.ClusterConfigurations {
 				types[i] = fmt.Sprintf("%s: image %s", c.Type, c.ImageID)
 			}
 			return strings.Join(types, "\n")
 		}},
-	}, egressColumns(func(d model.Deployment) model.Egress { return d.Egress }), []column[model.Deployment]{
-		{"Separate tenants", func(d model.Deployment) string { return strconv.FormatBool(d.SeparateTenants) }},
+	}, egressColumns(func(d types.Deployment) types.Egress { return d.Egress }), []column[types.Deployment]{
+		{"Separate tenants", func(d types.Deployment) string { return strconv.FormatBool(d.SeparateTenants) }},
 	}),
-	forPeople: []column[model.Deployment]{
-		{"Creator owns", func(d model.Deployment) string { return strconv.FormatBool(d.CreatorOwns != nil && *d.CreatorOwns) }},
-		{"Address limit", func(d model.Deployment) string { return d.AddressLimit }},
-		{"CPU overcommit", func(d model.Deployment) string {
+	forPeople: []column[types.Deployment]{
+		{"Creator owns", func(d types.Deployment) string { return strconv.FormatBool(d.CreatorOwns != nil && *d.CreatorOwns) }},
+		{"Address limit", func(d types.Deployment) string { return d.AddressLimit }},
+		{"CPU overcommit", func(d types.Deployment) string {
 			return overcommitText(d.CPUOvercommit, d.EffectiveCPUOvercommit, "default")
 		}},
-		{"Webhook networks", func(d model.Deployment) string { return strings.Join(d.WebhookNetworks, ",") }},
-		{"Webhook proxy hosts", func(d model.Deployment) string { return strings.Join(d.WebhookProxyHosts, ",") }},
+		{"Webhook networks", func(d types.Deployment) string { return strings.Join(d.WebhookNetworks, ",") }},
+		{"Webhook proxy hosts", func(d types.Deployment) string { return strings.Join(d.WebhookProxyHosts, ",") }},
 	},
 	list: all(client.Deployments.List),
 	get:  client.Deployments.Get,
 }
 
 // theDeployment returns the only deployment.
-func theDeployment(ctx context.Context, api *client.Client) (*model.Deployment, error) {
+func theDeployment(ctx context.Context, api *client.Client) (*types.Deployment, error) {
 	return lookup.Deployment(ctx, api)
 }
 
@@ -155,7 +156,7 @@ value removes a setting.`,
 		if err != nil {
 			return err
 		}
-		var spec model.DeploymentUpdateSpec
+		var spec types.DeploymentUpdateSpec
 		egress := flags.requiredUpdate
 		if c.Flags().Changed("separate-tenants") {
 			spec.SeparateTenants, egress = &separate, flags.update
@@ -194,13 +195,13 @@ value removes a setting.`,
 	c.Flags().StringVar(&webhookNetworks, "webhook-networks", "", "comma-separated `LIST` of private addresses and ranges that webhooks may connect to")
 	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	c.Flags().BoolVar(&creatorOwns, "creator-owns", false, "make the creator of a new cluster its owner; on until you pass --creator-owns=false")
-	c.Flags().StringVar(&addressLimit, "address-limit", "", "`LIMIT` on the addresses of new tenants in each shared subnet, such as 25%, 20 or none; empty for "+model.DefaultAddressLimit)
+	c.Flags().StringVar(&addressLimit, "address-limit", "", "`LIMIT` on the addresses of new tenants in each shared subnet, such as 25%, 20 or none; empty for "+types.DefaultAddressLimit)
 	return c
 }
 
 // clusterTypeCommand returns a command of parent that enables or disables a cluster type.
 func clusterTypeCommand(s *session, parent, name, short string,
-	send func(client.Deployments, context.Context, string, model.ClusterConfigurationSpec) (*model.Task, error),
+	send func(client.Deployments, context.Context, string, types.ClusterConfigurationSpec) (*types.Task, error),
 ) *cobra.Command {
 	var clusterType, image string
 	enable := strings.HasPrefix(name, "enable")
@@ -215,7 +216,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 			if err := s.prompt.ask(question{flag: "type", prompt: "Cluster type", value: &clusterType, fallback: defaultClusterType}); err != nil {
 				return err
 			}
-			spec := model.ClusterConfigurationSpec{Type: string(model.ClusterTypeOf(clusterType))}
+			spec := types.ClusterConfigurationSpec{Type: string(types.ClusterTypeOf(clusterType))}
 			if enable {
 				if err := askForNodeImage(ctx, s, spec.Type, &image); err != nil {
 					return err
@@ -260,7 +261,7 @@ func askForNodeImage(ctx context.Context, s *session, clusterType string, image 
 	case 1:
 		q.fallback = usable[0].Name
 	default:
-		names := joined(usable, ", ", func(i model.Image) string { return i.Name })
+		names := joined(usable, ", ", func(i types.Image) string { return i.Name })
 		q.prompt, q.missing = "Node image (one of "+names+")", "--image-id is required; choose one of "+names
 	}
 	return s.prompt.ask(q)
@@ -277,7 +278,7 @@ func deploymentSettings(s *session) []*cobra.Command {
 		Long:    "Set the security groups, comma separated. Their members are system administrators.",
 		Example: "  pleiad deployment set-security-groups admins,developers",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			return s.changeDeployment(ctx, api, nil, func(d client.Deployments, ctx context.Context, id string) (*model.Task, error) {
+			return s.changeDeployment(ctx, api, nil, func(d client.Deployments, ctx context.Context, id string) (*types.Task, error) {
 				return d.SetSecurityGroups(ctx, id, splitList(args[0]))
 			})
 		}),
@@ -297,7 +298,7 @@ func syncHosts(s *session) *cobra.Command {
 	return deploymentAction(s, "sync-hosts-config", "Refresh the state of all hosts", client.Deployments.SyncHosts)
 }
 
-func deploymentAction(s *session, name, short string, start func(client.Deployments, context.Context, string) (*model.Task, error)) *cobra.Command {
+func deploymentAction(s *session, name, short string, start func(client.Deployments, context.Context, string) (*types.Task, error)) *cobra.Command {
 	return &cobra.Command{
 		Use: name + " [ID]", Short: short, Args: args(0, 1),
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
@@ -315,7 +316,7 @@ func deploymentDatastores(s *session) *cobra.Command {
 			if err := s.prompt.ask(question{flag: "datastores", prompt: "Datastores (comma separated)", value: &names}); err != nil {
 				return err
 			}
-			return s.changeDeployment(ctx, api, args, func(d client.Deployments, ctx context.Context, id string) (*model.Task, error) {
+			return s.changeDeployment(ctx, api, args, func(d client.Deployments, ctx context.Context, id string) (*types.Task, error) {
 				return d.SetImageDatastores(ctx, id, splitList(names))
 			})
 		}),
@@ -325,7 +326,7 @@ func deploymentDatastores(s *session) *cobra.Command {
 }
 
 // changeDeployment starts a task for the deployment and waits for it.
-func (s *session) changeDeployment(ctx context.Context, api *client.Client, args []string, start func(client.Deployments, context.Context, string) (*model.Task, error)) error {
+func (s *session) changeDeployment(ctx context.Context, api *client.Client, args []string, start func(client.Deployments, context.Context, string) (*types.Task, error)) error {
 	id, err := resolveDeployment(ctx, api, args)
 	if err != nil {
 		return err

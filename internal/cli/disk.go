@@ -7,37 +7,37 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
-var disks = resource[model.Disk, client.Disks]{
+var disks = resource[types.Disk, client.Disks]{
 	noun: "disk", short: "Manage persistent disks", example: "data", scope: inProject,
 	client: func(c *client.Client) client.Disks { return c.Disks },
-	ref:    func(d model.Disk) ref { return ref{d.ID, d.Name} },
-	columns: []column[model.Disk]{
-		{"ID", func(d model.Disk) string { return d.ID }},
-		{"Name", func(d model.Disk) string { return d.Name }},
-		{"State", func(d model.Disk) string { return string(d.State) }},
+	ref:    func(d types.Disk) ref { return ref{d.ID, d.Name} },
+	columns: []column[types.Disk]{
+		{"ID", func(d types.Disk) string { return d.ID }},
+		{"Name", func(d types.Disk) string { return d.Name }},
+		{"State", func(d types.Disk) string { return string(d.State) }},
 	},
-	details: []column[model.Disk]{
-		{"ID", func(d model.Disk) string { return d.ID }},
-		{"Name", func(d model.Disk) string { return d.Name }},
-		{"State", func(d model.Disk) string { return string(d.State) }},
-		{"Capacity", func(d model.Disk) string { return strconv.Itoa(d.CapacityGB) + " GB" }},
-		{"Flavor", func(d model.Disk) string { return d.Flavor }},
-		{"VMs", func(d model.Disk) string { return strings.Join(d.VMs, ",") }},
-		{"Host", func(d model.Disk) string { return d.Host }},
-		{"Datastore", func(d model.Disk) string { return d.Datastore }},
-		{"Tags", func(d model.Disk) string { return strings.Join(d.Tags, ",") }},
-		{"Error", func(d model.Disk) string { return errorText(d.Error) }},
-		{"Conditions", func(d model.Disk) string { return conditionsText(d.Conditions) }},
+	details: []column[types.Disk]{
+		{"ID", func(d types.Disk) string { return d.ID }},
+		{"Name", func(d types.Disk) string { return d.Name }},
+		{"State", func(d types.Disk) string { return string(d.State) }},
+		{"Capacity", func(d types.Disk) string { return strconv.Itoa(d.CapacityGB) + " GB" }},
+		{"Flavor", func(d types.Disk) string { return d.Flavor }},
+		{"VMs", func(d types.Disk) string { return strings.Join(d.VMs, ",") }},
+		{"Host", func(d types.Disk) string { return d.Host }},
+		{"Datastore", func(d types.Disk) string { return d.Datastore }},
+		{"Tags", func(d types.Disk) string { return strings.Join(d.Tags, ",") }},
+		{"Error", func(d types.Disk) string { return errorText(d.Error) }},
+		{"Conditions", func(d types.Disk) string { return conditionsText(d.Conditions) }},
 	},
-	optional:   []column[model.Disk]{{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}},
-	otherNames: func(d model.Disk) []string { return strings.Fields(d.Claim) },
+	optional:   []column[types.Disk]{{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}},
+	otherNames: func(d types.Disk) []string { return strings.Fields(d.Claim) },
 	outdated:   released,
-	state:      func(d model.Disk) string { return string(d.State) },
+	state:      func(d types.Disk) string { return string(d.State) },
 	list:       client.Disks.List,
 	get:        client.Disks.Get,
 	remove:     client.Disks.Delete,
@@ -51,7 +51,7 @@ func diskCommand(s *session) *cobra.Command {
 }
 
 func diskCreate(s *session) *cobra.Command {
-	var spec model.DiskCreateSpec
+	var spec types.DiskCreateSpec
 	var capacity, affinities, tags string
 	c := &cobra.Command{
 		Use: "create", Short: "Create a persistent disk", Args: args(0, 0),
@@ -73,7 +73,7 @@ func diskCreate(s *session) *cobra.Command {
 			if err != nil {
 				return usagef("--capacityGB: %w", err)
 			}
-			spec.Kind, spec.CapacityGB, spec.Tags = model.FlavorPersistentDisk, int(gigabytes), splitList(tags)
+			spec.Kind, spec.CapacityGB, spec.Tags = types.FlavorPersistentDisk, int(gigabytes), splitList(tags)
 			if spec.Affinities, err = parseLocalities("affinities", affinities); err != nil {
 				return err
 			}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // dockerEnv holds the settings that docker needs to reach a swarm.
@@ -18,8 +18,8 @@ type dockerEnv struct {
 	CertPath string `json:"dockerCertPath"`
 }
 
-func dockerVariables(host, dir string) []model.ClientVariable {
-	return []model.ClientVariable{{Name: "DOCKER_HOST", Value: host}, {Name: "DOCKER_TLS_VERIFY", Value: "1"}, {Name: "DOCKER_CERT_PATH", Value: dir}}
+func dockerVariables(host, dir string) []types.ClientVariable {
+	return []types.ClientVariable{{Name: "DOCKER_HOST", Value: host}, {Name: "DOCKER_TLS_VERIFY", Value: "1"}, {Name: "DOCKER_CERT_PATH", Value: dir}}
 }
 
 // clusterDockerEnv returns the predecessor of "cluster env", whose directory and output scripts rely on.
@@ -42,7 +42,7 @@ func clusterDockerEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		variables, err := installEnvironment(ctx, model.ClientEnvironment{
+		variables, err := installEnvironment(ctx, types.ClientEnvironment{
 			Variables: dockerVariables(found.Endpoint, dir),
 			Files:     map[string]string{"ca.pem": credential.CA, "cert.pem": credential.Certificate, "key.pem": credential.Key},
 		}, credential, dir)
@@ -65,19 +65,19 @@ func clusterDockerEnv(s *session) *cobra.Command {
 }
 
 // dockerCredential returns a credential, or refuses a cluster whose client is not docker.
-func dockerCredential(ctx context.Context, api *client.Client, c *model.Cluster, emergency breakGlass) (*model.ClusterCredential, error) {
+func dockerCredential(ctx context.Context, api *client.Client, c *types.Cluster, emergency breakGlass) (*types.ClusterCredential, error) {
 	refusal := usagef("cluster %s is of type %s, which has no Docker API; use \"pleiad cluster env %[1]s\"", c.Name, c.Type)
 	switch k, err := kindOf(ctx, api, c); {
 	case err != nil:
 		return nil, err
-	case k.Has(model.FeatureKubeconfig):
+	case k.Has(types.FeatureKubeconfig):
 		return nil, refusal
 	}
 	credential, err := emergency.credential(ctx, api, c.ID)
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(environmentOf(c, credential).Variables, func(v model.ClientVariable) bool { return v.Name == "DOCKER_HOST" }) {
+	if !slices.ContainsFunc(environmentOf(c, credential).Variables, func(v types.ClientVariable) bool { return v.Name == "DOCKER_HOST" }) {
 		return nil, refusal
 	}
 	return credential, nil

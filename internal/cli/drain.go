@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -22,15 +23,15 @@ func (d *drainFlags) add(c *cobra.Command) {
 }
 
 // options validates the flags.
-func (d *drainFlags) options() (model.DrainOptions, error) {
+func (d *drainFlags) options() (types.DrainOptions, error) {
 	if d.command.Flags().Changed("drain-timeout") && (d.timeout < time.Second || d.timeout > model.MaxDrainTimeout) {
-		return model.DrainOptions{}, usagef("--drain-timeout must be 1s to %.0fh (was %s)", model.MaxDrainTimeout.Hours(), d.timeout)
+		return types.DrainOptions{}, usagef("--drain-timeout must be 1s to %.0fh (was %s)", model.MaxDrainTimeout.Hours(), d.timeout)
 	}
-	return model.DrainOptions{Force: d.force, TimeoutSeconds: int(d.timeout.Seconds())}, nil
+	return types.DrainOptions{Force: d.force, TimeoutSeconds: int(d.timeout.Seconds())}, nil
 }
 
 // confirmed is like options, but asks before the action ignores disruption budgets.
-func (d *drainFlags) confirmed(s *session, action string) (model.DrainOptions, error) {
+func (d *drainFlags) confirmed(s *session, action string) (types.DrainOptions, error) {
 	o, err := d.options()
 	if err == nil && o.Force {
 		err = s.prompt.confirm(action + " and delete pods without regard to their disruption budgets")

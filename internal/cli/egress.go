@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/model"
@@ -37,16 +39,16 @@ func (f *egressFlags) add(c *cobra.Command, heading string) {
 }
 
 // requiredUpdate returns the changes that the flags make to current. It fails if there are none.
-func (f *egressFlags) requiredUpdate(c *cobra.Command, current model.Egress) (model.EgressUpdate, error) {
+func (f *egressFlags) requiredUpdate(c *cobra.Command, current types.Egress) (types.EgressUpdate, error) {
 	u, err := f.update(c, current)
-	if err == nil && u == (model.EgressUpdate{}) {
+	if err == nil && u == (types.EgressUpdate{}) {
 		err = usagef("nothing to change: use at least one flag, such as --trust-bundle")
 	}
 	return u, err
 }
 
 // update returns the changes that the flags make to current. An empty value removes a setting.
-func (f *egressFlags) update(c *cobra.Command, current model.Egress) (u model.EgressUpdate, err error) {
+func (f *egressFlags) update(c *cobra.Command, current types.Egress) (u types.EgressUpdate, err error) {
 	given := c.Flags().Changed
 	if given("trust-bundle") {
 		bundle, err := readTrustBundle(f.trustBundle)
@@ -76,7 +78,7 @@ func (f *egressFlags) update(c *cobra.Command, current model.Egress) (u model.Eg
 		u.RegistryMirrors = &mirrors
 	}
 	// Validate on the client too, so that a password in a URL is never sent.
-	_, err = u.Of(current)
+	_, err = updatedEgress(current, u)
 	return u, err
 }
 
@@ -103,8 +105,8 @@ func readTrustBundle(path string) (string, error) {
 }
 
 // parseMirrors parses REGISTRY=URL flags. A registry may have several mirrors.
-func parseMirrors(flags []string) ([]model.RegistryMirror, error) {
-	mirrors := []model.RegistryMirror{}
+func parseMirrors(flags []string) ([]types.RegistryMirror, error) {
+	mirrors := []types.RegistryMirror{}
 	at := map[string]int{}
 	for _, flag := range flags {
 		if flag == "" {
@@ -118,7 +120,7 @@ func parseMirrors(flags []string) ([]model.RegistryMirror, error) {
 		i, ok := at[registry]
 		if !ok {
 			i, at[registry] = len(mirrors), len(mirrors)
-			mirrors = append(mirrors, model.RegistryMirror{Registry: registry})
+			mirrors = append(mirrors, types.RegistryMirror{Registry: registry})
 		}
 		mirrors[i].Endpoints = append(mirrors[i].Endpoints, endpoint)
 	}
@@ -126,7 +128,7 @@ func parseMirrors(flags []string) ([]model.RegistryMirror, error) {
 }
 
 // egressColumns returns the columns that show outbound access.
-func egressColumns[T any](egress func(T) model.Egress) []column[T] {
+func egressColumns[T any](egress func(T) types.Egress) []column[T] {
 	return []column[T]{
 		{"Trusted", func(v T) string { return trustText(egress(v).TrustBundle) }},
 		{"Proxy", func(v T) string { return proxyText(egress(v).Proxy) }},
@@ -148,7 +150,7 @@ func trustText(bundle string) string {
 	return strings.Join(lines, "\n")
 }
 
-func proxyText(p model.Proxy) string {
+func proxyText(p types.Proxy) string {
 	var lines []string
 	for _, set := range []struct{ what, value string }{
 		{"HTTP: ", p.HTTPProxy}, {"HTTPS: ", p.HTTPSProxy}, {"not used for: ", strings.Join(p.NoProxy, ",")},
@@ -160,10 +162,16 @@ func proxyText(p model.Proxy) string {
 	return strings.Join(lines, "\n")
 }
 
-func mirrorsText(mirrors []model.RegistryMirror) string {
+func mirrorsText(mirrors []types.RegistryMirror) string {
 	lines := make([]string, len(mirrors))
 	for i, m := range mirrors {
 		lines[i] = m.Registry + ": " + strings.Join(m.Endpoints, ", ")
 	}
 	return strings.Join(lines, "\n")
+}
+
+// updatedEgress applies and validates an update as the server will.
+func updatedEgress(current types.Egress, u types.EgressUpdate) (types.Egress, error) {
+	updated, err := convert.To[model.EgressUpdate](u).Of(convert.To[model.Egress](current))
+	return convert.To[types.Egress](updated), err
 }

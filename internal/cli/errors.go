@@ -11,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/clierr"
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -74,14 +76,14 @@ func isUsage(err error) bool {
 
 // errorDocument is the machine-readable form of an error. Only server errors have a code.
 type errorDocument struct {
-	Code      model.Code        `json:"code,omitempty"`
+	Code      types.Code        `json:"code,omitempty"`
 	Message   string            `json:"message"`
 	Data      map[string]string `json:"data,omitempty"`
 	Action    string            `json:"action,omitempty"`
 	RequestID string            `json:"requestId,omitempty"`
 	TaskID    string            `json:"taskId,omitempty"`
 	// Causes are all errors of a task, if there are several. The first one is repeated above.
-	Causes []model.Error `json:"causes,omitempty"`
+	Causes []types.Error `json:"causes,omitempty"`
 
 	task *taskError
 }
@@ -91,13 +93,22 @@ type advisedError = clierr.AdvisedError
 
 func withAction(err error, action string) error { return clierr.WithAction(err, action) }
 
+// causeOf returns the error with a code, from the server or from a check of our own, or nil.
+func causeOf(err error) *types.Error {
+	if own, ok := errors.AsType[*model.Error](err); ok {
+		return convert.To[*types.Error](own)
+	}
+	cause, _ := errors.AsType[*types.Error](err)
+	return cause
+}
+
 func describeError(err error) errorDocument {
 	d := errorDocument{Message: err.Error()}
 	var refusal *client.ResponseError
 	if errors.As(err, &refusal) {
 		d.RequestID = refusal.RequestID
 	}
-	var cause *model.Error
+	cause := causeOf(err)
 	switch {
 	case errors.As(err, &d.task):
 		d.TaskID = d.task.task.ID
@@ -107,7 +118,7 @@ func describeError(err error) errorDocument {
 		if len(d.task.causes) > 1 {
 			d.Causes = d.task.causes
 		}
-	case errors.As(err, &cause):
+	case cause != nil:
 		context := strings.TrimSuffix(err.Error(), cause.Error()) // added by errors that wrap the server's
 		d.set(cause)
 		d.Message = context + d.Message
@@ -123,10 +134,10 @@ func describeError(err error) errorDocument {
 	return d
 }
 
-func (d *errorDocument) set(e *model.Error) {
+func (d *errorDocument) set(e *types.Error) {
 	d.Code, d.Message, d.Data, d.Action = e.Code, e.Message, e.Data, e.Action
 	switch e.Code {
-	case model.CodeMissingAuthToken, model.CodeInvalidAuthToken, model.CodeExpiredAuthToken, model.CodeMalformedAuthToken:
+	case types.CodeMissingAuthToken, types.CodeInvalidAuthToken, types.CodeExpiredAuthToken, types.CodeMalformedAuthToken:
 		d.Action = "log in with \"pleiad target login\"" // the server's action is for programs that call the API
 	}
 }
@@ -139,7 +150,7 @@ func (d *errorDocument) write(w io.Writer) {
 	for _, cause := range d.Causes {
 		writeError(w, cause.Code, cause.Message, cause.Action)
 	}
-	if d.Code == model.CodeInternalError && d.RequestID != "" {
+	if d.Code == types.CodeInternalError && d.RequestID != "" {
 		fmt.Fprintf(w, "Request: %s\n", d.RequestID)
 	}
 	if d.task != nil {
@@ -150,7 +161,7 @@ func (d *errorDocument) write(w io.Writer) {
 	}
 }
 
-func writeError(w io.Writer, code model.Code, message, action string) {
+func writeError(w io.Writer, code types.Code, message, action string) {
 	if code == "" {
 		fmt.Fprintf(w, "Error: %s\n", printable(message))
 	} else {
@@ -162,7 +173,7 @@ func writeError(w io.Writer, code model.Code, message, action string) {
 }
 
 // writeLogs prints the logs in an error's data, such as the end of a node's journal.
-func writeLogs(w io.Writer, e *model.Error) {
+func writeLogs(w io.Writer, e *types.Error) {
 	for _, key := range slices.Sorted(maps.Keys(e.Data)) {
 		if !isLog(key, e.Data[key]) {
 			continue
@@ -180,15 +191,15 @@ func isLog(key, value string) bool {
 
 // taskError is a task that ended in state ERROR.
 type taskError struct {
-	task   model.Task
+	task   types.Task
 	step   string // the step that failed; may be empty
-	causes []model.Error
+	causes []types.Error
 }
 
-func newTaskError(task model.Task) *taskError {
+func newTaskError(task types.Task) *taskError {
 	e := &taskError{task: task}
 	for _, step := range task.Steps {
-		if step.State == model.TaskError {
+		if step.State == types.TaskError {
 			if e.step == "" {
 				e.step = step.Operation
 			}

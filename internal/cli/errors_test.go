@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // TestRefusal checks that people get only the message and the action, and that JSON has the fields too.
@@ -28,7 +28,7 @@ func TestRefusal(t *testing.T) {
 // The request id is the only way to find the cause of an internal error in the server's log.
 func TestInternalErrorShowsRequestID(t *testing.T) {
 	var out strings.Builder
-	(&errorDocument{Code: model.CodeInternalError, Message: "an internal error occurred", RequestID: "R2D2"}).write(&out)
+	(&errorDocument{Code: types.CodeInternalError, Message: "an internal error occurred", RequestID: "R2D2"}).write(&out)
 	if !strings.Contains(out.String(), "Request: R2D2\n") {
 		t.Errorf("got %q, want the request id", out.String())
 	}

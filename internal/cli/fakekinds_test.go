@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
@@ -61,10 +63,10 @@ func (*fakeKinds) DescribeEnabled() ([]model.ClusterKind, error) {
 
 func (f *fakeKinds) Describe(c *model.Cluster) (model.ClusterKind, error) {
 	all, err := f.DescribeEnabled()
-	if k := kindNamed(all, string(c.Type)); k != nil {
-		return *k, err
+	if k := kindNamed(convert.To[[]types.ClusterKind](all), string(c.Type)); k != nil {
+		return convert.To[model.ClusterKind](k), err
 	}
-	return *assumedKind(string(c.Type)), err
+	return convert.To[model.ClusterKind](assumedKind(string(c.Type))), err
 }
 
 // hideRoutes lets an earlier server answer for the routes of types as for any unknown one.

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -32,7 +34,7 @@ func (f *fakeTenants) SetTenantGroups(_ context.Context, _ string, groups []stri
 }
 
 func (f *fakeTenants) SetTenantQuota(_ context.Context, _, _ string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
-	return doneTask("SET_TENANT_QUOTA "+quotaText(change([]model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}})), "tenant", f.ids.next()), nil
+	return doneTask("SET_TENANT_QUOTA "+quotaText(convert.To[[]types.QuotaLineItem](change([]model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}}))), "tenant", f.ids.next()), nil
 }
 
 type fakeResourceTickets struct {

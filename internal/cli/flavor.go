@@ -5,22 +5,22 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var flavors = resource[model.Flavor, client.Flavors]{
+var flavors = resource[types.Flavor, client.Flavors]{
 	noun: "flavor", short: "Manage the sizes of VMs and disks", example: "small",
 	client: func(c *client.Client) client.Flavors { return c.Flavors },
-	ref:    func(f model.Flavor) ref { return ref{f.ID, f.Name} },
-	columns: []column[model.Flavor]{
-		{"ID", func(f model.Flavor) string { return f.ID }},
-		{"Name", func(f model.Flavor) string { return f.Name }},
-		{"Kind", func(f model.Flavor) string { return f.Kind }},
-		{"Cost", func(f model.Flavor) string { return quotaText(f.Cost) }},
+	ref:    func(f types.Flavor) ref { return ref{f.ID, f.Name} },
+	columns: []column[types.Flavor]{
+		{"ID", func(f types.Flavor) string { return f.ID }},
+		{"Name", func(f types.Flavor) string { return f.Name }},
+		{"Kind", func(f types.Flavor) string { return f.Kind }},
+		{"Cost", func(f types.Flavor) string { return quotaText(f.Cost) }},
 	},
-	scripted: map[string]func(model.Flavor) string{
-		"Cost": func(v model.Flavor) string { return scriptedQuota(v.Cost) },
+	scripted: map[string]func(types.Flavor) string{
+		"Cost": func(v types.Flavor) string { return scriptedQuota(v.Cost) },
 	},
 	list:   all(client.Flavors.List),
 	get:    client.Flavors.Get,
@@ -38,7 +38,7 @@ func flavorCommand(s *session) *cobra.Command {
 func flavorList(s *session) *cobra.Command {
 	var kind string
 	ofKind := flavors
-	ofKind.list = func(c client.Flavors, ctx context.Context, _ string) ([]model.Flavor, error) {
+	ofKind.list = func(c client.Flavors, ctx context.Context, _ string) ([]types.Flavor, error) {
 		if kind != "" {
 			var err error
 			if kind, err = keywordOf("--kind", kind, flavorKindNames...); err != nil {
@@ -46,7 +46,7 @@ func flavorList(s *session) *cobra.Command {
 			}
 		}
 		all, err := c.List(ctx)
-		kept := []model.Flavor{}
+		kept := []types.Flavor{}
 		for _, f := range all {
 			if kind == "" || f.Kind == kind {
 				kept = append(kept, f)
@@ -61,7 +61,7 @@ func flavorList(s *session) *cobra.Command {
 }
 
 var (
-	flavorKindNames = []string{model.FlavorVM, model.FlavorEphemeralDisk, model.FlavorPersistentDisk}
+	flavorKindNames = []string{types.FlavorVM, types.FlavorEphemeralDisk, types.FlavorPersistentDisk}
 	flavorKinds     = cobra.FixedCompletions(flavorKindNames, cobra.ShellCompDirectiveNoFileComp)
 )
 
@@ -82,7 +82,7 @@ func flavorCreate(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			task, err := api.Flavors.Create(ctx, model.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines})
+			task, err := api.Flavors.Create(ctx, types.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines})
 			if err != nil {
 				return err
 			}

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // bytesText formats a size in binary units, e.g. "412.0 MiB".
@@ -43,11 +43,11 @@ func betweenMillis(start, end int64) time.Duration {
 }
 
 // quotaText formats limits the way --limits and --cost accept them.
-func quotaText(lines []model.QuotaLineItem) string { return notation.Quota(lines) }
+func quotaText(lines []types.QuotaLineItem) string { return notation.Quota(lines) }
 
 // usageText formats the usage of each limit, one per line.
-func usageText(limits, usage []model.QuotaLineItem) string {
-	used := map[string]model.QuotaLineItem{}
+func usageText(limits, usage []types.QuotaLineItem) string {
+	used := map[string]types.QuotaLineItem{}
 	for _, u := range usage {
 		used[u.Key] = u
 	}
@@ -55,7 +55,7 @@ func usageText(limits, usage []model.QuotaLineItem) string {
 	for i, l := range limits {
 		u, ok := used[l.Key]
 		if !ok {
-			u = model.QuotaLineItem{Unit: l.Unit}
+			u = types.QuotaLineItem{Unit: l.Unit}
 		}
 		texts[i] = fmt.Sprintf("%s: %s %s of %s %s", l.Key,
 			strconv.FormatFloat(u.Value, 'f', -1, 64), u.Unit,
@@ -65,7 +65,7 @@ func usageText(limits, usage []model.QuotaLineItem) string {
 }
 
 // conditionsText formats conditions, one per line.
-func conditionsText(conditions []model.Condition) string {
+func conditionsText(conditions []types.Condition) string {
 	texts := make([]string, len(conditions))
 	for i, c := range conditions {
 		texts[i] = c.Type + "=" + c.Status
@@ -88,7 +88,7 @@ func pairsText(m map[string]string) string {
 	return strings.Join(texts, "\n")
 }
 
-func groupsText(groups []model.SecurityGroup) string {
+func groupsText(groups []types.SecurityGroup) string {
 	names := make([]string, len(groups))
 	for i, g := range groups {
 		names[i] = g.Name
@@ -97,7 +97,7 @@ func groupsText(groups []model.SecurityGroup) string {
 }
 
 // errorText returns the text of an object's error, or "" if it has none.
-func errorText(e *model.Error) string {
+func errorText(e *types.Error) string {
 	if e == nil {
 		return ""
 	}

@@ -13,56 +13,56 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
-var hosts = resource[model.Host, client.Hosts]{
+var hosts = resource[types.Host, client.Hosts]{
 	noun: "host", short: "Manage the hypervisors that VMs run on", example: "rack1-a",
 	client:     func(c *client.Client) client.Hosts { return c.Hosts },
-	ref:        func(h model.Host) ref { return ref{h.ID, h.Title()} },
-	otherNames: func(h model.Host) []string { return []string{h.Address} },
-	name:       &column[model.Host]{"Name", func(h model.Host) string { return h.Name }},
-	columns: []column[model.Host]{
-		{"ID", func(h model.Host) string { return h.ID }},
-		{"State", func(h model.Host) string { return string(h.State) }},
-		{"IP", func(h model.Host) string { return h.Address }},
-		{"Tags", func(h model.Host) string { return strings.Join(h.UsageTags, ",") }},
+	ref:        func(h types.Host) ref { return ref{h.ID, h.Title()} },
+	otherNames: func(h types.Host) []string { return []string{h.Address} },
+	name:       &column[types.Host]{"Name", func(h types.Host) string { return h.Name }},
+	columns: []column[types.Host]{
+		{"ID", func(h types.Host) string { return h.ID }},
+		{"State", func(h types.Host) string { return string(h.State) }},
+		{"IP", func(h types.Host) string { return h.Address }},
+		{"Tags", func(h types.Host) string { return strings.Join(h.UsageTags, ",") }},
 	},
-	details: []column[model.Host]{
-		{"ID", func(h model.Host) string { return h.ID }},
-		{"Username", func(h model.Host) string { return h.Username }},
-		{"IP", func(h model.Host) string { return h.Address }},
-		{"Tags", func(h model.Host) string { return strings.Join(h.UsageTags, ",") }},
-		{"State", func(h model.Host) string { return string(h.State) }},
-		{"Metadata", func(h model.Host) string { return pairsText(h.Metadata) }},
-		{"Availability zone", func(h model.Host) string { return h.AvailabilityZone }},
-		{"Version", func(h model.Host) string { return h.EsxVersion }},
-		{"Driver", func(h model.Host) string { return h.Driver }},
-		{"Certificate", func(h model.Host) string { return h.Fingerprint }},
-		{"CPUs", func(h model.Host) string {
+	details: []column[types.Host]{
+		{"ID", func(h types.Host) string { return h.ID }},
+		{"Username", func(h types.Host) string { return h.Username }},
+		{"IP", func(h types.Host) string { return h.Address }},
+		{"Tags", func(h types.Host) string { return strings.Join(h.UsageTags, ",") }},
+		{"State", func(h types.Host) string { return string(h.State) }},
+		{"Metadata", func(h types.Host) string { return pairsText(h.Metadata) }},
+		{"Availability zone", func(h types.Host) string { return h.AvailabilityZone }},
+		{"Version", func(h types.Host) string { return h.EsxVersion }},
+		{"Driver", func(h types.Host) string { return h.Driver }},
+		{"Certificate", func(h types.Host) string { return h.Fingerprint }},
+		{"CPUs", func(h types.Host) string {
 			return strconv.FormatFloat(float64(h.Facts.Capacity.MilliCPU)/1000, 'f', -1, 64)
 		}},
-		{"Memory", func(h model.Host) string { return bytesText(h.Facts.Capacity.Memory) }},
-		{"Disk", func(h model.Host) string { return bytesText(h.Facts.Capacity.Disk) }},
-		{"Networks", func(h model.Host) string { return strings.Join(h.Facts.Networks, ",") }},
-		{"Conditions", func(h model.Host) string { return conditionsText(h.Conditions) }},
-		{"New certificate", func(h model.Host) string {
+		{"Memory", func(h types.Host) string { return bytesText(h.Facts.Capacity.Memory) }},
+		{"Disk", func(h types.Host) string { return bytesText(h.Facts.Capacity.Disk) }},
+		{"Networks", func(h types.Host) string { return strings.Join(h.Facts.Networks, ",") }},
+		{"Conditions", func(h types.Host) string { return conditionsText(h.Conditions) }},
+		{"New certificate", func(h types.Host) string {
 			if h.PresentedFingerprint == "" {
 				return ""
 			}
 			return fmt.Sprintf("%s\nverify it, then run: pleiad host update %s --fingerprint %[1]s", h.PresentedFingerprint, cmp.Or(h.Name, h.ID))
 		}},
-		{"Datastores", func(h model.Host) string {
+		{"Datastores", func(h types.Host) string {
 			var lines []string
 			for _, d := range h.Facts.Datastores {
 				lines = append(lines, fmt.Sprintf("%s (%s of %s free)", d.Name, bytesText(d.Free), bytesText(d.Capacity)))
 			}
 			return strings.Join(lines, "\n")
 		}},
-		{"Isolation", func(h model.Host) string { return string(h.Facts.Isolation) }},
-		{"Machines", func(h model.Host) string {
+		{"Isolation", func(h types.Host) string { return string(h.Facts.Isolation) }},
+		{"Machines", func(h types.Host) string {
 			switch {
 			case h.Facts.Machines == 0:
 				return ""
@@ -71,10 +71,10 @@ var hosts = resource[model.Host, client.Hosts]{
 			}
 			return strconv.Itoa(h.Facts.Machines)
 		}},
-		{"Notes", func(h model.Host) string { return strings.Join(h.Facts.Notes, "\n") }},
-		{"Dedicated to", func(h model.Host) string { return h.TenantID }},
+		{"Notes", func(h types.Host) string { return strings.Join(h.Facts.Notes, "\n") }},
+		{"Dedicated to", func(h types.Host) string { return h.TenantID }},
 	},
-	forPeople: []column[model.Host]{{"CPU overcommit", func(h model.Host) string {
+	forPeople: []column[types.Host]{{"CPU overcommit", func(h types.Host) string {
 		return overcommitText(h.CPUOvercommit, h.EffectiveCPUOvercommit, "the installation's setting")
 	}}},
 	list:   all(client.Hosts.All),
@@ -121,8 +121,8 @@ func hostZone(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return hosts.change(ctx, s, args[0], func(id string) (*model.Task, error) {
-			return api.Hosts.SetZone(ctx, id, model.HostSetAvailabilityZoneOperation{AvailabilityZoneID: zone.ID})
+		return hosts.change(ctx, s, args[0], func(id string) (*types.Task, error) {
+			return api.Hosts.SetZone(ctx, id, types.HostSetAvailabilityZoneOperation{AvailabilityZoneID: zone.ID})
 		})
 	})
 	c.Use, c.Args = "set-availability-zone ID|NAME ZONE", args(2, 2)
@@ -134,7 +134,7 @@ func hostZone(s *session) *cobra.Command {
 const hostSecretPrompt = "Host password or trust token"
 
 func hostUpdate(s *session) *cobra.Command {
-	var spec model.HostUpdateSpec
+	var spec types.HostUpdateSpec
 	var passwordFile, tenant string
 	var metadata metadataFlag
 	var overcommit float64
@@ -235,7 +235,7 @@ func completeSettings(s *session) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		chosen, _ := c.Flags().GetString("driver") // empty if the command has no such flag
 		typed := word[:strings.LastIndex(word, ",")+1]
-		words, directive := completeSupported(s, func(info *model.Info) (keys []string) {
+		words, directive := completeSupported(s, func(info *types.Info) (keys []string) {
 			for _, driver := range info.Drivers {
 				for _, setting := range info.DriverSettings[driver] {
 					if chosen == "" || chosen == driver {

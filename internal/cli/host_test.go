@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -57,8 +59,9 @@ func TestHostFileWithOneAddress(t *testing.T) {
 	specs, err := parseHostFile("hosts.yml", []byte(`hosts:
 - {address_ranges: h1, metadata: {cluster: east, networks: front}}
 - {address_ranges: h1, metadata: {cluster: west}}`))
-	east := model.Host{Address: "h1", Metadata: map[string]string{"cluster": "east"}}
-	if err != nil || !describes(specs[0], east, mainframeSettings) || describes(specs[1], east, mainframeSettings) {
+	east := types.Host{Address: "h1", Metadata: map[string]string{"cluster": "east"}}
+	settings := convert.To[[]types.HostSetting](mainframeSettings)
+	if err != nil || !describes(specs[0], east, settings) || describes(specs[1], east, settings) {
 		t.Errorf("got %+v, %v; want two hosts, of which only the first is registered", specs, err)
 	}
 }
@@ -66,7 +69,7 @@ func TestHostFileWithOneAddress(t *testing.T) {
 func TestAdditionalSubnetsFlag(t *testing.T) {
 	server := newTestServer(t)
 	loggedIn(t, server).mustRun("", "-n", "cluster", "create", "-t", "acme", "-p", "web", "--name", "a", "--type", "KUBERNETES", "--additional-subnets", "nodes", "--no-wait")
-	if got := lastRequest[model.ClusterCreateSpec](t, server.requests).AdditionalSubnetIDs; !slices.Equal(got, []string{subnetID}) {
+	if got := lastRequest[types.ClusterCreateSpec](t, server.requests).AdditionalSubnetIDs; !slices.Equal(got, []string{subnetID}) {
 		t.Errorf("got subnets %v, want %s", got, subnetID)
 	}
 }

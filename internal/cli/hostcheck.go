@@ -8,8 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -25,7 +26,7 @@ server from then on.`,
 		Example: `  pleiad host check rack1-a
   pleiad host check --driver vsphere --address vcenter.example -m datacenter=east,cluster=prod`,
 	}
-	check := func(ctx context.Context, api *client.Client, args []string) (none model.HostReport, err error) {
+	check := func(ctx context.Context, api *client.Client, args []string) (none types.HostReport, err error) {
 		described := false
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) { described = described || f.Changed && f.Annotations[headingAnnotation] != nil })
 		switch {
@@ -61,37 +62,37 @@ server from then on.`,
 }
 
 // reportFailure returns an error if a check has found any.
-func reportFailure(report model.HostReport) error {
-	failed := slices.DeleteFunc(slices.Clone(report.Findings), func(f model.Finding) bool { return f.Severity != model.SeverityError })
+func reportFailure(report types.HostReport) error {
+	failed := slices.DeleteFunc(slices.Clone(report.Findings), func(f types.Finding) bool { return f.Severity != types.SeverityError })
 	if len(failed) > 0 {
-		return model.Errorf(model.CodeHostCheckFailed, "the check found %s", model.Count(len(failed), "error"))
+		return types.Errorf(types.CodeHostCheckFailed, "the check found %s", model.Count(len(failed), "error"))
 	}
 	return nil
 }
 
-var findingColumns = []column[model.Finding]{
-	{"Result", func(f model.Finding) string { return string(f.Severity) }},
-	{"Check", func(f model.Finding) string { return f.Check }},
-	{"Details", func(f model.Finding) string { return f.Message }},
+var findingColumns = []column[types.Finding]{
+	{"Result", func(f types.Finding) string { return string(f.Severity) }},
+	{"Check", func(f types.Finding) string { return f.Check }},
+	{"Details", func(f types.Finding) string { return f.Message }},
 }
 
 // printReport prints the result of a check. prefix starts the names of the flags that describe a host.
-func printReport(p *printer, report model.HostReport, prefix string) error {
+func printReport(p *printer, report types.HostReport, prefix string) error {
 	switch {
 	case p.format.structured():
 		return p.printDocument(report)
 	case p.format == formatBare:
-		action := column[model.Finding]{"Next", func(f model.Finding) string { return f.Action }}
+		action := column[types.Finding]{"Next", func(f types.Finding) string { return f.Action }}
 		return printList(p, append(slices.Clone(findingColumns), action), report.Findings, nil)
 	}
-	var rows []model.Finding
+	var rows []types.Finding
 	for i, f := range report.Findings {
 		rows = append(rows, f)
 		if rest := report.Findings[i+1:]; f.Action == "" || len(rest) > 0 && rest[0].Action == f.Action {
 			continue
 		}
 		for line := range strings.Lines("Next: " + f.Action) {
-			rows = append(rows, model.Finding{Message: line})
+			rows = append(rows, types.Finding{Message: line})
 		}
 	}
 	if err := printTable(p.w, findingColumns, rows); err != nil {

@@ -12,14 +12,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // hostFlags describe a host that is not registered. "host create" and "host check" share them.
 type hostFlags struct {
-	spec                          model.HostCreateSpec
+	spec                          types.HostCreateSpec
 	metadata                      metadataFlag
 	tags, isolation, passwordFile string
 	// prefix starts the names of the flags.
@@ -56,7 +56,7 @@ func (h *hostFlags) checkDriver(ctx context.Context, api *client.Client) error {
 		h.spec.Driver = name
 		return nil
 	}
-	unknown := model.Errorf(model.CodeInvalidEntity, "--%sdriver must be one of %s (was %q)", h.prefix, strings.Join(info.Drivers, ", "), h.spec.Driver)
+	unknown := types.Errorf(types.CodeInvalidEntity, "--%sdriver must be one of %s (was %q)", h.prefix, strings.Join(info.Drivers, ", "), h.spec.Driver)
 	if name := strings.ToLower(h.spec.Driver); slices.Contains(info.Drivers, cmp.Or(driversOf[name], name)) {
 		return unknown.WithAction("use --%sdriver %s", h.prefix, cmp.Or(driversOf[name], name))
 	}
@@ -64,7 +64,7 @@ func (h *hostFlags) checkDriver(ctx context.Context, api *client.Client) error {
 }
 
 // register starts to register the host in a deployment, by default the only one.
-func (h *hostFlags) register(ctx context.Context, s *session, api *client.Client, deployment string) (_ *model.Task, err error) {
+func (h *hostFlags) register(ctx context.Context, s *session, api *client.Client, deployment string) (_ *types.Task, err error) {
 	if h.spec.AvailabilityZone, err = zones.optionalID(ctx, s, h.spec.AvailabilityZone); err != nil {
 		return nil, err
 	}
@@ -94,15 +94,15 @@ func (h *hostFlags) add(s *session, c *cobra.Command) {
 		f.StringVarP(&spec.Password, "password", "p", "", "`PASSWORD` or trust token; --password-file is safer")
 	})
 	zones.completeFlag(s, c, "availability-zone")
-	must(c.RegisterFlagCompletionFunc("driver", completeSupported(s, func(i *model.Info) []string { return i.Drivers })))
+	must(c.RegisterFlagCompletionFunc("driver", completeSupported(s, func(i *types.Info) []string { return i.Drivers })))
 	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))
-	must(c.RegisterFlagCompletionFunc("isolation", cobra.FixedCompletions([]string{string(model.IsolationContainer), string(model.IsolationVM)}, cobra.ShellCompDirectiveNoFileComp)))
-	must(c.RegisterFlagCompletionFunc("tag", cobra.FixedCompletions([]string{model.UsageCloud, model.UsageMgmt, model.UsageImage}, cobra.ShellCompDirectiveNoFileComp)))
+	must(c.RegisterFlagCompletionFunc("isolation", cobra.FixedCompletions([]string{string(types.IsolationContainer), string(types.IsolationVM)}, cobra.ShellCompDirectiveNoFileComp)))
+	must(c.RegisterFlagCompletionFunc("tag", cobra.FixedCompletions([]string{types.UsageCloud, types.UsageMgmt, types.UsageImage}, cobra.ShellCompDirectiveNoFileComp)))
 }
 
 // readAddress moves the login and the driver that an address implies to the spec's fields. What
 // remains has no password, and can be printed.
-func readAddress(spec *model.HostCreateSpec) error {
+func readAddress(spec *types.HostCreateSpec) error {
 	given, err := input.HostAddress(spec.Address)
 	if err == nil {
 		given, err = given.WithLogin(spec.Username, spec.Password)
@@ -120,7 +120,7 @@ func readAddress(spec *model.HostCreateSpec) error {
 // complete fills the spec from the flags, and asks for missing credentials.
 func (h *hostFlags) complete(p *prompter) (err error) {
 	spec := &h.spec
-	spec.UsageTags = splitList(strings.ToUpper(cmp.Or(h.tags, model.UsageCloud)))
+	spec.UsageTags = splitList(strings.ToUpper(cmp.Or(h.tags, types.UsageCloud)))
 	if spec.Metadata, err = h.metadata.parse(); err != nil {
 		return err
 	}
@@ -159,11 +159,11 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 
 // check checks the host. If the server cannot verify the host's certificate, check asks the user
 // to confirm it. It never offers to override a fingerprint that was expected.
-func (h *hostFlags) check(ctx context.Context, p *prompter, api *client.Client) (model.HostReport, error) {
+func (h *hostFlags) check(ctx context.Context, p *prompter, api *client.Client) (types.HostReport, error) {
 	report, err := api.Hosts.CheckNew(ctx, h.spec)
-	cause := model.AsError(err)
+	cause := types.AsError(err)
 	seen := cause.Data["fingerprint"]
-	if cause.Code != model.CodeHostCertificate || seen == "" || h.spec.Fingerprint != "" || cause.Data["expected"] != "" || !p.attended() {
+	if cause.Code != types.CodeHostCertificate || seen == "" || h.spec.Fingerprint != "" || cause.Data["expected"] != "" || !p.attended() {
 		return report, err
 	}
 	const again = "Is this the host's fingerprint [y/n]? "
@@ -208,7 +208,7 @@ func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) 
 	if err != nil {
 		return err
 	}
-	choice := model.HostChoice{HostSetting: model.HostSetting{Key: "availability-zone", Help: "hosts that may fail together"}}
+	choice := types.HostChoice{HostSetting: types.HostSetting{Key: "availability-zone", Help: "hosts that may fail together"}}
 	for _, z := range all {
 		choice.Values = append(choice.Values, z.Name)
 	}
@@ -233,7 +233,7 @@ func askForDriver(p *prompter, drivers []string) (string, error) {
 		} else if err != nil {
 			return "", err
 		}
-		if driver := pickValues(model.HostChoice{Values: drivers}, cmp.Or(driversOf[strings.ToLower(answer)], answer, q.fallback)); driver != "" {
+		if driver := pickValues(types.HostChoice{Values: drivers}, cmp.Or(driversOf[strings.ToLower(answer)], answer, q.fallback)); driver != "" {
 			return driver, nil
 		}
 		p.refuseChoice(answer, drivers)
@@ -256,7 +256,7 @@ func (h *hostFlags) ask(ctx context.Context, p *prompter, api *client.Client) er
 	}
 	err := p.ask(
 		question{flag: h.prefix + "address", prompt: "Host address" + addressHints[h.spec.Driver], value: &h.spec.Address},
-		question{flag: "tag", prompt: "Host usage tags (CLOUD, MGMT, IMAGE; comma separated)", value: &h.tags, fallback: model.UsageCloud})
+		question{flag: "tag", prompt: "Host usage tags (CLOUD, MGMT, IMAGE; comma separated)", value: &h.tags, fallback: types.UsageCloud})
 	if err != nil {
 		return err
 	}

@@ -14,11 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // hostFile is a document of hosts in the format of Photon's installer.
@@ -76,7 +76,7 @@ func (e hostEntry) addresses() ([]string, error) {
 }
 
 // specs returns the hosts of an entry.
-func (e hostEntry) specs() ([]model.HostCreateSpec, error) {
+func (e hostEntry) specs() ([]types.HostCreateSpec, error) {
 	addresses, err := e.addresses()
 	if err != nil {
 		return nil, err
@@ -84,9 +84,9 @@ func (e hostEntry) specs() ([]model.HostCreateSpec, error) {
 	if e.Name != "" && len(addresses) > 1 {
 		return nil, fmt.Errorf("an entry with a name must have one address, but has %d", len(addresses))
 	}
-	shared := model.HostCreateSpec{
+	shared := types.HostCreateSpec{
 		Name: e.Name, Username: e.Username, Password: *cmp.Or(e.Password, new("")), AvailabilityZone: strings.TrimSpace(e.AvailabilityZone),
-		UsageTags: input.List(strings.ToUpper(cmp.Or(strings.Join(e.UsageTags, ","), model.UsageCloud))), Driver: e.Driver, Fingerprint: e.Fingerprint,
+		UsageTags: input.List(strings.ToUpper(cmp.Or(strings.Join(e.UsageTags, ","), types.UsageCloud))), Driver: e.Driver, Fingerprint: e.Fingerprint,
 	}
 	if len(e.Metadata) > 0 {
 		shared.Metadata = map[string]string{}
@@ -94,7 +94,7 @@ func (e hostEntry) specs() ([]model.HostCreateSpec, error) {
 	for key, values := range e.Metadata {
 		shared.Metadata[key] = strings.Join(values, ";")
 	}
-	specs := make([]model.HostCreateSpec, len(addresses))
+	specs := make([]types.HostCreateSpec, len(addresses))
 	for i, address := range addresses {
 		specs[i], specs[i].Address = shared, address
 		if err := readAddress(&specs[i]); err != nil {
@@ -105,7 +105,7 @@ func (e hostEntry) specs() ([]model.HostCreateSpec, error) {
 }
 
 // readHostFile returns the hosts in a file. It writes warnings to w.
-func readHostFile(w io.Writer, path string) ([]model.HostCreateSpec, error) {
+func readHostFile(w io.Writer, path string) ([]types.HostCreateSpec, error) {
 	text, err := userfile.Read(path, userfile.Medium)
 	if err != nil {
 		return nil, err
@@ -124,12 +124,12 @@ func hasDeployment(path string, text []byte) bool {
 }
 
 // parseHostFile returns the hosts in all documents of a file. Its errors name the path and the line.
-func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
+func parseHostFile(path string, text []byte) ([]types.HostCreateSpec, error) {
 	documents, err := yamlfile.DecodeAll[hostFile](path, text)
 	if err != nil {
 		return nil, err
 	}
-	var all []model.HostCreateSpec
+	var all []types.HostCreateSpec
 	for _, d := range documents {
 		for i, e := range d.Value.Hosts {
 			at := "hosts." + strconv.Itoa(i)
@@ -142,7 +142,7 @@ func parseHostFile(path string, text []byte) ([]model.HostCreateSpec, error) {
 				return nil, d.File.Errorf(at+".password", "has no value; put the password in quotes, or remove the line")
 			}
 			for _, spec := range specs {
-				if slices.ContainsFunc(all, func(s model.HostCreateSpec) bool {
+				if slices.ContainsFunc(all, func(s types.HostCreateSpec) bool {
 					return s.Address == spec.Address && maps.Equal(s.Metadata, spec.Metadata)
 				}) {
 					return nil, d.File.Errorf(at, "duplicate address %s", spec.Address)
@@ -165,11 +165,11 @@ type addedHost struct {
 	Address string       `json:"address"`
 	ID      string       `json:"id,omitempty"`
 	Outcome string       `json:"outcome"` // registered, already there, or failed
-	Error   *model.Error `json:"error,omitempty"`
+	Error   *types.Error `json:"error,omitempty"`
 }
 
 func (a *addedHost) setError(err error) {
-	a.Outcome, a.Error = "failed", model.AsError(err)
+	a.Outcome, a.Error = "failed", cmp.Or(causeOf(err), types.AsError(err))
 	var task *taskError
 	if errors.As(err, &task) && len(task.causes) > 0 {
 		a.ID, a.Error = "", &task.causes[0] // the server has rolled back the registration
@@ -238,7 +238,7 @@ type hostImporter struct {
 }
 
 // addHosts registers hosts. It starts all tasks before it waits for the first one.
-func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSpec) ([]addedHost, error) {
+func (im *hostImporter) addHosts(ctx context.Context, specs []types.HostCreateSpec) ([]addedHost, error) {
 	deployment, err := theDeployment(ctx, im.api)
 	if err != nil {
 		return nil, err
@@ -255,10 +255,10 @@ func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSp
 	if err != nil {
 		return nil, err
 	}
-	added, tasks := make([]addedHost, len(specs)), make([]*model.Task, len(specs))
+	added, tasks := make([]addedHost, len(specs)), make([]*types.Task, len(specs))
 	for i, spec := range specs {
 		added[i] = addedHost{Address: spec.Address, Outcome: "registered"}
-		if n := slices.IndexFunc(existing, func(h model.Host) bool { return describes(spec, h, info.DriverSettings[h.Driver]) }); n >= 0 {
+		if n := slices.IndexFunc(existing, func(h types.Host) bool { return describes(spec, h, info.DriverSettings[h.Driver]) }); n >= 0 {
 			added[i].ID, added[i].Outcome = existing[n].ID, "already there"
 			continue
 		}
@@ -286,10 +286,10 @@ func (im *hostImporter) addHosts(ctx context.Context, specs []model.HostCreateSp
 }
 
 // describes reports whether a spec has the address and the identifying settings of a host.
-func describes(spec model.HostCreateSpec, h model.Host, settings []model.HostSetting) bool {
+func describes(spec types.HostCreateSpec, h types.Host, settings []types.HostSetting) bool {
 	given, _ := input.HostAddress(spec.Address) // an invalid one describes no host
 	stored, _ := input.HostAddress(h.Address)
-	return given.Address != "" && stored.Address == given.Address && !slices.ContainsFunc(settings, func(s model.HostSetting) bool {
+	return given.Address != "" && stored.Address == given.Address && !slices.ContainsFunc(settings, func(s types.HostSetting) bool {
 		return s.Identifies && h.Metadata[s.Key] != spec.Metadata[s.Key]
 	})
 }
@@ -305,21 +305,21 @@ func (im *hostImporter) zoneResolver(ctx context.Context) (func(string) (string,
 		if id, err := zoneNamed(existing, name); id != "" || name == "" || err != nil {
 			return id, err
 		}
-		task, err := im.api.Zones.Create(ctx, model.ZoneCreateSpec{Name: name})
+		task, err := im.api.Zones.Create(ctx, types.ZoneCreateSpec{Name: name})
 		if err != nil {
 			return "", err
 		}
 		if _, err := im.tasks.follow(ctx, *task, name); err != nil {
 			return "", err
 		}
-		existing = append(existing, model.Zone{Meta: model.Meta{ID: task.Entity.ID, Name: name}})
+		existing = append(existing, types.Zone{Meta: types.Meta{ID: task.Entity.ID, Name: name}})
 		return task.Entity.ID, nil
 	}, nil
 }
 
 // zoneNamed returns the id of the zone with an id, or with a name in any case. It returns "" if there is none.
-func zoneNamed(all []model.Zone, name string) (string, error) {
-	var alike []model.Zone
+func zoneNamed(all []types.Zone, name string) (string, error) {
+	var alike []types.Zone
 	for _, z := range all {
 		if z.ID == name || z.Name == name {
 			return z.ID, nil
@@ -329,7 +329,7 @@ func zoneNamed(all []model.Zone, name string) (string, error) {
 		}
 	}
 	if len(alike) > 1 { // earlier releases allowed that
-		return "", model.Errorf(model.CodeInvalidEntity, "availability_zone %s can mean %s or %s; write one of them", name, alike[0].Name, alike[1].Name)
+		return "", types.Errorf(types.CodeInvalidEntity, "availability_zone %s can mean %s or %s; write one of them", name, alike[0].Name, alike[1].Name)
 	}
 	if len(alike) == 0 {
 		return "", nil

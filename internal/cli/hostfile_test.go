@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func TestHostFile(t *testing.T) {
@@ -17,11 +17,11 @@ func TestHostFile(t *testing.T) {
 	if err != nil || !strings.Contains(warnings.String(), `"deployment" has no effect`) {
 		t.Fatalf("got %v and the warnings %q, want one about the deployment", err, &warnings)
 	}
-	esx := func(address string) model.HostCreateSpec {
-		return model.HostCreateSpec{Address: address, Username: "root", Password: "0123", AvailabilityZone: "rack-9",
+	esx := func(address string) types.HostCreateSpec {
+		return types.HostCreateSpec{Address: address, Username: "root", Password: "0123", AvailabilityZone: "rack-9",
 			UsageTags: []string{"MGMT", "CLOUD"}, Metadata: map[string]string{"MANAGEMENT_DATASTORE": "datastore1"}}
 	}
-	want := []model.HostCreateSpec{esx("100.64.1.10"), esx("100.64.1.11"), esx("100.64.1.12"), esx("esx.example.com"),
+	want := []types.HostCreateSpec{esx("100.64.1.10"), esx("100.64.1.11"), esx("100.64.1.12"), esx("esx.example.com"),
 		{Address: "unix:/run/lxd.socket", UsageTags: []string{"CLOUD"}, Driver: "lxd"},
 		{Address: "taken.example.com", UsageTags: []string{"CLOUD"}}}
 	if !reflect.DeepEqual(specs, want) {
@@ -61,7 +61,7 @@ func TestAddHostsSendsName(t *testing.T) {
 	c := loggedIn(t, server)
 	path := writeFile(t, filepath.Join(c.home, "hosts.yml"), "hosts: [{name: rack2-a, address_ranges: 10.0.0.40}]")
 	c.mustRun("", "system", "add-hosts", path)
-	if got := lastRequest[model.HostCreateSpec](t, server.requests); got.Name != "rack2-a" || got.Address != "10.0.0.40" {
+	if got := lastRequest[types.HostCreateSpec](t, server.requests); got.Name != "rack2-a" || got.Address != "10.0.0.40" {
 		t.Errorf("got %+v, want host rack2-a at 10.0.0.40", got)
 	}
 }
@@ -91,22 +91,22 @@ hosts:
   metadata: {ALLOWED_DATASTORES: [one, two], rack: 010}
 `))
 	tags := []string{"CLOUD", "MGMT"}
-	want := []model.HostCreateSpec{{Address: "10.0.0.1", UsageTags: tags}, {Address: "10.0.0.2:8443", UsageTags: tags}, {
+	want := []types.HostCreateSpec{{Address: "10.0.0.1", UsageTags: tags}, {Address: "10.0.0.2:8443", UsageTags: tags}, {
 		Address: "vc", Username: "root", Password: "a-b", Driver: "vsphere", UsageTags: tags[:1],
 		Metadata: map[string]string{"ALLOWED_DATASTORES": "one;two", "rack": "010"},
 	}}
 	if err != nil || !reflect.DeepEqual(specs, want) {
 		t.Errorf("got %+v and %v, want %+v", specs, err, want)
 	}
-	if !describes(model.HostCreateSpec{Address: "https://vc/sdk"}, model.Host{Address: "vc"}, nil) {
+	if !describes(types.HostCreateSpec{Address: "https://vc/sdk"}, types.Host{Address: "vc"}, nil) {
 		t.Error("got two hosts for a URL and its address, want one")
 	}
 }
 
 func TestZoneInAnyCase(t *testing.T) {
-	var all []model.Zone
+	var all []types.Zone
 	for _, name := range []string{"north", "south", "SOUTH"} {
-		all = append(all, model.Zone{Meta: model.Meta{ID: "id-" + name, Name: name}})
+		all = append(all, types.Zone{Meta: types.Meta{ID: "id-" + name, Name: name}})
 	}
 	for name, want := range map[string]string{"NORTH": "id-north", "id-north": "id-north", "SOUTH": "id-SOUTH", "east": "", "South": ""} {
 		if got, err := zoneNamed(all, name); got != want || (err != nil) != (name == "South") {

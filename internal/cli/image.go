@@ -14,45 +14,45 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/imagefile"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
-var images = resource[model.Image, client.Images]{
+var images = resource[types.Image, client.Images]{
 	noun: "image", short: "Manage the images that VMs start from", example: "kubernetes-v1.37.1",
 	client: func(c *client.Client) client.Images { return c.Images },
-	ref:    func(i model.Image) ref { return ref{i.ID, i.Name} },
-	columns: []column[model.Image]{
-		{"ID", func(i model.Image) string { return i.ID }},
-		{"Name", func(i model.Image) string { return i.Name }},
-		{"State", func(i model.Image) string { return string(i.State) }},
-		{"Size(Byte)", func(i model.Image) string { return strconv.FormatInt(i.Size, 10) }},
-		{"Replication_type", func(i model.Image) string { return i.ReplicationType }},
-		{"ReplicationProgress", func(i model.Image) string { return i.ReplicationProgress }},
-		{"SeedingProgress", func(i model.Image) string { return i.SeedingProgress }},
+	ref:    func(i types.Image) ref { return ref{i.ID, i.Name} },
+	columns: []column[types.Image]{
+		{"ID", func(i types.Image) string { return i.ID }},
+		{"Name", func(i types.Image) string { return i.Name }},
+		{"State", func(i types.Image) string { return string(i.State) }},
+		{"Size(Byte)", func(i types.Image) string { return strconv.FormatInt(i.Size, 10) }},
+		{"Replication_type", func(i types.Image) string { return i.ReplicationType }},
+		{"ReplicationProgress", func(i types.Image) string { return i.ReplicationProgress }},
+		{"SeedingProgress", func(i types.Image) string { return i.SeedingProgress }},
 	},
-	details: []column[model.Image]{
-		{"ID", func(i model.Image) string { return i.ID }},
-		{"Name", func(i model.Image) string { return i.Name }},
-		{"State", func(i model.Image) string { return string(i.State) }},
-		{"Size(Byte)", func(i model.Image) string { return strconv.FormatInt(i.Size, 10) }},
-		{"Replication_type", func(i model.Image) string { return i.ReplicationType }},
-		{"ReplicationProgress", func(i model.Image) string { return i.ReplicationProgress }},
-		{"SeedingProgress", func(i model.Image) string { return i.SeedingProgress }},
-		{"SHA-256", func(i model.Image) string { return i.SHA256 }},
-		{"Node image", func(i model.Image) string {
+	details: []column[types.Image]{
+		{"ID", func(i types.Image) string { return i.ID }},
+		{"Name", func(i types.Image) string { return i.Name }},
+		{"State", func(i types.Image) string { return string(i.State) }},
+		{"Size(Byte)", func(i types.Image) string { return strconv.FormatInt(i.Size, 10) }},
+		{"Replication_type", func(i types.Image) string { return i.ReplicationType }},
+		{"ReplicationProgress", func(i types.Image) string { return i.ReplicationProgress }},
+		{"SeedingProgress", func(i types.Image) string { return i.SeedingProgress }},
+		{"SHA-256", func(i types.Image) string { return i.SHA256 }},
+		{"Node image", func(i types.Image) string {
 			if i.Node == nil {
 				return ""
 			}
 			return fmt.Sprintf("%s %s, %s", i.Node.ClusterType, i.Node.Version, i.Node.Architecture)
 		}},
-		{"File on servers", func(i model.Image) string { return strings.Join(i.Replicas, " ") }},
+		{"File on servers", func(i types.Image) string { return strings.Join(i.Replicas, " ") }},
 		{"Failed copies", failedCopies},
-		{"Conditions", func(i model.Image) string { return conditionsText(i.Conditions) }},
+		{"Conditions", func(i types.Image) string { return conditionsText(i.Conditions) }},
 	},
-	forPeople: []column[model.Image]{
-		{"Format", func(i model.Image) string { return strings.Join(i.Formats, ", ") }},
+	forPeople: []column[types.Image]{
+		{"Format", func(i types.Image) string { return strings.Join(i.Formats, ", ") }},
 	},
 	list:   all(client.Images.List),
 	get:    client.Images.Get,
@@ -61,7 +61,7 @@ var images = resource[model.Image, client.Images]{
 }
 
 // failedCopies says why hosts did not accept an image.
-func failedCopies(i model.Image) string {
+func failedCopies(i types.Image) string {
 	var failures []string
 	for _, id := range slices.Sorted(maps.Keys(i.Hosts)) {
 		if err := i.Hosts[id].Error; err != nil {
@@ -107,7 +107,7 @@ To use your own disk, OVA or template for cluster nodes, install the package fro
 			if err != nil {
 				return err
 			}
-			task, err := from.upload(ctx, s, func(body io.Reader) (*model.Task, error) {
+			task, err := from.upload(ctx, s, func(body io.Reader) (*types.Task, error) {
 				return api.Images.Create(ctx, name, replication, body)
 			})
 			if err != nil {
@@ -155,7 +155,7 @@ func addReplicationFlag(c *cobra.Command, replication *string) {
 }
 
 // upload streams a file to the server and shows the progress.
-func (s *session) upload(path string, send func(io.Reader) (*model.Task, error)) (*model.Task, error) {
+func (s *session) upload(path string, send func(io.Reader) (*types.Task, error)) (*types.Task, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

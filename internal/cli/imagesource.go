@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/imagefile"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -34,7 +34,7 @@ func (src imageSource) validate() error {
 }
 
 // upload sends a file that needs no description as it is, and anything else in an archive.
-func (src imageSource) upload(ctx context.Context, s *session, send func(io.Reader) (*model.Task, error)) (*model.Task, error) {
+func (src imageSource) upload(ctx context.Context, s *session, send func(io.Reader) (*types.Task, error)) (*types.Task, error) {
 	if src.file != "" && src.clusterType == "" {
 		return s.upload(src.file, send)
 	}
@@ -43,7 +43,7 @@ func (src imageSource) upload(ctx context.Context, s *session, send func(io.Read
 		return nil, usagef("%w", err)
 	}
 	var p archive.Payload
-	sendWrapped := func(content io.Reader) (*model.Task, error) {
+	sendWrapped := func(content io.Reader) (*types.Task, error) {
 		body, err := archive.Wrap(m, p, content)
 		if err != nil {
 			return nil, err

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/imagefile"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
@@ -41,7 +41,7 @@ func TestImageSource(t *testing.T) {
 	} {
 		var stored *imagefile.File
 		s := &session{progress: &progressDisplay{w: io.Discard, quiet: true}}
-		_, err := tt.from.upload(t.Context(), s, func(body io.Reader) (_ *model.Task, err error) {
+		_, err := tt.from.upload(t.Context(), s, func(body io.Reader) (_ *types.Task, err error) {
 			stored, err = files.Save(t.Context(), name, body)
 			return nil, err
 		})
@@ -70,7 +70,7 @@ func TestCloudImageIsNoNodeImage(t *testing.T) {
 	for _, content := range []string{raw, gzipped(t, raw)} {
 		from := imageSource{file: writeFile(t, filepath.Join(t.TempDir(), "cloud.img"), content), clusterType: "kubernetes", version: "v1.37.1"}
 		s := &session{progress: &progressDisplay{w: io.Discard, quiet: true}}
-		_, err := from.upload(t.Context(), s, func(io.Reader) (*model.Task, error) { return nil, nil })
+		_, err := from.upload(t.Context(), s, func(io.Reader) (*types.Task, error) { return nil, nil })
 		if want := "does not contain the Pleiad agent"; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}

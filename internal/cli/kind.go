@@ -9,36 +9,38 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var kindColumns = []column[model.ClusterKind]{
-	{"Type", func(k model.ClusterKind) string { return string(k.Type) }},
-	{"Title", func(k model.ClusterKind) string { return k.Title }},
-	{"Roles", func(k model.ClusterKind) string { return nodeRoleNames(k, ",") }},
-	{"Description", func(k model.ClusterKind) string { return k.Description }},
+var kindColumns = []column[types.ClusterKind]{
+	{"Type", func(k types.ClusterKind) string { return string(k.Type) }},
+	{"Title", func(k types.ClusterKind) string { return k.Title }},
+	{"Roles", func(k types.ClusterKind) string { return nodeRoleNames(k, ",") }},
+	{"Description", func(k types.ClusterKind) string { return k.Description }},
 }
 
-var nodeRoleColumns = []column[model.NodeRole]{
-	{"Role", func(r model.NodeRole) string { return r.Name }},
-	{"Group", func(r model.NodeRole) string { return string(r.Group) }},
-	{"Counts", func(r model.NodeRole) string { return cmp.Or(joined(r.Counts, ", ", strconv.Itoa), "any") }},
-	{"Default", func(r model.NodeRole) string { return strconv.Itoa(r.DefaultCount) }},
-	{"Data disk", func(r model.NodeRole) string { return gigabytesText(r.DataDiskGB) }},
-	{"Description", func(r model.NodeRole) string { return r.Description }},
+var nodeRoleColumns = []column[types.NodeRole]{
+	{"Role", func(r types.NodeRole) string { return r.Name }},
+	{"Group", func(r types.NodeRole) string { return string(r.Group) }},
+	{"Counts", func(r types.NodeRole) string { return cmp.Or(joined(r.Counts, ", ", strconv.Itoa), "any") }},
+	{"Default", func(r types.NodeRole) string { return strconv.Itoa(r.DefaultCount) }},
+	{"Data disk", func(r types.NodeRole) string { return gigabytesText(r.DataDiskGB) }},
+	{"Description", func(r types.NodeRole) string { return r.Description }},
 }
 
-var settingColumns = []column[model.ClusterSetting]{
-	{"Setting", func(s model.ClusterSetting) string { return s.Name }},
+var settingColumns = []column[types.ClusterSetting]{
+	{"Setting", func(s types.ClusterSetting) string { return s.Name }},
 	{"Values", allowedText},
-	{"Default", func(s model.ClusterSetting) string { return s.Default }},
-	{"Change", func(s model.ClusterSetting) string { return string(cmp.Or(s.Change, model.ChangeFixed)) }},
-	{"Description", func(s model.ClusterSetting) string { return s.Description }},
+	{"Default", func(s types.ClusterSetting) string { return s.Default }},
+	{"Change", func(s types.ClusterSetting) string { return string(cmp.Or(s.Change, types.ChangeFixed)) }},
+	{"Description", func(s types.ClusterSetting) string { return s.Description }},
 }
 
-func nodeRoleNames(k model.ClusterKind, separator string) string {
-	return joined(k.Roles, separator, func(r model.NodeRole) string { return r.Name })
+func nodeRoleNames(k types.ClusterKind, separator string) string {
+	return joined(k.Roles, separator, func(r types.NodeRole) string { return r.Name })
 }
 
 // gigabytesText returns "" for 0.
@@ -50,7 +52,7 @@ func gigabytesText(size int) string {
 }
 
 // allowedText describes the values that a setting can have.
-func allowedText(s model.ClusterSetting) string {
+func allowedText(s types.ClusterSetting) string {
 	text := "text"
 	switch choices := settingChoices(s); {
 	case len(choices) > 0:
@@ -58,7 +60,7 @@ func allowedText(s model.ClusterSetting) string {
 	case s.Pattern != "":
 		text = "text that matches " + s.Pattern
 	case s.Type == "integer" && s.Maximum != nil:
-		text = s.Rule().Range()
+		text = convert.To[model.ClusterSetting](s).Rule().Range()
 	case s.Type == "integer":
 		text = fmt.Sprintf("%d or more", s.Minimum)
 	}
@@ -102,16 +104,16 @@ func kindShow(s *session) *cobra.Command {
 	}
 }
 
-func printKind(out *printer, k model.ClusterKind) error {
+func printKind(out *printer, k types.ClusterKind) error {
 	if out.format != formatTable {
 		return printObject(out, kindColumns, k)
 	}
-	details := []column[model.ClusterKind]{
+	details := []column[types.ClusterKind]{
 		kindColumns[0], kindColumns[1], kindColumns[3],
-		{"Features", func(k model.ClusterKind) string {
-			return joined(k.Features, ", ", func(f model.KindFeature) string { return string(f) })
+		{"Features", func(k types.ClusterKind) string {
+			return joined(k.Features, ", ", func(f types.KindFeature) string { return string(f) })
 		}},
-		{"Example", func(k model.ClusterKind) string { return k.Example }},
+		{"Example", func(k types.ClusterKind) string { return k.Example }},
 		{"Not tested", untestedText},
 	}
 	if err := printObject(out, details, k); err != nil {
@@ -130,7 +132,7 @@ func printSection[T any](out *printer, columns []column[T], rows []T) error {
 	return printTable(out.w, columns, rows)
 }
 
-func untestedText(k model.ClusterKind) string {
+func untestedText(k types.ClusterKind) string {
 	var lines []string
 	for _, role := range k.Roles {
 		if role.Untested != "" {

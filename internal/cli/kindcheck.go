@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/kind/simulation"
@@ -57,7 +59,10 @@ func checkKind(s *session, dir string, report func(simulation.Stage), files rend
 		return nil, err
 	}
 	var invalid error
-	rehearsal := simulation.Rehearsal{Kind: k, Invitation: k.SampleInvitation(), StartsOver: k.StartsOver, CheckEnvironment: checkEnvironment}
+	rehearsal := simulation.Rehearsal{Kind: k, Invitation: k.SampleInvitation(), StartsOver: k.StartsOver}
+	rehearsal.CheckEnvironment = func(env model.ClientEnvironment) error {
+		return checkEnvironment(convert.To[types.ClientEnvironment](env))
+	}
 	rehearsal.Watch = func(role string, step plan.Step) {
 		if invalid == nil {
 			invalid = files.add(k, role, step)
@@ -119,7 +124,7 @@ func loadKind(warnings io.Writer, dir string, report func(simulation.Stage)) (*d
 	if err := errors.Join(definitionErr, recipeErr); err != nil {
 		return nil, fmt.Errorf("the folder %s has mistakes:\n%s", dir, distinctLines(err.Error()))
 	}
-	report(simulation.Stage{Name: "definition", Result: fmt.Sprintf("type %s, with the roles %s", k.Type(), nodeRoleNames(k.Describe(), ", "))})
+	report(simulation.Stage{Name: "definition", Result: fmt.Sprintf("type %s, with the roles %s", k.Type(), nodeRoleNames(convert.To[types.ClusterKind](k.Describe()), ", "))})
 	report(recipe)
 	report(simulation.Stage{Name: "scripts", Result: "their syntax is valid"})
 	return k, nil

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // completeFromKinds completes a word from the descriptions of the enabled types.
-func completeFromKinds(s *session, words func(c *cobra.Command, all []model.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
+func completeFromKinds(s *session, words func(c *cobra.Command, all []types.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
 	return func(c *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 		defer cancel()
@@ -27,7 +27,7 @@ func completeFromKinds(s *session, words func(c *cobra.Command, all []model.Clus
 
 // completeEnabledTypes completes the types that users can create.
 func completeEnabledTypes(s *session) cobra.CompletionFunc {
-	described := completeFromKinds(s, func(_ *cobra.Command, all []model.ClusterKind, _ string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+	described := completeFromKinds(s, func(_ *cobra.Command, all []types.ClusterKind, _ string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
 		for _, k := range all {
 			words = append(words, cobra.CompletionWithDesc(string(k.Type), k.Title))
 		}
@@ -42,8 +42,8 @@ func completeEnabledTypes(s *session) cobra.CompletionFunc {
 }
 
 // completeForType completes NAME=VALUE for the type that --type names.
-func completeForType(s *session, words func(k *model.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
-	return completeFromKinds(s, func(c *cobra.Command, all []model.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func completeForType(s *session, words func(k *types.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
+	return completeFromKinds(s, func(c *cobra.Command, all []types.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		name := c.Flag("type").Value.String()
 		if name == "" {
 			name = proposedType(all)
@@ -56,7 +56,7 @@ func completeForType(s *session, words func(k *model.ClusterKind, word string) (
 }
 
 // proposedType returns the type of a cluster whose creator names none.
-func proposedType(all []model.ClusterKind) string {
+func proposedType(all []types.ClusterKind) string {
 	if len(all) == 1 {
 		return string(all[0].Type)
 	}
@@ -64,7 +64,7 @@ func proposedType(all []model.ClusterKind) string {
 }
 
 // roleWords completes NAME=COUNT.
-func roleWords(k *model.ClusterKind, word string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+func roleWords(k *types.ClusterKind, word string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
 	name, _, hasValue := strings.Cut(word, "=")
 	for _, role := range k.Roles {
 		switch {
@@ -80,7 +80,7 @@ func roleWords(k *model.ClusterKind, word string) (words []cobra.Completion, _ c
 }
 
 // settingWords completes NAME=VALUE.
-func settingWords(k *model.ClusterKind, word string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
+func settingWords(k *types.ClusterKind, word string) (words []cobra.Completion, _ cobra.ShellCompDirective) {
 	name, _, hasValue := strings.Cut(word, "=")
 	for _, setting := range k.Settings {
 		switch {
@@ -103,7 +103,7 @@ func spaceAfter(complete bool) cobra.ShellCompDirective {
 }
 
 // settingChoices returns all values that a setting can have, or nil if there are too many.
-func settingChoices(setting model.ClusterSetting) []string {
+func settingChoices(setting types.ClusterSetting) []string {
 	if setting.Type == "boolean" {
 		return []string{"true", "false"}
 	}
@@ -114,7 +114,7 @@ func settingChoices(setting model.ClusterSetting) []string {
 func completeClusterRoles(s *session) cobra.CompletionFunc { return completeForCluster(s, roleWords) }
 
 // completeForCluster completes a word from the type of the cluster that is the first argument.
-func completeForCluster(s *session, wordsOf func(*model.ClusterKind, string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
+func completeForCluster(s *session, wordsOf func(*types.ClusterKind, string) ([]cobra.Completion, cobra.ShellCompDirective)) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 		defer cancel()

@@ -15,11 +15,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/workstation"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/kinds"
 )
 
@@ -49,7 +49,7 @@ The command needs no server, and replaces no file.`,
 			if err != nil {
 				return err
 			}
-			if clusterType = string(model.ClusterTypeOf(clusterType)); !c.Flags().Changed("type") {
+			if clusterType = string(types.ClusterTypeOf(clusterType)); !c.Flags().Changed("type") {
 				clusterType = strings.Trim(notInType.ReplaceAllString(strings.ToUpper(filepath.Base(dir)), "_"), "_")
 			}
 			files, err := exampleFiles(cmp.Or(example, defaultExample), clusterType)

@@ -10,7 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -19,13 +21,13 @@ import (
 type trial struct {
 	*session
 	api       *client.Client
-	spec      model.ClusterCreateSpec
+	spec      types.ClusterCreateSpec
 	imageName string
 	upgrade   bool
 }
 
 // describe completes the request. It refuses unknown roles, settings and subnets before anything is deleted.
-func (t *trial) describe(c *cobra.Command, flags *clusterFlags, k model.ClusterKind) error {
+func (t *trial) describe(c *cobra.Command, flags *clusterFlags, k types.ClusterKind) error {
 	t.imageName = "try-" + strings.ReplaceAll(strings.ToLower(string(k.Type)), "_", "-")
 	t.spec.Type, t.spec.Name = string(k.Type), cmp.Or(t.spec.Name, t.imageName)
 	if err := flags.shape.parse(c, &t.spec); err != nil {
@@ -67,17 +69,17 @@ func (t *trial) run(ctx context.Context, image io.Reader, size int64) (err error
 	return err
 }
 
-func (t *trial) upgrades(last *model.Cluster) bool { return t.upgrade && last.Endpoint != "" }
+func (t *trial) upgrades(last *types.Cluster) bool { return t.upgrade && last.Endpoint != "" }
 
-func (t *trial) isOwn(image model.Image) bool {
+func (t *trial) isOwn(image types.Image) bool {
 	named := image.Name == t.imageName || image.Name == model.SupersededName(t.imageName, image.ID)
 	return named && image.Node != nil && image.Node.ClusterType == t.spec.Type
 }
 
 // lastCluster returns the cluster that the trial may replace, or nil if the name is free.
-func (t *trial) lastCluster(ctx context.Context, projectID string) (*model.Cluster, error) {
+func (t *trial) lastCluster(ctx context.Context, projectID string) (*types.Cluster, error) {
 	all, err := t.api.Clusters.List(ctx, projectID)
-	found := withName(all, t.spec.Name, func(c model.Cluster) []string { return []string{c.Name} })
+	found := withName(all, t.spec.Name, func(c types.Cluster) []string { return []string{c.Name} })
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
@@ -90,7 +92,7 @@ func (t *trial) lastCluster(ctx context.Context, projectID string) (*model.Clust
 		return nil, usagef("cluster %s has the type %s; choose another --name", last.Name, last.Type)
 	case t.upgrades(last), last.Endpoint == "" && t.isOwn(*image): // the second has never served, and so has no data
 		return last, nil
-	case !t.isOwn(*image) && !health.NeverReady(last):
+	case !t.isOwn(*image) && !health.NeverReady(convert.To[*model.Cluster](last)):
 		return nil, usagef("cluster %s is not from an earlier try, and may have data; choose another --name, or add --upgrade", last.Name)
 	}
 	return last, t.prompt.confirm("delete cluster " + last.Name + " with its data, and create it again")
@@ -105,17 +107,17 @@ func (t *trial) uploadImage(ctx context.Context, image io.Reader, size int64) er
 	t.spec.ImageID = task.Entity.ID
 	// Unlike follow, this leaves out the warnings about the last try's image, which is deleted next.
 	ended, err := t.tasks.watch(ctx, *task, t.imageName)
-	if err == nil && ended.State == model.TaskError {
+	if err == nil && ended.State == types.TaskError {
 		return newTaskError(ended)
 	}
 	return err
 }
 
-func (t *trial) replace(ctx context.Context, projectID string, last *model.Cluster) (*model.Task, error) {
+func (t *trial) replace(ctx context.Context, projectID string, last *types.Cluster) (*types.Task, error) {
 	switch {
 	case last == nil:
 	case t.upgrades(last):
-		return t.api.Clusters.ChangeVersion(ctx, last.ID, model.ClusterChangeVersionOperation{NewImageID: t.spec.ImageID})
+		return t.api.Clusters.ChangeVersion(ctx, last.ID, types.ClusterChangeVersionOperation{NewImageID: t.spec.ImageID})
 	default:
 		if err := t.validate(ctx, projectID); err != nil {
 			return nil, err
@@ -138,7 +140,7 @@ func (t *trial) validate(ctx context.Context, projectID string) error {
 		return err
 	}
 	for _, shortage := range preview.Shortages {
-		if shortage.Code == model.CodeFlavorNotFound {
+		if shortage.Code == types.CodeFlavorNotFound {
 			return &shortage
 		}
 	}
@@ -149,7 +151,7 @@ func (t *trial) validate(ctx context.Context, projectID string) error {
 func (t *trial) deleteEarlierImages(ctx context.Context) {
 	all, err := t.api.Images.List(ctx)
 	for _, image := range all {
-		if t.isOwn(image) && image.ID != t.spec.ImageID && image.State != model.StatePendingDelete {
+		if t.isOwn(image) && image.ID != t.spec.ImageID && image.State != types.StatePendingDelete {
 			_, refusal := t.api.Images.Delete(ctx, image.ID)
 			err = errors.Join(err, refusal)
 		}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
 	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/nodeimage"
@@ -40,7 +42,7 @@ The build needs root. With sudo, the rest uses your own login, which must be an 
 			if _, err := s.becomeCaller(); err != nil {
 				return err
 			}
-			if err := t.describe(c, &flags, k.Describe()); err != nil {
+			if err := t.describe(c, &flags, convert.To[types.ClusterKind](k.Describe())); err != nil {
 				return err
 			}
 			return t.run(c.Context(), image, size)

@@ -7,8 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -25,7 +27,7 @@ func clusterKubeconfig(s *session) *cobra.Command {
 		switch k, err := kindOf(ctx, api, found); {
 		case err != nil:
 			return err
-		case !k.Has(model.FeatureKubeconfig):
+		case !k.Has(types.FeatureKubeconfig):
 			return usagef("cluster %s is of type %s, which has no kubeconfig; use \"pleiad cluster env %[1]s\"", found.Name, found.Type)
 		}
 		content, err := s.kubeconfig(ctx, api, found, emergency)
@@ -69,7 +71,7 @@ another cluster has that name. Your comments and settings, such as its namespace
 }
 
 // kubeconfig returns the user's kubeconfig for a cluster.
-func (s *session) kubeconfig(ctx context.Context, api *client.Client, cluster *model.Cluster, emergency breakGlass) ([]byte, error) {
+func (s *session) kubeconfig(ctx context.Context, api *client.Client, cluster *types.Cluster, emergency breakGlass) ([]byte, error) {
 	credential, err := emergency.credential(ctx, api, cluster.ID)
 	if err != nil {
 		return nil, err
@@ -78,9 +80,10 @@ func (s *session) kubeconfig(ctx context.Context, api *client.Client, cluster *m
 }
 
 // kubeconfigFor returns the kubeconfig for a credential that was requested with these flags.
-func (s *session) kubeconfigFor(cluster *model.Cluster, credential *model.ClusterCredential, emergency breakGlass) (_ []byte, err error) {
+func (s *session) kubeconfigFor(cluster *types.Cluster, credential *types.ClusterCredential, emergency breakGlass) (_ []byte, err error) {
+	issued := convert.To[*model.ClusterCredential](credential)
 	if emergency.reason != "" {
-		return kubeconfig.Render("break-glass@"+cluster.Name, credential, kubeconfig.CertificateUser(credential))
+		return kubeconfig.Render("break-glass@"+cluster.Name, issued, kubeconfig.CertificateUser(issued))
 	}
 	// The PATH survives moves of the program, but a script that runs ./pleiad may not have it there.
 	command := program
@@ -95,7 +98,7 @@ func (s *session) kubeconfigFor(cluster *model.Cluster, credential *model.Cluste
 		return nil, err
 	}
 	cacheFor(s, cluster.ID).save(credential) // so that a new role applies at once
-	return kubeconfig.Render(credential.Subject+"@"+cluster.Name, credential, user)
+	return kubeconfig.Render(credential.Subject+"@"+cluster.Name, issued, user)
 }
 
 // clusterCertToFile returns the command that writes a cluster's trust bundle to a file.

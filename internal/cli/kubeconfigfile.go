@@ -10,17 +10,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/kubeconfig"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // lockTimeout is how long another program may hold the lock of a kubeconfig.
 const lockTimeout = 5 * time.Second
 
 // mergeIntoFile adds a cluster's kubeconfig to the one in a file, which need not exist.
-func (s *session) mergeIntoFile(ctx context.Context, api *client.Client, file string, cluster *model.Cluster, content []byte) error {
+func (s *session) mergeIntoFile(ctx context.Context, api *client.Client, file string, cluster *types.Cluster, content []byte) error {
 	added, err := kubeconfig.Parse("the new kubeconfig", content)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (s *session) kubeconfigsBeside(file string) (others []*kubeconfig.File) {
 // contextNamer finds a name for a cluster's entries that takes no other cluster's.
 type contextNamer struct {
 	api     *client.Client
-	cluster *model.Cluster
+	cluster *types.Cluster
 	wanted  kubeconfig.Destination
 	servers []string // of this installation
 	files   []*kubeconfig.File

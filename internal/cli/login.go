@@ -20,8 +20,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/oauth2"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // loginTimeout is how long the user has to log in at an identity provider.
@@ -98,17 +98,17 @@ func (l *login) addFlowFlags(c *cobra.Command) {
 }
 
 // getToken logs in the way that the flags and the server suggest.
-func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Token, err error) {
+func (l *login) getToken(ctx context.Context, api *client.Client) (_ *types.Token, err error) {
 	switch {
 	case l.token != "":
-		return &model.Token{AccessToken: l.token}, nil
+		return &types.Token{AccessToken: l.token}, nil
 	case l.username != "":
 		if l.password == "" {
 			if l.password, err = l.prompt.readSecret(l.passwordFile, "password-file", "Password of "+l.username); err != nil {
 				return nil, err
 			}
 		}
-		return api.Auth.Login(ctx, model.LoginSpec{Username: l.username, Password: l.password})
+		return api.Auth.Login(ctx, types.LoginSpec{Username: l.username, Password: l.password})
 	case l.tokenFile == "" && l.provider == "" && (l.prompt.interactive || l.deviceCode):
 		info, err := api.Auth.Info(ctx)
 		if err != nil {
@@ -117,7 +117,7 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 		if info.SetupRequired && l.prompt.attended() {
 			fmt.Fprintln(l.env.Stderr, `No administrator can sign in to this server yet; "pleiad setup" creates one.`)
 		}
-		if i := slices.IndexFunc(info.Providers, func(p model.IdentityProvider) bool { return p.Type == "oidc" }); i >= 0 {
+		if i := slices.IndexFunc(info.Providers, func(p types.IdentityProvider) bool { return p.Type == "oidc" }); i >= 0 {
 			l.provider = info.Providers[i].Name
 		}
 	}
@@ -127,10 +127,10 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 	}
 	if l.provider == "" {
 		token, err := l.prompt.readSecret(l.tokenFile, "token-file", "Access token (to log in with a password, use --username)")
-		return &model.Token{AccessToken: token}, err
+		return &types.Token{AccessToken: token}, err
 	}
-	var token *model.Token
-	err = l.atProvider(ctx, api, func(ctx context.Context, spec model.LoginSpec) (err error) {
+	var token *types.Token
+	err = l.atProvider(ctx, api, func(ctx context.Context, spec types.LoginSpec) (err error) {
 		token, err = api.Auth.Login(ctx, spec)
 		return err
 	})
@@ -138,7 +138,7 @@ func (l *login) getToken(ctx context.Context, api *client.Client) (_ *model.Toke
 }
 
 // redeemer hands the code of a login to the server.
-type redeemer func(context.Context, model.LoginSpec) error
+type redeemer func(context.Context, types.LoginSpec) error
 
 // atProvider has the user log in at an OpenID Connect provider.
 func (l *login) atProvider(ctx context.Context, api *client.Client, redeem redeemer) error {
@@ -183,7 +183,7 @@ func (l *login) withBrowser(ctx context.Context, api *client.Client, browser []s
 	}
 	defer listener.Close()
 	verifier, state := oauth2.GenerateVerifier(), rand.Text()
-	prompt, err := api.Auth.StartLogin(ctx, model.LoginStartSpec{
+	prompt, err := api.Auth.StartLogin(ctx, types.LoginStartSpec{
 		Provider: l.provider, RedirectURI: redirect, State: state, CodeChallenge: oauth2.S256ChallengeFromVerifier(verifier),
 	})
 	if err != nil {
@@ -201,7 +201,7 @@ func (l *login) withBrowser(ctx context.Context, api *client.Client, browser []s
 	if err != nil {
 		return err
 	}
-	return redeem(ctx, model.LoginSpec{Provider: l.provider, Code: code, CodeVerifier: verifier, RedirectURI: redirect})
+	return redeem(ctx, types.LoginSpec{Provider: l.provider, Code: code, CodeVerifier: verifier, RedirectURI: redirect})
 }
 
 // awaitCode waits until the browser returns from the login with the given state.
@@ -238,7 +238,7 @@ func awaitCode(ctx context.Context, listener net.Listener, state string) (string
 
 // withDeviceCode runs the device flow of RFC 8628.
 func (l *login) withDeviceCode(ctx context.Context, api *client.Client, redeem redeemer) error {
-	prompt, err := api.Auth.StartLogin(ctx, model.LoginStartSpec{Provider: l.provider})
+	prompt, err := api.Auth.StartLogin(ctx, types.LoginStartSpec{Provider: l.provider})
 	if err != nil {
 		return err
 	}
@@ -249,10 +249,10 @@ func (l *login) withDeviceCode(ctx context.Context, api *client.Client, redeem r
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		err := redeem(ctx, model.LoginSpec{Provider: l.provider, DeviceCode: prompt.DeviceCode})
-		if errors.Is(err, model.ErrorOf(model.CodeTooManyRequests)) {
+		err := redeem(ctx, types.LoginSpec{Provider: l.provider, DeviceCode: prompt.DeviceCode})
+		if errors.Is(err, types.ErrorOf(types.CodeTooManyRequests)) {
 			interval += 5 * time.Second
-		} else if !errors.Is(err, model.ErrorOf(model.CodeLoginPending)) {
+		} else if !errors.Is(err, types.ErrorOf(types.CodeLoginPending)) {
 			return err
 		}
 	}
@@ -279,7 +279,7 @@ func endSession(ctx context.Context, api *client.Client, _ []string) error {
 	if err == nil {
 		_, err = api.Tokens.Revoke(ctx, caller.TokenID)
 	}
-	if err == nil || model.AsError(err).Code.Status() == http.StatusUnauthorized { // it has already ended
+	if err == nil || types.AsError(err).Code.Status() == http.StatusUnauthorized { // it has already ended
 		return nil
 	}
 	return fmt.Errorf("the session could not be ended on the server: %w", err)

@@ -6,14 +6,14 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // missingText lists steps of the setup, each with its command or else its action.
-func missingText(steps []model.SetupStep) string {
-	return joined(steps, "\n", func(step model.SetupStep) string {
+func missingText(steps []types.SetupStep) string {
+	return joined(steps, "\n", func(step types.SetupStep) string {
 		return listEntry(step.Message, cmp.Or(step.Command, step.Action))
 	})
 }
@@ -30,8 +30,8 @@ func listEntry(problem, remedy string) string {
 const setupAdvice = `run these commands, or let "pleiad setup" lead you through them`
 
 // mayOperate reports whether the server showed the caller the steps of an operator.
-func mayOperate(status *model.SetupStatus) bool {
-	return lookup.SetupStep(status, model.SetupHost).ID != ""
+func mayOperate(status *types.SetupStatus) bool {
+	return lookup.SetupStep(status, types.SetupHost).ID != ""
 }
 
 // sayMissing tells a person what a first cluster still needs.
@@ -61,7 +61,7 @@ func explainMissing(ctx context.Context, api *client.Client, clusterType string,
 	if !errors.Is(cause, errNoneVisible) {
 		return cause
 	}
-	status, err := api.SetupStatus(ctx, string(model.ClusterTypeOf(clusterType)))
+	status, err := api.SetupStatus(ctx, string(types.ClusterTypeOf(clusterType)))
 	if err != nil || status.Ready {
 		return cause
 	}
@@ -69,10 +69,10 @@ func explainMissing(ctx context.Context, api *client.Client, clusterType string,
 }
 
 // notReady returns the error for an installation that cannot create a cluster.
-func notReady(status *model.SetupStatus) error {
-	var needed []model.SetupStep
+func notReady(status *types.SetupStatus) error {
+	var needed []types.SetupStep
 	for _, step := range status.Missing() {
-		if step.ID != model.SetupAdministrator {
+		if step.ID != types.SetupAdministrator {
 			needed = append(needed, step)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func init() { register(forTenants, monitoringCommand) }
@@ -36,7 +36,7 @@ func withMonitoring(s *session, c *cobra.Command, run func(ctx context.Context, 
 		if err != nil {
 			return err
 		}
-		m, err := client.NewMonitoring(ctx, func(ctx context.Context) (*model.ClusterCredential, error) {
+		m, err := client.NewMonitoring(ctx, func(ctx context.Context) (*types.ClusterCredential, error) {
 			return api.Projects.MonitoringCredential(ctx, project.ID)
 		})
 		if err != nil {

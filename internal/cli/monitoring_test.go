@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func TestMonitoringProxy(t *testing.T) {
@@ -19,10 +19,10 @@ func TestMonitoringProxy(t *testing.T) {
 	}))
 	defer store.Close()
 	ca, issued := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: store.Certificate().Raw}), 0
-	m, err := client.NewMonitoring(t.Context(), func(context.Context) (*model.ClusterCredential, error) {
+	m, err := client.NewMonitoring(t.Context(), func(context.Context) (*types.ClusterCredential, error) {
 		expires := time.Now().AddDate(0, 0, issued) // the first token must be renewed at once
 		issued++
-		return &model.ClusterCredential{Endpoint: store.URL, CA: string(ca), Token: fmt.Sprint("token-", issued), ExpiresTime: expires.UnixMilli()}, nil
+		return &types.ClusterCredential{Endpoint: store.URL, CA: string(ca), Token: fmt.Sprint("token-", issued), ExpiresTime: expires.UnixMilli()}, nil
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -6,27 +6,27 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var orphans = resource[model.Orphan, client.Orphans]{
+var orphans = resource[types.Orphan, client.Orphans]{
 	noun: "orphan", aliases: []string{"orphans"}, short: "Manage VMs that are left over on hosts", example: "demo-worker-0",
 	client: func(c *client.Client) client.Orphans { return c.Orphans },
-	ref:    func(o model.Orphan) ref { return ref{o.ID, o.Name} },
-	columns: []column[model.Orphan]{
-		{"ID", func(o model.Orphan) string { return o.ID }},
-		{"Name", func(o model.Orphan) string { return o.Name }},
-		{"Host", func(o model.Orphan) string { return o.Host }},
-		{"Cause", func(o model.Orphan) string { return o.Cause }},
-		{"Since", func(o model.Orphan) string { return timeText(o.Since) }},
-		{"Removed after", func(o model.Orphan) string {
+	ref:    func(o types.Orphan) ref { return ref{o.ID, o.Name} },
+	columns: []column[types.Orphan]{
+		{"ID", func(o types.Orphan) string { return o.ID }},
+		{"Name", func(o types.Orphan) string { return o.Name }},
+		{"Host", func(o types.Orphan) string { return o.Host }},
+		{"Cause", func(o types.Orphan) string { return o.Cause }},
+		{"Since", func(o types.Orphan) string { return timeText(o.Since) }},
+		{"Removed after", func(o types.Orphan) string {
 			if o.Held {
 				return "held"
 			}
 			return timeText(o.RemoveAfter)
 		}},
-		{"Last error", func(o model.Orphan) string {
+		{"Last error", func(o types.Orphan) string {
 			if o.Error == nil {
 				return ""
 			}

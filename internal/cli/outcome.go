@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // outcomes says what an operation did to its object. An entry without an underscore is for all
@@ -59,7 +59,7 @@ var outcomes = map[string]string{
 var verbAndNoun = regexp.MustCompile(`^([A-Z]+)_[A-Z_]+$`)
 
 // outcomeText tells a person what a completed task did.
-func outcomeText(task model.Task) string {
+func outcomeText(task types.Task) string {
 	format := cmp.Or(outcomes[task.Operation], outcomes[verbAndNoun.ReplaceAllString(task.Operation, "$1")])
 	if format == "" {
 		return fmt.Sprintf("Completed %s for %s", task.Operation, entityText(task))
@@ -68,7 +68,7 @@ func outcomeText(task model.Task) string {
 }
 
 // entityText names the object of a task.
-func entityText(task model.Task) string {
+func entityText(task types.Task) string {
 	noun := strings.ReplaceAll(task.Entity.Kind, "-", " ")
 	switch noun {
 	case "deployment":

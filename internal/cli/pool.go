@@ -11,21 +11,22 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var poolColumns = []column[model.Pool]{
-	{"Name", func(p model.Pool) string { return p.Name }},
-	{"Nodes", func(p model.Pool) string { return strconv.Itoa(p.Count) }},
+var poolColumns = []column[types.Pool]{
+	{"Name", func(p types.Pool) string { return p.Name }},
+	{"Nodes", func(p types.Pool) string { return strconv.Itoa(p.Count) }},
 	{"Range", rangeText},
-	{"Flavor", func(p model.Pool) string { return p.Flavor }},
-	{"Zone", func(p model.Pool) string { return p.Zone }},
-	{"Labels", func(p model.Pool) string { return pairsText(p.Labels) }},
-	{"Taints", func(p model.Pool) string { return joined(p.Taints, ",", model.Taint.String) }},
+	{"Flavor", func(p types.Pool) string { return p.Flavor }},
+	{"Zone", func(p types.Pool) string { return p.Zone }},
+	{"Labels", func(p types.Pool) string { return pairsText(p.Labels) }},
+	{"Taints", func(p types.Pool) string { return joined(p.Taints, ",", types.Taint.String) }},
 }
 
-func rangeText(p model.Pool) string {
+func rangeText(p types.Pool) string {
 	if !p.Autoscales() {
 		return "fixed"
 	}
@@ -49,9 +50,9 @@ func clusterPool(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		role := column[model.Pool]{"Role", func(p model.Pool) string { return roleOfPool(k, p) }}
+		role := column[types.Pool]{"Role", func(p types.Pool) string { return roleOfPool(k, p) }}
 		// A type without workers has a first pool too, which stays empty.
-		pools = slices.DeleteFunc(pools, func(p model.Pool) bool { return role.value(p) == "" })
+		pools = slices.DeleteFunc(pools, func(p types.Pool) bool { return role.value(p) == "" })
 		return printList(s.out, slices.Insert(slices.Clone(poolColumns), 1, role), pools, nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster pool list demo"
@@ -60,7 +61,7 @@ func clusterPool(s *session) *cobra.Command {
 
 // poolCommand completes a command whose arguments start with a cluster and a pool. start gets those
 // after the cluster.
-func poolCommand(s *session, c *cobra.Command, start func(context.Context, client.Pools, *model.Cluster, []string) (*model.Task, error)) *cobra.Command {
+func poolCommand(s *session, c *cobra.Command, start func(context.Context, client.Pools, *types.Cluster, []string) (*types.Task, error)) *cobra.Command {
 	var noWait bool
 	noWaitFlag(c, &noWait)
 	s.scope.addFlags(c, inProject)
@@ -69,7 +70,7 @@ func poolCommand(s *session, c *cobra.Command, start func(context.Context, clien
 		if err != nil {
 			return err
 		}
-		if pools := withName(found.Pools, args[1], func(p model.Pool) []string { return []string{p.Name} }); len(pools) == 1 {
+		if pools := withName(found.Pools, args[1], func(p types.Pool) []string { return []string{p.Name} }); len(pools) == 1 {
 			args[1] = pools[0].Name
 		}
 		task, err := start(ctx, api.Pools, found, args[1:])
@@ -113,7 +114,7 @@ func (r *rangeFlags) add(c *cobra.Command) {
 }
 
 // apply changes the settings whose flags were given, and reports whether there were any.
-func (r *rangeFlags) apply(c *cobra.Command, a *model.Autoscaling) (given bool, err error) {
+func (r *rangeFlags) apply(c *cobra.Command, a *types.Autoscaling) (given bool, err error) {
 	set := func(flag string, field *int, value int) {
 		if c.Flags().Changed(flag) {
 			*field, given = value, true
@@ -132,7 +133,7 @@ func (r *rangeFlags) apply(c *cobra.Command, a *model.Autoscaling) (given bool, 
 }
 
 func poolCreate(s *session) *cobra.Command {
-	var spec model.PoolCreateSpec
+	var spec types.PoolCreateSpec
 	var scaling rangeFlags
 	var count int
 	var zone string
@@ -156,7 +157,7 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 	flavors.completeFlag(s, c, "flavor")
 	flavors.completeFlag(s, c, "disk-flavor")
 	zones.completeFlag(s, c, "zone")
-	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (_ *model.Task, err error) {
+	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (_ *types.Task, err error) {
 		spec.Name = args[0]
 		if c.Flags().Changed("count") {
 			spec.Count = &count
@@ -167,7 +168,7 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 				return nil, usagef("--taint must be KEY[=VALUE]:EFFECT, such as tier=batch:NoSchedule (was %q)", text)
 			}
 			key, value, _ := strings.Cut(pair, "=")
-			spec.Taints = append(spec.Taints, model.Taint{Key: key, Value: value, Effect: effect})
+			spec.Taints = append(spec.Taints, types.Taint{Key: key, Value: value, Effect: effect})
 		}
 		if _, err := scaling.apply(c, &spec.Autoscaling); err != nil {
 			return nil, err
@@ -180,7 +181,7 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 }
 
 func poolResize(s *session) *cobra.Command {
-	var op model.PoolResizeOperation
+	var op types.PoolResizeOperation
 	var scaling rangeFlags
 	var drain drainFlags
 	var fixed bool
@@ -197,8 +198,8 @@ supersedes one that is still running.`,
 	drain.add(c)
 	scaling.add(c)
 	flagGroup(c, "Autoscaling", func(f *pflag.FlagSet) { f.BoolVar(&fixed, "fixed", false, "turn autoscaling off") })
-	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
-		var a model.Autoscaling
+	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (*types.Task, error) {
+		var a types.Autoscaling
 		if p := cl.Pool(strings.ToLower(args[0])); p != nil && !fixed {
 			a = p.Autoscaling
 		}
@@ -235,7 +236,7 @@ func poolDelete(s *session) *cobra.Command {
 	}
 	var drain drainFlags
 	drain.add(c)
-	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *model.Cluster, args []string) (*model.Task, error) {
+	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (*types.Task, error) {
 		o, err := drain.options()
 		if err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -44,7 +45,7 @@ func (p *printer) printDocument(v any) error {
 
 // printTask prints a completed task: a sentence for people, the id of its entity
 // for scripts, or a document.
-func (p *printer) printTask(task model.Task) error {
+func (p *printer) printTask(task types.Task) error {
 	switch {
 	case p.format.structured():
 		return p.printDocument(task)
@@ -150,7 +151,7 @@ func printObject[T any](p *printer, columns []column[T], item T) error {
 			fmt.Fprintf(w, "%s:\t%s\n", c.title, strings.ReplaceAll(printable(v), "\n", "\n\t"))
 		}
 	}
-	if warned, ok := any(item).(model.Warned); ok {
+	if warned, ok := any(item).(types.Warned); ok {
 		for _, warning := range warned.AllWarnings() {
 			fmt.Fprintf(w, "Warning:\t%s\n", oneLine(warning))
 		}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // progressDisplay shows the progress of tasks, builds and uploads: in place on a
@@ -18,13 +18,13 @@ type progressDisplay struct {
 }
 
 // showTask returns a function that shows a changed task, and one that ends the display.
-func (d *progressDisplay) showTask(task model.Task, label string) (show func(model.Task), done func()) {
+func (d *progressDisplay) showTask(task types.Task, label string) (show func(types.Task), done func()) {
 	if d.quiet {
-		return func(model.Task) {}, func() {}
+		return func(types.Task) {}, func() {}
 	}
 	size, ok := terminal(d.w)
 	if !ok {
-		l := &taskLog{out: d.w, label: label, states: map[int]model.TaskState{}, messages: map[int]string{}}
+		l := &taskLog{out: d.w, label: label, states: map[int]types.TaskState{}, messages: map[int]string{}}
 		l.show(task)
 		return l.show, func() {}
 	}
@@ -34,7 +34,7 @@ func (d *progressDisplay) showTask(task model.Task, label string) (show func(mod
 }
 
 // showWarnings prints the warnings of a task, also for scripts.
-func (d *progressDisplay) showWarnings(task model.Task) {
+func (d *progressDisplay) showWarnings(task types.Task) {
 	for _, step := range task.Steps {
 		for _, w := range step.Warnings {
 			fmt.Fprintln(d.w, "Warning:", oneLine(w.Error()))
@@ -47,13 +47,13 @@ type taskView struct {
 	label string
 
 	mu   sync.Mutex
-	task model.Task
+	task types.Task
 	// started is when each step was first seen running. It uses the local clock,
 	// because the server's may differ.
 	started map[int]time.Time
 }
 
-func (v *taskView) show(t model.Task) {
+func (v *taskView) show(t types.Task) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.task = t
@@ -71,15 +71,15 @@ func (v *taskView) render(now time.Time, frame int) []string {
 	for _, step := range v.task.Steps {
 		mark, elapsed := "·", ""
 		switch step.State {
-		case model.TaskStarted:
+		case types.TaskStarted:
 			if _, seen := v.started[step.Sequence]; !seen {
 				v.started[step.Sequence] = now
 			}
 			mark = string(spinner[frame%len(spinner)])
 			elapsed = durationText(now.Sub(v.started[step.Sequence]))
-		case model.TaskCompleted:
+		case types.TaskCompleted:
 			mark, elapsed = "✔", durationText(betweenMillis(step.StartedTime, step.EndTime))
-		case model.TaskError:
+		case types.TaskError:
 			mark, elapsed = "✘", durationText(betweenMillis(step.StartedTime, step.EndTime))
 		}
 		line := fmt.Sprintf(" %s %-*s  %6s  %s", mark, width, stepTitle(v.task.Entity, step.Operation), elapsed, stepMessage(step))
@@ -88,13 +88,13 @@ func (v *taskView) render(now time.Time, frame int) []string {
 	return lines
 }
 
-func heading(t model.Task, label string) string {
+func heading(t types.Task, label string) string {
 	return strings.TrimRight(t.Operation+" "+label, " ")
 }
 
 // stepMessage returns the progress message of a running step. Errors are printed at the end.
-func stepMessage(step model.Step) string {
-	if step.State == model.TaskStarted {
+func stepMessage(step types.Step) string {
+	if step.State == types.TaskStarted {
 		return oneLine(step.Progress)
 	}
 	return ""
@@ -105,27 +105,27 @@ type taskLog struct {
 	out      io.Writer
 	label    string
 	started  bool
-	states   map[int]model.TaskState // by step
+	states   map[int]types.TaskState // by step
 	messages map[int]string
 }
 
-func (l *taskLog) show(t model.Task) {
+func (l *taskLog) show(t types.Task) {
 	if !l.started {
 		fmt.Fprintln(l.out, heading(t, l.label))
 		l.started = true
 	}
 	for _, step := range t.Steps {
-		if step.State == model.TaskQueued {
+		if step.State == types.TaskQueued {
 			continue
 		}
 		if l.states[step.Sequence] != step.State {
 			l.states[step.Sequence] = step.State
 			switch step.State {
-			case model.TaskStarted:
+			case types.TaskStarted:
 				fmt.Fprintf(l.out, "  %s started\n", step.Operation)
-			case model.TaskCompleted:
+			case types.TaskCompleted:
 				fmt.Fprintf(l.out, "  %s completed in %s\n", step.Operation, durationText(betweenMillis(step.StartedTime, step.EndTime)))
-			case model.TaskError:
+			case types.TaskError:
 				fmt.Fprintf(l.out, "  %s failed after %s\n", step.Operation, durationText(betweenMillis(step.StartedTime, step.EndTime)))
 			}
 		}

@@ -8,13 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/nodeimage"
 )
 
 // TestTaskView checks the drawing of a task in each state.
 func TestTaskView(t *testing.T) {
-	events := createTask("fail")
+	events := convert.To[[]types.Task](createTask("fail"))
 	v := &taskView{label: "fail", task: events[0], started: map[int]time.Time{}}
 	now := time.Unix(1000, 0)
 	check := func(frame int, want ...string) {
@@ -145,7 +146,7 @@ func TestInterruptedFollowing(t *testing.T) {
 	defer s.close()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	task := createTask("ready")[0]
+	task := convert.To[types.Task](createTask("ready")[0])
 	_, err := s.tasks.follow(ctx, task, "ready")
 	if err == nil || !strings.Contains(err.Error(), "pleiad task monitor "+task.ID) || !strings.Contains(err.Error(), "pleiad task cancel "+task.ID) {
 		t.Errorf("got %v, want an error that names \"pleiad task monitor\" and \"pleiad task cancel\"", err)
@@ -166,7 +167,7 @@ func TestTexts(t *testing.T) {
 		{durationText(62 * time.Minute), "1h02m"},
 		{oneLine("a\n\x1b[2Jb\tc"), `a \x1b[2Jb c`},
 		{cut("äöü", 2), "ä…"},
-		{usageText([]model.QuotaLineItem{{Key: "vm", Value: 2, Unit: "COUNT"}}, nil), "vm: 0 COUNT of 2 COUNT"},
+		{usageText([]types.QuotaLineItem{{Key: "vm", Value: 2, Unit: "COUNT"}}, nil), "vm: 0 COUNT of 2 COUNT"},
 	} {
 		if test.got != test.want {
 			t.Errorf("got %q, want %q", test.got, test.want)
@@ -177,7 +178,7 @@ func TestTexts(t *testing.T) {
 func TestTaskWarnings(t *testing.T) {
 	var out strings.Builder
 	w := taskWaiter{progress: &progressDisplay{w: &out, quiet: true}}
-	task := model.Task{State: model.TaskCompleted, Steps: []model.Step{{Warnings: []model.Error{{Code: "Code", Message: "cause", Action: "action"}}}}}
+	task := types.Task{State: types.TaskCompleted, Steps: []types.Step{{Warnings: []types.Error{{Code: "Code", Message: "cause", Action: "action"}}}}}
 	if _, err := w.follow(t.Context(), task, ""); err != nil || out.String() != "Warning: Code: cause (action)\n" {
 		t.Errorf("got %q, %v, want the warning", out.String(), err)
 	}

@@ -5,32 +5,32 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-var projects = resource[model.Project, client.Projects]{
+var projects = resource[types.Project, client.Projects]{
 	noun: "project", short: "Manage a tenant's projects", example: "web", scope: inTenant,
 	client: func(c *client.Client) client.Projects { return c.Projects },
-	ref:    func(p model.Project) ref { return ref{p.ID, p.Name} },
-	columns: []column[model.Project]{
-		{"ID", func(p model.Project) string { return p.ID }},
-		{"Name", func(p model.Project) string { return p.Name }},
-		{"Limits", func(p model.Project) string { return quotaText(p.ResourceTicket.Limits) }},
-		{"Usage", func(p model.Project) string { return quotaText(p.ResourceTicket.Usage) }},
+	ref:    func(p types.Project) ref { return ref{p.ID, p.Name} },
+	columns: []column[types.Project]{
+		{"ID", func(p types.Project) string { return p.ID }},
+		{"Name", func(p types.Project) string { return p.Name }},
+		{"Limits", func(p types.Project) string { return quotaText(p.ResourceTicket.Limits) }},
+		{"Usage", func(p types.Project) string { return quotaText(p.ResourceTicket.Usage) }},
 	},
-	details: []column[model.Project]{
-		{"ID", func(p model.Project) string { return p.ID }},
-		{"Name", func(p model.Project) string { return p.Name }},
-		{"Tenant ID", func(p model.Project) string { return p.TenantID }},
-		{"Resource ticket", func(p model.Project) string { return p.ResourceTicket.TenantTicketName }},
-		{"Security groups", func(p model.Project) string { return groupsText(p.SecurityGroups) }},
-		{"Used", func(p model.Project) string { return usageText(p.ResourceTicket.Limits, p.ResourceTicket.Usage) }},
+	details: []column[types.Project]{
+		{"ID", func(p types.Project) string { return p.ID }},
+		{"Name", func(p types.Project) string { return p.Name }},
+		{"Tenant ID", func(p types.Project) string { return p.TenantID }},
+		{"Resource ticket", func(p types.Project) string { return p.ResourceTicket.TenantTicketName }},
+		{"Security groups", func(p types.Project) string { return groupsText(p.SecurityGroups) }},
+		{"Used", func(p types.Project) string { return usageText(p.ResourceTicket.Limits, p.ResourceTicket.Usage) }},
 	},
-	scripted: map[string]func(model.Project) string{
-		"Limits": func(v model.Project) string { return scriptedQuota(v.ResourceTicket.Limits) },
-		"Usage":  func(v model.Project) string { return scriptedQuota(v.ResourceTicket.Usage) },
+	scripted: map[string]func(types.Project) string{
+		"Limits": func(v types.Project) string { return scriptedQuota(v.ResourceTicket.Limits) },
+		"Usage":  func(v types.Project) string { return scriptedQuota(v.ResourceTicket.Usage) },
 	},
 	list:   client.Projects.List,
 	get:    client.Projects.Get,
@@ -62,7 +62,7 @@ func projectCreate(s *session) *cobra.Command {
 			}
 			err = s.prompt.ask(
 				question{flag: "name", prompt: "Project name", value: &name},
-				question{flag: "resource-ticket", prompt: "Resource ticket name", value: &ticket, fallback: model.QuotaTicket})
+				question{flag: "resource-ticket", prompt: "Resource ticket name", value: &ticket, fallback: types.QuotaTicket})
 			if err != nil {
 				return err
 			}
@@ -70,9 +70,9 @@ func projectCreate(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			task, err := api.Projects.Create(ctx, tenant.ID, model.ProjectCreateSpec{
+			task, err := api.Projects.Create(ctx, tenant.ID, types.ProjectCreateSpec{
 				Name:           name,
-				ResourceTicket: model.ResourceTicketReservation{Name: ticket, Limits: lines},
+				ResourceTicket: types.ResourceTicketReservation{Name: ticket, Limits: lines},
 				SecurityGroups: splitList(groups),
 			})
 			if err != nil {
@@ -82,7 +82,7 @@ func projectCreate(s *session) *cobra.Command {
 		}),
 	}
 	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the project")
-	c.Flags().StringVarP(&ticket, "resource-ticket", "r", "", "`NAME` of the resource ticket to reserve from (default "+model.QuotaTicket+")")
+	c.Flags().StringVarP(&ticket, "resource-ticket", "r", "", "`NAME` of the resource ticket to reserve from (default "+types.QuotaTicket+")")
 	r.addFlags(c)
 	c.Flags().StringVarP(&groups, "security-groups", "g", "", securityGroupsUsage)
 	refuse(c, "Pleiad has no routers", "default-router-private-ip-cidr/c")
@@ -101,7 +101,7 @@ func projectUpdate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		task, err := api.Projects.Update(ctx, found.ID, model.LimitsSpec{Limits: lines})
+		task, err := api.Projects.Update(ctx, found.ID, types.LimitsSpec{Limits: lines})
 		if err != nil {
 			return err
 		}
@@ -126,12 +126,12 @@ func (r *reservation) addFlags(c *cobra.Command) {
 }
 
 // lines returns the reservation. It prompts for one if no flags were given.
-func (r *reservation) lines(s *session) ([]model.QuotaLineItem, error) {
+func (r *reservation) lines(s *session) ([]types.QuotaLineItem, error) {
 	switch {
 	case r.limits != "" && r.percent != 0:
 		return nil, usagef("--limits and --percent exclude each other")
 	case r.percent != 0:
-		return []model.QuotaLineItem{{Key: quota.KeyPercent, Value: r.percent, Unit: model.UnitCount}}, nil
+		return []types.QuotaLineItem{{Key: quota.KeyPercent, Value: r.percent, Unit: types.UnitCount}}, nil
 	}
 	q := limitsQuestion(&r.limits)
 	q.missing = "--percent or --limits is required, such as --percent 100 or --limits " + exampleLimits

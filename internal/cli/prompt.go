@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/model"
@@ -95,7 +96,7 @@ func (p *prompter) piped() bool {
 func (p *prompter) attended() bool { return p.interactive && !p.piped() }
 
 // choose offers the values of a setting, and returns "" if the user picks none.
-func (p *prompter) choose(c model.HostChoice) (string, error) {
+func (p *prompter) choose(c types.HostChoice) (string, error) {
 	if len(c.Values) == 0 {
 		return "", nil
 	}
@@ -131,7 +132,7 @@ func (p *prompter) pick(heading string, values []string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if value := pickValues(model.HostChoice{Values: values}, cmp.Or(answer, "1")); value != "" {
+		if value := pickValues(types.HostChoice{Values: values}, cmp.Or(answer, "1")); value != "" {
 			return value, nil
 		}
 		p.refuseChoice(answer, values)
@@ -149,7 +150,7 @@ func (p *prompter) listValues(values []string) {
 }
 
 // pickValues returns the values that an answer names, or "" if it names one that is not offered.
-func pickValues(c model.HostChoice, answer string) string {
+func pickValues(c types.HostChoice, answer string) string {
 	picked := []string{answer}
 	if c.List {
 		picked = splitList(answer)

@@ -9,7 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -28,7 +29,7 @@ code of --device-code.`,
 		Example: "  pleiad auth check-provider corp ada\n  pleiad auth check-provider sso ada@example.com\n  pleiad auth check-provider sso --device-code",
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
-		spec := model.ProviderCheckSpec{Provider: strings.ToLower(args[0])}
+		spec := types.ProviderCheckSpec{Provider: strings.ToLower(args[0])}
 		if len(args) == 2 {
 			spec.Username = args[1]
 		}
@@ -36,7 +37,7 @@ code of --device-code.`,
 		if err != nil {
 			return err
 		}
-		isDirectory := func(p model.IdentityProvider) bool { return p.Name == spec.Provider && p.Type == "ldap" }
+		isDirectory := func(p types.IdentityProvider) bool { return p.Name == spec.Provider && p.Type == "ldap" }
 		logsIn := spec.Username == "" && !slices.ContainsFunc(info.Providers, isDirectory)
 		if !logsIn && (l.deviceCode || l.port != 0) {
 			return usagef("--device-code and --callback-port apply only to an OpenID Connect provider without USER")
@@ -57,10 +58,10 @@ code of --device-code.`,
 	return c
 }
 
-func (l *login) checkLogin(ctx context.Context, api *client.Client, provider string) (check *model.ProviderCheck, err error) {
+func (l *login) checkLogin(ctx context.Context, api *client.Client, provider string) (check *types.ProviderCheck, err error) {
 	l.provider = provider
-	err = l.atProvider(ctx, api, func(ctx context.Context, proof model.LoginSpec) (err error) {
-		check, err = api.Auth.CheckProvider(ctx, model.ProviderCheckSpec{
+	err = l.atProvider(ctx, api, func(ctx context.Context, proof types.LoginSpec) (err error) {
+		check, err = api.Auth.CheckProvider(ctx, types.ProviderCheckSpec{
 			Provider: provider, Code: proof.Code, CodeVerifier: proof.CodeVerifier, RedirectURI: proof.RedirectURI, DeviceCode: proof.DeviceCode,
 		})
 		return err
@@ -68,19 +69,19 @@ func (l *login) checkLogin(ctx context.Context, api *client.Client, provider str
 	return check, err
 }
 
-func providerCheckFailure(check *model.ProviderCheck) error {
-	failed := slices.DeleteFunc(slices.Clone(check.Findings), func(f model.Finding) bool { return f.Severity != model.SeverityError })
+func providerCheckFailure(check *types.ProviderCheck) error {
+	failed := slices.DeleteFunc(slices.Clone(check.Findings), func(f types.Finding) bool { return f.Severity != types.SeverityError })
 	if len(failed) > 0 {
 		return fmt.Errorf("the check found %s", model.Count(len(failed), "error"))
 	}
 	return nil
 }
 
-func printProviderCheck(p *printer, check *model.ProviderCheck) error {
+func printProviderCheck(p *printer, check *types.ProviderCheck) error {
 	if p.format.structured() {
 		return p.printDocument(check)
 	}
-	if err := printReport(p, model.HostReport{Findings: check.Findings}, ""); err != nil || p.format == formatBare {
+	if err := printReport(p, types.HostReport{Findings: check.Findings}, ""); err != nil || p.format == formatBare {
 		return err
 	}
 	if len(check.Answers) > 0 {
@@ -93,19 +94,19 @@ func printProviderCheck(p *printer, check *model.ProviderCheck) error {
 		return nil
 	}
 	p.say("")
-	return printObject(p, []column[*model.ProviderCheck]{
-		{"Principal", func(c *model.ProviderCheck) string { return c.Subject }},
-		{"Groups", func(c *model.ProviderCheck) string { return cmp.Or(strings.Join(c.Groups, "\n"), "none") }},
-		{"Roles", func(c *model.ProviderCheck) string { return cmp.Or(joined(c.Roles, "\n", heldRoleText), "none") }},
+	return printObject(p, []column[*types.ProviderCheck]{
+		{"Principal", func(c *types.ProviderCheck) string { return c.Subject }},
+		{"Groups", func(c *types.ProviderCheck) string { return cmp.Or(strings.Join(c.Groups, "\n"), "none") }},
+		{"Roles", func(c *types.ProviderCheck) string { return cmp.Or(joined(c.Roles, "\n", heldRoleText), "none") }},
 	}, check)
 }
 
-var providerAnswerColumns = []column[model.ProviderAnswer]{
-	{"Source", func(a model.ProviderAnswer) string { return a.Source }},
-	{"Name", func(a model.ProviderAnswer) string { return a.Name }},
-	{"Value", func(a model.ProviderAnswer) string { return a.Value }},
+var providerAnswerColumns = []column[types.ProviderAnswer]{
+	{"Source", func(a types.ProviderAnswer) string { return a.Source }},
+	{"Name", func(a types.ProviderAnswer) string { return a.Name }},
+	{"Value", func(a types.ProviderAnswer) string { return a.Value }},
 }
 
-func heldRoleText(g model.Grant) string {
-	return joined(g.Roles, " and ", func(r model.Role) string { return string(r) }) + " on " + g.From + ", as " + g.Principal
+func heldRoleText(g types.Grant) string {
+	return joined(g.Roles, " and ", func(r types.Role) string { return string(r) }) + " on " + g.From + ", as " + g.Principal
 }

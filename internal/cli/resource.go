@@ -10,8 +10,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // resource describes a noun: how to list, show, find, complete and delete its
@@ -50,8 +50,8 @@ type resource[T, C any] struct {
 	list func(c C, ctx context.Context, parent string) ([]T, error)
 	get  func(c C, ctx context.Context, id string) (*T, error)
 	// remove and tasks are nil if the noun has no such command.
-	remove func(c C, ctx context.Context, id string) (*model.Task, error)
-	tasks  func(c C, ctx context.Context, id string, filters ...client.Filter) ([]model.Task, error)
+	remove func(c C, ctx context.Context, id string) (*types.Task, error)
+	tasks  func(c C, ctx context.Context, id string, filters ...client.Filter) ([]types.Task, error)
 }
 
 // all adapts the list method of a noun that belongs to no tenant or project.
@@ -255,14 +255,14 @@ func (r resource[T, C]) unscopedCommand(s *session, name, short string, run func
 }
 
 // action returns a command that starts a task for an object and waits for it.
-func (r resource[T, C]) action(s *session, name, short string, start func(C, context.Context, string) (*model.Task, error)) *cobra.Command {
+func (r resource[T, C]) action(s *session, name, short string, start func(C, context.Context, string) (*types.Task, error)) *cobra.Command {
 	return r.objectCommand(s, name, short, func(ctx context.Context, api *client.Client, args []string) error {
-		return r.change(ctx, s, args[0], func(id string) (*model.Task, error) { return start(r.client(api), ctx, id) })
+		return r.change(ctx, s, args[0], func(id string) (*types.Task, error) { return start(r.client(api), ctx, id) })
 	})
 }
 
 // change starts a task for the object with the given id or name, and waits for it.
-func (r resource[T, C]) change(ctx context.Context, s *session, wanted string, start func(id string) (*model.Task, error)) error {
+func (r resource[T, C]) change(ctx context.Context, s *session, wanted string, start func(id string) (*types.Task, error)) error {
 	found, err := r.resolve(ctx, s, wanted)
 	if err != nil {
 		return err
@@ -375,7 +375,7 @@ func (r resource[T, C]) complete(s *session) cobra.CompletionFunc {
 }
 
 // completeSupported completes a value from one of the lists of what the server supports.
-func completeSupported(s *session, list func(*model.Info) []string) cobra.CompletionFunc {
+func completeSupported(s *session, list func(*types.Info) []string) cobra.CompletionFunc {
 	return func(c *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 		defer cancel()
@@ -401,7 +401,7 @@ func (r resource[T, C]) completeFlag(s *session, c *cobra.Command, flag string) 
 
 // finish waits for a task that creates or changes an object. Programs get the
 // object instead of the task.
-func (r resource[T, C]) finish(ctx context.Context, s *session, task *model.Task, label string) error {
+func (r resource[T, C]) finish(ctx context.Context, s *session, task *types.Task, label string) error {
 	if !s.out.format.structured() {
 		return s.tasks.finish(ctx, task, label)
 	}

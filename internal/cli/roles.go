@@ -8,22 +8,22 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/policy"
 )
 
 const objectHelp = "OBJECT is system, or NOUN/NAME for a tenant, project, cluster, vm or image."
 
-var bindingColumns = []column[model.RoleBinding]{
-	{"Principal", func(b model.RoleBinding) string { return b.Principal }},
+var bindingColumns = []column[types.RoleBinding]{
+	{"Principal", func(b types.RoleBinding) string { return b.Principal }},
 	{"Roles", rolesText},
 }
 
-var grantColumns = []column[model.Grant]{
-	{"Principal", func(g model.Grant) string { return g.Principal }},
-	{"Roles", func(g model.Grant) string { return rolesText(g.RoleBinding) }},
-	{"From", func(g model.Grant) string {
+var grantColumns = []column[types.Grant]{
+	{"Principal", func(g types.Grant) string { return g.Principal }},
+	{"Roles", func(g types.Grant) string { return rolesText(g.RoleBinding) }},
+	{"From", func(g types.Grant) string {
 		if g.SecurityGroup {
 			return g.From + " (security group)"
 		}
@@ -34,13 +34,13 @@ var grantColumns = []column[model.Grant]{
 	}},
 }
 
-func rolesText(b model.RoleBinding) string {
-	return joined(b.Roles, ",", func(r model.Role) string { return string(r) })
+func rolesText(b types.RoleBinding) string {
+	return joined(b.Roles, ",", func(r types.Role) string { return string(r) })
 }
 
 // guarded is an object that has role bindings.
 type guarded struct {
-	model.Entity
+	types.Entity
 	client bound
 }
 
@@ -53,7 +53,7 @@ func cutObject(object string) (noun, name string, named bool) {
 func findGuarded(ctx context.Context, s *session, api *client.Client, object string) (guarded, error) {
 	switch noun, name, named := cutObject(object); {
 	case noun == "system" && !named:
-		return guarded{model.Entity{Kind: policy.System, ID: "default"}, api.Deployments}, nil
+		return guarded{types.Entity{Kind: policy.System, ID: "default"}, api.Deployments}, nil
 	case name == "":
 	case noun == tenants.noun:
 		return resolveGuarded(ctx, s, api, tenants, name)
@@ -71,7 +71,7 @@ func findGuarded(ctx context.Context, s *session, api *client.Client, object str
 
 func resolveGuarded[T any, C bound](ctx context.Context, s *session, api *client.Client, r resource[T, C], name string) (guarded, error) {
 	found, err := r.resolve(ctx, s, name)
-	return guarded{model.Entity{Kind: r.noun, ID: found.ID}, r.client(api)}, err
+	return guarded{types.Entity{Kind: r.noun, ID: found.ID}, r.client(api)}, err
 }
 
 // guardedCommand returns a command whose last argument is an object.
@@ -94,11 +94,11 @@ func guardedCommand(s *session, use, short, example string, run func(context.Con
 func init() { register(forTenants, accessCommand) }
 
 func accessCommand(s *session) *cobra.Command {
-	type sender func(context.Context, *client.Client, guarded, string, model.Role) (*model.Task, error)
+	type sender func(context.Context, *client.Client, guarded, string, types.Role) (*types.Task, error)
 	change := func(name, short string, send sender) *cobra.Command {
 		c := guardedCommand(s, name+" PRINCIPAL ROLE OBJECT", short, "access "+name+` 'corp\developers' contributor project/web`,
 			func(ctx context.Context, api *client.Client, g guarded, args []string) error {
-				task, err := send(ctx, api, g, args[0], model.Role(strings.ToLower(args[1])))
+				task, err := send(ctx, api, g, args[0], types.Role(strings.ToLower(args[1])))
 				if err != nil {
 					return err
 				}
@@ -126,13 +126,13 @@ service account. "pleiad auth whoami" shows users their own.`
 		change("grant", "Grant a role on an object and everything in it", grantRole), change("revoke", "Revoke a role on an object", revokeRole))
 }
 
-func grantRole(ctx context.Context, _ *client.Client, g guarded, principal string, role model.Role) (*model.Task, error) {
-	return g.client.ChangeRoleBinding(ctx, g.ID, model.RoleBindingDelta{Principal: principal, Action: "ADD", Role: role, Verify: true})
+func grantRole(ctx context.Context, _ *client.Client, g guarded, principal string, role types.Role) (*types.Task, error) {
+	return g.client.ChangeRoleBinding(ctx, g.ID, types.RoleBindingDelta{Principal: principal, Action: "ADD", Role: role, Verify: true})
 }
 
 // revokeRole removes the role binding and the security group that give a principal a role. It fails
 // if there is neither, so that a misspelled revocation does not look like a success.
-func revokeRole(ctx context.Context, api *client.Client, g guarded, principal string, role model.Role) (task *model.Task, err error) {
+func revokeRole(ctx context.Context, api *client.Client, g guarded, principal string, role types.Role) (task *types.Task, err error) {
 	access, err := api.Auth.Access(ctx, g.Entity)
 	if err != nil {
 		return nil, err
@@ -162,24 +162,24 @@ func revokeRole(ctx context.Context, api *client.Client, g guarded, principal st
 		task, err = groups.SetSecurityGroups(ctx, g.ID, otherGroups)
 	}
 	if err == nil && isBound {
-		task, err = g.client.ChangeRoleBinding(ctx, g.ID, model.RoleBindingDelta{Principal: principal, Action: "REMOVE", Role: role})
+		task, err = g.client.ChangeRoleBinding(ctx, g.ID, types.RoleBindingDelta{Principal: principal, Action: "REMOVE", Role: role})
 	}
 	return task, err
 }
 
 // findAsked returns the object that can-i asks about. The permission to create an object is one
 // on the object that will contain it.
-func findAsked(ctx context.Context, s *session, api *client.Client, permission policy.Permission, object string) (model.Entity, error) {
+func findAsked(ctx context.Context, s *session, api *client.Client, permission policy.Permission, object string) (types.Entity, error) {
 	switch noun, name, named := cutObject(object); {
 	case permission == policy.Create && slices.Contains([]string{clusters.noun, vms.noun, disks.noun}, noun):
 		project, err := s.scope.project(ctx)
-		return model.Entity{Kind: projects.noun, ID: project.ID}, err
+		return types.Entity{Kind: projects.noun, ID: project.ID}, err
 	case permission == policy.Create && noun == projects.noun && !named:
 		tenant, err := s.scope.tenant(ctx)
-		return model.Entity{Kind: tenants.noun, ID: tenant.ID}, err
+		return types.Entity{Kind: tenants.noun, ID: tenant.ID}, err
 	case noun == disks.noun && name != "":
 		disk, err := disks.resolve(ctx, s, name)
-		return model.Entity{Kind: "persistent-disk", ID: disk.ID}, err
+		return types.Entity{Kind: "persistent-disk", ID: disk.ID}, err
 	}
 	g, err := findGuarded(ctx, s, api, object)
 	return g.Entity, err

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // This file has the forms of "pleiad -n" that scripts for Photon's CLI parse.
@@ -18,31 +18,31 @@ func fields(values ...any) string {
 	return joined(values, "\t", func(v any) string { return oneLine(fmt.Sprint(v)) })
 }
 
-func scriptedQuota(lines []model.QuotaLineItem) string {
-	return joined(lines, ",", func(l model.QuotaLineItem) string { return fmt.Sprintf("%s:%g:%s", l.Key, l.Value, l.Unit) })
+func scriptedQuota(lines []types.QuotaLineItem) string {
+	return joined(lines, ",", func(l types.QuotaLineItem) string { return fmt.Sprintf("%s:%g:%s", l.Key, l.Value, l.Unit) })
 }
 
 // printScriptedVM prints one line each for the VM, its disks and its discs.
-func printScriptedVM(w io.Writer, v *model.VM) error {
+func printScriptedVM(w io.Writer, v *types.VM) error {
 	metadata := joined(slices.Sorted(maps.Keys(v.Metadata)), ",", func(key string) string { return key + ":" + v.Metadata[key] })
 	_, err := fmt.Fprintf(w, "%s\n%s\n%s\n",
 		fields(v.ID, v.Name, v.State, v.Flavor, v.SourceImageID, v.Host, v.Datastore, metadata, strings.Join(v.Tags, ",")),
-		joined(v.AttachedDisks, ",", func(d model.AttachedDisk) string {
+		joined(v.AttachedDisks, ",", func(d types.AttachedDisk) string {
 			return fields(d.ID, d.Name, d.Kind, d.Flavor, d.CapacityGB, d.BootDisk)
 		}),
-		joined(v.AttachedISOs, ",", func(i model.ISO) string { return fields(i.ID, i.Name, i.Kind, i.Size) }))
+		joined(v.AttachedISOs, ",", func(i types.ISO) string { return fields(i.ID, i.Name, i.Kind, i.Size) }))
 	return err
 }
 
 // printScriptedTask prints one line for the task and one for each step.
-func printScriptedTask(w io.Writer, t *model.Task) (err error) {
+func printScriptedTask(w io.Writer, t *types.Task) (err error) {
 	var result []byte
 	if t.ResourceProperties != nil {
 		if result, err = json.Marshal(t.ResourceProperties); err != nil {
 			return err
 		}
 	}
-	code := func(e model.Error) string { return string(e.Code) }
+	code := func(e types.Error) string { return string(e.Code) }
 	lines := []string{fields(t.ID, t.State, t.Entity.ID, t.Entity.Kind, t.Operation, t.StartedTime, t.EndTime, string(result))}
 	for _, s := range t.Steps {
 		lines = append(lines, fields(s.Sequence, s.Operation, s.State, s.StartedTime, s.EndTime, joined(s.Errors, ",", code), joined(s.Warnings, ",", code)))

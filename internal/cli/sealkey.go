@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func init() { register(forOperators, sealKeyCommand) }
@@ -27,11 +27,11 @@ func sealKeyList(s *session) *cobra.Command {
 			if s.out.format.structured() {
 				return s.out.printDocument(keys)
 			}
-			err = printList(s.out, []column[model.SealKey]{
-				{"ID", func(k model.SealKey) string { return k.ID }},
-				{"Use", func(k model.SealKey) string { return keyUse(keys, k) }},
-				{"Values", func(k model.SealKey) string { return strconv.Itoa(k.Values) }},
-				{"In key file", func(k model.SealKey) string { return strconv.FormatBool(k.InFile) }},
+			err = printList(s.out, []column[types.SealKey]{
+				{"ID", func(k types.SealKey) string { return k.ID }},
+				{"Use", func(k types.SealKey) string { return keyUse(keys, k) }},
+				{"Values", func(k types.SealKey) string { return strconv.Itoa(k.Values) }},
+				{"In key file", func(k types.SealKey) string { return strconv.FormatBool(k.InFile) }},
 			}, keys.Keys, nil)
 			for _, server := range keys.Pending {
 				s.out.say("Server %s does not have key %s", server, keys.Wanted)
@@ -42,7 +42,7 @@ func sealKeyList(s *session) *cobra.Command {
 }
 
 // keyUse describes what a key is currently used for.
-func keyUse(keys *model.SealKeys, k model.SealKey) string {
+func keyUse(keys *types.SealKeys, k types.SealKey) string {
 	switch {
 	case k.ID == keys.InUse:
 		return "seals"

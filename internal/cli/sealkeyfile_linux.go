@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -48,7 +48,7 @@ a copy with them.`,
 			if err != nil {
 				return err
 			}
-			i := slices.IndexFunc(keys.Keys, func(k model.SealKey) bool { return k.ID == id.String() })
+			i := slices.IndexFunc(keys.Keys, func(k types.SealKey) bool { return k.ID == id.String() })
 			switch {
 			case id.String() == keys.InUse:
 				return fmt.Errorf("key %s is in use; add another one first with \"pleiad seal-key add\"", id)

@@ -5,18 +5,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var serviceAccounts = resource[model.ServiceAccount, client.ServiceAccounts]{
+var serviceAccounts = resource[types.ServiceAccount, client.ServiceAccounts]{
 	noun: "service-account", short: "Manage the accounts of a project's programs", example: "ci", scope: inProject,
 	client: func(c *client.Client) client.ServiceAccounts { return c.ServiceAccounts },
-	ref:    func(a model.ServiceAccount) ref { return ref{a.ID, a.Name} },
-	columns: []column[model.ServiceAccount]{
-		{"ID", func(a model.ServiceAccount) string { return a.ID }},
-		{"Name", func(a model.ServiceAccount) string { return a.Name }},
-		{"Principal", func(a model.ServiceAccount) string { return a.Principal }},
+	ref:    func(a types.ServiceAccount) ref { return ref{a.ID, a.Name} },
+	columns: []column[types.ServiceAccount]{
+		{"ID", func(a types.ServiceAccount) string { return a.ID }},
+		{"Name", func(a types.ServiceAccount) string { return a.Name }},
+		{"Principal", func(a types.ServiceAccount) string { return a.Principal }},
 	},
 	list:   client.ServiceAccounts.List,
 	get:    client.ServiceAccounts.Get,
@@ -34,7 +34,7 @@ func serviceAccountCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			task, err := api.ServiceAccounts.Create(ctx, project.ID, model.ServiceAccountCreateSpec{Name: args[0], Role: model.Role(role)})
+			task, err := api.ServiceAccounts.Create(ctx, project.ID, types.ServiceAccountCreateSpec{Name: args[0], Role: types.Role(role)})
 			if err != nil {
 				return err
 			}
@@ -50,7 +50,7 @@ func serviceAccountCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return flags.create(s, func(spec model.TokenSpec) (*model.Token, error) {
+		return flags.create(s, func(spec types.TokenSpec) (*types.Token, error) {
 			return api.ServiceAccounts.CreateToken(ctx, account.ID, spec)
 		})
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -33,7 +34,7 @@ func (o *setupFlags) addFlags(s *session, c *cobra.Command) {
 		f.StringVar(&o.linkFile, "link-file", "", "`FILE` with the setup link, if this is not the server's machine")
 		f.StringVar(&o.fingerprint, "fingerprint", "", "`SHA256` of the CA of the server in the link")
 	})
-	o.host.prefix, o.host.tags = "host-", model.UsageCloud
+	o.host.prefix, o.host.tags = "host-", types.UsageCloud
 	flagGroup(c, "Host", func(f *pflag.FlagSet) {
 		spec := &o.host.spec
 		f.StringVar(&spec.Driver, "host-driver", "", driverUsage)
@@ -45,7 +46,7 @@ func (o *setupFlags) addFlags(s *session, c *cobra.Command) {
 		f.StringArrayVar((*[]string)(&o.host.metadata), "host-metadata", nil, "`KEY=VALUE` settings of the driver, comma separated")
 		addOvercommitFlag(f, &spec.CPUOvercommit, "the installation's setting")
 	})
-	must(c.RegisterFlagCompletionFunc("host-driver", completeSupported(s, func(i *model.Info) []string { return i.Drivers })))
+	must(c.RegisterFlagCompletionFunc("host-driver", completeSupported(s, func(i *types.Info) []string { return i.Drivers })))
 	flagGroup(c, "Subnet", func(f *pflag.FlagSet) {
 		f.StringVar(&o.plan.Subnet.Network, "network", "", "`NAME` of the host's network for the nodes (default: the best one)")
 		f.StringVar(&o.plan.Subnet.CIDR, "cidr", "", "`CIDR` of that network (default: as the host knows it)")
@@ -69,7 +70,7 @@ func (o *setupFlags) addFlags(s *session, c *cobra.Command) {
 func (o *setupFlags) completePlan(f *pflag.FlagSet) {
 	o.plan.SkipCluster = f.Changed("cluster") && o.plan.Cluster == ""
 	o.plan.AskWorkers = !f.Changed("worker-count")
-	var spec model.ClusterCreateSpec
+	var spec types.ClusterCreateSpec
 	o.addOns.fill(&spec)
 	o.plan.AddOns = spec.AddOns
 }

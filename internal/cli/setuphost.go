@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // setupHost implements wizard.Host with the questions and checks of "host create".
@@ -19,7 +19,7 @@ type setupHost struct {
 func (u *setupHost) HasAddress() bool { return u.host.spec.Address != "" }
 
 // Find returns the registered host that the flags describe, or nil.
-func (u *setupHost) Find(ctx context.Context, api *client.Client, known []model.Host) (*model.Host, error) {
+func (u *setupHost) Find(ctx context.Context, api *client.Client, known []types.Host) (*types.Host, error) {
 	info, err := api.System.Version(ctx)
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func (u *setupHost) Find(ctx context.Context, api *client.Client, known []model.
 	}
 	for _, h := range known {
 		// A setting that the flags leave out may have been an answer of an earlier run.
-		given := slices.DeleteFunc(slices.Clone(info.DriverSettings[h.Driver]), func(s model.HostSetting) bool { return spec.Metadata[s.Key] == "" })
+		given := slices.DeleteFunc(slices.Clone(info.DriverSettings[h.Driver]), func(s types.HostSetting) bool { return spec.Metadata[s.Key] == "" })
 		if describes(spec, h, given) {
 			return &h, nil
 		}
@@ -39,14 +39,14 @@ func (u *setupHost) Find(ctx context.Context, api *client.Client, known []model.
 }
 
 // Check checks the new host. It prints the findings for a person, and else only if they are errors.
-func (u *setupHost) Check(ctx context.Context, api *client.Client) (report model.HostReport, err error) {
+func (u *setupHost) Check(ctx context.Context, api *client.Client) (report types.HostReport, err error) {
 	if !u.prompt.interactive {
 		if err := cmp.Or(u.host.checkDriver(ctx, api), u.host.complete(u.prompt)); err != nil {
 			return report, err
 		}
 	}
 	report, err = api.Hosts.CheckNew(ctx, u.host.spec)
-	if cause := model.AsError(err); cause.Code == model.CodeHostCertificate && cause.Data["fingerprint"] != "" && u.host.spec.Fingerprint == "" {
+	if cause := types.AsError(err); cause.Code == types.CodeHostCertificate && cause.Data["fingerprint"] != "" && u.host.spec.Fingerprint == "" {
 		return report, withAction(err, "if this is the host's fingerprint, pass --host-fingerprint "+cause.Data["fingerprint"])
 	}
 	if err != nil {

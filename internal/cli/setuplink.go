@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // setupLink is the link that creates the first administrator.
@@ -87,7 +87,7 @@ Run the command with sudo on the server's machine, or log in with admin.token fi
 				return err
 			}
 			defer api.Close()
-			var issued *model.SetupLink
+			var issued *types.SetupLink
 			if issued, err = api.NewSetupLink(c.Context()); err != nil {
 				return err
 			}

@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
 )
 
@@ -127,7 +127,7 @@ func (u *setupLogin) useToken(ctx context.Context, token, refreshToken string) (
 	switch {
 	case err == nil && mayOperate(status):
 		u.server.Status = status
-	case err != nil && model.AsError(err).Code.Status() != http.StatusUnauthorized:
+	case err != nil && types.AsError(err).Code.Status() != http.StatusUnauthorized:
 		return err
 	}
 	return nil
@@ -157,7 +157,7 @@ func (u *setupLogin) EnsureAdministrator(ctx context.Context) (err error) {
 	case !loggedIn || u.adminPassword != "":
 		err = u.logIn(ctx)
 	default:
-		u.out.say("%s", u.server.SkipText(model.SetupAdministrator))
+		u.out.say("%s", u.server.SkipText(types.SetupAdministrator))
 	}
 	if err != nil {
 		return err
@@ -202,7 +202,7 @@ func (u *setupLogin) createAdministrator(ctx context.Context) error {
 		}
 		token = link.Token
 	}
-	if _, err := u.server.API.Setup(ctx, model.SetupSpec{Token: token, Name: u.admin, Password: u.adminPassword}); err != nil {
+	if _, err := u.server.API.Setup(ctx, types.SetupSpec{Token: token, Name: u.admin, Password: u.adminPassword}); err != nil {
 		return err
 	}
 	u.out.say("Created administrator %s", u.admin)
@@ -235,7 +235,7 @@ func (u *setupLogin) logIn(ctx context.Context) error {
 			return err
 		}
 	}
-	t, err := u.server.API.Auth.Login(ctx, model.LoginSpec{Username: u.admin, Password: u.adminPassword})
+	t, err := u.server.API.Auth.Login(ctx, types.LoginSpec{Username: u.admin, Password: u.adminPassword})
 	if err != nil {
 		return err
 	}

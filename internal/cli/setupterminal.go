@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // setupTerminal implements wizard.Terminal.
@@ -59,7 +59,7 @@ func (t setupTerminal) Warn(line string) { fmt.Fprintln(t.stderr, line) }
 // setupProgress implements wizard.Progress.
 type setupProgress struct{ *taskWaiter }
 
-func (p setupProgress) Await(ctx context.Context, task model.Task) (string, error) {
+func (p setupProgress) Await(ctx context.Context, task types.Task) (string, error) {
 	done, err := p.follow(ctx, task, task.EntityName)
 	if err != nil {
 		return "", err
@@ -68,7 +68,7 @@ func (p setupProgress) Await(ctx context.Context, task model.Task) (string, erro
 	return done.Entity.ID, nil
 }
 
-func (p setupProgress) Follow(ctx context.Context, task model.Task, label string) error {
+func (p setupProgress) Follow(ctx context.Context, task types.Task, label string) error {
 	_, err := p.follow(ctx, task, label)
 	return err
 }

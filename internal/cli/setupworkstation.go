@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // setupWorkstation implements wizard.Workstation with the context file and the kubeconfig file.
@@ -72,7 +72,7 @@ func (u setupWorkstation) giveAccess(ctx context.Context, api *client.Client, re
 	switch k, err := kindOf(ctx, api, cluster); {
 	case err != nil:
 		return "", err
-	case !k.Has(model.FeatureKubeconfig):
+	case !k.Has(types.FeatureKubeconfig):
 		return machine.Shell(parentProgram()).Evaluate("pleiad cluster env " + cluster.Name), nil
 	}
 	file, err := u.kubeconfigPath()

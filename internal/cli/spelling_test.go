@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func TestPairs(t *testing.T) {
@@ -22,7 +22,7 @@ func TestPairs(t *testing.T) {
 func TestChoiceInAnotherCase(t *testing.T) {
 	var out strings.Builder
 	p := prompter{in: strings.NewReader("fats\nFAST\n"), out: &out, interactive: true}
-	got, err := p.choose(model.HostChoice{Values: []string{"slow", "fast"}})
+	got, err := p.choose(types.HostChoice{Values: []string{"slow", "fast"}})
 	if got != "fast" || !strings.Contains(out.String(), `"fats" is not in the list`) {
 		t.Errorf("got %q and %v after %q, want fast after a refusal", got, err, out.String())
 	}

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // clusterStepName matches the steps that build or resize a cluster of any type.
@@ -22,7 +22,7 @@ var clusterStepTitles = map[string]string{
 
 // stepTitle words the operation of a step for the display on a terminal. Logs and errors keep the
 // operation itself, so that people can search for it.
-func stepTitle(entity model.Entity, operation string) string {
+func stepTitle(entity types.Entity, operation string) string {
 	switch {
 	case operation == "RESERVE_RESOURCE":
 		return "Reserve quota and capacity"

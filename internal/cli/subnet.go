@@ -9,44 +9,44 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
-var subnets = resource[model.Subnet, client.Subnets]{
+var subnets = resource[types.Subnet, client.Subnets]{
 	noun: "subnet", aliases: []string{"network"}, short: "Manage the networks that VMs are attached to", example: "nodes",
 	client: func(c *client.Client) client.Subnets { return c.Subnets },
-	ref:    func(n model.Subnet) ref { return ref{n.ID, n.Name} },
-	columns: []column[model.Subnet]{
-		{"ID", func(n model.Subnet) string { return n.ID }},
-		{"Name", func(n model.Subnet) string { return n.Name }},
-		{"State", func(n model.Subnet) string { return string(n.State) }},
-		{"PortGroups", func(n model.Subnet) string { return strings.Join(n.PortGroups.Names, ",") }},
-		{"Descriptions", func(n model.Subnet) string { return n.Description }},
-		{"IsDefault", func(n model.Subnet) string { return strconv.FormatBool(n.IsDefault) }},
-		{"CIDR", func(n model.Subnet) string { return n.CIDR }},
+	ref:    func(n types.Subnet) ref { return ref{n.ID, n.Name} },
+	columns: []column[types.Subnet]{
+		{"ID", func(n types.Subnet) string { return n.ID }},
+		{"Name", func(n types.Subnet) string { return n.Name }},
+		{"State", func(n types.Subnet) string { return string(n.State) }},
+		{"PortGroups", func(n types.Subnet) string { return strings.Join(n.PortGroups.Names, ",") }},
+		{"Descriptions", func(n types.Subnet) string { return n.Description }},
+		{"IsDefault", func(n types.Subnet) string { return strconv.FormatBool(n.IsDefault) }},
+		{"CIDR", func(n types.Subnet) string { return n.CIDR }},
 	},
-	details: []column[model.Subnet]{
-		{"ID", func(n model.Subnet) string { return n.ID }},
-		{"Name", func(n model.Subnet) string { return n.Name }},
-		{"State", func(n model.Subnet) string { return string(n.State) }},
-		{"PortGroups", func(n model.Subnet) string { return strings.Join(n.PortGroups.Names, ",") }},
-		{"Description", func(n model.Subnet) string { return n.Description }},
-		{"IsDefault", func(n model.Subnet) string { return strconv.FormatBool(n.IsDefault) }},
-		{"CIDR", func(n model.Subnet) string { return n.CIDR }},
-		{"Gateway", func(n model.Subnet) string { return n.Gateway }},
-		{"DNS", func(n model.Subnet) string { return strings.Join(n.DNS, ",") }},
-		{"Addresses", func(n model.Subnet) string {
+	details: []column[types.Subnet]{
+		{"ID", func(n types.Subnet) string { return n.ID }},
+		{"Name", func(n types.Subnet) string { return n.Name }},
+		{"State", func(n types.Subnet) string { return string(n.State) }},
+		{"PortGroups", func(n types.Subnet) string { return strings.Join(n.PortGroups.Names, ",") }},
+		{"Description", func(n types.Subnet) string { return n.Description }},
+		{"IsDefault", func(n types.Subnet) string { return strconv.FormatBool(n.IsDefault) }},
+		{"CIDR", func(n types.Subnet) string { return n.CIDR }},
+		{"Gateway", func(n types.Subnet) string { return n.Gateway }},
+		{"DNS", func(n types.Subnet) string { return strings.Join(n.DNS, ",") }},
+		{"Addresses", func(n types.Subnet) string {
 			if n.RangeStart == "" {
 				return ""
 			}
 			return n.RangeStart + " to " + n.RangeEnd
 		}},
-		{"Tenant", func(n model.Subnet) string { return n.TenantID }},
-		{"Project", func(n model.Subnet) string { return n.ProjectID }},
-		{"Gateway host", func(n model.Subnet) string { return n.HostID }},
-		{"Filtered", func(n model.Subnet) string { return strconv.FormatBool(!n.Unfiltered) }},
+		{"Tenant", func(n types.Subnet) string { return n.TenantID }},
+		{"Project", func(n types.Subnet) string { return n.ProjectID }},
+		{"Gateway host", func(n types.Subnet) string { return n.HostID }},
+		{"Filtered", func(n types.Subnet) string { return strconv.FormatBool(!n.Unfiltered) }},
 	},
 	list:   all(client.Subnets.List),
 	get:    client.Subnets.Get,
@@ -66,7 +66,7 @@ func subnetCommand(s *session) *cobra.Command {
 const noVirtualNetworks = "Pleiad has no virtual networks of NSX: give a project its own network with 'subnet create --project'"
 
 func subnetCreate(s *session) *cobra.Command {
-	var spec model.SubnetCreateSpec
+	var spec types.SubnetCreateSpec
 	var portGroups, dns, addresses string
 	c := &cobra.Command{
 		Use: "create", Short: "Create a subnet", Args: args(0, 0),
@@ -148,7 +148,7 @@ func offerNetworks(ctx context.Context, api *client.Client, q *question) {
 func parseRange(text string) (start, end string, err error) { return notation.ParseRange(text) }
 
 func subnetUpdate(s *session) *cobra.Command {
-	var spec model.SubnetUpdateSpec
+	var spec types.SubnetUpdateSpec
 	var dns, addresses string
 	c := subnets.objectCommand(s, "update", "Rename a subnet or add addresses to it", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := subnets.resolve(ctx, s, args[0])

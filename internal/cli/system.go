@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 func init() {
@@ -30,22 +30,22 @@ func systemCommand(s *session) *cobra.Command {
 			}
 			s.out.say("Overall status: %s\n", status.Status)
 			if s.out.format == formatBare {
-				if err := printRow(s.out.w, []column[model.SystemStatus]{
-					{"Status", func(v model.SystemStatus) string { return v.Status }},
+				if err := printRow(s.out.w, []column[types.SystemStatus]{
+					{"Status", func(v types.SystemStatus) string { return v.Status }},
 				}, *status); err != nil {
 					return err
 				}
 			}
 			defer s.sayMissing(ctx, api)
-			return printList(s.out, []column[model.ComponentStatus]{
-				{"Component", func(c model.ComponentStatus) string {
+			return printList(s.out, []column[types.ComponentStatus]{
+				{"Component", func(c types.ComponentStatus) string {
 					if c.Component == "photon-controller" && s.out.format == formatTable { // the name that Photon's clients expect
 						return "server"
 					}
 					return c.Component
 				}},
-				{"Status", func(c model.ComponentStatus) string { return c.Status }},
-				{"Message", func(c model.ComponentStatus) string { return c.Message }},
+				{"Status", func(c types.ComponentStatus) string { return c.Status }},
+				{"Message", func(c types.ComponentStatus) string { return c.Message }},
 			}, status.Components, nil)
 		}),
 	}
@@ -72,19 +72,19 @@ func systemInfo(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printObject(s.out, []column[model.SystemInfo]{
-				{"State", func(i model.SystemInfo) string { return string(i.State) }},
-				{"Image datastores", func(i model.SystemInfo) string { return strings.Join(i.ImageDatastores, ",") }},
-				{"Auth enabled", func(i model.SystemInfo) string { return strconv.FormatBool(i.Auth.Enabled) }},
-				{"Cluster types", func(i model.SystemInfo) string {
+			return printObject(s.out, []column[types.SystemInfo]{
+				{"State", func(i types.SystemInfo) string { return string(i.State) }},
+				{"Image datastores", func(i types.SystemInfo) string { return strings.Join(i.ImageDatastores, ",") }},
+				{"Auth enabled", func(i types.SystemInfo) string { return strconv.FormatBool(i.Auth.Enabled) }},
+				{"Cluster types", func(i types.SystemInfo) string {
 					types := make([]string, len(i.ServiceConfigurations))
 					for n, c := range i.ServiceConfigurations {
 						types[n] = string(c.Type) + " " + c.ImageID
 					}
 					return strings.Join(types, "\n")
 				}},
-				{"Version", func(i model.SystemInfo) string { return i.FullVersion }},
-				{"Network type", func(i model.SystemInfo) string { return i.NetworkType }},
+				{"Version", func(i types.SystemInfo) string { return i.FullVersion }},
+				{"Network type", func(i types.SystemInfo) string { return i.NetworkType }},
 			}, *info)
 		}),
 	}

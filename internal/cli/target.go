@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
@@ -212,11 +212,11 @@ func targetInfo(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printObject(s.out, []column[model.Info]{
-				{"Base version", func(i model.Info) string { return i.BaseVersion }},
-				{"Full version", func(i model.Info) string { return i.FullVersion }},
-				{"Git commit hash", func(i model.Info) string { return i.GitCommitHash }},
-				{"Network type", func(i model.Info) string { return i.NetworkType }},
+			return printObject(s.out, []column[types.Info]{
+				{"Base version", func(i types.Info) string { return i.BaseVersion }},
+				{"Full version", func(i types.Info) string { return i.FullVersion }},
+				{"Git commit hash", func(i types.Info) string { return i.GitCommitHash }},
+				{"Network type", func(i types.Info) string { return i.NetworkType }},
 			}, *info)
 		}),
 	}

@@ -7,36 +7,38 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var tasks = resource[model.Task, client.Tasks]{
+var tasks = resource[types.Task, client.Tasks]{
 	noun: "task", short: "Show tasks, and follow or cancel them", example: "ID",
 	client: func(c *client.Client) client.Tasks { return c.Tasks },
-	ref:    func(t model.Task) ref { return ref{ID: t.ID} },
-	columns: []column[model.Task]{
-		{"ID", func(t model.Task) string { return t.ID }},
-		{"State", func(t model.Task) string { return string(t.State) }},
-		{"Operation", func(t model.Task) string { return t.Operation }},
-		{"Start Time", func(t model.Task) string { return timeText(t.StartedTime) }},
-		{"Duration", func(t model.Task) string { return spanText(t.StartedTime, t.EndTime) }},
+	ref:    func(t types.Task) ref { return ref{ID: t.ID} },
+	columns: []column[types.Task]{
+		{"ID", func(t types.Task) string { return t.ID }},
+		{"State", func(t types.Task) string { return string(t.State) }},
+		{"Operation", func(t types.Task) string { return t.Operation }},
+		{"Start Time", func(t types.Task) string { return timeText(t.StartedTime) }},
+		{"Duration", func(t types.Task) string { return spanText(t.StartedTime, t.EndTime) }},
 	},
-	name:  &column[model.Task]{"Requested by", func(t model.Task) string { return t.RequestedBy }},
-	state: func(t model.Task) string { return string(t.State) },
-	scripted: map[string]func(model.Task) string{
-		"Start Time": func(v model.Task) string { return fmt.Sprint(v.StartedTime) },
-		"Duration":   func(v model.Task) string { return fmt.Sprint(max(v.EndTime-v.StartedTime, 0)) },
+	name:  &column[types.Task]{"Requested by", func(t types.Task) string { return t.RequestedBy }},
+	state: func(t types.Task) string { return string(t.State) },
+	scripted: map[string]func(types.Task) string{
+		"Start Time": func(v types.Task) string { return fmt.Sprint(v.StartedTime) },
+		"Duration":   func(v types.Task) string { return fmt.Sprint(max(v.EndTime-v.StartedTime, 0)) },
 	},
-	list: func(c client.Tasks, ctx context.Context, _ string) ([]model.Task, error) { return c.List(ctx) },
+	list: func(c client.Tasks, ctx context.Context, _ string) ([]types.Task, error) { return c.List(ctx) },
 	get:  client.Tasks.Get,
 }
 
-var stepColumns = []column[model.Step]{
-	{"Step", func(t model.Step) string { return t.Operation }},
-	{"State", func(t model.Step) string { return string(t.State) }},
-	{"Duration", func(t model.Step) string { return spanText(t.StartedTime, t.EndTime) }},
-	{"Progress", func(t model.Step) string { return t.Progress }},
+var stepColumns = []column[types.Step]{
+	{"Step", func(t types.Step) string { return t.Operation }},
+	{"State", func(t types.Step) string { return string(t.State) }},
+	{"Duration", func(t types.Step) string { return spanText(t.StartedTime, t.EndTime) }},
+	{"Progress", func(t types.Step) string { return t.Progress }},
 }
 
 // spanText formats the time from start to end. It returns "" if one is missing.
@@ -78,7 +80,7 @@ func taskList(s *session) *cobra.Command {
 func taskStateFlag(c *cobra.Command, state *string) {
 	c.Flags().StringVarP(state, "state", "s", "", "list only tasks in this `STATE`: QUEUED, STARTED, COMPLETED or ERROR")
 	must(c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions([]string{
-		string(model.TaskQueued), string(model.TaskStarted), string(model.TaskCompleted), string(model.TaskError),
+		string(types.TaskQueued), string(types.TaskStarted), string(types.TaskCompleted), string(types.TaskError),
 	}, cobra.ShellCompDirectiveNoFileComp)))
 }
 
@@ -98,15 +100,15 @@ func taskShow(s *session) *cobra.Command {
 			if s.out.format.structured() {
 				return s.out.printDocument(t)
 			}
-			entity := column[model.Task]{"Entity", func(t model.Task) string { return t.Entity.Kind + " " + t.Entity.ID }}
-			if err := printObject(s.out, append([]column[model.Task]{entity, *tasks.name}, tasks.columns...), *t); err != nil {
+			entity := column[types.Task]{"Entity", func(t types.Task) string { return t.Entity.Kind + " " + t.Entity.ID }}
+			if err := printObject(s.out, append([]column[types.Task]{entity, *tasks.name}, tasks.columns...), *t); err != nil {
 				return err
 			}
 			s.out.say("")
 			if err := printTable(s.out.w, stepColumns, t.Steps); err != nil {
 				return err
 			}
-			if t.State == model.TaskError {
+			if t.State == types.TaskError {
 				for _, cause := range newTaskError(*t).causes {
 					s.out.say("")
 					writeError(s.out.w, cause.Code, cause.Message, s.linkManual(cause.Action))
@@ -145,7 +147,7 @@ VM, disk or backup deletes it. Deletions and restores cannot be canceled.`,
 			if err != nil {
 				return err
 			}
-			if effect, refusal := t.CancelEffect(); refusal == nil { // otherwise the server says why not
+			if effect, refusal := convert.To[*model.Task](t).CancelEffect(); refusal == nil { // otherwise the server says why not
 				if err := s.prompt.confirm(fmt.Sprintf("cancel %s of %s and %s", t.Operation, entityText(*t), effect)); err != nil {
 					return err
 				}

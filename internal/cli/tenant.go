@@ -6,20 +6,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var tenants = resource[model.Tenant, client.Tenants]{
+var tenants = resource[types.Tenant, client.Tenants]{
 	noun: "tenant", short: "Manage companies and departments", example: "acme",
 	client: func(c *client.Client) client.Tenants { return c.Tenants },
-	ref:    func(t model.Tenant) ref { return ref{t.ID, t.Name} },
-	columns: []column[model.Tenant]{
-		{"ID", func(t model.Tenant) string { return t.ID }},
-		{"Name", func(t model.Tenant) string { return t.Name }},
-		{"Security groups", func(t model.Tenant) string { return groupsText(t.SecurityGroups) }},
+	ref:    func(t types.Tenant) ref { return ref{t.ID, t.Name} },
+	columns: []column[types.Tenant]{
+		{"ID", func(t types.Tenant) string { return t.ID }},
+		{"Name", func(t types.Tenant) string { return t.Name }},
+		{"Security groups", func(t types.Tenant) string { return groupsText(t.SecurityGroups) }},
 	},
-	optional: []column[model.Tenant]{{"Address limit", func(t model.Tenant) string { return t.AddressLimit }}},
+	optional: []column[types.Tenant]{{"Address limit", func(t types.Tenant) string { return t.AddressLimit }}},
 	list:     all(client.Tenants.List),
 	get:      client.Tenants.Get,
 	remove:   client.Tenants.Delete,
@@ -45,13 +45,13 @@ func tenantCreate(s *session) *cobra.Command {
 			if err := s.prompt.ask(question{flag: "name", prompt: "Tenant name", value: &name}); err != nil {
 				return err
 			}
-			spec := model.TenantCreateSpec{Name: name, SecurityGroups: splitList(groups)}
+			spec := types.TenantCreateSpec{Name: name, SecurityGroups: splitList(groups)}
 			if limits != "" {
 				items, err := parseLimits(limits)
 				if err != nil {
 					return err
 				}
-				spec.Quota = &model.Quota{Items: items}
+				spec.Quota = &types.Quota{Items: items}
 			}
 			task, err := api.Tenants.Create(ctx, spec)
 			if err != nil {
@@ -61,7 +61,7 @@ func tenantCreate(s *session) *cobra.Command {
 		}),
 	}
 	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the tenant")
-	c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage+"; creates a resource ticket named "+model.QuotaTicket)
+	c.Flags().StringVarP(&limits, "limits", "l", "", limitsUsage+"; creates a resource ticket named "+types.QuotaTicket)
 	c.Flags().StringVarP(&groups, "security-groups", "s", "", securityGroupsUsage)
 	return c
 }

@@ -7,17 +7,17 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-var addressColumns = []column[model.AddressUse]{
-	{"Subnet", func(u model.AddressUse) string { return u.SubnetName }},
-	{"Used", func(u model.AddressUse) string { return strconv.Itoa(u.Used) }},
-	{"Limit", func(u model.AddressUse) string {
+var addressColumns = []column[types.AddressUse]{
+	{"Subnet", func(u types.AddressUse) string { return u.SubnetName }},
+	{"Used", func(u types.AddressUse) string { return strconv.Itoa(u.Used) }},
+	{"Limit", func(u types.AddressUse) string {
 		if u.Limit == nil {
-			return model.NoAddressLimit
+			return types.NoAddressLimit
 		}
 		return strconv.Itoa(*u.Limit)
 	}},
@@ -39,8 +39,8 @@ func tenantAddresses(s *session) *cobra.Command {
 
 func tenantSetAddressLimit(s *session) *cobra.Command {
 	c := tenants.objectCommand(s, "set-address-limit", "Set how many addresses a tenant may hold in each shared subnet", func(ctx context.Context, api *client.Client, args []string) error {
-		return tenants.change(ctx, s, args[0], func(id string) (*model.Task, error) {
-			return api.Tenants.SetAddressLimit(ctx, id, model.AddressLimitSpec{Limit: args[1]})
+		return tenants.change(ctx, s, args[0], func(id string) (*types.Task, error) {
+			return api.Tenants.SetAddressLimit(ctx, id, types.AddressLimitSpec{Limit: args[1]})
 		})
 	})
 	c.Use, c.Args = "set-address-limit ID|NAME LIMIT", args(2, 2)

@@ -8,28 +8,30 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
-var tickets = resource[model.ResourceTicket, client.ResourceTickets]{
+var tickets = resource[types.ResourceTicket, client.ResourceTickets]{
 	noun: "resource-ticket", short: "Manage the resources that tenants may use", example: "gold", scope: inTenant,
 	client: func(c *client.Client) client.ResourceTickets { return c.ResourceTickets },
-	ref:    func(t model.ResourceTicket) ref { return ref{t.ID, t.Name} },
-	columns: []column[model.ResourceTicket]{
-		{"ID", func(t model.ResourceTicket) string { return t.ID }},
-		{"Name", func(t model.ResourceTicket) string { return t.Name }},
-		{"Limits", func(t model.ResourceTicket) string { return quotaText(t.Limits) }},
+	ref:    func(t types.ResourceTicket) ref { return ref{t.ID, t.Name} },
+	columns: []column[types.ResourceTicket]{
+		{"ID", func(t types.ResourceTicket) string { return t.ID }},
+		{"Name", func(t types.ResourceTicket) string { return t.Name }},
+		{"Limits", func(t types.ResourceTicket) string { return quotaText(t.Limits) }},
 	},
-	details: []column[model.ResourceTicket]{
-		{"ID", func(t model.ResourceTicket) string { return t.ID }},
-		{"Name", func(t model.ResourceTicket) string { return t.Name }},
-		{"Tenant ID", func(t model.ResourceTicket) string { return t.TenantID }},
-		{"Used", func(t model.ResourceTicket) string { return usageText(t.Limits, t.Usage) }},
+	details: []column[types.ResourceTicket]{
+		{"ID", func(t types.ResourceTicket) string { return t.ID }},
+		{"Name", func(t types.ResourceTicket) string { return t.Name }},
+		{"Tenant ID", func(t types.ResourceTicket) string { return t.TenantID }},
+		{"Used", func(t types.ResourceTicket) string { return usageText(t.Limits, t.Usage) }},
 	},
-	scripted: map[string]func(model.ResourceTicket) string{
-		"Limits": func(v model.ResourceTicket) string { return scriptedQuota(v.Limits) },
+	scripted: map[string]func(types.ResourceTicket) string{
+		"Limits": func(v types.ResourceTicket) string { return scriptedQuota(v.Limits) },
 	},
 	list:   client.ResourceTickets.List,
 	get:    client.ResourceTickets.Get,
@@ -60,7 +62,7 @@ func ticketCreate(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			task, err := api.ResourceTickets.Create(ctx, tenant.ID, model.ResourceTicketCreateSpec{Name: name, Limits: lines})
+			task, err := api.ResourceTickets.Create(ctx, tenant.ID, types.ResourceTicketCreateSpec{Name: name, Limits: lines})
 			if err != nil {
 				return err
 			}
@@ -87,7 +89,7 @@ func ticketUpdate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		task, err := api.ResourceTickets.Update(ctx, found.ID, model.LimitsSpec{Limits: lines})
+		task, err := api.ResourceTickets.Update(ctx, found.ID, types.LimitsSpec{Limits: lines})
 		if err != nil {
 			return err
 		}
@@ -110,18 +112,18 @@ func showTickets(ctx context.Context, s *session, api *client.Client, tenant ref
 		fmt.Fprintf(s.env.Stderr, "Warning: the tenant has %d resource tickets; \"pleiad resource-ticket list --tenant %s\" shows them all\n", len(all), cmp.Or(tenant.Name, tenant.ID))
 		return false, nil
 	}
-	return true, printList(s.out, []column[model.ResourceTicket]{
-		{"Resource ticket", func(t model.ResourceTicket) string { return t.Name }},
-		{"Limits", func(t model.ResourceTicket) string { return quotaText(t.Limits) }},
-		{"Used", func(t model.ResourceTicket) string { return quotaText(t.Usage) }},
+	return true, printList(s.out, []column[types.ResourceTicket]{
+		{"Resource ticket", func(t types.ResourceTicket) string { return t.Name }},
+		{"Limits", func(t types.ResourceTicket) string { return quotaText(t.Limits) }},
+		{"Used", func(t types.ResourceTicket) string { return quotaText(t.Usage) }},
 	}, all, nil)
 }
 
 // parseLines parses --limits or --cost.
-func parseLines(flag, text string) ([]model.QuotaLineItem, error) {
+func parseLines(flag, text string) ([]types.QuotaLineItem, error) {
 	lines, err := quota.ParseTriples("--"+flag, text)
 	if err != nil {
 		return nil, usageError{Err: errors.New(model.AsError(err).Message)}
 	}
-	return lines, nil
+	return convert.To[[]types.QuotaLineItem](lines), nil
 }

@@ -6,23 +6,23 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var tokens = resource[model.TokenRecord, client.Tokens]{
+var tokens = resource[types.TokenRecord, client.Tokens]{
 	noun: "auth token", example: "deploy",
 	client: func(c *client.Client) client.Tokens { return c.Tokens },
-	ref:    func(t model.TokenRecord) ref { return ref{t.ID, t.Name} },
-	columns: []column[model.TokenRecord]{
-		{"ID", func(t model.TokenRecord) string { return t.ID }},
-		{"Subject", func(t model.TokenRecord) string { return t.Subject }},
-		{"Name", func(t model.TokenRecord) string { return t.Name }},
-		{"Expires", func(t model.TokenRecord) string { return timeText(t.ExpiresTime) }},
-		{"Last used", func(t model.TokenRecord) string { return timeText(t.LastUsedTime) }},
-		{"Revoked", func(t model.TokenRecord) string { return timeText(t.RevokedTime) }},
+	ref:    func(t types.TokenRecord) ref { return ref{t.ID, t.Name} },
+	columns: []column[types.TokenRecord]{
+		{"ID", func(t types.TokenRecord) string { return t.ID }},
+		{"Subject", func(t types.TokenRecord) string { return t.Subject }},
+		{"Name", func(t types.TokenRecord) string { return t.Name }},
+		{"Expires", func(t types.TokenRecord) string { return timeText(t.ExpiresTime) }},
+		{"Last used", func(t types.TokenRecord) string { return timeText(t.LastUsedTime) }},
+		{"Revoked", func(t types.TokenRecord) string { return timeText(t.RevokedTime) }},
 	},
-	list: func(c client.Tokens, ctx context.Context, _ string) ([]model.TokenRecord, error) { return c.List(ctx) },
+	list: func(c client.Tokens, ctx context.Context, _ string) ([]types.TokenRecord, error) { return c.List(ctx) },
 }
 
 func tokenCommand(s *session) *cobra.Command {
@@ -34,8 +34,8 @@ func tokenCommand(s *session) *cobra.Command {
 you use now, so give programs a service account instead.`,
 		Example: "  pleiad auth token create --subject ada --ttl 8h",
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
-			return flags.create(s, func(spec model.TokenSpec) (*model.Token, error) {
-				return api.Auth.CreateToken(ctx, model.TokenCreateSpec{TokenSpec: spec, Subject: subject})
+			return flags.create(s, func(spec types.TokenSpec) (*types.Token, error) {
+				return api.Auth.CreateToken(ctx, types.TokenCreateSpec{TokenSpec: spec, Subject: subject})
 			})
 		}),
 	}
@@ -67,19 +67,19 @@ func (f *tokenFlags) add(c *cobra.Command) {
 }
 
 // create requests a token and prints it.
-func (f *tokenFlags) create(s *session, request func(model.TokenSpec) (*model.Token, error)) error {
+func (f *tokenFlags) create(s *session, request func(types.TokenSpec) (*types.Token, error)) error {
 	if f.ttl < time.Second {
 		return usagef("--ttl must be at least one second (was %s)", f.ttl)
 	}
-	token, err := request(model.TokenSpec{Name: f.name, TTLSeconds: int64(f.ttl / time.Second)})
+	token, err := request(types.TokenSpec{Name: f.name, TTLSeconds: int64(f.ttl / time.Second)})
 	if err != nil {
 		return err
 	}
-	columns := []column[model.Token]{
-		{"Access token", func(t model.Token) string { return t.AccessToken }},
-		{"ID", func(t model.Token) string { return t.ID }},
-		{"Subject", func(t model.Token) string { return t.Subject }},
-		{"Expires", func(t model.Token) string { return timeText(t.ExpiresTime) }},
+	columns := []column[types.Token]{
+		{"Access token", func(t types.Token) string { return t.AccessToken }},
+		{"ID", func(t types.Token) string { return t.ID }},
+		{"Subject", func(t types.Token) string { return t.Subject }},
+		{"Expires", func(t types.Token) string { return timeText(t.ExpiresTime) }},
 	}
 	if s.out.format == formatBare {
 		columns = columns[:1]

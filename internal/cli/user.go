@@ -7,18 +7,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var users = resource[model.User, client.Users]{
+var users = resource[types.User, client.Users]{
 	noun: "user", short: "Manage local users", example: "ada",
 	client: func(c *client.Client) client.Users { return c.Users },
-	ref:    func(u model.User) ref { return ref{u.ID, u.Name} },
-	columns: []column[model.User]{
-		{"ID", func(u model.User) string { return u.ID }},
-		{"Name", func(u model.User) string { return u.Name }},
-		{"Disabled", func(u model.User) string { return strconv.FormatBool(u.Disabled) }},
+	ref:    func(u types.User) ref { return ref{u.ID, u.Name} },
+	columns: []column[types.User]{
+		{"ID", func(u types.User) string { return u.ID }},
+		{"Name", func(u types.User) string { return u.Name }},
+		{"Disabled", func(u types.User) string { return strconv.FormatBool(u.Disabled) }},
 	},
 	list:   all(client.Users.List),
 	get:    client.Users.Get,
@@ -37,7 +37,7 @@ func userCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			task, err := api.Users.Create(ctx, model.UserCreateSpec{Name: args[0], Password: password})
+			task, err := api.Users.Create(ctx, types.UserCreateSpec{Name: args[0], Password: password})
 			if err != nil {
 				return err
 			}
@@ -45,18 +45,18 @@ func userCommand(s *session) *cobra.Command {
 		}),
 	}
 	setPassword := users.action(s, "set-password", "Set a user's password and revoke their tokens",
-		func(c client.Users, ctx context.Context, id string) (*model.Task, error) {
+		func(c client.Users, ctx context.Context, id string) (*types.Task, error) {
 			password, err := readNewPassword(s, file, "password-file")
 			if err != nil {
 				return nil, err
 			}
-			return c.Update(ctx, id, model.UserUpdateSpec{Password: password})
+			return c.Update(ctx, id, types.UserUpdateSpec{Password: password})
 		})
 	passwordFileFlag(create, &file)
 	passwordFileFlag(setPassword, &file)
 	setDisabled := func(name, short string, disabled bool) *cobra.Command {
-		return users.action(s, name, short, func(c client.Users, ctx context.Context, id string) (*model.Task, error) {
-			return c.Update(ctx, id, model.UserUpdateSpec{Disabled: &disabled})
+		return users.action(s, name, short, func(c client.Users, ctx context.Context, id string) (*types.Task, error) {
+			return c.Update(ctx, id, types.UserUpdateSpec{Disabled: &disabled})
 		})
 	}
 	return users.command(s, create, setPassword,
@@ -85,7 +85,7 @@ func authChangePassword(s *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "change-password", Short: "Change your password and end all your sessions", Args: args(0, 0), Example: "  pleiad auth change-password",
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) (err error) {
-			var spec model.PasswordChangeSpec
+			var spec types.PasswordChangeSpec
 			if spec.Password, err = s.prompt.readSecret(file, "password-file", "Current password"); err != nil {
 				return err
 			}

@@ -11,50 +11,50 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var vms = resource[model.VM, client.VMs]{
+var vms = resource[types.VM, client.VMs]{
 	noun: "vm", short: "Manage VMs", example: "web-1", scope: inProject,
 	client: func(c *client.Client) client.VMs { return c.VMs },
-	ref:    func(v model.VM) ref { return ref{v.ID, v.Name} },
-	columns: []column[model.VM]{
-		{"ID", func(v model.VM) string { return v.ID }},
-		{"Name", func(v model.VM) string { return v.Name }},
-		{"State", func(v model.VM) string { return string(v.State) }},
+	ref:    func(v types.VM) ref { return ref{v.ID, v.Name} },
+	columns: []column[types.VM]{
+		{"ID", func(v types.VM) string { return v.ID }},
+		{"Name", func(v types.VM) string { return v.Name }},
+		{"State", func(v types.VM) string { return string(v.State) }},
 	},
-	details: []column[model.VM]{
-		{"ID", func(v model.VM) string { return v.ID }},
-		{"Name", func(v model.VM) string { return v.Name }},
-		{"State", func(v model.VM) string { return string(v.State) }},
-		{"Flavor", func(v model.VM) string { return v.Flavor }},
-		{"Source image ID", func(v model.VM) string { return v.SourceImageID }},
-		{"Host", func(v model.VM) string { return v.Host }},
-		{"Datastore", func(v model.VM) string { return v.Datastore }},
-		{"Disks", func(v model.VM) string {
+	details: []column[types.VM]{
+		{"ID", func(v types.VM) string { return v.ID }},
+		{"Name", func(v types.VM) string { return v.Name }},
+		{"State", func(v types.VM) string { return string(v.State) }},
+		{"Flavor", func(v types.VM) string { return v.Flavor }},
+		{"Source image ID", func(v types.VM) string { return v.SourceImageID }},
+		{"Host", func(v types.VM) string { return v.Host }},
+		{"Datastore", func(v types.VM) string { return v.Datastore }},
+		{"Disks", func(v types.VM) string {
 			disks := make([]string, len(v.AttachedDisks))
 			for i, d := range v.AttachedDisks {
 				disks[i] = strings.Join(strings.Fields(strings.Join([]string{d.Name, d.Kind, d.Flavor, strconv.Itoa(d.CapacityGB) + " GB", d.Path, d.ID}, " ")), " ")
 			}
 			return strings.Join(disks, "\n")
 		}},
-		{"Metadata", func(v model.VM) string { return pairsText(v.Metadata) }},
-		{"Tags", func(v model.VM) string { return strings.Join(v.Tags, ",") }},
-		{"Networks", func(v model.VM) string {
+		{"Metadata", func(v types.VM) string { return pairsText(v.Metadata) }},
+		{"Tags", func(v types.VM) string { return strings.Join(v.Tags, ",") }},
+		{"Networks", func(v types.VM) string {
 			networks := make([]string, len(v.Networks))
 			for i, n := range v.Networks {
 				networks[i] = strings.Join([]string{n.Network, n.MACAddress, n.IPAddress}, " ")
 			}
 			return strings.Join(networks, "\n")
 		}},
-		{"Cluster ID", func(v model.VM) string { return v.ClusterID }},
-		{"Role", func(v model.VM) string { return v.Role }},
-		{"Pool", func(v model.VM) string { return v.Pool }},
-		{"Error", func(v model.VM) string { return errorText(v.Error) }},
-		{"Conditions", func(v model.VM) string { return conditionsText(v.Conditions) }},
+		{"Cluster ID", func(v types.VM) string { return v.ClusterID }},
+		{"Role", func(v types.VM) string { return v.Role }},
+		{"Pool", func(v types.VM) string { return v.Pool }},
+		{"Error", func(v types.VM) string { return errorText(v.Error) }},
+		{"Conditions", func(v types.VM) string { return conditionsText(v.Conditions) }},
 	},
-	state:  func(v model.VM) string { return string(v.State) },
+	state:  func(v types.VM) string { return string(v.State) },
 	list:   client.VMs.List,
 	get:    client.VMs.Get,
 	remove: client.VMs.Delete,
@@ -84,7 +84,7 @@ func vmResize(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		task, err := api.VMs.Resize(ctx, found.ID, model.VMResizeOperation{Flavor: args[1]})
+		task, err := api.VMs.Resize(ctx, found.ID, types.VMResizeOperation{Flavor: args[1]})
 		if err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ func vmResize(s *session) *cobra.Command {
 }
 
 // vmDisk returns a command that attaches or detaches a disk.
-func vmDisk(s *session, name, short string, send func(client.VMs, context.Context, string, model.VMDiskOperation) (*model.Task, error)) *cobra.Command {
+func vmDisk(s *session, name, short string, send func(client.VMs, context.Context, string, types.VMDiskOperation) (*types.Task, error)) *cobra.Command {
 	var disk, path string
 	c := vms.objectCommand(s, name, short, func(ctx context.Context, api *client.Client, args []string) error {
 		vm, err := vms.resolve(ctx, s, args[0])
@@ -110,7 +110,7 @@ func vmDisk(s *session, name, short string, send func(client.VMs, context.Contex
 		if err != nil {
 			return err
 		}
-		op := model.VMDiskOperation{DiskID: found.ID}
+		op := types.VMDiskOperation{DiskID: found.ID}
 		if path != "" {
 			op.Arguments = map[string]string{"path": path}
 		}
@@ -130,7 +130,7 @@ func vmDisk(s *session, name, short string, send func(client.VMs, context.Contex
 }
 
 func vmCreateImage(s *session) *cobra.Command {
-	var spec model.ImageCreateSpec
+	var spec types.ImageCreateSpec
 	c := vms.objectCommand(s, "create-image", "Create an image from a stopped VM", func(ctx context.Context, api *client.Client, args []string) error {
 		vm, err := vms.resolve(ctx, s, args[0])
 		if err != nil {
@@ -166,7 +166,7 @@ func vmAttachISO(s *session) *cobra.Command {
 		if name == "" {
 			name = nameAfter(path)
 		}
-		task, err := s.upload(path, func(body io.Reader) (*model.Task, error) { return api.VMs.AttachISO(ctx, vm.ID, name, body) })
+		task, err := s.upload(path, func(body io.Reader) (*types.Task, error) { return api.VMs.AttachISO(ctx, vm.ID, name, body) })
 		if err != nil {
 			return err
 		}
@@ -179,10 +179,10 @@ func vmAttachISO(s *session) *cobra.Command {
 	return c
 }
 
-var consoleColumns = []column[model.ConsoleTicket]{
-	{"Host", func(t model.ConsoleTicket) string { return t.Host }},
-	{"Port", func(t model.ConsoleTicket) string { return strconv.Itoa(t.Port) }},
-	{"Ticket", func(t model.ConsoleTicket) string { return t.Ticket }},
+var consoleColumns = []column[types.ConsoleTicket]{
+	{"Host", func(t types.ConsoleTicket) string { return t.Host }},
+	{"Port", func(t types.ConsoleTicket) string { return strconv.Itoa(t.Port) }},
+	{"Ticket", func(t types.ConsoleTicket) string { return t.Ticket }},
 }
 
 func vmTicket(s *session) *cobra.Command {
@@ -195,7 +195,7 @@ func vmTicket(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var ticket model.ConsoleTicket
+		var ticket types.ConsoleTicket
 		if err := decodeResult(task, &ticket); err != nil {
 			return err
 		}
@@ -206,7 +206,7 @@ func vmTicket(s *session) *cobra.Command {
 }
 
 // decodeResult decodes the result of a task into v.
-func decodeResult(task *model.Task, v any) error {
+func decodeResult(task *types.Task, v any) error {
 	raw, err := json.Marshal(task.ResourceProperties)
 	if err != nil {
 		return err
@@ -217,12 +217,12 @@ func decodeResult(task *model.Task, v any) error {
 	return nil
 }
 
-var connectionColumns = []column[model.NetworkConnection]{
-	{"Network", func(n model.NetworkConnection) string { return n.Network }},
-	{"MAC Address", func(n model.NetworkConnection) string { return n.MACAddress }},
-	{"IP Address", func(n model.NetworkConnection) string { return n.IPAddress }},
-	{"Netmask", func(n model.NetworkConnection) string { return n.Netmask }},
-	{"IsConnected", func(n model.NetworkConnection) string { return n.IsConnected }},
+var connectionColumns = []column[types.NetworkConnection]{
+	{"Network", func(n types.NetworkConnection) string { return n.Network }},
+	{"MAC Address", func(n types.NetworkConnection) string { return n.MACAddress }},
+	{"IP Address", func(n types.NetworkConnection) string { return n.IPAddress }},
+	{"Netmask", func(n types.NetworkConnection) string { return n.Netmask }},
+	{"IsConnected", func(n types.NetworkConnection) string { return n.IsConnected }},
 }
 
 func vmNetworks(s *session) *cobra.Command {
@@ -244,7 +244,7 @@ func printConnections(ctx context.Context, s *session, api *client.Client, vm re
 	if err != nil {
 		return err
 	}
-	var networks model.VMNetworks
+	var networks types.VMNetworks
 	if err := decodeResult(&done, &networks); err != nil {
 		return err
 	}
@@ -274,7 +274,7 @@ func vmSetMetadata(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return vms.change(ctx, s, args[0], func(id string) (*model.Task, error) { return api.VMs.SetMetadata(ctx, id, metadata) })
+		return vms.change(ctx, s, args[0], func(id string) (*types.Task, error) { return api.VMs.SetMetadata(ctx, id, metadata) })
 	})
 	c.Example += " --metadata owner:ada,stage:test"
 	c.Flags().StringVarP(&text, "metadata", "m", "", metadataUsage)
@@ -297,7 +297,7 @@ func vmSetTag(s *session) *cobra.Command {
 		if err := s.prompt.ask(question{flag: "tag", prompt: "Tag", value: &tag}); err != nil {
 			return err
 		}
-		return vms.change(ctx, s, args[0], func(id string) (*model.Task, error) { return api.VMs.AddTag(ctx, id, tag) })
+		return vms.change(ctx, s, args[0], func(id string) (*types.Task, error) { return api.VMs.AddTag(ctx, id, tag) })
 	})
 	c.Example += " --tag blue"
 	c.Flags().StringVarP(&tag, "tag", "t", "", "`TAG` to add")
@@ -305,7 +305,7 @@ func vmSetTag(s *session) *cobra.Command {
 }
 
 // addressOf returns the first IP address of a VM.
-func addressOf(v model.VM) string {
+func addressOf(v types.VM) string {
 	for _, n := range v.Networks {
 		if n.IPAddress != "" {
 			return n.IPAddress
@@ -315,7 +315,7 @@ func addressOf(v model.VM) string {
 }
 
 // vmsOf returns the command that lists the VMs of a host or a cluster.
-func vmsOf[T, C any](s *session, r resource[T, C], list func(C, context.Context, string) ([]model.VM, error)) *cobra.Command {
+func vmsOf[T, C any](s *session, r resource[T, C], list func(C, context.Context, string) ([]types.VM, error)) *cobra.Command {
 	return r.objectCommand(s, "list-vms", "List the VMs of "+r.one(), func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := r.resolve(ctx, s, args[0])
 		if err != nil {

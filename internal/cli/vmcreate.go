@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userdata"
 	"github.com/pleiad/pleiad/internal/input/userfile"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // vmFlags are the flags of "vm create" that need parsing.
@@ -24,7 +24,7 @@ type vmFlags struct {
 }
 
 func vmCreate(s *session) *cobra.Command {
-	var spec model.VMCreateSpec
+	var spec types.VMCreateSpec
 	var flags vmFlags
 	c := &cobra.Command{
 		Use: "create", Short: "Create a VM", Args: args(0, 0),
@@ -89,7 +89,7 @@ The disks are deleted with the VM. Use a persistent disk for data that must outl
 }
 
 // fill parses the flags into a spec.
-func (f vmFlags) fill(ctx context.Context, s *session, spec *model.VMCreateSpec) error {
+func (f vmFlags) fill(ctx context.Context, s *session, spec *types.VMCreateSpec) error {
 	image, err := images.resolve(ctx, s, f.image)
 	if err != nil {
 		return err
@@ -99,8 +99,8 @@ func (f vmFlags) fill(ctx context.Context, s *session, spec *model.VMCreateSpec)
 		return err
 	}
 	if f.bootFlavor != "" {
-		spec.AttachedDisks = append([]model.AttachedDiskCreateSpec{
-			{Name: "boot-disk", Kind: model.FlavorEphemeralDisk, Flavor: f.bootFlavor, BootDisk: true}}, spec.AttachedDisks...)
+		spec.AttachedDisks = append([]types.AttachedDiskCreateSpec{
+			{Name: "boot-disk", Kind: types.FlavorEphemeralDisk, Flavor: f.bootFlavor, BootDisk: true}}, spec.AttachedDisks...)
 	}
 	if spec.Environment, err = parsePairs("environment", f.environment); err != nil {
 		return err
@@ -152,8 +152,8 @@ func (f vmFlags) readUserData() (string, error) {
 }
 
 // parseDisks parses --disks.
-func parseDisks(text string) ([]model.AttachedDiskCreateSpec, error) {
-	var disks []model.AttachedDiskCreateSpec
+func parseDisks(text string) ([]types.AttachedDiskCreateSpec, error) {
+	var disks []types.AttachedDiskCreateSpec
 	for _, item := range splitList(text) {
 		disk, err := parseDisk(item)
 		if err != nil {
@@ -164,13 +164,13 @@ func parseDisks(text string) ([]model.AttachedDiskCreateSpec, error) {
 	return disks, nil
 }
 
-func parseDisk(text string) (disk model.AttachedDiskCreateSpec, err error) {
+func parseDisk(text string) (disk types.AttachedDiskCreateSpec, err error) {
 	malformed := usagef("--disks: each must be NAME FLAVOR [GB] boot=true, or NAME FLAVOR GB (was %q)", text)
 	words := strings.Fields(text)
 	if len(words) < 3 {
 		return disk, malformed
 	}
-	disk = model.AttachedDiskCreateSpec{Name: words[0], Flavor: words[1], Kind: model.FlavorEphemeralDisk}
+	disk = types.AttachedDiskCreateSpec{Name: words[0], Flavor: words[1], Kind: types.FlavorEphemeralDisk}
 	size := words[2:]
 	if value, ok := strings.CutPrefix(strings.ToLower(size[len(size)-1]), "boot="); ok {
 		if disk.BootDisk, err = input.Bool(value); err != nil {
@@ -199,14 +199,14 @@ func parsePairs(flag, text string) (map[string]string, error) {
 }
 
 // parseLocalities parses KIND:ID pairs.
-func parseLocalities(flag, text string) ([]model.LocalitySpec, error) {
-	var all []model.LocalitySpec
+func parseLocalities(flag, text string) ([]types.LocalitySpec, error) {
+	var all []types.LocalitySpec
 	for _, item := range splitList(text) {
 		kind, id, ok := strings.Cut(item, ":")
 		if !ok || kind == "" || id == "" {
 			return nil, usagef("--%s: each must be KIND:ID (was %q)", flag, item)
 		}
-		all = append(all, model.LocalitySpec{Kind: kind, ID: id})
+		all = append(all, types.LocalitySpec{Kind: kind, ID: id})
 	}
 	return all, nil
 }

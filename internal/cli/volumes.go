@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 func diskResize(s *session) *cobra.Command {
-	var op model.DiskResizeOperation
-	c := disks.action(s, "resize", "Enlarge a persistent disk", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+	var op types.DiskResizeOperation
+	c := disks.action(s, "resize", "Enlarge a persistent disk", func(d client.Disks, ctx context.Context, id string) (*types.Task, error) {
 		if op.CapacityGB == 0 {
 			return nil, usagef("--capacityGB is required")
 		}
@@ -27,21 +28,21 @@ func diskResize(s *session) *cobra.Command {
 }
 
 func diskSnapshot(s *session) *cobra.Command {
-	c := diskCopy(s, "snapshot", "Take a snapshot of a persistent disk", &model.DiskCopySpec{Snapshot: true})
+	c := diskCopy(s, "snapshot", "Take a snapshot of a persistent disk", &types.DiskCopySpec{Snapshot: true})
 	c.Long = "Take a snapshot of a persistent disk. The snapshot is listed as a disk and uses quota like one.\nRestore it with \"pleiad disk clone\"."
 	c.Example += " --name data-monday"
 	return c
 }
 
 func diskClone(s *session) *cobra.Command {
-	var spec model.DiskCopySpec
+	var spec types.DiskCopySpec
 	c := diskCopy(s, "clone", "Create a disk from another disk or from a snapshot", &spec)
 	c.Example += " --name data-test"
 	c.Flags().IntVarP(&spec.CapacityGB, "capacityGB", "c", 0, "size in `GB` (default: that of the source)")
 	return c
 }
 
-func diskCopy(s *session, name, short string, spec *model.DiskCopySpec) *cobra.Command {
+func diskCopy(s *session, name, short string, spec *types.DiskCopySpec) *cobra.Command {
 	c := disks.objectCommand(s, name, short, func(ctx context.Context, api *client.Client, args []string) error {
 		source, err := disks.resolve(ctx, s, args[0])
 		if err != nil {
@@ -62,7 +63,7 @@ func diskCopy(s *session, name, short string, spec *model.DiskCopySpec) *cobra.C
 
 func diskAssign(s *session) *cobra.Command {
 	var cluster string
-	c := disks.action(s, "assign", "Assign a disk to a cluster as a volume", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+	c := disks.action(s, "assign", "Assign a disk to a cluster as a volume", func(d client.Disks, ctx context.Context, id string) (*types.Task, error) {
 		if cluster == "" {
 			return nil, usagef("--cluster is required")
 		}
@@ -79,14 +80,14 @@ func diskAssign(s *session) *cobra.Command {
 }
 
 func diskUnassign(s *session) *cobra.Command {
-	c := disks.action(s, "unassign", "Take a disk from its cluster", func(d client.Disks, ctx context.Context, id string) (*model.Task, error) {
+	c := disks.action(s, "unassign", "Take a disk from its cluster", func(d client.Disks, ctx context.Context, id string) (*types.Task, error) {
 		return d.Assign(ctx, id, "")
 	})
 	c.Long = "Take a disk from its cluster, or end the protection of a disk that a cluster has left behind.\nAll contributors to the project can then attach and read it."
 	return c
 }
 
-func protectionText(d model.Disk) string {
+func protectionText(d types.Disk) string {
 	switch {
 	case !d.Protected:
 		return ""
@@ -96,18 +97,18 @@ func protectionText(d model.Disk) string {
 	return "for owners of the project, and " + strings.Join(d.FormerOwners, ", ")
 }
 
-func ownerText(d model.Disk) string { return cmp.Or(d.ClusterName, d.ClusterID) }
+func ownerText(d types.Disk) string { return cmp.Or(d.ClusterName, d.ClusterID) }
 
-func released(d model.Disk) bool { return d.Claim != "" && d.ClusterID == "" }
+func released(d types.Disk) bool { return d.Claim != "" && d.ClusterID == "" }
 
-func claimText(d model.Disk) string {
+func claimText(d types.Disk) string {
 	if released(d) {
 		return d.Claim + " (released)"
 	}
 	return d.Claim
 }
 
-func sourceText(d model.Disk) string {
+func sourceText(d types.Disk) string {
 	switch {
 	case d.SourceID == "":
 		return ""
@@ -120,7 +121,7 @@ func sourceText(d model.Disk) string {
 func clusterDelete(s *session) *cobra.Command {
 	var keep, remove bool
 	asking := clusters
-	asking.remove = func(k client.Clusters, ctx context.Context, id string) (_ *model.Task, err error) {
+	asking.remove = func(k client.Clusters, ctx context.Context, id string) (_ *types.Task, err error) {
 		if !keep && !remove {
 			if remove, err = askAboutVolumes(ctx, s, id); err != nil {
 				return nil, err
@@ -165,7 +166,7 @@ func describeVolumes(ctx context.Context, s *session, clusterID string) (string,
 		return "", err
 	}
 	all, err := api.Disks.List(ctx, cl.ProjectID)
-	if errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) { // the user has a role only on the cluster
+	if errors.Is(err, types.ErrorOf(types.CodeAccessForbidden)) { // the user has a role only on the cluster
 		return "any volumes of the cluster", nil
 	}
 	count, size := 0, 0

@@ -10,31 +10,31 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var warmPoolColumns = []column[model.WarmPool]{
-	{"ID", func(p model.WarmPool) string { return p.ID }},
-	{"Name", func(p model.WarmPool) string { return p.Name }},
-	{"Type", func(p model.WarmPool) string { return p.Template.Type }},
-	{"Nodes", func(p model.WarmPool) string {
+var warmPoolColumns = []column[types.WarmPool]{
+	{"ID", func(p types.WarmPool) string { return p.ID }},
+	{"Name", func(p types.WarmPool) string { return p.Name }},
+	{"Type", func(p types.WarmPool) string { return p.Template.Type }},
+	{"Nodes", func(p types.WarmPool) string {
 		return fmt.Sprintf("%d+%d", *cmp.Or(p.Template.ControlPlaneCount, new(1)), *cmp.Or(p.Template.WorkerCount, p.Template.SlaveCount, new(1)))
 	}},
-	{"Ready", func(p model.WarmPool) string { return fmt.Sprintf("%d/%d", p.Ready, p.Size) }},
-	{"Claimed", func(p model.WarmPool) string { return strconv.Itoa(p.Claimed) }},
-	{"Tenant", func(p model.WarmPool) string { return cmp.Or(p.TenantID, "all") }},
+	{"Ready", func(p types.WarmPool) string { return fmt.Sprintf("%d/%d", p.Ready, p.Size) }},
+	{"Claimed", func(p types.WarmPool) string { return strconv.Itoa(p.Claimed) }},
+	{"Tenant", func(p types.WarmPool) string { return cmp.Or(p.TenantID, "all") }},
 }
 
-var warmPools = resource[model.WarmPool, client.WarmPools]{
+var warmPools = resource[types.WarmPool, client.WarmPools]{
 	noun: "warm-pool", short: "Manage clusters that are ready before tenants ask for them", example: "small",
 	client:  func(c *client.Client) client.WarmPools { return c.WarmPools },
-	ref:     func(p model.WarmPool) ref { return ref{p.ID, p.Name} },
+	ref:     func(p types.WarmPool) ref { return ref{p.ID, p.Name} },
 	columns: warmPoolColumns,
-	details: slices.Concat(warmPoolColumns, []column[model.WarmPool]{
-		{"State", func(p model.WarmPool) string { return string(p.State) }},
-		{"Reserved", func(p model.WarmPool) string { return quotaText(p.Reserved) }},
-		{"Conditions", func(p model.WarmPool) string { return conditionsText(p.Conditions) }},
+	details: slices.Concat(warmPoolColumns, []column[types.WarmPool]{
+		{"State", func(p types.WarmPool) string { return string(p.State) }},
+		{"Reserved", func(p types.WarmPool) string { return quotaText(p.Reserved) }},
+		{"Conditions", func(p types.WarmPool) string { return conditionsText(p.Conditions) }},
 	}),
 	list:   all(client.WarmPools.List),
 	get:    client.WarmPools.Get,
@@ -50,8 +50,8 @@ func warmPoolCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return warmPools.change(ctx, s, args[0], func(id string) (*model.Task, error) {
-			return api.WarmPools.Resize(ctx, id, model.WarmPoolResizeOperation{Size: size})
+		return warmPools.change(ctx, s, args[0], func(id string) (*types.Task, error) {
+			return api.WarmPools.Resize(ctx, id, types.WarmPoolResizeOperation{Size: size})
 		})
 	})
 	resize.Use, resize.Args, resize.Example = resize.Use+" SIZE", args(2, 2), resize.Example+" 5"
@@ -70,7 +70,7 @@ func warmPoolCommand(s *session) *cobra.Command {
 }
 
 func warmPoolCreate(s *session) *cobra.Command {
-	var spec model.WarmPoolCreateSpec
+	var spec types.WarmPoolCreateSpec
 	var flags clusterFlags
 	var tenant string
 	c := &cobra.Command{

@@ -8,36 +8,36 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var webhookColumns = []column[model.Webhook]{
-	{"ID", func(w model.Webhook) string { return w.ID }},
-	{"Name", func(w model.Webhook) string { return w.Name }},
+var webhookColumns = []column[types.Webhook]{
+	{"ID", func(w types.Webhook) string { return w.ID }},
+	{"Name", func(w types.Webhook) string { return w.Name }},
 	{"For", webhookScopeText},
-	{"Host", func(w model.Webhook) string { return w.Host }},
-	{"Pending", func(w model.Webhook) string { return strconv.Itoa(w.Delivery.Pending) }},
-	{"Error", func(w model.Webhook) string { return w.Delivery.Error }},
+	{"Host", func(w types.Webhook) string { return w.Host }},
+	{"Pending", func(w types.Webhook) string { return strconv.Itoa(w.Delivery.Pending) }},
+	{"Error", func(w types.Webhook) string { return w.Delivery.Error }},
 }
 
-var webhooks = resource[model.Webhook, client.Webhooks]{
+var webhooks = resource[types.Webhook, client.Webhooks]{
 	noun: "webhook", short: "Send changes of clusters' conditions to a URL", example: "chat",
 	client:  func(c *client.Client) client.Webhooks { return c.Webhooks },
-	ref:     func(w model.Webhook) ref { return ref{w.ID, w.Name} },
+	ref:     func(w types.Webhook) ref { return ref{w.ID, w.Name} },
 	columns: webhookColumns,
-	details: slices.Concat(webhookColumns, []column[model.Webhook]{
-		{"Failing since", func(w model.Webhook) string { return timeText(w.Delivery.ErrorTime) }},
-		{"Last delivery", func(w model.Webhook) string { return timeText(w.Delivery.DeliveredTime) }},
-		{"Dropped", func(w model.Webhook) string { return strconv.Itoa(w.Delivery.Dropped) }},
-		{"Signed", func(w model.Webhook) string { return strconv.FormatBool(w.Signed) }},
+	details: slices.Concat(webhookColumns, []column[types.Webhook]{
+		{"Failing since", func(w types.Webhook) string { return timeText(w.Delivery.ErrorTime) }},
+		{"Last delivery", func(w types.Webhook) string { return timeText(w.Delivery.DeliveredTime) }},
+		{"Dropped", func(w types.Webhook) string { return strconv.Itoa(w.Delivery.Dropped) }},
+		{"Signed", func(w types.Webhook) string { return strconv.FormatBool(w.Signed) }},
 	}),
 	list:   all(client.Webhooks.List),
 	get:    client.Webhooks.Get,
 	remove: client.Webhooks.Delete,
 }
 
-func webhookScopeText(w model.Webhook) string {
+func webhookScopeText(w types.Webhook) string {
 	switch {
 	case w.ClusterID != "":
 		return "cluster " + w.ClusterID
@@ -87,7 +87,7 @@ Requests are signed if the webhook has a secret.`,
 	return c
 }
 
-func (f webhookFlags) create(ctx context.Context, s *session, api *client.Client, name string) (*model.Task, error) {
+func (f webhookFlags) create(ctx context.Context, s *session, api *client.Client, name string) (*types.Task, error) {
 	if f.allClusters && f.cluster+s.scope.projectName+s.scope.tenantName != "" {
 		return nil, usagef("--all-clusters excludes --cluster, --project and --tenant")
 	}
@@ -112,7 +112,7 @@ func (f webhookFlags) create(ctx context.Context, s *session, api *client.Client
 	return api.Webhooks.CreateForProject(ctx, project.ID, spec)
 }
 
-func (f webhookFlags) spec(p *prompter, name string) (spec model.WebhookCreateSpec, err error) {
+func (f webhookFlags) spec(p *prompter, name string) (spec types.WebhookCreateSpec, err error) {
 	spec.Name = name
 	if spec.URL, err = p.readSecret(f.urlFile, "url-file", "URL"); err != nil {
 		return spec, err

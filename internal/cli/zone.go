@@ -5,18 +5,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
-var zones = resource[model.Zone, client.Zones]{
+var zones = resource[types.Zone, client.Zones]{
 	noun: "availability-zone", aliases: []string{"zone"}, short: "Manage groups of hosts that fail together", example: "rack-1",
 	client: func(c *client.Client) client.Zones { return c.Zones },
-	ref:    func(z model.Zone) ref { return ref{z.ID, z.Name} },
-	columns: []column[model.Zone]{
-		{"ID", func(z model.Zone) string { return z.ID }},
-		{"Name", func(z model.Zone) string { return z.Name }},
-		{"State", func(z model.Zone) string { return string(z.State) }},
+	ref:    func(z types.Zone) ref { return ref{z.ID, z.Name} },
+	columns: []column[types.Zone]{
+		{"ID", func(z types.Zone) string { return z.ID }},
+		{"Name", func(z types.Zone) string { return z.Name }},
+		{"State", func(z types.Zone) string { return string(z.State) }},
 	},
 	list:   all(client.Zones.List),
 	get:    client.Zones.Get,
@@ -34,7 +34,7 @@ func zoneCommand(s *session) *cobra.Command {
 			if err := s.prompt.ask(question{flag: "name", prompt: "Availability zone name", value: &name}); err != nil {
 				return err
 			}
-			task, err := api.Zones.Create(ctx, model.ZoneCreateSpec{Name: name})
+			task, err := api.Zones.Create(ctx, types.ZoneCreateSpec{Name: name})
 			if err != nil {
 				return err
 			}

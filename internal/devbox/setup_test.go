@@ -14,8 +14,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -180,7 +181,7 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.client.Close)
-	s.waitTask(s.client.Hosts.Create(t.Context(), "default", model.HostCreateSpec{Address: "host", Driver: "sim", UsageTags: []string{"CLOUD"}}))
+	s.waitTask(s.client.Hosts.Create(t.Context(), "default", types.HostCreateSpec{Address: "host", Driver: "sim", UsageTags: []string{"CLOUD"}}))
 	return s
 }
 
@@ -219,7 +220,7 @@ echo "NAME STATUS"
 }
 
 // waitTask waits for a task, which must succeed.
-func (s *site) waitTask(task *model.Task, err error) {
+func (s *site) waitTask(task *types.Task, err error) {
 	s.t.Helper()
 	if err == nil {
 		_, err = s.client.Tasks.Wait(s.t.Context(), task.ID, nil)
@@ -235,19 +236,19 @@ func (s *site) up() {
 	if err := s.setUp(s.t.Context(), s.st, nil); err != nil {
 		s.t.Fatalf("set up: %v", err)
 	}
-	if c := s.demoCluster(); c.State != model.ClusterReady {
-		s.t.Errorf("got cluster state %s, want %s", c.State, model.ClusterReady)
+	if c := s.demoCluster(); c.State != types.ClusterReady {
+		s.t.Errorf("got cluster state %s, want %s", c.State, types.ClusterReady)
 	}
 }
 
 // demoCluster returns the cluster that the command line lists.
-func (s *site) demoCluster() (c model.Cluster) {
+func (s *site) demoCluster() (c types.Cluster) {
 	s.t.Helper()
 	var out bytes.Buffer
 	if err := s.quiet(s.t.Context(), &out, "cluster", "list", "-o", "json"); err != nil {
 		s.t.Fatal(err)
 	}
-	var all []model.Cluster
+	var all []types.Cluster
 	if err := json.Unmarshal(out.Bytes(), &all); err != nil || len(all) != 1 || all[0].Name != "demo" {
 		s.t.Fatalf("got clusters %s, %v, want only demo", &out, err)
 	}

@@ -67,7 +67,7 @@ type Cluster struct {
 	ProviderID string `json:"etcdClusterId,omitempty" doc:"Cluster whose etcd nodes this cluster uses."`
 	// FormerUsers are the ids of deleted clusters that used this cluster's service nodes and
 	// may have left data there.
-	FormerUsers []string `json:"etcdDropped,omitempty"`
+	FormerUsers []string `json:"etcdDropped,omitempty" client:"-"`
 	// Converged lets the control plane nodes run workloads.
 	Converged bool `json:"converged,omitempty"`
 	// Hardened is inherited by new nodes. Clusters from earlier versions of Pleiad must opt in,
@@ -98,7 +98,7 @@ type Cluster struct {
 	// AddOns are sorted so that each follows those that it requires.
 	AddOns []ClusterAddOn `json:"addOns,omitempty"`
 	// RetiredAddresses belonged to add-ons. They stay leased until no node's filter passes them.
-	RetiredAddresses []string `json:"retiredAddresses,omitempty"`
+	RetiredAddresses []string `json:"retiredAddresses,omitempty" client:"-"`
 	// Endpoint is the URL of the cluster's API, e.g. https://100.64.10.20:6443.
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`
@@ -110,21 +110,21 @@ type Cluster struct {
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`
 	// BackupSchedule applies if the cluster's type and image support backups.
 	BackupSchedule BackupSchedule   `json:"backupSchedule,omitzero"`
-	Backup         *RunningBackup   `json:"runningBackup,omitempty"`
-	Restore        *RunningRestore  `json:"runningRestore,omitempty"`
-	Recovery       *RunningRecovery `json:"runningRecovery,omitempty"`
-	Update         *RunningUpdate   `json:"runningUpdate,omitempty"`
-	Action         *RunningAction   `json:"runningAction,omitempty"`
+	Backup         *RunningBackup   `json:"runningBackup,omitempty" client:"-"`
+	Restore        *RunningRestore  `json:"runningRestore,omitempty" client:"-"`
+	Recovery       *RunningRecovery `json:"runningRecovery,omitempty" client:"-"`
+	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
+	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.
-	PreviousSize *ClusterSize `json:"previousSize,omitempty" doc:"Size to which canceling the resize returns the cluster."`
+	PreviousSize *ClusterSize `json:"previousSize,omitempty" client:"-" doc:"Size to which canceling the resize returns the cluster."`
 	// ForceDrain removes nodes without regard to disruption budgets.
-	ForceDrain bool `json:"forceDrain,omitempty"`
+	ForceDrain bool `json:"forceDrain,omitempty" client:"-"`
 	// DrainTimeoutSeconds applies to the running task, like ForceDrain. Use DrainTimeout to read it.
-	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" doc:"How long the task waits for the drain of a node before it fails. It is 1800 if omitted."`
+	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" client:"-" doc:"How long the task waits for the drain of a node before it fails. It is 1800 if omitted."`
 	// UpgradeCanceled keeps nodes of another image from being replaced for that reason.
 	UpgradeCanceled bool `json:"upgradeCanceled,omitempty" doc:"Whether a change of version was canceled, so that nodes of the previous image stay."`
 	// DeleteVolumes is set when the cluster is being deleted together with its volumes.
-	DeleteVolumes bool `json:"deleteVolumes,omitempty"`
+	DeleteVolumes bool `json:"deleteVolumes,omitempty" client:"-"`
 	// TaskID is the running task, if any.
 	TaskID string `json:"taskId,omitempty"`
 	// MaintenanceTime is when a user last requested a refresh of the cluster.

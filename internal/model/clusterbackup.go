@@ -48,7 +48,7 @@ type ClusterBackup struct {
 	ReceivedTime int64  `json:"receivedTime,omitempty" doc:"When its last data arrived, in milliseconds since the Unix epoch."`
 
 	LogID            string `json:"logId,omitempty" doc:"Change log that continues the backup."`
-	LogOffset        int64  `json:"logOffset,omitempty" doc:"Bytes that the change log had received when the backup began."`
+	LogOffset        int64  `json:"logOffset,omitempty" client:"-" doc:"Bytes that the change log had received when the backup began."`
 	RecoverableUntil int64  `json:"recoverableUntil,omitempty" doc:"The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over."`
 }
 

@@ -26,7 +26,7 @@ type Disk struct {
 	ProjectID string   `json:"projectId"`
 	Host      string   `json:"host,omitempty" doc:"Name of the host, or its address if it has no name."`
 	HostID    string   `json:"hostId,omitempty"`
-	Volume    string   `json:"volume,omitempty" doc:"Id of the disk on its host."`
+	Volume    string   `json:"volume,omitempty" client:"-" doc:"Id of the disk on its host."`
 	// ClusterID and ClusterName are set while the disk is a volume of a cluster. Claim outlives the cluster.
 	ClusterID   string `json:"clusterId,omitempty" doc:"Cluster that manages the disk as one of its volumes."`
 	ClusterName string `json:"clusterName,omitempty"`
@@ -35,16 +35,16 @@ type Disk struct {
 	Snapshot    bool   `json:"snapshot,omitempty" doc:"Whether the disk is a snapshot, which can be cloned but not attached or resized."`
 	// NodeID is set while the disk is a data disk of its cluster.
 	NodeID string `json:"nodeId,omitempty" doc:"Node that has the disk as its data disk, or gets it once its predecessor is deleted."`
-	Blank  bool   `json:"blank,omitempty" doc:"Whether the disk is a data disk that has never been attached."`
+	Blank  bool   `json:"blank,omitempty" client:"-" doc:"Whether the disk is a data disk that has never been attached."`
 	// Protected is set when a cluster leaves the disk behind, until an owner assigns or unassigns it.
 	Protected    bool     `json:"protected,omitempty" doc:"Whether only owners may use, change and delete the disk, because it has the data of a former cluster."`
 	FormerOwners []string `json:"formerOwners,omitempty" doc:"Owners of that cluster. They own a protected disk while they contribute to its project."`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
 	GrowingFromGB int `json:"growingFromGb,omitempty"`
 	// Moving is the target while the disk is being copied to the host of a VM.
-	Moving *DiskPlace `json:"moving,omitempty"`
+	Moving *DiskPlace `json:"moving,omitempty" client:"-"`
 	// Left is the previous location, until the copy there has been deleted.
-	Left *DiskPlace `json:"left,omitempty"`
+	Left *DiskPlace `json:"left,omitempty" client:"-"`
 	// Deleting is set when the disk must be deleted.
 	Deleting   bool        `json:"deleting,omitempty"`
 	Error      *Error      `json:"error,omitempty"`

@@ -5,6 +5,9 @@
 // The store keeps these types and the API serves them. Their JSON names are those of Photon
 // Controller's v1.1 API, so that its clients find their fields.
 //
+// The public package client/types is generated from them. It leaves out the fields that are tagged
+// `client:"-"`, which are the controller's bookkeeping.
+//
 // Passwords, private keys and tokens are stored in Secret records, which no API route
 // serves. Two other places may hold secrets: a VM's Environment and UserData, which the API
 // removes from its answers, and the bodies of requests and answers that are never stored,

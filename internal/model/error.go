@@ -168,6 +168,12 @@ func (c Code) Status() int {
 		return 403
 	case CodeClusterTypeNotConfigured, CodePageExpired:
 		return 404
+	case CodeAlreadyDone:
+		return 409
+	case CodeVersionConflict:
+		return 412
+	case CodeIdempotencyKeyReused:
+		return 422
 	case CodeTooManyRequests:
 		return 429
 	case CodeRequestTooLarge:

@@ -194,3 +194,8 @@ type CAStatus struct {
 type CAFinishOperation struct {
 	Force bool `json:"force,omitempty" doc:"Finish although the pending nodes will lose contact."`
 }
+
+// OwnCAProtocol is a name that a client adds to its TLS application protocols (ALPN) to ask for
+// the certificate from Pleiad's own CA, even if the server has a company's certificate for the
+// same host name. No server selects it.
+const OwnCAProtocol = "pleiad-ca"

@@ -189,7 +189,7 @@ type HostFacts struct {
 	// Identity is the same for every address and spelling that leads to this host.
 	Identity string `json:"identity,omitempty"`
 	// FirstIdentity is set if Identity has changed, and the host still marks its VMs with this one.
-	FirstIdentity string    `json:"firstIdentity,omitempty"`
+	FirstIdentity string    `json:"firstIdentity,omitempty" client:"-"`
 	Isolation     Isolation `json:"isolation,omitempty" enum:"container,vm" doc:"Whether VMs share the host's kernel or have their own."`
 	// ImageFormats narrows the payload formats of the host's driver, if it is set.
 	ImageFormats []string `json:"imageFormats,omitempty"`
@@ -198,7 +198,7 @@ type HostFacts struct {
 	RestartsVMs  bool     `json:"restartsVms,omitempty" doc:"Whether the hypervisor restarts the VMs of a failed machine on another one."`
 	Notes        []string `json:"notes,omitempty" doc:"Limitations that the operator should know about."`
 	// MachineIDs identify the machine whose kernel the VMs share. VMs with their own kernel have none.
-	MachineIDs      []string `json:"machineIds,omitempty"`
+	MachineIDs      []string `json:"machineIds,omitempty" client:"-"`
 	CreatesNetworks bool     `json:"createsNetworks,omitempty" doc:"Whether Pleiad can create the network of a subnet on the host."`
 	Tunnels         bool     `json:"tunnels,omitempty" doc:"Whether tunnels extend such networks between this host and others."`
 }

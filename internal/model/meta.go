@@ -16,6 +16,8 @@ type Meta struct {
 	CreatedTime int64 `json:"createdTime,omitempty" doc:"Milliseconds since the Unix epoch."`
 	// Warnings are computed for each answer, and never stored.
 	Warnings []string `json:"warnings,omitempty" doc:"What is wrong with the object, and what to do about it."`
+	// ResourceVersion is computed for each answer, and never stored.
+	ResourceVersion string `json:"resourceVersion,omitempty" doc:"Changes with the settings of the object, but not with its health or usage. Omitted if it has no settings that can change."`
 }
 
 // Warned is an object that can have warnings.

@@ -19,7 +19,7 @@ type Orphan struct {
 	VM   *VM   `json:"vm,omitempty"`
 	Disk *Disk `json:"disk,omitempty"`
 	// Leases are addresses of its deleted cluster that it may still use.
-	Leases []Lease `json:"leases,omitempty"`
+	Leases []Lease `json:"leases,omitempty" client:"-"`
 }
 
 // Causes of orphans.

@@ -74,7 +74,7 @@ type Project struct {
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
 	// WarmFor is set in the project of a warm pool. It is the tenant that the pool serves. A pool
 	// for all tenants has its own id here, so placement treats it as one more tenant.
-	WarmFor string `json:"warmFor,omitempty"`
+	WarmFor string `json:"warmFor,omitempty" client:"-"`
 	// Quota is ResourceTicket in the form of Photon 1.2, added to answers.
 	Quota *Quota `json:"quota,omitempty" doc:"Limits and usage of the project's resource ticket, by key."`
 }

@@ -31,30 +31,30 @@ type VM struct {
 	Networks      []VMNetwork       `json:"networks,omitempty"`
 	// Environment and UserData are what the VM was created with. They may contain secrets,
 	// so the API does not return them.
-	Environment map[string]string `json:"environment,omitempty"`
-	UserData    string            `json:"userData,omitempty"`
+	Environment map[string]string `json:"environment,omitempty" client:"-"`
+	UserData    string            `json:"userData,omitempty" client:"-"`
 	// Reserved is the host capacity that the VM uses.
 	Reserved  Capacity `json:"reserved"`
 	ClusterID string   `json:"clusterId,omitempty"`
 	Role      string   `json:"role,omitempty" doc:"Role of a node in its cluster."`
 	Duty      string   `json:"duty,omitempty" doc:"What a node does in its cluster at present, such as primary or standby."`
 	Pool      string   `json:"pool,omitempty" doc:"Pool of a worker node; 'etcd' for a dedicated etcd node."`
-	Number    int      `json:"number,omitempty" doc:"Number of a node in its group."`
-	Workload  Workload `json:"workload,omitempty" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
+	Number    int      `json:"number,omitempty" client:"-" doc:"Number of a node in its group."`
+	Workload  Workload `json:"workload,omitempty" client:"-" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
 	// DataDisk is zero unless the VM is a node whose role has one.
 	DataDisk NodeDataDisk `json:"dataDisk,omitzero" doc:"Data disk that a node needs. It is among attachedDisks once the node has it."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Hardened is the value that Cluster.Hardened had when the node was created.
-	Hardened bool `json:"hardened,omitempty"`
+	Hardened bool `json:"hardened,omitempty" client:"-"`
 	// Leaving is set when a node must be replaced by another one on another host.
-	Leaving bool `json:"leaving,omitempty"`
+	Leaving bool `json:"leaving,omitempty" client:"-"`
 	// PowerOff is set when a node must not run any more because another one replaces it.
-	PowerOff bool `json:"powerOff,omitempty"`
+	PowerOff bool `json:"powerOff,omitempty" client:"-"`
 	// HostTask is the hypervisor's reference to the task that is creating the VM.
-	HostTask string `json:"hostTask,omitempty"`
+	HostTask string `json:"hostTask,omitempty" client:"-"`
 	// RestartedTime is when the hypervisor last restarted the node while it was silent.
-	RestartedTime int64 `json:"restartedTime,omitempty"`
+	RestartedTime int64 `json:"restartedTime,omitempty" client:"-"`
 	// TaskID is the running task, if any.
 	TaskID       string        `json:"taskId,omitempty"`
 	Error        *Error        `json:"error,omitempty"`

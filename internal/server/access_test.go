@@ -18,10 +18,10 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
@@ -193,7 +193,7 @@ func TestCompany(t *testing.T) {
 func TestLightwave(t *testing.T) {
 	t.Parallel()
 	r := start(t, Options{})
-	_, err := r.client(t).Users.Create(t.Context(), model.UserCreateSpec{Name: "ada", Password: idptest.Password})
+	_, err := r.client(t).Users.Create(t.Context(), types.UserCreateSpec{Name: "ada", Password: idptest.Password})
 	check(t, err)
 	clientWith := func(c *tls.Config) *http.Client {
 		return &http.Client{Transport: &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}}

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/store/backup"
 	"github.com/pleiad/pleiad/internal/store/storetest"
@@ -22,7 +22,7 @@ func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	first := start(t, Options{Version: "v1.2.3"})
 	c := first.client(t)
-	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Fatal(err)
 	}
 	body, err := c.System.Backup(t.Context())
@@ -36,7 +36,7 @@ func TestBackupAndRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Later changes must not appear in the backup.
-	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "later"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "later"}); err != nil {
 		t.Fatal(err)
 	}
 	keys, err := c.System.SealKeys(t.Context())
@@ -83,10 +83,10 @@ func TestBackupAndRestore(t *testing.T) {
 			if err != nil || len(tenants) != 1 || tenants[0].Name != "acme" {
 				t.Errorf("got tenants %+v, %v; want acme", tenants, err)
 			}
-			if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); !errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
+			if _, err := c.Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"}); !errors.Is(err, types.ErrorOf(types.CodeNameTaken)) {
 				t.Errorf("a name that is taken: %v", err)
 			}
-			if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "later"}); err != nil {
+			if _, err := c.Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "later"}); err != nil {
 				t.Error(err)
 			}
 			if err := second.stop(); err != nil {

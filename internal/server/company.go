@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
@@ -106,7 +107,7 @@ func (f *files) tlsConfig(own *tls.Config, dedicated bool) *tls.Config {
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		c := f.company.Load()
 		forPeople := dedicated || c.covers(hello.ServerName) && !isNodeOrReplica(hello)
-		if c == nil || !forPeople || slices.Contains(hello.SupportedProtos, pki.OwnCAProtocol) {
+		if c == nil || !forPeople || slices.Contains(hello.SupportedProtos, model.OwnCAProtocol) {
 			return own.GetConfigForClient(hello)
 		}
 		// People have no client certificates, so browsers must not ask them to choose one.

@@ -23,8 +23,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/text/encoding/unicode"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/api"
-	"github.com/pleiad/pleiad/internal/client"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
@@ -203,7 +204,7 @@ func TestReload(t *testing.T) {
 		b.gets("GET /v1/auth", `"name":"corp"`)
 		b.gets(signInAs("bob@corp"), "^201")
 		check(t, handshake(t, r.url, &tls.Config{RootCAs: ca.Pool(), ServerName: "a.pleiad.test"}))
-		check(t, handshake(t, r.url, &tls.Config{RootCAs: own, ServerName: "a.pleiad.test", NextProtos: []string{pki.OwnCAProtocol, "h2"}}))
+		check(t, handshake(t, r.url, &tls.Config{RootCAs: own, ServerName: "a.pleiad.test", NextProtos: []string{types.OwnCAProtocol, "h2"}}))
 	}
 
 	o.Logger, o.IdentityProviders = slog.New(slog.DiscardHandler), save(t, []byte(directory.Config))

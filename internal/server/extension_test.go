@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -78,30 +79,30 @@ func TestExtension(t *testing.T) {
 	if err != nil || !slices.Equal(info.Drivers, []string{"mainframe"}) || !slices.Equal(info.ClusterTypes, []string{"BATCH"}) {
 		t.Fatalf("info: got %+v, %v; want driver mainframe and cluster type BATCH", info, err)
 	}
-	finish(c.Hosts.Create(ctx, "default", model.HostCreateSpec{Name: "big-iron", Address: host.Name, UsageTags: []string{model.UsageCloud}}))
-	finish(c.Subnets.Create(ctx, model.SubnetCreateSpec{Name: "nodes", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/24"}))
+	finish(c.Hosts.Create(ctx, "default", types.HostCreateSpec{Name: "big-iron", Address: host.Name, UsageTags: []string{types.UsageCloud}}))
+	finish(c.Subnets.Create(ctx, types.SubnetCreateSpec{Name: "nodes", PortGroups: types.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/24"}))
 	image := finish(c.Images.Create(ctx, "batch", "EAGER", batchImage(t, mainframeFormat)))
-	finish(c.Deployments.EnableClusterType(ctx, "default", model.ClusterConfigurationSpec{Type: "BATCH", ImageID: image}))
-	tenant := finish(c.Tenants.Create(ctx, model.TenantCreateSpec{Name: "acme"}))
-	limits := []model.QuotaLineItem{{Key: "vm", Value: 10, Unit: model.UnitCount}}
-	finish(c.ResourceTickets.Create(ctx, tenant, model.ResourceTicketCreateSpec{Name: "all", Limits: limits}))
-	project := finish(c.Projects.Create(ctx, tenant, model.ProjectCreateSpec{
-		Name: "payroll", ResourceTicket: model.ResourceTicketReservation{Name: "all", Limits: limits},
+	finish(c.Deployments.EnableClusterType(ctx, "default", types.ClusterConfigurationSpec{Type: "BATCH", ImageID: image}))
+	tenant := finish(c.Tenants.Create(ctx, types.TenantCreateSpec{Name: "acme"}))
+	limits := []types.QuotaLineItem{{Key: "vm", Value: 10, Unit: types.UnitCount}}
+	finish(c.ResourceTickets.Create(ctx, tenant, types.ResourceTicketCreateSpec{Name: "all", Limits: limits}))
+	project := finish(c.Projects.Create(ctx, tenant, types.ProjectCreateSpec{
+		Name: "payroll", ResourceTicket: types.ResourceTicketReservation{Name: "all", Limits: limits},
 	}))
 
 	// The controller refuses what the kind and the driver did not declare.
-	_, err = c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: "nightly", Type: "BATCH", EtcdCount: 3})
-	if !errors.Is(err, model.ErrorOf(model.CodeUnsupported)) {
+	_, err = c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: "nightly", Type: "BATCH", EtcdCount: 3})
+	if !errors.Is(err, types.ErrorOf(types.CodeUnsupported)) {
 		t.Errorf("cluster with etcd nodes: got %v, want Unsupported", err)
 	}
 	foreign := finish(c.Images.Create(ctx, "foreign", "ON_DEMAND", batchImage(t, archive.LXDSquashfs)))
-	_, err = c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: "nightly", Type: "BATCH", ImageID: foreign})
-	if !errors.Is(err, model.ErrorOf(model.CodeNoSuchResource)) {
+	_, err = c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: "nightly", Type: "BATCH", ImageID: foreign})
+	if !errors.Is(err, types.ErrorOf(types.CodeNoSuchResource)) {
 		t.Errorf("cluster from an image in another format: got %v, want NoSuchResource", err)
 	}
 
-	cluster := finish(c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: "nightly", Type: "BATCH", WorkerCount: new(2)}))
-	finish(c.Clusters.Resize(ctx, cluster, model.ClusterResizeOperation{NewWorkerCount: new(3)}))
+	cluster := finish(c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: "nightly", Type: "BATCH", WorkerCount: new(2)}))
+	finish(c.Clusters.Resize(ctx, cluster, types.ClusterResizeOperation{NewWorkerCount: new(3)}))
 	vms, err := c.Clusters.VMs(ctx, cluster)
 	if err != nil || len(vms) != 3 || vms[0].Host != "big-iron" || len(host.Specs()) != 3 {
 		t.Errorf("got VMs %+v, %v; want 3 on host big-iron", vms, err)
@@ -116,8 +117,8 @@ func TestExtension(t *testing.T) {
 }
 
 // finisher returns a function that waits for a task to complete and returns its entity's id.
-func finisher(t *testing.T, c *client.Client) func(*model.Task, error) string {
-	return func(task *model.Task, err error) string {
+func finisher(t *testing.T, c *client.Client) func(*types.Task, error) string {
+	return func(task *types.Task, err error) string {
 		t.Helper()
 		if err == nil {
 			task, err = c.Tasks.Wait(t.Context(), task.ID, nil)

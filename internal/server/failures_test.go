@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
@@ -143,8 +143,8 @@ func TestDiskFull(t *testing.T) {
 	if err := resize(syscall.MS_REMOUNT, "256m"); err != nil {
 		t.Fatal(err)
 	}
-	full := model.ErrorOf(model.CodeStorageFull)
-	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); !errors.Is(err, full) {
+	full := types.ErrorOf(types.CodeStorageFull)
+	if _, err := c.Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"}); !errors.Is(err, full) {
 		t.Errorf("a tenant: %v", err)
 	}
 	if _, err := c.Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(image)); !errors.Is(err, full) {
@@ -159,7 +159,7 @@ func TestDiskFull(t *testing.T) {
 	if err := resize(syscall.MS_REMOUNT, "1g"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := c.Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Errorf("a tenant, with space: %v", err)
 	}
 	if _, err := c.Images.Create(t.Context(), "node", "ON_DEMAND", bytes.NewReader(image)); err != nil {
@@ -180,7 +180,7 @@ func TestStop(t *testing.T) {
 	}
 	r := startWith(t, fleet, Options{DrainTimeout: drain})
 	c := r.client(t)
-	task, err := c.Hosts.Create(t.Context(), "default", model.HostCreateSpec{Address: "slow", Driver: "sim", UsageTags: []string{"CLOUD"}})
+	task, err := c.Hosts.Create(t.Context(), "default", types.HostCreateSpec{Address: "slow", Driver: "sim", UsageTags: []string{"CLOUD"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/store/backup"
 	"github.com/pleiad/pleiad/internal/store/storetest"
@@ -50,8 +50,8 @@ func TestFullExternalStore(t *testing.T) {
 	endpoint, fill := storetest.SmallEtcd(t)
 	o := Options{EtcdEndpoints: []string{endpoint}, DataDir: t.TempDir()}
 	r := start(t, o)
-	ada := model.LoginSpec{Username: "ada", Password: "a password that is long enough"}
-	_, err := r.client(t).Users.Create(t.Context(), model.UserCreateSpec{Name: ada.Username, Password: ada.Password})
+	ada := types.LoginSpec{Username: "ada", Password: "a password that is long enough"}
+	_, err := r.client(t).Users.Create(t.Context(), types.UserCreateSpec{Name: ada.Username, Password: ada.Password})
 	check(t, err)
 	fill("/another/program")
 
@@ -116,7 +116,7 @@ func TestStoreStatus(t *testing.T) {
 		{sized("3.6.0", 5), nil, "READY", "5 MB of 100 MB used (5%)"},
 		{sized("3.4.23", 5), nil, "READY", "upgrade etcd"},
 		{sized("3.6.0", 75), nil, "PARTIAL_ERROR", "store-quota"},
-		{sized("3.6.0", 5), model.Errorf(model.CodeStorageFull, "the disk is full"), "ERROR", "the disk is full"},
+		{sized("3.6.0", 5), types.Errorf(types.CodeStorageFull, "the disk is full"), "ERROR", "the disk is full"},
 		{store.Report{}, errors.New("timeout"), "ERROR", "does not answer"},
 	} {
 		if got := storeStatus(c.report, c.refusal); got.Status != c.status || !strings.Contains(got.Message, c.message) {

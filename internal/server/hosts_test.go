@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 func TestHostNamesAreUnique(t *testing.T) {
@@ -23,19 +23,19 @@ func TestHostNamesAreUnique(t *testing.T) {
 	c := startWith(t, fleet, Options{}).client(t)
 	for _, tc := range []struct {
 		name, address string
-		want          model.Code // empty for success
+		want          types.Code // empty for success
 	}{
 		{"rack1", "a", ""},
-		{"rack1", "b", model.CodeNameTaken},
-		{"rack2", "a", model.CodeDuplicateHost},
-		{"rack 2", "b", model.CodeInvalidEntity},
+		{"rack1", "b", types.CodeNameTaken},
+		{"rack2", "a", types.CodeDuplicateHost},
+		{"rack 2", "b", types.CodeInvalidEntity},
 		{"", "b", ""},
 		{"", "c", ""},
 	} {
-		_, err := c.Hosts.Create(t.Context(), "default", model.HostCreateSpec{
-			Name: tc.name, Address: tc.address, Driver: "sim", UsageTags: []string{model.UsageCloud},
+		_, err := c.Hosts.Create(t.Context(), "default", types.HostCreateSpec{
+			Name: tc.name, Address: tc.address, Driver: "sim", UsageTags: []string{types.UsageCloud},
 		})
-		if tc.want == "" && err != nil || tc.want != "" && !errors.Is(err, model.ErrorOf(tc.want)) {
+		if tc.want == "" && err != nil || tc.want != "" && !errors.Is(err, types.ErrorOf(tc.want)) {
 			t.Errorf("host %q at %s: got %v, want code %q", tc.name, tc.address, err, tc.want)
 		}
 	}

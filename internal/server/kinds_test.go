@@ -11,7 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/simnode"
@@ -29,20 +31,25 @@ func TestKindFromImage(t *testing.T) {
 	r := startWith(t, fleet, Options{Advertise: []string{"127.0.0.1"}, AuditLog: auditLog, Started: func(c *control.Controller) { controller = c }})
 	c, host := r.client(t), fleet.AddHost("h", sim.DefaultFacts(64, 1<<40, 1<<50))
 	ctx, finish := t.Context(), finisher(t, c)
-	finish(c.Hosts.Create(ctx, "default", controltest.HostSpec(host.Name)))
-	finish(c.Subnets.Create(ctx, model.SubnetCreateSpec{Name: "nodes", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/24"}))
-	tenant, limits := finish(c.Tenants.Create(ctx, model.TenantCreateSpec{Name: "acme"})), controltest.Memory(100)
-	finish(c.ResourceTickets.Create(ctx, tenant, model.ResourceTicketCreateSpec{Name: "all", Limits: limits}))
-	project := finish(c.Projects.Create(ctx, tenant, model.ProjectCreateSpec{Name: "web", ResourceTicket: model.ResourceTicketReservation{Name: "all", Limits: limits}}))
-	finish(c.Tenants.SetRoleBindings(ctx, tenant, []model.RoleBinding{{Principal: "ada", Roles: []model.Role{model.RoleOwner}}}))
+	finish(c.Hosts.Create(ctx, "default", convert.To[types.HostCreateSpec](controltest.HostSpec(host.Name))))
+	finish(c.Subnets.Create(ctx, types.SubnetCreateSpec{Name: "nodes", PortGroups: types.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/24"}))
+	tenant, limits := finish(c.Tenants.Create(ctx, types.TenantCreateSpec{Name: "acme"})), convert.To[[]types.QuotaLineItem](controltest.Memory(100))
+	finish(c.ResourceTickets.Create(ctx, tenant, types.ResourceTicketCreateSpec{Name: "all", Limits: limits}))
+	project := finish(c.Projects.Create(ctx, tenant, types.ProjectCreateSpec{Name: "web", ResourceTicket: types.ResourceTicketReservation{Name: "all", Limits: limits}}))
+	finish(c.Tenants.SetRoleBindings(ctx, tenant, []types.RoleBinding{{Principal: "ada", Roles: []types.Role{types.RoleOwner}}}))
 	ada := r.clientOf(t, "ada")
 
-	if _, err := ada.Images.Create(ctx, "queue", "EAGER", controltest.KindImage(t, "QUEUE", "v1.0.0", controltest.Queue)); !errors.Is(err, model.ErrorOf(model.CodeAccessForbidden)) {
+	if _, err := ada.Images.Create(ctx, "queue", "EAGER", controltest.KindImage(t, "QUEUE", "v1.0.0", controltest.Queue)); !errors.Is(err, types.ErrorOf(types.CodeAccessForbidden)) {
 		t.Fatalf("upload by a tenant's owner: got %v, want AccessForbidden", err)
 	}
 	image := finish(c.Images.Create(ctx, "queue", "EAGER", controltest.KindImage(t, "QUEUE", "v1.0.0", controltest.Queue)))
-	if got, err := ada.Images.Get(ctx, image); err != nil || got.Node.Definition != nil {
-		t.Errorf("got image %+v, %v; want it without the definition", got, err)
+	withoutDefinition := false
+	for got, err := range client.Each[model.Image](ctx, ada, "/v1/images") { // the client's own type has no such field
+		check(t, err)
+		withoutDefinition = got.ID == image && got.Node.Definition == nil
+	}
+	if !withoutDefinition {
+		t.Error("got no image or one with its definition, want it without")
 	}
 	if got, err := ada.System.Version(ctx); err != nil || !slices.Equal(got.ClusterTypes, []string{"KUBERNETES", "QUEUE"}) {
 		t.Errorf("got info %+v, %v; want KUBERNETES and QUEUE", got, err)
@@ -54,15 +61,15 @@ func TestKindFromImage(t *testing.T) {
 		t.Errorf("got setup steps %+v, %v; want QUEUE enabled", got, err)
 	}
 
-	id := finish(ada.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: "orders", Type: "QUEUE", RoleCounts: map[string]int{"broker": 1, "consumer": 0}}))
-	finish(ada.Clusters.Resize(ctx, id, model.ClusterResizeOperation{Role: "consumer", NewCount: new(1)}))
+	id := finish(ada.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: "orders", Type: "QUEUE", RoleCounts: map[string]int{"broker": 1, "consumer": 0}}))
+	finish(ada.Clusters.Resize(ctx, id, types.ClusterResizeOperation{Role: "consumer", NewCount: new(1)}))
 	vms, err := ada.Clusters.VMs(ctx, id)
 	check(t, err)
-	var types []string
+	var tagged []string
 	for _, v := range vms {
-		types = append(types, strings.TrimPrefix(v.Tags[1], "cluster:"+id+":"))
+		tagged = append(tagged, strings.TrimPrefix(v.Tags[1], "cluster:"+id+":"))
 	}
-	if got, want := fmt.Sprint(controltest.Sorted(types)), "[QueueConsole QueueMaster QueueWorker QueueZookeeper]"; got != want {
+	if got, want := fmt.Sprint(controltest.Sorted(tagged)), "[QueueConsole QueueMaster QueueWorker QueueZookeeper]"; got != want {
 		t.Errorf("got nodes tagged %s, want %s", got, want)
 	}
 
@@ -77,7 +84,7 @@ func TestKindFromImage(t *testing.T) {
 	}
 
 	newer := finish(c.Images.Create(ctx, "newer", "EAGER", controltest.KindImage(t, "QUEUE", "v1.1.0", controltest.Queue+"title: Newer\n")))
-	finish(ada.Clusters.ChangeVersion(ctx, id, model.ClusterChangeVersionOperation{NewImageID: newer}))
+	finish(ada.Clusters.ChangeVersion(ctx, id, types.ClusterChangeVersionOperation{NewImageID: newer}))
 	if got, err := ada.ClusterKind(ctx, id); err != nil || got.Title != "Newer" {
 		t.Errorf("got type %+v, %v after the change of version; want that of the new image", got, err)
 	}

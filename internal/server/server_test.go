@@ -16,12 +16,12 @@ import (
 
 	"go.etcd.io/etcd/server/v3/embed"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
@@ -106,8 +106,8 @@ func TestFirstStart(t *testing.T) {
 			t.Errorf("%s: got mode %v, %v; want 0600", name, st.Mode(), err)
 		}
 	}
-	task, err := r.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"})
-	if err != nil || task.State != model.TaskCompleted {
+	task, err := r.client(t).Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"})
+	if err != nil || task.State != types.TaskCompleted {
 		t.Fatalf("create a tenant with the administrator's token: got %+v, %v; want a completed task", task, err)
 	}
 	// Of these routes, only /healthz is public.
@@ -129,7 +129,7 @@ func TestFirstStart(t *testing.T) {
 func TestRestartKeepsEverything(t *testing.T) {
 	dir := t.TempDir()
 	first := start(t, Options{DataDir: dir})
-	if _, err := first.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := first.client(t).Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := first.stop(); err != nil {
@@ -172,11 +172,11 @@ func TestExternalEtcd(t *testing.T) {
 	if one.fingerprint != two.fingerprint {
 		t.Error("the two servers have different CAs")
 	}
-	if _, err := one.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"}); err != nil {
+	if _, err := one.client(t).Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := two.client(t).Tenants.Create(t.Context(), model.TenantCreateSpec{Name: "acme"})
-	if !errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
+	_, err := two.client(t).Tenants.Create(t.Context(), types.TenantCreateSpec{Name: "acme"})
+	if !errors.Is(err, types.ErrorOf(types.CodeNameTaken)) {
 		t.Errorf("create an existing tenant on the other server: got %v, want NameTaken", err)
 	}
 	// The remaining server takes over all shards.
@@ -184,12 +184,12 @@ func TestExternalEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := two.client(t)
-	task, err := c.Hosts.Create(t.Context(), "default", model.HostCreateSpec{Address: "nowhere", Driver: "sim", UsageTags: []string{"CLOUD"}})
+	task, err := c.Hosts.Create(t.Context(), "default", types.HostCreateSpec{Address: "nowhere", Driver: "sim", UsageTags: []string{"CLOUD"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	task, err = c.Tasks.Wait(t.Context(), task.ID, nil)
-	if task == nil || task.State != model.TaskError {
+	if task == nil || task.State != types.TaskError {
 		t.Errorf("unknown host: got task %+v, %v; want state ERROR", task, err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -37,11 +37,11 @@ func TestReplicasAreUpgradedOneByOne(t *testing.T) {
 		t.Helper()
 		for i, r := range replicas {
 			tenants++
-			spec := model.TenantCreateSpec{Name: strings.Repeat("t", tenants)}
+			spec := types.TenantCreateSpec{Name: strings.Repeat("t", tenants)}
 			if _, err := r.client(t).Tenants.Create(ctx, spec); err != nil {
 				t.Fatalf("replica %d: %v", i, err)
 			}
-			if _, err := replicas[1-i].client(t).Tenants.Create(ctx, spec); !errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
+			if _, err := replicas[1-i].client(t).Tenants.Create(ctx, spec); !errors.Is(err, types.ErrorOf(types.CodeNameTaken)) {
 				t.Fatalf("replica %d: got %v for the other's tenant, want NameTaken", 1-i, err)
 			}
 		}

@@ -281,6 +281,17 @@ func (c *Collection[T]) Delete(tx *Tx, id string) error {
 	return tx.set(c.sch, id, nil)
 }
 
+// Created returns the sorted ids of the objects that a transaction has created so far.
+func (c *Collection[T]) Created(tx *Tx) (ids []string) {
+	for k, st := range tx.own.writes {
+		if k.sch == c.sch && st != nil && tx.before(k) == nil {
+			ids = append(ids, k.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // open decrypts and decodes the value of an object's key (without prefix).
 func (sch *schema) open(s Sealer, key string, sealed []byte) (any, error) {
 	v, _, err := sch.openWhole(s, key, sealed)

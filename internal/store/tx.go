@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/fnv"
@@ -164,6 +165,14 @@ func (t *Tx) read(sch *schema, id string, e *entry) *state {
 	}
 	t.own.reads[k] = r
 	return r.state
+}
+
+// before returns what an object that the transaction has written was at its start.
+func (t *Tx) before(k objectKey) *state {
+	if st, ok := t.batch.writes[k]; ok {
+		return st
+	}
+	return cmp.Or(t.own.reads[k].state, t.batch.reads[k].state)
 }
 
 // copyOf returns a copy of an object, or nil if st is nil.

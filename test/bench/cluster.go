@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // These settings avoid conflicts with other devboxes on the machine. hack/by-hand uses the
@@ -98,8 +98,8 @@ func timeClusters(ctx context.Context, b *bench, c *client.Client, dir string) e
 	return b.otherKinds(ctx, c, project, ours)
 }
 
-func kubernetesSpec(name string, addOns []string) model.ClusterCreateSpec {
-	return model.ClusterCreateSpec{Name: name, Type: string(model.Kubernetes), WorkerCount: new(2), AddOns: addOns}
+func kubernetesSpec(name string, addOns []string) types.ClusterCreateSpec {
+	return types.ClusterCreateSpec{Name: name, Type: string(types.Kubernetes), WorkerCount: new(2), AddOns: addOns}
 }
 
 func medianReady(list []milestones) float64 {
@@ -228,7 +228,7 @@ func parsePhases(text string) (map[string]float64, error) {
 	return phases, nil
 }
 
-func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, spec model.ClusterCreateSpec) (m milestones, err error) {
+func (b *bench) createWithPleiad(ctx context.Context, c *client.Client, project string, spec types.ClusterCreateSpec) (m milestones, err error) {
 	name, clusterType := spec.Name, spec.Type
 	began := time.Now()
 	task, err := c.Clusters.Create(ctx, project, spec)

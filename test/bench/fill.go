@@ -11,9 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
@@ -25,7 +25,7 @@ type tasks struct {
 }
 
 // do starts a task, waits for it and returns the id of its entity.
-func (t *tasks) do(start func() (*model.Task, error)) (id string) {
+func (t *tasks) do(start func() (*types.Task, error)) (id string) {
 	if t.err != nil {
 		return ""
 	}
@@ -43,9 +43,9 @@ func (t *tasks) do(start func() (*model.Task, error)) (id string) {
 func (b *bench) setUp(ctx context.Context, c *client.Client) (project string, err error) {
 	t := &tasks{ctx: ctx, c: c}
 	for i := range b.vms / vmsPerHost {
-		t.do(func() (*model.Task, error) {
-			return c.Hosts.Create(ctx, deployment.ID, model.HostCreateSpec{
-				Address: fmt.Sprintf("sim-%d", i), Driver: "sim", UsageTags: []string{model.UsageCloud},
+		t.do(func() (*types.Task, error) {
+			return c.Hosts.Create(ctx, deployment.ID, types.HostCreateSpec{
+				Address: fmt.Sprintf("sim-%d", i), Driver: "sim", UsageTags: []string{types.UsageCloud},
 			})
 		})
 	}
@@ -53,23 +53,23 @@ func (b *bench) setUp(ctx context.Context, c *client.Client) (project string, er
 	if err != nil {
 		return "", err
 	}
-	image := t.do(func() (*model.Task, error) { return c.Images.Create(ctx, "simulated", "EAGER", file) })
-	t.do(func() (*model.Task, error) {
-		return c.Deployments.EnableClusterType(ctx, deployment.ID, model.ClusterConfigurationSpec{Type: string(model.Kubernetes), ImageID: image})
+	image := t.do(func() (*types.Task, error) { return c.Images.Create(ctx, "simulated", "EAGER", file) })
+	t.do(func() (*types.Task, error) {
+		return c.Deployments.EnableClusterType(ctx, deployment.ID, types.ClusterConfigurationSpec{Type: string(types.Kubernetes), ImageID: image})
 	})
-	t.do(func() (*model.Task, error) {
-		return c.Subnets.Create(ctx, model.SubnetCreateSpec{Name: "nodes", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/16", Gateway: "100.72.0.1"})
+	t.do(func() (*types.Task, error) {
+		return c.Subnets.Create(ctx, types.SubnetCreateSpec{Name: "nodes", PortGroups: types.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/16", Gateway: "100.72.0.1"})
 	})
-	tenant := t.do(func() (*model.Task, error) { return c.Tenants.Create(ctx, model.TenantCreateSpec{Name: "bench"}) })
-	t.do(func() (*model.Task, error) {
-		return c.ResourceTickets.Create(ctx, tenant, model.ResourceTicketCreateSpec{Name: "all", Limits: []model.QuotaLineItem{
-			{Key: "vm", Value: float64(b.vms), Unit: model.UnitCount},
-			{Key: "vm.memory", Value: 2 * float64(b.vms), Unit: model.UnitGB},
+	tenant := t.do(func() (*types.Task, error) { return c.Tenants.Create(ctx, types.TenantCreateSpec{Name: "bench"}) })
+	t.do(func() (*types.Task, error) {
+		return c.ResourceTickets.Create(ctx, tenant, types.ResourceTicketCreateSpec{Name: "all", Limits: []types.QuotaLineItem{
+			{Key: "vm", Value: float64(b.vms), Unit: types.UnitCount},
+			{Key: "vm.memory", Value: 2 * float64(b.vms), Unit: types.UnitGB},
 		}})
 	})
-	project = t.do(func() (*model.Task, error) {
-		return c.Projects.Create(ctx, tenant, model.ProjectCreateSpec{Name: "bench", ResourceTicket: model.ResourceTicketReservation{
-			Name: "all", Limits: []model.QuotaLineItem{{Key: "subdivide.percent", Value: 100, Unit: model.UnitCount}},
+	project = t.do(func() (*types.Task, error) {
+		return c.Projects.Create(ctx, tenant, types.ProjectCreateSpec{Name: "bench", ResourceTicket: types.ResourceTicketReservation{
+			Name: "all", Limits: []types.QuotaLineItem{{Key: "subdivide.percent", Value: 100, Unit: types.UnitCount}},
 		}})
 	})
 	return project, t.err
@@ -116,9 +116,9 @@ func (b *bench) createClusters(ctx context.Context, c *client.Client, project st
 		wg.Go(func() {
 			for i := int(next.Add(1)) - 1; i < last && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
 				t := &tasks{ctx: ctx, c: c}
-				t.do(func() (*model.Task, error) {
-					return c.Clusters.Create(ctx, project, model.ClusterCreateSpec{
-						Name: fmt.Sprintf("bench-%d", i), Type: string(model.Kubernetes), WorkerCount: &workers,
+				t.do(func() (*types.Task, error) {
+					return c.Clusters.Create(ctx, project, types.ClusterCreateSpec{
+						Name: fmt.Sprintf("bench-%d", i), Type: string(types.Kubernetes), WorkerCount: &workers,
 					})
 				})
 				if t.err != nil {

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/retry"
 )
 
@@ -136,8 +136,8 @@ func (b *bench) createFleet(ctx context.Context, s *server, c *client.Client, pr
 // createCluster creates a cluster and waits until it is READY.
 func (b *bench) createCluster(ctx context.Context, c *client.Client, project, name string, workers int) error {
 	t := &tasks{ctx: ctx, c: c}
-	t.do(func() (*model.Task, error) {
-		return c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: name, Type: string(model.Kubernetes), WorkerCount: &workers})
+	t.do(func() (*types.Task, error) {
+		return c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: name, Type: string(types.Kubernetes), WorkerCount: &workers})
 	})
 	if t.err != nil {
 		return fmt.Errorf("cluster %s: %w", name, t.err)

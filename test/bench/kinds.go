@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // kindGoals are the ratios to Kubernetes that some types should reach.
-var kindGoals = map[model.ClusterType]string{"NOMAD": "0.6", "VALKEY": "0.6"}
+var kindGoals = map[types.ClusterType]string{"NOMAD": "0.6", "VALKEY": "0.6"}
 
 // otherKinds creates clusters from the other images on the same devbox, and compares their times
 // with those of Kubernetes.
@@ -44,7 +44,7 @@ func (b *bench) otherKinds(ctx context.Context, c *client.Client, project string
 }
 
 // uploadKind uploads the first image of a type, and returns the type's description.
-func uploadKind(ctx context.Context, c *client.Client, file string) (k model.ClusterKind, err error) {
+func uploadKind(ctx context.Context, c *client.Client, file string) (k types.ClusterKind, err error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return k, err
@@ -72,12 +72,12 @@ func uploadKind(ctx context.Context, c *client.Client, file string) (k model.Clu
 
 // usualCluster returns a spec with the type's default counts, and two workers if it has any by
 // default. shape describes it, as in "3+2".
-func usualCluster(k model.ClusterKind) (spec model.ClusterCreateSpec, shape string) {
+func usualCluster(k types.ClusterKind) (spec types.ClusterCreateSpec, shape string) {
 	spec.Type = string(k.Type)
 	var counts []string
 	for _, r := range k.Roles {
 		n := r.DefaultCount
-		if r.Group == model.GroupWorkers && n > 0 {
+		if r.Group == types.GroupWorkers && n > 0 {
 			n, spec.WorkerCount = 2, new(2)
 		}
 		if n > 0 {

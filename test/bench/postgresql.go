@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 //go:embed pgbench.sh
@@ -63,13 +63,13 @@ func createDatabase(ctx context.Context, b *bench, c *client.Client) error {
 	if err != nil {
 		return err
 	}
-	task, err := c.Clusters.Create(ctx, project, model.ClusterCreateSpec{Name: "db", Type: string(k.Type)})
+	task, err := c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: "db", Type: string(k.Type)})
 	if err != nil {
 		return err
 	}
 	if _, err := c.Tasks.Wait(ctx, task.ID, nil); err != nil {
 		return err
 	}
-	_, err = c.Backups.SetSchedule(ctx, task.Entity.ID, model.BackupSchedule{Disabled: true})
+	_, err = c.Backups.SetSchedule(ctx, task.Entity.ID, types.BackupSchedule{Disabled: true})
 	return err
 }

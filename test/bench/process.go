@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
 )
 
 // gracePeriod is how long a child may take to clean up before it is killed.

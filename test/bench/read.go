@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // pageSize is the largest page size that the API allows.
@@ -41,7 +41,7 @@ func (b *bench) read(ctx context.Context, s *server, dir, project string) ([]rea
 		return nil, err
 	}
 	for _, v := range vms {
-		if v.State != model.VMStarted {
+		if v.State != types.VMStarted {
 			return nil, fmt.Errorf("VM %s is %s, want STARTED", v.Name, v.State)
 		}
 	}
@@ -56,10 +56,10 @@ func (b *bench) read(ctx context.Context, s *server, dir, project string) ([]rea
 			return err
 		}},
 		{"a page of 100 VMs", 100, func(c *client.Client) error {
-			return readPage[model.VM](ctx, c, "/v1/projects/"+project+"/vms")
+			return readPage[types.VM](ctx, c, "/v1/projects/"+project+"/vms")
 		}},
 		{"a page of 100 clusters", 100, func(c *client.Client) error {
-			return readPage[model.Cluster](ctx, c, "/v1/projects/"+project+"/clusters")
+			return readPage[types.Cluster](ctx, c, "/v1/projects/"+project+"/clusters")
 		}},
 	} {
 		for _, n := range []int{1, readers} {

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 	"github.com/pleiad/pleiad/test/etcdmember"
 	"github.com/pleiad/pleiad/test/simhosts"
@@ -98,7 +98,7 @@ func waitForShardOwners(ctx context.Context, c *client.Client) error {
 		all, err := c.Replicas.List(ctx)
 		owners := 0
 		for _, r := range all {
-			if r.State == model.ReplicaReady && len(r.Shards) > 0 {
+			if r.State == types.ReplicaReady && len(r.Shards) > 0 {
 				owners++
 			}
 		}

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 const (
@@ -20,8 +20,8 @@ const (
 // standaloneVMs compares how fast Pleiad and lxc create VMs that belong to no cluster.
 func (b *bench) standaloneVMs(ctx context.Context, c *client.Client, dir, project, image, alias string) error {
 	// The VMs must be small, so that all of them fit on a host with two cores.
-	flavor := model.FlavorCreateSpec{Name: "tiny", Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
-		{Key: "vm.cpu", Value: 0.25, Unit: model.UnitCount}, {Key: "vm.memory", Value: 256, Unit: model.UnitMB},
+	flavor := types.FlavorCreateSpec{Name: "tiny", Kind: types.FlavorVM, Cost: []types.QuotaLineItem{
+		{Key: "vm.cpu", Value: 0.25, Unit: types.UnitCount}, {Key: "vm.memory", Value: 256, Unit: types.UnitMB},
 	}}
 	if _, err := c.Flavors.Create(ctx, flavor); err != nil {
 		return err
@@ -35,9 +35,9 @@ func (b *bench) standaloneVMs(ctx context.Context, c *client.Client, dir, projec
 	}
 	ours, err := timeParallel(func(i int) error {
 		t := &tasks{ctx: ctx, c: c}
-		t.do(func() (*model.Task, error) {
-			return c.VMs.Create(ctx, project, model.VMCreateSpec{Name: fmt.Sprintf("ours-%d", i), Flavor: flavor.Name, SourceImageID: image,
-				AttachedDisks: []model.AttachedDiskCreateSpec{{Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: nodespec.DefaultDiskFlavor, CapacityGB: 2, BootDisk: true}}})
+		t.do(func() (*types.Task, error) {
+			return c.VMs.Create(ctx, project, types.VMCreateSpec{Name: fmt.Sprintf("ours-%d", i), Flavor: flavor.Name, SourceImageID: image,
+				AttachedDisks: []types.AttachedDiskCreateSpec{{Name: "root", Kind: types.FlavorEphemeralDisk, Flavor: nodespec.DefaultDiskFlavor, CapacityGB: 2, BootDisk: true}}})
 		})
 		return t.err
 	})
@@ -53,7 +53,7 @@ func (b *bench) standaloneVMs(ctx context.Context, c *client.Client, dir, projec
 	}
 	for _, v := range vms {
 		t := &tasks{ctx: ctx, c: c}
-		t.do(func() (*model.Task, error) { return c.VMs.Delete(ctx, v.ID) })
+		t.do(func() (*types.Task, error) { return c.VMs.Delete(ctx, v.ID) })
 		err = errors.Join(err, t.err)
 	}
 	for i := range totalVMs {

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 	"github.com/pleiad/pleiad/test/simhosts"
 )
@@ -148,7 +148,7 @@ func (in *installation) setUp() {
 	ctx, cancel := context.WithTimeout(in.t.Context(), waitTimeout)
 	defer cancel()
 	c := in.client(0)
-	wait := func(task *model.Task, err error) string {
+	wait := func(task *types.Task, err error) string {
 		in.t.Helper()
 		if err == nil {
 			task, err = c.Tasks.Wait(ctx, task.ID, nil)
@@ -164,25 +164,25 @@ func (in *installation) setUp() {
 	}
 	in.deployment = deployments[0].ID
 	for i := range hosts {
-		wait(c.Hosts.Create(ctx, in.deployment, model.HostCreateSpec{Address: fmt.Sprintf("h%d", i), Driver: "sim", UsageTags: []string{model.UsageCloud}}))
+		wait(c.Hosts.Create(ctx, in.deployment, types.HostCreateSpec{Address: fmt.Sprintf("h%d", i), Driver: "sim", UsageTags: []string{types.UsageCloud}}))
 	}
 	// With ON_DEMAND, each host gets the image from its shard owner.
 	in.image = wait(c.Images.Create(ctx, "k8s-node", "ON_DEMAND", bytes.NewReader(archivetest.Kubernetes(in.t, []byte("root file system")))))
 	for name, gb := range map[string]float64{nodespec.DefaultMasterFlavor: masterGB, nodespec.DefaultOtherFlavor: 1} {
-		wait(c.Flavors.Create(ctx, model.FlavorCreateSpec{Name: name, Kind: model.FlavorVM, Cost: []model.QuotaLineItem{
-			{Key: "vm.cpu", Value: 1, Unit: model.UnitCount}, {Key: "vm.memory", Value: gb, Unit: model.UnitGB}}}))
+		wait(c.Flavors.Create(ctx, types.FlavorCreateSpec{Name: name, Kind: types.FlavorVM, Cost: []types.QuotaLineItem{
+			{Key: "vm.cpu", Value: 1, Unit: types.UnitCount}, {Key: "vm.memory", Value: gb, Unit: types.UnitGB}}}))
 	}
-	wait(c.Flavors.Create(ctx, model.FlavorCreateSpec{Name: nodespec.DefaultDiskFlavor, Kind: model.FlavorEphemeralDisk,
-		Cost: []model.QuotaLineItem{{Key: "ephemeral-disk.cost", Value: 1, Unit: model.UnitCount}}}))
-	wait(c.Deployments.EnableClusterType(ctx, in.deployment, model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: in.image}))
-	wait(c.Subnets.Create(ctx, model.SubnetCreateSpec{Name: "net", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
+	wait(c.Flavors.Create(ctx, types.FlavorCreateSpec{Name: nodespec.DefaultDiskFlavor, Kind: types.FlavorEphemeralDisk,
+		Cost: []types.QuotaLineItem{{Key: "ephemeral-disk.cost", Value: 1, Unit: types.UnitCount}}}))
+	wait(c.Deployments.EnableClusterType(ctx, in.deployment, types.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: in.image}))
+	wait(c.Subnets.Create(ctx, types.SubnetCreateSpec{Name: "net", PortGroups: types.PortGroups{Names: []string{"vmnet"}},
 		CIDR: "100.64.0.0/18", Gateway: "100.64.0.1", DNS: []string{"100.64.0.2"}}))
 	// The quota exceeds the hosts' capacity, so that capacity runs out first.
-	limits := []model.QuotaLineItem{{Key: "vm.memory", Value: hosts*hostGB + masterGB, Unit: model.UnitGB}}
-	tenant := wait(c.Tenants.Create(ctx, model.TenantCreateSpec{Name: "acme"}))
-	wait(c.ResourceTickets.Create(ctx, tenant, model.ResourceTicketCreateSpec{Name: "gold", Limits: limits}))
-	in.project = wait(c.Projects.Create(ctx, tenant, model.ProjectCreateSpec{Name: "web",
-		ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: limits}}))
+	limits := []types.QuotaLineItem{{Key: "vm.memory", Value: hosts*hostGB + masterGB, Unit: types.UnitGB}}
+	tenant := wait(c.Tenants.Create(ctx, types.TenantCreateSpec{Name: "acme"}))
+	wait(c.ResourceTickets.Create(ctx, tenant, types.ResourceTicketCreateSpec{Name: "gold", Limits: limits}))
+	in.project = wait(c.Projects.Create(ctx, tenant, types.ProjectCreateSpec{Name: "web",
+		ResourceTicket: types.ResourceTicketReservation{Name: "gold", Limits: limits}}))
 }
 
 // poll waits until condition returns true.
@@ -213,7 +213,7 @@ func (in *installation) waitForShardOwners() {
 		}
 		var owned []int
 		for _, r := range all {
-			if r.State != model.ReplicaReady || len(r.Shards) == 0 {
+			if r.State != types.ReplicaReady || len(r.Shards) == 0 {
 				return false
 			}
 			owned = append(owned, r.Shards...)

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // users is the number of concurrent users.
@@ -83,8 +83,8 @@ func (in *installation) waitUntilGone(s *serverProcess) {
 	c := in.client(0)
 	in.poll(s.url+" to be reported as gone", func(ctx context.Context) bool {
 		all, err := c.Replicas.List(ctx)
-		return err == nil && slices.ContainsFunc(all, func(r model.Replica) bool {
-			return slices.Contains(r.Endpoints, s.url) && r.State == model.ReplicaGone && r.LastSeenTime > 0
+		return err == nil && slices.ContainsFunc(all, func(r types.Replica) bool {
+			return slices.Contains(r.Endpoints, s.url) && r.State == types.ReplicaGone && r.LastSeenTime > 0
 		})
 	})
 }
@@ -105,12 +105,12 @@ func TestReadAfterWriteAcrossServers(t *testing.T) {
 	in := install(t)
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	limits := []model.QuotaLineItem{{Key: "vm.memory", Value: 1, Unit: model.UnitGB}}
+	limits := []types.QuotaLineItem{{Key: "vm.memory", Value: 1, Unit: types.UnitGB}}
 	for round := range 20 {
 		at := func(n int) *serverProcess { return in.servers[(round+n)%servers] }
 		first, second, third := in.clientFor(at(0).url), in.clientFor(at(1).url), in.clientFor(at(2).url)
 		name := fmt.Sprint("tenant-", round)
-		task, err := first.Tenants.Create(ctx, model.TenantCreateSpec{Name: name})
+		task, err := first.Tenants.Create(ctx, types.TenantCreateSpec{Name: name})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ func TestReadAfterWriteAcrossServers(t *testing.T) {
 		if got, err := second.Tenants.Get(ctx, id); err != nil || got.Name != name {
 			t.Fatalf("tenant on another server: got %+v, %v, want name %q", got, err, name)
 		}
-		if _, err := third.ResourceTickets.Create(ctx, id, model.ResourceTicketCreateSpec{Name: "gold", Limits: limits}); err != nil {
+		if _, err := third.ResourceTickets.Create(ctx, id, types.ResourceTicketCreateSpec{Name: "gold", Limits: limits}); err != nil {
 			t.Fatal(err)
 		}
 		if tickets, err := first.ResourceTickets.List(ctx, id); err != nil || len(tickets) != 1 {
@@ -151,7 +151,7 @@ func (in *installation) rotateCA() {
 		t.Fatalf("on another server: got %+v, %v, want the next CA", status, err)
 	}
 	_ = in.servers[2].kill(syscall.SIGTERM)
-	if _, err := second.System.FinishCARotation(ctx, model.CAFinishOperation{}); err != nil {
+	if _, err := second.System.FinishCARotation(ctx, types.CAFinishOperation{}); err != nil {
 		t.Fatal(err)
 	}
 	in.fingerprint = status.NextFingerprint

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // load simulates users who keep creating, resizing and deleting clusters. Each has a client
@@ -110,7 +110,7 @@ func (l *load) cycle(ctx context.Context, c *client.Client, user int, name strin
 	wait := func(id string) error {
 		ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 		defer cancel()
-		if _, err := c.Tasks.Wait(ctx, id, func(model.Task) { l.recordUpdate(user) }); err != nil {
+		if _, err := c.Tasks.Wait(ctx, id, func(types.Task) { l.recordUpdate(user) }); err != nil {
 			return err
 		}
 		l.recordCompletion(user)
@@ -119,7 +119,7 @@ func (l *load) cycle(ctx context.Context, c *client.Client, user int, name strin
 	one := 1
 	var cluster string
 	id, err := applyOnce(ctx, func(ctx context.Context) (string, error) {
-		t, err := c.Clusters.Create(ctx, l.in.project, model.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &one})
+		t, err := c.Clusters.Create(ctx, l.in.project, types.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &one})
 		if err != nil {
 			return "", err
 		}
@@ -144,7 +144,7 @@ func (l *load) cycle(ctx context.Context, c *client.Client, user int, name strin
 	}
 	for _, workers := range []int{2, 1} {
 		id, err := applyOnce(ctx, func(ctx context.Context) (string, error) {
-			t, err := c.Clusters.Resize(ctx, cluster, model.ClusterResizeOperation{NewWorkerCount: &workers})
+			t, err := c.Clusters.Resize(ctx, cluster, types.ClusterResizeOperation{NewWorkerCount: &workers})
 			if err != nil {
 				return "", err
 			}
@@ -234,12 +234,12 @@ func (in *installation) audit() {
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	c := in.client(1)
-	create := func(name string) (*model.Task, error) {
+	create := func(name string) (*types.Task, error) {
 		none := 0
-		return c.Clusters.Create(ctx, in.project, model.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &none})
+		return c.Clusters.Create(ctx, in.project, types.ClusterCreateSpec{Name: name, Type: "KUBERNETES", WorkerCount: &none})
 	}
 	const fits = hosts * hostGB / masterGB
-	var tasks []*model.Task
+	var tasks []*types.Task
 	for i := range fits {
 		task, err := create(fmt.Sprint("full-", i))
 		if err != nil {

@@ -61,7 +61,7 @@ var rooms = [][]string{
 	{"internal/node/csi", "internal/node"},
 	{"internal/control/simnode"},
 	{"internal/control/base/tasks"},
-	{"internal/control/base/reconcile", "internal/control/base/ledger", "internal/control/base/history"},
+	{"internal/control/base/reconcile", "internal/control/base/ledger", "internal/control/base/history", "internal/control/base/preconditions"},
 	{"internal/control/base/audit", "internal/control/base/usage", "internal/control/base/changes"},
 	{"internal/control/tenant/tenancy"},
 	{"internal/control/tenant/accounts"},
@@ -81,7 +81,7 @@ var rooms = [][]string{
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},
-	{"internal/client"},
+	{"client"},
 	{"github.com/pleiad/pleiad"}, // the root package
 	{"docs"},
 	{"nodeimage/internal/source"},

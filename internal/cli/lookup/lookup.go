@@ -7,12 +7,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // Deployment returns the only deployment.
-func Deployment(ctx context.Context, api *client.Client) (*model.Deployment, error) {
+func Deployment(ctx context.Context, api *client.Client) (*types.Deployment, error) {
 	all, err := api.Deployments.List(ctx)
 	if err != nil {
 		return nil, err
@@ -24,27 +24,27 @@ func Deployment(ctx context.Context, api *client.Client) (*model.Deployment, err
 }
 
 // NodeImages returns the images that nodes of a type can start from. An empty type means any.
-func NodeImages(all []model.Image, clusterType string) []model.Image {
-	return slices.DeleteFunc(all, func(i model.Image) bool {
-		return i.Node == nil || i.State != model.StateReady || i.Node.ClusterType != cmp.Or(clusterType, i.Node.ClusterType)
+func NodeImages(all []types.Image, clusterType string) []types.Image {
+	return slices.DeleteFunc(all, func(i types.Image) bool {
+		return i.Node == nil || i.State != types.StateReady || i.Node.ClusterType != cmp.Or(clusterType, i.Node.ClusterType)
 	})
 }
 
 // SetupStep returns a step of the setup, or the zero value if the caller may not see it.
-func SetupStep(status *model.SetupStatus, id string) model.SetupStep {
+func SetupStep(status *types.SetupStatus, id string) types.SetupStep {
 	for _, step := range status.Steps {
 		if step.ID == id {
 			return step
 		}
 	}
-	return model.SetupStep{}
+	return types.SetupStep{}
 }
 
 // SetupStatus returns what is missing for a first cluster of a type. A server knows most types only after
 // the upload of their image; until then, the result is that for any type.
-func SetupStatus(ctx context.Context, api *client.Client, clusterType string) (*model.SetupStatus, error) {
+func SetupStatus(ctx context.Context, api *client.Client, clusterType string) (*types.SetupStatus, error) {
 	status, err := api.SetupStatus(ctx, clusterType)
-	if errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) {
+	if errors.Is(err, types.ErrorOf(types.CodeInvalidEntity)) {
 		return api.SetupStatus(ctx, "")
 	}
 	return status, err

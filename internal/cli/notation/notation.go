@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/clierr"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
@@ -33,7 +34,7 @@ func Bytes(n int64) string {
 }
 
 // Quota formats limits the way --limits and --cost accept them.
-func Quota(lines []model.QuotaLineItem) string {
+func Quota(lines []types.QuotaLineItem) string {
 	texts := make([]string, len(lines))
 	for i, l := range lines {
 		texts[i] = fmt.Sprintf("%s %s %s", l.Key, strconv.FormatFloat(l.Value, 'f', -1, 64), l.Unit)
@@ -42,7 +43,7 @@ func Quota(lines []model.QuotaLineItem) string {
 }
 
 // Subnet describes a subnet in one line.
-func Subnet(spec model.SubnetCreateSpec) string {
+func Subnet(spec types.SubnetCreateSpec) string {
 	text := fmt.Sprintf("%s on %s", spec.CIDR, cmp.Or(strings.Join(spec.PortGroups.Names, ", "), "a new network that Pleiad creates"))
 	if spec.RangeStart != "" {
 		text += fmt.Sprintf(", VMs get %s to %s", spec.RangeStart, spec.RangeEnd)

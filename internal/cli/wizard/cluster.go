@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/clierr"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // clusterStep creates the first cluster, or continues its creation.
@@ -26,16 +26,16 @@ func (r clusterStep) ensureCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var task *model.Task
+	var task *types.Task
 	switch {
 	case cluster == nil:
 		task, err = r.createCluster(ctx)
-	case cluster.State == model.ClusterReady:
+	case cluster.State == types.ClusterReady:
 		r.result.ClusterID = cluster.ID
 		return nil
-	case cluster.State == model.ClusterRecoverableError:
+	case cluster.State == types.ClusterRecoverableError:
 		task, err = r.server.API.Clusters.Resume(ctx, cluster.ID)
-	case cluster.TaskID != "" && cluster.State != model.ClusterPendingDelete:
+	case cluster.TaskID != "" && cluster.State != types.ClusterPendingDelete:
 		task, err = r.server.API.Tasks.Get(ctx, cluster.TaskID)
 	default:
 		return clierr.WithAction(fmt.Errorf("cluster %s is %s", cluster.Name, cluster.State),
@@ -50,11 +50,11 @@ func (r clusterStep) workerCount(ctx context.Context) (*int, error) {
 	if !r.plan.AskWorkers {
 		return &r.plan.Workers, nil
 	}
-	role := &model.NodeRole{Name: "worker", DefaultCount: r.plan.Workers}
+	role := &types.NodeRole{Name: "worker", DefaultCount: r.plan.Workers}
 	kinds, _ := r.server.API.ClusterTypes(ctx) // earlier servers do not describe their types
 	for _, k := range kinds {
 		if string(k.Type) == r.nodeImage.Node.ClusterType {
-			role = k.RoleIn(model.GroupWorkers)
+			role = k.RoleIn(types.GroupWorkers)
 		}
 	}
 	if role == nil {
@@ -68,12 +68,12 @@ func (r clusterStep) workerCount(ctx context.Context) (*int, error) {
 	return &count, err
 }
 
-func (r clusterStep) createCluster(ctx context.Context) (*model.Task, error) {
+func (r clusterStep) createCluster(ctx context.Context) (*types.Task, error) {
 	workers, err := r.workerCount(ctx)
 	if err != nil {
 		return nil, err
 	}
-	spec := model.ClusterCreateSpec{
+	spec := types.ClusterCreateSpec{
 		Name: r.plan.Cluster, Type: r.nodeImage.Node.ClusterType, WorkerCount: workers,
 		SubnetID: r.subnetID, AddOns: r.plan.AddOns,
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // hostStep registers the first host.
@@ -22,16 +22,16 @@ func (r hostStep) ensureHost(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case !isNew && r.done(model.SetupHost):
-		return r.skip(model.SetupHost)
+	case !isNew && r.done(types.SetupHost):
+		return r.skip(types.SetupHost)
 	case !isNew && len(known) > 0:
-		return r.blocked(model.SetupHost)
+		return r.blocked(types.SetupHost)
 	}
 	return r.Host.Register(ctx, r.server.API)
 }
 
 // hostIsNew reports whether the flags describe a host that is not registered.
-func (r *run) hostIsNew(ctx context.Context, known []model.Host) (bool, error) {
+func (r *run) hostIsNew(ctx context.Context, known []types.Host) (bool, error) {
 	if !r.Host.HasAddress() {
 		return false, nil
 	}
@@ -40,7 +40,7 @@ func (r *run) hostIsNew(ctx context.Context, known []model.Host) (bool, error) {
 }
 
 // inspectHost checks the host that the flags describe, or else the first one that is ready.
-func (r *run) inspectHost(ctx context.Context) (none model.HostReport, _ error) {
+func (r *run) inspectHost(ctx context.Context) (none types.HostReport, _ error) {
 	known, err := r.server.API.Hosts.All(ctx)
 	if err != nil {
 		return none, err
@@ -50,9 +50,9 @@ func (r *run) inspectHost(ctx context.Context) (none model.HostReport, _ error) 
 		return none, err
 	}
 	if host == nil {
-		i := slices.IndexFunc(known, func(h model.Host) bool { return h.State == model.HostReady })
+		i := slices.IndexFunc(known, func(h types.Host) bool { return h.State == types.HostReady })
 		if i < 0 {
-			return none, r.blocked(model.SetupHost)
+			return none, r.blocked(types.SetupHost)
 		}
 		host = &known[i]
 	}

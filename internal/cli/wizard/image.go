@@ -8,18 +8,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/input/userfile"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
 // preferredType is the default among node images of several cluster types.
-const preferredType = string(model.Kubernetes)
+const preferredType = string(types.Kubernetes)
 
 // existingImage returns the server's copy of the image file or, without a file, its newest node
 // image, preferably of the default type. It returns nil if there is none.
-func (r *run) existingImage(ctx context.Context) (found *model.Image, _ error) {
+func (r *run) existingImage(ctx context.Context) (found *types.Image, _ error) {
 	all, err := r.server.API.Images.List(ctx)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (r imageStep) ensureImage(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case image != nil && (r.plan.Image.file != nil || r.done(model.SetupImage)):
+	case image != nil && (r.plan.Image.file != nil || r.done(types.SetupImage)):
 		r.Terminal.Say("Nothing to upload: the server has image %s", image.Name)
 	default:
 		if image, err = r.uploadImage(ctx); err != nil {
@@ -59,32 +59,32 @@ func (r imageStep) ensureImage(ctx context.Context) error {
 		return err
 	}
 	r.server.Status = status
-	if !r.done(model.SetupImage) { // such as an image in a format that no host supports
-		return r.blocked(model.SetupImage)
+	if !r.done(types.SetupImage) { // such as an image in a format that no host supports
+		return r.blocked(types.SetupImage)
 	}
-	if r.done(model.SetupClusterType) {
+	if r.done(types.SetupClusterType) {
 		return nil
 	}
 	d, err := lookup.Deployment(ctx, r.server.API)
 	if err != nil {
 		return err
 	}
-	task, err := r.server.API.Deployments.EnableClusterType(ctx, d.ID, model.ClusterConfigurationSpec{Type: image.Node.ClusterType, ImageID: image.ID})
+	task, err := r.server.API.Deployments.EnableClusterType(ctx, d.ID, types.ClusterConfigurationSpec{Type: image.Node.ClusterType, ImageID: image.ID})
 	_, err = r.await(ctx, task, err)
 	return err
 }
 
 // unusedImageName names an image after its type and version.
-func unusedImageName(all []model.Image, m *archive.Manifest) string {
+func unusedImageName(all []types.Image, m *archive.Manifest) string {
 	plain := strings.ToLower(m.Kind) + "-" + m.Version
 	name := plain
-	for n := 2; slices.ContainsFunc(all, func(i model.Image) bool { return i.Name == name }); n++ {
+	for n := 2; slices.ContainsFunc(all, func(i types.Image) bool { return i.Name == name }); n++ {
 		name = fmt.Sprintf("%s-%d", plain, n)
 	}
 	return name
 }
 
-func (r imageStep) uploadImage(ctx context.Context) (*model.Image, error) {
+func (r imageStep) uploadImage(ctx context.Context) (*types.Image, error) {
 	n := r.plan.Image
 	if n.file == nil {
 		r.Terminal.Say(`Nodes start from a node image. Download one of the release, or build one with "pleiad image build".`)

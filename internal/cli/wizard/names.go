@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/client/types"
 )
 
 // noun describes a type of object that the user chooses by name.
@@ -16,9 +16,9 @@ type noun[T any] struct {
 }
 
 var (
-	tenants  = noun[model.Tenant]{"tenant", DefaultTenant, func(t model.Tenant) Ref { return Ref{t.ID, t.Name} }}
-	projects = noun[model.Project]{"project", DefaultProject, func(p model.Project) Ref { return Ref{p.ID, p.Name} }}
-	clusters = noun[model.Cluster]{"cluster", DefaultCluster, func(c model.Cluster) Ref { return Ref{c.ID, c.Name} }}
+	tenants  = noun[types.Tenant]{"tenant", DefaultTenant, func(t types.Tenant) Ref { return Ref{t.ID, t.Name} }}
+	projects = noun[types.Project]{"project", DefaultProject, func(p types.Project) Ref { return Ref{p.ID, p.Name} }}
+	clusters = noun[types.Cluster]{"cluster", DefaultCluster, func(c types.Cluster) Ref { return Ref{c.ID, c.Name} }}
 )
 
 // findOrName returns the object that a flag names. Without the flag it returns the preferred object,

@@ -5,8 +5,8 @@ import (
 	"context"
 	"strings"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/clierr"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // The names that the wizard proposes.
@@ -24,7 +24,7 @@ type Plan struct {
 	Image  ImageFile // if it has a path, the caller opens and closes it
 
 	Tenant, Project string
-	Limits          []model.QuotaLineItem // of both the tenant and the project
+	Limits          []types.QuotaLineItem // of both the tenant and the project
 
 	Cluster     string
 	SkipCluster bool
@@ -35,7 +35,7 @@ type Plan struct {
 
 // needsKubeconfig reports whether the user should expect a Kubernetes cluster.
 func (p *Plan) needsKubeconfig() bool {
-	return !p.SkipCluster && cmp.Or(p.Image.ClusterType(), preferredType) == string(model.Kubernetes)
+	return !p.SkipCluster && cmp.Or(p.Image.ClusterType(), preferredType) == string(types.Kubernetes)
 }
 
 // checkPlan finds what would stop a script, before anything is created. A person is asked instead,
@@ -53,7 +53,7 @@ func (r *run) checkPlan(ctx context.Context) error {
 		return err
 	}
 	var required []string
-	if r.Login.MissingPassword() && !r.done(model.SetupAdministrator) {
+	if r.Login.MissingPassword() && !r.done(types.SetupAdministrator) {
 		required = append(required, "--admin-password-file")
 	}
 	if len(known) == 0 && !r.Host.HasAddress() {
@@ -74,7 +74,7 @@ func (r *run) checkPlan(ctx context.Context) error {
 }
 
 // checkHostAndSubnet checks a new host, and that the flags are enough for a first subnet.
-func (r *run) checkHostAndSubnet(ctx context.Context, known []model.Host) error {
+func (r *run) checkHostAndSubnet(ctx context.Context, known []types.Host) error {
 	isNew, err := r.hostIsNew(ctx, known)
 	if err != nil {
 		return err
@@ -83,11 +83,11 @@ func (r *run) checkHostAndSubnet(ctx context.Context, known []model.Host) error 
 	if err != nil {
 		return err
 	}
-	var report model.HostReport
+	var report types.HostReport
 	switch {
 	case isNew:
 		report, err = r.Host.Check(ctx, r.server.API)
-	case len(existing) == 0 && r.done(model.SetupHost):
+	case len(existing) == 0 && r.done(types.SetupHost):
 		report, err = r.inspectHost(ctx)
 	default:
 		return nil

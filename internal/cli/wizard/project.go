@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/quota"
 )
 
@@ -51,7 +51,7 @@ func (r projectStep) ensureTenant(ctx context.Context, current Ref) error {
 		r.result.TenantID = tenant.ID
 		return nil
 	}
-	task, err := r.server.API.Tenants.Create(ctx, model.TenantCreateSpec{Name: r.plan.Tenant})
+	task, err := r.server.API.Tenants.Create(ctx, types.TenantCreateSpec{Name: r.plan.Tenant})
 	r.result.TenantID, err = r.await(ctx, task, err)
 	return err
 }
@@ -67,9 +67,9 @@ func (r projectStep) createProject(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	reserved := model.ResourceTicketReservation{Name: model.QuotaTicket, Limits: limits}
+	reserved := types.ResourceTicketReservation{Name: types.QuotaTicket, Limits: limits}
 	if len(granted) == 0 {
-		task, err := r.server.API.ResourceTickets.Create(ctx, r.result.TenantID, model.ResourceTicketCreateSpec{Name: reserved.Name, Limits: limits})
+		task, err := r.server.API.ResourceTickets.Create(ctx, r.result.TenantID, types.ResourceTicketCreateSpec{Name: reserved.Name, Limits: limits})
 		if err != nil {
 			return "", err
 		}
@@ -77,18 +77,18 @@ func (r projectStep) createProject(ctx context.Context) (id string, err error) {
 			return "", err
 		}
 		r.Terminal.Say("Set the quota of tenant %s to %s", r.plan.Tenant, notation.Quota(limits))
-	} else if !slices.ContainsFunc(granted, func(t model.ResourceTicket) bool { return t.Name == reserved.Name }) {
+	} else if !slices.ContainsFunc(granted, func(t types.ResourceTicket) bool { return t.Name == reserved.Name }) {
 		reserved.Name = granted[0].Name
 	}
 	if len(r.plan.Limits) == 0 {
-		reserved.Limits = []model.QuotaLineItem{{Key: quota.KeyPercent, Value: 100, Unit: model.UnitCount}}
+		reserved.Limits = []types.QuotaLineItem{{Key: quota.KeyPercent, Value: 100, Unit: types.UnitCount}}
 	}
-	task, err := r.server.API.Projects.Create(ctx, r.result.TenantID, model.ProjectCreateSpec{Name: r.plan.Project, ResourceTicket: reserved})
+	task, err := r.server.API.Projects.Create(ctx, r.result.TenantID, types.ProjectCreateSpec{Name: r.plan.Project, ResourceTicket: reserved})
 	return r.await(ctx, task, err)
 }
 
 // firstLimits returns --limits, or else a limit that lets the tenant fill the hosts.
-func (r projectStep) firstLimits(ctx context.Context) ([]model.QuotaLineItem, error) {
+func (r projectStep) firstLimits(ctx context.Context) ([]types.QuotaLineItem, error) {
 	if len(r.plan.Limits) > 0 {
 		return r.plan.Limits, nil
 	}
@@ -97,5 +97,5 @@ func (r projectStep) firstLimits(ctx context.Context) ([]model.QuotaLineItem, er
 	for _, h := range all {
 		memory += h.Facts.Capacity.Memory
 	}
-	return []model.QuotaLineItem{{Key: quota.KeyMemory, Value: float64(max(memory>>30, 1)), Unit: model.UnitGB}}, err
+	return []types.QuotaLineItem{{Key: quota.KeyMemory, Value: float64(max(memory>>30, 1)), Unit: types.UnitGB}}, err
 }

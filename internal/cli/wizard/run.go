@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/clierr"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // Result names what the wizard has created or found.
@@ -25,7 +25,7 @@ type run struct {
 	server *Server
 
 	subnetID  string // empty if the default subnet applies
-	nodeImage *model.Image
+	nodeImage *types.Image
 	result    Result
 }
 
@@ -117,7 +117,7 @@ func (r *run) blocked(id string) error {
 }
 
 // await waits for the task that a call returned, and returns the id of its object.
-func (r *run) await(ctx context.Context, task *model.Task, err error) (string, error) {
+func (r *run) await(ctx context.Context, task *types.Task, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
@@ -126,7 +126,7 @@ func (r *run) await(ctx context.Context, task *model.Task, err error) (string, e
 
 // awaitEarlier waits for the tasks of an operation that an interrupted setup has left running.
 func (r *run) awaitEarlier(ctx context.Context, operation string) error {
-	for _, state := range []model.TaskState{model.TaskQueued, model.TaskStarted} {
+	for _, state := range []types.TaskState{types.TaskQueued, types.TaskStarted} {
 		running, err := r.server.API.Tasks.List(ctx, client.Filter{Field: "state", Value: string(state)})
 		if err != nil {
 			return err

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/clierr"
 	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // SubnetChoice is what the user says about the first subnet. Empty fields follow the host's proposal.
@@ -51,9 +51,9 @@ func (c SubnetChoice) Validate() error {
 
 // complete returns the subnet for a host: the first proposal that agrees with the choice, changed
 // by it. note says what the user should check.
-func (c SubnetChoice) complete(host model.HostReport) (spec model.SubnetCreateSpec, note string, err error) {
+func (c SubnetChoice) complete(host types.HostReport) (spec types.SubnetCreateSpec, note string, err error) {
 	networks := networkNames(host.Networks)
-	i := slices.IndexFunc(host.Subnets, func(p model.SubnetProposal) bool {
+	i := slices.IndexFunc(host.Subnets, func(p types.SubnetProposal) bool {
 		return (c.Network == "" || slices.Contains(p.Spec.PortGroups.Names, c.Network)) && (c.CIDR == "" || c.CIDR == p.Spec.CIDR)
 	})
 	if c.Network == "" && len(networks) == 1 && i < 0 {
@@ -69,7 +69,7 @@ func (c SubnetChoice) complete(host model.HostReport) (spec model.SubnetCreateSp
 	case c.CIDR == "":
 		return spec, "", clierr.Usagef("the host does not know the addresses of network %s; pass --cidr, --range and --gateway", c.Network)
 	default:
-		spec = model.SubnetCreateSpec{PortGroups: model.PortGroups{Names: []string{c.Network}}, CIDR: c.CIDR}
+		spec = types.SubnetCreateSpec{PortGroups: types.PortGroups{Names: []string{c.Network}}, CIDR: c.CIDR}
 	}
 	if c.CIDR = spec.CIDR; c.Range != "" {
 		note = ""
@@ -96,7 +96,7 @@ func (r subnetStep) ensureSubnet(ctx context.Context) error {
 		return err
 	}
 	chosen := r.plan.Subnet.Network != "" || r.plan.Subnet.CIDR != ""
-	match := slices.IndexFunc(existing, func(n model.Subnet) bool {
+	match := slices.IndexFunc(existing, func(n types.Subnet) bool {
 		sameNetwork := r.plan.Subnet.Network == "" || slices.Contains(n.PortGroups.Names, r.plan.Subnet.Network)
 		return sameNetwork && n.CIDR != "" && n.CIDR == cmp.Or(r.plan.Subnet.CIDR, n.CIDR)
 	})
@@ -105,10 +105,10 @@ func (r subnetStep) ensureSubnet(ctx context.Context) error {
 		r.subnetID = existing[match].ID
 		r.Terminal.Say("Nothing to do: subnet %s exists", existing[match].Name)
 		return nil
-	case !chosen && r.done(model.SetupSubnet):
-		return r.skip(model.SetupSubnet)
+	case !chosen && r.done(types.SetupSubnet):
+		return r.skip(types.SetupSubnet)
 	case !chosen && len(existing) > 0:
-		return r.blocked(model.SetupSubnet)
+		return r.blocked(types.SetupSubnet)
 	}
 	report, err := r.inspectHost(ctx)
 	if err != nil {
@@ -133,7 +133,7 @@ func (r subnetStep) ensureSubnet(ctx context.Context) error {
 }
 
 // askForSubnet offers the host's proposals, and then asks for what the chosen one leaves open.
-func (r subnetStep) askForSubnet(host model.HostReport) error {
+func (r subnetStep) askForSubnet(host types.HostReport) error {
 	c := &r.plan.Subnet
 	proposal, err := r.pickProposal(host.Subnets)
 	if err != nil {
@@ -141,7 +141,7 @@ func (r subnetStep) askForSubnet(host model.HostReport) error {
 	}
 	if proposal == nil {
 		err = r.askForNetwork(host.Networks)
-		proposal = &model.SubnetProposal{}
+		proposal = &types.SubnetProposal{}
 	} else if c.CIDR = proposal.Spec.CIDR; len(proposal.Spec.PortGroups.Names) > 0 {
 		c.Network = proposal.Spec.PortGroups.Names[0]
 	}
@@ -166,8 +166,8 @@ func (r subnetStep) askForSubnet(host model.HostReport) error {
 }
 
 // pickProposal returns the proposal for --network or the one that the user picks, or nil.
-func (r subnetStep) pickProposal(all []model.SubnetProposal) (*model.SubnetProposal, error) {
-	i := slices.IndexFunc(all, func(p model.SubnetProposal) bool {
+func (r subnetStep) pickProposal(all []types.SubnetProposal) (*types.SubnetProposal, error) {
+	i := slices.IndexFunc(all, func(p types.SubnetProposal) bool {
 		return slices.Contains(p.Spec.PortGroups.Names, r.plan.Subnet.Network)
 	})
 	if r.plan.Subnet.Network == "" && len(all) > 0 {
@@ -187,7 +187,7 @@ func (r subnetStep) pickProposal(all []model.SubnetProposal) (*model.SubnetPropo
 	return &all[i], nil
 }
 
-func (r subnetStep) askForNetwork(networks []model.HostNetwork) (err error) {
+func (r subnetStep) askForNetwork(networks []types.HostNetwork) (err error) {
 	c := &r.plan.Subnet
 	if c.Network == "" && len(networks) > 0 {
 		if c.Network, err = r.Terminal.Pick("Which network of the host should the nodes be on?", networkNames(networks)); err != nil {
@@ -199,7 +199,7 @@ func (r subnetStep) askForNetwork(networks []model.HostNetwork) (err error) {
 		Question{Flag: "cidr", Prompt: "CIDR of the network, such as 10.0.0.0/24", Value: &c.CIDR})
 }
 
-func networkNames(networks []model.HostNetwork) (names []string) {
+func networkNames(networks []types.HostNetwork) (names []string) {
 	for _, n := range networks {
 		names = append(names, n.Name)
 	}

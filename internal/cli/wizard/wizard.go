@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/client"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 // Wizard sets up a server. All fields are required.
@@ -49,9 +49,9 @@ type Question struct {
 // Progress shows how long operations advance.
 type Progress interface {
 	// Await waits for a task, prints its outcome, and returns the id of its object.
-	Await(ctx context.Context, task model.Task) (id string, err error)
+	Await(ctx context.Context, task types.Task) (id string, err error)
 	// Follow waits for a task, and leaves it to the caller to print the outcome.
-	Follow(ctx context.Context, task model.Task, label string) error
+	Follow(ctx context.Context, task types.Task, label string) error
 	// Meter shows how much of r has been read, until the caller calls done.
 	Meter(r io.Reader, label string, size int64) (metered io.Reader, done func())
 }
@@ -70,10 +70,10 @@ type Login interface {
 // Server is the server to set up, as the current login sees it.
 type Server struct {
 	API    *client.Client
-	Status *model.SetupStatus // nil until an operator has logged in
+	Status *types.SetupStatus // nil until an operator has logged in
 }
 
-// SkipText says why a step, such as model.SetupHost, has nothing to do.
+// SkipText says why a step, such as types.SetupHost, has nothing to do.
 func (s *Server) SkipText(step string) string {
 	return "Nothing to do: " + notation.OneLine(lookup.SetupStep(s.Status, step).Message)
 }
@@ -83,9 +83,9 @@ type Host interface {
 	// HasAddress reports whether the user has given the host's address.
 	HasAddress() bool
 	// Find returns the host among the registered ones, or nil.
-	Find(ctx context.Context, api *client.Client, known []model.Host) (*model.Host, error)
+	Find(ctx context.Context, api *client.Client, known []types.Host) (*types.Host, error)
 	// Check checks the host before it is registered.
-	Check(ctx context.Context, api *client.Client) (model.HostReport, error)
+	Check(ctx context.Context, api *client.Client) (types.HostReport, error)
 	// Register asks for missing settings, registers the host, and waits for the task. If it fails,
 	// it forgets the user's answers.
 	Register(ctx context.Context, api *client.Client) error

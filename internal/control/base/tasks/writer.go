@@ -47,10 +47,15 @@ func (w userWriter) UpdateLedgers(ctx context.Context, fn func(tx *store.Tx) err
 func (w userWriter) update(ctx context.Context, group string, fn func(tx *store.Tx) error) error {
 	user, _ := ctx.Value(userKey{}).(string)
 	fn = withAuditEntry(ctx, fn)
-	_, err := w.store.Update(ctx, group, func(tx *store.Tx) error {
+	var committed func()
+	_, err := w.store.Update(ctx, group, func(tx *store.Tx) (err error) {
 		tx.OnBehalfOf(user)
-		return fn(tx)
+		committed, err = runGuarded(ctx, tx, fn)
+		return err
 	})
+	if err == nil {
+		committed()
+	}
 	if taken, ok := errors.AsType[*store.TakenError](err); ok {
 		return model.Errorf(model.CodeNameTaken, "the name is taken by %s in %s", taken.Holder, taken.Collection).
 			With("id", taken.Holder).With("name", taken.Key).

@@ -32,7 +32,7 @@ func (s *Service) CreateCluster(ctx context.Context, projectID string, spec mode
 	if err != nil {
 		return nil, err
 	}
-	warnings, err := s.defineSubnet(ctx, p, spec)
+	warnings, err := s.defineSubnet(tasks.Preparation(ctx), p, spec)
 	if err != nil {
 		return nil, err
 	}

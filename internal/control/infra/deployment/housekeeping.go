@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/audit"
+	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
@@ -77,7 +78,7 @@ func (j job) Reconcile(ctx context.Context, w *reconcile.Writer, _ string) (time
 	return j.do(ctx, w)
 }
 
-// prune deletes old tasks, tokens and audit entries, so that the store does not grow forever.
+// prune deletes old tasks, tokens, receipts and audit entries, so that the store does not grow forever.
 func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditLimits audit.Limits) error {
 	if paused, err := BackgroundPaused(base.Store); err != nil || paused {
 		return err
@@ -94,6 +95,9 @@ func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditLimit
 				}
 			}
 			return ids
+		}),
+		deleteSelected(ctx, base, w, preconditions.Receipts, func(all []*preconditions.Receipt) []string {
+			return preconditions.Expired(all, now)
 		}),
 		deleteSelected(ctx, base, w, store.AuditEntries, func(all []*model.AuditEntry) []string {
 			return auditLimits.Exceeding(base, all)

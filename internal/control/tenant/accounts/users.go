@@ -96,7 +96,7 @@ func (s *Service) DeleteUser(ctx context.Context, id string) (*model.Task, error
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.UpdateUser(ctx, id, model.UserUpdateSpec{Disabled: new(true)}); err != nil {
+	if _, err := s.UpdateUser(tasks.Preparation(ctx), id, model.UserUpdateSpec{Disabled: new(true)}); err != nil {
 		return nil, err
 	}
 	if err := s.Tenancy.RemovePrincipal(ctx, u.Name); err != nil {

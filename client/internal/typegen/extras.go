@@ -1,0 +1,28 @@
+package typegen
+
+// extras are public although the client does not mention them. After a release, none of them can be taken back.
+var extras = []string{
+	// Results of tasks.
+	"ConsoleTicket", "VMNetworks",
+
+	// Values of fields. One constant stands for its group.
+	"AddOnPending", "ClientDir", "FlavorVM", "NoAddressLimit", "OptionChange", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
+
+	"BackupSchedule.Interval", "BackupSchedule.Kept",
+	"Cluster.AddOn", "Cluster.NodeDiskGB", "Cluster.Pool",
+	"ClusterBackup.FileName",
+	"ClusterKind.Has", "ClusterKind.Role", "ClusterKind.RoleIn", "ClusterKind.Setting", "ClusterKind.firstRole",
+	"ClusterTypeOf",
+	"Code.Status",
+	"ConditionOf",
+	"Datastore.HostIDs",
+	"Egress.IsZero", "Proxy.IsZero",
+	"Error.Error", "Error.Is", "Error.With", "Error.WithAction",
+	"Flavor.AllWarnings", "Meta.AllWarnings", "Warned",
+	"Host.Title",
+	"LimitLines",
+	"Pool.Autoscales",
+	"SetupStatus.Missing",
+	"Taint.String",
+	"TaskState.Finished",
+}

@@ -1,0 +1,109 @@
+// Code generated from internal/model by `make docs`. DO NOT EDIT.
+
+package types
+
+import (
+	"cmp"
+	"time"
+)
+
+// CodeBackupNotFound means that a cluster backup, or its file, does not exist.
+const CodeBackupNotFound Code = "BackupNotFound"
+
+// CodeVolumesWithoutClaim warns of volumes that a restored cluster no longer knows.
+const CodeVolumesWithoutClaim Code = "VolumesWithoutClaim"
+
+// ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs
+// to the project, and outlives the cluster.
+type ClusterBackup struct {
+	Meta
+	// CREATING or READY. A backup that fails is deleted.
+	State       State       `json:"state"`
+	ProjectID   string      `json:"projectId"`
+	ClusterID   string      `json:"clusterId"`
+	ClusterName string      `json:"clusterName"`
+	Type        ClusterType `json:"type"`
+	Version     string      `json:"version"`
+	PodCIDR     string      `json:"podCidr,omitempty"`
+	ServiceCIDR string      `json:"serviceCidr,omitempty"`
+	// Pools of workers that the cluster had.
+	Pools []Pool `json:"pools,omitempty"`
+	// Whether its control plane nodes ran workloads.
+	Converged bool `json:"converged,omitempty"`
+	// Size of its nodes' root disks. It is 8 if omitted.
+	DiskSizeGB int `json:"diskSizeGb,omitempty"`
+	// Scheduled backups expire. The others stay until they are deleted.
+	Scheduled bool `json:"scheduled,omitempty"`
+	// Bytes, compressed.
+	Size int64 `json:"size"`
+	// Servers that have the file.
+	Replicas []string `json:"replicas,omitempty"`
+	// Values of the settings that the cluster had.
+	Settings map[string]string `json:"settings,omitempty"`
+	// Numbers of nodes that a cluster from this backup gets, except for the workers.
+	RoleCounts map[string]int `json:"roleCounts,omitempty"`
+	// Size of its data disks, unless they had the size that the type gives each role.
+	DataDiskGB int `json:"dataDiskGb,omitempty"`
+	// Extension for the name of its file, if the type states one.
+	Format string `json:"format,omitempty"`
+	// Set if the file is in S3-compatible storage, and not on the servers.
+	BucketID string `json:"bucketId,omitempty"`
+	// Set if the backup is incremental: it has only the changes since this full backup.
+	BaseID string `json:"baseId,omitempty"`
+	// When its last data arrived, in milliseconds since the Unix epoch.
+	ReceivedTime int64 `json:"receivedTime,omitempty"`
+	// Change log that continues the backup.
+	LogID string `json:"logId,omitempty"`
+	// The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over.
+	RecoverableUntil int64 `json:"recoverableUntil,omitempty"`
+
+	others otherFields
+}
+
+// UnmarshalJSON keeps the fields that this type does not have.
+func (v *ClusterBackup) UnmarshalJSON(data []byte) error {
+	type plain ClusterBackup
+	return v.others.unmarshal(data, (*plain)(v))
+}
+
+// MarshalJSON also writes the fields that UnmarshalJSON has kept.
+func (v ClusterBackup) MarshalJSON() ([]byte, error) {
+	type plain ClusterBackup
+	return v.others.marshal(plain(v))
+}
+
+// FileName returns a name for the backup's file.
+func (b *ClusterBackup) FileName() string { return b.Name + "." + cmp.Or(b.Format, "backup") }
+
+// ClusterBackupCreateSpec requests a backup of a cluster.
+type ClusterBackupCreateSpec struct {
+	// Default: the cluster's name and the time.
+	Name string `json:"name,omitempty"`
+	// Save only the changes since the last full backup. If there is no suitable one, the backup is full.
+	Incremental bool `json:"incremental,omitempty"`
+}
+
+// ClusterRestoreOperation returns a cluster to the state in one of its backups.
+type ClusterRestoreOperation struct {
+	BackupID string `json:"backupId"`
+	// Replay the change log after the backup up to this time, or to its end with "latest".
+	Time string `json:"time,omitempty"`
+}
+
+// BackupSchedule says when a cluster is backed up. The zero value is the default schedule.
+type BackupSchedule struct {
+	// Take no scheduled backups, and do not rebuild a lost control plane automatically.
+	Disabled bool `json:"disabled,omitempty"`
+	// Time between backups, 5 to 10080. Default: 60.
+	IntervalMinutes int `json:"intervalMinutes,omitempty"`
+	// Number of scheduled backups to keep, 1 to 200. Default: 24.
+	Keep int `json:"keep,omitempty"`
+}
+
+// Interval returns the time between backups.
+func (s BackupSchedule) Interval() time.Duration {
+	return time.Duration(cmp.Or(s.IntervalMinutes, 60)) * time.Minute
+}
+
+// Kept returns the number of scheduled backups to keep.
+func (s BackupSchedule) Kept() int { return cmp.Or(s.Keep, 24) }

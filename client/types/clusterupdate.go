@@ -1,0 +1,28 @@
+// Code generated from internal/model by `make docs`. DO NOT EDIT.
+
+package types
+
+// ClusterUpdateSpec changes a cluster. Omitted fields keep their values.
+type ClusterUpdateSpec struct {
+	Egress EgressUpdate `json:"egress"`
+	// Settings of the cluster's type. An empty value means the default.
+	Settings map[string]string `json:"settings,omitempty"`
+	// Flavor of all nodes. Nodes of another flavor are replaced one at a time.
+	VMFlavor string `json:"vmFlavor,omitempty"`
+	// Flavors by the name of a role or a pool. They take precedence over vmFlavor.
+	Flavors map[string]string `json:"flavors,omitempty"`
+	// Size of the data disks, which can only grow.
+	DataDiskGB int `json:"dataDiskGb,omitempty"`
+	// Size up to which the data disks grow by themselves. 0 turns that off.
+	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
+}
+
+// SettingChange says how a running cluster takes a new value of a setting.
+type SettingChange string
+
+// Values of SettingChange.
+const (
+	ChangeFixed   SettingChange = "fixed"
+	ChangeReload  SettingChange = "reload"
+	ChangeRestart SettingChange = "restart"
+)

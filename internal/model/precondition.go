@@ -1,0 +1,14 @@
+package model
+
+// Headers that make a change conditional.
+const (
+	VersionHeader        = "If-Match"
+	IdempotencyKeyHeader = "Idempotency-Key"
+)
+
+// Codes for a change that these headers have prevented.
+const (
+	CodeVersionConflict      Code = "VersionConflict"
+	CodeIdempotencyKeyReused Code = "IdempotencyKeyReused"
+	CodeAlreadyDone          Code = "AlreadyDone"
+)
