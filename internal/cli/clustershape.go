@@ -139,11 +139,11 @@ func kindsFor(ctx context.Context, s *session, spec *types.ClusterCreateSpec) ([
 
 // checkNames refuses roles and settings that a type does not have.
 func checkNames(k *types.ClusterKind, spec *types.ClusterCreateSpec) error {
-	respelled := convert.To[*model.ClusterCreateSpec](spec)
+	respelled := &model.ClusterCreateSpec{RoleCounts: spec.RoleCounts, Settings: spec.Settings}
 	if err := convert.To[*model.ClusterKind](k).RespellSpec(respelled); err != nil {
 		return err
 	}
-	*spec = convert.To[types.ClusterCreateSpec](respelled)
+	spec.RoleCounts, spec.Settings = respelled.RoleCounts, respelled.Settings
 	for _, name := range slices.Sorted(maps.Keys(spec.RoleCounts)) {
 		if k.Role(name) == nil {
 			return unknownRole(k, name)

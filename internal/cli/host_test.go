@@ -69,7 +69,7 @@ func TestHostFileWithOneAddress(t *testing.T) {
 func TestAdditionalSubnetsFlag(t *testing.T) {
 	server := newTestServer(t)
 	loggedIn(t, server).mustRun("", "-n", "cluster", "create", "-t", "acme", "-p", "web", "--name", "a", "--type", "KUBERNETES", "--additional-subnets", "nodes", "--no-wait")
-	if got := lastRequest[types.ClusterCreateSpec](t, server.requests).AdditionalSubnetIDs; !slices.Equal(got, []string{subnetID}) {
+	if got := lastRequest[model.ClusterCreateSpec](t, server.requests).AdditionalSubnetIDs; !slices.Equal(got, []string{subnetID}) {
 		t.Errorf("got subnets %v, want %s", got, subnetID)
 	}
 }

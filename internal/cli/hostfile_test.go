@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 func TestHostFile(t *testing.T) {
@@ -61,7 +62,7 @@ func TestAddHostsSendsName(t *testing.T) {
 	c := loggedIn(t, server)
 	path := writeFile(t, filepath.Join(c.home, "hosts.yml"), "hosts: [{name: rack2-a, address_ranges: 10.0.0.40}]")
 	c.mustRun("", "system", "add-hosts", path)
-	if got := lastRequest[types.HostCreateSpec](t, server.requests); got.Name != "rack2-a" || got.Address != "10.0.0.40" {
+	if got := lastRequest[model.HostCreateSpec](t, server.requests); got.Name != "rack2-a" || got.Address != "10.0.0.40" {
 		t.Errorf("got %+v, want host rack2-a at 10.0.0.40", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/store/backup"
 	"github.com/pleiad/pleiad/internal/store/storetest"
@@ -59,7 +60,7 @@ func TestFullExternalStore(t *testing.T) {
 		t.Helper()
 		c := r.client(t)
 		r.awaitHealth(t, "StorageFull")
-		if _, err := c.Auth.Login(t.Context(), ada); !isFull(err) {
+		if _, err := c.Auth.Login(t.Context(), ada); !errors.Is(err, types.ErrorOf(types.CodeStorageFull)) {
 			t.Errorf("login: got error %v, want StorageFull", err)
 		}
 		status, err := c.System.Status(t.Context())
@@ -116,7 +117,7 @@ func TestStoreStatus(t *testing.T) {
 		{sized("3.6.0", 5), nil, "READY", "5 MB of 100 MB used (5%)"},
 		{sized("3.4.23", 5), nil, "READY", "upgrade etcd"},
 		{sized("3.6.0", 75), nil, "PARTIAL_ERROR", "store-quota"},
-		{sized("3.6.0", 5), types.Errorf(types.CodeStorageFull, "the disk is full"), "ERROR", "the disk is full"},
+		{sized("3.6.0", 5), model.Errorf(model.CodeStorageFull, "the disk is full"), "ERROR", "the disk is full"},
 		{store.Report{}, errors.New("timeout"), "ERROR", "does not answer"},
 	} {
 		if got := storeStatus(c.report, c.refusal); got.Status != c.status || !strings.Contains(got.Message, c.message) {
