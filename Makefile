@@ -187,7 +187,7 @@ CONFORMANCE := ./internal/store ./internal/hypervisor/... ./internal/node/csi ./
 # These packages start no goroutines, and run ten times faster without the race detector.
 PURE := ./internal/input/... ./internal/model/... ./internal/quota/... \
   ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... ./internal/health/... \
-  ./internal/webhook/... ./internal/addon/... ./internal/kind/... ./kinds/...
+  ./internal/webhook/... ./internal/manifest/... ./internal/addon/... ./internal/kind/... ./kinds/...
 
 # The tests of this package kill controllers at every step, which takes minutes with the race detector.
 CONTROL := ./internal/control
@@ -197,7 +197,7 @@ CONTROL := ./internal/control
 SIMULATED := ./internal/hypervisor/vsphere ./internal/devbox
 LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
-PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon
+PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files
 RACED = $(filter-out $(call list,$(PLAIN) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released

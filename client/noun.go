@@ -37,6 +37,7 @@ type Client struct {
 	Tokens          Tokens
 	Audit           Audit
 
+	Files  Files
 	Auth   Auth
 	System System
 
@@ -84,6 +85,7 @@ func (c *Client) newNouns() {
 	c.ServiceAccounts = ServiceAccounts{reader[types.ServiceAccount](at("service-accounts")), c}
 	c.Tokens = Tokens{c}
 	c.Audit = Audit{reader[types.AuditEntry](at("audit")), c}
+	c.Files = Files{c}
 	c.Auth = Auth{c}
 	c.System = System{c}
 }

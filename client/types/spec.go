@@ -199,6 +199,8 @@ type ClusterCreateSpec struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// Numbers of nodes by the names of the type's roles.
 	RoleCounts map[string]int `json:"roleCounts,omitempty"`
+	// Flavors by the names of the type's roles. They take precedence over all other flavors.
+	RoleFlavors map[string]string `json:"roleFlavors,omitempty"`
 	// Size of the data disks of the roles that have one.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
 	// Build the cluster even if a warm one fits.

@@ -60,6 +60,9 @@ func (s *server) catchUp(ctx context.Context, rt route) error {
 
 // authenticate returns the current rights of the user who sent a request.
 func (s *server) authenticate(rt route, r *http.Request) (*rights, error) {
+	if caller, ok := r.Context().Value(delegateKey{}).(model.Caller); ok {
+		return newRights(r.Context(), s.objects, caller)
+	}
 	if cookie, err := r.Cookie(sessionCookie); err == nil && r.Header.Get("Authorization") == "" {
 		if err := checkOrigin(r); err != nil {
 			return nil, err
@@ -127,7 +130,7 @@ func authorize(s *server, rt route, r *http.Request, caller *rights, id string) 
 	n.caller = caller.Subject
 	n.noteRights(caller)
 	audited := !isRead(r) && !rt.readOnly || slices.Contains(auditedReads, rt.permission)
-	if !caller.all {
+	if counted := ctx.Value(delegateKey{}) != nil; !caller.all && !counted {
 		if err := s.limits.admitUser(n, audited); err != nil {
 			return nil, err
 		}

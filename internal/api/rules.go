@@ -287,6 +287,11 @@ var rules = map[string]rule{
 	"DELETE /v1/system/backup-storage":    onSystem(policy.Administer),
 	"POST /v1/system/backup-storage/save": onSystem(policy.Administer),
 
+	// Each object in the files needs the permissions of the routes that read and change it.
+	"GET /v1/files":        anyUser,
+	"POST /v1/files/plans": anyUser,
+	"POST /v1/files/steps": anyUser,
+
 	"GET /v1/webhooks":                anyUser,
 	"POST /v1/webhooks":               onSystem(policy.Create),
 	"POST /v1/projects/{id}/webhooks": need(policy.Grant, projects), // it lets an outsider see the clusters' health

@@ -30,6 +30,8 @@ type server struct {
 	objects objects
 	routes  []route
 	limits  *limits
+	// planning has an element for each plan that is being made.
+	planning chan struct{}
 	// locators has the nouns by kind.
 	locators map[string]locator
 }
@@ -55,6 +57,29 @@ func NewHTTPServer(handler http.Handler, tlsConfig *tls.Config, logger *slog.Log
 }
 
 func newServer(cfg Config) *server {
+	s := newNounServer(cfg)
+	s.planning = make(chan struct{}, maxPlans)
+	systemRoutes(s)
+	setupRoutes(s)
+	authRoutes(s)
+	sessionRoutes(s)
+	kubeconfigRoutes(s)
+	accessFileRoutes(s)
+	insightRoutes(s)
+	fileRoutes(s)
+	eventRoutes(s)
+	consoleRoutes(s)
+	caRoutes(s)
+	backupRoutes(s)
+	agentRoutes(s)
+	volumeRoutes(s)
+	peerRoutes(s)
+	documentRoutes(s)
+	return s
+}
+
+// newNounServer returns a server with only the routes of the nouns.
+func newNounServer(cfg Config) *server {
 	if cfg.HeartbeatInterval == 0 {
 		cfg.HeartbeatInterval = 10 * time.Second
 	}
@@ -77,21 +102,6 @@ func newServer(cfg Config) *server {
 	for _, n := range nouns {
 		n.routes(s)
 	}
-	systemRoutes(s)
-	setupRoutes(s)
-	authRoutes(s)
-	sessionRoutes(s)
-	kubeconfigRoutes(s)
-	accessFileRoutes(s)
-	insightRoutes(s)
-	eventRoutes(s)
-	consoleRoutes(s)
-	caRoutes(s)
-	backupRoutes(s)
-	agentRoutes(s)
-	volumeRoutes(s)
-	peerRoutes(s)
-	documentRoutes(s)
 	s.photon = compat.New(http.HandlerFunc(s.serve), s.decline)
 	return s
 }

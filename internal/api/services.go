@@ -77,6 +77,8 @@ type Services struct {
 	SetupLinks      SetupLinks
 	Prerequisites   Prerequisites
 	ClusterTypes    ClusterTypes
+	Files           Files
+	Rehearsals      Rehearsals
 	// Photon is optional. Without it, no request for a cluster defines a subnet.
 	Photon Photon
 	// Observer is optional. Without it, conditions are shown as they are stored.
@@ -127,6 +129,8 @@ func ServicesOf(c *control.Controller) Services {
 		SetupLinks:      c.Accounts,
 		Prerequisites:   c.Clusters.Types(),
 		ClusterTypes:    c.Clusters.Types(),
+		Files:           c.Sets,
+		Rehearsals:      c,
 		Photon:          c.Photon,
 		Observer:        c.Observer,
 		Causes:          c.Causes,

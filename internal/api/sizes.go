@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -48,6 +49,8 @@ var sizes = map[string]size{
 	"webhookNetworks":   {characters: 255, items: 100},
 	"tags":              {characters: 64},
 
+	"document": {characters: sets.MaxDocument}, "documents": {characters: sets.MaxDocument}, "approved": wordsSize,
+
 	"url": urlSize, "nextPageLink": urlSize, "previousPageLink": urlSize,
 	"httpProxy": {characters: 512}, "httpsProxy": {characters: 512}, "noProxy": {characters: 512}, "endpoints": {characters: 512},
 	"trustBundle": {characters: 64 << 10},
@@ -56,7 +59,7 @@ var sizes = map[string]size{
 	"code": loginSize, "codeVerifier": loginSize, "deviceCode": loginSize, "refreshToken": loginSize,
 
 	"addOnValues": mapSize, "arguments": mapSize, "environment": mapSize, "extendedProperties": mapSize, "labels": mapSize,
-	"flavors": mapSize, "metadata": mapSize, "quotaItems": mapSize, "roleCounts": mapSize, "settings": mapSize, "values": mapSize,
+	"flavors": mapSize, "metadata": mapSize, "quotaItems": mapSize, "roleCounts": mapSize, "roleFlavors": mapSize, "settings": mapSize, "values": mapSize,
 }
 
 // limitSizes adds the sizes to the schema of a body, so that the OpenAPI document states them and

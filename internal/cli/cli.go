@@ -23,6 +23,7 @@ const (
 	ExitUsage          = 2
 	ExitUnknownCommand = 3
 	ExitUnhealthy      = 4
+	ExitDifferent      = 5
 )
 
 // Env is the environment of a command line.

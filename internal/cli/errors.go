@@ -29,6 +29,8 @@ func (s *session) report(cmd *cobra.Command, err error) int {
 		return ExitOK
 	case errors.Is(err, errUnhealthy):
 		return ExitUnhealthy
+	case errors.Is(err, errDifferent):
+		return ExitDifferent
 	}
 	code := exitCode(err)
 	d := describeError(err)

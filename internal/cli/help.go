@@ -35,6 +35,7 @@ func helpTopics() []*cobra.Command {
      Nothing was changed.
   3  The command does not exist.
   4  "cluster check" found a problem. It is listed on standard output.
+  5  "diff" found differences. They are listed on standard output.
 
 The error is on standard error. With "-o json" it is a JSON object with the fields
 code, message, data and action.`,

@@ -113,3 +113,16 @@ func (r *scopeResolver) owner(ctx context.Context) (tenantID, projectID string, 
 	}
 	return tenant.ID, project.ID, err
 }
+
+// path returns TENANT/PROJECT or TENANT for what the flags name, or "".
+func (r *scopeResolver) path(ctx context.Context) (string, error) {
+	if r.tenantName+r.projectName == "" {
+		return "", nil
+	}
+	tenant, err := r.tenant(ctx)
+	if err != nil || r.projectName == "" {
+		return tenant.Name, err
+	}
+	project, err := r.project(ctx)
+	return tenant.Name + "/" + project.Name, err
+}

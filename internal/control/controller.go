@@ -30,6 +30,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
+	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/control/infra/authority"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
@@ -139,6 +140,7 @@ type Controller struct {
 	Accounts   *accounts.Service
 	Audit      *audit.Recorder
 	Authority  *authority.Service
+	Sets       *sets.Service
 	// Usage measures hosts only while its own Run is running.
 	Usage   *usage.Meter
 	History *history.Service
@@ -156,6 +158,7 @@ type Controller struct {
 	// Causes explains internal errors to administrators.
 	Causes *tasks.Causes
 
+	config Config
 	base   tasks.Base
 	mirror changelogs.Mirror
 }
@@ -280,6 +283,8 @@ func New(cfg Config) *Controller {
 		Changes:    &changes.Service{Store: cfg.Store, InContact: runner.InContact, Measured: meter.Measured},
 		Sessions:   sessions,
 		Causes:     causes,
+		Sets:       &sets.Service{Types: core.Types(), Writer: users},
+		config:     cfg,
 		base:       base,
 		mirror:     changelogs.Mirror{Core: logs, Replica: cfg.Replica, Peers: cfg.Peers},
 	}

@@ -154,9 +154,10 @@ type ClusterCreateSpec struct {
 	AddOns      []string    `json:"addOns,omitzero" required:"false" maxItems:"32" doc:"Add-ons to enable. An empty list enables none. Default: the default add-ons of the image."`
 	AddOnValues AddOnValues `json:"addOnValues,omitempty" doc:"Values by add-on and name."`
 
-	Settings   map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Values of the settings of the type."`
-	RoleCounts map[string]int    `json:"roleCounts,omitempty" maxProperties:"16" doc:"Numbers of nodes by the names of the type's roles."`
-	DataDiskGB int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks of the roles that have one."`
+	Settings    map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Values of the settings of the type."`
+	RoleCounts  map[string]int    `json:"roleCounts,omitempty" maxProperties:"16" doc:"Numbers of nodes by the names of the type's roles."`
+	RoleFlavors map[string]string `json:"roleFlavors,omitempty" maxProperties:"16" doc:"Flavors by the names of the type's roles. They take precedence over all other flavors."`
+	DataDiskGB  int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks of the roles that have one."`
 
 	Cold bool `json:"cold,omitempty" doc:"Build the cluster even if a warm one fits."`
 

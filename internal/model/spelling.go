@@ -43,6 +43,9 @@ func (k ClusterKind) RespellSpec(spec *ClusterCreateSpec) (err error) {
 	if spec.RoleCounts, err = Respell("roleCounts", spec.RoleCounts, k.Roles, func(r NodeRole) string { return r.Name }); err != nil {
 		return err
 	}
+	if spec.RoleFlavors, err = Respell("roleFlavors", spec.RoleFlavors, k.Roles, func(r NodeRole) string { return r.Name }); err != nil {
+		return err
+	}
 	spec.Settings, err = k.RespellSettings(spec.Settings)
 	return err
 }

@@ -36,6 +36,8 @@
 // An update may have more operations than etcd allows in a transaction. It still commits as a whole,
 // but may have to run again because of a change next to the objects that it has read.
 //
+// [Store.Fork] returns a copy in memory, whose updates reach neither etcd nor the original.
+//
 // # Space
 //
 // etcd keeps old revisions until it is compacted, and refuses writes once it has reached its quota.

@@ -66,6 +66,9 @@ type Store struct {
 	keys      *keyManager
 	guard     *releaseGuard
 	keeper    *keeper
+
+	// fork is set in the result of Fork, which has only a cache.
+	fork *fork
 }
 
 // newStore returns a store that is not connected yet. The options must be complete.
@@ -262,6 +265,9 @@ func (s *Store) Shared() bool { return s.etcd.shared() }
 // if fn reads or writes more than fits in a transaction. It is a model.Error with
 // CodeStorageFull if there is no space left.
 func (s *Store) Update(ctx context.Context, groupName string, fn func(*Tx) error) (Revision, error) {
+	if s.fork != nil {
+		return s.fork.update(ctx, fn)
+	}
 	return s.committer.update(ctx, groupName, nil, fn)
 }
 

@@ -34,7 +34,7 @@ var rooms = [][]string{
 	{"internal/model", "internal/version", "internal/server/settings"},
 	{"internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
 	{"internal/placement", "internal/addon", "internal/setup", "internal/health"},
-	{"internal/webhook"},
+	{"internal/webhook", "internal/manifest"},
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale", "internal/kind/shellcode"},
@@ -78,10 +78,13 @@ var rooms = [][]string{
 	{"internal/control/cluster/clusters"},
 	{"internal/control/cluster/monitoring", "internal/control/cluster/logins"},
 	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups", "internal/control/cluster/photon"},
+	{"internal/control/files/objects", "internal/control/files/rehearsal"},
+	{"internal/control/files/sets"},
 	{"internal/control"},
 	{"internal/control/controltest"},
 	{"internal/api"},
 	{"client"},
+	{"internal/manifest/local"},
 	{"github.com/pleiad/pleiad"}, // the root package
 	{"docs"},
 	{"nodeimage/internal/source"},
@@ -96,10 +99,10 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/input", "internal/model", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
+var pure = []string{"internal/manifest", "internal/input", "internal/model", "internal/health", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
 // impure packages lie inside pure rooms, but read files or flags.
-var impure = []string{"internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}
+var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}
 
 // banned lists the packages that pure rooms must not import.
 var banned = []string{

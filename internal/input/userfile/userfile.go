@@ -44,13 +44,21 @@ func ReadIn(folder fs.FS, name string, limit int64) ([]byte, error) {
 
 func readAndClose(f fs.File, name string, limit int64) ([]byte, error) {
 	defer func() { _ = f.Close() }()
-	tooLarge := fmt.Errorf("%s is larger than %d MiB, which is the limit; check that it is the right file", name, limit/input.MB)
 	if info, err := f.Stat(); err == nil && info.Size() > limit {
-		return nil, tooLarge
+		return nil, tooLarge(name, limit)
 	}
-	data, err := io.ReadAll(io.LimitReader(f, limit+1))
+	return ReadFrom(f, name, limit)
+}
+
+func tooLarge(name string, limit int64) error {
+	return fmt.Errorf("%s is larger than %d MiB, which is the limit; check that it is the right file", name, limit/input.MB)
+}
+
+// ReadFrom is like Read for a stream, such as standard input.
+func ReadFrom(r io.Reader, name string, limit int64) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if int64(len(data)) > limit {
-		return nil, tooLarge
+		return nil, tooLarge(name, limit)
 	}
 	return data, err
 }

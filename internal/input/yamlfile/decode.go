@@ -3,7 +3,6 @@ package yamlfile
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -26,6 +25,8 @@ func (f *File) decode(path string, n *yaml.Node, v reflect.Value, tag reflect.St
 		v = v.Elem()
 	}
 	switch kind := v.Kind(); {
+	case n.Kind != yaml.MappingNode && kind == reflect.Map && tag.Get("keys") != "":
+		return f.decodeKeys(path, n, v)
 	case n.Kind == yaml.ScalarNode:
 		return f.decodeScalar(path, n, v, tag)
 	case n.Kind == yaml.MappingNode && kind == reflect.Struct:
@@ -137,24 +138,35 @@ func (f *File) decodeMapping(path string, n *yaml.Node, v reflect.Value, tag ref
 		at := join(path, e.key.Value)
 		f.lines[at] = e.key.Line
 		item := reflect.New(v.Type().Elem()).Elem()
-		errs = append(errs, f.decode(at, e.value, item, tag))
+		errs = append(errs, f.decode(at, e.value, item, tagOfEntries(tag)))
 		v.SetMapIndex(reflect.ValueOf(e.key.Value).Convert(v.Type().Key()), item)
 	}
 	return errors.Join(errs...)
 }
 
+// decodeKeys reads a list of names as a map without values.
+func (f *File) decodeKeys(path string, n *yaml.Node, v reflect.Value) error {
+	var keys []string
+	err := f.decode(path, n, reflect.ValueOf(&keys).Elem(), "")
+	v.Set(reflect.MakeMap(v.Type()))
+	for _, key := range keys {
+		v.SetMapIndex(reflect.ValueOf(key), reflect.Zero(v.Type().Elem()))
+	}
+	return err
+}
+
 // decodeFields takes the keys of a struct in any case, as encoding/json does.
 func (f *File) decodeFields(path string, n *yaml.Node, v reflect.Value) error {
 	var errs []error
-	fields, spellings := fieldsOf(v.Type()), map[string]string{}
-	known := slices.Sorted(maps.Keys(fields))
+	fields, known := fieldsOf(v.Type())
+	spellings := map[string]string{}
 	for _, e := range entries(n) {
 		key, unknown := input.Keyword(e.key.Value, known...)
 		at := join(path, cmp.Or(key, e.key.Value))
 		f.lines[at] = e.key.Line
 		switch earlier, seen := spellings[key]; {
 		case unknown != nil:
-			errs = append(errs, f.Errorf(at, "unknown key; use one of %s", strings.Join(known, ", ")))
+			errs = append(errs, f.Errorf(at, "unknown key; %s", suggest(e.key.Value, known)))
 		case seen && earlier != e.key.Value:
 			errs = append(errs, f.Errorf(at, "is given as %s and as %s; remove one of them", earlier, e.key.Value))
 		default:
@@ -163,6 +175,13 @@ func (f *File) decodeFields(path string, n *yaml.Node, v reflect.Value) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func suggest(key string, known []string) string {
+	if meant, found := input.Closest(key, known); found {
+		return "did you mean " + meant + "?"
+	}
+	return "use one of " + strings.Join(known, ", ")
 }
 
 type entry struct{ key, value *yaml.Node }

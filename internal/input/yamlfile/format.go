@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -28,6 +30,10 @@ type Shape struct {
 	Items, Entry *Shape
 	// Rule is nil if the place takes no single value.
 	Rule *input.Rule
+	// KeysSuffice is set for a map that can also be written as a list of its keys.
+	KeysSuffice bool
+	// Doc describes the value of a key.
+	Doc string
 }
 
 // ShapeOf describes the files that decode into a type.
@@ -41,11 +47,13 @@ func shapeOf(t reflect.Type, tag reflect.StructTag) *Shape {
 	case reflect.Slice:
 		s.Items = shapeOf(t.Elem(), tag)
 	case reflect.Map:
-		s.Entry = shapeOf(t.Elem(), tag)
+		s.Entry, s.KeysSuffice = shapeOf(t.Elem(), tagOfEntries(tag)), tag.Get("keys") != ""
 	case reflect.Struct:
 		s.Name, s.Keys = t.Name(), map[string]*Shape{}
-		for key, field := range fieldsOf(t) {
+		fields, _ := fieldsOf(t)
+		for key, field := range fields {
 			s.Keys[key] = shapeOf(field.Type, field.Tag)
+			s.Keys[key].Doc = field.Tag.Get("doc")
 		}
 	default:
 		s.Rule = new(ruleOf(t, tag))
@@ -78,20 +86,38 @@ func ruleOf(t reflect.Type, tag reflect.StructTag) input.Rule {
 	return input.Rule{Type: input.TypeWord}
 }
 
-// fieldsOf returns a struct's fields by their keys.
-func fieldsOf(t reflect.Type) map[string]reflect.StructField {
+// tagOfEntries returns the part of a map's tag that applies to its values.
+func tagOfEntries(tag reflect.StructTag) reflect.StructTag {
+	return reflect.StructTag(strings.Replace(string(tag), `keys:"true"`, "", 1))
+}
+
+// knownStructs has the results of fieldsOf by type, because a file can have thousands of documents.
+var knownStructs sync.Map
+
+// fieldsOf returns a struct's fields by their keys, and the sorted keys.
+func fieldsOf(t reflect.Type) (map[string]reflect.StructField, []string) {
+	type result struct {
+		fields map[string]reflect.StructField
+		keys   []string
+	}
+	if known, ok := knownStructs.Load(t); ok {
+		return known.(result).fields, known.(result).keys
+	}
 	fields := map[string]reflect.StructField{}
 	for _, field := range reflect.VisibleFields(t) {
 		if key, _, _ := strings.Cut(cmp.Or(field.Tag.Get("yaml"), field.Tag.Get("json")), ","); key != "" && key != "-" {
 			fields[key] = field
 		}
 	}
-	return fields
+	keys := slices.Sorted(maps.Keys(fields))
+	knownStructs.Store(t, result{fields, keys})
+	return fields, keys
 }
 
 func shortField(t reflect.Type) (reflect.StructField, bool) {
 	if t.Kind() == reflect.Struct {
-		for field := range t.Fields() {
+		fields, _ := fieldsOf(t)
+		for _, field := range fields {
 			if field.Tag.Get("short") != "" {
 				return field, true
 			}

@@ -22,6 +22,8 @@ type schema struct {
 	AnyOf       []*schema          `json:"anyOf,omitempty"`
 	Properties  map[string]*schema `json:"properties,omitempty"`
 	Additional  any                `json:"additionalProperties,omitempty"` // false, or a schema
+	Description string             `json:"description,omitempty"`
+	Required    []string           `json:"required,omitempty"`
 	Definitions definitions        `json:"definitions,omitempty"`
 }
 
@@ -33,7 +35,11 @@ func Schema(name string) ([]byte, error) {
 		return nil, fmt.Errorf("this program does not read %s", name)
 	}
 	d := definitions{}
-	root := d.object(ShapeOf(formats[name]))
+	return d.complete(name, d.object(ShapeOf(formats[name])))
+}
+
+// complete returns the document whose top is root.
+func (d definitions) complete(name string, root *schema) ([]byte, error) {
 	root.Schema, root.Title, root.Definitions = "http://json-schema.org/draft-07/schema#", name, d
 	text, err := json.MarshalIndent(root, "", "  ")
 	return append(text, '\n'), err
@@ -57,6 +63,9 @@ func (d definitions) describe(s *Shape) *schema {
 		forms = append(forms, &schema{Type: []string{"object"}, Additional: d.describe(s.Entry)})
 	case len(s.Keys) > 0:
 		forms = append(forms, d.object(s))
+	}
+	if s.KeysSuffice {
+		forms = append(forms, &schema{Type: []string{"array", "string"}})
 	}
 	if single != nil {
 		forms = append(forms, schemaOf(*single))

@@ -4,7 +4,7 @@
 //
 // A field's tag "input" has its input.Rule, which for a list or a map applies to each value. Without
 // the tag, the field's type decides; see ruleOf. The field with the tag "short" takes a single value that is written
-// in place of the whole struct.
+// in place of the whole struct. A map with the tag "keys" also takes a list of its keys.
 package yamlfile
 
 import (

@@ -60,7 +60,7 @@ func TestDecode(t *testing.T) {
 func TestErrorsNameTheLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                     "f.yaml:1: the file is empty",
-		"roles:\n  a:\n    count: 1":           "f.yaml:3: roles.a.count: unknown key; use one of counts, join, mode",
+		"roles:\n  a:\n    count: 1":           "f.yaml:3: roles.a.count: unknown key; did you mean counts?",
 		"roles:\n  a:\n    join: {ran: x}":     "f.yaml:3: roles.a.join.ran: unknown key; use one of run, title",
 		"roles:\n  a:\n    counts:\n    - one": `f.yaml:4: roles.a.counts.0: "one" is not a number`,
 		"roles:\n  a:\n    counts: {a: 1}":     `f.yaml:3: roles.a.counts: got keys and values, want a list`,

@@ -42,7 +42,7 @@ func edited(definition map[string]string, file, old, now string) map[string]stri
 
 func TestLoadNamesFileAndLine(t *testing.T) {
 	for _, tt := range []struct{ file, old, now, want string }{
-		{"kind.yaml", "votes:", "vote:", "kind.yaml:8: roles.0.vote: unknown key; use one of apply, backup, certificates,"},
+		{"kind.yaml", "votes:", "vote:", "kind.yaml:8: roles.0.vote: unknown key; did you mean votes?"},
 		{"kind.yaml", "[1, 3]", "[1, 4]", "kind.yaml:9: roles.0.counts: 4 voters tolerate no more failures than 3"},
 		{"kind.yaml", "scripts/ready.sh", "scripts/redy.sh", "kind.yaml:12: roles.0.ready: the folder has no file scripts/redy.sh"},
 		{"kind.yaml", "templates/small.conf", "templates/big.conf", "kind.yaml:11: roles.0.files./etc/small.conf: the folder has no file templates/big.conf"},

@@ -14,6 +14,18 @@ type Match struct {
 	Versions []string
 }
 
+// Unchanged returns the Match that holds while an object stays as it is now. It is nil if there is no version to compare.
+func Unchanged(from store.Reader, object model.Entity) *Match {
+	if !HasVersion(object.Kind) {
+		return nil
+	}
+	version, err := versionReaders[object.Kind](from, object.ID)
+	if err != nil {
+		return nil
+	}
+	return &Match{Object: object, Versions: []string{version}}
+}
+
 func (m *Match) check(from store.Reader) error {
 	current, err := versionReaders[m.Object.Kind](from, m.Object.ID)
 	if err := store.IgnoreNotFound(err); err != nil {

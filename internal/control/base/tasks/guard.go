@@ -17,8 +17,11 @@ type (
 	preparationKey struct{}
 )
 
-// Guarded returns a context whose transactions run through a guard.
+// Guarded returns a context whose transactions run through a guard, inside any that ctx already has.
 func Guarded(ctx context.Context, g Guard) context.Context {
+	if outer, ok := ctx.Value(guardKey{}).(Guard); ok {
+		g = nested{outer, g}
+	}
 	return context.WithValue(ctx, guardKey{}, g)
 }
 
@@ -36,4 +39,15 @@ func runGuarded(ctx context.Context, tx *store.Tx, change func(*store.Tx) error)
 		return g.Run(ctx, tx, change)
 	}
 	return func() {}, change(tx)
+}
+
+type nested struct{ outer, inner Guard }
+
+func (n nested) Run(ctx context.Context, tx *store.Tx, change func(*store.Tx) error) (func(), error) {
+	var inner func()
+	outer, err := n.outer.Run(ctx, tx, func(tx *store.Tx) (err error) {
+		inner, err = n.inner.Run(ctx, tx, change)
+		return err
+	})
+	return func() { inner(); outer() }, err
 }

@@ -77,7 +77,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := r.chooseKind(t, spec); err != nil {
 		return err
 	}
-	if sameVersion(spec.Version, r.image.Node.Version) {
+	if SameVersion(spec.Version, r.image.Node.Version) {
 		spec.Version = r.image.Node.Version
 	}
 	cl := &model.Cluster{
@@ -157,7 +157,7 @@ func (r *Request) hasRange() bool { return r.subnet != nil && r.subnet.CIDR != "
 
 // chooseKind chooses the image, and with it the kind.
 func (r *Request) chooseKind(t model.ClusterType, spec model.ClusterCreateSpec) (err error) {
-	r.image, err = r.chooseImage(t, spec)
+	r.image, err = ChooseImage(r.types(), t, spec)
 	switch {
 	case errors.Is(err, model.ErrorOf(model.CodeClusterTypeNotConfigured)):
 		if r.kind, _ = r.types().Likely(t); r.kind == nil {
@@ -173,16 +173,16 @@ func (r *Request) chooseKind(t model.ClusterType, spec model.ClusterCreateSpec) 
 	return err
 }
 
-// sameVersion ignores case and a leading v, which some projects write and others do not.
-func sameVersion(a, b string) bool {
+// SameVersion ignores case and a leading v, which some projects write and others do not.
+func SameVersion(a, b string) bool {
 	plain := func(v string) string { return strings.TrimPrefix(strings.ToLower(strings.TrimSpace(v)), "v") }
 	return plain(a) == plain(b)
 }
 
-// chooseImage returns the image that was requested, one of the requested version, or the one
+// ChooseImage returns the image that was requested, one of the requested version, or the one
 // that the cluster type is enabled with.
-func (r *Request) chooseImage(t model.ClusterType, spec model.ClusterCreateSpec) (*model.Image, error) {
-	dep, err := store.Lookup(r.Store, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
+func ChooseImage(types deployment.Types, t model.ClusterType, spec model.ClusterCreateSpec) (*model.Image, error) {
+	dep, err := store.Lookup(types.Store, store.Deployments, deployment.ID, model.CodeDeploymentNotFound)
 	if err != nil {
 		return nil, err
 	}
@@ -199,17 +199,17 @@ func (r *Request) chooseImage(t model.ClusterType, spec model.ClusterCreateSpec)
 	case spec.ImageID != "":
 		id = spec.ImageID
 	case spec.Version != "":
-		images, _, err := store.Images.List(r.Store, store.Query{})
+		images, _, err := store.Images.List(types.Store, store.Query{})
 		if err != nil {
 			return nil, err
 		}
 		for _, img := range images {
-			if r.types().Usable(img, t) && sameVersion(img.Node.Version, spec.Version) {
+			if types.Usable(img, t) && SameVersion(img.Node.Version, spec.Version) {
 				id = img.ID
 			}
 		}
 	}
-	return deployment.NodeImage(r.Store, id, t)
+	return deployment.NodeImage(types.Store, id, t)
 }
 
 // CheckProvider verifies that the cluster named as provider has service nodes, has been ready,

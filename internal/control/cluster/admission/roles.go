@@ -38,7 +38,7 @@ func (r *Request) chooseRoles(spec *model.ClusterCreateSpec, backup *model.Clust
 		if err != nil {
 			return err
 		}
-		group := model.NodeGroup{Count: role.DefaultCount, Flavor: spec.VMFlavor, DiskFlavor: spec.DiskFlavor}
+		group := model.NodeGroup{Count: role.DefaultCount, Flavor: cmp.Or(requestedFlavor(role, *spec), spec.VMFlavor), DiskFlavor: spec.DiskFlavor}
 		if asked != nil {
 			group.Count = *asked
 		} else if n, ok := backup.RoleCounts[role.Name]; ok {
@@ -46,13 +46,10 @@ func (r *Request) chooseRoles(spec *model.ClusterCreateSpec, backup *model.Clust
 		}
 		switch role.Group {
 		case model.GroupControlPlane:
-			group.Flavor = cmp.Or(spec.ControlPlaneFlavor, group.Flavor)
 			cl.ControlPlane = group
 		case model.GroupService:
-			group.Flavor = cmp.Or(spec.EtcdFlavor, group.Flavor)
 			cl.Service = group
 		case model.GroupWorkers:
-			group.Flavor = cmp.Or(spec.WorkerFlavor, group.Flavor)
 			cl.Pools[0].NodeGroup, spec.WorkerCount = group, asked
 			cl.WorkerCount += group.Count
 		case model.GroupExtra:
@@ -74,6 +71,11 @@ func checkRoles(k model.ClusterKind, spec model.ClusterCreateSpec) error {
 			return k.UnknownRole("roleCounts", name)
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(spec.RoleFlavors)) {
+		if k.Role(name) == nil {
+			return k.UnknownRole("roleFlavors", name)
+		}
+	}
 	switch {
 	case k.Etcd() == nil && (spec.EtcdCount > 0 || spec.EtcdClusterID != ""):
 		return model.Errorf(model.CodeUnsupported, "clusters of type %s have no etcd: etcdCount and etcdClusterId are not supported", k.Type).
@@ -88,6 +90,17 @@ func checkRoles(k model.ClusterKind, spec model.ClusterCreateSpec) error {
 		return k.NoWorkers("workerVmFlavor")
 	}
 	return nil
+}
+
+// Requested returns what a valid spec says about the nodes of one role in particular.
+func Requested(role model.NodeRole, spec model.ClusterCreateSpec) (count *int, flavor string) {
+	count, _ = requestedCount(role, spec)
+	return count, requestedFlavor(role, spec)
+}
+
+func requestedFlavor(role model.NodeRole, spec model.ClusterCreateSpec) string {
+	ofGroups := map[model.RoleGroup]string{model.GroupControlPlane: spec.ControlPlaneFlavor, model.GroupService: spec.EtcdFlavor, model.GroupWorkers: spec.WorkerFlavor}
+	return cmp.Or(spec.RoleFlavors[role.Name], ofGroups[role.Group])
 }
 
 // requestedCount returns the number of a role's nodes that a spec asks for, or nil.

@@ -31,6 +31,15 @@ type target struct {
 
 var targets = store.NewCollection("webhook-targets", store.Schema[target]{ID: func(t *target) string { return t.ID }})
 
+// TargetOf returns the secrets of a webhook, for comparing them. No answer may have them.
+func TargetOf(r store.Reader, id string) (address, secret string, _ error) {
+	t, err := targets.Get(r, id)
+	if err != nil {
+		return "", "", err
+	}
+	return t.URL, t.Secret, nil
+}
+
 // Outboxes holds the events that wait for delivery. A webhook has none for a cluster that has always been healthy.
 var Outboxes = store.NewCollection("webhook-outboxes", store.Schema[webhook.Outbox]{
 	ID: func(o *webhook.Outbox) string { return o.ID },

@@ -69,7 +69,7 @@ func takeFields(spec *model.HostCreateSpec) error {
 		switch value = strings.TrimSpace(value); {
 		case *field == "":
 			*field = value
-		case value != "" && !strings.EqualFold(normalizeFingerprint(value), normalizeFingerprint(*field)):
+		case value != "" && !strings.EqualFold(NormalizeFingerprint(value), NormalizeFingerprint(*field)):
 			return model.Errorf(model.CodeInvalidEntity, "metadata: %s differs from the %s that the request also has", key, strings.ToLower(key)).
 				WithAction("omit one of them")
 		}

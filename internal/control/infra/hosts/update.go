@@ -31,7 +31,7 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 	}
 	after := before
 	after.Username, after.Password = cmp.Or(spec.Username, before.Username), cmp.Or(spec.Password, before.Password)
-	after.Fingerprint = cmp.Or(normalizeFingerprint(spec.Fingerprint), before.Fingerprint)
+	after.Fingerprint = cmp.Or(NormalizeFingerprint(spec.Fingerprint), before.Fingerprint)
 	try, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	if len(spec.Metadata) > 0 {

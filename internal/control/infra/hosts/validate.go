@@ -27,7 +27,7 @@ func (s *Service) newHost(spec *model.HostCreateSpec) (*model.Host, error) {
 		return nil, err
 	}
 	if spec.Name != "" {
-		if err := checkName(spec.Name); err != nil {
+		if err := CheckName(spec.Name); err != nil {
 			return nil, err
 		}
 	}
@@ -39,22 +39,22 @@ func (s *Service) newHost(spec *model.HostCreateSpec) (*model.Host, error) {
 	return &model.Host{
 		Meta: s.NewMeta("host", spec.Name), Address: spec.Address, Driver: spec.Driver, Username: spec.Username,
 		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata, TenantID: spec.TenantID,
-		Fingerprint: normalizeFingerprint(spec.Fingerprint), State: model.HostCreating, Scope: scopeOf(driver.Settings, spec.Metadata),
+		Fingerprint: NormalizeFingerprint(spec.Fingerprint), State: model.HostCreating, Scope: scopeOf(driver.Settings, spec.Metadata),
 		CPUOvercommit: spec.CPUOvercommit,
 	}, nil
 }
 
-// normalizeFingerprint converts a hexadecimal fingerprint to lower case without colons. It leaves
+// NormalizeFingerprint converts a hexadecimal fingerprint to lower case without colons. It leaves
 // other notations, such as OpenSSH's, to the driver.
-func normalizeFingerprint(s string) string {
+func NormalizeFingerprint(s string) string {
 	if sum, err := hex.DecodeString(strings.ReplaceAll(s, ":", "")); err == nil && len(sum) > 0 {
 		return hex.EncodeToString(sum)
 	}
 	return s
 }
 
-// checkName is like model.ValidateName, but allows the dots of a DNS name.
-func checkName(name string) error {
+// CheckName is like model.ValidateName, but allows the dots of a DNS name.
+func CheckName(name string) error {
 	hasEmptyLabel := slices.Contains(strings.Split(name, "."), "")
 	if hasEmptyLabel || model.ValidateName("name", strings.ReplaceAll(name, ".", "-")) != nil {
 		return model.Errorf(model.CodeInvalidEntity,

@@ -1,0 +1,175 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/notation"
+	"github.com/pleiad/pleiad/internal/manifest/local"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// errDifferent means that "diff" has printed differences.
+var errDifferent = errors.New("the files differ from the server")
+
+// fileFlags choose the files of "diff" and "apply".
+type fileFlags struct {
+	paths []string
+	prune bool
+}
+
+func (f *fileFlags) define(flags *pflag.FlagSet) {
+	flags.StringArrayVarP(&f.paths, "file", "f", nil, "read this `FILE`, the files in this directory, or - for standard input (can be repeated)")
+	flags.BoolVar(&f.prune, "prune", false, "also delete what these files have created and no longer describe")
+}
+
+// filePlan is the server's plan for some files.
+type filePlan struct {
+	*types.FilePlan
+	files   *local.Set
+	request types.FileSet
+}
+
+// plan asks the server also if the files have problems, so that the user learns of all at once.
+func (f *fileFlags) plan(ctx context.Context, s *session, api *client.Client) (*filePlan, error) {
+	if len(f.paths) == 0 {
+		return nil, usagef("--file is required")
+	}
+	files, err := local.Loader{Stdin: s.env.Stdin, Getenv: s.env.Getenv}.Load(ctx, f.paths)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(files.Objects)+len(files.Problems) == 0:
+		return nil, withAction(errors.New("the files describe no object; nothing was changed"), "check the path; a directory needs files that end in .yaml, .yml or .json")
+	case f.prune && files.Unnamed && slices.Contains(f.paths, local.Stdin):
+		return nil, usagef("--prune with standard input needs a document of kind Set, which names the set")
+	}
+	p := &filePlan{files: files, request: files.Request("")}
+	if f.prune && len(files.Problems) == 0 {
+		p.request.Mode = types.ModePrune
+	}
+	if p.FilePlan, err = api.Files.Plan(ctx, p.request); err != nil {
+		return nil, err
+	}
+	if err := p.problems(); err != nil {
+		return nil, err
+	}
+	for _, warning := range p.Warnings {
+		_, _ = fmt.Fprintln(s.env.Stderr, "Warning:", p.remark(warning))
+	}
+	return p, nil
+}
+
+// place returns the file, the line and the field that a remark is about, with a colon after each.
+func (p *filePlan) place(r types.Remark) string {
+	if r.Document == nil {
+		return strings.TrimPrefix(r.Object+": ", ": ")
+	}
+	return p.files.Objects[*r.Document].File.Errorf(cmp.Or(r.Field, r.Object), "").Error()
+}
+
+func (p *filePlan) remark(r types.Remark) string {
+	return printable(p.place(r)) + strings.TrimPrefix(notation.Remark(r), r.Field+": ")
+}
+
+// problems leaves out what the server says about a value that could not be read.
+func (p *filePlan) problems() error {
+	lines := slices.Clone(p.files.Problems)
+	for _, r := range p.Problems {
+		if r.Field == "" || !slices.ContainsFunc(p.files.Problems, func(line string) bool { return strings.HasPrefix(line, p.place(r)) }) {
+			lines = append(lines, p.remark(r))
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the files have %s; nothing was changed\n  %s", model.Count(len(lines), "problem"), strings.Join(lines, "\n  "))
+}
+
+func (p *filePlan) differs() bool {
+	return slices.ContainsFunc(p.Changes, func(c types.ObjectChange) bool { return len(c.Steps) > 0 })
+}
+
+func init() { register(forEveryone, diffCommand) }
+
+func diffCommand(s *session) *cobra.Command {
+	var flags fileFlags
+	c := &cobra.Command{
+		Use: "diff", Short: "Show what applying files would do", Args: args(0, 0),
+		Long: `Show each change that "pleiad apply" would make, what users would notice of it, and its effect
+on quotas. Nothing is changed.
+
+The exit code is 0 if the server matches the files, 5 if it differs, and 1 if they cannot be applied.`,
+		Example: "  pleiad diff -f production/",
+	}
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+		p, err := flags.plan(ctx, s, api)
+		if err != nil {
+			return err
+		}
+		if err := s.out.printPlan(p.FilePlan); err != nil || !p.differs() {
+			return err
+		}
+		return errDifferent
+	})
+	flagGroup(c, ownFlags, flags.define)
+	return c
+}
+
+var actionSigns = map[types.ChangeAction]string{types.ActionCreate: "+", types.ActionUpdate: "~", types.ActionReplace: "-/+", types.ActionDelete: "-"}
+
+// printPlan gives scripts a line for each step.
+func (p *printer) printPlan(plan *types.FilePlan) error {
+	if p.format.structured() {
+		return p.printDocument(plan)
+	}
+	counts := map[types.ChangeAction]int{}
+	for _, c := range plan.Changes {
+		if c.Action == types.ActionRelease {
+			p.say("= %s leaves the set; it is not deleted, because it is gone or the set has not created it", c.Object)
+		}
+		if len(c.Steps) > 0 {
+			counts[c.Action]++
+			p.printChange(c)
+		}
+	}
+	if len(counts) == 0 {
+		p.say("No changes in %s.", model.Count(plan.Unchanged, "object"))
+		return nil
+	}
+	for i, q := range plan.Quotas {
+		if i == 0 || plan.Quotas[i-1].Project != q.Project {
+			p.say("\nQuota of project %s:", q.Project)
+		}
+		p.say("%s", strings.TrimSuffix(fmt.Sprintf("    %s: %.10g -> %.10g of %.10g %s", q.Key, q.Before, q.After, q.Limit, q.Unit), " COUNT"))
+	}
+	p.say("\nPlan %s: %d to create, %d to update, %d to replace, %d to delete, %d unchanged.", plan.ID,
+		counts[types.ActionCreate], counts[types.ActionUpdate], counts[types.ActionReplace], counts[types.ActionDelete], plan.Unchanged)
+	return nil
+}
+
+func (p *printer) printChange(c types.ObjectChange) {
+	p.say("%s %s", actionSigns[c.Action], c.Object)
+	var shown []string
+	for _, step := range c.Steps {
+		if p.format == formatBare {
+			_, _ = fmt.Fprintf(p.w, "%s\t%s\t%s\t%s\n", c.Action, oneLine(c.Object), step.Effect, oneLine(step.Summary))
+		}
+		p.say("    %s", oneLine(notation.Step(step)))
+		for _, d := range step.Differences {
+			if line := notation.Difference(d); !slices.Contains(shown, line) {
+				shown = append(shown, line)
+				p.say("        %s", line)
+			}
+		}
+	}
+}
