@@ -18,7 +18,7 @@ const nodesTimeout = 5 * time.Minute
 
 // cluster creates the cluster, waits for its nodes and shows them. It waits for a task that
 // an earlier Up started, and replaces a cluster that failed before it was usable.
-func (o *Options) cluster(ctx context.Context) error {
+func (o *Options) cluster(ctx context.Context, d *description) error {
 	c, err := o.findCluster(ctx)
 	if err != nil {
 		return err
@@ -38,14 +38,8 @@ func (o *Options) cluster(ctx context.Context) error {
 		}
 		c = cluster{}
 	}
-	if c.id == "" {
-		create := []string{"cluster", "create", "-n", o.Cluster, "-k", "KUBERNETES", "-c", fmt.Sprint(o.Workers)}
-		if o.AddOns != "" {
-			create = append(create, "--add-on", o.AddOns)
-		}
-		if err := o.run(ctx, create...); err != nil {
-			return err
-		}
+	if err := d.add(ctx, "cluster", c.id == ""); err != nil {
+		return err
 	}
 	kubeconfig := o.path(o.Cluster + ".kubeconfig")
 	if err := o.quiet(ctx, io.Discard, "cluster", "kubeconfig", o.Cluster, "--file", kubeconfig); err != nil {

@@ -2,8 +2,10 @@ package devbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -23,21 +25,27 @@ func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon
 	if err := o.login(ctx, st); err != nil {
 		return err
 	}
-	if err := o.operator(ctx, daemons); err != nil {
-		return err
-	}
-	if err := o.tenant(ctx); err != nil {
-		return err
-	}
 	for _, a := range accounts {
 		if err := o.user(ctx, a); err != nil {
+			return err
+		}
+	}
+	d, err := o.describe(ctx, daemons)
+	if err != nil {
+		return err
+	}
+	if err := o.operator(ctx, d); err != nil {
+		return err
+	}
+	for _, choice := range [][]string{{"tenant", "set", "demo"}, {"project", "set", "web"}} {
+		if err := o.run(ctx, choice...); err != nil {
 			return err
 		}
 	}
 	if o.Cluster == "" {
 		return nil
 	}
-	if err := o.cluster(ctx); err != nil {
+	if err := o.cluster(ctx, d); err != nil {
 		return err
 	}
 	return o.showUser(ctx, st)
@@ -59,106 +67,27 @@ func (o *Options) login(ctx context.Context, st state) error {
 	return o.run(ctx, "target", "login", "--token-file", o.path("server", "admin.token"))
 }
 
-// operator registers hosts, the image and the subnet, and enables the cluster type.
-func (o *Options) operator(ctx context.Context, daemons []*lxdhost.Daemon) error {
-	hosts, err := o.list(ctx, "host", "list")
+// operator applies everything but the cluster, which must wait until the image is on the disk.
+func (o *Options) operator(ctx context.Context, d *description) error {
+	id, err := o.enabledImage(ctx, d.imageSum)
 	if err != nil {
 		return err
 	}
-	for i, d := range daemons {
-		// The server connects to the first host over its socket, and to the others as if they were remote.
-		address, args := "unix:"+d.Socket, []string{}
-		if i > 0 {
-			address = d.HTTPSAddress
+	if err := d.add(ctx, "image", id == ""); err != nil {
+		return err
+	}
+	if id == "" {
+		if id, err = o.enabledImage(ctx, d.imageSum); err != nil || id == "" {
+			return cmp.Or(err, fmt.Errorf("%s has changed during its upload", o.Image))
 		}
-		if hosts.has("address", address) {
-			continue
-		}
-		if i > 0 {
-			token, err := d.TrustToken(ctx, "pleiad")
-			if err != nil {
-				return err
-			}
-			file := o.path("trust-token")
-			if err := os.WriteFile(file, []byte(token), 0o600); err != nil {
-				return err
-			}
-			args = append(args, "--password-file", file)
-		}
-		if err := o.run(ctx, append([]string{"host", "create", "--name", fmt.Sprintf("host-%d", i), "--address", address}, args...)...); err != nil {
+		if err := errors.Join(o.deleteOldImages(ctx, id), o.flushDisk(ctx)); err != nil {
 			return err
 		}
 	}
-	if err := o.overcommit(ctx); err != nil {
+	if err := o.kubectl(ctx, id); err != nil {
 		return err
 	}
-	image, err := o.image(ctx)
-	if err != nil {
-		return err
-	}
-	if err := o.kubectl(ctx, image); err != nil {
-		return err
-	}
-	if err := linkProgram(o.Exe, o.path("bin")); err != nil {
-		return err
-	}
-	subnets, err := o.list(ctx, "subnet", "list")
-	if err != nil {
-		return err
-	}
-	if !subnets.has("name", "nodes") {
-		gateway := o.Address.Addr().String()
-		first, last, _, _ := lxdhost.Config{Address: o.Address}.Ranges()
-		if err := o.run(ctx, "subnet", "create", "-n", "nodes", "--portgroups", o.Bridge,
-			"--cidr", o.Address.Masked().String(), "--gateway", gateway, "--dns", gateway,
-			"--range", fmt.Sprintf("%s-%s", first, last)); err != nil {
-			return err
-		}
-	}
-	return o.enable(ctx, image)
-}
-
-// overcommit makes room for several clusters on two cores, unless the operator has set a value.
-func (o *Options) overcommit(ctx context.Context) error {
-	deployments, err := o.list(ctx, "deployment", "list")
-	if err != nil || len(deployments) == 0 || deployments[0]["cpuOvercommit"] != nil {
-		return err
-	}
-	return o.run(ctx, "deployment", "update", "--cpu-overcommit", "16")
-}
-
-// image uploads the node image, unless the server has it, and returns its ID.
-func (o *Options) image(ctx context.Context) (id string, err error) {
-	sum, err := fileSum(o.Image)
-	if err != nil {
-		return "", err
-	}
-	find := func() (string, error) {
-		images, err := o.list(ctx, "image", "list")
-		if err != nil {
-			return "", err
-		}
-		for _, img := range images {
-			if img["sha256"] == sum {
-				return fmt.Sprint(img["id"]), nil
-			}
-		}
-		return "", nil
-	}
-	if id, err = find(); id != "" || err != nil {
-		return id, err
-	}
-	name := strings.TrimSuffix(filepath.Base(o.Image), filepath.Ext(o.Image)) + "-" + sum[:8]
-	if err := o.run(ctx, "image", "create", o.Image, "-n", name, "-i", "EAGER"); err != nil {
-		return "", err
-	}
-	if err := o.flushDisk(ctx); err != nil {
-		return "", err
-	}
-	if id, err = find(); id == "" && err == nil {
-		err = fmt.Errorf("image %s was uploaded but is not in the server's list", name)
-	}
-	return id, err
+	return linkProgram(o.Exe, o.path("bin"))
 }
 
 // flushTimeout limits the wait for a disk that other programs keep busy.
@@ -186,24 +115,23 @@ func (o *Options) flushDisk(ctx context.Context) error {
 	return nil
 }
 
-// enable enables Kubernetes clusters with the image.
-func (o *Options) enable(ctx context.Context, imageID string) error {
-	deployments, err := o.list(ctx, "deployment", "list")
+// enabledImage returns the id of the image of new Kubernetes clusters if it has a checksum, or else "".
+func (o *Options) enabledImage(ctx context.Context, sum string) (string, error) {
+	images, err := o.list(ctx, "image", "list")
 	if err != nil {
-		return err
+		return "", err
 	}
+	deployments, err := o.list(ctx, "deployment", "list")
 	for _, d := range deployments {
 		configurations, _ := d["clusterConfigurations"].([]any)
 		for _, c := range configurations {
-			if m, ok := c.(map[string]any); ok && m["type"] == "KUBERNETES" && m["imageId"] == imageID {
-				return nil
+			m, _ := c.(map[string]any)
+			if id := fmt.Sprint(m["imageId"]); m["type"] == "KUBERNETES" && images.find("id", id)["sha256"] == sum {
+				return id, nil
 			}
 		}
 	}
-	if err := o.run(ctx, "deployment", "enable-cluster-type", "-k", "KUBERNETES", "-i", imageID); err != nil {
-		return err
-	}
-	return o.deleteOldImages(ctx, imageID)
+	return "", err
 }
 
 // deleteOldImages deletes the images of earlier builds. The server refuses to delete an image
@@ -217,38 +145,6 @@ func (o *Options) deleteOldImages(ctx context.Context, imageID string) error {
 		if id := fmt.Sprint(img["id"]); id != imageID {
 			if err := o.quiet(ctx, io.Discard, "-n", "image", "delete", id); err != nil {
 				o.say("kept an older image: %v", err)
-			}
-		}
-	}
-	return nil
-}
-
-// tenant creates a tenant with a ticket and a project unless they exist, and selects them.
-func (o *Options) tenant(ctx context.Context) error {
-	const limits = "vm.memory 64 GB, vm.cpu 64 COUNT, vm 100 COUNT, ephemeral-disk.capacity 1000 GB"
-	steps := []struct {
-		list   []string
-		name   string
-		create []string
-		choose []string // nil if it cannot be selected
-	}{
-		{[]string{"tenant", "list"}, "demo", []string{"tenant", "create", "demo"}, []string{"tenant", "set", "demo"}},
-		{[]string{"resource-ticket", "list"}, "gold", []string{"resource-ticket", "create", "-n", "gold", "-l", limits}, nil},
-		{[]string{"project", "list"}, "web", []string{"project", "create", "-n", "web", "-r", "gold", "-p", "50"}, []string{"project", "set", "web"}},
-	}
-	for _, s := range steps {
-		known, err := o.list(ctx, s.list...)
-		if err != nil {
-			return err
-		}
-		if !known.has("name", s.name) {
-			if err := o.run(ctx, s.create...); err != nil {
-				return err
-			}
-		}
-		if s.choose != nil {
-			if err := o.run(ctx, s.choose...); err != nil {
-				return err
 			}
 		}
 	}

@@ -357,6 +357,12 @@ func TestSetUp(t *testing.T) {
 	if s.out.shows("target login") {
 		t.Error("setUp logged in again although the token is valid")
 	}
+	if err := s.quiet(t.Context(), io.Discard, "diff", "-f", s.path("devbox.yaml"), "--prune"); err != nil {
+		t.Errorf("got %v, want a devbox that matches its file", err)
+	}
+	missing("a change by hand", func() {
+		s.waitTask(s.client.Deployments.Update(t.Context(), "default", types.DeploymentUpdateSpec{CPUOvercommit: new(8.0)}))
+	})
 	missing("login", func() { s.forget("token", "tenant", "project") })
 	missing("current tenant and project", func() { s.forget("tenant", "project") })
 	missing("current project", func() { s.forget("project") })

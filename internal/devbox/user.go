@@ -12,17 +12,17 @@ import (
 // userName is the tenant's user. She contributes to the project, and has no other role.
 const userName = "ada"
 
-// account is a local user with one role.
-type account struct{ name, role, object string }
+// account is a local user with the role that the description grants.
+type account struct{ name, role string }
 
-var accounts = []account{{userName, "contributor", "project/web"}, {"grace", "administrator", "system"}}
+var accounts = []account{{userName, "contributor"}, {"grace", "administrator"}}
 
 // asUser returns options whose commands use the user's own context file.
 func (o *Options) asUser() *Options {
 	return &Options{Dir: o.path(userName), Exe: o.Exe, Out: o.Out}
 }
 
-// user creates a user and grants their role, unless that was done before.
+// user creates a user, unless that was done before.
 func (o *Options) user(ctx context.Context, a account) error {
 	users, err := o.list(ctx, "user", "list")
 	if err != nil {
@@ -36,11 +36,7 @@ func (o *Options) user(ctx context.Context, a account) error {
 			return err
 		}
 	}
-	bindings, err := o.list(ctx, "access", "list", a.object)
-	if err != nil || bindings.has("principal", a.name) {
-		return err
-	}
-	return o.run(ctx, "access", "grant", a.name, a.role, a.object)
+	return nil
 }
 
 // showPage says how to sign in. It prints no passwords, because the output often ends up in logs.

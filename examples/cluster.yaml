@@ -1,0 +1,5 @@
+kind: Cluster
+name: demo
+project: demo/web
+type: kubernetes
+workers: 3

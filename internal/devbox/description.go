@@ -1,0 +1,101 @@
+package devbox
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/template"
+
+	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+)
+
+//go:embed devbox.yaml.tmpl
+var descriptionText string
+
+var descriptionParts = template.Must(template.New("").Parse(descriptionText))
+
+// description is the file devbox.yaml, from which the devbox sets itself up.
+type description struct {
+	*Options
+	Hosts                []hostLogin
+	First, Last          netip.Addr
+	ImageName, ImageFile string
+
+	imageSum string
+	parts    []string
+	// fresh is set until the server has all that clusters need. Later, Up must not undo what the user has changed.
+	fresh bool
+}
+
+type hostLogin struct{ Address, TokenFile string }
+
+func (o *Options) describe(ctx context.Context, daemons []*lxdhost.Daemon) (*description, error) {
+	images, err := o.list(ctx, "image", "list")
+	if err != nil {
+		return nil, err
+	}
+	d := &description{Options: o, parts: []string{"set", "base"}, fresh: len(images) == 0}
+	d.First, d.Last, _, _ = lxdhost.Config{Address: o.Address}.Ranges()
+	if d.ImageFile, err = filepath.Abs(o.Image); err != nil {
+		return nil, err
+	}
+	if d.imageSum, err = fileSum(o.Image); err != nil {
+		return nil, err
+	}
+	d.ImageName = strings.TrimSuffix(filepath.Base(o.Image), filepath.Ext(o.Image)) + "-" + d.imageSum[:8]
+	for i, daemon := range daemons {
+		if err := d.addHost(ctx, i, daemon); err != nil {
+			return nil, err
+		}
+	}
+	return d, nil
+}
+
+// addHost lets the server connect to the first host over its socket, and to the others as if they were remote.
+func (d *description) addHost(ctx context.Context, i int, daemon *lxdhost.Daemon) error {
+	if i == 0 {
+		d.Hosts = append(d.Hosts, hostLogin{Address: "unix:" + daemon.Socket})
+		return nil
+	}
+	file := fmt.Sprint("trust-token-", i)
+	d.Hosts = append(d.Hosts, hostLogin{daemon.HTTPSAddress, file})
+	if _, err := os.Stat(d.path(file)); err == nil && !d.fresh {
+		return nil
+	}
+	token, err := daemon.TrustToken(ctx, "pleiad")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(d.path(file), []byte(token), 0o600)
+}
+
+// add adds a part to the file, and applies it if its objects are missing.
+func (d *description) add(ctx context.Context, part string, missing bool) error {
+	d.parts = append(d.parts, part)
+	file := d.path("devbox.yaml")
+	if err := d.write(file, d.parts...); err != nil || !missing {
+		return err
+	}
+	if !d.fresh {
+		file = d.path(part + ".yaml")
+		if err := d.write(file, "set", part); err != nil {
+			return err
+		}
+	}
+	return d.run(ctx, "apply", "-f", file)
+}
+
+func (d *description) write(file string, parts ...string) error {
+	var text bytes.Buffer
+	for _, part := range parts {
+		if err := descriptionParts.ExecuteTemplate(&text, part, d); err != nil {
+			return err
+		}
+	}
+	return os.WriteFile(file, text.Bytes(), 0o600)
+}
