@@ -49,6 +49,13 @@ export const t = {
   signOut: "Sign out",
   stillHas: (name: string, objects: string) => `You cannot delete ${name} while it has ${objects}`,
   toggleTheme: "Switch between light and dark",
+  files: {
+    show: "Show as file",
+    showOne: (name: string) => `Show ${name} as file`,
+    help: "Keep this file in git, and apply its changes with “pleiad apply”.",
+    download: "Download",
+    none: "Files do not describe this object",
+  },
   typeToConfirm: (name: string) => `Type “${name}” to confirm`,
   unreachable: { message: "The server did not answer", action: "Check your connection and try again" },
   yes: "Yes",

@@ -7,6 +7,7 @@ import { play, type Scenario } from "./scenario";
 import accounts from "./scenarios/accounts";
 import clusters from "./scenarios/clusters";
 import explanations from "./scenarios/explanations";
+import files from "./scenarios/files";
 import health from "./scenarios/health";
 import kinds from "./scenarios/kinds";
 import lists from "./scenarios/lists";
@@ -23,7 +24,15 @@ const only = new RegExp(process.argv[2] ?? "");
 
 // The lanes run side by side, so that one computes while the other waits. Keep them about equally long.
 const lanes: Record<string, Scenario[]> = {
-  "getting around, and administration": [navigation, sessions, setup, operations, accounts, health].flat(),
+  "getting around, and administration": [
+    navigation,
+    sessions,
+    setup,
+    operations,
+    accounts,
+    health,
+    files,
+  ].flat(),
   "clusters and other resources": [clusters, kinds, restore, resources, lists, explanations, manual].flat(),
 };
 

@@ -1,4 +1,4 @@
-import { Plus, Send, Trash2 } from "lucide-preact";
+import { FileCode, Plus, Send, Trash2 } from "lucide-preact";
 import { allPages, api, on, type Schema } from "../api/client";
 import { sentence } from "../format";
 import { t } from "../text";
@@ -13,6 +13,7 @@ import { Time } from "../ui/Time";
 import { toast } from "../ui/Toasts";
 import { useFetched, useTick } from "../ui/useAsync";
 import { NameInput } from "./fields";
+import { fileAction } from "./files";
 
 type Webhook = Schema["Webhook"];
 
@@ -75,6 +76,11 @@ function Row({ hook, editable }: { hook: Webhook; editable: boolean }) {
   const tools = (
     <div class="actions">
       <IconButton icon={Send} label={text.test(name)} onClick={() => void perform({ run: test })} />
+      <IconButton
+        icon={FileCode}
+        label={t.files.showOne(name)}
+        onClick={() => void perform(fileAction(hook.kind, hook))}
+      />
       <IconButton icon={Trash2} label={t.deleteTitle(name)} onClick={remove} />
     </div>
   );

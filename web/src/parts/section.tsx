@@ -10,9 +10,10 @@ import { t } from "../text";
 import { Actions, type Action } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
 import { Notice } from "../ui/Notice";
-import { Empty, Loading, Page, Warnings } from "../ui/Page";
+import { CommonActions, Empty, Loading, Page, Warnings } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
+import { fileAction } from "./files";
 import { useSelection } from "./selection";
 
 /** A Destination is a page that the navigation and the command palette lead to. */
@@ -121,7 +122,9 @@ export function detail<T extends Stored>(
       if (id === justCreated) justCreated = undefined;
       return (
         <Warnings.Provider value={(object as { warnings?: string[] }).warnings ?? []}>
-          <View of={object} />
+          <CommonActions.Provider value={[fileAction(collection.kind, object)]}>
+            <View of={object} />
+          </CommonActions.Provider>
         </Warnings.Provider>
       );
     }

@@ -16,6 +16,9 @@ export const pageActions = signal<Action[]>([]);
 /** Warnings are the server's warnings about the object that a page shows. */
 export const Warnings = createContext<string[]>([]);
 
+/** CommonActions are those that the pages of all objects have. */
+export const CommonActions = createContext<Action[]>([]);
+
 interface Props {
   title: string;
   parent?: { path: string; title: string };
@@ -24,8 +27,9 @@ interface Props {
   actions?: Action[];
 }
 
-export function Page({ title, parent, state, summary, actions = [], children }: RenderableProps<Props>) {
+export function Page({ title, parent, state, summary, actions: own = [], children }: RenderableProps<Props>) {
   const warnings = useContext(Warnings);
+  const actions = [...own, ...useContext(CommonActions)];
   const header = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
     document.title = `${title} · ${t.product}`;

@@ -6,6 +6,7 @@ import { words } from "../../input";
 import { OvercommitInput } from "../../parts/fields";
 import type { Destination } from "../../parts/section";
 import { Webhooks } from "../../parts/Webhooks";
+import { fileAction } from "../../parts/files";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -34,7 +35,7 @@ function Settings() {
       title={text.title}
       summary={text.summary}
       state={deployment.state}
-      actions={pauseActions(deployment)}
+      actions={[...pauseActions(deployment), fileAction(deployments.kind, { id: deployment.id })]}
     >
       <div class="stack narrow">
         <ClusterTypes />

@@ -17,6 +17,7 @@ import {
   stillHas,
   type Section,
 } from "../../parts/section";
+import { fileAction } from "../../parts/files";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -67,7 +68,14 @@ function TenantPage({ of: tenant }: { of: Tenant }) {
         <Card
           key={ticket.id}
           title={t.tenant.ticket(ticket.name)}
-          aside={<Actions actions={[quotaAction(ticket, ticket.limits, "resource-tickets")]} />}
+          aside={
+            <Actions
+              actions={[
+                quotaAction(ticket, ticket.limits, "resource-tickets"),
+                fileAction(ticket.kind, ticket),
+              ]}
+            />
+          }
         >
           <QuotaMeters quota={ticket.live.quota} />
           <MeterLegend extra={t.tenant.reserved} />
