@@ -217,7 +217,7 @@ func fieldPlaces() (places []place) {
 			}
 			collect(name, start+"\n"+indent+"-", indent+"  ", s.Items)
 			collect(name+" *", start+"\n"+indent+"key:", indent+"  ", s.Entry)
-			if s.Rule != nil {
+			if s.Rule != nil && !s.OwnNotation {
 				places = append(places, place{name, *s.Rule, func(text string) (any, error) {
 					v := reflect.New(format).Interface()
 					_, err := yamlfile.Decode(file, []byte(start+" |\n"+indent+text), v)

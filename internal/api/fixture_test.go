@@ -125,7 +125,7 @@ type fixture struct {
 func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) Config {
 	return Config{
 		Services: Services{
-			Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
+			Files: fakeFiles{c}, Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
 			Pools: fakePools{c}, WarmPools: fakePools{c}, ClusterBackups: fakeClusterBackups{c}, ChangeLogs: fakeChangeLogs{}, Buckets: fakeBackupStorage{c},
 			ClusterActions: fakeOperations{c}, ClusterLogins: fakeOperations{c},

@@ -290,6 +290,9 @@ func TestIDsInBodiesAreChecked(t *testing.T) {
 		if !strings.HasSuffix(name, "Spec") && !strings.HasSuffix(name, "Operation") || slices.Contains(ofOperators, name) {
 			continue
 		}
+		if name == "StepSpec" { // its ids only choose among the caller's own objects and tasks
+			continue
+		}
 		spec := schemas.TypeFromRef("#/components/schemas/" + name)
 		for _, f := range reflect.VisibleFields(spec) {
 			if f.Name == "ID" || !strings.HasSuffix(strings.TrimSuffix(f.Name, "s"), "ID") || slices.Contains(sharedNouns, f.Name) {
@@ -354,7 +357,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 		}
 		for _, caller := range []string{"system-administrator", "no-role"} {
 			status, _ := s.send(caller, method+" "+cmp.Or(row.path, path), row.body)
-			if want := method != http.MethodGet && !strings.HasSuffix(path, "-previews") || credentials.MatchString(path); want != (len(s.audit) == 1) {
+			if want := method != http.MethodGet && !strings.HasSuffix(path, "-previews") && path != "/v1/files/plans" || credentials.MatchString(path); want != (len(s.audit) == 1) {
 				t.Errorf("%s as %s: got entries %+v, want one: %t", row.pattern, caller, s.audit, want)
 			}
 			for _, e := range s.audit {

@@ -89,6 +89,11 @@ var table = []struct {
 	{"DELETE /v1/system/backup-storage", admins, "", ""},
 	{"POST /v1/system/backup-storage/save", admins, "", ""},
 
+	// test/files checks the rights on the objects in the files.
+	{"GET /v1/files", allUsers, "", ""},
+	{"POST /v1/files/plans", allUsers, "", `{"name":"a","documents":[]}`},
+	{"POST /v1/files/steps", allUsers, "", `{"set":"a","document":"kind: Installation","action":"track"}`},
+
 	{"GET /v1/webhooks", allUsers, "", ""},
 	{"POST /v1/webhooks", operators, "", `{"name":"a","url":"https://chat.example"}`},
 	{"POST /v1/projects/{id}/webhooks", projectOwners, "/v1/projects/project/webhooks", `{"name":"a","url":"https://chat.example"}`},

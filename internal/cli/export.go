@@ -27,7 +27,7 @@ func init() {
 func exportCommand(s *session) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
-		Use: "export [KIND] [NAME]", Short: "Describe objects as files", Args: args(0, 2),
+		Use: "export [KIND] [NAME]", Short: "Write objects as files", Args: args(0, 2),
 		Long: `Print all objects that you may view, or those of one kind or name, as YAML for "pleiad apply".
 Secrets appear as the names of environment variables.`,
 		Example: `  pleiad export --dir production/

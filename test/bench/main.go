@@ -8,6 +8,7 @@
 //   - Placement and the store, with the Go benchmarks of their packages.
 //   - The vSphere driver against a plain govmomi loop, on the simulator.
 //   - The server with 10,000 VMs on simulated hosts: memory, latencies, start-up.
+//   - "pleiad diff" of 100 and of 1,000 clusters, against listing them.
 //   - A fleet (`make bench-scale`): 1,000 clusters with simulated agents,
 //     and 10,000 nodes that send heartbeats to one server and to three.
 //
@@ -47,7 +48,7 @@ type bench struct {
 func main() {
 	b := &bench{}
 	raw := flag.String("raw", "", "`FILE` for the full log")
-	parts := flag.String("parts", "cluster,postgresql,go,vsphere,scale", "which parts to measure: cluster, postgresql, go, vsphere, scale, fleet, replicas")
+	parts := flag.String("parts", "cluster,postgresql,go,vsphere,scale,diff", "which parts to measure: cluster, postgresql, go, vsphere, scale, diff, fleet, replicas")
 	endpoints := flag.String("endpoints", "", "`URLS` of the servers that simulated nodes connect to, comma separated (default: the measured server)")
 	flag.IntVar(&b.clusters, "clusters", 1000, "number of clusters (1 master, 2 workers) in the fleet; a multiple of 100")
 	flag.StringVar(&b.profile, "profile", "", "`FILE` for a CPU profile of the fleet's server")
@@ -95,7 +96,7 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	b.table.head = fmt.Sprintf("%s on %d CPUs; load at the start: %s", time.Now().Format(time.DateTime), runtime.NumCPU(), load())
 	var errs []error
 	for _, name := range parts {
-		part := map[string]func(context.Context) error{"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere, "scale": b.scale, "fleet": b.fleet, "replicas": b.replicas}[name]
+		part := map[string]func(context.Context) error{"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere, "scale": b.scale, "diff": differ{bench: b}.measure, "fleet": b.fleet, "replicas": b.replicas}[name]
 		if part == nil {
 			return fmt.Errorf("unknown part %q", name)
 		}

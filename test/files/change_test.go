@@ -135,3 +135,16 @@ func TestChangesWaitForWhatOthersFree(t *testing.T) {
 	s.edit("base.yaml", "vm.memory 100", "vm.memory 12")
 	s.apply("vm.memory: 40 -> 12 of 12 GB")
 }
+
+func TestBackupSchedule(t *testing.T) {
+	s := newSite(t)
+	s.describe(cluster("shop", "backups: {keep: 3}"))
+	s.run(1, "diff -f DIR", "team.yaml:1: backups.keep", "too old for backups")
+	s.Update(func(tx *store.Tx) error {
+		img := must(store.Images.Get(tx, s.idOf("k8s")))
+		img.Node.Components = map[string]string{"etcd-backup": "v1.0.0"}
+		return store.Images.Put(tx, img)
+	})
+	s.apply()
+	s.applyEach(to(cluster("shop", "backups: {keep: 5, intervalMinutes: 60}"), "set the backup schedule (in place)", "backups.keep: 3 -> 5"))
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"unicode/utf16"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -242,4 +244,22 @@ func TestAuditLogHasEachOperation(t *testing.T) {
 	s := newSite(t)
 	s.as("ada").applyEach(to(disk("data", 1)))
 	s.run(0, "audit list --user ada", "createDisk", "applyStep", "127.0.0.1")
+}
+
+func TestApplyResumesAFailedCluster(t *testing.T) {
+	s := newSite(t)
+	var repaired atomic.Bool
+	s.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error {
+		if c.Op == "CreateVM" && !repaired.Load() {
+			return model.Errorf(model.CodeUnsupported, "the host is broken")
+		}
+		return nil
+	})
+	s.describe(cluster("shop", ""))
+	s.run(1, "apply -f DIR", "the host is broken", "apply the files again")
+	repaired.Store(true)
+	s.apply("resume the task that has failed")
+	if got := all(s, store.Clusters); len(got) != 1 || got[0].State != model.ClusterReady {
+		t.Errorf("got %+v, want one cluster that is READY", got)
+	}
 }

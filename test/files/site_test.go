@@ -147,11 +147,14 @@ func (s *site) apply(parts ...string) {
 	s.run(0, "diff -f DIR --prune", "No changes")
 	for _, q := range plan.Quotas {
 		controltest.Await(s.World, store.Projects, fmt.Sprintf("the planned usage %+v", q), func() bool {
-			id := must(s.client().Files.Export(s.T.Context(), client.Filter{Field: "name", Value: q.Project})).Documents[0].ObjectID
-			own := must(store.Projects.Get(s.Store, id)).ResourceTicket
+			own := must(store.Projects.Get(s.Store, s.idOf(q.Project))).ResourceTicket
 			return model.QuotaOf(own.Limits, own.Usage).Items[q.Key].Usage == q.After
 		})
 	}
+}
+
+func (s *site) idOf(name string) string {
+	return must(s.client().Files.Export(s.T.Context(), client.Filter{Field: "name", Value: name})).Documents[0].ObjectID
 }
 
 func (s *site) plan() client.Apply {

@@ -8,7 +8,7 @@ import (
 )
 
 // groups are the folders of internal/control, from the lowest layer to the highest.
-var groups = []string{"base", "tenant", "infra", "cluster"}
+var groups = []string{"base", "tenant", "infra", "cluster", "files"}
 
 // rooms decides which package may import which, so it must agree with the folders.
 func TestRoomsFollowTheGroups(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 // TestArchitectureListsEveryPackage checks that the overview names each folder with Go code, by its
 // path or by the end of its path.
 func TestArchitectureListsEveryPackage(t *testing.T) {
-	overview := read(t, "docs/architecture.md")
+	overview := read(t, "docs/architecture.md") + read(t, "docs/develop/controller.md")
 	seen := map[string]bool{".": true}
 	for _, file := range files(t) {
 		dir := path.Dir(file)
@@ -18,7 +18,7 @@ func TestArchitectureListsEveryPackage(t *testing.T) {
 		}
 		seen[dir] = true
 		if name := path.Base(dir); !strings.Contains(overview, "`"+name+"`") && !strings.Contains(overview, "/"+name+"`") {
-			t.Errorf("docs/architecture.md does not list the package %s", dir)
+			t.Errorf("neither docs/architecture.md nor docs/develop/controller.md lists the package %s", dir)
 		}
 	}
 }

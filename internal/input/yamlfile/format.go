@@ -30,6 +30,8 @@ type Shape struct {
 	Items, Entry *Shape
 	// Rule is nil if the place takes no single value.
 	Rule *input.Rule
+	// OwnNotation is set if the type decides by itself which single values it takes.
+	OwnNotation bool
 	// KeysSuffice is set for a map that can also be written as a list of its keys.
 	KeysSuffice bool
 	// Doc describes the value of a key.
@@ -61,7 +63,7 @@ func shapeOf(t reflect.Type, tag reflect.StructTag) *Shape {
 	if short, ok := shortField(t); ok {
 		s.Rule = new(ruleOf(short.Type, short.Tag))
 	} else if reflect.PointerTo(t).Implements(reflect.TypeFor[yaml.Unmarshaler]()) {
-		s.Rule = &input.Rule{Type: input.TypeText}
+		s.Rule, s.OwnNotation = &input.Rule{Type: input.TypeText}, true
 	}
 	return s
 }
