@@ -12,8 +12,10 @@ type FileSet struct {
 	// One object each, in JSON or YAML.
 	Documents []string `json:"documents"`
 	// Default: create and update the objects, and delete none.
-	// Values: prune, delete, compare.
+	// Values: prune, delete, compare, forget.
 	Mode FileMode `json:"mode,omitempty"`
+	// Also compare the VMs of these objects with what their hosts have.
+	AskHosts bool `json:"askHosts,omitempty"`
 }
 
 // FileMode says what a plan is for.
@@ -24,6 +26,7 @@ const (
 	ModePrune   FileMode = "prune"   // also delete what the set has created and no longer describes
 	ModeDelete  FileMode = "delete"  // delete the objects that the documents name
 	ModeCompare FileMode = "compare" // only list the differences
+	ModeForget  FileMode = "forget"  // keep the objects, and stop comparing them with files
 )
 
 // FilePlan says what applying a FileSet would do.
@@ -35,6 +38,8 @@ type FilePlan struct {
 	// Number of objects that match their documents.
 	Unchanged int           `json:"unchanged"`
 	Quotas    []QuotaChange `json:"quotas,omitempty"`
+	// Only with askHosts. Applying the plan does not remove them.
+	OnHosts []HostDifference `json:"onHosts,omitempty"`
 	// All reasons why the plan cannot be applied.
 	Problems []Remark `json:"problems,omitempty"`
 	Warnings []Remark `json:"warnings,omitempty"`
@@ -55,6 +60,8 @@ type ObjectChange struct {
 	Stage       int          `json:"stage"`
 	Differences []Difference `json:"differences,omitempty"`
 	Steps       []PlanStep   `json:"steps,omitempty"`
+	// What has changed since the last apply, and who has changed it.
+	Drift []string `json:"drift,omitempty"`
 }
 
 // ChangeAction sums up an ObjectChange.
@@ -116,6 +123,18 @@ type QuotaChange struct {
 	Before  float64 `json:"before"`
 	After   float64 `json:"after"`
 	Limit   float64 `json:"limit"`
+}
+
+// HostDifference is a way in which a VM on its host differs from Pleiad's record.
+type HostDifference struct {
+	// The VM, cluster or host in the files.
+	Object   string `json:"object"`
+	VM       string `json:"vm"`
+	VMID     string `json:"vmId"`
+	Host     string `json:"host"`
+	Property string `json:"property"`
+	Recorded string `json:"recorded"`
+	Found    string `json:"found"`
 }
 
 // Remark is a problem or a warning in a plan.

@@ -41,6 +41,7 @@ var clusters = &noun[model.Cluster]{
 	description: description{tag: "clusters", kind: "cluster", path: "/v1/clusters", notFound: model.CodeClusterNotFound},
 	source:      clusterSource,
 	head:        func(v *model.Cluster) head { return headOf(&v.Meta) },
+	conditions:  func(v *model.Cluster) *[]model.Condition { return &v.Conditions },
 	place:       func(v *model.Cluster) place { return place{clusterID: v.ID} },
 	filters: map[string]func(*model.Cluster) []string{
 		"name":      value(func(v *model.Cluster) string { return v.Name }),

@@ -21,6 +21,7 @@ var disks = &noun[model.Disk]{
 	description: description{tag: "disks", kind: "persistent-disk", path: "/v1/disks", notFound: model.CodeDiskNotFound},
 	source:      stored(store.Disks, "projectId"),
 	head:        func(v *model.Disk) head { return headOf(&v.Meta) },
+	conditions:  func(v *model.Disk) *[]model.Condition { return &v.Conditions },
 	place:       func(v *model.Disk) place { return place{projectID: v.ProjectID, disk: v} },
 	filters: map[string]func(*model.Disk) []string{
 		"name":      value(func(v *model.Disk) string { return v.Name }),

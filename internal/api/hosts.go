@@ -32,6 +32,7 @@ var hosts = &noun[model.Host]{
 	description: description{tag: "hosts", kind: "host", path: "/v1/hosts", notFound: model.CodeHostNotFound},
 	source:      stored(store.Hosts),
 	head:        func(v *model.Host) head { return headOf(&v.Meta) },
+	conditions:  func(v *model.Host) *[]model.Condition { return &v.Conditions },
 	complete: func(v *model.Host) {
 		orEmpty(&v.UsageTags)
 		v.Warnings = append(v.Warnings, v.MetadataWarnings()...)

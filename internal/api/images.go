@@ -26,6 +26,7 @@ var images = &noun[model.Image]{
 	description: description{tag: "images", kind: "image", path: "/v1/images", notFound: model.CodeImageNotFound},
 	source:      stored(store.Images),
 	head:        func(v *model.Image) head { return headOf(&v.Meta) },
+	conditions:  func(v *model.Image) *[]model.Condition { return &v.Conditions },
 	place:       imagePlace,
 	filters: map[string]func(*model.Image) []string{
 		"name": value(func(v *model.Image) string { return v.Name }),

@@ -37,6 +37,8 @@ type noun[T any] struct {
 	complete func(*T)
 	// relate adds information from other objects. It is optional.
 	relate func(context.Context, objects, *T) error
+	// conditions is nil for a noun that has none.
+	conditions func(*T) *[]model.Condition
 }
 
 // description is the part of a noun that does not depend on its type.
@@ -98,10 +100,12 @@ func (n *noun[T]) presentRelated(ctx context.Context, from objects, v *T) (T, er
 	if version := n.head(&out).version; version != nil {
 		*version = preconditions.VersionOf(v)
 	}
-	if err := n.warnOfNamesakes(from, &out); err != nil || n.relate == nil {
-		return out, err
+	err := n.warnOfNamesakes(from, &out)
+	if err == nil && n.relate != nil {
+		err = n.relate(ctx, from, &out)
 	}
-	return out, n.relate(ctx, from, &out)
+	n.showDrift(from, &out)
+	return out, err
 }
 
 // find returns the object with an id as it is shown to users.

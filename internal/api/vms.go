@@ -39,6 +39,7 @@ var vms = &noun[model.VM]{
 	description: description{tag: "vms", kind: "vm", path: "/v1/vms", notFound: model.CodeVMNotFound},
 	source:      vmSource,
 	head:        func(v *model.VM) head { return headOf(&v.Meta) },
+	conditions:  func(v *model.VM) *[]model.Condition { return &v.Conditions },
 	place:       func(v *model.VM) place { return place{vmID: v.ID} },
 	filters: map[string]func(*model.VM) []string{
 		"name":      value(func(v *model.VM) string { return v.Name }),

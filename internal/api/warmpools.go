@@ -18,6 +18,7 @@ var warmPools = &noun[model.WarmPool]{
 	description: description{tag: "clusters", kind: "warm-pool", path: "/v1/warm-pools", notFound: model.CodeWarmPoolNotFound},
 	source:      stored(store.WarmPools),
 	head:        func(v *model.WarmPool) head { return headOf(&v.Meta) },
+	conditions:  func(v *model.WarmPool) *[]model.Condition { return &v.Conditions },
 	filters: map[string]func(*model.WarmPool) []string{
 		"name": value(func(v *model.WarmPool) string { return v.Name }),
 	},

@@ -55,6 +55,7 @@ A change that loses data needs your answer or --yes, also with --non-interactive
 	})
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		flags.define(f)
+		f.BoolVar(&flags.forget, "forget", false, "change no object, and stop reporting where these differ from files")
 		f.StringVar(&reviewed, "plan", "", "change nothing unless the plan still has this `ID` from \"pleiad diff\"")
 	})
 	return c

@@ -23,8 +23,8 @@ var errDifferent = errors.New("the files differ from the server")
 
 // fileFlags choose the files of "diff" and "apply".
 type fileFlags struct {
-	paths []string
-	prune bool
+	paths                   []string
+	prune, forget, askHosts bool
 }
 
 func (f *fileFlags) define(flags *pflag.FlagSet) {
@@ -44,6 +44,9 @@ func (f *fileFlags) plan(ctx context.Context, s *session, api *client.Client) (*
 	if len(f.paths) == 0 {
 		return nil, usagef("--file is required")
 	}
+	if f.prune && f.forget {
+		return nil, usagef("--prune and --forget exclude each other")
+	}
 	files, err := local.Loader{Stdin: s.env.Stdin, Getenv: s.env.Getenv}.Load(ctx, f.paths)
 	switch {
 	case err != nil:
@@ -56,7 +59,10 @@ func (f *fileFlags) plan(ctx context.Context, s *session, api *client.Client) (*
 	p := &filePlan{files: files, request: files.Request("")}
 	if f.prune && len(files.Problems) == 0 {
 		p.request.Mode = types.ModePrune
+	} else if f.forget {
+		p.request.Mode = types.ModeForget
 	}
+	p.request.AskHosts = f.askHosts
 	if p.FilePlan, err = api.Files.Plan(ctx, p.request); err != nil {
 		return nil, err
 	}
@@ -103,25 +109,30 @@ func init() { register(forEveryone, diffCommand) }
 
 func diffCommand(s *session) *cobra.Command {
 	var flags fileFlags
+	var skipHosts bool
 	c := &cobra.Command{
 		Use: "diff", Short: "Show what applying files would do", Args: args(0, 0),
 		Long: `Show each change that "pleiad apply" would make, what users would notice of it, and its effect
-on quotas. Nothing is changed.
+on quotas. Also show where the objects' VMs differ on their hosts. Nothing is changed.
 
-The exit code is 0 if the server matches the files, 5 if it differs, and 1 if they cannot be applied.`,
+The exit code is 0 if everything matches, 5 if something differs, and 1 if the files cannot be applied.`,
 		Example: "  pleiad diff -f production/",
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+		flags.askHosts = !skipHosts
 		p, err := flags.plan(ctx, s, api)
 		if err != nil {
 			return err
 		}
-		if err := s.out.printPlan(p.FilePlan); err != nil || !p.differs() {
+		if err := s.out.printPlan(p.FilePlan); err != nil || !p.differs() && len(p.OnHosts) == 0 {
 			return err
 		}
 		return errDifferent
 	})
-	flagGroup(c, ownFlags, flags.define)
+	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
+		flags.define(f)
+		f.BoolVar(&skipHosts, "skip-hosts", false, "do not ask the hosts about their VMs")
+	})
 	return c
 }
 
@@ -132,10 +143,11 @@ func (p *printer) printPlan(plan *types.FilePlan) error {
 	if p.format.structured() {
 		return p.printDocument(plan)
 	}
+	p.printHostDifferences(plan.OnHosts)
 	counts := map[types.ChangeAction]int{}
 	for _, c := range plan.Changes {
 		if c.Action == types.ActionRelease {
-			p.say("= %s leaves the set; it is not deleted, because it is gone or the set has not created it", c.Object)
+			p.say("= %s leaves the set, and stays as it is", c.Object)
 		}
 		if len(c.Steps) > 0 {
 			counts[c.Action]++
@@ -159,6 +171,9 @@ func (p *printer) printPlan(plan *types.FilePlan) error {
 
 func (p *printer) printChange(c types.ObjectChange) {
 	p.say("%s %s", actionSigns[c.Action], c.Object)
+	for _, change := range c.Drift {
+		p.say("    since the last apply: %s", oneLine(change))
+	}
 	var shown []string
 	for _, step := range c.Steps {
 		if p.format == formatBare {
@@ -171,5 +186,21 @@ func (p *printer) printChange(c types.ObjectChange) {
 				p.say("        %s", line)
 			}
 		}
+	}
+}
+
+func (p *printer) printHostDifferences(all []types.HostDifference) {
+	for i, d := range all {
+		if i == 0 || all[i-1].Object != d.Object {
+			p.say("! %s", d.Object)
+		}
+		text := oneLine(fmt.Sprintf("%s on host %s: %s is %s instead of %s", d.VM, d.Host, d.Property, d.Found, d.Recorded))
+		if p.format == formatBare {
+			_, _ = fmt.Fprintf(p.w, "host\t%s\tnone\t%s\n", oneLine(d.Object), text)
+		}
+		p.say("    %s", text)
+	}
+	if len(all) > 0 {
+		p.say("Applying does not undo changes on hosts; see /manual/use/drift on the server.\n")
 	}
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
+	"github.com/pleiad/pleiad/internal/control/files/drift"
 	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/control/infra/authority"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
@@ -233,7 +234,7 @@ func New(cfg Config) *Controller {
 	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket}, buckets.Sweeper{Registry: storage})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
 	runner.Register(webhooks.Announcer{Base: base, Observer: observed}, webhooks.Courier{Base: base, Sender: sender}, webhooks.Sweeper{Base: base})
-	runner.Register(audit.Failures{Recorder: recorder})
+	runner.Register(audit.Failures{Recorder: recorder}, drift.Reconciler{Types: core.Types()})
 	runner.Register(deployment.Housekeeping(base, audit.Limits{
 		Retention: cmp.Or(cfg.AuditRetention, audit.DefaultRetention), MaxEntries: cmp.Or(cfg.AuditMaxEntries, audit.DefaultMaxEntries),
 	})...)
@@ -283,7 +284,7 @@ func New(cfg Config) *Controller {
 		Changes:    &changes.Service{Store: cfg.Store, InContact: runner.InContact, Measured: meter.Measured},
 		Sessions:   sessions,
 		Causes:     causes,
-		Sets:       &sets.Service{Types: core.Types(), Writer: users},
+		Sets:       &sets.Service{Types: core.Types(), Writer: users, Hosts: drift.Inspector{Base: base, Sessions: sessions}},
 		config:     cfg,
 		base:       base,
 		mirror:     changelogs.Mirror{Core: logs, Replica: cfg.Replica, Peers: cfg.Peers},

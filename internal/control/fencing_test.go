@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
+	"github.com/pleiad/pleiad/internal/control/files/drift"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
@@ -51,7 +52,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{}, &backups.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{}, &changelogs.Reconciler{}, &buckets.Keeper{}, &buckets.Sweeper{},
-		&webhooks.Announcer{}, &webhooks.Courier{}, &webhooks.Sweeper{},
+		&webhooks.Announcer{}, &webhooks.Courier{}, &webhooks.Sweeper{}, &drift.Reconciler{},
 	} {
 		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))
 	}

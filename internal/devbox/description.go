@@ -5,6 +5,7 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
+	"io"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -87,7 +88,11 @@ func (d *description) add(ctx context.Context, part string, missing bool) error 
 			return err
 		}
 	}
-	return d.run(ctx, "apply", "-f", file)
+	if err := d.run(ctx, "apply", "-f", file); err != nil {
+		return err
+	}
+	// A devbox is for trying things out by hand, which must not count as drift.
+	return d.quiet(ctx, io.Discard, "apply", "--forget", "-f", file)
 }
 
 func (d *description) write(file string, parts ...string) error {

@@ -45,6 +45,7 @@ var adviceByType = map[string]advice{
 	"MetricsSent":               {Note, "see /manual/use/monitoring on the server"},
 	"Hardened":                  {Note, "run 'pleiad cluster change-version CLUSTER --harden'"},
 	model.ConditionVotersPlaced: {Note, "see the hosts of the nodes with 'pleiad cluster list-vms CLUSTER'"},
+	model.ConditionMatchesFiles: {Note, "see the differences with 'pleiad diff'"},
 	model.ConditionAutoscaling:  {Note, "see the ranges of the pools with 'pleiad cluster pool list CLUSTER'"},
 }
 

@@ -261,6 +261,18 @@ type VM struct {
 	Addresses []string
 	// Booted is when the VM was last powered on, or zero if the host does not know.
 	Booted time.Time
+	// CPUs and Memory, in bytes, are the VM's limits. Each is 0 if it is not a fixed amount.
+	CPUs, Memory int64
+}
+
+// HasCPUs reports whether the VM has the CPUs of a size, which hosts round up to whole ones.
+func (v VM) HasCPUs(size model.Capacity) bool {
+	return size.MilliCPU == 0 || v.CPUs == (size.MilliCPU+999)/1000
+}
+
+// HasMemory reports whether the VM has the memory of a size, which hosts round up by less than 4 MiB.
+func (v VM) HasMemory(size model.Capacity) bool {
+	return size.Memory == 0 || size.Memory <= v.Memory && v.Memory < size.Memory+4<<20
 }
 
 // Target has the address and the credentials of a host.

@@ -3,11 +3,15 @@ package model
 // CodePlanStale means that an object has changed, so that a plan no longer describes what applying it would do.
 const CodePlanStale Code = "PlanStale"
 
+// ConditionMatchesFiles says whether an object is as its document was last applied. It is added to answers, and never stored.
+const ConditionMatchesFiles = "MatchesFiles"
+
 // FileSet is the content of files that describe objects.
 type FileSet struct {
 	Name      string   `json:"name" minLength:"1" maxLength:"63" doc:"Identifies the files from one apply to the next."`
 	Documents []string `json:"documents" maxItems:"10000" doc:"One object each, in JSON or YAML."`
-	Mode      FileMode `json:"mode,omitempty" enum:"prune,delete,compare" doc:"Default: create and update the objects, and delete none."`
+	Mode      FileMode `json:"mode,omitempty" enum:"prune,delete,compare,forget" doc:"Default: create and update the objects, and delete none."`
+	AskHosts  bool     `json:"askHosts,omitempty" doc:"Also compare the VMs of these objects with what their hosts have."`
 }
 
 // FileMode says what a plan is for.
@@ -18,16 +22,18 @@ const (
 	ModePrune   FileMode = "prune"   // also delete what the set has created and no longer describes
 	ModeDelete  FileMode = "delete"  // delete the objects that the documents name
 	ModeCompare FileMode = "compare" // only list the differences
+	ModeForget  FileMode = "forget"  // keep the objects, and stop comparing them with files
 )
 
 // FilePlan says what applying a FileSet would do.
 type FilePlan struct {
-	ID        string         `json:"id" doc:"Digest of the changes. It stays the same as long as they do."`
-	Changes   []ObjectChange `json:"changes" doc:"In the order in which they must be made."`
-	Unchanged int            `json:"unchanged" doc:"Number of objects that match their documents."`
-	Quotas    []QuotaChange  `json:"quotas,omitempty"`
-	Problems  []Remark       `json:"problems,omitempty" doc:"All reasons why the plan cannot be applied."`
-	Warnings  []Remark       `json:"warnings,omitempty"`
+	ID        string           `json:"id" doc:"Digest of the changes. It stays the same as long as they do."`
+	Changes   []ObjectChange   `json:"changes" doc:"In the order in which they must be made."`
+	Unchanged int              `json:"unchanged" doc:"Number of objects that match their documents."`
+	Quotas    []QuotaChange    `json:"quotas,omitempty"`
+	OnHosts   []HostDifference `json:"onHosts,omitempty" doc:"Only with askHosts. Applying the plan does not remove them."`
+	Problems  []Remark         `json:"problems,omitempty" doc:"All reasons why the plan cannot be applied."`
+	Warnings  []Remark         `json:"warnings,omitempty"`
 }
 
 // ObjectChange is what a plan does with one object.
@@ -40,6 +46,7 @@ type ObjectChange struct {
 	Stage       int          `json:"stage" doc:"Changes of the same stage can run side by side."`
 	Differences []Difference `json:"differences,omitempty"`
 	Steps       []PlanStep   `json:"steps,omitempty"`
+	Drift       []string     `json:"drift,omitempty" doc:"What has changed since the last apply, and who has changed it."`
 }
 
 // ChangeAction sums up an ObjectChange.
@@ -93,6 +100,17 @@ type QuotaChange struct {
 	Before  float64 `json:"before"`
 	After   float64 `json:"after"`
 	Limit   float64 `json:"limit"`
+}
+
+// HostDifference is a way in which a VM on its host differs from Pleiad's record.
+type HostDifference struct {
+	Object   string `json:"object" doc:"The VM, cluster or host in the files."`
+	VM       string `json:"vm"`
+	VMID     string `json:"vmId"`
+	Host     string `json:"host"`
+	Property string `json:"property" example:"memory"`
+	Recorded string `json:"recorded"`
+	Found    string `json:"found"`
 }
 
 // Remark is a problem or a warning in a plan.

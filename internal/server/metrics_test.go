@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 )
 
@@ -20,6 +22,8 @@ func TestDashboardsAndAlertsUseExportedMetrics(t *testing.T) {
 	defer fleet.Close()
 	r := startWith(t, fleet, Options{Advertise: []string{"127.0.0.1"}})
 	r.createCluster(t, fleet)
+	_, err := r.client(t).Files.Step(t.Context(), types.StepSpec{Set: "site", Document: "kind: Installation", Action: types.ActionTrack, ObjectID: deployment.ID})
+	check(t, err)
 	token, err := os.ReadFile(filepath.Join(r.dir, "admin.token"))
 	check(t, err)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.url+"/metrics", nil)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/control/files/sets"
+	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -105,7 +105,7 @@ func TestChangesOfOperators(t *testing.T) {
 	s.env["URL"] = "https://chat.example/hunter3"
 	s.apply("-/+ webhook chat", "!hunter")
 	s.run(0, "export", "env: WEBHOOK_CHAT_URL", "!hunter")
-	if text := string(must(json.Marshal([]any{all(s, sets.Records), all(s, store.AuditEntries)}))); strings.Contains(text, "hunter") {
+	if text := string(must(json.Marshal([]any{all(s, applied.Records), all(s, store.AuditEntries)}))); strings.Contains(text, "hunter") {
 		t.Errorf("got a secret in %s", text)
 	}
 }

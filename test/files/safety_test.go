@@ -17,8 +17,8 @@ import (
 
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli"
+	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -27,6 +27,10 @@ import (
 func TestDiffChangesNothing(t *testing.T) {
 	s := newSite(t, cluster("old", ""), "{kind: Host, name: h2, address: h2, driver: sim, usageTags: IMAGE}")
 	s.Stop()
+	// After a write, the cache also has the revisions in which the replica has given up its shards.
+	s.Update(func(tx *store.Tx) error {
+		return store.Zones.Put(tx, &model.Zone{Meta: model.Meta{ID: "west", Name: "west"}})
+	})
 	s.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error {
 		if c.Op != "VMs" && c.Op != "Connect" {
 			t.Errorf("got the call %+v, want none that changes a host", c)
@@ -216,7 +220,7 @@ func TestOthersAreRefused(t *testing.T) {
 	s.write("system.yaml", "{kind: Installation, roles: {aud: auditor}}\n---\n{kind: Webhook, name: chat, url: {env: URL}}")
 	s.apply()
 	s.describe(disk("data", 2), "{kind: Zone, name: west}")
-	approved, records := s.plan(), all(s, sets.Records)
+	approved, records := s.plan(), all(s, applied.Records)
 	for _, user := range []string{"stranger", "vic", "aud"} {
 		other := s.as(user)
 		other.describe(disk("data", 2))
@@ -228,7 +232,7 @@ func TestOthersAreRefused(t *testing.T) {
 			_, _ = other.client().Files.Step(t.Context(), types.StepSpec{Set: approved.Set.Name, Document: disk("data", 1), Action: action, ObjectID: all(s, store.Disks)[0].ID})
 		}
 	}
-	if diff := cmp.Diff(records, all(s, sets.Records)); diff != "" {
+	if diff := cmp.Diff(records, all(s, applied.Records)); diff != "" {
 		t.Errorf("got changed records, want the same:\n%s", diff)
 	}
 	s.as("stranger").run(0, "export", "kind: Flavor", "!acme", "!kind: Host", "!Installation")

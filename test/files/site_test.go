@@ -17,6 +17,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/cli"
+	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/manifest/local"
 	"github.com/pleiad/pleiad/internal/model"
@@ -28,10 +29,11 @@ import (
 // site is an installation, and a folder of files for it.
 type site struct {
 	*controltest.World
-	server *httptest.Server
-	dir    string
-	env    map[string]string
-	stdin  io.Reader
+	controller *control.Controller
+	server     *httptest.Server
+	dir        string
+	env        map[string]string
+	stdin      io.Reader
 }
 
 // namedTokens takes a token for the name of a user.
@@ -54,6 +56,7 @@ func emptySite(t *testing.T) *site {
 	s.Host("h1", 64*controltest.GiB, nil)
 	s.Host("h2", 64*controltest.GiB, nil)
 	c := s.Start().Controller
+	s.controller = c
 	s.server = httptest.NewTLSServer(api.New(api.Config{
 		Services: api.ServicesOf(c), Store: s.Store, Authenticator: namedTokens{c.Accounts.Auth}, Audit: c.Audit,
 		Logger: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})),

@@ -209,15 +209,25 @@ func inside(s *suite) {
 	s.booted(spec)
 }
 
+func hasSize(s *suite, id string, want model.Capacity) {
+	vms, err := s.Driver.VMs(s.ctx)
+	s.ok(err, "list")
+	if !slices.ContainsFunc(vms, func(vm hypervisor.VM) bool { return vm.ID == id && vm.HasCPUs(want) && vm.HasMemory(want) }) {
+		s.Errorf("got VMs %+v, want %s with the size %+v", vms, id, want)
+	}
+}
+
 func resize(s *suite) {
 	spec := s.spec("resized")
 	s.notFound(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize a missing VM")
 	k := s.createDisk("kept")
 	s.create(spec)
 	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach a disk")
+	hasSize(s, spec.ID, spec.Resources)
 	more := model.Capacity{MilliCPU: 2 * spec.Resources.MilliCPU, Memory: 2 * spec.Resources.Memory}
 	for range 2 {
 		s.ok(s.Driver.ResizeVM(s.ctx, spec.ID, more), "resize")
+		hasSize(s, spec.ID, more)
 		s.power(spec.ID, hypervisor.Stopped)
 	}
 	s.attachedTo(k.ID, spec.ID)

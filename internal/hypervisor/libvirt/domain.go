@@ -1,6 +1,7 @@
 package libvirt
 
 import (
+	"cmp"
 	"encoding/xml"
 	"path"
 	"slices"
@@ -18,6 +19,8 @@ type domain struct {
 	record record
 	state  rpc.DomainState
 	reason int32
+	// cpus and memory, in bytes, are those of the stored definition.
+	cpus, memory int64
 	// disks has the disks of the stored definition, and those of the running VM if there is one.
 	// They differ after an interrupted change.
 	disks map[rpc.DomainDeviceModifyFlags][]libvirtxml.DomainDisk
@@ -47,6 +50,7 @@ func (d *domain) scopes() []rpc.DomainDeviceModifyFlags {
 
 func (d *domain) view() hypervisor.VM {
 	vm := hypervisor.VM{ID: d.record.ID, Name: d.record.Name, Owner: d.record.Owner, Addresses: d.record.Addresses, Power: hypervisor.Other}
+	vm.CPUs, vm.Memory = d.cpus, d.memory
 	switch {
 	case d.state == rpc.DomainRunning:
 		vm.Power = hypervisor.Running
@@ -60,10 +64,13 @@ func (d *domain) view() hypervisor.VM {
 	return vm
 }
 
-// add takes the record and the disks from a definition.
+// add takes the record, the size and the disks from a definition.
 func (d *domain) add(scope rpc.DomainDeviceModifyFlags, doc libvirtxml.Domain) {
 	if doc.Devices != nil {
 		d.disks[scope] = doc.Devices.Disks
+	}
+	if scope == stored && doc.VCPU != nil && doc.CurrentMemory != nil {
+		d.cpus, d.memory = int64(cmp.Or(doc.VCPU.Current, doc.VCPU.Value)), int64(doc.CurrentMemory.Value)<<10 // libvirt always writes KiB
 	}
 	var metadata struct {
 		Record record `xml:"https://github.com/pleiad/pleiad vm"`

@@ -165,6 +165,7 @@ func view(inst lxdapi.Instance) hypervisor.VM {
 		ID: inst.Config[keyID], Name: inst.Config[keyName], Owner: inst.Config[keyOwner],
 		Power: hypervisor.Other, Addresses: strings.Fields(inst.Config[keyAddress]),
 	}
+	vm.CPUs, vm.Memory = limitsOf(inst.Config)
 	switch inst.StatusCode {
 	case lxdapi.Running:
 		vm.Power = hypervisor.Running

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
@@ -131,6 +133,13 @@ func setLimits(config map[string]string, instanceType string, r model.Capacity) 
 	if r.Memory > 0 {
 		config[limitMemory] = byteSize(r.Memory)
 	}
+}
+
+// limitsOf is the inverse of setLimits. It returns 0 for no limit, for pinned CPUs, and for a percentage of memory.
+func limitsOf(config map[string]string) (cpus, memory int64) {
+	cpus, _ = strconv.ParseInt(config[limitCPU], 10, 64)
+	bytes, _ := humanize.ParseBytes(config[limitMemory]) // as in LXD, GB is decimal and GiB is binary
+	return cpus, int64(bytes)
 }
 
 func byteSize(n int64) string { return strconv.FormatInt(n, 10) + "B" }

@@ -365,6 +365,7 @@ func (v *vm) print(text string) {
 
 func (v *vm) view() hypervisor.VM {
 	view := hypervisor.VM{ID: v.spec.ID, Name: v.spec.Name, Owner: v.spec.Owner, Power: v.power, Booted: v.booted}
+	view.CPUs, view.Memory = (v.spec.Resources.MilliCPU+999)/1000, v.spec.Resources.Memory
 	if v.power == hypervisor.Other && v.stalled != "" {
 		view.Stalled = v.stalled
 	} else if v.power == hypervisor.Other {

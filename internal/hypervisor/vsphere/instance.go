@@ -64,7 +64,7 @@ type instance struct {
 // Sets of properties. Devices and the whole extraConfig are too large to read every time.
 var (
 	basic      = []string{"name", "resourcePool", "summary.config.instanceUuid", "runtime.connectionState", "runtime.powerState", "runtime.host", markProperty}
-	withGuest  = slices.Concat(basic, []string{"runtime.bootTime", "guest.net"})
+	withGuest  = slices.Concat(basic, []string{"runtime.bootTime", "guest.net", "summary.config.numCpu", "summary.config.memorySizeMB"})
 	withFiles  = slices.Concat(basic, []string{"config.files.vmPathName"})
 	withConfig = slices.Concat(withFiles, []string{"config.hardware.device", "config.changeVersion", "config.firmware", "config.template", "snapshot"})
 )
@@ -205,6 +205,7 @@ func (v *instance) power() hypervisor.PowerState { return powerStates[v.state.Ru
 
 func (v *instance) describe() hypervisor.VM {
 	vm := hypervisor.VM{ID: v.mark.ID, Name: v.mark.Name, Owner: v.mark.Owner, Power: v.power()}
+	vm.CPUs, vm.Memory = int64(v.state.Summary.Config.NumCpu), int64(v.state.Summary.Config.MemorySizeMB)<<20
 	if !v.isConnected() || !v.mark.Ready {
 		vm.Power = hypervisor.Other
 	}

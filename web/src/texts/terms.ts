@@ -36,6 +36,7 @@ export const terms: Dictionary = {
   EtcdReady: "etcd",
   EtcdSpace: "Space in etcd",
   Hardened: "Hardening",
+  MatchesFiles: "Files",
   MetricsSent: "Metrics",
   ConfigurationSound: "Settings in the cluster",
   NodeResources: "Room on the nodes",

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -132,6 +133,7 @@ func (w *watch) start() {
 	follow(w, store.ClusterBackups, "backup")
 	follow(w, store.Disks, "persistent-disk")
 	follow(w, store.Tasks, "task")
+	follow(w, applied.Records, "record", drift)
 	follow(w, store.AuditEntries, "audit-entry")
 	follow(w, store.Tokens, "token") // the client's session may have ended
 	follow(w, store.VMs, "vm", roles(func(v *model.VM) policy.Scope { return policy.Scope{Bindings: v.RoleBindings} }),
@@ -185,4 +187,10 @@ func creator(b *Batch, e store.Event[model.Cluster]) {
 // overcommit is the effect of the deployment's CPU overcommitment, which is shown with each host.
 func overcommit(b *Batch, e store.Event[model.Deployment]) {
 	b.All = b.All || model.OvercommitOf(e.Old, nil) != model.OvercommitOf(e.New, nil)
+}
+
+// drift is the effect of an applied document on the conditions of its object.
+func drift(b *Batch, e store.Event[applied.Record]) {
+	object := cmp.Or(e.New, e.Old).Object
+	b.add(object.Kind, object.ID)
 }

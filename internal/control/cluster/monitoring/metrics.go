@@ -71,14 +71,15 @@ func oneIf(b bool) float64 {
 // Metrics returns the metrics of all hosts and clusters.
 func (s *Service) Metrics() prometheus.Collector {
 	return collector(func(out chan<- prometheus.Metric) error {
-		return errors.Join(s.collectHosts(out), s.collectClusters(out, store.Query{}))
+		return errors.Join(s.collectHosts(out), s.collectClusters(out, store.Query{}), s.collectDrift(out, store.Query{}))
 	})
 }
 
 // ProjectMetrics returns the metrics of a project's clusters.
 func (s *Service) ProjectMetrics(projectID string) prometheus.Collector {
 	return collector(func(out chan<- prometheus.Metric) error {
-		return s.collectClusters(out, store.Query{Index: "projectId", Value: projectID})
+		own := store.Query{Index: "projectId", Value: projectID}
+		return errors.Join(s.collectClusters(out, own), s.collectDrift(out, own))
 	})
 }
 

@@ -3,6 +3,7 @@ package objects
 import (
 	"cmp"
 
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -47,6 +48,7 @@ type anyNoun interface {
 	candidates(View, manifest.Key) []object
 	withID(v View, id string) object
 	creation(View, manifest.Document) (*Operation, error)
+	follow(w *reconcile.Waker, changed func(id string))
 }
 
 var nouns = map[manifest.Kind]anyNoun{}
@@ -54,6 +56,19 @@ var nouns = map[manifest.Kind]anyNoun{}
 // EntityOf returns how the API identifies the object of a document.
 func EntityOf(k manifest.Kind, id string) model.Entity {
 	return model.Entity{Kind: nouns[k].apiKind(), ID: id}
+}
+
+// Follow reports each change of an object that a document can describe.
+func Follow(w *reconcile.Waker, changed func(id string)) {
+	for _, n := range nouns {
+		n.follow(w, changed)
+	}
+}
+
+func (n *noun[T, D]) follow(w *reconcile.Waker, changed func(id string)) {
+	if n.stored != nil {
+		reconcile.Follow(w, n.stored, func(e store.Event[T]) { changed(e.ID) })
+	}
 }
 
 func (n *noun[T, D]) apiKind() string { return n.kind }

@@ -60,6 +60,9 @@ func (s *Service) Plan(ctx context.Context, u User, set model.FileSet) (model.Fi
 	}
 	p.reportFailures(failed)
 	p.summarize(done)
+	if set.AskHosts && len(p.plan.Problems) == 0 {
+		p.askHosts(ctx, s.Hosts, s.view(u), done)
+	}
 	return p.plan, cmp.Or(ctx.Err(), p.failure)
 }
 
@@ -128,6 +131,9 @@ func (p *planner) rehearse(ctx context.Context, items []*item) (done, failed []*
 
 // converge takes an object through all its operations.
 func (p *planner) converge(ctx context.Context, it *item) error {
+	if p.set.Mode == model.ModeForget {
+		return p.forget(it)
+	}
 	for ctx.Err() == nil && it.Action != model.ActionRelease {
 		t, op, err := p.next(it)
 		switch {
@@ -209,6 +215,9 @@ func (p *planner) classify(it *item, t *target, first *objects.Operation) {
 	}
 	if p.set.Mode == model.ModeCompare && t.Exists() {
 		it.Current = manifest.Public(t.Current)
+	}
+	if it.Drift = nil; first != nil {
+		it.Drift = driftOf(p.view, it.document.Key())
 	}
 }
 

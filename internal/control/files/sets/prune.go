@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -12,7 +13,7 @@ import (
 
 // leftOut returns an item for each object that must be pruned, because it has left the files.
 func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
-	records, _, err := Records.List(p.view.Store, store.Query{Index: "set", Value: p.set.Name})
+	records, _, err := applied.Records.List(p.view.Store, store.Query{Index: "set", Value: p.set.Name})
 	if err != nil {
 		p.failure = err
 		return nil
@@ -22,7 +23,7 @@ func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
 		described[it.document.Key().Folded()] = true
 	}
 	// Two teams may choose the same name, and an administrator could then prune the objects of both.
-	isOurs := func(r *Record) bool { return described[r.ID] || r.User == tasks.UserOf(ctx) }
+	isOurs := func(r *applied.Record) bool { return described[r.ID] || r.User == tasks.UserOf(ctx) }
 	switch {
 	case len(p.set.Documents) == 0 && p.set.Mode == model.ModePrune:
 		p.report(&p.plan.Problems, &item{}, model.Errorf(model.CodeInvalidEntity, "the files describe no object, so nothing is pruned").
@@ -36,7 +37,7 @@ func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
 		return nil
 	}
 	for _, r := range records {
-		if !described[r.ID] && (r.managedBy(p.view) || p.view.May(policy.View, r.Object)) {
+		if !described[r.ID] && seesRecord(p.view, r) {
 			pruned = append(pruned, p.prune(r)...)
 		}
 	}
@@ -44,8 +45,8 @@ func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
 }
 
 // prune deletes only the very object that the set has created, and not one that has its name now.
-func (p *planner) prune(r *Record) []*item {
-	d, err := r.Applied()
+func (p *planner) prune(r *applied.Record) []*item {
+	d, err := r.Decode()
 	if err != nil {
 		p.failure = err
 		return nil
@@ -55,4 +56,16 @@ func (p *planner) prune(r *Record) []*item {
 		it.Action = model.ActionRelease
 	}
 	return []*item{it}
+}
+
+// forget releases an object from whichever set has applied it. A user who may not see the record learns nothing of it.
+func (p *planner) forget(it *item) error {
+	switch r := recordOf(p.view.Store, it.document.Key()); {
+	case r.ID == "":
+	case managesRecord(p.view, &r):
+		it.Action = model.ActionRelease
+	case seesRecord(p.view, &r):
+		return p.view.Require(policy.Change, r.Object)
+	}
+	return nil
 }

@@ -10,7 +10,9 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/files/drift"
 	"github.com/pleiad/pleiad/internal/control/files/objects"
 	"github.com/pleiad/pleiad/internal/control/files/rehearsal"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
@@ -23,6 +25,7 @@ import (
 type Service struct {
 	deployment.Types
 	tasks.Writer
+	Hosts drift.Inspector
 }
 
 // User is the API as the caller can use it.
@@ -59,7 +62,7 @@ type target struct {
 	*objects.State
 	document manifest.Document
 	// record is empty unless the object has been applied before.
-	record Record
+	record applied.Record
 	// effective also has empty values for what has left the document since then.
 	effective manifest.Document
 }
@@ -79,7 +82,7 @@ func locate(v objects.View, d manifest.Document, id string) (_ *target, err erro
 // compare compares the object with its document, whose result of manifest.Public is given.
 func (t *target) compare(public string) error {
 	if t.record.Document != "" && t.record.Document != public {
-		earlier, err := t.record.Applied()
+		earlier, err := t.record.Decode()
 		if err != nil {
 			return err
 		}

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/files/objects"
@@ -25,7 +27,7 @@ type step struct {
 	user User
 	spec model.StepSpec
 	// previous and unchanged are read before the object is compared, so that a change in between refuses the step.
-	previous  Record
+	previous  applied.Record
 	unchanged *preconditions.Match
 }
 
@@ -93,16 +95,21 @@ func (st *step) delete(ctx context.Context) (model.StepResult, error) {
 	if op := st.NextRemoval(); op != nil && st.Entity.ID == st.spec.ObjectID {
 		return st.start(ctx, op)
 	}
+	if st.previous.Object.ID != st.spec.ObjectID {
+		return model.StepResult{}, nil
+	}
 	return model.StepResult{}, st.release(ctx)
 }
 
-// release forgets the set's record, if the user has applied it or manages it.
+// release forgets the record, if the user manages it. The right to delete an object can end with that object, so
+// whoever has just deleted it may too.
 func (st *step) release(ctx context.Context) error {
 	r := st.previous
-	if r.Set != st.spec.Set || r.User != tasks.UserOf(ctx) && !r.managedBy(st.view(st.user)) {
+	isOwnDeletion := st.spec.Action == model.ActionDelete && r.Unfinished && r.User == tasks.UserOf(ctx)
+	if r.ID == "" || !isOwnDeletion && !managesRecord(st.view(st.user), &r) {
 		return nil
 	}
-	return st.Update(ctx, func(tx *store.Tx) error { return store.IgnoreNotFound(Records.Delete(tx, r.ID)) })
+	return st.Update(ctx, func(tx *store.Tx) error { return store.IgnoreNotFound(applied.Records.Delete(tx, r.ID)) })
 }
 
 func (st *step) start(ctx context.Context, op *objects.Operation) (model.StepResult, error) {
@@ -143,11 +150,13 @@ func send(ctx context.Context, u User, op *objects.Operation) (*model.Task, erro
 }
 
 func (st *step) recorder(ctx context.Context, d manifest.Document, unfinished bool) recorder {
-	r := Record{
+	r := applied.Record{
 		ID: d.Key().Folded(), Object: st.Entity, Document: manifest.Public(d), Unfinished: unfinished,
 		Set: st.spec.Set, Creator: st.record.Creator, User: tasks.UserOf(ctx), Time: st.Now(),
 	}
-	if d.Key().In != "" {
+	if key := d.Key(); key.In != "" && key.Kind != manifest.KindFlavor && key.Kind != manifest.KindQuota { // those are the operators'
+		tenant, _, _ := strings.Cut(key.In, "/")
+		r.TenantID = st.view(st.user).ID(manifest.KindTenant, tenant)
 		r.ProjectID = st.view(st.user).ID(manifest.KindProject, manifest.Carry[manifest.InProject](d).Project)
 	}
 	return recorder{record: r, previous: st.previous.Object}

@@ -40,9 +40,9 @@ const (
 	WorkDeadline = time.Minute
 	// workTimeout bounds one attempt at an operation, including the copy of a disk.
 	workTimeout = 6 * time.Hour
-	// conditionResized is False until the host has applied the VM's new flavor, which happens at
+	// ConditionResized is False until the host has applied the VM's new flavor, which happens at
 	// the next start at the latest.
-	conditionResized = "Resized"
+	ConditionResized = "Resized"
 )
 
 // job is one attempt to carry out the task of a VM.
@@ -68,7 +68,7 @@ type operation struct {
 var operations = map[string]operation{
 	OpStart: {from: []model.VMState{model.VMStopped}, to: model.VMStarted,
 		do: func(ctx context.Context, j *job) error {
-			if model.ConditionOf(j.vm.Conditions, conditionResized).Status == "False" {
+			if model.ConditionOf(j.vm.Conditions, ConditionResized).Status == "False" {
 				if err := resize(ctx, j); err != nil {
 					return err
 				}
@@ -113,7 +113,7 @@ func resize(ctx context.Context, j *job) error {
 // endResize records that the host has not applied the new flavor yet.
 func endResize(_ *store.Tx, v *model.VM, cause *model.Error) error {
 	if cause != nil {
-		v.Conditions = model.SetCondition(v.Conditions, model.Condition{Type: conditionResized, Status: "False", Reason: "HostFailed",
+		v.Conditions = model.SetCondition(v.Conditions, model.Condition{Type: ConditionResized, Status: "False", Reason: "HostFailed",
 			Message: "the VM gets the resources of flavor " + v.Flavor + " when it is started"})
 	}
 	return nil

@@ -40,6 +40,18 @@ data:
         labels: {severity: warning}
         annotations:
           summary: The add-on {{ $labels.add_on }} of cluster {{ $labels.cluster }} does not work. See `pleiad cluster add-on list`.
+      - alert: ObjectDrifted
+        expr: max without (instance) (pleiad_object_drifted{reason!="Applying"}) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.kind }} {{ $labels.object }} differs from the files of the set {{ $labels.set }}. See `pleiad diff`.
+      - alert: ApplyUnfinished
+        expr: max without (instance) (pleiad_object_drifted{reason="Applying"}) == 1
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: The set {{ $labels.set }} has not finished with the {{ $labels.kind }} {{ $labels.object }}. Apply its files again.
     - name: kubernetes
       rules:
       - alert: NodeDiskFull
