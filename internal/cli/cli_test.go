@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -47,7 +48,7 @@ func TestSettingAnotherTargetForgetsTheToken(t *testing.T) {
 		t.Errorf("setting the same target changed the context to %+v", got)
 	}
 	c.mustRun("", "target", "set", second.url, "--fingerprint", second.fingerprint)
-	if got, want := c.config(), (config{Target: second.url, Fingerprint: second.fingerprint}); !reflect.DeepEqual(got, want) {
+	if got, want := c.config(), (config{Login: serverlogin.Login{Target: second.url, Fingerprint: second.fingerprint}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got context %+v, want %+v", got, want)
 	}
 }

@@ -2,16 +2,14 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 )
 
 // ref identifies an object. Name is empty if it is not known.
@@ -30,17 +28,7 @@ func (r ref) String() string {
 
 // config is the content of the context file.
 type config struct {
-	// Target is the URL of the server.
-	Target string `json:"target,omitempty"`
-	// Others are the URLs of other servers of the same installation. They are used if Target does not answer.
-	Others []string `json:"others,omitempty"`
-	// Fingerprint is the SHA-256 of the server's CA. If it is empty, the root certificates of the machine apply.
-	Fingerprint string `json:"caFingerprint,omitempty"`
-	// NextFingerprint is that of the CA that the server has announced as its next one.
-	NextFingerprint string `json:"nextCaFingerprint,omitempty"`
-	Token           string `json:"token,omitempty"`
-	// RefreshToken renews Token. It is empty if the user logged in with a token.
-	RefreshToken string `json:"refreshToken,omitempty"`
+	serverlogin.Login
 	// Username is the name that the user last logged in with, if it was with a password.
 	Username string `json:"username,omitempty"`
 	// Tenant and Project are the current ones; nil if none is set.
@@ -123,28 +111,16 @@ func (cf *contextFile) load() (*config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if target := cf.variable("PLEIAD_TARGET"); target != "" {
-		if target, err = normalizeTarget(target); err != nil {
-			return nil, fmt.Errorf("PLEIAD_TARGET: %w", err)
-		}
-		if target != c.Target {
-			c = config{Target: target} // never send the stored token to a different server
-		}
+	login, err := c.Overridden(cf.getenv)
+	if err != nil {
+		return nil, err
 	}
-	if fingerprint := cf.variable("PLEIAD_FINGERPRINT"); fingerprint != "" {
-		plain, _ := pki.ParseFingerprint(fingerprint) // the client refuses an invalid one
-		c.Fingerprint, c.NextFingerprint = cmp.Or(plain, fingerprint), ""
+	if login.Target != c.Target {
+		c = config{}
 	}
-	if token := cf.variable("PLEIAD_TOKEN"); token != "" {
-		c.Token, c.RefreshToken = token, ""
-	}
+	c.Login = login
 	cf.path, cf.loaded = path, &c
 	return cf.loaded, nil
-}
-
-// variable returns a variable without what $(cat FILE) leaves of a file from Windows.
-func (cf *contextFile) variable(name string) string {
-	return strings.TrimSpace(strings.TrimPrefix(cf.getenv(name), "\ufeff"))
 }
 
 // change changes the context file. It does not write the overrides from the environment.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 )
 
 // connection provides the API client for the target, and probes other servers.
@@ -39,16 +40,9 @@ func (cn *connection) api() (*client.Client, error) {
 
 // newClient returns a client for the server in a context.
 func (cn *connection) newClient(c config) (*client.Client, error) {
-	return client.New(client.Options{
-		Endpoints:         append([]string{c.Target}, c.Others...),
-		Token:             c.Token,
-		RefreshToken:      c.RefreshToken,
-		Refreshed:         cn.keep,
-		CAFingerprint:     c.Fingerprint,
-		NextCAFingerprint: c.NextFingerprint,
-		CAChanged:         cn.keepCAs,
-		UserAgent:         "pleiad-cli/" + cn.version,
-	})
+	options := c.Options("pleiad-cli/" + cn.version)
+	options.Refreshed, options.CAChanged = cn.keep, cn.keepCAs
+	return client.New(options)
 }
 
 // keepCAs saves the CAs that the server announces during a rotation.
@@ -102,7 +96,7 @@ func (cn *connection) checkToken(ctx context.Context, c config) error {
 // target: it must show the same CA. Servers that this machine trusts need no check.
 func (cn *connection) checkSameInstallation(ctx context.Context, target, other, pin string) error {
 	if pin == "" {
-		api, err := cn.newClient(config{Target: other})
+		api, err := cn.newClient(config{Login: serverlogin.Login{Target: other}})
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 )
 
 // console runs command lines with a home directory of its own.
@@ -26,7 +28,7 @@ func newConsole(t *testing.T) *console {
 func loggedIn(t *testing.T, s *testServer) *console {
 	t.Helper()
 	c := newConsole(t)
-	context := config{Target: s.url, Fingerprint: s.fingerprint, Token: testToken, Tenant: &ref{tenantID, "acme"}, Project: &ref{projectID, "web"}}
+	context := config{Login: serverlogin.Login{Target: s.url, Fingerprint: s.fingerprint, Token: testToken}, Tenant: &ref{tenantID, "acme"}, Project: &ref{projectID, "web"}}
 	if err := context.save(c.configPath()); err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 )
 
 // setupLink is the link that creates the first administrator.
@@ -114,7 +115,7 @@ func (s *session) serverForLink(dataDir string) (_ config, public string, _ erro
 		return config{}, "", cmp.Or(noAccess, m.noServer)
 	}
 	if local != nil && local.token != "" && !s.config.overridden() {
-		return config{Target: local.url, Fingerprint: local.fingerprint, Token: local.token}, local.publicURL, nil
+		return config{Login: serverlogin.Login{Target: local.url, Fingerprint: local.fingerprint, Token: local.token}}, local.publicURL, nil
 	}
 	c, err := s.config.load()
 	switch {

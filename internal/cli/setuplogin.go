@@ -10,6 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/lookup"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
 	"github.com/pleiad/pleiad/internal/policy"
 )
@@ -71,7 +72,7 @@ func (u *setupLogin) chooseServer(ctx context.Context, current config) (_ config
 	switch {
 	case u.link.target != "":
 	case u.local != nil && !u.config.overridden():
-		return config{Target: u.local.url, Fingerprint: u.local.fingerprint}, nil
+		return config{Login: serverlogin.Login{Target: u.local.url, Fingerprint: u.local.fingerprint}}, nil
 	case current.Target != "":
 		return current, nil
 	case u.noAccess != nil:
@@ -86,7 +87,7 @@ func (u *setupLogin) chooseServer(ctx context.Context, current config) (_ config
 		}
 	}
 	pin, err := u.trust(ctx, u.link.target, u.fingerprint, false)
-	return config{Target: u.link.target, Fingerprint: pin}, err
+	return config{Login: serverlogin.Login{Target: u.link.target, Fingerprint: pin}}, err
 }
 
 func (u *setupLogin) askForLink() error {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 )
 
 func TestPairs(t *testing.T) {
@@ -29,7 +30,7 @@ func TestChoiceInAnotherCase(t *testing.T) {
 }
 
 func TestTargetFromTheAddressOfAPage(t *testing.T) {
-	if got, err := normalizeTarget("https://a.example:9443/clusters?x=1#y"); got != "https://a.example:9443" {
+	if got, err := serverlogin.NormalizeTarget("https://a.example:9443/clusters?x=1#y"); got != "https://a.example:9443" {
 		t.Errorf("got %q and %v, want the server's address", got, err)
 	}
 }

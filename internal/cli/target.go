@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
@@ -22,24 +22,6 @@ func init() { register(forEveryone, targetCommand) }
 func targetCommand(s *session) *cobra.Command {
 	return groupCommand("target", "Choose a server and log in to it",
 		targetSet(s), targetShow(s), targetLogin(s), targetLogout(s), targetInfo(s))
-}
-
-// normalizeTarget returns a server's URL, also from the address of one of its pages. The default scheme is https.
-func normalizeTarget(text string) (string, error) {
-	if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
-		text = "https://" + text
-	}
-	u, err := url.Parse(text)
-	if err != nil {
-		return "", err
-	}
-	if u.Scheme != "https" {
-		return "", fmt.Errorf("the target must be an https URL, so that tokens are encrypted (was %q)", text)
-	}
-	if u.Hostname() == "" || u.User != nil {
-		return "", fmt.Errorf("the target must have the form https://host:port (was %q)", u.Redacted())
-	}
-	return "https://" + u.Host, nil
 }
 
 func targetSet(s *session) *cobra.Command {
@@ -64,7 +46,7 @@ the CA is still the same.`,
 			targets := make([]string, len(args))
 			for i, text := range args {
 				var err error
-				if targets[i], err = normalizeTarget(text); err != nil {
+				if targets[i], err = serverlogin.NormalizeTarget(text); err != nil {
 					return usageError{Err: err}
 				}
 			}
@@ -123,7 +105,7 @@ func (c config) servers() []string {
 // returns "" if this machine trusts the server already.
 func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck bool) (string, error) {
 	if fingerprint == "" {
-		api, err := s.conn.newClient(config{Target: target})
+		api, err := s.conn.newClient(config{Login: serverlogin.Login{Target: target}})
 		if err != nil {
 			return "", err
 		}
