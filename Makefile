@@ -58,6 +58,10 @@ web: $(WEB_PACKAGES) ## check the types of the web page, and build it into web/d
 build: go ## build the program: bin/pleiad
 	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
 
+.PHONY: provider
+provider: go ## build the provider for Terraform and OpenTofu: bin/terraform-provider-pleiad
+	GOGC=400 go -C provider build -ldflags "$(LDFLAGS)" -o ../bin/terraform-provider-pleiad .
+
 .PHONY: portable
 portable: ## compile the command line for macOS and Windows
 	@hack/install go
@@ -144,8 +148,8 @@ devbox-down: ## remove the devbox
 # they have 25 minutes. A part with "&" uses the CPU while the next ones wait. lint must end before
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
-  faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' e2e-quick:700 release-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-kind-image test-kvm fuzz conformance-kubernetes soak
+  faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' 'provider-test&' e2e-quick:700 release-test:5 provider-test:5
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-terraform test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -162,7 +166,7 @@ test-all: ## run test and every slow target, which takes hours and leaves a devb
 
 .PHONY: packages
 packages: ## install all Debian packages that building and testing need
-	@hack/install go web lint browser test release run lxd incus image disk kvm
+	@hack/install go web lint browser test release run lxd incus image disk kvm tofu
 
 .PHONY: lint lint-page lint-all lint-new
 lint: go $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
@@ -335,8 +339,22 @@ test-kvm: machine-image ## test real VMs, and a cluster on libvirt
 
 .PHONY: release-test
 release-test: build ## check the contents of the packages
-	@hack/install release
+	@hack/install release tofu
 	PLEIAD=$(CURDIR)/bin/pleiad $(TEST) -count=1 -run TestRelease ./test/install
+
+provider-test test-terraform: export PLEIAD_PROVIDER = $(CURDIR)/bin/terraform-provider-pleiad
+
+.PHONY: provider-test
+provider-test: provider ## test the provider with OpenTofu, against a server with simulated hosts
+	@hack/install tofu
+	cd provider && $(TEST)
+	$(TEST) -count=1 -timeout 20m ./test/terraform
+
+.PHONY: test-terraform
+test-terraform: provider image ## apply the Terraform example to an empty installation with real hosts
+	@hack/install run lxd test tofu tofu-providers
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS=kinds/postgresql
+	$(E2E) -run TestTerraformExample
 
 .PHONY: test-install
 test-install: image $(WEB_PACKAGES) ## build clusters from the package on Debian 13, and from go install

@@ -118,8 +118,7 @@ func (a Apply) await(ctx context.Context, c *Client, change types.ObjectChange, 
 			a.Progress(change, *result.Step, t)
 		}
 	}
-	if result.Task.State == types.TaskCompleted {
-		report(*result.Task)
+	if report(*result.Task); result.Task.State == types.TaskCompleted {
 		return nil
 	}
 	_, err := c.Tasks.Wait(ctx, result.Task.ID, report)

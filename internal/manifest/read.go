@@ -113,6 +113,9 @@ func respell(v reflect.Value, choices []string) {
 	}
 }
 
+// MissingKey is the entry in an error's data that has the folded key of a missing object.
+const MissingKey = "missing"
+
 // Reference is a field that names another object.
 type Reference struct {
 	Path []string

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/testutil/tofutest"
 	"github.com/pleiad/pleiad/internal/version"
 )
 
@@ -122,6 +123,19 @@ func TestRelease(t *testing.T) {
 		expect(t, run(t, "tar", "-tvf", archive), shared...)
 		expect(t, run(t, "tar", "-xOf", archive, "--wildcards", "*.service"), "^ExecStart=/usr/local/bin/pleiad server$")
 		expect(t, run(t, "tar", "-tvf", filepath.Join(dist, clientArchive)), `^-rwxr-xr-x .* pleiad$`, " LICENSE$", " completions/pleiad.ps1$")
+	})
+	t.Run("provider", func(t *testing.T) {
+		stem := filepath.Join(dist, "terraform-provider-pleiad_"+number)
+		archive := stem + "_linux_" + runtime.GOARCH + ".zip"
+		w := tofutest.New(t, archive)
+		w.Write("main.tf", tofutest.Requirement+`resource "pleiad_zone" "east" { name = "east" }`)
+		w.Run(0, "init", "pleiad/pleiad "+version.Number)
+		w.Run(0, "validate")
+		licenses := run(t, "unzip", "-p", archive, "THIRD-PARTY-LICENSES.txt")
+		expect(t, licenses, "^# github.com/hashicorp/terraform-plugin-framework$")
+		if unwanted := regexp.MustCompile("Business Source|go.etcd.io|govmomi").FindString(licenses + read(t, stem+".cdx.json")); unwanted != "" {
+			t.Errorf("got %q among the provider's dependencies, want it absent", unwanted)
+		}
 	})
 	t.Run("SBOM", func(t *testing.T) {
 		var sbom struct{ Components []struct{ Purl string } }

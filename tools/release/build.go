@@ -44,7 +44,7 @@ func (f file) mode() os.FileMode {
 const ownPlatform = runtime.GOOS + "/" + runtime.GOARCH
 
 func (r *release) build(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{r.compile, r.identify, r.document, r.listDependencies, r.packClients, r.packServers} {
+	for _, step := range []func(context.Context) error{r.compile, r.identify, r.document, r.listDependencies, r.packClients, r.packServers, r.packProviders} {
 		if err := step(ctx); err != nil {
 			return err
 		}

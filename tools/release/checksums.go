@@ -36,7 +36,9 @@ func publish(out, dist string) error {
 	if err != nil {
 		return err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(name, "pleiad") })
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return strings.HasPrefix(name, "pleiad") || strings.HasPrefix(name, providerName)
+	})
 	entries, err := os.ReadDir(out)
 	if err != nil {
 		return err

@@ -17,6 +17,8 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
+const module = "github.com/pleiad/pleiad"
+
 const licensesName = "THIRD-PARTY-LICENSES.txt"
 
 func (r *release) licensesFile() string { return filepath.Join(r.work, licensesName) }
@@ -24,31 +26,46 @@ func (r *release) sbomFile() string     { return filepath.Join(r.out, "pleiad_"+
 
 // listDependencies writes the SBOM and the licenses of everything that the programs contain.
 func (r *release) listDependencies(ctx context.Context) error {
+	components, licenses, err := r.goDependencies(ctx, ".", r.programs)
+	if err != nil {
+		return err
+	}
+	page, err := pagePackages()
+	if err != nil {
+		return err
+	}
+	if err := r.writeSBOM(r.sbomFile(), module, append(components, page...)); err != nil {
+		return err
+	}
+	pageLicenses, err := os.ReadFile("web/dist/licenses.txt")
+	if err != nil {
+		return err
+	}
+	return write(r.licensesFile(), append(licenses, pageLicenses...))
+}
+
+// goDependencies returns what the programs of the module in a directory contain, and the texts of those licenses.
+func (r *release) goDependencies(ctx context.Context, dir string, programs map[string]string) ([]cdx.Component, []byte, error) {
 	modules := map[string]string{}
 	var goVersion string
 	for _, platform := range r.platforms {
-		info, err := buildinfo.ReadFile(r.programs[platform])
+		info, err := buildinfo.ReadFile(programs[platform])
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 		goVersion = strings.TrimPrefix(info.GoVersion, "go")
 		for _, m := range info.Deps {
 			modules[m.Path] = m.Version
 		}
 	}
+	delete(modules, module)
 	paths := slices.Sorted(maps.Keys(modules))
 	components := []cdx.Component{library("golang", "stdlib", goVersion)}
 	for _, path := range paths {
 		components = append(components, library("golang", path, modules[path]))
 	}
-	page, err := pagePackages()
-	if err != nil {
-		return err
-	}
-	if err := r.writeSBOM(append(components, page...)); err != nil {
-		return err
-	}
-	return r.writeLicenses(ctx, paths)
+	licenses, err := licensesOf(ctx, dir, paths)
+	return components, licenses, err
 }
 
 func library(ecosystem, name, version string) cdx.Component {
@@ -85,8 +102,8 @@ func pagePackages() (all []cdx.Component, err error) {
 	return all, nil
 }
 
-func (r *release) writeSBOM(components []cdx.Component) error {
-	own := library("golang", "github.com/pleiad/pleiad", "v"+r.version)
+func (r *release) writeSBOM(path, name string, components []cdx.Component) error {
+	own := library("golang", name, "v"+r.version)
 	own.Type, own.Licenses = cdx.ComponentTypeApplication, &cdx.Licenses{{Expression: "Apache-2.0"}}
 	bom := cdx.NewBOM()
 	bom.Metadata, bom.Components = &cdx.Metadata{Timestamp: r.date.Format(time.RFC3339), Component: &own}, &components
@@ -94,35 +111,31 @@ func (r *release) writeSBOM(components []cdx.Component) error {
 	if err := cdx.NewBOMEncoder(&out, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6); err != nil {
 		return err
 	}
-	return write(r.sbomFile(), out.Bytes())
+	return write(path, out.Bytes())
 }
 
 var licenseFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-].*)?$`)
 
-// writeLicenses collects the license texts of Go, of the modules and of the page's packages.
-func (r *release) writeLicenses(ctx context.Context, modules []string) error {
+// licensesOf returns the license texts of Go, and of modules that the one in root requires.
+func licensesOf(ctx context.Context, root string, modules []string) ([]byte, error) {
 	goRoot, err := output(ctx, nil, "go", "env", "GOROOT")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	dirs, err := output(ctx, nil, "go", append([]string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}, modules...)...)
+	dirs, err := output(ctx, nil, "go", append([]string{"-C", root, "list", "-m", "-f", "{{.Path}} {{.Dir}}"}, modules...)...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var out bytes.Buffer
 	for line := range strings.Lines("Go " + string(goRoot) + string(dirs)) {
 		name, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
 		texts, err := licensesIn(dir)
 		if err != nil {
-			return fmt.Errorf("license of %s: %w", name, err)
+			return nil, fmt.Errorf("license of %s: %w", name, err)
 		}
 		fmt.Fprintf(&out, "# %s\n\n%s\n", name, texts)
 	}
-	page, err := os.ReadFile("web/dist/licenses.txt")
-	if err != nil {
-		return err
-	}
-	return write(r.licensesFile(), append(out.Bytes(), page...))
+	return out.Bytes(), nil
 }
 
 func licensesIn(dir string) (texts []byte, err error) {

@@ -39,15 +39,11 @@ func (l Loader) complete(ctx context.Context, o Object) error {
 
 // secret returns "" for a variable that is not set. The server knows whether it needs the value.
 func (l Loader) secret(dir, field string, s manifest.Secret) (string, error) {
-	decode := input.Secret
-	if field == "userData" {
-		decode = userdata.Read
-	}
 	switch {
 	case s.Env != "" && s.File != "":
 		return "", errors.New("has both a file and a variable; remove one of them")
 	case s.File == "":
-		return decode([]byte(l.Getenv(s.Env)))
+		return DecodeSecret(field, []byte(l.Getenv(s.Env)))
 	}
 	path, err := userfile.Path(dir, s.File)
 	if err != nil {
@@ -57,7 +53,15 @@ func (l Loader) secret(dir, field string, s manifest.Secret) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return decode(data)
+	return DecodeSecret(field, data)
+}
+
+// DecodeSecret reads the value of a secret field, however it was saved.
+func DecodeSecret(field string, data []byte) (string, error) {
+	if field == "userData" {
+		return userdata.Read(data)
+	}
+	return input.Secret(data)
 }
 
 // OpenImage opens the file of an image.

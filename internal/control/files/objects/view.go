@@ -120,9 +120,6 @@ func (v View) keyIn(k manifest.Kind, projectID, name string) manifest.Key {
 	return manifest.Key{Kind: k, In: project.Path(), Name: name}
 }
 
-// MissingKey is the entry in an error's data that has the folded key of a missing object.
-const MissingKey = "missing"
-
 // checkReference returns the same error for an object that does not exist, and for one that the user may not find.
 func (v View) checkReference(r manifest.Reference) error {
 	field := strings.Join(r.Path, ".")
@@ -132,7 +129,7 @@ func (v View) checkReference(r manifest.Reference) error {
 	case found != nil:
 		return nil
 	}
-	missing := model.Errorf(model.CodeNotFound, "there is no %s, or you have no role on it", r.To).With("field", field).With(MissingKey, r.To.Folded())
+	missing := model.Errorf(model.CodeNotFound, "there is no %s, or you have no role on it", r.To).With("field", field).With(manifest.MissingKey, r.To.Folded())
 	var known []string
 	for _, o := range nouns[r.To.Kind].all(v) {
 		if key := o.key(); strings.EqualFold(key.In, r.To.In) && v.May(policy.Find, o.entity()) {

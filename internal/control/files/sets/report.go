@@ -50,7 +50,7 @@ func (p *planner) reportFailures(failed []*item) {
 		reported := map[string]bool{}
 		for _, err := range causesOf(it.err) {
 			data := model.AsError(err).Data
-			if !explained[data[objects.MissingKey]] && !reported[data["field"]] {
+			if !explained[data[manifest.MissingKey]] && !reported[data["field"]] {
 				p.report(&p.plan.Problems, it, err)
 			}
 			reported[data["field"]] = data["field"] != ""

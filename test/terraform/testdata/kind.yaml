@@ -1,0 +1,10 @@
+type: DB
+endpoint: {scheme: tcp, port: 5432}
+settings:
+  - {name: verbose, type: boolean, description: Log each query., default: "false", change: reload}
+defaults: {ports: ["5432"]}
+roles:
+  - {name: server, group: controlPlane, count: 1, ready: db ping, reload: db reload, disk: {path: /var/lib/db, sizeGb: 1}}
+access:
+  env: {DB_URL: "{{.Cluster.URL}}"}
+  loginRoles: [{name: writer, description: Writes.}]
