@@ -21,7 +21,7 @@ func (credential) Metadata(_ context.Context, _ ephemeral.MetadataRequest, resp 
 
 func (credential) Schema(_ context.Context, _ ephemeral.SchemaRequest, resp *ephemeral.SchemaResponse) {
 	resp.Schema.Attributes = map[string]schema.Attribute{
-		"cluster_id":             schema.StringAttribute{Required: true, Description: "The cluster's object_id."},
+		"cluster_id":             schema.StringAttribute{Required: true, Description: "The cluster's object_id. Pass it through a local value, so that a plan which changes the cluster gets a credential too."},
 		"host":                   schema.StringAttribute{Computed: true, Description: "URL of the cluster's API."},
 		"cluster_ca_certificate": schema.StringAttribute{Computed: true, Description: "CA of that API, PEM."},
 		"token":                  schema.StringAttribute{Computed: true, Sensitive: true, Description: "Empty if the cluster takes certificates."},

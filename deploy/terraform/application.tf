@@ -30,8 +30,13 @@ resource "pleiad_cluster_login" "shop" {
   name       = "shop"
 }
 
+# With a direct reference, OpenTofu would get no credential for a plan that changes the cluster.
+locals {
+  shop_id = pleiad_cluster.shop.object_id
+}
+
 ephemeral "pleiad_cluster_credential" "shop" {
-  cluster_id = pleiad_cluster.shop.object_id
+  cluster_id = local.shop_id
 }
 
 provider "kubernetes" {

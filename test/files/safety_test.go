@@ -14,7 +14,9 @@ import (
 	"unicode/utf16"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sync/errgroup"
 
+	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/control/base/applied"
@@ -265,5 +267,26 @@ func TestApplyResumesAFailedCluster(t *testing.T) {
 	s.apply("resume the task that has failed")
 	if got := all(s, store.Clusters); len(got) != 1 || got[0].State != model.ClusterReady {
 		t.Errorf("got %+v, want one cluster that is READY", got)
+	}
+}
+
+// All cluster types are in the deployment, so they share its version.
+func TestUnrelatedChangeMakesNoPlanStale(t *testing.T) {
+	s := newSite(t)
+	for round := range 10 {
+		var plans []client.Apply
+		for name, image := range map[string]string{"kubernetes": "k8s", "db": "db"} {
+			other := s.as("admin")
+			other.describe(fmt.Sprintf("{kind: ClusterType, name: %s, %s}", name, []string{"disabled: true", "image: " + image}[round%2]))
+			plans = append(plans, other.plan())
+		}
+		var applies errgroup.Group
+		c := s.client()
+		for _, plan := range plans {
+			applies.Go(func() error { return plan.Run(t.Context(), c) })
+		}
+		if err := applies.Wait(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

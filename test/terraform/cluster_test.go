@@ -107,13 +107,15 @@ func TestCreationContinuesAfterATimeout(t *testing.T) {
 
 func TestCredentialStaysOutOfTheState(t *testing.T) {
 	s := newSite(t, "base.tf", "shop.tf")
-	s.Write("use.tf", block(`ephemeral "pleiad_cluster_credential" "shop"`, "cluster_id = pleiad_cluster.shop.object_id")+
+	s.Write("use.tf", block(`ephemeral "pleiad_cluster_credential" "shop"`, "cluster_id = local.id")+block("locals", "id = pleiad_cluster.shop.object_id")+
 		block(`resource "terraform_data" "use"`, block(`provisioner "local-exec"`,
 			`command = "printf %s $TOKEN >token"`, "environment = { TOKEN = ephemeral.pleiad_cluster_credential.shop.token }")))
 	s.Apply()
 	if token := s.Read("token"); len(token) < 100 || strings.Contains(s.Read("terraform.tfstate"), token[:20]) {
 		t.Errorf("got the token %q, want one that is not in the state", token)
 	}
+	s.edit("shop.tf", "workers = 1", "workers = 2")
+	s.Run(0, "plan", "Open complete", "!Deferred")
 	s.edit("use.tf", "object_id", "id")
 	s.Run(1, "plan", "use the cluster's object_id")
 }

@@ -31,8 +31,20 @@ type step struct {
 	unchanged *preconditions.Match
 }
 
+// maxDecisions is how often a step compares an object that changes between the comparison and the operation.
+const maxDecisions = 16
+
 // Step starts the next operation of a planned change. If none is left, it records the document as applied.
-func (s *Service) Step(ctx context.Context, u User, spec model.StepSpec) (none model.StepResult, _ error) {
+func (s *Service) Step(ctx context.Context, u User, spec model.StepSpec) (model.StepResult, error) {
+	for range maxDecisions {
+		if result, err := s.tryStep(ctx, u, spec); !errors.Is(err, model.ErrorOf(model.CodeVersionConflict)) {
+			return result, err
+		}
+	}
+	return model.StepResult{}, stale("the object keeps changing")
+}
+
+func (s *Service) tryStep(ctx context.Context, u User, spec model.StepSpec) (none model.StepResult, _ error) {
 	d, err := read(spec.Document)
 	if err := cmp.Or(model.ValidateName("set", spec.Set), err); err != nil {
 		return none, err
@@ -126,9 +138,7 @@ func (st *step) start(ctx context.Context, op *objects.Operation) (model.StepRes
 	r := st.recorder(ctx, st.effective, true)
 	r.creates = op.Creates
 	task, err := send(tasks.Guarded(tasks.Guarded(ctx, &preconditions.Request{Match: st.unchanged}), r), st.user, op)
-	if errors.Is(err, model.ErrorOf(model.CodeVersionConflict)) {
-		return result, stale("%s has just changed", key)
-	} else if err != nil {
+	if err != nil {
 		return result, op.Explain(key.Kind, err)
 	}
 	result.Task, result.ObjectID = task, task.Entity.ID
