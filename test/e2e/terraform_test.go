@@ -31,7 +31,7 @@ func TestTerraformExample(t *testing.T) {
 		"images":       map[string]string{"kubernetes": b.image, "postgresql": filepath.Join(filepath.Dir(b.image), "postgresql.tar")},
 	}))))
 	w.Env = append(w.Env, "PLEIAD_CONFIG="+filepath.Join(b.dir, "config.json"))
-	b.deleteEverything(t)
+	deleteEverything(t, b)
 
 	w.Run(0, "fmt -check -diff")
 	w.Run(0, "init")
@@ -43,7 +43,7 @@ func TestTerraformExample(t *testing.T) {
 		page, _ := exec.CommandContext(t.Context(), "curl", "--silent", "--noproxy", "*", "--max-time", "5", url).Output()
 		return strings.HasPrefix(string(page), "my database is at 100.64."), string(page)
 	})
-	b.checkLoginOfApplication(t)
+	checkLoginOfApplication(t, b)
 	if strings.Contains(w.Read("terraform.tfstate"), "eyJhbGci") {
 		t.Error("got a token in the state, want none")
 	}
@@ -56,7 +56,7 @@ func TestTerraformExample(t *testing.T) {
 	}
 }
 
-func (b *box) deleteEverything(t *testing.T) {
+func deleteEverything(t *testing.T, b *box) {
 	var login serverlogin.Login
 	check(t, json.Unmarshal(must(os.ReadFile(filepath.Join(b.dir, "config.json"))), &login))
 	c := must(client.New(login.Options("")))
@@ -71,7 +71,7 @@ func (b *box) deleteEverything(t *testing.T) {
 }
 
 // checkLoginOfApplication runs psql, which the application's image lacks, with the application's environment.
-func (b *box) checkLoginOfApplication(t *testing.T) {
+func checkLoginOfApplication(t *testing.T, b *box) {
 	variables := b.kube(t, "shop", "exec", "deploy/shop", "--", "sh", "-c", `echo "export CA='$CA'" $(env | grep ^PG)`)
 	node := get[[]model.VM](t, b, "cluster", "list-vms", "orders")[0]
 	got := b.lxc(t, 0, "exec", "pleiad-"+node.ID, "--", "sh", "-ec", variables+`

@@ -138,7 +138,7 @@ func TestVCenter(t *testing.T) {
 			config.ExtraConfig = nil
 			l.Cleanup(func() { l.Edit(func(*simulator.Registry) { config.ExtraConfig = known }) })
 		})
-		l.equal("VMs", must(d.VMs(l.ctx)), []hypervisor.VM{{ID: id, Name: "stranded", Power: hypervisor.Other}})
+		l.equal("VMs", must(d.VMs(l.ctx)), []hypervisor.VM{{ID: id, Name: "stranded", Power: hypervisor.Other, CPUs: 2, Memory: 1 << 30}})
 		l.refused(d.StartVM(l.ctx, id), model.CodeHypervisorError, "disconnected")
 		l.refused(d.DeleteVM(l.ctx, id), model.CodeHypervisorError, "disconnected")
 		facts := must(d.Facts(l.ctx))
