@@ -31,6 +31,9 @@ func TestManualNamesRealCommands(t *testing.T) {
 			continue
 		}
 		for _, m := range callPattern.FindAllStringSubmatch(shellText(root, page), -1) {
+			if strings.HasPrefix(m[1], "= ") { // an assignment in Terraform's language
+				continue
+			}
 			calls++
 			if err := checkCall(root, strings.Fields(m[1])); err != nil {
 				t.Errorf("%s: pleiad %s: %v", page.Path, m[1], err)

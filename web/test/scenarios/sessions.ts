@@ -78,7 +78,10 @@ export default [
 
       await rows(page).getByRole("link").first().click();
       await tabs(page).waitFor();
-      assert.deepEqual(await page.locator(".page > header button").allInnerTexts(), ["Download kubeconfig"]);
+      assert.deepEqual(await page.locator(".page > header button").allInnerTexts(), [
+        "Download kubeconfig",
+        "Show as file",
+      ]);
       assert.equal(
         await page.evaluate(
           async () => (await fetch(`/v1${location.pathname}`, { method: "DELETE" })).status,
