@@ -148,7 +148,7 @@ devbox-down: ## remove the devbox
 # they have 25 minutes. A part with "&" uses the CPU while the next ones wait. lint must end before
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
-  faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'release-test&' 'provider-test&' e2e-quick:700 release-test:5 provider-test:5
+  faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'artifacts-test&' e2e-quick:700 artifacts-test:10
 SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-terraform test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
@@ -349,6 +349,11 @@ provider-test: provider ## test the provider with OpenTofu, against a server wit
 	@hack/install tofu
 	cd provider && $(TEST)
 	$(TEST) -count=1 -timeout 20m ./test/terraform
+
+# hack/timed runs one part in the background at a time.
+.PHONY: artifacts-test
+artifacts-test:
+	+@$(EACH) release-test provider-test
 
 .PHONY: test-terraform
 test-terraform: provider image ## apply the Terraform example to an empty installation with real hosts
