@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -33,8 +32,11 @@ func (credential) Schema(_ context.Context, _ ephemeral.SchemaRequest, resp *eph
 
 func (c credential) Open(ctx context.Context, req ephemeral.OpenRequest, resp *ephemeral.OpenResponse) {
 	id := attributesOf(req.Config.Raw).text("cluster_id")
+	if report(&resp.Diagnostics, "Invalid credential", checkClusterID(id)) {
+		return
+	}
 	issued, err := c.client.Clusters.Credential(ctx, id)
-	if report(&resp.Diagnostics, "Cannot get a credential", cmp.Or(checkClusterID(id), err)) {
+	if report(&resp.Diagnostics, "Cannot get a credential", err) {
 		return
 	}
 	resp.Result.Raw = attributes{
