@@ -47,8 +47,8 @@ func schemaOf(t reflect.Type) map[string]schema.Attribute {
 	return all
 }
 
-// attributeOf describes a field, or a part of it that has the type t. Nothing is computed, so an attribute that is
-// not set leaves the object alone, and no default of the server ever shows as a change.
+// attributeOf describes a field, or a part of it that has the type t. Only sha256 is computed, so an attribute
+// that is not set leaves the object alone, and no default of the server ever shows as a change.
 func attributeOf(f *manifest.Field, t reflect.Type) schema.Attribute {
 	required, doc, secret := f.Required, f.Tag.Get("doc"), isSecret(f)
 	switch k := t.Kind(); {

@@ -70,7 +70,7 @@ func deleteEverything(t *testing.T, b *box) {
 	check(t, client.Apply{Set: set, Plan: must(c.Files.Plan(t.Context(), set))}.Run(t.Context(), c))
 }
 
-// checkLoginOfApplication runs psql, which the application's image lacks, with the application's environment.
+// checkLoginOfApplication tries the application's login from a database node, because the application has no psql.
 func checkLoginOfApplication(t *testing.T, b *box) {
 	variables := b.kube(t, "shop", "exec", "deploy/shop", "--", "sh", "-c", `echo "export CA='$CA'" $(env | grep ^PG)`)
 	node := get[[]model.VM](t, b, "cluster", "list-vms", "orders")[0]

@@ -113,8 +113,8 @@ func (st *step) delete(ctx context.Context) (model.StepResult, error) {
 	return model.StepResult{}, st.release(ctx)
 }
 
-// release forgets the record, if the user manages it. The right to delete an object can end with that object, so
-// whoever has just deleted it may too.
+// release forgets the record, if the user manages it or has just deleted its object. The second case is needed
+// because a role on an object is deleted with the object.
 func (st *step) release(ctx context.Context) error {
 	r := st.previous
 	isOwnDeletion := st.spec.Action == model.ActionDelete && r.Unfinished && r.User == tasks.UserOf(ctx)
