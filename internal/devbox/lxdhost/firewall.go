@@ -105,7 +105,7 @@ func removeRules(ctx context.Context, owners ...string) error {
 			fmt.Fprintf(&script, "delete rule %s %s %s handle %d\n", r.Family, r.Table, r.Chain, r.Handle)
 		}
 	}
-	used, deletions := map[string]bool{}, "" // a chain can be deleted only when no other jumps to it
+	deletions := "" // a chain can be deleted only when no other jumps to it
 	for _, c := range chains {
 		if !isDaemonTable(c.Table) {
 			continue
@@ -114,37 +114,18 @@ func removeRules(ctx context.Context, owners ...string) error {
 		if parts := strings.Split(c.Name, "."); len(parts) > 1 && slices.Contains(owners, parts[1]) {
 			fmt.Fprintf(&script, "flush chain %s %s %s\n", c.Family, c.Table, c.Name)
 			deletions += fmt.Sprintf("delete chain %s %s %s\n", c.Family, c.Table, c.Name)
-		} else {
-			used[c.Table] = true
 		}
 	}
 	if err := runNFT(ctx, script.String()+deletions); err != nil {
 		return err
 	}
 	// Deleting a network through LXD leaves its empty table behind.
-	return removeEmptyTables(ctx, used)
-}
-
-func removeEmptyTables(ctx context.Context, used map[string]bool) error {
-	out, err := outputNFT(ctx, "-j", "list", "tables")
-	if err != nil {
-		return err
-	}
-	var listing struct {
-		NFTables []struct {
-			Table *struct{ Family, Name string } `json:"table"`
-		} `json:"nftables"`
-	}
-	if err := json.Unmarshal(out, &listing); err != nil {
-		return fmt.Errorf("nft list tables: %w", err)
-	}
-	var script strings.Builder
-	for _, o := range listing.NFTables {
-		if o.Table != nil && isDaemonTable(o.Table.Name) && !used[o.Table.Name] {
-			fmt.Fprintf(&script, "delete table %s %s\n", o.Table.Family, o.Table.Name)
+	for kind := range programs {
+		if err := removeTableIfEmpty(string(kind)); err != nil {
+			return fmt.Errorf("remove the nftables table %s: %w", kind, err)
 		}
 	}
-	return runNFT(ctx, script.String())
+	return nil
 }
 
 func listRules(ctx context.Context) ([]nftChain, []nftRule, error) {

@@ -1,7 +1,10 @@
 package lxdhost_test
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
@@ -70,5 +73,47 @@ func TestAllowBridge(t *testing.T) {
 	}
 	if after := nft("list", "ruleset"); after != before {
 		t.Errorf("got rules\n%s\nwant those from before:\n%s", after, before)
+	}
+}
+
+// All daemons of a machine share a table, and they start and stop independently.
+func TestRemoveRulesWhileAnotherDaemonChangesTheTable(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs root")
+	}
+	nft, err := exec.LookPath("nft")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ change, want string }{
+		"it stops":  {"delete table inet incus", ""},
+		"it starts": {"add chain inet incus fwd.other", "table inet incus { chain fwd.other { } }"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runtime.LockOSThread()
+			if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
+				t.Fatal(err)
+			}
+			if out, err := exec.Command(nft, "add table inet incus").CombinedOutput(); err != nil {
+				t.Fatal(err, string(out))
+			}
+			// The other daemon acts right after each listing, and the next listing finds the table again.
+			dir := t.TempDir()
+			script := fmt.Sprintf(`#!/bin/sh
+[ "$1" = -j ] || exec %[1]s "$@"
+%[1]s add table inet incus && %[1]s "$@" && %[1]s %[2]s
+`, nft, c.change)
+			if err := os.WriteFile(filepath.Join(dir, "nft"), []byte(script), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			t.Setenv("PATH", dir)
+			if err := lxdhost.RemoveRules(t.Context(), "plfw0"); err != nil {
+				t.Fatal(err)
+			}
+			out, err := exec.Command(nft, "list ruleset").Output()
+			if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != c.want {
+				t.Errorf("got the rules %q (%v), want %q", got, err, c.want)
+			}
+		})
 	}
 }
