@@ -25,6 +25,11 @@ func (k Tasks) List(ctx context.Context, filters ...Filter) ([]types.Task, error
 	return all[types.Task](ctx, k.c, at("tasks"), filters...)
 }
 
+// Timeline returns the steps of a task, and what the nodes of its cluster did in that time.
+func (k Tasks) Timeline(ctx context.Context, id string) (*types.Timeline, error) {
+	return get[types.Timeline](ctx, k.c, at("tasks", id, "timeline"))
+}
+
 // Cancel ends a running task, and returns the task that undoes its work.
 func (k Tasks) Cancel(ctx context.Context, id string) (*types.Task, error) {
 	return k.c.create(ctx, at("tasks", id, "cancel"), nil)

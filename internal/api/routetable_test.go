@@ -257,6 +257,7 @@ var table = []struct {
 	{"GET /v1/tasks", allUsers, "", ""},
 	{"GET /v1/tasks/{id}", clusterReaders, "/v1/tasks/task", ""},
 	{"GET /v1/tasks/{id}/events", clusterReaders, "/v1/tasks/task/events", ""},
+	{"GET /v1/tasks/{id}/timeline", clusterReaders, "/v1/tasks/task/timeline", ""},
 	{"POST /v1/tasks/{id}/cancel", clusterWriters, "/v1/tasks/task/cancel", ""},
 
 	{"GET /afd/vecs/ssl", anyone, "", ""},

@@ -339,9 +339,10 @@ var rules = map[string]rule{
 	"POST /cluster/v1/volumes/{id}/resize": {audience: storage},
 	"DELETE /cluster/v1/volumes/{id}":      {audience: storage},
 
-	"GET /v1/tasks":             anyUser,
-	"GET /v1/tasks/{id}":        need(policy.View, tasks),
-	"GET /v1/tasks/{id}/events": need(policy.View, tasks),
+	"GET /v1/tasks":               anyUser,
+	"GET /v1/tasks/{id}":          need(policy.View, tasks),
+	"GET /v1/tasks/{id}/timeline": need(policy.View, tasks),
+	"GET /v1/tasks/{id}/events":   need(policy.View, tasks),
 
 	"POST /v1/tasks/{id}/cancel": need(policy.View, tasks), // see also requireStarter
 }

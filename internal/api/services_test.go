@@ -349,6 +349,9 @@ func (f fakeDisks) DeleteDisk(_ context.Context, id string) (*model.Task, error)
 func (f fakeTasks) CancelTask(_ context.Context, id string) (*model.Task, error) {
 	return f.record("CancelTask " + id)
 }
+func (f fakeTasks) TaskTimeline(context.Context, *model.Task) (model.Timeline, error) {
+	return model.Timeline{Spans: []model.Span{}}, nil
+}
 func (f fakeTasks) WatchTask(ctx context.Context, _ string, changed func(model.Task) error) error {
 	return f.watch(ctx, changed)
 }

@@ -26,6 +26,8 @@ type Tasks interface {
 	WatchTask(ctx context.Context, id string, changed func(model.Task) error) error
 	// CancelTask ends a running task, and returns the task that undoes its work.
 	CancelTask(ctx context.Context, id string) (*model.Task, error)
+	// TaskTimeline returns the steps of a task, and what the nodes of its cluster did in that time.
+	TaskTimeline(ctx context.Context, task *model.Task) (model.Timeline, error)
 }
 
 var tasks = &noun[model.Task]{
@@ -101,7 +103,19 @@ func taskRoutes(s *server) {
 		return answerTask(ctx, s)(currentTask(ctx, s, in.ID))
 	})
 	eventsRoute(s, tasks.op("followTask", "GET /v1/tasks/{id}/events", "Follow a task"))
+	timelineRoute(s, tasks.op("getTaskTimeline", "GET /v1/tasks/{id}/timeline", "Show where the time of a task went"))
 	cancelRoute(s)
+}
+
+func timelineRoute(s *server, o huma.Operation) {
+	huma.Register(s.huma, o, func(ctx context.Context, in *byID) (*answer[model.Timeline], error) {
+		t, err := currentTask(ctx, s, in.ID)
+		if err != nil {
+			return nil, httpError{s.userError(ctx, err)}
+		}
+		line, err := s.Tasks.TaskTimeline(ctx, t)
+		return answered(ctx, s, line, err)
+	})
 }
 
 // stream is the output of an operation that writes its own answer.

@@ -86,10 +86,14 @@ func taskStateFlag(c *cobra.Command, state *string) {
 
 // taskShow shows a task with its steps and, if it failed, the errors with their logs.
 func taskShow(s *session) *cobra.Command {
-	return &cobra.Command{
+	var timeline bool
+	c := &cobra.Command{
 		Use: "show ID", Short: "Show a task and its steps", Args: args(1, 1),
 		Example: "  pleiad task show 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if timeline {
+				return showTimeline(ctx, s.out, api, args[0])
+			}
 			t, err := api.Tasks.Get(ctx, args[0])
 			if err != nil {
 				return err
@@ -118,6 +122,8 @@ func taskShow(s *session) *cobra.Command {
 			return nil
 		}),
 	}
+	c.Flags().BoolVar(&timeline, "timeline", false, "show when each step ran, and what each node did")
+	return c
 }
 
 func taskMonitor(s *session) *cobra.Command {

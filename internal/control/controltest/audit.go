@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/cipher"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -382,10 +383,12 @@ func Records(w *World, r store.Reader) map[string][]string {
 	for _, v := range s {
 		out["cluster-secrets"] = append(out["cluster-secrets"], v.ClusterID)
 	}
-	for _, err := range []error{err1, err2, err3, err4} {
-		if err != nil {
-			w.T.Fatal(err)
-		}
+	past, _, err5 := nodes.PastWork.List(r, store.Query{})
+	for _, v := range past {
+		out["past-work"] = append(out["past-work"], v.NodeID)
+	}
+	if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
+		w.T.Fatal(err)
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -80,7 +81,7 @@ func (a *agent) advance(ctx context.Context) (started bool) {
 			continue
 		}
 		if a.nodes.Do == nil {
-			a.record(s, nil)
+			a.record(s, time.Now(), nil)
 			continue
 		}
 		held[s.Lane] = true
@@ -98,13 +99,14 @@ func (a *agent) start(ctx context.Context, s plan.Step) {
 	a.running[s.ID] = &run{hash: s.Hash(), lane: s.Lane, interrupt: interrupt}
 	a.steps.Go(func() {
 		defer interrupt()
+		began := time.Now()
 		err := a.nodes.Do(step, a.boot, s)
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		delete(a.running, s.ID)
 		interrupted := err != nil && step.Err() != nil
 		if !interrupted && a.planned(s.ID, s.Hash()) != nil {
-			a.record(s, err)
+			a.record(s, began, err)
 		}
 		a.report(ctx)
 		a.advance(ctx)
@@ -112,8 +114,9 @@ func (a *agent) start(ctx context.Context, s plan.Step) {
 }
 
 // record saves the result of an attempt.
-func (a *agent) record(s plan.Step, err error) {
+func (a *agent) record(s plan.Step, began time.Time, err error) {
 	r := plan.StepResult{ID: s.ID, Hash: s.Hash(), State: plan.StepDone, Attempts: a.result(s.ID).Attempts + 1}
+	r.Started, r.Ended = began.UnixMilli(), time.Now().UnixMilli()
 	if err != nil {
 		r.State, r.Error = plan.StepFailed, err.Error()
 	}

@@ -7,6 +7,7 @@ import { entityLink, entityName, linkTo } from "../parts/links";
 import { newestFirst, Progress } from "../parts/Progress";
 import { ListPage, NotFound, section, type Section } from "../parts/section";
 import { taskState } from "../parts/states";
+import { Timeline } from "../parts/Timeline";
 import { t } from "../text";
 import { Facts, Loading, Page, Split } from "../ui/Page";
 import type { Column } from "../ui/Table";
@@ -54,6 +55,7 @@ function TaskPage({ id }: { id: string }) {
     <Page title={term(task.operation)} parent={taskSection} state={taskState(task)}>
       <Split side={<Facts facts={[...factsFrom(columns, task), ...commonFacts(task)]} />}>
         <Progress task={task} title={t.task.steps} />
+        <Timeline key={task.id} task={task} />
       </Split>
     </Page>
   );

@@ -29,7 +29,7 @@ async function listTasks(query?: { entityId?: string; pageLink?: string }): Prom
 }
 
 /** stepName words the steps that mean something else for a cluster. */
-function stepName({ entity }: Task, step: string): string {
+export function stepName({ entity }: Task, step: string): string {
   if (entity.kind === "cluster" && step === "CREATE_VM") return t.task.createNodes;
   return term(step);
 }

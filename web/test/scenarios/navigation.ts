@@ -176,6 +176,16 @@ export default [
       await see(rows(page), "Control plane");
     },
   },
+  {
+    name: "the timeline of a cluster's creation",
+    as: "administrator",
+    async run(page) {
+      await page.goto("/tasks?q=storefront");
+      await page.getByRole("link", { name: "Create cluster" }).first().click();
+      await see(page.getByRole("list", { name: "Timeline" }), "Create the nodes");
+      await see(page.getByRole("list", { name: /worker/ }), "Join the cluster");
+    },
+  },
 ] satisfies Scenario[];
 
 function seeFocus(element: Locator) {

@@ -41,7 +41,7 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 					return store.IgnoreNotFound(err)
 				}
 			}
-			return nodes.Plans.Put(tx, &p)
+			return nodes.PutPlan(tx, r.Store, &p, r.Now())
 		})
 		if err != nil {
 			return err

@@ -298,5 +298,6 @@ func Forget(tx *store.Tx, id string) error {
 		store.IgnoreNotFound(Plans.Delete(tx, id)),
 		store.IgnoreNotFound(Reports.Delete(tx, id)),
 		store.IgnoreNotFound(Enrollments.Delete(tx, id)),
+		store.IgnoreNotFound(PastWork.Delete(tx, id)),
 	)
 }

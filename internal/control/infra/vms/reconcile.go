@@ -124,12 +124,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 }
 
 func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.VM) error {
-	err := r.createOnHost(ctx, w, v)
+	watch := &stopwatch{now: r.Now, last: r.Now()}
+	err := r.createOnHost(ctx, w, v, watch)
 	switch {
 	case err != nil:
 	case v.IsNode():
 		r.Tracker.Heard(v.ID, r.Now()) // measure its silence from now
-		return Change(ctx, w, v.ID, func(v *model.VM) { v.State, v.Error, v.Conditions, v.HostTask = model.VMStarted, nil, nil, "" })
+		return w.Update(ctx, func(tx *store.Tx) error { return markLaunched(tx, v.ID, watch.laps) })
 	default:
 		return r.endTask(ctx, w, v, nil, func(tx *store.Tx, v *model.VM) error {
 			v.State, v.Conditions, v.HostTask = model.VMStopped, nil, ""
@@ -172,7 +173,7 @@ func (r *Reconciler) showProgress(tx *store.Tx, v *model.VM, progress string) er
 }
 
 // createOnHost creates a VM on its host, and starts it if it is a node. Every step can be repeated.
-func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *model.VM) error {
+func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *model.VM, watch *stopwatch) error {
 	h, err := store.Hosts.Get(r.Store, v.HostID)
 	if err != nil {
 		return err
@@ -184,6 +185,7 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 	if err := r.Images.Copy(ctx, w, v.SourceImageID, h); err != nil {
 		return err
 	}
+	watch.lap("Wait for the image on the host")
 	spec := r.spec(v)
 	if err := r.setGroups(&spec, v); err != nil {
 		return err
@@ -205,6 +207,8 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 	if err != nil || !v.IsNode() {
 		return err
 	}
+	watch.lap("Create the VM")
+	defer watch.lap("Start the VM")
 	return d.StartVM(ctx, v.ID)
 }
 
