@@ -7,7 +7,7 @@
 //
 // These objects on a host are ours:
 //   - instances named pleiad-ID with the keys user.pleiad.*: id, name, owner, address,
-//     made, and tag.* for people. An instance with such a name but without the key
+//     made, first-routes, and tag.* for people. An instance with such a name but without the key
 //     user.pleiad.id belongs to somebody else: the driver neither lists nor touches it;
 //   - the alias pleiad-ID of an image, one for each of our images with that content. An
 //     image that we uploaded also has the property pleiad.image;

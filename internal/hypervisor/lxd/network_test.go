@@ -14,23 +14,27 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
-// testFilters runs two VMs with the same floating address on one host, and lets one forge addresses.
+// testFilters runs two VMs and two nodes with the same floating address on one host, and lets one forge addresses.
 // A namespace without a filter shows that the attacks work.
 func testFilters(t *testing.T, host lxdtest.Host, d hypervisor.Driver, create func(func(*hypervisor.VMSpec)) hypervisor.VMSpec) {
 	const floating, foreign, observed = "100.64.215.50", "100.64.215.51", "100.64.215.52"
 	c := operator(t, host)
 	var ids []string
-	for i := range 2 {
+	for i := range 4 {
 		ids = append(ids, create(func(s *hypervisor.VMSpec) {
 			n := &s.Networks[0]
 			n.MACAddress, n.IPAddress = fmt.Sprint("02:00:00:00:d7:4", i), fmt.Sprint("100.64.215.4", i)
-			n.Filtered, n.Floating = true, []string{floating}
+			n.Filtered, n.Floating, s.Node = true, []string{floating}, i >= 2
 		}).ID)
 	}
 	// The first starts without the driver, as after a reboot, so its route is in the way.
 	must(t, c, http.MethodPut, lxdapi.Path("instances", "pleiad-"+ids[0], "state"), lxdapi.StateChange{Action: "start", Timeout: -1})
-	if err := d.StartVM(t.Context(), ids[1]); err != nil {
-		t.Fatal(err)
+	// It is not in the way of a new node. For the driver, this is a start that was interrupted.
+	must(t, c, http.MethodPut, lxdapi.Path("instances", "pleiad-"+ids[2], "state"), lxdapi.StateChange{Action: "start", Timeout: -1})
+	for _, id := range ids[1:] {
+		if err := d.StartVM(t.Context(), id); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if got := wiretest.Host.Shell(t, `ip route show "$1"`, floating); got != "" {
 		t.Errorf("got route %s on the host, want none", got)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -18,11 +19,41 @@ import (
 const (
 	keyRoutes         = "ipv4.routes"
 	keyExternalRoutes = "ipv4.routes.external"
+	// keyFirstRoutes has the routes that a new node gets right after its first start.
+	keyFirstRoutes = "user.pleiad.first-routes"
 	// floatingNIC is the only interface that has floating addresses.
 	floatingNIC = "eth0"
 )
 
 func routesOf(inst *lxdapi.Instance) string { return inst.Devices[floatingNIC][keyRoutes] }
+
+// postponeRoutes lets a new node start without its floating addresses. The nodes that share one would
+// otherwise start one after another.
+func postponeRoutes(post *lxdapi.NewInstance) {
+	device := post.Devices[floatingNIC]
+	if onlyFloating := device["ipv4.address"] != ""; onlyFloating && device[keyRoutes] != "" {
+		post.Config[keyFirstRoutes] = device[keyRoutes]
+		delete(device, keyRoutes)
+	}
+}
+
+// startBeforeRoutes starts a new node, and adds the postponed routes while it boots.
+func startBeforeRoutes(ctx context.Context, c *lxdapi.Client, turns *driverkit.Locks, inst *lxdapi.Instance) error {
+	if inst.StatusCode != lxdapi.Running {
+		if err := setState(ctx, c, inst, "start", false, -1); err != nil {
+			return err
+		}
+	}
+	routes := inst.Config[keyFirstRoutes]
+	unlock, err := turns.Lock(ctx, routes) // faster than the retries of claimRoutes
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	started := *inst
+	started.StatusCode = lxdapi.Running
+	return replaceRoutes(ctx, c, &started, routes)
+}
 
 // startWithRoutes starts an instance as soon as no other has its routes, and then releases them.
 func startWithRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {
@@ -52,7 +83,7 @@ func (d *Driver) SetFloating(ctx context.Context, id string, n model.VMNetwork) 
 }
 
 func replaceRoutes(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, routes string) error {
-	if routes == "" && routesOf(inst) == "" { // only bridges accept the settings
+	if routes == "" && routesOf(inst) == "" && inst.Config[keyFirstRoutes] == "" { // only bridges accept the settings
 		return nil
 	}
 	err := claimRoutes(ctx, c, routes, func() error {
@@ -124,6 +155,7 @@ func updateNIC(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, set
 		device, ok := put.Devices[floatingNIC]
 		if ok {
 			maps.Copy(device, settings)
+			delete(put.Config, keyFirstRoutes)
 		}
 		return ok
 	})

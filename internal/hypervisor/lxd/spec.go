@@ -110,6 +110,9 @@ func instanceOf(ctx context.Context, c *lxdapi.Client, s settings, spec hypervis
 			addresses = append(addresses, n.IPAddress)
 		}
 	}
+	if spec.Node {
+		postponeRoutes(&post)
+	}
 	post.Config[keyAddress] = strings.Join(addresses, " ")
 	return post, createDisks(ctx, c, &post, pool.Name, spec.Disks)
 }

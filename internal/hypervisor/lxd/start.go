@@ -21,6 +21,9 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 			if inst.Type == typeMachine {
 				logFile = "qemu.log"
 			}
+			if inst.Config[keyFirstRoutes] != "" {
+				return startBeforeRoutes(ctx, d.api, &d.routes, inst)
+			}
 			return start(ctx, d.api, inst)
 		})
 		_, explained := errors.AsType[*model.Error](err)
