@@ -145,8 +145,7 @@ func (x *executor) command(ctx context.Context, c *plan.Command, cleanup bool) o
 
 func (x *executor) service(ctx context.Context, v *plan.Service) outcome {
 	if v.Enable {
-		// Enabling matters only at the next boot, so systemd need not reload its units.
-		if out, err := x.run(ctx, systemctlQuick, Cmd{Argv: []string{"systemctl", "enable", "--no-reload", v.Unit}}); err != nil {
+		if out, err := x.enable(ctx, v.Unit); err != nil {
 			return failed(err, out)
 		}
 	}
@@ -156,6 +155,16 @@ func (x *executor) service(ctx context.Context, v *plan.Service) outcome {
 		return failed(err, out)
 	}
 	return outcome{}
+}
+
+// enable matters only at the next boot, so systemd need not reload its units. It would still do that
+// twice to update a package's SysV script, which only a service without a unit file needs.
+func (x *executor) enable(ctx context.Context, unit string) (Output, error) {
+	argv := []string{"systemctl", "enable", "--no-reload", unit}
+	if out, err := x.run(ctx, systemctlQuick, Cmd{Argv: argv, Env: []string{"SYSTEMCTL_SKIP_SYSV=1"}}); err == nil {
+		return out, nil
+	}
+	return x.run(ctx, systemctlQuick, Cmd{Argv: argv})
 }
 
 // failed returns the outcome of a program that failed with this output.

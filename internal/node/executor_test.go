@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"io"
 	"log"
 	"net"
@@ -96,6 +97,24 @@ func TestService(t *testing.T) {
 	}
 }
 
+func TestSysVScriptIsUpdatedOnlyWithoutUnitFile(t *testing.T) {
+	for _, hasUnitFile := range []bool{true, false} {
+		p, updated := &programs{}, false
+		p.set("systemctl", func(_ context.Context, c Cmd) (Output, error) {
+			skips := slices.Contains(c.Env, "SYSTEMCTL_SKIP_SYSV=1")
+			if skips && !hasUnitFile {
+				return Output{}, errors.New("the unit is transient or generated")
+			}
+			updated = updated || c.Argv[1] == "enable" && !skips
+			return Output{}, nil
+		})
+		o := (&executor{runner: p}).perform(t.Context(), plan.Step{Service: &plan.Service{Unit: "u.service", State: "started", Enable: true}}, false)
+		if o.err != nil || updated == hasUnitFile {
+			t.Errorf("unit file %v: got an update %v and error %v, want %v and none", hasUnitFile, updated, o.err, !hasUnitFile)
+		}
+	}
+}
+
 func TestInterruptedStep(t *testing.T) {
 	p := &programs{}
 	p.set("run", block)
@@ -150,7 +169,7 @@ func TestLogLimit(t *testing.T) {
 func check(t *testing.T, root string, p plan.Probe) string {
 	t.Helper()
 	x := &executor{root: root, runner: processes{}}
-	return errText(x.check(t.Context(), &p))
+	return errText(x.check(t.Context(), &p, checkTimeout))
 }
 
 func TestHTTPProbe(t *testing.T) {

@@ -22,7 +22,10 @@ import (
 const (
 	checkTimeout     = 5 * time.Second
 	execCheckTimeout = 30 * time.Second
-	defaultInterval  = 200 * time.Millisecond
+	// firstPacketTimeout is how long TCP and DNS checks wait at first. While an address or a route is
+	// missing, packets get no answer at all, and only a new attempt notices that it has appeared.
+	firstPacketTimeout = 250 * time.Millisecond
+	defaultInterval    = 200 * time.Millisecond
 )
 
 // probe repeats a check until it succeeds. The error contains the result of the last check.
@@ -35,10 +38,13 @@ func (x *executor) probe(ctx context.Context, p *plan.Probe) error {
 		interval = defaultInterval
 	}
 	var last error
-	for attempts := 1; ; attempts++ {
-		err := x.check(limited, p)
+	for attempts, unanswered := 1, 0; ; attempts++ {
+		err := x.check(limited, p, patience(p, unanswered))
 		if err == nil {
 			return nil
+		}
+		if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
+			unanswered++
 		}
 		// If the timeout interrupted the last check, the previous one is more informative.
 		if last == nil || limited.Err() == nil {
@@ -53,11 +59,19 @@ func (x *executor) probe(ctx context.Context, p *plan.Probe) error {
 	}
 }
 
-func (x *executor) check(ctx context.Context, p *plan.Probe) error {
-	timeout := checkTimeout
-	if len(p.Exec) > 0 {
-		timeout = execCheckTimeout
+// patience returns the timeout of the next check. It grows while checks get no answer, so that
+// a slow peer succeeds too.
+func patience(p *plan.Probe, unanswered int) time.Duration {
+	switch {
+	case len(p.Exec) > 0:
+		return execCheckTimeout
+	case p.HTTP != nil:
+		return checkTimeout
 	}
+	return min(firstPacketTimeout*time.Duration(1+unanswered/2), checkTimeout)
+}
+
+func (x *executor) check(ctx context.Context, p *plan.Probe, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch {
