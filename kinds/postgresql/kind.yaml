@@ -118,6 +118,7 @@ roles:
     group: controlPlane
     count: 3
     votes: true
+    together: true
     ports: [5432, 5433, 6432]
     certificates: [{dir: /etc/etcd/tls, owner: etcd}, {dir: /etc/pgbouncer/tls, owner: pgbouncer}]
     files:
@@ -125,7 +126,9 @@ roles:
       /etc/pgbouncer/pgbouncer.ini: templates/pgbouncer.ini
       /etc/etcd/etcd.env: templates/etcd.env
     services: [etcd.service, patroni.service, pgbouncer.service, haproxy.service]
-    found: echo "ETCD_INITIAL_CLUSTER=$PLEIAD_NAME=https://$PLEIAD_ADDRESS:2380" >/etc/etcd/members.env
+    found: # Patroni then elects the server that creates the database
+      run: sed 's/,$//' >/etc/etcd/members.env
+      stdin: "ETCD_INITIAL_CLUSTER={{range .Nodes.server}}{{.Name}}=https://{{.Address}}:2380,{{end}}\n"
     join: {run: scripts/join.sh, timeout: 300}
     missing: scripts/missing.sh
     putBack: scripts/put-back.sh

@@ -1,5 +1,7 @@
 #!/bin/sh
 . scripts/common.sh
+# Asking for the state would take CPU from the start of Patroni, and from the copy.
+[ -e /data/postgresql/global/pg_control ] || { echo "PostgreSQL does not serve yet; it has no complete database" >&2 && exit 1; }
 state=$(state)
 if [ "$state" = serving ]; then
   standby=$(sql 'SELECT pg_is_in_recovery()')

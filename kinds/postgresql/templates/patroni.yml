@@ -27,7 +27,7 @@ ctl:
   keyfile: /etc/patroni/tls/key.pem
 
 bootstrap:
-  initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8, locale-provider: builtin]
+  initdb: [data-checksums, encoding: UTF8, locale: C.UTF-8, locale-provider: builtin, sync-method: syncfs]
   post_bootstrap: psql --no-psqlrc --set ON_ERROR_STOP=1 --file /etc/patroni/roles.sql
   dcs: {{template "templates/shared.json" .}}
 postgresql:
@@ -39,7 +39,7 @@ postgresql:
   use_unix_socket: true
   use_unix_socket_repl: true
   remove_data_directory_on_rewind_failure: true
-  basebackup: {checkpoint: fast}
+  basebackup: {checkpoint: fast, sync-method: syncfs} # one flush instead of one for each file
   pre_promote: /usr/local/sbin/has-current-data
   callbacks: {on_start: /usr/local/sbin/assume-role, on_restart: /usr/local/sbin/assume-role, on_role_change: /usr/local/sbin/assume-role}
   authentication:
