@@ -23,7 +23,7 @@ systemctl start consul nomad-server
 
 # All founders have the same token, and send it as soon as there is a leader.
 bootstrap() {
-  jq --raw-input '{BootstrapSecret: .}' $nomad_token | request "" POST https://127.0.0.1:4646/v1/acl/bootstrap --data @- ||
+  printf '{"BootstrapSecret": "%s"}' "$(cat $nomad_token)" | request "" POST https://127.0.0.1:4646/v1/acl/bootstrap --data @- ||
     nomad GET acl/token/self
 }
 within 110 bootstrap
