@@ -102,6 +102,7 @@ type Interpreter struct {
 //	start NODE...            starts the VMs
 //	reports NODE...          the agents register, but have not done anything yet
 //	runs NODE STEP           the agent does its plan up to this step, or all of it
+//	begins NODE STEP         the node runs its plan, and is busy with the step
 //	fails NODE STEP N TEXT   the step fails for the Nth time
 //	silent NODE DURATION     the node has not reported for this time
 //	broken NODE TEXT         the hypervisor cannot create the VM
@@ -250,6 +251,8 @@ func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) er
 		}
 	case "runs":
 		return w.Agents.Run(args[0], args[1])
+	case "begins":
+		return w.Agents.Begin(args[0], args[1])
 	case "fails":
 		attempts, err := strconv.Atoi(args[2])
 		if err != nil {

@@ -31,6 +31,8 @@ var (
 	registerScript string
 	//go:embed scripts/certificate.sh
 	certificateScript string
+	//go:embed scripts/preload.sh
+	preloadScript string
 )
 
 // asAdmin makes kubectl use the administrator's credentials.

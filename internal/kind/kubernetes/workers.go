@@ -55,8 +55,16 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 		steps = append(steps, n.Once(p.joinedStep(n)))
 		steps = append(steps, verify(*p.view, n.Spec.Name)...)
 		steps = append(steps, policySteps(*p.view, n.Node)...)
+	} else if p.cluster.Control.Nodes.Any(initializes) {
+		steps = append(steps, plan.Step{ID: "preload", Title: "Read the programs from the disk", Command: &plan.Command{Argv: shell(preloadScript)}})
 	}
 	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps, Observe: selfObservation(p.cluster, n)}
+}
+
+// initializes reports whether a node is running kubeadm init, which leaves CPUs and disks idle at first.
+func initializes(n *node) bool {
+	result := n.Node.Report.Result(stepInit)
+	return result != nil && result.State == plan.StepRunning
 }
 
 func (p *workerPlanner) credentialsStep(n *node) plan.Step {

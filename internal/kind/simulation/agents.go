@@ -30,6 +30,11 @@ type Agents struct {
 // Run runs a node's plan up to the given step, or to the end.
 func (a *Agents) Run(name, until string) error { return a.run(name, until, nil) }
 
+// Begin runs a node's plan up to the given step, and leaves that step running.
+func (a *Agents) Begin(name, step string) error {
+	return a.run(name, step, &plan.StepResult{State: plan.StepRunning, Attempts: 1})
+}
+
 // Fail runs a node's plan up to the given step, and fails that step.
 func (a *Agents) Fail(name, step string, attempts int, text string) error {
 	return a.run(name, step, &plan.StepResult{State: plan.StepFailed, Attempts: attempts, Error: text, LogTail: "the node's log"})
