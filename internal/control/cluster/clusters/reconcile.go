@@ -69,6 +69,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 		}
 	}
 	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) {
+		r.decisions.Forget(e.ID)
 		w.Wake(e.ID)
 		switch {
 		case e.New != nil && e.Old != nil && !e.New.SameNodes(e.Old):
@@ -140,7 +141,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
 	}
-	d := k.Decide(view)
+	d := r.decisions.Decide(view, k.Decide)
 	if len(d.Issue) > 0 {
 		// New secrets change the decision, so issue requeues the cluster.
 		return 0, r.showRetry(ctx, w, id, r.issue(ctx, w, cl.ID, d.Issue))

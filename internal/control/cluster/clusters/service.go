@@ -7,6 +7,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/steady"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -59,6 +60,8 @@ type Reconciler struct {
 	*Core
 	Sessions            *hosts.Sessions
 	CertificateValidity time.Duration
+
+	decisions steady.Decisions
 }
 
 // Types returns the deployment's cluster types.

@@ -55,6 +55,8 @@ type Service struct {
 	Tracker     *Tracker
 	Replicas    *reconcile.Runner
 	Replica     string // id of this replica
+
+	hashes planHashes
 }
 
 // tokens returns the key for one-time tokens, which changes with the CA.
@@ -184,7 +186,7 @@ func (s *Service) Plan(ctx context.Context, id, hash string, wait time.Duration)
 		if store.IgnoreNotFound(err) != nil {
 			return nil, err
 		}
-		if err == nil && p.Hash() != hash {
+		if err == nil && s.hashes.of(p) != hash {
 			if current || !s.Replicas.Shared() {
 				return p, nil
 			}

@@ -87,6 +87,7 @@ func (s *Service) Run(ctx context.Context) {
 			s.Tracker.notify(e.ID)
 			if e.New == nil {
 				s.Tracker.forget(e.ID)
+				s.hashes.forget(e.ID)
 			}
 		}
 	}()

@@ -1,0 +1,97 @@
+// Package steady spares a healthy cluster the decisions that cannot differ from its last one.
+//
+// A decision depends only on its view. In an idle cluster, only two parts of that change: the time, and
+// the silence of each node. Kinds compare both with thresholds. So if a kind decides the same for
+// now as for a later time with quieter nodes, the decision also holds in between.
+package steady
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const (
+	// horizon is the longest time for which a decision is reused.
+	horizon = 5 * time.Minute
+	// usualSilence is the time of two heartbeats. A cluster with a quieter node gets new decisions.
+	usualSilence = 20 * time.Second
+)
+
+// Decisions remembers the last decision of each healthy cluster. The zero value is ready, and safe
+// for concurrent use.
+type Decisions struct{ memos sync.Map }
+
+// memo is a view without its times, and a decision that holds from one time until before another.
+type memo struct {
+	view        kind.View
+	decision    kind.Decision
+	from, until int64
+}
+
+// Decide returns what decide would, except for the times of conditions. The caller may set the
+// decision's fields and append to its conditions, but must not change anything else in it.
+func (s *Decisions) Decide(v kind.View, decide func(kind.View) kind.Decision) kind.Decision {
+	id := v.Cluster.ID
+	if v.Cluster.TaskID != "" || hasSilentNode(&v) {
+		s.Forget(id)
+		return decide(v)
+	}
+	next := &memo{view: *at(&v, 0, 0)}
+	stored, _ := s.memos.Load(id)
+	last, known := stored.(*memo)
+	unchanged := known && reflect.DeepEqual(&last.view, &next.view) // most parts are the same pointers
+	if unchanged && last.from <= v.Now && v.Now < last.until {
+		return last.decision
+	}
+	d := decide(v)
+	if unchanged && isCalm(d) { // looking ahead would not pay for a cluster that keeps changing
+		until := v.Now + horizon.Milliseconds()
+		if later := timeless(decide(*at(&v, until, usualSilence))); reflect.DeepEqual(timeless(d), later) {
+			next.decision, next.from, next.until = later, v.Now, until
+		}
+	}
+	s.memos.Store(id, next)
+	return d
+}
+
+// Forget frees the memory of a cluster's decision.
+func (s *Decisions) Forget(clusterID string) { s.memos.Delete(clusterID) }
+
+func hasSilentNode(v *kind.View) bool {
+	isSilent := func(n kind.Node) bool { return n.Silent > usualSilence.Milliseconds() }
+	return v != nil && (slices.ContainsFunc(v.Nodes, isSilent) || hasSilentNode(v.Provider))
+}
+
+// at returns a copy of a view with another time, in which all nodes have the same silence.
+func at(v *kind.View, now int64, silence time.Duration) *kind.View {
+	if v == nil {
+		return nil
+	}
+	moved := *v
+	moved.Now, moved.Nodes, moved.Provider = now, slices.Clone(v.Nodes), at(v.Provider, now, silence)
+	for i := range moved.Nodes {
+		moved.Nodes[i].Silent = silence.Milliseconds()
+	}
+	return &moved
+}
+
+// isCalm reports whether nothing is wrong, and nothing is left to do. Some remedies repeat
+// periodically, so two equal decisions prove nothing about a cluster in trouble.
+func isCalm(d kind.Decision) bool {
+	work := len(d.Issue) + len(d.Apply) + len(d.Stop) + len(d.Remove) + len(d.Replace)
+	isWrong := func(c model.Condition) bool { return c.Status != "True" }
+	return d.Ready && work == 0 && !slices.ContainsFunc(d.Conditions, isWrong)
+}
+
+func timeless(d kind.Decision) kind.Decision {
+	d.Conditions = slices.Clip(slices.Clone(d.Conditions))
+	for i := range d.Conditions {
+		d.Conditions[i].Time = 0
+	}
+	return d
+}

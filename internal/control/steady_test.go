@@ -1,0 +1,50 @@
+package control_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/pleiad/pleiad/internal/control/cluster/steady"
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/kubernetes"
+	"github.com/pleiad/pleiad/internal/kind/simulation"
+)
+
+// idleView returns the view of a Kubernetes cluster that has nothing left to do.
+func idleView(t testing.TB) kind.View {
+	t.Helper()
+	w := controltest.New(t, func(*controltest.World) {})
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(8), "h1")
+	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, withMasters("demo", 1, 2)))
+	view, err := s.Clusters.View(getCluster(w, id))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var own kind.View // the simulation changes it
+	if raw, err := json.Marshal(view); err != nil || json.Unmarshal(raw, &own) != nil {
+		t.Fatalf("cannot copy the view: %v", err)
+	}
+	world := simulation.Of(kubernetes.Kind{}, own)
+	if err := world.RunAll(); err != nil {
+		t.Fatal(err)
+	}
+	for i := range world.View.Nodes {
+		world.View.Nodes[i].Silent = 0
+	}
+	return world.View
+}
+
+func TestIdleKubernetesReusesItsDecisions(t *testing.T) {
+	t.Parallel()
+	var decisions steady.Decisions
+	view, calls := idleView(t), 0
+	for range 20 {
+		view.Now += 15_000
+		decisions.Decide(view, func(v kind.View) kind.Decision { calls++; return kubernetes.Kind{}.Decide(v) })
+	}
+	if calls != 3 {
+		t.Errorf("got %d decisions in five minutes, want the first, the second and one that looks ahead", calls)
+	}
+}
