@@ -118,12 +118,12 @@ func (b *bench) compareClusters(hand, ours []milestones) {
 		}
 		b.table.add(row{label, seconds(median(o)), "by hand " + seconds(median(h)), ratio(median(o), median(h)), goal})
 	}
-	compare(fmt.Sprintf("cluster of 1+2 from request to READY, median of %d", len(ours)), "0.45", func(m milestones) float64 { return m.ready })
+	compare(fmt.Sprintf("cluster of 1+2 from request to READY, median of %d", len(ours)), "0.40", func(m milestones) float64 { return m.ready })
 	compare("  until the containers have started (by hand: booted)", "", func(m milestones) float64 { return m.launched })
 	compare("  until the control plane answers", "", func(m milestones) float64 { return m.api })
 	compare("  until the workers have joined", "", func(m milestones) float64 { return m.joined })
 	tail := func(m milestones) float64 { return m.ready - m.joined }
-	compare("  from then until all nodes are Ready and DNS works", "", tail)
+	compare("  from then until all nodes are Ready and DNS works", "0.5", tail)
 }
 
 // boxClient returns an administrator's client for the devbox.

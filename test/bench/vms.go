@@ -45,7 +45,7 @@ func (b *bench) standaloneVMs(ctx context.Context, c *client.Client, dir, projec
 		return err
 	}
 	b.table.add(row{fmt.Sprintf("VMs created on one host, from request to STOPPED, %d at once", parallelVMs),
-		rate(totalVMs / ours), "lxc init " + rate(totalVMs/hand), ratio(hand, ours), ""})
+		rate(totalVMs / ours), "lxc init " + rate(totalVMs/hand), ratio(hand, ours), "0.9"})
 
 	vms, err := c.VMs.List(ctx, project)
 	if err != nil {
