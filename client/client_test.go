@@ -291,6 +291,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Tasks.List(ctx); return err },
 		func() error { _, err := c.Tasks.Get(ctx, id); return err },
 		func() error { _, err := c.Tasks.Cancel(ctx, id); return err },
+		func() error { _, err := c.Tasks.Timeline(ctx, id); return err },
 		func() error { _, err := c.Tasks.Wait(ctx, id, nil); return err },
 	} {
 		if err := call(); err != nil {
