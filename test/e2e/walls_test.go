@@ -169,6 +169,9 @@ func finishRotation(t *testing.T, b *box) {
 	}
 }
 
+// openFirewall removes a node's rules. It keeps their table, or Pleiad would load them again during the test.
+const openFirewall = "nft flush table inet pleiad"
+
 // testIntrusion sends packets to a pod with its node's firewall, without it, and with the rules
 // that the node loads when it boots.
 func testIntrusion(t *testing.T, attacker machine, victim, other webPod, service string) {
@@ -193,7 +196,7 @@ func testIntrusion(t *testing.T, attacker machine, victim, other webPod, service
 	}
 	attack(false)
 	for _, p := range []webPod{victim, other} {
-		p.node.exec(t, "nft delete table inet pleiad")
+		p.node.exec(t, openFirewall)
 	}
 	attack(true)
 	for _, p := range []webPod{victim, other} {
@@ -212,7 +215,7 @@ func testLeak(t *testing.T, from wiretest.Namespace, node, neighbor machine, clu
 
 	leak := wiretest.Datagram{From: from, To: neighbor.Namespace, Destination: clusterIP, Port: 9}
 	leak.Expect(t, "a packet for "+clusterIP+" leaves the node", false)
-	node.exec(t, "nft delete table inet pleiad")
+	node.exec(t, openFirewall)
 	leak.Expect(t, "a packet for "+clusterIP+" leaves a node without a firewall", true)
 	node.exec(t, "systemctl start pleiad-firewall")
 }
@@ -306,7 +309,7 @@ func testSwarmFirewall(t *testing.T, b *box, d *docker, cluster string) {
 		ip neighbour add "$2" dev forged lladdr "$3"`, node.address, inner, victim.Interface(t, "eth0").HardwareAddr.String())
 	forged := wiretest.Datagram{From: attacker, To: victim, Destination: inner, Port: 9}
 	forged.Expect(t, "forged VXLAN", false)
-	node.exec(t, "nft delete table inet pleiad")
+	node.exec(t, openFirewall)
 	forged.Expect(t, "forged VXLAN without the firewall", true)
 	node.exec(t, "systemctl start pleiad-firewall")
 }
