@@ -25,6 +25,7 @@ func TestReports(t *testing.T) {
 	b := newBox(t, 19)
 	for name, test := range map[string]func(*testing.T, *box){
 		"kubernetes": replayInKubernetes, "nomad": replayInNomad, "swarm": replayInSwarm, "first token": raceForFirstToken,
+		"returned vote": shrinkAfterPromotions,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -138,6 +139,22 @@ func raceForFirstToken(t *testing.T, b *box) {
 	b.awaitHealthy(t, k.name, 2)
 	stop()
 	k.delete(t)
+}
+
+// shrinkAfterPromotions removes Nomad servers that have a vote when they are told to leave, as after
+// a promotion by autopilot. They stop without telling the others.
+func shrinkAfterPromotions(t *testing.T, b *box) {
+	d := database{newKindTrial(t, b, "../../kinds/nomad")}
+	d.name, d.counts = "votes", map[string]int{"server": 3, "client": 1}
+	d.shape = d.counts
+	d.uploadChanged(t, "v1.6.3", func(files map[string]string) {
+		files["kind.yaml"] = strings.Replace(files["kind.yaml"], "demote: scripts/demote.sh", `demote: "true"`, 1)
+		files["scripts/leave.sh"] = strings.Replace(files["scripts/leave.sh"], "KillSignal=SIGINT", "KillSignal=SIGKILL", 1)
+	})
+	d.createCluster(t, d.name)
+	d.resize(t, "server", 1)
+	b.awaitHealthy(t, d.name, 2)
+	d.delete(t)
 }
 
 // expireSwarmCertificate gives a swarm a CA whose key it knows, and the manager a certificate that has expired.

@@ -46,6 +46,12 @@ agent_answers() { request "" GET "https://127.0.0.1:4646/v1/agent/health?type=no
 # client_ids NAME prints the ids under which a client is registered.
 client_ids() { query nomad nodes --arg name "$1" '.[] | select(.Name == $name).ID'; }
 
+# peer_id nomad|consul ADDRESS:PORT prints a server's id in Raft, or nothing if it is no peer.
+peer_id() { query "$1" operator/raft/configuration --arg peer "$2" '.Servers[] | select(.Address == $peer).ID'; }
+
+# remove_peer nomad|consul ADDRESS:PORT
+remove_peer() { id=$(peer_id "$1" "$2") && { [ -z "$id" ] || "$1" DELETE "operator/raft/peer?id=$id"; }; }
+
 # forget_in_consul NAME removes a node and its services from the catalog.
 forget_in_consul() {
   has_consul || return 0
