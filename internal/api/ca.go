@@ -14,6 +14,8 @@ type Authority interface {
 	Status(ctx context.Context) (model.CAStatus, error)
 	StartRotation(ctx context.Context) (*model.Task, error)
 	FinishRotation(ctx context.Context, op model.CAFinishOperation) (*model.Task, error)
+	// Awaits reports whether a rotation waits for a node's confirmation.
+	Awaits(nodeID string) bool
 	// Confirm notes the fingerprints of the CAs that a node has saved.
 	Confirm(ctx context.Context, nodeID string, saved []string) error
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -64,6 +65,8 @@ type Config struct {
 	Healthy func(context.Context) error
 	// Life ends when the server begins to stop. Event streams and long polls end with it.
 	Life context.Context
+	// Links has the goroutines of nodes' links, which outlast their requests and end with Life.
+	Links *sync.WaitGroup
 	// HeartbeatInterval is how often nodes should send heartbeats; 0 means 10 seconds.
 	HeartbeatInterval time.Duration
 }

@@ -105,6 +105,10 @@ func (a *fakeNodes) Report(_ context.Context, _ string, r plan.Report) error {
 	return nil
 }
 
+func (a *fakeNodes) PlanHash(string) (string, error) { return "", nil }
+
+func (a *fakeNodes) FollowPlan(string, func()) (stop func()) { return func() {} }
+
 func (a *fakeNodes) Heartbeat(context.Context, string) error { return nil }
 
 func (a *fakeNodes) ControllerURLs(id string) []string { return []string{"https://first-for-" + id} }

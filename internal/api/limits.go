@@ -16,8 +16,8 @@ import (
 type limits struct {
 	now func() time.Time
 
-	reads, changes, logins, manual, nodeKiB throttle.Rate
-	open, openOfNode, consoles              throttle.Slots
+	reads, changes, logins, manual, nodeKiB, beats throttle.Rate
+	open, openOfNode, consoles                     throttle.Slots
 }
 
 func newLimits() *limits {
@@ -28,6 +28,7 @@ func newLimits() *limits {
 		logins:     throttle.Rate{Burst: 100, Interval: 200 * time.Millisecond},
 		manual:     throttle.Rate{Burst: 300, Interval: 200 * time.Millisecond},
 		nodeKiB:    throttle.Rate{Burst: 10 << 10, Interval: 4 * time.Millisecond},
+		beats:      throttle.Rate{Burst: 100, Interval: 100 * time.Millisecond},
 		open:       throttle.Slots{Max: 64},
 		consoles:   throttle.Slots{Max: 8},
 		openOfNode: throttle.Slots{Max: 8},

@@ -28,6 +28,10 @@ type Nodes interface {
 	// Plan waits until the plan of a node has another hash, and returns it. If that takes
 	// longer than wait, it returns nil.
 	Plan(ctx context.Context, nodeID, hash string, wait time.Duration) (*plan.Plan, error)
+	// PlanHash returns the hash of a node's plan, or "" if it has none.
+	PlanHash(nodeID string) (string, error)
+	// FollowPlan calls changed, which must not block, whenever PlanHash may have another result.
+	FollowPlan(nodeID string, changed func()) (stop func())
 	Report(ctx context.Context, nodeID string, report plan.Report) error
 	Heartbeat(ctx context.Context, nodeID string) error
 	// ControllerURLs lists the servers that the node can use, the preferred one first.
@@ -44,6 +48,7 @@ func agentRoutes(s *server) {
 	s.handle("POST "+wire.PathRegister, route{maxBody: wire.MaxRequest}, a.register)
 	s.handle("POST "+wire.PathRenew, route{maxBody: wire.MaxRequest}, a.renew)
 	s.handle("GET "+wire.PathPlan, route{stream: true, quiet: true}, a.plan)
+	s.handle("GET "+wire.PathLink, route{stream: true, quiet: true}, a.link)
 	s.handle("POST "+wire.PathReport, route{maxBody: wire.MaxReport, quiet: true}, a.report)
 	s.handle("POST "+wire.PathHeartbeat, route{maxBody: wire.MaxRequest, quiet: true}, a.heartbeat)
 }
@@ -155,7 +160,7 @@ func (a agents) report(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = a.s.Nodes.Report(r.Context(), in.NodeID, in)
 	}
-	a.answer(w, r, a.guidance(r), err)
+	a.answer(w, r, a.s.guidance(nodeOf(r)), err)
 }
 
 func (a agents) heartbeat(w http.ResponseWriter, r *http.Request) {
@@ -170,12 +175,12 @@ func (a agents) heartbeat(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = a.s.Authority.Confirm(r.Context(), in.NodeID, in.CAs)
 	}
-	a.answer(w, r, a.guidance(r), err)
+	a.answer(w, r, a.s.guidance(nodeOf(r)), err)
 }
 
-func (a agents) guidance(r *http.Request) wire.Answer {
-	trust, _ := a.s.Authority.Trust() // without CAs in the answer, the node keeps its own
-	return wire.Answer{HeartbeatSeconds: int(a.s.HeartbeatInterval.Seconds()), Controllers: a.s.Nodes.ControllerURLs(nodeOf(r)), CAs: trust.Fingerprints()}
+func (s *server) guidance(nodeID string) wire.Answer {
+	trust, _ := s.Authority.Trust() // without CAs in the answer, the node keeps its own
+	return wire.Answer{HeartbeatSeconds: int(s.HeartbeatInterval.Seconds()), Controllers: s.Nodes.ControllerURLs(nodeID), CAs: trust.Fingerprints()}
 }
 
 func (a agents) answer(w http.ResponseWriter, r *http.Request, v any, err error) {

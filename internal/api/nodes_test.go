@@ -59,6 +59,8 @@ func TestNodeRequests(t *testing.T) {
 	}
 	parse[wire.Answer](n, n.do("POST", wire.PathHeartbeat, "", `{"nodeId":"1"}`), http.StatusOK)
 
+	n.refused(n.do("GET", wire.PathLink, "", nil), http.StatusBadRequest, model.CodeInvalidEntity) // no upgrade
+
 	// A node can only send requests for itself.
 	n.refused(n.do("POST", wire.PathReport, "", `{"nodeId":"2"}`), http.StatusForbidden, model.CodeAccessForbidden)
 	n.refused(n.do("POST", wire.PathHeartbeat, "", `{}`), http.StatusForbidden, model.CodeAccessForbidden)

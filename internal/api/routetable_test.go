@@ -297,6 +297,7 @@ var table = []struct {
 	{"POST /node/v1/register", anyone, "", `{"token":"once","csr":"csr"}`},
 	{"POST /node/v1/renew", nodesOnly, "", `{"csr":"csr"}`},
 	{"GET /node/v1/plan", nodesOnly, "", ""},
+	{"GET /node/v1/link", nodesOnly, "", ""},
 	{"POST /node/v1/report", nodesOnly, "", `{"nodeId":"1"}`},
 	{"POST /node/v1/heartbeat", nodesOnly, "", `{"nodeId":"1"}`},
 

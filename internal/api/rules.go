@@ -39,6 +39,7 @@ var rules = map[string]rule{
 	"POST /openidconnect/token":   {audience: login},
 	"POST /node/v1/renew":         {audience: node},
 	"GET /node/v1/plan":           {audience: node},
+	"GET /node/v1/link":           {audience: node},
 	"POST /node/v1/report":        {audience: node},
 	"POST /node/v1/heartbeat":     {audience: node},
 	"GET /replica/v1/images/{id}": {audience: replica},

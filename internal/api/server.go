@@ -86,6 +86,9 @@ func newNounServer(cfg Config) *server {
 	if cfg.Life == nil {
 		cfg.Life = context.Background()
 	}
+	if cfg.Links == nil {
+		cfg.Links = new(sync.WaitGroup)
+	}
 	if cfg.Metrics == nil {
 		cfg.Metrics = prometheus.NewRegistry()
 	}

@@ -396,6 +396,7 @@ type fakeAuthority struct{ *calls }
 
 func (fakeAuthority) Trust() (pki.Trust, error)                       { return nil, nil }
 func (fakeAuthority) Status(context.Context) (model.CAStatus, error)  { return model.CAStatus{}, nil }
+func (fakeAuthority) Awaits(string) bool                              { return false }
 func (fakeAuthority) Confirm(context.Context, string, []string) error { return nil }
 func (f fakeAuthority) StartRotation(context.Context) (*model.Task, error) {
 	return f.record("StartRotation")

@@ -28,6 +28,9 @@ import (
 // poll.
 const requestTimeout = 10 * time.Second
 
+// idleTimeout ends the connection for requests soon, so that an idle node has only its link.
+const idleTimeout = 5 * time.Second
+
 // ErrBadPlan means that the agent received a plan it cannot use: it is too large, invalid,
 // or contains unknown fields.
 var ErrBadPlan = errors.New("plan refused")
@@ -43,6 +46,7 @@ type Client struct {
 	fingerprint string
 	dial        DialFunc
 	order       failover.Order[string]
+	linking     chan struct{} // holds one element while a link is being opened
 
 	mu sync.Mutex
 	// urls are the URLs of all controllers: first those learned from a controller, then bootstrap.
@@ -54,6 +58,9 @@ type Client struct {
 	// http uses roots and cert. It is replaced when these change, since open connections keep
 	// their identity.
 	http *http.Client
+	// link is nil or down if the node has none. No new one is opened before linkAfter.
+	link      *uplink
+	linkAfter time.Time
 }
 
 // NewClient returns a client for the controllers in b. It trusts only b's CA. If b contains
@@ -63,7 +70,7 @@ func NewClient(b bootstrap.Bootstrap, dial DialFunc) (*Client, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: requestTimeout}).DialContext
 	}
-	c := &Client{fingerprint: strings.ToLower(b.CAFingerprint), dial: dial}
+	c := &Client{fingerprint: strings.ToLower(b.CAFingerprint), dial: dial, linking: make(chan struct{}, 1)}
 	for _, u := range b.ControllerURLs {
 		c.bootstrap = append(c.bootstrap, strings.TrimSuffix(u, "/"))
 	}
@@ -113,7 +120,7 @@ func (c *Client) SetControllers(urls []string) bool {
 	return true
 }
 
-// Close closes idle connections.
+// Close closes the link and idle connections.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,6 +128,8 @@ func (c *Client) Close() {
 }
 
 func (c *Client) dropLocked() {
+	c.link.close()
+	c.linkAfter = time.Time{}
 	if c.http != nil {
 		c.http.CloseIdleConnections()
 		c.http = nil
@@ -150,14 +159,24 @@ func (c *Client) Report(ctx context.Context, r plan.Report) (wire.Answer, error)
 
 // Heartbeat tells the controllers that the node is alive.
 func (c *Client) Heartbeat(ctx context.Context, h wire.Heartbeat) (wire.Answer, error) {
+	notice, err := c.beatOverLink(ctx)
+	switch {
+	case err != nil:
+		return wire.Answer{}, err
+	case notice != nil && !notice.WantsHeartbeat:
+		return notice.Answer, nil
+	}
 	var out wire.Answer
-	err := c.post(ctx, wire.PathHeartbeat, h, &out)
+	err = c.post(ctx, wire.PathHeartbeat, h, &out)
 	return out, err
 }
 
 // Plan waits until there is a plan with a different hash. If there is none after the time wait, it
 // returns nil. The error wraps ErrBadPlan if the plan cannot be used.
 func (c *Client) Plan(ctx context.Context, hash string, wait time.Duration) (*plan.Plan, error) {
+	if l, err := c.linked(ctx); err != nil || l != nil && !l.awaitOtherPlan(ctx, hash, wait) {
+		return nil, err
+	}
 	q := url.Values{wire.QueryHash: {hash}, wire.QueryWait: {wait.String()}}
 	status, body, err := c.do(ctx, http.MethodGet, wire.PathPlan+"?"+q.Encode(), nil, plan.MaxPlan, wait+requestTimeout)
 	switch {
@@ -207,7 +226,7 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, limit
 			return failover.Abandoned, err
 		case err != nil:
 			return failover.Failed, err
-		case status >= 500, status == http.StatusTooManyRequests:
+		case isOverloaded(status):
 			return failover.Failed, refusal(status, answer)
 		case status >= 300:
 			return failover.Answered, refusal(status, answer)
@@ -215,6 +234,10 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, limit
 		return failover.Answered, nil
 	})
 	return status, answer, err
+}
+
+func isOverloaded(status int) bool {
+	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
 }
 
 var errTooLarge = errors.New("the answer is too large")
@@ -282,13 +305,18 @@ func (c *Client) session(ctx context.Context, base string) (*http.Client, error)
 	return c.http, nil
 }
 
-func (c *Client) newSession() *http.Client {
+// tlsConfig requires that the caller holds c.mu.
+func (c *Client) tlsConfig() *tls.Config {
 	conf := &tls.Config{RootCAs: c.roots, MinVersion: tls.VersionTLS13}
 	if c.cert != nil {
 		conf.Certificates = []tls.Certificate{*c.cert}
 	}
-	transport := failover.Transport(conf) // never with a proxy: tokens and plans are only for the controllers
-	transport.DialContext = c.dial
+	return conf
+}
+
+func (c *Client) newSession() *http.Client {
+	transport := failover.Transport(c.tlsConfig()) // never with a proxy: tokens and plans are only for the controllers
+	transport.DialContext, transport.IdleConnTimeout = c.dial, idleTimeout
 	return failover.Client(transport)
 }
 

@@ -181,6 +181,8 @@ type controller struct {
 	serials     map[string]bool // serial numbers of the client certificates seen
 	answer      wire.Answer
 	slow        time.Duration // delay before a report is read
+
+	linksRefused int
 }
 
 func newController(t *testing.T) *controller {
@@ -194,12 +196,16 @@ func newController(t *testing.T) *controller {
 // serve starts the controller on a listener.
 func (c *controller) serve(l net.Listener, cert tls.Certificate) *httptest.Server {
 	s := &httptest.Server{Listener: l, Config: &http.Server{Handler: c, ErrorLog: log.New(io.Discard, "", 0)}}
+	s.TLS = c.tlsConfig(cert)
+	s.StartTLS()
+	return s
+}
+
+func (c *controller) tlsConfig(cert tls.Certificate) *tls.Config {
 	pool := x509.NewCertPool()
 	pool.AddCert(c.ca.cert)
 	pool.AddCert(c.next.cert)
-	s.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.VerifyClientCertIfGiven, ClientCAs: pool}
-	s.StartTLS()
-	return s
+	return &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.VerifyClientCertIfGiven, ClientCAs: pool}
 }
 
 func (c *controller) allow(token, node string, life time.Duration) {
@@ -280,6 +286,9 @@ func (c *controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answerJSON(w, wire.Credentials{Certificate: certPEM(c.ca.issue(c.t, node, csr.PublicKey, c.certLife).Raw), CA: c.formerCA + c.ca.pem()})
 	case wire.PathPlan:
 		c.plan(w, r)
+	case wire.PathLink: // see linker
+		c.linksRefused++
+		answerError(w, model.Errorf(model.CodeNotFound, "unknown path"))
 	case wire.PathReport:
 		var rep plan.Report
 		decode(c.t, r, &rep)

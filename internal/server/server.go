@@ -113,13 +113,15 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		o.Logger.Warn("cannot offer the command line for download", "directory", o.Downloads, "error", err)
 	}
-	handler := offered.before(api.New(apiConfig(ctx, o, st, identity, controller, files)))
+	var open sync.WaitGroup // requests, and the links of nodes
+	config := apiConfig(ctx, o, st, identity, controller, files)
+	config.Links = &open
+	handler := offered.before(api.New(config))
 	running, err := o.announce(ctx, controller, identity, files, sockets, endpoints)
 	if err != nil {
 		return err
 	}
 	tlsConfig, fingerprint := running.certificate.tlsConfig(), running.certificate.issuer()
-	var open sync.WaitGroup // requests
 	srv := api.NewHTTPServer(counted(&open, identity.withCurrentCAs(handler)), tlsConfig, o.Logger)
 	requests, cancelRequests := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelRequests()

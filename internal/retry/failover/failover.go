@@ -26,6 +26,11 @@ type Order[R comparable] struct{ first atomic.Pointer[R] }
 // Prefer makes a replica the first to ask.
 func (o *Order[R]) Prefer(replica R) { o.first.Store(&replica) }
 
+// Avoid makes a replica the last to ask.
+func (o *Order[R]) Avoid(replicas []R, replica R) {
+	o.Prefer(replicas[(slices.Index(replicas, replica)+1)%len(replicas)])
+}
+
 // Of returns the replicas in the order in which to ask them.
 func (o *Order[R]) Of(replicas []R) []R {
 	i := 0
@@ -43,14 +48,14 @@ func (o *Order[R]) Try(ctx context.Context, replicas []R, attempt func(R) (Outco
 	}
 	var failures []error
 	replicas = o.Of(replicas)
-	for i, replica := range replicas {
+	for _, replica := range replicas {
 		outcome, err := attempt(replica)
 		switch outcome {
 		case Answered:
 			o.Prefer(replica)
 			return err
 		case Failed: // a replica that hangs must not use up the time of the next call too
-			o.Prefer(replicas[(i+1)%len(replicas)])
+			o.Avoid(replicas, replica)
 		}
 		failures = append(failures, err)
 		if outcome == Abandoned || ctx.Err() != nil {

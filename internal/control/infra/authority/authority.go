@@ -98,6 +98,16 @@ func (s *Service) pending(trust pki.Trust) (names []string, err error) {
 	return names, err
 }
 
+// Awaits reports whether a rotation waits for a node to confirm the next CA.
+func (s *Service) Awaits(nodeID string) bool {
+	trust, err := s.Trust()
+	if err != nil || len(trust) == 1 {
+		return false
+	}
+	e, err := nodes.Enrollments.Get(s.Store, nodeID)
+	return err != nil || e.ConfirmedCA != trust.Newest().Fingerprint()
+}
+
 // Confirm records that a node has saved the next CA, if that is among the given fingerprints.
 func (s *Service) Confirm(ctx context.Context, nodeID string, saved []string) error {
 	trust, err := s.Trust()

@@ -177,8 +177,14 @@ func (s *Service) Plan(ctx context.Context, id, hash string, wait time.Duration)
 	request := ctx
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+	changed := make(chan struct{}, 1)
+	defer s.FollowPlan(id, func() { // before reading the plan, so that no change is missed
+		select {
+		case changed <- struct{}{}:
+		default:
+		}
+	})()
 	for current := false; ; {
-		changed := s.Tracker.changed(id) // subscribe before reading the plan, so that no change is missed
 		if _, err := store.Lookup(s.Store, store.VMs, id, model.CodeVMNotFound); err != nil {
 			return nil, err
 		}
@@ -206,6 +212,23 @@ func (s *Service) Plan(ctx context.Context, id, hash string, wait time.Duration)
 			return nil, nil
 		}
 	}
+}
+
+// PlanHash returns the hash of a node's plan, or "" if it has none.
+func (s *Service) PlanHash(id string) (string, error) {
+	if err := s.Replicas.InContact(); err != nil {
+		return "", err
+	}
+	p, err := Plans.Get(s.Store, id)
+	if err != nil {
+		return "", store.IgnoreNotFound(err)
+	}
+	return s.hashes.of(p), nil
+}
+
+// FollowPlan calls changed, which must not block, whenever PlanHash may have another result.
+func (s *Service) FollowPlan(id string, changed func()) (stop func()) {
+	return s.Tracker.follow(id, changed)
 }
 
 // Report records what a node reports.

@@ -40,6 +40,7 @@ func (s *Service) ShareHeartbeats(session *reconcile.Session) func(context.Conte
 	// This replica may have missed heartbeats while it had no session.
 	s.Tracker.restart(s.Now())
 	return func(ctx context.Context) {
+		defer s.Tracker.notifyAll() // nodes should turn to a replica that is in contact
 		last := s.Now()
 		tick := time.NewTicker(shareInterval)
 		defer tick.Stop()

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"maps"
 	"slices"
 	"sync"
 )
@@ -15,17 +16,17 @@ type Tracker struct {
 
 	mu      sync.Mutex
 	started int64
-	heard   map[string]int64         // last contact with this replica
-	remote  map[string]int64         // last contact according to other replicas or the store
-	beats   map[string]int64         // last real contact with any replica; a reset does not count
-	waiting map[string]chan struct{} // closed when the node's plan changes
+	heard   map[string]int64     // last contact with this replica
+	remote  map[string]int64     // last contact according to other replicas or the store
+	beats   map[string]int64     // last real contact with any replica; a reset does not count
+	waiting map[string][]*func() // called when the node's plan changes
 }
 
 // NewTracker returns an empty Tracker.
 func NewTracker(now int64) *Tracker {
 	return &Tracker{
 		urgent: make(chan struct{}, 1), started: now,
-		heard: map[string]int64{}, remote: map[string]int64{}, beats: map[string]int64{}, waiting: map[string]chan struct{}{},
+		heard: map[string]int64{}, remote: map[string]int64{}, beats: map[string]int64{}, waiting: map[string][]*func(){},
 	}
 }
 
@@ -98,24 +99,35 @@ func (t *Tracker) Silent(id string, now int64) int64 {
 	return max(0, now-max(t.heard[id], t.remote[id], t.started))
 }
 
-// changed returns a channel that is closed when the node's plan changes next.
-func (t *Tracker) changed(id string) <-chan struct{} {
+// follow calls changed whenever the node's plan changes, until stop is called.
+func (t *Tracker) follow(id string, changed func()) (stop func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	ch := t.waiting[id]
-	if ch == nil {
-		ch = make(chan struct{})
-		t.waiting[id] = ch
+	t.waiting[id] = append(t.waiting[id], &changed)
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.waiting[id] = slices.DeleteFunc(t.waiting[id], func(f *func()) bool { return f == &changed })
+		if len(t.waiting[id]) == 0 {
+			delete(t.waiting, id)
+		}
 	}
-	return ch
 }
 
 func (t *Tracker) notify(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if ch := t.waiting[id]; ch != nil {
-		close(ch)
-		delete(t.waiting, id)
+	for _, changed := range t.waiting[id] {
+		(*changed)()
+	}
+}
+
+func (t *Tracker) notifyAll() {
+	t.mu.Lock()
+	ids := slices.Collect(maps.Keys(t.waiting))
+	t.mu.Unlock()
+	for _, id := range ids {
+		t.notify(id)
 	}
 }
 

@@ -1,0 +1,216 @@
+package node
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/node/wire"
+	"github.com/pleiad/pleiad/internal/retry/failover"
+)
+
+// linkPause is how long a node uses long polls after a controller has refused a link, as those
+// before v0.6.0 do.
+const linkPause = 5 * time.Minute
+
+// uplink is the node's end of a link; see wire.PathLink.
+type uplink struct {
+	controller string
+	conn       io.ReadWriteCloser
+	state      atomic.Pointer[linkState]
+	answered   chan struct{} // holds one element if the controller has answered a beat
+	down       chan struct{} // closed when the link has ended
+}
+
+// linkState is the latest notice of a link.
+type linkState struct {
+	wire.Notice
+	outdated chan struct{} // closed when another notice arrives
+}
+
+// startUplink reads from an upgraded connection until it ends. It returns after the first notice.
+func startUplink(ctx context.Context, controller string, conn io.ReadWriteCloser) (*uplink, error) {
+	l := &uplink{controller: controller, conn: conn, answered: make(chan struct{}, 1), down: make(chan struct{})}
+	empty := &linkState{outdated: make(chan struct{})}
+	l.state.Store(empty)
+	go l.read()
+	select {
+	case <-empty.outdated:
+		return l, nil
+	case <-l.down:
+	case <-ctx.Done():
+	}
+	l.close()
+	return nil, fmt.Errorf("%s sent no notice over the link", controller)
+}
+
+func (l *uplink) read() {
+	defer close(l.down)
+	defer func() { _ = l.conn.Close() }()
+	lines := bufio.NewScanner(l.conn)
+	lines.Buffer(make([]byte, 512), wire.MaxAnswer)
+	for lines.Scan() {
+		if len(lines.Bytes()) == 0 {
+			select {
+			case l.answered <- struct{}{}:
+			default:
+			}
+			continue
+		}
+		next := &linkState{outdated: make(chan struct{})}
+		if json.Unmarshal(lines.Bytes(), &next.Notice) != nil {
+			return
+		}
+		close(l.state.Swap(next).outdated)
+	}
+}
+
+// close ends the link, and waits for its reader. It works on a nil link.
+func (l *uplink) close() {
+	if l != nil {
+		_ = l.conn.Close()
+		<-l.down
+	}
+}
+
+// isUp works on a nil link.
+func (l *uplink) isUp() bool {
+	if l == nil {
+		return false
+	}
+	select {
+	case <-l.down:
+		return false
+	default:
+		return true
+	}
+}
+
+// beat sends a heartbeat, and returns when the controller has answered or the link has ended.
+func (l *uplink) beat() {
+	if _, err := l.conn.Write([]byte{wire.Beat}); err != nil {
+		l.close()
+	}
+	select {
+	case <-l.answered:
+	case <-l.down:
+	}
+}
+
+// awaitOtherPlan reports whether the controller has a plan with another hash, or gets one in time.
+func (l *uplink) awaitOtherPlan(ctx context.Context, hash string, wait time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	for {
+		state := l.state.Load()
+		if state.PlanHash != hash && state.PlanHash != "" {
+			return true
+		}
+		select {
+		case <-state.outdated:
+		case <-l.down:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// beatOverLink sends a heartbeat over the link, or by opening one. It returns nil if the node has no link.
+func (c *Client) beatOverLink(ctx context.Context) (*wire.Notice, error) {
+	c.mu.Lock()
+	l, urls := c.link, c.urls
+	c.mu.Unlock()
+	if l.isUp() {
+		limited, cancel := context.WithTimeout(ctx, requestTimeout)
+		stop := context.AfterFunc(limited, func() {
+			c.order.Avoid(urls, l.controller) // first, because the request for a plan opens the next link at once
+			l.close()
+		})
+		l.beat()
+		stop()
+		cancel()
+	}
+	l, err := c.linked(ctx)
+	if l == nil {
+		return nil, err
+	}
+	return &l.state.Load().Notice, nil
+}
+
+// linked returns the node's link, and opens one if necessary. Without a link and without an error,
+// the caller must use ordinary requests. Those also bring the reason for a refusal.
+func (c *Client) linked(ctx context.Context) (*uplink, error) {
+	select {
+	case c.linking <- struct{}{}:
+		defer func() { <-c.linking }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	c.mu.Lock()
+	l, urls, cert, paused := c.link, c.urls, c.cert, time.Now().Before(c.linkAfter)
+	c.mu.Unlock()
+	switch {
+	case l.isUp():
+		return l, nil
+	case cert == nil || paused:
+		return nil, nil
+	}
+	err := c.order.Try(ctx, urls, func(base string) (_ failover.Outcome, err error) {
+		if l, err = c.openLink(ctx, base); err != nil && !errors.Is(err, errNoLink) {
+			return failover.Failed, err
+		}
+		return failover.Answered, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.cert != cert: // the link has the node's previous identity
+		l.close()
+		l = nil
+	case l == nil:
+		c.linkAfter = time.Now().Add(linkPause)
+	}
+	c.link = l
+	return l, nil
+}
+
+var errNoLink = errors.New("the controller refuses a link")
+
+func (c *Client) openLink(ctx context.Context, base string) (*uplink, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, base+wire.PathLink, nil)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Connection", "Upgrade")
+	req.Header.Set("Upgrade", wire.LinkProtocol)
+	c.mu.Lock()
+	// With a TLS configuration of its own, a transport uses HTTP/1.1, which has upgrades.
+	transport := &http.Transport{DialContext: c.dial, TLSClientConfig: c.tlsConfig(), TLSHandshakeTimeout: requestTimeout}
+	c.mu.Unlock()
+	defer transport.CloseIdleConnections()
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", req.URL, err)
+	}
+	if conn, ok := resp.Body.(io.ReadWriteCloser); ok && resp.StatusCode == http.StatusSwitchingProtocols {
+		return startUplink(ctx, base, conn)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if !isOverloaded(resp.StatusCode) {
+		return nil, errNoLink
+	}
+	answer, _ := io.ReadAll(io.LimitReader(resp.Body, wire.MaxAnswer)) // without it, the error has the status
+	return nil, refusal(resp.StatusCode, answer)
+}
