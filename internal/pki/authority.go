@@ -30,6 +30,7 @@ type Authority struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
 	pair        Pair
+	fingerprint string
 }
 
 // NewAuthority creates a self-signed authority. random is used for its serial number.
@@ -82,7 +83,7 @@ func LoadAuthority(p Pair) (*Authority, error) {
 	if !key.PublicKey.Equal(c.PublicKey) {
 		return nil, fmt.Errorf("authority %s: the private key does not match the certificate", c.Subject.CommonName)
 	}
-	return &Authority{c, key, p}, nil
+	return &Authority{c, key, p, Fingerprint(c.Raw)}, nil
 }
 
 // Pair returns the certificate and private key, to store them.
@@ -92,7 +93,7 @@ func (a *Authority) Pair() Pair { return a.pair }
 func (a *Authority) Certificate() []byte { return a.pair.Certificate }
 
 // Fingerprint returns the fingerprint of the authority's certificate.
-func (a *Authority) Fingerprint() string { return Fingerprint(a.certificate.Raw) }
+func (a *Authority) Fingerprint() string { return a.fingerprint }
 
 // Pool returns a pool that trusts only this authority.
 func (a *Authority) Pool() *x509.CertPool {

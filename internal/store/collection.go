@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/store/jsoncopy"
 )
 
 // Schema defines how the objects of a collection are stored and found.
@@ -173,10 +175,19 @@ func (c *Collection[T]) Get(r Reader, id string) (*T, error) {
 		return nil, err
 	}
 	if v == nil {
-		return nil, fmt.Errorf("store: %s %q: %w", c.sch.name, id, ErrNotFound)
+		return nil, missingError{c.sch, id}
 	}
 	return v.(*T), nil
 }
+
+// missingError formats its text only on demand, because most callers expect it.
+type missingError objectKey
+
+func (e missingError) Error() string {
+	return fmt.Sprintf("store: %s %q: %v", e.sch.name, e.id, ErrNotFound)
+}
+
+func (missingError) Unwrap() error { return ErrNotFound }
 
 // Find returns the object that holds a unique key, as composed by its schema.
 // The error wraps ErrNotFound if there is none.
@@ -259,6 +270,9 @@ func (c *Collection[T]) Put(tx *Tx, v *T) error {
 		return fmt.Errorf("store: %s %q: %w", c.sch.name, id, err)
 	}
 	st := &state{raw: raw, unique: c.sch.unique(v), index: c.sch.index(v)}
+	if copied, ok := jsoncopy.Of(v); ok {
+		st.val = copied
+	}
 	if c.sch.leased {
 		if tx.lease == 0 {
 			return fmt.Errorf("store: %s %q is leased, but the transaction has no session", c.sch.name, id)

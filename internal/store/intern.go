@@ -9,8 +9,11 @@ import (
 
 const (
 	internSlots = 1 << 13
-	// maxInterned keeps the interner from holding on to large values of deleted objects.
+	// maxInterned keeps the interner from holding on to large values of deleted objects. A few
+	// slots take values up to maxLarge, such as the manifests in the plans of all clusters.
 	maxInterned = 8 << 10
+	largeSlots  = 1 << 7
+	maxLarge    = 64 << 10
 )
 
 var internSeed = maphash.MakeSeed()
@@ -19,8 +22,8 @@ var internSeed = maphash.MakeSeed()
 // report is the same in every cluster, or on every node of its cluster. Each slot has the latest
 // value with its hash, so nothing needs to be removed. It is not safe for concurrent use.
 type interner struct {
-	strings [internSlots]string
-	bytes   [internSlots][]byte
+	strings [internSlots + largeSlots]string
+	bytes   [internSlots + largeSlots][]byte
 }
 
 // compact shrinks a decoded object, which must not be modified afterwards.
@@ -47,11 +50,18 @@ func (in *interner) compact(v reflect.Value) {
 	}
 }
 
+func slotOf(size int, hash uint64) uint64 {
+	if size > maxInterned {
+		return internSlots + hash%largeSlots
+	}
+	return hash % internSlots
+}
+
 func (in *interner) sharedString(s string) string {
-	if s == "" || len(s) > maxInterned {
+	if s == "" || len(s) > maxLarge {
 		return s
 	}
-	slot := &in.strings[maphash.String(internSeed, s)%internSlots]
+	slot := &in.strings[slotOf(len(s), maphash.String(internSeed, s))]
 	if *slot != s {
 		*slot = s
 	}
@@ -59,10 +69,10 @@ func (in *interner) sharedString(s string) string {
 }
 
 func (in *interner) sharedBytes(b []byte) []byte {
-	if len(b) == 0 || len(b) > maxInterned {
+	if len(b) == 0 || len(b) > maxLarge {
 		return b
 	}
-	slot := &in.bytes[maphash.Bytes(internSeed, b)%internSlots]
+	slot := &in.bytes[slotOf(len(b), maphash.Bytes(internSeed, b))]
 	if !bytes.Equal(*slot, b) {
 		*slot = slices.Clip(b)
 	}

@@ -25,6 +25,7 @@ type reflector struct {
 	sealer  Sealer
 	cache   *cache
 	shared  interner
+	own     echoes
 	release string
 
 	ticking sync.Mutex
@@ -70,12 +71,15 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 		return d, nil
 	}
 	d.change = change{sch: sch, id: id, mod: kv.ModRevision}
-	if !deleted {
+	if deleted {
+		return d, nil
+	}
+	if d.change.val = r.own.recognize(key, kv.Value); d.change.val == nil {
 		if d.change.val, d.change.stored, err = sch.openWhole(r.sealer, key, kv.Value); err != nil {
 			return d, fmt.Errorf("store: %s: %w", key, err)
 		}
-		r.shared.compact(reflect.ValueOf(d.change.val))
 	}
+	r.shared.compact(reflect.ValueOf(d.change.val))
 	return d, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/klauspost/compress/zstd"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -69,6 +70,9 @@ var (
 	decompressor, _ = zstd.NewReader(nil)
 )
 
+// compressed has buffers for the compressor's output.
+var compressed = sync.Pool{New: func() any { return new([]byte) }}
+
 func seal(s Sealer, key string, version int, plain []byte) ([]byte, error) {
 	id, aead, err := s.Sealing()
 	if err != nil {
@@ -76,7 +80,10 @@ func seal(s Sealer, key string, version int, plain []byte) ([]byte, error) {
 	}
 	format := byte(formatPlain)
 	if len(plain) >= compressFrom {
-		format, plain = formatCompressed, compressor.EncodeAll(plain, nil)
+		buffer := compressed.Get().(*[]byte)
+		defer compressed.Put(buffer)
+		*buffer = compressor.EncodeAll(plain, (*buffer)[:0])
+		format, plain = formatCompressed, *buffer
 	}
 	out := make([]byte, 0, 1+binary.MaxVarintLen64+len(id)+nonceSize+len(plain)+aead.Overhead())
 	out = append(out, format)

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/pleiad/pleiad/internal/store/jsoncopy"
 )
 
 // Tx is a transaction. It sees the in-memory cache with its own writes on top, and with
@@ -32,7 +34,7 @@ func (t *Tx) OnBehalfOf(user string) { t.author = user }
 
 // state is an object as a transaction sees it. A nil *state means that there is no object.
 type state struct {
-	val           any    // shared with the cache; nil if a transaction wrote the state
+	val           any    // shared with the cache; nil if only decoding raw can produce it
 	raw           []byte // JSON, created from val on demand
 	unique, index []string
 	lease         clientv3.LeaseID // 0 means none
@@ -179,6 +181,11 @@ func (t *Tx) before(k objectKey) *state {
 func copyOf(sch *schema, st *state) (any, error) {
 	if st == nil {
 		return nil, nil
+	}
+	if st.val != nil {
+		if v, ok := jsoncopy.Of(st.val); ok {
+			return v, nil
+		}
 	}
 	raw, err := st.json()
 	if err != nil {
