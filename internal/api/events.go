@@ -23,6 +23,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api/page"
 	"github.com/pleiad/pleiad/internal/control/base/changes"
+	conditions "github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -83,6 +84,8 @@ type mirror struct {
 	feed
 	hashes map[string]uint64 // by id; nil before the snapshot
 	digest uint64            // all hashes XORed; before the snapshot, what the client says it has
+	// stale has the clusters that the client has with a stale condition.
+	stale map[string]bool
 	// trimAt is the size at which the mirror is compared with a new snapshot, to drop old tasks.
 	trimAt int
 }
@@ -113,11 +116,15 @@ var observedTimes = regexp.MustCompile(`,"observedTime":\d+`)
 // set notes the client's new item, which may be nil, and reports whether it had another one.
 func (m *mirror) set(id string, item json.RawMessage) (changed bool) {
 	old := m.hashes[id]
+	delete(m.stale, id)
 	if item == nil {
 		delete(m.hashes, id)
 	} else {
 		if m.describe().kind == clusters.kind {
 			item = observedTimes.ReplaceAll(item, nil)
+			if bytes.Contains(item, unknownStatus) {
+				m.stale[id] = true
+			}
 		}
 		sum := sha256.Sum256(item)
 		m.hashes[id] = binary.BigEndian.Uint64(sum[:])
@@ -126,7 +133,10 @@ func (m *mirror) set(id string, item json.RawMessage) (changed bool) {
 	return old != m.hashes[id]
 }
 
-func (m *mirror) empty() { m.hashes, m.digest = map[string]uint64{}, 0 }
+// unknownStatus is in each encoded cluster for which health.HasUnknown is true.
+var unknownStatus = []byte(`"status":"` + conditions.Unknown + `"`)
+
+func (m *mirror) empty() { m.hashes, m.stale, m.digest = map[string]uint64{}, map[string]bool{}, 0 }
 
 // subscriber is the state of one event stream.
 type subscriber struct {
@@ -183,9 +193,10 @@ func (c *subscriber) update(ctx context.Context, b changes.Batch) error {
 			return err
 		case m.hashes == nil:
 			err = c.snapshot(ctx, m)
-		// A condition becomes stale, and fresh again, without a change in the store.
-		case b.All, b.Measured && kind == hosts.kind, b.Tick && kind == clusters.kind, len(m.hashes) > m.trimAt:
+		case b.All, b.Measured && kind == hosts.kind, len(m.hashes) > m.trimAt:
 			err = c.compareAll(ctx, m, slices.Collect(maps.Keys(b.IDs[kind])))
+		case b.Tick && kind == clusters.kind:
+			err = c.compare(ctx, m, slices.AppendSeq(c.unconfirmed(ctx, m), maps.Keys(b.IDs[kind])), Changes{})
 		default:
 			err = c.compare(ctx, m, slices.Sorted(maps.Keys(b.IDs[kind])), Changes{})
 		}
@@ -197,6 +208,19 @@ func (c *subscriber) update(ctx context.Context, b changes.Batch) error {
 		err = c.send("ping", struct{}{})
 	}
 	return err
+}
+
+// unconfirmed returns the client's clusters that have a stale condition, or had one when they were
+// sent. Only those can change without a change in the store.
+func (c *subscriber) unconfirmed(ctx context.Context, m *mirror) (ids []string) {
+	from := c.server.objects
+	for id := range m.hashes {
+		cl, err := clusters.source(from).Get(ctx, id)
+		if m.stale[id] || err == nil && from.observer != nil && conditions.HasUnknown(from.observer.Observe(cl)) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func (c *subscriber) candidates(ctx context.Context, m *mirror) ([]string, error) {

@@ -77,6 +77,12 @@ func Stale(c model.Condition) bool {
 	return c.Status == Unknown && (c.Reason == ReasonObserverSilent || c.Reason == ReasonNotReconciled)
 }
 
+// HasUnknown reports whether a condition of a cluster or of its add-ons is Unknown, as stale ones are.
+func HasUnknown(cl model.Cluster) bool {
+	return slices.ContainsFunc(cl.Conditions, func(c model.Condition) bool { return c.Status == Unknown }) ||
+		slices.ContainsFunc(cl.AddOns, func(a model.ClusterAddOn) bool { return a.Health.Status == Unknown })
+}
+
 func (e Evidence) old(at int64) bool { return e.Now-at > MaxAge.Milliseconds() }
 
 // confirm fills in the time of a condition. The texts contain no age, so that a stale condition

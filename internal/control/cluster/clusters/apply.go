@@ -62,6 +62,9 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 			return err
 		}
 	}
+	if r.isRecorded(was, d) {
+		return nil // if was is stale, its change wakes the cluster again
+	}
 	return w.Update(ctx, func(tx *store.Tx) error {
 		cl, err := store.Clusters.Get(tx, was.ID)
 		if err != nil {
@@ -79,6 +82,17 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 			return r.recordProgress(tx, cl, d)
 		}
 	})
+}
+
+// isRecorded reports whether an idle cluster already shows what a decision says, which spares it a transaction.
+func (r *Reconciler) isRecorded(cl *model.Cluster, d kind.Decision) bool {
+	if cl.TaskID != "" || cl.State != model.ClusterReady || cl.Update != nil {
+		return false
+	}
+	described := *cl
+	described.ExtendedProperties = maps.Clone(cl.ExtendedProperties)
+	r.describe(&described, d)
+	return reflect.DeepEqual(&described, cl)
 }
 
 // changeUnwanted changes a node that is leaving its cluster, unless the cluster has taken it

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// horizon is the longest time for which a decision is reused.
+	// horizon is how far Decide looks ahead.
 	horizon = 5 * time.Minute
 	// usualSilence is the time of two heartbeats. A cluster with a quieter node gets new decisions.
 	usualSilence = 20 * time.Second
@@ -27,6 +27,7 @@ const (
 type Decisions struct{ memos sync.Map }
 
 // memo is a view without its times, and a decision that holds from one time until before another.
+// The decision is zero unless it is calm.
 type memo struct {
 	view        kind.View
 	decision    kind.Decision
@@ -45,15 +46,21 @@ func (s *Decisions) Decide(v kind.View, decide func(kind.View) kind.Decision) ki
 	stored, _ := s.memos.Load(id)
 	last, known := stored.(*memo)
 	unchanged := known && reflect.DeepEqual(&last.view, &next.view) // most parts are the same pointers
-	if unchanged && last.from <= v.Now && v.Now < last.until {
-		return last.decision
+	if unchanged && last.decision.Ready && last.from <= v.Now {
+		if v.Now < last.until {
+			return last.decision
+		}
+		// Only now does looking ahead pay, because the cluster has stopped changing.
+		next.decision, next.from, next.until = last.decision, last.from, v.Now+horizon.Milliseconds()
+		if reflect.DeepEqual(next.decision, timeless(decide(*at(&v, next.until, usualSilence)))) {
+			s.memos.Store(id, next)
+			return next.decision
+		}
 	}
 	d := decide(v)
-	if unchanged && isCalm(d) { // looking ahead would not pay for a cluster that keeps changing
-		until := v.Now + horizon.Milliseconds()
-		if later := timeless(decide(*at(&v, until, usualSilence))); reflect.DeepEqual(timeless(d), later) {
-			next.decision, next.from, next.until = later, v.Now, until
-		}
+	next.decision, next.from, next.until = kind.Decision{}, v.Now, v.Now
+	if isCalm(d) {
+		next.decision = timeless(d)
 	}
 	s.memos.Store(id, next)
 	return d
