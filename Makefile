@@ -484,6 +484,6 @@ bench: image kind-images ## run the benchmarks and compare them with their basel
 	hack/bench
 
 .PHONY: bench-scale
-bench-scale: image ## measure 1,000 clusters and 10,000 nodes on simulated hosts
+bench-scale: image ## measure 10,000 clusters on simulated hosts, and compare with the commit BASELINE
 	@hack/install run lxd test
-	hack/bench -parts fleet,replicas -raw dist/bench-scale.txt
+	hack/bench -parts fleet,replicas,large -raw dist/bench-scale.txt

@@ -4,12 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net"
 	"sync"
 	"time"
 
@@ -20,56 +17,29 @@ import (
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
-// agents simulates the node agents of a simserver's VMs. Each has its own mutual TLS
-// connection and reports on its plan without running it. They run in this process so that they
-// do not count towards the server's memory and CPU time.
+// agents simulates the agents of a site's VMs. Each uses the real agent's client, and reports on
+// its plan without running it.
 type agents struct {
 	nodes simnode.Nodes
 	// endpoints, if set, overrides the server URLs in the nodes' user data.
 	endpoints []string
-	listener  net.Listener
-	running   sync.WaitGroup
 
 	mu      sync.Mutex
 	byID    map[string]*agent
 	byToken map[string]*agent // by registration token
+	beats   heartbeatResults
 }
 
 type agent struct {
-	id     string
-	client *node.Client
-	cancel context.CancelFunc
-}
-
-// vmEvent is a simserver's message that a VM has started or, if UserData is nil, stopped.
-type vmEvent struct {
-	ID       string `json:"id"`
-	UserData []byte `json:"userData,omitempty"`
-}
-
-// listenForVMs runs agents for the VMs of every simserver that connects to socket.
-func listenForVMs(ctx context.Context, socket string, endpoints []string) (*agents, error) {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", socket)
-	if err != nil {
-		return nil, err
-	}
-	a := newAgents(endpoints)
-	a.listener = l
-	a.running.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			a.running.Go(func() {
-				defer c.Close()
-				a.follow(ctx, c)
-			})
-		}
-	})
-	return a, nil
+	id         string
+	client     *node.Client
+	registered chan struct{}
+	// polls and reports are the pauses after failures, as in the real agent.
+	polls, reports retry.Backoff
+	answered       time.Time // when the last successful heartbeat was sent; guarded by agents.mu
 }
 
 func newAgents(endpoints []string) *agents {
@@ -78,49 +48,17 @@ func newAgents(endpoints []string) *agents {
 	return a
 }
 
-// close stops all agents. The simservers must have exited.
-func (a *agents) close() {
-	if a.listener != nil {
-		_ = a.listener.Close()
-	}
-	a.mu.Lock()
-	for _, n := range a.byID {
-		n.cancel()
-	}
-	a.mu.Unlock()
-	a.running.Wait()
-}
-
-// follow starts and stops agents according to a simserver's events.
-func (a *agents) follow(ctx context.Context, from io.Reader) {
-	for vms := json.NewDecoder(from); ; {
-		var vm vmEvent
-		if err := vms.Decode(&vm); err != nil {
-			return
-		}
-		if vm.UserData == nil {
-			a.mu.Lock()
-			if n := a.byID[vm.ID]; n != nil {
-				n.cancel()
-				delete(a.byID, vm.ID)
-			}
-			a.mu.Unlock()
-			continue
-		}
-		if n, ctx, err := a.add(ctx, vm); err == nil {
-			a.running.Go(func() { a.runAgent(ctx, n, vm) })
-		}
-	}
-}
-
-// run runs the agent of a VM whose simulated host is in this process.
-func (a *agents) run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
-	vm := vmEvent{spec.ID, spec.UserData}
-	n, ctx, err := a.add(ctx, vm)
+// run runs the agent of a VM until ctx ends.
+func (a *agents) run(ctx context.Context, host string, spec hypervisor.VMSpec) {
+	n, err := a.add(spec)
 	if err != nil {
 		return
 	}
-	a.runAgent(ctx, n, vm)
+	defer n.client.Close()
+	var beating sync.WaitGroup
+	beating.Go(func() { a.beat(ctx, n) })
+	a.nodes.Run(ctx, host, spec)
+	beating.Wait()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.byID[n.id] == n {
@@ -128,17 +66,11 @@ func (a *agents) run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	}
 }
 
-func (a *agents) runAgent(ctx context.Context, n *agent, vm vmEvent) {
-	defer n.cancel()
-	defer n.client.Close()
-	a.nodes.Run(ctx, "", hypervisor.VMSpec{ID: vm.ID, UserData: vm.UserData})
-}
-
 // add creates the agent of a VM. It fails if the VM is not a cluster node.
-func (a *agents) add(ctx context.Context, vm vmEvent) (*agent, context.Context, error) {
+func (a *agents) add(vm hypervisor.VMSpec) (*agent, error) {
 	boot, err := bootstrap.ParseUserData(vm.UserData)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if len(a.endpoints) > 0 {
 		boot.ControllerURLs = append([]string(nil), a.endpoints...)
@@ -148,14 +80,20 @@ func (a *agents) add(ctx context.Context, vm vmEvent) (*agent, context.Context, 
 	}
 	client, err := node.NewClient(boot, nil)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	n := &agent{id: vm.ID, client: client}
-	ctx, n.cancel = context.WithCancel(ctx)
+	backoff := retry.Backoff{First: 100 * time.Millisecond, Limit: 5 * time.Second}
+	n := &agent{id: vm.ID, client: client, registered: make(chan struct{}), polls: backoff, reports: backoff}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.byID[n.id], a.byToken[boot.Token] = n, n
-	return n, ctx, nil
+	return n, nil
+}
+
+func (a *agents) count() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.byID)
 }
 
 func (a *agents) agent(id string) (*agent, error) {
@@ -191,6 +129,7 @@ func (a *agents) Register(ctx context.Context, token string, _ []byte) (certific
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(got.CA))
 	n.client.Use(pair, roots)
+	close(n.registered)
 	return []byte(got.Certificate), []byte(got.CA), nil
 }
 
@@ -200,14 +139,25 @@ func (a *agents) Plan(ctx context.Context, id, hash string, wait time.Duration) 
 	if err != nil {
 		return nil, err
 	}
-	return n.client.Plan(ctx, hash, wait)
+	p, err := n.client.Plan(ctx, hash, wait)
+	return p, pauseAfter(ctx, err, &n.polls)
 }
 
 // Report sends a node's report.
 func (a *agents) Report(ctx context.Context, id string, r plan.Report) error {
 	n, err := a.agent(id)
+	if err != nil {
+		return err
+	}
+	_, err = n.client.Report(ctx, r)
+	return pauseAfter(ctx, err, &n.reports)
+}
+
+func pauseAfter(ctx context.Context, err error, pauses *retry.Backoff) error {
 	if err == nil {
-		_, err = n.client.Report(ctx, r)
+		pauses.Reset()
+	} else {
+		retry.Pause(ctx, pauses.Next())
 	}
 	return err
 }
@@ -218,46 +168,52 @@ type heartbeatResults struct {
 	firstErr error
 }
 
-// startHeartbeats sends heartbeats from every node until ctx ends. Each node starts at a
-// random time within ramp, because its first heartbeat opens a connection. take returns the
-// results since its previous call.
-func (a *agents) startHeartbeats(ctx context.Context, interval, ramp time.Duration) (take func() heartbeatResults, wait func()) {
-	var mu sync.Mutex
-	var current heartbeatResults
-	var wg sync.WaitGroup
+// beat sends a node's heartbeats from its registration until ctx ends.
+func (a *agents) beat(ctx context.Context, n *agent) {
+	select {
+	case <-n.registered:
+	case <-ctx.Done():
+	}
+	for retry.Pause(ctx, heartbeatInterval-retry.Jitter(heartbeatInterval/10)) {
+		began := time.Now()
+		_, err := n.client.Heartbeat(ctx, wire.Heartbeat{NodeID: n.id})
+		took := time.Since(began)
+		a.mu.Lock()
+		if err == nil {
+			a.beats.took, n.answered = append(a.beats.took, took), began
+		} else if a.beats.failed++; a.beats.firstErr == nil {
+			a.beats.firstErr = err
+		}
+		a.mu.Unlock()
+	}
+}
+
+// takeHeartbeats returns the results since its previous call.
+func (a *agents) takeHeartbeats() (results heartbeatResults) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, n := range a.byID {
-		wg.Go(func() {
-			next := time.NewTimer(rand.N(ramp))
-			defer next.Stop()
-			for {
-				select {
-				case <-next.C:
-				case <-ctx.Done():
-					return
-				}
-				next.Reset(interval)
-				began := time.Now()
-				_, err := n.client.Heartbeat(ctx, wire.Heartbeat{NodeID: n.id})
-				if ctx.Err() != nil {
-					return
-				}
-				mu.Lock()
-				if err == nil {
-					current.took = append(current.took, time.Since(began))
-				} else if current.failed++; current.firstErr == nil {
-					current.firstErr = err
-				}
-				mu.Unlock()
+	results, a.beats = a.beats, heartbeatResults{}
+	return results
+}
+
+// awaitHeartbeats waits until each node has sent a heartbeat since a time, and got an answer.
+func (a *agents) awaitHeartbeats(ctx context.Context, since time.Time) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	defer cancel()
+	for {
+		silent := 0
+		a.mu.Lock()
+		for _, n := range a.byID {
+			if n.answered.Before(since) {
+				silent++
 			}
-		})
+		}
+		a.mu.Unlock()
+		if silent == 0 {
+			return nil
+		}
+		if err := sleep(ctx, 250*time.Millisecond); err != nil {
+			return fmt.Errorf("%d nodes have not reconnected: %w", silent, err)
+		}
 	}
-	return func() heartbeatResults {
-		mu.Lock()
-		defer mu.Unlock()
-		b := current
-		current = heartbeatResults{}
-		return b
-	}, wg.Wait
 }

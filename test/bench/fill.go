@@ -41,8 +41,13 @@ func (t *tasks) do(start func() (*types.Task, error)) (id string) {
 
 // setUp creates everything that simulated clusters need and returns their project.
 func (b *bench) setUp(ctx context.Context, c *client.Client) (project string, err error) {
+	return b.setUpFor(ctx, c, b.vms)
+}
+
+// setUpFor is like setUp, for another number of VMs.
+func (b *bench) setUpFor(ctx context.Context, c *client.Client, vms int) (project string, err error) {
 	t := &tasks{ctx: ctx, c: c}
-	for i := range b.vms / vmsPerHost {
+	for i := range vms / vmsPerHost {
 		t.do(func() (*types.Task, error) {
 			return c.Hosts.Create(ctx, deployment.ID, types.HostCreateSpec{
 				Address: fmt.Sprintf("sim-%d", i), Driver: "sim", UsageTags: []string{types.UsageCloud},
@@ -58,13 +63,13 @@ func (b *bench) setUp(ctx context.Context, c *client.Client) (project string, er
 		return c.Deployments.EnableClusterType(ctx, deployment.ID, types.ClusterConfigurationSpec{Type: string(types.Kubernetes), ImageID: image})
 	})
 	t.do(func() (*types.Task, error) {
-		return c.Subnets.Create(ctx, types.SubnetCreateSpec{Name: "nodes", PortGroups: types.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/16", Gateway: "100.72.0.1"})
+		return c.Subnets.Create(ctx, types.SubnetCreateSpec{Name: "nodes", PortGroups: types.PortGroups{Names: []string{"vmnet"}}, CIDR: "100.72.0.0/14", Gateway: "100.72.0.1"})
 	})
 	tenant := t.do(func() (*types.Task, error) { return c.Tenants.Create(ctx, types.TenantCreateSpec{Name: "bench"}) })
 	t.do(func() (*types.Task, error) {
 		return c.ResourceTickets.Create(ctx, tenant, types.ResourceTicketCreateSpec{Name: "all", Limits: []types.QuotaLineItem{
-			{Key: "vm", Value: float64(b.vms), Unit: types.UnitCount},
-			{Key: "vm.memory", Value: 2 * float64(b.vms), Unit: types.UnitGB},
+			{Key: "vm", Value: float64(vms), Unit: types.UnitCount},
+			{Key: "vm.memory", Value: 2 * float64(vms), Unit: types.UnitGB},
 		}})
 	})
 	project = t.do(func() (*types.Task, error) {

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/pleiad/pleiad/client"
@@ -23,67 +22,62 @@ const (
 	fleetConcurrency = 64
 	// fleetStep is the number of clusters between two samples.
 	fleetStep = 100
-	// heartbeatInterval is the interval that servers give to nodes. Nodes start within ramp to
-	// avoid a connection storm, and the measurement starts after warmUp.
-	heartbeatInterval = 10 * time.Second
-	ramp              = time.Minute
-	warmUp            = ramp + 2*heartbeatInterval
-	measureFor        = 3 * heartbeatInterval
-	// extraWorkers is the worker count of the clusters that are added for the heartbeat test.
+	// extraWorkers is the worker count of the clusters that fill an installation with nodes.
 	extraWorkers = 9
-	// otherFiles is the number of file descriptors reserved for anything but node connections.
-	otherFiles = 1000
 )
 
-// fleet measures the time and cost of creating many clusters with simulated agents. It then
-// adds more nodes and measures the load of their heartbeats.
-func (b *bench) fleet(ctx context.Context) (err error) {
-	nodes, err := b.maxNodes()
-	if err != nil {
-		return err
-	}
-	socket, dir := b.path("agents"), b.path("fleet")
-	a, err := listenForVMs(ctx, socket, b.endpoints)
-	if err != nil {
-		return err
-	}
-	defer a.close()
-	args := []string{"-data-dir", dir, "-hosts", strconv.Itoa(b.vms / vmsPerHost), "-agents", socket}
-	if b.profile != "" {
-		args = append(args, "-profile", b.profile)
-	}
-	s, err := b.programs.serve(ctx, b.simserver, args...)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.stop()) }()
-	c, err := adminClient(s.client, dir)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	project, err := b.setUp(ctx, c)
-	if err != nil {
-		return err
-	}
-	if err := b.createFleet(ctx, s, c, project); err != nil {
-		return err
-	}
-	return b.heartbeats(ctx, []*server{s}, c, project, a, 3*b.clusters, nodes)
+// fleetCost is what a fleet costs one server.
+type fleetCost struct {
+	creation []sample
+	idle     idleCost
 }
 
-// maxNodes returns the number of nodes to simulate. Each needs a file descriptor in this
-// process.
-func (b *bench) maxNodes() (int, error) {
-	var limit syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return 0, err
+// fleet measures the cost of creating clusters with simulated agents, and then that of many idle
+// nodes. It does the same with the baseline's server, if there is one.
+func (b *bench) fleet(ctx context.Context) error {
+	own, err := b.measureFleet(ctx, b.simserver, b.path("fleet"), b.profileFlags("fleet")...)
+	if err != nil {
+		return err
 	}
-	if room := int(limit.Max) - otherFiles; room < b.vms {
-		fmt.Fprintf(b.out, "   the limit of %d open files reduces the number of simulated nodes\n", limit.Max)
-		return room, nil
+	if b.baseline == "" {
+		b.table.compare(own.figures(), nil)
+		own.idle.report(&b.table, nil)
+		return nil
 	}
-	return b.vms, nil
+	fmt.Fprintln(b.out, "   the baseline:")
+	other, err := b.measureFleet(ctx, b.baseline, b.path("baseline"))
+	if err != nil {
+		return fmt.Errorf("baseline: %w", err)
+	}
+	b.table.compare(own.figures(), other.figures())
+	own.idle.report(&b.table, &other.idle)
+	return nil
+}
+
+func (b *bench) measureFleet(ctx context.Context, simserver, dir string, args ...string) (cost fleetCost, err error) {
+	in, err := b.install(ctx, b.vms, simserver, dir, args...)
+	if err != nil {
+		return cost, err
+	}
+	defer func() { err = errors.Join(err, in.stop()) }()
+	if cost.creation, err = b.createFleet(ctx, in, b.clusters, func(int) int { return 2 }); err != nil {
+		return cost, err
+	}
+	if err := b.fill(ctx, in); err != nil {
+		return cost, err
+	}
+	cost.idle, err = in.measureIdle(ctx)
+	return cost, err
+}
+
+func (c fleetCost) figures() []figure {
+	last := c.creation[len(c.creation)-1]
+	cpu := cpuPerCluster(c.creation[0], last)
+	return []figure{
+		{fmt.Sprintf("%d clusters of 1+2 on sim, nothing to READY, %d at once", last.clusters, fleetConcurrency), seconds(last.at.Seconds()), last.at.Seconds(), ""},
+		{"  server CPU time per cluster", milliseconds(cpu), cpu, "0.25"},
+		{"  the server's memory at the end", last.memory.String(), float64(last.memory.all), "0.33"},
+	}
 }
 
 // sample is a server's resource usage at a given number of READY clusters.
@@ -94,16 +88,20 @@ type sample struct {
 	memory   memory
 }
 
-// createFleet creates clusters of one master and two workers, and reports their cost.
-func (b *bench) createFleet(ctx context.Context, s *server, c *client.Client, project string) error {
-	idle, err := s.sample(0, time.Now())
+// cpuPerCluster returns the seconds of CPU time for each cluster between two samples.
+func cpuPerCluster(from, to sample) float64 {
+	return (to.cpu - from.cpu).Seconds() / float64(to.clusters-from.clusters)
+}
+
+// createFleet creates clusters with one master each, and samples the server on the way.
+func (b *bench) createFleet(ctx context.Context, in *installation, clusters int, workers func(i int) int) ([]sample, error) {
+	s, began := in.servers[0], time.Now()
+	samples, err := in.sampleAll(began)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	samples := []sample{idle}
-	began := time.Now()
-	err = b.parallel(ctx, b.clusters, func(i int) error {
-		return b.createCluster(ctx, c, project, fmt.Sprintf("fleet-%d", i), 2)
+	err = b.parallel(ctx, clusters, func(i int) error {
+		return b.createCluster(ctx, in.client, in.project, fmt.Sprintf("fleet-%d", i), workers(i))
 	}, func(ready int) error {
 		if ready%fleetStep != 0 {
 			return nil
@@ -113,24 +111,22 @@ func (b *bench) createFleet(ctx context.Context, s *server, c *client.Client, pr
 		fmt.Fprintf(b.out, "   %d clusters READY after %s, CPU %s, memory %s (load %s)\n", ready, seconds(m.at.Seconds()), seconds(m.cpu.Seconds()), m.memory, load())
 		return err
 	})
-	if err != nil {
-		return err
+	return samples, errors.Join(err, s.endPhase())
+}
+
+// fill adds large clusters until the hosts are full.
+func (b *bench) fill(ctx context.Context, in *installation) error {
+	return b.parallel(ctx, (in.vms-in.agents.count())/(1+extraWorkers), func(i int) error {
+		return b.createCluster(ctx, in.client, in.project, fmt.Sprintf("more-%d", i), extraWorkers)
+	}, func(int) error { return nil })
+}
+
+// profileFlags returns the flags that make a simserver write its profiles, if they are wanted.
+func (b *bench) profileFlags(part string) []string {
+	if b.profile == "" {
+		return nil
 	}
-	last := samples[len(samples)-1]
-	b.table.add(row{fmt.Sprintf("%d clusters of 1+2 on sim, nothing to READY, %d at once", b.clusters, fleetConcurrency), seconds(last.at.Seconds()),
-		"Cluster API (published) 900 s", ratio(last.at.Seconds(), 900), "300 s"})
-	cost := func(i int) float64 {
-		return (samples[i].cpu - samples[i-1].cpu).Seconds() / float64(samples[i].clusters-samples[i-1].clusters)
-	}
-	b.table.add(row{"  server CPU time per cluster, last 100", milliseconds(cost(len(samples) - 1)), "first 100: " + milliseconds(cost(1)),
-		ratio(cost(len(samples)-1), cost(1)), "1"})
-	for _, m := range samples {
-		if m.clusters == 100 || m.clusters == 500 || m.clusters == b.clusters {
-			b.table.add(row{fmt.Sprintf("  at %d clusters: total server CPU time, memory", m.clusters),
-				seconds((m.cpu - idle.cpu).Seconds()) + ", " + m.memory.String(), "idle " + megabytes(idle.memory.all), "", ""})
-		}
-	}
-	return nil
+	return []string{"-profile", b.profile + "-" + part}
 }
 
 // createCluster creates a cluster and waits until it is READY.
@@ -171,65 +167,6 @@ func (b *bench) parallel(ctx context.Context, n int, do func(i int) error, done 
 	}
 	wg.Wait()
 	return context.Cause(ctx)
-}
-
-// heartbeats adds nodes up to a total of atMost, and measures the load that their heartbeats
-// put on the servers.
-func (b *bench) heartbeats(ctx context.Context, servers []*server, c *client.Client, project string, a *agents, existing, atMost int) error {
-	more := (atMost - existing) / (1 + extraWorkers)
-	err := b.parallel(ctx, more, func(i int) error {
-		return b.createCluster(ctx, c, project, fmt.Sprintf("more-%d", i), extraWorkers)
-	}, func(int) error { return nil })
-	if err != nil {
-		return err
-	}
-	beating, stop := context.WithCancel(ctx)
-	take, wait := a.startHeartbeats(beating, heartbeatInterval, ramp)
-	defer wait()
-	defer stop()
-	if err := sleep(ctx, warmUp); err != nil {
-		return err
-	}
-	if early := take(); early.failed > 0 {
-		fmt.Fprintf(b.out, "   %d of %d heartbeats failed during warm-up; first error: %v\n", early.failed, early.failed+len(early.took), early.firstErr)
-	}
-	began := time.Now()
-	sampleAll := func() (samples []sample, own time.Duration, err error) {
-		for _, s := range servers {
-			m, merr := s.sample(0, began)
-			samples, err = append(samples, m), errors.Join(err, merr)
-		}
-		own, oerr := cpuTime(os.Getpid())
-		return samples, own, errors.Join(err, oerr)
-	}
-	before, own, err1 := sampleAll()
-	if err := errors.Join(err1, sleep(ctx, measureFor)); err != nil {
-		return err
-	}
-	after, ownAfter, err := sampleAll()
-	got := take()
-	if err != nil {
-		return err
-	}
-	if len(got.took) == 0 {
-		return fmt.Errorf("all heartbeats failed; first error: %w", got.firstErr)
-	}
-	nodes := existing + more*(1+extraWorkers)
-	wall := (after[0].at - before[0].at).Seconds()
-	var cpu time.Duration
-	var memory []string
-	for i := range servers {
-		cpu += after[i].cpu - before[i].cpu
-		memory = append(memory, after[i].memory.String())
-	}
-	share := func(d time.Duration) string { return fmt.Sprintf("%.0f%% of a core", 100*d.Seconds()/wall) }
-	b.table.add(row{fmt.Sprintf("heartbeats from %d nodes to %d servers, every %s over TLS", nodes, len(servers), heartbeatInterval), rate(float64(len(got.took)) / wall),
-		fmt.Sprintf("%d failed", got.failed), "", ""})
-	b.table.add(row{"  latency, p50 and p99", milliseconds(percentile(got.took, 50).Seconds()) + ", " + milliseconds(percentile(got.took, 99).Seconds()), "", "", ""})
-	b.table.add(row{"  total server CPU", share(cpu), "nodes " + share(ownAfter-own),
-		ratio(cpu.Seconds(), (ownAfter - own).Seconds()), ""})
-	b.table.add(row{"  memory of each server", strings.Join(memory, "; "), "", "", ""})
-	return nil
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -9,8 +9,8 @@
 //   - The vSphere driver against a plain govmomi loop, on the simulator.
 //   - The server with 10,000 VMs on simulated hosts: memory, latencies, start-up.
 //   - "pleiad diff" of 100 and of 1,000 clusters, against listing them.
-//   - A fleet (`make bench-scale`): 1,000 clusters with simulated agents,
-//     and 10,000 nodes that send heartbeats to one server and to three.
+//   - A fleet (`make bench-scale`): 1,000 clusters with simulated agents, 10,000 idle nodes on one
+//     server and on three, and 10,000 clusters through a restart of their server.
 //
 // It needs root, and the packages and programs that `make bench` provides. It keeps its files
 // in one directory under /var/tmp and cleans up on exit, even when interrupted.
@@ -34,7 +34,9 @@ import (
 // bench holds the settings and results of a run.
 type bench struct {
 	pleiad, simserver, byHand, image, kindImages string
-	pairs, vms, clusters                         int
+	pairs, vms, clusters, manyClusters           int
+	// baseline is the simserver of another commit, or empty.
+	baseline string
 	// endpoints overrides the server URLs of the simulated nodes.
 	endpoints []string
 	profile   string
@@ -48,10 +50,12 @@ type bench struct {
 func main() {
 	b := &bench{}
 	raw := flag.String("raw", "", "`FILE` for the full log")
-	parts := flag.String("parts", "cluster,postgresql,go,vsphere,scale,diff", "which parts to measure: cluster, postgresql, go, vsphere, scale, diff, fleet, replicas")
+	parts := flag.String("parts", "cluster,postgresql,go,vsphere,scale,diff", "which parts to measure: cluster, postgresql, go, vsphere, scale, diff, fleet, replicas, large")
 	endpoints := flag.String("endpoints", "", "`URLS` of the servers that simulated nodes connect to, comma separated (default: the measured server)")
 	flag.IntVar(&b.clusters, "clusters", 1000, "number of clusters (1 master, 2 workers) in the fleet; a multiple of 100")
-	flag.StringVar(&b.profile, "profile", "", "`FILE` for a CPU profile of the fleet's server")
+	flag.IntVar(&b.manyClusters, "many-clusters", 10_000, "number of clusters in the part large; a multiple of 1000")
+	flag.StringVar(&b.profile, "profile", "", "`PREFIX` of files with the server's profiles, for each phase of the parts fleet and large")
+	flag.StringVar(&b.baseline, "baseline", "", "the simserver `PROGRAM` of another commit, to compare the fleet with")
 	flag.StringVar(&b.pleiad, "pleiad", "", "the pleiad `PROGRAM`")
 	flag.StringVar(&b.simserver, "simserver", "", "the simserver `PROGRAM`")
 	flag.StringVar(&b.byHand, "by-hand", "", "the `SCRIPT` that creates a cluster by hand")
@@ -78,6 +82,9 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	if b.clusters < fleetStep || b.clusters%fleetStep != 0 || b.vms < 3*b.clusters {
 		return fmt.Errorf("-clusters must be a multiple of %d, and -vms at least 3 times -clusters", fleetStep)
 	}
+	if b.manyClusters < 1 || b.manyClusters%(10*fleetStep) != 0 {
+		return fmt.Errorf("-many-clusters must be a multiple of %d", 10*fleetStep)
+	}
 	f, err := os.Create(raw)
 	if err != nil {
 		return err
@@ -96,7 +103,7 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	b.table.head = fmt.Sprintf("%s on %d CPUs; load at the start: %s", time.Now().Format(time.DateTime), runtime.NumCPU(), load())
 	var errs []error
 	for _, name := range parts {
-		part := map[string]func(context.Context) error{"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere, "scale": b.scale, "diff": differ{bench: b}.measure, "fleet": b.fleet, "replicas": b.replicas}[name]
+		part := map[string]func(context.Context) error{"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere, "scale": b.scale, "diff": differ{bench: b}.measure, "fleet": b.fleet, "replicas": b.replicas, "large": b.large}[name]
 		if part == nil {
 			return fmt.Errorf("unknown part %q", name)
 		}

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -49,8 +50,9 @@ func (r runner) output(cmd *exec.Cmd) (string, error) {
 
 // server is a server process that this program started.
 type server struct {
-	cmd    *exec.Cmd
-	client client.Options // without a token
+	cmd         *exec.Cmd
+	client      client.Options // without a token
+	certificate client.Certificate
 	// startUp is the time until the first successful health check.
 	startUp time.Duration
 }
@@ -91,16 +93,20 @@ func (r runner) serve(ctx context.Context, program string, args ...string) (_ *s
 	if err := checkHealth(ctx, url, cert); err != nil {
 		return nil, err
 	}
-	s.startUp = time.Since(began)
+	s.startUp, s.certificate = time.Since(began), cert
 	s.client = client.Options{Endpoints: []string{url}, CAFingerprint: fingerprint}
 	return s, nil
 }
 
-// checkHealth requests /healthz once.
-func checkHealth(ctx context.Context, url string, cert client.Certificate) error {
+func trusting(cert client.Certificate) *http.Transport {
 	roots := x509.NewCertPool()
 	roots.AddCert(cert.CA)
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
+	return &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
+}
+
+// checkHealth requests /healthz once.
+func checkHealth(ctx context.Context, url string, cert client.Certificate) error {
+	transport := trusting(cert)
 	defer transport.CloseIdleConnections()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/healthz", nil)
 	if err != nil {
@@ -114,6 +120,14 @@ func checkHealth(ctx context.Context, url string, cert client.Certificate) error
 		return errors.Join(err, fmt.Errorf("/healthz: got %s, want 200 OK", response.Status))
 	}
 	return nil
+}
+
+// endPhase makes a simserver that writes profiles start the next ones.
+func (s *server) endPhase() error {
+	if !slices.Contains(s.cmd.Args, "-profile") {
+		return nil
+	}
+	return s.cmd.Process.Signal(syscall.SIGUSR1)
 }
 
 // stop shuts the server down gracefully.

@@ -6,18 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 	"github.com/pleiad/pleiad/test/etcdmember"
-	"github.com/pleiad/pleiad/test/simhosts"
 )
 
 // replicaCount is the number of servers, and of etcd members.
@@ -26,68 +22,45 @@ const replicaCount = 3
 // replicas measures the heartbeat load on three servers that share a three-member etcd, all on
 // this machine.
 func (b *bench) replicas(ctx context.Context) (err error) {
-	nodes, err := b.maxNodes()
-	if err != nil {
-		return err
-	}
-	a := newAgents(nil)
-	defer a.close()
-	fleet := sim.New()
-	defer fleet.Close()
-	fleet.Agent = a.run
-	for i := range b.vms / vmsPerHost {
-		fleet.AddHost(fmt.Sprintf("sim-%d", i), sim.DefaultFacts(64, 256<<30, 8<<40))
-	}
-	hosts, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
-	}
-	hostServer := &http.Server{Handler: simhosts.Handler(fleet), ReadHeaderTimeout: time.Minute}
-	served := make(chan error, 1)
-	go func() { served <- hostServer.Serve(hosts) }()
-	defer func() {
-		_ = hostServer.Close()
-		if serr := <-served; !errors.Is(serr, http.ErrServerClosed) {
-			err = errors.Join(err, serr)
-		}
-	}()
-
 	endpoints, stop, err := b.startEtcd(ctx)
 	defer stop()
 	if err != nil {
 		return err
 	}
-	var servers []*server
-	defer func() {
-		for _, s := range servers {
-			err = errors.Join(err, s.stop())
-		}
-	}()
+	in := &installation{}
+	if in.site, err = b.newSite(b.vms); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, in.stop()) }()
 	var urls []string
 	for i := range replicaCount {
 		s, err := b.programs.serve(ctx, b.simserver, "-data-dir", b.path("replica"+strconv.Itoa(i)), "-seal-key", b.path("seal.key"),
-			"-etcd", strings.Join(endpoints, ","), "-remote-hosts", "http://"+hosts.Addr().String())
+			"-etcd", strings.Join(endpoints, ","), "-remote-hosts", in.url)
 		if err != nil {
 			return err
 		}
-		servers = append(servers, s)
+		in.servers = append(in.servers, s)
 		urls = append(urls, s.client.Endpoints...)
 	}
-	o := servers[0].client
+	o := in.servers[0].client
 	o.Endpoints = urls
-	c, err := adminClient(o, b.path("replica0"))
-	if err != nil {
+	if in.client, err = adminClient(o, b.path("replica0")); err != nil {
 		return err
 	}
-	defer c.Close()
-	if err := waitForShardOwners(ctx, c); err != nil {
+	if err := waitForShardOwners(ctx, in.client); err != nil {
 		return err
 	}
-	project, err := b.setUp(ctx, c)
-	if err != nil {
+	if in.project, err = b.setUpFor(ctx, in.client, in.vms); err != nil {
 		return err
 	}
-	return b.heartbeats(ctx, servers, c, project, a, 0, nodes)
+	if err := b.fill(ctx, in); err != nil {
+		return err
+	}
+	idle, err := in.measureIdle(ctx)
+	if err == nil {
+		idle.report(&b.table, nil)
+	}
+	return err
 }
 
 // waitForShardOwners polls until every replica owns a shard.

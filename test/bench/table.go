@@ -18,6 +18,24 @@ type row struct{ label, result, comparedTo, ratio, goal string }
 
 func (t *table) add(r row) { t.rows = append(t.rows, r) }
 
+// figure is a result that a baseline can have too. goal is for the ratio of their values.
+type figure struct {
+	label, text string
+	value       float64
+	goal        string
+}
+
+// compare adds a row for each figure. baseline is nil, or has the same figures.
+func (t *table) compare(figures, baseline []figure) {
+	for i, f := range figures {
+		r := row{label: f.label, result: f.text}
+		if baseline != nil {
+			r.comparedTo, r.ratio, r.goal = "baseline "+baseline[i].text, ratio(f.value, baseline[i].value), f.goal
+		}
+		t.add(r)
+	}
+}
+
 func (t *table) print(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "%s\n\nNAME\tRESULT\tCOMPARED TO\tRATIO\tGOAL\n", t.head)
@@ -39,6 +57,8 @@ func ratio(a, b float64) string {
 		return ""
 	case r >= 10:
 		return fmt.Sprintf("%.0f", r)
+	case r < 0.1:
+		return fmt.Sprintf("%.2g", r)
 	default:
 		return fmt.Sprintf("%.2f", r)
 	}

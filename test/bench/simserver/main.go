@@ -2,9 +2,9 @@
 // sizes that no test machine could run. It prints the same start-up lines as `pleiad server`.
 //
 // It supports only Kubernetes, and stores real records for it: VMs, keys, certificates and
-// plans. With -agents, another process runs the agents and is notified when a VM starts or
-// stops. Without agents, a cluster is ready once its VMs have started and have plans. Unless
-// -remote-hosts is set, the hosts lose their VMs when this process exits.
+// plans. With -remote-hosts, another process runs the hosts and the agents. Otherwise there are no
+// agents, a cluster is ready once its VMs have started and have plans, and the hosts lose their VMs
+// when this process exits.
 package main
 
 import (
@@ -14,12 +14,9 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"os/signal"
-	"runtime/pprof"
 	"strings"
-	"sync"
 	"syscall"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -30,17 +27,18 @@ import (
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/test/etcdmember"
 	"github.com/pleiad/pleiad/test/simhosts"
+	"github.com/pleiad/pleiad/web"
 )
 
 func main() {
 	dir := flag.String("data-dir", "", "`DIR` for the server's data")
 	hosts := flag.Int("hosts", 0, "number of hosts, named sim-0, sim-1, …")
-	agents := flag.String("agents", "", "`SOCKET` of the process that runs the agents; it receives a JSON event when a VM starts or stops")
+	listen := flag.String("listen", "127.0.0.1:0", "`ADDRESS` to listen on")
 	etcd := flag.String("etcd", "", "`URLS` of an etcd that several servers share, comma separated")
 	sealKey := flag.String("seal-key", "", "`FILE` of the sealing key that the servers share")
 	remote := flag.String("remote-hosts", "", "`URL` of simulated hosts in another process")
 	role := flag.String("etcd-member", "", "run only the etcd member that this `JSON` document describes")
-	profile := flag.String("profile", "", "`FILE` for a CPU profile")
+	profile := flag.String("profile", "", "`PREFIX` of the files for profiles; SIGUSR1 starts the next ones")
 	flag.Parse()
 	if *role != "" {
 		var m etcdmember.Member
@@ -61,14 +59,6 @@ func main() {
 		fleet.AddHost(fmt.Sprintf("sim-%d", i), sim.DefaultFacts(64, 256<<30, 8<<40))
 	}
 	var k kind.Kind = agentless{}
-	if *agents != "" {
-		notify, err := newNotifier(*agents)
-		if err != nil {
-			fmt.Fprintln(os.Stderr, "simserver:", err)
-			os.Exit(1)
-		}
-		fleet.Agent, k = notify, kubernetes.Kind{}
-	}
 	connectors, endpoints := hypervisor.Connectors{"sim": fleet}, []string(nil)
 	if *remote != "" {
 		connectors["sim"], k = simhosts.Connector{URL: *remote}, kubernetes.Kind{}
@@ -76,63 +66,21 @@ func main() {
 	if *etcd != "" {
 		endpoints = strings.Split(*etcd, ",")
 	}
-	stopProfile, err := startProfile(*profile)
-	if err == nil {
-		err = server.Run(ctx, server.Options{
-			DataDir: *dir, Listen: "127.0.0.1:0", Advertise: []string{"127.0.0.1"},
-			SealKey: *sealKey, EtcdEndpoints: endpoints, Kinds: kind.NewRegistry(k), Connectors: connectors,
-			Version: "bench", Commit: "bench",
-			Logger: slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
-			Ready: func(address, fingerprint string) {
-				fmt.Printf("serving on https://%s\nSHA-256 of its CA: %s\n", address, fingerprint)
-			},
-		})
-		err = errors.Join(err, stopProfile())
-	}
+	stopProfiles := startProfiles(*profile)
+	err := server.Run(ctx, server.Options{
+		DataDir: *dir, Listen: *listen, Advertise: []string{"127.0.0.1"},
+		SealKey: *sealKey, EtcdEndpoints: endpoints, Kinds: kind.NewRegistry(k), Connectors: connectors,
+		Version: "bench", Commit: "bench", Page: web.Files(),
+		Logger: slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Ready: func(address, fingerprint string) {
+			fmt.Printf("serving on https://%s\nSHA-256 of its CA: %s\n", address, fingerprint)
+		},
+	})
+	err = errors.Join(err, stopProfiles())
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "simserver:", err)
 		os.Exit(1)
 	}
-}
-
-// newNotifier returns a sim agent that notifies the process at socket when a VM starts or
-// stops.
-func newNotifier(socket string) (func(context.Context, string, hypervisor.VMSpec), error) {
-	conn, err := net.Dial("unix", socket)
-	if err != nil {
-		return nil, err
-	}
-	var mu sync.Mutex
-	out := json.NewEncoder(conn)
-	send := func(id string, userData []byte) {
-		mu.Lock()
-		defer mu.Unlock()
-		_ = out.Encode(map[string]any{"id": id, "userData": userData}) // fails only if the listener is exiting
-	}
-	return func(ctx context.Context, _ string, vm hypervisor.VMSpec) {
-		send(vm.ID, vm.UserData)
-		<-ctx.Done()
-		send(vm.ID, nil)
-	}, nil
-}
-
-// startProfile writes a CPU profile to file until stop is called. It does nothing if file is
-// empty.
-func startProfile(file string) (stop func() error, err error) {
-	if file == "" {
-		return func() error { return nil }, nil
-	}
-	f, err := os.Create(file)
-	if err != nil {
-		return nil, err
-	}
-	if err := pprof.StartCPUProfile(f); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return func() error {
-		pprof.StopCPUProfile()
-		return f.Close()
-	}, nil
 }
 
 // agentless is the Kubernetes kind for VMs without agents.
