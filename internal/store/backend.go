@@ -112,6 +112,18 @@ func (b *backend) deleteLeased(ctx context.Context) error {
 // scan calls fn with all keys of a range at one revision, reading page by page. Revision 0
 // means the current one: the first read is linearizable.
 func (b *backend) scan(ctx context.Context, rev int64, key, end string, fn func(*mvccpb.KeyValue) error) (int64, error) {
+	return b.scanPages(ctx, rev, key, end, func(kvs []*mvccpb.KeyValue) error {
+		for _, kv := range kvs {
+			if err := fn(kv); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// scanPages is like scan, but calls fn with a page at a time.
+func (b *backend) scanPages(ctx context.Context, rev int64, key, end string, fn func([]*mvccpb.KeyValue) error) (int64, error) {
 	const page = 500
 	for {
 		reqCtx, cancel := context.WithTimeout(ctx, 6*requestTimeout)
@@ -126,13 +138,8 @@ func (b *backend) scan(ctx context.Context, rev int64, key, end string, fn func(
 		if rev == 0 {
 			rev = resp.Header.Revision
 		}
-		for _, kv := range resp.Kvs {
-			if err := fn(kv); err != nil {
-				return rev, err
-			}
-		}
-		if !resp.More {
-			return rev, nil
+		if err := fn(resp.Kvs); err != nil || !resp.More {
+			return rev, err
 		}
 		key = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00"
 	}

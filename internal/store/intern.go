@@ -8,12 +8,9 @@ import (
 )
 
 const (
-	internSlots = 1 << 13
-	// maxInterned keeps the interner from holding on to large values of deleted objects. A few
-	// slots take values up to maxLarge, such as the manifests in the plans of all clusters.
+	internSlots = 1 << 15
+	// maxInterned keeps the interner from holding on to large values of deleted objects.
 	maxInterned = 8 << 10
-	largeSlots  = 1 << 7
-	maxLarge    = 64 << 10
 )
 
 var internSeed = maphash.MakeSeed()
@@ -22,8 +19,8 @@ var internSeed = maphash.MakeSeed()
 // report is the same in every cluster, or on every node of its cluster. Each slot has the latest
 // value with its hash, so nothing needs to be removed. It is not safe for concurrent use.
 type interner struct {
-	strings [internSlots + largeSlots]string
-	bytes   [internSlots + largeSlots][]byte
+	strings [internSlots]string
+	bytes   [internSlots][]byte
 }
 
 // compact shrinks a decoded object, which must not be modified afterwards.
@@ -50,18 +47,11 @@ func (in *interner) compact(v reflect.Value) {
 	}
 }
 
-func slotOf(size int, hash uint64) uint64 {
-	if size > maxInterned {
-		return internSlots + hash%largeSlots
-	}
-	return hash % internSlots
-}
-
 func (in *interner) sharedString(s string) string {
-	if s == "" || len(s) > maxLarge {
+	if s == "" || len(s) > maxInterned {
 		return s
 	}
-	slot := &in.strings[slotOf(len(s), maphash.String(internSeed, s))]
+	slot := &in.strings[maphash.String(internSeed, s)%internSlots]
 	if *slot != s {
 		*slot = s
 	}
@@ -69,10 +59,10 @@ func (in *interner) sharedString(s string) string {
 }
 
 func (in *interner) sharedBytes(b []byte) []byte {
-	if len(b) == 0 || len(b) > maxLarge {
+	if len(b) == 0 || len(b) > maxInterned {
 		return b
 	}
-	slot := &in.bytes[slotOf(len(b), maphash.Bytes(internSeed, b))]
+	slot := &in.bytes[maphash.Bytes(internSeed, b)%internSlots]
 	if !bytes.Equal(*slot, b) {
 		*slot = slices.Clip(b)
 	}

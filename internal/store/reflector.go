@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
+	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/pleiad/pleiad/internal/retry"
 )
@@ -79,24 +81,42 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 			return d, fmt.Errorf("store: %s: %w", key, err)
 		}
 	}
-	r.shared.compact(reflect.ValueOf(d.change.val))
 	return d, nil
+}
+
+// decodeAll decodes stored values on all cores.
+func (r *reflector) decodeAll(kvs []*mvccpb.KeyValue) ([]decoded, error) {
+	all := make([]decoded, len(kvs))
+	var g errgroup.Group
+	workers := runtime.GOMAXPROCS(0)
+	for first := range workers {
+		g.Go(func() (err error) {
+			for i := first; i < len(kvs) && err == nil; i += workers {
+				all[i], err = r.decode(kvs[i], false)
+			}
+			return err
+		})
+	}
+	return all, g.Wait()
 }
 
 // load reads all objects at one revision.
 func (r *reflector) load(ctx context.Context) (l loaded, err error) {
 	l.tables = newTables()
 	from, to := r.watched()
-	l.rev, err = r.etcd.scan(ctx, 0, from, to, func(kv *mvccpb.KeyValue) error {
-		d, err := r.decode(kv, false)
+	l.rev, err = r.etcd.scanPages(ctx, 0, from, to, func(kvs []*mvccpb.KeyValue) error {
+		page, err := r.decodeAll(kvs)
 		if err != nil {
 			return &undecodable{err}
 		}
-		if d.change.sch != nil {
-			l.tables[d.change.sch].apply(d.change)
-		}
-		if d.seals.rev != 0 {
-			l.seals = d.seals
+		for _, d := range page {
+			if d.change.sch != nil {
+				r.shared.compact(reflect.ValueOf(d.change.val))
+				l.tables[d.change.sch].apply(d.change)
+			}
+			if d.seals.rev != 0 {
+				l.seals = d.seals
+			}
 		}
 		return nil
 	})
@@ -173,6 +193,7 @@ func (r *reflector) watch(from int64) error {
 			}
 			rev = max(rev, e.Kv.ModRevision)
 			if d.change.sch != nil {
+				r.shared.compact(reflect.ValueOf(d.change.val))
 				changes = append(changes, d.change)
 			}
 			if d.seals.rev != 0 {

@@ -97,14 +97,15 @@ func newStore(o Options) *Store {
 	return s
 }
 
-// Open opens the store and loads it into memory. It takes at most a minute; ctx limits
-// only Open itself, not the life of the store. The error wraps ErrKeyMissing if the
+// Open opens the store and loads it into memory. It gives up after a minute without progress; ctx
+// limits only Open itself, not the life of the store. The error wraps ErrKeyMissing if the
 // Sealer does not have the key of the stored data, ErrCorrupt if a value is invalid, and
 // ErrNewer or ErrOlderServers if this release must not use the store.
 //
 // If the store is full, Open frees space where it may. If that is not enough, the store opens for
 // reading, and accepts updates once there is room.
 func Open(ctx context.Context, o Options) (*Store, error) {
+	unlimited := ctx
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	if err := o.complete(); err != nil {
@@ -118,10 +119,12 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	rescue, stop := context.WithTimeout(ctx, openTimeout/2)
 	s.keeper.tend(rescue)
 	stop()
-	if err := s.prepare(ctx); err != nil {
+	if err := s.prepare(unlimited); err != nil {
 		s.announcer.end()
 		return nil, errors.Join(err, s.Close())
 	}
+	ctx, cancel = context.WithTimeout(unlimited, openTimeout)
+	defer cancel()
 	s.etcd.ready.Store(true)
 	s.life.background.Go(s.reflector.run)
 	var err error
@@ -200,8 +203,10 @@ func (o *Options) complete() error {
 }
 
 // prepare checks the sealing key before anything else is read or written, and loads the
-// cache.
-func (s *Store) prepare(ctx context.Context) error {
+// cache. That can take minutes, so only each page of it has a deadline.
+func (s *Store) prepare(unlimited context.Context) error {
+	ctx, cancel := context.WithTimeout(unlimited, openTimeout)
+	defer cancel()
 	if !s.etcd.shared() {
 		// An embedded etcd has one user at a time, which holds the lock on the data directory.
 		// So all leased keys belong to a dead process, and need not expire first.
@@ -227,7 +232,7 @@ func (s *Store) prepare(ctx context.Context) error {
 	} else if err != nil {
 		return s.life.outage(err)
 	}
-	loaded, err := despiteCompaction(func() (loaded, error) { return s.reflector.load(ctx) })
+	loaded, err := despiteCompaction(func() (loaded, error) { return s.reflector.load(unlimited) })
 	if err != nil {
 		return s.life.outage(err)
 	}
