@@ -58,9 +58,9 @@ type Client struct {
 	// http uses roots and cert. It is replaced when these change, since open connections keep
 	// their identity.
 	http *http.Client
-	// link is nil or down if the node has none. No new one is opened before linkAfter.
+	// link is nil or down if the node has none.
 	link      *uplink
-	linkAfter time.Time
+	linkDelay linkDelay
 }
 
 // NewClient returns a client for the controllers in b. It trusts only b's CA. If b contains
@@ -129,7 +129,7 @@ func (c *Client) Close() {
 
 func (c *Client) dropLocked() {
 	c.link.close()
-	c.linkAfter = time.Time{}
+	c.linkDelay = linkDelay{}
 	if c.http != nil {
 		c.http.CloseIdleConnections()
 		c.http = nil

@@ -7,17 +7,40 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"sync/atomic"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/node/wire"
+	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
-// linkPause is how long a node uses long polls after a controller has refused a link, as those
-// before v0.6.0 do.
-const linkPause = 5 * time.Minute
+const (
+	// linkPause is how long a node uses long polls after a controller has refused a link, as those
+	// before v0.6.0 do.
+	linkPause = 5 * time.Minute
+	// busyFirst and busyLimit bound the pause after controllers were too busy for a link. It spreads
+	// the nodes that reconnect after a restart.
+	busyFirst, busyLimit = 2 * time.Second, 30 * time.Second
+)
+
+// linkDelay keeps a node from opening a link before a time.
+type linkDelay struct {
+	until time.Time
+	// cause is the error of requests meanwhile. If it is nil, they work without a link.
+	cause    error
+	attempts int
+}
+
+// after returns the delay that follows a failure. A controller that is down costs nothing to ask.
+func (d linkDelay) after(err error) linkDelay {
+	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" && !dial.Timeout() {
+		return linkDelay{}
+	}
+	return linkDelay{time.Now().Add(retry.Delay(d.attempts, busyFirst, busyLimit)), err, d.attempts + 1}
+}
 
 // uplink is the node's end of a link; see wire.PathLink.
 type uplink struct {
@@ -154,13 +177,13 @@ func (c *Client) linked(ctx context.Context) (*uplink, error) {
 		return nil, ctx.Err()
 	}
 	c.mu.Lock()
-	l, urls, cert, paused := c.link, c.urls, c.cert, time.Now().Before(c.linkAfter)
+	l, urls, cert, delay := c.link, c.urls, c.cert, c.linkDelay
 	c.mu.Unlock()
 	switch {
 	case l.isUp():
 		return l, nil
-	case cert == nil || paused:
-		return nil, nil
+	case cert == nil || time.Now().Before(delay.until):
+		return nil, delay.cause
 	}
 	err := c.order.Try(ctx, urls, func(base string) (_ failover.Outcome, err error) {
 		if l, err = c.openLink(ctx, base); err != nil && !errors.Is(err, errNoLink) {
@@ -168,20 +191,20 @@ func (c *Client) linked(ctx context.Context) (*uplink, error) {
 		}
 		return failover.Answered, nil
 	})
-	if err != nil {
-		return nil, err
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case c.cert != cert: // the link has the node's previous identity
+	case c.cert != cert, ctx.Err() != nil: // the link has the node's previous identity, or is no longer wanted
 		l.close()
-		l = nil
+		return nil, err
+	case err != nil:
+		c.linkDelay = delay.after(err)
 	case l == nil:
-		c.linkAfter = time.Now().Add(linkPause)
+		c.linkDelay = linkDelay{until: time.Now().Add(linkPause)}
+	default:
+		c.link, c.linkDelay = l, linkDelay{}
 	}
-	c.link = l
-	return l, nil
+	return l, err
 }
 
 var errNoLink = errors.New("the controller refuses a link")

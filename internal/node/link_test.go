@@ -20,12 +20,18 @@ type linker struct {
 	heartbeats atomic.Int64
 	// hangs makes it ignore its links and requests, like a server that is cut off.
 	hangs atomic.Bool
+	// busy makes it turn links away.
+	busy       atomic.Bool
+	turnedAway atomic.Int64
 }
 
 func (l *linker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case l.hangs.Load():
 		<-r.Context().Done()
+	case r.URL.Path == wire.PathLink && l.busy.Load():
+		l.turnedAway.Add(1)
+		panic(http.ErrAbortHandler)
 	case r.URL.Path == wire.PathLink:
 		l.link(w)
 	default:
@@ -132,5 +138,22 @@ func TestControllerWithoutLinksIsRarelyAsked(t *testing.T) {
 				w.t.Errorf("got %d requests for a link and %d heartbeats in an hour, want 1 to %d and at least 360", got, len(w.ctl.beats), most)
 			}
 		})
+	})
+}
+
+func TestNodeSparesABusyController(t *testing.T) {
+	inWorld(t, func(w *world) {
+		l := w.addLinker("controller-2")
+		w.boot.ControllerURLs = w.boot.ControllerURLs[:1]
+		l.busy.Store(true)
+		w.start()
+		<-time.After(time.Hour)
+		if got, most := l.turnedAway.Load(), int64(2*time.Hour/busyLimit)+5; got == 0 || got > most {
+			w.t.Errorf("got %d attempts in an hour, want 1 to %d", got, most)
+		}
+		l.busy.Store(false)
+		p := w.plan(command("first", "true"))
+		w.ctl.give(p)
+		w.ctl.await(allDone(p))
 	})
 }

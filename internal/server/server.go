@@ -133,7 +133,7 @@ func Run(ctx context.Context, o Options) (err error) {
 			cancel(err)
 		}
 	})
-	for _, l := range sockets.withTLS(tlsConfig, files) {
+	for _, l := range sockets.withTLS(newHandshakeGate(controller.Nodes.ExcuseSilence).guard(tlsConfig), files) {
 		wg.Go(func() {
 			if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				cancel(fmt.Errorf("serve: %w", err))

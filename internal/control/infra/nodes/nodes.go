@@ -292,6 +292,9 @@ func (s *Service) Heartbeat(ctx context.Context, id string) error {
 	return nil
 }
 
+// ExcuseSilence measures the silence of all nodes from now, because the server has turned some away.
+func (s *Service) ExcuseSilence() { s.Tracker.restart(s.Now()) }
+
 // ControllerURLs returns the servers that a node can use, the preferred ones first.
 func (s *Service) ControllerURLs(nodeID string) []string { return s.Replicas.URLs(nodeID) }
 
