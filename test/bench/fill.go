@@ -105,6 +105,7 @@ func (b *bench) smallImage() (io.Reader, error) {
 		return nil, err
 	}
 	m.Payloads = []archive.Payload{payload}
+	delete(m.Components, "etcd-backup") // simulated nodes would never upload their scheduled backups
 	var file bytes.Buffer
 	return &file, archive.Write(&file, m, b.dir)
 }

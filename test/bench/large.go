@@ -16,6 +16,9 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
+// largeMemory is the memory limit that the manual advises for a server with 3 GB.
+const largeMemory = "2600MiB"
+
 // large measures one server with many clusters: their creation, their idle cost, and a restart.
 func (b *bench) large(ctx context.Context) (err error) {
 	address, err := porttest.Reserve("127.0.0.1")
@@ -23,6 +26,8 @@ func (b *bench) large(ctx context.Context) (err error) {
 		return err
 	}
 	dir := b.path("large")
+	b.programs.env = []string{"GOMEMLIMIT=" + largeMemory}
+	defer func() { b.programs.env = nil }()
 	in, err := b.install(ctx, 3*b.manyClusters, b.simserver, dir, append(b.profileFlags("large"), "-listen", address)...)
 	if err != nil {
 		return err

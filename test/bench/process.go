@@ -24,7 +24,10 @@ import (
 const gracePeriod = time.Minute
 
 // runner runs programs and logs their output.
-type runner struct{ log io.Writer }
+type runner struct {
+	log io.Writer
+	env []string // in addition to that of this process
+}
 
 // command returns a command that runs in its own process group, so that Ctrl-C reaches only
 // this process. When ctx ends, the group gets SIGTERM.
@@ -33,7 +36,7 @@ func (r runner) command(ctx context.Context, name string, args ...string) *exec.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = gracePeriod
-	cmd.Stderr = r.log
+	cmd.Stderr, cmd.Env = r.log, append(os.Environ(), r.env...)
 	return cmd
 }
 

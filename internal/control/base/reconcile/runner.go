@@ -44,19 +44,26 @@ type Runner struct {
 	started int64 // milliseconds
 	contact contact
 	nouns   []Noun
+	byName  map[string]Noun
 	hooks   []func(*Session) func(context.Context)
 }
 
 // New returns a Runner that reconciles only replica records. Register adds other nouns.
 func New(cfg Config) *Runner {
 	r := &Runner{Base: tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Log}, cfg: cfg, store: cfg.Store, users: tasks.NewUserWriter(cfg.Store)}
+	r.byName = map[string]Noun{}
 	r.started = r.Now()
 	r.Register(replicas{r.Base})
 	return r
 }
 
 // Register adds nouns to reconcile. It must be called before Run.
-func (r *Runner) Register(nouns ...Noun) { r.nouns = append(r.nouns, nouns...) }
+func (r *Runner) Register(nouns ...Noun) {
+	r.nouns = append(r.nouns, nouns...)
+	for _, n := range nouns {
+		r.byName[n.Name()] = n
+	}
+}
 
 // OnSession registers a hook that is called at the start of each session, before any
 // reconciler. The function that the hook returns runs until the session ends. Call OnSession
@@ -65,14 +72,7 @@ func (r *Runner) OnSession(begin func(*Session) func(context.Context)) {
 	r.hooks = append(r.hooks, begin)
 }
 
-func (r *Runner) noun(name string) Noun {
-	for _, n := range r.nouns {
-		if n.Name() == name {
-			return n
-		}
-	}
-	return nil
-}
+func (r *Runner) noun(name string) Noun { return r.byName[name] }
 
 func (r *Runner) place(k key) string {
 	if n := r.noun(k.Noun); n != nil {

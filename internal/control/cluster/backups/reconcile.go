@@ -84,7 +84,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	case r.isOverdue(cl) != showsOverdue(cl):
 		return time.Second, w.Update(ctx, func(tx *store.Tx) error { return r.showOverdue(tx, id) })
 	case cl.Backup != nil:
-		return time.Second, r.supervise(ctx, w, cl)
+		return r.superviseAfter(cl), r.supervise(ctx, w, cl)
 	case cl.BackupSchedule.Disabled:
 		return 0, nil
 	}
@@ -157,6 +157,16 @@ func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *mode
 	}
 	d.backup.Scheduled = true
 	return w.Update(ctx, func(tx *store.Tx) error { return r.begin(tx, d) })
+}
+
+// superviseAfter returns when to look at a running backup again. The pause grows with its age,
+// because thousands can be running after an outage.
+func (r *Reconciler) superviseAfter(cl *model.Cluster) time.Duration {
+	b, err := store.ClusterBackups.Get(r.Store, cl.Backup.BackupID)
+	if err != nil {
+		return time.Second
+	}
+	return min(max(r.since(b.CreatedTime)/10, time.Second), 15*time.Second)
 }
 
 // supervise ends the running backup if it has failed. The upload ends one that succeeds.
