@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -100,11 +101,22 @@ func (r *reflector) decodeAll(kvs []*mvccpb.KeyValue) ([]decoded, error) {
 	return all, g.Wait()
 }
 
+// bounds divides the watched keys at each collection. For each page, etcd counts the rest of the
+// range, so one long range would take quadratic time.
+func (r *reflector) bounds() []string {
+	from, to := r.watched()
+	bounds := []string{from, to}
+	for name := range registry {
+		bounds = append(bounds, from+name+"/")
+	}
+	slices.Sort(bounds)
+	return bounds
+}
+
 // load reads all objects at one revision.
 func (r *reflector) load(ctx context.Context) (l loaded, err error) {
 	l.tables = newTables()
-	from, to := r.watched()
-	l.rev, err = r.etcd.scanPages(ctx, 0, from, to, func(kvs []*mvccpb.KeyValue) error {
+	add := func(kvs []*mvccpb.KeyValue) error {
 		page, err := r.decodeAll(kvs)
 		if err != nil {
 			return &undecodable{err}
@@ -119,7 +131,11 @@ func (r *reflector) load(ctx context.Context) (l loaded, err error) {
 			}
 		}
 		return nil
-	})
+	}
+	bounds := r.bounds()
+	for i := 1; i < len(bounds) && err == nil; i++ {
+		l.rev, err = r.etcd.scanPages(ctx, l.rev, bounds[i-1], bounds[i], add)
+	}
 	if err == nil && l.seals.rev == 0 {
 		err = &undecodable{fmt.Errorf("%w: %s is missing", ErrCorrupt, r.etcd.prefix+sealKey)}
 	}
