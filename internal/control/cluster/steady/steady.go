@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// horizon is how far Decide looks ahead.
-	horizon = 5 * time.Minute
+	// Decide looks as far ahead as a decision has held, within these limits.
+	nearest, farthest = 5 * time.Minute, 30 * time.Minute
 	// usualSilence is the time of two heartbeats. A cluster with a quieter node gets new decisions.
 	usualSilence = 20 * time.Second
 )
@@ -51,7 +51,8 @@ func (s *Decisions) Decide(v kind.View, decide func(kind.View) kind.Decision) ki
 			return last.decision
 		}
 		// Only now does looking ahead pay, because the cluster has stopped changing.
-		next.decision, next.from, next.until = last.decision, last.from, v.Now+horizon.Milliseconds()
+		ahead := min(max(v.Now-last.from, nearest.Milliseconds()), farthest.Milliseconds())
+		next.decision, next.from, next.until = last.decision, last.from, v.Now+ahead
 		if reflect.DeepEqual(next.decision, timeless(decide(*at(&v, next.until, usualSilence)))) {
 			s.memos.Store(id, next)
 			return next.decision

@@ -24,7 +24,7 @@ func TestDecisionsAreNeverLate(t *testing.T) {
 		acts   func(kind.View) bool
 		most   int
 	}{
-		"idle":                 {nil, func(kind.View) bool { return false }, 13},
+		"idle":                 {nil, func(kind.View) bool { return false }, 6},
 		"a certificate is due": {nil, func(v kind.View) bool { return v.Now >= 13*minute }, 240},
 		"a node reports": {
 			func(v *kind.View) { v.Nodes[0].Report.Serial++ }, func(v kind.View) bool { return v.Nodes[0].Report.Serial > 0 }, 240,
