@@ -30,16 +30,26 @@ const (
 type linkDelay struct {
 	until time.Time
 	// cause is the error of requests meanwhile. If it is nil, they work without a link.
-	cause    error
-	attempts int
+	cause error
+	// since is the time of the first failure, and busy counts those of controllers that were running.
+	since time.Time
+	busy  int
 }
 
-// after returns the delay that follows a failure. A controller that is down costs nothing to ask.
+// after returns the delay that follows a failure. A controller that is down costs nothing to ask. But
+// one that takes long to start has many nodes, which must not all return at once.
 func (d linkDelay) after(err error) linkDelay {
-	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" && !dial.Timeout() {
-		return linkDelay{}
+	now := time.Now()
+	if d.cause = err; d.since.IsZero() {
+		d.since = now
 	}
-	return linkDelay{time.Now().Add(retry.Delay(d.attempts, busyFirst, busyLimit)), err, d.attempts + 1}
+	pause := retry.Jitter(min(now.Sub(d.since)/4, busyLimit))
+	if dial, ok := errors.AsType[*net.OpError](err); !ok || dial.Op != "dial" || dial.Timeout() {
+		pause = max(pause, retry.Delay(d.busy, busyFirst, busyLimit))
+		d.busy++
+	}
+	d.until = now.Add(pause)
+	return d
 }
 
 // uplink is the node's end of a link; see wire.PathLink.

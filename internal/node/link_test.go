@@ -3,10 +3,12 @@ package node
 import (
 	"encoding/json"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -138,6 +140,20 @@ func TestControllerWithoutLinksIsRarelyAsked(t *testing.T) {
 				w.t.Errorf("got %d requests for a link and %d heartbeats in an hour, want 1 to %d and at least 360", got, len(w.ctl.beats), most)
 			}
 		})
+	})
+}
+
+func TestLongOutageSpreadsTheNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+		delay := linkDelay{}.after(refused)
+		if got := time.Until(delay.until); got != 0 {
+			t.Errorf("got a pause of %s at the start of an outage, want none", got)
+		}
+		<-time.After(10 * time.Minute)
+		if got := time.Until(delay.after(refused).until); got < busyLimit/2 || got > busyLimit {
+			t.Errorf("got a pause of %s after ten minutes, want %s to %s", got, busyLimit/2, busyLimit)
+		}
 	})
 }
 

@@ -67,33 +67,37 @@ func (b *bench) restart(ctx context.Context, in *installation, dir string) error
 	}
 	in.servers = []*server{s}
 	began := time.Now()
-	var list, page time.Duration
-	var listErr, pageErr error
+	var list, page string
 	var readers sync.WaitGroup
 	readers.Go(func() {
-		_, listErr = in.client.Clusters.List(ctx, in.project)
-		list = time.Since(began)
+		list = timed(func() error { _, err := in.client.Clusters.List(ctx, in.project); return err })
 	})
-	readers.Go(func() {
-		pageErr = s.loadClustersLikeThePage(ctx, dir)
-		page = time.Since(began)
-	})
+	readers.Go(func() { page = timed(func() error { return s.loadClustersLikeThePage(ctx, dir) }) })
 	err = in.agents.awaitHeartbeats(ctx, began)
 	reconnected := time.Since(began)
 	readers.Wait()
 	m, merr := s.memory()
-	if err := errors.Join(err, listErr, pageErr, merr); err != nil {
+	if err := errors.Join(err, merr); err != nil {
 		return err
 	}
 	replaced, err := in.countReplaced(ctx)
 	b.table.add(row{"restart: until the server has stopped", seconds(stopped.Seconds()), "", "", ""})
 	b.table.add(row{"  then until it is healthy", seconds(s.startUp.Seconds()), "", "", ""})
 	b.table.add(row{"  then until each node has had a heartbeat answered", seconds(reconnected.Seconds()), "", "", ""})
-	b.table.add(row{"  meanwhile, listing all clusters", seconds(list.Seconds()), "", "", ""})
-	b.table.add(row{"  meanwhile, the page's stream of all clusters", seconds(page.Seconds()), "", "", ""})
+	b.table.add(row{"  meanwhile, listing all clusters", list, "", "", ""})
+	b.table.add(row{"  meanwhile, the page's stream of all clusters", page, "", "", ""})
 	b.table.add(row{"  the server's memory afterwards", m.String(), "", "", "3072 MB"})
 	b.table.add(row{"  clusters that have replaced a node", fmt.Sprint(replaced), "", "", "0"})
 	return errors.Join(err, s.endPhase())
+}
+
+// timed returns how long a function takes, and its error if it fails.
+func timed(do func() error) string {
+	began := time.Now()
+	if err := do(); err != nil {
+		return fmt.Sprintf("failed after %s: %v", seconds(time.Since(began).Seconds()), err)
+	}
+	return seconds(time.Since(began).Seconds())
 }
 
 func (in *installation) countReplaced(ctx context.Context) (n int, err error) {

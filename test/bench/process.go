@@ -89,16 +89,25 @@ func (r runner) serve(ctx context.Context, program string, args ...string) (_ *s
 	if url == "" || fingerprint == "" {
 		return nil, fmt.Errorf("%s did not print its address; see the -raw log", program)
 	}
-	cert, err := client.FetchCertificate(ctx, url)
+	cert, err := awaitHealth(ctx, url)
 	if err != nil {
-		return nil, err
-	}
-	if err := checkHealth(ctx, url, cert); err != nil {
 		return nil, err
 	}
 	s.startUp, s.certificate = time.Since(began), cert
 	s.client = client.Options{Endpoints: []string{url}, CAFingerprint: fingerprint}
 	return s, nil
+}
+
+// awaitHealth tries again for a while, because reconnecting nodes can fill the server's backlog.
+func awaitHealth(ctx context.Context, url string) (cert client.Certificate, err error) {
+	for deadline := time.Now().Add(3 * time.Minute); ; {
+		if cert, err = client.FetchCertificate(ctx, url); err == nil {
+			err = checkHealth(ctx, url, cert)
+		}
+		if err == nil || time.Now().After(deadline) || sleep(ctx, time.Second) != nil {
+			return cert, err
+		}
+	}
 }
 
 func trusting(cert client.Certificate) *http.Transport {
