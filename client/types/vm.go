@@ -41,6 +41,8 @@ type VM struct {
 	Pool string `json:"pool,omitempty"`
 	// Data disk that a node needs. It is among attachedDisks once the node has it.
 	DataDisk NodeDataDisk `json:"dataDisk,omitzero"`
+	// Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it.
+	Spare bool `json:"spare,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// TaskID is the running task, if any.

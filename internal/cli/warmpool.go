@@ -19,6 +19,9 @@ var warmPoolColumns = []column[types.WarmPool]{
 	{"Name", func(p types.WarmPool) string { return p.Name }},
 	{"Type", func(p types.WarmPool) string { return p.Template.Type }},
 	{"Nodes", func(p types.WarmPool) string {
+		if p.SpareRole != "" {
+			return "spare " + p.SpareRole
+		}
 		return fmt.Sprintf("%d+%d", *cmp.Or(p.Template.ControlPlaneCount, new(1)), *cmp.Or(p.Template.WorkerCount, p.Template.SlaveCount, new(1)))
 	}},
 	{"Ready", func(p types.WarmPool) string { return fmt.Sprintf("%d/%d", p.Ready, p.Size) }},
@@ -27,7 +30,7 @@ var warmPoolColumns = []column[types.WarmPool]{
 }
 
 var warmPools = resource[types.WarmPool, client.WarmPools]{
-	noun: "warm-pool", short: "Manage clusters that are ready before tenants ask for them", example: "small",
+	noun: "warm-pool", short: "Manage clusters and nodes that are ready before tenants ask", example: "small",
 	client:  func(c *client.Client) client.WarmPools { return c.WarmPools },
 	ref:     func(p types.WarmPool) ref { return ref{p.ID, p.Name} },
 	columns: warmPoolColumns,
@@ -45,7 +48,7 @@ var warmPools = resource[types.WarmPool, client.WarmPools]{
 func init() { register(forOperators, warmPoolCommand) }
 
 func warmPoolCommand(s *session) *cobra.Command {
-	resize := warmPools.objectCommand(s, "resize", "Change how many clusters a pool keeps ready", func(ctx context.Context, api *client.Client, args []string) error {
+	resize := warmPools.objectCommand(s, "resize", "Change how many clusters or nodes a pool keeps ready", func(ctx context.Context, api *client.Client, args []string) error {
 		size, err := parseCount("SIZE", args[1])
 		if err != nil {
 			return err
@@ -66,7 +69,21 @@ func warmPoolCommand(s *session) *cobra.Command {
 		}
 		return clusters.printAll(s.out, all)
 	})
-	return warmPools.command(s, warmPoolCreate(s), resize, list)
+	return warmPools.command(s, warmPoolCreate(s), resize, list, warmPoolListNodes(s))
+}
+
+func warmPoolListNodes(s *session) *cobra.Command {
+	return warmPools.objectCommand(s, "list-nodes", "List the nodes in a warm pool", func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := warmPools.resolve(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		all, err := api.VMs.List(ctx, found.ID) // the pool's project has its id
+		if err != nil {
+			return err
+		}
+		return vms.printAll(s.out, all)
+	})
 }
 
 func warmPoolCreate(s *session) *cobra.Command {
@@ -76,8 +93,11 @@ func warmPoolCreate(s *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "create", Short: "Create a warm pool", Args: args(0, 0),
 		Long: `Keep clusters ready. "pleiad cluster create" with the same settings takes one of them instead
-of building a cluster. The pool fills in the background, and uses no tenant's quota.`,
-		Example: "  pleiad warm-pool create --name small --size 3 --type KUBERNETES --worker-count 2",
+of building a cluster. The pool fills in the background, and uses no tenant's quota.
+
+With --spare-role, keep single nodes booted instead. Any cluster that needs such a node takes one.`,
+		Example: `  pleiad warm-pool create --name small --size 3 --type KUBERNETES --worker-count 2
+  pleiad warm-pool create --name workers --size 5 --type KUBERNETES --spare-role worker`,
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) (err error) {
 		if err := s.prompt.ask(question{flag: "name", prompt: "Warm pool name", value: &spec.Name}); err != nil {
@@ -98,7 +118,8 @@ of building a cluster. The pool fills in the background, and uses no tenant's qu
 	})
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the warm pool")
-		f.IntVar(&spec.Size, "size", 1, "`NUMBER` of clusters to keep ready")
+		f.IntVar(&spec.Size, "size", 1, "`NUMBER` of clusters or spare nodes to keep ready")
+		f.StringVar(&spec.SpareRole, "spare-role", "", "keep spare nodes of this `ROLE`, such as worker, instead of clusters")
 		f.StringVar(&tenant, "tenant", "", "`ID|NAME` of the only tenant to serve, with its hosts and subnets (default: all tenants)")
 	})
 	tenants.completeFlag(s, c, "tenant")

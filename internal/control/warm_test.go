@@ -105,7 +105,8 @@ func TestWarmClusterMustFit(t *testing.T) {
 	w := newWarmWorld(t, 1)
 	for name, change := range map[string]func(*model.ClusterCreateSpec){
 		"cold":     func(s *model.ClusterCreateSpec) { s.Cold = true },
-		"size":     func(s *model.ClusterCreateSpec) { s.WorkerCount = new(2) },
+		"smaller":  func(s *model.ClusterCreateSpec) { s.WorkerCount = new(0) },
+		"masters":  func(s *model.ClusterCreateSpec) { s.ControlPlaneCount = new(3) },
 		"endpoint": func(s *model.ClusterCreateSpec) { s.EndpointIP = "100.64.9.9" },
 		"egress":   func(s *model.ClusterCreateSpec) { s.Egress.Proxy.HTTPProxy = "http://100.64.0.3:3128" },
 	} {
@@ -117,6 +118,28 @@ func TestWarmClusterMustFit(t *testing.T) {
 	w.Done(w.s.Clusters.EnableClusterType(t.Context(), model.ClusterConfigurationSpec{Type: "KUBERNETES", ImageID: w.Image}))
 	w.awaitFilled(1)
 	w.create(controltest.ClusterSpec("newer", 1), true)
+}
+
+func TestWarmClusterGrows(t *testing.T) {
+	w, ctx := newWarmWorld(t, 1), t.Context()
+	warm := w.awaitFilled(1)[0]
+	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("too-large", 29))
+	controltest.Refused(t, err, model.CodeQuotaError)
+	if !fetch(w.World, store.Clusters, warm.ID).Warm {
+		t.Fatal("a refused request took the warm cluster")
+	}
+
+	cl := w.create(controltest.ClusterSpec("demo", 3), true)
+	if cl.State != model.ClusterReady || cl.WorkerCount != 3 || len(listNodes(w.World, cl.ID)) != 4 {
+		t.Errorf("got %+v, want a READY cluster with 3 workers", cl)
+	}
+	cold := controltest.ClusterSpec("cold", 3)
+	cold.Cold = true
+	if want := w.create(cold, false).Reserved; !slices.Equal(cl.Reserved, want) {
+		t.Errorf("got the reservation %v, want %v", cl.Reserved, want)
+	}
+	w.awaitFilled(1)
+	w.AuditHosts()
 }
 
 func TestWarmClustersRespectWalls(t *testing.T) {

@@ -72,12 +72,13 @@ type Cluster struct {
 // Key implements Document.
 func (d *Cluster) Key() Key { return Key{Kind: KindCluster, In: d.Project, Name: d.Name} }
 
-// WarmPool describes clusters that are kept ready.
+// WarmPool describes clusters or spare nodes that are kept ready.
 type WarmPool struct {
 	Named
-	Size     *int   `json:"size" file:"required" input:"count 0..100" doc:"Number of clusters to keep ready."`
-	Tenant   string `json:"tenant,omitzero" file:"fixed" ref:"Tenant" doc:"The only tenant that it serves."`
-	Template `file:"fixed"`
+	Size      *int   `json:"size" file:"required" input:"count 0..100" doc:"Number of clusters or spare nodes to keep ready."`
+	Tenant    string `json:"tenant,omitzero" file:"fixed" ref:"Tenant" doc:"The only tenant that it serves."`
+	SpareRole string `json:"spareRole,omitzero" file:"fixed" input:"text ..63" doc:"Keep spare nodes like those of this role, instead of clusters."`
+	Template  `file:"fixed"`
 }
 
 // Key implements Document.

@@ -98,8 +98,9 @@ type NodeImage struct {
 // NodeRevision rises when a release changes Pleiad's own part of node images in a way that servers
 // or users must know about. Each agent reports it; those of v0.4.0 and earlier have revision 0. From
 // revision 1, the agent runs the lanes of a plan side by side, and nodes have safe defaults. From
-// revision 2, it streams backups, and relays the requests of scripts for them.
-const NodeRevision = 2
+// revision 2, it streams backups, and relays the requests of scripts for them. From revision 3, it
+// takes its host name from its plan, as a spare node must.
+const NodeRevision = 3
 
 // ImageSetting is a setting of an image with its default value.
 type ImageSetting struct {

@@ -24,6 +24,11 @@ type Restore struct {
 	BackupVersion  string `json:"backupVersion"`
 }
 
+// MayContain reports whether the backup may have had an object that was created at a time.
+func (r *Restore) MayContain(created int64) bool {
+	return created <= min(r.Time, r.BackupTime+clockSkew.Milliseconds())
+}
+
 // MayHaveForgotten reports whether an object that the store does not know may have been
 // created between the backup and the restore. Our ids contain their creation time; for
 // other ids the answer is true.

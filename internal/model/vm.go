@@ -43,6 +43,12 @@ type VM struct {
 	Workload  Workload `json:"workload,omitempty" client:"-" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
 	// DataDisk is zero unless the VM is a node whose role has one.
 	DataDisk NodeDataDisk `json:"dataDisk,omitzero" doc:"Data disk that a node needs. It is among attachedDisks once the node has it."`
+	// Spare is set while the VM is a spare node of the warm pool whose id is ProjectID.
+	Spare bool `json:"spare,omitempty" doc:"Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it."`
+	// WasSpare is set in a node that booted as a spare, with another name.
+	WasSpare bool `json:"wasSpare,omitempty" client:"-"`
+	// GaveWay is set in a spare that is being deleted, and whose capacity is already someone else's.
+	GaveWay bool `json:"gaveWay,omitempty" client:"-"`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Hardened is the value that Cluster.Hardened had when the node was created.
@@ -114,8 +120,9 @@ type ISO struct {
 	Size int64  `json:"size" doc:"Bytes."`
 }
 
-// IsNode reports whether the VM is a node of a cluster. Only the cluster changes such a VM.
-func (v *VM) IsNode() bool { return v.ClusterID != "" }
+// IsNode reports whether the VM is a node of a cluster, or a spare one. Only its cluster or its
+// pool changes such a VM.
+func (v *VM) IsNode() bool { return v.ClusterID != "" || v.Spare }
 
 // Boot returns the boot disk, or nil if the VM has none (for example, an unknown VM found on a host).
 func (v *VM) Boot() *AttachedDisk {

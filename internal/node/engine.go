@@ -34,6 +34,8 @@ type engine struct {
 	log       *slog.Logger
 	// changed is called when there is something new to report. It must not block.
 	changed func()
+	// rename applies the host name of a plan, which is usually empty. It may be nil.
+	rename func(hostname string) error
 
 	offers  chan offer
 	endings chan ending
@@ -163,6 +165,11 @@ func (e *engine) launch(ctx context.Context, d decision) bool {
 func (e *engine) take(p plan.Plan) error {
 	if p.NodeID != e.nodeID {
 		return fmt.Errorf("%w: it is for node %s, this is node %s", ErrBadPlan, p.NodeID, e.nodeID)
+	}
+	if e.rename != nil {
+		if err := e.rename(p.Hostname); err != nil {
+			return fmt.Errorf("%w: %w", ErrBadPlan, err)
+		}
 	}
 	if err := e.journal.savePlan(p); err != nil {
 		return fmt.Errorf("%w: cannot save it: %w", ErrBadPlan, err)

@@ -61,6 +61,15 @@ func run(ctx context.Context, o Options, st *state) error {
 		return err
 	}
 
+	saved, results, err := st.loadPlan(o.Log)
+	if err != nil {
+		return err
+	}
+	name := &hostname{network: net, boot: boot}
+	if saved != nil && saved.Hostname != "" {
+		boot.Hostname, name.taken = saved.Hostname, saved.Hostname
+	}
+
 	net.awaitLinks(ctx, boot.Network)
 	reload, err := net.configure(ctx, boot)
 	if err != nil {
@@ -77,10 +86,6 @@ func run(ctx context.Context, o Options, st *state) error {
 	if err != nil {
 		return err
 	}
-	saved, results, err := st.loadPlan(o.Log)
-	if err != nil {
-		return err
-	}
 	registered, err := id.resume()
 	if err != nil {
 		return err
@@ -93,6 +98,7 @@ func run(ctx context.Context, o Options, st *state) error {
 	ownsDisk := o.Root == "" && !survey.exists(featurePaths["container"])
 	x := &executor{root: o.Root, runner: o.Runner, client: client, ownsDisk: ownsDisk}
 	eng := newEngine(boot.NodeID, st, x, newApplier(saved, results), o.Log, rep.changed)
+	eng.rename = name.take
 	obs := newObserver(x, rep.changed)
 	rep.state, rep.client, rep.engine, rep.observer, rep.identity = st, client, eng, obs, id
 	if saved != nil {

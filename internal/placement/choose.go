@@ -26,6 +26,8 @@ type attempt struct {
 	changes map[*entry]*change
 	groups  map[string]*group
 	shared  map[string]int64 // bytes that the nodes use on shared datastores
+	spares  []Spare          // those that nodes can take
+	taken   map[string]bool  // by the id of the spare
 }
 
 // change is what the nodes of an attempt use on a host.
@@ -34,6 +36,9 @@ type change struct {
 	stores []int64 // by index in Host.Datastores
 	vms    int
 	images []string
+	// spares counts those that the attempt ignores, and spareStores their bytes, like stores.
+	spares      int
+	spareStores []int64
 }
 
 // group counts the nodes with the same spread label.
@@ -63,11 +68,20 @@ func (g *group) in(z *zone) int {
 	return g.zones[z]
 }
 
+// choose uses the room of spares only if there is no other.
 func (f *Fleet) choose(r Request, source rand.Source) ([]Placement, error) {
-	places, err := f.attempt(r, source, false)
+	places, err := f.spreadOrPack(r, source, false)
+	if err != nil && len(r.Spares) > 0 && !r.Yields {
+		return f.spreadOrPack(r, source, true)
+	}
+	return places, err
+}
+
+func (f *Fleet) spreadOrPack(r Request, source rand.Source, overSpares bool) ([]Placement, error) {
+	places, err := f.attempt(r, source, false, overSpares)
 	if err != nil && !alike(r.Nodes) {
 		// Spreading may have left gaps that are too small for one of the nodes.
-		if packed, errPacked := f.attempt(r, source, true); errPacked == nil {
+		if packed, errPacked := f.attempt(r, source, true, overSpares); errPacked == nil {
 			return packed, nil
 		}
 	}
@@ -87,10 +101,15 @@ func alike(nodes []Node) bool {
 	return true
 }
 
-func (f *Fleet) attempt(r Request, source rand.Source, tight bool) ([]Placement, error) {
+func (f *Fleet) attempt(r Request, source rand.Source, tight, overSpares bool) ([]Placement, error) {
 	at := attempt{fleet: f, tenant: r.Tenant, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}, shared: map[string]int64{}}
 	if source != nil {
 		at.random = rand.New(source)
+	}
+	if overSpares {
+		at.ignoreSpares(r.Spares)
+	} else if len(r.Spares) > 0 {
+		at.spares, at.taken = r.Spares, map[string]bool{}
 	}
 	for _, p := range r.Peers {
 		if e := f.byID[p.HostID]; e != nil && p.SpreadBy != "" {
@@ -103,6 +122,7 @@ func (f *Fleet) attempt(r Request, source rand.Source, tight bool) ([]Placement,
 		if err != nil {
 			return nil, err
 		}
+		p.Yields = r.Yields
 		places[i] = p
 	}
 	return places, nil
@@ -147,26 +167,29 @@ func (at *attempt) group(label string) *group {
 // place chooses a host for one node and records what the node uses.
 func (at *attempt) place(n *Node) (Placement, error) {
 	g := at.group(n.SpreadBy)
-	best := at.best(n, g)
+	best, needed := at.best(n, g), n.Resources
+	spare, onSpare := at.bestSpare(n, g, best)
+	if spare != nil {
+		best, needed = onSpare, needed.Sub(spare.Resources)
+	}
 	if best.host == nil {
 		return Placement{}, at.refuse(n, at.fleet.all())
 	}
 	e := best.host
 	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, Resources: n.Resources, CopyImage: !at.hasImage(e, n.Image.ID)}
-	c := at.changes[e]
-	if c == nil {
-		c = &change{stores: make([]int64, len(e.Datastores))}
-		at.changes[e] = c
+	if spare != nil {
+		p.SpareID, at.taken[spare.ID] = spare.ID, true
 	}
-	c.used = c.used.Add(n.Resources)
-	if p.IsVM() {
+	c := at.changeOf(e)
+	c.used = c.used.Add(needed)
+	if isVM(needed) {
 		c.vms++
 	}
 	if best.store >= 0 {
 		p.Datastore = e.Datastores[best.store].Name
-		c.stores[best.store] += n.Resources.Disk
+		c.stores[best.store] += needed.Disk
 		if id := e.Datastores[best.store].SharedID; id != "" {
-			at.shared[id] += n.Resources.Disk
+			at.shared[id] += needed.Disk
 		}
 	}
 	if p.CopyImage {
@@ -177,6 +200,15 @@ func (at *attempt) place(n *Node) (Placement, error) {
 	}
 	at.placed++
 	return p, nil
+}
+
+func (at *attempt) changeOf(e *entry) *change {
+	c := at.changes[e]
+	if c == nil {
+		c = &change{stores: make([]int64, len(e.Datastores)), spareStores: make([]int64, len(e.Datastores))}
+		at.changes[e] = c
+	}
+	return c
 }
 
 // candidate is a host that fits. The zero value means that no host fits.

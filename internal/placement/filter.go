@@ -32,7 +32,7 @@ const (
 // placed there. If the host fits, the candidate has its score.
 func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	switch {
-	case !e.Admits(at.tenant, isVM(n.Resources)):
+	case !at.admits(e, isVM(n.Resources)):
 		return unavailable, candidate{}
 	case e.State != model.HostReady:
 		return notReady, candidate{}
@@ -118,15 +118,15 @@ func (at *attempt) datastore(n *Node, e *entry) (index int, freeShare float64) {
 
 // storeFree returns the unreserved bytes of a datastore.
 func (at *attempt) storeFree(e *entry, index int) int64 {
-	s := &e.Datastores[index]
+	s, c := &e.Datastores[index], at.changes[e]
+	var own, ofSpares int64
+	if c != nil {
+		own, ofSpares = c.stores[index], c.spareStores[index]
+	}
 	if s.SharedID != "" {
-		return s.Capacity - at.fleet.shared[s.SharedID] - at.shared[s.SharedID]
+		return s.Capacity - at.fleet.shared[s.SharedID] - at.shared[s.SharedID] + ofSpares
 	}
-	free := s.Capacity - s.Used
-	if c := at.changes[e]; c != nil {
-		free -= c.stores[index]
-	}
-	return free
+	return s.Capacity - s.Used - own + ofSpares
 }
 
 func (at *attempt) vms(e *entry) int {

@@ -147,7 +147,9 @@ func (f *Fleet) Place(r Request, source rand.Source) ([]Placement, error) {
 		return nil, err
 	}
 	for _, p := range places {
-		f.take(f.byID[p.HostID], p, 1)
+		if p.SpareID == "" {
+			f.take(f.byID[p.HostID], p, 1)
+		}
 	}
 	return places, nil
 }

@@ -13,6 +13,10 @@ type Request struct {
 	Nodes  []Node
 	// Peers are nodes that already have a place. They count for spreading.
 	Peers []Peer
+	// Spares are all spare VMs on the hosts.
+	Spares []Spare
+	// Yields is set if the nodes are spares themselves, to which no other spare gives way.
+	Yields bool
 }
 
 // Node is a VM that needs a place. Empty requirements match any host.
@@ -37,6 +41,10 @@ type Node struct {
 	// Apart forbids two nodes with the same label on one machine. Otherwise spreading is only
 	// preferred.
 	Apart bool
+	// Likeness selects the spares that can become this node. It is empty if none may.
+	Likeness string
+	// MustSpread makes spreading more important than a spare.
+	MustSpread bool
 }
 
 // Image describes the image that a node starts from.
@@ -82,6 +90,10 @@ type Placement struct {
 	Resources model.Capacity
 	// CopyImage reports whether the image must be copied to the host first.
 	CopyImage bool
+	// SpareID is the spare that becomes the node, if any. It already has most of Resources.
+	SpareID string
+	// Yields is that of the request.
+	Yields bool
 }
 
 // IsVM distinguishes a VM from a separate disk, which needs no memory.

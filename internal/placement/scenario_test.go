@@ -25,7 +25,9 @@ var update = flag.Bool("update", false, "write the decisions to the scripts")
 //	          [machines=N] [largest=CPU,MEMORY]
 //	peer LABEL HOST
 //	node NAME cpu=N memory=N [disk=N] [net=a,b;c] [image=I] [formats=a,b] [arch=A] [zones=a,b] [not-zones=a,b]
-//	          [hosts=a,b] [not-hosts=a,b] [tags=a,b] [store=S] [spread=LABEL] [apart=LABEL]
+//	          [hosts=a,b] [not-hosts=a,b] [tags=a,b] [store=S] [spread=LABEL] [apart=LABEL] [must-spread=LABEL] [like=L]
+//	spare NAME hosts=HOST cpu=N memory=N [disk=N] [store=S] [like=L]
+//	yields
 //
 // Memory and disks are in GB.
 func TestScenarios(t *testing.T) {
@@ -82,6 +84,11 @@ func decide(t *testing.T, input string) string {
 			request.Peers = append(request.Peers, Peer{SpreadBy: words[1], HostID: words[2]})
 		case "node":
 			request.Nodes = append(request.Nodes, parseNode(t, words[1], pairs(t, words[2:])))
+		case "spare":
+			n := parseNode(t, words[1], pairs(t, words[2:]))
+			request.Spares = append(request.Spares, Spare{ID: n.Name, HostID: n.Hosts[0], Datastore: n.Datastore, Resources: n.Resources, Likeness: n.Likeness})
+		case "yields":
+			request.Yields = true
 		default:
 			t.Fatalf("unknown line %q", line)
 		}
@@ -102,6 +109,9 @@ func decide(t *testing.T, input string) string {
 		fmt.Fprintf(&out, "%s on %s, datastore %q", p.Node, p.HostID, p.Datastore)
 		if p.CopyImage {
 			out.WriteString(", copy the image")
+		}
+		if p.SpareID != "" {
+			out.WriteString(", take " + p.SpareID)
 		}
 		out.WriteString("\n")
 	}
@@ -188,8 +198,10 @@ func parseNode(t *testing.T, name string, options map[string]string) Node {
 			n.Tags = list
 		case "store":
 			n.Datastore = v
-		case "spread", "apart":
-			n.SpreadBy, n.Apart = v, k == "apart"
+		case "spread", "apart", "must-spread":
+			n.SpreadBy, n.Apart, n.MustSpread = v, k == "apart", k == "must-spread"
+		case "like":
+			n.Likeness = v
 		default:
 			t.Fatalf("unknown option %s of a node", k)
 		}

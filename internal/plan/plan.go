@@ -36,6 +36,9 @@ type Plan struct {
 	Retry string `json:"retry,omitempty"`
 	// Observe are commands to run periodically, in parallel with the steps.
 	Observe []Observation `json:"observe,omitempty"`
+	// Hostname replaces the name in the node's user data, before any step runs. Only a node that has
+	// been a spare gets one.
+	Hostname string `json:"hostname,omitempty"`
 }
 
 // Observation is a command that the agent runs periodically as long as the plan has it. The
@@ -183,6 +186,9 @@ func (p Plan) Hash() string {
 	}
 	if p.Retry != "" {
 		fmt.Fprintln(h, "retry", p.Retry)
+	}
+	if p.Hostname != "" {
+		fmt.Fprintln(h, "hostname", p.Hostname)
 	}
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }

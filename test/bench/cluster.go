@@ -95,6 +95,9 @@ func timeClusters(ctx context.Context, b *bench, c *client.Client, dir string) e
 	b.compareClusters(hand, ours)
 	with, without := medianReady(withAddOns), medianReady(ours)
 	b.table.add(row{"  READY with the default add-ons", seconds(with), "without " + seconds(without), ratio(with, without), "+2 s"})
+	if err := b.oneMoreWorker(ctx, c, project); err != nil {
+		return err
+	}
 	return b.otherKinds(ctx, c, project, ours)
 }
 

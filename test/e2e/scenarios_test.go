@@ -50,6 +50,8 @@ func rounds(directory *idptest.LDAP) []round {
 			web: []scenario{{"vms", testVMs}},
 			lab: []scenario{{"swarm", testSwarmBriefly}, {"company-network", testCompanyNetwork}},
 		},
+		// Any cluster would take its spare nodes.
+		{web: []scenario{{"spares", testSpares}}},
 		{
 			web: []scenario{{"features", features}},
 			lab: []scenario{

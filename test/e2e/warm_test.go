@@ -14,10 +14,7 @@ import (
 func testWarmClusters(t *testing.T, b *box) {
 	const settings = " --type KUBERNETES --worker-count 0 --vm-flavor small --disk-size 12"
 	b.run(t, time.Minute, strings.Fields("warm-pool create --name ready"+settings)...)
-	eventually(t, "the pool is filled", 10*time.Minute, func() (bool, string) {
-		pool := get[model.WarmPool](t, b, "warm-pool", "show", "ready")
-		return pool.Ready == 1, model.ConditionOf(pool.Conditions, model.ConditionFilled).Message
-	})
+	awaitFilled(t, b, "ready")
 	warm := get[[]model.Cluster](t, b, "warm-pool", "list-clusters", "ready")[0]
 	b.refuse(t, "in a warm pool", "cluster", "kubeconfig", warm.ID, "--break-glass", "curiosity")
 

@@ -195,7 +195,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 				sum.Occupant = u.Occupant // it may be unknown, but must not be wrong
 			}
 			for _, v := range holders {
-				if v.HostID == h.ID {
+				if v.HostID == h.ID && !v.GaveWay {
 					sum.Used, sum.Nodes = sum.Used.Add(v.Reserved), sum.Nodes+1
 					if p, err := store.Projects.Get(tx, v.ProjectID); err == nil && p.Occupant() != sum.Occupant {
 						sum.Occupant = ""

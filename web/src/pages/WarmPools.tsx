@@ -3,18 +3,18 @@ import { useState } from "preact/hooks";
 import { api, on, problemOf, type Problem, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { enabledKind, enabledKinds, roleIn, type Kind, type Role } from "../api/kinds";
-import { clustersIn, tenants, warmPools, type WarmPool } from "../api/store";
+import { clustersIn, tenants, vmsIn, warmPools, type WarmPool } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { commonFacts, factsFrom, nameColumn, optional } from "../parts/columns";
 import { Conditions } from "../parts/Conditions";
 import { NameInput, NumberInput, optionsOf, sizeOf } from "../parts/fields";
 import { SettingFacts, typeTitle } from "../parts/kinds";
 import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../parts/section";
-import { ClusterTable } from "../parts/tables";
+import { ClusterTable, VMTable } from "../parts/tables";
 import { t } from "../text";
 import type { Action } from "../ui/Actions";
 import { FormDialog, InfoDialog, openDialog } from "../ui/Dialog";
-import { Select, type Values } from "../ui/Form";
+import { Select, type Option, type Values } from "../ui/Form";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Loading, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
@@ -36,15 +36,18 @@ export const warmPoolSection: Section<Schema["WarmPool"]> = section({
   Detail: detail(warmPools, WarmPoolPage),
 });
 
-function countIn(group: Role["group"], { template }: WarmPool) {
+function countIn(group: Role["group"], { template, spareRole }: WarmPool) {
   const role = roleIn(group, enabledKind(template.type));
-  return role && countOf(role, template);
+  return role && !spareRole ? countOf(role, template) : undefined;
 }
 
 const columns: Column<WarmPool>[] = [
   nameColumn(warmPools),
   { title: t.warmPool.ready, value: (pool) => t.outOf(pool.ready, pool.size) },
   optional(t.field.type, (pool) => typeTitle(pool.template.type)),
+  optional(t.warmPool.keeps, ({ spareRole }) =>
+    spareRole ? t.warmPool.spares(spareRole) : t.cluster.title,
+  ),
   optional(t.cluster.controlPlane, (pool) => countIn("controlPlane", pool)),
   optional(t.cluster.workers, (pool) => countIn("workers", pool)),
   optional(t.field.tenant, (pool) => tenants.get(pool.tenantId)?.name ?? t.allTenants),
@@ -74,8 +77,8 @@ function WarmPoolPage({ of: pool }: { of: WarmPool }) {
         <SettingFacts kind={enabledKind(pool.template.type)} values={pool.template.settings} />
         <Conditions of={pool} />
       </div>
-      <h2>{t.cluster.title}</h2>
-      <ClusterTable rows={clustersIn(pool.id)} />
+      <h2>{pool.spareRole ? t.warmPool.spares(pool.spareRole) : t.cluster.title}</h2>
+      {pool.spareRole ? <VMTable rows={vmsIn(pool.id)} /> : <ClusterTable rows={clustersIn(pool.id)} />}
     </Page>
   );
 }
@@ -116,7 +119,13 @@ function WarmPoolForm({ kinds }: { kinds: Kind[] }) {
     setProblem(undefined);
   }
   async function send(values: Values) {
-    const body = { ...spec, name: values("name"), tenantId: values("tenant"), size: Number(values("size")) };
+    const body = {
+      ...spec,
+      name: values("name"),
+      tenantId: values("tenant"),
+      size: Number(values("size")),
+      spareRole: values("keeps"),
+    };
     try {
       await showCreated(warmPools, api.POST("/v1/warm-pools", { body }));
     } catch (error) {
@@ -131,6 +140,15 @@ function WarmPoolForm({ kinds }: { kinds: Kind[] }) {
         <NameInput />
         <NumberInput label={t.warmPool.size} name="size" initial={1} />
         <TypeField {...props} kinds={kinds} />
+        <Select
+          key={kind.type}
+          label={t.warmPool.keeps}
+          name="keeps"
+          options={[
+            ["", t.cluster.title],
+            ...kind.roles.map(({ name }): Option => [name, t.warmPool.spares(name)]),
+          ]}
+        />
         <Select
           label={t.field.tenant}
           name="tenant"

@@ -13,6 +13,9 @@ export function clusterState(cluster: Cluster): string {
   return has("Unknown") ? "Unknown" : "READY";
 }
 
+/** isNode tells whether a VM belongs to a cluster, or is a spare node of a warm pool. */
+export const isNode = (vm: VM) => Boolean(vm.clusterId || vm.spare);
+
 const hasFailed = (cluster?: Cluster) => cluster?.state.endsWith("_ERROR") ?? false;
 
 /** The server lists at most this many nodes that are not ready. */
@@ -49,7 +52,7 @@ export const drainOf = (host: Host) =>
   tasksOf(host.id).find((task) => task.operation === "ENTER_MAINTENANCE_MODE" && isOpen(task));
 
 /** canMove is false for the VMs that a drain cannot move: standalone ones, and nodes of failed clusters. */
-export const canMove = (vm: VM) => Boolean(vm.clusterId) && !hasFailed(clusters.get(vm.clusterId));
+export const canMove = (vm: VM) => isNode(vm) && !hasFailed(clusters.get(vm.clusterId));
 
 export const immovableOn = (host: Host) => vmsOn(host.id).filter((vm) => !vm.deleting && !canMove(vm));
 

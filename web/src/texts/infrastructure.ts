@@ -161,13 +161,15 @@ export const infrastructureTexts = {
   },
   warmPool: {
     title: "Warm pools",
-    summary: "Clusters that are built in advance, so that a matching request gets one at once.",
+    summary: "Clusters and nodes that are built in advance, so that a matching request gets one at once.",
     empty: "No warm pools yet",
     add: "Create warm pool",
     ready: "Ready",
     claimed: "Claimed",
-    size: "Clusters to keep ready",
-    deleteHelp: "This deletes the waiting clusters. Claimed ones are not affected.",
+    size: "Number to keep ready",
+    keeps: "Keeps",
+    spares: (role: string) => `Spare ${role} nodes`,
+    deleteHelp: "This deletes the waiting clusters or nodes. Claimed ones are not affected.",
   },
   orphan: {
     title: "Orphans",

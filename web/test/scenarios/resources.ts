@@ -92,9 +92,15 @@ export default [
       await page.goto("/warm-pools");
       await act(page, "Create warm pool", { Name: "tiny", Workers: "0" });
       await see(card(page, "Details"), "1 of 1");
-      await act(page, "Resize", { Clusters: "2" });
+      await act(page, "Resize", { Number: "2" });
       await seeCount(rows(page), 2);
       await remove(page, "tiny");
+
+      await page.goto("/warm-pools");
+      await act(page, "Create warm pool", { Name: "spares", Keeps: "Spare worker nodes" });
+      await see(card(page, "Details"), "1 of 1");
+      await see(rows(page), "spare-");
+      await remove(page, "spares");
     },
   },
   {

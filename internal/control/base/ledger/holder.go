@@ -94,8 +94,8 @@ func TenantOfOwner(r store.Reader, id string) string {
 	return ""
 }
 
-// TransferLeases makes the leases of a warm cluster count against the tenant that claims it.
-func TransferLeases(tx *store.Tx, l *Ledger, leases []model.Lease, tenantID string) error {
+// TransferLeases makes the leases of a warm cluster or a spare node count against the tenant that claims it.
+func TransferLeases(tx *store.Tx, l *Ledger, leases []model.Lease, h Holder) error {
 	counts := map[string]int{}
 	for _, lease := range leases {
 		counts[lease.SubnetID]++
@@ -105,12 +105,12 @@ func TransferLeases(tx *store.Tx, l *Ledger, leases []model.Lease, tenantID stri
 		if err != nil {
 			return err
 		}
-		if err := l.CheckLimit(tx, s, Holder{TenantID: tenantID}, count); err != nil {
+		if err := l.CheckLimit(tx, s, h, count); err != nil {
 			return err
 		}
 	}
 	for _, lease := range leases {
-		lease.TenantID = tenantID
+		lease.TenantID = h.TenantID
 		if err := Leases.Put(tx, &lease); err != nil {
 			return err
 		}

@@ -1,58 +1,71 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// TakeCapacity reserves the resources of each placement on its host.
+// TakeCapacity reserves the resources of each placement on its host. Spare nodes give way if necessary.
 func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error {
-	shared := map[string]int64{} // capacity of the shared datastores that are used
 	for _, p := range places {
-		h, ok := l.fleet.Host(p.HostID)
-		if !ok {
-			return errHostFull
+		if p.SpareID != "" { // see TakeSpares
+			continue
 		}
+		h, known := l.fleet.Host(p.HostID)
 		u, err := HostUsages.Get(tx, p.HostID)
-		if errors.Is(err, store.ErrNotFound) {
-			return errHostFull // the host was deleted
-		} else if err != nil {
-			return err
+		if !known || err != nil || u.Closed { // the host may have been deleted
+			return cmp.Or(store.IgnoreNotFound(err), errHostFull)
 		}
 		tenant, err := tenantOf(tx, p.TenantID)
 		if err != nil {
 			return err
 		}
-		h.DedicatedTo, h.Occupant, h.VMs = u.DedicatedTo, u.Occupant, u.Nodes // the fleet may be stale
-		if u.Closed || !h.Admits(tenant, p.IsVM()) {
-			return errHostFull
-		}
-		add(u, p.Datastore, p.Resources)
-		if p.IsVM() {
-			u.Occupant = h.OccupantWith(p.TenantID)
-			u.Nodes++
-		}
-		if !l.fits(h, u, p.Resources.MilliCPU > 0) {
-			return errHostFull
+		for !l.take(tx, h, u, tenant, p) {
+			if p.Yields {
+				return errHostFull
+			}
+			if err := l.giveWay(tx, u); err != nil {
+				return err
+			}
 		}
 		if err := HostUsages.Put(tx, u); err != nil {
 			return err
 		}
-		for _, d := range h.Datastores {
-			if d.Name == p.Datastore && d.SharedID != "" {
-				shared[d.SharedID] = max(shared[d.SharedID], d.Capacity)
-			}
-		}
-	}
-	for id, capacity := range shared {
-		if sharedUsage(tx, id) > capacity {
-			return errHostFull
-		}
 	}
 	return nil
+}
+
+// take adds a placement to a host's ledger, and reports whether it fits. Otherwise u is unchanged.
+func (l *Ledger) take(r store.Reader, h placement.Host, u *model.HostUsage, tenant placement.Tenant, p placement.Placement) bool {
+	h.DedicatedTo, h.Occupant, h.VMs = u.DedicatedTo, u.Occupant, u.Nodes // the fleet may be stale
+	after := *u
+	after.Datastores = maps.Clone(u.Datastores)
+	add(&after, p.Datastore, p.Resources)
+	if p.IsVM() {
+		after.Occupant = h.OccupantWith(p.TenantID)
+		after.Nodes++
+	}
+	if !h.Admits(tenant, p.IsVM()) || !l.fits(h, &after, p.Resources.MilliCPU > 0) || !fitsShared(r, h, &after, p.Datastore) {
+		return false
+	}
+	*u = after
+	return true
+}
+
+// fitsShared reports whether a datastore has room for a host's ledger and for those of the other hosts that share it.
+func fitsShared(r store.Reader, h placement.Host, u *model.HostUsage, datastore string) bool {
+	i := slices.IndexFunc(h.Datastores, func(d placement.Datastore) bool { return d.Name == datastore && d.SharedID != "" })
+	if i < 0 {
+		return true
+	}
+	stored, err := HostUsages.Get(r, h.ID)
+	return err == nil && sharedUsage(r, h.Datastores[i].SharedID)-stored.Datastores[datastore]+u.Datastores[datastore] <= h.Datastores[i].Capacity
 }
 
 // fits reports whether a usage is within a host's capacity. CPU counts only if it grows, because
@@ -85,8 +98,15 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return err
 	}
 	u.Used = u.Used.Sub(v.Reserved).Add(to)
-	if !l.fits(h, u, to.MilliCPU > v.Reserved.MilliCPU) || h.Cap(to) != to {
+	if h.Cap(to) != to {
 		return full
+	}
+	for !l.fits(h, u, to.MilliCPU > v.Reserved.MilliCPU) {
+		if err := l.giveWay(tx, u); errors.Is(err, errHostFull) {
+			return full
+		} else if err != nil {
+			return err
+		}
 	}
 	return HostUsages.Put(tx, u)
 }
@@ -138,12 +158,17 @@ func ReleaseVM(tx *store.Tx, v *model.VM) error {
 			return err
 		}
 	}
-	return changeUsage(tx, v.HostID, func(u *model.HostUsage) {
-		if u.Nodes--; u.Nodes == 0 {
-			u.Occupant = ""
-		}
-		subtract(u, v.Datastore, v.Reserved)
-	})
+	if v.GaveWay {
+		return nil
+	}
+	return changeUsage(tx, v.HostID, func(u *model.HostUsage) { release(u, v) })
+}
+
+func release(u *model.HostUsage, v *model.VM) {
+	if u.Nodes--; u.Nodes == 0 {
+		u.Occupant = ""
+	}
+	subtract(u, v.Datastore, v.Reserved)
 }
 
 func add(u *model.HostUsage, datastore string, c model.Capacity) {

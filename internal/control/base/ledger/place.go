@@ -64,7 +64,13 @@ func (l *Ledger) Place(ctx context.Context, r placement.Request, commit func([]p
 	ctx, cancel := context.WithTimeout(ctx, placeTimeout)
 	defer cancel()
 	const tries = 10
-	for range tries {
+	for try := range tries {
+		if try == tries/2 { // other requests keep taking the spares first
+			r.Nodes = slices.Clone(r.Nodes)
+			for i := range r.Nodes {
+				r.Nodes[i].Likeness = ""
+			}
+		}
 		places, err := l.claim(ctx, r)
 		if err != nil {
 			return err
@@ -92,8 +98,7 @@ func (l *Ledger) Place(ctx context.Context, r placement.Request, commit func([]p
 // other claim is pending.
 func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Placement, error) {
 	for fresh := false; ; {
-		var err error
-		if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
+		if err := l.complete(&r); err != nil {
 			return nil, err
 		}
 		l.claims.begin()
@@ -119,9 +124,18 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 	}
 }
 
+// complete adds the rules for the request's tenant, and the spare nodes.
+func (l *Ledger) complete(r *placement.Request) (err error) {
+	if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
+		return err
+	}
+	r.Spares, err = l.spares(r.Tenant.ID)
+	return err
+}
+
 // CheckCapacity returns the error that Place would return, and takes nothing.
 func (l *Ledger) CheckCapacity(ctx context.Context, r placement.Request) (err error) {
-	if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
+	if err := l.complete(&r); err != nil {
 		return err
 	}
 	if places, err := l.fleet.Choose(r, nil); err == nil && !slices.ContainsFunc(places, l.hasOldOvercommit) {

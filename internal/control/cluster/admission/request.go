@@ -13,7 +13,6 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
-	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -220,12 +219,8 @@ func (r *Request) sumCosts() (errs shortages) {
 func (r *Request) placement() placement.Request {
 	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers}
 	for i, n := range r.nodes {
-		resources := quota.Capacity(r.costs[i])
-		if resources.Disk == 0 {
-			resources.Disk = int64(r.cluster.NodeDiskGB()) << 30
-		}
 		node := placement.Node{
-			Name: n.Name, Resources: resources,
+			Name: n.Name, Resources: resourcesOf(r, i),
 			Image: placement.Image{ID: r.image.ID, Architecture: r.image.Node.Architecture, Formats: r.image.Formats},
 			Tags:  []string{model.UsageCloud},
 		}
@@ -241,10 +236,22 @@ func (r *Request) placement() placement.Request {
 		if n.SpreadBy != "" {
 			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity
 		}
+		if r.hasRange() && r.project.WarmFor == "" { // one pool does not fill itself from another
+			node.Likeness, node.MustSpread = likenessOf(r, i), n.Pool == "" || n.Pool == model.ServiceGroup
+		}
 		r.Disks.Require(n, &node)
 		out.Nodes = append(out.Nodes, node)
 	}
 	return out
+}
+
+// resourcesOf returns what a requested node needs on its host, without a data disk.
+func resourcesOf(r *Request, i int) model.Capacity {
+	resources := quota.Capacity(r.costs[i])
+	if resources.Disk == 0 {
+		resources.Disk = int64(r.cluster.NodeDiskGB()) << 30
+	}
+	return resources
 }
 
 // spreadLabel returns the label by which placement spreads nodes like n over hosts.
@@ -261,31 +268,42 @@ func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...s
 	if err := ledger.ReserveQuota(p, r.cost); err != nil {
 		return err
 	}
-	// Flavors, image and subnet must still exist when this commits.
-	for _, f := range r.flavors {
-		if _, err := store.Lookup(tx, store.Flavors, f.ID, model.CodeFlavorNotFound); err != nil {
-			return err
-		}
-	}
-	if _, err := deployment.NodeImage(tx, r.image.ID, cl.Type); err != nil {
-		return err
-	}
-	if _, err := store.Lookup(tx, store.Subnets, r.subnet.ID, model.CodeNetworkNotFound); err != nil {
+	if err := checkExistence(tx, r); err != nil {
 		return err
 	}
 	places, ofDisks := r.Disks.Split(r.nodes, places)
+	created := r.newVMs(places)
+	fresh, err := takeSpares(tx, r, created, places)
+	if err != nil {
+		return err
+	}
 	if err := r.Ledger.TakeCapacity(tx, slices.Concat(places, ofDisks)); err != nil {
 		return err
 	}
-	created := r.newVMs(places)
 	if err := r.Disks.Store(tx, r.Base, cl, created); err != nil {
 		return err
 	}
-	owners := make([]string, 0, len(created)+1)
+	if err := leaseAddresses(tx, r, fresh, names...); err != nil {
+		return err
+	}
 	for _, v := range created {
+		if v.Pool == "" { // the control plane
+			v.Networks[0].Floating = r.floating()
+		}
+		if err := store.VMs.Put(tx, v); err != nil {
+			return err
+		}
+	}
+	return store.Projects.Put(tx, p)
+}
+
+// leaseAddresses gives VMs their addresses, and the cluster the floating ones listed in names.
+func leaseAddresses(tx *store.Tx, r *Request, vms []*model.VM, names ...string) error {
+	cl, owners := r.cluster, make([]string, 0, len(vms)+1)
+	for _, v := range vms {
 		owners = append(owners, v.ID)
 	}
-	if err := r.leaseAdditional(tx, created, owners); err != nil {
+	if err := r.leaseAdditional(tx, vms, owners); err != nil {
 		return err
 	}
 	var free []string // names of addresses that the user did not choose
@@ -304,18 +322,12 @@ func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...s
 		return err
 	}
 	for i, name := range free {
-		cl.ExtendedProperties[AddressProperty(name)] = addresses[len(created)+i].String()
+		cl.ExtendedProperties[AddressProperty(name)] = addresses[len(vms)+i].String()
 	}
-	for i, v := range created {
-		if v.Pool == "" { // the control plane
-			v.Networks[0].Floating = r.floating()
-		}
+	for i, v := range vms {
 		v.Networks[0].IPAddress, v.Networks[0].MACAddress = addresses[i].String(), ledger.MAC(addresses[i])
-		if err := store.VMs.Put(tx, v); err != nil {
-			return err
-		}
 	}
-	return store.Projects.Put(tx, p)
+	return nil
 }
 
 // floating returns the addresses that move between the cluster's control plane nodes.
@@ -346,7 +358,6 @@ func (r *Request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []st
 
 // newVMs returns the VM records of the placed nodes, without addresses.
 func (r *Request) newVMs(places []placement.Placement) []*model.VM {
-	prefix := netip.MustParsePrefix(r.subnet.CIDR)
 	described := kind.Describe(r.kind)
 	out := make([]*model.VM, len(r.nodes))
 	for i, n := range r.nodes {
@@ -367,19 +378,22 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 			}},
 		}
 		v.Tags = []string{"cluster:" + r.cluster.ID, "cluster:" + r.cluster.ID + ":" + photonNodeType(described, n)}
-		v.Networks = []model.VMNetwork{{
-			SubnetID: r.subnet.ID, Network: ledger.SharedNetwork(r.subnet.PortGroups.Names, host.Facts.Networks),
-			Prefix: prefix.Bits(), Gateway: r.subnet.Gateway, DNS: r.subnet.DNS, Filtered: !r.subnet.Unfiltered,
-		}}
-		for _, s := range r.additional { // without a gateway: the cluster's traffic uses the first interface
-			v.Networks = append(v.Networks, model.VMNetwork{
-				SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, host.Facts.Networks), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
-				Filtered: !s.Unfiltered,
-			})
-		}
+		v.Networks = networksOf(r, host.Facts.Networks)
 		out[i] = v
 	}
 	return out
+}
+
+// networksOf returns the interfaces of a node on a host with these networks, without addresses.
+func networksOf(r *Request, onHost []string) (all []model.VMNetwork) {
+	for _, s := range append([]*model.Subnet{r.subnet}, r.additional...) {
+		all = append(all, model.VMNetwork{
+			SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, onHost), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
+			Filtered: !s.Unfiltered,
+		})
+	}
+	all[0].Gateway, all[0].DNS = r.subnet.Gateway, r.subnet.DNS // the cluster's traffic uses the first interface
+	return all
 }
 
 // extend finds the nodes that an existing cluster is missing, and the existing nodes that

@@ -41,6 +41,9 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 					return store.IgnoreNotFound(err)
 				}
 			}
+			if v.WasSpare {
+				p.Hostname = v.Name
+			}
 			return nodes.PutPlan(tx, r.Store, &p, r.Now())
 		})
 		if err != nil {

@@ -86,7 +86,7 @@ func (r *resize) revert(ctx context.Context) error {
 	for _, name := range groups {
 		r.revertGroup(name, size.Group(name), here, orphans)
 	}
-	req, err := r.planner().MissingNodes(r.project, r.after, here)
+	req, err := r.Planner().MissingNodes(r.project, r.after, here)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (s *Service) DisableClusterType(ctx context.Context, spec model.ClusterConf
 
 // PreviewCluster shows what CreateCluster would do with a valid spec. It stores nothing.
 func (s *Service) PreviewCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (model.ClusterPreview, error) {
-	return s.planner().Preview(ctx, projectID, spec)
+	return s.Planner().Preview(ctx, projectID, spec)
 }
 
 // CreateCluster checks a whole cluster against quota, capacity, addresses and limits, and
@@ -41,7 +41,7 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.planner().NewCluster(ctx, p, spec)
+	r, err := s.Planner().NewCluster(ctx, p, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
 	task.ProjectID, task.TenantID = projectID, p.TenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.Cost().String(), nil, s.Now())
-	task.Steps[0].Warnings = slices.Concat(warnings, admission.PropertyWarnings(r), s.planner().BackupWarnings(k, cl))
+	task.Steps[0].Warnings = slices.Concat(warnings, admission.PropertyWarnings(r), s.Planner().BackupWarnings(k, cl))
 	cl.TaskID = task.ID
 	return task, r.Place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {

@@ -87,7 +87,7 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 		return old.Name, "", err
 	}
 	addNodes(group, old.Pool, 1, here, orphans, func(*model.VM) bool { return false })
-	r, err := c.planner().MissingNodes(p, after, here)
+	r, err := c.Planner().MissingNodes(p, after, here)
 	if err != nil {
 		return old.Name, "", err
 	}
@@ -143,6 +143,16 @@ func hasNode(cl *model.Cluster, v *model.VM) bool {
 // inGoodOrder reports whether a VM runs, and nothing is about to stop it.
 func inGoodOrder(v *model.VM) bool {
 	return v.State == model.VMStarted && !v.Deleting && !v.PowerOff && !v.Leaving
+}
+
+// Grown returns a copy of a cluster with more nodes in a pool, and the cluster's VMs by name.
+func (c *Core) Grown(cl *model.Cluster, pool string, more int) (*model.Cluster, map[string]*model.VM, error) {
+	here, err1 := c.nodesOf(cl.ID)
+	orphans, err2 := c.orphansOf(cl.ID)
+	grown := cl.Clone()
+	grown.WorkerCount += more
+	addNodes(grown.Group(pool), pool, more, here, orphans, func(*model.VM) bool { return false })
+	return grown, here, errors.Join(err1, err2)
 }
 
 // addNodes adds nodes to a group. It first takes back the nodes that were being removed and

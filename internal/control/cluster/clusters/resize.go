@@ -187,7 +187,7 @@ func (r *resize) grow(ctx context.Context) error {
 		return err
 	}
 	addNodes(r.after.Group(r.group), r.group, r.more, here, orphans, r.canStay)
-	req, err := r.planner().MissingNodes(r.project, r.after, here)
+	req, err := r.Planner().MissingNodes(r.project, r.after, here)
 	if err != nil {
 		return err
 	}

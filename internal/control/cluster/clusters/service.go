@@ -35,6 +35,9 @@ const (
 	stepForget       = "DELETE_CLUSTER_DOCUMENT"
 )
 
+// StepCreateVMs is the step of a task that waits for the cluster's VMs to start.
+const StepCreateVMs = stepCreateVMs
+
 // Core holds the dependencies that Service and Reconciler share. It has no writer.
 type Core struct {
 	tasks.Base
@@ -72,13 +75,14 @@ func (c *Core) Types() deployment.Types {
 // KindOf returns the kind of a cluster, which is that of its image.
 func (c *Core) KindOf(cl *model.Cluster) (kind.Kind, error) { return c.Types().KindOf(cl) }
 
-func (c *Core) planner() *admission.Planner {
+// Planner returns the builder of requests for nodes.
+func (c *Core) Planner() *admission.Planner {
 	return &admission.Planner{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger, Backups: c.Backups}
 }
 
 // Plan returns the cluster that a spec describes. It reserves and stores nothing.
 func (c *Core) Plan(p *model.Project, spec model.ClusterCreateSpec) (*model.Cluster, error) {
-	return c.planner().Plan(p, spec)
+	return c.Planner().Plan(p, spec)
 }
 
 // nodesOf returns the VMs of a cluster by name.

@@ -149,7 +149,7 @@ func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, er
 	n.HostRestarts = err == nil && h.Facts.RestartsVMs
 	n.HostSpreads = err == nil && h.Facts.Machines > 1
 	n.HostSilent = err != nil || !h.Answers() || (off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds())
-	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil {
+	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil && len(p.Steps) > 0 { // a former spare starts without steps
 		n.Plan = p
 	}
 	if r, err := nodes.Reports.Get(c.Store, vm.ID); err == nil {

@@ -135,7 +135,7 @@ func (o *Order) Split(requested []kind.NodeSpec, places []placement.Placement) (
 		vms[i].Resources.Disk -= room.Disk
 		if o.isNew(n) {
 			disk := places[i]
-			disk.Resources = room
+			disk.Resources, disk.SpareID = room, ""
 			disks = append(disks, disk)
 		}
 	}

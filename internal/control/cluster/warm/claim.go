@@ -75,34 +75,61 @@ func available(cl *model.Cluster) bool {
 		model.ConditionOf(cl.Conditions, "ControlPlaneReady").Status == "True" && model.ConditionOf(cl.Conditions, "NodesReady").Status == "True"
 }
 
-// Claim gives a project a warm cluster in place of the planned one. It returns the completed task,
-// or nil if no cluster fits.
+// Claim gives a project a warm cluster in place of the planned one. It returns its task, which is
+// complete unless workers are missing, or nil if no cluster fits.
 func (s *Service) Claim(ctx context.Context, p *model.Project, want *model.Cluster) (*model.Task, error) {
+	offers, err := s.offers(p, want)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range offers {
+		task, err := s.accept(ctx, p, o)
+		if !errors.Is(err, errTaken) && !errors.Is(err, ledger.ErrNotAdmitted) {
+			return task, err
+		}
+	}
+	return nil, nil
+}
+
+// offers returns the clusters that can serve a request. Those that miss the fewest workers come
+// first, and among them the tenant's own.
+func (s *Service) offers(p *model.Project, want *model.Cluster) (offers []offer, _ error) {
 	pools, _, err := store.WarmPools.List(s.Store, store.Query{})
 	if err != nil || unique(want) != "" {
 		return nil, err
 	}
 	pools = slices.DeleteFunc(slices.Clone(pools), func(pool *model.WarmPool) bool { return cmp.Or(pool.TenantID, p.TenantID) != p.TenantID })
-	slices.SortStableFunc(pools, func(a, b *model.WarmPool) int { return cmp.Compare(b.TenantID, a.TenantID) }) // the tenant's own first
+	slices.SortStableFunc(pools, func(a, b *model.WarmPool) int { return cmp.Compare(b.TenantID, a.TenantID) })
 	for _, pool := range pools {
 		all, err := clustersOf(s.Store, pool.ID)
 		if err != nil {
 			return nil, err
 		}
 		for _, cl := range all {
-			if !available(cl) || !fits(s.Store, cl, want) {
-				continue
-			}
-			task := s.NewTask("CREATE_CLUSTER", model.Entity{ID: cl.ID, Kind: "cluster"}, stepClaim)
-			task.ProjectID, task.TenantID = p.ID, p.TenantID
-			tasks.End(task, nil, s.Now())
-			err := s.UpdateLedgers(ctx, func(tx *store.Tx) error { return errors.Join(s.claim(tx, cl.ID, want), store.Tasks.Put(tx, task)) })
-			if !errors.Is(err, errTaken) && !errors.Is(err, ledger.ErrNotAdmitted) {
-				return task, err
+			if o, ok := offerOf(s.Store, cl, want); ok {
+				offers = append(offers, o)
 			}
 		}
 	}
-	return nil, nil
+	slices.SortStableFunc(offers, func(a, b offer) int { return cmp.Compare(a.missing, b.missing) })
+	return offers, nil
+}
+
+func (s *Service) accept(ctx context.Context, p *model.Project, o offer) (*model.Task, error) {
+	if o.missing > 0 {
+		return s.claimAndGrow(ctx, p, o)
+	}
+	task := s.claimTask(p, o.cluster)
+	tasks.End(task, nil, s.Now())
+	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
+		return errors.Join(s.claim(tx, o.cluster.ID, o.like), store.Tasks.Put(tx, task))
+	})
+}
+
+func (s *Service) claimTask(p *model.Project, cl *model.Cluster, moreSteps ...string) *model.Task {
+	task := s.NewTask(model.OpCreateCluster, model.Entity{ID: cl.ID, Kind: "cluster"}, append([]string{stepClaim}, moreSteps...)...)
+	task.ProjectID, task.TenantID = p.ID, p.TenantID
+	return task
 }
 
 // transferLeases makes all addresses of a cluster and its nodes count against a tenant.
@@ -120,7 +147,7 @@ func (s *Service) transferLeases(tx *store.Tx, cl *model.Cluster, nodes []*model
 			leases = append(leases, model.Lease{SubnetID: n.SubnetID, Address: n.IPAddress, OwnerID: v.ID})
 		}
 	}
-	return ledger.TransferLeases(tx, s.Ledger, leases, tenantID)
+	return ledger.TransferLeases(tx, s.Ledger, leases, ledger.Holder{TenantID: tenantID})
 }
 
 // claim moves a cluster, its nodes and its quota to the project of want.

@@ -14,14 +14,16 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 const (
 	// interval is how often a pool is requeued, for example to retry after a shortage.
 	interval = 15 * time.Second
-	// maxCreating is how many clusters a pool builds at once. Tenants' requests use the same hosts.
+	// maxCreating is how many clusters or spare nodes a pool builds at once. Tenants' requests use the same hosts.
 	maxCreating = 4
 	// keepBroken is how long a broken cluster stays, so that it can recover or be examined.
 	keepBroken = 15 * time.Minute
@@ -55,49 +57,94 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			w.Wake(cl.ProjectID)
 		}
 	})
+	reconcile.Follow(w, store.VMs, func(e store.Event[model.VM]) {
+		if v := cmp.Or(e.Old, e.New); v != nil && v.Spare {
+			w.Wake(v.ProjectID)
+		}
+	})
+	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
+		if v, err := store.VMs.Get(r.Store, e.ID); err == nil && v.Spare {
+			w.Wake(v.ProjectID)
+		}
+	})
 }
 
-// stock sorts the clusters of a pool.
+// stock sorts the clusters or the spare nodes of a pool.
 type stock struct {
 	kept, ready, creating int
 	unwanted              []string
 	// problem is a reason why the pool may not fill.
 	problem error
+	// reserved is what the pool's spare nodes would cost a tenant.
+	reserved []model.QuotaLineItem
+	// again is when the pool needs its next pass, if that is positive.
+	again time.Duration
 }
 
-// Reconcile deletes a pool's unwanted clusters and creates one that is missing, which wakes it again.
+// Reconcile deletes what a pool does not need, and creates one thing that is missing, which wakes it again.
 func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
 	pool, err := store.WarmPools.Get(r.Store, id)
 	if err != nil {
 		return 0, store.IgnoreNotFound(err)
 	}
-	s, err1 := r.takeStock(pool)
-	paused, err2 := deployment.BackgroundPaused(r.Store)
-	if err := errors.Join(err1, err2); err != nil {
+	var paused error
+	if is, err := deployment.BackgroundPaused(r.Store); err != nil {
 		return 0, err
+	} else if is {
+		paused = model.Errorf(model.CodeStateError, "background tasks are paused").WithAction("run 'pleiad deployment resume'")
+	}
+	s, err := r.keepClusters(ctx, w, pool, paused)
+	if err == nil && pool.SpareRole != "" {
+		s, err = r.keepSpares(ctx, w, pool, paused)
+	}
+	switch {
+	case err != nil:
+		s.problem = err
+		return 0, errors.Join(err, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) }))
+	case pool.State == model.StatePendingDelete:
+		return interval, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, id) })
+	case s.again <= 0:
+		s.again = interval
+	}
+	return s.again, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) })
+}
+
+// keepClusters deletes a pool's unwanted clusters, and creates one that is missing.
+func (r *Reconciler) keepClusters(ctx context.Context, w *reconcile.Writer, pool *model.WarmPool, paused error) (stock, error) {
+	s, err := r.takeStock(pool)
+	if err != nil {
+		return s, err
 	}
 	for _, clusterID := range s.unwanted {
 		service := clusters.Service{Core: r.Core, Writer: whileWarm{w, clusterID}}
 		if _, err := service.DeleteCluster(ctx, clusterID); err != nil && !errors.Is(err, errTaken) {
-			return 0, err
+			return s, err
 		}
 	}
-	if pool.State == model.StatePendingDelete {
-		return interval, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, id) })
-	}
-	if paused {
-		s.problem = model.Errorf(model.CodeStateError, "background tasks are paused").WithAction("run 'pleiad deployment resume'")
-	} else if s.kept < pool.Size && s.creating < maxCreating {
+	if paused != nil {
+		s.problem = paused
+	} else if s.kept < clustersWanted(pool) && s.creating < maxCreating {
 		service, spec := clusters.Service{Core: r.Core, Writer: w}, pool.Template
 		spec.Name = "warm-" + strings.ToLower(rand.Text()[:6])
-		_, err := service.CreateCluster(tasks.ForStaff(ctx), id, spec)
-		if err != nil && model.AsError(err).Code == model.CodeInternalError {
-			s.problem = err
-			return 0, errors.Join(err, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) }))
+		_, err := service.CreateCluster(tasks.ForStaff(ctx), pool.ID, spec)
+		if isInternal(err) {
+			return s, err
 		}
 		s.problem = cmp.Or(err, s.problem)
 	}
-	return interval, w.Update(ctx, func(tx *store.Tx) error { return r.record(tx, pool, s) })
+	return s, nil
+}
+
+// clustersWanted is 0 for a pool of spare nodes, in which a server of v0.5.0 may have built clusters.
+func clustersWanted(pool *model.WarmPool) int {
+	if pool.SpareRole != "" {
+		return 0
+	}
+	return pool.Size
+}
+
+func isInternal(err error) bool {
+	return err != nil && model.AsError(err).Code == model.CodeInternalError
 }
 
 func (r *Reconciler) takeStock(pool *model.WarmPool) (s stock, err error) {
@@ -108,21 +155,21 @@ func (r *Reconciler) takeStock(pool *model.WarmPool) (s stock, err error) {
 	}
 	// If the template is refused, so is every request that its clusters would fit.
 	want, refused := r.Plan(project, pool.Template)
-	if refused != nil && model.AsError(refused).Code == model.CodeInternalError {
+	if isInternal(refused) {
 		return s, refused
 	}
 	for _, cl := range all { // the oldest first
 		if cl.State == model.ClusterPendingDelete {
 			continue
 		}
-		nodes, err := nodesOf(r.Store, cl.ID)
+		vms, err := nodesOf(r.Store, cl.ID)
 		if err != nil {
 			return s, err
 		}
 		misplaced := func(tenantID string) bool {
-			return errors.Is(r.Ledger.CheckTransfer(nodes, tenantID), ledger.ErrNotAdmitted)
+			return errors.Is(r.Ledger.CheckTransfer(vms, tenantID), ledger.ErrNotAdmitted)
 		}
-		if s.kept == pool.Size || refused != nil || !fits(r.Store, cl, want) || misplaced(project.Occupant()) || r.longBroken(cl) {
+		if s.kept == clustersWanted(pool) || refused != nil || !fits(r.Store, cl, want) || misplaced(project.Occupant()) || r.longBroken(cl) {
 			s.unwanted = append(s.unwanted, cl.ID)
 			continue
 		}
@@ -177,15 +224,19 @@ func (r *Reconciler) record(tx *store.Tx, was *model.WarmPool, s stock) error {
 	if err := errors.Join(err1, err2); err != nil || pool.Claimed != was.Claimed || pool.Size != was.Size {
 		return err
 	}
+	what, reserved := "clusters", project.ResourceTicket.Usage
+	if pool.SpareRole != "" {
+		what, reserved = "spare nodes", s.reserved
+	}
 	c := model.Condition{Type: model.ConditionFilled, Status: "False", Reason: "Filling", Time: r.Now(),
-		Message: fmt.Sprintf("%d of %d clusters are ready", s.ready, pool.Size)}
+		Message: fmt.Sprintf("%d of %d %s are ready", s.ready, pool.Size, what)}
 	if s.ready == pool.Size {
 		c.Status, c.Reason = "True", "AllReady"
 	} else if s.problem != nil {
 		cause := r.Explain(s.problem)
 		c.Reason, c.Message, c.Action = string(cause.Code), c.Message+"; "+cause.Message, cause.Action
 	}
-	pool.Ready, pool.Reserved, pool.Conditions = s.ready, project.ResourceTicket.Usage, model.SetCondition(pool.Conditions, c)
+	pool.Ready, pool.Reserved, pool.Conditions = s.ready, reserved, model.SetCondition(pool.Conditions, c)
 	return store.WarmPools.Put(tx, pool)
 }
 

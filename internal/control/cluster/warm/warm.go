@@ -1,6 +1,9 @@
 // Package warm keeps clusters ready before anyone asks for them, and hands them to requests that
 // fit. A warm cluster is an ordinary cluster in the project of its pool, so it is built and repaired
 // like any other. A claim moves it to the requester's project in one transaction.
+//
+// A pool can keep spare nodes instead: VMs that have booted and belong to no cluster. Placement
+// offers them to every request for nodes, and package admission takes them.
 package warm
 
 import (
@@ -42,6 +45,13 @@ func (s *Service) CreateWarmPool(ctx context.Context, spec model.WarmPoolCreateS
 	}
 	if field := unique(cl); field != "" {
 		return nil, unsupported(field)
+	}
+	if spec.SpareRole != "" {
+		order, err := s.Planner().Spares(project, pool.Template, spec.SpareRole)
+		if err != nil {
+			return nil, err
+		}
+		pool.SpareRole = order.Role()
 	}
 	task := s.CompletedTask("CREATE_WARM_POOL", model.Entity{ID: pool.ID, Kind: noun})
 	return task, s.Update(ctx, func(tx *store.Tx) error {

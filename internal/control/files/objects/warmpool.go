@@ -5,6 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -36,6 +37,7 @@ func describeWarmPool(v View, p *model.WarmPool) *manifest.WarmPool {
 	spec := p.Template
 	d := manifest.Carry[manifest.WarmPool](spec)
 	d.Size, d.Tenant, d.Flavor, d.Settings = new(p.Size), v.Path(manifest.KindTenant, p.TenantID), spec.VMFlavor, maps.Clone(spec.Settings)
+	d.SpareRole = p.SpareRole
 	d.Image, d.Subnet = v.Path(manifest.KindImage, spec.ImageID), v.Path(manifest.KindSubnet, spec.SubnetID)
 	d.AdditionalSubnets = v.paths(manifest.KindSubnet, spec.AdditionalSubnetIDs)
 	img, k, err := v.nodeImage(&d.Template, spec.ImageID)
@@ -62,6 +64,9 @@ func alignWarmPool(v View, p *model.WarmPool, want, have *manifest.WarmPool) err
 	img, k, err := v.nodeImage(&want.Template, p.Template.ImageID)
 	if err != nil {
 		return nil // only a new pool needs an image
+	}
+	if role := input.Find(k.Roles, want.SpareRole, func(r model.NodeRole) string { return r.Name }); role != nil {
+		want.SpareRole = role.Name
 	}
 	if workers := k.RoleIn(model.GroupWorkers); workers != nil {
 		have.Workers = have.Nodes[workers.Name].Count

@@ -58,7 +58,7 @@ func (w *World) settleVolume(tx *store.Tx, d *model.Disk) error {
 	return w.VMs.Disks.AssumeDone(tx, d)
 }
 
-// settleWarmPool deletes a pool with its clusters. It fills none, because a pool takes only the room that is left.
+// settleWarmPool deletes a pool with its clusters or spare nodes. It fills none, because a pool takes only the room that is left.
 func (w *World) settleWarmPool(ctx context.Context, id string) error {
 	if pool, err := store.WarmPools.Get(w.Store, id); err != nil || pool.State != model.StatePendingDelete {
 		return store.IgnoreNotFound(err)
@@ -77,6 +77,11 @@ func (w *World) settleWarmPool(ctx context.Context, id string) error {
 		}
 	}
 	return w.Update(ctx, func(tx *store.Tx) error {
-		return errors.Join(store.WarmPools.Delete(tx, id), store.Projects.Delete(tx, id))
+		spares, _, err := store.VMs.List(tx, store.Query{Index: "projectId", Value: id})
+		for _, v := range spares {
+			v.Deleting = true
+			err = errors.Join(err, w.VMs.AssumeDone(tx, v))
+		}
+		return errors.Join(err, store.WarmPools.Delete(tx, id), store.Projects.Delete(tx, id))
 	})
 }

@@ -61,6 +61,15 @@ func PutPlan(tx *store.Tx, cache store.Reader, p *plan.Plan, now int64) error {
 	})
 }
 
+// Rename tells a spare its name in a cluster, and forgets its earlier work. The plan has no steps
+// until the cluster's kind has decided.
+func Rename(tx *store.Tx, v *model.VM) error {
+	if err := store.IgnoreNotFound(PastWork.Delete(tx, v.ID)); err != nil {
+		return err
+	}
+	return Plans.Put(tx, &plan.Plan{NodeID: v.ID, Hostname: v.Name})
+}
+
 // planAndReport returns an empty plan and a nil report for a node that has none.
 func planAndReport(r store.Reader, id string) (plan.Plan, *plan.Report, error) {
 	p, err := Plans.Get(r, id)
@@ -87,6 +96,9 @@ func Work(r store.Reader, id string, now int64) ([]model.Span, error) {
 	}
 	boot := model.Span{Title: "Boot and register", State: model.TaskStarted, StartTime: past.Launch[len(past.Launch)-1].EndTime, EndTime: now}
 	enrollment, err := Enrollments.Get(r, id)
+	if err == nil && enrollment.Time < past.Launch[0].StartTime { // it booted as a spare
+		return slices.Concat(past.Launch, past.Steps, current), nil
+	}
 	if err == nil { // a node can register before its host confirms the start
 		boot.State, boot.StartTime, boot.EndTime = model.TaskCompleted, min(boot.StartTime, enrollment.Time), enrollment.Time
 	}

@@ -97,6 +97,9 @@ func device[T any](ctx context.Context, s *Service, vmID, missing, instead strin
 	if v, err = store.Lookup(s.Store, store.VMs, vmID, model.CodeVMNotFound); err != nil {
 		return v, part, err
 	}
+	if v.Spare {
+		return v, part, errSpare(v)
+	}
 	if v.IsNode() {
 		return v, part, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s", v.Name, v.ClusterID).With("id", vmID)
 	}

@@ -96,6 +96,8 @@ func ownedVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case v.Spare:
+		return nil, errSpare(v)
 	case v.ClusterID != clusterID:
 		return nil, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s, which manages its nodes itself", v.Name, v.ClusterID).
 			With("id", id).With("clusterId", v.ClusterID).WithAction("to remove this node, shrink the cluster with 'pleiad cluster resize CLUSTER --role ROLE=COUNT --node NODE'")

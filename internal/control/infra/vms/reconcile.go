@@ -110,6 +110,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 			return 0, r.abandon(context.WithoutCancel(ctx), w, v.ID, cause)
 		}
 		err = errors.Join(err, r.setCondition(ctx, w, v.ID, hosts.ConditionDeleted, cause))
+	case v.State == model.VMCreating && awaitsRoom(r.Store, v):
+		return roomInterval, nil
 	case v.State == model.VMCreating:
 		err = r.create(ctx, w, v)
 	case v.PowerOff && v.State == model.VMStarted:
@@ -174,6 +176,9 @@ func (r *Reconciler) showProgress(tx *store.Tx, v *model.VM, progress string) er
 
 // createOnHost creates a VM on its host, and starts it if it is a node. Every step can be repeated.
 func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *model.VM, watch *stopwatch) error {
+	if v.WasSpare {
+		return r.adopt(ctx, v, watch)
+	}
 	h, err := store.Hosts.Get(r.Store, v.HostID)
 	if err != nil {
 		return err
@@ -220,8 +225,10 @@ func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 		Environment: v.Environment, Tags: map[string]string{"project": v.ProjectID},
 	}
 	if v.IsNode() {
-		spec.Tags["cluster"], spec.Tags["role"] = v.ClusterID, v.Role
-		spec.Workload = v.Workload
+		spec.Tags["role"], spec.Workload = v.Role, v.Workload
+	}
+	if v.ClusterID != "" {
+		spec.Tags["cluster"] = v.ClusterID
 	}
 	for _, disk := range v.AttachedDisks {
 		if disk.BootDisk || disk.Kind != model.FlavorEphemeralDisk {
@@ -249,7 +256,7 @@ func (r *Reconciler) setGroups(spec *hypervisor.VMSpec, v *model.VM) error {
 		}
 		spec.Tenant = tenant.Name
 	}
-	if !v.IsNode() {
+	if v.ClusterID == "" {
 		return nil
 	}
 	cl, err := store.Clusters.Get(r.Store, v.ClusterID)

@@ -10,7 +10,7 @@ import { projectOptions } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
 import { Activity, useTasks } from "../../parts/Progress";
 import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../../parts/section";
-import { vmState } from "../../parts/states";
+import { isNode, vmState } from "../../parts/states";
 import { vmColumns } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
 import { param, setParam } from "../../router";
@@ -41,7 +41,7 @@ export const vmSection: Section<Schema["VM"]> = section({
 
 function VMList() {
   const shown = param("show");
-  const rows = shown ? vms.all.filter((vm) => Boolean(vm.clusterId) === (shown === "nodes")) : vms.all;
+  const rows = shown ? vms.all.filter((vm) => isNode(vm) === (shown === "nodes")) : vms.all;
   return (
     <ListPage of={vmSection} columns={vmColumns} rows={rows} actionsOf={vmActions}>
       <div class="actions">
@@ -73,7 +73,7 @@ function VMPage({ of: vm }: { of: VM }) {
 }
 
 function vmActions(vm: VM): Action[] {
-  if (vm.clusterId || vm.deleting) return []; // Only its cluster changes a node.
+  if (isNode(vm) || vm.deleting) return []; // Only its cluster or pool changes a node.
   const is = (state: string) => can("change", vm) && !vm.taskId && vm.state === state;
   const power = (verb: "start" | "stop" | "restart" | "resume") => () =>
     api.POST(`/v1/vms/{id}/${verb}`, on(vm));

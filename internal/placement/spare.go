@@ -1,0 +1,83 @@
+package placement
+
+import (
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// Spare is a VM that has booted before anyone needs it. It can become a node that is like it, and
+// otherwise gives way to any node that has no room.
+type Spare struct {
+	ID        string
+	HostID    string
+	Datastore string
+	Resources model.Capacity
+	// Likeness is that of the nodes that the spare can become. It is empty until the spare is ready.
+	Likeness string
+}
+
+// bestSpare returns the best spare for a node, and its host. A node that must be spread takes
+// none if another host spreads better than the spare's.
+func (at *attempt) bestSpare(n *Node, g *group, cold candidate) (spare *Spare, best candidate) {
+	for i := range at.spares {
+		s := &at.spares[i]
+		if n.Likeness == "" || s.Likeness != n.Likeness || at.taken[s.ID] {
+			continue
+		}
+		if c := at.fitsSpare(n, g, s); c.host != nil && c.better(best) {
+			spare, best = s, c
+		}
+	}
+	if n.MustSpread && cold.host != nil && spare != nil && cold.spreadsBetter(best) {
+		return nil, candidate{}
+	}
+	return spare, best
+}
+
+// fitsSpare applies the filters to a spare's host, which needs room only for what the spare does not have.
+func (at *attempt) fitsSpare(n *Node, g *group, s *Spare) candidate {
+	e := at.fleet.byID[s.HostID]
+	if e == nil || e.Machines > 1 && (n.MustSpread || n.Apart) { // the hypervisor's rule is set at a VM's creation
+		return candidate{}
+	}
+	others, rest := e.Host, *n
+	others.VMs--
+	rest.Resources, rest.Datastore = n.Resources.Sub(s.Resources), s.Datastore
+	if why, c := at.fits(&rest, e, g); why == fits && others.Admits(at.tenant, true) {
+		return c
+	}
+	return candidate{}
+}
+
+func (c candidate) spreadsBetter(than candidate) bool {
+	c.score, than.score = 0, 0
+	return c.better(than)
+}
+
+// ignoreSpares makes the room of all spares available to the attempt.
+func (at *attempt) ignoreSpares(spares []Spare) {
+	for _, s := range spares {
+		e := at.fleet.byID[s.HostID]
+		if e == nil {
+			continue
+		}
+		c := at.changeOf(e)
+		c.used = c.used.Sub(s.Resources)
+		c.vms--
+		c.spares++
+		if i := slices.IndexFunc(e.Datastores, func(d Datastore) bool { return d.Name == s.Datastore }); i >= 0 {
+			c.spareStores[i] += s.Resources.Disk
+		}
+	}
+}
+
+// admits is like Host.Admits, without the spares that the attempt ignores.
+func (at *attempt) admits(e *entry, vm bool) bool {
+	if c := at.changes[e]; c != nil && c.spares > 0 {
+		others := e.Host
+		others.VMs -= c.spares
+		return others.Admits(at.tenant, vm)
+	}
+	return e.Admits(at.tenant, vm)
+}
