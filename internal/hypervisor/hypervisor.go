@@ -40,7 +40,8 @@ type Driver interface {
 	// DeleteImage deletes an image. It succeeds if the image does not exist.
 	DeleteImage(ctx context.Context, imageID string) error
 
-	// CreateVM creates a stopped VM. If a VM with that ID exists, CreateVM returns it.
+	// CreateVM creates a stopped VM, or a running one if it forks a node. If a VM with that ID exists,
+	// CreateVM returns it.
 	CreateVM(ctx context.Context, spec VMSpec) (VM, error)
 	// VM returns the VM with our ID, or ErrNotFound.
 	VM(ctx context.Context, id string) (VM, error)

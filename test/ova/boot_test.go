@@ -27,20 +27,7 @@ const (
 // TestBoot boots the OVA's disk until the agent calls its controller. QEMU has no guestinfo, so
 // the user data comes from a seed.
 func TestBoot(t *testing.T) {
-	if testing.Short() {
-		t.Skip("emulates two machines")
-	}
-	dir := unpack(t)
-	userData, err := bootstrap.UserData(bootstrap.Bootstrap{
-		NodeID: "n1", Hostname: "n1", Token: "token", ControllerURLs: []string{"https://" + controller}, CAFingerprint: strings.Repeat("0f", 32),
-		Network: []model.VMNetwork{{MACAddress: mac, IPAddress: "100.64.226.5", Prefix: 24}},
-	})
-	check(t, err)
-	check(t, os.WriteFile(filepath.Join(dir, "user-data"), userData, 0o600))
-	run(t, dir, "mkfs.fat", "-C", "-n", "CIDATA", "seed.img", "1024")
-	run(t, dir, "mcopy", "-i", "seed.img", "user-data", "::")
-	run(t, dir, "qemu-img", "convert", "-f", "vmdk", "-O", "raw", diskFile, "base.raw")
-
+	dir := prepareDisks(t)
 	for firmware, hardware := range map[string]string{
 		"BIOS": "-device pvscsi",
 		"UEFI": "-device virtio-scsi -bios /usr/share/ovmf/OVMF.fd", // Debian's OVMF has no driver for pvscsi
@@ -53,6 +40,24 @@ func TestBoot(t *testing.T) {
 			}
 		})
 	}
+}
+
+// prepareDisks returns a directory with the disk base.raw and a seed.
+func prepareDisks(t *testing.T) string {
+	if testing.Short() {
+		t.Skip("emulates machines")
+	}
+	dir := unpack(t)
+	userData, err := bootstrap.UserData(bootstrap.Bootstrap{
+		NodeID: "n1", Hostname: "n1", Token: "token", ControllerURLs: []string{"https://" + controller}, CAFingerprint: strings.Repeat("0f", 32),
+		Network: []model.VMNetwork{{MACAddress: mac, IPAddress: "100.64.226.5", Prefix: 24}},
+	})
+	check(t, err)
+	check(t, os.WriteFile(filepath.Join(dir, "user-data"), userData, 0o600))
+	run(t, dir, "mkfs.fat", "-C", "-n", "CIDATA", "seed.img", "1024")
+	run(t, dir, "mcopy", "-i", "seed.img", "user-data", "::")
+	run(t, dir, "qemu-img", "convert", "-f", "vmdk", "-O", "raw", diskFile, "base.raw")
+	return dir
 }
 
 // boot runs the VM until its agent connects, and then shuts it down with the power button.

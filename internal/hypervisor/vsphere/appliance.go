@@ -37,6 +37,7 @@ type appliance struct {
 	capacity int64
 	firmware string
 	hasAgent bool
+	forks    bool
 }
 
 // readVMDK reads the header of a disk.
@@ -85,6 +86,7 @@ func readOVA(r io.Reader) (appliance, error) {
 	for _, product := range envelope.VirtualSystem.Product {
 		for _, p := range product.Property {
 			a.hasAgent = a.hasAgent || p.Key == agentKey || product.Key(p) == agentKey
+			a.forks = a.forks || p.Key == forkKey
 		}
 	}
 	for _, section := range envelope.VirtualSystem.VirtualHardware {

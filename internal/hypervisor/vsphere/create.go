@@ -79,6 +79,9 @@ func (c *creation) ensure(ctx context.Context) (*instance, error) {
 // existing returns nil if the VM does not exist.
 func (c *creation) existing(ctx context.Context) (*instance, error) {
 	v, err := c.find(ctx, c.spec.ID, withConfig)
+	if errors.Is(err, hypervisor.ErrNotFound) && c.wantsForks() {
+		return c.claimFork(ctx)
+	}
 	if err != nil {
 		return nil, ignoreNotFound(err)
 	}
@@ -154,7 +157,7 @@ func (c *creation) create(ctx context.Context) (*instance, error) {
 	}
 	create := c.createEmpty
 	if c.vim.IsVC() {
-		create, m.Apart, m.Folders = c.clone, c.spec.Apart, folderNames(c.spec)
+		create, m.Apart, m.Folders, m.Shape = c.clone, c.spec.Apart, folderNames(c.spec), c.shape()
 	}
 	v, failed := create(ctx, m)
 	if !isTaken(failed) {
@@ -181,7 +184,7 @@ func (h *host) settleClones(ctx context.Context, template reference) error {
 
 func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 	var peers map[reference]int
-	if m.Apart != "" && !c.resources.placesVMs() {
+	if m.Apart != "" && (m.Shape != "" || !c.resources.placesVMs()) { // a fork starts on its parent's machine
 		// Each VM of the group must see where the previous one is.
 		unlock, err := c.locks.Lock(ctx, "apart "+m.Apart)
 		if err != nil {
@@ -200,6 +203,15 @@ func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if m.Shape != "" {
+		if v, err := c.tryFork(ctx, m, machine); v != nil || err != nil {
+			return v, err
+		}
+	}
+	return c.cloneTo(ctx, m, machine)
+}
+
+func (c *creation) cloneTo(ctx context.Context, m mark, machine reference) (v *instance, err error) {
 	spec := c.fullClone(m, c.image.devices(), machine, c.datastore)
 	if m.LinkedTo != "" {
 		spec.Snapshot, spec.Location.Disk = c.image.state.Snapshot.CurrentSnapshot, nil
@@ -270,11 +282,14 @@ func (c *creation) configure(ctx context.Context, v *instance) error {
 		}
 	}
 	for i, n := range c.networks {
-		backing, err := object.NewReference(c.vim, n.ref).(object.NetworkReference).EthernetCardBackingInfo(ctx)
-		if err != nil {
+		switch backing, err := c.backingOf(ctx, n); {
+		case err != nil:
 			return err
+		case v.mark.ParentIn != "":
+			hw.addUnpluggedNIC(backing)
+		default:
+			hw.addNIC(backing, c.spec.Networks[i].MACAddress)
 		}
-		hw.addNIC(backing, c.spec.Networks[i].MACAddress)
 	}
 	hw.addConsole(v.file(consoleFile))
 	if err := hw.addDrive(); err != nil {
@@ -286,6 +301,10 @@ func (c *creation) configure(ctx context.Context, v *instance) error {
 	// An earlier attempt may still be adding the same devices.
 	config.ChangeVersion = v.state.Config.ChangeVersion
 	return v.reconfigure(ctx, config)
+}
+
+func (h *host) backingOf(ctx context.Context, network entity) (types.BaseVirtualDeviceBackingInfo, error) {
+	return object.NewReference(h.vim, network.ref).(object.NetworkReference).EthernetCardBackingInfo(ctx)
 }
 
 // addRootDisk gives a VM on ESXi a child or a copy of the image's disk.

@@ -15,6 +15,10 @@
 // ESXi cannot clone. The driver copies the image's disk once to each datastore, creates an
 // empty VM, and adds a child of that copy.
 //
+// With clone=instant, a node is forked from a frozen parent on its machine, and runs at once.
+// The first node of a shape on a machine starts that parent, and is itself a linked clone. The
+// parents of a shape go with its last node.
+//
 // In vCenter, a VM is in the folder pleiad/TENANT/PROJECT/CLUSTER and has a tag for each level.
 // Folders, tags and DRS rules are removed with their last VM.
 //

@@ -52,6 +52,8 @@ type host struct {
 
 	cached atomic.Pointer[resources]
 	turn   atomic.Uint32 // rotates through the machines
+	// forkFailure says why the last node could not be forked.
+	forkFailure atomic.Pointer[string]
 }
 
 // Close implements hypervisor.Driver. The last driver of a session signs out.

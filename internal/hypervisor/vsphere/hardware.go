@@ -59,17 +59,31 @@ func (hw *hardware) addDisk(backing *types.VirtualDiskFlatVer2BackingInfo, size 
 
 func (hw *hardware) addNIC(backing types.BaseVirtualDeviceBackingInfo, mac string) {
 	nic := &types.VirtualVmxnet3{}
+	connect(&nic.VirtualEthernetCard, backing, mac)
+	hw.add(nic)
+}
+
+// addUnpluggedNIC adds a card that reaches no network.
+func (hw *hardware) addUnpluggedNIC(backing types.BaseVirtualDeviceBackingInfo) {
+	nic := &types.VirtualVmxnet3{}
+	nic.Backing, nic.Connectable, nic.AddressType = backing, &types.VirtualDeviceConnectInfo{}, string(types.VirtualEthernetCardMacTypeGenerated)
+	hw.add(nic)
+}
+
+func connect(nic *types.VirtualEthernetCard, backing types.BaseVirtualDeviceBackingInfo, mac string) {
 	nic.Backing, nic.Connectable = backing, &types.VirtualDeviceConnectInfo{StartConnected: true}
 	nic.AddressType, nic.MacAddress = string(types.VirtualEthernetCardMacTypeManual), mac
-	hw.add(nic)
 }
 
 // addConsole adds a serial port that writes to a file.
 func (hw *hardware) addConsole(file string) {
 	hw.add(&types.VirtualSerialPort{YieldOnPoll: true, VirtualDevice: types.VirtualDevice{
-		Backing:     &types.VirtualSerialPortFileBackingInfo{VirtualDeviceFileBackingInfo: types.VirtualDeviceFileBackingInfo{FileName: file}},
-		Connectable: &types.VirtualDeviceConnectInfo{StartConnected: true},
+		Backing: consoleBacking(file), Connectable: &types.VirtualDeviceConnectInfo{StartConnected: true},
 	}})
+}
+
+func consoleBacking(file string) types.BaseVirtualDeviceBackingInfo {
+	return &types.VirtualSerialPortFileBackingInfo{VirtualDeviceFileBackingInfo: types.VirtualDeviceFileBackingInfo{FileName: file}}
 }
 
 // addDrive adds an empty drive for discs, which cannot be done while the VM runs.
@@ -159,15 +173,20 @@ func (h *host) emptyVM(m mark, ds mo.Datastore, diskSize int64) (types.VirtualMa
 	}, err
 }
 
-// guestOptions returns the advanced settings of a VM, with the documents for cloud-init.
-func guestOptions(spec hypervisor.VMSpec) ([]types.BaseOptionValue, error) {
-	options := []types.BaseOptionValue{
+// commonOptions returns the advanced settings that all VMs have.
+func commonOptions() []types.BaseOptionValue {
+	return []types.BaseOptionValue{
 		option("disk.EnableUUID", "TRUE"),
 		// A question would block the VM until an administrator answers it.
 		option("answer.msg.serial.file.open", "Replace"),
 		option("cdrom.showIsoLockWarning", "FALSE"),
 		option("msg.autoAnswer", "TRUE"),
 	}
+}
+
+// guestOptions returns the advanced settings of a VM, with the documents for cloud-init.
+func guestOptions(spec hypervisor.VMSpec) ([]types.BaseOptionValue, error) {
+	options := commonOptions()
 	var packed bytes.Buffer
 	packer := gzip.NewWriter(&packed)
 	for name, data := range map[string][]byte{"userdata": spec.UserData, "metadata": cloudinit.MetaData(spec)} {

@@ -66,6 +66,9 @@ func (d *Driver) DeleteImage(ctx context.Context, imageID string) error {
 			return d.Errorf(model.CodeHypervisorError, "cannot delete image %s: VM %s is a linked clone of it", imageID, all[i].mark.Name).
 				WithAction("delete the VM first")
 		}
+		if err := d.pruneParents(ctx); err != nil {
+			return err
+		}
 		for _, id := range (images{d.host}).templateIDs(imageID) {
 			err = cmp.Or(err, d.discard(ctx, id))
 		}
@@ -156,6 +159,7 @@ func (im images) upload(ctx context.Context, at site, m mark, image hypervisor.I
 	case image.Node && !a.hasAgent:
 		return nil, noAgent("image " + image.Name)
 	}
+	m.Forks = a.forks
 	if v, err = im.importVM(ctx, at, m, a); err == nil {
 		_, err = io.Copy(io.Discard, r) // checks the size of the part
 	}

@@ -62,7 +62,7 @@ func TestSettings(t *testing.T) {
 			first + " folder=x":            `does not exist.*: team, vm$`,
 			first + " datastore-cluster=x": `does not exist.*: gold$`,
 			first + " storage-policy=x":    `does not exist.*` + vspheretest.Policy,
-			first + " clone=x":             `does not exist.*: full, linked$`,
+			first + " clone=x":             `does not exist.*: full, instant, linked$`,
 		} {
 			target := l.target(strings.Fields(settings)...)
 			report := l.finds(target, "^ERROR settings: .*"+want)

@@ -28,7 +28,7 @@ const (
 type mark struct {
 	// ID differs from the InstanceUuid in a copy that an administrator made, which is not ours.
 	ID string `json:"id"`
-	// Host is the key of the host. Images and helpers have none, which hides them from lists.
+	// Host is the key of the host. Images, parents and helpers have none, which hides them from lists.
 	Host  string `json:"host,omitempty"`
 	Name  string `json:"name,omitempty"`
 	Owner string `json:"owner,omitempty"`
@@ -39,6 +39,11 @@ type mark struct {
 	Apart    string       `json:"apart,omitempty"`
 	Folders  []string     `json:"folders,omitempty"`
 	Disks    []attachment `json:"disks,omitempty"`
+	// Forks is set in an image whose VMs can be parents of instant clones.
+	Forks bool `json:"forks,omitempty"`
+	// ParentIn is the key of a parent's host. Shape is equal in a parent and the VMs that could be its forks.
+	ParentIn string `json:"parentIn,omitempty"`
+	Shape    string `json:"shape,omitempty"`
 }
 
 func (m mark) options() []types.BaseOptionValue {
@@ -148,11 +153,17 @@ func (h *host) claim(ctx context.Context, ref reference, m mark) (*instance, err
 
 // list returns the VMs of this host, also those that were moved to another pool of its cluster.
 func (h *host) list(ctx context.Context, properties []string) ([]*instance, error) {
+	all, err := h.listAll(ctx, properties)
+	return slices.DeleteFunc(all, func(v *instance) bool { return v.mark.Host != h.key() }), err
+}
+
+// listAll is like list, with parents and the VMs of other hosts in the same cluster.
+func (h *host) listAll(ctx context.Context, properties []string) ([]*instance, error) {
 	var states []mo.VirtualMachine
 	err := h.collect(ctx, []reference{h.rootPool.ref}, follow("ResourcePool.resourcePool", "ResourcePool.vm"), "VirtualMachine", &states, properties...)
 	var all []*instance
 	for _, state := range states {
-		if v := h.recognize(state); v != nil && v.mark.Host == h.key() {
+		if v := h.recognize(state); v != nil {
 			all = append(all, v)
 		}
 	}

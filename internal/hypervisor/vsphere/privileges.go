@@ -64,6 +64,7 @@ var grants = []struct {
 	{on: onObjectStores, vCenter: true, onlyFor: "persistent disks", privileges: []string{"Datastore.Config"}},
 	{on: onDatacenter, vCenter: true, onlyFor: "consoles and discs", privileges: []string{"Datastore.Browse", "Datastore.FileManagement"}},
 	{on: onCompute, onlyFor: "consoles and discs", privileges: []string{"Host.Config.SystemManagement"}},
+	{on: onFolderWithForks, vCenter: true, onlyFor: "instant clones", privileges: []string{"VirtualMachine.Provisioning.Clone"}},
 	{on: onRoot, vCenter: true, onlyFor: "storage policies", privileges: []string{"StorageProfile.View"}},
 	{on: onRootWithPolicy, vCenter: true, since: 8, onlyFor: "storage policies", privileges: []string{"StorageProfile.Apply"}},
 	{on: onFolder, vCenter: true, onlyFor: "tags", privileges: []string{"InventoryService.Tagging.ObjectAttachable"}},
@@ -88,6 +89,13 @@ func onRootWithPolicy(h *host, r *resources) entities {
 		return nil
 	}
 	return onRoot(h, r)
+}
+
+func onFolderWithForks(h *host, r *resources) entities {
+	if !h.wantsForks() {
+		return nil
+	}
+	return onFolder(h, r)
 }
 
 func onDatacenter(h *host, _ *resources) entities {

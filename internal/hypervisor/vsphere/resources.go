@@ -220,8 +220,10 @@ func (d *Driver) Facts(ctx context.Context) (facts model.HostFacts, err error) {
 		if !d.vim.IsVC() {
 			facts.ImageFormats = []string{partOVA, partVMDK}
 		}
-		if failure := d.folders.tags.failure.Load(); failure != nil {
-			facts.Notes = append(facts.Notes, *failure)
+		for _, failure := range []*string{d.folders.tags.failure.Load(), d.forkFailure.Load()} {
+			if failure != nil {
+				facts.Notes = append(facts.Notes, *failure)
+			}
 		}
 		return nil
 	})

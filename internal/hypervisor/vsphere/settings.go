@@ -28,7 +28,7 @@ var (
 	settingDatastoreCluster = model.HostSetting{Key: "datastore-cluster", Help: "Datastore cluster whose datastores Pleiad uses"}
 	settingPolicy           = model.HostSetting{Key: "storage-policy", Help: "Storage policy for VMs and disks, which also selects the datastores"}
 	settingNetworks         = model.HostSetting{Key: "networks", List: true, Help: "Port groups (default: all)"}
-	settingClone            = model.HostSetting{Key: "clone", Help: "Type of clones: linked (default) or full"}
+	settingClone            = model.HostSetting{Key: "clone", Help: "Type of clones: linked (default), full or instant"}
 )
 
 // entity is something that a setting can name.
@@ -200,7 +200,7 @@ func (h *host) resolve(ctx context.Context, s *selection) error {
 	h.folder = cmp.Or(s.optional(settingFolder, vmFolders), vmFolder[0])
 	h.pod = s.optional(settingDatastoreCluster, all.below(dc.path, "StoragePod"))
 	if s.values[settingClone.Key] != "" {
-		s.optional(settingClone, entities{{path: "full"}, {path: "linked"}})
+		s.optional(settingClone, entities{{path: "full"}, {path: "instant"}, {path: "linked"}})
 	}
 	if s.values[settingPolicy.Key] != "" {
 		policies, err := h.policies(ctx)

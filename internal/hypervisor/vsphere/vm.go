@@ -115,6 +115,9 @@ func (d *Driver) DeleteVM(ctx context.Context, id string) error {
 		if v.mark.Apart != "" {
 			err = d.syncRules(ctx)
 		}
+		if v.mark.Shape != "" {
+			err = cmp.Or(err, d.pruneParents(ctx))
+		}
 		return cmp.Or(err, d.folders.prune(ctx, d.folder, v.mark.Folders))
 	})
 }
@@ -124,7 +127,7 @@ func (d *Driver) sweep(ctx context.Context, id string) error {
 	if err := (files{d.host}).removeRemains(ctx, id); err != nil || !d.vim.IsVC() {
 		return err
 	}
-	return cmp.Or(d.syncRules(ctx), d.folders.sweep(ctx, d.folder))
+	return cmp.Or(d.sweepForks(ctx, id), d.syncRules(ctx), d.folders.sweep(ctx, d.folder))
 }
 
 // ExportVM implements hypervisor.Driver. It writes a VMDK, or an OVA for a VM that needs UEFI,

@@ -35,6 +35,9 @@ func (guests) ChangeDisks(vspheretest.VM) error { return nil }
 func (guests) Destroy(vspheretest.VM) error     { return nil }
 
 func (guests) PowerOn(vm vspheretest.VM) (addresses []string, err error) {
+	if vm.GuestInfo[forkVariable] == isParent {
+		return nil, nil
+	}
 	var meta struct {
 		Environment map[string]string
 		Network     struct {

@@ -24,7 +24,7 @@ fetch update --error-on=any
 repart=systemd-repart
 [ ! -e "$root/usr/bin/systemd-repart" ] || repart=systemd
 fetch install --download-only --no-install-recommends \
-	apparmor grub-efi-amd64-bin grub-pc-bin linux-image-amd64 open-vm-tools "$repart" systemd-timesyncd tiny-initramfs
+	apparmor grub-efi-amd64-bin grub-pc-bin linux-image-amd64 open-vm-tools perl-base "$repart" systemd-timesyncd tiny-initramfs
 
 printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # start no services
 chmod +x "$root/usr/sbin/policy-rc.d"
@@ -36,6 +36,6 @@ rm -rf "$root/usr/sbin/policy-rc.d" "$root"/var/cache/apt/* "$root"/var/log/*.lo
 # Undo what the base does for containers.
 rm -r "$unit/systemd-udev-trigger.service.d"
 chroot "$root" systemctl --quiet unmask systemd-modules-load.service systemd-timesyncd.service
-chroot "$root" systemctl --quiet enable systemd-timesyncd.service pleiad-network.service
+chroot "$root" systemctl --quiet enable systemd-timesyncd.service pleiad-fork.service pleiad-network.service
 # No account has a password, and container runtimes load their AppArmor profiles themselves.
 chroot "$root" systemctl --quiet mask serial-getty@.service apparmor.service

@@ -136,7 +136,7 @@ func (s frontend) refuse(ctx *simulator.Context, method *simulator.Method, targe
 	if ctx.Session != nil && ctx.Session.UserName == ReadOnlyUsername && !readMethods.MatchString(method.Name) {
 		return &types.NoPermission{Object: &method.This, PrivilegeId: method.This.Type + "." + method.Name}
 	}
-	if s.options.ESXi && slices.Contains([]string{"CloneVM_Task", "MarkAsTemplate", "CreateFolder"}, method.Name) {
+	if s.options.ESXi && slices.Contains([]string{"CloneVM_Task", "InstantClone_Task", "MarkAsTemplate", "CreateFolder"}, method.Name) {
 		return &types.NotSupported{}
 	}
 	if vm, ok := target.(*simulator.VirtualMachine); ok && vm.Runtime.ConnectionState == types.VirtualMachineConnectionStateDisconnected {

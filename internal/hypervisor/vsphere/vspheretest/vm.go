@@ -67,7 +67,7 @@ func (vm realVM) setPower(state types.VirtualMachinePowerState) (failure types.B
 	case state == suspended:
 		failure = vm.tell(Guests.Suspend)
 	default:
-		failure, vm.Runtime.BootTime = vm.tell(Guests.PowerOff), nil
+		failure, vm.Runtime.BootTime, vm.Runtime.InstantCloneFrozen = vm.tell(Guests.PowerOff), nil, nil
 	}
 	if failure == nil {
 		vm.ctx.Update(vm.VirtualMachine, []types.PropertyChange{{Name: "runtime.powerState", Val: state}, {Name: "summary.runtime.powerState", Val: state}})
@@ -179,7 +179,8 @@ func (vm realVM) destroy() types.BaseMethodFault {
 	return vm.erase()
 }
 
-// erase deletes the VM, its configuration and all attached disks, on ESXi with their parents.
+// erase deletes the VM, its configuration and all attached disks with their parents. vCenter keeps those that
+// other VMs use, unless they are a template's.
 func (vm realVM) erase() types.BaseMethodFault {
 	if failure := vm.unregister(); failure != nil {
 		return failure
@@ -190,8 +191,12 @@ func (vm realVM) erase() types.BaseMethodFault {
 		names = append(names, matches...)
 	}
 	for _, disk := range vm.disks() {
-		for b := backing(disk); b != nil && (b == backing(disk) || vm.s.options.ESXi); b = b.Parent {
-			names = append(names, vm.s.local(b.FileName), extent(vm.s.local(b.FileName)))
+		for b := backing(disk); b != nil && (vm.s.options.ESXi || vm.Config.Template || !vm.s.isShared(b.FileName)); b = b.Parent {
+			file := vm.s.local(b.FileName)
+			names = append(names, file, extent(file))
+			if b != backing(disk) && !vm.s.options.ESXi { // its VM is gone
+				names = append(names, filepath.Dir(file))
+			}
 		}
 	}
 	for _, name := range append(names, vm.dir()) {

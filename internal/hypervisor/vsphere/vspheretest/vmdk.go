@@ -116,7 +116,8 @@ func OVA(agent bool) []byte {
 	descriptor, err := (&vmdk.Info{Name: "disk.vmdk", ImportName: "tiny", Size: int64(len(disk)), Capacity: ImageDisk}).OVF()
 	if agent {
 		const end = "</VirtualSystem>"
-		descriptor = strings.Replace(descriptor, end, `<ProductSection><Info/><Property ovf:key="pleiad.agent" ovf:type="string" ovf:value="1"/></ProductSection>`+end, 1)
+		descriptor = strings.Replace(descriptor, end, `<ProductSection><Info/><Property ovf:key="pleiad.agent" ovf:type="string" ovf:value="1"/>
+			<Property ovf:key="pleiad.fork" ovf:type="string" ovf:value="1"/></ProductSection>`+end, 1)
 	}
 	var file bytes.Buffer
 	entries := tar.NewWriter(&file)
