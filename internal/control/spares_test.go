@@ -153,7 +153,7 @@ func TestSpareMustFit(t *testing.T) {
 	spec := controltest.ClusterSpec("over-quota", 1)
 	spec.SubnetID = w.Subnet
 	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, spec)
-	controltest.Refused(t, err, model.CodeQuotaError)
+	_ = controltest.Refused(t, err, model.CodeQuotaError)
 	if got := w.awaitSpares(pool, 1); !slices.Equal(got, spares) {
 		t.Errorf("got the spare nodes %v, want %v", got, spares)
 	}
@@ -205,7 +205,7 @@ func TestSparesGiveWay(t *testing.T) {
 	w.Clock.Advance(5 * time.Second)
 	w.awaitProblem(pool, model.CodeNotEnoughMemory)
 	_, err := w.s.VMs.CreateVM(ctx, w.Project, vmSpec(w.World, "too-much"))
-	controltest.Refused(t, err, model.CodeNotEnoughMemory)
+	_ = controltest.Refused(t, err, model.CodeNotEnoughMemory)
 	w.AuditHosts()
 
 	w.Done(w.s.Clusters.DeleteCluster(ctx, id))

@@ -36,7 +36,9 @@ func TestSpareTakesOneName(t *testing.T) {
 			stop()
 			w.ctl.give(p)
 			stop = w.start()
-			w.ctl.await(func(r plan.Report) bool { return r.Agent != before && strings.Contains(r.Refused, "already demo-worker-0") })
+			w.ctl.await(func(r plan.Report) bool {
+				return r.Agent != before && strings.Contains(r.Refused, "already demo-worker-0")
+			})
 		}
 		checkName("demo-worker-0")
 		if got := w.programs.count("join-another"); got != 0 {

@@ -28,7 +28,7 @@ func (b *bench) replicas(ctx context.Context) (err error) {
 		return err
 	}
 	in := &installation{}
-	if in.site, err = b.newSite(b.vms); err != nil {
+	if in.site, err = b.newSite(ctx, b.vms); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, in.stop()) }()

@@ -30,7 +30,7 @@ type site struct {
 }
 
 // newSite returns hosts for a number of nodes, or for fewer if the limit of open files requires it.
-func (b *bench) newSite(nodes int) (*site, error) {
+func (b *bench) newSite(ctx context.Context, nodes int) (*site, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (b *bench) newSite(nodes int) (*site, error) {
 		fmt.Fprintf(b.out, "   the limit of %d open files allows %d nodes instead of %d\n", limit.Max, room, nodes)
 		nodes = room
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ type installation struct {
 // install starts one server for a new site. The caller must call stop.
 func (b *bench) install(ctx context.Context, nodes int, simserver, dir string, args ...string) (_ *installation, err error) {
 	in := &installation{}
-	if in.site, err = b.newSite(nodes); err != nil {
+	if in.site, err = b.newSite(ctx, nodes); err != nil {
 		return nil, err
 	}
 	s, err := b.programs.serve(ctx, simserver, append(args, "-data-dir", dir, "-remote-hosts", in.url)...)

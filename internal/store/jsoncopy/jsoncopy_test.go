@@ -45,7 +45,7 @@ func TestCopyEqualsRoundTrip(t *testing.T) {
 		}{A: []int{}, B: []int{}, C: map[string]int{}, D: []byte{}}, true},
 		"hidden": {&struct {
 			A      string `json:"-"`
-			B      string `json:"-,"`
+			B      string
 			secret string
 		}{"a", "b", "c"}, true},
 		"own IsZero": {&struct {

@@ -45,9 +45,7 @@ const columns: Column<WarmPool>[] = [
   nameColumn(warmPools),
   { title: t.warmPool.ready, value: (pool) => t.outOf(pool.ready, pool.size) },
   optional(t.field.type, (pool) => typeTitle(pool.template.type)),
-  optional(t.warmPool.keeps, ({ spareRole }) =>
-    spareRole ? t.warmPool.spares(spareRole) : t.cluster.title,
-  ),
+  optional(t.warmPool.keeps, ({ spareRole }) => (spareRole ? t.warmPool.spares(spareRole) : t.cluster.title)),
   optional(t.cluster.controlPlane, (pool) => countIn("controlPlane", pool)),
   optional(t.cluster.workers, (pool) => countIn("workers", pool)),
   optional(t.field.tenant, (pool) => tenants.get(pool.tenantId)?.name ?? t.allTenants),
