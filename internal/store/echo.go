@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// echoes has the objects that this process is committing, so that its watch need not decrypt and
-// decode them when they come back. The zero value is ready.
+// echoes has the objects that this process is committing, so that its watch need not decode
+// them when they come back. The zero value is ready.
 type echoes struct{ byKey sync.Map }
 
 type echo struct {

@@ -78,9 +78,12 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 		return d, nil
 	}
 	if d.change.val = r.own.recognize(key, kv.Value); d.change.val == nil {
-		if d.change.val, d.change.stored, err = sch.openWhole(r.sealer, key, kv.Value); err != nil {
-			return d, fmt.Errorf("store: %s: %w", key, err)
-		}
+		d.change.val, d.change.stored, err = sch.openWhole(r.sealer, key, kv.Value)
+	} else { // the cache has only what the server could also read after a restart
+		_, _, err = decrypt(r.sealer, key, kv.Value)
+	}
+	if err != nil {
+		return d, fmt.Errorf("store: %s: %w", key, err)
 	}
 	return d, nil
 }

@@ -120,6 +120,17 @@ func sealedWith(sealed []byte) (KeyID, error) {
 }
 
 func unseal(s Sealer, key string, sealed []byte) (version int, plain []byte, err error) {
+	if version, plain, err = decrypt(s, key, sealed); err != nil || sealed[0] != formatCompressed {
+		return version, plain, err
+	}
+	if plain, err = decompressor.DecodeAll(plain, nil); err != nil {
+		return 0, nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	return version, plain, nil
+}
+
+// decrypt is like unseal, but leaves the value compressed.
+func decrypt(s Sealer, key string, sealed []byte) (version int, plain []byte, err error) {
 	version, id, header, err := sealHeader(sealed)
 	if err != nil {
 		return 0, nil, err
@@ -132,11 +143,6 @@ func unseal(s Sealer, key string, sealed []byte) (version int, plain []byte, err
 	plain, err = aead.Open(nil, nonce, box, additional(sealed[:header], key))
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w: authentication failed", ErrCorrupt)
-	}
-	if sealed[0] == formatCompressed {
-		if plain, err = decompressor.DecodeAll(plain, nil); err != nil {
-			return 0, nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
-		}
 	}
 	return version, plain, nil
 }
