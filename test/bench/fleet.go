@@ -26,6 +26,9 @@ const (
 	extraWorkers = 9
 )
 
+// fleets measures servers whose nodes have simulated agents: the parts fleet, replicas and large.
+type fleets struct{ *bench }
+
 // fleetCost is what a fleet costs one server.
 type fleetCost struct {
 	creation []sample
@@ -34,7 +37,7 @@ type fleetCost struct {
 
 // fleet measures the cost of creating clusters with simulated agents, and then that of many idle
 // nodes. It does the same with the baseline's server, if there is one.
-func (b *bench) fleet(ctx context.Context) error {
+func (b fleets) fleet(ctx context.Context) error {
 	own, err := b.measureFleet(ctx, b.simserver, b.path("fleet"), b.profileFlags("fleet")...)
 	if err != nil {
 		return err
@@ -54,7 +57,7 @@ func (b *bench) fleet(ctx context.Context) error {
 	return nil
 }
 
-func (b *bench) measureFleet(ctx context.Context, simserver, dir string, args ...string) (cost fleetCost, err error) {
+func (b fleets) measureFleet(ctx context.Context, simserver, dir string, args ...string) (cost fleetCost, err error) {
 	in, err := b.install(ctx, b.vms, simserver, dir, args...)
 	if err != nil {
 		return cost, err
@@ -94,7 +97,7 @@ func cpuPerCluster(from, to sample) float64 {
 }
 
 // createFleet creates clusters with one master each, and samples the server on the way.
-func (b *bench) createFleet(ctx context.Context, in *installation, clusters int, workers func(i int) int) ([]sample, error) {
+func (b fleets) createFleet(ctx context.Context, in *installation, clusters int, workers func(i int) int) ([]sample, error) {
 	s, began := in.servers[0], time.Now()
 	samples, err := in.sampleAll(began)
 	if err != nil {
@@ -115,14 +118,14 @@ func (b *bench) createFleet(ctx context.Context, in *installation, clusters int,
 }
 
 // fill adds large clusters until the hosts are full.
-func (b *bench) fill(ctx context.Context, in *installation) error {
+func (b fleets) fill(ctx context.Context, in *installation) error {
 	return b.parallel(ctx, (in.vms-in.agents.count())/(1+extraWorkers), func(i int) error {
 		return b.createCluster(ctx, in.client, in.project, fmt.Sprintf("more-%d", i), extraWorkers)
 	}, func(int) error { return nil })
 }
 
 // profileFlags returns the flags that make a simserver write its profiles, if they are wanted.
-func (b *bench) profileFlags(part string) []string {
+func (b fleets) profileFlags(part string) []string {
 	if b.profile == "" {
 		return nil
 	}
@@ -130,7 +133,7 @@ func (b *bench) profileFlags(part string) []string {
 }
 
 // createCluster creates a cluster and waits until it is READY.
-func (b *bench) createCluster(ctx context.Context, c *client.Client, project, name string, workers int) error {
+func (b fleets) createCluster(ctx context.Context, c *client.Client, project, name string, workers int) error {
 	t := &tasks{ctx: ctx, c: c}
 	t.do(func() (*types.Task, error) {
 		return c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: name, Type: string(types.Kubernetes), WorkerCount: &workers})
@@ -143,7 +146,7 @@ func (b *bench) createCluster(ctx context.Context, c *client.Client, project, na
 
 // parallel calls do n times, fleetConcurrency at a time. It calls done after each success,
 // never concurrently.
-func (b *bench) parallel(ctx context.Context, n int, do func(i int) error, done func(finished int) error) error {
+func (b fleets) parallel(ctx context.Context, n int, do func(i int) error, done func(finished int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64

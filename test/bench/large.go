@@ -20,7 +20,7 @@ import (
 const largeMemory = "2600MiB"
 
 // large measures one server with many clusters: their creation, their idle cost, and a restart.
-func (b *bench) large(ctx context.Context) (err error) {
+func (b fleets) large(ctx context.Context) (err error) {
 	address, err := porttest.Reserve("127.0.0.1")
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (b *bench) large(ctx context.Context) (err error) {
 }
 
 // restart replaces the server's process, and reads all clusters while the nodes reconnect.
-func (b *bench) restart(ctx context.Context, in *installation, dir string) error {
+func (b fleets) restart(ctx context.Context, in *installation, dir string) error {
 	old, stopping := in.servers[0], time.Now()
 	in.servers = nil
 	if err := old.stop(); err != nil {

@@ -103,7 +103,7 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	b.table.head = fmt.Sprintf("%s on %d CPUs; load at the start: %s", time.Now().Format(time.DateTime), runtime.NumCPU(), load())
 	var errs []error
 	for _, name := range parts {
-		part := map[string]func(context.Context) error{"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere, "scale": b.scale, "diff": differ{bench: b}.measure, "fleet": b.fleet, "replicas": b.replicas, "large": b.large}[name]
+		part := b.parts()[name]
 		if part == nil {
 			return fmt.Errorf("unknown part %q", name)
 		}
@@ -122,6 +122,14 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	b.table.head += "; at the end: " + load()
 	fmt.Fprintln(b.out)
 	return errors.Join(append(errs, b.table.print(b.out))...)
+}
+
+func (b *bench) parts() map[string]func(context.Context) error {
+	return map[string]func(context.Context) error{
+		"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere,
+		"scale": b.scale, "diff": differ{bench: b}.measure,
+		"fleet": fleets{b}.fleet, "replicas": fleets{b}.replicas, "large": fleets{b}.large,
+	}
 }
 
 // load returns the load averages over 1, 5 and 15 minutes.

@@ -21,7 +21,7 @@ const replicaCount = 3
 
 // replicas measures the heartbeat load on three servers that share a three-member etcd, all on
 // this machine.
-func (b *bench) replicas(ctx context.Context) (err error) {
+func (b fleets) replicas(ctx context.Context) (err error) {
 	endpoints, stop, err := b.startEtcd(ctx)
 	defer stop()
 	if err != nil {
@@ -86,7 +86,7 @@ func waitForShardOwners(ctx context.Context, c *client.Client) error {
 
 // startEtcd starts three simservers as etcd members with fsync enabled. It returns their URLs
 // and a function that stops them.
-func (b *bench) startEtcd(ctx context.Context) (endpoints []string, stop func(), err error) {
+func (b fleets) startEtcd(ctx context.Context) (endpoints []string, stop func(), err error) {
 	var stops []func()
 	stop = func() {
 		for _, stopMember := range stops {

@@ -30,7 +30,7 @@ type site struct {
 }
 
 // newSite returns hosts for a number of nodes, or for fewer if the limit of open files requires it.
-func (b *bench) newSite(ctx context.Context, nodes int) (*site, error) {
+func (b fleets) newSite(ctx context.Context, nodes int) (*site, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ type installation struct {
 }
 
 // install starts one server for a new site. The caller must call stop.
-func (b *bench) install(ctx context.Context, nodes int, simserver, dir string, args ...string) (_ *installation, err error) {
+func (b fleets) install(ctx context.Context, nodes int, simserver, dir string, args ...string) (_ *installation, err error) {
 	in := &installation{}
 	if in.site, err = b.newSite(ctx, nodes); err != nil {
 		return nil, err

@@ -79,7 +79,7 @@ func (c *creation) ensure(ctx context.Context) (*instance, error) {
 // existing returns nil if the VM does not exist.
 func (c *creation) existing(ctx context.Context) (*instance, error) {
 	v, err := c.find(ctx, c.spec.ID, withConfig)
-	if errors.Is(err, hypervisor.ErrNotFound) && c.wantsForks() {
+	if errors.Is(err, hypervisor.ErrNotFound) && (forks{c.host}).wanted() {
 		return c.claimFork(ctx)
 	}
 	if err != nil {
@@ -303,8 +303,8 @@ func (c *creation) configure(ctx context.Context, v *instance) error {
 	return v.reconfigure(ctx, config)
 }
 
-func (h *host) backingOf(ctx context.Context, network entity) (types.BaseVirtualDeviceBackingInfo, error) {
-	return object.NewReference(h.vim, network.ref).(object.NetworkReference).EthernetCardBackingInfo(ctx)
+func (c *creation) backingOf(ctx context.Context, network entity) (types.BaseVirtualDeviceBackingInfo, error) {
+	return object.NewReference(c.vim, network.ref).(object.NetworkReference).EthernetCardBackingInfo(ctx)
 }
 
 // addRootDisk gives a VM on ESXi a child or a copy of the image's disk.

@@ -24,12 +24,15 @@ const (
 	forkVariable, isParent = "guestinfo.pleiad.fork", "parent"
 )
 
-// wantsForks reports whether the host is set to use Instant Clone, which only vCenter has.
-func (h *host) wantsForks() bool { return h.settings[settingClone.Key] == "instant" && h.vim.IsVC() }
+// forks works with the parents and the instant clones of a host.
+type forks struct{ *host }
+
+// wanted reports whether the host is set to use Instant Clone, which only vCenter has.
+func (f forks) wanted() bool { return f.settings[settingClone.Key] == "instant" && f.vim.IsVC() }
 
 // shape names all that a VM would inherit from a parent. It is empty if the VM cannot be forked.
 func (c *creation) shape() string {
-	if !c.wantsForks() || !c.spec.Node || !c.image.mark.Forks || !c.canLink() || len(c.spec.Disks) > 0 {
+	if !(forks{c.host}).wanted() || !c.spec.Node || !c.image.mark.Forks || !c.canLink() || len(c.spec.Disks) > 0 {
 		return ""
 	}
 	size := sized(c.spec.Resources)
@@ -88,7 +91,7 @@ func (c *creation) fork(ctx context.Context, m mark, parent *instance) error {
 
 // claimFork gives a fork its InstanceUuid, which Instant Clone cannot set. It returns nil if there is no fork.
 func (c *creation) claimFork(ctx context.Context) (*instance, error) {
-	v, err := c.unclaimedFork(ctx, c.spec.ID)
+	v, err := forks{c.host}.unclaimed(ctx, c.spec.ID)
 	if v == nil {
 		return nil, err
 	}
@@ -98,18 +101,18 @@ func (c *creation) claimFork(ctx context.Context) (*instance, error) {
 	return v, v.reload(ctx)
 }
 
-// unclaimedFork finds a fork by its BIOS UUID, or returns nil. An administrator's copy has another one.
-func (h *host) unclaimedFork(ctx context.Context, id string) (*instance, error) {
-	found, err := object.NewSearchIndex(h.vim).FindByUuid(ctx, nil, id, true, new(false))
+// unclaimed finds a fork by its BIOS UUID, or returns nil. An administrator's copy has another one.
+func (f forks) unclaimed(ctx context.Context, id string) (*instance, error) {
+	found, err := object.NewSearchIndex(f.vim).FindByUuid(ctx, nil, id, true, new(false))
 	if err != nil || found == nil {
 		return nil, err
 	}
-	v := &instance{host: h, api: object.NewVirtualMachine(h.vim, found.Reference())}
-	if err := h.get(ctx, found.Reference(), &v.state, withConfig...); err != nil || v.state.Config == nil {
+	v := &instance{host: f.host, api: object.NewVirtualMachine(f.vim, found.Reference())}
+	if err := f.get(ctx, found.Reference(), &v.state, withConfig...); err != nil || v.state.Config == nil {
 		return nil, ignore[*types.ManagedObjectNotFound](err)
 	}
 	text, _ := object.OptionValueList(v.state.Config.ExtraConfig).GetString(markKey)
-	if ours := json.Unmarshal([]byte(text), &v.mark) == nil && v.mark.ID == id && v.mark.Host == h.key(); !ours {
+	if ours := json.Unmarshal([]byte(text), &v.mark) == nil && v.mark.ID == id && v.mark.Host == f.key(); !ours {
 		return nil, nil
 	}
 	return v, nil
@@ -165,22 +168,22 @@ func (c *creation) startParent(ctx context.Context, m mark, machine reference) e
 }
 
 // pruneParents destroys the parents whose shape no VM of the host has.
-func (h *host) pruneParents(ctx context.Context) error {
-	all, err := h.listAll(ctx, basic)
+func (f forks) pruneParents(ctx context.Context) error {
+	all, err := listAll(ctx, f.host, basic)
 	for _, parent := range all {
-		isUsed := func(v *instance) bool { return v.mark.Host == h.key() && v.mark.Shape == parent.mark.Shape }
-		if parent.mark.ParentIn == h.key() && parent.isConnected() && !slices.ContainsFunc(all, isUsed) {
-			err = cmp.Or(err, h.locked(ctx, parent.mark.ID, func() error { return h.discard(ctx, parent.mark.ID) }))
+		isUsed := func(v *instance) bool { return v.mark.Host == f.key() && v.mark.Shape == parent.mark.Shape }
+		if parent.mark.ParentIn == f.key() && parent.isConnected() && !slices.ContainsFunc(all, isUsed) {
+			err = cmp.Or(err, f.locked(ctx, parent.mark.ID, func() error { return f.discard(ctx, parent.mark.ID) }))
 		}
 	}
 	return err
 }
 
-// sweepForks removes a fork whose creation was interrupted, and parents that were started for it.
-func (h *host) sweepForks(ctx context.Context, id string) error {
-	v, err := h.unclaimedFork(ctx, id)
+// sweep removes a fork whose creation was interrupted, and parents that were started for it.
+func (f forks) sweep(ctx context.Context, id string) error {
+	v, err := f.unclaimed(ctx, id)
 	if v != nil {
 		err = v.destroy(ctx)
 	}
-	return cmp.Or(err, h.pruneParents(ctx))
+	return cmp.Or(err, f.pruneParents(ctx))
 }

@@ -124,7 +124,7 @@ func TestInstantClone(t *testing.T) {
 }
 
 func (l *lab) parentID(d *Driver) string {
-	for _, v := range must(d.listAll(l.ctx, basic)) {
+	for _, v := range must(listAll(l.ctx, d.host, basic)) {
 		if v.mark.ParentIn != "" {
 			return v.mark.ID
 		}

@@ -66,7 +66,7 @@ func (d *Driver) DeleteImage(ctx context.Context, imageID string) error {
 			return d.Errorf(model.CodeHypervisorError, "cannot delete image %s: VM %s is a linked clone of it", imageID, all[i].mark.Name).
 				WithAction("delete the VM first")
 		}
-		if err := d.pruneParents(ctx); err != nil {
+		if err := (forks{d.host}).pruneParents(ctx); err != nil {
 			return err
 		}
 		for _, id := range (images{d.host}).templateIDs(imageID) {

@@ -153,12 +153,12 @@ func (h *host) claim(ctx context.Context, ref reference, m mark) (*instance, err
 
 // list returns the VMs of this host, also those that were moved to another pool of its cluster.
 func (h *host) list(ctx context.Context, properties []string) ([]*instance, error) {
-	all, err := h.listAll(ctx, properties)
+	all, err := listAll(ctx, h, properties)
 	return slices.DeleteFunc(all, func(v *instance) bool { return v.mark.Host != h.key() }), err
 }
 
 // listAll is like list, with parents and the VMs of other hosts in the same cluster.
-func (h *host) listAll(ctx context.Context, properties []string) ([]*instance, error) {
+func listAll(ctx context.Context, h *host, properties []string) ([]*instance, error) {
 	var states []mo.VirtualMachine
 	err := h.collect(ctx, []reference{h.rootPool.ref}, follow("ResourcePool.resourcePool", "ResourcePool.vm"), "VirtualMachine", &states, properties...)
 	var all []*instance

@@ -92,7 +92,7 @@ func onRootWithPolicy(h *host, r *resources) entities {
 }
 
 func onFolderWithForks(h *host, r *resources) entities {
-	if !h.wantsForks() {
+	if !(forks{h}).wanted() {
 		return nil
 	}
 	return onFolder(h, r)

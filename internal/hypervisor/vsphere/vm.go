@@ -116,7 +116,7 @@ func (d *Driver) DeleteVM(ctx context.Context, id string) error {
 			err = d.syncRules(ctx)
 		}
 		if v.mark.Shape != "" {
-			err = cmp.Or(err, d.pruneParents(ctx))
+			err = cmp.Or(err, (forks{d.host}).pruneParents(ctx))
 		}
 		return cmp.Or(err, d.folders.prune(ctx, d.folder, v.mark.Folders))
 	})
@@ -127,7 +127,7 @@ func (d *Driver) sweep(ctx context.Context, id string) error {
 	if err := (files{d.host}).removeRemains(ctx, id); err != nil || !d.vim.IsVC() {
 		return err
 	}
-	return cmp.Or(d.sweepForks(ctx, id), d.syncRules(ctx), d.folders.sweep(ctx, d.folder))
+	return cmp.Or(forks{d.host}.sweep(ctx, id), d.syncRules(ctx), d.folders.sweep(ctx, d.folder))
 }
 
 // ExportVM implements hypervisor.Driver. It writes a VMDK, or an OVA for a VM that needs UEFI,
