@@ -26,11 +26,11 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 		if err != nil {
 			return err
 		}
-		for !l.take(tx, h, u, tenant, p) {
+		for !take(tx, l, h, u, tenant, p) {
 			if p.Yields {
 				return errHostFull
 			}
-			if err := l.giveWay(tx, u); err != nil {
+			if err := giveWay(tx, l.Store, u); err != nil {
 				return err
 			}
 		}
@@ -42,7 +42,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 }
 
 // take adds a placement to a host's ledger, and reports whether it fits. Otherwise u is unchanged.
-func (l *Ledger) take(r store.Reader, h placement.Host, u *model.HostUsage, tenant placement.Tenant, p placement.Placement) bool {
+func take(r store.Reader, l *Ledger, h placement.Host, u *model.HostUsage, tenant placement.Tenant, p placement.Placement) bool {
 	h.DedicatedTo, h.Occupant, h.VMs = u.DedicatedTo, u.Occupant, u.Nodes // the fleet may be stale
 	after := *u
 	after.Datastores = maps.Clone(u.Datastores)
@@ -102,7 +102,7 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return full
 	}
 	for !l.fits(h, u, to.MilliCPU > v.Reserved.MilliCPU) {
-		if err := l.giveWay(tx, u); errors.Is(err, errHostFull) {
+		if err := giveWay(tx, l.Store, u); errors.Is(err, errHostFull) {
 			return full
 		} else if err != nil {
 			return err

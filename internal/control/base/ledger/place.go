@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/store"
 )
 
 // errHostFull means that another request took the capacity first.
@@ -98,7 +99,7 @@ func (l *Ledger) Place(ctx context.Context, r placement.Request, commit func([]p
 // other claim is pending.
 func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Placement, error) {
 	for fresh := false; ; {
-		if err := l.complete(&r); err != nil {
+		if err := complete(l.Store, &r); err != nil {
 			return nil, err
 		}
 		l.claims.begin()
@@ -125,17 +126,17 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 }
 
 // complete adds the rules for the request's tenant, and the spare nodes.
-func (l *Ledger) complete(r *placement.Request) (err error) {
-	if r.Tenant, err = tenantOf(l.Store, r.Tenant.ID); err != nil {
+func complete(cache store.Reader, r *placement.Request) (err error) {
+	if r.Tenant, err = tenantOf(cache, r.Tenant.ID); err != nil || len(r.Nodes) == 0 {
 		return err
 	}
-	r.Spares, err = l.spares(r.Tenant.ID)
+	r.Spares, err = sparesFor(cache, r.Tenant.ID)
 	return err
 }
 
 // CheckCapacity returns the error that Place would return, and takes nothing.
 func (l *Ledger) CheckCapacity(ctx context.Context, r placement.Request) (err error) {
-	if err := l.complete(&r); err != nil {
+	if err := complete(l.Store, &r); err != nil {
 		return err
 	}
 	if places, err := l.fleet.Choose(r, nil); err == nil && !slices.ContainsFunc(places, l.hasOldOvercommit) {

@@ -11,20 +11,20 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// spares returns the spare nodes as a tenant's request sees them. Their order is random, so that
+// sparesFor returns the spare nodes as a tenant's request sees them. Their order is random, so that
 // concurrent requests rarely choose the same one.
-func (l *Ledger) spares(tenantID string) (all []placement.Spare, err error) {
-	pools, _, err := store.WarmPools.List(l.Store, store.Query{})
+func sparesFor(cache store.Reader, tenantID string) (all []placement.Spare, err error) {
+	pools, _, err := store.WarmPools.List(cache, store.Query{})
 	if err != nil {
 		return nil, err
 	}
 	for _, pool := range pools {
-		vms, _, err := store.VMs.List(l.Store, store.Query{Index: "projectId", Value: pool.ID})
+		vms, _, err := store.VMs.List(cache, store.Query{Index: "projectId", Value: pool.ID})
 		if err != nil {
 			return nil, err
 		}
 		for _, v := range vms {
-			if !canGiveWay(l.Store, v) {
+			if !canGiveWay(cache, v) {
 				continue
 			}
 			s := placement.Spare{ID: v.ID, HostID: v.HostID, Datastore: v.Datastore, Resources: v.Reserved}
@@ -39,25 +39,25 @@ func (l *Ledger) spares(tenantID string) (all []placement.Spare, err error) {
 }
 
 func canGiveWay(r store.Reader, v *model.VM) bool {
-	return v.Spare && !v.GaveWay && !MayBeInUse(r, v)
+	return v.Spare && !v.GaveWay && !IsFromBackup(r, v.CreatedTime)
 }
 
-// MayBeInUse reports whether a spare's record comes from a backup of the store. A cluster that the
-// store has forgotten may have taken it since, and it would then have a tenant's data.
-func MayBeInUse(r store.Reader, v *model.VM) bool {
+// IsFromBackup reports whether a record with this creation time may come from a backup of the store.
+// A tenant may have taken such a spare or warm cluster since, and it would then have that tenant's data.
+func IsFromBackup(r store.Reader, created int64) bool {
 	restores, _, err := store.Restores.List(r, store.Query{})
-	return err != nil || slices.ContainsFunc(restores, func(restore *model.Restore) bool { return restore.MayContain(v.CreatedTime) })
+	return err != nil || slices.ContainsFunc(restores, func(restore *model.Restore) bool { return restore.MayContain(created) })
 }
 
 // giveWay deletes a spare on a host, and releases its capacity in the host's ledger u at once. New
 // VMs there wait until it is gone. It returns errHostFull if the host has no spare.
-func (l *Ledger) giveWay(tx *store.Tx, u *model.HostUsage) error {
-	here, _, err := store.VMs.List(l.Store, store.Query{Index: "hostId", Value: u.HostID})
+func giveWay(tx *store.Tx, cache store.Reader, u *model.HostUsage) error {
+	here, _, err := store.VMs.List(cache, store.Query{Index: "hostId", Value: u.HostID})
 	if err != nil {
 		return err
 	}
 	for _, known := range slices.Backward(here) { // the newest is the least likely to be ready
-		if !canGiveWay(l.Store, known) {
+		if !canGiveWay(cache, known) {
 			continue
 		}
 		v, err := store.VMs.Get(tx, known.ID)
@@ -76,7 +76,7 @@ func (l *Ledger) giveWay(tx *store.Tx, u *model.HostUsage) error {
 // TakeSpares hands the spares that placement has chosen to a tenant, with their capacity and their
 // addresses. It returns their records in the order of places, with nil for a node that takes none.
 // The caller turns them into nodes and stores them.
-func (l *Ledger) TakeSpares(tx *store.Tx, places []placement.Placement, h Holder) ([]*model.VM, error) {
+func TakeSpares(tx *store.Tx, l *Ledger, places []placement.Placement, h Holder) ([]*model.VM, error) {
 	var taken []*model.VM
 	byPlace := make([]*model.VM, len(places))
 	for i, p := range places {
@@ -87,7 +87,7 @@ func (l *Ledger) TakeSpares(tx *store.Tx, places []placement.Placement, h Holder
 		if err != nil || !v.IsReadySpare() {
 			return nil, cmp.Or(store.IgnoreNotFound(err), errHostFull)
 		}
-		if err := l.takeSpare(tx, v, h); err != nil {
+		if err := takeSpare(tx, l, v, h); err != nil {
 			return nil, err
 		}
 		taken, byPlace[i] = append(taken, v), v
@@ -102,7 +102,7 @@ func (l *Ledger) TakeSpares(tx *store.Tx, places []placement.Placement, h Holder
 	return byPlace, err
 }
 
-func (l *Ledger) takeSpare(tx *store.Tx, v *model.VM, h Holder) error {
+func takeSpare(tx *store.Tx, l *Ledger, v *model.VM, h Holder) error {
 	u, err := HostUsages.Get(tx, v.HostID)
 	if err != nil || u.Closed {
 		return cmp.Or(store.IgnoreNotFound(err), errHostFull)

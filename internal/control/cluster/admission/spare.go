@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -120,7 +121,7 @@ func likenessOf(r *Request, i int) string {
 // takeSpares turns the spares that placement has chosen into the new VMs that they stand in for. It
 // returns the other VMs, which have yet to get addresses.
 func takeSpares(tx *store.Tx, r *Request, created []*model.VM, places []placement.Placement) (fresh []*model.VM, _ error) {
-	spares, err := r.Ledger.TakeSpares(tx, places, holderOf(r))
+	spares, err := ledger.TakeSpares(tx, r.Ledger, places, holderOf(r))
 	if err != nil {
 		return nil, err
 	}

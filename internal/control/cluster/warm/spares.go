@@ -109,7 +109,7 @@ func (k *spareKeeper) checkAddresses(needed int) error {
 
 // review deletes a spare, or counts it and records whether it is ready.
 func (k *spareKeeper) review(ctx context.Context, v *model.VM, project *model.Project) error {
-	if ledger.MayBeInUse(k.Store, v) {
+	if ledger.IsFromBackup(k.Store, v.CreatedTime) {
 		return k.VMs.Hold(ctx, k.w, v.ID)
 	}
 	booted, trouble := k.examine(v)
