@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/controltest"
@@ -140,6 +142,31 @@ func TestWarmClusterGrows(t *testing.T) {
 	}
 	w.awaitFilled(1)
 	w.AuditHosts()
+}
+
+// The store forgets that a tenant has claimed a cluster. No other tenant may get it, and its data must stay.
+func TestWarmClusterInARestoredStoreIsHeld(t *testing.T) {
+	w, ctx := newWarmWorld(t, 1), t.Context()
+	content := backUp(w.World)
+	w.Stop()
+	forgotten := w.create(controltest.ClusterSpec("forgotten", 1), true)
+	restoreBackup(w.World, content, nil)
+	w.Clock.Advance(10 * time.Minute) // the clocks of replicas may differ
+	w.s = w.Start()
+	if next := fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("next", 1)))); next.ID == forgotten.ID {
+		t.Fatal("a second request got the same cluster")
+	}
+
+	w.Done(w.s.WarmPools.ResizeWarmPool(ctx, w.pool, model.WarmPoolResizeOperation{Size: 0}))
+	controltest.Await(w.World, store.WarmPools, "an empty pool that names the cluster", func() bool {
+		filled := model.ConditionOf(fetch(w.World, store.WarmPools, w.pool).Conditions, model.ConditionFilled)
+		return strings.HasPrefix(filled.Message, "0 of 0") && strings.Contains(filled.Action, forgotten.ID)
+	})
+	_, err := w.s.WarmPools.DeleteWarmPool(ctx, w.pool)
+	checkRefusal(t, err, "is held")
+
+	w.Done(w.s.Clusters.DeleteCluster(ctx, forgotten.ID))
+	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, w.pool))
 }
 
 func TestWarmClustersRespectWalls(t *testing.T) {

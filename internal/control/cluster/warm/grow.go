@@ -29,7 +29,7 @@ func offerOf(r store.Reader, cl, want *model.Cluster) (_ offer, ok bool) {
 		o.like.Pools[i].Count -= o.missing
 		o.like.WorkerCount -= o.missing
 	}
-	return o, available(cl) && fits(r, cl, o.like)
+	return o, available(cl) && !isHeld(r, cl) && fits(r, cl, o.like)
 }
 
 // workerPool returns the index of a cluster's first pool of workers, or -1.

@@ -159,7 +159,7 @@ func (r *Reconciler) takeStock(pool *model.WarmPool) (s stock, err error) {
 		return s, refused
 	}
 	for _, cl := range all { // the oldest first
-		if cl.State == model.ClusterPendingDelete {
+		if cl.State == model.ClusterPendingDelete || isHeld(r.Store, cl) {
 			continue
 		}
 		vms, err := nodesOf(r.Store, cl.ID)
@@ -235,6 +235,11 @@ func (r *Reconciler) record(tx *store.Tx, was *model.WarmPool, s stock) error {
 	} else if s.problem != nil {
 		cause := r.Explain(s.problem)
 		c.Reason, c.Message, c.Action = string(cause.Code), c.Message+"; "+cause.Message, cause.Action
+	}
+	if held, err := heldIn(r.Store, pool.ID); err != nil {
+		return err
+	} else if held != nil {
+		c.Message, c.Action = c.Message+"; "+held.Message, cmp.Or(c.Action, held.Action)
 	}
 	pool.Ready, pool.Reserved, pool.Conditions = s.ready, reserved, model.SetCondition(pool.Conditions, c)
 	return store.WarmPools.Put(tx, pool)

@@ -76,6 +76,11 @@ func (s *Service) ResizeWarmPool(ctx context.Context, id string, op model.WarmPo
 
 // DeleteWarmPool deletes a pool and the clusters that have not been claimed.
 func (s *Service) DeleteWarmPool(ctx context.Context, id string) (*model.Task, error) {
+	if held, err := heldIn(s.Store, id); err != nil {
+		return nil, err
+	} else if held != nil {
+		return nil, held
+	}
 	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: noun}, stepDeleteClusters)
 	return task, s.change(ctx, task, func(p *model.WarmPool) { p.State, p.Size, p.Ready = model.StatePendingDelete, 0, 0 })
 }
