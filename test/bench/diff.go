@@ -66,8 +66,8 @@ func (d differ) measure(ctx context.Context) (err error) {
 }
 
 func (d differ) growAndTime(ctx context.Context, project string, from, to int) (none diffTimes, _ error) {
-	err := d.parallel(ctx, to-from, func(i int) error {
-		return d.createCluster(ctx, d.client, project, fmt.Sprint("diff-", from+i), 2)
+	err := parallel(ctx, to-from, func(i int) error {
+		return createCluster(ctx, d.client, project, fmt.Sprint("diff-", from+i), 2)
 	}, func(int) error { return nil })
 	if err != nil {
 		return none, err

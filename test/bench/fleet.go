@@ -103,8 +103,8 @@ func (b fleets) createFleet(ctx context.Context, in *installation, clusters int,
 	if err != nil {
 		return nil, err
 	}
-	err = b.parallel(ctx, clusters, func(i int) error {
-		return b.createCluster(ctx, in.client, in.project, fmt.Sprintf("fleet-%d", i), workers(i))
+	err = parallel(ctx, clusters, func(i int) error {
+		return createCluster(ctx, in.client, in.project, fmt.Sprintf("fleet-%d", i), workers(i))
 	}, func(ready int) error {
 		if ready%fleetStep != 0 {
 			return nil
@@ -119,8 +119,8 @@ func (b fleets) createFleet(ctx context.Context, in *installation, clusters int,
 
 // fill adds large clusters until the hosts are full.
 func (b fleets) fill(ctx context.Context, in *installation) error {
-	return b.parallel(ctx, (in.vms-in.agents.count())/(1+extraWorkers), func(i int) error {
-		return b.createCluster(ctx, in.client, in.project, fmt.Sprintf("more-%d", i), extraWorkers)
+	return parallel(ctx, (in.vms-in.agents.count())/(1+extraWorkers), func(i int) error {
+		return createCluster(ctx, in.client, in.project, fmt.Sprintf("more-%d", i), extraWorkers)
 	}, func(int) error { return nil })
 }
 
@@ -133,7 +133,7 @@ func (b fleets) profileFlags(part string) []string {
 }
 
 // createCluster creates a cluster and waits until it is READY.
-func (b fleets) createCluster(ctx context.Context, c *client.Client, project, name string, workers int) error {
+func createCluster(ctx context.Context, c *client.Client, project, name string, workers int) error {
 	t := &tasks{ctx: ctx, c: c}
 	t.do(func() (*types.Task, error) {
 		return c.Clusters.Create(ctx, project, types.ClusterCreateSpec{Name: name, Type: string(types.Kubernetes), WorkerCount: &workers})
@@ -146,7 +146,7 @@ func (b fleets) createCluster(ctx context.Context, c *client.Client, project, na
 
 // parallel calls do n times, fleetConcurrency at a time. It calls done after each success,
 // never concurrently.
-func (b fleets) parallel(ctx context.Context, n int, do func(i int) error, done func(finished int) error) error {
+func parallel(ctx context.Context, n int, do func(i int) error, done func(finished int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64
