@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
-	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -127,7 +126,7 @@ func setLeaving(ctx context.Context, r store.Reader, w tasks.Writer, hostID stri
 
 // evacuate moves cluster nodes off a host that has an open maintenance task, and reports
 // whether it has one. The task shows the progress and ends when the host is empty.
-func (r *Reconciler) evacuate(ctx context.Context, w *reconcile.Writer, id string) (evacuating bool, err error) {
+func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (evacuating bool, err error) {
 	open, _, err := store.Tasks.List(r.Store, store.Query{Index: "open", Value: id})
 	if err != nil {
 		return false, err
@@ -150,7 +149,7 @@ func (r *Reconciler) evacuate(ctx context.Context, w *reconcile.Writer, id strin
 	progress := r.remaining(vms, append(disks, left...), orphans)
 	return true, w.Update(ctx, func(tx *store.Tx) error {
 		h, err := store.Hosts.Get(tx, id)
-		if err != nil {
+		if err != nil || h.State != model.HostSuspended { // the evacuation may have just been canceled
 			return store.IgnoreNotFound(err)
 		}
 		vms, err1 := store.VMs.Count(tx, on)
