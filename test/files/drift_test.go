@@ -61,7 +61,7 @@ func TestDriftNamesWhoMadeEachChange(t *testing.T) {
 
 	s.describe(namedSet, cluster("shop", "workers: 2"))
 	s.apply()
-	s.run(0, "cluster show "+id, "applied from the set", "!ada")
+	s.run(0, "cluster show "+id, "applied from the set", "!by ada")
 }
 
 // awaitSeen waits until a record has been compared after the last task of its object.
