@@ -149,7 +149,7 @@ func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (e
 	progress := r.remaining(vms, append(disks, left...), orphans)
 	return true, w.Update(ctx, func(tx *store.Tx) error {
 		h, err := store.Hosts.Get(tx, id)
-		if err != nil || h.State != model.HostSuspended { // the evacuation may have just been canceled
+		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
 		vms, err1 := store.VMs.Count(tx, on)
@@ -164,11 +164,17 @@ func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (e
 				tasks.SetStep(t, stepEvacuate, model.TaskStarted, progress, nil, r.Now())
 			})
 		}
-		h.State = model.HostMaintenance
-		return errors.Join(store.Hosts.Put(tx, h), r.ChangeOpen(tx, id, opEnterMaintenance, func(t *model.Task) {
+		ended := false // it stays false if the evacuation has just been canceled
+		err = r.ChangeOpen(tx, id, opEnterMaintenance, func(t *model.Task) {
 			tasks.SetStep(t, stepEvacuate, model.TaskCompleted, "the host is empty", nil, r.Now())
 			tasks.Finish(t, r.Now())
-		}))
+			ended = true
+		})
+		if err != nil || !ended {
+			return err
+		}
+		h.State = model.HostMaintenance
+		return store.Hosts.Put(tx, h)
 	})
 }
 

@@ -29,7 +29,14 @@ func (w lateWriter) UpdateLedgers(ctx context.Context, fn func(*store.Tx) error)
 	return w.Update(ctx, fn)
 }
 
-func TestCanceledEvacuationLeavesTheHostInService(t *testing.T) {
+func TestCanceledEvacuationKeepsTheHostsState(t *testing.T) {
+	for _, want := range []model.HostState{model.HostReady, model.HostSuspended} {
+		t.Run(string(want), func(t *testing.T) { cancelEvacuation(t, want) })
+	}
+}
+
+// cancelEvacuation puts a host into a state just before its evacuation would end.
+func cancelEvacuation(t *testing.T, want model.HostState) {
 	st, ctx := storetest.Open(t), t.Context()
 	base := tasks.Base{Store: st, Clock: time.Now, Log: slog.New(slog.DiscardHandler)}
 	s := &Service{Base: base, Writer: lateWriter{st, func() {}}}
@@ -48,14 +55,18 @@ func TestCanceledEvacuationLeavesTheHostInService(t *testing.T) {
 	}
 
 	cancel := func() {
-		if _, err := s.ExitMaintenance(ctx, h.ID); err != nil {
+		_, err := s.ExitMaintenance(ctx, h.ID)
+		if err == nil && want == model.HostSuspended {
+			_, err = s.SuspendHost(ctx, h.ID)
+		}
+		if err != nil {
 			t.Error(err)
 		}
 	}
 	if _, err := (&Reconciler{Base: base}).evacuate(ctx, lateWriter{st, cancel}, h.ID); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := store.Hosts.Get(st, h.ID); err != nil || got.State != model.HostReady {
-		t.Errorf("got %+v and error %v, want a READY host", got, err)
+	if got, err := store.Hosts.Get(st, h.ID); err != nil || got.State != want {
+		t.Errorf("got %+v and error %v, want a host that is %s", got, err, want)
 	}
 }
