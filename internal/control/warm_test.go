@@ -169,6 +169,23 @@ func TestWarmClusterInARestoredStoreIsHeld(t *testing.T) {
 	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, w.pool))
 }
 
+func TestRestoredDeletionOfAPoolNamesItsHeldCluster(t *testing.T) {
+	w := newWarmWorld(t, 1)
+	held := w.awaitFilled(1)[0]
+	w.Stop()
+	deletion, err := w.s.WarmPools.DeleteWarmPool(t.Context(), w.pool)
+	if err != nil {
+		t.Fatal(err)
+	}
+	restoreBackup(w.World, backUp(w.World), nil)
+	w.s = w.Start()
+	controltest.Await(w.World, store.Tasks, "the task to name the cluster", func() bool {
+		return strings.Contains(fmt.Sprint(fetch(w.World, store.Tasks, deletion.ID).Steps), "pleiad cluster delete "+held.ID)
+	})
+	w.Done(w.s.Clusters.DeleteCluster(t.Context(), held.ID))
+	w.Done(deletion, nil)
+}
+
 func TestWarmClustersRespectWalls(t *testing.T) {
 	w, ctx := newWarmWorld(t, 0), t.Context()
 	other := w.Done(w.s.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: "other"}))

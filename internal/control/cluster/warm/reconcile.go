@@ -251,11 +251,15 @@ func (r *Reconciler) forget(tx *store.Tx, id string) error {
 	left, err1 := store.Clusters.Count(tx, in)
 	vms, err2 := store.VMs.Count(tx, in)
 	disks, err3 := store.Disks.Count(tx, in)
-	if err := errors.Join(err1, err2, err3); err != nil {
+	held, err4 := heldIn(r.Store, id)
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return err
 	}
 	progress := func(text string) error {
 		return r.ChangeOpen(tx, id, opDelete, func(t *model.Task) { tasks.SetStep(t, stepDeleteClusters, model.TaskStarted, text, nil, r.Now()) })
+	}
+	if held != nil {
+		return progress(held.Message + "; " + held.Action)
 	}
 	if left+vms+disks > 0 {
 		return progress(fmt.Sprintf("%s, %s and %s left", model.Count(left, "cluster"), model.Count(vms, "VM"), model.Count(disks, "disk")))
