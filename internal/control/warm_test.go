@@ -160,7 +160,7 @@ func TestWarmClusterInARestoredStoreIsHeld(t *testing.T) {
 	w.Done(w.s.WarmPools.ResizeWarmPool(ctx, w.pool, model.WarmPoolResizeOperation{Size: 0}))
 	controltest.Await(w.World, store.WarmPools, "an empty pool that names the cluster", func() bool {
 		filled := model.ConditionOf(fetch(w.World, store.WarmPools, w.pool).Conditions, model.ConditionFilled)
-		return strings.HasPrefix(filled.Message, "0 of 0") && strings.Contains(filled.Action, forgotten.ID)
+		return strings.HasPrefix(filled.Message, "0 of 0") && strings.Contains(filled.Message, forgotten.ID)
 	})
 	_, err := w.s.WarmPools.DeleteWarmPool(ctx, w.pool)
 	checkRefusal(t, err, "is held")

@@ -79,7 +79,7 @@ func (r *reflector) decode(kv *mvccpb.KeyValue, deleted bool) (d decoded, err er
 	}
 	if d.change.val = r.own.recognize(key, kv.Value); d.change.val == nil {
 		d.change.val, d.change.stored, err = sch.openWhole(r.sealer, key, kv.Value)
-	} else { // the cache has only what the server could also read after a restart
+	} else { // verify the seal, so that the cache has nothing that a restart could not read
 		_, _, err = decrypt(r.sealer, key, kv.Value)
 	}
 	if err != nil {

@@ -39,8 +39,8 @@ func (c *creation) shape() string {
 	return derivedID(c.spec.ImageID, c.datastore.Self.Value, fmt.Sprint(size.NumCPUs, size.MemoryMB, len(c.networks)))
 }
 
-// tryFork returns a running VM, or nil if the caller must clone the image instead. That is so until
-// the machine's parent has frozen, and whenever vSphere refuses.
+// tryFork returns a running VM. It returns nil if the machine's parent has not frozen yet or vSphere
+// refuses, and the caller must then clone the image.
 func (c *creation) tryFork(ctx context.Context, m mark, machine reference) (*instance, error) {
 	parent, err := c.frozenParent(ctx, m, machine)
 	if parent != nil {
@@ -48,7 +48,7 @@ func (c *creation) tryFork(ctx context.Context, m mark, machine reference) (*ins
 	}
 	switch {
 	case isFault(err):
-		c.forkFailure.Store(new("nodes are linked clones, because " + model.AsError(c.explain("fork one", err)).Message))
+		c.forkFailure.Store(new("a node became a linked clone, because " + model.AsError(c.explain("fork one", err)).Message))
 		return nil, nil
 	case err != nil || parent == nil:
 		return nil, err
@@ -57,7 +57,7 @@ func (c *creation) tryFork(ctx context.Context, m mark, machine reference) (*ins
 	return c.claimFork(ctx)
 }
 
-// fork is done if an earlier attempt has taken the name.
+// fork creates an instant clone of the parent. If an earlier attempt has taken the name, it waits for that attempt.
 func (c *creation) fork(ctx context.Context, m mark, parent *instance) error {
 	m.Ready = true
 	spec := types.VirtualMachineInstantCloneSpec{

@@ -125,7 +125,7 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 	}
 }
 
-// complete adds the rules for the request's tenant, and the spare nodes.
+// complete adds the rules for the request's tenant, and the spare nodes if it asks for nodes.
 func complete(cache store.Reader, r *placement.Request) (err error) {
 	if r.Tenant, err = tenantOf(cache, r.Tenant.ID); err != nil || len(r.Nodes) == 0 {
 		return err

@@ -17,7 +17,7 @@ func heldIn(r store.Reader, poolID string) (*model.Error, error) {
 	all, err := clustersOf(r, poolID)
 	for _, cl := range all {
 		if isHeld(r, cl) {
-			return model.Errorf(model.CodeStateError, "cluster %s is held, because a tenant may have claimed it after the store's backup", cl.Name).
+			return model.Errorf(model.CodeStateError, "cluster %s is held, because a tenant may have claimed it after the store's backup", cl.ID).
 				With("id", cl.ID).WithAction("once nobody needs its data, run 'pleiad cluster delete %s'", cl.ID), nil
 		}
 	}
