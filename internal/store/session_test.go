@@ -171,6 +171,17 @@ func (c *committer) queued(name string) int {
 	return 0
 }
 
+// lateContext calls delay before it returns its channel.
+type lateContext struct {
+	context.Context
+	delay func()
+}
+
+func (c lateContext) Done() <-chan struct{} {
+	c.delay()
+	return c.Context.Done()
+}
+
 // TestSync checks that reads after Sync show what another replica has committed, and that Sync
 // fails if etcd does not answer.
 func TestSync(t *testing.T) {
@@ -190,8 +201,12 @@ func TestSync(t *testing.T) {
 	}
 	brief, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := reader.Sync(brief); !errors.Is(err, context.Canceled) {
-		t.Errorf("cancelled Sync: got error %v, want Canceled", err)
+	// A caller that is descheduled finds that etcd has answered too.
+	late := lateContext{brief, func() { _ = reader.Sync(testContext(t)) }}
+	for range 20 {
+		if err := reader.Sync(late); !errors.Is(err, context.Canceled) {
+			t.Fatalf("cancelled Sync: got error %v, want Canceled", err)
+		}
 	}
 	if err := x.members[0].process.Kill(); err != nil {
 		t.Fatal(err)

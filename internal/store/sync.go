@@ -28,6 +28,9 @@ type syncRound struct {
 
 // sync waits for a round that starts after the call.
 func (s *syncer) sync(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("store: sync: %w", err)
+	}
 	s.life.mu.Lock()
 	if s.life.closed {
 		s.life.mu.Unlock()
