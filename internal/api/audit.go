@@ -57,12 +57,12 @@ func auditRoutes(s *server) {
 	n, filters := auditEntries, []string{"user", "operation", "object"}
 	get(s, n.op("getAuditEntry", "GET /v1/audit/{id}", "Show an entry of the audit log"), n)
 	o := n.op("listAuditEntries", "GET /v1/audit", "List the audit log, the oldest entry first")
-	documentList(&o, filters)
+	documentList[model.AuditEntry](s, &o, filters)
 	o.Parameters = append(o.Parameters, &huma.Param{Name: "since", In: "query", Description: "Return only entries from this time on.",
 		Schema: &huma.Schema{Type: huma.TypeString, Format: "date-time"}})
 	filters = append(filters, "since")
-	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[model.ResourceList[model.AuditEntry]], error) {
-		var page model.ResourceList[model.AuditEntry]
+	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[encodedPage[model.AuditEntry]], error) {
+		var page encodedPage[model.AuditEntry]
 		c, err := parsePage(in.path, in.query, filters)
 		if err == nil {
 			err = seek(&c)

@@ -74,11 +74,11 @@ func respellFilters(s *server, noun string, filter map[string]string) (unknown e
 }
 
 // filtered returns a page of a list whose filters a user has typed.
-func (n *noun[T]) filtered(ctx context.Context, s *server, c cursor, parent map[string]string) (model.ResourceList[T], error) {
+func (n *noun[T]) filtered(ctx context.Context, s *server, c cursor, parent map[string]string) (encodedPage[T], error) {
 	unknown := respellFilters(s, n.kind, c.Filter)
 	page, err := n.page(ctx, s.objects, c, parent)
 	// A keyword that an object has is known, even if only another release writes it.
-	if err == nil && len(page.Items) == 0 {
+	if err == nil && page.count == 0 {
 		err = unknown
 	}
 	return page, err

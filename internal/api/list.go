@@ -17,8 +17,6 @@ const (
 	defaultPageSize = 100
 	maxPageSize     = 100
 	scanSize        = 500 // objects read at a time when a filter has no index
-	// maxPageBytes ends a page early, so that clients can read a list of large objects.
-	maxPageBytes = 4 << 20
 )
 
 // cursor is the content of a page link. It includes the filters, so that a client only
@@ -88,7 +86,7 @@ func (c cursor) validFor(path string, filters []string) bool {
 
 // page returns one page of a list. parent holds the filters that follow from the path,
 // e.g. the tenant of its projects.
-func (n *noun[T]) page(ctx context.Context, from objects, c cursor, parent map[string]string) (model.ResourceList[T], error) {
+func (n *noun[T]) page(ctx context.Context, from objects, c cursor, parent map[string]string) (page encodedPage[T], err error) {
 	filter := maps.Clone(c.Filter)
 	if filter == nil {
 		filter = map[string]string{}
@@ -96,41 +94,31 @@ func (n *noun[T]) page(ctx context.Context, from objects, c cursor, parent map[s
 	maps.Copy(filter, parent)
 	same, err := n.comparisonFor(ctx, from, filter)
 	if err != nil {
-		return model.ResourceList[T]{}, err
+		return page, err
 	}
 	// Fetch one extra object to find out whether there is a next page.
 	found, err := n.matchingBy(ctx, from, filter, same, c.After, c.Size+1)
 	if err != nil {
-		return model.ResourceList[T]{}, err
+		return page, err
 	}
-	list := model.ResourceList[T]{Items: []T{}}
-	var size byteCount
 	for _, object := range found[:min(len(found), c.Size)] {
 		shown, err := n.presentRelated(ctx, from, object)
-		if err == nil {
-			err = json.NewEncoder(&size).Encode(&shown)
-		}
 		if err != nil {
-			return model.ResourceList[T]{}, err
+			return page, err
 		}
-		if size > maxPageBytes && len(list.Items) > 0 {
+		fits, err := page.add(&shown)
+		if err != nil {
+			return page, err
+		}
+		if !fits {
 			break
 		}
-		list.Items = append(list.Items, shown)
 	}
-	if len(found) > len(list.Items) {
-		c.After = n.id(found[len(list.Items)-1])
-		list.NextPageLink = c.link()
+	if len(found) > page.count {
+		c.After = n.id(found[page.count-1])
+		page.nextLink = c.link()
 	}
-	return list, nil
-}
-
-// byteCount is a writer that only counts.
-type byteCount int
-
-func (n *byteCount) Write(p []byte) (int, error) {
-	*n += byteCount(len(p))
-	return len(p), nil
+	return page, nil
 }
 
 // indexOrder lists the filters whose index should be used first, the most selective first.

@@ -188,8 +188,8 @@ func (l *listing) Resolve(c huma.Context) []error {
 
 // list serves the objects of a noun. Clients can filter them by the given fields.
 func list[T any](s *server, o huma.Operation, n *noun[T], filters ...string) {
-	documentList(&o, filters)
-	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[model.ResourceList[T]], error) {
+	documentList[T](s, &o, filters)
+	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[encodedPage[T]], error) {
 		page, err := listed(ctx, s, n, in, filters, nil)
 		return answered(ctx, s, page, err)
 	})
@@ -198,11 +198,11 @@ func list[T any](s *server, o huma.Operation, n *noun[T], filters ...string) {
 // listIn serves the objects of a noun whose field contains the id of a parent object.
 // An empty field selects all objects.
 func listIn[P, T any](s *server, o huma.Operation, parent *noun[P], field string, n *noun[T], filters ...string) {
-	documentList(&o, filters)
+	documentList[T](s, &o, filters)
 	o.Parameters = append(o.Parameters, &huma.Param{Name: "id", In: "path", Required: true, Schema: &huma.Schema{Type: huma.TypeString}})
-	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[model.ResourceList[T]], error) {
+	huma.Register(s.huma, o, func(ctx context.Context, in *listing) (*answer[encodedPage[T]], error) {
 		if _, err := parent.find(ctx, s.objects, in.id); err != nil {
-			return answered(ctx, s, model.ResourceList[T]{}, err)
+			return answered(ctx, s, encodedPage[T]{}, err)
 		}
 		of := map[string]string{}
 		if field != "" {
@@ -213,15 +213,16 @@ func listIn[P, T any](s *server, o huma.Operation, parent *noun[P], field string
 	})
 }
 
-func listed[T any](ctx context.Context, s *server, n *noun[T], in *listing, filters []string, parent map[string]string) (model.ResourceList[T], error) {
+func listed[T any](ctx context.Context, s *server, n *noun[T], in *listing, filters []string, parent map[string]string) (encodedPage[T], error) {
 	c, err := parsePage(in.path, in.query, filters)
 	if err != nil {
-		return model.ResourceList[T]{}, err
+		return encodedPage[T]{}, err
 	}
 	return n.filtered(ctx, s, c, parent)
 }
 
-func documentList(o *huma.Operation, filters []string) {
+func documentList[T any](s *server, o *huma.Operation, filters []string) {
+	documentPage[T](s)
 	text := func() *huma.Schema { return &huma.Schema{Type: huma.TypeString} }
 	for _, name := range filters {
 		o.Parameters = append(o.Parameters, &huma.Param{Name: name, In: "query", Schema: text(), Description: "Return only objects with this " + name + ", in any case."})

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -115,11 +116,15 @@ func TestPortGroups(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, g := range page.Items {
+			var groups []model.PortGroup
+			if err := json.Unmarshal([]byte("["+string(page.items)+"]"), &groups); err != nil {
+				t.Fatal(err)
+			}
+			for _, g := range groups {
 				names = append(names, g.Name)
 				c.After = g.ID
 			}
-			more = page.NextPageLink != ""
+			more = page.nextLink != ""
 		}
 		if got := strings.Join(names, " "); got != want {
 			t.Errorf("%s: got %q, want %q", path, got, want)

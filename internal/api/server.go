@@ -130,7 +130,7 @@ func (s *server) humaConfig() huma.Config {
 	// Disable huma's unguarded document routes (see documentRoutes) and its schema links, which
 	// would add a field to every object.
 	config.OpenAPIPath, config.DocsPath, config.SchemasPath, config.CreateHooks = "", "", "", nil
-	config.Formats = map[string]huma.Format{"application/json": {Marshal: huma.DefaultJSONFormat.Marshal, Unmarshal: unmarshal}}
+	config.Formats = map[string]huma.Format{"application/json": {Marshal: marshal, Unmarshal: unmarshal}}
 	config.Components.Schemas.RegisterTypeAlias(reflect.TypeFor[httpError](), reflect.TypeFor[model.Error]())
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
 		securityScheme: {Type: "http", Scheme: "bearer"},
