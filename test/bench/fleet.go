@@ -119,9 +119,15 @@ func (b fleets) createFleet(ctx context.Context, in *installation, clusters int,
 
 // fill adds large clusters until the hosts are full.
 func (b fleets) fill(ctx context.Context, in *installation) error {
+	began := time.Now()
 	return parallel(ctx, (in.vms-in.agents.count())/(1+extraWorkers), func(i int) error {
 		return createCluster(ctx, in.client, in.project, fmt.Sprintf("more-%d", i), extraWorkers)
-	}, func(int) error { return nil })
+	}, func(ready int) error {
+		if ready%fleetStep == 0 {
+			fmt.Fprintf(b.out, "   %d clusters of 1+%d READY after %s (load %s)\n", ready, extraWorkers, seconds(time.Since(began).Seconds()), load())
+		}
+		return nil
+	})
 }
 
 // profileFlags returns the flags that make a simserver write its profiles, if they are wanted.

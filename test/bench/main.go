@@ -54,7 +54,7 @@ func main() {
 	endpoints := flag.String("endpoints", "", "`URLS` of the servers that simulated nodes connect to, comma separated (default: the measured server)")
 	flag.IntVar(&b.clusters, "clusters", 1000, "number of clusters (1 master, 2 workers) in the fleet; a multiple of 100")
 	flag.IntVar(&b.manyClusters, "many-clusters", 10_000, "number of clusters in the part large; a multiple of 1000")
-	flag.StringVar(&b.profile, "profile", "", "`PREFIX` of files with the server's profiles, for each phase of the parts fleet and large")
+	flag.StringVar(&b.profile, "profile", "", "`PREFIX` of files with the server's profiles, for each phase of the parts fleet, replicas and large")
 	flag.StringVar(&b.baseline, "baseline", "", "the simserver `PROGRAM` of another commit, to compare the fleet with")
 	flag.StringVar(&b.pleiad, "pleiad", "", "the pleiad `PROGRAM`")
 	flag.StringVar(&b.simserver, "simserver", "", "the simserver `PROGRAM`")

@@ -34,8 +34,9 @@ func (b fleets) replicas(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, in.stop()) }()
 	var urls []string
 	for i := range replicaCount {
-		s, err := b.programs.serve(ctx, b.simserver, "-data-dir", b.path("replica"+strconv.Itoa(i)), "-seal-key", b.path("seal.key"),
-			"-etcd", strings.Join(endpoints, ","), "-remote-hosts", in.url)
+		name := "replica" + strconv.Itoa(i)
+		s, err := b.programs.serve(ctx, b.simserver, append(b.profileFlags(name), "-data-dir", b.path(name), "-seal-key", b.path("seal.key"),
+			"-etcd", strings.Join(endpoints, ","), "-remote-hosts", in.url)...)
 		if err != nil {
 			return err
 		}
