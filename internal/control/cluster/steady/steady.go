@@ -7,12 +7,14 @@ package steady
 
 import (
 	"reflect"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/throttle"
 )
 
 const (
@@ -21,6 +23,16 @@ const (
 	// usualSilence is the time of two heartbeats. A cluster with a quieter node gets new decisions.
 	usualSilence = 20 * time.Second
 )
+
+// turns leaves half of the cores to requests. After a restart, the decisions of all clusters are due at once.
+var turns = throttle.NewTurns(max(runtime.GOMAXPROCS(0)/2, 1), 100*time.Millisecond)
+
+func inTurn(decide func(kind.View) kind.Decision) func(kind.View) kind.Decision {
+	return func(v kind.View) (d kind.Decision) {
+		turns.Do(func() { d = decide(v) })
+		return d
+	}
+}
 
 // Decisions remembers the last decision of each healthy cluster. The zero value is ready, and safe
 // for concurrent use.
@@ -37,7 +49,7 @@ type memo struct {
 // Decide returns what decide would, except for the times of conditions. The caller may set the
 // decision's fields and append to its conditions, but must not change anything else in it.
 func (s *Decisions) Decide(v kind.View, decide func(kind.View) kind.Decision) kind.Decision {
-	id := v.Cluster.ID
+	id, decide := v.Cluster.ID, inTurn(decide)
 	if v.Cluster.TaskID != "" || hasSilentNode(&v) {
 		s.Forget(id)
 		return decide(v)
