@@ -149,7 +149,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'artifacts-test&' e2e-quick:700 artifacts-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-server-upgrade test-template test-terraform test-kind-image test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-terraform test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -449,6 +449,11 @@ test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-upgrade: image ## test the upgrade of a cluster's add-ons
 	@hack/install run lxd test
 	$(E2E) -run TestUpgrade
+
+.PHONY: test-upstream
+test-upstream: image ## build an image from local mirrors of upstream without Go, and run a cluster on it
+	@hack/install run lxd test release
+	$(E2E) -run TestUpstream -upstream
 
 .PHONY: test-server-upgrade
 test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)

@@ -132,18 +132,18 @@ func (r *recipe) describeAddOns() []model.AddOn {
 }
 
 // install writes the add-on's manifests to the node at root.
-func (a addOn) install(ctx context.Context, root string) error {
+func (a addOn) install(ctx context.Context, root string, modules moduleSource) error {
 	dir := filepath.Join(root, addOnsPath, a.Description.Name)
 	for _, imp := range a.Imports {
-		if err := imp.copyTo(ctx, filepath.Join(dir, "manifests")); err != nil {
+		if err := imp.copyTo(ctx, filepath.Join(dir, "manifests"), modules); err != nil {
 			return fmt.Errorf("add-on %s: %w", a.Description.Name, err)
 		}
 	}
 	return writeFiles(dir, a.Manifests)
 }
 
-func (imp manifestImport) copyTo(ctx context.Context, dir string) error {
-	module, err := imp.download(ctx)
+func (imp manifestImport) copyTo(ctx context.Context, dir string, modules moduleSource) error {
+	module, err := modules(ctx, imp)
 	if err != nil {
 		return err
 	}

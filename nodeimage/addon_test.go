@@ -15,6 +15,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
+
+	"github.com/pleiad/pleiad/nodeimage/internal/upstream"
 )
 
 func check(t *testing.T, err error) {
@@ -58,7 +60,7 @@ func TestOwnAddOn(t *testing.T) {
 		}
 	}
 	root := t.TempDir()
-	check(t, r.addOns[len(r.addOns)-1].install(t.Context(), root))
+	check(t, r.addOns[len(r.addOns)-1].install(t.Context(), root, modulesFromGo))
 	_, err = os.Stat(filepath.Join(root, addOnsPath, "web/manifests/web.yaml"))
 	check(t, err)
 }
@@ -111,7 +113,7 @@ func TestImportArchive(t *testing.T) {
 		check(t, importArchive(t.Context(), out, img, "web", "amd64"))
 		index, err := out.ImageIndex()
 		check(t, err)
-		image, err := imageFor(index, "amd64")
+		image, err := upstream.ImageFor(index, "amd64")
 		check(t, err)
 		config, err := image.ConfigFile()
 		check(t, err)
@@ -140,12 +142,12 @@ func cachedModule(t *testing.T) pinnedModule {
 
 func TestImportManifests(t *testing.T) {
 	m, dir := cachedModule(t), t.TempDir()
-	check(t, manifestImport{m, "errgroup/*p.go"}.copyTo(t.Context(), dir))
+	check(t, manifestImport{m, "errgroup/*p.go"}.copyTo(t.Context(), dir, modulesFromGo))
 	_, err := os.Stat(filepath.Join(dir, "00-errgroup.go"))
 	check(t, err)
-	wantError(t, manifestImport{m, "*.yaml"}.copyTo(t.Context(), dir), "no file")
+	wantError(t, manifestImport{m, "*.yaml"}.copyTo(t.Context(), dir, modulesFromGo), "no file")
 	m.Sum = "h1:other"
-	wantError(t, manifestImport{m, "LICENSE"}.copyTo(t.Context(), dir), "checksum")
+	wantError(t, manifestImport{m, "LICENSE"}.copyTo(t.Context(), dir, modulesFromGo), "checksum")
 }
 
 func TestPatches(t *testing.T) {

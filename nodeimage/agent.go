@@ -19,16 +19,24 @@ const pleiadProgram = "github.com/pleiad/pleiad/cmd/pleiad"
 // packagedAgent is where packages and archives have the agent, seen from the program.
 const packagedAgent = "../lib/pleiad/pleiad-agent"
 
+// findPackage returns the directory in which the package of a program has the programs for nodes, or "".
+func findPackage(ctx context.Context, program, version string) string {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	agent := filepath.Join(filepath.Dir(program), packagedAgent)
+	// Someone may have replaced the program, and left the agent of another release.
+	if found, err := (command{name: agent, args: []string{"--version"}}).output(ctx); err != nil || found != version {
+		return ""
+	}
+	return filepath.Dir(agent)
+}
+
 // findAgent chooses the agent of the package that has a program. Without one, it leaves the agent to be
 // compiled, and without Go it takes the program itself.
 func (b *builder) findAgent(ctx context.Context, program string) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	file := filepath.Join(filepath.Dir(program), packagedAgent)
-	// Someone may have replaced the program, and left the agent of another release.
-	if found, err := (command{name: file, args: []string{"--version"}}).output(ctx); err == nil && found == b.options.AgentVersion {
-		b.agentFile = file
-		b.agentSum, err = fileSum(file)
+	if dir := findPackage(ctx, program, b.options.AgentVersion); dir != "" {
+		b.agentFile = filepath.Join(dir, filepath.Base(packagedAgent))
+		b.agentSum, err = fileSum(b.agentFile)
 		return err
 	}
 	if isAtLeast(b.goVersion, oldestGo) {

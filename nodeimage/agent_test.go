@@ -84,7 +84,11 @@ func TestBuildAsksOnlyForItsTools(t *testing.T) {
 	for _, tt := range []struct{ kind, format, want string }{
 		{"POSTGRESQL", LXD, "squashfs"}, {"POSTGRESQL", "qcow2", "qemu"}, {"POSTGRESQL", Deb, ""}, {Kubernetes, LXD, "gcc squashfs Go"},
 	} {
-		err := checkTools(tt.kind, []string{tt.format}, "")
+		r, _, err := findRecipe(tt.kind)
+		check(t, err)
+		rel, err := r.release("")
+		check(t, err)
+		err = checkTools(rel.compilation(FromSource), []string{tt.format}, "")
 		if got := join(regexp.MustCompile("gcc|Go|qemu|squashfs").FindAllString(fmt.Sprint(err), -1)); got != tt.want {
 			t.Errorf("%s as %s: got %v, want only %q of the optional tools", tt.kind, tt.format, err, tt.want)
 		}

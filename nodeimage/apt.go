@@ -95,7 +95,7 @@ func (a *apt) choose(ctx context.Context, packages []kindrecipe.Package) ([]stri
 	var errs []error
 	for _, p := range packages {
 		versions := slices.Compact(offered[p.Name])
-		i := slices.IndexFunc(versions, func(v string) bool { return v == p.Version || upstream(v) == p.Version })
+		i := slices.IndexFunc(versions, func(v string) bool { return v == p.Version || upstreamVersion(v) == p.Version })
 		switch {
 		case len(versions) == 0:
 			errs = append(errs, p.Origin.Errorf("neither Debian nor a repository has the package %s; check its name, or add its repository", p.Name))

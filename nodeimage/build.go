@@ -15,9 +15,11 @@ import (
 	"strings"
 	"time"
 
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/pleiad/pleiad/nodeimage/archive"
+	"github.com/pleiad/pleiad/nodeimage/internal/upstream"
 )
 
 //go:embed common folder kubernetes machine
@@ -42,16 +44,23 @@ type Options struct {
 	// Kind is the kind of cluster, in upper or lower case, or the path of a kind's folder. The
 	// default is Kubernetes.
 	Kind string
-	// Version is one of the recipe's releases. The default is the first. With Sources,
-	// Repositories or Packages, it can be any version.
+	// Version is one of the recipe's releases. The default is the first. For Kubernetes, or with
+	// Sources, Repositories or Packages, it can be another version.
 	Version string
-	// Sources replace or supply the sources of a folder's recipe. Each is NAME=FILE,
+	// From is FromSource or FromUpstream. Only Kubernetes has this choice.
+	From string
+	// UpstreamMirrors stand in for the hosts of upstream's files and container images. Each is
+	// [HOST=]URL or [HOST=]FOLDER.
+	UpstreamMirrors []string
+	// Recipe is the path of a recipe.yaml, or of its folder, that changes a Kubernetes image.
+	Recipe string
+	// Sources replace or supply the sources of a recipe. Each is NAME=FILE,
 	// NAME=FILE#sha256=HEX, NAME=URL#sha256=HEX or NAME=apt:PACKAGE.
 	Sources []string
-	// Repositories are further apt repositories for a folder's recipe. Each is
+	// Repositories are further apt repositories. Each is
 	// "URL SUITE [COMPONENT...] key=FILE".
 	Repositories []string
-	// Packages are further Debian packages for a folder's recipe. Each is NAME or NAME=VERSION.
+	// Packages are further Debian packages. Each is NAME or NAME=VERSION.
 	Packages []string
 	// Formats are the formats to build. The default is LXD.
 	Formats []string
@@ -73,7 +82,8 @@ type Options struct {
 	AgentPath string
 	// AgentVersion is the version that the nodes' agent reports. The default is "dev".
 	AgentVersion string
-	// Refresh rebuilds the Debian base and the disk with the current packages.
+	// Refresh rebuilds the Debian base and the disk with the current packages, and asks upstream
+	// again for its checksums and tags.
 	Refresh bool
 	// Progress receives the events of the build, one at a time. It must not block.
 	Progress func(Event)
@@ -87,7 +97,7 @@ type Result struct {
 	// Unchanged is true if the archive existed and was up to date.
 	Unchanged bool
 	Elapsed   time.Duration
-	// Warnings name what the kind may use, and the image does not have.
+	// Warnings say why the image may not work, such as a program that the kind may use and it does not have.
 	Warnings []string
 }
 
@@ -109,6 +119,9 @@ func findRecipe(kind string, addOns ...string) (*recipe, string, error) {
 	}
 	if kind == "" || strings.EqualFold(kind, Kubernetes) {
 		r, err := loadRecipe(files, common)
+		if err == nil {
+			err = r.loadPublished()
+		}
 		if err != nil {
 			return nil, "", err
 		}
@@ -154,6 +167,11 @@ type builder struct {
 	agentSum  string
 	cache     *cache
 	report    *reporter
+
+	// These are only for Kubernetes.
+	store     upstream.Store
+	pulled    map[string]v1.Image // by name
+	extension *extension          // nil if the operator adds nothing
 }
 
 // Build builds a node image. It must run as root. If nothing has changed since
@@ -181,8 +199,14 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	}
 	o.Kind = kind
 	b := &builder{arch: runtime.GOARCH, report: &reporter{listen: o.Progress}}
-	if b.release, err = r.chooseRelease(o); err != nil {
+	if o.From, err = parseFrom(o.From); err != nil {
 		return nil, err
+	}
+	if b.release, err = r.chooseRelease(o, b.arch); err != nil {
+		return nil, err
+	}
+	if b.store.Mirrors, err = upstream.ParseMirrors(o.UpstreamMirrors, r.hosts()); err != nil {
+		return nil, fmt.Errorf("--upstream-mirror: %w", err)
 	}
 	if lxdArchitectures[b.arch] == "" {
 		return nil, fmt.Errorf("architecture %s is not supported", b.arch)
@@ -199,7 +223,13 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		return nil, errors.New("must be root to set file owners and mount file systems: run as root or with sudo")
 	}
 	b.goVersion = installedGo(ctx)
-	if err := checkTools(kind, o.Formats, b.goVersion); err != nil {
+	program, programErr := os.Executable()
+	if programErr == nil && o.From == FromUpstream {
+		if dir := findPackage(ctx, program, o.AgentVersion); dir != "" {
+			b.release.usePackage(dir)
+		}
+	}
+	if err := checkTools(b.release.compilation(o.From), o.Formats, b.goVersion); err != nil {
 		return nil, err
 	}
 	if o.CacheDir == "" {
@@ -222,7 +252,8 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 		return nil, fmt.Errorf("output: %s is not a directory", filepath.Dir(o.Output))
 	}
 	b.options = o
-	if program, err := os.Executable(); err == nil && o.AgentPath == "" {
+	b.store.Dir, b.store.Refresh = filepath.Join(o.CacheDir, "upstream"), o.Refresh
+	if programErr == nil && o.AgentPath == "" {
 		if err := b.findAgent(ctx, program); err != nil {
 			return nil, err
 		}
@@ -249,27 +280,27 @@ func (b *builder) build(ctx context.Context) (Result, error) {
 	if f := b.release.recipe.folder; f != nil {
 		return folderBuilder{b, f}.run(ctx)
 	}
+	var err error
+	if b.extension, err = extensionOf(ctx, b); err != nil {
+		return Result{}, err
+	}
 	var base entry
-	components := make([]entry, len(b.release.components))
+	var components []entry
 	group, gctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
 		base, err = b.base(gctx, b.cache, "base-"+strings.ToLower(b.options.Kind))
+		if err == nil && b.extension != nil {
+			base, err = b.extension.addPackagesTo(gctx, base)
+		}
 		return err
 	})
-	group.Go(func() error {
-		compile, cctx := errgroup.WithContext(gctx)
-		compile.SetLimit(compilers)
-		compile.Go(func() error { return b.compileAgent(cctx) })
-		for i, c := range b.release.components {
-			compile.Go(func() (err error) {
-				if err := context.Cause(cctx); err != nil {
-					return err // do not report components that never started
-				}
-				components[i], err = b.component(cctx, c)
-				return err
-			})
-		}
-		return compile.Wait()
+	group.Go(func() (err error) {
+		components, err = b.components(gctx)
+		return err
+	})
+	group.Go(func() (err error) {
+		b.pulled, err = fetcherOf(b).images(gctx, b.release.pulls)
+		return err
 	})
 	if err := group.Wait(); err != nil {
 		return Result{}, err
@@ -278,10 +309,13 @@ func (b *builder) build(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	write := b.writeArchive
 	if slices.Contains(b.options.Formats, Deb) {
-		return b.writeDeb(ctx, node)
+		write = b.writeDeb
 	}
-	return b.writeArchive(ctx, node)
+	result, err := write(ctx, node)
+	result.Warnings = b.release.warnings()
+	return result, err
 }
 
 func (b *builder) stageName(name string) string { return name + "-" + b.release.version }

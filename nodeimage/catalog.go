@@ -2,7 +2,8 @@ package nodeimage
 
 import "slices"
 
-// Versions returns the versions that can be built for a kind. The first is the default.
+// Versions returns the versions that a kind's recipe pins. The first is the default. Kubernetes
+// can also be built in others.
 func Versions(kind string) ([]string, error) {
 	r, _, err := findRecipe(kind)
 	if err != nil {
@@ -18,7 +19,7 @@ func DefaultOutput(kind, version string) string { return defaultOutput(Options{K
 // also needs Go.
 func Packages() []string {
 	var names []string
-	for _, t := range neededTools(Kubernetes, []string{LXD}) {
+	for _, t := range neededTools(true, []string{LXD}) {
 		names = append(names, t.debian)
 	}
 	slices.Sort(names)

@@ -10,7 +10,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/pleiad/pleiad"
 	"github.com/pleiad/pleiad/internal/input/userfile"
@@ -23,8 +26,37 @@ const componentStage = 1
 // ownModule is the module of components that are compiled from pleiad.NodeSource.
 const ownModule = "pleiad"
 
-// component compiles one component. The result holds its binaries by name.
-func (b *builder) component(ctx context.Context, c component) (_ entry, err error) {
+// components returns the binaries of the release's components, in their order, and provides the agent.
+func (b *builder) components(ctx context.Context) ([]entry, error) {
+	entries := make([]entry, len(b.release.components))
+	group, ctx := errgroup.WithContext(ctx)
+	// each runs get for the components of some origins, a few at a time.
+	each := func(limit int, get func(context.Context, component) (entry, error), origins ...origin) error {
+		some, ctx := errgroup.WithContext(ctx)
+		some.SetLimit(limit)
+		for i, c := range b.release.components {
+			if !slices.Contains(origins, c.origin) || len(c.Binaries) == 0 {
+				continue
+			}
+			some.Go(func() (err error) {
+				if err := context.Cause(ctx); err != nil {
+					return err // do not report components that never started
+				}
+				entries[i], err = get(ctx, c)
+				return err
+			})
+		}
+		return some.Wait()
+	}
+	group.Go(func() error { return b.compileAgent(ctx) })
+	group.Go(func() error { return each(compilers, b.compileComponent, compiled) })
+	group.Go(func() error { return each(downloaders, fetcherOf(b).component, downloaded, supplied) })
+	group.Go(func() error { return each(1, b.release.packagedComponent, packaged) })
+	return entries, group.Wait()
+}
+
+// compileComponent compiles one component. The result holds its binaries by name.
+func (b *builder) compileComponent(ctx context.Context, c component) (_ entry, err error) {
 	files, err := moduleFiles(c.folder, c.Module)
 	if err != nil {
 		return entry{}, err
@@ -96,6 +128,12 @@ func (b *builder) compile(ctx context.Context, c component, files map[string]str
 	defer os.RemoveAll(src)
 	if err := writeModule(ctx, src, files); err != nil {
 		return "", err
+	}
+	if c.pinned != "" {
+		step.phase("looking for the version")
+		if c.Date, err = c.repin(ctx, src); err != nil {
+			return "", err
+		}
 	}
 	g, err := newGoBuild(c, src, b.arch, step)
 	if err != nil {

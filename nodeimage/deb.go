@@ -16,7 +16,7 @@ const containerOnly = "etc/systemd/system/systemd-udev-trigger.service.d/10-net-
 // writeDeb writes a Debian package with everything that the node adds to its base system.
 func (b *builder) writeDeb(ctx context.Context, node entry) (Result, error) {
 	return b.packDeb(ctx, func(root string) error {
-		copied, written, err := b.debContent()
+		copied, err := b.debContent()
 		if err != nil {
 			return err
 		}
@@ -24,7 +24,16 @@ func (b *builder) writeDeb(ctx context.Context, node entry) (Result, error) {
 		if err := (command{name: "cp", args: args, dir: node.path("rootfs")}).run(ctx); err != nil {
 			return err
 		}
-		return writeFiles(root, written)
+		var extra debExtras
+		if x := b.extension; x != nil {
+			if extra, err = x.addToDeb(root, x.system, x.sources, x.folder.Files); err != nil {
+				return err
+			}
+		}
+		if slices.Contains(copied, containerdStore) {
+			extra.store = containerdStore
+		}
+		return b.writeDebControl(root, extra)
 	})
 }
 
@@ -50,12 +59,12 @@ func (b *builder) packDeb(ctx context.Context, fill func(root string) error) (re
 	return res, err
 }
 
-// debContent returns the paths that the package takes from the node, and its other files.
-func (b *builder) debContent() (copied []string, written map[string]string, err error) {
+// debContent returns the paths that the package takes from the node.
+func (b *builder) debContent() (copied []string, err error) {
 	r := b.release.recipe
 	files, err := recipeFiles(r.common, r.files)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	delete(files, containerOnly)
 	copied = slices.Sorted(maps.Keys(files))
@@ -69,12 +78,10 @@ func (b *builder) debContent() (copied []string, written map[string]string, err 
 	if len(r.addOns) > 0 {
 		copied = append(copied, addOnsPath)
 	}
-	var extra debExtras
 	if len(r.Images) > 0 {
-		extra.store, copied = containerdStore, append(copied, containerdStore)
+		copied = append(copied, containerdStore)
 	}
-	written, err = b.debControl(extra)
-	return copied, written, err
+	return copied, nil
 }
 
 // debExtras is what only some packages have.
@@ -85,12 +92,12 @@ type debExtras struct {
 	setup             []string // shell commands
 }
 
-// debControl returns the package's control files, and the files that all VMs need.
-func (b *builder) debControl(extra debExtras) (map[string]string, error) {
+// writeDebControl writes the package's control files, and the files that all VMs need.
+func (b *builder) writeDebControl(root string, extra debExtras) error {
 	r := b.release.recipe
 	files, err := machineFiles("deb")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	conflicts := slices.DeleteFunc([]string{"pleiad-node", "containerd.io", "kubeadm", "kubelet"}, func(name string) bool {
 		return slices.Contains(extra.depends, name)
@@ -112,5 +119,5 @@ func (b *builder) debControl(extra debExtras) (map[string]string, error) {
 	for name, content := range files {
 		files[name] = variables.Replace(content)
 	}
-	return files, nil
+	return writeFiles(root, files)
 }

@@ -8,6 +8,10 @@
 // package archive describes. It needs a Debian mirror, by default the apt sources of
 // this machine, and the Go module proxy from "go env". The image records neither.
 //
+// Kubernetes can also be built in a version that the recipe does not pin, and from the programs and
+// container images that the projects release, which upstream.yaml lists. An operator's recipe.yaml
+// overrides components, and adds software in the way of a kind's folder.
+//
 // A build has five stages: the Debian base, the components (in parallel with the
 // base), the node (base, binaries, files and unpacked container images), the machine
 // (a disk that boots the node, only for VMs), and the payloads of each format, which

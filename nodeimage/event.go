@@ -1,6 +1,7 @@
 package nodeimage
 
 import (
+	"fmt"
 	"sync"
 	"time"
 )
@@ -76,6 +77,8 @@ func (s *step) phase(detail string) { s.report(detail, true) }
 // progress reports the progress of the current activity. It drops reports that follow the last
 // one too closely.
 func (s *step) progress(detail string) { s.report(detail, false) }
+
+func (s *step) downloaded(bytes int64) { s.progress(fmt.Sprintf("downloaded %d MiB", bytes>>20)) }
 
 func (s *step) report(detail string, always bool) {
 	s.mu.Lock()

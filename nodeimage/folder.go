@@ -32,7 +32,8 @@ var basePackages = []string{
 	"mount", "netbase", "nftables", "openssl", "passwd", "procps", "systemd-resolved", "systemd-sysv", "udev", "util-linux",
 }
 
-// kindFolder is the validated folder of a kind.
+// kindFolder is the validated folder of a kind. An operator's additions to Kubernetes are one
+// without a kind and a definition.
 type kindFolder struct {
 	*kindrecipe.Recipe
 	kind        *declared.Kind
@@ -138,17 +139,21 @@ func (f *kindFolder) recipe(common fs.FS) *recipe {
 func (f *kindFolder) describe(m *archive.Manifest) {
 	m.Definition = maps.Clone(f.definition)
 	declared.Stamp(m.Definition)
+	f.describeSoftware(m.Components)
+}
+
+func (f *kindFolder) describeSoftware(versions map[string]string) {
 	for _, p := range f.Packages {
 		if p.Version != "" {
-			m.Components[p.Component] = p.Version
+			versions[p.Component] = p.Version
 		}
 	}
 	for _, s := range f.Sources {
 		if s.Version != "" {
-			m.Components[s.Name] = s.Version
+			versions[s.Name] = s.Version
 		}
 	}
-	maps.Copy(m.Components, f.components)
+	maps.Copy(versions, f.components)
 }
 
 // nodeFiles returns the files that all nodes have, replaced or joined by the folder's own.
@@ -163,21 +168,6 @@ func (f *kindFolder) nodeFiles(common fs.FS) (map[string]string, error) {
 	}
 	maps.Copy(files, f.Files)
 	return files, nil
-}
-
-// chooseRelease returns the release that the options name, with the operator's changes.
-func (r *recipe) chooseRelease(o Options) (*release, error) {
-	changes := kindrecipe.Changes{Version: o.Version, Sources: o.Sources, Repositories: o.Repositories, Packages: o.Packages}
-	if r.folder == nil {
-		if changes.Software() {
-			return nil, fmt.Errorf("%s images are compiled from source, and take no --source, --repository or --package", Kubernetes)
-		}
-		return r.release(o.Version)
-	}
-	if err := r.folder.Apply(changes); err != nil {
-		return nil, err
-	}
-	return &release{recipe: r, version: r.folder.Version}, nil
 }
 
 // packagedRelease returns the release of a Debian package that was built earlier. If the recipe has

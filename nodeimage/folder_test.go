@@ -55,7 +55,7 @@ func TestBuildRefusesAFolderFirst(t *testing.T) {
 		"available: KUBERNETES, ":          {Kind: "mainframe"},
 		`unknown version "v1.0.0"`:         {Kind: "swarm", Version: "v1.0.0"},
 		"--source db: the recipe has no":   {Kind: "swarm", Sources: []string{"db=file"}},
-		"take no --source, --repository ":  {Packages: []string{"curl"}},
+		"are only for KUBERNETES":          {Kind: "swarm", From: FromUpstream},
 	} {
 		o.CacheDir = cache
 		_, err := Build(t.Context(), o)
@@ -92,7 +92,7 @@ func newFolderBuilder(t *testing.T, dir string) folderBuilder {
 		arch: "amd64", cache: testCache(t), report: &reporter{}, agentFile: os.DevNull,
 		options: Options{Kind: kind, CacheDir: work, Output: filepath.Join(work, "output")},
 	}
-	b.release, err = r.chooseRelease(b.options)
+	b.release, err = r.chooseRelease(b.options, b.arch)
 	check(t, err)
 	return folderBuilder{b, r.folder}
 }

@@ -46,20 +46,9 @@ type folderBuilder struct {
 // run builds the image. It starts with what is most likely to be refused.
 func (b folderBuilder) run(ctx context.Context) (Result, error) {
 	f := b.folder
-	for _, r := range f.Repositories {
-		step := b.report.start(strings.TrimSpace("repository "+r.Name), r.URL)
-		err := checkRepository(ctx, b.arch, r)
-		step.end(entry{}, false, err)
-		if err != nil {
-			return Result{}, err
-		}
-	}
-	sources := make([]software, len(f.Sources))
-	for i, s := range f.Sources {
-		var err error
-		if sources[i], err = b.software(ctx, s); err != nil {
-			return Result{}, err
-		}
+	sources, err := b.prepare(ctx)
+	if err != nil {
+		return Result{}, err
 	}
 	system, err := b.system(ctx, sources)
 	if err != nil {
@@ -87,6 +76,27 @@ func (b folderBuilder) run(ctx context.Context) (Result, error) {
 	return result, err
 }
 
+// prepare verifies the repositories, and verifies and unpacks the sources.
+func (b folderBuilder) prepare(ctx context.Context) ([]software, error) {
+	f := b.folder
+	for _, r := range f.Repositories {
+		step := b.report.start(strings.TrimSpace("repository "+r.Name), r.URL)
+		err := checkRepository(ctx, b.arch, r)
+		step.end(entry{}, false, err)
+		if err != nil {
+			return nil, err
+		}
+	}
+	sources := make([]software, len(f.Sources))
+	for i, s := range f.Sources {
+		var err error
+		if sources[i], err = b.software(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	return sources, nil
+}
+
 // system returns the Debian base that all folders share, with this folder's packages on top.
 func (b folderBuilder) system(ctx context.Context, sources []software) (_ installed, err error) {
 	f := b.folder
@@ -100,6 +110,13 @@ func (b folderBuilder) system(ctx context.Context, sources []software) (_ instal
 	if err != nil {
 		return installed{}, err
 	}
+	return b.addPackages(ctx, base, sources, unlock)
+}
+
+// addPackages returns a copy of a base with the folder's packages. It may call release once it no
+// longer needs the base.
+func (b folderBuilder) addPackages(ctx context.Context, base entry, sources []software, release func() error) (installed, error) {
+	f := b.folder
 	debs := slices.DeleteFunc(slices.Clone(sources), func(s software) bool { return s.Package == "" })
 	scripts, err := folderScripts()
 	if err != nil {
@@ -114,7 +131,7 @@ func (b folderBuilder) system(ctx context.Context, sources []software) (_ instal
 	if cached = cached && !b.options.Refresh; !cached {
 		e, err = b.cache.make("packages", k, func(dir string) (string, error) {
 			step.phase("copying the base system")
-			if err := errors.Join(copyRoot(ctx, base, dir), unlock()); err != nil {
+			if err := errors.Join(copyRoot(ctx, base, dir), release()); err != nil {
 				return "", err
 			}
 			return rand.Text(), b.installPackages(ctx, dir, debs, step)
@@ -129,7 +146,7 @@ func (b folderBuilder) system(ctx context.Context, sources []software) (_ instal
 		return installed{}, err
 	}
 	for i, p := range f.Packages {
-		switch version := upstream(system.Versions[p.Name]); {
+		switch version := upstreamVersion(system.Versions[p.Name]); {
 		case p.Component != "":
 			f.components[p.Component] = version
 		case i < listedPackages && version != "" && f.components[p.Name] == "": // a virtual package has no version
@@ -140,7 +157,7 @@ func (b folderBuilder) system(ctx context.Context, sources []software) (_ instal
 }
 
 // imageVersionOf converts the version of a Debian package, or returns "" if it is not one to three numbers.
-func imageVersionOf(debian string) string { return semver.Canonical("v" + upstream(debian)) }
+func imageVersionOf(debian string) string { return semver.Canonical("v" + upstreamVersion(debian)) }
 
 func identities(sources []software) []string {
 	ids := make([]string, len(sources))
@@ -228,24 +245,29 @@ func (b folderBuilder) downloadPackages(ctx context.Context, root, archives stri
 	return nil
 }
 
-// folderNode builds the node's root file system, with everything except the agent.
-func (b folderBuilder) folderNode(ctx context.Context, system installed, sources []software) (entry, error) {
+// nodeInputs returns what addSoftware and configure depend on, for a cache key.
+func (b folderBuilder) nodeInputs(system installed, sources []software, files map[string]string) ([]any, error) {
 	r := b.release.recipe
-	files, err := b.folder.nodeFiles(r.common)
-	if err != nil {
-		return entry{}, err
-	}
 	scripts, err := folderScripts()
-	if err != nil {
-		return entry{}, err
-	}
 	sums := map[string][sha256.Size]byte{} // JSON cannot tell binary files apart
 	for name, content := range files {
 		sums[name] = sha256.Sum256([]byte(content))
 	}
-	inputs := []any{
+	return []any{
 		folderStage, system.entry.ID, identities(sources), sums, scripts,
 		b.folder.Users, b.folder.Directories, b.folder.Script, r.Units, r.Disabled, r.Directories,
+	}, err
+}
+
+// folderNode builds the node's root file system, with everything except the agent.
+func (b folderBuilder) folderNode(ctx context.Context, system installed, sources []software) (entry, error) {
+	files, err := b.folder.nodeFiles(b.release.recipe.common)
+	if err != nil {
+		return entry{}, err
+	}
+	inputs, err := b.nodeInputs(system, sources, files)
+	if err != nil {
+		return entry{}, err
 	}
 	return b.stage("node", "root file system", inputs, func(dir string, step *step) (err error) {
 		step.phase("copying the system")

@@ -21,20 +21,32 @@ func (b folderBuilder) fillFolderDeb(root string, system installed, sources []so
 		return err
 	}
 	delete(files, containerOnly)
-	scripts, err := folderScripts()
+	extra, err := b.addToDeb(root, system, sources, files)
 	if err != nil {
 		return err
 	}
+	return b.writeDebControl(root, extra)
+}
+
+// addToDeb writes the sources, the files and the scripts of the recipe's actions under root. It
+// returns what the package's control files need for them.
+func (b folderBuilder) addToDeb(root string, system installed, sources []software, own map[string]string) (extra debExtras, err error) {
+	scripts, err := folderScripts()
+	if err != nil {
+		return extra, err
+	}
+	files := map[string]string{}
+	maps.Copy(files, own)
 	files[path.Join(debScripts, accountsScript)] = scripts[accountsScript]
 	if b.folder.Script != "" {
 		files[path.Join(debScripts, customizeScript)] = b.folder.Script
 	}
 	if err := addSoftware(root, sources, files); err != nil {
-		return err
+		return extra, err
 	}
-	extra := debExtras{disabled: system.Disabled}
+	extra.disabled = system.Disabled
 	if extra.replaces, err = overwrittenPackages(system.entry.path("rootfs"), root); err != nil {
-		return err
+		return extra, err
 	}
 	for _, p := range b.folder.Packages {
 		extra.depends = append(extra.depends, p.Name)
@@ -47,11 +59,7 @@ func (b folderBuilder) fillFolderDeb(root string, system installed, sources []so
 	for _, a := range b.folder.actions("/" + debScripts) {
 		extra.setup = append(extra.setup, shellWords(a.args))
 	}
-	control, err := b.debControl(extra)
-	if err != nil {
-		return err
-	}
-	return writeFiles(root, control)
+	return extra, nil
 }
 
 // overwrittenPackages returns the packages of the system that own a file which is also under root.

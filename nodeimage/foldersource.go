@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 
@@ -67,11 +66,9 @@ func (b folderBuilder) prepareSource(ctx context.Context, s kindrecipe.Source, d
 		return err
 	}
 	defer func() { err = errors.Join(err, removeTree(work)) }()
-	file, err := b.fetch(ctx, s, work, step)
-	if _, wrong := errors.AsType[*source.ChecksumError](err); wrong {
-		return s.Origin.At("sha256").Errorf("%w", err)
-	} else if err != nil {
-		return s.Origin.At("url").Errorf("%w; check the address, or pass the file with --source %s=FILE", err, s.Name)
+	file, err := fetcherOf(b.builder).source(ctx, s, work, step)
+	if err != nil {
+		return err
 	}
 	isDeb, err := source.IsDeb(file)
 	if err != nil {
@@ -93,21 +90,6 @@ func (b folderBuilder) prepareSource(ctx context.Context, s kindrecipe.Source, d
 		return s.Origin.At("install").Errorf("%w", err)
 	}
 	return writeJSON(filepath.Join(dir, sourceInfo), software{Info: info})
-}
-
-// fetch returns the path of a verified copy of the source's file.
-func (b folderBuilder) fetch(ctx context.Context, s kindrecipe.Source, work string, step *step) (string, error) {
-	if s.URL != "" {
-		downloads := source.Downloads{Dir: filepath.Join(b.options.CacheDir, "downloads"), Client: http.DefaultClient}
-		return downloads.Get(ctx, s.URL, s.SHA256, func(n int64) { step.progress(fmt.Sprintf("downloaded %d MiB", n>>20)) })
-	}
-	f, err := s.Folder.Open(s.File)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	file := filepath.Join(work, "file")
-	return file, source.Save(file, f, s.File, s.SHA256)
 }
 
 func (b folderBuilder) prepareDeb(ctx context.Context, file, dir string) error {

@@ -39,13 +39,17 @@ func newGoBuild(c component, dir, arch string, step *step) (*goBuild, error) {
 	if c.CGO {
 		cgo = "1"
 	}
+	mod := "readonly"
+	if c.pinned != "" {
+		mod = "mod" // its go.mod does not list the dependencies yet
+	}
 	return &goBuild{
 		dir: dir, step: step,
 		// Less frequent garbage collection saves a quarter of the compiler's CPU time,
 		// for 200 MB of memory in the largest packages.
 		env: []string{"GOGC=400", "CGO_ENABLED=" + cgo, "GOFLAGS=", "GOWORK=off", "GOOS=linux", "GOARCH=" + arch, "GOAMD64=v1", "GOEXPERIMENT="},
 		flags: []string{
-			"-trimpath", "-buildvcs=false", "-mod=readonly", "-tags=" + strings.Join(c.Tags, ","), "-ldflags=" + join(link),
+			"-trimpath", "-buildvcs=false", "-mod=" + mod, "-tags=" + strings.Join(c.Tags, ","), "-ldflags=" + join(link),
 			"-gcflags=all=-dwarf=false", // the linker would discard the debug information
 		},
 	}, nil

@@ -13,6 +13,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
+
+	"github.com/pleiad/pleiad/nodeimage/internal/upstream"
 )
 
 // checkArchive validates an image that comes from an archive.
@@ -61,6 +63,15 @@ func importArchive(ctx context.Context, out layout.Path, img imageRecipe, ref, a
 	if config.OS != "linux" || config.Architecture != arch {
 		return fmt.Errorf("%s is for %s/%s, the node is linux/%s", img.Archive, config.OS, config.Architecture, arch)
 	}
+	return appendMerged(out, ref, arch, image)
+}
+
+// appendMerged adds an image to a layout, with its layers merged.
+func appendMerged(out layout.Path, ref, arch string, image v1.Image) error {
+	config, err := image.ConfigFile()
+	if err != nil {
+		return err
+	}
 	return appendImage(out, ref, arch, config.Config, func(w io.Writer) error {
 		merged := mutate.Extract(image)
 		defer merged.Close()
@@ -87,29 +98,5 @@ func openArchive(ctx context.Context, img imageRecipe, dir, arch string) (v1.Ima
 	if err != nil {
 		return nil, err
 	}
-	return imageFor(index, arch)
-}
-
-// imageFor returns the index's only image for an architecture.
-func imageFor(index v1.ImageIndex, arch string) (v1.Image, error) {
-	m, err := index.IndexManifest()
-	if err != nil {
-		return nil, err
-	}
-	var found []v1.Descriptor
-	for _, d := range m.Manifests {
-		if d.Platform == nil || d.Platform.Satisfies(v1.Platform{OS: "linux", Architecture: arch}) {
-			found = append(found, d)
-		}
-	}
-	if len(found) != 1 {
-		return nil, fmt.Errorf("got %d images for linux/%s, want 1", len(found), arch)
-	}
-	if !found[0].MediaType.IsIndex() {
-		return index.Image(found[0].Digest)
-	}
-	if index, err = index.ImageIndex(found[0].Digest); err != nil {
-		return nil, err
-	}
-	return imageFor(index, arch)
+	return upstream.ImageFor(index, arch)
 }

@@ -46,6 +46,9 @@ func (b *builder) composeImages(ctx context.Context, root, dir string, binaries 
 }
 
 func (b *builder) composeImage(ctx context.Context, root string, out layout.Path, img imageRecipe, ref string, binaries map[string]string) error {
+	if image := b.pulled[img.Name]; image != nil {
+		return appendMerged(out, ref, b.arch, image)
+	}
 	if img.Archive != "" {
 		return importArchive(ctx, out, img, ref, b.arch)
 	}

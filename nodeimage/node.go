@@ -34,8 +34,20 @@ func (b *builder) node(ctx context.Context, base entry, components []entry) (_ e
 	if err != nil {
 		return entry{}, err
 	}
-	k, err := key("node", nodeStage, base.ID, parts, b.release.components, files, r.Units, r.Disabled, r.Directories,
-		b.release.packages, r.Images, r.Layers, b.release.references(), r.addOns, archives)
+	inputs := []any{"node", nodeStage, base.ID, parts, b.release.components, files, r.Units, r.Disabled, r.Directories,
+		b.release.packages, r.Images, r.Layers, b.release.references(), r.addOns, archives}
+	if len(b.release.pulls) > 0 {
+		inputs = append(inputs, b.release.pulls)
+	}
+	finish := r.enableUnits
+	if x := b.extension; x != nil {
+		added, err := x.inputs()
+		if err != nil {
+			return entry{}, err
+		}
+		inputs, finish = append(inputs, added), x.install
+	}
+	k, err := key(inputs...)
 	if err != nil {
 		return entry{}, err
 	}
@@ -60,6 +72,9 @@ func (b *builder) node(ctx context.Context, base entry, components []entry) (_ e
 		}
 		step.phase("installing files and programs")
 		if err := b.install(ctx, root, files, binaries); err != nil {
+			return "", err
+		}
+		if err := finish(ctx, root); err != nil {
 			return "", err
 		}
 		if len(r.Images) > 0 {
@@ -106,15 +121,14 @@ func readFiles(folder fs.FS, dir string) (map[string]string, error) {
 	})
 }
 
-// install copies files and binaries to the root file system and enables and
-// disables its systemd units.
+// install copies files and binaries to the root file system.
 func (b *builder) install(ctx context.Context, root string, files, binaries map[string]string) error {
 	for name, version := range b.release.packages {
 		have, err := command{name: "chroot", args: []string{root, "dpkg-query", "-W", "-f", "${Version}", name}}.output(ctx)
 		if err != nil {
 			return err
 		}
-		if upstream(have) != version {
+		if upstreamVersion(have) != version {
 			return fmt.Errorf("package %s has version %s in Debian, but the recipe wants %s: update the recipe", name, have, version)
 		}
 	}
@@ -153,19 +167,24 @@ func (b *builder) install(ctx context.Context, root string, files, binaries map[
 		}
 	}
 	for _, a := range b.release.recipe.addOns {
-		if err := a.install(ctx, root); err != nil {
+		if err := a.install(ctx, root, b.release.modules); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// enableUnits sets what starts at boot.
+func (r *recipe) enableUnits(ctx context.Context, root string) error {
 	systemctl := func(do string, units []string) error {
 		return command{name: "chroot", args: append([]string{root, "systemctl", "--quiet", do}, units...)}.run(ctx)
 	}
-	return errors.Join(systemctl("disable", b.release.recipe.Disabled), systemctl("enable", b.release.recipe.Units))
+	return errors.Join(systemctl("disable", r.Disabled), systemctl("enable", r.Units))
 }
 
-// upstream returns the upstream version of a Debian package: without the epoch, the Debian
+// upstreamVersion returns the upstream version of a Debian package: without the epoch, the Debian
 // revision and suffixes such as +dfsg1 and ~ds1 (see deb-version(7)).
-func upstream(version string) string {
+func upstreamVersion(version string) string {
 	version = version[strings.Index(version, ":")+1:]
 	if i := strings.IndexAny(version, "+~-"); i >= 0 {
 		return version[:i]

@@ -34,7 +34,7 @@ func TestDeb(t *testing.T) {
 	b.cache, err = openCache(t.Context(), dir, func() {})
 	check(t, err)
 	defer func() { check(t, b.cache.close()) }()
-	copied, _, err := b.debContent()
+	copied, err := b.debContent()
 	check(t, err)
 	node := entry{dir: dir}
 	for _, name := range copied {

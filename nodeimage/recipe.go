@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/pleiad/pleiad/nodeimage/archive"
+	"github.com/pleiad/pleiad/nodeimage/internal/kindrecipe"
 )
 
 // recipe is the content of a versions.yaml. The comments there explain the fields.
@@ -27,7 +28,10 @@ type recipe struct {
 	Images      []imageRecipe  `json:"images"`
 	Layers      []layerRecipe  `json:"layers"`
 	Registry    string         `json:"registry"`
+	Oldest      string         `json:"oldest"`
 	Releases    []releaseEntry `json:"releases"`
+
+	published map[string]published // by component
 
 	files  fs.FS // the recipe's folder
 	common fs.FS // the folder that all recipes share
@@ -52,6 +56,11 @@ type component struct {
 	Binaries []binary `json:"binaries"`
 
 	folder fs.FS // the folder of the recipe or add-on, which contains modules/
+	// pinned is the version in the module, if the operator has chosen another.
+	pinned    string
+	origin    origin
+	downloads []publishedFile   // if it is downloaded
+	source    kindrecipe.Source // if it is supplied
 }
 
 func (c component) id() string { return c.Name + "@" + c.Version }
@@ -101,6 +110,13 @@ type release struct {
 	components []component
 	packages   map[string]string
 	tags       map[string]string
+	// pulls has the references of the container images that come from registries, by name. The
+	// build appends their digests.
+	pulls map[string]string
+	// packageDir has the packaged components and manifests, or is empty.
+	packageDir string
+	// additions is the operator's recipe for Kubernetes, or nil if it adds nothing.
+	additions *kindFolder
 }
 
 var (
@@ -135,6 +151,9 @@ func (r *recipe) release(version string) (*release, error) {
 		if version == "" || r.Releases[i].Version == version {
 			return r.resolve(&r.Releases[i])
 		}
+	}
+	if r.Oldest != "" {
+		return r.derive(version)
 	}
 	return nil, fmt.Errorf("unknown version %q, available: %s", version, strings.Join(r.versions(), ", "))
 }
@@ -180,8 +199,14 @@ func (rel *release) manifest(kind, arch string) archive.Manifest {
 		Components: map[string]string{"debian": rel.recipe.Base.Suite}, Images: rel.references(),
 		AddOns: rel.recipe.describeAddOns(),
 	}
+	if rel.additions != nil {
+		rel.additions.describeSoftware(m.Components)
+	}
 	for _, c := range rel.components {
 		m.Components[c.Name] = c.Version
+	}
+	for name, reference := range rel.pulls {
+		m.Components[name+".image"] = reference
 	}
 	maps.Copy(m.Components, rel.packages)
 	if f := rel.recipe.folder; f != nil {

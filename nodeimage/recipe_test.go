@@ -187,8 +187,8 @@ func TestUpstream(t *testing.T) {
 		"20.10.24+dfsg1-1+deb12u1": "20.10.24", "1.6.20~ds1-1": "1.6.20", "4.1.0": "4.1.0", "2.36-9+deb12u10": "2.36", "20.10.240-1": "20.10.240",
 		"5:7.0.15-1~deb12u1": "7.0.15",
 	} {
-		if got := upstream(version); got != want {
-			t.Errorf("upstream(%q): got %s, want %s", version, got, want)
+		if got := upstreamVersion(version); got != want {
+			t.Errorf("upstreamVersion(%q): got %s, want %s", version, got, want)
 		}
 	}
 }

@@ -29,7 +29,7 @@ var systemTools = []tool{
 	{file: "/usr/share/keyrings/debian-archive-keyring.gpg", debian: "debian-archive-keyring"},
 }
 
-// compilerTools are needed only for Kubernetes, together with Go.
+// compilerTools are needed only to compile Kubernetes, together with Go.
 var compilerTools = []tool{
 	{program: "gcc", debian: "gcc"},
 	{program: "pkg-config", debian: "pkg-config"},
@@ -63,9 +63,39 @@ func (t tool) installed() bool {
 	return err == nil
 }
 
-func neededTools(kind string, formats []string) []tool {
+// compilation describes what a build compiles, apart from the agent.
+type compilation struct {
+	components []string
+	// addOns take manifests from Go modules.
+	addOns []string
+	// native is true if a component needs compilerTools.
+	native bool
+	// alternative tells the operator how to do without Go.
+	alternative string
+}
+
+func (rel *release) compilation(from string) compilation {
+	all := compilation{alternative: "pass --from upstream"}
+	if from == FromUpstream {
+		all.alternative = "run the pleiad of a release's package or archive, which has Pleiad's own programs for nodes"
+	}
+	for _, c := range rel.components {
+		if c.origin == compiled {
+			all.components = append(all.components, c.Name)
+			all.native = all.native || c.CGO || c.isPatched()
+		}
+	}
+	for _, a := range rel.recipe.addOns {
+		if slices.ContainsFunc(a.Imports, func(imp manifestImport) bool { return !rel.isPackaged(imp) }) {
+			all.addOns = append(all.addOns, "the add-on "+a.Description.Name)
+		}
+	}
+	return all
+}
+
+func neededTools(native bool, formats []string) []tool {
 	needed := slices.Clone(systemTools)
-	if kind == Kubernetes {
+	if native {
 		needed = append(needed, compilerTools...)
 	}
 	if slices.Contains(formats, LXD) {
@@ -100,9 +130,9 @@ func isAtLeast(goVersion, oldest string) bool {
 }
 
 // checkTools returns an error that says how to install all that a build needs and the machine does not have.
-func checkTools(kind string, formats []string, goVersion string) error {
+func checkTools(c compilation, formats []string, goVersion string) error {
 	var packages, steps []string
-	for _, t := range neededTools(kind, formats) {
+	for _, t := range neededTools(c.native, formats) {
 		if !t.installed() {
 			packages = append(packages, t.debian)
 		}
@@ -110,8 +140,8 @@ func checkTools(kind string, formats []string, goVersion string) error {
 	if slices.Sort(packages); len(packages) > 0 {
 		steps = append(steps, fmt.Sprintf(`run "apt-get install --no-install-recommends %s"`, join(slices.Compact(packages))))
 	}
-	if kind == Kubernetes && !isAtLeast(goVersion, switchingGo) {
-		steps = append(steps, installGo+" to compile Kubernetes, or use the image of a release")
+	if needGo := slices.Concat(c.components, c.addOns); len(needGo) > 0 && !isAtLeast(goVersion, switchingGo) {
+		steps = append(steps, fmt.Sprintf("%s to build parts such as %s; or %s", installGo, needGo[0], c.alternative))
 	}
 	if len(steps) > 0 {
 		return errors.New("missing tools: " + strings.Join(steps, ", and "))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/internal/input/flagvalue"
 	"github.com/pleiad/pleiad/nodeimage"
 )
 
@@ -22,6 +23,7 @@ func imageBuild(s *session) *cobra.Command {
 	var options nodeimage.Options
 	c := &cobra.Command{
 		Example: "  pleiad image build kubernetes --format lxd,qcow2,ova --file kubernetes.tar\n  pleiad image build kubernetes --add-on ./cert-manager\n" +
+			"  pleiad image build kubernetes --version v1.37.3 --from upstream --recipe ./company\n" +
 			"  pleiad image build ./my-kind\n  pleiad image build nomad --source nomad=nomad_1.11.3_linux_amd64.zip --version v1.11.3",
 		Use: "build [KIND | FOLDER]", Short: "Build a node image on this machine", Args: args(0, 1),
 		Long: `Build a node image on this machine. A node image is the root file system from which
@@ -32,8 +34,11 @@ One file can hold the formats lxd (system containers), qcow2 (KVM) and ova (vSph
 The format deb is a Debian package that turns your own template into a node image.
 
 The command must run as root, and uses the machine's apt sources. A first build takes a few
-minutes, and later ones reuse its results. Only Kubernetes needs Go and a C compiler, and
-about 20 minutes.`,
+minutes, and later ones reuse its results.
+
+Kubernetes can have any version from v1.35.0 on. By default it is compiled, which needs Go,
+a C compiler and about 20 minutes. With --from upstream, the builder downloads the programs
+and container images that their projects have released.`,
 		ValidArgsFunction: completeKindOrFolder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -51,7 +56,12 @@ about 20 minutes.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&options.Version, "version", "", "`VERSION` to build (default: the newest)")
+	f.StringVar(&options.Version, "version", "", "`VERSION` to build (default: the newest that the recipe pins)")
+	f.StringVar(&options.From, "from", "", "`ORIGIN` of the programs of Kubernetes: source or upstream (default source)")
+	flagvalue.Define(f, "from", "keyword source|upstream")
+	must(c.RegisterFlagCompletionFunc("from", cobra.FixedCompletions([]string{nodeimage.FromSource, nodeimage.FromUpstream}, cobra.ShellCompDirectiveNoFileComp)))
+	f.StringArrayVar(&options.UpstreamMirrors, "upstream-mirror", nil, "`MIRROR` of upstream's hosts: URL or FOLDER for all, HOST=URL or HOST=FOLDER for one (repeatable)")
+	f.StringVar(&options.Recipe, "recipe", "", "`FILE` or folder of a recipe.yaml that overrides versions, and adds packages and files to Kubernetes")
 	f.StringArrayVar(&options.Sources, "source", nil, "replace or supply a `SOURCE` of the recipe: NAME=FILE, NAME=URL#sha256=HEX or NAME=apt:PACKAGE (repeatable)")
 	f.StringArrayVar(&options.Repositories, "repository", nil, "add a signed apt `REPOSITORY`: 'URL SUITE [COMPONENT...] key=FILE' (repeatable)")
 	f.StringArrayVar(&options.Packages, "package", nil, "add a Debian `PACKAGE`: NAME or NAME=VERSION (repeatable)")
@@ -63,7 +73,7 @@ about 20 minutes.`,
 	f.StringArrayVar(&options.AddOns, "add-on", nil, "`DIRECTORY` of an add-on to include with the built-in ones (repeatable)")
 	must(c.MarkFlagDirname("add-on"))
 	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: the smaller pleiad-agent)")
-	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages")
+	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages, and ask upstream again")
 	return c
 }
 

@@ -263,7 +263,10 @@ layers:
 # patch version. Add-ons that run on all nodes have the tag "node" instead: during an
 # upgrade a cluster has nodes of two releases, and each must find its own version.
 # Components are compiled in this order. The last three reuse packages of the first.
+#
+# Any other version from `oldest` on takes the components and tags of the closest release here.
 registry: pleiad.local
+oldest: v1.35
 releases:
   - version: v1.37.1
     components: [kubernetes@v1.37.1, etcd@v3.7.3, containerd@v2.4.2, runc@v1.5.2, etcdutl@v3.7.3, etcd-backup@v1.1.0, cni-plugins@v1.9.1, flannel-cni@v1.0.0, network-policy@v1.0.0, pleiad-addons@v1.0.0, pause@v3.10.2, cri-tools@v1.36.0, coredns@v1.14.6, flannel@v0.28.4]

@@ -89,7 +89,7 @@ var rooms = [][]string{
 	{"github.com/pleiad/pleiad"}, // the root package
 	{"docs"},
 	{"nodeimage/internal/source"},
-	{"nodeimage/internal/kindrecipe"},
+	{"nodeimage/internal/kindrecipe", "nodeimage/internal/upstream"},
 	{"nodeimage"},
 	{"internal/cli"},
 	{"internal/server"},
@@ -230,7 +230,11 @@ var (
 	leftOver = regexp.MustCompile(`\b(TODO|FIXME|XXX)\b`)
 	// mirror matches the hosts of registries and mirrors. They must come from the
 	// machine's configuration or from a flag.
-	mirror = regexp.MustCompile(`\b(deb|security|ftp[a-z.]*)\.debian\.org|\bproxy\.golang\.org|\bsum\.golang\.org|\b(registry\.k8s|docker|quay|ghcr)\.io/|\bregistry\.npmjs\.org`)
+	mirror = regexp.MustCompile(`\b(deb|security|ftp[a-z.]*)\.debian\.org|\bproxy\.golang\.org|\bsum\.golang\.org|\bregistry\.npmjs\.org`)
+	// publicImage matches a container image in a public registry. Nodes and tests must not need one.
+	publicImage = regexp.MustCompile(`\b(registry\.k8s|docker|quay|ghcr)\.io/`)
+	// namesUpstream matches the list of what "image build --from upstream" downloads, its page and its tests.
+	namesUpstream = regexp.MustCompile(`^(nodeimage/(kubernetes/upstream\.yaml|origin_test\.go)|docs/hosts/kubernetes-images\.md|test/e2e/(mirrors|upstream)_test\.go)$`)
 )
 
 // apiContract may have any size. It is generated, but committed so that reviews show changes of the API.
@@ -262,6 +266,9 @@ func TestFilesKeepTheHouseRules(t *testing.T) {
 			continue
 		}
 		if found := mirror.Find(b); found != nil {
+			t.Errorf("%s names %s: take it from the machine's configuration", name, found)
+		}
+		if found := publicImage.Find(b); found != nil && !namesUpstream.MatchString(name) {
 			t.Errorf("%s names %s: take it from the machine's configuration", name, found)
 		}
 		if !strings.HasSuffix(name, ".go") {

@@ -88,7 +88,7 @@ func TestRelease(t *testing.T) {
 		`/share/man/man1/pleiad-server.1.gz$`, `/share/bash-completion/completions/pleiad$`, `/share/zsh/.*/_pleiad$`,
 		`/share/pleiad/downloads/` + clientArchive, `/share/doc/pleiad/THIRD-PARTY-LICENSES.txt$`, `^-rw-r--r-- .*/server.yaml$`,
 		`/share/doc/pleiad/docs/operate/troubleshooting.md$`, `/share/doc/pleiad/examples/web.yaml$`,
-		`/share/doc/pleiad/changelog.gz$`, `/share/doc/pleiad/copyright$`,
+		`/lib/pleiad/modules/sigs.k8s.io/gateway-api@.*httproutes.yaml$`, `/share/doc/pleiad/changelog.gz$`, `/share/doc/pleiad/copyright$`,
 	}
 
 	t.Run("deb", func(t *testing.T) {
@@ -98,10 +98,11 @@ func TestRelease(t *testing.T) {
 		expect(t, read(t, tree, "DEBIAN/control"), "^Version: "+number+"$", "^Depends: systemd$")
 		expect(t, read(t, tree, "DEBIAN/conffiles"), "^/etc/pleiad/server.yaml$", "^/etc/logrotate.d/pleiad$")
 		expect(t, run(t, tree+"/usr/lib/pleiad/pleiad-agent", "--version"), "^"+regexp.QuoteMeta(version.Number)+"$")
+		expect(t, run(t, "ls", tree+"/usr/lib/pleiad"), "^etcd-backup$", "^flannel-cni$", "^network-policy$", "^pleiad-addons$", "^pleiad-csi$")
 		expect(t, read(t, dist, "man/pleiad-cluster-create.1"), `^\.TP\n\S+--disk-size\S+ GB\nsize of`)
 		expect(t, read(t, tree, "DEBIAN/postinst"), "systemd-sysusers")
 		expect(t, run(t, tree+"/usr/bin/pleiad", "version"), regexp.QuoteMeta(version.Number))
-		expect(t, read(t, tree, "usr/share/doc/pleiad/THIRD-PARTY-LICENSES.txt"), "^# Go$", "^# github.com/spf13/cobra$", "^# preact$")
+		expect(t, read(t, tree, "usr/share/doc/pleiad/THIRD-PARTY-LICENSES.txt"), "^# Go$", "^# github.com/spf13/cobra$", "^# preact$", "^# k8s.io/mount-utils$")
 		sum, _, _ := strings.Cut(run(t, "sha256sum", filepath.Join(dist, clientArchive)), " ")
 		expect(t, read(t, tree, "usr/share/pleiad/downloads/index.json"), `"version": "`+version.Number+`"`, `"sha256": "`+sum)
 	})

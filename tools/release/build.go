@@ -26,6 +26,8 @@ type release struct {
 	date time.Time
 	// programs has the compiled program of each platform.
 	programs map[string]string
+	// nodePrograms has the compiled nodePackages of each platform that has a server.
+	nodePrograms map[string][]string
 }
 
 // file is a file in an archive or a package.
@@ -44,7 +46,7 @@ func (f file) mode() os.FileMode {
 const ownPlatform = runtime.GOOS + "/" + runtime.GOARCH
 
 func (r *release) build(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{r.compile, r.identify, r.document, r.listDependencies, r.packClients, r.packServers, r.packProviders} {
+	for _, step := range []func(context.Context) error{r.compile, r.identify, r.compileForNodes, r.document, r.listDependencies, r.packClients, r.packServers, r.packProviders} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -95,12 +97,31 @@ func (r *release) compile(ctx context.Context) error {
 	return nil
 }
 
-// compileAgent builds the agent that "image build" puts into nodes, so that operators need no Go.
-func (r *release) compileAgent(ctx context.Context, arch string) (string, error) {
-	agent := filepath.Join(r.work, "agent-"+arch)
-	env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
-	_, err := output(ctx, env, "go", "build", "-trimpath", "-ldflags", "-s -w -X main.version=v"+r.version, "-o", agent, "./cmd/pleiad-agent")
-	return agent, err
+// nodePackages are our programs that "image build" puts into nodes. A release has them, so that
+// operators need no Go.
+var nodePackages = []string{
+	"./cmd/pleiad-agent", "./cmd/pleiad-addons", "./cmd/pleiad-csi",
+	"./nodeimage/kubernetes/modules/etcd-backup", "./nodeimage/kubernetes/modules/flannel-cni", "./nodeimage/kubernetes/modules/network-policy",
+}
+
+func (r *release) compileForNodes(ctx context.Context) error {
+	r.nodePrograms = map[string][]string{}
+	for _, platform := range r.platforms {
+		arch, isServer := strings.CutPrefix(platform, "linux/")
+		if !isServer {
+			continue
+		}
+		dir := filepath.Join(r.work, "node-"+arch) + string(filepath.Separator)
+		env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
+		args := []string{"build", "-trimpath", "-ldflags", "-s -w -X main.version=v" + r.version, "-o", dir}
+		if _, err := output(ctx, env, "go", append(args, nodePackages...)...); err != nil {
+			return err
+		}
+		for _, name := range nodePackages {
+			r.nodePrograms[platform] = append(r.nodePrograms[platform], filepath.Join(dir, filepath.Base(name)))
+		}
+	}
+	return nil
 }
 
 // identify sets the version and the date.

@@ -26,7 +26,11 @@ func (r *release) sbomFile() string     { return filepath.Join(r.out, "pleiad_"+
 
 // listDependencies writes the SBOM and the licenses of everything that the programs contain.
 func (r *release) listDependencies(ctx context.Context) error {
-	components, licenses, err := r.goDependencies(ctx, ".", r.programs)
+	var programs []string
+	for _, platform := range r.platforms {
+		programs = append(append(programs, r.programs[platform]), r.nodePrograms[platform]...)
+	}
+	components, licenses, err := goDependencies(ctx, ".", programs)
 	if err != nil {
 		return err
 	}
@@ -45,11 +49,11 @@ func (r *release) listDependencies(ctx context.Context) error {
 }
 
 // goDependencies returns what the programs of the module in a directory contain, and the texts of those licenses.
-func (r *release) goDependencies(ctx context.Context, dir string, programs map[string]string) ([]cdx.Component, []byte, error) {
+func goDependencies(ctx context.Context, dir string, programs []string) ([]cdx.Component, []byte, error) {
 	modules := map[string]string{}
 	var goVersion string
-	for _, platform := range r.platforms {
-		info, err := buildinfo.ReadFile(programs[platform])
+	for _, program := range programs {
+		info, err := buildinfo.ReadFile(program)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -19,7 +21,7 @@ func (r *release) packProviders(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	components, texts, err := r.goDependencies(ctx, "provider", programs)
+	components, texts, err := goDependencies(ctx, "provider", slices.Collect(maps.Values(programs)))
 	if err != nil {
 		return err
 	}

@@ -36,11 +36,11 @@ func (r *release) packServers(ctx context.Context) error {
 		if !isServer {
 			continue
 		}
-		agent, err := r.compileAgent(ctx, arch)
-		if err != nil {
-			return err
+		contents := []file{{r.programs[platform], "bin/pleiad", true}}
+		for _, program := range r.nodePrograms[platform] {
+			contents = append(contents, file{program, "lib/pleiad/" + filepath.Base(program), true})
 		}
-		contents := append([]file{{r.programs[platform], "bin/pleiad", true}, {agent, "lib/pleiad/pleiad-agent", true}}, shared...)
+		contents = append(contents, shared...)
 		for _, format := range r.formats {
 			pack := r.serverPackage
 			if format == "tar" {
@@ -64,6 +64,11 @@ func (r *release) sharedFiles(ctx context.Context) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
+	manifests, err := addOnManifests(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all = append(all, manifests...)
 	add := func(source, name string) { all = append(all, file{source: source, name: name}) }
 	add(packageDir+"sysusers.conf", "lib/sysusers.d/pleiad.conf")
 	add(r.completion("bash"), "share/bash-completion/completions/pleiad")

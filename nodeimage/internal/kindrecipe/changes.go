@@ -28,6 +28,14 @@ func (r *Recipe) Apply(c Changes) error {
 	} else if c.Version != "" && c.Version != r.Version {
 		errs = append(errs, Origin{path: "--version"}.Errorf("unknown version %q, available: %s; name the software of another with --source or --package", c.Version, r.Version))
 	}
+	if err := errors.Join(append(errs, r.applyFlags(c))...); err != nil {
+		return err
+	}
+	return r.requireSources()
+}
+
+func (r *Recipe) applyFlags(c Changes) error {
+	var errs []error
 	for _, text := range c.Repositories {
 		errs = append(errs, r.addRepository(text))
 	}
@@ -37,12 +45,15 @@ func (r *Recipe) Apply(c Changes) error {
 	for _, text := range c.Sources {
 		errs = append(errs, r.replaceSource(text))
 	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	r.Sources = slices.DeleteFunc(r.Sources, func(s Source) bool { return s.Optional && !s.supplied() })
+	return errors.Join(errs...)
+}
+
+// requireSources drops the optional sources that nobody has supplied, and refuses the others.
+func (r *Recipe) requireSources() error {
+	var errs []error
+	r.Sources = slices.DeleteFunc(r.Sources, func(s Source) bool { return s.Optional && !s.Supplied() })
 	for _, s := range r.Sources {
-		if !s.supplied() {
+		if !s.Supplied() {
 			errs = append(errs, s.Origin.Errorf("pass --source %s=FILE, URL#sha256=HEX or apt:PACKAGE: %s", s.Name, strings.TrimSpace(s.Hint)))
 		}
 	}

@@ -44,7 +44,7 @@ var (
 )
 
 func (r *Recipe) check() error {
-	errs := []error{imageVersion.check(r.Origin.At("version"), r.Version)}
+	var errs []error
 	if r.VersionFrom != "" && !slices.ContainsFunc(r.Packages, func(p Package) bool { return p.Name == r.VersionFrom }) {
 		errs = append(errs, r.Origin.At("versionFrom").Errorf("%.60q is not in packages; add it there, or correct the name", r.VersionFrom))
 	}
@@ -151,7 +151,7 @@ func (s *Source) load(earlier []Source) error {
 	switch {
 	case s.File != "" && s.URL != "":
 		errs = append(errs, s.Origin.At("url").Errorf("a source has either a file or a url; remove one"))
-	case s.supplied():
+	case s.Supplied():
 		errs = append(errs, s.checkContent())
 	case s.Hint == "" && !s.Optional:
 		errs = append(errs, s.Origin.Errorf("the source has no file and no url; add one, or a hint that tells the operator where to get it"))

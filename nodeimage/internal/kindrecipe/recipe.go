@@ -95,7 +95,8 @@ type Source struct {
 	Origin Origin
 }
 
-func (s Source) supplied() bool { return s.File != "" || s.URL != "" }
+// Supplied reports whether the source has a file or an address.
+func (s Source) Supplied() bool { return s.File != "" || s.URL != "" }
 
 // Install maps names in an archive to paths in the image. The empty name is the source's file itself.
 type Install map[string]string
@@ -153,6 +154,14 @@ func Check(folder fs.FS) (*Recipe, error) {
 		return nil, err
 	}
 	r.Suite = cmp.Or(r.Suite, "bookworm")
+	if err := errors.Join(imageVersion.check(r.Origin.At("version"), r.Version), r.loadParts(folder)); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// loadParts validates all keys but the version, and the files that they name.
+func (r *Recipe) loadParts(folder fs.FS) error {
 	errs := []error{r.check()}
 	for i := range r.Repositories {
 		repo := &r.Repositories[i]
@@ -169,9 +178,5 @@ func Check(folder fs.FS) (*Recipe, error) {
 		s.Origin, s.Folder = r.Origin.item("sources", i), folder
 		errs = append(errs, s.load(r.Sources[:i]))
 	}
-	errs = append(errs, r.loadScript(folder), r.listFiles(folder))
-	if err := errors.Join(errs...); err != nil {
-		return nil, err
-	}
-	return r, nil
+	return errors.Join(append(errs, r.loadScript(folder), r.listFiles(folder))...)
 }

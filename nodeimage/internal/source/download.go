@@ -75,6 +75,27 @@ func (d Downloads) Get(ctx context.Context, address, sum string, progress func(i
 	if err := os.MkdirAll(d.Dir, 0o755); err != nil {
 		return "", err
 	}
+	u, err := url.Parse(address)
+	if err != nil {
+		return "", errors.New("the address is not a URL") // it may contain a secret
+	}
+	return file, Download(ctx, d.Client, address, progress, func(r io.Reader) error { return Save(file, r, publicPart(u), sum) })
+}
+
+// publicPart returns an address without the parts that may be secret.
+func publicPart(u *url.URL) string { return u.Scheme + "://" + u.Host + u.Path }
+
+// StatusError means that a server has answered, but not with the file.
+type StatusError struct {
+	Name, Status string
+	Code         int
+}
+
+func (e *StatusError) Error() string { return e.Name + ": the server answered " + e.Status }
+
+// Download passes the content of an address to use. Unless progress is nil, it reports the number of
+// bytes received.
+func Download(ctx context.Context, client *http.Client, address string, progress func(int64), use func(io.Reader) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stalled := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
@@ -82,27 +103,27 @@ func (d Downloads) Get(ctx context.Context, address, sum string, progress func(i
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return "", err
+		return err
 	}
 	// Otherwise the client would decompress a .tar.gz that a server labels as encoded.
 	req.Header.Set("Accept-Encoding", "identity")
-	name := req.URL.Scheme + "://" + req.URL.Host + req.URL.Path // the rest may be a secret
-	resp, err := d.Client.Do(req)
+	resp, err := client.Do(req)
 	if failure, ok := errors.AsType[*url.Error](err); ok {
 		err = failure.Err
 	}
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", name, err)
+		return fmt.Errorf("%s: %w", publicPart(req.URL), err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("%s: the server answered %s", name, resp.Status)
+		return &StatusError{publicPart(req.URL), resp.Status, resp.StatusCode}
 	}
-	body := &countingReader{r: resp.Body, report: func(total int64) {
+	return use(&countingReader{r: resp.Body, report: func(total int64) {
 		stalled.Reset(stallTimeout)
-		progress(total)
-	}}
-	return file, Save(file, body, name, sum)
+		if progress != nil {
+			progress(total)
+		}
+	}})
 }
 
 type countingReader struct {
