@@ -212,6 +212,21 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Clusters.Create(ctx, id, types.ClusterCreateSpec{}); return err },
 		func() error { _, err := c.Clusters.Resize(ctx, id, types.ClusterResizeOperation{}); return err },
 		func() error {
+			_, err := c.Clusters.CheckUpgrade(ctx, id, types.ClusterUpgradeCheckSpec{})
+			return err
+		},
+		func() error {
+			_, err := c.Images.RollOut(ctx, id, types.ImageRolloutSpec{})
+			return err
+		},
+		func() error {
+			body, err := c.Images.SBOM(ctx, id)
+			if err != nil {
+				return err
+			}
+			return body.Close()
+		},
+		func() error {
 			_, err := c.Clusters.ChangeVersion(ctx, id, types.ClusterChangeVersionOperation{})
 			return err
 		},

@@ -43,6 +43,11 @@ func (k Clusters) ChangeVersion(ctx context.Context, id string, op types.Cluster
 	return k.c.create(ctx, at("clusters", id, "change_version"), op)
 }
 
+// CheckUpgrade looks for what stands in the way of ChangeVersion. Its task fails if it finds something.
+func (k Clusters) CheckUpgrade(ctx context.Context, id string, spec types.ClusterUpgradeCheckSpec) (*types.Task, error) {
+	return k.c.create(ctx, at("clusters", id, "check_upgrade"), spec)
+}
+
 // ChangeAddOns enables, disables or configures add-ons of a cluster.
 func (k Clusters) ChangeAddOns(ctx context.Context, id string, change types.AddOnChange) (*types.Task, error) {
 	return k.c.create(ctx, at("clusters", id, "add-ons"), change)

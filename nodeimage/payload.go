@@ -91,8 +91,8 @@ func chooseFormats(names []string, arch string) ([]string, error) {
 
 // payloads builds all formats in parallel, links them into dir, and returns their manifest.
 func (b *builder) payloads(ctx context.Context, node entry, dir string) (archive.Manifest, error) {
-	group, ctx := errgroup.WithContext(ctx)
-	machine := sync.OnceValues(func() (entry, error) { return b.machine(ctx, node) })
+	group, gctx := errgroup.WithContext(ctx)
+	machine := sync.OnceValues(func() (entry, error) { return b.machine(gctx, node) })
 	parts := make([]archive.Manifest, len(b.options.Formats))
 	for i, name := range b.options.Formats {
 		group.Go(func() (err error) {
@@ -102,7 +102,7 @@ func (b *builder) payloads(ctx context.Context, node entry, dir string) (archive
 					return err
 				}
 			}
-			e, err := b.payload(ctx, name, from)
+			e, err := b.payload(gctx, name, from)
 			if err != nil {
 				return err
 			}
@@ -123,7 +123,13 @@ func (b *builder) payloads(ctx context.Context, node entry, dir string) (archive
 			m.Created = part.Created
 		}
 	}
-	return m, nil
+	var disk entry
+	if anyBootable(b.options.Formats) {
+		disk, _ = machine() // its payloads have been built
+	}
+	list, err := sbomPayload(ctx, b, m, node, disk, dir)
+	m.Payloads = append(m.Payloads, list)
+	return m, err
 }
 
 // payload builds the files of one format. This stage adds the agent.

@@ -91,6 +91,10 @@ type Cluster struct {
 	BackupSchedule BackupSchedule `json:"backupSchedule,omitzero"`
 	// Whether a change of version was canceled, so that nodes of the previous image stay.
 	UpgradeCanceled bool `json:"upgradeCanceled,omitempty"`
+	// When the cluster upgrades itself to the image of its type. Omitted if it does not.
+	UpgradeWindow string `json:"upgradeWindow,omitempty"`
+	// Newest image that supersedes the cluster's. Omitted unless that one is outdated.
+	NewerImage *NewerImage `json:"newerImage,omitempty"`
 	// TaskID is the running task, if any.
 	TaskID string `json:"taskId,omitempty"`
 	// When a refresh of the cluster was last requested, in milliseconds since the Unix epoch.

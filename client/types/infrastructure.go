@@ -68,6 +68,10 @@ type Image struct {
 	Node *NodeImage `json:"nodeImage,omitempty"`
 	// Formats are the payload formats in the file, e.g. "lxd".
 	Formats []string `json:"formats,omitempty"`
+	// Whether the file has a list of its software.
+	HasSBOM bool `json:"hasSbom,omitempty"`
+	// Newest image that supersedes this one. Omitted unless this one is outdated.
+	NewerImage *NewerImage `json:"newerImage,omitempty"`
 	// Hosts is the state of the image's copy on each host, by host id.
 	Hosts map[string]ImageCopy `json:"hosts,omitempty"`
 	// Replicas are the sorted ids of the servers that have the uploaded file.

@@ -45,7 +45,7 @@ func backupRoute(s *server, o huma.Operation) {
 func fileRoute(s *server, o huma.Operation, contentType string, h http.HandlerFunc) {
 	failure := s.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[model.Error](), true, "Error")
 	o.Responses = map[string]*huma.Response{
-		"200": {Description: "The backup.",
+		"200": {Description: "The file.",
 			Content: map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString}}}},
 		"default": {Description: "Error",
 			Content: map[string]*huma.MediaType{"application/json": {Schema: failure}}},

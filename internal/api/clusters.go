@@ -53,14 +53,15 @@ var clusters = &noun[model.Cluster]{
 			v.ExtendedProperties = map[string]string{}
 		}
 	},
-	relate: func(ctx context.Context, from objects, v *model.Cluster) error {
+	relate: func(ctx context.Context, from objects, v *model.Cluster) (err error) {
 		if from.observer != nil {
 			*v = from.observer.Observe(v)
 		}
 		if subnet, err := subnets.source(from).Get(ctx, v.SubnetID); err == nil { // it may be gone with the cluster
 			v.Warnings = append(v.Warnings, v.PropertyWarnings(subnet)...)
 		}
-		return nil
+		v.NewerImage, err = newerImage(ctx, from, v.ImageID)
+		return err
 	},
 }
 
@@ -77,9 +78,10 @@ func clusterRoutes(s *server) {
 			return s.Clusters.CreateCluster(ctx, id, spec)
 		})
 	get(s, n.op("getCluster", "GET /v1/clusters/{id}", "Show a cluster"), n)
-	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change the settings, flavors, data disks or outbound access of a cluster (omitted fields keep their value)"), n, s.Clusters.UpdateCluster)
+	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change the settings, flavors, data disks, upgrade window or outbound access of a cluster (omitted fields keep their value)"), n, s.Clusters.UpdateCluster)
 	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of nodes of one role of a cluster"), n, s.Clusters.ResizeCluster)
 	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
+	checkUpgradeRoute(s)
 	resumeClusterRoute(s)
 	act(s, n.op("triggerMaintenance", "POST /v1/clusters/{id}/trigger_maintenance", "Check a cluster now and repair it if necessary"), n, s.Clusters.TriggerMaintenance)
 	deleteClusterRoute(s)

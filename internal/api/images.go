@@ -39,7 +39,7 @@ var images = &noun[model.Image]{
 			v.Node = &node
 		}
 	},
-	relate: func(ctx context.Context, from objects, v *model.Image) error {
+	relate: func(ctx context.Context, from objects, v *model.Image) (err error) {
 		v.Warnings = append(v.Warnings, from.images.ImageWarnings(v.ID)...)
 		if r := rightsOf(ctx); !r.onSystem(policy.View) {
 			v.Hosts, v.Replicas = nil, nil
@@ -47,7 +47,10 @@ var images = &noun[model.Image]{
 				v.RoleBindings, v.ResourceVersion = nil, "" // they may name users of other tenants
 			}
 		}
-		return nil
+		if v.Node != nil {
+			v.NewerImage, err = newerImage(ctx, from, v.ID)
+		}
+		return err
 	},
 }
 
@@ -60,6 +63,8 @@ func imageRoutes(s *server) {
 	uploadImageRoute(s, images.op("createImage", "POST /v1/images", "Upload an image"))
 	get(s, images.op("getImage", "GET /v1/images/{id}", "Show an image"), images)
 	act(s, images.op("deleteImage", "DELETE /v1/images/{id}", "Delete an image"), images, s.Images.DeleteImage)
+	rollOutRoute(s)
+	sbomRoute(s)
 	roleRoutes(s, "Image", images, func(i model.Image) []model.RoleBinding { return i.RoleBindings })
 	listIn(s, images.op("listImageTasks", "GET /v1/images/{id}/tasks", "List the tasks of an image"), images, "entityId", tasks, "state")
 }

@@ -256,6 +256,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 		{"POST /v1/clusters/cluster/recovery", `{"backupId":"{id}"}`},
 		{"POST /v1/clusters/cluster/restore", `{"backupId":"{id}"}`},
 		{"POST /v1/clusters/cluster/change_version", `{"newImageId":"{id}"}`},
+		{"POST /v1/clusters/cluster/check_upgrade", `{"newImageId":"{id}"}`},
 		{"POST /v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES","imageId":"{id}"}`},
 		{"POST /v1/disks/persistent-disk/assign", `{"clusterId":"{id}"}`},
 		{"POST /v1/vms/vm/attach_disk", `{"diskId":"{id}"}`},
@@ -284,7 +285,7 @@ func TestForeignObjectsDoNotExist(t *testing.T) {
 func TestIDsInBodiesAreChecked(t *testing.T) {
 	// The controller checks subnets against the project, and only operators name owners and hosts.
 	sharedNouns := []string{"SubnetID", "AdditionalSubnetIDs", "AvailabilityZoneID", "ZoneID"}
-	ofOperators := []string{"HostCreateSpec", "HostUpdateSpec", "SubnetCreateSpec", "SubnetUpdateSpec"}
+	ofOperators := []string{"HostCreateSpec", "HostUpdateSpec", "ImageRolloutSpec", "SubnetCreateSpec", "SubnetUpdateSpec"}
 	schemas, checked := newFixture(t).api.huma.OpenAPI().Components.Schemas, 0
 	for name := range schemas.Map() {
 		if !strings.HasSuffix(name, "Spec") && !strings.HasSuffix(name, "Operation") || slices.Contains(ofOperators, name) {

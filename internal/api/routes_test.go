@@ -130,6 +130,7 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/clusters/{id}/pools":                     "CreatePool cluster db",
 		"POST /v1/clusters/{id}/pools/{pool}/resize":       "ResizePool cluster db &{0 3 0}",
 		"DELETE /v1/clusters/{id}/pools/{pool}":            "DeletePool cluster db {false 0}",
+		"POST /v1/images/{id}/roll_out":                    "RollOutImage image 2",
 		"POST /v1/clusters/{id}/actions":                   "RunAction cluster switchover",
 		"DELETE /v1/clusters/{id}/logins/{login}":          "DeleteLogin cluster shop",
 		"POST /v1/warm-pools":                              "CreateWarmPool a 2",

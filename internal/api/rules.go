@@ -175,14 +175,16 @@ var rules = map[string]rule{
 	"POST /v1/subnets/{id}/set_default":    need(policy.Change, subnets),
 	"DELETE /v1/subnets/{id}":              need(policy.Delete, subnets),
 
-	"GET /v1/images":            anyUser,
-	"POST /v1/images":           onSystem(policy.Create),
-	"GET /v1/images/{id}":       need(policy.View, images),
-	"GET /v1/images/{id}/tasks": need(policy.View, images),
-	"GET /v1/images/{id}/iam":   need(policy.View, images),
-	"POST /v1/images/{id}/iam":  need(policy.Grant, images),
-	"PATCH /v1/images/{id}/iam": need(policy.Grant, images),
-	"DELETE /v1/images/{id}":    need(policy.Delete, images),
+	"GET /v1/images":                anyUser,
+	"POST /v1/images":               onSystem(policy.Create),
+	"GET /v1/images/{id}":           need(policy.View, images),
+	"GET /v1/images/{id}/tasks":     need(policy.View, images),
+	"GET /v1/images/{id}/sbom":      need(policy.View, images),
+	"POST /v1/images/{id}/roll_out": onSystem(policy.Change),
+	"GET /v1/images/{id}/iam":       need(policy.View, images),
+	"POST /v1/images/{id}/iam":      need(policy.Grant, images),
+	"PATCH /v1/images/{id}/iam":     need(policy.Grant, images),
+	"DELETE /v1/images/{id}":        need(policy.Delete, images),
 
 	"GET /v1/tenants":                           anyUser,
 	"POST /v1/tenants":                          onSystem(policy.Administer),
@@ -245,6 +247,7 @@ var rules = map[string]rule{
 	"PATCH /v1/clusters/{id}":                    need(policy.Grant, clusters), // mirrors decide what privileged pods run
 	"POST /v1/clusters/{id}/resize":              need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/change_version":      need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/check_upgrade":       need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/add-ons":             need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/resume":              need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/trigger_maintenance": need(policy.Change, clusters),
@@ -399,6 +402,8 @@ func referencesOf(body any) (all []reference) {
 		add(need(policy.Use, clusterBackups), b.BackupID)
 	case model.ClusterChangeVersionOperation:
 		add(need(policy.Use, images), b.NewImageID)
+	case model.ClusterUpgradeCheckSpec:
+		all = referencesOf(b.ClusterChangeVersionOperation)
 	case model.VMCreateSpec:
 		add(need(policy.Use, images), b.SourceImageID)
 		localities = slices.Concat(b.Affinities, b.AntiAffinities)

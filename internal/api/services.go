@@ -55,6 +55,8 @@ type Services struct {
 	Clusters        Clusters
 	ClusterActions  ClusterActions
 	ClusterLogins   ClusterLogins
+	Upgrades        Upgrades
+	SBOMs           SBOMs
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
@@ -107,6 +109,8 @@ func ServicesOf(c *control.Controller) Services {
 		Clusters:        c.Clusters,
 		ClusterActions:  c.Actions,
 		ClusterLogins:   c.Logins,
+		Upgrades:        c.Upgrades,
+		SBOMs:           c.Images,
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,

@@ -41,7 +41,7 @@ var sizes = map[string]size{
 	"fingerprint": wordSize, "registry": wordSize, "subject": wordSize, "type": wordSize, "unit": wordSize, "version": wordSize,
 	"AttachedDiskCreateSpec.id": wordSize, "AttachedDiskCreateSpec.state": wordSize,
 
-	"addOns": wordsSize, "additionalSubnetIds": wordsSize, "disable": wordsSize, "dnsServerAddresses": wordsSize, "enable": wordsSize,
+	"addOns": wordsSize, "additionalSubnetIds": wordsSize, "clusterIds": wordsSize, "disable": wordsSize, "dnsServerAddresses": wordsSize, "enable": wordsSize,
 	"items": wordsSize, "names": wordsSize, "networks": wordsSize, "nodes": wordsSize, "subnets": wordsSize, "usageTags": wordsSize,
 	"securityGroups":    {characters: 255, items: 200},
 	"survivors":         {characters: 255, items: 2},

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -44,6 +43,7 @@ var clusters = resource[types.Cluster, client.Clusters]{
 		{"Root disks", func(c types.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
 	}),
 	scripted: map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
+	optional: []column[types.Cluster]{clusterOutdated},
 	fetched:  rolesColumn,
 	state:    func(c types.Cluster) string { return string(c.State) },
 	list:     client.Clusters.List,
@@ -52,12 +52,16 @@ var clusters = resource[types.Cluster, client.Clusters]{
 	tasks:    client.Clusters.Tasks,
 }
 
-// clusterChoices are the values that only some types have.
+// clusterChoices are the values that only some clusters have.
 var clusterChoices = []column[types.Cluster]{
 	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
 	{"Disks grow to", func(c types.Cluster) string { return gigabytesText(c.DataDiskLimitGB) }},
 	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},
+	{"Upgrade window", func(c types.Cluster) string { return c.UpgradeWindow }},
+	clusterOutdated,
 }
+
+var clusterOutdated = column[types.Cluster]{"Outdated by", func(c types.Cluster) string { return newerText(c.NewerImage) }}
 
 // printCluster prints the details of a cluster, for people in the words of its type.
 func printCluster(ctx context.Context, out *printer, api *client.Client, c *types.Cluster) error {
@@ -219,57 +223,6 @@ A resize supersedes one that is still running. "pleiad task cancel" returns to t
 
 func countTrue(conditions ...bool) int {
 	return len(slices.DeleteFunc(conditions, func(holds bool) bool { return !holds }))
-}
-
-func clusterChangeVersion(s *session) *cobra.Command {
-	var noWait, harden bool
-	var image string
-	var drain drainFlags
-	c := clusters.objectCommand(s, "change-version", "Upgrade a cluster", func(ctx context.Context, api *client.Client, args []string) error {
-		o, err := drain.options()
-		if err != nil {
-			return err
-		}
-		found, err := clusters.find(ctx, s, args[0])
-		if err != nil {
-			return err
-		}
-		if err := s.prompt.ask(question{flag: "image-id", prompt: "Node image (id or name)", value: &image}); err != nil {
-			return err
-		}
-		to, err := images.find(ctx, s, image)
-		if err != nil {
-			return err
-		}
-		version := "an unknown version"
-		if to.Node != nil {
-			version = to.Node.Version
-		}
-		if err := s.prompt.confirm(fmt.Sprintf("change cluster %s from %s to %s (image %s) and delete the data that is stored only on its nodes",
-			found.Name, found.Version, version, to.Name)); err != nil {
-			return err
-		}
-		task, err := api.Clusters.ChangeVersion(ctx, found.ID, types.ClusterChangeVersionOperation{
-			NewImageID: to.ID, Harden: harden, Force: o.Force, DrainTimeoutSeconds: o.TimeoutSeconds,
-		})
-		if err != nil {
-			return err
-		}
-		return s.clusterTask(ctx, task, "Changing", found.Name, noWait)
-	})
-	c.Aliases = []string{"upgrade"}
-	c.Long = `Upgrade a cluster by replacing its nodes, one by one, by nodes of another image. The control
-plane comes first. Workers are drained. A database with one server, or a Spark master, is down
-while it is replaced.
-
-The hosts need room for one additional node. The project's quota does not.`
-	c.Example += " --image-id kubernetes-v1.37.1"
-	c.Flags().StringVarP(&image, "image-id", "i", "", "`ID|NAME` of the new node image")
-	drain.add(c)
-	noWaitFlag(c, &noWait)
-	images.completeFlag(s, c, "image-id")
-	c.Flags().BoolVar(&harden, "harden", false, "turn on Pod Security, the audit log and the encryption of secrets in a cluster from an earlier version of Pleiad")
-	return c
 }
 
 func clusterResume(s *session) *cobra.Command {

@@ -18,13 +18,14 @@ type updateFlags struct {
 	settings, flavors          []string
 	masterFlavor, workerFlavor string
 	diskLimit                  int
+	upgradeWindow              string
 	egress                     egressFlags
 	noWait                     bool
 }
 
 func clusterUpdate(s *session) *cobra.Command {
 	var f updateFlags
-	c := clusters.objectCommand(s, "update", "Change a cluster's settings, flavors, data disks or outbound access", nil)
+	c := clusters.objectCommand(s, "update", "Change a cluster's settings, flavors, data disks, upgrade window or outbound access", nil)
 	c.Long = `Change a running cluster. Whatever has no flag stays as it is.
 
 New settings reach one node at a time, and the primary last. "pleiad kind show" says which need a
@@ -35,6 +36,7 @@ they are in use, and never shrink.
 Certificates, proxies and registry mirrors add to those of the deployment. An empty value removes one.`
 	c.Example = `  pleiad cluster update db --data-disk-size 100 --data-disk-limit 500
   pleiad cluster update db --vm-flavor large --set sharedBuffersMb=2048
+  pleiad cluster update demo --upgrade-window "Sat,Sun 02:00-06:00 Europe/Berlin"
   pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
@@ -67,6 +69,7 @@ Certificates, proxies and registry mirrors add to those of the deployment. An em
 		set.StringVarP(&f.masterFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes")
 		set.StringVarP(&f.workerFlavor, "worker-vm-flavor", "W", "", "`FLAVOR` of the workers in all pools")
 		set.StringSliceVar(&f.flavors, "flavor", nil, "flavor of one role or pool as `NAME=FLAVOR`; may be repeated")
+		set.StringVar(&f.upgradeWindow, "upgrade-window", "", "weekly `PERIOD` in which the cluster upgrades itself to the image of its type; \"\" turns that off")
 	})
 	noWaitFlag(c, &f.noWait)
 	f.egress.add(c, "Outbound access")
@@ -100,10 +103,13 @@ func (f *updateFlags) parse(c *cobra.Command, cl *types.Cluster) (err error) {
 	if c.Flags().Changed("data-disk-limit") {
 		spec.DataDiskLimitGB = &f.diskLimit
 	}
+	if c.Flags().Changed("upgrade-window") {
+		spec.UpgradeWindow = &f.upgradeWindow
+	}
 	if c.Flags().Changed("data-disk-size") && spec.DataDiskGB < 1 {
 		return usagef("--data-disk-size must be at least 1 (was %d)", spec.DataDiskGB)
 	}
-	if !f.changesNodes() && spec.Egress == (types.EgressUpdate{}) {
+	if !f.changesNodes() && spec.UpgradeWindow == nil && spec.Egress == (types.EgressUpdate{}) {
 		return usagef("nothing to change: use at least one flag, such as --set or --trust-bundle")
 	}
 	return nil

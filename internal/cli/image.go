@@ -51,6 +51,7 @@ var images = resource[types.Image, client.Images]{
 		{"Failed copies", failedCopies},
 		{"Conditions", func(i types.Image) string { return conditionsText(i.Conditions) }},
 	},
+	optional: []column[types.Image]{{"Outdated by", func(i types.Image) string { return newerText(i.NewerImage) }}},
 	forPeople: []column[types.Image]{
 		{"Format", func(i types.Image) string { return strings.Join(i.Formats, ", ") }},
 	},
@@ -74,7 +75,7 @@ func failedCopies(i types.Image) string {
 func init() { register(forOperators, imageCommand) }
 
 func imageCommand(s *session) *cobra.Command {
-	return images.command(s, imageCreate(s), imageBuild(s), iamCommand(s, images))
+	return images.command(s, imageCreate(s), imageBuild(s), imageRollOut(s), imageSBOM(s), iamCommand(s, images))
 }
 
 func imageCreate(s *session) *cobra.Command {

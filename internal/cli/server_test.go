@@ -183,6 +183,8 @@ func (s *testServer) config() api.Config {
 			WarmPools:       fakePools{},
 			ClusterActions:  fakeOperations{},
 			ClusterLogins:   fakeOperations{},
+			Upgrades:        fakeUpgrades{},
+			SBOMs:           fakeUpgrades{},
 			Hosts:           &fakeHosts{ids: ids, requests: s.requests},
 			Orphans:         &fakeOrphans{},
 			Subnets:         &fakeSubnets{ids: ids, requests: s.requests},

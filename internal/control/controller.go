@@ -27,6 +27,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
+	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
@@ -128,6 +129,7 @@ type Controller struct {
 	Clusters   *clusters.Service
 	Actions    *actions.Service
 	Logins     *logins.Service
+	Upgrades   *upgrades.Service
 	Photon     *photon.Service
 	AddOns     *addons.Service
 	Monitoring *monitoring.Service
@@ -228,6 +230,7 @@ func New(cfg Config) *Controller {
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
 		observed.Track(&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity}))
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
+	runner.Register(upgrades.Checker{Core: core}, upgrades.Follower{Core: core}, upgrades.Roller{Core: core})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
@@ -266,6 +269,7 @@ func New(cfg Config) *Controller {
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,
 		Actions:    &actions.Service{Base: base, Writer: users, Clusters: core},
+		Upgrades:   &upgrades.Service{Core: core, Writer: users},
 		Logins:     &logins.Service{Core: core, Writer: users},
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},

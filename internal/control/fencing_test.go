@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
+	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
 	"github.com/pleiad/pleiad/internal/control/files/drift"
@@ -53,6 +54,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{}, &changelogs.Reconciler{}, &buckets.Keeper{}, &buckets.Sweeper{},
 		&webhooks.Announcer{}, &webhooks.Courier{}, &webhooks.Sweeper{}, &drift.Reconciler{},
+		&upgrades.Checker{}, &upgrades.Follower{}, &upgrades.Roller{},
 	} {
 		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))
 	}

@@ -61,6 +61,7 @@ type Cluster struct {
 	Template
 	Pools           map[string]Pool       `json:"pools,omitzero" file:"clears" doc:"All further pools of workers, by name."`
 	DataDiskLimitGB *int                  `json:"dataDiskLimitGb,omitzero" file:"clears" input:"gigabytes 0..65536" doc:"Size up to which the data disks grow by themselves."`
+	UpgradeWindow   *string               `json:"upgradeWindow,omitzero" file:"clears" input:"text ..200" doc:"When it upgrades itself to the image of its type, such as Sat 02:00-06:00 UTC."`
 	BackupSchedule  *model.BackupSchedule `json:"backups,omitzero" doc:"Schedule of backups."`
 	EtcdCluster     string                `json:"etcdCluster,omitzero" file:"fixed" ref:"Cluster" doc:"Cluster whose etcd nodes it uses."`
 	EndpointIP      string                `json:"endpointIp,omitzero" file:"fixed" doc:"Floating address of its API. Default: any free one."`

@@ -28,6 +28,7 @@ var cancelEffects = map[string]string{
 	OpResumeCluster:        "stop the work that it resumed",
 	OpUpdateCluster:        "return the cluster to its previous settings and flavors",
 	OpRunAction:            "interrupt the action, and leave what it has done",
+	OpRollOutImage:         "start no more upgrades, and let the running ones finish",
 	OpCreateBackup:         "discard the backup",
 	OpCreateVM:             "delete the VM",
 	OpCreateDisk:           "delete the disk",

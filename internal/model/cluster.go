@@ -122,7 +122,11 @@ type Cluster struct {
 	// DrainTimeoutSeconds applies to the running task, like ForceDrain. Use DrainTimeout to read it.
 	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" client:"-" doc:"How long the task waits for the drain of a node before it fails. It is 1800 if omitted."`
 	// UpgradeCanceled keeps nodes of another image from being replaced for that reason.
-	UpgradeCanceled bool `json:"upgradeCanceled,omitempty" doc:"Whether a change of version was canceled, so that nodes of the previous image stay."`
+	UpgradeCanceled bool                 `json:"upgradeCanceled,omitempty" doc:"Whether a change of version was canceled, so that nodes of the previous image stay."`
+	UpgradeWindow   string               `json:"upgradeWindow,omitempty" doc:"When the cluster upgrades itself to the image of its type. Omitted if it does not." example:"Sat,Sun 02:00-06:00 Europe/Berlin"`
+	UpgradeCheck    *RunningUpgradeCheck `json:"runningUpgradeCheck,omitempty" client:"-"`
+	// NewerImage is computed for each answer.
+	NewerImage *NewerImage `json:"newerImage,omitempty" doc:"Newest image that supersedes the cluster's. Omitted unless that one is outdated."`
 	// DeleteVolumes is set when the cluster is being deleted together with its volumes.
 	DeleteVolumes bool `json:"deleteVolumes,omitempty" client:"-"`
 	// TaskID is the running task, if any.

@@ -16,6 +16,8 @@ type ClusterUpdateSpec struct {
 	Flavors         map[string]string `json:"flavors,omitempty" maxProperties:"64" doc:"Flavors by the name of a role or a pool. They take precedence over vmFlavor."`
 	DataDiskGB      int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks, which can only grow."`
 	DataDiskLimitGB *int              `json:"dataDiskLimitGb,omitempty" minimum:"0" maximum:"65536" doc:"Size up to which the data disks grow by themselves. 0 turns that off."`
+
+	UpgradeWindow *string `json:"upgradeWindow,omitempty" maxLength:"200" doc:"When the cluster upgrades itself to the image of its type, as [DAYS] HH:MM-HH:MM [ZONE]. An empty value turns that off."`
 }
 
 // RunningUpdate is a change of settings or flavors that has not reached all nodes.

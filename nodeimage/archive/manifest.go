@@ -70,6 +70,8 @@ const (
 	VMDK Format = "vmdk"
 	// Template is the name or inventory path of a template that vCenter already has.
 	Template Format = "vsphere-template"
+	// SBOM lists the image's software, as CycloneDX in JSON. It is not for hosts.
+	SBOM Format = "cyclonedx-json"
 )
 
 // Plain is the Kind of images that are not for cluster nodes. Unknown is the value

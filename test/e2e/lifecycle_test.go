@@ -44,10 +44,12 @@ func testLifecycle(t *testing.T, b *box) {
 	})
 	t.Run("upgrade", func(t *testing.T) {
 		testImageChange(t, b, "plain", b.image)
+		testRollout(t, b, "plain")
 		b.kube(t, "plain", "get", "namespace", "after")
 	})
 	b.run(t, 5*time.Minute, "cluster", "delete", "plain")
 	b.run(t, time.Minute, "image", "delete", "again")
+	b.run(t, time.Minute, "image", "delete", "newest")
 }
 
 func testSharedEtcdBriefly(t *testing.T, b *box) {

@@ -29,7 +29,7 @@ const (
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
 	{"internal/input"},
-	{"internal/input/userfile"},
+	{"internal/input/userfile", "internal/input/window"},
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
 	{"internal/model", "internal/version", "internal/server/settings"},
 	{"internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
@@ -76,7 +76,7 @@ var rooms = [][]string{
 	{"internal/control/cluster/admission"},
 	{"internal/control/cluster/updates", "internal/control/cluster/actions"},
 	{"internal/control/cluster/clusters"},
-	{"internal/control/cluster/monitoring", "internal/control/cluster/logins"},
+	{"internal/control/cluster/monitoring", "internal/control/cluster/logins", "internal/control/cluster/upgrades"},
 	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups", "internal/control/cluster/photon"},
 	{"internal/control/files/objects", "internal/control/files/rehearsal"},
 	{"internal/control/files/drift"},
@@ -89,7 +89,7 @@ var rooms = [][]string{
 	{"github.com/pleiad/pleiad"}, // the root package
 	{"docs"},
 	{"nodeimage/internal/source"},
-	{"nodeimage/internal/kindrecipe", "nodeimage/internal/upstream"},
+	{"nodeimage/internal/kindrecipe", "nodeimage/internal/upstream", "nodeimage/internal/sbom"},
 	{"nodeimage"},
 	{"internal/cli"},
 	{"internal/server"},

@@ -319,6 +319,7 @@ export const t = {
       RESUME_CLUSTER: "Pleiad undoes a resize and stops an upgrade. Otherwise, the cluster stays failed.",
       UPDATE_CLUSTER: "The cluster returns to its previous settings and flavors. Its disks stay larger.",
       RUN_CLUSTER_ACTION: "Pleiad interrupts the action, and leaves what it has done.",
+      ROLL_OUT_IMAGE: "Pleiad starts no more upgrades. The running ones finish.",
       CREATE_BACKUP: "Pleiad discards the backup.",
       CREATE_VM: "Pleiad deletes the VM.",
       CREATE_DISK: "Pleiad deletes the disk.",

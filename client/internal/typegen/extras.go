@@ -6,7 +6,7 @@ var extras = []string{
 	"ConsoleTicket", "VMNetworks",
 
 	// Values of fields. One constant stands for its group.
-	"AddOnPending", "ClientDir", "FlavorVM", "NoAddressLimit", "OptionChange", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
+	"AddOnPending", "ClientDir", "FlavorVM", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
 
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
 	"Cluster.AddOn", "Cluster.NodeDiskGB", "Cluster.Pool",

@@ -292,5 +292,5 @@ const (
 	newCluster       = "All workers are created at once, whatever the batch size. See [what the extended properties do](../use/photon-clients.md#clusters)."
 	noPassword       = "The answer never contains the password."
 	noVirtual        = "Always empty, since there are no virtual subnets."
-	pausedBackground = "Until the system is resumed, the controller deletes no old tasks, removes no orphans, restores no lost control planes, does not autoscale, and does not fill warm pools. Scheduled backups continue."
+	pausedBackground = "Until the system is resumed, the controller deletes no old tasks, removes no orphans, restores no lost control planes, does not autoscale, starts no upgrades, and does not fill warm pools. Scheduled backups continue."
 )

@@ -119,6 +119,8 @@ func (a *agent) record(s plan.Step, began time.Time, err error) {
 	r.Started, r.Ended = began.UnixMilli(), time.Now().UnixMilli()
 	if err != nil {
 		r.State, r.Error = plan.StepFailed, err.Error()
+	} else if a.nodes.Output != nil {
+		r.Output = a.nodes.Output(a.boot, s)
 	}
 	if f, ok := errors.AsType[*Failure](err); ok {
 		r.LogTail = f.Log

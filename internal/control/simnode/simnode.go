@@ -52,6 +52,8 @@ type Nodes struct {
 	// the step; use a *Failure to attach a log. Lanes call Do concurrently. ctx ends when the node stops, or
 	// when a new plan changes or removes the step.
 	Do func(ctx context.Context, node bootstrap.Bootstrap, step plan.Step) error
+	// Output, if set, returns what a command reports when it has succeeded.
+	Output func(node bootstrap.Bootstrap, step plan.Step) string
 	// Observe, if set, returns the observations to include in each report.
 	Observe func() []plan.Observed
 

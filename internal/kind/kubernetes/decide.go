@@ -81,5 +81,6 @@ func (s *situation) setPlans(img images, system *system) ([]model.Condition, map
 	appendBackupSteps(v.Cluster, s.Control.Nodes)
 	s.Mend(func(n *node) *plan.Step { return remedy(v, n) })
 	s.tendEtcd()
+	appendUpgradeCheck(s.Cluster)
 	return egress, addOns
 }

@@ -1,4 +1,4 @@
-import { Disc3, Upload } from "lucide-preact";
+import { Disc3, Download, Upload } from "lucide-preact";
 import { api, on, type Schema } from "../api/client";
 import { images, vms, type Image } from "../api/store";
 import { canOnSystem } from "../api/stream";
@@ -17,6 +17,7 @@ import { Copyable } from "../ui/Copy";
 import { openDialog } from "../ui/Dialog";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
+import { download } from "../ui/save";
 import type { Column } from "../ui/Table";
 import { UploadDialog, UploadProgress } from "./images/Upload";
 import { forNewClustersAction, isForNewClusters } from "./settings/ClusterTypes";
@@ -52,6 +53,7 @@ const columns: Column<Image>[] = [
     node ? software({ type: node.clusterType, version: node.version }) : t.image.plain,
   ),
   optional(t.clusterType.inUse, (image) => (isForNewClusters(image) ? t.default : undefined)),
+  optional(t.image.outdatedBy, (image) => image.newerImage?.name),
   optional(
     t.field.size,
     (image) => image.size,
@@ -66,6 +68,12 @@ const vmsOf = (image: Image) => vms.all.filter((vm) => vm.sourceImageId === imag
 function imageActions(image: Image): Action[] {
   return [
     forNewClustersAction(image),
+    {
+      label: t.image.sbom,
+      icon: Download,
+      when: Boolean(image.hasSbom),
+      run: () => download(`${image.name}.cdx.json`, `/v1/images/${image.id}/sbom`),
+    },
     deleteAction(image, t.image.deleteHelp, () => api.DELETE("/v1/images/{id}", on(image)), {
       blocker: stillHas(image, { vms: vmsOf(image) }),
     }),

@@ -1,13 +1,12 @@
 // The columns of the nouns that appear on several pages.
 import { CircleArrowUp } from "lucide-preact";
-import { clusters, disks, images, vms, type Cluster, type Disk, type VM } from "../api/store";
+import { clusters, disks, vms, type Cluster, type Disk, type VM } from "../api/store";
 import { bytes, GiB } from "../format";
-import { compare } from "../lists";
 import { t } from "../text";
 import { Loading } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { createdColumn, hostColumn, nameColumn, optional, projectColumn, stateColumn } from "./columns";
-import { sizeOf, versionOptions } from "./fields";
+import { sizeOf } from "./fields";
 import { typeTitle } from "./kinds";
 import { linkTo } from "./links";
 import { clusterState, vmState } from "./states";
@@ -19,12 +18,12 @@ export const software = ({ type, version }: Pick<Cluster, "type" | "version">) =
   `${typeTitle(type)} ${version}`;
 
 function Version({ cluster }: { cluster: Cluster }) {
-  const newest = images.get(versionOptions(cluster.type)[0]?.[0])?.nodeImage?.version ?? "";
-  const label = t.cluster.upgradeTo(newest);
+  const newer = cluster.newerImage;
+  const label = t.cluster.upgradeTo(newer?.version === cluster.version ? newer.name : (newer?.version ?? ""));
   return (
     <div class="upgrade">
       <span>{software(cluster)}</span>
-      {compare(newest, cluster.version) > 0 && (
+      {newer && (
         <i role="img" aria-label={label} title={label}>
           <CircleArrowUp />
         </i>

@@ -43,6 +43,8 @@ export const clusterTexts = {
     upgradeHelp:
       "Pleiad replaces the nodes one at a time. A database with one server, or a Spark master, is down while it is replaced.",
     deleteHelp: "This deletes all nodes and everything that runs on them. You cannot undo it.",
+    skipChecks: "Skip the checks",
+    skipChecksHint: "Do not look for removed APIs and disruption budgets first",
     upgradeTo: (version: string) => `Upgrade available: ${version}`,
     keptBackups:
       "Its backups stay in the project: manual ones until you delete them, scheduled ones for 30 days.",
@@ -79,6 +81,9 @@ export const clusterTexts = {
     limit: "Limit of automatic growth in GiB",
     limitHint: "With a limit, the disks grow whenever one is 80% full",
     limitFact: "Disks grow up to",
+    window: "Upgrade window",
+    windowHint:
+      "When the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin",
   },
   kindAction: {
     node: "Node",

@@ -102,6 +102,8 @@ export const infrastructureTexts = {
     allUsers: "All users",
     noneUsable: "There is no image to start a VM from",
     contents: "Contents",
+    outdatedBy: "Outdated by",
+    sbom: "Download SBOM",
     plain: "VM image",
     onHosts: "On hosts",
     replication: "Replication",

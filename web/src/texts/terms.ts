@@ -52,6 +52,8 @@ export const terms: Dictionary = {
   CHANGE_CLUSTER_ADD_ONS: "Change add-ons",
   CHANGE_CLUSTER_VERSION: "Upgrade cluster",
   CHANGE_CLUSTER_VERSION_REPLACE_NODES: "Replace the nodes",
+  CHECK_CLUSTER_UPGRADE: "Check for an upgrade",
+  CHECK_UPGRADE: "Look for obstacles",
   CLAIM_WARM_CLUSTER: "Claim a warm cluster",
   CONFIGURE_CLUSTER: "Enable cluster type",
   CREATE_HOST: "Add host",
@@ -96,11 +98,13 @@ export const terms: Dictionary = {
   UPDATE_PROJECT: "Change project quota",
   UPDATE_QUOTA: "Change quota",
   UPDATE_RESOURCE_TICKET: "Change tenant quota",
+  UPGRADE_CLUSTERS: "Upgrade the clusters",
 
   // Requests in the audit log
   breakGlass: "Get emergency access",
   changeClusterAddOns: "Change add-ons",
   changeClusterVersion: "Upgrade cluster",
+  checkClusterUpgrade: "Check for an upgrade",
   copyDisk: "Clone disk",
   createClusterBackup: "Create backup",
   createHost: "Add host",

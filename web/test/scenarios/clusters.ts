@@ -51,6 +51,8 @@ export default [
       await act(page, "Upgrade", { Version: "v1.37.1" });
       await see(card(page, "Details"), "Kubernetes v1.37.1");
       await seeState(page, "Ready");
+      await act(page, "Change", { "Upgrade window": "Sat 02:00-06:00" });
+      await see(card(page, "Details"), "Sat 02:00-06:00");
 
       await link(tabs(page), "History").click();
       await see(card(page, "History"), "Upgrade cluster");

@@ -119,7 +119,7 @@ func (w *watch) start() {
 	follow(w, store.Projects, "project", roles(policy.ProjectScope),
 		shownIn("resource-ticket", func(p *model.Project) string { return p.ResourceTicket.TenantTicketID }))
 	follow(w, store.Flavors, "flavor", ownKeys)
-	follow(w, store.Images, "image")
+	follow(w, store.Images, "image", superseding)
 	follow(w, store.Zones, "availability-zone")
 	follow(w, store.Subnets, "subnet")
 	follow(w, ledger.Leases, "lease", shownIn("subnet", func(l *model.Lease) string { return l.SubnetID }))
@@ -177,6 +177,12 @@ func roles[T any](scope func(*T) policy.Scope) effect[T] {
 // ownKeys is the effect of a flavor with keys of its own, on the warnings about limits that nothing charges.
 func ownKeys(b *Batch, e store.Event[model.Flavor]) {
 	b.All = b.All || !quota.Plain(cmp.Or(e.New, e.Old).Cost)
+}
+
+// superseding is the effect of a node image that comes or goes, on what shows as outdated.
+func superseding(b *Batch, e store.Event[model.Image]) {
+	counts := func(img *model.Image) bool { return img != nil && img.Node != nil && img.State == model.StateReady }
+	b.All = b.All || counts(e.Old) != counts(e.New)
 }
 
 // creator is the effect of revoking the role of a cluster's creator.

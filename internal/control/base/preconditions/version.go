@@ -59,6 +59,9 @@ func changeable(object any) []any {
 
 func changeableInCluster(c *model.Cluster) []any {
 	values := []any{c.ID, c.ImageID, c.Hardened, c.Settings, c.DataDiskGB, c.DataDiskLimitGB, c.Egress, c.BackupSchedule, c.Logins, c.RoleBindings}
+	if c.UpgradeWindow != "" {
+		values = append(values, c.UpgradeWindow)
+	}
 	for _, p := range append([]model.Pool{{NodeGroup: c.ControlPlane}, {NodeGroup: c.Service}}, c.Pools...) {
 		p.Numbers = nil // a repair changes them
 		if p.Autoscales() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/window"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -27,10 +28,23 @@ func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateS
 	if c.after.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
 		return nil, err
 	}
-	return c, cmp.Or(c.setSettings(spec.Settings), c.setFlavors(spec), c.setDisks(spec))
+	return c, cmp.Or(c.setSettings(spec.Settings), c.setFlavors(spec), c.setDisks(spec), c.setUpgradeWindow(spec.UpgradeWindow))
 }
 
 func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
+
+func (c *change) setUpgradeWindow(text *string) error {
+	if text == nil {
+		return nil
+	}
+	if c.after.UpgradeWindow = strings.TrimSpace(*text); c.after.UpgradeWindow == "" {
+		return nil
+	}
+	if _, err := window.Parse(*text); err != nil {
+		return model.Errorf(model.CodeInvalidEntity, "upgradeWindow: %v", err).WithAction("correct it, or leave it empty for no automatic upgrades")
+	}
+	return nil
+}
 
 func (c *change) setSettings(values map[string]string) error {
 	values, err := c.kind.RespellSettings(values)

@@ -54,8 +54,8 @@ func (s *Service) ResumeSystem(ctx context.Context) (*model.Task, error) {
 }
 
 // BackgroundPaused reports whether the system is paused in either way. That stops the pruning of
-// tasks, the removal of orphans, automatic restores, autoscaling, and the filling of warm pools.
-// Scheduled backups continue.
+// tasks, the removal of orphans, automatic restores, autoscaling, the filling of warm pools, and the
+// start of upgrades by windows and rollouts. Scheduled backups continue.
 func BackgroundPaused(r store.Reader) (bool, error) {
 	d, err := store.Deployments.Get(r, ID)
 	if err != nil {

@@ -102,12 +102,15 @@ func (s *Service) restoreFile(ctx context.Context, img *model.Image, uploaded st
 // describe records what an image's file contains.
 func describe(img *model.Image, f *imagefile.File) {
 	img.Size, img.SHA256, img.Formats = f.Size, f.SHA256, formats(f)
+	_, img.HasSBOM = f.Manifest.Payload(archive.SBOM)
 }
 
 func formats(f *imagefile.File) []string {
 	var all []string
 	for _, p := range f.Manifest.Payloads {
-		all = append(all, string(p.Format))
+		if p.Format != archive.SBOM {
+			all = append(all, string(p.Format))
+		}
 	}
 	return all
 }

@@ -87,6 +87,8 @@ function Summary({ cluster }: { cluster: Cluster }) {
           [t.appLogin.readEndpoint, readEndpoint && <Copyable text={readEndpoint} />],
           [t.tabs.addOns, cluster.addOns?.map((addOn) => addOn.name).join(", ")],
           [t.field.image, linkTo(images, cluster.imageId)],
+          [t.image.outdatedBy, linkTo(images, cluster.newerImage?.id)],
+          [t.update.window, cluster.upgradeWindow],
           [t.field.subnet, linkTo(subnets, cluster.subnetId)],
           [t.cluster.podNetwork, cluster.podCidr],
           [t.cluster.serviceNetwork, cluster.serviceCidr],

@@ -5,7 +5,7 @@ import type { Cluster } from "../../api/store";
 import { flavorOptions, NumberInput } from "../../parts/fields";
 import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";
-import { Select, type Values } from "../../ui/Form";
+import { Input, Select, type Values } from "../../ui/Form";
 import { Notice } from "../../ui/Notice";
 import { groupsOf, type Group } from "./groups";
 import { SettingField } from "./kindFields";
@@ -21,6 +21,7 @@ const withEffect = (setting: Setting): Setting =>
 export function UpdateCluster({ cluster }: { cluster: Cluster }) {
   const [settings, setSettings] = useState<Record<string, string>>({});
   const [flavors, setFlavors] = useState<Record<string, string>>({});
+  const [upgradeWindow, setUpgradeWindow] = useState<string>();
   const kind = kindOf(cluster);
   const groups = groupsOf(cluster).sort((a, b) => Number(Boolean(a.pool)) - Number(Boolean(b.pool)));
   const flavorOf = (group: Group) => flavors[keyOf(group)] ?? group.nodes.flavor;
@@ -34,6 +35,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
     const [size, limit] = [Number(values("size")), Number(values("limit"))];
     if (size > diskSize) body.dataDiskGb = size;
     if (limit !== (cluster.dataDiskLimitGb ?? 0)) body.dataDiskLimitGb = limit;
+    if (upgradeWindow !== undefined) body.upgradeWindow = upgradeWindow;
     return api.PATCH("/v1/clusters/{id}", { ...on(cluster), body });
   }
 
@@ -70,6 +72,12 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
           />
         ))}
       </div>
+      <Input
+        label={text.window}
+        hint={text.windowHint}
+        value={upgradeWindow ?? cluster.upgradeWindow ?? ""}
+        onValue={setUpgradeWindow}
+      />
     </FormDialog>
   );
 }

@@ -138,11 +138,14 @@ function otherVersions({ type, imageId, version, state, upgradeCanceled }: Clust
 }
 
 function Upgrade({ cluster }: { cluster: Cluster }) {
-  const send = (values: Values) =>
-    api.POST("/v1/clusters/{id}/change_version", {
-      ...on(cluster),
-      body: { newImageId: values("image"), ...drainFrom(values) },
-    });
+  // An upgrade must stay the way out of a failed or stuck one.
+  const isChecked = cluster.state === "READY";
+  const send = (values: Values) => {
+    const body = { newImageId: values("image"), ...drainFrom(values) };
+    return isChecked && !values("skipChecks")
+      ? api.POST("/v1/clusters/{id}/check_upgrade", { ...on(cluster), body: { ...body, start: true } })
+      : api.POST("/v1/clusters/{id}/change_version", { ...on(cluster), body });
+  };
   return (
     <FormDialog
       title={t.cluster.upgradeTitle(cluster.name)}
@@ -156,6 +159,9 @@ function Upgrade({ cluster }: { cluster: Cluster }) {
         options={otherVersions(cluster)}
         hint={t.currently(cluster.version)}
       />
+      {isChecked && (
+        <Checkbox name="skipChecks" label={t.cluster.skipChecks} hint={t.cluster.skipChecksHint} />
+      )}
       <DrainOptions />
       <SameCommand
         text={`pleiad cluster change-version ${shellWord(cluster.name)} ${scopeFlags(cluster.projectId)} --image-id IMAGE`}
