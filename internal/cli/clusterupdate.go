@@ -25,7 +25,7 @@ type updateFlags struct {
 
 func clusterUpdate(s *session) *cobra.Command {
 	var f updateFlags
-	c := clusters.objectCommand(s, "update", "Change a cluster's settings, flavors, data disks, upgrade window or outbound access", nil)
+	c := clusters.objectCommand(s, "update", "Change a cluster's settings, flavors, disks, upgrade window and more", nil)
 	c.Long = `Change a running cluster. Whatever has no flag stays as it is.
 
 New settings reach one node at a time, and the primary last. "pleiad kind show" says which need a
@@ -36,7 +36,7 @@ they are in use, and never shrink.
 Certificates, proxies and registry mirrors add to those of the deployment. An empty value removes one.`
 	c.Example = `  pleiad cluster update db --data-disk-size 100 --data-disk-limit 500
   pleiad cluster update db --vm-flavor large --set sharedBuffersMb=2048
-  pleiad cluster update demo --upgrade-window "Sat,Sun 02:00-06:00 Europe/Berlin"
+  pleiad cluster update demo --upgrade-window 'Sat,Sun 02:00-06:00 Europe/Berlin'
   pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
