@@ -15,7 +15,7 @@ import (
 
 // sbomStage is part of the SBOM's cache key. Raise it when a change to this file or to package sbom
 // changes the document.
-const sbomStage = 1
+const sbomStage = 2
 
 // The SBOM is the payload sbomDir/sbomFile.
 const (
@@ -52,9 +52,9 @@ func sbomPayload(ctx context.Context, b *builder, m archive.Manifest, node, mach
 func listSoftware(ctx context.Context, m archive.Manifest, node, machine entry) (*sbom.List, error) {
 	list := new(sbom.List)
 	for name, version := range m.Components {
-		switch path.Ext(name) {
-		case ".license":
-		case ".image":
+		switch ext := path.Ext(name); {
+		case ext == ".license", name == "debian": // the tree names the system
+		case ext == ".image":
 			list.AddContainer(version)
 		default:
 			list.AddApplication(name, version)

@@ -2,6 +2,7 @@ package sbom
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"runtime"
 	"slices"
@@ -58,12 +59,22 @@ Version: 1
 	var got []string
 	for _, c := range *bom.Components {
 		got = append(got, c.BOMRef)
+		if c.Properties != nil {
+			got = append(got, fmt.Sprint(c.Name, *c.Properties))
+		}
+		if c.Components != nil {
+			for _, nested := range *c.Components {
+				got = append(got, c.Name+" have "+nested.PackageURL)
+			}
+		}
 	}
 	for _, want := range []string{
-		"pkg:deb/debian/libstdc%2B%2B6@1%3A12.2.0-14%2Bdeb12u1?arch=amd64&distro=debian-12&upstream=gcc-12",
+		"pkg:deb/debian/libstdc%2B%2B6@1%3A12.2.0-14%2Bdeb12u1?arch=amd64&distro=debian-12&upstream=gcc-12%4012.2.0-14",
+		"libstdc++6[{aquasecurity:trivy:SrcName gcc-12} {aquasecurity:trivy:SrcVersion 12.2.0-14}]",
+		"operating-system:debian@12",
 		"pkg:deb/debian/linux-image-6.1.0@6.1.1-1?distro=debian-12",
-		"pkg:deb/debian/tzdata@2026a-1",
-		"pkg:apk/alpine/musl@1.2.5-r0?arch=x86_64&distro=alpine-3.24.0",
+		"container images have pkg:deb/debian/tzdata@2026a-1",
+		"container images have pkg:apk/alpine/musl@1.2.5-r0?arch=x86_64&distro=alpine-3.24.0",
 		"pkg:golang/stdlib@" + strings.Fields(strings.TrimPrefix(runtime.Version(), "go"))[0],
 		"application:nomad@1.6.3",
 		"container:images.example/traefik:v3@sha256:abc",
