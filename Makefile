@@ -337,10 +337,13 @@ test-kvm: machine-image ## test real VMs, and a cluster on libvirt
 	@hack/install run lxd test kvm lxd-vm
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
 
+# make builds the release, because a build in the background of make test can outlast a test's deadline.
 .PHONY: release-test
 release-test: build ## check the contents of the packages
 	@hack/install release tofu
-	PLEIAD=$(CURDIR)/bin/pleiad $(TEST) -count=1 -run TestRelease ./test/install
+	rm -rf bin/release
+	DIST=bin/release PROGRAM=bin/pleiad PLATFORMS=linux/$$(go env GOARCH) hack/release
+	PLEIAD_RELEASE=$(CURDIR)/bin/release $(TEST) -count=1 -run TestRelease ./test/install
 
 provider-test test-terraform: export PLEIAD_PROVIDER = $(CURDIR)/bin/terraform-provider-pleiad
 

@@ -8,7 +8,7 @@ import (
 
 // testPackageAlone gets from the package to psql, without a toolchain and without the images of a release.
 func testPackageAlone(t *testing.T, trixie string) {
-	deb, dir := filepath.Join(buildRelease(t, "deb"), debName), t.TempDir()
+	deb, dir := buildDeb(t), t.TempDir()
 	debian12, debian13 := filepath.Join(dir, "bookworm"), filepath.Join(dir, "trixie")
 	run(t, "./debian.sh", debian12, "bookworm")
 	run(t, "cp", "--archive", trixie, debian13)

@@ -33,7 +33,7 @@ func TestInstall(t *testing.T) {
 }
 
 func testPackage(t *testing.T, system string) {
-	deb := filepath.Join(buildRelease(t, "deb"), debName)
+	deb := buildDeb(t)
 	m := newMachine(t, system)
 	m.copy(deb, "/srv/pleiad.deb")
 	setup := m.prepare()

@@ -12,7 +12,7 @@ import (
 // testPage gets from the installed package to a cluster in Chromium alone. It leaves a picture of
 // each step in web/.cache/first-cluster.
 func testPage(t *testing.T, system string) {
-	deb := filepath.Join(buildRelease(t, "deb"), debName)
+	deb := buildDeb(t)
 	m := newMachine(t, system)
 	m.copy(deb, "/srv/pleiad.deb")
 	m.prepare()

@@ -73,16 +73,16 @@ func read(t *testing.T, path ...string) string {
 	return string(content)
 }
 
-// buildRelease packs the built program, and returns the directory of the release.
-func buildRelease(t *testing.T, formats string) string {
+// buildDeb packs the built program, and returns the package's file.
+func buildDeb(t *testing.T) string {
 	t.Helper()
 	dist := t.TempDir()
-	run(t, "env", "DIST="+dist, "PROGRAM="+env(t, "PLEIAD"), "PLATFORMS=linux/"+runtime.GOARCH, "FORMATS="+formats, root+"/hack/release")
-	return dist
+	run(t, "env", "DIST="+dist, "PROGRAM="+env(t, "PLEIAD"), "PLATFORMS=linux/"+runtime.GOARCH, "FORMATS=deb", root+"/hack/release")
+	return filepath.Join(dist, debName)
 }
 
 func TestRelease(t *testing.T) {
-	dist := buildRelease(t, "tar deb rpm")
+	dist := env(t, "PLEIAD_RELEASE")
 	shared := []string{
 		`^-rwxr-xr-x .*root.*/bin/pleiad$`, `^-rw-r--r-- .*/lib/systemd/system/pleiad.service$`, `/lib/sysusers.d/pleiad.conf$`,
 		`/share/man/man1/pleiad-server.1.gz$`, `/share/bash-completion/completions/pleiad$`, `/share/zsh/.*/_pleiad$`,
