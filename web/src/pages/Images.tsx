@@ -46,14 +46,15 @@ export const imageSection: Section<Schema["Image"]> = section({
   Detail: detail(images, ImagePage),
 });
 
+const contents = ({ nodeImage: node }: Image) =>
+  node ? software({ type: node.clusterType, version: node.version }) : t.image.plain;
+
 const columns: Column<Image>[] = [
   nameColumn(images),
   stateColumn((image) => image.state),
-  optional(t.image.contents, ({ nodeImage: node }) =>
-    node ? software({ type: node.clusterType, version: node.version }) : t.image.plain,
-  ),
+  { ...optional(t.image.contents, contents), width: 14 },
   optional(t.clusterType.inUse, (image) => (isForNewClusters(image) ? t.default : undefined)),
-  optional(t.image.outdatedBy, (image) => image.newerImage?.name),
+  { ...optional(t.image.outdatedBy, (image: Image) => image.newerImage?.name), width: 14 },
   optional(
     t.field.size,
     (image) => image.size,

@@ -14,6 +14,8 @@ export interface Column<T> {
   cell?: (row: T) => ComponentChildren;
   /** Wide columns get more space. Narrow tables hide optional ones, and put secondary ones on a second line. */
   layout?: "wide" | "optional" | "secondary" | "tools";
+  /** The column's width in percent. By default, the columns share what the wide one leaves. */
+  width?: number;
 }
 
 interface Props<T> {
@@ -112,7 +114,7 @@ export function FilterInput() {
 }
 
 function Heading<T>({ column, order }: { column: Column<T>; order: Order }) {
-  const { title, layout } = column;
+  const { title, layout, width } = column;
   if (layout === "tools")
     return (
       <th scope="col" class={layout}>
@@ -122,7 +124,7 @@ function Heading<T>({ column, order }: { column: Column<T>; order: Order }) {
   const direction = order.title === title ? order.direction : undefined;
   const next = direction === "ascending" ? `-${title}` : title;
   return (
-    <th scope="col" class={layout} aria-sort={direction}>
+    <th scope="col" class={layout} style={{ width: width && `${width}%` }} aria-sort={direction}>
       <button type="button" onClick={() => setParam("sort", next)}>
         {title}
         {direction && (direction === "ascending" ? <ArrowUp /> : <ArrowDown />)}
