@@ -6,7 +6,9 @@
 package upstream
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +20,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/nodeimage/internal/source"
 )
@@ -63,7 +64,7 @@ func (s Store) File(ctx context.Context, address, checksums string, progress fun
 	if err != nil {
 		return File{}, err
 	}
-	return f, atomicfile.Write(s.path(checksums), list, 0o644)
+	return f, save(s.path(checksums), bytes.NewReader(list), checksums, fmt.Sprintf("%x", sha256.Sum256(list)))
 }
 
 func (f File) isIntact() bool {

@@ -175,6 +175,24 @@ func TestFileIsKeptAndServesAsAMirror(t *testing.T) {
 	wantContent(newStore(t, s.Dir), "two")
 }
 
+// The components etcd and etcdutl come from one download.
+func TestFileIsFetchedSideBySide(t *testing.T) {
+	s := newStore(t, writeFiles(t, t.TempDir(), map[string]string{address: "one", checksums: sumOf("one")}))
+	s.Refresh = true
+	var fetchers sync.WaitGroup
+	for range 8 {
+		fetchers.Go(func() {
+			for range 20 {
+				if _, err := s.File(t.Context(), address, checksums, nil); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	fetchers.Wait()
+}
+
 func TestFileErrorsNameTheNextAction(t *testing.T) {
 	for want, files := range map[string]map[string]string{
 		"SUMS does not exist; check that the project has released this version": {},
