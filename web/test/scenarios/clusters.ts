@@ -56,12 +56,15 @@ export default [
 
       await link(tabs(page), "History").click();
       await see(card(page, "History"), "Upgrade cluster");
+      const upgrade = await link(card(page, "History"), "Upgrade cluster").first().elementHandle();
       await act(page, "Resize", { Nodes: "2" });
+      await see(card(page, "History"), /Completed.*from 3 to 2 nodes/);
+      assert.equal(await upgrade?.innerText(), "Upgrade cluster", "a link changed when newer events arrived");
       for (const [change, step] of [
         [/Completed.*from 1 to 3 nodes/, "Create the nodes"],
         [/Completed.*from 3 to 2 nodes/, "Drain and remove the nodes"],
       ] as const) {
-        await link(page.getByRole("listitem").filter({ hasText: change }), "Resize cluster").click();
+        await link(page.getByRole("listitem").filter({ hasText: change }), "Resize cluster").press("Enter");
         await see(card(page, "Steps"), step);
         await page.goBack();
       }

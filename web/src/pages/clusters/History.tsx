@@ -22,6 +22,7 @@ export function ClusterHistory({ cluster }: { cluster: Cluster }) {
       <ol class="items">
         {value.items.map((event) => (
           <Item
+            key={keyOf(event)}
             state={event.level.toUpperCase()}
             title={<Subject event={event} />}
             text={sentence(event.message)}
@@ -38,6 +39,10 @@ export function ClusterHistory({ cluster }: { cluster: Cluster }) {
     </Card>
   );
 }
+
+/** keyOf identifies an event, so that a link keeps its target and the focus when newer events arrive. */
+const keyOf = ({ time, taskId, subject, message }: Schema["ClusterEvent"]) =>
+  [time, taskId, subject, message].join();
 
 function Subject({ event }: { event: Schema["ClusterEvent"] }) {
   const text = event.type === "node" ? event.subject : term(event.subject);
