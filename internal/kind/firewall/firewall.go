@@ -8,6 +8,7 @@
 package firewall
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -137,7 +139,17 @@ func (r Rules) ProtectWith(n *nodestate.State, ports Rules) {
 	for _, w := range n.Node.VM.Networks {
 		argv = append(argv, w.IPAddress)
 	}
-	n.Prepend(plan.Step{ID: Step, Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r}})
+	n.Prepend(plan.Step{ID: Step, Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r.forImage(n.Node.Image)}})
+}
+
+// forImage declares the set with "typeof" on nodes that are newer than Debian 12. Their nft stores a
+// "type" in a form that crashes older ones, which pods on the node's network may bring. Other nodes
+// keep the text that they have loaded.
+func (r Rules) forImage(image *model.NodeImage) Rules {
+	if image == nil || slices.Contains([]string{"", "bookworm"}, image.Components["debian"]) {
+		return r
+	}
+	return bytes.ReplaceAll(r, []byte("type ipv4_addr"), []byte("typeof ip saddr"))
 }
 
 // ranges joins consecutive addresses, which keeps the plans of a large cluster small.

@@ -10,6 +10,15 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
+func TestSetsSuitTheNodesDebian(t *testing.T) {
+	rules := New(kind.View{Cluster: &model.Cluster{PodCIDR: "10.244.0.0/16"}}, 8472)
+	for suite, want := range map[string]string{"": "type ipv4_addr", "bookworm": "type ipv4_addr", "trixie": "typeof ip saddr"} {
+		if got := rules.forImage(&model.NodeImage{Components: map[string]string{"debian": suite}}); !strings.Contains(string(got), want) {
+			t.Errorf("suite %q: got the rules\n%s\nwant %q", suite, got, want)
+		}
+	}
+}
+
 // test/e2e sends packets through the rules.
 func TestProtect(t *testing.T) {
 	work := plan.Step{ID: "work"}

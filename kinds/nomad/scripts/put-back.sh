@@ -13,7 +13,7 @@ shut_others_out() {
 table inet pleiad-bootstrap
 delete table inet pleiad-bootstrap
 table inet pleiad-bootstrap {
-  set closed { type inet_service; timeout 30s; elements = { 4646, 4647 }; }
+  set closed { typeof tcp dport; timeout 30s; elements = { 4646, 4647 }; }
   chain input { type filter hook input priority filter; iif != lo tcp dport @closed drop; }
 }
 END
