@@ -19,7 +19,7 @@ KUBERNETES := v1.37.1
 IMAGE := dist/kubernetes-$(KUBERNETES).tar
 # The same image with disks for VMs. It is four times as large, so LXD's tests do not use it.
 MACHINE_IMAGE := dist/kubernetes-$(KUBERNETES)-all.tar
-SWARM := v20.10.24
+SWARM := v26.1.5
 SWARM_IMAGE := dist/swarm-$(SWARM).tar
 # The image builder's cache; see docs/develop/node-images.md. Remove it to build from scratch.
 CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pleiad/nodeimage
@@ -449,9 +449,11 @@ test-kind-image: ## build an image from a folder with a signed repository, and l
 
 .PHONY: test-upgrade
 test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
-test-upgrade: image ## test the upgrade of a cluster's add-ons
+test-upgrade: KINDS := kinds/nomad kinds/spark kinds/swarm kinds/valkey
+test-upgrade: image ## upgrade add-ons, Kubernetes under load, and the kinds in KINDS from Debian 12
 	@hack/install run lxd test
-	$(E2E) -run TestUpgrade
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(KINDS)'
+	$(E2E) -run '$(or $(RUN),TestUpgrade)' -kinds '$(abspath $(KINDS))'
 
 .PHONY: test-upstream
 test-upstream: image ## build an image from local mirrors of upstream without Go, and run a cluster on it

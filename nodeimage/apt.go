@@ -98,7 +98,7 @@ func (a *apt) choose(ctx context.Context, packages []kindrecipe.Package) ([]stri
 		i := slices.IndexFunc(versions, func(v string) bool { return v == p.Version || upstreamVersion(v) == p.Version })
 		switch {
 		case len(versions) == 0:
-			errs = append(errs, p.Origin.Errorf("neither Debian nor a repository has the package %s; check its name, or add its repository", p.Name))
+			errs = append(errs, p.Origin.Errorf("neither Debian nor a repository has the package %s; check its name, add its repository, or choose another Debian with --suite", p.Name))
 		case p.Version == "":
 			chosen = append(chosen, p.Name)
 		case i < 0:

@@ -47,6 +47,8 @@ type Options struct {
 	// Version is one of the recipe's releases. The default is the first. For Kubernetes, or with
 	// Sources, Repositories or Packages, it can be another version.
 	Version string
+	// Suite is the release of Debian: bookworm or trixie. The default is the recipe's.
+	Suite string
 	// From is FromSource or FromUpstream. Only Kubernetes has this choice.
 	From string
 	// UpstreamMirrors stand in for the hosts of upstream's files and container images. Each is

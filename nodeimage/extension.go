@@ -12,7 +12,7 @@ import (
 
 // chooseRelease returns the release that the options name, with the operator's changes.
 func (r *recipe) chooseRelease(o Options, arch string) (*release, error) {
-	changes := kindrecipe.Changes{Version: o.Version, Sources: o.Sources, Repositories: o.Repositories, Packages: o.Packages}
+	changes := kindrecipe.Changes{Version: o.Version, Suite: o.Suite, Sources: o.Sources, Repositories: o.Repositories, Packages: o.Packages}
 	if r.folder != nil {
 		if o.From == FromUpstream || o.Recipe != "" || len(o.UpstreamMirrors) > 0 {
 			return nil, fmt.Errorf("--from, --recipe and --upstream-mirror are only for %s; change the software of %s with --source and --package",
@@ -21,12 +21,14 @@ func (r *recipe) chooseRelease(o Options, arch string) (*release, error) {
 		if err := r.folder.Apply(changes); err != nil {
 			return nil, err
 		}
+		r.Base.Suite = r.folder.Suite
 		return &release{recipe: r, version: r.folder.Version}, nil
 	}
 	x, err := kindrecipe.LoadExtension(o.Recipe, kindrecipe.Base{Suite: r.Base.Suite, Components: r.overridable()}, changes)
 	if err != nil {
 		return nil, err
 	}
+	r.Base.Suite = x.Suite
 	rel, err := r.release(x.Version)
 	if err != nil {
 		return nil, err

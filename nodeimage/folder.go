@@ -124,15 +124,28 @@ func (f *kindFolder) loadDefinition(folder fs.FS) (err error) {
 
 // recipe returns the parts of the folder that all kinds of recipes have.
 func (f *kindFolder) recipe(common fs.FS) *recipe {
+	var releases []releaseEntry
+	for _, version := range f.Versions() {
+		releases = append(releases, releaseEntry{Version: version})
+	}
 	return &recipe{
 		Base:        baseRecipe{Suite: f.Suite, Packages: basePackages},
 		Units:       append(slices.Clone(f.Units), "pleiad-agent.service"),
 		Disabled:    []string{"keepalived.service", "nftables.service"},
 		Directories: []string{"etc/keepalived"},
-		Releases:    []releaseEntry{{Version: f.Version}},
+		Releases:    releases,
 		common:      common,
 		folder:      f,
 	}
+}
+
+// suiteWarnings tells the author of a recipe without a suite how to leave Debian 12.
+func (f *kindFolder) suiteWarnings() []string {
+	if !f.SuiteImplied {
+		return nil
+	}
+	return []string{fmt.Sprintf(`%s names no suite, so the image is based on Debian 12, which is past its regular support; add "suite: %s" for Debian 13`,
+		kindrecipe.FileName, kindrecipe.Debian13)}
 }
 
 // describe adds the definition and the versions of the software to a manifest.
@@ -174,7 +187,13 @@ func (f *kindFolder) nodeFiles(common fs.FS) (map[string]string, error) {
 // sources, the operator may have replaced them, and only the image's version is known.
 func (r *recipe) packagedRelease(version string) (*release, error) {
 	f := r.folder
-	if f == nil || len(f.Sources) == 0 && f.VersionFrom == "" || cmp.Or(version, f.Version) == f.Version {
+	if f == nil {
+		return r.release(version)
+	}
+	if err := f.ChooseSuite("", version); err != nil {
+		return nil, err
+	}
+	if len(f.Sources) == 0 && f.VersionFrom == "" || cmp.Or(version, f.Version) == f.Version {
 		return r.release(version)
 	}
 	f.Sources = nil

@@ -72,7 +72,7 @@ func (b folderBuilder) run(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	result, err := b.writeArchive(ctx, node)
-	result.Warnings = warnings
+	result.Warnings = append(warnings, f.suiteWarnings()...)
 	return result, err
 }
 

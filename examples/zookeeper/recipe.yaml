@@ -1,4 +1,5 @@
-version: v3.8.0
-packages: [libzookeeper-java=3.8.0, openjdk-17-jre-headless, python3-kazoo]
+version: v3.9.3
+suite: trixie
+packages: [libzookeeper-java=3.9.3, openjdk-21-jre-headless, python3-kazoo]
 users: [zookeeper]
 directories: {/var/lib/zookeeper: zookeeper}

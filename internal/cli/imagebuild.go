@@ -57,6 +57,9 @@ and container images that their projects have released.`,
 	}
 	f := c.Flags()
 	f.StringVar(&options.Version, "version", "", "`VERSION` to build (default: the newest that the recipe pins)")
+	f.StringVar(&options.Suite, "suite", "", "`RELEASE` of Debian in the nodes: trixie (13) or bookworm (12) (default: the recipe's)")
+	flagvalue.Define(f, "suite", "keyword bookworm|trixie")
+	must(c.RegisterFlagCompletionFunc("suite", cobra.FixedCompletions([]string{"bookworm", "trixie"}, cobra.ShellCompDirectiveNoFileComp)))
 	f.StringVar(&options.From, "from", "", "`ORIGIN` of the programs of Kubernetes: source or upstream (default source)")
 	flagvalue.Define(f, "from", "keyword source|upstream")
 	must(c.RegisterFlagCompletionFunc("from", cobra.FixedCompletions([]string{nodeimage.FromSource, nodeimage.FromUpstream}, cobra.ShellCompDirectiveNoFileComp)))

@@ -1,7 +1,10 @@
 # The last Nomad under the MPL on conda-forge, and its only Consul. Later releases are under the
 # BUSL, so operators supply them with --source.
 version: v1.6.3
-packages: [docker.io, containernetworking-plugins, busybox] # BusyBox is the program of the pause image
+suite: trixie
+packages: [docker.io, docker-cli, containernetworking-plugins, busybox] # BusyBox is the program of the pause image
+otherSuites:
+  - {suite: bookworm, packages: [docker.io, containernetworking-plugins, busybox]}
 sources:
   - name: nomad
     url: https://conda.anaconda.org/conda-forge/linux-64/nomad-1.6.3-hd590300_0.conda

@@ -1,5 +1,8 @@
 version: v4.1.2
-packages: [openjdk-17-jre-headless]
+suite: trixie
+packages: [openjdk-21-jre-headless]
+otherSuites:
+  - {suite: bookworm, packages: [openjdk-17-jre-headless]}
 sources:
   # The package for Python has all of Spark. The image takes only the parts for the JVM.
   - name: spark

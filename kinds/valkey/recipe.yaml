@@ -1,4 +1,5 @@
 version: v9.1.0
+suite: trixie
 packages: [haproxy, prometheus-redis-exporter]
 sources:
   - name: valkey

@@ -23,6 +23,22 @@ for name in \
 	modprobe@.service systemd-network-generator.service; do
 	ln -sf /dev/null "$unit/$name"
 done
+
+# Debian 13 would keep /tmp in memory, and delete old temporary files that long jobs still need.
+ln -sf /dev/null "$unit/tmp.mount"
+mkdir -p "$root/etc/tmpfiles.d"
+echo 'D /tmp 1777 root root -' >"$root/etc/tmpfiles.d/tmp.conf"
+
+# To import credentials, systemd remounts a directory, which AppArmor 3 denies to system containers. The
+# journal and the network would not start. Nodes have no such credentials.
+grep -rl '^ImportCredential=' "$root/usr/lib/systemd/system" | while read -r file; do
+	mkdir -p "$unit/${file##*/}.d"
+	printf '[Service]\nImportCredential=\n' >"$unit/${file##*/}.d/10-no-credentials.conf"
+done
+
+# Debian 13 has these protections of shared directories only in a package that also changes the network.
+printf 'fs.protected_%s\n' 'fifos = 1' 'hardlinks = 1' 'regular = 2' 'symlinks = 1' >"$root/etc/sysctl.d/90-pleiad-links.conf"
+
 # The first boot creates the identity of the node.
 : >"$root/etc/machine-id"
 rm -f "$root/var/lib/dbus/machine-id" "$root/etc/hostname" "$root"/etc/ssh/ssh_host_*

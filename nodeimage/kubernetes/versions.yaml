@@ -5,12 +5,13 @@ format: 1
 
 # The Debian release of the nodes, and the packages to install.
 base:
-  suite: bookworm
+  suite: trixie
   packages:
     - busybox # also for the busybox image, which tests use
     - ca-certificates
     - conntrack
     - dbus
+    - e2fsprogs
     - ethtool
     - iproute2
     - iptables
@@ -262,6 +263,7 @@ layers:
 # pause are those that the release's kubeadm uses, even if the content is a newer
 # patch version. Add-ons that run on all nodes have the tag "node" instead: during an
 # upgrade a cluster has nodes of two releases, and each must find its own version.
+# Workloads name the tag of busybox, so it stays when Debian's version changes.
 # Components are compiled in this order. The last three reuse packages of the first.
 #
 # Any other version from `oldest` on takes the components and tags of the closest release here.

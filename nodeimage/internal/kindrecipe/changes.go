@@ -12,7 +12,7 @@ import (
 
 // Changes are the operator's flags, as they were written.
 type Changes struct {
-	Version                         string
+	Version, Suite                  string
 	Sources, Repositories, Packages []string
 }
 
@@ -22,11 +22,15 @@ func (c Changes) Software() bool { return len(c.Sources)+len(c.Repositories)+len
 // Apply changes the recipe for a build. Afterwards, each of its sources has a file or an address,
 // and a checksum.
 func (r *Recipe) Apply(c Changes) error {
+	if err := r.ChooseSuite(c.Suite, c.Version); err != nil {
+		return err
+	}
 	var errs []error
 	if c.Version != "" && c.Software() {
 		errs = append(errs, r.SetVersion(c.Version))
 	} else if c.Version != "" && c.Version != r.Version {
-		errs = append(errs, Origin{path: "--version"}.Errorf("unknown version %q, available: %s; name the software of another with --source or --package", c.Version, r.Version))
+		errs = append(errs, Origin{path: "--version"}.Errorf("unknown version %q, available: %s; name the software of another with --source or --package",
+			c.Version, strings.Join(r.Versions(), ", ")))
 	}
 	if err := errors.Join(append(errs, r.applyFlags(c))...); err != nil {
 		return err

@@ -45,9 +45,6 @@ var (
 
 func (r *Recipe) check() error {
 	var errs []error
-	if r.VersionFrom != "" && !slices.ContainsFunc(r.Packages, func(p Package) bool { return p.Name == r.VersionFrom }) {
-		errs = append(errs, r.Origin.At("versionFrom").Errorf("%.60q is not in packages; add it there, or correct the name", r.VersionFrom))
-	}
 	for i, user := range r.Users {
 		errs = append(errs, userName.check(r.Origin.item("users", i), user))
 	}
@@ -57,6 +54,19 @@ func (r *Recipe) check() error {
 	for _, dir := range slices.Sorted(maps.Keys(r.Directories)) {
 		at := r.Origin.At("directories").At(dir)
 		errs = append(errs, checkTarget(at, dir), ownerName.check(at, r.Directories[dir]))
+	}
+	return errors.Join(errs...)
+}
+
+// checkPackages validates the key "packages" below parent, and notes the origins of its items.
+func (r *Recipe) checkPackages(parent Origin, packages []Package) error {
+	var errs []error
+	if r.VersionFrom != "" && !slices.ContainsFunc(packages, func(p Package) bool { return p.Name == r.VersionFrom }) {
+		errs = append(errs, r.Origin.At("versionFrom").Errorf("%.60q is not in %s; add it there, or correct the name", r.VersionFrom, parent.At("packages").path))
+	}
+	for i := range packages {
+		packages[i].Origin = parent.item("packages", i)
+		errs = append(errs, packages[i].check())
 	}
 	return errors.Join(errs...)
 }

@@ -25,6 +25,7 @@ type Extension struct {
 
 // Base describes the image that an Extension extends.
 type Base struct {
+	// Suite is the default.
 	Suite      string
 	Components []string
 }
@@ -38,7 +39,11 @@ func LoadExtension(path string, base Base, c Changes) (Extension, error) {
 			return Extension{}, err
 		}
 	}
-	r.Version, r.Suite = cmp.Or(c.Version, r.Version), base.Suite
+	suite, err := parseSuite(c.Suite)
+	if err != nil {
+		return Extension{}, err
+	}
+	r.Version, r.Suite = cmp.Or(c.Version, r.Version), cmp.Or(suite, r.Suite, base.Suite)
 	for _, name := range base.Components {
 		if !slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Name == name }) {
 			r.Sources = append(r.Sources, Source{Name: name, Optional: true}) // for --source
@@ -89,8 +94,8 @@ func (r *Recipe) readExtension(path string, base Base) error {
 	if r.VersionFrom != "" {
 		errs = append(errs, r.Origin.At("versionFrom").Errorf("this image takes its version from no package; use version"))
 	}
-	if r.Suite != "" && r.Suite != base.Suite {
-		errs = append(errs, r.Origin.At("suite").Errorf("this image is based on %s; remove the key", base.Suite))
+	if len(r.OtherSuites) > 0 {
+		errs = append(errs, r.Origin.At("otherSuites").Errorf("only the folder of a kind has this key; write a recipe for each suite"))
 	}
 	for i := range r.Sources {
 		errs = append(errs, r.Sources[i].checkOverride(r.Origin.item("sources", i), base.Components))

@@ -24,6 +24,7 @@ type Recipe struct {
 	Version      string            `yaml:"version" input:"version"`
 	VersionFrom  string            `yaml:"versionFrom"`
 	Suite        string            `yaml:"suite" input:"keyword bookworm|trixie"`
+	OtherSuites  []OtherSuite      `yaml:"otherSuites"`
 	Repositories []Repository      `yaml:"repositories"`
 	Packages     []Package         `yaml:"packages"`
 	Sources      []Source          `yaml:"sources"`
@@ -32,6 +33,8 @@ type Recipe struct {
 	Customize    string            `yaml:"customize"`
 	Units        []string          `yaml:"units"`
 
+	// SuiteImplied is true if nobody has named a suite. Such a recipe stays on Debian 12, whose packages it names.
+	SuiteImplied bool
 	// Script is the content of the file that Customize names.
 	Script string
 	// Files is the content of the folder files/, by path in the image.
@@ -153,8 +156,8 @@ func Check(folder fs.FS) (*Recipe, error) {
 	if r.Origin.file, err = yamlfile.Decode(name, data, r); err != nil {
 		return nil, err
 	}
-	r.Suite = cmp.Or(r.Suite, "bookworm")
-	if err := errors.Join(imageVersion.check(r.Origin.At("version"), r.Version), r.loadParts(folder)); err != nil {
+	r.Suite, r.SuiteImplied = cmp.Or(r.Suite, Debian12), r.Suite == ""
+	if err := errors.Join(imageVersion.check(r.Origin.At("version"), r.Version), r.checkOtherSuites(), r.loadParts(folder)); err != nil {
 		return nil, err
 	}
 	return r, nil
@@ -168,11 +171,7 @@ func (r *Recipe) loadParts(folder fs.FS) error {
 		repo.Origin = r.Origin.item("repositories", i)
 		errs = append(errs, repo.load(folder))
 	}
-	for i := range r.Packages {
-		p := &r.Packages[i]
-		p.Origin = r.Origin.item("packages", i)
-		errs = append(errs, p.check())
-	}
+	errs = append(errs, r.checkPackages(r.Origin, r.Packages))
 	for i := range r.Sources {
 		s := &r.Sources[i]
 		s.Origin, s.Folder = r.Origin.item("sources", i), folder
