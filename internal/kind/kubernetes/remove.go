@@ -82,6 +82,9 @@ func eviction(c *lifecycle.Cluster, n *node) lifecycle.Eviction {
 	if spec.AddOn("storage") != nil {
 		remove = nodestate.WithVariable(remove, "VOLUMES", "release")
 	}
+	if n.Health.Gone() {
+		remove = nodestate.WithVariable(remove, "STOPPED", "true")
+	}
 	return append(stages, lifecycle.Stage{Step: remove, Patient: true})
 }
 

@@ -55,3 +55,39 @@ func TestDrainScript(t *testing.T) {
 		t.Errorf("got error %v and output %q, want an error and output that ends with %q", err, out, says)
 	}
 }
+
+// forgetKubectl logs what it deletes. It fails for the arguments that match the pattern FAIL.
+const forgetKubectl = `#!/bin/sh
+case "$*" in
+"get node here "*) echo node/here ;;
+"get pods "*) echo daemon ;;
+delete*) echo "$*" | sed 's/ --ignore-not-found//; s/--filename -/pods/' >>"$(dirname "$0")/log" ;;
+esac
+case "$*" in $FAIL) exit 1 ;; esac
+`
+
+func TestForgetScriptStopsDaemons(t *testing.T) {
+	const node, gently, force = "delete node here --timeout 10s\n", "delete pods --timeout 10s\n", "delete pods --force --wait=false\n"
+	for name, tt := range map[string]struct {
+		node, variable, want string
+		fails                bool
+	}{
+		"running node":    {"here", "FAIL=", node + gently, false},
+		"stopped node":    {"here", "STOPPED=true", node + force, false},
+		"second attempt":  {"deleted", "FAIL=", gently, false},
+		"slow pod":        {"here", "FAIL=*--filename*--timeout*", node + gently + force, false},
+		"refusing policy": {"here", "FAIL=*--filename*", node + gently + force, false},
+		"finalizer":       {"here", "FAIL=delete node*", node, true},
+	} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "kubectl"), []byte(forgetKubectl), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", forgetScript, "sh", tt.node)
+		cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", tt.variable}
+		err := cmd.Run()
+		if got, _ := os.ReadFile(filepath.Join(dir, "log")); string(got) != tt.want || (err != nil) != tt.fails {
+			t.Errorf("%s: got error %v and\n%swant a failure: %t, and\n%s", name, err, got, tt.fails, tt.want)
+		}
+	}
+}
