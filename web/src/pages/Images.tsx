@@ -19,6 +19,7 @@ import { ProblemNotice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
 import { download } from "../ui/save";
 import type { Column } from "../ui/Table";
+import { rollOutAction } from "./images/RollOut";
 import { UploadDialog, UploadProgress } from "./images/Upload";
 import { forNewClustersAction, isForNewClusters } from "./settings/ClusterTypes";
 import { Access } from "./tenancy/Access";
@@ -69,6 +70,7 @@ const vmsOf = (image: Image) => vms.all.filter((vm) => vm.sourceImageId === imag
 function imageActions(image: Image): Action[] {
   return [
     forNewClustersAction(image),
+    rollOutAction(image),
     {
       label: t.image.sbom,
       icon: Download,

@@ -7,6 +7,7 @@ import {
   button,
   card,
   checkAccessibility,
+  createCluster,
   fill,
   link,
   menu,
@@ -174,6 +175,19 @@ export default [
         await page.goto(path);
         await title(page, "Not found").waitFor();
       }
+    },
+  },
+  {
+    name: "an administrator rolls an image out to a cluster",
+    as: "administrator",
+    async run(page) {
+      await createCluster(page, "canary");
+      await visit(page, "/images", "kubernetes-v1.37.1");
+      await act(page, "Roll out", { Clusters: "canary", "Upgrades at once": "2" });
+      await seeState(page, "Completed");
+      await visit(page, "/clusters", "canary");
+      await see(card(page, "Details"), "Kubernetes v1.37.1");
+      await remove(page, "canary");
     },
   },
   {
