@@ -1,6 +1,10 @@
 package kubernetes
 
 import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -37,5 +41,28 @@ func TestUpgradeObstacles(t *testing.T) {
 		if got != tt.want {
 			t.Errorf("%q for %s, force %t: got %q, want %q", tt.output, tt.version, tt.force, got, tt.want)
 		}
+	}
+}
+
+func TestUpgradeCheckFindsOneRemovedAPIAmongMany(t *testing.T) {
+	const metric = `apiserver_requested_deprecated_apis{group=%q,removed_release=%q,resource="things",subresource="",version="v1beta1"} 1` + "\n"
+	var metrics string
+	for i := range 12 {
+		metrics += fmt.Sprintf(metric, fmt.Sprint("later", i), "1.100")
+	}
+	metrics += fmt.Sprintf(metric, "soon", "1.38")
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "kubectl"), []byte("#!/bin/sh\ncase $* in */metrics) echo \"$METRICS\" ;; esac\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", upgradeCheckScript, "sh", "https://server")
+	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin", "METRICS=" + metrics}
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := upgradeObstacles(&model.Cluster{UpgradeCheck: &model.RunningUpgradeCheck{Version: "v1.38.0"}}, string(out))
+	if got == nil || !strings.Contains(got.Message, "soon/v1beta1") {
+		t.Errorf("got error %v, want one for the API that v1.38 removes", got)
 	}
 }

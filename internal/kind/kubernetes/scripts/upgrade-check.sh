@@ -6,7 +6,8 @@ ask() { kubectl --cache-dir /run/kubectl --request-timeout 20s "$@"; }
 
 for server; do
   metrics=$(ask --server "$server" get --raw /metrics)
-  printf '%s\n' "$metrics" | grep '^apiserver_requested_deprecated_apis{.*removed_release="[0-9]' | head -n 10
+  # A report has room for few lines, so those that are removed soonest come first.
+  printf '%s\n' "$metrics" | grep '^apiserver_requested_deprecated_apis{.*removed_release="[0-9]' | sort -t '"' -k 4,4V | head -n 10
 done
 budgets=$(ask get poddisruptionbudgets --all-namespaces -o jsonpath='{range .items[?(@.status.disruptionsAllowed==0)]}budget {.status.expectedPods} {.status.currentHealthy} {.status.desiredHealthy} {.metadata.namespace}/{.metadata.name} {.spec.unhealthyPodEvictionPolicy}{"\n"}{end}')
 # These hold back no pod: they select none, or only unhealthy ones that they allow to evict.
