@@ -52,7 +52,7 @@ func testIngress(t *testing.T, b *box) {
 	awaitPage(t, client, "https://green.example.com", "green")
 	awaitPage(t, client, shop, "blue")
 
-	load := startLoad(t, client, shop)
+	load := startLoad(t, client, shop, 0)
 	defer load.stop()
 	for _, green := range []int{0, 20, 100} {
 		b.kube(t, "demo", "patch", "httproute", "shop", "--type", "merge", "--patch", fmt.Sprintf(
@@ -77,7 +77,8 @@ type load struct {
 	answers []string
 }
 
-func startLoad(t *testing.T, client *http.Client, url string) *load {
+// startLoad starts the clients. Each pauses between its requests.
+func startLoad(t *testing.T, client *http.Client, url string, pause time.Duration) *load {
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	l := &load{stop: func() {
@@ -89,15 +90,20 @@ func startLoad(t *testing.T, client *http.Client, url string) *load {
 			for ctx.Err() == nil {
 				body, err := fetch(client, url)
 				if err != nil {
-					body = err.Error()
+					body = time.Now().Format(time.TimeOnly) + " " + err.Error()
 				}
-				l.mu.Lock()
-				l.answers = append(l.answers, body)
-				l.mu.Unlock()
+				l.add(body)
+				<-time.After(pause)
 			}
 		})
 	}
 	return l
+}
+
+func (l *load) add(answer string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.answers = append(l.answers, answer)
 }
 
 // count counts the last n answers by their text.
