@@ -1,4 +1,4 @@
-version: v4.0.5
-suite: trixie
-packages: [rabbitmq-server=4.0.5, python3-pika] # pika is the client of test/
+version: v3.10.8
+suite: bookworm
+packages: [rabbitmq-server=3.10.8, python3-pika] # pika is the client of test/
 customize: customize.sh

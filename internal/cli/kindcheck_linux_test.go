@@ -73,7 +73,7 @@ func TestCheckNamesTheMistake(t *testing.T) {
 	const template = "templates/nats-server.conf"
 	for _, test := range []struct{ file, old, new, want string }{
 		{"kind.yaml", "title:", "titel:", "kind.yaml:6: "},
-		{"recipe.yaml", "packages:", "pakages:", "recipe.yaml:4: "},
+		{"recipe.yaml", "packages:", "pakages:", "recipe.yaml:5: "},
 		{"scripts/complete.sh", "set -e", "fi", "scripts/complete.sh:3: "},
 		{template, "port: 4222", "{{if .Settings.debug}}{{index .Nodes.server 7}}{{end}}", template + ":2"},
 		{template, "port: 4222", "{{if eq (len .Nodes.server) 5}}{{index .Nodes.server 7}}{{end}}", "create --role server=5: "},

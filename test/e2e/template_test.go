@@ -15,7 +15,7 @@ import (
 // docs/hosts/images.md describes, and packs it as an LXD image. It uses this machine's mirror.
 const makeTemplate = `mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
 apt-config dump Acquire::http Acquire::https >apt.conf
-mmdebstrap --quiet --variant=minbase --aptopt=apt.conf --include="cloud-init,netplan.io,$(dpkg-deb --field "$1" Depends)" trixie rootfs "$mirror"
+mmdebstrap --quiet --variant=minbase --aptopt=apt.conf --include="cloud-init,netplan.io,$(dpkg-deb --field "$1" Depends)" bookworm rootfs "$mirror"
 dpkg --root rootfs --install "$1"
 chroot rootfs systemctl mask apt-daily.timer apt-daily-upgrade.timer
 echo 'locale: false' >rootfs/etc/cloud/cloud.cfg.d/minimal.cfg # a minimal system has no locales

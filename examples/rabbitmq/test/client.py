@@ -13,8 +13,7 @@ server.credentials = pika.credentials.ExternalCredentials()
 
 with pika.BlockingConnection(server) as connection:
     channel = connection.channel()
-    # Each read delivers the messages again, and by default the twentieth delivery is the last.
-    channel.queue_declare("test", durable=True, arguments={"x-queue-type": "quorum", "x-delivery-limit": -1})
+    channel.queue_declare("test", durable=True, arguments={"x-queue-type": "quorum"})
     if len(sys.argv) == 3:
         channel.confirm_delivery()
         channel.basic_publish("", "test", sys.argv[2], pika.BasicProperties(message_id=sys.argv[1]), mandatory=True)
