@@ -17,12 +17,18 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // Step is the id of the step that loads the rules.
 const Step = "firewall"
+
+// Both declare a set of addresses. Debian 13's nft stores releasedSetType in a form that crashes older
+// versions of nft, which pods on the node's network may use. Nodes from v0.5.0 and earlier have it.
+const (
+	setType         = "typeof ip saddr"
+	releasedSetType = "type ipv4_addr"
+)
 
 // rulesTemplate takes the cluster's addresses, its internal ranges and its VXLAN port. Containers
 // must not send to that port either, because masquerading would give them a node's address.
@@ -30,7 +36,7 @@ const rulesTemplate = `add table inet pleiad
 delete table inet pleiad
 table inet pleiad {
   set nodes {
-    type ipv4_addr
+    ` + setType + `
     flags interval
     elements = { %[1]s }
   }
@@ -139,17 +145,16 @@ func (r Rules) ProtectWith(n *nodestate.State, ports Rules) {
 	for _, w := range n.Node.VM.Networks {
 		argv = append(argv, w.IPAddress)
 	}
-	n.Prepend(plan.Step{ID: Step, Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r.forImage(n.Node.Image)}})
+	n.Prepend(plan.Step{ID: Step, Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r.keepSetType(n.Told(Step))}})
 }
 
-// forImage declares the set with "typeof" on nodes that are newer than Debian 12. Their nft stores a
-// "type" in a form that crashes older ones, which pods on the node's network may bring. Other nodes
-// keep the text that they have loaded.
-func (r Rules) forImage(image *model.NodeImage) Rules {
-	if image == nil || slices.Contains([]string{"", "bookworm"}, image.Components["debian"]) {
+// keepSetType returns the rules with releasedSetType if the node's last step had it, so that the node
+// does not repeat the step.
+func (r Rules) keepSetType(told *plan.Step) Rules {
+	if told == nil || told.Command == nil || !bytes.Contains(told.Command.Stdin, []byte(releasedSetType)) {
 		return r
 	}
-	return bytes.ReplaceAll(r, []byte("type ipv4_addr"), []byte("typeof ip saddr"))
+	return bytes.ReplaceAll(r, []byte(setType), []byte(releasedSetType))
 }
 
 // ranges joins consecutive addresses, which keeps the plans of a large cluster small.

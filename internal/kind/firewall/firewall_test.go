@@ -10,11 +10,21 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-func TestSetsSuitTheNodesDebian(t *testing.T) {
-	rules := New(kind.View{Cluster: &model.Cluster{PodCIDR: "10.244.0.0/16"}}, 8472)
-	for suite, want := range map[string]string{"": "type ipv4_addr", "bookworm": "type ipv4_addr", "trixie": "typeof ip saddr"} {
-		if got := rules.forImage(&model.NodeImage{Components: map[string]string{"debian": suite}}); !strings.Contains(string(got), want) {
-			t.Errorf("suite %q: got the rules\n%s\nwant %q", suite, got, want)
+func TestRunningNodesKeepTheirSetType(t *testing.T) {
+	for told, want := range map[string]string{"": "typeof ip saddr", "typeof ip saddr": "typeof ip saddr", "type ipv4_addr": "type ipv4_addr"} {
+		node := kind.Node{
+			VM:    &model.VM{Networks: []model.VMNetwork{{IPAddress: "100.64.0.2", Filtered: true}}},
+			Image: &model.NodeImage{Components: map[string]string{"debian": "trixie"}},
+		}
+		if told != "" {
+			node.Plan = &plan.Plan{Steps: []plan.Step{{ID: Step, Command: &plan.Command{Stdin: []byte(told)}}}}
+		}
+		v := kind.View{Cluster: &model.Cluster{PodCIDR: "10.244.0.0/16"}, Nodes: []kind.Node{node}}
+		_, nodes := nodestate.Of(nil, v)
+		nodes[0].SetPlan(plan.Plan{Steps: []plan.Step{{ID: "work"}}})
+		New(v, 8472).Protect(&nodes[0])
+		if got := nodes[0].Plan.Steps[0].Command.Stdin; !strings.Contains(string(got), want) {
+			t.Errorf("after a plan with %q: got the rules\n%s\nwant %q", told, got, want)
 		}
 	}
 }
