@@ -19,9 +19,8 @@ delete_node() {
   return 1
 }
 
-# A drain leaves these pods. Without a signal, their peers would take the node's deletion for a crash:
-# MetalLB then refuses the next node of that name, and two nodes claim each address. That node would
-# also inherit the pods.
+# A drain does not stop the pods of DaemonSets. If MetalLB's pod dies with its machine, its peers refuse
+# the next node of the same name, and two nodes claim each address. That node would also inherit the pods.
 stop_daemons() {
   # shellcheck disable=SC2016 # a variable of the template
   pods=$(kubectl get pods --all-namespaces --field-selector "spec.nodeName=$1" -o go-template='
