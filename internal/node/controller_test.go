@@ -96,7 +96,7 @@ func must[T any](v T, err error) func(t *testing.T) T {
 	}
 }
 
-// memory is a network of net.Pipe connections, so that an agent and its controllers can run in a
+// memory is a network of pipes, so that an agent and its controllers can run in a
 // synctest bubble. Listeners are identified by host name.
 type memory struct {
 	mu        sync.Mutex
@@ -131,15 +131,16 @@ func (m *memory) dial(ctx context.Context, _, address string) (net.Conn, error) 
 	if l == nil {
 		return nil, errors.New("connection to " + host + " refused")
 	}
-	here, there := net.Pipe()
+	here, there := bufferedPipe()
 	select {
 	case l.conns <- there:
 		return here, nil
 	case <-l.done:
-		return nil, errors.New("connection to " + host + " refused")
+		err = errors.New("connection to " + host + " refused")
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		err = ctx.Err()
 	}
+	return nil, errors.Join(err, here.Close(), there.Close())
 }
 
 func (l *memoryListener) Accept() (net.Conn, error) {
