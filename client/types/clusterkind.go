@@ -28,7 +28,7 @@ type ClusterKind struct {
 	Actions  []ClusterAction  `json:"actions,omitempty"`
 	// Roles of the logins for applications. A type without any has no such logins.
 	LoginRoles []LoginRole `json:"loginRoles,omitempty"`
-	// Values: addOns, autoscaling, backups, certificates, converged, hardening, kubeconfig, labels, metrics, podCidr, serviceCidr, sharedService.
+	// Values: addOns, autoscaling, backups, certificates, converged, hardening, kubeconfig, labels, metrics, podCidr, serviceCidr, sharedService, workloads.
 	Features []KindFeature `json:"features,omitempty"`
 	// A command to try once 'pleiad cluster env' has set up the client.
 	Example string `json:"example,omitempty"`
@@ -51,6 +51,7 @@ const (
 	FeaturePodCIDR       KindFeature = "podCidr"
 	FeatureServiceCIDR   KindFeature = "serviceCidr"
 	FeatureSharedService KindFeature = "sharedService" // other clusters can use the service nodes
+	FeatureWorkloads     KindFeature = "workloads"     // the server can list them through Kubernetes' API
 )
 
 // Has reports whether the type has a feature.

@@ -28,6 +28,7 @@ var cancelEffects = map[string]string{
 	OpResumeCluster:        "stop the work that it resumed",
 	OpUpdateCluster:        "return the cluster to its previous settings and flavors",
 	OpRunAction:            "interrupt the action, and leave what it has done",
+	OpRestartNode:          "stop waiting for the node, which restarts anyway",
 	OpRollOutImage:         "start no more upgrades, and let the running ones finish",
 	OpCreateBackup:         "discard the backup",
 	OpCreateVM:             "delete the VM",
@@ -50,6 +51,8 @@ func (t *Task) CancelEffect() (string, error) {
 		why = "a deletion cannot be undone"
 	case t.Operation == "RESTORE_CLUSTER":
 		why, next = "the restore has begun to replace the control plane", "wait until it ends, or restore another backup"
+	case t.Operation == OpReplaceNode:
+		why = "the node has already left the cluster's spec"
 	case t.Operation == OpRecover:
 		why = "the recovery has given up the cluster's former nodes"
 	case t.Operation == OpCancel:

@@ -115,6 +115,7 @@ type Cluster struct {
 	Recovery       *RunningRecovery `json:"runningRecovery,omitempty" client:"-"`
 	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
 	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`
+	Restart        *RunningRestart  `json:"runningRestart,omitempty" client:"-"`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.
 	PreviousSize *ClusterSize `json:"previousSize,omitempty" client:"-" doc:"Size to which canceling the resize returns the cluster."`
 	// ForceDrain removes nodes without regard to disruption budgets.

@@ -25,7 +25,7 @@ type ClusterKind struct {
 	Settings    []ClusterSetting `json:"settings,omitempty"`
 	Actions     []ClusterAction  `json:"actions,omitempty"`
 	LoginRoles  []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features    []KindFeature    `json:"features,omitempty" enum:"addOns,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,serviceCidr,sharedService"`
+	Features    []KindFeature    `json:"features,omitempty" enum:"addOns,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,serviceCidr,sharedService,workloads"`
 	Example     string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
@@ -46,6 +46,7 @@ const (
 	FeaturePodCIDR       KindFeature = "podCidr"
 	FeatureServiceCIDR   KindFeature = "serviceCidr"
 	FeatureSharedService KindFeature = "sharedService" // other clusters can use the service nodes
+	FeatureWorkloads     KindFeature = "workloads"     // the server can list them through Kubernetes' API
 )
 
 // Has reports whether the type has a feature.

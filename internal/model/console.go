@@ -16,8 +16,10 @@ type ConsoleSize struct {
 	Rows uint16 `json:"rows"`
 }
 
-// ConsoleMessage tells the user that a console is open, or why it has ended.
+// ConsoleMessage tells the user that a console is open, or how it has ended.
 type ConsoleMessage struct {
-	Mode  ConsoleMode `json:"mode,omitempty" enum:"shell,serial,log"`
-	Error *Error      `json:"error,omitempty"`
+	Mode     ConsoleMode `json:"mode,omitempty" enum:"shell,serial,log"`
+	Error    *Error      `json:"error,omitempty"`
+	Stderr   []byte      `json:"stderr,omitempty" doc:"Standard error of a node's command that has no terminal."`
+	ExitCode *int        `json:"exitCode,omitempty" doc:"Exit code of a node's shell or command. It is in the last message."`
 }

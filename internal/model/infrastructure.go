@@ -102,8 +102,9 @@ type NodeImage struct {
 // or users must know about. Each agent reports it; those of v0.4.0 and earlier have revision 0. From
 // revision 1, the agent runs the lanes of a plan side by side, and nodes have safe defaults. From
 // revision 2, it streams backups, and relays the requests of scripts for them. From revision 3, it
-// takes its host name from its plan, as a spare node must.
-const NodeRevision = 3
+// takes its host name from its plan, as a spare node must. From revision 4, it answers calls for logs
+// and shells.
+const NodeRevision = 4
 
 // ImageSetting is a setting of an image with its default value.
 type ImageSetting struct {

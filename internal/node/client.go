@@ -46,7 +46,8 @@ type Client struct {
 	fingerprint string
 	dial        DialFunc
 	order       failover.Order[string]
-	linking     chan struct{} // holds one element while a link is being opened
+	linking     chan struct{}  // holds one element while a link is being opened
+	calls       chan wire.Call // announced, and not answered yet
 
 	mu sync.Mutex
 	// urls are the URLs of all controllers: first those learned from a controller, then bootstrap.
@@ -70,7 +71,7 @@ func NewClient(b bootstrap.Bootstrap, dial DialFunc) (*Client, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: requestTimeout}).DialContext
 	}
-	c := &Client{fingerprint: strings.ToLower(b.CAFingerprint), dial: dial, linking: make(chan struct{}, 1)}
+	c := &Client{fingerprint: strings.ToLower(b.CAFingerprint), dial: dial, linking: make(chan struct{}, 1), calls: make(chan wire.Call, maxNewCalls)}
 	for _, u := range b.ControllerURLs {
 		c.bootstrap = append(c.bootstrap, strings.TrimSuffix(u, "/"))
 	}

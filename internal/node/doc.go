@@ -14,6 +14,7 @@
 //   - engine.go runs the steps through executor.go, each in a goroutine of its own.
 //   - observer.go runs the plan's observations.
 //   - loops.go fetches plans, and sends reports and heartbeats.
+//   - calls.go runs programs for users who read the node's logs or open a shell.
 //
 // A step with unchanged content runs only once, unless it fails or is interrupted. The agent
 // saves the start and end of each step in /var/lib/pleiad (state.go), so it can be killed at any

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -59,6 +60,7 @@ type uplink struct {
 	state      atomic.Pointer[linkState]
 	answered   chan struct{} // holds one element if the controller has answered a beat
 	down       chan struct{} // closed when the link has ended
+	calls      chan<- wire.Call
 }
 
 // linkState is the latest notice of a link.
@@ -68,8 +70,8 @@ type linkState struct {
 }
 
 // startUplink reads from an upgraded connection until it ends. It returns after the first notice.
-func startUplink(ctx context.Context, controller string, conn io.ReadWriteCloser) (*uplink, error) {
-	l := &uplink{controller: controller, conn: conn, answered: make(chan struct{}, 1), down: make(chan struct{})}
+func startUplink(ctx context.Context, controller string, conn io.ReadWriteCloser, calls chan<- wire.Call) (*uplink, error) {
+	l := &uplink{controller: controller, conn: conn, answered: make(chan struct{}, 1), down: make(chan struct{}), calls: calls}
 	empty := &linkState{outdated: make(chan struct{})}
 	l.state.Store(empty)
 	go l.read()
@@ -100,7 +102,24 @@ func (l *uplink) read() {
 		if json.Unmarshal(lines.Bytes(), &next.Notice) != nil {
 			return
 		}
-		close(l.state.Swap(next).outdated)
+		previous := l.state.Swap(next)
+		close(previous.outdated)
+		for _, c := range next.Calls {
+			if !slices.ContainsFunc(previous.Calls, func(known wire.Call) bool { return known.ID == c.ID }) {
+				l.announce(c)
+			}
+		}
+	}
+}
+
+// announce does not block.
+func (l *uplink) announce(c wire.Call) {
+	if len(c.URLs) == 0 {
+		c.URLs = []string{l.controller}
+	}
+	select {
+	case l.calls <- c:
+	default:
 	}
 }
 
@@ -196,7 +215,7 @@ func (c *Client) linked(ctx context.Context) (*uplink, error) {
 		return nil, delay.cause
 	}
 	err := c.order.Try(ctx, urls, func(base string) (_ failover.Outcome, err error) {
-		if l, err = c.openLink(ctx, base); err != nil && !errors.Is(err, errNoLink) {
+		if l, err = c.openLink(ctx, base); err != nil && !errors.Is(err, errNoUpgrade) {
 			return failover.Failed, err
 		}
 		return failover.Answered, nil
@@ -217,17 +236,28 @@ func (c *Client) linked(ctx context.Context) (*uplink, error) {
 	return l, err
 }
 
-var errNoLink = errors.New("the controller refuses a link")
+var errNoUpgrade = errors.New("the controller refuses to upgrade the connection")
 
 func (c *Client) openLink(ctx context.Context, base string) (*uplink, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, base+wire.PathLink, nil)
+	conn, err := c.upgrade(ctx, base+wire.PathLink, wire.LinkProtocol)
+	if err != nil {
+		return nil, err
+	}
+	return startUplink(ctx, base, conn, c.calls)
+}
+
+// upgrade returns a new connection that speaks another protocol than HTTP. It outlasts ctx.
+func (c *Client) upgrade(ctx context.Context, url, protocol string) (io.ReadWriteCloser, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
 	req.Header.Set("Connection", "Upgrade")
-	req.Header.Set("Upgrade", wire.LinkProtocol)
+	req.Header.Set("Upgrade", protocol)
 	c.mu.Lock()
 	// With a TLS configuration of its own, a transport uses HTTP/1.1, which has upgrades.
 	transport := &http.Transport{DialContext: c.dial, TLSClientConfig: c.tlsConfig(), TLSHandshakeTimeout: requestTimeout}
@@ -238,11 +268,11 @@ func (c *Client) openLink(ctx context.Context, base string) (*uplink, error) {
 		return nil, fmt.Errorf("%s: %w", req.URL, err)
 	}
 	if conn, ok := resp.Body.(io.ReadWriteCloser); ok && resp.StatusCode == http.StatusSwitchingProtocols {
-		return startUplink(ctx, base, conn)
+		return conn, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if !isOverloaded(resp.StatusCode) {
-		return nil, errNoLink
+		return nil, errNoUpgrade
 	}
 	answer, _ := io.ReadAll(io.LimitReader(resp.Body, wire.MaxAnswer)) // without it, the error has the status
 	return nil, refusal(resp.StatusCode, answer)

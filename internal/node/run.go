@@ -120,6 +120,7 @@ func run(ctx context.Context, o Options, st *state) error {
 	if ctx.Err() == nil {
 		running.Go(func() { poll(ctx, client, eng, obs, o.Log) })
 		running.Go(func() { rep.run(ctx) })
+		running.Go(func() { answerCalls(ctx, client, o.Log) })
 		running.Go(func() { rep.beat(ctx, survey) })
 		id.keepRenewed(ctx)
 	}

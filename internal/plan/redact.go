@@ -1,21 +1,29 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-)
 
-// secretLine matches a token on a line of its own, and the lines of a key in PEM.
-var secretLine = regexp.MustCompile(`(?m)^[A-Za-z0-9+/_-]{20,}=*$`)
+	"github.com/pleiad/pleiad/internal/mask"
+)
 
 // Secrets returns the tokens and the lines of the keys in a plan's private files.
 func (p Plan) Secrets() (all []string) {
 	for _, s := range p.Steps {
 		for _, f := range s.Files {
 			if strings.HasSuffix(f.Mode, "0") {
-				all = append(all, secretLine.FindAllString(string(f.Content), -1)...)
+				all = append(all, mask.Lines(string(f.Content))...)
 			}
+		}
+	}
+	return all
+}
+
+// Secrets returns the tokens that a report's commands have printed, such as invitations for other nodes.
+func (r *Report) Secrets() (all []string) {
+	for _, result := range r.Results {
+		for _, word := range strings.Fields(result.Output) {
+			all = append(all, mask.Lines(word)...)
 		}
 	}
 	return all
@@ -26,15 +34,9 @@ func (r *Report) HasExcerpts() bool { return len(r.excerpts()) > 0 }
 
 // Redact removes secrets from a report's errors and logs.
 func (r *Report) Redact(secrets []string) {
-	var pairs []string
-	for _, secret := range secrets {
-		if secret != "" {
-			pairs = append(pairs, secret, "[secret]")
-		}
-	}
-	replacer := strings.NewReplacer(pairs...)
+	masker := mask.New(secrets)
 	for _, text := range r.excerpts() {
-		*text = replacer.Replace(*text)
+		*text = masker.Text(*text)
 	}
 }
 

@@ -20,4 +20,6 @@ type Notice struct {
 	// WantsHeartbeat asks the node to send its heartbeats to PathHeartbeat too, because the
 	// controller needs their content.
 	WantsHeartbeat bool `json:"wantsHeartbeat,omitempty"`
+	// Calls are those that wait for the node.
+	Calls []Call `json:"calls,omitempty"`
 }
