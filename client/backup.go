@@ -46,11 +46,7 @@ func (b Backups) RestoreTo(ctx context.Context, clusterID, id, time string) (*ty
 
 // Download streams the content of a backup, which the caller must close. Only ctx limits the call.
 func (b Backups) Download(ctx context.Context, id string) (io.ReadCloser, error) {
-	response, err := b.c.open(ctx, request{method: http.MethodGet, path: at("backups", id, "content")})
-	if err != nil {
-		return nil, err
-	}
-	return response.Body, nil
+	return b.c.download(ctx, at("backups", id, "content"))
 }
 
 // SetSchedule replaces a cluster's schedule.

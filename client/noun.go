@@ -26,6 +26,7 @@ type Client struct {
 	Subnets         Subnets
 	Deployments     Deployments
 	Clusters        Clusters
+	Nodes           Nodes
 	Backups         Backups
 	VMs             VMs
 	Disks           Disks
@@ -75,6 +76,7 @@ func (c *Client) newNouns() {
 	c.Subnets = Subnets{reader[types.Subnet](at("subnets")), c}
 	c.Deployments = Deployments{reader[types.Deployment](at("deployments")), securityGroups(at("deployments")), roles(at("deployments")), c}
 	c.Clusters = Clusters{newObjects[types.Cluster](at("clusters")), roles(at("clusters")), c}
+	c.Nodes = Nodes{c}
 	c.Backups = Backups{reader[types.ClusterBackup](at("backups")), c}
 	c.VMs = VMs{newObjects[types.VM](at("vms")), roles(at("vms")), c}
 	c.Disks = Disks{newObjects[types.Disk](at("disks")), c}

@@ -51,7 +51,9 @@ func fileRoute(s *server, o huma.Operation, contentType string, h http.HandlerFu
 			Content: map[string]*huma.MediaType{"application/json": {Schema: failure}}},
 	}
 	s.huma.OpenAPI().AddOperation(&o)
-	s.handle(o.Method+" "+o.Path, route{operation: o.OperationID, stream: true}, h)
+	rt := o.Metadata[routeKey].(route)
+	rt.stream = true
+	s.handle(o.Method+" "+o.Path, rt, h)
 }
 
 // backup streams a backup. If it fails halfway, it aborts the connection, so that the

@@ -22,17 +22,18 @@ import (
 
 // withoutTask has the status of the routes that follow neither the convention for reads nor that for tasks.
 var withoutTask = map[string]int{
-	"POST /v1/setup/check":                    http.StatusOK,
-	"POST /v1/files/plans":                    http.StatusOK,
-	"POST /v1/files/steps":                    http.StatusOK,
-	"POST /v1/setup/links":                    http.StatusCreated,
-	"DELETE /v1/session":                      http.StatusNoContent,
-	"GET /v1/session/start":                   http.StatusSeeOther,
-	"GET /v1/session/callback":                http.StatusSeeOther,
-	"POST /v1/kubectl/token":                  http.StatusOK,
-	"POST /v1/clusters/{id}/kubeconfig":       http.StatusCreated,
-	"POST /v1/projects/{id}/cluster-previews": http.StatusOK,
-	"GET /v1/vms/{id}/console":                http.StatusBadRequest, // unless it is a WebSocket
+	"POST /v1/setup/check":                     http.StatusOK,
+	"POST /v1/files/plans":                     http.StatusOK,
+	"POST /v1/files/steps":                     http.StatusOK,
+	"POST /v1/setup/links":                     http.StatusCreated,
+	"DELETE /v1/session":                       http.StatusNoContent,
+	"GET /v1/session/start":                    http.StatusSeeOther,
+	"GET /v1/session/callback":                 http.StatusSeeOther,
+	"POST /v1/kubectl/token":                   http.StatusOK,
+	"POST /v1/clusters/{id}/kubeconfig":        http.StatusCreated,
+	"POST /v1/projects/{id}/cluster-previews":  http.StatusOK,
+	"GET /v1/vms/{id}/console":                 http.StatusBadRequest, // unless it is a WebSocket
+	"GET /v1/clusters/{id}/nodes/{node}/shell": http.StatusBadRequest,
 }
 
 // fakePage is a fake of the services behind the web page.

@@ -100,6 +100,16 @@ func reauthorize(s *server, r *http.Request) (*rights, error) {
 	return caller, caller.require(r.Context(), rt.rule, r.PathValue("id"))
 }
 
+// stillAllowed returns an error if a stream must end. A replica that has lost the store would miss a
+// revocation, so that ends it too.
+func stillAllowed(s *server, r *http.Request) error {
+	if err := s.catchUp(r.Context(), route{}); err != nil {
+		return err
+	}
+	_, err := reauthorize(s, r)
+	return err
+}
+
 func bearerToken(r *http.Request) (string, error) {
 	header := r.Header.Get("Authorization")
 	if header == "" {
@@ -129,7 +139,7 @@ func authorize(s *server, rt route, r *http.Request, caller *rights, id string) 
 	n := noteOf(ctx)
 	n.caller = caller.Subject
 	n.noteRights(caller)
-	audited := !isRead(r) && !rt.readOnly || slices.Contains(auditedReads, rt.permission)
+	audited := !isRead(r) && !rt.readOnly || rt.audited || slices.Contains(auditedReads, rt.permission)
 	if counted := ctx.Value(delegateKey{}) != nil; !caller.all && !counted {
 		if err := s.limits.admitUser(n, audited); err != nil {
 			return nil, err

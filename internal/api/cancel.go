@@ -44,6 +44,8 @@ func requireStarter(ctx context.Context, s *server, t *model.Task) error {
 		return require("PATCH /v1/clusters/{id}", t.Entity.ID)
 	case model.OpRunAction:
 		return require("POST /v1/clusters/{id}/actions", t.Entity.ID)
+	case model.OpRestartNode:
+		return require("POST /v1/clusters/{id}/nodes/{node}/restart", t.Entity.ID)
 	case model.OpRollOutImage:
 		return require("POST /v1/images/{id}/roll_out", t.Entity.ID)
 	case model.OpEnterMaintenance:

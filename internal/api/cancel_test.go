@@ -16,6 +16,7 @@ var taskEntities = map[string]model.Entity{
 	model.OpResumeCluster:        {ID: "cluster", Kind: "cluster"},
 	model.OpUpdateCluster:        {ID: "cluster", Kind: "cluster"},
 	model.OpRunAction:            {ID: "cluster", Kind: "cluster"},
+	model.OpRestartNode:          {ID: "cluster", Kind: "cluster"},
 	model.OpCreateBackup:         {ID: "backup", Kind: "backup"},
 	model.OpCreateVM:             {ID: "vm", Kind: "vm"},
 	model.OpCreateDisk:           {ID: "persistent-disk", Kind: "persistent-disk"},
@@ -32,6 +33,7 @@ func TestOnlyStartersCancel(t *testing.T) {
 		model.OpResumeCluster:        clusterWriters,
 		model.OpUpdateCluster:        clusterOwners,
 		model.OpRunAction:            clusterWriters,
+		model.OpRestartNode:          clusterWriters,
 		model.OpCreateBackup:         projectWriters, // roles on a cluster do not show others' backup tasks
 		model.OpCreateVM:             projectWriters,
 		model.OpCreateDisk:           projectWriters,

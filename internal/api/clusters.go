@@ -95,6 +95,7 @@ func clusterRoutes(s *server) {
 	poolRoutes(s)
 	clusterActionRoutes(s)
 	clusterLoginRoutes(s)
+	clusterNodeRoutes(s)
 }
 
 // DrainQuery is model.DrainOptions for routes without a body. Huma reads only exported types.

@@ -20,7 +20,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // Consoles is the service that connects terminals to VMs.
@@ -34,37 +33,58 @@ const (
 	consoleRecheck = time.Second
 )
 
-// consoleInput is the input of a console.
-type consoleInput struct {
-	ID      string `path:"id"`
+// TerminalQuery is the part of a request that all consoles have. Huma reads only exported types.
+type TerminalQuery struct {
 	Cols    uint16 `query:"cols" default:"80" minimum:"1"`
 	Rows    uint16 `query:"rows" default:"24" minimum:"1"`
 	Upgrade string `header:"Upgrade"`
 }
 
+// consoleInput is the input of a VM's console.
+type consoleInput struct {
+	ID string `path:"id"`
+	TerminalQuery
+}
+
 func consoleRoutes(s *server) {
-	o := vms.op("openConsole", "GET /v1/vms/{id}/console", "Open the console of a VM")
+	o := consoleOperation(s, vms.op("openConsole", "GET /v1/vms/{id}/console", "Open the console of a VM"))
+	huma.Register(s.huma, o, func(ctx context.Context, in *consoleInput) (*stream, error) {
+		v, err := vms.get(ctx, s.objects, in.ID)
+		if err != nil {
+			return nil, httpError{s.userError(ctx, err)}
+		}
+		return openConsole(ctx, s, in.TerminalQuery, "closeConsole", func(ctx context.Context, _ *console, t hypervisor.Terminal) error {
+			return s.Consoles.Attach(ctx, v, t)
+		})
+	})
+}
+
+// consoleOperation describes an operation as the WebSocket of a console.
+func consoleOperation(s *server, o huma.Operation) huma.Operation {
 	o.Description += ` This is a WebSocket. Binary messages carry the terminal's bytes. The client sends the text {"cols":N,"rows":N} when its size changes.`
 	o.DefaultStatus = http.StatusSwitchingProtocols
 	schema := s.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[model.ConsoleMessage](), true, "")
 	o.Responses = map[string]*huma.Response{"101": {
 		Description: "The server's text messages.", Content: map[string]*huma.MediaType{"application/json": {Schema: schema}},
 	}}
-	huma.Register(s.huma, withRoute(o, func(rt *route) { rt.stream = true }), func(ctx context.Context, in *consoleInput) (*stream, error) {
-		v, err := vms.get(ctx, s.objects, in.ID)
-		if err == nil && !strings.EqualFold(in.Upgrade, "websocket") {
-			err = model.Errorf(model.CodeInvalidOperation, "the console is a WebSocket").WithAction("open it on the web page")
+	return withRoute(o, func(rt *route) { rt.stream = true })
+}
+
+// attachFunc connects a terminal to something until that hangs up or ctx ends.
+type attachFunc func(context.Context, *console, hypervisor.Terminal) error
+
+// openConsole returns the answer that serves a console. closing is the operation of its end in the audit log.
+func openConsole(ctx context.Context, s *server, q TerminalQuery, closing string, attach attachFunc) (*stream, error) {
+	if !strings.EqualFold(q.Upgrade, "websocket") {
+		err := model.Errorf(model.CodeInvalidOperation, "the console is a WebSocket").WithAction("open it on the web page")
+		return nil, httpError{s.userError(ctx, err)}
+	}
+	return &stream{func(c huma.Context) {
+		r, w := humago.Unwrap(c)
+		if conn, err := websocket.Accept(w, r, nil); err == nil { // otherwise Accept has answered
+			(&console{server: s, request: r, conn: conn, size: model.ConsoleSize{Cols: q.Cols, Rows: q.Rows}}).serve(ctx, closing, attach)
 		}
-		if err != nil {
-			return nil, httpError{s.userError(ctx, err)}
-		}
-		return &stream{func(c huma.Context) {
-			r, w := humago.Unwrap(c)
-			if conn, err := websocket.Accept(w, r, nil); err == nil { // otherwise Accept has answered
-				(&console{server: s, request: r, conn: conn}).serve(ctx, v, model.ConsoleSize{Cols: in.Cols, Rows: in.Rows})
-			}
-		}}, nil
-	})
+	}}, nil
 }
 
 // console is the connection to one user's terminal.
@@ -72,37 +92,46 @@ type console struct {
 	server    *server
 	request   *http.Request
 	conn      *websocket.Conn
+	size      model.ConsoleSize // at the start
 	helpers   sync.WaitGroup
 	lastInput atomic.Int64 // Unix time
+	// unattended is set for a command that nobody types into, and which is therefore never idle.
+	unattended atomic.Bool
+	// exitCode is set once a node's shell has ended.
+	exitCode *int
 }
 
 // serve runs the console, records its end, and tells the user the cause.
-func (c *console) serve(ctx context.Context, v *model.VM, size model.ConsoleSize) {
+func (c *console) serve(ctx context.Context, operation string, attach attachFunc) {
 	defer c.helpers.Wait()
 	defer c.conn.Close(websocket.StatusNormalClosure, "")
 	start := time.Now()
-	err := c.attach(ctx, v, size)
-
 	closing := *noteOf(ctx) // the end gets an audit entry of its own
+	err := c.attach(ctx, attach)
+
 	ctx = context.WithValue(ctx, noteKey{}, &closing)
-	closing.entry.ID, closing.entry.Operation = "", "closeConsole"
-	closing.entry.Detail = fmt.Sprintf("open for %s", time.Since(start).Round(time.Second))
+	closing.entry.ID, closing.entry.Operation = "", operation
+	closing.entry.Detail = strings.TrimPrefix(fmt.Sprintf("%s, open for %s", closing.entry.Detail, time.Since(start).Round(time.Second)), ", ")
+	if c.exitCode != nil {
+		closing.entry.Detail += fmt.Sprintf(", exit code %d", *c.exitCode)
+	}
 	var cause *model.Error
 	if err != nil && !errors.Is(err, errDisconnected) && !errors.Is(err, errStopping) && ctx.Err() == nil {
 		cause = c.server.userError(ctx, err)
 	}
 	_ = c.server.audit(ctx, http.StatusOK) // it logs a failure, and there is nothing left to withhold
-	if cause != nil {
-		c.tell(model.ConsoleMessage{Error: cause})
+	if cause != nil || c.exitCode != nil {
+		c.tell(model.ConsoleMessage{Error: cause, ExitCode: c.exitCode})
 	}
 }
 
-func (c *console) attach(ctx context.Context, v *model.VM, size model.ConsoleSize) error {
-	limits, party := c.server.limits, policy.Party(noteOf(ctx).caller)
-	if !limits.consoles.Acquire(party) {
-		return model.Errorf(model.CodeTooManyRequests, "you already have the maximum of %d open consoles", limits.consoles.Max).WithAction("close one")
+func (c *console) attach(ctx context.Context, attach attachFunc) error {
+	limits := c.server.limits
+	leave, err := limits.admitConsole(noteOf(ctx))
+	if err != nil {
+		return err
 	}
-	defer limits.consoles.Release(party)
+	defer leave()
 	ctx, release := c.server.untilStopping(ctx)
 	defer release()
 	ctx, end := context.WithCancelCause(ctx)
@@ -114,8 +143,8 @@ func (c *console) attach(ctx context.Context, v *model.VM, size model.ConsoleSiz
 	c.helpers.Go(func() { end(c.read(ctx, input, resized)) })
 	c.helpers.Go(func() { end(every(ctx, consoleRecheck, c.check)) })
 	c.helpers.Go(func() { end(every(ctx, keepAlive, func() error { return c.use(c.conn.Ping) })) })
-	err := c.server.Consoles.Attach(ctx, v, hypervisor.Terminal{
-		Input: input, Output: c, Size: size, Resized: resized,
+	err = attach(ctx, c, hypervisor.Terminal{
+		Input: input, Output: c, Size: c.size, Resized: resized,
 		Opened: func(mode model.ConsoleMode) { c.tell(model.ConsoleMessage{Mode: mode}) },
 	})
 	return cmp.Or(context.Cause(ctx), err)
@@ -134,17 +163,12 @@ func every(ctx context.Context, interval time.Duration, f func() error) (err err
 	return err
 }
 
-// check returns an error if the console must end. A replica that has lost the store would miss a
-// revocation, so that ends it too.
+// check returns an error if the console must end.
 func (c *console) check() error {
-	if c.server.limits.now().Sub(time.Unix(c.lastInput.Load(), 0)) > consoleIdleTime {
+	if idle := c.server.limits.now().Sub(time.Unix(c.lastInput.Load(), 0)); idle > consoleIdleTime && !c.unattended.Load() {
 		return model.Errorf(model.CodeStateError, "the console had no input for %.0f minutes", consoleIdleTime.Minutes()).WithAction("open it again")
 	}
-	if err := c.server.catchUp(c.request.Context(), route{}); err != nil {
-		return err
-	}
-	_, err := reauthorize(c.server, c.request)
-	return err
+	return stillAllowed(c.server, c.request)
 }
 
 // read passes on the user's messages. It reads with the request's context, because canceling a
@@ -189,6 +213,10 @@ func (c *console) Write(p []byte) (int, error) {
 	return len(p), c.use(func(ctx context.Context) error { return c.conn.Write(ctx, websocket.MessageBinary, p) })
 }
 
+func (c *console) send(m model.ConsoleMessage) error {
+	return c.use(func(ctx context.Context) error { return wsjson.Write(ctx, c.conn, m) })
+}
+
 func (c *console) tell(m model.ConsoleMessage) {
-	_ = c.use(func(ctx context.Context) error { return wsjson.Write(ctx, c.conn, m) }) // read notices a lost connection
+	_ = c.send(m) // read notices a lost connection
 }

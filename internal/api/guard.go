@@ -47,6 +47,8 @@ type route struct {
 	whilePaused bool
 	// readOnly marks a POST that changes nothing. It counts as a read, and is not audited.
 	readOnly bool
+	// audited marks a GET that is audited although its permission is not among auditedReads.
+	audited bool
 }
 
 // handle registers a guarded route.

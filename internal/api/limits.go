@@ -43,6 +43,15 @@ func (l *limits) admitUser(n *note, change bool) error {
 	return l.admit(n, "user "+policy.Party(n.caller), &l.open, rate, 1)
 }
 
+// admitConsole takes one of a user's slots for the requests that keep a VM busy.
+func (l *limits) admitConsole(n *note) (release func(), _ error) {
+	party := policy.Party(n.caller)
+	if !l.consoles.Acquire(party) {
+		return nil, model.Errorf(model.CodeTooManyRequests, "you already have the maximum of %d open consoles, shells and logs", l.consoles.Max).WithAction("close one")
+	}
+	return func() { l.consoles.Release(party) }, nil
+}
+
 func (l *limits) admitLogin(n *note) error {
 	return l.admit(n, "address "+n.network(), &l.open, &l.logins, 1)
 }

@@ -11,11 +11,9 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/throttle"
@@ -38,8 +36,8 @@ type link struct {
 
 // link upgrades a connection. A node that may not have a link gets an ordinary error.
 func (a agents) link(w http.ResponseWriter, r *http.Request) {
-	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), wire.LinkProtocol) {
-		a.s.refuse(w, r, model.Errorf(model.CodeInvalidEntity, "a link needs HTTP/1.1 and the header Upgrade: %s", wire.LinkProtocol))
+	if err := checkUpgrade(r, wire.LinkProtocol); err != nil {
+		a.s.refuse(w, r, err)
 		return
 	}
 	chain := r.TLS.VerifiedChains[0]
@@ -48,11 +46,8 @@ func (a agents) link(w http.ResponseWriter, r *http.Request) {
 		a.s.refuse(w, r, err)
 		return
 	}
-	w.Header().Set("Connection", "Upgrade")
-	w.Header().Set("Upgrade", wire.LinkProtocol)
-	w.WriteHeader(http.StatusSwitchingProtocols)
 	var err error
-	if l.conn, _, err = http.NewResponseController(w).Hijack(); err != nil {
+	if l.conn, err = upgrade(w, wire.LinkProtocol); err != nil {
 		return
 	}
 	// The link keeps the request's slot, which limits the links of a node.
@@ -149,11 +144,13 @@ func (l *link) notice() (n wire.Notice, err error) {
 		return n, errors.New("the CA of the node's certificate is no longer trusted")
 	}
 	n.WantsHeartbeat = len(n.CAs) > 1 && l.s.Authority.Awaits(l.node)
+	n.Calls = l.s.Calls.Pending(l.node)
 	n.PlanHash, err = l.s.Nodes.PlanHash(l.node)
 	return n, err
 }
 
 func sameNotice(a, b wire.Notice) bool {
 	return a.PlanHash == b.PlanHash && a.WantsHeartbeat == b.WantsHeartbeat && a.HeartbeatSeconds == b.HeartbeatSeconds &&
-		slices.Equal(a.Controllers, b.Controllers) && slices.Equal(a.CAs, b.CAs)
+		slices.Equal(a.Controllers, b.Controllers) && slices.Equal(a.CAs, b.CAs) &&
+		slices.EqualFunc(a.Calls, b.Calls, func(a, b wire.Call) bool { return a.ID == b.ID })
 }

@@ -49,6 +49,7 @@ func agentRoutes(s *server) {
 	s.handle("POST "+wire.PathRenew, route{maxBody: wire.MaxRequest}, a.renew)
 	s.handle("GET "+wire.PathPlan, route{stream: true, quiet: true}, a.plan)
 	s.handle("GET "+wire.PathLink, route{stream: true, quiet: true}, a.link)
+	s.handle("GET "+wire.PathCall+"{id}", route{stream: true, quiet: true}, a.answerCall)
 	s.handle("POST "+wire.PathReport, route{maxBody: wire.MaxReport, quiet: true}, a.report)
 	s.handle("POST "+wire.PathHeartbeat, route{maxBody: wire.MaxRequest, quiet: true}, a.heartbeat)
 }

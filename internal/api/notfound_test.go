@@ -35,7 +35,7 @@ func TestUnknownIDs(t *testing.T) {
 			if row.body != "" {
 				body = row.body
 			}
-			e := f.refused(f.do(method, strings.NewReplacer("{id}", id, "{pool}", "db", "{login}", "shop", "{file}", "x").Replace(pattern), "admin", body), http.StatusNotFound, codes[noun])
+			e := f.refused(f.do(method, strings.NewReplacer("{id}", id, "{pool}", "db", "{login}", "shop", "{file}", "x", "{node}", "n", "{namespace}", "shop", "{pod}", "web").Replace(pattern), "admin", body), http.StatusNotFound, codes[noun])
 			if e.Data["id"] == "" {
 				t.Errorf("%s: got %+v, want the id in data", row.pattern, e)
 			}

@@ -94,7 +94,7 @@ func TestOpenAPIIsComplete(t *testing.T) {
 			t.Errorf("%s: got parameters %v", row.pattern, o.Parameters)
 		}
 		success := strconv.Itoa(successOf(row.pattern))
-		if strings.HasSuffix(path, "/console") {
+		if strings.HasSuffix(path, "/console") || strings.HasSuffix(path, "/shell") {
 			success = "101"
 		}
 		if len(o.Responses[success].Content) != 1 && success != "204" {

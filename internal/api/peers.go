@@ -58,6 +58,22 @@ func (p *progressWriter) Write(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
+	return p.write(b)
+}
+
+// send writes a text at once. An empty one starts the answer.
+func (p *progressWriter) send(text string) error {
+	if _, err := p.write([]byte(text)); err != nil {
+		return err
+	}
+	if err := p.conn.Flush(); err != nil {
+		return err
+	}
+	_ = p.conn.SetWriteDeadline(time.Time{}) // HTTP/2 would end an idle stream at the deadline
+	return nil
+}
+
+func (p *progressWriter) write(b []byte) (int, error) {
 	if !p.started {
 		p.w.Header().Set("Content-Type", p.contentType)
 		p.started = true

@@ -131,6 +131,8 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/clusters/{id}/pools/{pool}/resize":       "ResizePool cluster db &{0 3 0}",
 		"DELETE /v1/clusters/{id}/pools/{pool}":            "DeletePool cluster db {false 0}",
 		"POST /v1/images/{id}/roll_out":                    "RollOutImage image 2",
+		"POST /v1/clusters/{id}/nodes/{node}/restart":      "Restart cluster vm false",
+		"POST /v1/clusters/{id}/nodes/{node}/replace":      "Replace cluster vm true",
 		"POST /v1/clusters/{id}/actions":                   "RunAction cluster switchover",
 		"DELETE /v1/clusters/{id}/logins/{login}":          "DeleteLogin cluster shop",
 		"POST /v1/warm-pools":                              "CreateWarmPool a 2",

@@ -40,6 +40,7 @@ var rules = map[string]rule{
 	"POST /node/v1/renew":         {audience: node},
 	"GET /node/v1/plan":           {audience: node},
 	"GET /node/v1/link":           {audience: node},
+	"GET /node/v1/calls/{id}":     {audience: node},
 	"POST /node/v1/report":        {audience: node},
 	"POST /node/v1/heartbeat":     {audience: node},
 	"GET /replica/v1/images/{id}": {audience: replica},
@@ -258,6 +259,16 @@ var rules = map[string]rule{
 	"POST /v1/clusters/{id}/actions":          need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/logins":           need(policy.Grant, clusters), // a login outlasts its creator's role
 	"DELETE /v1/clusters/{id}/logins/{login}": need(policy.Grant, clusters),
+
+	"GET /v1/clusters/{id}/nodes":                           need(policy.View, clusters),
+	"GET /v1/clusters/{id}/nodes/{node}/logs":               need(policy.Connect, clusters),
+	"GET /v1/clusters/{id}/nodes/{node}/shell":              need(policy.Console, clusters),
+	"POST /v1/clusters/{id}/nodes/{node}/restart":           need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/nodes/{node}/replace":           need(policy.Change, clusters),
+	"GET /v1/clusters/{id}/support-bundle":                  need(policy.View, clusters), // its logs need connect
+	"GET /v1/clusters/{id}/workloads":                       need(policy.Connect, clusters),
+	"GET /v1/clusters/{id}/workloads/{namespace}/{pod}/log": need(policy.Connect, clusters),
+	"GET /v1/clusters/{id}/alerts":                          need(policy.Connect, clusters), // see also askMonitoring
 
 	"GET /v1/clusters/{id}/pools":                need(policy.View, clusters),
 	"POST /v1/clusters/{id}/pools":               need(policy.Change, clusters),

@@ -55,6 +55,10 @@ type Services struct {
 	Clusters        Clusters
 	ClusterActions  ClusterActions
 	ClusterLogins   ClusterLogins
+	ClusterNodes    ClusterNodes
+	NodeAccess      NodeAccess
+	Workloads       Workloads
+	Calls           Calls
 	Upgrades        Upgrades
 	SBOMs           SBOMs
 	VMs             VMs
@@ -109,6 +113,10 @@ func ServicesOf(c *control.Controller) Services {
 		Clusters:        c.Clusters,
 		ClusterActions:  c.Actions,
 		ClusterLogins:   c.Logins,
+		ClusterNodes:    c.Servicing,
+		NodeAccess:      c.NodeAccess,
+		Workloads:       c.Workloads,
+		Calls:           c.Calls,
 		Upgrades:        c.Upgrades,
 		SBOMs:           c.Images,
 		VMs:             c.VMs,

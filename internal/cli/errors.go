@@ -21,6 +21,9 @@ import (
 // report prints an error and returns the exit code. People get the message and the
 // next action, programs a document with all fields.
 func (s *session) report(cmd *cobra.Command, err error) int {
+	if code, ok := errors.AsType[remoteExit](err); ok { // the command has said what is wrong
+		return int(code)
+	}
 	switch {
 	case err == nil:
 		return ExitOK

@@ -37,6 +37,8 @@ func helpTopics() []*cobra.Command {
   4  "cluster check" found a problem. It is listed on standard output.
   5  "diff" found differences. They are listed on standard output.
 
+"node shell" ends with the exit code of its command instead, if the command ran.
+
 The error is on standard error. With "-o json" it is a JSON object with the fields
 code, message, data and action.`,
 	}, {

@@ -26,6 +26,8 @@ func stepTitle(entity types.Entity, operation string) string {
 	switch {
 	case operation == "RESERVE_RESOURCE":
 		return "Reserve quota and capacity"
+	case operation == "RESTART_NODE":
+		return "Restart the node"
 	case operation == "CREATE_VM" && entity.Kind == "cluster":
 		return "Create the nodes"
 	}

@@ -41,6 +41,10 @@ func (c *Controller) CancelTask(ctx context.Context, id string) (*model.Task, er
 		s := *c.Actions
 		s.Writer = c.base.Canceling(s.Writer, id)
 		return s.Stop(ctx, t.Entity.ID)
+	case model.OpRestartNode:
+		s := *c.Servicing
+		s.Writer = c.base.Canceling(s.Writer, id)
+		return s.StopWaiting(ctx, t.Entity.ID)
 	case model.OpRollOutImage:
 		s := *c.Upgrades
 		s.Writer = c.base.Canceling(s.Writer, id)

@@ -23,18 +23,22 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
+	"github.com/pleiad/pleiad/internal/control/cluster/nodeaccess"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
+	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
+	"github.com/pleiad/pleiad/internal/control/cluster/workloads"
 	"github.com/pleiad/pleiad/internal/control/files/drift"
 	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/control/infra/authority"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
+	"github.com/pleiad/pleiad/internal/control/infra/calls"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
@@ -128,6 +132,9 @@ type Controller struct {
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	Actions    *actions.Service
+	Servicing  *servicing.Service
+	NodeAccess *nodeaccess.Service
+	Workloads  *workloads.Service
 	Logins     *logins.Service
 	Upgrades   *upgrades.Service
 	Photon     *photon.Service
@@ -152,6 +159,8 @@ type Controller struct {
 	Observer *observer.Observer
 	// Nodes serves the agents of cluster nodes.
 	Nodes *nodes.Service
+	// Calls connects the server to those agents.
+	Calls *calls.Switchboard
 	// Replicas tracks the servers that share the store, and runs the reconcilers.
 	Replicas *reconcile.Runner
 	// Ledger finds and reserves room on hosts.
@@ -194,6 +203,7 @@ func New(cfg Config) *Controller {
 		Base: base, Writer: users, Trust: cas.Trust, FirstCA: cfg.Identity.CA, FirstTokens: cfg.Identity.Tokens,
 		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica, Passwords: clusters.Passwords,
 	}
+	switchboard := calls.New(calls.Config{Base: base, Replica: cfg.Replica, URLs: cfg.NodeEndpoints, Shared: runner.Shared(), Wake: nodes.Tracker.Notify})
 
 	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Files: files}
 	diskReconciler := &disks.Reconciler{Base: base, Sessions: sessions, Ledger: ledger, Owner: cfg.Identity.ID}
@@ -232,7 +242,7 @@ func New(cfg Config) *Controller {
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(upgrades.Checker{Core: core}, upgrades.Follower{Core: core}, upgrades.Roller{Core: core})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
-	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core))
+	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
 	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket}, buckets.Sweeper{Registry: storage})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
@@ -243,6 +253,7 @@ func New(cfg Config) *Controller {
 	})...)
 	runner.OnSession(nodes.ShareHeartbeats)
 	runner.OnSession(observed.Share)
+	runner.OnSession(switchboard.Share)
 	runner.OnSession(func(s *reconcile.Session) func(context.Context) { return hostReconciler.WatchIsolation(s) })
 
 	tenancy := &tenancy.Service{Base: base, Writer: users, Ledger: ledger}
@@ -253,6 +264,7 @@ func New(cfg Config) *Controller {
 	meter := usage.New(base, sessions)
 	warmPools := &warm.Service{Core: core, Writer: users}
 	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
+	access := &nodeaccess.Service{Core: core, Call: switchboard.Call}
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
@@ -269,6 +281,9 @@ func New(cfg Config) *Controller {
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,
 		Actions:    &actions.Service{Base: base, Writer: users, Clusters: core},
+		Servicing:  &servicing.Service{Core: core, Writer: users, Observer: observed},
+		NodeAccess: access,
+		Workloads:  &workloads.Service{Core: core, Nodes: access},
 		Upgrades:   &upgrades.Service{Core: core, Writer: users},
 		Logins:     &logins.Service{Core: core, Writer: users},
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
@@ -281,6 +296,7 @@ func New(cfg Config) *Controller {
 		Observer:   observed,
 		Webhooks:   &webhooks.Service{Base: base, Writer: users, Sender: sender},
 		Nodes:      nodes,
+		Calls:      switchboard,
 		Replicas:   runner,
 		Ledger:     ledger,
 		Usage:      meter,
@@ -299,7 +315,7 @@ func New(cfg Config) *Controller {
 // that it started has stopped.
 func (c *Controller) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Images.Run, c.Backups.Run, c.mirror.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
+	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Calls.Run, c.Images.Run, c.Backups.Run, c.mirror.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
 		wg.Go(func() { run(ctx) })
 	}
 	wg.Wait()

@@ -20,7 +20,7 @@ const (
 	View       Permission = "view"       // read it
 	Connect    Permission = "connect"    // get a credential for a cluster, with the rights of the caller's role
 	Use        Permission = "use"        // reach and change the data in it
-	Console    Permission = "console"    // open the console of a VM, which can be a root shell
+	Console    Permission = "console"    // open the console of a VM, or a root shell on a cluster's node
 	Create     Permission = "create"     // create objects in it
 	Change     Permission = "change"     // change it; for a tenant or project, its quota
 	Delete     Permission = "delete"     // delete it
@@ -83,6 +83,7 @@ type rule map[Permission]holders
 
 var (
 	workload       = rule{View: readers, Connect: viewer | writers, Use: writers, Change: writers, Delete: writers, Grant: owner}
+	cluster        = rule{View: readers, Connect: viewer | writers, Use: writers, Console: owner, Change: writers, Delete: writers, Grant: owner}
 	machine        = rule{View: readers, Use: writers, Console: writers, Change: writers, Delete: writers, Grant: owner}
 	infrastructure = rule{View: staff, Change: operator, Delete: operator}
 	shared         = rule{View: everyone, Use: everyone, Change: operator, Delete: operator, Grant: owner}
@@ -94,7 +95,7 @@ var rules = map[string]rule{
 	"tenant":          {View: readers, Create: owner, Grant: owner},
 	"resource-ticket": {View: readers},
 	"project":         {View: readers, Connect: viewer | writers, Create: writers, Change: tenantOwner, Delete: tenantOwner, Grant: owner},
-	"cluster":         workload,
+	"cluster":         cluster,
 	"vm":              machine,
 	"persistent-disk": workload,
 	"image":           workload,

@@ -26,6 +26,9 @@ func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
 	t.Run("web page", func(t *testing.T) { testPage(t, b) })
 	t.Run("monitoring", func(t *testing.T) {
 		startMonitoring(t, b, "demo")
+		if _, err := b.client(t).Clusters.Alerts(t.Context(), team.cluster.ID); err != nil {
+			t.Errorf("got %v, want the cluster's alerts through one of its nodes", err)
+		}
 		removeMonitoring(t, b)
 	})
 	t.Run("disabling", func(t *testing.T) { testDisable(t, b) })

@@ -31,7 +31,7 @@ func TestKinds(t *testing.T) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			k := newKindTrial(t, b, folder)
 			k.run(t, []kindStage{
-				{"create", k.create}, {"grow", k.grow}, {"lose a voter", k.loseVoter}, {"upgrade", k.upgrade},
+				{"create", k.create}, {"grow", k.grow}, {"restart and replace", k.serviceVoters}, {"lose a voter", k.loseVoter}, {"upgrade", k.upgrade},
 				{"restore", k.restore}, {"shrink", k.shrink}, {"replace the last nodes", k.downgrade}, {"delete", k.delete},
 			})
 		})
@@ -69,10 +69,10 @@ func kindBriefly(name string) func(*testing.T, *box) {
 	}
 }
 
-// testPostgreSQL writes to a database, backs it up, and restores it in place and into a new cluster.
+// testPostgreSQL writes to a database, reads its logs, backs it up, and restores it in place and into a new cluster.
 func testPostgreSQL(t *testing.T, b *box) {
 	k := newKindTrial(t, b, "../../kinds/postgresql")
-	k.run(t, []kindStage{{"create", k.create}, {"restore", k.restore}, {"delete", k.delete}})
+	k.run(t, []kindStage{{"create", k.create}, {"logs", k.lookInto}, {"restore", k.restore}, {"delete", k.delete}})
 }
 
 // firewall sends packets to a port of the control plane that the kind does not list.

@@ -55,7 +55,7 @@ func rounds(directory *idptest.LDAP) []round {
 		{
 			web: []scenario{{"features", features}},
 			lab: []scenario{
-				{"lifecycle", testLifecycle}, {"shared-etcd", testSharedEtcdBriefly}, {"backups", testWarmClusterAndBackups},
+				{"lifecycle", testLifecycle}, {"nodes", testNodes}, {"shared-etcd", testSharedEtcdBriefly}, {"backups", testWarmClusterAndBackups},
 				{"postgresql", testPostgreSQL}, {"nomad", kindBriefly("nomad")}, {"valkey", kindBriefly("valkey")},
 			},
 		},

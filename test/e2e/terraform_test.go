@@ -11,7 +11,6 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/testutil/tofutest"
 )
@@ -57,10 +56,7 @@ func TestTerraformExample(t *testing.T) {
 }
 
 func deleteEverything(t *testing.T, b *box) {
-	var login serverlogin.Login
-	check(t, json.Unmarshal(must(os.ReadFile(filepath.Join(b.dir, "config.json"))), &login))
-	c := must(client.New(login.Options("")))
-	defer c.Close()
+	c := b.client(t)
 	set := types.FileSet{Name: "all", Mode: types.ModeDelete}
 	for _, d := range must(c.Files.Export(t.Context())).Documents {
 		if d.Kind != "Flavor" { // a new installation has some

@@ -31,9 +31,9 @@ var rooms = [][]string{
 	{"internal/input"},
 	{"internal/input/userfile", "internal/input/window"},
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
-	{"internal/model", "internal/version", "internal/server/settings"},
+	{"internal/model", "internal/mask", "internal/version", "internal/server/settings"},
 	{"internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
-	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline"},
+	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline", "internal/logtext"},
 	{"internal/webhook", "internal/manifest"},
 	{"internal/plan"},
 	{"internal/kind"},
@@ -57,7 +57,7 @@ var rooms = [][]string{
 	{"internal/devbox/lxdhost"}, // the LXD driver's tests run a real daemon
 	{"internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
-	{"internal/node/bootstrap"},
+	{"internal/node/bootstrap", "internal/node/call"},
 	{"internal/node/csi", "internal/node"},
 	{"internal/control/simnode"},
 	{"internal/control/base/tasks"},
@@ -65,7 +65,7 @@ var rooms = [][]string{
 	{"internal/control/base/audit", "internal/control/base/usage", "internal/control/base/changes"},
 	{"internal/control/tenant/tenancy"},
 	{"internal/control/tenant/accounts"},
-	{"internal/control/infra/subnets", "internal/control/infra/hosts", "internal/control/infra/nodes"},
+	{"internal/control/infra/subnets", "internal/control/infra/hosts", "internal/control/infra/nodes", "internal/control/infra/calls"},
 	{"internal/control/infra/deployment", "internal/control/infra/disks", "internal/control/infra/authority"},
 	{"internal/control/infra/images", "internal/control/infra/buckets"},
 	{"internal/control/infra/vms"},
@@ -76,7 +76,7 @@ var rooms = [][]string{
 	{"internal/control/cluster/admission"},
 	{"internal/control/cluster/updates", "internal/control/cluster/actions"},
 	{"internal/control/cluster/clusters"},
-	{"internal/control/cluster/monitoring", "internal/control/cluster/logins", "internal/control/cluster/upgrades"},
+	{"internal/control/cluster/monitoring", "internal/control/cluster/logins", "internal/control/cluster/upgrades", "internal/control/cluster/servicing", "internal/control/cluster/nodeaccess", "internal/control/cluster/workloads"},
 	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups", "internal/control/cluster/photon"},
 	{"internal/control/files/objects", "internal/control/files/rehearsal"},
 	{"internal/control/files/drift"},
@@ -100,7 +100,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/manifest", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
+var pure = []string{"internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
 
 // impure packages lie inside pure rooms, but read files or flags.
 var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}

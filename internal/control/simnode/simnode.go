@@ -14,6 +14,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -76,6 +77,7 @@ type disk struct {
 	retry      string // Retry of the previous plan
 	results    []plan.StepResult
 	reports    int64
+	boots      int
 	addOns     []plan.Observed
 }
 
@@ -90,6 +92,7 @@ func (n *Nodes) Run(ctx context.Context, _ string, spec hypervisor.VMSpec) {
 	}
 	defer close(n.begin(boot.NodeID))
 	d := n.disk(boot.NodeID)
+	d.boots++
 	if !d.registered && !n.register(ctx, boot, d) {
 		return
 	}
@@ -193,7 +196,7 @@ func (n *Nodes) register(ctx context.Context, boot bootstrap.Bootstrap, d *disk)
 
 func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, hash string) bool {
 	d.reports++
-	r := plan.Report{NodeID: boot.NodeID, Agent: boot.NodeID, Serial: d.reports, PlanHash: hash, Results: slices.Clone(d.results),
+	r := plan.Report{NodeID: boot.NodeID, Agent: strconv.Itoa(d.boots), Serial: d.reports, PlanHash: hash, Results: slices.Clone(d.results),
 		Facts: plan.Facts{AgentVersion: "sim", Revision: model.NodeRevision, Hostname: boot.Hostname}}
 	if n.Observe != nil {
 		r.Observed = n.Observe()

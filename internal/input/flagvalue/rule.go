@@ -49,7 +49,7 @@ func RuleFor(placeholder string) input.Rule {
 		return input.Rule{Type: input.TypeFile}
 	case "VERSION":
 		return input.Rule{Type: input.TypeVersion}
-	case "TEXT", "PASSWORD", "string":
+	case "TEXT", "PASSWORD", "COMMAND", "string":
 		return input.Rule{Type: input.TypeText}
 	}
 	return input.Rule{Type: input.TypeWord}

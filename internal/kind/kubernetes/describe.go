@@ -17,6 +17,7 @@ func (Kind) Describe() model.ClusterKind {
 		Features: []model.KindFeature{
 			model.FeatureAddOns, model.FeatureAutoscaling, model.FeatureBackups, model.FeatureConverged, model.FeatureHardening,
 			model.FeatureKubeconfig, model.FeatureLabels, model.FeaturePodCIDR, model.FeatureServiceCIDR, model.FeatureSharedService,
+			model.FeatureWorkloads,
 		},
 		Example: "kubectl get nodes",
 	}

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -18,12 +19,9 @@ func PutWithCluster(tx *store.Tx, t *model.Task, cl *model.Cluster) error {
 	return store.Tasks.Put(tx, t)
 }
 
-// CheckIdle refuses an operation on a cluster that has a task or an action, or has never worked.
+// CheckIdle refuses an operation on a cluster that has a task, an action or a restart, or has never worked.
 func CheckIdle(r store.Reader, cl *model.Cluster, operation string) error {
-	id := cl.TaskID
-	if id == "" && cl.Action != nil {
-		id = cl.Action.TaskID
-	}
+	id := cmp.Or(cl.TaskID, cl.SideTaskID())
 	if id == "" {
 		return CheckWorked(cl, operation)
 	}

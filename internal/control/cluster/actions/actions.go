@@ -113,13 +113,13 @@ func (s *Service) Stop(ctx context.Context, clusterID string) (*model.Task, erro
 func Follower(base tasks.Base, clusters sidetask.Clusters) sidetask.Follower {
 	return sidetask.Follower{
 		Base: base, Clusters: clusters, Step: stepRun,
-		Check: func(operator kind.Operator, v kind.View) (kind.Progress, error) {
+		Check: sidetask.AskOperator(func(operator kind.Operator, v kind.View) (kind.Progress, error) {
 			if cl := v.Cluster; cl.Action == nil || cl.TaskID != "" {
 				return sidetask.Failed(model.Errorf(model.CodeConcurrentTask, "another task of cluster %s has interrupted the action", cl.Name).
 					WithAction("run the action again when that task has ended")), nil
 			}
 			return operator.ActionProgress(v), nil
-		},
+		}),
 		End: func(tx *store.Tx, cl *model.Cluster) error {
 			cl.Action = nil
 			return store.Clusters.Put(tx, cl)

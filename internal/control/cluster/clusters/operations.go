@@ -131,7 +131,7 @@ func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, cause *model.Error) er
 // supersedable refuses an operation on a cluster that never became ready, or that has a task of
 // another operation. A task that undoes a canceled one gives way to any.
 func supersedable(r store.Reader, cl *model.Cluster, operation, participle string) error {
-	if cl.Action != nil {
+	if cl.SideTaskID() != "" {
 		return tasks.CheckIdle(r, cl, operation)
 	}
 	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {

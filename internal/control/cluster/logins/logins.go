@@ -154,8 +154,8 @@ func (s *Service) DeleteLogin(ctx context.Context, clusterID, name string) (*mod
 func Follower(core *clusters.Core) sidetask.Follower {
 	return sidetask.Follower{
 		Base: core.Base, Clusters: core, Step: stepUpdate, Limit: 2 * time.Minute,
-		Check: func(operator kind.Operator, v kind.View) (kind.Progress, error) {
+		Check: sidetask.AskOperator(func(operator kind.Operator, v kind.View) (kind.Progress, error) {
 			return operator.LoginProgress(v), nil
-		},
+		}),
 	}
 }

@@ -1,5 +1,5 @@
 // Package sidetask follows the work on a cluster that does not change its state: an action, a new
-// login, or larger disks. Such work does not wait for the cluster to be ready, because it may be what
+// login, larger disks, or a restart. Such work does not wait for the cluster to be ready, because it may be what
 // mends the cluster.
 //
 // A task with a single step ends with that step. Any other belongs to the reconciler of clusters.
@@ -34,12 +34,34 @@ func OperatorOf(from Clusters, cl *model.Cluster) (kind.Operator, kind.View, err
 	if err != nil {
 		return nil, kind.View{}, err
 	}
-	operable, ok := k.(kind.Operable)
-	if !ok {
-		return nil, kind.View{}, model.Errorf(model.CodeUnsupported, "clusters of type %s have no data disks, actions or logins", cl.Type)
+	operator, err := operatorOf(k)
+	if err != nil {
+		return nil, kind.View{}, err
 	}
 	v, err := from.View(cl)
-	return operable.Operator(), v, err
+	return operator, v, err
+}
+
+func operatorOf(k kind.Kind) (kind.Operator, error) {
+	operable, ok := k.(kind.Operable)
+	if !ok {
+		return nil, model.Errorf(model.CodeUnsupported, "clusters of type %s have no data disks, actions or logins", k.Type())
+	}
+	return operable.Operator(), nil
+}
+
+// Check reports on a step.
+type Check func(kind.Kind, kind.View) (kind.Progress, error)
+
+// AskOperator returns a Check for a step that only kinds with an operator have.
+func AskOperator(check func(kind.Operator, kind.View) (kind.Progress, error)) Check {
+	return func(k kind.Kind, v kind.View) (kind.Progress, error) {
+		operator, err := operatorOf(k)
+		if err != nil {
+			return kind.Progress{}, err
+		}
+		return check(operator, v)
+	}
 }
 
 // Follower keeps one step of tasks up to date. It implements reconcile.Noun for the ids of those tasks.
@@ -50,8 +72,7 @@ type Follower struct {
 	Step string
 	// Limit, if set, is how long the step may take.
 	Limit time.Duration
-	// Check reports on the step.
-	Check func(kind.Operator, kind.View) (kind.Progress, error)
+	Check Check
 	// End, if set, runs in the transaction that ends the step.
 	End func(*store.Tx, *model.Cluster) error
 }
@@ -113,11 +134,15 @@ func (f Follower) progress(t *model.Task) (p kind.Progress, err error) {
 	case err != nil:
 		return p, err
 	}
-	operator, v, err := OperatorOf(f.Clusters, cl)
+	k, err := f.Clusters.KindOf(cl)
 	if err != nil {
 		return p, err
 	}
-	p, err = f.Check(operator, v)
+	v, err := f.Clusters.View(cl)
+	if err != nil {
+		return p, err
+	}
+	p, err = f.Check(k, v)
 	if overdue := f.Limit > 0 && f.Now()-t.QueuedTime > f.Limit.Milliseconds(); overdue && !p.State.Finished() {
 		p = Failed(model.Errorf(model.CodeNodeStepFailed, "the change has not reached all nodes in %.0f minutes: %s", f.Limit.Minutes(), p.Message).
 			WithAction("Pleiad keeps trying; 'pleiad cluster check %s' shows what is wrong", cl.Name))

@@ -27,7 +27,7 @@ const (
 func (u Updater) GrowthFollower() sidetask.Follower {
 	return sidetask.Follower{
 		Base: u.Base, Clusters: u.Clusters, Step: stepGrow, Limit: 10 * time.Minute, End: datadisks.SettleSize,
-		Check: func(operator kind.Operator, v kind.View) (kind.Progress, error) {
+		Check: sidetask.AskOperator(func(operator kind.Operator, v kind.View) (kind.Progress, error) {
 			p, err := datadisks.Growth(u.Store, v.Cluster)
 			if err != nil || p.State != model.TaskCompleted {
 				return p, err
@@ -36,7 +36,7 @@ func (u Updater) GrowthFollower() sidetask.Follower {
 				return p, err
 			}
 			return operator.GrowthProgress(v), nil
-		},
+		}),
 	}
 }
 

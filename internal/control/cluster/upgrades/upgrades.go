@@ -64,5 +64,5 @@ func refusalOf(err error) *model.Error {
 
 // isIdle reports whether a check and an upgrade can start.
 func isIdle(cl *model.Cluster) bool {
-	return cl.State == model.ClusterReady && cl.TaskID == "" && cl.Action == nil && cl.UpgradeCheck == nil
+	return cl.State == model.ClusterReady && cl.TaskID == "" && cl.SideTaskID() == "" && cl.UpgradeCheck == nil
 }

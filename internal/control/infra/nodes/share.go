@@ -85,7 +85,7 @@ func (s *Service) Run(ctx context.Context) {
 	go func() {
 		defer close(done)
 		for e := range plans {
-			s.Tracker.notify(e.ID)
+			s.Tracker.Notify(e.ID)
 			if e.New == nil {
 				s.Tracker.forget(e.ID)
 				s.hashes.forget(e.ID)

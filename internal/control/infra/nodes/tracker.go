@@ -114,7 +114,8 @@ func (t *Tracker) follow(id string, changed func()) (stop func()) {
 	}
 }
 
-func (t *Tracker) notify(id string) {
+// Notify wakes the links and the long polls of a node.
+func (t *Tracker) Notify(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, changed := range t.waiting[id] {
@@ -127,7 +128,7 @@ func (t *Tracker) notifyAll() {
 	ids := slices.Collect(maps.Keys(t.waiting))
 	t.mu.Unlock()
 	for _, id := range ids {
-		t.notify(id)
+		t.Notify(id)
 	}
 }
 

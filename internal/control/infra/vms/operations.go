@@ -58,16 +58,9 @@ func (s *Service) beginFor(ctx context.Context, clusterID, id, operation string,
 func (s *Service) beginTask(ctx context.Context, task *model.Task, clusterID, id string, prepare func(tx *store.Tx, v *model.VM) error) error {
 	operation := task.Operation
 	return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		v, err := ownedVM(tx, clusterID, id, operation)
+		v, err := idleVM(tx, clusterID, id, operation)
 		if err != nil {
 			return err
-		}
-		if v.TaskID != "" {
-			return model.Errorf(model.CodeConcurrentTask, "VM %s is busy with another task", v.Name).With("task", v.TaskID).
-				WithAction("wait with 'pleiad task monitor %s'", v.TaskID)
-		}
-		if from := operations[operation].from; !slices.Contains(from, v.State) {
-			return stateError(v, operation, "it must be "+oneOf(from))
 		}
 		if prepare != nil {
 			if err := prepare(tx, v); err != nil {
@@ -80,6 +73,22 @@ func (s *Service) beginTask(ctx context.Context, task *model.Task, clusterID, id
 		v.TaskID = task.ID
 		return errors.Join(store.VMs.Put(tx, v), store.Tasks.Put(tx, task))
 	})
+}
+
+// idleVM is like ownedVM, for a VM that has no task and whose state allows an operation.
+func idleVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
+	v, err := ownedVM(tx, clusterID, id, operation)
+	if err != nil {
+		return nil, err
+	}
+	if v.TaskID != "" {
+		return nil, model.Errorf(model.CodeConcurrentTask, "VM %s is busy with another task", v.Name).With("task", v.TaskID).
+			WithAction("wait with 'pleiad task monitor %s'", v.TaskID)
+	}
+	if from := operations[operation].from; !slices.Contains(from, v.State) {
+		return nil, stateError(v, operation, "it must be "+oneOf(from))
+	}
+	return v, nil
 }
 
 func oneOf(states []model.VMState) string {
@@ -100,7 +109,8 @@ func ownedVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 		return nil, errSpare(v)
 	case v.ClusterID != clusterID:
 		return nil, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s, which manages its nodes itself", v.Name, v.ClusterID).
-			With("id", id).With("clusterId", v.ClusterID).WithAction("to remove this node, shrink the cluster with 'pleiad cluster resize CLUSTER --role ROLE=COUNT --node NODE'")
+			With("id", id).With("clusterId", v.ClusterID).
+			WithAction("use 'pleiad node restart' or 'pleiad node replace'; to remove this node, shrink the cluster with 'pleiad cluster resize CLUSTER --role ROLE=COUNT --node NODE'")
 	case v.Deleting:
 		return nil, stateError(v, operation, "it is being deleted")
 	}

@@ -1,0 +1,148 @@
+package e2e
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/serverlogin"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// client returns a Go client with the rights of the box's user.
+func (b *box) client(t *testing.T) *client.Client {
+	t.Helper()
+	path := cmp.Or(b.config, filepath.Join(b.dir, "config.json"))
+	var login serverlogin.Login
+	check(t, json.Unmarshal(must(os.ReadFile(path)), &login))
+	c := must(client.New(login.Options("")))
+	t.Cleanup(c.Close)
+	return c
+}
+
+// prints runs a command whose output must match a pattern.
+func (b *box) prints(t *testing.T, pattern string, args ...string) {
+	t.Helper()
+	if got := b.run(t, 2*time.Minute, args...); !regexp.MustCompile(pattern).MatchString(got) {
+		t.Errorf("pleiad %s: got\n%s\nwant %s", strings.Join(args, " "), tail([]byte(got), 2000), pattern)
+	}
+}
+
+// lookInto reads the logs of a cluster's first node, after the shell code in secret has printed a secret there.
+func (b *box) lookInto(t *testing.T, cluster, secret string) (bundle string) {
+	node := get[[]model.ClusterNode](t, b, "node", "list", cluster)[0]
+	b.prints(t, "^"+node.Name+"\n0\n$", "node", "shell", node.Name, "--", "sh", "-c", "uname -n; id -u")
+	for _, unit := range node.Units {
+		b.run(t, time.Minute, "node", "logs", node.Name, "--unit", unit, "--lines", "5")
+	}
+	b.prints(t, "starting the agent", "node", "logs", node.Name, "--unit", "pleiad-agent", "--since", "1d")
+	b.refuse(t, "did you mean pleiad-agent?", "node", "logs", node.Name, "--unit", "pleiad-agnet")
+
+	leaked := strings.TrimSpace(b.run(t, time.Minute, "node", "shell", node.Name, "--", "sh", "-c", "("+secret+") | tee /run/leak; sed 's/^/leak: /' /run/leak | systemd-cat; journalctl --sync"))
+	b.prints(t, `leak: \[secret\]`, "node", "logs", node.Name, "--lines", "2000")
+	file := filepath.Join(t.TempDir(), "bundle.tar.gz")
+	if _, stderr, err := b.try(t, 5*time.Minute, "cluster", "support-bundle", cluster, "--file", file); err != nil || stderr != "" {
+		t.Fatalf("got %v and %q, want a complete bundle", err, stderr)
+	}
+	bundle = string(must(exec.CommandContext(t.Context(), "tar", "-xzOf", file).Output()))
+	if !strings.Contains(bundle, "leak: [secret]") || strings.Contains(bundle, leaked) {
+		t.Errorf("got a bundle of %d bytes, want the journal in it with the secret masked", len(bundle))
+	}
+	return bundle
+}
+
+// lookInto leaks a password that no pattern would find.
+func (k *kindTrial) lookInto(t *testing.T) {
+	password := get[model.IssuedLogin](t, k.b, "cluster", "login", "create", k.name, "leaky").Password
+	k.b.lookInto(t, k.name, "echo "+password)
+	k.b.run(t, 5*time.Minute, "cluster", "login", "delete", k.name, "leaky")
+}
+
+// serviceVoters restarts all nodes of the control plane in a row, as a script would, and replaces the one with the endpoint.
+func (k *kindTrial) serviceVoters(t *testing.T) {
+	before := k.nodeIDs(t)
+	for _, n := range get[[]model.ClusterNode](t, k.b, "node", "list", k.name) {
+		if n.Pool == "" {
+			k.b.run(t, 11*time.Minute, "node", "restart", n.Name)
+			k.b.prints(t, "starting the agent(?s).*starting the agent", "node", "logs", n.Name, "--unit", "pleiad-agent", "--since", "1d")
+		}
+	}
+	k.verify(t, "restarted")
+	if after := k.nodeIDs(t); !slices.Equal(after, before) {
+		t.Errorf("got the nodes %v after the restarts, want %v", after, before)
+	}
+	holder := k.holder(t)
+	k.b.run(t, 15*time.Minute, "node", "replace", holder.Name)
+	k.verify(t, "serviced", holder.ID)
+}
+
+const crashingPod = `apiVersion: v1
+kind: Pod
+metadata: {name: crash}
+spec:
+  securityContext: {runAsNonRoot: true, runAsUser: 1000, seccompProfile: {type: RuntimeDefault}}
+  containers:
+    - name: main
+      image: %s
+      command: [sh, -c, "echo cannot reach redis://:hunter2@db; exit 1"]
+      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+`
+
+// testNodes looks after the nodes of Kubernetes, also while its API is down.
+func testNodes(t *testing.T, b *box) {
+	const cluster, master, worker = "sore", "sore-master-0", "sore-worker-0"
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", cluster, "-k", "KUBERNETES", "-c", "1", "-v", "small", "--add-ons", "none")
+	if out, err := b.tryKube(t, cluster, fmt.Sprintf(crashingPod, b.busybox(t)), "apply", "-f", "-"); err != nil {
+		t.Fatalf("kubectl apply: %v\n%s", err, out)
+	}
+	t.Run("workloads", func(t *testing.T) { testWorkloads(t, b, cluster) })
+	if bundle := b.lookInto(t, cluster, "sed -n 2p /etc/kubernetes/pki/sa.key"); !strings.Contains(bundle, `"name": "crash"`) {
+		t.Error("got a bundle without the pod crash, want the cluster's workloads in it")
+	}
+
+	b.run(t, time.Minute, "node", "shell", master, "--", "sh", "-c", "systemctl stop kubelet; kill -9 $(pidof kube-apiserver)")
+	b.prints(t, "Serving securely", "node", "logs", master, "--unit", "kube-apiserver", "--since", "1d")
+	for _, node := range []string{master, worker} {
+		b.run(t, 11*time.Minute, "node", "restart", node)
+	}
+	b.awaitHealthy(t, cluster, 2)
+
+	old := get[model.VM](t, b, "vm", "show", worker)
+	b.run(t, 10*time.Minute, "node", "replace", worker)
+	b.awaitHealthy(t, cluster, 2, old.ID)
+	b.prints(t, "sore-worker-1 replaces sore-worker-0: a user asked for it", "cluster", "history", cluster)
+	b.run(t, 5*time.Minute, "cluster", "delete", cluster)
+}
+
+// testWorkloads asks as a viewer.
+func testWorkloads(t *testing.T, b *box, cluster string) {
+	id := get[model.Cluster](t, b, "cluster", "show", cluster).ID
+	b.run(t, time.Minute, "access", "grant", "corp:victor", "viewer", "cluster/"+cluster)
+	viewer := b.logIn(t, "victor").client(t).Clusters
+	eventually(t, "the overview starts with the pod that crashes", 3*time.Minute, func() (bool, string) {
+		o, err := viewer.Workloads(t.Context(), id)
+		if err != nil {
+			return false, err.Error()
+		}
+		hasDNS := slices.ContainsFunc(o.Workloads, func(w types.WorkloadSummary) bool { return w.Name == "coredns" && w.Ready > 0 })
+		backsOff := slices.ContainsFunc(o.Warnings, func(w types.WarningEvent) bool { return w.Object == "Pod/crash" && w.Reason == "BackOff" })
+		return o.Pods[0].Name == "crash" && o.Pods[0].Restarts > 0 && hasDNS && backsOff, fmt.Sprint(o)
+	})
+	eventually(t, "the pod's log is masked", time.Minute, func() (bool, string) {
+		log, err := viewer.PodLog(t.Context(), id, types.PodLogQuery{Namespace: "default", Pod: "crash"})
+		return err == nil && strings.Contains(log.Text, "redis://:[secret]@db"), fmt.Sprint(log, err)
+	})
+	if audit := b.run(t, time.Minute, "node", "shell", cluster+"-master-0", "--", "cat", "/var/log/kubernetes/audit.log"); !strings.Contains(audit, "victor") {
+		t.Errorf("got no request of victor in the cluster's audit log, want the overview to use the viewer's own credential")
+	}
+}
