@@ -76,7 +76,7 @@ func run() error {
 			Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": connector{w.fleet}},
 			IdentityProviders: providers, Page: os.DirFS(*page), Manual: manual.New(os.DirFS(*page)), Version: "dev",
 			Logger:  slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
-			Started: func(c *control.Controller) { w.Controller = c },
+			Started: func(c *control.Controller) { w.Controller, c.NodeAccess.Call = c, w.answer },
 			Ready:   func(address, _ string) { g.Go(func() error { return announce(ctx, w, dir, address) }) },
 		})
 	})

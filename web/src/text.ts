@@ -4,6 +4,7 @@ import { accessTexts } from "./texts/access";
 import { clusterTexts } from "./texts/clusters";
 import { healthTexts } from "./texts/health";
 import { infrastructureTexts } from "./texts/infrastructure";
+import { nodeTexts } from "./texts/nodes";
 import { setupTexts } from "./texts/setup";
 import { terms } from "./texts/terms";
 import { count, type Dictionary, type Value } from "./texts/words";
@@ -135,15 +136,18 @@ export const t = {
     disks: "Disks",
     history: "History",
     logins: "Logins",
+    logs: "Logs",
     pools: "Node pools",
     recent: "Recent",
     search: "Search",
     serviceAccounts: "Service accounts",
+    shell: "Shell",
     tokens: "Tokens",
     usage: "Usage",
     vms: "VMs",
     volumes: "Volumes",
     webhooks: "Webhooks",
+    workloads: "Workloads",
   },
   field: {
     address: "Address",
@@ -319,6 +323,7 @@ export const t = {
       RESUME_CLUSTER: "Pleiad undoes a resize and stops an upgrade. Otherwise, the cluster stays failed.",
       UPDATE_CLUSTER: "The cluster returns to its previous settings and flavors. Its disks stay larger.",
       RUN_CLUSTER_ACTION: "Pleiad interrupts the action, and leaves what it has done.",
+      RESTART_NODE: "Pleiad stops waiting for the node, which restarts anyway.",
       ROLL_OUT_IMAGE: "Pleiad starts no more upgrades. The running ones finish.",
       CREATE_BACKUP: "Pleiad discards the backup.",
       CREATE_VM: "Pleiad deletes the VM.",
@@ -357,6 +362,7 @@ export const t = {
   ...clusterTexts,
   ...healthTexts,
   ...infrastructureTexts,
+  ...nodeTexts,
   ...setupTexts,
   terms,
 };

@@ -13,6 +13,7 @@ import kinds from "./scenarios/kinds";
 import lists from "./scenarios/lists";
 import manual from "./scenarios/manual";
 import navigation from "./scenarios/navigation";
+import nodes from "./scenarios/nodes";
 import operations from "./scenarios/operations";
 import resources from "./scenarios/resources";
 import restore from "./scenarios/restore";
@@ -26,6 +27,7 @@ const only = new RegExp(process.argv[2] ?? "");
 const lanes: Record<string, Scenario[]> = {
   "getting around, and administration": [
     navigation,
+    nodes,
     sessions,
     setup,
     operations,

@@ -82,7 +82,7 @@ export function useSelection<T extends Row>(actionsOf: (row: T) => Action[]) {
   return { column, toolbar };
 }
 
-function RowMenu({ name, actions }: { name: string; actions: Action[] }) {
+export function RowMenu({ name, actions }: { name: string; actions: Action[] }) {
   if (actions.length === 0) return null;
   const closing = actions.map((action) => ({
     ...action,

@@ -12,6 +12,7 @@ import { linkTo, projectLink } from "../../parts/links";
 import { Missing } from "../../parts/missing";
 import { Progress, useTasks } from "../../parts/Progress";
 import { detail, ListPage, section, type Section } from "../../parts/section";
+import { RowMenu } from "../../parts/selection";
 import { clusterState, isOpen, vmState } from "../../parts/states";
 import { addressColumn, clusterColumns, DiskTable, software } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
@@ -19,6 +20,7 @@ import { Webhooks } from "../../parts/Webhooks";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
+import { lazy } from "../../ui/lazy";
 import { Notice } from "../../ui/Notice";
 import { Card, Facts, Loading, Page, Split, Tabs } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
@@ -32,7 +34,10 @@ import { poolsOf } from "./groups";
 import { ClusterHistory } from "./History";
 import { KindActions } from "./KindActions";
 import { Logins } from "./Logins";
+import { nodeActions, nodeViews, supportBundleAction } from "./nodes";
 import { Pools } from "./Pools";
+
+const Workloads = lazy(() => import("./Workloads"));
 
 export const clusterSection: Section<Schema["Cluster"]> = section({
   ...t.cluster,
@@ -57,6 +62,11 @@ function ClusterPage({ of: cluster }: { of: Cluster }) {
     >
       <Tabs
         overview={<Summary cluster={cluster} />}
+        workloads={
+          has("workloads", kind) &&
+          Boolean(cluster.endpoint) &&
+          can("connect", cluster) && <Workloads cluster={cluster} />
+        }
         usage={<Usage noun="clusters" id={cluster.id} />}
         pools={poolsOf(cluster).length > 0 && <Pools cluster={cluster} />}
         addOns={hasAddOns && <AddOns cluster={cluster} />}
@@ -114,6 +124,7 @@ function Summary({ cluster }: { cluster: Cluster }) {
           empty={vms.synced ? t.vm.empty : <Loading />}
         />
       </Card>
+      <Actions actions={[supportBundleAction(cluster)]} />
     </Split>
   );
 }
@@ -135,6 +146,19 @@ const nodeColumns: Column<VM>[] = [
   secondary(optional(t.field.role, (vm) => term(vm.duty ?? vm.role ?? ""))),
   hostColumn,
   addressColumn,
+  {
+    title: t.actions,
+    layout: "tools",
+    value: () => undefined,
+    cell: (vm) => (
+      <div class="actions">
+        <RowMenu
+          name={vm.name}
+          actions={[...nodeViews(vm), ...nodeActions(vm)].filter((action) => action.when)}
+        />
+      </div>
+    ),
+  },
 ];
 
 /** CurrentTask shows the task that runs or has failed. It stays after it ends, so nothing jumps. */

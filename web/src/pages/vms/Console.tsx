@@ -8,7 +8,8 @@ import { ProblemNotice } from "../../ui/Notice";
 
 type State = Schema["ConsoleMessage"] & { closed?: boolean };
 
-export default function Console({ id }: { id: string }) {
+/** Console connects to the WebSocket at a path: a VM's console, or a node's shell. */
+export default function Console({ path }: { path: string }) {
   const screen = useRef<HTMLDivElement>(null);
   const [attempt, setAttempt] = useState(0);
   const [state, setState] = useState<State>({});
@@ -16,12 +17,12 @@ export default function Console({ id }: { id: string }) {
   useEffect(() => {
     setState({});
     const { terminal, close } = openTerminal(screen.current!);
-    const disconnect = connect(terminal, id, (change) => setState((old) => ({ ...old, ...change })));
+    const disconnect = connect(terminal, path, (change) => setState((old) => ({ ...old, ...change })));
     return () => {
       disconnect();
       close();
     };
-  }, [id, attempt]);
+  }, [path, attempt]);
 
   return (
     <>
@@ -65,10 +66,10 @@ function openTerminal(element: HTMLElement) {
   return { terminal, close };
 }
 
-/** connect joins a terminal to a VM's console, and returns a function that disconnects it. */
-function connect(terminal: Terminal, id: string, report: (change: State) => void) {
+/** connect joins a terminal to a console, and returns a function that disconnects it. */
+function connect(terminal: Terminal, path: string, report: (change: State) => void) {
   const origin = location.origin.replace(/^http/, "ws");
-  const socket = new WebSocket(`${origin}/v1/vms/${id}/console?cols=${terminal.cols}&rows=${terminal.rows}`);
+  const socket = new WebSocket(`${origin}${path}?cols=${terminal.cols}&rows=${terminal.rows}`);
   socket.binaryType = "arraybuffer";
   socket.onclose = () => report({ closed: true });
   socket.onmessage = ({ data }) => {

@@ -21,9 +21,11 @@ import { Segments } from "../../ui/Form";
 import { lazy } from "../../ui/lazy";
 import { ProblemNotice } from "../../ui/Notice";
 import { Facts, Page, Tabs } from "../../ui/Page";
+import { canEnter, nodeActions } from "../clusters/nodes";
 import { CreateVM, ResizeVM } from "./forms";
 
 const Console = lazy(() => import("./Console"));
+const NodeLogs = lazy(() => import("./NodeLogs"));
 
 export const vmSection: Section<Schema["VM"]> = section({
   ...t.vm,
@@ -67,13 +69,21 @@ function VMPage({ of: vm }: { of: VM }) {
       summary={withoutConsole && t.cluster.ownersConsole}
       actions={vmActions(vm)}
     >
-      <Tabs overview={<Summary vm={vm} />} console={can("console", vm) && <Console id={vm.id} />} />
+      <Tabs
+        overview={<Summary vm={vm} />}
+        logs={canEnter(vm, "connect") && <NodeLogs vm={vm} clusterId={vm.clusterId!} />}
+        shell={
+          canEnter(vm, "console") && <Console path={`/v1/clusters/${vm.clusterId}/nodes/${vm.id}/shell`} />
+        }
+        console={can("console", vm) && <Console path={`/v1/vms/${vm.id}/console`} />}
+      />
     </Page>
   );
 }
 
 function vmActions(vm: VM): Action[] {
-  if (isNode(vm) || vm.deleting) return []; // Only its cluster or pool changes a node.
+  if (isNode(vm)) return nodeActions(vm);
+  if (vm.deleting) return [];
   const is = (state: string) => can("change", vm) && !vm.taskId && vm.state === state;
   const power = (verb: "start" | "stop" | "restart" | "resume") => () =>
     api.POST(`/v1/vms/{id}/${verb}`, on(vm));
