@@ -296,6 +296,24 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Backups.PlanRecovery(ctx, id, types.ClusterRecoverOperation{}); return err },
 		func() error { _, err := c.Backups.Recover(ctx, id, types.ClusterRecoverOperation{}); return err },
 		func() error { _, err := c.Clusters.RunAction(ctx, id, types.ClusterActionSpec{}); return err },
+		func() error { _, err := c.Nodes.List(ctx, id); return err },
+		func() error { _, err := c.Nodes.Restart(ctx, id, id, types.NodeRestartSpec{}); return err },
+		func() error { _, err := c.Nodes.Replace(ctx, id, id, types.NodeReplaceSpec{}); return err },
+		func() error { return closed(c.Nodes.Logs(ctx, id, id, types.NodeLogQuery{SinceTime: 1})) },
+		func() error { return closed(c.Clusters.SupportBundle(ctx, id)) },
+		func() error {
+			response, err := c.Nodes.OpenShell(ctx, id, id, types.NodeShellQuery{}, nil)
+			if err != nil {
+				return err
+			}
+			return response.Body.Close()
+		},
+		func() error { _, err := c.Clusters.Workloads(ctx, id); return err },
+		func() error {
+			_, err := c.Clusters.PodLog(ctx, id, types.PodLogQuery{Namespace: id, Pod: id})
+			return err
+		},
+		func() error { _, err := c.Clusters.Alerts(ctx, id); return err },
 		func() error { _, err := c.Clusters.CreateLogin(ctx, id, types.ClusterLoginSpec{}); return err },
 		func() error { _, err := c.Clusters.DeleteLogin(ctx, id, id); return err },
 		func() error { _, err := c.Backups.SetSchedule(ctx, id, types.BackupSchedule{}); return err },
@@ -446,4 +464,12 @@ func TestListLinks(t *testing.T) {
 			t.Errorf("link %q was followed", page)
 		}
 	}
+}
+
+// closed closes the stream that a call has returned.
+func closed(stream io.ReadCloser, err error) error {
+	if err != nil {
+		return err
+	}
+	return stream.Close()
 }

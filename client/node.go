@@ -38,6 +38,22 @@ func (n Nodes) Logs(ctx context.Context, clusterID, node string, q types.NodeLog
 	return n.c.download(ctx, at("clusters", clusterID, "nodes", node, "logs")+"?"+query.Encode())
 }
 
+// OpenShell sends the handshake of a WebSocket, whose headers come from a WebSocket library. The body of the
+// response is the connection, which carries bytes and types.ConsoleMessage as the API's reference describes.
+func (n Nodes) OpenShell(ctx context.Context, clusterID, node string, q types.NodeShellQuery, handshake http.Header) (*http.Response, error) {
+	query := url.Values{"command": q.Command, "terminal": {strconv.FormatBool(q.Terminal != nil)}}
+	if size := q.Terminal; size != nil {
+		query.Set("cols", strconv.Itoa(int(size.Cols)))
+		query.Set("rows", strconv.Itoa(int(size.Rows)))
+	}
+	path := at("clusters", clusterID, "nodes", node, "shell") + "?" + query.Encode()
+	response, err := n.c.open(ctx, request{method: http.MethodGet, path: path, header: handshake})
+	if err != nil {
+		return nil, err
+	}
+	return response, nil
+}
+
 // SupportBundle streams a cluster's support bundle, a tar.gz that the caller must close. Only ctx limits the call.
 func (c Clusters) SupportBundle(ctx context.Context, id string) (io.ReadCloser, error) {
 	return c.c.download(ctx, at("clusters", id, "support-bundle"))

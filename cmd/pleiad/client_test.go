@@ -17,7 +17,7 @@ var clientPackages = []string{
 	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
 	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
 	"internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",
-	"internal/manifest", "internal/manifest/local",
+	"internal/manifest", "internal/manifest/local", "internal/mask",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
 	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/shellcode", "internal/kind/simulation", "internal/input/yamlfile", "kinds",
@@ -30,6 +30,7 @@ var clientModules = []string{
 	"github.com/spf13/cobra", "github.com/spf13/pflag", "go.yaml.in/yaml/v2", "go.yaml.in/yaml/v3", "golang.org/x/mod",
 	"golang.org/x/oauth2", "golang.org/x/sys", "golang.org/x/term", "golang.org/x/text", "sigs.k8s.io/yaml",
 	"github.com/smallstep/pkcs7", "github.com/therootcompany/xz", "golang.org/x/crypto", "golang.org/x/sync", "mvdan.cc/sh/v3",
+	"github.com/coder/websocket", // for "node shell"
 }
 
 func TestOtherSystemsLinkOnlyTheClient(t *testing.T) {

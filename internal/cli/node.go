@@ -40,7 +40,7 @@ var nodeColumns = []column[types.ClusterNode]{
 func init() { register(forTenants, nodeCommand) }
 
 func nodeCommand(s *session) *cobra.Command {
-	return groupCommand("node", "Look into the nodes of clusters, and restart or replace them",
+	return groupCommand("node", "Manage the nodes of clusters, and read their logs",
 		nodeList(s), nodeLogs(s), nodeShell(s), nodeRestart(s), nodeReplace(s))
 }
 
@@ -80,7 +80,7 @@ func nodeList(s *session) *cobra.Command {
 		}
 		return printList(s.out, columns, all, nil)
 	})
-	c.Use, c.Args = "list [CLUSTER]", args(0, 1)
+	c.Use, c.Args, c.Example = "list [CLUSTER]", args(0, 1), "  pleiad node list demo"
 	return c
 }
 

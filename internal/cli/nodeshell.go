@@ -13,6 +13,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/remoteshell"
 )
 
 // sizeInterval is how often the size of the terminal is read. Windows has no signal for a change.
@@ -24,10 +25,10 @@ type remoteExit int
 func (e remoteExit) Error() string { return "the command ended with exit code " + strconv.Itoa(int(e)) }
 
 func nodeShell(s *session) *cobra.Command {
-	c := onNode(s, "shell", "Open a root shell on a node, or run a command there", func(ctx context.Context, api *client.Client, node *types.VM, command []string) error {
-		run := func(sh client.Shell) error {
+	c := onNode(s, "shell", "Run a root shell or a command on a node", func(ctx context.Context, api *client.Client, node *types.VM, command []string) error {
+		run := func(sh remoteshell.Session) error {
 			sh.Command, sh.Stdin, sh.Stdout, sh.Stderr = command, s.env.Stdin, s.env.Stdout, s.env.Stderr
-			exitCode, err := api.Nodes.Shell(ctx, node.ClusterID, node.ID, sh)
+			exitCode, err := sh.Run(ctx, api.Nodes, node.ClusterID, node.ID)
 			if err == nil && exitCode != 0 {
 				return remoteExit(exitCode)
 			}
@@ -38,7 +39,7 @@ func nodeShell(s *session) *cobra.Command {
 		if inIsTerminal && outIsTerminal {
 			return runInTerminal(ctx, in, out, run)
 		}
-		return run(client.Shell{})
+		return run(remoteshell.Session{})
 	})
 	c.Use, c.Args = "shell ID|NAME [COMMAND...]", args(1, 257)
 	c.Long = `Open a root shell on a node, or run a command there and end with its exit code. Put -- before a
@@ -60,7 +61,7 @@ func descriptorOfTerminal(stream any) (fd int, ok bool) {
 }
 
 // runInTerminal passes all keys to the node, including Ctrl-C, and tells it the size of the window.
-func runInTerminal(ctx context.Context, in, out int, run func(client.Shell) error) (err error) {
+func runInTerminal(ctx context.Context, in, out int, run func(remoteshell.Session) error) (err error) {
 	before, err := term.MakeRaw(in)
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func runInTerminal(ctx context.Context, in, out int, run func(client.Shell) erro
 			}
 		}
 	})
-	return run(client.Shell{Terminal: &first, Resized: resized})
+	return run(remoteshell.Session{NodeShellQuery: types.NodeShellQuery{Terminal: &first}, Resized: resized})
 }
 
 // sizeOf returns the usual size for a terminal that does not know its own.

@@ -32,7 +32,7 @@ type savedBundle struct {
 
 func clusterSupportBundle(s *session) *cobra.Command {
 	var saved savedBundle
-	c := clusters.objectCommand(s, "support-bundle", "Save a cluster's conditions, tasks and logs to a file", func(ctx context.Context, api *client.Client, args []string) error {
+	c := clusters.objectCommand(s, "support-bundle", "Write a cluster's conditions, tasks and logs to a file", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
 		if err != nil {
 			return err

@@ -46,6 +46,14 @@ type NodeLogQuery struct {
 	Follow bool
 }
 
+// NodeShellQuery says what to run on a node.
+type NodeShellQuery struct {
+	// Command is a program and its arguments. If it is empty, the node starts a login shell.
+	Command []string
+	// Terminal, if set, gives the program a terminal of this size. It then has no separate standard error.
+	Terminal *ConsoleSize
+}
+
 // NodeRestartSpec has the options of a restart.
 type NodeRestartSpec struct {
 	Force bool `json:"force,omitempty" doc:"Restart the node even if its cluster loses a quorum until the node is back."`

@@ -26,7 +26,7 @@ func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
 	t.Run("web page", func(t *testing.T) { testPage(t, b) })
 	t.Run("monitoring", func(t *testing.T) {
 		startMonitoring(t, b, "demo")
-		if _, err := b.client(t).Clusters.Alerts(t.Context(), team.cluster.ID); err != nil {
+		if _, err := clientOf(t, b).Clusters.Alerts(t.Context(), team.cluster.ID); err != nil {
 			t.Errorf("got %v, want the cluster's alerts through one of its nodes", err)
 		}
 		removeMonitoring(t, b)

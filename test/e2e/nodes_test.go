@@ -19,8 +19,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// client returns a Go client with the rights of the box's user.
-func (b *box) client(t *testing.T) *client.Client {
+// clientOf returns a Go client with the rights of the box's user.
+func clientOf(t *testing.T, b *box) *client.Client {
 	t.Helper()
 	path := cmp.Or(b.config, filepath.Join(b.dir, "config.json"))
 	var login serverlogin.Login
@@ -30,8 +30,8 @@ func (b *box) client(t *testing.T) *client.Client {
 	return c
 }
 
-// prints runs a command whose output must match a pattern.
-func (b *box) prints(t *testing.T, pattern string, args ...string) {
+// checkOutput runs a command whose output must match a pattern.
+func checkOutput(t *testing.T, b *box, pattern string, args ...string) {
 	t.Helper()
 	if got := b.run(t, 2*time.Minute, args...); !regexp.MustCompile(pattern).MatchString(got) {
 		t.Errorf("pleiad %s: got\n%s\nwant %s", strings.Join(args, " "), tail([]byte(got), 2000), pattern)
@@ -39,17 +39,17 @@ func (b *box) prints(t *testing.T, pattern string, args ...string) {
 }
 
 // lookInto reads the logs of a cluster's first node, after the shell code in secret has printed a secret there.
-func (b *box) lookInto(t *testing.T, cluster, secret string) (bundle string) {
+func lookInto(t *testing.T, b *box, cluster, secret string) (bundle string) {
 	node := get[[]model.ClusterNode](t, b, "node", "list", cluster)[0]
-	b.prints(t, "^"+node.Name+"\n0\n$", "node", "shell", node.Name, "--", "sh", "-c", "uname -n; id -u")
+	checkOutput(t, b, "^"+node.Name+"\n0\n$", "node", "shell", node.Name, "--", "sh", "-c", "uname -n; id -u")
 	for _, unit := range node.Units {
 		b.run(t, time.Minute, "node", "logs", node.Name, "--unit", unit, "--lines", "5")
 	}
-	b.prints(t, "starting the agent", "node", "logs", node.Name, "--unit", "pleiad-agent", "--since", "1d")
+	checkOutput(t, b, "starting the agent", "node", "logs", node.Name, "--unit", "pleiad-agent", "--since", "1d")
 	b.refuse(t, "did you mean pleiad-agent?", "node", "logs", node.Name, "--unit", "pleiad-agnet")
 
 	leaked := strings.TrimSpace(b.run(t, time.Minute, "node", "shell", node.Name, "--", "sh", "-c", "("+secret+") | tee /run/leak; sed 's/^/leak: /' /run/leak | systemd-cat; journalctl --sync"))
-	b.prints(t, `leak: \[secret\]`, "node", "logs", node.Name, "--lines", "2000")
+	checkOutput(t, b, `leak: \[secret\]`, "node", "logs", node.Name, "--lines", "2000")
 	file := filepath.Join(t.TempDir(), "bundle.tar.gz")
 	if _, stderr, err := b.try(t, 5*time.Minute, "cluster", "support-bundle", cluster, "--file", file); err != nil || stderr != "" {
 		t.Fatalf("got %v and %q, want a complete bundle", err, stderr)
@@ -64,7 +64,7 @@ func (b *box) lookInto(t *testing.T, cluster, secret string) (bundle string) {
 // lookInto leaks a password that no pattern would find.
 func (k *kindTrial) lookInto(t *testing.T) {
 	password := get[model.IssuedLogin](t, k.b, "cluster", "login", "create", k.name, "leaky").Password
-	k.b.lookInto(t, k.name, "echo "+password)
+	lookInto(t, k.b, k.name, "echo "+password)
 	k.b.run(t, 5*time.Minute, "cluster", "login", "delete", k.name, "leaky")
 }
 
@@ -74,7 +74,7 @@ func (k *kindTrial) serviceVoters(t *testing.T) {
 	for _, n := range get[[]model.ClusterNode](t, k.b, "node", "list", k.name) {
 		if n.Pool == "" {
 			k.b.run(t, 11*time.Minute, "node", "restart", n.Name)
-			k.b.prints(t, "starting the agent(?s).*starting the agent", "node", "logs", n.Name, "--unit", "pleiad-agent", "--since", "1d")
+			checkOutput(t, k.b, "starting the agent(?s).*starting the agent", "node", "logs", n.Name, "--unit", "pleiad-agent", "--since", "1d")
 		}
 	}
 	k.verify(t, "restarted")
@@ -106,12 +106,12 @@ func testNodes(t *testing.T, b *box) {
 		t.Fatalf("kubectl apply: %v\n%s", err, out)
 	}
 	t.Run("workloads", func(t *testing.T) { testWorkloads(t, b, cluster) })
-	if bundle := b.lookInto(t, cluster, "sed -n 2p /etc/kubernetes/pki/sa.key"); !strings.Contains(bundle, `"name": "crash"`) {
+	if bundle := lookInto(t, b, cluster, "sed -n 2p /etc/kubernetes/pki/sa.key"); !strings.Contains(bundle, `"name": "crash"`) {
 		t.Error("got a bundle without the pod crash, want the cluster's workloads in it")
 	}
 
 	b.run(t, time.Minute, "node", "shell", master, "--", "sh", "-c", "systemctl stop kubelet; kill -9 $(pidof kube-apiserver)")
-	b.prints(t, "Serving securely", "node", "logs", master, "--unit", "kube-apiserver", "--since", "1d")
+	checkOutput(t, b, "Serving securely", "node", "logs", master, "--unit", "kube-apiserver", "--since", "1d")
 	for _, node := range []string{master, worker} {
 		b.run(t, 11*time.Minute, "node", "restart", node)
 	}
@@ -120,7 +120,7 @@ func testNodes(t *testing.T, b *box) {
 	old := get[model.VM](t, b, "vm", "show", worker)
 	b.run(t, 10*time.Minute, "node", "replace", worker)
 	b.awaitHealthy(t, cluster, 2, old.ID)
-	b.prints(t, "sore-worker-1 replaces sore-worker-0: a user asked for it", "cluster", "history", cluster)
+	checkOutput(t, b, "sore-worker-1 replaces sore-worker-0: a user asked for it", "cluster", "history", cluster)
 	b.run(t, 5*time.Minute, "cluster", "delete", cluster)
 }
 
@@ -128,7 +128,7 @@ func testNodes(t *testing.T, b *box) {
 func testWorkloads(t *testing.T, b *box, cluster string) {
 	id := get[model.Cluster](t, b, "cluster", "show", cluster).ID
 	b.run(t, time.Minute, "access", "grant", "corp:victor", "viewer", "cluster/"+cluster)
-	viewer := b.logIn(t, "victor").client(t).Clusters
+	viewer := clientOf(t, b.logIn(t, "victor")).Clusters
 	eventually(t, "the overview starts with the pod that crashes", 3*time.Minute, func() (bool, string) {
 		o, err := viewer.Workloads(t.Context(), id)
 		if err != nil {

@@ -56,7 +56,7 @@ func TestTerraformExample(t *testing.T) {
 }
 
 func deleteEverything(t *testing.T, b *box) {
-	c := b.client(t)
+	c := clientOf(t, b)
 	set := types.FileSet{Name: "all", Mode: types.ModeDelete}
 	for _, d := range must(c.Files.Export(t.Context())).Documents {
 		if d.Kind != "Flavor" { // a new installation has some

@@ -5,6 +5,9 @@ var extras = []string{
 	// Results of tasks.
 	"ConsoleTicket", "VMNetworks",
 
+	// What the connection from Nodes.OpenShell carries.
+	"ConsoleMessage",
+
 	// Values of fields. One constant stands for its group.
 	"AddOnPending", "ClientDir", "FlavorVM", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
 

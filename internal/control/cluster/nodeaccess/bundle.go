@@ -51,7 +51,7 @@ func (s *Service) Collect(ctx context.Context, clusterID string, into Collector)
 	slices.SortStableFunc(nodes, func(a, b kind.Node) int { return cmp.Compare(rank(in, a), rank(in, b)) })
 	if len(nodes) > bundleNodes {
 		into.Miss("nodes", model.Errorf(model.CodeRequestTooLarge, "the bundle has the logs of only %d of %d nodes", bundleNodes, len(nodes)).
-			WithAction("read the others with 'pleiad node logs'"))
+			WithAction("read the others with 'pleiad node logs NODE'"))
 		nodes = nodes[:bundleNodes]
 	}
 
@@ -126,9 +126,9 @@ func gather(ctx context.Context, read func(context.Context, func(string) error) 
 	})
 	switch {
 	case errors.Is(err, errFileFull):
-		err = model.Errorf(model.CodeRequestTooLarge, "%v", err).WithAction("read it with 'pleiad node logs'")
+		err = model.Errorf(model.CodeRequestTooLarge, "%v", err).WithAction("read it with 'pleiad node logs NODE'")
 	case errors.Is(err, context.DeadlineExceeded):
-		err = model.Errorf(model.CodeNodeNotReporting, "the node did not send the file within %s", bundleTimeout).WithAction("read it with 'pleiad node logs'")
+		err = model.Errorf(model.CodeNodeNotReporting, "the node did not send the file within %s", bundleTimeout).WithAction("read it with 'pleiad node logs NODE'")
 	}
 	return content.Bytes(), err
 }

@@ -110,7 +110,7 @@ func ownedVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 	case v.ClusterID != clusterID:
 		return nil, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s, which manages its nodes itself", v.Name, v.ClusterID).
 			With("id", id).With("clusterId", v.ClusterID).
-			WithAction("use 'pleiad node restart' or 'pleiad node replace'; to remove this node, shrink the cluster with 'pleiad cluster resize CLUSTER --role ROLE=COUNT --node NODE'")
+			WithAction("use 'pleiad node restart NODE' or 'pleiad node replace NODE'; to remove this node, shrink the cluster with 'pleiad cluster resize CLUSTER --role ROLE=COUNT --node NODE'")
 	case v.Deleting:
 		return nil, stateError(v, operation, "it is being deleted")
 	}

@@ -1,4 +1,6 @@
-package client
+// Package remoteshell speaks the WebSocket protocol of a node's shell. It is not part of package client,
+// which needs only the standard library.
+package remoteshell
 
 import (
 	"cmp"
@@ -7,42 +9,41 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
-	"strconv"
 	"sync"
+	"time"
 
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
 
+	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 )
 
-// Shell describes a session on a node.
-type Shell struct {
-	// Command is a program and its arguments. If it is empty, the node starts a login shell.
-	Command []string
+const (
+	handshakeTimeout = 90 * time.Second
+	maxMessage       = 4 << 20 // bytes
+)
+
+// Session is a shell or a command with its input and output.
+type Session struct {
+	types.NodeShellQuery
 	// Stdin may be nil. A read from it can outlast the session.
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
-	// Terminal, if set, gives the program a terminal of this size. All its output then goes to Stdout.
-	Terminal *types.ConsoleSize
 	// Resized delivers new sizes of the terminal. It may be nil.
 	Resized <-chan types.ConsoleSize
 }
 
-// Shell runs a shell or a command as root, and returns its exit code. Only ctx limits the call.
-func (n Nodes) Shell(ctx context.Context, clusterID, node string, sh Shell) (exitCode int, _ error) {
-	query := url.Values{"command": sh.Command, "terminal": {strconv.FormatBool(sh.Terminal != nil)}}
-	if size := sh.Terminal; size != nil {
-		query.Set("cols", strconv.Itoa(int(size.Cols)))
-		query.Set("rows", strconv.Itoa(int(size.Rows)))
-	}
-	conn, err := n.c.openSocket(ctx, at("clusters", clusterID, "nodes", node, "shell")+"?"+query.Encode())
+// Run runs a shell or a command as root, and returns its exit code. Only ctx limits the call.
+func (sh Session) Run(ctx context.Context, nodes client.Nodes, clusterID, node string) (exitCode int, _ error) {
+	conn, err := dial(ctx, func(r *http.Request) (*http.Response, error) {
+		return nodes.OpenShell(r.Context(), clusterID, node, sh.NodeShellQuery, r.Header)
+	})
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = conn.CloseNow() }()
-	conn.SetReadLimit(maxAnswer)
+	conn.SetReadLimit(maxMessage)
 
 	var resizer sync.WaitGroup
 	defer resizer.Wait()
@@ -53,7 +54,7 @@ func (n Nodes) Shell(ctx context.Context, clusterID, node string, sh Shell) (exi
 	return sh.receive(ctx, conn)
 }
 
-func (sh Shell) receive(ctx context.Context, conn *websocket.Conn) (exitCode int, _ error) {
+func (sh Session) receive(ctx context.Context, conn *websocket.Conn) (exitCode int, _ error) {
 	for {
 		format, data, err := conn.Read(ctx)
 		if err != nil {
@@ -103,27 +104,20 @@ func sendSizes(ctx context.Context, conn *websocket.Conn, sizes <-chan types.Con
 	}
 }
 
-// openSocket opens a WebSocket like any other request: with a fresh token, on a replica that answers.
-func (c *Client) openSocket(ctx context.Context, path string) (*websocket.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+func dial(ctx context.Context, open handshake) (*websocket.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	handshake := &socketHandshake{c: c, path: path}
+	var refusal error // Dial would wrap it in words about HTTP
+	transport := handshake(func(r *http.Request) (response *http.Response, _ error) {
+		response, refusal = open(r)
+		return response, refusal
+	})
 	//nolint:bodyclose // the body is the connection
-	conn, _, err := websocket.Dial(ctx, c.endpoints[0].url.String(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: handshake}})
-	return conn, cmp.Or(handshake.failure, err)
+	conn, _, err := websocket.Dial(ctx, "wss://pleiad", &websocket.DialOptions{HTTPClient: &http.Client{Transport: transport}})
+	return conn, cmp.Or(refusal, err)
 }
 
-// socketHandshake sends the headers of a WebSocket's request through the client.
-type socketHandshake struct {
-	c       *Client
-	path    string
-	failure error
-}
+// handshake sends the request that opens a WebSocket. It chooses the server itself.
+type handshake func(*http.Request) (*http.Response, error)
 
-func (h *socketHandshake) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := h.c.open(r.Context(), request{method: r.Method, path: h.path, header: r.Header})
-	if h.failure = err; err != nil {
-		return nil, err
-	}
-	return response, nil
-}
+func (h handshake) RoundTrip(r *http.Request) (*http.Response, error) { return h(r) }
