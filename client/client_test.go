@@ -48,7 +48,8 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 			t.Errorf("%s %s: %v", r.Method, r.URL.Path, err)
 		}
 		for path, methods := range doc.Paths {
-			pattern := regexp.MustCompile("^" + strings.NewReplacer("{id}", "the%20id", "{pool}", "the%20id", "{login}", "the%20id", "{file}", "ca.pem").Replace(path) + "$")
+			pattern := regexp.MustCompile("^" + strings.NewReplacer("{id}", "the%20id", "{pool}", "the%20id", "{login}", "the%20id", "{file}", "ca.pem",
+				"{node}", "the%20id", "{namespace}", "the%20id", "{pod}", "the%20id").Replace(path) + "$")
 			o, ok := methods[strings.ToLower(r.Method)]
 			if !ok || !pattern.MatchString(r.URL.EscapedPath()) {
 				continue

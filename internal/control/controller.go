@@ -203,7 +203,7 @@ func New(cfg Config) *Controller {
 		Base: base, Writer: users, Trust: cas.Trust, FirstCA: cfg.Identity.CA, FirstTokens: cfg.Identity.Tokens,
 		Tracker: nodes.NewTracker(base.Now()), Replicas: runner, Replica: cfg.Replica, Passwords: clusters.Passwords,
 	}
-	switchboard := calls.New(calls.Config{Base: base, Replica: cfg.Replica, URLs: cfg.NodeEndpoints, Shared: runner.Shared(), Wake: nodes.Tracker.Notify})
+	switchboard := calls.New(calls.Config{Base: base, Replica: cfg.Replica, URLs: cfg.NodeEndpoints, Shared: runner.Shared, Wake: nodes.Tracker.Notify})
 
 	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Files: files}
 	diskReconciler := &disks.Reconciler{Base: base, Sessions: sessions, Ledger: ledger, Owner: cfg.Identity.ID}

@@ -45,8 +45,8 @@ type Config struct {
 	// Replica is the id of this replica, and URLs are where nodes reach it.
 	Replica string
 	URLs    []string
-	// Shared is set if the store can have other replicas.
-	Shared bool
+	// Shared reports whether the store can have other replicas.
+	Shared func() bool
 	// Wake makes the links of a node ask for Pending again. It must not block.
 	Wake func(nodeID string)
 }
@@ -157,7 +157,7 @@ func (s *Switchboard) Pending(nodeID string) (all []wire.Call) {
 // Share publishes the calls that this replica waits for. It is a hook for Runner.OnSession.
 func (s *Switchboard) Share(session *reconcile.Session) func(context.Context) {
 	return func(ctx context.Context) {
-		for s.Shared {
+		for s.Shared() {
 			select {
 			case <-s.changed:
 			case <-ctx.Done():
