@@ -19,9 +19,16 @@ const Mark = "[secret]"
 // logs the names of its Secrets that way.
 const label = `(?:password|passwd|token|(?:secret|api|private)[_-]?key)`
 
-// shapes match secrets. The first group is the text before the secret, and the second that after it.
+// replacement keeps the groups of a shape: the text before the secret, and that after it.
+const replacement = "${1}" + Mark + "${2}"
+
+// privateKey is the only shape that spans lines.
+var privateKey = regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----).*?(-----END [A-Z ]*PRIVATE KEY-----|$)`)
+
+// hints are in lower case, and each match of a shape has one. Other lines skip the slow shapes.
+var hints = []string{"eyj", "swmtkn", "@", "bearer", "basic", "passw", "token", "key"}
+
 var shapes = []*regexp.Regexp{
-	regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----).*?(-----END [A-Z ]*PRIVATE KEY-----|$)`),
 	regexp.MustCompile(`()\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]{8,}()`), // JSON Web Token
 	regexp.MustCompile(`(SWMTKN-)[\w-]+()`),                        // joins a swarm
 	regexp.MustCompile(`(://[^\s:/@"]*:)[^\s/"]+(@)`),
@@ -56,11 +63,20 @@ func New(secrets []string) Masker {
 
 // Text masks the secrets in whole lines.
 func (m Masker) Text(text string) string {
-	text = m.known.Replace(text)
-	for _, shape := range shapes {
-		text = shape.ReplaceAllString(text, "${1}"+Mark+"${2}")
+	var out strings.Builder
+	for line := range strings.Lines(privateKey.ReplaceAllString(m.known.Replace(text), replacement)) {
+		if hasHint(strings.ToLower(line)) {
+			for _, shape := range shapes {
+				line = shape.ReplaceAllString(line, replacement)
+			}
+		}
+		out.WriteString(line)
 	}
-	return text
+	return out.String()
+}
+
+func hasHint(line string) bool {
+	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(line, hint) })
 }
 
 // JSON masks the strings in a decoded JSON document, in place, and returns it.

@@ -2,6 +2,7 @@ package mask
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 )
 
@@ -48,5 +49,14 @@ func TestJSON(t *testing.T) {
 	const want = `{"adminPassword":"[secret]","steps":[{"log":"key [secret]"}],"token":3}`
 	if got, err := json.Marshal(New([]string{"abcdefgh"}).JSON(document)); err != nil || string(got) != want {
 		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
+
+func BenchmarkText(b *testing.B) {
+	const line = `2026-10-01T12:00:00+00:00 demo-worker-0 kubelet[212]: I1001 12:00:00.000000 reconciler.go:251] "Volume attached" pod="shop/web-0"` + "\n"
+	text, m := strings.Repeat(line, 250), New([]string{"abcdefgh", "ijklmnop"})
+	b.SetBytes(int64(len(text)))
+	for b.Loop() {
+		m.Text(text)
 	}
 }

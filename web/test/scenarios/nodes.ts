@@ -11,7 +11,6 @@ import {
   remove,
   rows,
   see,
-  seeCount,
   seeGone,
   seeState,
   tabs,
@@ -39,8 +38,8 @@ export default [
       const viewer = await lab.open("viewer");
       await viewer.goto(page.url());
       await see(viewer, "sore-worker-0 kubelet[1]");
-      await seeCount(link(tabs(viewer), "Shell"), 0);
-      await seeCount(button(viewer, "Restart"), 0);
+      await seeGone(link(tabs(viewer), "Shell"));
+      await seeGone(button(viewer, "Restart"));
       await viewer.close();
 
       await onWorker("Shell");
