@@ -101,7 +101,7 @@ spec:
 // testNodes looks after the nodes of Kubernetes, also while its API is down.
 func testNodes(t *testing.T, b *box) {
 	const cluster, master, worker = "sore", "sore-master-0", "sore-worker-0"
-	b.run(t, 8*time.Minute, "cluster", "create", "-n", cluster, "-k", "KUBERNETES", "-c", "1", "-v", "small", "--add-ons", "none")
+	b.run(t, 8*time.Minute, "cluster", "create", "-n", cluster, "-k", "KUBERNETES", "-c", "1", "-v", "small", "--add-on", "none")
 	if out, err := b.tryKube(t, cluster, fmt.Sprintf(crashingPod, b.busybox(t)), "apply", "-f", "-"); err != nil {
 		t.Fatalf("kubectl apply: %v\n%s", err, out)
 	}

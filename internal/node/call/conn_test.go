@@ -20,7 +20,7 @@ func TestQuietCallLasts(t *testing.T) {
 			}
 		}()
 		go func() {
-			<-time.After(time.Hour + time.Second) // on the bubble's clock
+			<-time.After(time.Hour + time.Second)        // on the bubble's clock
 			_ = node.Send(Frame{End: &End{ExitCode: 3}}) // Run reports a failure
 		}()
 		if end, err := NewConn(near).Run(t.Context(), Request{}, nil, nil); err != nil || end.ExitCode != 3 {
