@@ -127,6 +127,16 @@ func TestQuorumIsKeptFromRestartAndReplacement(t *testing.T) {
 	}
 }
 
+func TestOldAgentIsNotCalled(t *testing.T) {
+	w := newUpdateWorld(t, 1)
+	node := listNodes(w.World, w.id)[0]
+	w.Fleet.Close() // the node would report its own revision again
+	w.Update(func(tx *store.Tx) error {
+		return nodes.Reports.Put(tx, &plan.Report{NodeID: node.ID, Facts: plan.Facts{Revision: model.CallRevision - 1}})
+	})
+	checkRefusal(t, w.s.NodeAccess.Logs(t.Context(), w.id, node.Name, model.NodeLogQuery{}, nil), "cluster change-version")
+}
+
 func TestReplaceKeepsTheDataDisk(t *testing.T) {
 	w := newUpdateWorld(t, 3)
 	disks, quota := w.diskIDs(), getCluster(w.World, w.id).Reserved
