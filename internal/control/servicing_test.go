@@ -15,6 +15,18 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
+// newObservedWorld waits until the plans have observations, which nodes report only after observeAll.
+func newObservedWorld(t *testing.T, servers int) *updateWorld {
+	w := newUpdateWorld(t, servers)
+	for _, v := range listNodes(w.World, w.id) {
+		controltest.Await(w.World, nodes.Plans, "observations in the plan", func() bool {
+			p, err := nodes.Plans.Get(w.Store, v.ID)
+			return err == nil && len(p.Observe) > 0
+		})
+	}
+	return w
+}
+
 func (w *updateWorld) restart(node string, force bool) (*model.Task, error) {
 	return w.s.Servicing.Restart(w.T.Context(), w.id, node, model.NodeRestartSpec{Force: force})
 }
@@ -51,11 +63,7 @@ func (w *updateWorld) observeAll() {
 }
 
 func TestRestartWaitsUntilTheNodeWorks(t *testing.T) {
-	w := newUpdateWorld(t, 3)
-	controltest.Await(w.World, nodes.Plans, "observations in the plan", func() bool {
-		p, err := nodes.Plans.Get(w.Store, listNodes(w.World, w.id)[1].ID)
-		return err == nil && len(p.Observe) > 0
-	})
+	w := newObservedWorld(t, 3)
 	calls := make(chan string, 8)
 	w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if m == sim.Before && (call.Op == "StopVM" || call.Op == "StartVM") {
@@ -89,7 +97,7 @@ func TestRestartWaitsUntilTheNodeWorks(t *testing.T) {
 }
 
 func TestRestartThatDoesNotEnd(t *testing.T) {
-	w := newUpdateWorld(t, 1)
+	w := newObservedWorld(t, 1)
 	canceled, err := w.restart("db-server-0", false)
 	if err != nil {
 		t.Fatal(err)

@@ -10,11 +10,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/call"
@@ -60,6 +62,20 @@ func TestCallPassesBytesAndExitCode(t *testing.T) {
 	}
 }
 
+func TestTerminalLosesNoOutput(t *testing.T) {
+	r := script("head -c 100000 /dev/zero")
+	r.Terminal = &model.ConsoleSize{Cols: 80, Rows: 24}
+	conn, _ := calling(t)
+	total := 0
+	must(conn.Run(t.Context(), r, nil, func(f call.Frame) error {
+		total += len(f.Data)
+		return nil
+	}))(t)
+	if total != 100000 {
+		t.Errorf("got %d bytes, want 100000", total)
+	}
+}
+
 func TestCallEnds(t *testing.T) {
 	for want, r := range map[call.End]call.Request{
 		{ExitCode: 137}: script("kill -9 $$"),
@@ -74,15 +90,15 @@ func TestCallEnds(t *testing.T) {
 }
 
 func TestOutputOfAnEndedProgramIsComplete(t *testing.T) {
-	p := must(startProgram(script("head -c 60000 /dev/zero")))(t)
-	near, far := net.Pipe() // without a buffer, the agent cannot send before the program has ended
+	p := must(startProgram(script("head -c 60000 /dev/zero")))(t) // it fits into the pipe
+	near, far := net.Pipe()                                       // without a buffer, the agent cannot send before the program has ended
 	agent, controller := call.NewConn(far), call.NewConn(near)
 	defer controller.Close()
 	go func() {
 		defer agent.Close()
 		p.serve(t.Context(), agent)
 	}()
-	<-p.exited
+	awaitEnd(p.cmd.Process.Pid)
 	total := 0
 	for f, err := controller.Receive(); err == nil; f, err = controller.Receive() {
 		total += len(f.Data)
@@ -93,6 +109,9 @@ func TestOutputOfAnEndedProgramIsComplete(t *testing.T) {
 }
 
 func TestCallWithTerminal(t *testing.T) {
+	// A test in the background ignores SIGINT, and its programs would inherit that without a handler.
+	_, stop := signal.NotifyContext(t.Context(), os.Interrupt)
+	defer stop()
 	r := script("stty size; read line; stty size; sleep 1000")
 	r.Terminal = &model.ConsoleSize{Cols: 100, Rows: 30}
 	conn, _ := calling(t)
@@ -132,14 +151,18 @@ func TestHangingUpStopsTheProgram(t *testing.T) {
 			t.Fatalf("got %v, want the caller's own error", err)
 		}
 		<-served
-		for isRunning(child) { // it has got its signal, and the test's timeout ends the wait otherwise
-		}
+		awaitEnd(child)
 	}
 }
 
-func isRunning(pid int) bool {
-	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	return err == nil && !slices.Contains(strings.Fields(string(stat)), "Z")
+// awaitEnd waits for a process that need not be a child of the test.
+func awaitEnd(pid int) {
+	for range time.Tick(time.Millisecond) {
+		stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+		if err != nil || slices.Contains(strings.Fields(string(stat)), "Z") {
+			return
+		}
+	}
 }
 
 func TestTunnel(t *testing.T) {

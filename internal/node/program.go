@@ -14,10 +14,9 @@ import (
 )
 
 const (
-	// After a program has ended, its children may keep its output open. The agent then reads until
-	// the output pauses for lastOutputPause, but at most lastReads times, which empties a full pipe.
-	lastOutputPause = 200 * time.Millisecond
-	lastReads       = 64
+	// lastReads empty a full pipe or terminal after a program has ended. The agent cannot read to the
+	// end, because the program's children may keep its output open.
+	lastReads = 64
 
 	// signalBase plus the number of a signal is the exit code of a program that the signal ended, as in shells.
 	signalBase = 128
@@ -42,8 +41,7 @@ func openPipes() (ours, theirs streams, _ error) {
 // program is a process that runs for a call.
 type program struct {
 	streams
-	cmd    *exec.Cmd
-	exited chan struct{}
+	cmd *exec.Cmd
 }
 
 func startProgram(r call.Request) (*program, error) {
@@ -67,7 +65,7 @@ func startProgram(r call.Request) (*program, error) {
 	}
 	// If memory runs out, the program must not share the agent's protection. Without it, this changes nothing.
 	_ = os.WriteFile("/proc/"+strconv.Itoa(cmd.Process.Pid)+"/oom_score_adj", []byte("0"), 0)
-	return &program{streams: ours, cmd: cmd, exited: make(chan struct{})}, nil
+	return &program{streams: ours, cmd: cmd}, nil
 }
 
 // take ignores errors, because a program need not read its input.
@@ -86,9 +84,9 @@ func (p *program) serve(ctx context.Context, conn *call.Conn) call.End {
 	defer p.close()
 	var readers sync.WaitGroup
 	defer readers.Wait()
-	readers.Go(func() { p.forward(p.out, func(b []byte) error { return conn.Send(call.Frame{Data: b}) }) })
+	readers.Go(func() { forward(p.out, func(b []byte) error { return conn.Send(call.Frame{Data: b}) }) })
 	if !p.isTerminal() {
-		readers.Go(func() { p.forward(p.errors, func(b []byte) error { return conn.Send(call.Frame{Stderr: b}) }) })
+		readers.Go(func() { forward(p.errors, func(b []byte) error { return conn.Send(call.Frame{Stderr: b}) }) })
 	}
 
 	ended := make(chan error, 1)
@@ -100,7 +98,6 @@ func (p *program) serve(ctx context.Context, conn *call.Conn) call.End {
 		stopGroup(p.cmd.Process.Pid, ended)
 	}
 	_, _ = p.out.SetReadDeadline(time.Now()), p.errors.SetReadDeadline(time.Now()) // wakes the readers, unless the files are closed
-	close(p.exited)
 
 	if status, ok := p.cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return call.End{ExitCode: signalBase + int(status.Signal())}
@@ -109,25 +106,23 @@ func (p *program) serve(ctx context.Context, conn *call.Conn) call.End {
 }
 
 // forward sends everything that the program has written, however slowly the controller receives.
-func (p *program) forward(from *os.File, send func([]byte) error) {
+func forward(from *os.File, send func([]byte) error) {
 	buffer := make([]byte, call.MaxData)
-	step := func() error {
-		n, err := from.Read(buffer)
-		if n > 0 {
-			return send(buffer[:n])
+	n, err := from.Read(buffer)
+	for ; n > 0; n, err = from.Read(buffer) {
+		if send(buffer[:n]) != nil {
+			return
 		}
-		return err
 	}
-	err := step()
-	for err == nil {
-		err = step()
-	}
-	if !errors.Is(err, os.ErrDeadlineExceeded) {
+	if !errors.Is(err, os.ErrDeadlineExceeded) { // the deadline says that the program has ended
 		return
 	}
-	<-p.exited
 	for range lastReads {
-		if from.SetReadDeadline(time.Now().Add(lastOutputPause)) != nil || step() != nil {
+		err := control(from, func(fd int) (err error) {
+			n, err = syscall.Read(fd, buffer) // does not wait
+			return err
+		})
+		if err != nil || n == 0 || send(buffer[:n]) != nil {
 			return
 		}
 	}
