@@ -76,7 +76,7 @@ func (c Clusters) Alerts(ctx context.Context, id string) ([]types.ClusterAlert, 
 }
 
 func (c *Client) download(ctx context.Context, path string) (io.ReadCloser, error) {
-	response, err := c.open(ctx, request{method: http.MethodGet, path: path}) //nolint:bodyclose // the caller closes it
+	response, err := c.open(ctx, request{method: http.MethodGet, path: path})
 	if err != nil {
 		return nil, err
 	}

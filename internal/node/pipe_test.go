@@ -68,9 +68,9 @@ func TestBufferedPipeClosesWithoutAReader(t *testing.T) {
 		defer func() { _ = there.Close() }()
 		config := newAuthority(t).serverTLS(t)
 		config.SessionTicketsDisabled = true
-		go func() { _ = tls.Server(there, config).Handshake() }() // the client reports a failure
+		go func() { _ = tls.Server(there, config).HandshakeContext(t.Context()) }() // the client reports a failure
 		conn := tls.Client(here, &tls.Config{InsecureSkipVerify: true})
-		if err := conn.Handshake(); err != nil {
+		if err := conn.HandshakeContext(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if err := conn.Close(); err != nil {

@@ -92,7 +92,11 @@ func (p *program) serve(ctx context.Context, conn *call.Conn) call.End {
 	ended := make(chan error, 1)
 	go func() { ended <- p.cmd.Wait() }()
 	select {
-	case <-ended:
+	case err := <-ended:
+		if p.cmd.ProcessState == nil { // otherwise the error is only the exit code
+			p.close()
+			return call.End{Failure: err.Error()}
+		}
 	case <-ctx.Done():
 		p.close() // a shell then hangs up on its jobs
 		stopGroup(p.cmd.Process.Pid, ended)
