@@ -6,7 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
-	"unicode"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // maxLine is the length in bytes above which a line is left out. Cutting it could cut a secret, which
@@ -17,16 +18,6 @@ const tooLong = "[a line of more than 256 KiB was left out]"
 
 // colors matches the escape sequences with which programs color their output.
 var colors = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
-
-// Printable removes what could control the reader's terminal.
-func Printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\n' && r != '\t' {
-			return -1
-		}
-		return r
-	}, colors.ReplaceAllString(strings.ToValidUTF8(text, "?"), ""))
-}
 
 // Lines turns the pieces of a log into whole, printable lines, and drops empty ones.
 type Lines struct {
@@ -54,7 +45,7 @@ func (l *Lines) Add(piece []byte) string {
 
 // End returns the last line, if it was not complete.
 func (l *Lines) End() string {
-	line := strings.TrimRight(Printable(string(l.partial)), "\n")
+	line := strings.TrimRight(model.Printable(colors.ReplaceAllString(string(l.partial), "")), "\n")
 	if l.overlong {
 		line = tooLong
 	}

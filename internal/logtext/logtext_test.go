@@ -15,7 +15,7 @@ func TestLines(t *testing.T) {
 	}{
 		"whole lines only":   {pieces: []string{"\na se", "cret\nla", "st"}, want: []string{"", "a secret\n", "", "last\n"}},
 		"a split character":  {pieces: []string{"\xc3", "\xa4\n"}, want: []string{"", "ä\n", ""}},
-		"terminal's control": {pieces: []string{"\x1b[31mred\x1b[0m\r\a\u009b\tx\xff\n"}, want: []string{"red\tx?\n", ""}},
+		"terminal's control": {pieces: []string{"\x1b[31mred\x1b[0m\a\u202e\tx\xff\r\n"}, want: []string{`red\a\u202e` + "\tx" + `\xff` + "\n", ""}},
 		"an overlong line":   {pieces: []string{strings.Repeat("x", maxLine+1), "tail\nnext\n"}, want: []string{"", tooLong + "\nnext\n", ""}},
 		"since": {
 			since:  noon,

@@ -12,7 +12,6 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/logtext"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/call"
 )
@@ -155,7 +154,7 @@ func failureOf(n kind.Node, end call.End, err error) error {
 		return model.Errorf(model.CodeNodeNotReporting, "the connection to node %s was lost", n.VM.Name).With("node", n.VM.Name).
 			WithAction("check the node with 'pleiad node list', and try again")
 	case err == nil && end.Failure != "":
-		return model.Errorf(model.CodeNodeStepFailed, "node %s cannot run the command: %s", n.VM.Name, model.ClipBytes(logtext.Printable(end.Failure), maxComplaint)).
+		return model.Errorf(model.CodeNodeStepFailed, "node %s cannot run the command: %s", n.VM.Name, model.ClipBytes(model.Printable(end.Failure), maxComplaint)).
 			WithAction("check the program's name; for pipes and variables, run it with sh -c")
 	}
 	return err

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/logtext"
 	"github.com/pleiad/pleiad/internal/mask"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -128,5 +127,5 @@ func (s *server) refusal(status int, body []byte) error {
 
 // message prepares a text from the server for users.
 func (s *server) message(text string) string {
-	return model.ClipBytes(s.masker.Text(logtext.Printable(text)), maxMessage)
+	return model.ClipBytes(s.masker.Text(model.Printable(text)), maxMessage)
 }
