@@ -52,7 +52,7 @@ func (t *Task) CancelEffect() (string, error) {
 	case t.Operation == "RESTORE_CLUSTER":
 		why, next = "the restore has begun to replace the control plane", "wait until it ends, or restore another backup"
 	case t.Operation == OpReplaceNode:
-		why = "the node has already left the cluster's spec"
+		why = "a new node has already taken the old one's place"
 	case t.Operation == OpRecover:
 		why = "the recovery has given up the cluster's former nodes"
 	case t.Operation == OpCancel:
