@@ -94,6 +94,17 @@ func TestOverviewPutsTroubleFirst(t *testing.T) {
 	}
 }
 
+func TestAlertsOfOneCluster(t *testing.T) {
+	api := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"data":{"alerts":[{"name":"EtcdFull","labels":{"cluster":"other"}},{"name":"VolumeFull","state":"firing",
+			"activeAt":"1970-01-01T00:00:01Z","labels":{"cluster":"shop","severity":"warning"},"annotations":{"summary":"hunter2 is full"}}]}}`)
+	})
+	want := model.ClusterAlert{Name: "VolumeFull", State: "firing", Severity: "warning", Summary: "[secret] is full", SinceTime: 1000}
+	if got, err := alerts(t.Context(), api, "shop"); err != nil || len(got) != 1 || got[0] != want {
+		t.Errorf("got %+v, %v; want only %+v", got, err, want)
+	}
+}
+
 func TestBadAnswers(t *testing.T) {
 	for _, c := range []struct {
 		status     int

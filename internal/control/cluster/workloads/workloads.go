@@ -79,6 +79,10 @@ func (s *Service) Alerts(ctx context.Context, clusterID string, as model.Cluster
 		return nil, err
 	}
 	defer api.close()
+	return alerts(ctx, api, cl.Name)
+}
+
+func alerts(ctx context.Context, api *server, cluster string) ([]model.ClusterAlert, error) {
 	var answer struct {
 		Data struct {
 			Alerts []struct {
@@ -94,7 +98,7 @@ func (s *Service) Alerts(ctx context.Context, clusterID string, as model.Cluster
 	}
 	all := []model.ClusterAlert{}
 	for _, a := range answer.Data.Alerts {
-		if a.Labels.Cluster == cl.Name && len(all) < maxListed {
+		if a.Labels.Cluster == cluster && len(all) < maxListed {
 			all = append(all, model.ClusterAlert{
 				Name: a.Name, State: a.State, Severity: a.Labels.Severity, Summary: api.message(a.Annotations.Summary), SinceTime: a.ActiveAt.UnixMilli(),
 			})
