@@ -37,6 +37,7 @@ var rooms = [][]string{
 	{"internal/webhook", "internal/manifest"},
 	{"internal/plan"},
 	{"internal/kind"},
+	{"internal/kind/quantity"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale", "internal/kind/shellcode"},
 	{"internal/kind/diskspace", "internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/lifecycle"},

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -58,7 +60,7 @@ func Decide(s *Snapshot, pools []Pool, memory kind.ScalingMemory, now int64) kin
 	pending = slices.DeleteFunc(pending, func(p *pod) bool {
 		n := d.cluster.place(p, d.cluster.nodes)
 		if n != nil {
-			d.receivers[n.name] = true
+			d.receivers[n.Name] = true
 		}
 		return n != nil
 	})
@@ -96,8 +98,8 @@ func (d *decision) load() (pending []*pod) {
 	d.cluster = newScheduler(d.snapshot)
 	for _, n := range d.snapshot.nodes {
 		// Kubernetes removes this taint a moment after the node has become Ready.
-		if n.ready && !slices.ContainsFunc(n.taints, func(t model.Taint) bool { return t.Key == "node.kubernetes.io/not-ready" }) {
-			n.pods = byNode[n.name]
+		if n.ready && !slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == corev1.TaintNodeNotReady }) {
+			n.pods = byNode[n.Name]
 			d.cluster.nodes = append(d.cluster.nodes, n)
 		}
 	}
@@ -136,19 +138,22 @@ func (d *decision) expect(p Pool) {
 
 // newNode returns a future node of a pool, with the daemons that will run on it.
 func (d *decision) newNode(p Pool, name string) node {
-	n := node{name: name, labels: map[string]string{"kubernetes.io/hostname": name}, taints: p.Taints, allocatable: d.out.Memory.Allocatable[p.Name]}
+	n := node{Node: nodeObject(name, map[string]string{corev1.LabelHostname: name}, nil), allocatable: d.out.Memory.Allocatable[p.Name]}
+	for _, t := range p.Taints {
+		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
+	}
 	if len(d.snapshot.nodes) > 0 { // all nodes have the same image
-		for _, key := range []string{"kubernetes.io/os", "kubernetes.io/arch"} {
-			n.labels[key] = d.snapshot.nodes[0].labels[key]
+		for _, key := range []string{corev1.LabelOSStable, corev1.LabelArchStable} {
+			n.Labels[key] = d.snapshot.nodes[0].Labels[key]
 		}
 	}
-	maps.Copy(n.labels, p.Labels)
+	maps.Copy(n.Labels, p.Labels)
 	if n.allocatable == nil {
 		n.allocatable = resources{"cpu": p.Capacity.MilliCPU, "memory": p.Capacity.Memory * unit, "ephemeral-storage": p.Capacity.Disk * unit, "pods": maxPods * unit}
 	}
 	for _, daemon := range d.daemons {
 		// A daemon's pod has an affinity only for its own node.
-		if hasLabels(n.labels, daemon.nodeSelector) && daemon.tolerates(&n) {
+		if daemon.wantsLabelsOf(&n) && daemon.tolerates(&n) {
 			n.pods = append(n.pods, daemon)
 		}
 	}
@@ -291,7 +296,7 @@ func (d *decision) drain(name string, evicted map[objectName]int) (why string) {
 		if n == nil {
 			return fmt.Sprintf("pod %s fits on no other node", p)
 		}
-		receivers[n.name] = true
+		receivers[n.Name] = true
 	}
 	d.cluster = s
 	maps.Copy(evicted, evictions)

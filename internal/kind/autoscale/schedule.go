@@ -29,7 +29,7 @@ func (s scheduler) fork() scheduler {
 }
 
 func (s scheduler) index(name string) int {
-	return slices.IndexFunc(s.nodes, func(n node) bool { return n.name == name })
+	return slices.IndexFunc(s.nodes, func(n node) bool { return n.Name == name })
 }
 
 func (s scheduler) exhausted() bool { return *s.effort > s.limit }
@@ -106,7 +106,7 @@ func (s scheduler) keepsSpread(p *pod, n *node) bool {
 		if c.WhenUnsatisfiable != "DoNotSchedule" {
 			continue
 		}
-		domain, ok := n.labels[c.TopologyKey]
+		domain, ok := n.Labels[c.TopologyKey]
 		if !ok || s.exhausted() {
 			return false
 		}
@@ -130,7 +130,7 @@ func (s scheduler) countByDomain(p *pod, c spreadConstraint) map[string]int {
 	for i := range s.nodes {
 		n := &s.nodes[i]
 		*s.effort += 1 + len(n.pods)
-		domain, ok := n.labels[c.TopologyKey]
+		domain, ok := n.Labels[c.TopologyKey]
 		if !ok || !p.selects(n) || c.NodeTaintsPolicy == "Honor" && !p.tolerates(n) {
 			continue
 		}

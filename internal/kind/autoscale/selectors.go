@@ -1,13 +1,19 @@
 package autoscale
 
 import (
+	"encoding/json"
 	"slices"
-	"strconv"
 
-	"github.com/pleiad/pleiad/internal/model"
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	scheduling "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// The types in this file are those of the Kubernetes API, without preferences.
+// The types in this file are those of the Kubernetes API, without preferences. Selectors are compiled
+// when they are decoded, and the scheduler's own libraries match them.
 
 type affinity struct {
 	NodeAffinity                 required[*nodeSelector]
@@ -18,64 +24,43 @@ type required[T any] struct {
 	Required T `json:"requiredDuringSchedulingIgnoredDuringExecution"`
 }
 
-type requirement struct {
-	Key, Operator string
-	Values        []string
-}
+// A nil or invalid labelSelector matches nothing.
+type labelSelector struct{ compiled labels.Selector }
 
-func (r requirement) matches(labels map[string]string) bool {
-	v, exists := labels[r.Key]
-	switch r.Operator {
-	case "In":
-		return exists && slices.Contains(r.Values, v)
-	case "NotIn":
-		return !exists || !slices.Contains(r.Values, v)
-	case "Exists":
-		return exists
-	case "DoesNotExist":
-		return !exists
+func (s *labelSelector) UnmarshalJSON(data []byte) error {
+	var selector metav1.LabelSelector
+	if err := json.Unmarshal(data, &selector); err != nil {
+		return err
 	}
-	if len(r.Values) != 1 {
-		return false
+	s.compiled = labels.Nothing()
+	if compiled, err := metav1.LabelSelectorAsSelector(&selector); err == nil {
+		s.compiled = compiled
 	}
-	have, err1 := strconv.Atoi(v)
-	limit, err2 := strconv.Atoi(r.Values[0])
-	return err1 == nil && err2 == nil && (r.Operator == "Gt" && have > limit || r.Operator == "Lt" && have < limit)
+	return nil
 }
 
-func matchAll(requirements []requirement, labels map[string]string) bool {
-	return !slices.ContainsFunc(requirements, func(r requirement) bool { return !r.matches(labels) })
+func (s *labelSelector) matches(set labels.Set) bool { return s != nil && s.compiled.Matches(set) }
+
+// A nil nodeSelector matches every node, and an invalid term none.
+type nodeSelector struct {
+	compiled *nodeaffinity.LazyErrorNodeSelector
 }
 
-func hasLabels(labels, wanted map[string]string) bool {
-	for key, want := range wanted {
-		if v, ok := labels[key]; !ok || v != want {
-			return false
-		}
+func (s *nodeSelector) UnmarshalJSON(data []byte) error {
+	var selector corev1.NodeSelector
+	if err := json.Unmarshal(data, &selector); err != nil {
+		return err
 	}
-	return true
+	s.compiled = nodeaffinity.NewLazyErrorNodeSelector(&selector)
+	return nil
 }
-
-// A nil labelSelector matches nothing.
-type labelSelector struct {
-	MatchLabels      map[string]string
-	MatchExpressions []requirement
-}
-
-func (s *labelSelector) matches(labels map[string]string) bool {
-	return s != nil && hasLabels(labels, s.MatchLabels) && matchAll(s.MatchExpressions, labels)
-}
-
-// A nil nodeSelector matches every node.
-type nodeSelector struct{ NodeSelectorTerms []nodeTerm }
-
-type nodeTerm struct{ MatchExpressions, MatchFields []requirement }
 
 func (s *nodeSelector) matches(n *node) bool {
-	return s == nil || slices.ContainsFunc(s.NodeSelectorTerms, func(t nodeTerm) bool {
-		return len(t.MatchExpressions)+len(t.MatchFields) > 0 &&
-			matchAll(t.MatchExpressions, n.labels) && matchAll(t.MatchFields, map[string]string{"metadata.name": n.name})
-	})
+	if s == nil {
+		return true
+	}
+	matches, err := s.compiled.Match(n.Node)
+	return matches && err == nil
 }
 
 type podTerm struct {
@@ -94,8 +79,8 @@ func (t podTerm) selects(p, other *pod) bool {
 
 // joins reports whether two nodes are in the same topology domain.
 func (t podTerm) joins(a, b *node) bool {
-	domain, ok := a.labels[t.TopologyKey]
-	return ok && b.labels[t.TopologyKey] == domain
+	domain, ok := a.Labels[t.TopologyKey]
+	return ok && b.Labels[t.TopologyKey] == domain
 }
 
 type spreadConstraint struct {
@@ -104,21 +89,20 @@ type spreadConstraint struct {
 	WhenUnsatisfiable, NodeTaintsPolicy string
 }
 
-type toleration struct{ Key, Operator, Value, Effect string }
-
-func (t toleration) tolerates(taint model.Taint) bool {
-	return (t.Effect == "" || t.Effect == taint.Effect) && (t.Key == "" || t.Key == taint.Key) && (t.Operator == "Exists" || t.Value == taint.Value)
+func (p *pod) tolerates(n *node) bool {
+	// A pod has the operators Gt and Lt only if its cluster has their feature gate.
+	const comparisons = true
+	_, repelled := scheduling.FindMatchingUntoleratedTaint(logr.Discard(), n.Spec.Taints, p.tolerations, keepsPodsOff, comparisons)
+	return !repelled
 }
 
-func (p *pod) tolerates(n *node) bool {
-	for _, taint := range n.taints {
-		if taint.Effect != "PreferNoSchedule" && !slices.ContainsFunc(p.tolerations, func(t toleration) bool { return t.tolerates(taint) }) {
-			return false
-		}
-	}
-	return true
+func keepsPodsOff(t *corev1.Taint) bool { return t.Effect != corev1.TaintEffectPreferNoSchedule }
+
+// wantsLabelsOf reports whether a node has the labels in the pod's nodeSelector.
+func (p *pod) wantsLabelsOf(n *node) bool {
+	return labels.ValidatedSetSelector(p.nodeSelector).Matches(labels.Set(n.Labels))
 }
 
 func (p *pod) selects(n *node) bool {
-	return hasLabels(n.labels, p.nodeSelector) && p.affinity.NodeAffinity.Required.matches(n)
+	return p.wantsLabelsOf(n) && p.affinity.NodeAffinity.Required.matches(n)
 }

@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -70,12 +73,15 @@ type objectName struct{ Namespace, Name string }
 func (n objectName) String() string { return model.Clip(n.Namespace) + "/" + model.Clip(n.Name) }
 
 type node struct {
-	name        string
-	labels      map[string]string
-	taints      []model.Taint
+	// Node has only the name, the labels and the taints.
+	*corev1.Node
 	allocatable resources
 	ready       bool
 	pods        []*pod
+}
+
+func nodeObject(name string, labels map[string]string, taints []corev1.Taint) *corev1.Node {
+	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}, Spec: corev1.NodeSpec{Taints: taints}}
 }
 
 type pod struct {
@@ -86,7 +92,7 @@ type pod struct {
 	requests     resources
 	nodeSelector map[string]string
 	affinity     affinity
-	tolerations  []toleration
+	tolerations  []corev1.Toleration
 	spread       []spreadConstraint
 	ports        []port
 	claims       []claim
@@ -139,7 +145,7 @@ func parseLines(text string) (*Snapshot, error) {
 		}
 		switch word {
 		case "node":
-			s.nodes = append(s.nodes, node{name: f.text(), labels: value[map[string]string](f), taints: value[[]model.Taint](f),
+			s.nodes = append(s.nodes, node{Node: nodeObject(f.text(), value[map[string]string](f), value[[]corev1.Taint](f)),
 				allocatable: value[resources](f), ready: f.text() == "True"})
 		case "pod":
 			if p := parsePod(f); p != nil {
@@ -175,7 +181,7 @@ func parsePod(f *fields) *pod {
 		return nil
 	}
 	p.nodeSelector, p.affinity = value[map[string]string](f), value[affinity](f)
-	p.tolerations, p.spread = value[[]toleration](f), value[[]spreadConstraint](f)
+	p.tolerations, p.spread = value[[]corev1.Toleration](f), value[[]spreadConstraint](f)
 	containers, sidecars, inits, whole := values[resources](f), values[resources](f), values[resources](f), values[resources](f)
 	for _, r := range slices.Concat(containers, sidecars) {
 		p.requests.add(r)
