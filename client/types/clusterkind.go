@@ -25,10 +25,14 @@ type ClusterKind struct {
 	// Roles of the nodes, starting with the control plane.
 	Roles    []NodeRole       `json:"roles"`
 	Settings []ClusterSetting `json:"settings,omitempty"`
-	Actions  []ClusterAction  `json:"actions,omitempty"`
+	// Names of the settings for which a pool can have its own value.
+	PoolSettings []string `json:"poolSettings,omitempty"`
+	// Names of the settings that a copy of a cluster does not inherit.
+	OwnSettings []string        `json:"ownSettings,omitempty"`
+	Actions     []ClusterAction `json:"actions,omitempty"`
 	// Roles of the logins for applications. A type without any has no such logins.
 	LoginRoles []LoginRole `json:"loginRoles,omitempty"`
-	// Values: addOns, autoscaling, backups, certificates, converged, hardening, kubeconfig, labels, metrics, podCidr, serviceCidr, sharedService, workloads.
+	// Values: addOns, advancedSettings, autoscaling, backups, certificates, converged, hardening, kubeconfig, labels, metrics, podCidr, serviceCidr, sharedService, workloads.
 	Features []KindFeature `json:"features,omitempty"`
 	// A command to try once 'pleiad cluster env' has set up the client.
 	Example string `json:"example,omitempty"`
@@ -39,19 +43,20 @@ type KindFeature string
 
 // Values of KindFeature.
 const (
-	FeatureAddOns        KindFeature = "addOns"
-	FeatureAutoscaling   KindFeature = "autoscaling"
-	FeatureBackups       KindFeature = "backups"
-	FeatureCertificates  KindFeature = "certificates" // users connect with client certificates
-	FeatureConverged     KindFeature = "converged"    // the control plane can run workloads, or not
-	FeatureHardening     KindFeature = "hardening"
-	FeatureKubeconfig    KindFeature = "kubeconfig"
-	FeatureLabels        KindFeature = "labels"  // pools have labels and taints
-	FeatureMetrics       KindFeature = "metrics" // nodes send metrics to their project's monitoring store
-	FeaturePodCIDR       KindFeature = "podCidr"
-	FeatureServiceCIDR   KindFeature = "serviceCidr"
-	FeatureSharedService KindFeature = "sharedService" // other clusters can use the service nodes
-	FeatureWorkloads     KindFeature = "workloads"     // the server can list them through Kubernetes' API
+	FeatureAddOns           KindFeature = "addOns"
+	FeatureAdvancedSettings KindFeature = "advancedSettings" // most clusters need no setting, so clients do not ask for them
+	FeatureAutoscaling      KindFeature = "autoscaling"
+	FeatureBackups          KindFeature = "backups"
+	FeatureCertificates     KindFeature = "certificates" // users connect with client certificates
+	FeatureConverged        KindFeature = "converged"    // the control plane can run workloads, or not
+	FeatureHardening        KindFeature = "hardening"
+	FeatureKubeconfig       KindFeature = "kubeconfig"
+	FeatureLabels           KindFeature = "labels"  // pools have labels and taints
+	FeatureMetrics          KindFeature = "metrics" // nodes send metrics to their project's monitoring store
+	FeaturePodCIDR          KindFeature = "podCidr"
+	FeatureServiceCIDR      KindFeature = "serviceCidr"
+	FeatureSharedService    KindFeature = "sharedService" // other clusters can use the service nodes
+	FeatureWorkloads        KindFeature = "workloads"     // the server can list them through Kubernetes' API
 )
 
 // Has reports whether the type has a feature.

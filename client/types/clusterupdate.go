@@ -15,6 +15,8 @@ type ClusterUpdateSpec struct {
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
 	// Size up to which the data disks grow by themselves. 0 turns that off.
 	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
+	// Labels, taints and settings by the name of a pool.
+	Pools map[string]PoolUpdateSpec `json:"pools,omitempty"`
 	// When the cluster upgrades itself to the image of its type, as [DAYS] HH:MM-HH:MM [ZONE]. An empty value turns that off.
 	UpgradeWindow *string `json:"upgradeWindow,omitempty"`
 }

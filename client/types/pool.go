@@ -9,7 +9,7 @@ import (
 // CodePoolNotFound means that a cluster has no pool of that name.
 const CodePoolNotFound Code = "PoolNotFound"
 
-// Pool is a named group of workers. Only its size and its range can change.
+// Pool is a named group of workers.
 type Pool struct {
 	Name string `json:"name"`
 	NodeGroup
@@ -17,6 +17,8 @@ type Pool struct {
 	Role   string            `json:"role,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
 	Taints []Taint           `json:"taints,omitempty"`
+	// Values that take the place of the cluster's on these nodes.
+	Settings map[string]string `json:"settings,omitempty"`
 	// Availability zone of the nodes.
 	ZoneID string `json:"zoneId,omitempty"`
 	// Name of the availability zone.
@@ -71,9 +73,21 @@ type PoolCreateSpec struct {
 	DiskFlavor string            `json:"diskFlavor,omitempty"`
 	Labels     map[string]string `json:"labels,omitempty"`
 	Taints     []Taint           `json:"taints,omitempty"`
+	// Values that take the place of the cluster's on these nodes. Only owners can set them.
+	Settings map[string]string `json:"settings,omitempty"`
 	// Availability zone of the nodes. Default: any.
 	ZoneID      string      `json:"zoneId,omitempty"`
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
+}
+
+// PoolUpdateSpec changes a pool. Omitted fields keep their values.
+type PoolUpdateSpec struct {
+	// All labels of the nodes.
+	Labels map[string]string `json:"labels,omitzero"`
+	// All taints of the nodes.
+	Taints []Taint `json:"taints,omitzero"`
+	// Settings to change. An empty value means the cluster's.
+	Settings map[string]string `json:"settings,omitempty"`
 }
 
 // PoolResizeOperation changes the size of a pool, its range, or both.

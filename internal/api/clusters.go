@@ -78,7 +78,7 @@ func clusterRoutes(s *server) {
 			return s.Clusters.CreateCluster(ctx, id, spec)
 		})
 	get(s, n.op("getCluster", "GET /v1/clusters/{id}", "Show a cluster"), n)
-	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change the settings, flavors, data disks, upgrade window or outbound access of a cluster (omitted fields keep their value)"), n, s.Clusters.UpdateCluster)
+	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change the settings, flavors, pools, data disks, upgrade window or outbound access of a cluster (omitted fields keep their value)"), n, s.Clusters.UpdateCluster)
 	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of nodes of one role of a cluster"), n, s.Clusters.ResizeCluster)
 	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
 	checkUpgradeRoute(s)

@@ -40,3 +40,12 @@ func TestBreakGlass(t *testing.T) {
 		t.Errorf("got audit entries %+v, want one with %s", s.audit, want)
 	}
 }
+
+func TestOnlyOwnersGiveAPoolSettings(t *testing.T) {
+	s := newSociety()
+	for who, want := range map[string]int{"cluster-contributor": http.StatusForbidden, "cluster-owner": http.StatusCreated} {
+		if status, text := s.send(who, "POST /v1/clusters/cluster/pools", `{"name":"db","settings":{"maxPods":"20"}}`); status != want {
+			t.Errorf("%s: got %d %s, want %d", who, status, text, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // Pools is the service that manages the pools of workers in clusters.
@@ -38,6 +39,11 @@ func poolRoutes(s *server) {
 	change(s, n.op("createPool", "POST /v1/clusters/{id}/pools", "Add a node pool to a cluster"), n,
 		func(ctx context.Context, id string, spec model.PoolCreateSpec) (*model.Task, error) {
 			auditPool(ctx, spec.Name)
+			if len(spec.Settings) > 0 { // they configure the kernel and the kubelet, as an update does
+				if err := rightsOf(ctx).require(ctx, need(policy.Grant, clusters), id); err != nil {
+					return nil, err
+				}
+			}
 			return s.Pools.CreatePool(ctx, id, spec)
 		})
 

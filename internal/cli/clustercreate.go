@@ -114,6 +114,7 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *ty
 		f.StringVar(&flags.additionalSubnets, "additional-subnets", "", "`SUBNETS` for further interfaces of the nodes, comma separated")
 		f.StringVar(&spec.PodCIDR, "pod-cidr", "", "`CIDR` of the pod network")
 		f.StringVar(&spec.ServiceCIDR, "service-cidr", "", "`CIDR` of the service network")
+		f.StringVar(&flags.shape.cni, "cni", "", "`PLUGIN` for the network of Kubernetes' pods: flannel, or none to install your own (default flannel)")
 	})
 	flagGroup(c, "Separate etcd", func(f *pflag.FlagSet) {
 		f.IntVar(&spec.EtcdCount, "etcd", 0, "`NUMBER` of separate etcd nodes: 1, 3 or 5 (default: run etcd on the control plane)")
@@ -122,6 +123,7 @@ func addClusterFlags(s *session, c *cobra.Command, flags *clusterFlags, spec *ty
 	flags.egress.add(c, "Outbound access")
 
 	must(c.RegisterFlagCompletionFunc("anti-affinity", cobra.FixedCompletions([]string{"strict", "preferred"}, cobra.ShellCompDirectiveNoFileComp)))
+	must(c.RegisterFlagCompletionFunc("cni", cobra.FixedCompletions([]string{"flannel", "none"}, cobra.ShellCompDirectiveNoFileComp)))
 	subnets.completeFlag(s, c, "subnet-id")
 	subnets.completeFlag(s, c, "additional-subnets")
 	images.completeFlag(s, c, "image-id")

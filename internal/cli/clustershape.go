@@ -23,6 +23,7 @@ import (
 type shapeFlags struct {
 	workers, controlPlane int
 	roles, values         []string
+	cni                   string
 
 	// kind is the description of the enabled type, or nil if the server gives none. fill sets it.
 	kind *types.ClusterKind
@@ -67,11 +68,16 @@ func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spe
 			return err
 		}
 	}
+	if f.kind != nil && f.kind.Has(types.FeatureAdvancedSettings) { // for other types, scripts may rely on the last value
+		if _, err := parseSettings(slices.DeleteFunc(slices.Clone(f.values), isOfAddOn)); err != nil {
+			return err
+		}
+	}
 	if c.Flags().Changed("from-backup") { // a copy gets the original's pools
 		return nil
 	}
 	k := cmp.Or(f.kind, assumedKind(spec.Type))
-	if err := askForWorkers(s.prompt, k, spec); err != nil || !guided {
+	if err := askForWorkers(s.prompt, k, spec); err != nil || !guided || k.Has(types.FeatureAdvancedSettings) {
 		return err
 	}
 	return askForSettings(s.prompt, k, spec)
@@ -95,12 +101,15 @@ func (f *shapeFlags) parse(c *cobra.Command, spec *types.ClusterCreateSpec) (err
 		}
 		spec.RoleCounts[name] = count
 	}
+	if f.cni != "" {
+		spec.Settings[model.SettingCNI] = f.cni
+	}
 	var ofAddOns []string
 	for _, text := range f.values {
 		switch name, value, hasValue := strings.Cut(text, "="); {
 		case !hasValue || name == "":
 			return usagef("--set must be NAME=VALUE or ADD-ON.NAME=VALUE (was %q)", text)
-		case strings.Contains(name, "."):
+		case isOfAddOn(text):
 			ofAddOns = append(ofAddOns, text)
 		default:
 			spec.Settings[name] = value
@@ -108,6 +117,29 @@ func (f *shapeFlags) parse(c *cobra.Command, spec *types.ClusterCreateSpec) (err
 	}
 	spec.AddOnValues, err = parseAddOnValues(ofAddOns)
 	return err
+}
+
+func isOfAddOn(setting string) bool {
+	name, _, _ := strings.Cut(setting, "=")
+	return strings.Contains(name, ".")
+}
+
+// parseSettings reads the values of the flag --set. It refuses a second value for a name, because users
+// may expect it to extend the first.
+func parseSettings(texts []string) (map[string]string, error) {
+	settings := map[string]string{}
+	for _, text := range texts {
+		name, value, hasValue := strings.Cut(text, "=")
+		name = strings.TrimSpace(name)
+		if !hasValue {
+			return nil, usagef("--set must be NAME=VALUE (was %q)", text)
+		}
+		if first, given := settings[name]; given && first != value {
+			return nil, usagef("the setting %s has two values; give it once, with all its items in one value", name)
+		}
+		settings[name] = value
+	}
+	return settings, nil
 }
 
 func parseRoleCount(text string) (name string, count int, _ error) {

@@ -36,6 +36,7 @@ they are in use, and never shrink.
 Certificates, proxies and registry mirrors add to those of the deployment. An empty value removes one.`
 	c.Example = `  pleiad cluster update db --data-disk-size 100 --data-disk-limit 500
   pleiad cluster update db --vm-flavor large --set sharedBuffersMb=2048
+  pleiad cluster update demo --set maxPods=200 --set 'apiServerFlags=--event-ttl=24h --profiling=false'
   pleiad cluster update demo --upgrade-window 'Sat,Sun 02:00-06:00 Europe/Berlin'
   pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
@@ -49,17 +50,7 @@ Certificates, proxies and registry mirrors add to those of the deployment. An em
 		if err := f.confirmFlavors(ctx, s, api, found); err != nil {
 			return err
 		}
-		task, err := api.Clusters.Update(ctx, found.ID, f.spec)
-		if err != nil {
-			return err
-		}
-		if f.changesNodes() && len(task.Steps) > 0 && task.Steps[0].Options[types.OptionChange] == "" {
-			fmt.Fprintln(s.env.Stderr, "Warning: the nodes stay as they are: they already have these values, or the server is older than v0.6.0")
-		}
-		if f.noWait && !task.State.Finished() {
-			return s.clusterTask(ctx, task, "Updating", found.Name, true)
-		}
-		return s.tasks.finish(ctx, task, found.Name)
+		return f.send(ctx, s, api, found)
 	})
 	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
 		set.StringArrayVar(&f.settings, "set", nil, "setting of the type as `NAME=VALUE`, or NAME= for its default; may be repeated")
@@ -85,14 +76,10 @@ func (f *updateFlags) parse(c *cobra.Command, cl *types.Cluster) (err error) {
 	if spec.Egress, err = f.egress.update(c, cl.Egress); err != nil {
 		return err
 	}
-	spec.Settings, spec.Flavors = map[string]string{}, map[string]string{}
-	for _, text := range f.settings {
-		name, value, hasValue := strings.Cut(text, "=")
-		if !hasValue {
-			return usagef("--set must be NAME=VALUE (was %q)", text)
-		}
-		spec.Settings[strings.TrimSpace(name)] = value
+	if spec.Settings, err = parseSettings(f.settings); err != nil {
+		return err
 	}
+	spec.Flavors = map[string]string{}
 	for _, text := range f.flavors {
 		name, flavor, _ := strings.Cut(text, "=")
 		if strings.TrimSpace(flavor) == "" {
@@ -115,8 +102,23 @@ func (f *updateFlags) parse(c *cobra.Command, cl *types.Cluster) (err error) {
 	return nil
 }
 
+// send starts the update, and follows its task.
+func (f *updateFlags) send(ctx context.Context, s *session, api *client.Client, cl *types.Cluster) error {
+	task, err := api.Clusters.Update(ctx, cl.ID, f.spec)
+	if err != nil {
+		return err
+	}
+	if f.changesNodes() && len(task.Steps) > 0 && task.Steps[0].Options[types.OptionChange] == "" {
+		fmt.Fprintln(s.env.Stderr, "Warning: the nodes stay as they are: they already have these values, or the server is older than v0.6.0")
+	}
+	if f.noWait && !task.State.Finished() {
+		return s.clusterTask(ctx, task, "Updating", cl.Name, true)
+	}
+	return s.tasks.finish(ctx, task, cl.Name)
+}
+
 func (f *updateFlags) changesNodes() bool {
-	return len(f.settings) > 0 || f.hasFlavors() || f.spec.DataDiskGB > 0 || f.spec.DataDiskLimitGB != nil
+	return len(f.settings)+len(f.spec.Pools) > 0 || f.hasFlavors() || f.spec.DataDiskGB > 0 || f.spec.DataDiskLimitGB != nil
 }
 
 func (f *updateFlags) hasFlavors() bool {

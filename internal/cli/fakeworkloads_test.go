@@ -44,7 +44,7 @@ func (f *fakeClusters) CreateCluster(_ context.Context, _ string, spec model.Clu
 }
 
 func (f *fakeClusters) UpdateCluster(ctx context.Context, id string, spec model.ClusterUpdateSpec) (*model.Task, error) {
-	if id == batchID {
+	if id == batchID || len(spec.Pools) > 0 {
 		return echoTask(spec)
 	}
 	c, err := f.clusters.Get(ctx, id)

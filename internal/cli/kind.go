@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -119,7 +120,14 @@ func printKind(out *printer, k types.ClusterKind) error {
 	if err := printObject(out, details, k); err != nil {
 		return err
 	}
-	return cmp.Or(printSection(out, nodeRoleColumns, k.Roles), printSection(out, settingColumns, k.Settings),
+	settings := settingColumns
+	if len(k.PoolSettings) > 0 {
+		perPool := func(s types.ClusterSetting) string {
+			return strconv.FormatBool(slices.Contains(k.PoolSettings, s.Name))
+		}
+		settings = slices.Insert(slices.Clone(settings), len(settings)-1, column[types.ClusterSetting]{"Per pool", perPool})
+	}
+	return cmp.Or(printSection(out, nodeRoleColumns, k.Roles), printSection(out, settings, k.Settings),
 		printSection(out, actionColumns, k.Actions), printSection(out, loginRoleColumns, k.LoginRoles))
 }
 

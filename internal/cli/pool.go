@@ -53,10 +53,14 @@ func clusterPool(s *session) *cobra.Command {
 		role := column[types.Pool]{"Role", func(p types.Pool) string { return roleOfPool(k, p) }}
 		// A type without workers has a first pool too, which stays empty.
 		pools = slices.DeleteFunc(pools, func(p types.Pool) bool { return role.value(p) == "" })
-		return printList(s.out, slices.Insert(slices.Clone(poolColumns), 1, role), pools, nil)
+		columns := slices.Insert(slices.Clone(poolColumns), 1, role)
+		if slices.ContainsFunc(pools, func(p types.Pool) bool { return len(p.Settings) > 0 }) {
+			columns = append(columns, column[types.Pool]{"Settings", func(p types.Pool) string { return pairsText(p.Settings) }})
+		}
+		return printList(s.out, columns, pools, nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster pool list demo"
-	return groupCommand("pool", "Manage the pools of workers in a cluster", list, poolCreate(s), poolResize(s), poolDelete(s))
+	return groupCommand("pool", "Manage the pools of workers in a cluster", list, poolCreate(s), poolUpdate(s), poolResize(s), poolDelete(s))
 }
 
 // poolCommand completes a command whose arguments start with a cluster and a pool. start gets those
@@ -137,7 +141,7 @@ func poolCreate(s *session) *cobra.Command {
 	var scaling rangeFlags
 	var count int
 	var zone string
-	var taints []string
+	var taints, settings []string
 	c := &cobra.Command{
 		Use: "create CLUSTER POOL", Short: "Add a pool of workers", Args: args(2, 2), ValidArgsFunction: clusters.complete(s),
 		Long: `Add a pool of workers to a cluster, and wait until they are ready. With --max, the pool grows
@@ -151,24 +155,24 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 		f.StringVar(&spec.DiskFlavor, "disk-flavor", "", "`FLAVOR` of the nodes' disks (default: that of the first pool)")
 		f.StringToStringVar(&spec.Labels, "label", nil, "label of the nodes as `KEY=VALUE`; may be repeated")
 		f.StringSliceVar(&taints, "taint", nil, "taint of the nodes as `KEY[=VALUE]:EFFECT`; may be repeated")
+		f.StringArrayVar(&settings, "set", nil, "setting of the nodes as `NAME=VALUE`, such as maxPods=200; may be repeated")
 		f.StringVar(&zone, "zone", "", "`ID|NAME` of the nodes' availability zone (default: any)")
 	})
 	scaling.add(c)
 	flavors.completeFlag(s, c, "flavor")
 	flavors.completeFlag(s, c, "disk-flavor")
 	zones.completeFlag(s, c, "zone")
+	must(c.RegisterFlagCompletionFunc("set", completeForCluster(s, poolSettingWords)))
 	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (_ *types.Task, err error) {
 		spec.Name = args[0]
 		if c.Flags().Changed("count") {
 			spec.Count = &count
 		}
-		for _, text := range taints {
-			pair, effect, ok := strings.Cut(text, ":")
-			if !ok {
-				return nil, usagef("--taint must be KEY[=VALUE]:EFFECT, such as tier=batch:NoSchedule (was %q)", text)
-			}
-			key, value, _ := strings.Cut(pair, "=")
-			spec.Taints = append(spec.Taints, types.Taint{Key: key, Value: value, Effect: effect})
+		if spec.Taints, err = parseTaints(taints); err != nil {
+			return nil, err
+		}
+		if spec.Settings, err = parseSettings(settings); err != nil {
+			return nil, err
 		}
 		if _, err := scaling.apply(c, &spec.Autoscaling); err != nil {
 			return nil, err
@@ -178,6 +182,18 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 		}
 		return api.Create(ctx, cl.ID, spec)
 	})
+}
+
+func parseTaints(texts []string) (taints []types.Taint, _ error) {
+	for _, text := range texts {
+		pair, effect, ok := strings.Cut(text, ":")
+		if !ok {
+			return nil, usagef("--taint must be KEY[=VALUE]:EFFECT, such as tier=batch:NoSchedule (was %q)", text)
+		}
+		key, value, _ := strings.Cut(pair, "=")
+		taints = append(taints, types.Taint{Key: key, Value: value, Effect: effect})
+	}
+	return taints, nil
 }
 
 func poolResize(s *session) *cobra.Command {

@@ -247,6 +247,17 @@ func TestCopyMergesAddOnValues(t *testing.T) {
 	}
 }
 
+func TestCopyGetsSettingsButNotTheEndpoint(t *testing.T) {
+	w := newBackupWorld(t, 64)
+	spec := controltest.ClusterSpec("demo", 0)
+	spec.Settings = map[string]string{"maxPods": "50", "endpoint": "k8s.example.com", "apiNames": "api.example.com"}
+	spec.BackupID = w.Done(w.backUp(w.create(spec)))
+	spec.Name, spec.Settings = "copy", nil
+	if got := getCluster(w.World, w.create(spec)); len(got.Settings) != 1 || got.Settings["maxPods"] != "50" {
+		t.Errorf("got the settings %v, want only maxPods=50", got.Settings)
+	}
+}
+
 func TestCopyGetsPools(t *testing.T) {
 	w, ctx := newBackupWorld(t, 64), t.Context()
 	large := controltest.ClusterSpec("demo", 0)

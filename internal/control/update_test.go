@@ -150,6 +150,47 @@ func TestKubernetesChangesItsFlavors(t *testing.T) {
 	w.checkSettled("large", 8)
 }
 
+func TestKubernetesChangesItsSettingsAndPools(t *testing.T) {
+	w := newUpdateWorld(t, 1)
+	w.id = w.create(controltest.ClusterSpec("demo", 1))
+	inPool := func(p model.PoolUpdateSpec) updateSpec {
+		return updateSpec{Pools: map[string]model.PoolUpdateSpec{"Workers": p}}
+	}
+	describe := func() string {
+		cl := getCluster(w.World, w.id)
+		return fmt.Sprint(cl.State, cl.Settings, cl.Pools[0].Labels, cl.Pools[0].Taints, cl.Pools[0].Settings)
+	}
+	w.Done(w.update(updateSpec{Settings: byName{"max-pods": " 200", "endpoint": "k8s.example.com"}}))
+	w.Done(w.update(inPool(model.PoolUpdateSpec{Labels: byName{"a": "1"}, Taints: []model.Taint{{Key: "b", Effect: "NoSchedule"}}, Settings: byName{"MaxPods": "50"}})))
+	const want = "READYmap[endpoint:k8s.example.com maxPods:200] map[a:1] [b:NoSchedule] map[maxPods:50]"
+	if got := getCluster(w.World, w.id).Endpoint; got != "https://k8s.example.com:6443" {
+		t.Errorf("got the endpoint %s, want that of the setting", got)
+	}
+
+	for refusal, spec := range map[string]updateSpec{
+		"cni is fixed":                      {Settings: byName{"cni": "none"}},
+		"more than half of its memory":      inPool(model.PoolUpdateSpec{Settings: byName{"kubeReserved": "memory=2Gi"}}),
+		"pool workers: settings.maxPods":    inPool(model.PoolUpdateSpec{Settings: byName{"maxPods": "5"}}),
+		"set it for the whole cluster":      inPool(model.PoolUpdateSpec{Settings: byName{"featureGates": "A=true"}}),
+		"control-plane is reserved":         inPool(model.PoolUpdateSpec{Labels: byName{"node-role.kubernetes.io/control-plane": ""}}),
+		`cluster demo has no pool "others"`: {Pools: map[string]model.PoolUpdateSpec{"others": {}}},
+	} {
+		_, err := w.update(spec)
+		checkRefusal(t, err, refusal)
+	}
+	failing := inPool(model.PoolUpdateSpec{Labels: byName{}, Settings: byName{"maxPods": "", "sysctls": "a.b=broken"}})
+	checkFailure(t, w.Finished(w.update(failing)), "out of order", "previous settings")
+	if got := describe(); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+
+	w.Done(w.update(updateSpec{Settings: byName{"maxPods": "", "endpoint": ""}}))
+	w.Done(w.update(inPool(model.PoolUpdateSpec{Taints: []model.Taint{}, Settings: byName{"maxPods": ""}})))
+	if got, want := describe(), "READYmap[] map[a:1] [] map[]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestDefaultsNeverRefuseNewNodes(t *testing.T) {
 	w := newUpdateWorld(t, 1)
 	w.Done(w.upload("BIG", "v1.0.0", strings.NewReplacer("type: DB", "type: BIG", "default: 100", "default: 3000").Replace(tunable)))

@@ -27,4 +27,6 @@ type ScalingMemory struct {
 	IdleSince map[string]int64 `json:"idleSince,omitempty"`
 	// Allocatable has the resources that a node of each pool last offered to workloads.
 	Allocatable map[string]map[string]int64 `json:"allocatable,omitempty"`
+	// Shapes identifies the flavor and the settings that each pool had then.
+	Shapes map[string]string `json:"shapes,omitempty"`
 }

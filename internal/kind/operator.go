@@ -5,7 +5,13 @@ import "github.com/pleiad/pleiad/internal/model"
 // StepUpdateNodes is the operation of Decision.Progress that reports on new settings.
 const StepUpdateNodes = "UPDATE_NODES"
 
-// Operable is a Kind with settings, data disks, actions or logins. Its decisions carry out changes of
+// Fitter is a Kind with settings that depend on the size of its nodes.
+type Fitter interface {
+	// Fit returns an error if a node of this size cannot work with the cluster's value of one of the settings.
+	Fit(c *model.Cluster, settings []model.ClusterSetting, node NodeSpec, size model.Capacity) error
+}
+
+// Operable is a Kind with data disks, actions or logins. Its decisions carry out changes of
 // these, and its Operator follows them.
 type Operable interface {
 	Operator() Operator
@@ -13,8 +19,6 @@ type Operable interface {
 
 // Operator answers the controller's questions about the changes that users make to a running cluster.
 type Operator interface {
-	// Fit returns an error if a node of this size cannot work with the cluster's value of one of the settings.
-	Fit(c *model.Cluster, settings []model.ClusterSetting, node NodeSpec, size model.Capacity) error
 	// PlanAction returns the node that can run one of the kind's actions now. nodeID is the user's choice, or empty.
 	PlanAction(v View, name, nodeID string) (*model.VM, error)
 	// ActionProgress reports on Cluster.Action.

@@ -1,6 +1,11 @@
 package manifest
 
-import "github.com/pleiad/pleiad/internal/model"
+import (
+	"maps"
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
 
 // InProject starts the document of an object that belongs to a project.
 type InProject struct {
@@ -37,7 +42,14 @@ type Group struct {
 	Count       *int         `json:"count,omitzero" short:"true" input:"count 0..1000" doc:"Number of nodes. With autoscaling, only the first number."`
 	Flavor      string       `json:"flavor,omitzero" ref:"Flavor vm" doc:"Flavor of these nodes."`
 	Autoscaling *Autoscaling `json:"autoscaling,omitzero" file:"clears" doc:"Range in which the number of workers follows demand."`
+
+	Labels   map[string]string `json:"labels,omitzero" file:"clears" doc:"Labels of the workers."`
+	Taints   []model.Taint     `json:"taints,omitzero" file:"clears,unordered" doc:"Taints of the workers."`
+	Settings map[string]string `json:"settings,omitzero" file:"clears" doc:"Settings that take the place of the cluster's on the workers."`
 }
+
+// HasPoolOptions reports whether the group has values that only a pool of workers can have.
+func (g Group) HasPoolOptions() bool { return len(g.Labels)+len(g.Taints)+len(g.Settings) > 0 }
 
 // Autoscaling is model.Autoscaling with the units of files.
 type Autoscaling struct {
@@ -49,10 +61,8 @@ type Autoscaling struct {
 // Pool describes a further group of workers.
 type Pool struct {
 	Group
-	DiskFlavor string            `json:"diskFlavor,omitzero" ref:"Flavor ephemeral-disk" doc:"Flavor of the root disks. A change recreates the pool."`
-	Zone       string            `json:"zone,omitzero" ref:"Zone" doc:"Availability zone. A change recreates the pool."`
-	Labels     map[string]string `json:"labels,omitzero" file:"clears" doc:"Labels of the nodes. A change recreates the pool."`
-	Taints     []model.Taint     `json:"taints,omitzero" file:"clears,unordered" doc:"Taints of the nodes. A change recreates the pool."`
+	DiskFlavor string `json:"diskFlavor,omitzero" ref:"Flavor ephemeral-disk" doc:"Flavor of the root disks. A change recreates the pool."`
+	Zone       string `json:"zone,omitzero" ref:"Zone" doc:"Availability zone. A change recreates the pool."`
 }
 
 // Cluster describes a cluster of any type.
@@ -80,6 +90,16 @@ type WarmPool struct {
 	Tenant    string `json:"tenant,omitzero" file:"fixed" ref:"Tenant" doc:"The only tenant that it serves."`
 	SpareRole string `json:"spareRole,omitzero" file:"fixed" input:"text ..63" doc:"Keep spare nodes like those of this role, instead of clusters."`
 	Template  `file:"fixed"`
+}
+
+func (d *WarmPool) validate() error {
+	for _, role := range slices.Sorted(maps.Keys(d.Nodes)) {
+		if d.Nodes[role].HasPoolOptions() {
+			return Errorf("nodes."+role, "the nodes of a warm pool cannot have labels, taints or settings of their own").
+				WithAction("move them to the cluster that claims it")
+		}
+	}
+	return d.Template.validate()
 }
 
 // Key implements Document.

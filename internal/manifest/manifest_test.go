@@ -18,7 +18,7 @@ func TestDocumentsCoverTheRequests(t *testing.T) {
 	const (
 		translated = "Kind Cost Limits Quota ResourceTicket Password URL Secret Egress PortGroups Autoscaling " +
 			"AvailabilityZone ZoneID TenantID ProjectID HostID SubnetID AdditionalSubnetIDs ImageID SourceImageID EtcdClusterID " +
-			"VMFlavor Flavors RoleCounts RoleFlavors AddOns AddOnValues AttachedDisks Affinities Environment UserData "
+			"VMFlavor Flavors Pools RoleCounts RoleFlavors AddOns AddOnValues AttachedDisks Affinities Environment UserData "
 		otherSpellings = "WorkerCount SlaveCount ControlPlaneCount EtcdCount ControlPlaneFlavor WorkerFlavor EtcdFlavor Networks "
 		leftOut        = "WorkerBatchExpansionSize SlaveBatchExpansionSize ExtendedProperties BackupID RestoreTime EndpointInRange AntiAffinities"
 	)
@@ -27,7 +27,7 @@ func TestDocumentsCoverTheRequests(t *testing.T) {
 		{Tenant{}, model.TenantCreateSpec{}}, {Quota{}, model.ResourceTicketCreateSpec{}}, {Project{}, model.ProjectCreateSpec{}},
 		{Host{}, model.HostCreateSpec{}}, {Host{}, model.HostUpdateSpec{}}, {Subnet{}, model.SubnetCreateSpec{}}, {Subnet{}, model.SubnetUpdateSpec{}},
 		{Disk{}, model.DiskCreateSpec{}}, {VM{}, model.VMCreateSpec{}}, {Webhook{}, model.WebhookCreateSpec{}},
-		{Cluster{}, model.ClusterCreateSpec{}}, {Cluster{}, model.ClusterUpdateSpec{}}, {struct {
+		{Cluster{}, model.ClusterCreateSpec{}}, {Cluster{}, model.ClusterUpdateSpec{}}, {Group{}, model.PoolUpdateSpec{}}, {struct {
 			Named
 			Pool
 		}{}, model.PoolCreateSpec{}},

@@ -18,15 +18,17 @@ type ShippedKind struct {
 
 // ClusterKind describes a cluster type, so that clients need not know it by name.
 type ClusterKind struct {
-	Type        ClusterType      `json:"type" example:"NOMAD"`
-	Title       string           `json:"title" example:"Nomad"`
-	Description string           `json:"description,omitempty"`
-	Roles       []NodeRole       `json:"roles" doc:"Roles of the nodes, starting with the control plane."`
-	Settings    []ClusterSetting `json:"settings,omitempty"`
-	Actions     []ClusterAction  `json:"actions,omitempty"`
-	LoginRoles  []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features    []KindFeature    `json:"features,omitempty" enum:"addOns,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,serviceCidr,sharedService,workloads"`
-	Example     string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
+	Type         ClusterType      `json:"type" example:"NOMAD"`
+	Title        string           `json:"title" example:"Nomad"`
+	Description  string           `json:"description,omitempty"`
+	Roles        []NodeRole       `json:"roles" doc:"Roles of the nodes, starting with the control plane."`
+	Settings     []ClusterSetting `json:"settings,omitempty"`
+	PoolSettings []string         `json:"poolSettings,omitempty" doc:"Names of the settings for which a pool can have its own value."`
+	OwnSettings  []string         `json:"ownSettings,omitempty" doc:"Names of the settings that a copy of a cluster does not inherit."`
+	Actions      []ClusterAction  `json:"actions,omitempty"`
+	LoginRoles   []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
+	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,serviceCidr,sharedService,workloads"`
+	Example      string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
 // KindFeature is something that only some cluster types have.
@@ -34,19 +36,20 @@ type KindFeature string
 
 // Values of KindFeature.
 const (
-	FeatureAddOns        KindFeature = "addOns"
-	FeatureAutoscaling   KindFeature = "autoscaling"
-	FeatureBackups       KindFeature = "backups"
-	FeatureCertificates  KindFeature = "certificates" // users connect with client certificates
-	FeatureConverged     KindFeature = "converged"    // the control plane can run workloads, or not
-	FeatureHardening     KindFeature = "hardening"
-	FeatureKubeconfig    KindFeature = "kubeconfig"
-	FeatureLabels        KindFeature = "labels"  // pools have labels and taints
-	FeatureMetrics       KindFeature = "metrics" // nodes send metrics to their project's monitoring store
-	FeaturePodCIDR       KindFeature = "podCidr"
-	FeatureServiceCIDR   KindFeature = "serviceCidr"
-	FeatureSharedService KindFeature = "sharedService" // other clusters can use the service nodes
-	FeatureWorkloads     KindFeature = "workloads"     // the server can list them through Kubernetes' API
+	FeatureAddOns           KindFeature = "addOns"
+	FeatureAdvancedSettings KindFeature = "advancedSettings" // most clusters need no setting, so clients do not ask for them
+	FeatureAutoscaling      KindFeature = "autoscaling"
+	FeatureBackups          KindFeature = "backups"
+	FeatureCertificates     KindFeature = "certificates" // users connect with client certificates
+	FeatureConverged        KindFeature = "converged"    // the control plane can run workloads, or not
+	FeatureHardening        KindFeature = "hardening"
+	FeatureKubeconfig       KindFeature = "kubeconfig"
+	FeatureLabels           KindFeature = "labels"  // pools have labels and taints
+	FeatureMetrics          KindFeature = "metrics" // nodes send metrics to their project's monitoring store
+	FeaturePodCIDR          KindFeature = "podCidr"
+	FeatureServiceCIDR      KindFeature = "serviceCidr"
+	FeatureSharedService    KindFeature = "sharedService" // other clusters can use the service nodes
+	FeatureWorkloads        KindFeature = "workloads"     // the server can list them through Kubernetes' API
 )
 
 // Has reports whether the type has a feature.
@@ -90,6 +93,12 @@ const (
 	GroupService      RoleGroup = "service"
 	GroupWorkers      RoleGroup = "workers"
 	GroupExtra        RoleGroup = "extra"
+)
+
+// SettingCNI of a Kubernetes cluster is NoCNI if its users install the network of the pods.
+const (
+	SettingCNI = "cni"
+	NoCNI      = "none"
 )
 
 // ClusterSetting describes a value that users can choose for a cluster.

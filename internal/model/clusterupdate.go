@@ -17,13 +17,16 @@ type ClusterUpdateSpec struct {
 	DataDiskGB      int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks, which can only grow."`
 	DataDiskLimitGB *int              `json:"dataDiskLimitGb,omitempty" minimum:"0" maximum:"65536" doc:"Size up to which the data disks grow by themselves. 0 turns that off."`
 
+	Pools map[string]PoolUpdateSpec `json:"pools,omitempty" maxProperties:"32" doc:"Labels, taints and settings by the name of a pool."`
+
 	UpgradeWindow *string `json:"upgradeWindow,omitempty" maxLength:"200" doc:"When the cluster upgrades itself to the image of its type, as [DAYS] HH:MM-HH:MM [ZONE]. An empty value turns that off."`
 }
 
-// RunningUpdate is a change of settings or flavors that has not reached all nodes.
+// RunningUpdate is a change of settings, flavors or pools that has not reached all nodes.
 type RunningUpdate struct {
 	Settings    map[string]string `json:"previousSettings,omitempty"`
 	Flavors     map[string]string `json:"previousFlavors,omitempty" doc:"By the name of the pool, which is empty for the control plane."`
+	Pools       []Pool            `json:"previousPools,omitempty" doc:"Pools whose labels, taints or settings change."`
 	RollingBack bool              `json:"rollingBack,omitempty" doc:"Whether the nodes are returning to the previous values."`
 	// Held is a part of Cluster.Reserved that no node has. It lets a rollback succeed whatever the project's quota.
 	Held []QuotaLineItem `json:"held,omitempty" doc:"Quota that the project gets back when the update ends."`

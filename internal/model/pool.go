@@ -8,15 +8,16 @@ const CodePoolNotFound Code = "PoolNotFound"
 // ConditionAutoscaling of a cluster is False while pods wait for nodes that cannot be added.
 const ConditionAutoscaling = "Autoscaling"
 
-// Pool is a named group of workers. Only its size and its range can change.
+// Pool is a named group of workers.
 type Pool struct {
 	Name string `json:"name"`
 	NodeGroup
-	Role   string            `json:"role,omitempty" doc:"Role of the nodes, unless they are the type's workers."`
-	Labels map[string]string `json:"labels,omitempty"`
-	Taints []Taint           `json:"taints,omitempty"`
-	ZoneID string            `json:"zoneId,omitempty" doc:"Availability zone of the nodes."`
-	Zone   string            `json:"zone,omitempty" doc:"Name of the availability zone."`
+	Role     string            `json:"role,omitempty" doc:"Role of the nodes, unless they are the type's workers."`
+	Labels   map[string]string `json:"labels,omitempty"`
+	Taints   []Taint           `json:"taints,omitempty"`
+	Settings map[string]string `json:"settings,omitempty" doc:"Values that take the place of the cluster's on these nodes."`
+	ZoneID   string            `json:"zoneId,omitempty" doc:"Availability zone of the nodes."`
+	Zone     string            `json:"zone,omitempty" doc:"Name of the availability zone."`
 	// Autoscaling is zero if the pool has a fixed size.
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 }
@@ -68,8 +69,16 @@ type PoolCreateSpec struct {
 	DiskFlavor  string            `json:"diskFlavor,omitempty" doc:"Default: the disk flavor of the cluster's first pool."`
 	Labels      map[string]string `json:"labels,omitempty" maxProperties:"50"`
 	Taints      []Taint           `json:"taints,omitempty" maxItems:"50"`
+	Settings    map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Values that take the place of the cluster's on these nodes. Only owners can set them."`
 	ZoneID      string            `json:"zoneId,omitempty" maxLength:"64" doc:"Availability zone of the nodes. Default: any."`
 	Autoscaling Autoscaling       `json:"autoscaling,omitzero"`
+}
+
+// PoolUpdateSpec changes a pool. Omitted fields keep their values.
+type PoolUpdateSpec struct {
+	Labels   map[string]string `json:"labels,omitzero" required:"false" maxProperties:"50" doc:"All labels of the nodes."`
+	Taints   []Taint           `json:"taints,omitzero" required:"false" maxItems:"50" doc:"All taints of the nodes."`
+	Settings map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Settings to change. An empty value means the cluster's."`
 }
 
 // PoolResizeOperation changes the size of a pool, its range, or both.

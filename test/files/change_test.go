@@ -33,7 +33,10 @@ func TestLifeOfACluster(t *testing.T) {
 		to(cluster("shop", "nodes: {Worker: {flavor: Large}}"), "rolling replacement of 2 nodes", "vm.memory: 6 -> 10"),
 		to(cluster("shop", "version: 9.8.8, nodes: {master: 3, worker: 1}, flavor: small"), "move to image newer (rolling replacement of 3 nodes)", "add 2 nodes", "remove 1 node"),
 		to(cluster("shop", "pools: {batch: {zone: east, labels: {tier: a}}}, addOns: [ingress]"), "add pool batch", "addOns.balancer"),
-		to(cluster("shop", "pools: {batch: 2}, addOns: {ingress: {Replicas: 03}}"), "drain and delete pool batch", "add pool batch", "replicas: (none) -> 3"),
+		to(cluster("shop", "pools: {batch: 2}, addOns: {ingress: {Replicas: 03}}"), "change the settings (in place)", "labels.tier: a -> (none)", "replicas: (none) -> 3"),
+		to(cluster("shop", "pools: {batch: {diskFlavor: cluster-vm-disk, settings: {max-pods: 020}, taints: [{key: a, effect: NoSchedule}]}}"), "maxPods: (none) -> 20", "restart"),
+		to(cluster("shop", "pools: {batch: 2}, settings: {maxPods: 110, sysctls: a.b=1}, nodes: {worker: {labels: {node-role.kubernetes.io/web: ''}}}"),
+			"maxPods: 20 -> (none)", "sysctls: (none) -> a.b=1", "nodes.worker.labels"),
 		to(cluster("shop", "addOns: [balancer], roles: {bob: Owner}, egress: {proxy: {httpProxy: 'http://proxy.example'}}"), "delete pool batch", "no such local user"),
 		to(cluster("shop", ""), "roles.bob: owner -> (none)", "http://proxy.example -> (none)"),
 	)

@@ -50,8 +50,9 @@ func (c chance) build(s *site) {
 		do(fmt.Sprint("tenant create t", i, " --limits vm.memory=1TB,vm=100"))
 		do("project create --name web --percent" + c.one("33", "100") + in)
 		do("cluster create --name shop --type KUBERNETES" + in + c.one("-c 0", "-c 1", "-c 2") +
-			c.some("--vm-flavor small", "--version "+controltest.NewerVersion, "--add-on ingress", "--role etcd=1", "--disk-size 9", "--pod-cidr 10.9.0.0/16"))
-		maybe("cluster pool create shop batch" + in + c.some("--label a=1", "--taint b=c:NoSchedule", "--zone east", "--min 1 --max 3"))
+			c.some("--vm-flavor small", "--version "+controltest.NewerVersion, "--add-on ingress", "--role etcd=1", "--disk-size 9", "--pod-cidr 10.9.0.0/16", "--cni none", "--set sysctls=a.b=1"))
+		maybe("cluster pool update shop workers --label a=1" + in)
+		maybe("cluster pool create shop batch" + in + c.some("--label a=1", "--taint b=c:NoSchedule", "--zone east", "--min 1 --max 3", "--set maxPods=20"))
 		maybe("cluster create --name orders --type DB" + in + c.some("--set connections=20", "--data-disk-size 2", "--role server=3"))
 		maybe("webhook create chat --url-file DIR/secret" + in + c.some("--cluster shop", "--secret-file DIR/secret"))
 		maybe("project iam add web --principal ada --role" + c.one("viewer", "owner") + in)

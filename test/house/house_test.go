@@ -38,7 +38,7 @@ var rooms = [][]string{
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/quantity"},
-	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale", "internal/kind/shellcode"},
+	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale", "internal/kind/kubesettings", "internal/kind/shellcode"},
 	{"internal/kind/diskspace", "internal/kind/egress", "internal/kind/etcdspace", "internal/kind/firewall", "internal/kind/floating"},
 	{"internal/kind/lifecycle"},
 	{"internal/kind/kubernetes", "internal/kind/declared"},

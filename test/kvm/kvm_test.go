@@ -46,8 +46,19 @@ func testControlPlane(t *testing.T, in *installation) {
 		t.Errorf("got a root file system of %s bytes, want more than the image's %s bytes", capacity, image)
 	}
 	t.Run("the node has the defaults of a VM", func(t *testing.T) { testDefaults(t, in) })
+	t.Run("the node takes settings", func(t *testing.T) { testSettings(t, in) })
 	t.Run("a pod uses a volume", func(t *testing.T) { testVolume(t, in) })
 	in.shell(t, "pleiad cluster delete demo --delete-volumes")
+}
+
+// testSettings sets sysctls that a system container cannot, of which the node's own defaults also set one.
+func testSettings(t *testing.T, in *installation) {
+	got := in.shell(t, `"$PLEIAD" cluster update demo --set sysctls=vm.max_map_count=262145,net.netfilter.nf_conntrack_tcp_timeout_close_wait=77 >&2
+		pleiad node logs demo-master-0 --unit kubelet --lines 1 >&2
+		pleiad node shell demo-master-0 -- sh -ec 'systemctl restart containerd; sysctl -n vm.max_map_count net.netfilter.nf_conntrack_tcp_timeout_close_wait'`)
+	if want := "262145 77"; strings.Join(strings.Fields(got), " ") != want {
+		t.Errorf("got the sysctls %q, want %s", got, want)
+	}
 }
 
 const podWithVolume = `

@@ -38,6 +38,21 @@ func TestResizeAndUpgradeNeverReplace(t *testing.T) {
 	}
 }
 
+func TestSettingsOfKubernetes(t *testing.T) {
+	s := newSite(t, "base.tf", "shop.tf")
+	const first = `settings = { cni = "none", maxPods = 110, sysctls = "net.core.somaxconn=1024" }
+		pools = { db = { count = 1, labels = { "node-role.kubernetes.io/db" = "" }, settings = { maxPods = 20 } } }`
+	s.edit("shop.tf", "workers = 1", "workers = 1\n"+first)
+	s.Apply()
+	s.edit("shop.tf", first, `settings = { cni = "none", endpoint = "k8s.example.com" }
+		pools = { db = { count = 1, labels = { tier = "db" } } }`)
+	s.Apply(inPlace, "change the settings", "!delete pool")
+	got := s.cluster()
+	if db := got.Pools[1]; len(got.Settings) != 2 || got.Endpoint != "https://k8s.example.com:6443" || len(db.Settings) != 0 || len(db.Labels) != 1 || db.Labels["tier"] != "db" {
+		t.Errorf("got %+v, want exactly the second configuration", got)
+	}
+}
+
 func TestReplacement(t *testing.T) {
 	s := newSite(t, "base.tf", "shop.tf")
 	s.Apply()

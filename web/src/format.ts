@@ -83,7 +83,7 @@ export function term(constant: string): string {
   return service ? t.task.startService(spellOut(service)) : spellOut(step ?? constant);
 }
 
-const acronyms = /\b(acl|api|ca|cpu|dns|gb|iso|mb|tls|ui|url|vm)(?=s?\b)/g;
+const acronyms = /\b(acl|api|ca|cni|cpu|dns|gb|iso|mb|tls|ui|url|vm)(?=s?\b)/g;
 
 /** spellOut turns an identifier into words: maxMemory is "Max memory". */
 export function spellOut(name: string): string {

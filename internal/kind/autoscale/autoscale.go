@@ -30,8 +30,12 @@ const (
 type Pool struct {
 	model.Pool
 	Nodes []string
-	// Capacity is that of the pool's flavor.
+	// Capacity is that of the pool's flavor, without what users have reserved.
 	Capacity model.Capacity
+	// MaxPods is 0 for the default.
+	MaxPods int
+	// Shape changes when new nodes may offer other resources than earlier ones.
+	Shape string
 }
 
 // decision holds the state of one call of Decide.
@@ -50,10 +54,10 @@ type decision struct {
 // Decide returns the next change of a pool, if any. now is in milliseconds since the Unix epoch.
 func Decide(s *Snapshot, pools []Pool, memory kind.ScalingMemory, now int64) kind.Scaling {
 	d := &decision{snapshot: s, pools: pools, daemons: map[objectName]*pod{}, receivers: map[string]bool{}}
-	d.out.Memory = kind.ScalingMemory{IdleSince: map[string]int64{}, Allocatable: map[string]map[string]int64{}}
+	d.out.Memory = kind.ScalingMemory{IdleSince: map[string]int64{}, Allocatable: map[string]map[string]int64{}, Shapes: map[string]string{}}
 	pending := d.load()
 	for _, p := range pools {
-		d.measure(p, memory.Allocatable[p.Name])
+		d.measure(p, memory)
 		d.expect(p)
 	}
 	// A pod that fits already is about to be scheduled, or waits for something other than a node.
@@ -115,14 +119,18 @@ func largestFirst(pods []*pod) []*pod {
 
 // measure remembers what a node of the pool really offers. Otherwise an empty pool would grow again
 // and again for a pod that fits only the flavor.
-func (d *decision) measure(p Pool, last resources) {
+func (d *decision) measure(p Pool, memory kind.ScalingMemory) {
+	var last resources
+	if cmp.Or(memory.Shapes[p.Name], p.Shape) == p.Shape {
+		last = memory.Allocatable[p.Name]
+	}
 	for _, name := range p.Nodes {
 		if i := d.cluster.index(name); i >= 0 {
 			last = d.cluster.nodes[i].allocatable
 		}
 	}
 	if last != nil {
-		d.out.Memory.Allocatable[p.Name] = last
+		d.out.Memory.Allocatable[p.Name], d.out.Memory.Shapes[p.Name] = last, p.Shape
 	}
 }
 
@@ -149,7 +157,7 @@ func (d *decision) newNode(p Pool, name string) node {
 	}
 	maps.Copy(n.Labels, p.Labels)
 	if n.allocatable == nil {
-		n.allocatable = resources{"cpu": p.Capacity.MilliCPU, "memory": p.Capacity.Memory * unit, "ephemeral-storage": p.Capacity.Disk * unit, "pods": maxPods * unit}
+		n.allocatable = resources{"cpu": p.Capacity.MilliCPU, "memory": p.Capacity.Memory * unit, "ephemeral-storage": p.Capacity.Disk * unit, "pods": int64(cmp.Or(p.MaxPods, maxPods)) * unit}
 	}
 	for _, daemon := range d.daemons {
 		// A daemon's pod has an affinity only for its own node.

@@ -24,8 +24,9 @@ type operator struct{ kind *Kind }
 // Operator implements kind.Operable.
 func (k *Kind) Operator() kind.Operator { return operator{k} }
 
-func (o operator) Fit(c *model.Cluster, settings []model.ClusterSetting, n kind.NodeSpec, size model.Capacity) error {
-	return o.fit(c, settings, nodeFacts{Role: n.Role, Pool: n.Pool, DiskMB: n.DataDisk.SizeGB << 10, MemoryMB: int(size.Memory >> 20)}, n.Flavor)
+// Fit implements kind.Fitter.
+func (k *Kind) Fit(c *model.Cluster, settings []model.ClusterSetting, n kind.NodeSpec, size model.Capacity) error {
+	return operator{k}.fit(c, settings, nodeFacts{Role: n.Role, Pool: n.Pool, DiskMB: n.DataDisk.SizeGB << 10, MemoryMB: int(size.Memory >> 20)}, n.Flavor)
 }
 
 func (o operator) fit(c *model.Cluster, settings []model.ClusterSetting, n nodeFacts, flavor string) error {

@@ -2,7 +2,6 @@ package declared
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -15,28 +14,21 @@ import (
 )
 
 // Each node's plan records the values of the settings that can change. A node keeps them in all its
-// files and scripts until it is its turn to take the cluster's. So a bad value reaches only one node,
-// and a rollback is a change like any other.
+// files and scripts until lifecycle.Rollout lets it take the cluster's.
 
 const (
-	stepSettings = "settings"
-	stepConfirm  = "confirm-settings"
+	stepSettings = lifecycle.StepSettings
+	stepConfirm  = lifecycle.StepConfirm
 	// recordPrefix starts the names of the variables that hold the values in stepSettings.
 	recordPrefix = "SETTING_"
-	// confirmWithin is how long a node gets to serve again after it has applied new values.
-	confirmWithin = 2 * time.Minute
-	// applyAttempts is lower than for other steps, because the node may be down meanwhile.
-	applyAttempts = 3
 )
 
 // rollout says which settings the nodes have in one decision.
 type rollout struct {
+	lifecycle.Rollout
 	c *cluster
 	// kept has the values of the nodes that do not get the cluster's yet.
 	kept map[*node]map[string]string
-	// behind are the wanted nodes whose plans had other values than the cluster, and busy those that
-	// have not confirmed theirs.
-	behind, busy nodeList
 	// postponed is set while nodes that are too small for the values are being replaced.
 	postponed bool
 }
@@ -49,7 +41,7 @@ func newRollout(c *cluster) rollout {
 		}
 	}
 	current := c.Wanted.Where(func(n *node) bool { return n.ToldTo(stepSettings) && hasAddress(n) && !n.Health.Outdated() })
-	o.behind, o.busy = current.Where(func(n *node) bool { return o.kept[n] != nil }), current.Where(unconfirmed)
+	o.Rollout = lifecycle.NewRollout(c.Cluster, current, func(n *node) bool { return o.kept[n] != nil })
 
 	if small := c.All.First(o.isTooSmall); small != nil {
 		o.postponed = true
@@ -60,15 +52,13 @@ func newRollout(c *cluster) rollout {
 		}
 		return o
 	}
-	for _, n := range o.next() {
+	for _, n := range o.Advance(c.restoring(), func(n *node) bool { return !o.needsRestart(n) || c.canSpare(n) }) {
 		delete(o.kept, n)
 	}
 	return o
 }
 
-func (o rollout) underWay() bool { return !o.postponed && len(o.behind)+len(o.busy) > 0 }
-
-func unconfirmed(n *node) bool { return n.ToldTo(stepConfirm) && !n.Did(stepConfirm) }
+func (o rollout) underWay() bool { return !o.postponed && o.UnderWay() }
 
 // applying reports whether a node is making its first attempt at new values.
 func applying(n *node) bool {
@@ -113,29 +103,6 @@ func (o rollout) fits(n *node, values map[string]string) bool {
 	spec := *o.c.View.Cluster
 	spec.Settings = values
 	return operator{o.c.kind}.fit(&spec, o.c.kind.spec.Settings, o.c.facts(n), n.Node.VM.Flavor) == nil
-}
-
-// next returns the nodes whose turn begins now.
-func (o rollout) next() nodeList {
-	c, update := o.c, o.c.View.Cluster.Update
-	rollingBack := update != nil && update.RollingBack
-	if failed := o.behind.Where(func(n *node) bool { return unconfirmed(n) || rollingBack && !n.Member }); len(failed) > 0 {
-		return failed
-	}
-	if len(o.behind) == 0 || len(o.busy) > 0 || c.restoring() {
-		return nil
-	}
-	able := o.behind.Where(func(n *node) bool { return n.Health.Responsive() && !n.Symptoms.Working })
-	// A node that does not serve costs nothing, and the new values may be what mends it.
-	if n := able.First((*node).Unhealthy); n != nil {
-		return nodeList{n}
-	}
-	atRest := len(c.Surplus) == 0 && c.Wanted.Every(lifecycle.IsMember)
-	n := able.NextInTurn(lifecycle.IsMember)
-	if !atRest || n == nil || o.needsRestart(n) && !c.canSpare(n) {
-		return nil
-	}
-	return nodeList{n}
 }
 
 // steps returns the step that records a node's values and applies new ones, and the step that then
@@ -184,27 +151,11 @@ func applyStep(r *role, in scope, restart bool) plan.Step {
 
 // report adds the progress to a decision, and fails an update whose values do not come up.
 func (o rollout) report(d *kind.Decision) {
-	c := o.c
-	if c.View.Cluster.Update != nil && c.Wanted.Any(recovering) {
+	if o.c.View.Cluster.Update != nil && o.c.Wanted.Any(recovering) {
 		d.Ready = false
 	}
-	if !o.underWay() {
-		return
-	}
-	left := c.Wanted.Where(func(n *node) bool { return slices.Contains(o.behind, n) || slices.Contains(o.busy, n) })
-	message := fmt.Sprintf("%d of %d nodes have the settings", len(c.Wanted)-len(left), len(c.Wanted))
-	if n := left.First(func(n *node) bool { return o.kept[n] == nil }); n != nil {
-		message += "; " + c.Activity(n)
-	} else {
-		message += "; waiting until all nodes work"
-	}
-	d.Progress[kind.StepUpdateNodes] = nodestate.Progress(true, false, message)
-
-	if update := c.View.Cluster.Update; update == nil || update.RollingBack || d.Failed != nil {
-		return
-	}
-	for _, n := range o.busy.Where(func(n *node) bool { return !slices.Contains(o.behind, n) }) {
-		d.Failed = cmp.Or(d.Failed, o.failureOf(n))
+	if !o.postponed {
+		o.Report(d)
 	}
 }
 
@@ -212,27 +163,4 @@ func (o rollout) report(d *kind.Decision) {
 // restart of a primary troubles the others for a moment.
 func recovering(n *node) bool {
 	return n.Unhealthy() && n.TroubledFor() < 2*lifecycle.ObserveEvery*time.Second
-}
-
-// failureOf returns why a node cannot take the values in its plan, or nil.
-func (o rollout) failureOf(n *node) *model.Error {
-	if r := n.FailedStep(); r != nil && r.ID == stepSettings && r.Attempts >= applyAttempts {
-		return n.Node.Report.Failure(n.Spec.Name, plan.Plan{Steps: told(n, stepSettings)})
-	}
-	if !overdue(n) {
-		return nil
-	}
-	return model.Errorf(model.CodeNodeStepFailed, "node %s does not serve with the new settings: %s",
-		n.Spec.Name, cmp.Or(n.Symptoms.Cause, o.c.Activity(n))).With("node", n.Spec.Name)
-}
-
-// overdue reports whether a node has had enough time for new values, and is not loading its data.
-func overdue(n *node) bool {
-	step := n.Told(stepSettings)
-	allowed := time.Duration(step.Command.TimeoutSeconds) * time.Second
-	if n.Did(stepSettings) {
-		r := n.Node.Report.Result(stepSettings)
-		allowed = time.Duration(r.Ended-r.Started) * time.Millisecond
-	}
-	return !n.Symptoms.Working && n.Clock.Age(*step) > allowed+confirmWithin
 }

@@ -68,6 +68,8 @@ func (v validator) pools() error {
 	for i, p := range v.c.Pools {
 		namesake := v.spec.firstRole(func(r *role) bool { return r.Name == p.Name })
 		switch {
+		case len(p.Settings) > 0:
+			return v.unsupported("settings in pools").WithAction("set them for the whole cluster")
 		case len(p.Labels)+len(p.Taints) > 0 || p.Autoscales():
 			return v.unsupported("labels, taints or autoscaling in pools").WithAction("omit them")
 		case v.roleOfPool(p) == nil && p.Role != "" && p.Count > 0:

@@ -115,6 +115,18 @@ func New(v kind.View, vxlanPort int, services ...netip.Addr) Rules {
 	return rules
 }
 
+// commonOverlays treats VXLAN on its registered port, Geneve and IP in IP like the cluster's own port.
+const commonOverlays = `add rule inet pleiad input udp dport { 4789, 6081 } iifname $first ip saddr @nodes accept
+add rule inet pleiad input udp dport { 4789, 6081 } drop
+add rule inet pleiad input ip protocol 4 iifname $first ip saddr @nodes accept
+add rule inet pleiad input ip protocol 4 drop
+insert rule inet pleiad forward udp dport { 4789, 6081 } ip daddr @nodes drop
+insert rule inet pleiad forward ip protocol 4 ip daddr @nodes drop
+`
+
+// WithCommonOverlays returns the rules for a cluster whose users choose its overlay network.
+func (r Rules) WithCommonOverlays() Rules { return append(slices.Clip(r), commonOverlays...) }
+
 // addressesOf returns the addresses of a cluster's nodes, and its floating ones.
 func addressesOf(v kind.View) []netip.Addr {
 	addresses := slices.Collect(maps.Values(v.Addresses))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/netip"
 
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -205,7 +206,7 @@ func newKubeletConfiguration(c *model.Cluster) kubeletConfiguration {
 
 // initConfig returns the configuration file for kubeadm init. servers are the URLs of
 // external etcd nodes, if any.
-func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint netip.Addr, elects bool, servers []string) []byte {
+func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint netip.Addr, elects bool, servers []string, settings nodeSettings) []byte {
 	init := initConfiguration{
 		typeMeta: typeMeta{"kubeadm.k8s.io/v1beta4", "InitConfiguration"},
 		// kubeadm always creates a token, but nobody uses this one.
@@ -269,6 +270,9 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 	} else {
 		cluster.Etcd.Local = &localEtcd{DataDir: "/var/lib/etcd", ImageRepository: img.EtcdRepository, ImageTag: img.EtcdTag}
 	}
+	settings.tune(&cluster.APIServer, kubesettings.APIServerFlags)
+	settings.tune(&cluster.ControllerManager, kubesettings.ControllerManagerFlags)
+	settings.tune(&cluster.Scheduler, kubesettings.SchedulerFlags)
 
 	return bytes.Join([][]byte{mustJSON(init), mustJSON(cluster), mustJSON(newKubeletConfiguration(c))}, []byte("---\n"))
 }

@@ -34,6 +34,9 @@ func (Kind) Decide(v kind.View) kind.Decision {
 	s.restore.retire(&d)
 	d.ForgottenUsers = s.etcd.dropped()
 	s.Report(&d, s.status(system, len(d.Issue) == 0, egress))
+	s.settings.report(&d)
+	s.network.report(&d)
+	s.publishEndpoint(&d)
 	return d
 }
 
@@ -53,6 +56,8 @@ type situation struct {
 	store    *datastore
 	addOns   installer
 	restore  restore
+	network  podNetwork
+	settings *rollout
 }
 
 func newSituation(v *kind.View) *situation {
@@ -60,7 +65,7 @@ func newSituation(v *kind.View) *situation {
 	store := newDatastore(c)
 	return &situation{
 		Cluster: c, endpoint: v.Addresses[kind.EndpointAddress], etcd: etcdCluster{c}, store: store,
-		addOns: installer{view: v, cluster: c}, restore: restore{c, store},
+		addOns: installer{view: v, cluster: c}, restore: restore{c, store}, network: newPodNetwork(c), settings: newRollout(c),
 	}
 }
 
@@ -69,11 +74,15 @@ func newSituation(v *kind.View) *situation {
 func (s *situation) setPlans(img images, system *system) ([]model.Condition, map[string]kind.AddOnStatus) {
 	v := s.View
 	etcdPlanner{s.etcd}.setPlans()
-	newWorkerPlanner(s.Cluster, s.endpoint).setPlans()
+	newWorkerPlanner(s).setPlans()
 	(&masterPlanner{situation: s, images: img, system: system}).setPlans()
-	s.restore.extendWorkerPlans()
+	s.restore.extendWorkerPlans(s.network.installed)
+	appendMarks(s.Cluster)
 	egress := rollOut(*v, s.All)
 	rules := firewall.New(*v, flannelPort, serviceAddress(v.Cluster, apiServiceIndex), serviceAddress(v.Cluster, dnsServiceIndex))
+	if !hasFlannel(v.Cluster) {
+		rules = rules.WithCommonOverlays()
+	}
 	for _, n := range s.InCharge(s.Control, s.All) {
 		rules.Protect(&n.State)
 	}

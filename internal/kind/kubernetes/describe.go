@@ -1,6 +1,9 @@
 package kubernetes
 
-import "github.com/pleiad/pleiad/internal/model"
+import (
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
+	"github.com/pleiad/pleiad/internal/model"
+)
 
 // Describe implements kind.Describer. The kind is no kind.Connector, because its tokens last only
 // minutes: the command line writes a kubeconfig that renews them.
@@ -14,8 +17,9 @@ func (Kind) Describe() model.ClusterKind {
 				Description: "Keeps the cluster's state. Without such nodes, the masters do."},
 			{Name: RoleWorker, Group: model.GroupWorkers, DefaultCount: 1, Description: "Runs pods."},
 		},
+		Settings: kubesettings.All(), PoolSettings: kubesettings.PerPool(), OwnSettings: []string{kubesettings.APINames, kubesettings.Endpoint},
 		Features: []model.KindFeature{
-			model.FeatureAddOns, model.FeatureAutoscaling, model.FeatureBackups, model.FeatureConverged, model.FeatureHardening,
+			model.FeatureAddOns, model.FeatureAdvancedSettings, model.FeatureAutoscaling, model.FeatureBackups, model.FeatureConverged, model.FeatureHardening,
 			model.FeatureKubeconfig, model.FeatureLabels, model.FeaturePodCIDR, model.FeatureServiceCIDR, model.FeatureSharedService,
 			model.FeatureWorkloads,
 		},

@@ -28,10 +28,10 @@
 // chooses it, and decides about repair and removal from what software.go says about the nodes.
 //
 // For users' credentials, see access.go. For Pod Security, the audit log and the encryption of
-// secrets, see hardening.go.
+// secrets, see hardening.go. For users' settings, see settings.go.
 //
 // A cluster is READY when every node is Ready and can use the cluster's DNS, which requires
-// kube-proxy and the pod network.
+// kube-proxy and the pod network. For a cluster without flannel, see ownnetwork.go.
 //
 // The package is pure: no I/O, no clock, no goroutines. It is safe for concurrent use.
 // Start reading at decide.go, which connects the parts of a decision.
@@ -42,6 +42,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -94,6 +95,7 @@ func (Kind) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
 func (Kind) Default(c *model.Cluster) {
 	nodespec.Default(c)
 	c.Hardened = true
+	c.Settings = kubesettings.Chosen(c.Settings) // so that a warm cluster fits a request that spells out a default
 	if c.PodCIDR == "" {
 		c.PodCIDR = c.ExtendedProperties[propertyContainerNetwork]
 	}

@@ -17,13 +17,18 @@ var manifestFiles embed.FS
 var manifests = template.Must(template.New("").Option("missingkey=zero").ParseFS(manifestFiles, "manifests/*.yaml"))
 
 // systemManifests are applied in this order: what a node needs to be Ready comes first.
-var systemManifests = []string{"flannel.yaml", "kube-proxy.yaml", "network-policy.yaml", "coredns.yaml", "roles.yaml"}
+var (
+	systemManifests         = []string{"flannel.yaml", "kube-proxy.yaml", "network-policy.yaml", "coredns.yaml", "roles.yaml"}
+	manifestsWithoutFlannel = []string{"kube-proxy.yaml", "coredns.yaml", "roles.yaml"}
+)
 
 const documentSeparator = "---\n"
 
 // systemValues are the values for the templates in manifests.
 type systemValues struct {
 	images
+	// OwnNetwork is set if users install the network of the pods.
+	OwnNetwork bool
 	PodCIDR    string
 	DNSAddress netip.Addr
 	// DNSReplicas is 0 if a user has set their number.
@@ -41,6 +46,7 @@ func newSystemValues(v *kind.View, img images) systemValues {
 	endpoint := v.Addresses[kind.EndpointAddress]
 	values := systemValues{
 		images:       img,
+		OwnNetwork:   !hasFlannel(v.Cluster),
 		PodCIDR:      v.Cluster.PodCIDR,
 		DNSAddress:   serviceAddress(v.Cluster, dnsServiceIndex),
 		DNSReplicas:  min(2, v.Cluster.ControlPlane.Count+generalWorkers(v.Cluster)),
@@ -59,7 +65,11 @@ func newSystemValues(v *kind.View, img images) systemValues {
 // render returns the manifests of the network, kube-proxy, DNS and users' roles in one YAML stream.
 func (values systemValues) render() []byte {
 	var out bytes.Buffer
-	for i, name := range systemManifests {
+	names := systemManifests
+	if values.OwnNetwork {
+		names = manifestsWithoutFlannel
+	}
+	for i, name := range names {
 		if i > 0 {
 			out.WriteString(documentSeparator)
 		}

@@ -47,6 +47,8 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool, leaving nodeList) plan.Pla
 	if n.Node.VM.Hardened {
 		out.Steps = append(out.Steps, keyServerSteps()...)
 	}
+	settings, confirm := p.settings.steps(n, p.imagesOf(n))
+	out.Steps, out.Observe = append(out.Steps, settings...), p.settings.observations(n)
 	switch {
 	case n.Founder:
 		out.Steps = slices.Concat(out.Steps, p.restore.founderSteps(n), p.founderSteps(n))
@@ -65,8 +67,10 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool, leaving nodeList) plan.Pla
 		// that may be missing, or on a node that is gone.
 		out.Steps = slices.Concat(out.Steps, essentialsSteps(p.View, n, p.system.lost), p.system.putBackStep(n), removalSteps(p.Cluster, leaving))
 	}
-	out.Steps = slices.Concat(out.Steps, verify(*p.View, n.Spec.Name), policySteps(*p.View, n.Node))
-	out.Observe = p.observations(n, nodestate.HasStep(out, floating.StepHold))
+	out.Steps = slices.Concat(out.Steps, p.network.steps(n), confirm)
+	if observations := p.observations(n, nodestate.HasStep(out, floating.StepHold)); len(observations) > 0 {
+		out.Observe = append(observations, out.Observe...)
+	}
 	return out
 }
 
@@ -172,20 +176,19 @@ func (p *masterPlanner) files(n *node) []plan.File {
 		servers = p.store.serversOf(n, p.Control.Nodes)
 	}
 
-	files := []plan.File{
-		{Path: networkConfFile, Mode: "0644", Content: networkConfig()},
+	files := append(p.network.files(), []plan.File{
 		{Path: pkiDir + "/etcd/ca.crt", Mode: "0644", Content: etcdCA.Certificate},
 		{Path: pkiDir + "/front-proxy-ca.crt", Mode: "0644", Content: v.Secrets[secretFrontProxyCA].Certificate},
 		{Path: pkiDir + "/sa.key", Mode: "0600", Content: v.Secrets[secretServiceAccount].Key},
 		{Path: pkiDir + "/sa.pub", Mode: "0644", Content: v.Secrets[secretServiceAccount].PublicKey},
-	}
+	}...)
 	type pair struct {
 		path   string
 		secret kind.Secret
 	}
 	pairs := []pair{
 		{"/ca", v.Secrets[secretCA]},
-		{"/apiserver", own(ofAPIServer)},
+		{"/apiserver", v.Secrets[apiServerSecret(v.Cluster, name, address, endpoint).Name]},
 		{"/apiserver-kubelet-client", v.Secrets[secretKubeletClient]},
 		{"/apiserver-etcd-client", etcdClient},
 		{"/front-proxy-client", v.Secrets[secretFrontProxyClient]},
@@ -211,8 +214,8 @@ func (p *masterPlanner) files(n *node) []plan.File {
 		config("/etc/kubernetes/scheduler.conf", local, "system:kube-scheduler", secretScheduler),
 	)
 	files = append(files, kubeletCredentials(v, n, p.kubeletServer(n))...)
-	files = append(files, plan.File{Path: initConfigFile, Mode: "0600",
-		Content: keepInitConfig(n, initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, elects(p.Cluster, n), servers))})
+	kubeadm := initConfig(v.Cluster, p.imagesOf(n), n.Node.VM, address, endpoint, elects(p.Cluster, n), servers, p.settings.settingsOf(n))
+	files = append(files, plan.File{Path: initConfigFile, Mode: "0600", Content: keepInitConfig(n, kubeadm)})
 	if n.Founder { // kubeadm init needs super-admin.conf to create the RBAC bindings
 		files = append(files, config("/etc/kubernetes/super-admin.conf", shared, "kubernetes-super-admin", secretSuperAdmin))
 	} else {

@@ -34,8 +34,14 @@ const (
 var (
 	nodePrograms    = []string{"containerd", "kubelet"}
 	controlPrograms = []string{"kube-controller-manager", "kube-scheduler"}
-	systemPrograms  = []string{"flanneld", "kube-proxy"}
 )
+
+func systemPrograms(c *model.Cluster) []string {
+	if !hasFlannel(c) {
+		return []string{"kube-proxy"}
+	}
+	return []string{"flanneld", "kube-proxy"}
+}
 
 const addressProgram = "keepalived"
 
@@ -51,10 +57,10 @@ echo ` + apiFails
 
 // selfObservation returns a node's check of itself, or nil until it has passed all its first checks.
 func selfObservation(c *lifecycle.Cluster, n *node) []plan.Observation {
-	if !c.Observing() || !n.Completed(stepDNS) {
+	if checked := resolvesNames(n) || n.Member && !hasFlannel(c.View.Cluster); !c.Observing() || !checked {
 		return nil
 	}
-	args := slices.Concat([]string{kubeletCert, serviceAddress(c.View.Cluster, dnsServiceIndex).String(), apiServiceName}, nodePrograms, systemPrograms)
+	args := slices.Concat([]string{kubeletCert, serviceAddress(c.View.Cluster, dnsServiceIndex).String(), apiServiceName}, nodePrograms, systemPrograms(c.View.Cluster))
 	if n.Spec.Role == RoleMaster {
 		args = append(args, controlPrograms...)
 	}
@@ -66,7 +72,11 @@ func selfObservation(c *lifecycle.Cluster, n *node) []plan.Observation {
 
 // nodesObservation asks only about members, so an older result cannot accuse a node that has just joined.
 func nodesObservation(c *lifecycle.Cluster) plan.Observation {
-	return adminObservation(observeNotReady, nodesScript, c.InCharge(c.Control, c.All).Where(lifecycle.IsMember).Names()...)
+	o := adminObservation(observeNotReady, nodesScript, c.InCharge(c.Control, c.All).Where(lifecycle.IsMember).Names()...)
+	if !hasFlannel(c.View.Cluster) {
+		o.Argv = slices.Insert(o.Argv, 1, "OWN_NETWORK=true")
+	}
+	return o
 }
 
 func (software) Symptoms(n *node) lifecycle.Symptoms {
@@ -117,6 +127,7 @@ func (software) Complaints(leader *node) (map[string]lifecycle.Complaint, lifecy
 		switch {
 		case state == seenMissing:
 			complaints[name] = lifecycle.Complaint{Reason: lifecycle.ReasonMissing, Text: "Kubernetes has no Node for it", Permanent: true}
+		case state == seenPlugged, state == seenUnplugged:
 		case state == seenUnannounced:
 			if runsFlannel(leader) {
 				complaints[name] = offNetwork

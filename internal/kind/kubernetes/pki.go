@@ -130,17 +130,31 @@ func memberSecrets(node string, address netip.Addr, peerCA string) []kind.Reques
 
 // masterSecrets returns the requests for the secrets of a control plane node.
 func masterSecrets(c *model.Cluster, node string, address, endpoint netip.Addr) []kind.Request {
-	addresses := []netip.Addr{serviceAddress(c, apiServiceIndex), address, endpoint}
-	requests := []kind.Request{
-		{Name: nodeSecret(ofAPIServer, node, address), Certificate: &kind.CertificateRequest{
-			Issuer: secretCA, CommonName: "kube-apiserver",
-			DNSNames: []string{node, "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + clusterDomain},
-			IPs:      addresses,
-			Server:   true,
-		}},
-	}
+	requests := []kind.Request{apiServerSecret(c, node, address, endpoint)}
 	if hasEtcdNodes(c) {
 		return requests
 	}
 	return append(requests, memberSecrets(node, address, secretEtcdCA)...)
+}
+
+// apiServerSecret returns a request whose name depends on the users' names for the API, so that a change issues a new certificate.
+func apiServerSecret(c *model.Cluster, node string, address, endpoint netip.Addr) kind.Request {
+	r := kind.Request{Name: nodeSecret(ofAPIServer, node, address), Certificate: &kind.CertificateRequest{
+		Issuer: secretCA, CommonName: "kube-apiserver",
+		DNSNames: []string{node, "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + clusterDomain},
+		IPs:      []netip.Addr{serviceAddress(c, apiServiceIndex), address, endpoint},
+		Server:   true,
+	}}
+	names := apiSettings(c).Names
+	for _, name := range names {
+		if a, err := netip.ParseAddr(name); err == nil {
+			r.Certificate.IPs = append(r.Certificate.IPs, a)
+		} else {
+			r.Certificate.DNSNames = append(r.Certificate.DNSNames, name)
+		}
+	}
+	if len(names) > 0 {
+		r.Name += "/" + shortHash(names)
+	}
+	return r
 }

@@ -11,17 +11,18 @@ import (
 
 // Ids of the steps that decisions depend on.
 const (
-	stepFiles       = "files"       // every node: write certificates and configuration
-	stepInit        = "init"        // founder: run kubeadm init
-	stepElect       = "elect"       // founder: enable leader election
-	stepKubelet     = "kubelet"     // other nodes: start the kubelet
-	stepEtcd        = "etcd"        // control plane: join etcd
-	stepAPI         = "api"         // control plane: wait for the node's API server
-	stepCredentials = "credentials" // worker: write its first certificate
-	stepJoined      = "joined"      // worker: wait until its node is registered
-	stepSystem      = "addons"      // founder: install the network, kube-proxy and DNS
-	stepReady       = "ready"       // every node: wait until it is Ready in Kubernetes
-	stepDNS         = "dns"         // every node: wait until the cluster's DNS works there
+	stepFiles        = "files"         // every node: write certificates and configuration
+	stepInit         = "init"          // founder: run kubeadm init
+	stepElect        = "elect"         // founder: enable leader election
+	stepKubeletFiles = "configuration" // other nodes: configure the kubelet
+	stepKubelet      = "kubelet"       // other nodes: start the kubelet
+	stepEtcd         = "etcd"          // control plane: join etcd
+	stepAPI          = "api"           // control plane: wait for the node's API server
+	stepCredentials  = "credentials"   // worker: write its first certificate
+	stepJoined       = "joined"        // worker: wait until its node is registered
+	stepSystem       = "addons"        // founder: install the network, kube-proxy and DNS
+	stepReady        = "ready"         // every node: wait until it is Ready in Kubernetes
+	stepDNS          = "dns"           // every node: wait until the cluster's DNS works there
 )
 
 // Paths on a node. They are kubeadm's, so that its other commands work there.
@@ -136,7 +137,7 @@ func applyCommand(manifests []byte) *plan.Command {
 func kubeletSteps(config []byte, n *node, registration string) []plan.Step {
 	flags := fmt.Sprintf("--hostname-override=%s --node-ip=%s", n.Spec.Name, n.Address()) + registration
 	return []plan.Step{
-		n.Once(plan.Step{ID: "configuration", Title: "Configure the kubelet", Files: []plan.File{
+		n.Once(plan.Step{ID: stepKubeletFiles, Title: "Configure the kubelet", Files: []plan.File{
 			{Path: kubeletConfig, Mode: "0600", Content: config},
 			{Path: kubeletFlags, Mode: "0644", Content: fmt.Appendf(nil, "KUBELET_KUBEADM_ARGS=\"%s\"\n", flags)},
 		}}),

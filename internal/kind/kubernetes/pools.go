@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/autoscale"
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -52,15 +53,9 @@ func generalWorkers(c *model.Cluster) (count int) {
 }
 
 // registrationFlags make a kubelet register with labels and taints, so that no pod reaches the node
-// before them.
+// before them. It leaves out the labels that the leader sets.
 func registrationFlags(labels map[string]string, taints []model.Taint) string {
-	var pairs, texts []string
-	for _, key := range slices.Sorted(maps.Keys(labels)) {
-		pairs = append(pairs, key+"="+labels[key])
-	}
-	for _, t := range taints {
-		texts = append(texts, t.String())
-	}
+	pairs, texts := slices.DeleteFunc(labelTexts(labels), leadersLabel.MatchString), taintTexts(taints)
 	flags := ""
 	if len(pairs) > 0 {
 		flags += " --node-labels=" + strings.Join(pairs, ",")
@@ -77,11 +72,26 @@ const (
 )
 
 var (
-	labelKey   = regexp.MustCompile(`^(` + dnsLabel + `(\.` + dnsLabel + `)*/)?` + labelName + `$`)
-	labelValue = regexp.MustCompile(`^(` + labelName + `)?$`)
-	// A kubelet refuses to start with most labels in the domains of Kubernetes.
+	labelKey    = regexp.MustCompile(`^(` + dnsLabel + `(\.` + dnsLabel + `)*/)?` + labelName + `$`)
+	labelValue  = regexp.MustCompile(`^(` + labelName + `)?$`)
 	reservedKey = regexp.MustCompile(`(^|\.)(kubernetes\.io|k8s\.io|pleiad\.local)/`)
+	// leadersLabel matches the start of the labels in these domains that are meant for administrators. A kubelet
+	// refuses to start with some of them.
+	leadersLabel = regexp.MustCompile(`^((node-role|node|([^/]+\.)?node-restriction)\.kubernetes\.io/|topology\.kubernetes\.io/region)`)
 )
+
+const rolePrefix = "node-role.kubernetes.io/"
+
+// isReserved reports whether Kubernetes or Pleiad set a key of labels or taints.
+func isReserved(field, key string) bool {
+	switch {
+	case key == masterTaint || key == rolePrefix+RoleMaster:
+		return true
+	case strings.HasPrefix(key, rolePrefix), field == "labels" && leadersLabel.MatchString(key):
+		return false
+	}
+	return reservedKey.MatchString(key)
+}
 
 func validatePool(p model.Pool) error {
 	for _, key := range slices.Sorted(maps.Keys(p.Labels)) {
@@ -108,8 +118,8 @@ func validatePair(field, key, value string) error {
 	switch slash := strings.Index(key, "/"); {
 	case !labelKey.MatchString(key) || slash > 253 || len(key[slash+1:]) > 63:
 		return model.Errorf(model.CodeInvalidEntity, "%s: after an optional DOMAIN/, a key must have %s (was %q)", field, rule, model.Clip(key))
-	case reservedKey.MatchString(key):
-		return model.Errorf(model.CodeInvalidEntity, "%s: the domain of %s is reserved", field, key).WithAction("use your own domain, or none")
+	case isReserved(field, key):
+		return model.Errorf(model.CodeInvalidEntity, "%s: the key %s is reserved", field, key).WithAction("use your own domain or none, or %sNAME for a role of workers", rolePrefix)
 	case !labelValue.MatchString(value) || len(value) > 63:
 		return model.Errorf(model.CodeInvalidEntity, "%s: the value of %s must have %s (was %q)", field, key, rule, model.Clip(value))
 	}
@@ -166,7 +176,12 @@ func (Kind) Scale(v kind.View, flavors map[string]model.Capacity, memory kind.Sc
 		if p.Autoscales() && (v.Cluster.State != model.ClusterReady || len(c.Surplus) > 0) {
 			p.Autoscaling.Min = p.Count // a cluster in trouble may only grow
 		}
-		pools = append(pools, autoscale.Pool{Pool: p, Nodes: names[p.Name], Capacity: flavors[p.Flavor]})
+		settings, room := newNodeSettings(kubesettings.OfGroup(v.Cluster, p.Name)), flavors[p.Flavor]
+		room.MilliCPU -= settings.Kubelet.Withheld("cpu", room.MilliCPU, kubesettings.Kubelet{})
+		room.Memory -= settings.Kubelet.Withheld("memory", room.Memory*1000, kubesettings.Kubelet{}) / 1000
+		pools = append(pools, autoscale.Pool{
+			Pool: p, Nodes: names[p.Name], Capacity: room, MaxPods: settings.Kubelet.MaxPods, Shape: shortHash(p.Flavor + "\n" + settings.record),
+		})
 	}
 	return autoscale.Decide(snapshot, pools, memory, v.Now)
 }

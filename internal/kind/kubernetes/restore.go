@@ -78,6 +78,10 @@ func (k Kind) PlanRestore(v kind.View, b *model.ClusterBackup, origin kind.Origi
 		return nil, model.Errorf(model.CodeInvalidEntity, "serviceCidr must be %s, as in backup %s (was %s)", b.ServiceCIDR, b.Name, c.ServiceCIDR).
 			WithAction("leave it out")
 	}
+	if hasFlannel(c) == (b.Settings[model.SettingCNI] == model.NoCNI) {
+		return nil, model.Errorf(model.CodeInvalidEntity, "settings.cni must be as in backup %s, which has the objects of its network", b.Name).
+			WithAction("restore it into a new cluster without --cni")
+	}
 	s := newSituation(&v)
 	if etcd := s.store.etcd; c.Endpoint != "" && etcd != nil && (!etcd.Service.Responsive() || etcd.Service.Leader.Unhealthy()) {
 		return nil, model.Errorf(model.CodeStateError, "the etcd nodes of cluster %s do not work", etcd.View.Cluster.Name).
@@ -180,12 +184,16 @@ func (r restore) loadStep(n *node) plan.Step {
 
 // extendWorkerPlans connects the workers to a restored control plane. While the only control plane
 // node is silent, it also makes them check the API for Lost.
-func (r restore) extendWorkerPlans() {
+func (r restore) extendWorkerPlans(hasNetwork bool) {
 	c := r.View.Cluster
 	var extra plan.Plan
 	if c.Restore != nil && !c.Restore.Copy && r.EverUp {
 		restart := plan.Step{ID: "kubelet", Title: "Restart the kubelet", Service: &plan.Service{Unit: "kubelet.service", State: "restarted"}}
-		for _, step := range []plan.Step{restart, dnsStep(c)} {
+		steps := []plan.Step{restart}
+		if hasNetwork {
+			steps = append(steps, dnsStep(c))
+		}
+		for _, step := range steps {
 			step.ID = "restored/" + step.ID
 			extra.Steps = append(extra.Steps, step)
 		}

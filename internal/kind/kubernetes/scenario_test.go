@@ -28,7 +28,8 @@ var update = flag.Bool("update", false, "write the output of the scenarios to te
 //	applies NODE             prints what the node puts back, and the settings that belong to users
 //	unhealthy NODE...        the etcd of these nodes does not answer
 //
-// For the commands of backups, see world.backupCommand.
+// For the commands of backups and of settings, see world.backupCommand and world.settingsCommand. The
+// command "cluster" also takes settings.
 func TestScenarios(t *testing.T) {
 	kindtest.Play(t, *update, func() kindtest.Command {
 		s := &scene{worlds: map[string]*world{}}
@@ -55,6 +56,8 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 				c.Service.Count, _ = strconv.Atoi(value)
 			case "of":
 				of, c.ProviderID = value, "cluster-id"
+			default:
+				c.Settings = with(c.Settings, key+"="+value)
 			}
 		})
 		s.w = newWorld(spec)
@@ -86,6 +89,8 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 		}
 	case "back-up", "backup-failure", "restore", "restored", "lost", "host-silent", "cut-off":
 		return w.backupCommand(name, args)
+	case "set", "set-pool", "mark", "roll-back", "updated", "prints", "input", "endpoint", "status":
+		return w.settingsCommand(name, args)
 	default:
 		return kindtest.Interpreter{World: w.World}.Execute(name, args)
 	}

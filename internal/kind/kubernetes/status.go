@@ -42,6 +42,9 @@ func (s *situation) progress(issued bool, obstacle string) map[string]kind.Progr
 			s.Details(opNetwork, fmt.Sprintf("%d of %d nodes are Ready, DNS works on %d", ready, all, dns), obstacle)),
 		opPublish: nodestate.Progress(up, s.Published(), ""),
 	}
+	if !s.network.installed {
+		progress[opNetwork] = nodestate.Progress(up, up && ready == all, fmt.Sprintf("%d of %d nodes are waiting for your network plugin", ready, all))
+	}
 	if s.store.external {
 		progress[opEtcd] = nodestate.Progress(true, s.store.ready(), s.etcdStatus())
 	}

@@ -32,8 +32,11 @@ const (
 	dnsCorefile   = "ConfigMap/coredns"
 )
 
-// systemIdentities are the objects without their content, which is the same for all clusters.
-var systemIdentities = sync.OnceValue(func() []systemObject { return systemValues{}.objects() })
+// These are the objects without their content, which is the same for all clusters.
+var (
+	systemIdentities         = sync.OnceValue(func() []systemObject { return systemValues{}.objects() })
+	identitiesWithoutFlannel = sync.OnceValue(func() []systemObject { return systemValues{OwnNetwork: true}.objects() })
+)
 
 // system decides about the cluster's own objects.
 type system struct {
@@ -60,6 +63,13 @@ func newSystem(c *lifecycle.Cluster, img images) *system {
 	return s
 }
 
+func (s *system) identities() []systemObject {
+	if s.values.OwnNetwork {
+		return identitiesWithoutFlannel()
+	}
+	return systemIdentities()
+}
+
 // installStep returns the step with which a founder installs the objects, or nil. It stays in the
 // plan of the first leader. A restored cluster has the objects already, with its users' changes.
 func (s *system) installStep(n *node) []plan.Step {
@@ -77,7 +87,7 @@ func (s *system) installStep(n *node) []plan.Step {
 // observation starts again when a user asks for maintenance.
 func (s *system) observation() plan.Observation {
 	var references []string
-	for _, o := range systemIdentities() {
+	for _, o := range s.identities() {
 		references = append(references, o.reference)
 	}
 	return adminObservation(observeSystem, systemScript, strings.Join(references, documentSeparator), strconv.FormatInt(s.cluster.View.Cluster.MaintenanceTime, 10))
@@ -178,7 +188,7 @@ func resourcesJSON(settings map[string]string) string {
 
 // missing returns the objects that were seen not to exist.
 func (s *system) missing() (ids []string) {
-	for _, o := range systemIdentities() {
+	for _, o := range s.identities() {
 		if _, exists := s.live[o.id]; !exists && s.sight.Current() {
 			ids = append(ids, o.id)
 		}
@@ -201,9 +211,9 @@ func (s *system) conditions() []model.Condition {
 	}
 	return s.cluster.Observed(lifecycle.ConditionSystem, s.sight, func(string) model.Condition {
 		cond := model.Condition{Type: lifecycle.ConditionSystem, Status: "False", Action: "wait: Pleiad puts it back"}
-		c := s.cluster
+		c, programs := s.cluster, systemPrograms(s.cluster.View.Cluster)
 		result, missing := c.Control.Leader.Node.Report.Result(stepPutBack), s.missing()
-		lacking := c.InCharge(c.Control, c.Wanted).First(func(n *node) bool { return resolvesNames(n) && stopped(n.Look(observeSelf), systemPrograms) != "" })
+		lacking := c.InCharge(c.Control, c.Wanted).First(func(n *node) bool { return resolvesNames(n) && stopped(n.Look(observeSelf), programs) != "" })
 		switch {
 		case result != nil && result.Error != "":
 			cond.Reason, cond.Message = "ApplyFailed", "the cluster's own objects cannot be applied: "+result.Error
@@ -211,8 +221,10 @@ func (s *system) conditions() []model.Condition {
 		case len(missing) > 0:
 			cond.Reason, cond.Message = "ObjectsMissing", "missing: "+strings.Join(missing, ", ")
 		case lacking != nil:
-			cond.Reason, cond.Message = "NotRunning", stopped(lacking.Look(observeSelf), systemPrograms)+" is not running on "+lacking.Spec.Name
+			cond.Reason, cond.Message = "NotRunning", stopped(lacking.Look(observeSelf), programs)+" is not running on "+lacking.Spec.Name
 			cond.Action = "see 'kubectl -n kube-system get pods,events'"
+		case s.values.OwnNetwork:
+			return model.Condition{Type: lifecycle.ConditionSystem, Status: "True", Reason: "Installed", Message: "kube-proxy, DNS and users' roles are in place"}
 		default:
 			return model.Condition{Type: lifecycle.ConditionSystem, Status: "True", Reason: "Installed", Message: "the network, kube-proxy, DNS and users' roles are in place"}
 		}

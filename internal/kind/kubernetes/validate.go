@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -35,6 +36,9 @@ func (k Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 		if err := validatePool(p); err != nil {
 			return err
 		}
+	}
+	if err := kubesettings.Validate(c); err != nil {
+		return err
 	}
 	if err := nodespec.ValidateImage(c, image, model.Kubernetes); err != nil {
 		return err

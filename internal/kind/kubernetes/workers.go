@@ -1,64 +1,55 @@
 package kubernetes
 
 import (
-	"net/netip"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // workerPlanner sets the plans of the workers.
 type workerPlanner struct {
-	cluster  *lifecycle.Cluster
-	view     *kind.View
-	endpoint netip.Addr
-	// The contents of the files that all workers have in common.
-	ca, networkConfig, kubeletConfig []byte
+	*situation
+	// All workers have these in common.
+	files         []plan.File
+	kubeletConfig []byte
 }
 
-func newWorkerPlanner(c *lifecycle.Cluster, endpoint netip.Addr) *workerPlanner {
+func newWorkerPlanner(s *situation) *workerPlanner {
+	ca := plan.File{Path: pkiDir + "/ca.crt", Mode: "0644", Content: s.View.Secrets[secretCA].Certificate}
 	return &workerPlanner{
-		cluster:       c,
-		view:          c.View,
-		endpoint:      endpoint,
-		ca:            c.View.Secrets[secretCA].Certificate,
-		networkConfig: networkConfig(),
-		kubeletConfig: mustJSON(newKubeletConfiguration(c.View.Cluster)),
+		situation:     s,
+		files:         append([]plan.File{ca}, s.network.files()...),
+		kubeletConfig: mustJSON(newKubeletConfiguration(s.View.Cluster)),
 	}
 }
 
 // setPlans sets the workers' plans. A plan includes the join steps if the worker has already
 // received them, or if the API is up and the worker's certificate exists.
 func (p *workerPlanner) setPlans() {
-	next := joiningWorkers(p.cluster)
-	for _, n := range p.cluster.Workers.Where(lifecycle.HasAddress) {
-		n.SetPlan(p.planOf(n, n.ToldTo(stepKubelet) || p.cluster.Control.Up() && slices.Contains(next, n)))
+	next := joiningWorkers(p.Cluster)
+	for _, n := range p.Workers.Where(lifecycle.HasAddress) {
+		n.SetPlan(p.planOf(n, n.ToldTo(stepKubelet) || p.Control.Up() && slices.Contains(next, n)))
 	}
 }
 
 // planOf returns the plan that prepares a worker and, if join is set, lets it join the cluster.
 func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
-	steps := append([]plan.Step{
-		n.Once(plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: []plan.File{
-			{Path: pkiDir + "/ca.crt", Mode: "0644", Content: p.ca},
-			{Path: networkConfFile, Mode: "0644", Content: p.networkConfig},
-		}}),
-	}, runtimeSteps(*p.view, &n.State)...)
+	settings, confirm := p.settings.steps(n, images{})
+	files := n.Once(plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: p.files})
+	steps := slices.Concat([]plan.Step{files}, runtimeSteps(*p.View, &n.State), settings)
 	if join {
 		if !hasJoined(n) {
 			steps = append(steps, p.credentialsStep(n), linkCertificateStep())
 		}
-		pool := p.view.Cluster.Pool(n.Spec.Pool)
+		pool := p.View.Cluster.Pool(n.Spec.Pool)
 		steps = append(steps, kubeletSteps(p.kubeletConfig, n, registrationFlags(poolLabels(*pool), pool.Taints))...)
 		steps = append(steps, n.Once(p.joinedStep(n)))
-		steps = append(steps, verify(*p.view, n.Spec.Name)...)
-		steps = append(steps, policySteps(*p.view, n.Node)...)
-	} else if p.cluster.Control.Nodes.Any(initializes) {
+		steps = slices.Concat(steps, p.network.steps(n), confirm)
+	} else if p.Control.Nodes.Any(initializes) {
 		steps = append(steps, plan.Step{ID: "preload", Title: "Read the programs from the disk", Command: &plan.Command{Argv: shell(preloadScript)}})
 	}
-	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps, Observe: selfObservation(p.cluster, n)}
+	return plan.Plan{NodeID: n.Node.VM.ID, Steps: steps, Observe: append(selfObservation(p.Cluster, n), p.settings.observations(n)...)}
 }
 
 // initializes reports whether a node is running kubeadm init, which leaves CPUs and disks idle at first.
@@ -68,7 +59,7 @@ func initializes(n *node) bool {
 }
 
 func (p *workerPlanner) credentialsStep(n *node) plan.Step {
-	return plan.Step{ID: stepCredentials, Title: "Write the credentials for joining", Files: kubeletCredentials(p.view, n, p.endpoint)}
+	return plan.Step{ID: stepCredentials, Title: "Write the credentials for joining", Files: kubeletCredentials(p.View, n, p.endpoint)}
 }
 
 // joinedStep waits until the worker's kubelet has registered its node.

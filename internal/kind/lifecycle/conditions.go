@@ -20,10 +20,10 @@ const (
 // ConditionControlPlane is True while all control plane nodes serve.
 const ConditionControlPlane = "ControlPlaneReady"
 
-const (
-	conditionNodes    = "NodesReady"
-	conditionUpToDate = "UpToDate"
-)
+// ConditionNodes is True while all nodes are Ready.
+const ConditionNodes = "NodesReady"
+
+const conditionUpToDate = "UpToDate"
 
 const (
 	actionSilent = "check that the node runs and reaches the server; Pleiad replaces it once it is lost"
@@ -74,7 +74,7 @@ func (c assessor) controlPlaneCondition() model.Condition {
 // nodesCondition describes the worst of the nodes: one that is lost, troubled, joining, or silent.
 func (c assessor) nodesCondition(obstacle string) model.Condition {
 	nodes := c.InCharge(c.Control, c.Wanted)
-	cond := nodestate.CountCondition(conditionNodes, nodes.Count(ready), len(nodes), "nodes are Ready")
+	cond := nodestate.CountCondition(ConditionNodes, nodes.Count(ready), len(nodes), "nodes are Ready")
 	silent := c.Wanted.Where(func(n *Node) bool {
 		return n.Node != nil && n.Node.Report != nil && n.Health.Silence() >= 2*nodestate.SuspectAfter
 	})

@@ -82,7 +82,7 @@ func Revive(c *Cluster, step func(*Node) plan.Step) (d kind.Decision, waits bool
 	d.Failed = n.Failure(false, next)
 	d.Progress = map[string]kind.Progress{kind.StepRevive: nodestate.Progress(true, false, status)}
 	d.NotReady = c.View.Cluster.NotReadyNodes
-	for _, condition := range []string{ConditionControlPlane, conditionNodes} {
+	for _, condition := range []string{ConditionControlPlane, ConditionNodes} {
 		d.Conditions = append(d.Conditions, model.Condition{Type: condition, Status: "False", Reason: "Recovering", Message: status,
 			Action: "wait for the recovery", Time: c.View.Now})
 	}

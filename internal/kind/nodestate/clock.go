@@ -70,5 +70,5 @@ func isPatient(step plan.Step) bool { return Variable(&step, patientVariable) !=
 
 var exitStatus = regexp.MustCompile(`^\S+: exit status \d+: `)
 
-// ownWords returns what a program said when it failed, without the agent's prefix.
-func ownWords(failure string) string { return exitStatus.ReplaceAllString(failure, "") }
+// OwnWords returns what a program said when it failed, without the agent's prefix.
+func OwnWords(failure string) string { return exitStatus.ReplaceAllString(failure, "") }

@@ -30,7 +30,7 @@ func (s *State) Activity(idle string) string {
 	at := name + ": " + s.Plan.Steps[i].Title
 	switch r := s.result(i); {
 	case s.failing(i) && isPatient(s.Plan.Steps[i]):
-		return at + ": " + ownWords(r.Error)
+		return at + ": " + OwnWords(r.Error)
 	case r != nil && r.State == plan.StepFailed:
 		return fmt.Sprintf("%s: attempt %d failed: %s", at, r.Attempts, r.Error)
 	case r != nil && r.Attempts > 1 && r.Error != "":

@@ -1,5 +1,5 @@
 // The names of cluster types and their roles, and the values of their settings.
-import { enabledKind, type Kind, type Role, type Setting } from "../api/kinds";
+import { enabledKind, has, type Kind, type Role, type Setting } from "../api/kinds";
 import { spellOut, term } from "../format";
 import { t } from "../text";
 import { Notice } from "../ui/Notice";
@@ -25,11 +25,12 @@ function settingText({ type }: Setting, value = ""): string {
 }
 
 export function SettingFacts({ kind, values }: { kind?: Kind; values?: Record<string, string> }) {
-  if (!kind?.settings?.length) return null;
+  const shown = kind?.settings?.filter(({ name }) => !has("advancedSettings", kind) || values?.[name]);
+  if (!shown?.length) return null;
   return (
     <Facts
       title={t.settings.title}
-      facts={kind.settings.map((setting) => [
+      facts={shown.map((setting) => [
         spellOut(setting.name),
         settingText(setting, values?.[setting.name] || setting.default),
       ])}

@@ -70,6 +70,7 @@ export const clusterTexts = {
   },
   update: {
     action: "Change",
+    advanced: "Advanced settings",
     title: (name: string) => `Change ${name}`,
     help: "Changes reach one node at a time, and the primary last. If a node does not come up, Pleiad undoes them.",
     restarts: (description: string) => `${description.replace(/\.$/, "")}. A change restarts each node.`,
@@ -169,6 +170,7 @@ export const clusterTexts = {
     labelsHint: "For example: tier=batch, disk=ssd",
     taints: "Taints",
     taintsHint: "For example: tier=batch:NoSchedule",
+    changeHelp: "A taint with NoExecute evicts pods at once. New settings reach one node at a time.",
     deleteHelp: "This drains the pool's nodes and deletes them.",
   },
   backup: {

@@ -143,6 +143,34 @@ export default [
     },
   },
   {
+    name: "an owner changes the settings of Kubernetes, and the labels of a pool",
+    as: "owner",
+    async run(page) {
+      const dialog = page.getByRole("dialog");
+      await createCluster(page, "tuned");
+      await button(page, "Change").click();
+      await dialog.getByText("Advanced settings").click();
+      await fill(dialog, { "API server flags": "--authorization-mode=AlwaysAllow" });
+      await button(dialog, "Change").click();
+      await see(dialog, "cannot have --authorization-mode");
+      await fill(dialog, { "API server flags": "--event-ttl=24h --profiling=false" });
+      await button(dialog, "Change").click();
+      await see(card(page, "Settings"), "--event-ttl=24h --profiling=false");
+      await seeState(page, "Ready");
+
+      await link(tabs(page), "Node pools").click();
+      const pool = card(page, "Pool workers");
+      await button(pool, "Change").click();
+      await dialog.getByText("Advanced settings").click();
+      await fill(dialog, { Labels: "node-role.kubernetes.io/web=", "Max pods": "200" });
+      await button(dialog, "Change").click();
+      await see(pool, "node-role.kubernetes.io/web=");
+      await see(pool, "maxPods=200");
+      await seeState(page, "Ready");
+      await remove(page, "tuned");
+    },
+  },
+  {
     name: "a contributor enables, configures and disables an add-on",
     as: "contributor",
     async run(page) {

@@ -20,7 +20,7 @@ func checkFit(r *Request) error {
 
 // checkSettings returns an error if one of the priced nodes cannot work with one of the settings.
 func checkSettings(r *Request, settings []model.ClusterSetting) error {
-	operable, ok := r.kind.(kind.Operable)
+	fitter, ok := r.kind.(kind.Fitter)
 	if !ok {
 		return nil
 	}
@@ -28,7 +28,7 @@ func checkSettings(r *Request, settings []model.ClusterSetting) error {
 		if i > 0 && r.nodes[i-1].Pool == n.Pool {
 			continue
 		}
-		if err := operable.Operator().Fit(r.cluster, settings, n, quota.Capacity(r.costs[i])); err != nil {
+		if err := fitter.Fit(r.cluster, settings, n, quota.Capacity(r.costs[i])); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -32,11 +33,14 @@ func (c *Core) plan(cl *model.Cluster) (draft, error) {
 		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.Clock().UTC().Format("20060102-150405"))),
 		State: model.StateCreating, ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
 		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR, Converged: cl.Converged, DiskSizeGB: cl.DiskSizeGB,
-		Settings: cl.Settings, DataDiskGB: cl.DataDiskGB,
+		Settings: maps.Clone(cl.Settings), DataDiskGB: cl.DataDiskGB,
 	}
-	if b.RoleCounts, err = c.roleCounts(cl); err != nil {
+	described, err := c.Clusters.Types().Describe(cl)
+	if err != nil {
 		return draft{}, err
 	}
+	maps.DeleteFunc(b.Settings, func(name, _ string) bool { return slices.Contains(described.OwnSettings, name) })
+	b.RoleCounts = roleCounts(cl, described)
 	if b.BucketID, err = c.Buckets.CurrentID(); err != nil {
 		return draft{}, err
 	}
@@ -60,10 +64,9 @@ func (c *Core) plan(cl *model.Cluster) (draft, error) {
 }
 
 // roleCounts returns the sizes that a copy of a cluster inherits, apart from those of its workers' pools.
-func (c *Core) roleCounts(cl *model.Cluster) (map[string]int, error) {
-	k, err := c.Clusters.Types().Describe(cl)
-	if err != nil || k.Has(model.FeatureSharedService) {
-		return nil, err // the copy chooses where its service runs, which limits the size of its control plane
+func roleCounts(cl *model.Cluster, k model.ClusterKind) map[string]int {
+	if k.Has(model.FeatureSharedService) {
+		return nil // the copy chooses where its service runs, which limits the size of its control plane
 	}
 	counts := map[string]int{}
 	for _, role := range k.Roles {
@@ -71,7 +74,7 @@ func (c *Core) roleCounts(cl *model.Cluster) (map[string]int, error) {
 			counts[role.Name] = g.Count
 		}
 	}
-	return counts, nil
+	return counts
 }
 
 // inService reports whether a cluster has a state that is worth saving.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
@@ -28,10 +29,17 @@ func (s *Service) CreatePool(ctx context.Context, clusterID string, spec model.P
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkNew(cl, spec.Name); err != nil {
+	k, err := s.Clusters.Types().Describe(cl)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkNew(cl, k, spec.Name); err != nil {
 		return nil, err
 	}
 	p := model.Pool{Name: spec.Name, Labels: spec.Labels, Taints: spec.Taints, ZoneID: spec.ZoneID, Autoscaling: spec.Autoscaling}
+	if p.Settings, err = admission.PoolSettings(k, nil, spec.Settings); err != nil {
+		return nil, err
+	}
 	p.Flavor, p.DiskFlavor = cmp.Or(spec.Flavor, cl.Pools[0].Flavor), cmp.Or(spec.DiskFlavor, cl.Pools[0].DiskFlavor)
 	// An empty pool reserves nothing, so nothing else would check its flavors.
 	_, err1 := tenancy.FlavorNamed(s.Store, model.FlavorVM, p.Flavor, "flavor")
@@ -54,11 +62,7 @@ func (s *Service) CreatePool(ctx context.Context, clusterID string, spec model.P
 	return s.resize(ctx, cl, after, p.Name, model.PoolResizeOperation{Count: spec.Count})
 }
 
-func (s *Service) checkNew(cl *model.Cluster, name string) error {
-	k, err := s.Clusters.Types().Describe(cl)
-	if err != nil {
-		return err
-	}
+func (s *Service) checkNew(cl *model.Cluster, k model.ClusterKind, name string) error {
 	if err := k.NoWorkers("pool " + model.Clip(name)); err != nil {
 		return err
 	}

@@ -20,6 +20,8 @@ type change struct {
 	// rolling and disks describe the differences. The first must reach the nodes one at a time.
 	rolling, disks []string
 	grows          bool
+	// previousPools are the pools whose labels, taints or settings change.
+	previousPools []model.Pool
 }
 
 // newChange applies a request to a copy of a cluster. The kind has yet to validate the result.
@@ -28,7 +30,7 @@ func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateS
 	if c.after.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
 		return nil, err
 	}
-	return c, cmp.Or(c.setSettings(spec.Settings), c.setFlavors(spec), c.setDisks(spec), c.setUpgradeWindow(spec.UpgradeWindow))
+	return c, cmp.Or(c.setSettings(spec.Settings), c.setPools(spec.Pools), c.setFlavors(spec), c.setDisks(spec), c.setUpgradeWindow(spec.UpgradeWindow))
 }
 
 func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
@@ -51,7 +53,8 @@ func (c *change) setSettings(values map[string]string) error {
 	if err != nil {
 		return err
 	}
-	c.after.Settings = maps.Clone(c.before.Settings)
+	c.after.Settings = map[string]string{}
+	maps.Copy(c.after.Settings, c.before.Settings)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		s := c.kind.Setting(name)
 		if s == nil {
@@ -65,10 +68,19 @@ func (c *change) setSettings(values map[string]string) error {
 			return model.Errorf(model.CodeInvalidEntity, "settings.%s is fixed in the image of cluster %s", name, c.before.Name).With("setting", name).
 				WithAction("if 'pleiad kind show %s' says that it can change, upgrade the cluster first; otherwise create a new cluster", c.kind.Type)
 		}
-		c.after.Settings[name] = value
-		c.rolling = append(c.rolling, fmt.Sprintf("%s from %s to %s", name, cmp.Or(model.Clip(was), "nothing"), cmp.Or(model.Clip(value), "nothing")))
+		if c.after.Settings[name] = value; value == s.Default && c.kind.Has(model.FeatureAdvancedSettings) {
+			delete(c.after.Settings, name)
+		}
+		c.note(name, was, value)
 	}
 	return nil
+}
+
+// note records a difference that must reach the nodes, if there is one.
+func (c *change) note(what, was, value string) {
+	if was != value {
+		c.rolling = append(c.rolling, fmt.Sprintf("%s from %s to %s", what, cmp.Or(model.Clip(was), "nothing"), cmp.Or(model.Clip(value), "nothing")))
+	}
 }
 
 func (c *change) unknownSetting(name string) error {
@@ -80,10 +92,10 @@ func (c *change) unknownSetting(name string) error {
 	switch closest, found := input.Closest(name, names); {
 	case found:
 		return err.WithAction("did you mean %s?", closest)
+	case strings.Contains(name, ".") && c.kind.Has(model.FeatureAddOns):
+		return err.WithAction("for the values of add-ons, see 'pleiad cluster add-on --help'")
 	case len(names) > 0:
 		return err.WithAction("choose among %s", strings.Join(names, ", "))
-	case c.kind.Has(model.FeatureAddOns):
-		return err.WithAction("its type has none; for the values of add-ons, see 'pleiad cluster add-on --help'")
 	}
 	return err.WithAction("omit it: its type has none")
 }
@@ -166,7 +178,7 @@ func (c *change) setDisks(spec model.ClusterUpdateSpec) error {
 
 // running returns the record from which the change can be rolled back.
 func (c *change) running() *model.RunningUpdate {
-	u := &model.RunningUpdate{Settings: c.before.Settings, Flavors: map[string]string{}}
+	u := &model.RunningUpdate{Settings: c.before.Settings, Flavors: map[string]string{}, Pools: c.previousPools}
 	for _, name := range c.before.GroupNames() {
 		u.Flavors[name] = c.before.Group(name).Flavor
 	}

@@ -1,4 +1,4 @@
-// Package updates changes the settings, the flavors and the data disks of running clusters.
+// Package updates changes the settings, the flavors, the pools and the data disks of running clusters.
 //
 // An update stores the new values in the cluster, and the previous ones in Cluster.Update. The kind then
 // brings one node after another to the cluster's values. If that fails or is canceled, the previous

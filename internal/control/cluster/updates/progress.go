@@ -87,6 +87,7 @@ func (u Updater) describe(cl *model.Cluster, k kind.Kind, s Status) (string, err
 // keeps the new one.
 func (u Updater) rollBack(tx *store.Tx, cl *model.Cluster) error {
 	cl.Settings, cl.Update.RollingBack = cl.Update.Settings, true
+	restorePools(cl)
 	for name, flavor := range cl.Update.Flavors {
 		_, err := tenancy.FlavorNamed(tx, model.FlavorVM, flavor, "flavor")
 		switch {

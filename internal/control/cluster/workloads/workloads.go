@@ -12,8 +12,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/logtext"
 	"github.com/pleiad/pleiad/internal/mask"
 	"github.com/pleiad/pleiad/internal/model"
@@ -121,6 +123,9 @@ func (s *Service) kubernetes(clusterID string, as model.ClusterCredential) (*ser
 	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
 	if err != nil {
 		return nil, err
+	}
+	if cl.Settings[kubesettings.Endpoint] != "" { // the nodes may not reach the users' load balancer
+		as.Endpoint = "https://" + net.JoinHostPort(cl.ExtendedProperties[admission.AddressProperty(kind.EndpointAddress)], kubesettings.APIPort)
 	}
 	return s.connect(cl, "the API of cluster "+cl.Name, as)
 }

@@ -79,10 +79,11 @@ func (g group) set(d *manifest.Cluster, to manifest.Group) {
 
 // describe leaves out the size of a group with a range, because that is the autoscaler's.
 func (g group) describe() manifest.Group {
+	d := manifest.Group{Flavor: g.Flavor, Count: new(g.Count), Labels: g.Labels, Taints: g.Taints, Settings: g.Settings}
 	if g.Autoscales() {
-		return manifest.Group{Flavor: g.Flavor, Autoscaling: manifest.Carry[manifest.Autoscaling](g.Autoscaling)}
+		d.Count, d.Autoscaling = nil, manifest.Carry[manifest.Autoscaling](g.Autoscaling)
 	}
-	return manifest.Group{Flavor: g.Flavor, Count: new(g.Count)}
+	return d
 }
 
 func describeCluster(v View, cl *model.Cluster) *manifest.Cluster {
@@ -128,8 +129,14 @@ func alignCluster(v View, cl *model.Cluster, want, have *manifest.Cluster) error
 		return err
 	}
 	have.DiskSizeGB, have.AntiAffinity, have.Flavor = cl.NodeDiskGB(), cmp.Or(cl.AntiAffinity, "preferred"), want.Flavor
+	have.Settings = map[string]string{} // a cluster need not store a default
+	for _, s := range k.Settings {
+		have.Settings[s.Name] = cmp.Or(cl.Settings[s.Name], s.Default)
+	}
 	for _, g := range groupsIn(cl, k) {
-		alignGroup(g, want, have)
+		if err := alignGroup(g, k, want, have); err != nil {
+			return err
+		}
 		if cl.DataDiskGB == 0 {
 			have.DataDiskGB = max(have.DataDiskGB, g.role.DataDiskGB)
 		}
@@ -148,8 +155,13 @@ func withDefaults(s model.BackupSchedule) model.BackupSchedule {
 	return s
 }
 
-func alignGroup(g group, want, have *manifest.Cluster) {
+func alignGroup(g group, k model.ClusterKind, want, have *manifest.Cluster) (err error) {
 	wanted := g.wanted(want)
+	if len(wanted.Settings) > 0 {
+		if wanted.Settings, err = admission.PoolSettings(k, nil, wanted.Settings); err != nil {
+			return model.AsError(err).With("field", strings.Join(g.path, ".")+".settings")
+		}
+	}
 	if autoscales(wanted) {
 		wanted.Autoscaling = new(*wanted.Autoscaling)
 		wanted.Autoscaling.IdleSeconds = cmp.Or(wanted.Autoscaling.IdleSeconds, model.DefaultIdleSeconds)
@@ -166,6 +178,7 @@ func alignGroup(g group, want, have *manifest.Cluster) {
 		want.Workers, have.Workers, wanted.Count = wanted.Count, g.describe().Count, nil
 	}
 	g.set(want, wanted)
+	return nil
 }
 
 func createCluster(v View, d *manifest.Cluster) (*Operation, error) {

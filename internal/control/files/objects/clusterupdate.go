@@ -56,15 +56,21 @@ func (u clusterUpdate) upgrade(img *model.Image) *Operation {
 		causing(model.EffectRollingReplacement, u.nodes()).removing(u.changed.In("version"), u.changed.In("image"))
 }
 
-// settings includes the flavors, because a setting may fit only the new flavor, or the reverse.
+// settings includes the flavors, because a setting may fit only the new flavor, or the reverse. Labels and
+// taints count as settings of a pool.
 func (u clusterUpdate) settings() *Operation {
-	changed := u.changed.In("settings")
+	pools, ofPools := u.poolUpdates()
+	changed := append(u.changed.In("settings"), ofPools...)
 	if len(changed) == 0 {
 		return nil
 	}
 	op := cmp.Or(u.flavors(), patch(&model.ClusterUpdateSpec{}))
-	op.Body.(*model.ClusterUpdateSpec).Settings = u.want.Settings
-	restarts := slices.ContainsFunc(changed, func(d model.Difference) bool { return u.kind.Setting(d.Path[1]).Change == model.ChangeRestart })
+	spec := op.Body.(*model.ClusterUpdateSpec)
+	spec.Settings, spec.Pools = u.want.Settings, pools
+	restarts := slices.ContainsFunc(changed, func(d model.Difference) bool {
+		last := len(d.Path) - 1
+		return d.Path[last-1] == "settings" && cmp.Or(u.kind.Setting(d.Path[last]), &model.ClusterSetting{}).Change == model.ChangeRestart
+	})
 	switch {
 	case op.Nodes > 0 && restarts:
 		op.says("change the flavor and the settings, which restarts any other nodes")
@@ -76,6 +82,26 @@ func (u clusterUpdate) settings() *Operation {
 		op.says("change the settings")
 	}
 	return op.removing(op.Differences, changed)
+}
+
+// poolUpdates returns the changes to the labels, taints and settings of the pools that stay.
+func (u clusterUpdate) poolUpdates() (specs map[string]model.PoolUpdateSpec, covered manifest.Differences) {
+	for _, g := range u.groups {
+		changed := u.changed.In(g.path...).Where(func(d model.Difference) bool {
+			return len(d.Path) > 2 && slices.Contains([]string{"labels", "taints", "settings"}, d.Path[2])
+		})
+		if len(changed) == 0 || len(u.obsolete(g)) > 0 {
+			continue
+		}
+		wanted := g.wanted(u.want)
+		spec := model.PoolUpdateSpec{Labels: wanted.Labels, Taints: wanted.Taints}
+		for _, d := range changed.Where(func(d model.Difference) bool { return d.Path[2] == "settings" }) {
+			put(&spec.Settings, d.Path[3], d.To)
+		}
+		put(&specs, g.Name, spec)
+		covered = append(covered, changed...)
+	}
+	return specs, covered
 }
 
 func (u clusterUpdate) flavors() *Operation {

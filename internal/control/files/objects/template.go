@@ -71,11 +71,13 @@ func checkRoles(t *manifest.Template, k model.ClusterKind) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Nodes)) {
 		switch role, group := k.Role(name), t.Nodes[name]; {
-		case group == manifest.Group{}:
+		case group.Count == nil && group.Flavor == "" && !autoscales(group) && !group.HasPoolOptions():
 		case role == nil:
 			errs = append(errs, unknownName("nodes", "role", name, known))
 		case role.Group != model.GroupWorkers && autoscales(group):
 			errs = append(errs, manifest.Errorf("nodes."+name+".autoscaling", "only workers can have a range"))
+		case role.Group != model.GroupWorkers && group.HasPoolOptions():
+			errs = append(errs, manifest.Errorf("nodes."+name, "only workers can have labels, taints and settings of their own"))
 		case role.Group == model.GroupWorkers && group.Count != nil && t.Workers != nil:
 			errs = append(errs, manifest.Errorf("workers", "nodes.%s has their number too", name).WithAction("remove one of them"))
 		}

@@ -4,7 +4,8 @@ import { t } from "../../text";
 import { Checkbox } from "../../ui/Form";
 import { Notice } from "../../ui/Notice";
 import { Card } from "../../ui/Page";
-import { labelsOf, rangeOf, taintsOf } from "./Pools";
+import { labelsOf, taintsOf } from "./marks";
+import { rangeOf } from "./Pools";
 
 interface Props {
   pools: Schema["Pool"][];

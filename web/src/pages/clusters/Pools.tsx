@@ -1,10 +1,10 @@
 import { Plus } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
+import { can } from "../../api/collection";
 import { has, kindOf, roleIn } from "../../api/kinds";
 import { zones, type Cluster } from "../../api/store";
 import { term } from "../../format";
-import { cut, words } from "../../input";
 import { flavorOptions, NameInput, NumberInput, optionsOf } from "../../parts/fields";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
@@ -12,9 +12,11 @@ import { FormDialog, openDialog } from "../../ui/Dialog";
 import { final } from "../../ui/Final";
 import { Checkbox, Input, Select, type Values } from "../../ui/Form";
 import { Facts } from "../../ui/Page";
-import { canResizeNow } from "./actions";
+import { canChangeNow, canResizeNow } from "./actions";
+import { ChangePool } from "./ChangePool";
 import { drainFrom, DrainOptions } from "./drain";
 import { onPool, poolsOf, resizeGroup, resizePool, workerPools, type PoolGroup } from "./groups";
+import { labelsFrom, labelsOf, pairsText, taintsFrom, taintsOf } from "./marks";
 import { GroupSize } from "./sizes";
 
 type Pool = Schema["Pool"];
@@ -47,14 +49,6 @@ export function Pools({ cluster }: { cluster: Cluster }) {
 export const rangeOf = ({ autoscaling: range }: Pool) =>
   range?.max ? t.pool.range(range.min ?? 0, range.max) : undefined;
 
-export const labelsOf = ({ labels = {} }: Pool) =>
-  Object.entries(labels)
-    .map((pair) => pair.join("="))
-    .join(", ");
-
-export const taintsOf = ({ taints = [] }: Pool) =>
-  taints.map(({ key, value, effect }) => `${key}${value ? `=${value}` : ""}:${effect}`).join(", ");
-
 /** canAutoscale reports whether a pool, or else a new one, can have a range. */
 const canAutoscale = (cluster: Cluster, pool?: Pool) => has("autoscaling", kindOf(cluster)) && !pool?.role;
 
@@ -71,6 +65,7 @@ function PoolCard({ group }: { group: PoolGroup }) {
         [t.field.zone, pool.zone],
         [t.pool.labels, labelsOf(pool)],
         [t.pool.taints, taintsOf(pool)],
+        [t.settings.title, pairsText(pool.settings)],
       ]}
     >
       <Actions
@@ -79,6 +74,11 @@ function PoolCard({ group }: { group: PoolGroup }) {
             label: t.resize,
             when: canResizeNow(cluster),
             run: () => openDialog(<ResizePool group={group} />),
+          },
+          {
+            label: t.update.action,
+            when: canChangeNow(cluster) && can("grant", cluster) && has("labels", kindOf(cluster)),
+            run: () => openDialog(<ChangePool cluster={cluster} pool={pool} />),
           },
           {
             label: t.delete,
@@ -124,13 +124,6 @@ function sizeFrom(values: Values, pool?: Pool) {
   return { autoscaling: { ...pool?.autoscaling, min: Number(values("min")), max: Number(values("max")) } };
 }
 
-/** parsePair reads kubectl's notation KEY[=VALUE][:EFFECT]. The server validates the parts. */
-function parsePair(word: string): Required<Schema["Taint"]> {
-  const [pair, effect = "NoSchedule"] = cut(word, ":");
-  const [key, value = ""] = cut(pair, "=");
-  return { key, value, effect: effect as Schema["Taint"]["effect"] };
-}
-
 function AddPool({ cluster }: { cluster: Cluster }) {
   const hasLabels = has("labels", kindOf(cluster));
   const send = (values: Values) =>
@@ -140,12 +133,8 @@ function AddPool({ cluster }: { cluster: Cluster }) {
         name: values("name"),
         flavor: values("flavor"),
         zoneId: values("zone"),
-        labels: Object.fromEntries(
-          words(values("labels"))
-            .map((word) => cut(word, "="))
-            .map(([key, value = ""]) => [key, value]),
-        ),
-        taints: words(values("taints")).map(parsePair),
+        labels: labelsFrom(values),
+        taints: taintsFrom(values),
         ...sizeFrom(values),
       },
     });
@@ -160,8 +149,8 @@ function AddPool({ cluster }: { cluster: Cluster }) {
           hint={final()}
           options={[["", t.pool.anyZone], ...optionsOf(zones.all)]}
         />
-        {hasLabels && <Input label={t.pool.labels} name="labels" hint={final(t.pool.labelsHint)} />}
-        {hasLabels && <Input label={t.pool.taints} name="taints" hint={final(t.pool.taintsHint)} />}
+        {hasLabels && <Input label={t.pool.labels} name="labels" hint={t.pool.labelsHint} />}
+        {hasLabels && <Input label={t.pool.taints} name="taints" hint={t.pool.taintsHint} />}
       </div>
       <PoolSize cluster={cluster} />
     </FormDialog>

@@ -8,7 +8,7 @@ import { FormDialog } from "../../ui/Dialog";
 import { Input, Select, type Values } from "../../ui/Form";
 import { Notice } from "../../ui/Notice";
 import { groupsOf, type Group } from "./groups";
-import { SettingField } from "./kindFields";
+import { SettingField, SettingsBox } from "./kindFields";
 
 const text = t.update;
 
@@ -60,7 +60,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
           <p>{text.replacesEffect}</p>
         </Notice>
       )}
-      <div class="columns">
+      <SettingsBox kind={kind} open={Boolean(cluster.settings)}>
         {changeable?.map((setting) => (
           <SettingField
             key={setting.name}
@@ -71,7 +71,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
             }}
           />
         ))}
-      </div>
+      </SettingsBox>
       <Input
         label={text.window}
         hint={text.windowHint}

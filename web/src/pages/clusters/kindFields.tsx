@@ -2,7 +2,7 @@
 import type { ComponentChildren, RenderableProps } from "preact";
 import { useState } from "preact/hooks";
 import type { Problem } from "../../api/client";
-import { allowedCounts, roleIn, type Kind, type Role, type Setting } from "../../api/kinds";
+import { allowedCounts, has, roleIn, type Kind, type Role, type Setting } from "../../api/kinds";
 import { backups } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
 import { sentence, spellOut } from "../../format";
@@ -97,7 +97,7 @@ export function SettingFields({ kind, spec, change, problem }: FieldsProps & { p
   const inherited = backups.get(spec.backupId)?.settings;
   const refused = settingIn(problem, kind);
   return (
-    <div class="columns" key={kind.type}>
+    <SettingsBox key={kind.type} kind={kind} open={Boolean(refused ?? spec.settings ?? inherited)}>
       {kind.settings?.map((setting) => (
         <SettingField
           key={setting.name}
@@ -107,7 +107,19 @@ export function SettingFields({ kind, spec, change, problem }: FieldsProps & { p
           onValue={(value) => change({ settings: { ...spec.settings, [setting.name]: value } })}
         />
       ))}
-    </div>
+    </SettingsBox>
+  );
+}
+
+/** SettingsBox folds away the settings of a type whose clusters rarely need them. */
+export function SettingsBox({ kind, open, children }: RenderableProps<{ kind?: Kind; open: boolean }>) {
+  const fields = <div class="columns">{children}</div>;
+  if (!has("advancedSettings", kind)) return fields;
+  return (
+    <details open={open}>
+      <summary>{t.update.advanced}</summary>
+      {fields}
+    </details>
   );
 }
 

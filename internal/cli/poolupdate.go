@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/client/types"
+)
+
+// poolUpdateFlags are the flags of "cluster pool update".
+type poolUpdateFlags struct {
+	flavor                       string
+	labels                       map[string]string
+	taints, settings             []string
+	removedLabels, removedTaints []string
+}
+
+func poolUpdate(s *session) *cobra.Command {
+	var f poolUpdateFlags
+	var update updateFlags
+	c := &cobra.Command{
+		Use: "update CLUSTER POOL", Short: "Change the labels, taints, settings or flavor of a pool", Args: args(2, 2), ValidArgsFunction: completePool(s),
+		Long: `Change a pool, as "pleiad cluster update" changes a cluster. Whatever has no flag stays as it is.
+
+The running nodes get new labels and taints together, and new settings one at a time. A new flavor
+replaces them. If a node does not come up, the pool returns to its previous values.`,
+		Example: `  pleiad cluster pool update demo db --label node-role.kubernetes.io/db= --remove-taint tier
+  pleiad cluster pool update demo workers --set maxPods=200 --set systemReserved=memory=1Gi`,
+	}
+	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
+		set.StringToStringVar(&f.labels, "label", nil, "label to add or change as `KEY=VALUE`; may be repeated")
+		set.StringSliceVar(&f.removedLabels, "remove-label", nil, "`KEY` of a label to remove; may be repeated")
+		set.StringSliceVar(&f.taints, "taint", nil, "taint to add or change as `KEY[=VALUE]:EFFECT`; may be repeated")
+		set.StringSliceVar(&f.removedTaints, "remove-taint", nil, "taint to remove as `KEY[:EFFECT]`; may be repeated")
+		set.StringArrayVar(&f.settings, "set", nil, "setting of the nodes as `NAME=VALUE`, or NAME= for the cluster's value; may be repeated")
+		set.StringVar(&f.flavor, "flavor", "", "`FLAVOR` of the nodes")
+	})
+	noWaitFlag(c, &update.noWait)
+	s.scope.addFlags(c, inProject)
+	flavors.completeFlag(s, c, "flavor")
+	must(c.RegisterFlagCompletionFunc("set", completeForCluster(s, poolSettingWords)))
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		found, err := clusters.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		pools := withName(found.Pools, args[1], func(p types.Pool) []string { return []string{p.Name} })
+		if len(pools) != 1 {
+			return usagef("cluster %s has no pool %q; see \"pleiad cluster pool list %[1]s\"", found.Name, args[1])
+		}
+		if update.spec, err = f.specFor(pools[0]); err != nil {
+			return err
+		}
+		if err := f.confirm(s, pools[0], update.spec.Pools[pools[0].Name].Taints); err != nil {
+			return err
+		}
+		return update.send(ctx, s, api, found)
+	})
+	return c
+}
+
+func (f *poolUpdateFlags) specFor(p types.Pool) (spec types.ClusterUpdateSpec, err error) {
+	var change types.PoolUpdateSpec
+	if change.Labels, err = f.labelsOf(p); err != nil {
+		return spec, err
+	}
+	if change.Taints, err = f.taintsOf(p); err != nil {
+		return spec, err
+	}
+	if change.Settings, err = parseSettings(f.settings); err != nil {
+		return spec, err
+	}
+	if f.flavor != "" {
+		spec.Flavors = map[string]string{p.Name: f.flavor}
+	} else if change.Labels == nil && change.Taints == nil && len(change.Settings) == 0 {
+		return spec, usagef("nothing to change: use at least one flag, such as --label or --set")
+	}
+	spec.Pools = map[string]types.PoolUpdateSpec{p.Name: change}
+	return spec, nil
+}
+
+// labelsOf returns all labels of the pool after the change, or nil if no flag is about them.
+func (f *poolUpdateFlags) labelsOf(p types.Pool) (map[string]string, error) {
+	if len(f.labels)+len(f.removedLabels) == 0 {
+		return nil, nil
+	}
+	labels := map[string]string{}
+	maps.Copy(labels, p.Labels)
+	for _, text := range f.removedLabels {
+		key, _, _ := strings.Cut(text, "=")
+		if _, has := p.Labels[key]; !has {
+			return nil, usagef("pool %s has no label %q; \"pleiad cluster pool list CLUSTER\" shows its labels", p.Name, key)
+		}
+		delete(labels, key)
+	}
+	maps.Copy(labels, f.labels)
+	return labels, nil
+}
+
+// taintsOf is like labelsOf. A key and an effect identify a taint.
+func (f *poolUpdateFlags) taintsOf(p types.Pool) ([]types.Taint, error) {
+	added, err := parseTaints(f.taints)
+	if err != nil || len(added)+len(f.removedTaints) == 0 {
+		return nil, err
+	}
+	taints := append([]types.Taint{}, p.Taints...)
+	for _, text := range f.removedTaints {
+		pair, effect, _ := strings.Cut(text, ":")
+		key, _, _ := strings.Cut(pair, "=")
+		named := func(t types.Taint) bool { return t.Key == key && (effect == "" || strings.EqualFold(t.Effect, effect)) }
+		if !slices.ContainsFunc(p.Taints, named) {
+			return nil, usagef("pool %s has no taint %q; \"pleiad cluster pool list CLUSTER\" shows its taints", p.Name, text)
+		}
+		taints = slices.DeleteFunc(taints, named)
+	}
+	for _, taint := range added {
+		taints = slices.DeleteFunc(taints, func(t types.Taint) bool { return t.Key == taint.Key && strings.EqualFold(t.Effect, taint.Effect) })
+	}
+	return append(taints, added...), nil
+}
+
+// confirm asks before a change that stops pods.
+func (f *poolUpdateFlags) confirm(s *session, p types.Pool, taints []types.Taint) error {
+	evicts := func(t types.Taint) bool {
+		return strings.EqualFold(t.Effect, "NoExecute") && !slices.Contains(p.Taints, t)
+	}
+	switch {
+	case p.Count == 0:
+	case f.flavor != "":
+		return s.prompt.confirm("replace the nodes of pool " + p.Name + " and delete what is stored only on their root disks")
+	case slices.ContainsFunc(taints, evicts):
+		return s.prompt.confirm("evict all pods of pool " + p.Name + " that do not tolerate the taint, without regard to disruption budgets")
+	}
+	return nil
+}
+
+// poolSettingWords completes NAME=VALUE for the settings of a pool.
+func poolSettingWords(k *types.ClusterKind, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	ofPools := *k
+	ofPools.Settings = slices.DeleteFunc(slices.Clone(k.Settings), func(s types.ClusterSetting) bool { return !slices.Contains(k.PoolSettings, s.Name) })
+	return settingWords(&ofPools, word)
+}
