@@ -35,6 +35,7 @@ rm -rf "$root/usr/sbin/policy-rc.d" "$root"/var/cache/apt/* "$root"/var/log/*.lo
 
 # Undo what the base does for containers.
 rm -r "$unit/systemd-udev-trigger.service.d"
+rm -f "$unit"/*.d/10-no-credentials.conf
 chroot "$root" systemctl --quiet unmask systemd-modules-load.service systemd-timesyncd.service
 chroot "$root" systemctl --quiet enable systemd-timesyncd.service pleiad-fork.service pleiad-network.service
 # No account has a password, and container runtimes load their AppArmor profiles themselves.
