@@ -41,18 +41,22 @@ cgroup_controllers = []
 namespaces = []
 END
 
-# A guest's systemd reads two settings from the firmware, which make emulation much faster:
+# A guest's systemd reads these settings from the firmware, which make emulation much faster:
 #   - Fixed addresses. QEMU 7 translates a library again for each address at which it is loaded.
 #   - Timers may be 4 ms late. Go programs sleep for microseconds, and each switch empties QEMU's caches.
+#   - Long time slices that a waking program does not interrupt, for the same reason.
 qemu=/usr/bin/qemu-system-x86_64
 mkdir /run/bin
 cp $qemu /run/bin
 ln -s /usr/share /usr/lib /run # QEMU looks for its files next to its directory
 cat >/run/qemu-wrapper <<'END'
 #!/bin/sh
+settings=$(printf 'w- %s\n' '/proc/1/timerslack_ns - - - - 4000000' '/run/debug/sched/base_slice_ns - - - - 20000000' \
+  '/run/debug/sched/features - - - - NO_WAKEUP_PREEMPTION' '/run/debug/sched/preempt - - - - none' | base64 --wrap 0)
 exec /run/bin/qemu-system-x86_64 "$@" \
   -smbios 'type=11,value=io.systemd.credential:sysctl.extra=kernel.randomize_va_space=0' \
-  -smbios 'type=11,value=io.systemd.credential:tmpfiles.extra=w /proc/1/timerslack_ns - - - - 4000000'
+  -smbios 'type=11,value=io.systemd.credential:fstab.extra=debugfs /run/debug debugfs defaults' \
+  -smbios "type=11,value=io.systemd.credential.binary:tmpfiles.extra=$settings"
 END
 chmod 755 /run/qemu-wrapper
 mount --bind /run/qemu-wrapper $qemu

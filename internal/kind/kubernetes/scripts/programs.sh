@@ -14,7 +14,7 @@ kubelet_crash() {
 # The kubelet answers before it has started all its parts, so it must also have run for a while.
 kubelet_serves() {
   age=$(ps -o etimes= -p "$(systemctl show --property MainPID --value kubelet.service)" 2>/dev/null) && [ "$age" -ge 5 ] &&
-    timeout 2 busybox wget -q -Y off -O /dev/null http://127.0.0.1:10248/healthz 2>/dev/null
+    timeout 10 busybox wget -q -Y off -O /dev/null http://127.0.0.1:10248/healthz 2>/dev/null
 }
 
 # inspect PROGRAM describes its latest container, and fails unless that has the flags in the manifest.
@@ -42,7 +42,7 @@ container_serves() {
     kube-scheduler) port=10259 path=/healthz ;;
   esac
   inspect "$1" && [ "$state" = CONTAINER_RUNNING ] &&
-    printf 'GET %s HTTP/1.0\r\n\r\n' "$path" | timeout 2 openssl s_client -quiet -connect "127.0.0.1:$port" 2>/dev/null | head -n 1 | grep -q ' 200 '
+    printf 'GET %s HTTP/1.0\r\n\r\n' "$path" | timeout 10 openssl s_client -quiet -connect "127.0.0.1:$port" 2>/dev/null | head -n 1 | grep -q ' 200 '
 }
 
 containers=
