@@ -157,7 +157,8 @@ func TestAdmissionFollowsTheKind(t *testing.T) {
 		"slow":                                                  {Type: "QUEUE", Settings: texts{"mode": "slow"}},
 		"dataDiskGb: clusters of type QUEUE have no data disks": {Type: "QUEUE", DataDiskGB: 5},
 		"workerCount: clusters of type CACHE have no workers":   {Type: "CACHE", WorkerCount: new(1)},
-		"settings: clusters of type KUBERNETES have none":       {Type: "KUBERNETES", Settings: texts{"mode": "safe"}},
+		"settings: clusters of type CACHE have none":            {Type: "CACHE", Settings: texts{"mode": "safe"}},
+		`clusters of type KUBERNETES have no setting "mode"`:    {Type: "KUBERNETES", Settings: texts{"mode": "safe"}},
 		"roleCounts.etcd is 1, but etcdCount asks for 3":        {Type: "KUBERNETES", RoleCounts: counts{"etcd": 1}, EtcdCount: 3},
 	} {
 		s.Name = "demo"
