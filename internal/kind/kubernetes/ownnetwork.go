@@ -18,6 +18,7 @@ import (
 const (
 	conditionNetwork = "PodNetworkReady"
 	reasonNoPlugin   = "NoPlugin"
+	reasonSomeNodes  = "NodesWithoutPlugin"
 
 	// Words of nodesScript for a cluster without flannel: a node is Ready, or has no network plugin.
 	seenPlugged   = "plugged"
@@ -48,14 +49,11 @@ func newPodNetwork(c *lifecycle.Cluster) podNetwork {
 			p.unplugged = append(p.unplugged, name)
 		}
 	}
-	if was := p.lastCondition(); !p.installed && p.unplugged == nil {
+	if !p.installed && p.unplugged == nil { // without a result, new nodes get the same checks as before
+		was := model.ConditionOf(c.View.Cluster.Conditions, conditionNetwork)
 		p.installed = was.Type != "" && was.Reason != reasonNoPlugin
 	}
 	return p
-}
-
-func (p podNetwork) lastCondition() model.Condition {
-	return model.ConditionOf(p.c.View.Cluster.Conditions, conditionNetwork)
 }
 
 // files returns the configuration of flannel's plugin, if the cluster has that.
@@ -93,17 +91,16 @@ func (p podNetwork) report(d *kind.Decision) {
 		return
 	}
 	cond := model.Condition{Type: conditionNetwork, Status: "False"}
-	switch was := p.lastCondition(); {
+	switch {
 	case !p.installed:
 		cond.Reason, cond.Message = reasonNoPlugin, "the cluster has no network plugin, so only pods on the nodes' own network start"
 		cond.Action = "install one, such as Cilium or Calico; see /manual/use/kubernetes-network on the server"
 	case len(p.unplugged) > 0:
-		cond.Reason, cond.Message = "NodesWithoutPlugin", fmt.Sprintf("the network plugin is not ready on %s, such as %s", model.Count(len(p.unplugged), "node"), model.Clip(p.unplugged[0]))
+		cond.Reason, cond.Message = reasonSomeNodes, fmt.Sprintf("the network plugin is not ready on %s, such as %s", model.Count(len(p.unplugged), "node"), model.Clip(p.unplugged[0]))
 		cond.Action = "see the plugin's pods with 'kubectl get pods --all-namespaces --output wide'"
-	case !p.c.Control.Sight.Current():
-		cond = was
 	default:
 		cond.Status, cond.Reason, cond.Message = "True", "Installed", "the nodes have a network plugin"
+		cond = p.c.Confirm(cond, p.c.Control.Sight, reasonSomeNodes)
 	}
 	cond.Time = p.c.View.Now
 	i := slices.IndexFunc(d.Conditions, func(c model.Condition) bool { return c.Type == lifecycle.ConditionNodes })

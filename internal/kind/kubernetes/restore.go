@@ -78,7 +78,7 @@ func (k Kind) PlanRestore(v kind.View, b *model.ClusterBackup, origin kind.Origi
 		return nil, model.Errorf(model.CodeInvalidEntity, "serviceCidr must be %s, as in backup %s (was %s)", b.ServiceCIDR, b.Name, c.ServiceCIDR).
 			WithAction("leave it out")
 	}
-	if hasFlannel(c) == (b.Settings[model.SettingCNI] == model.NoCNI) {
+	if hadFlannel := b.Settings[model.SettingCNI] != model.NoCNI; hasFlannel(c) != hadFlannel {
 		return nil, model.Errorf(model.CodeInvalidEntity, "settings.cni must be as in backup %s, which has the objects of its network", b.Name).
 			WithAction("restore it into a new cluster without --cni")
 	}
