@@ -306,7 +306,7 @@ e2e-quick: images ## run the scenarios on real clusters, except the slow ones
 	$(E2E) -quick -skip-scenarios '$(SLOW_SCENARIOS)'
 
 # These do not fit the budget of e2e-quick. hack/check runs each when its code changes.
-SLOW_SCENARIOS := company-network lifecycle nodes own-network settings shared-etcd spares vsphere
+SLOW_SCENARIOS := company-network company-services lifecycle nodes own-network settings shared-etcd spares vsphere
 
 .PHONY: slow-scenarios
 slow-scenarios: ## run the scenarios that e2e-quick leaves out
@@ -317,7 +317,7 @@ scenario: image swarm-image $(if $(filter vsphere,$(NAME)),machine-image) ## run
 	@hack/install run lxd test
 	$(if $(NAMED_KINDS),$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(NAMED_KINDS)')
 	$(E2E) -quick -run TestScenarios -scenarios '$(or $(NAME),$(error set NAME, such as lifecycle; see docs/develop/testing.md))'
-NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME) $(if $(filter spares,$(NAME)),nomad postgresql)),$(SCENARIO_KINDS))
+NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME) $(if $(filter spares,$(NAME)),nomad postgresql) $(if $(filter company-services,$(NAME)),nomad)),$(SCENARIO_KINDS))
 
 .PHONY: e2e
 e2e: images ## test real clusters in long and repeated cases
@@ -334,7 +334,7 @@ kvm-short: machine-image ## boot the node image on libvirt until its agent regis
 
 .PHONY: test-kvm
 test-kvm: machine-image ## test real VMs, and a cluster on libvirt
-	@hack/install run lxd test kvm lxd-vm
+	@hack/install run lxd test kvm lxd-vm storage-servers
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
 
 # make builds the release, because a build in the background of make test can outlast a test's deadline.

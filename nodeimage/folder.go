@@ -28,7 +28,7 @@ const maxDefinitionSize = archive.MaxManifestSize - 32<<10
 // basePackages are what Pleiad and the scripts of all kinds can rely on. The images of all folders
 // share one Debian base with them.
 var basePackages = []string{
-	"ca-certificates", "conntrack", "curl", "dbus", "e2fsprogs", "ethtool", "iproute2", "iptables", "jq", "keepalived", "kmod",
+	"ca-certificates", "conntrack", "curl", "dbus", "dnsmasq-base", "e2fsprogs", "ethtool", "iproute2", "iptables", "jq", "keepalived", "kmod",
 	"mount", "netbase", "nftables", "openssl", "passwd", "procps", "systemd-resolved", "systemd-sysv", "udev", "util-linux",
 }
 

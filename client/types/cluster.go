@@ -76,6 +76,8 @@ type Cluster struct {
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty"`
 	// Outbound access of the nodes, in addition to the deployment's settings.
 	Egress Egress `json:"egress,omitzero"`
+	// USER@HOST of each registry, mirror or proxy that has a password. No answer has the passwords.
+	PasswordsFor []string `json:"passwordsFor,omitempty"`
 	// AddOns are sorted so that each follows those that it requires.
 	AddOns []ClusterAddOn `json:"addOns,omitempty"`
 	// Endpoint is the URL of the cluster's API, e.g. https://100.64.10.20:6443.

@@ -5,6 +5,8 @@ package types
 // ClusterUpdateSpec changes a cluster. Omitted fields keep their values.
 type ClusterUpdateSpec struct {
 	Egress EgressUpdate `json:"egress"`
+	// Passwords of registries, mirrors and proxies by USER@HOST. An empty one removes that password. Others stay.
+	Passwords map[string]string `json:"passwords,omitempty"`
 	// Settings of the cluster's type. An empty value means the default.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Flavor of all nodes. Nodes of another flavor are replaced one at a time.

@@ -307,6 +307,10 @@ type Subnet struct {
 	HostID string `json:"hostId,omitempty"`
 	// Whether VMs may use any address, and nodes have no firewall.
 	Unfiltered bool `json:"unfiltered,omitempty"`
+	// MTU of new VMs. Without one, the host's network decides.
+	MTU int `json:"mtu,omitempty"`
+	// Addresses of Docker's bridges in new nodes. Without them, Docker starts at 172.17.0.0/16.
+	DockerCIDR string `json:"dockerCidr,omitempty"`
 }
 
 // ReplicaState is the state of a replica.
@@ -342,6 +346,8 @@ type Deployment struct {
 	ClusterConfigurations []ClusterConfiguration `json:"clusterConfigurations"`
 	// Outbound access of the nodes of all clusters.
 	Egress Egress `json:"egress,omitzero"`
+	// USER@HOST of each registry, mirror or proxy that has a password. No answer has the passwords.
+	PasswordsFor []string `json:"passwordsFor,omitempty"`
 	// Prometheus that the web page links to.
 	PrometheusURL string `json:"prometheusUrl,omitempty"`
 	// Whether a host runs the system containers of only one tenant at a time.

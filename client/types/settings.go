@@ -19,6 +19,10 @@ type SubnetUpdateSpec struct {
 	RangeEnd   string   `json:"highIpStatic,omitempty"`
 	// New gateway of a network that Pleiad has created.
 	HostID string `json:"hostId,omitempty"`
+	// MTU of new VMs, at least 1280. 0 removes it.
+	MTU *int `json:"mtu,omitempty"`
+	// Addresses of Docker's bridges in new nodes. An empty value removes them.
+	DockerCIDR *string `json:"dockerCidr,omitempty"`
 }
 
 // PortGroup is a network on the hosts. Its id is its name.

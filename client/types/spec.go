@@ -109,6 +109,10 @@ type SubnetCreateSpec struct {
 	HostID string `json:"hostId,omitempty"`
 	// Lets VMs use any address, and gives nodes no firewall.
 	Unfiltered bool `json:"unfiltered,omitempty"`
+	// MTU of VMs, at least 1280. Default: the host's network decides.
+	MTU int `json:"mtu,omitempty"`
+	// Addresses of Docker's bridges in nodes, /12 to /22. Default: Docker's own.
+	DockerCIDR string `json:"dockerCidr,omitempty"`
 }
 
 // ImageCreateSpec creates an image from a VM.
@@ -129,6 +133,8 @@ type DeploymentUpdateSpec struct {
 	// Prometheus that the web page links to. Empty removes it. Unchanged if omitted.
 	PrometheusURL *string      `json:"prometheusUrl,omitempty"`
 	Egress        EgressUpdate `json:"egress"`
+	// Passwords of registries, mirrors and proxies by USER@HOST. An empty one removes that password. Others stay.
+	Passwords map[string]string `json:"passwords,omitempty"`
 	// Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted.
 	SeparateTenants *bool `json:"separateTenants,omitempty"`
 	// Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted.
@@ -189,6 +195,8 @@ type ClusterCreateSpec struct {
 	ServiceCIDR string `json:"serviceCidr,omitempty"`
 	// Outbound access of the nodes, in addition to the deployment's settings.
 	Egress Egress `json:"egress,omitzero"`
+	// Passwords of registries, mirrors and proxies by USER@HOST.
+	Passwords map[string]string `json:"passwords,omitempty"`
 	// Subnets in which each node gets a further interface, without a default route.
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty"`
 	// Add-ons to enable. An empty list enables none. Default: the default add-ons of the image.

@@ -88,6 +88,10 @@ type VMNetwork struct {
 	Filtered bool `json:"filtered,omitempty"`
 	// Further addresses that pass the filter. They move between VMs.
 	Floating []string `json:"floating,omitempty"`
+	// MTU and DockerCIDR are those that the subnet had when the VM was created.
+	MTU int `json:"mtu,omitempty"`
+	// Addresses of Docker's bridges in a node.
+	DockerCIDR string `json:"dockerCidr,omitempty"`
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

@@ -36,7 +36,8 @@ func TestNoAnswerWithoutAuditEntry(t *testing.T) {
 }
 
 func TestAuditHasChangesButNoSecrets(t *testing.T) {
-	const egress = `"egress":{"trustBundle":"hunter2","proxy":{"httpProxy":"http://u:hunter2@p","httpsProxy":"u:hunter2","noProxy":["u:hunter2@h"]},
+	const egress = `"passwords":{"ci@r.example":"hunter2","u:hunter2@h":"x"},
+		"egress":{"trustBundle":"hunter2","ntpServers":["u:hunter2@h"],"dnsHosts":{"a.b":["u:hunter2@h"]},"proxy":{"httpProxy":"http://u:hunter2@p","httpsProxy":"u:hunter2","noProxy":["u:hunter2@h"]},
 		"registryMirrors":[{"registry":"docker.io","endpoints":["https://mirror.example","https://m/?token=hunter2","http://m:1:u:hunter2"]}]}`
 	s := newSociety()
 	for _, c := range []struct{ request, body, want string }{
@@ -44,6 +45,7 @@ func TestAuditHasChangesButNoSecrets(t *testing.T) {
 		{"PATCH /v1/clusters/cluster", `{"egress":{"registryMirrors":[]}}`, `"registryMirrors":[]`},
 		{"POST /v1/projects/project/clusters", `{"name":"a","type":"KUBERNETES",` + egress + `}`, `"trustBundle":"sha256:f52fbd32`},
 		{"PATCH /v1/deployments/deployment", `{"separateTenants":false,"prometheusUrl":"https://u:hunter2@p",` + egress + `}`, `"separateTenants":false`},
+		{"PATCH /v1/deployments/deployment", `{` + egress + `}`, `"passwords":{"ci@r.example":"(omitted)"}`},
 		{"PATCH /v1/hosts/host", `{"tenantId":"","password":"hunter2","metadata":{"key":"hunter2"}}`, `"tenantId":"","credentialsChanged":true`},
 		{"PUT /v1/projects/project/quota", `{"vm":{"limit":7}}`, `"limit":7`},
 		{"PATCH /v1/resource-tickets/resource-ticket", `{"limits":[{"key":"vm","value":7,"unit":"COUNT"}]}`, `"value":7`},

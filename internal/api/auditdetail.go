@@ -39,9 +39,9 @@ func detailOf(body any) any {
 	case model.DeploymentUpdateSpec:
 		return model.DeploymentUpdateSpec{
 			PrometheusURL: ifSet(b.PrometheusURL, redactURL), Egress: redactEgress(b.Egress), SeparateTenants: b.SeparateTenants,
-			CreatorOwns: b.CreatorOwns, AddressLimit: b.AddressLimit,
+			CreatorOwns: b.CreatorOwns, AddressLimit: b.AddressLimit, Passwords: redactPasswords(b.Passwords),
 			WebhookProxyHosts: ifSet(b.WebhookProxyHosts, func(all []string) []string { names, _ := webhook.CheckProxyHosts(all); return names }),
-			CPUOvercommit:     b.CPUOvercommit, WebhookNetworks: ifSet(b.WebhookNetworks, func(all []string) []string { return mapped(all, redactHost) }),
+			CPUOvercommit:     b.CPUOvercommit, WebhookNetworks: ifSet(b.WebhookNetworks, redactHosts),
 		}
 	case model.WebhookCreateSpec:
 		detail := map[string]any{"host": omitted, "signed": b.Secret != ""}
@@ -57,6 +57,7 @@ func detailOf(body any) any {
 		return detail
 	case model.ClusterUpdateSpec:
 		b.Egress = redactEgress(b.Egress) // settings are no secrets: everyone who can view the cluster sees them
+		b.Passwords = redactPasswords(b.Passwords)
 		return b
 	case model.AddOnChange:
 		return model.AddOnChange{Enable: b.Enable, Disable: b.Disable, Values: redactValues(b.Values)}
@@ -64,17 +65,21 @@ func detailOf(body any) any {
 		return detailOf(b.ClusterCreateSpec)
 	case model.ClusterCreateSpec:
 		e := b.Egress
-		if b.BackupID == "" && e.IsZero() && b.AddOns == nil && len(b.AddOnValues) == 0 {
+		if b.BackupID == "" && e.IsZero() && b.AddOns == nil && len(b.AddOnValues)+len(b.Passwords) == 0 {
 			return nil
 		}
-		e = model.Egress{TrustBundle: bundleDigest(e.TrustBundle), Proxy: redactProxy(e.Proxy), RegistryMirrors: redactMirrors(e.RegistryMirrors)}
+		e = model.Egress{
+			TrustBundle: bundleDigest(e.TrustBundle), Proxy: redactProxy(e.Proxy), RegistryMirrors: redactMirrors(e.RegistryMirrors),
+			DNSZones: redactTable(e.DNSZones), DNSHosts: redactTable(e.DNSHosts), SearchDomains: redactHosts(e.SearchDomains), NTPServers: redactHosts(e.NTPServers),
+		}
 		return struct {
 			BackupID    string            `json:"backupId,omitempty"`
 			RestoreTime string            `json:"restoreTime,omitempty"`
 			Egress      model.Egress      `json:"egress,omitzero"`
+			Passwords   map[string]string `json:"passwords,omitempty"`
 			AddOns      []string          `json:"addOns,omitzero"`
 			AddOnValues model.AddOnValues `json:"addOnValues,omitempty"`
-		}{b.BackupID, b.RestoreTime, e, b.AddOns, redactValues(b.AddOnValues)}
+		}{b.BackupID, b.RestoreTime, e, redactPasswords(b.Passwords), b.AddOns, redactValues(b.AddOnValues)}
 	}
 	return nil
 }
@@ -82,8 +87,34 @@ func detailOf(body any) any {
 func redactEgress(e model.EgressUpdate) model.EgressUpdate {
 	return model.EgressUpdate{
 		TrustBundle: ifSet(e.TrustBundle, bundleDigest), Proxy: ifSet(e.Proxy, redactProxy), RegistryMirrors: ifSet(e.RegistryMirrors, redactMirrors),
+		DNSZones: ifSet(e.DNSZones, redactTable), DNSHosts: ifSet(e.DNSHosts, redactTable),
+		SearchDomains: ifSet(e.SearchDomains, redactHosts), NTPServers: ifSet(e.NTPServers, redactHosts),
 	}
 }
+
+// redactPasswords keeps the valid names, and whether each password is set or removed.
+func redactPasswords(passwords map[string]string) map[string]string {
+	out := map[string]string{}
+	for name, password := range passwords {
+		if password != "" {
+			password = omitted
+		}
+		if a, err := model.ParseAccount(name); err == nil {
+			out[a.String()] = password
+		}
+	}
+	return out
+}
+
+func redactTable(table map[string][]string) map[string][]string {
+	out := map[string][]string{}
+	for name, addresses := range table {
+		out[redactHost(name)] = redactHosts(addresses)
+	}
+	return out
+}
+
+func redactHosts(all []string) []string { return mapped(all, redactHost) }
 
 // bundleDigest stands in for a trust bundle, which is long and may contain a key by mistake.
 func bundleDigest(bundle string) string {

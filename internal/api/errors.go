@@ -136,6 +136,9 @@ var secretFields = map[string]bool{
 // objects, since they can be long or contain a secret.
 func violation(d *huma.ErrorDetail) string {
 	path := strings.TrimPrefix(strings.TrimPrefix(d.Location, "body"), ".")
+	if strings.HasPrefix(path, "passwords") {
+		return "passwords " + d.Message // a name in it can have a password by mistake
+	}
 	text := path + " " + d.Message
 	if strings.HasPrefix(d.Message, ".") {
 		text = strings.TrimPrefix(path+d.Message, ".")

@@ -11,6 +11,7 @@ import (
 type size struct {
 	characters int // of a string, or of each string in a list
 	items      int // of a list or a map
+	itemsEach  int // of each list in a map
 	bytes      int // of all keys and strings in a map, including the maps in it
 }
 
@@ -24,6 +25,7 @@ var (
 	urlSize   = size{characters: 2048}
 	loginSize = size{characters: maxLoginBody}
 	mapSize   = size{items: 1000, bytes: 64 << 10}
+	tableSize = size{characters: 255, itemsEach: 8, bytes: 64 << 10}
 )
 
 // sizes has the limits that struct tags do not state, by FIELD or, with precedence, by SCHEMA.FIELD.
@@ -53,6 +55,7 @@ var sizes = map[string]size{
 
 	"url": urlSize, "nextPageLink": urlSize, "previousPageLink": urlSize,
 	"httpProxy": {characters: 512}, "httpsProxy": {characters: 512}, "noProxy": {characters: 512}, "endpoints": {characters: 512},
+	"dnsHosts": tableSize, "dnsZones": tableSize, "ntpServers": wordsSize, "passwords": mapSize, "searchDomains": wordsSize,
 	"trustBundle": {characters: 64 << 10},
 	"secret":      {characters: 256},
 
@@ -85,7 +88,7 @@ func limitField(schemas huma.Registry, s *huma.Schema, limit size, seen map[stri
 		if limit.bytes > 0 {
 			s.Extensions = map[string]any{maxBytesKey: limit.bytes}
 		}
-		limitField(schemas, values, size{}, seen)
+		limitField(schemas, values, size{characters: limit.characters, items: limit.itemsEach}, seen)
 	}
 	s.PrecomputeMessages()
 }

@@ -42,14 +42,15 @@ var clusters = resource[types.Cluster, client.Clusters]{
 		{"Add-ons", addOnsText},
 		{"Root disks", func(c types.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
 	}),
-	scripted: map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
-	optional: []column[types.Cluster]{clusterOutdated},
-	fetched:  rolesColumn,
-	state:    func(c types.Cluster) string { return string(c.State) },
-	list:     client.Clusters.List,
-	get:      client.Clusters.Get,
-	remove:   client.Clusters.Delete,
-	tasks:    client.Clusters.Tasks,
+	scripted:  map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
+	forPeople: companyColumns(func(c types.Cluster) types.Egress { return c.Egress }, func(c types.Cluster) []string { return c.PasswordsFor }),
+	optional:  []column[types.Cluster]{clusterOutdated},
+	fetched:   rolesColumn,
+	state:     func(c types.Cluster) string { return string(c.State) },
+	list:      client.Clusters.List,
+	get:       client.Clusters.Get,
+	remove:    client.Clusters.Delete,
+	tasks:     client.Clusters.Tasks,
 }
 
 // clusterChoices are the values that only some clusters have.
@@ -73,7 +74,7 @@ func printCluster(ctx context.Context, out *printer, api *client.Client, c *type
 		k = assumedKind(string(c.Type))
 	}
 	var details []column[types.Cluster]
-	for _, d := range slices.Concat(clusters.details, clusterChoices) {
+	for _, d := range slices.Concat(clusters.details, clusters.forPeople, clusterChoices) {
 		if service := k.RoleIn(types.GroupService); d.title == "Etcd" && service != nil {
 			d.title = capitalized(service.Name)
 		}

@@ -174,6 +174,9 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	if spec.Egress, err = updatedEgress(types.Egress{}, egress); err != nil {
 		return err
 	}
+	if spec.Passwords, err = f.egress.passwords(s.prompt); err != nil {
+		return err
+	}
 	for _, name := range splitList(f.additionalSubnets) {
 		subnet, err := subnets.resolve(ctx, s, name)
 		if err != nil {

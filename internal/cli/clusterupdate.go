@@ -33,15 +33,19 @@ restart. A new flavor replaces the nodes in the same order. If a node does not c
 cancel the task, the cluster returns to its previous settings and flavors. Data disks grow while
 they are in use, and never shrink.
 
-Certificates, proxies and registry mirrors add to those of the deployment. An empty value removes one.`
+Certificates, proxies, mirrors, passwords and DNS add to those of the deployment. An empty value removes one.`
 	c.Example = `  pleiad cluster update db --data-disk-size 100 --data-disk-limit 500
   pleiad cluster update db --vm-flavor large --set sharedBuffersMb=2048
   pleiad cluster update demo --set maxPods=200 --set 'apiServerFlags=--event-ttl=24h --profiling=false'
   pleiad cluster update demo --upgrade-window 'Sat,Sun 02:00-06:00 Europe/Berlin'
-  pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example`
+  pleiad cluster update demo --trust-bundle registry.pem --registry-mirror docker.io=https://mirror.example
+  pleiad cluster update demo --password-file ci@registry.example=token.txt`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.find(ctx, s, args[0])
 		if err != nil {
+			return err
+		}
+		if f.spec.Passwords, err = f.egress.passwords(s.prompt); err != nil {
 			return err
 		}
 		if err := f.parse(c, found); err != nil {
@@ -96,7 +100,8 @@ func (f *updateFlags) parse(c *cobra.Command, cl *types.Cluster) (err error) {
 	if c.Flags().Changed("data-disk-size") && spec.DataDiskGB < 1 {
 		return usagef("--data-disk-size must be at least 1 (was %d)", spec.DataDiskGB)
 	}
-	if !f.changesNodes() && spec.UpgradeWindow == nil && spec.Egress == (types.EgressUpdate{}) {
+	changesOutbound := spec.Egress != (types.EgressUpdate{}) || len(spec.Passwords) > 0
+	if !f.changesNodes() && spec.UpgradeWindow == nil && !changesOutbound {
 		return usagef("nothing to change: use at least one flag, such as --set or --trust-bundle")
 	}
 	return nil

@@ -46,7 +46,7 @@ var deployments = resource[types.Deployment, client.Deployments]{
 	}, egressColumns(func(d types.Deployment) types.Egress { return d.Egress }), []column[types.Deployment]{
 		{"Separate tenants", func(d types.Deployment) string { return strconv.FormatBool(d.SeparateTenants) }},
 	}),
-	forPeople: []column[types.Deployment]{
+	forPeople: append([]column[types.Deployment]{
 		{"Creator owns", func(d types.Deployment) string { return strconv.FormatBool(d.CreatorOwns != nil && *d.CreatorOwns) }},
 		{"Address limit", func(d types.Deployment) string { return d.AddressLimit }},
 		{"CPU overcommit", func(d types.Deployment) string {
@@ -54,7 +54,7 @@ var deployments = resource[types.Deployment, client.Deployments]{
 		}},
 		{"Webhook networks", func(d types.Deployment) string { return strings.Join(d.WebhookNetworks, ",") }},
 		{"Webhook proxy hosts", func(d types.Deployment) string { return strings.Join(d.WebhookProxyHosts, ",") }},
-	},
+	}, companyColumns(func(d types.Deployment) types.Egress { return d.Egress }, func(d types.Deployment) []string { return d.PasswordsFor })...),
 	list: all(client.Deployments.List),
 	get:  client.Deployments.Get,
 }
@@ -140,11 +140,12 @@ func deploymentUpdate(s *session) *cobra.Command {
 	var webhookNetworks, webhookProxyHosts string
 	c := &cobra.Command{
 		Use: "update [ID]", Short: "Change the settings of the installation", Args: args(0, 1),
-		Long: `Change the certificates that the nodes of all clusters trust, their proxy and their
-registry mirrors, and how VMs share hosts. Settings without a flag stay as they are. An empty
-value removes a setting.`,
+		Long: `Change the certificates that the nodes of all clusters trust, their proxy, registry mirrors,
+passwords, DNS and time servers, and how VMs share hosts. Settings without a flag stay as they
+are. An empty value removes a setting.`,
 		Example: `  pleiad deployment update --trust-bundle company.pem --https-proxy http://proxy.example:3128 --no-proxy .example,10.0.0.0/8
   pleiad deployment update --trust-bundle ''
+  pleiad deployment update --dns-zone corp.example=10.0.0.2 --ntp-servers time.corp.example
   pleiad deployment update --cpu-overcommit 8`,
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
@@ -180,6 +181,9 @@ value removes a setting.`,
 			spec.WebhookNetworks, egress = new(append([]string{}, splitList(webhookNetworks)...)), flags.update
 		}
 		if spec.Egress, err = egress(c, d.Egress); err != nil {
+			return err
+		}
+		if spec.Passwords, err = flags.passwords(s.prompt); err != nil {
 			return err
 		}
 		task, err := api.Deployments.Update(ctx, id, spec)

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -23,6 +24,8 @@ type egressFlags struct {
 	trustBundle           string
 	httpProxy, httpsProxy string
 	noProxy, mirrors      []string
+	passwordFiles         []string
+	dns                   dnsFlags
 }
 
 // add adds the flags to a command, under a heading in its help.
@@ -33,7 +36,9 @@ func (f *egressFlags) add(c *cobra.Command, heading string) {
 		fs.StringVar(&f.httpsProxy, "https-proxy", "", "`URL` of the proxy for HTTPS")
 		fs.StringSliceVar(&f.noProxy, "no-proxy", nil, "`HOSTS`, domains and networks that bypass the proxy, comma separated")
 		fs.StringArrayVar(&f.mirrors, "registry-mirror", nil, "`REGISTRY=URL` of a mirror, such as docker.io=https://mirror.example; may be repeated")
+		fs.StringArrayVar(&f.passwordFiles, "password-file", nil, "password of a registry, a mirror or a proxy as `USER@HOST=FILE`, or USER@HOST= to remove it; may be repeated")
 	})
+	f.dns.add(c)
 	must(c.MarkFlagFilename("trust-bundle"))
 	alias(c, "trust-bundle", "registry-ca-cert")
 }
@@ -41,7 +46,7 @@ func (f *egressFlags) add(c *cobra.Command, heading string) {
 // requiredUpdate returns the changes that the flags make to current. It fails if there are none.
 func (f *egressFlags) requiredUpdate(c *cobra.Command, current types.Egress) (types.EgressUpdate, error) {
 	u, err := f.update(c, current)
-	if err == nil && u == (types.EgressUpdate{}) {
+	if err == nil && u == (types.EgressUpdate{}) && len(f.passwordFiles) == 0 {
 		err = usagef("nothing to change: use at least one flag, such as --trust-bundle")
 	}
 	return u, err
@@ -77,9 +82,37 @@ func (f *egressFlags) update(c *cobra.Command, current types.Egress) (u types.Eg
 		}
 		u.RegistryMirrors = &mirrors
 	}
+	if err := f.dns.fill(c, &u); err != nil {
+		return u, err
+	}
 	// Validate on the client too, so that a password in a URL is never sent.
 	_, err = updatedEgress(current, u)
 	return u, err
+}
+
+// passwords reads the files of --password-file, and returns their content by USER@HOST.
+func (f *egressFlags) passwords(p *prompter) (map[string]string, error) {
+	passwords := map[string]string{}
+	for _, flag := range f.passwordFiles {
+		name, file, found := strings.Cut(flag, "=")
+		account, err := model.ParseAccount(name)
+		if err != nil || !found {
+			return nil, usagef("--password-file must be USER@HOST=FILE, such as ci@registry.example=token.txt")
+		}
+		if passwords[account.String()] = ""; file == "" {
+			continue
+		}
+		if file, err = userfile.Path("", file); err == nil {
+			passwords[account.String()], err = p.readSecret(file, "password-file", "")
+		}
+		if errors.Is(err, os.ErrNotExist) { // the name may be the password itself
+			return nil, usagef("--password-file: the file for %s does not exist; after the =, name a file that has the password", account)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return passwords, nil
 }
 
 // readTrustBundle returns the certificates of a file in PEM. Only an empty path means none, because

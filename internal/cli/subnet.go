@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
+	"github.com/pleiad/pleiad/internal/input/flagvalue"
 )
 
 var subnets = resource[types.Subnet, client.Subnets]{
@@ -47,6 +48,15 @@ var subnets = resource[types.Subnet, client.Subnets]{
 		{"Project", func(n types.Subnet) string { return n.ProjectID }},
 		{"Gateway host", func(n types.Subnet) string { return n.HostID }},
 		{"Filtered", func(n types.Subnet) string { return strconv.FormatBool(!n.Unfiltered) }},
+	},
+	forPeople: []column[types.Subnet]{
+		{"MTU", func(n types.Subnet) string {
+			if n.MTU == 0 {
+				return ""
+			}
+			return strconv.Itoa(n.MTU)
+		}},
+		{"Docker CIDR", func(n types.Subnet) string { return n.DockerCIDR }},
 	},
 	list:   all(client.Subnets.List),
 	get:    client.Subnets.Get,
@@ -112,6 +122,7 @@ that. Without them, VMs get their addresses by DHCP.`,
 	f.StringVarP(&portGroups, "portgroups", "p", "", "`NAMES` of networks on the hosts, comma separated")
 	f.StringVarP(&spec.Description, "description", "d", "", "`TEXT` that describes the subnet")
 	addAddressFlags(c, &spec.CIDR, &spec.Gateway, &dns, &addresses)
+	addNodeNetworkFlags(c, &spec.MTU, &spec.DockerCIDR)
 	flagGroup(c, "Isolation", func(f *pflag.FlagSet) {
 		f.StringVar(&s.scope.tenantName, "tenant", "", "`NAME` of the tenant that the subnet or its project belongs to")
 		f.StringVar(&s.scope.projectName, "project", "", "`NAME` of the project that the subnet belongs to")
@@ -149,8 +160,10 @@ func parseRange(text string) (start, end string, err error) { return notation.Pa
 
 func subnetUpdate(s *session) *cobra.Command {
 	var spec types.SubnetUpdateSpec
-	var dns, addresses string
-	c := subnets.objectCommand(s, "update", "Rename a subnet or add addresses to it", func(ctx context.Context, api *client.Client, args []string) error {
+	var dns, addresses, dockerCIDR string
+	var mtu int
+	c := subnets.objectCommand(s, "update", "Rename a subnet, add addresses to it, or change its MTU", nil)
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := subnets.resolve(ctx, s, args[0])
 		if err != nil {
 			return err
@@ -162,7 +175,13 @@ func subnetUpdate(s *session) *cobra.Command {
 		if spec.HostID, err = hosts.optionalID(ctx, s, spec.HostID); err != nil {
 			return err
 		}
-		if spec.CIDR == "" && spec.HostID == "" {
+		if c.Flags().Changed("mtu") {
+			spec.MTU = &mtu
+		}
+		if c.Flags().Changed("docker-cidr") {
+			spec.DockerCIDR = &dockerCIDR
+		}
+		if onlyName := spec.CIDR+spec.HostID == "" && spec.MTU == nil && spec.DockerCIDR == nil; onlyName {
 			if err := s.prompt.ask(question{flag: "name", prompt: "Subnet name", value: &spec.Name}); err != nil {
 				return err
 			}
@@ -174,14 +193,25 @@ func subnetUpdate(s *session) *cobra.Command {
 		return subnets.finish(ctx, s, task, found.Name)
 	})
 	c.Long = `Rename a subnet, or add addresses to a subnet without any. Clusters need addresses, and
-Photon's clients create subnets without them.`
+Photon's clients create subnets without them.
+
+A new MTU or range for Docker applies to the VMs and nodes that are created afterwards.`
 	c.Example = `  pleiad subnet update nodes --name pods
   pleiad subnet update nodes --cidr 10.0.0.0/24 --range 10.0.0.100-10.0.0.199`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "new `NAME` of the subnet")
 	c.Flags().StringVar(&spec.HostID, "host", "", "`ID|NAME` of the new gateway of a network that Pleiad has created")
 	hosts.completeFlag(s, c, "host")
 	addAddressFlags(c, &spec.CIDR, &spec.Gateway, &dns, &addresses)
+	addNodeNetworkFlags(c, &mtu, &dockerCIDR)
 	return c
+}
+
+func addNodeNetworkFlags(c *cobra.Command, mtu *int, dockerCIDR *string) {
+	flagGroup(c, "Inside VMs", func(f *pflag.FlagSet) {
+		f.IntVar(mtu, "mtu", 0, "`MTU` of the network, which flannel and Docker follow; 0 leaves it to the hosts")
+		f.StringVar(dockerCIDR, "docker-cidr", "", "`CIDR` for Docker's bridges, if your network uses 172.17.0.0/16 or the ranges after it")
+	})
+	flagvalue.Define(c.Flags(), "mtu", "count 0..9216")
 }
 
 // addAddressFlags adds the flags for the addresses of a subnet.

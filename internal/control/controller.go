@@ -54,6 +54,7 @@ import (
 	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/passwordcheck"
 	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -98,6 +99,8 @@ type Config struct {
 	AuditMaxEntries int
 	// AuditExport gets this replica's audit entries. It is optional.
 	AuditExport io.Writer
+	// TryPasswords makes requests sign in at the registries and proxies whose passwords they set.
+	TryPasswords bool
 }
 
 // Peers downloads files from other replicas.
@@ -265,6 +268,10 @@ func New(cfg Config) *Controller {
 	warmPools := &warm.Service{Core: core, Writer: users}
 	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
 	access := &nodeaccess.Service{Core: core, Call: switchboard.Call}
+	settings := &deployment.Service{Base: base, Writer: users}
+	if cfg.TryPasswords {
+		settings.Dial, core.DialFromNode = passwordcheck.Directly, access.Dial
+	}
 	return &Controller{
 		Tenancy:    tenancy,
 		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
@@ -292,7 +299,7 @@ func New(cfg Config) *Controller {
 		Backups:    &backups.Service{Core: backupCore, Writer: users},
 		ChangeLogs: &changelogs.Service{Core: logs, Writer: users},
 		Buckets:    &buckets.Service{Registry: storage, Writer: users},
-		Deployment: &deployment.Service{Base: base, Writer: users},
+		Deployment: settings,
 		Observer:   observed,
 		Webhooks:   &webhooks.Service{Base: base, Writer: users, Sender: sender},
 		Nodes:      nodes,

@@ -19,7 +19,7 @@ func (c *Controller) Rehearse() Rehearsal {
 	cfg := c.config
 	cfg.Store, cfg.Logger, cfg.AuditExport = cfg.Store.Fork(), slog.New(slog.DiscardHandler), nil
 	cfg.Connectors = rehearsal.Offline(cfg.Connectors, cfg.Store)
-	cfg.Images, cfg.Peers = nil, nil
+	cfg.Images, cfg.Peers, cfg.TryPasswords = nil, nil, false
 	forked := New(cfg)
 	return Rehearsal{forked, cfg.Store, &rehearsal.World{Core: forked.Clusters.Core, Writer: forked.Clusters.Writer, Images: forked.Images}}
 }

@@ -23,3 +23,15 @@ func Domain(text string) (string, error) {
 	}
 	return name, nil
 }
+
+var dnsNamePattern = regexp.MustCompile(`^([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+
+// DNSName reads the name of a host or a zone, which can have a single label. It returns the name in
+// lower case, without a dot at either end.
+func DNSName(text string) (string, error) {
+	name := strings.Trim(strings.ToLower(strings.TrimSpace(text)), ".")
+	if len(name) > 253 || !dnsNamePattern.MatchString(name) {
+		return "", errors.New("must be a DNS name such as corp.example")
+	}
+	return name, nil
+}

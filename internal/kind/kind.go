@@ -126,6 +126,8 @@ type View struct {
 	Subnet *model.Subnet
 	// Egress is the outbound access of the nodes, merged from the deployment and the cluster.
 	Egress model.Egress
+	// Accounts have the passwords of registries and proxies, merged in the same way.
+	Accounts model.Accounts
 	// AddOnInputs are the inputs of the cluster's add-ons, by name.
 	AddOnInputs map[string]AddOnInput
 	// Secrets are the issued secrets, by Request.Name.
@@ -176,6 +178,11 @@ func (n Node) Address() netip.Addr {
 		}
 	}
 	return netip.Addr{}
+}
+
+// Outbound returns the outbound access of the nodes with its passwords.
+func (v View) Outbound() model.Outbound {
+	return model.Outbound{Egress: v.Egress, Accounts: v.Accounts}
 }
 
 // NodeNamed returns the node with this name, or nil.

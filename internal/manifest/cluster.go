@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -73,6 +74,7 @@ type Cluster struct {
 	DataDiskLimitGB *int                  `json:"dataDiskLimitGb,omitzero" file:"clears" input:"gigabytes 0..65536" doc:"Size up to which the data disks grow by themselves."`
 	UpgradeWindow   *string               `json:"upgradeWindow,omitzero" file:"clears" input:"text ..200" doc:"When it upgrades itself to the image of its type, such as Sat 02:00-06:00 UTC."`
 	BackupSchedule  *model.BackupSchedule `json:"backups,omitzero" doc:"Schedule of backups."`
+	Passwords       map[string]Secret     `json:"passwords,omitzero" file:"clears" doc:"All passwords of registries, mirrors and proxies, by USER@HOST."`
 	EtcdCluster     string                `json:"etcdCluster,omitzero" file:"fixed" ref:"Cluster" doc:"Cluster whose etcd nodes it uses."`
 	EndpointIP      string                `json:"endpointIp,omitzero" file:"fixed" doc:"Floating address of its API. Default: any free one."`
 	Cold            bool                  `json:"cold,omitzero" file:"instruction" doc:"Build the cluster even if a warm one fits."`
@@ -82,6 +84,8 @@ type Cluster struct {
 
 // Key implements Document.
 func (d *Cluster) Key() Key { return Key{Kind: KindCluster, In: d.Project, Name: d.Name} }
+
+func (d *Cluster) validate() error { return cmp.Or(d.Template.validate(), checkAccounts(d.Passwords)) }
 
 // WarmPool describes clusters or spare nodes that are kept ready.
 type WarmPool struct {

@@ -2,6 +2,8 @@ package manifest
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/input"
@@ -11,14 +13,15 @@ import (
 // Installation describes the settings of the deployment.
 type Installation struct {
 	Header
-	CPUOvercommit     *float64      `json:"cpuOvercommit,omitzero" file:"clears" doc:"Virtual CPUs for each CPU of the hosts."`
-	SeparateTenants   *bool         `json:"separateTenants,omitzero" doc:"Whether a host runs the containers of only one tenant at a time."`
-	CreatorOwns       *bool         `json:"creatorOwns,omitzero" doc:"Whether the creator of a cluster becomes its owner."`
-	AddressLimit      *string       `json:"addressLimit,omitzero" file:"clears" doc:"Address limit of new tenants."`
-	PrometheusURL     *string       `json:"prometheusUrl,omitzero" file:"clears" doc:"Prometheus that the web page links to."`
-	WebhookNetworks   []string      `json:"webhookNetworks,omitzero" file:"clears,unordered" doc:"Private addresses and ranges that webhooks may connect to."`
-	WebhookProxyHosts []string      `json:"webhookProxyHosts,omitzero" file:"clears,unordered" doc:"Names that webhooks pass to the proxy unresolved."`
-	Egress            *model.Egress `json:"egress,omitzero" file:"clears" doc:"Outbound access of all nodes."`
+	CPUOvercommit     *float64          `json:"cpuOvercommit,omitzero" file:"clears" doc:"Virtual CPUs for each CPU of the hosts."`
+	SeparateTenants   *bool             `json:"separateTenants,omitzero" doc:"Whether a host runs the containers of only one tenant at a time."`
+	CreatorOwns       *bool             `json:"creatorOwns,omitzero" doc:"Whether the creator of a cluster becomes its owner."`
+	AddressLimit      *string           `json:"addressLimit,omitzero" file:"clears" doc:"Address limit of new tenants."`
+	PrometheusURL     *string           `json:"prometheusUrl,omitzero" file:"clears" doc:"Prometheus that the web page links to."`
+	WebhookNetworks   []string          `json:"webhookNetworks,omitzero" file:"clears,unordered" doc:"Private addresses and ranges that webhooks may connect to."`
+	WebhookProxyHosts []string          `json:"webhookProxyHosts,omitzero" file:"clears,unordered" doc:"Names that webhooks pass to the proxy unresolved."`
+	Egress            *model.Egress     `json:"egress,omitzero" file:"clears" doc:"Outbound access of all nodes."`
+	Passwords         map[string]Secret `json:"passwords,omitzero" file:"clears" doc:"All passwords of registries, mirrors and proxies, by USER@HOST."`
 	Groups
 	Access
 }
@@ -26,7 +29,26 @@ type Installation struct {
 // Key implements Document.
 func (d *Installation) Key() Key { return Key{Kind: KindInstallation} }
 
-func (d *Installation) validate() error { return checkEgress(d.Egress) }
+func (d *Installation) validate() error {
+	return cmp.Or(checkEgress(d.Egress), checkAccounts(d.Passwords))
+}
+
+// checkAccounts gives the names of passwords the spelling that the server stores.
+func checkAccounts(passwords map[string]Secret) error {
+	for _, name := range slices.Sorted(maps.Keys(passwords)) {
+		a, err := model.ParseAccount(name)
+		if err != nil {
+			return err
+		}
+		secret := passwords[name]
+		delete(passwords, name)
+		if _, taken := passwords[a.String()]; taken {
+			return Errorf("passwords", "has %s twice", a).WithAction("remove one")
+		}
+		passwords[a.String()] = secret
+	}
+	return nil
+}
 
 // checkEgress must precede any comparison, which would show a password or a key that is there by mistake.
 func checkEgress(e *model.Egress) (err error) {
@@ -98,6 +120,8 @@ type Subnet struct {
 	Tenant      string   `json:"tenant,omitzero" file:"fixed" ref:"Tenant" doc:"The only tenant that can use it."`
 	Project     string   `json:"project,omitzero" file:"fixed" ref:"Project" doc:"The only TENANT/PROJECT that can use it."`
 	Unfiltered  *bool    `json:"unfiltered,omitzero" file:"fixed" doc:"Whether VMs may use any address."`
+	MTU         *int     `json:"mtu,omitzero" file:"clears" input:"count 0..9216" doc:"MTU of new VMs. Default: the host's network decides."`
+	DockerCIDR  *string  `json:"dockerCidr,omitzero" file:"clears" doc:"Addresses of Docker's bridges in new nodes."`
 	IsDefault   bool     `json:"default,omitzero" doc:"Make it its owner's default subnet."`
 }
 

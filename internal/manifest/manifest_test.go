@@ -16,7 +16,7 @@ import (
 // type in the document needs no further code. Any other must be listed here.
 func TestDocumentsCoverTheRequests(t *testing.T) {
 	const (
-		translated = "Kind Cost Limits Quota ResourceTicket Password URL Secret Egress PortGroups Autoscaling " +
+		translated = "Kind Cost Limits Quota ResourceTicket Password Passwords URL Secret Egress PortGroups Autoscaling " +
 			"AvailabilityZone ZoneID TenantID ProjectID HostID SubnetID AdditionalSubnetIDs ImageID SourceImageID EtcdClusterID " +
 			"VMFlavor Flavors Pools RoleCounts RoleFlavors AddOns AddOnValues AttachedDisks Affinities Environment UserData "
 		otherSpellings = "WorkerCount SlaveCount ControlPlaneCount EtcdCount ControlPlaneFlavor WorkerFlavor EtcdFlavor Networks "

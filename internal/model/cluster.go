@@ -94,7 +94,8 @@ type Cluster struct {
 	// AdditionalSubnetIDs are the subnets of the nodes' further interfaces.
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty"`
 	// Egress holds the cluster's own settings, in addition to the deployment's.
-	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+	Egress       Egress   `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+	PasswordsFor []string `json:"passwordsFor,omitempty" doc:"USER@HOST of each registry, mirror or proxy that has a password. No answer has the passwords."`
 	// AddOns are sorted so that each follows those that it requires.
 	AddOns []ClusterAddOn `json:"addOns,omitempty"`
 	// RetiredAddresses belonged to add-ons. They stay leased until no node's filter passes them.

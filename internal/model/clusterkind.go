@@ -27,7 +27,7 @@ type ClusterKind struct {
 	OwnSettings  []string         `json:"ownSettings,omitempty" doc:"Names of the settings that a copy of a cluster does not inherit."`
 	Actions      []ClusterAction  `json:"actions,omitempty"`
 	LoginRoles   []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,serviceCidr,sharedService,workloads"`
+	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,serviceCidr,sharedService,workloads"`
 	Example      string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
@@ -36,20 +36,21 @@ type KindFeature string
 
 // Values of KindFeature.
 const (
-	FeatureAddOns           KindFeature = "addOns"
-	FeatureAdvancedSettings KindFeature = "advancedSettings" // most clusters need no setting, so clients do not ask for them
-	FeatureAutoscaling      KindFeature = "autoscaling"
-	FeatureBackups          KindFeature = "backups"
-	FeatureCertificates     KindFeature = "certificates" // users connect with client certificates
-	FeatureConverged        KindFeature = "converged"    // the control plane can run workloads, or not
-	FeatureHardening        KindFeature = "hardening"
-	FeatureKubeconfig       KindFeature = "kubeconfig"
-	FeatureLabels           KindFeature = "labels"  // pools have labels and taints
-	FeatureMetrics          KindFeature = "metrics" // nodes send metrics to their project's monitoring store
-	FeaturePodCIDR          KindFeature = "podCidr"
-	FeatureServiceCIDR      KindFeature = "serviceCidr"
-	FeatureSharedService    KindFeature = "sharedService" // other clusters can use the service nodes
-	FeatureWorkloads        KindFeature = "workloads"     // the server can list them through Kubernetes' API
+	FeatureAddOns            KindFeature = "addOns"
+	FeatureAdvancedSettings  KindFeature = "advancedSettings" // most clusters need no setting, so clients do not ask for them
+	FeatureAutoscaling       KindFeature = "autoscaling"
+	FeatureBackups           KindFeature = "backups"
+	FeatureCertificates      KindFeature = "certificates" // users connect with client certificates
+	FeatureConverged         KindFeature = "converged"    // the control plane can run workloads, or not
+	FeatureHardening         KindFeature = "hardening"
+	FeatureKubeconfig        KindFeature = "kubeconfig"
+	FeatureLabels            KindFeature = "labels"  // pools have labels and taints
+	FeatureMetrics           KindFeature = "metrics" // nodes send metrics to their project's monitoring store
+	FeaturePodCIDR           KindFeature = "podCidr"
+	FeatureRegistryPasswords KindFeature = "registryPasswords" // nodes sign in at registries
+	FeatureServiceCIDR       KindFeature = "serviceCidr"
+	FeatureSharedService     KindFeature = "sharedService" // other clusters can use the service nodes
+	FeatureWorkloads         KindFeature = "workloads"     // the server can list them through Kubernetes' API
 )
 
 // Has reports whether the type has a feature.

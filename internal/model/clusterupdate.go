@@ -9,7 +9,8 @@ const (
 
 // ClusterUpdateSpec changes a cluster. Omitted fields keep their values.
 type ClusterUpdateSpec struct {
-	Egress EgressUpdate `json:"egress" required:"false"`
+	Egress    EgressUpdate      `json:"egress" required:"false"`
+	Passwords map[string]string `json:"passwords,omitempty" maxProperties:"40" doc:"Passwords of registries, mirrors and proxies by USER@HOST. An empty one removes that password. Others stay."`
 
 	Settings        map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Settings of the cluster's type. An empty value means the default."`
 	VMFlavor        string            `json:"vmFlavor,omitempty" maxLength:"255" doc:"Flavor of all nodes. Nodes of another flavor are replaced one at a time."`

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"crypto/x509"
 	"errors"
 	"net/url"
@@ -11,15 +12,20 @@ import (
 	"github.com/pleiad/pleiad/internal/input"
 )
 
-// Egress is the outbound access of nodes: additional certificate authorities, a proxy, and
-// registry mirrors. The deployment has settings for all clusters, and each cluster can add
-// its own.
+// Egress is the outbound access of nodes: additional certificate authorities, a proxy, registry
+// mirrors, DNS and time servers. The deployment has settings for all clusters, and each cluster can
+// add its own.
 type Egress struct {
 	// TrustBundle is normalised to PEM blocks without text between them.
 	TrustBundle string `json:"trustBundle,omitempty" doc:"PEM certificates that nodes and their container runtime trust, in addition to those of the node image. At most 50 certificates and 65536 bytes."`
 	// Proxy, if set on a cluster, completely replaces the deployment's proxy.
 	Proxy           Proxy            `json:"proxy,omitzero" doc:"Proxy of the nodes and their container runtime."`
 	RegistryMirrors []RegistryMirror `json:"registryMirrors,omitempty" maxItems:"20" doc:"Mirrors that are tried before the registry itself."`
+
+	DNSZones      map[string][]string `json:"dnsZones,omitempty" maxProperties:"20" doc:"DNS servers by the domain that they answer for. Each is an IP address with an optional port."`
+	DNSHosts      map[string][]string `json:"dnsHosts,omitempty" maxProperties:"100" doc:"Fixed IP addresses by host name."`
+	SearchDomains []string            `json:"searchDomains,omitempty" maxItems:"6" doc:"Domains in which nodes and containers look up short names."`
+	NTPServers    []string            `json:"ntpServers,omitempty" maxItems:"8" doc:"Time servers of nodes that are VMs."`
 }
 
 // Proxy is an HTTP proxy. A cluster that sets only NoProxy uses no proxy, not even the
@@ -42,6 +48,11 @@ type EgressUpdate struct {
 	TrustBundle     *string           `json:"trustBundle,omitempty" doc:"PEM certificates. They replace all present ones."`
 	Proxy           *Proxy            `json:"proxy,omitempty" doc:"The proxy. An empty object removes it."`
 	RegistryMirrors *[]RegistryMirror `json:"registryMirrors,omitempty" maxItems:"20" doc:"Registry mirrors. They replace all present ones."`
+
+	DNSZones      *map[string][]string `json:"dnsZones,omitempty" maxProperties:"20" doc:"DNS servers by domain. They replace all present ones."`
+	DNSHosts      *map[string][]string `json:"dnsHosts,omitempty" maxProperties:"100" doc:"IP addresses by host name. They replace all present ones."`
+	SearchDomains *[]string            `json:"searchDomains,omitempty" maxItems:"6" doc:"Search domains. They replace all present ones."`
+	NTPServers    *[]string            `json:"ntpServers,omitempty" maxItems:"8" doc:"Time servers. They replace all present ones."`
 }
 
 // Limits of an Egress. Text limits are not in the field tags, because an error about a tag
@@ -57,8 +68,11 @@ const (
 
 // IsZero reports whether nothing is set.
 func (e Egress) IsZero() bool {
-	return e.TrustBundle == "" && e.Proxy.IsZero() && len(e.RegistryMirrors) == 0
+	return e.TrustBundle == "" && e.Proxy.IsZero() && len(e.RegistryMirrors)+len(e.NTPServers) == 0 && !e.HasDNS()
 }
+
+// HasDNS reports whether there are zones, hosts or search domains.
+func (e Egress) HasDNS() bool { return len(e.DNSZones)+len(e.DNSHosts)+len(e.SearchDomains) > 0 }
 
 // IsZero reports whether nothing is set.
 func (p Proxy) IsZero() bool {
@@ -76,6 +90,8 @@ func (u EgressUpdate) Of(e Egress) (Egress, error) {
 	if u.RegistryMirrors != nil {
 		e.RegistryMirrors = *u.RegistryMirrors
 	}
+	e.DNSZones, e.DNSHosts = *cmp.Or(u.DNSZones, &e.DNSZones), *cmp.Or(u.DNSHosts, &e.DNSHosts)
+	e.SearchDomains, e.NTPServers = *cmp.Or(u.SearchDomains, &e.SearchDomains), *cmp.Or(u.NTPServers, &e.NTPServers)
 	return e.Checked()
 }
 
@@ -107,13 +123,15 @@ func (e Egress) Checked() (Egress, error) {
 				"egress.proxy.noProxy[%d] must be a host, a domain such as .example, an address or a network, of at most 253 characters", i)
 		}
 	}
-	e.RegistryMirrors, err = checkMirrors(e.RegistryMirrors)
-	return e, err
+	if e.RegistryMirrors, err = checkMirrors(e.RegistryMirrors); err != nil {
+		return e, err
+	}
+	return e.withCheckedNames()
 }
 
 // Over merges the cluster's settings e with the deployment's: the certificates of both, the
 // cluster's proxy if it has one, and the cluster's mirrors of a registry before the
-// deployment's.
+// deployment's. See namesOver for DNS and time.
 func (e Egress) Over(base Egress) Egress {
 	if base.IsZero() {
 		return e
@@ -121,7 +139,8 @@ func (e Egress) Over(base Egress) Egress {
 	if e.IsZero() {
 		return base
 	}
-	out := Egress{TrustBundle: base.TrustBundle + e.TrustBundle, Proxy: e.Proxy}
+	out := e.namesOver(base)
+	out.TrustBundle, out.Proxy = base.TrustBundle+e.TrustBundle, e.Proxy
 	if each, err := input.Certificates([]byte(out.TrustBundle)); err == nil {
 		out.TrustBundle = input.PEM(each)
 	}
@@ -183,8 +202,8 @@ func checkURL(field, s string) error {
 	u, err := url.Parse(s)
 	switch {
 	case strings.Contains(s, "@"):
-		return Errorf(CodeInvalidEntity, "%s must not contain a user and a password: every process on a node could read them", field).
-			WithAction("let the proxy or mirror authorise the nodes by their addresses")
+		return Errorf(CodeInvalidEntity, "%s must not contain a user and a password: everyone who can see the settings could read them", field).
+			WithAction("remove them, and set the password for USER@HOST apart from the URL; see /manual/operate/passwords on the server")
 	case input.Length(s) > maxURL:
 		return Errorf(CodeInvalidEntity, "%s has %d characters, at most %d are allowed", field, input.Length(s), maxURL)
 	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || !hostPattern.MatchString(u.Host):

@@ -284,6 +284,9 @@ type Subnet struct {
 	ProjectID  string `json:"projectId,omitempty" doc:"The only project that can use the subnet."`
 	HostID     string `json:"hostId,omitempty" doc:"Host that is the gateway, if Pleiad has created the subnet's network."`
 	Unfiltered bool   `json:"unfiltered,omitempty" doc:"Whether VMs may use any address, and nodes have no firewall."`
+
+	MTU        int    `json:"mtu,omitempty" doc:"MTU of new VMs. Without one, the host's network decides."`
+	DockerCIDR string `json:"dockerCidr,omitempty" doc:"Addresses of Docker's bridges in new nodes. Without them, Docker starts at 172.17.0.0/16."`
 }
 
 // SystemOwner is the owner of the subnets that all tenants share.
@@ -355,7 +358,8 @@ type Deployment struct {
 	Auth                  AuthInfo               `json:"auth"`
 	ClusterConfigurations []ClusterConfiguration `json:"clusterConfigurations"`
 	// Egress applies to the nodes of all clusters.
-	Egress Egress `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
+	Egress       Egress   `json:"egress,omitzero" doc:"Outbound access of the nodes of all clusters."`
+	PasswordsFor []string `json:"passwordsFor,omitempty" doc:"USER@HOST of each registry, mirror or proxy that has a password. No answer has the passwords."`
 
 	PrometheusURL   string        `json:"prometheusUrl,omitempty" doc:"Prometheus that the web page links to."`
 	SeparateTenants bool          `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time."`

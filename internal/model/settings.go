@@ -15,6 +15,9 @@ type SubnetUpdateSpec struct {
 	RangeStart string   `json:"lowIpStatic,omitempty"`
 	RangeEnd   string   `json:"highIpStatic,omitempty"`
 	HostID     string   `json:"hostId,omitempty" maxLength:"64" doc:"New gateway of a network that Pleiad has created."`
+
+	MTU        *int    `json:"mtu,omitempty" minimum:"0" maximum:"9216" doc:"MTU of new VMs, at least 1280. 0 removes it."`
+	DockerCIDR *string `json:"dockerCidr,omitempty" maxLength:"64" doc:"Addresses of Docker's bridges in new nodes. An empty value removes them."`
 }
 
 // PortGroup is a network on the hosts. Its id is its name.

@@ -18,7 +18,7 @@ func (v *VM) IsReadySpare() bool {
 func (v *VM) Likeness() string {
 	text := fmt.Sprint(v.SourceImageID, " ", v.Workload, " ", v.Reserved)
 	for _, n := range v.Networks {
-		text += fmt.Sprint(" ", n.SubnetID, " ", n.Prefix, " ", n.Gateway, n.DNS, n.Filtered)
+		text += fmt.Sprint(" ", n.SubnetID, " ", n.Prefix, " ", n.Gateway, n.DNS, n.Filtered, n.MTU, n.DockerCIDR)
 	}
 	return text
 }

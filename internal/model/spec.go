@@ -90,6 +90,9 @@ type SubnetCreateSpec struct {
 	ProjectID  string `json:"projectId,omitempty" maxLength:"64" doc:"Project that the subnet belongs to."`
 	HostID     string `json:"hostId,omitempty" maxLength:"64" doc:"Makes Pleiad create a network for the subnet, with this host as its gateway."`
 	Unfiltered bool   `json:"unfiltered,omitempty" doc:"Lets VMs use any address, and gives nodes no firewall."`
+
+	MTU        int    `json:"mtu,omitempty" minimum:"0" maximum:"9216" doc:"MTU of VMs, at least 1280. Default: the host's network decides."`
+	DockerCIDR string `json:"dockerCidr,omitempty" maxLength:"64" example:"198.18.0.0/16" doc:"Addresses of Docker's bridges in nodes, /12 to /22. Default: Docker's own."`
 }
 
 // ImageCreateSpec creates an image from a VM.
@@ -106,12 +109,13 @@ type ClusterConfigurationSpec struct {
 
 // DeploymentUpdateSpec changes settings of the deployment.
 type DeploymentUpdateSpec struct {
-	PrometheusURL     *string      `json:"prometheusUrl,omitempty" maxLength:"2048" doc:"Prometheus that the web page links to. Empty removes it. Unchanged if omitted."`
-	Egress            EgressUpdate `json:"egress" required:"false"`
-	SeparateTenants   *bool        `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
-	CPUOvercommit     *float64     `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted."`
-	WebhookProxyHosts *[]string    `json:"webhookProxyHosts,omitempty" doc:"Names, such as *.example.com, that webhooks pass to the HTTPS proxy unresolved. They replace all present ones. Unchanged if omitted."`
-	WebhookNetworks   *[]string    `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to, at most 100. They replace all present ones. Unchanged if omitted."`
+	PrometheusURL     *string           `json:"prometheusUrl,omitempty" maxLength:"2048" doc:"Prometheus that the web page links to. Empty removes it. Unchanged if omitted."`
+	Egress            EgressUpdate      `json:"egress" required:"false"`
+	Passwords         map[string]string `json:"passwords,omitempty" maxProperties:"40" doc:"Passwords of registries, mirrors and proxies by USER@HOST. An empty one removes that password. Others stay."`
+	SeparateTenants   *bool             `json:"separateTenants,omitempty" doc:"Whether a host runs the system containers of only one tenant at a time. Unchanged if omitted."`
+	CPUOvercommit     *float64          `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU of the hosts, 1 to 64. 0 returns to the default of 4. Unchanged if omitted."`
+	WebhookProxyHosts *[]string         `json:"webhookProxyHosts,omitempty" doc:"Names, such as *.example.com, that webhooks pass to the HTTPS proxy unresolved. They replace all present ones. Unchanged if omitted."`
+	WebhookNetworks   *[]string         `json:"webhookNetworks,omitempty" doc:"Private addresses and ranges that webhooks may connect to, at most 100. They replace all present ones. Unchanged if omitted."`
 
 	CreatorOwns  *bool   `json:"creatorOwns,omitempty" doc:"Whether the creator of a new cluster becomes its owner. Unchanged if omitted."`
 	AddressLimit *string `json:"addressLimit,omitempty" maxLength:"16" example:"25%" doc:"Address limit of new tenants: a percentage, a number, or none. Empty returns to the default of 50%. Unchanged if omitted."`
@@ -131,23 +135,24 @@ type ClusterCreateSpec struct {
 	SlaveBatchExpansionSize  int               `json:"slaveBatchExpansionSize,omitempty" deprecated:"true"`
 	ExtendedProperties       map[string]string `json:"extendedProperties,omitempty"`
 
-	Version            string `json:"version,omitempty" doc:"Version of the cluster's software. Default: the image's version."`
-	ImageID            string `json:"imageId,omitempty" doc:"Node image. Default: the image that the cluster type is enabled with."`
-	ControlPlaneCount  *int   `json:"controlPlaneCount,omitempty" doc:"Number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes. Default: that of the type's role, which is 1 for Kubernetes."`
-	ControlPlaneFlavor string `json:"masterVmFlavor,omitempty"`
-	EtcdCount          int    `json:"etcdCount,omitempty" minimum:"0" maximum:"9" doc:"Number of dedicated etcd nodes: 1, 3 or 5. Default: none, etcd runs on the control plane nodes."`
-	EtcdFlavor         string `json:"etcdVmFlavor,omitempty"`
-	EtcdClusterID      string `json:"etcdClusterId,omitempty" doc:"Cluster of the same project whose etcd nodes this cluster uses."`
-	Converged          *bool  `json:"converged,omitempty" doc:"Whether control plane nodes run workloads. Default: true if the type allows it and there are no workers."`
-	AntiAffinity       string `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role never share a host, and the request fails if there are too few hosts. Default: preferred."`
-	EndpointIP         string `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API. It must be an unused address of the subnet. Default: an address from the subnet's range."`
-	RestoreTime        string `json:"restoreTime,omitempty" maxLength:"64" doc:"With backupId: replay the change log up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
-	BackupID           string `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb, dataDiskGb, settings, roleCounts and the add-ons. Without workerCount, the cluster also gets its pools."`
-	WorkerFlavor       string `json:"workerVmFlavor,omitempty"`
-	DiskSizeGB         int    `json:"diskSizeGb,omitempty" minimum:"8" maximum:"65536" doc:"Size of each node's root disk, including nodes that are added later. Default: 8."`
-	PodCIDR            string `json:"podCidr,omitempty" example:"10.244.0.0/16"`
-	ServiceCIDR        string `json:"serviceCidr,omitempty" example:"10.96.0.0/12"`
-	Egress             Egress `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+	Version            string            `json:"version,omitempty" doc:"Version of the cluster's software. Default: the image's version."`
+	ImageID            string            `json:"imageId,omitempty" doc:"Node image. Default: the image that the cluster type is enabled with."`
+	ControlPlaneCount  *int              `json:"controlPlaneCount,omitempty" doc:"Number of control plane nodes: 1, 3 or 5, or any number up to 5 if etcd runs on other nodes. Default: that of the type's role, which is 1 for Kubernetes."`
+	ControlPlaneFlavor string            `json:"masterVmFlavor,omitempty"`
+	EtcdCount          int               `json:"etcdCount,omitempty" minimum:"0" maximum:"9" doc:"Number of dedicated etcd nodes: 1, 3 or 5. Default: none, etcd runs on the control plane nodes."`
+	EtcdFlavor         string            `json:"etcdVmFlavor,omitempty"`
+	EtcdClusterID      string            `json:"etcdClusterId,omitempty" doc:"Cluster of the same project whose etcd nodes this cluster uses."`
+	Converged          *bool             `json:"converged,omitempty" doc:"Whether control plane nodes run workloads. Default: true if the type allows it and there are no workers."`
+	AntiAffinity       string            `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role never share a host, and the request fails if there are too few hosts. Default: preferred."`
+	EndpointIP         string            `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API. It must be an unused address of the subnet. Default: an address from the subnet's range."`
+	RestoreTime        string            `json:"restoreTime,omitempty" maxLength:"64" doc:"With backupId: replay the change log up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
+	BackupID           string            `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb, dataDiskGb, settings, roleCounts and the add-ons. Without workerCount, the cluster also gets its pools."`
+	WorkerFlavor       string            `json:"workerVmFlavor,omitempty"`
+	DiskSizeGB         int               `json:"diskSizeGb,omitempty" minimum:"8" maximum:"65536" doc:"Size of each node's root disk, including nodes that are added later. Default: 8."`
+	PodCIDR            string            `json:"podCidr,omitempty" example:"10.244.0.0/16"`
+	ServiceCIDR        string            `json:"serviceCidr,omitempty" example:"10.96.0.0/12"`
+	Egress             Egress            `json:"egress,omitzero" doc:"Outbound access of the nodes, in addition to the deployment's settings."`
+	Passwords          map[string]string `json:"passwords,omitempty" maxProperties:"40" doc:"Passwords of registries, mirrors and proxies by USER@HOST."`
 
 	AdditionalSubnetIDs []string `json:"additionalSubnetIds,omitempty" maxItems:"7" doc:"Subnets in which each node gets a further interface, without a default route."`
 

@@ -96,6 +96,9 @@ type VMNetwork struct {
 	DNS        []string `json:"dns,omitempty"`
 	Filtered   bool     `json:"filtered,omitempty" doc:"Whether the host should drop packets from addresses that are not the VM's."`
 	Floating   []string `json:"floating,omitempty" doc:"Further addresses that pass the filter. They move between VMs."`
+	// MTU and DockerCIDR are those that the subnet had when the VM was created.
+	MTU        int    `json:"mtu,omitempty"`
+	DockerCIDR string `json:"dockerCidr,omitempty" doc:"Addresses of Docker's bridges in a node."`
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

@@ -69,7 +69,7 @@ type Client struct {
 // fingerprint. A nil dial means a normal network connection.
 func NewClient(b bootstrap.Bootstrap, dial DialFunc) (*Client, error) {
 	if dial == nil {
-		dial = (&net.Dialer{Timeout: requestTimeout}).DialContext
+		dial = dialWithFallback(net.DefaultResolver, subnetResolvers(b.Network))
 	}
 	c := &Client{fingerprint: strings.ToLower(b.CAFingerprint), dial: dial, linking: make(chan struct{}, 1), calls: make(chan wire.Call, maxNewCalls)}
 	for _, u := range b.ControllerURLs {

@@ -60,6 +60,7 @@ func readInstance(read func(file string) ([]byte, error)) (bootstrap.Bootstrap, 
 type ethernet struct {
 	Match       struct{ MACAddress string }
 	Addresses   []netip.Prefix
+	MTU         int
 	Routes      []struct{ To, Via string }
 	Nameservers struct{ Addresses []string }
 }
@@ -77,7 +78,7 @@ func parseMetaData(metaData, networkConfig []byte) (bootstrap.Bootstrap, error) 
 	b := bootstrap.Bootstrap{Hostname: doc.Hostname}
 	for _, name := range slices.Sorted(maps.Keys(doc.Network.Ethernets)) {
 		e := doc.Network.Ethernets[name]
-		n := model.VMNetwork{MACAddress: e.Match.MACAddress, DNS: e.Nameservers.Addresses}
+		n := model.VMNetwork{MACAddress: e.Match.MACAddress, DNS: e.Nameservers.Addresses, MTU: e.MTU}
 		if len(e.Addresses) > 0 {
 			n.IPAddress, n.Prefix = e.Addresses[0].Addr().String(), e.Addresses[0].Bits()
 		}

@@ -139,6 +139,9 @@ func (n *network) setAddress(ctx context.Context, w model.VMNetwork) error {
 		{"ip", "link", "set", "dev", nic, "up"},
 		{"ip", "address", "replace", w.IPAddress + "/" + strconv.Itoa(w.Prefix), "broadcast", "+", "dev", nic},
 	}
+	if w.MTU != 0 {
+		commands[0] = append(commands[0], "mtu", strconv.Itoa(w.MTU))
+	}
 	if addr, err := netip.ParseAddr(w.IPAddress); err == nil && addr.Is6() {
 		commands[1] = []string{"ip", "address", "replace", w.IPAddress + "/" + strconv.Itoa(w.Prefix), "dev", nic}
 	}
@@ -183,6 +186,9 @@ func networkFile(w model.VMNetwork, routed bool) string {
 		b.WriteString("Kind=!bridge vlan bond macvlan ipvlan\n")
 	} else {
 		b.WriteString("Name=eth* en*\n")
+	}
+	if w.MTU != 0 {
+		fmt.Fprintf(&b, "\n[Link]\nMTUBytes=%d\n", w.MTU)
 	}
 	b.WriteString("\n[Network]\n")
 	if w.IPAddress != "" {

@@ -97,7 +97,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		Providers: &files.providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,
 		// Files without a record are deleted, so each installation has its own directory.
 		BackupDir: filepath.Join(o.DataDir, "backups", identity.control().ID), BackupLimit: int64(o.BackupLimitGB) << 30,
-		ChangesDir: filepath.Join(o.DataDir, "backups", "changes", identity.control().ID),
+		ChangesDir: filepath.Join(o.DataDir, "backups", "changes", identity.control().ID), TryPasswords: true,
 	})
 	writeToken := func(ctx context.Context) error {
 		return writeAdminToken(ctx, controller, filepath.Join(o.DataDir, localserver.TokenFile), name, o.Logger)

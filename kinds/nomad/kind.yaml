@@ -6,7 +6,7 @@ description: A light scheduler for containers and plain programs, with or withou
 backups: {format: tar}
 endpoint: {scheme: https, port: 4646, quorum: scripts/quorum.sh}
 words: {force: stops the node's tasks at once}
-egress: {runtime: docker.service, services: [nomad-client.service]}
+egress: {runtime: docker.service, services: [nomad-client.service], authFile: /etc/docker/auth.json}
 
 settings:
   - name: consul
@@ -90,7 +90,7 @@ roles:
       /etc/nomad.d/client.hcl: templates/client.hcl
       /etc/docker/daemon.json: templates/daemon.json
       /etc/consul.d/acl/token: *agent-token
-      /etc/nomad.d/resolv.conf: {text: "nameserver {{.Node.Address}}\n", when: .Settings.consul}
+      /etc/nomad.d/resolv.conf: {template: templates/resolv.conf, when: .Settings.consul}
       /etc/systemd/resolved.conf.d/consul.conf: {template: templates/resolved.conf, when: .Settings.consul}
     # These start while the servers elect a leader. Nomad looks for Docker only every 30 seconds,
     # so Docker is first. Consul would cache that its token does not exist yet, so it starts in join.

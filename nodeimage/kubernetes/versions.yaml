@@ -11,6 +11,7 @@ base:
     - ca-certificates
     - conntrack
     - dbus
+    - dnsmasq-base # for a company's DNS zones
     - e2fsprogs
     - ethtool
     - iproute2

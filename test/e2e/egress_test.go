@@ -96,6 +96,9 @@ type company struct {
 	host    netip.Addr
 	layer   []byte // the only layer of the images, with busybox
 
+	// account, if set, is what the registry and the proxy demand.
+	account atomic.Pointer[model.Account]
+
 	mu   sync.Mutex
 	seen []string // requests that the proxy received
 }
@@ -142,7 +145,7 @@ func newCompany(t *testing.T, b *box) *company {
 		t.Cleanup(func() { s.Close() })
 		return l.Addr().String()
 	}
-	secure := &http.Server{Handler: images, ErrorLog: quiet, TLSConfig: &tls.Config{
+	secure := &http.Server{Handler: c.guard(images), ErrorLog: quiet, TLSConfig: &tls.Config{
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.cert.Load(), nil }}}
 	secure.SetKeepAlivesEnabled(false) // each request sees the current certificate
 	c.address = listen(secure, func(l net.Listener) error { return secure.ServeTLS(l, "", "") })
@@ -154,11 +157,31 @@ func newCompany(t *testing.T, b *box) *company {
 // mirror returns the value of --registry-mirror that makes the registry a mirror of Docker Hub.
 func (c *company) mirror() string { return "docker.io=https://" + c.address }
 
+func (c *company) admits(authorization string) bool {
+	a := c.account.Load()
+	return a == nil || authorization == "Basic "+a.Encoded()
+}
+
+func (c *company) guard(registry http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !c.admits(r.Header.Get("Authorization")) {
+			w.Header().Set("WWW-Authenticate", `Basic realm="company"`)
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		registry.ServeHTTP(w, r)
+	}
+}
+
 // connect implements the proxy, which allows connections only to the registry.
 func (c *company) connect(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	c.seen = append(c.seen, r.Method+" "+r.Host)
 	c.mu.Unlock()
+	if !c.admits(r.Header.Get("Proxy-Authorization")) {
+		w.WriteHeader(http.StatusProxyAuthRequired)
+		return
+	}
 	if r.Method != http.MethodConnect || r.Host != registryName+":443" {
 		http.Error(w, "not here", http.StatusForbidden)
 		return

@@ -50,6 +50,7 @@ func rounds(directory *idptest.LDAP) []round {
 			web: []scenario{{"vms", testVMs}},
 			lab: []scenario{{"swarm", testSwarmBriefly}, {"company-network", testCompanyNetwork}},
 		},
+		{web: []scenario{{"company-services", testCompanyServices}}},
 		{web: []scenario{{"settings", testSettings}}, lab: []scenario{{"own-network", testOwnNetwork}}},
 		// Any cluster would take its spare nodes.
 		{web: []scenario{{"spares", testSpares}}},

@@ -46,7 +46,7 @@ var rooms = [][]string{
 	{"internal/kind/simulation"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki", "internal/retry"},
-	{"internal/idp", "internal/kubeconfig", "web"},
+	{"internal/idp", "internal/kubeconfig", "internal/passwordcheck", "web"},
 	{"internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/tofutest", "internal/atomicfile"},
 	{"internal/server/localserver"},
 	{"nodeimage/archive"},

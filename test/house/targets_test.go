@@ -92,7 +92,7 @@ func TestCheckChooses(t *testing.T) {
 		"low/scripts/embedded":   "targets: manual lint unit packages: ./high ./low scenarios: kinds:",
 		"web/src/page.tsx":       "targets: manual lint unit web-test packages: scenarios: kinds:",
 		"internal/node/step.sh":  "targets: manual lint unit scenario packages: ./test/released scenarios: installation kinds:",
-		"internal/kind/egress/a": "targets: manual lint unit scenario packages: ./test/released scenarios: installation company-network kinds:",
+		"internal/kind/egress/a": "targets: manual lint unit scenario packages: ./test/released scenarios: installation company-network company-services kinds:",
 		"examples/queue/join.sh": "targets: manual lint unit kind-life packages: ./kinds ./internal/cli ./internal/kind/declared ./nodeimage scenarios: kinds: examples/queue",
 	} {
 		t.Run(file, func(t *testing.T) {

@@ -27,8 +27,9 @@ func TestEveryKind(t *testing.T) {
 	s.byHand(s.client.Clusters.DeleteLogin(t.Context(), s.cluster().ID, "shop"))
 	s.edit("others.tf", "hunter3", "hunter4")
 	s.edit("others.tf", "hunter1", "hunter5")
+	s.edit("others.tf", "hunter6", "hunter7")
 	s.edit("others.tf", "size_gb    = 1", "size_gb = 2")
-	s.Apply("pleiad_webhook.chat must be replaced", "start the VM", "user_data: the new value has no effect", "2 added, 2 changed, 1 destroyed", "!hunter")
+	s.Apply("pleiad_webhook.chat must be replaced", "start the VM", "user_data: the new value has no effect", "2 added, 3 changed, 1 destroyed", "!hunter")
 	if state := s.Read("terraform.tfstate"); strings.Contains(state, "hunter") || !strings.Contains(state, vm.Networks[0].IPAddress) {
 		t.Errorf("got the following state, want the VM's address and no secret\n%s", state)
 	}

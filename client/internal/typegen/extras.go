@@ -19,7 +19,7 @@ var extras = []string{
 	"Code.Status",
 	"ConditionOf",
 	"Datastore.HostIDs",
-	"Egress.IsZero", "Proxy.IsZero",
+	"Egress.HasDNS", "Egress.IsZero", "Proxy.IsZero",
 	"Error.Error", "Error.Is", "Error.With", "Error.WithAction",
 	"Flavor.AllWarnings", "Meta.AllWarnings", "Warned",
 	"Host.Title",

@@ -41,6 +41,9 @@ func network(networks []model.VMNetwork) object {
 		if len(n.DNS) > 0 {
 			nic["nameservers"] = object{"addresses": n.DNS}
 		}
+		if n.MTU != 0 {
+			nic["mtu"] = n.MTU
+		}
 		name := fmt.Sprintf("eth%d", i)
 		nic["set-name"], ethernets[name] = name, nic
 	}

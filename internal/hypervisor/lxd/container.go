@@ -72,12 +72,13 @@ func networkConfig(networks []model.VMNetwork) string {
 	type ethernet struct {
 		DHCP4       bool         `json:"dhcp4"`
 		Addresses   []string     `json:"addresses,omitempty"`
+		MTU         int          `json:"mtu,omitempty"`
 		Gateway4    string       `json:"gateway4,omitempty"`
 		Nameservers *nameservers `json:"nameservers,omitempty"`
 	}
 	ethernets := map[string]ethernet{}
 	for i, n := range networks {
-		e := ethernet{DHCP4: n.IPAddress == ""}
+		e := ethernet{DHCP4: n.IPAddress == "", MTU: n.MTU}
 		if !e.DHCP4 {
 			e.Addresses = []string{fmt.Sprintf("%s/%d", n.IPAddress, n.Prefix)}
 			if i == 0 {

@@ -83,6 +83,9 @@ func (l *loader) checkKind() {
 	if s.Egress.Runtime != "" {
 		l.checkFormat("egress.runtime", s.Egress.Runtime, unitFormat)
 	}
+	if s.Egress.AuthFile != "" {
+		l.checkFormat("egress.authFile", s.Egress.AuthFile, pathFormat)
+	}
 	if o := s.Overlay; o != nil {
 		require(l, "overlay.port", o.Port, "4789")
 		if !isOverlayRange(o.Range) {

@@ -65,7 +65,7 @@ func (k *Kind) Describe() model.ClusterKind {
 	}
 	for feature, has := range map[model.KindFeature]bool{
 		model.FeatureBackups: k.control().Backup != nil, model.FeatureCertificates: s.Access.Credential == credentialCertificate,
-		model.FeatureConverged: s.Converged, model.FeaturePodCIDR: s.Overlay != nil,
+		model.FeatureConverged: s.Converged, model.FeaturePodCIDR: s.Overlay != nil, model.FeatureRegistryPasswords: s.Egress.AuthFile != "",
 		model.FeatureMetrics: s.firstRole(func(r *role) bool { return r.Metrics != nil }) != nil,
 	} {
 		if has {

@@ -72,7 +72,7 @@ func (p *planner) rollOutEgress() []model.Condition {
 }
 
 // dockerHub is the only registry for which Docker supports mirrors.
-const dockerHub = "docker.io"
+const dockerHub = model.DockerHub
 
 // mirrors returns the mirrors that Docker supports. The deployment may have others for other
 // cluster types.

@@ -39,7 +39,7 @@ type scope struct {
 
 type clusterFacts struct {
 	Name, ID, Endpoint, URL, ReadURL, Subnet, PodCIDR string
-	DNS, Mirrors                                      []string
+	DNS, SearchDomains, Mirrors                       []string
 	Converged, Force                                  bool
 }
 
@@ -54,7 +54,8 @@ type nodeFacts struct {
 	Number, DiskMB, MemoryMB  int
 	Founder, Member, Gone     bool
 
-	features []string
+	features   []string
+	dockerCIDR string
 }
 
 // Has reports whether the node's kernel has a feature.
@@ -112,6 +113,7 @@ func (k *Kind) newScope(v *kind.View, failure *error) scope {
 	s := scope{kind: k, secrets: v.Secrets, failure: failure, Cluster: clusterFacts{
 		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.spec.Endpoint.url(endpoint), PodCIDR: c.PodCIDR,
 		Mirrors: mirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, ReadURL: k.spec.Endpoint.readURL(endpoint),
+		SearchDomains: v.Egress.SearchDomains,
 	}}
 	if v.Subnet != nil {
 		s.Cluster.Subnet, s.Cluster.DNS = v.Subnet.CIDR, v.Subnet.DNS

@@ -48,6 +48,8 @@ type egressSpec struct {
 	Runtime  string   `yaml:"runtime"`
 	Services []string `yaml:"services"`
 	Ready    *script  `yaml:"ready"`
+	// AuthFile is where nodes that run containers get the passwords of registries.
+	AuthFile string `yaml:"authFile"`
 }
 
 type overlaySpec struct {

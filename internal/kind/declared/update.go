@@ -51,7 +51,8 @@ func (c *cluster) updateFiles() map[*node]fileUpdate {
 }
 
 func filesStep(c *cluster, n *node, in scope) plan.Step {
-	return plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: append(c.certificateFiles(n), c.roleOf(n).files(in, false)...)}
+	r := c.roleOf(n)
+	return plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: slices.Concat(c.certificateFiles(n), r.files(in, false), authFiles(r, c.View))}
 }
 
 // rereadSteps returns the steps that apply a version of the files. They run again for another one.

@@ -15,7 +15,8 @@
 //   - If nothing was ever set, there are no steps. If all settings have been removed, the
 //     steps clean up the nodes that had some.
 //
-// Registry mirrors do not require a restart, so each kind configures them itself.
+// DNS and time servers require no restart, so all nodes get them at once. The same goes for registry
+// mirrors, which each kind configures itself.
 //
 // The package is pure: it creates steps of plans. It is safe for concurrent use if each
 // goroutine has its own nodes.
@@ -41,6 +42,8 @@ const (
 	StepFiles   = "egress-files" // write the certificates and the proxy
 	StepApply   = "egress"       // install them and restart the runtime
 	StepBack    = "egress-back"  // wait until the node works again
+	StepDNS     = "egress-dns"   // configure the node's resolver
+	StepTime    = "egress-time"  // configure its time servers
 	StepMirrors = "mirrors"      // configure the runtime's registry mirrors
 )
 
@@ -86,6 +89,8 @@ type Runtime struct {
 	ReadyScript string
 	// MaxRestarts is the number of nodes that may restart their runtime at the same time.
 	MaxRestarts int
+	// RegistryFiles, if set, returns the files from which the runtime reads accounts when it starts.
+	RegistryFiles func([]model.Account) []plan.File
 }
 
 // RollOut adds steps to the start of the nodes' plans. Do not pass nodes
@@ -93,7 +98,8 @@ type Runtime struct {
 // may restart its runtime now. RollOut returns a condition that shows how many nodes have the
 // current settings, or nothing if there were never any settings.
 func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*nodestate.State) bool) []model.Condition {
-	wanted, none := newSettings(steps(v, r)), v.Egress.TrustBundle == "" && v.Egress.Proxy.IsZero()
+	wanted := newSettings(steps(v, r, nodes))
+	none := v.Egress.TrustBundle == "" && v.Egress.Proxy.IsZero() && !r.needsPasswords(v)
 	told, busy := make([]settings, len(nodes)), 0
 	for i, n := range nodes {
 		told[i] = settingsOf(n, wanted)
@@ -101,7 +107,7 @@ func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*
 			busy++
 		}
 	}
-	current, total, activity := 0, 0, ""
+	current, total, activity, obstacle := 0, 0, "", ""
 	for i, n := range nodes {
 		has, gets, waits := told[i], wanted, false
 		switch {
@@ -115,17 +121,20 @@ func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*
 		default:
 			gets, waits = has, true
 		}
-		if len(gets.steps) > 0 {
+		added := slices.Concat(dnsSteps(v, n), timeSteps(v, n), gets.steps)
+		if len(added) > 0 {
 			p := n.Plan
-			p.Steps = slices.Concat(gets.steps, p.Steps)
+			p.Steps = slices.Concat(added, p.Steps)
 			n.SetPlan(p)
 		}
-		if len(gets.steps) == 0 && !waits && !n.Planned(StepMirrors) {
+		if len(added) == 0 && !waits && !n.Planned(StepMirrors) {
 			continue
 		}
 		total++
 		switch {
-		case !waits && gets.doneBy(n) && (!n.Planned(StepMirrors) || n.Done(StepMirrors)):
+		case missingProgram(n) != "":
+			obstacle = "; the image of " + n.Spec.Name + " has no " + missingProgram(n)
+		case !waits && gets.doneBy(n) && doneIfPlanned(n, StepMirrors, StepDNS, StepTime):
 			current++
 		case activity == "" && !waits && n.Current() != nil:
 			activity = "; " + n.Activity("")
@@ -135,13 +144,20 @@ func RollOut(v kind.View, r Runtime, nodes []*nodestate.State, mayRestart func(*
 		return nil
 	}
 	c := nodestate.CountCondition(Condition, current, total, "nodes have the current certificates, proxy and mirrors")
-	c.Message += activity
+	c.Message += activity + obstacle
+	if obstacle != "" {
+		c.Action = "upgrade the cluster to a new image with 'pleiad cluster change-version CLUSTER --image-id IMAGE'"
+	}
 	return []model.Condition{c}
+}
+
+func doneIfPlanned(n *nodestate.State, ids ...string) bool {
+	return !slices.ContainsFunc(ids, func(id string) bool { return n.Planned(id) && !n.Done(id) })
 }
 
 // steps returns the steps for the current settings, which may be empty. Any change of these
 // steps, even of the first one's title, restarts the container runtimes of all nodes that have them.
-func steps(v kind.View, r Runtime) []plan.Step {
+func steps(v kind.View, r Runtime, nodes []*nodestate.State) []plan.Step {
 	var keep []string
 	var files []plan.File
 	for rest := []byte(v.Egress.TrustBundle); ; {
@@ -157,6 +173,9 @@ func steps(v kind.View, r Runtime) []plan.Step {
 	units, script := strings.Fields(r.Unit), applyScript
 	if r.Unit == "" || len(r.Services) > 0 {
 		units, script = append(units, slices.DeleteFunc(slices.Clone(r.Services), func(s string) bool { return s == r.Unit })...), refreshScript
+	}
+	if r.needsPasswords(v) || slices.ContainsFunc(nodes, hadPasswords) {
+		files, unit = append(files, r.passwordFiles(v)...), unit+"EnvironmentFile="+proxyPasswordFile+"\n"
 	}
 	for _, name := range units {
 		files = append(files, plan.File{Path: "/etc/systemd/system/" + name + ".d/50-pleiad-proxy.conf", Mode: "0644", Content: []byte(unit)})

@@ -206,7 +206,7 @@ func TestApplyScript(t *testing.T) {
 
 func TestServicesGetTheProxy(t *testing.T) {
 	for want, r := range map[string]Runtime{"": {}, "a.service b.service": {Unit: "a.service", Services: []string{"b.service", "a.service"}}} {
-		all := steps(cluster(model.Egress{Proxy: model.Proxy{HTTPProxy: "http://proxy"}}), r)
+		all := steps(cluster(model.Egress{Proxy: model.Proxy{HTTPProxy: "http://proxy"}}), r, nil)
 		argv, dropIns := all[1].Command.Argv, len(all[0].Files)-1
 		if argv[4] != want || !strings.Contains(argv[2], "try-restart") || dropIns != len(strings.Fields(want)) {
 			t.Errorf("got %d drop-ins and the command %q, want %q restarted only if they run", dropIns, argv, want)

@@ -20,8 +20,8 @@ func (Kind) Describe() model.ClusterKind {
 		Settings: kubesettings.All(), PoolSettings: kubesettings.PerPool(), OwnSettings: []string{kubesettings.APINames, kubesettings.Endpoint},
 		Features: []model.KindFeature{
 			model.FeatureAddOns, model.FeatureAdvancedSettings, model.FeatureAutoscaling, model.FeatureBackups, model.FeatureConverged, model.FeatureHardening,
-			model.FeatureKubeconfig, model.FeatureLabels, model.FeaturePodCIDR, model.FeatureServiceCIDR, model.FeatureSharedService,
-			model.FeatureWorkloads,
+			model.FeatureKubeconfig, model.FeatureLabels, model.FeaturePodCIDR, model.FeatureRegistryPasswords, model.FeatureServiceCIDR,
+			model.FeatureSharedService, model.FeatureWorkloads,
 		},
 		Example: "kubectl get nodes",
 	}

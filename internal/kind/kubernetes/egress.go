@@ -36,8 +36,25 @@ func rollOut(v kind.View, all nodeList) []model.Condition {
 		nodes = append(nodes, &n.State)
 	}
 	mayRestart := func(n *nodestate.State) bool { return n.Spec.Role == RoleWorker || control.MayRestartRuntime(n) }
-	runtime := egress.Runtime{Unit: "containerd.service", Local: []string{".svc", "." + clusterDomain}, MaxRestarts: max(1, len(nodes)/5)}
+	runtime := egress.Runtime{Unit: "containerd.service", Local: []string{".svc", "." + clusterDomain}, MaxRestarts: max(1, len(nodes)/5), RegistryFiles: registryFiles}
 	return egress.RollOut(v, runtime, nodes, mayRestart)
+}
+
+// registryFiles give containerd the accounts. Neither hosts.toml nor the kubelet can hold a password for a mirror,
+// so this uses registry.configs, which containerd plans to remove in 2.7. Images import only the folder in /run.
+func registryFiles(accounts []model.Account) []plan.File {
+	const (
+		path   = "/etc/containerd/passwords.toml"
+		dropIn = "[Service]\nExecStartPre=install -D --mode 0600 " + path + " /run/pleiad-node/containerd/passwords.toml\n"
+	)
+	config := []byte("version = 3\n")
+	for _, a := range accounts {
+		config = fmt.Appendf(config, "[plugins.\"io.containerd.cri.v1.images\".registry.configs.%q.auth]\nauth = %q\n", a.APIHost(), a.Encoded())
+	}
+	return []plan.File{
+		{Path: path, Mode: "0600", Content: config},
+		{Path: "/etc/systemd/system/containerd.service.d/60-pleiad-passwords.conf", Mode: "0644", Content: []byte(dropIn)},
+	}
 }
 
 // mirrorsMark is the first line of files written by Pleiad. Changing it would leave old

@@ -2,13 +2,17 @@ package kubernetes
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strings"
 	"text/template"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 //go:embed manifests/*.yaml
@@ -38,6 +42,9 @@ type systemValues struct {
 	EndpointURL  string
 	EndpointHost string
 	EndpointPort int
+	// Zones has each zone before those that contain it, because CoreDNS takes the first that matches.
+	Zones  []string
+	Egress model.Egress
 	// Resources replace the defaults of a workload, by its name, as JSON.
 	Resources map[string]string
 }
@@ -55,12 +62,16 @@ func newSystemValues(v *kind.View, img images) systemValues {
 		EndpointURL:  endpointURL(endpoint),
 		EndpointHost: endpoint.String(),
 		EndpointPort: apiPort,
+		Egress:       v.Egress,
+		Zones:        slices.SortedFunc(maps.Keys(v.Egress.DNSZones), longestFirst),
 	}
 	if v.Subnet != nil && len(v.Subnet.DNS) > 0 {
 		values.Upstream = strings.Join(v.Subnet.DNS, " ")
 	}
 	return values
 }
+
+func longestFirst(a, b string) int { return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a, b)) }
 
 // render returns the manifests of the network, kube-proxy, DNS and users' roles in one YAML stream.
 func (values systemValues) render() []byte {

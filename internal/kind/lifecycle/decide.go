@@ -29,7 +29,7 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 	settled := c.View.Cluster.State != model.ClusterCreating
 	for _, n := range c.All {
 		if n.Member && settled {
-			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepFiles, egress.StepApply, egress.StepBack)
+			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepDNS, egress.StepTime, egress.StepFiles, egress.StepApply, egress.StepBack)
 		}
 		n.watchDisks(settled && c.View.Cluster.Restore == nil)
 		n.Tell(&d)

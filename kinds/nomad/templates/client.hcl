@@ -2,6 +2,10 @@ client {
   enabled    = true
   node_class = {{json .Node.Pool}}
   cni_path   = "/usr/lib/cni"
+{{- with .Node.DockerRanges}}
+
+  bridge_network_subnet = {{json (index . 1)}}
+{{- end}}
 
   server_join {
     retry_join     = {{json .Nodes.server.Addresses}}
@@ -46,5 +50,9 @@ client {
 plugin "docker" {
   config {
     infra_image = "pleiad.local/pause:1"
+
+    auth {
+      config = "/etc/docker/auth.json"
+    }
   }
 }

@@ -1,6 +1,11 @@
 resource "pleiad_installation" "this" {
   cpu_overcommit = 2.1
-  egress         = { registry_mirrors = [{ registry = "docker.io", endpoints = ["https://mirror.example"] }] }
+  passwords      = { "ci@127.0.0.1:1" = "hunter6" }
+  egress = {
+    registry_mirrors = [{ registry = "docker.io", endpoints = ["https://mirror.example"] }]
+    dns_zones        = { "corp.example" = ["10.0.0.2"] }
+    ntp_servers      = ["time.corp.example"]
+  }
 }
 
 resource "pleiad_flavor" "disks" {

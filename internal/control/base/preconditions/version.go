@@ -62,6 +62,9 @@ func changeableInCluster(c *model.Cluster) []any {
 	if c.UpgradeWindow != "" {
 		values = append(values, c.UpgradeWindow)
 	}
+	if len(c.PasswordsFor) > 0 {
+		values = append(values, c.PasswordsFor)
+	}
 	for _, p := range append([]model.Pool{{NodeGroup: c.ControlPlane}, {NodeGroup: c.Service}}, c.Pools...) {
 		p.Numbers = nil // a repair changes them
 		if p.Autoscales() {

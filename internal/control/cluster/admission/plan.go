@@ -242,8 +242,14 @@ func (r *Request) chooseEgress(spec model.ClusterCreateSpec) (err error) {
 		own.TrustBundle += "\n" + ca
 		delete(r.cluster.ExtendedProperties, propertyRegistryCA) // it is shown as part of the trust bundle
 	}
-	r.cluster.Egress, err = own.Checked()
-	return err
+	if r.cluster.Egress, err = own.Checked(); err != nil {
+		return err
+	}
+	if r.Accounts, _, err = r.Accounts.With(spec.Passwords); err != nil {
+		return err
+	}
+	r.cluster.PasswordsFor = r.Accounts.Names()
+	return CheckAccounts(r.Store, kind.Describe(r.kind), r.cluster, r.Accounts)
 }
 
 func (r *Request) chooseSubnet(id string) (err error) {
@@ -314,6 +320,10 @@ func checkRanges(cl *model.Cluster, s *model.Subnet) error {
 					WithAction("choose another podCidr or serviceCidr")
 			}
 		}
+	}
+	if subnets.OverlapsDocker(s, cl.PodCIDR) {
+		return model.Errorf(model.CodeInvalidNetworkConfig, "podCidr (%s) overlaps %s, the dockerCidr of subnet %s", cl.PodCIDR, s.DockerCIDR, s.Name).
+			WithAction("choose another podCidr")
 	}
 	// The nodes' firewall does not let pods reach other machines in the cluster's own ranges.
 	for _, own := range ranges[1:] {

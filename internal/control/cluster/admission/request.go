@@ -13,6 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -28,6 +29,8 @@ type Request struct {
 	NodeCost quota.Set
 	// Disks are the data disks of the nodes.
 	Disks datadisks.Order
+	// Accounts are those of a new cluster at registries and proxies.
+	Accounts model.Accounts
 
 	kind    kind.Kind
 	project *model.Project
@@ -294,6 +297,11 @@ func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...s
 			return err
 		}
 	}
+	if len(r.Accounts) > 0 {
+		if err := deployment.PutAccounts(tx, cl.ID, r.Accounts); err != nil {
+			return err
+		}
+	}
 	return store.Projects.Put(tx, p)
 }
 
@@ -389,10 +397,11 @@ func networksOf(r *Request, onHost []string) (all []model.VMNetwork) {
 	for _, s := range append([]*model.Subnet{r.subnet}, r.additional...) {
 		all = append(all, model.VMNetwork{
 			SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, onHost), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
-			Filtered: !s.Unfiltered,
+			Filtered: !s.Unfiltered, MTU: s.MTU,
 		})
 	}
 	all[0].Gateway, all[0].DNS = r.subnet.Gateway, r.subnet.DNS // the cluster's traffic uses the first interface
+	all[0].DockerCIDR = r.subnet.DockerCIDR
 	return all
 }
 

@@ -60,7 +60,7 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
 	task.ProjectID, task.TenantID = projectID, p.TenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.Cost().String(), nil, s.Now())
-	task.Steps[0].Warnings = slices.Concat(warnings, admission.PropertyWarnings(r), s.Planner().BackupWarnings(k, cl))
+	task.Steps[0].Warnings = slices.Concat(warnings, admission.PropertyWarnings(r), admission.PasswordWarnings(r), s.Planner().BackupWarnings(k, cl))
 	cl.TaskID = task.ID
 	return task, r.Place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {

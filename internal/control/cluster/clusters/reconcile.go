@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"reflect"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -111,11 +111,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			wakeFor(v)
 		}
 	})
-	reconcile.Follow(w, store.Deployments, func(e store.Event[model.Deployment]) {
-		if e.New != nil && (e.Old == nil || !reflect.DeepEqual(e.Old.Egress, e.New.Egress)) {
-			reconcile.WakeAll(w, store.Clusters, func(c *model.Cluster) string { return c.ID })
-		}
-	})
+	deployment.WakeClustersOnOutbound(w)
 }
 
 // Reconcile carries out what the cluster's kind decides.
@@ -297,6 +293,7 @@ func (r *Reconciler) forget(tx *store.Tx, id string) error {
 		}),
 		store.Projects.Put(tx, p),
 		store.IgnoreNotFound(Secrets.Delete(tx, id)),
+		deployment.PutAccounts(tx, id, nil),
 		history.Forget(tx, id),
 		store.Clusters.Delete(tx, id))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/steady"
+	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -47,7 +48,8 @@ type Core struct {
 	VMs     *vms.Reconciler
 	Backups Backups
 	// AddOnInputs supplies the add-ons that depend on more than their own cluster, by name.
-	AddOnInputs map[string]func(*model.Cluster) (kind.AddOnInput, error)
+	AddOnInputs  map[string]func(*model.Cluster) (kind.AddOnInput, error)
+	DialFromNode updates.Dial
 }
 
 // Service carries out operations on clusters.

@@ -13,7 +13,7 @@ import (
 
 // Updater returns what changes the settings, flavors and data disks of clusters.
 func (c *Core) Updater() updates.Updater {
-	return updates.Updater{Planner: c.Planner(), Clusters: c}
+	return updates.Updater{Planner: c.Planner(), Clusters: c, Dial: c.DialFromNode}
 }
 
 // UpdateCluster changes a cluster's settings, flavors, data disks or outbound access.

@@ -30,13 +30,17 @@ var Secrets = store.NewCollection("cluster-secrets", store.Schema[clusterSecrets
 	ID: func(s *clusterSecrets) string { return s.ClusterID },
 })
 
-// Passwords returns the passwords and tokens of a cluster and of its logins.
+// Passwords returns the passwords and tokens of a cluster, of its logins and of its outbound access.
 func Passwords(r store.Reader, clusterID string) ([]string, error) {
+	all, err := deployment.OutboundPasswords(r, clusterID)
+	if err != nil {
+		return nil, err
+	}
 	s, err := Secrets.Get(r, clusterID)
 	if err != nil {
-		return nil, store.IgnoreNotFound(err)
+		return all, store.IgnoreNotFound(err)
 	}
-	all := slices.Collect(maps.Values(s.Passwords))
+	all = slices.AppendSeq(all, maps.Values(s.Passwords))
 	for _, secret := range s.Secrets {
 		if secret.Token != "" {
 			all = append(all, secret.Token)
@@ -88,12 +92,11 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 	if v.Subnet, err = store.Subnets.Get(c.Store, cl.SubnetID); err != nil {
 		return v, err
 	}
-	v.Egress = cl.Egress
-	if dep, err := store.Deployments.Get(c.Store, deployment.ID); err == nil {
-		v.Egress = cl.Egress.Over(dep.Egress)
-	} else if !errors.Is(err, store.ErrNotFound) {
+	outbound, err := deployment.OutboundOf(c.Store, cl)
+	if err != nil {
 		return v, err
 	}
+	v.Egress, v.Accounts = outbound.Egress, outbound.Accounts
 	if s, err := Secrets.Get(c.Store, cl.ID); err == nil {
 		v.Secrets, v.Passwords = s.Secrets, s.Passwords
 	} else if !errors.Is(err, store.ErrNotFound) {

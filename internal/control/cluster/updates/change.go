@@ -22,14 +22,13 @@ type change struct {
 	grows          bool
 	// previousPools are the pools whose labels, taints or settings change.
 	previousPools []model.Pool
+	// accounts are all that the cluster has afterwards, and newAccounts those that get a password.
+	accounts, newAccounts model.Accounts
 }
 
 // newChange applies a request to a copy of a cluster. The kind has yet to validate the result.
 func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateSpec) (c *change, err error) {
 	c = &change{kind: k, before: cl, after: cl.Clone()}
-	if c.after.Egress, err = spec.Egress.Of(cl.Egress); err != nil {
-		return nil, err
-	}
 	return c, cmp.Or(c.setSettings(spec.Settings), c.setPools(spec.Pools), c.setFlavors(spec), c.setDisks(spec), c.setUpgradeWindow(spec.UpgradeWindow))
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/sidetask"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -24,6 +25,8 @@ const (
 type Updater struct {
 	*admission.Planner
 	Clusters sidetask.Clusters
+	// Dial reaches the registries and proxies whose passwords are set. Without it, none is checked.
+	Dial Dial
 }
 
 // Start checks a request, reserves what it needs, and returns its task. Only new settings and flavors
@@ -41,6 +44,11 @@ func (u Updater) Start(ctx context.Context, w tasks.Writer, id string, spec mode
 	if task, err = u.newTask(planned); err != nil {
 		return nil, err
 	}
+	warnings, err := u.checkPasswords(ctx, planned)
+	if err != nil {
+		return nil, err
+	}
+	task.Steps[0].Warnings = append(task.Steps[0].Warnings, warnings...)
 	return task, w.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		c, err := u.plan(tx, id, spec)
 		if err != nil {
@@ -72,6 +80,9 @@ func (u Updater) plan(r store.Reader, id string, spec model.ClusterUpdateSpec) (
 	}
 	c, err := newChange(kind.Describe(k), cl, spec)
 	if err != nil {
+		return nil, err
+	}
+	if err := c.setOutbound(r, spec); err != nil {
 		return nil, err
 	}
 	if err := k.Validate(c.after, img.Node); err != nil || len(c.rolling) == 0 {
@@ -129,6 +140,9 @@ func (u Updater) newTask(c *change) (task *model.Task, err error) {
 
 func (u Updater) begin(tx *store.Tx, c *change, task *model.Task) error {
 	cl := c.after
+	if err := deployment.PutAccounts(tx, cl.ID, c.accounts); err != nil {
+		return err
+	}
 	if c.grows {
 		if err := datadisks.Grow(tx, u.Base, u.Ledger, cl); err != nil {
 			return err

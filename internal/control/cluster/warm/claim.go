@@ -33,6 +33,9 @@ func unique(cl *model.Cluster) string {
 	if cl.Type == model.Kubernetes && cl.Settings[model.SettingCNI] == model.NoCNI { // its nodes would never be Ready
 		return "the setting cni=none"
 	}
+	if len(cl.PasswordsFor) > 0 { // answers show the template of a pool
+		return "passwords"
+	}
 	for _, a := range cl.AddOns {
 		if a.Name == monitoring.AgentsAddOn || a.Name == monitoring.StoreAddOn { // it would connect clusters that go to different tenants
 			return "the add-on " + a.Name

@@ -120,8 +120,12 @@ func (s *Sender) route(r *http.Request) (*http.Transport, error) {
 	t := &http.Transport{DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeader, TLSHandshakeTimeout: s.timeout}
 	t.TLSClientConfig = &tls.Config{ServerName: host, RootCAs: roots(settings.Egress.TrustBundle), MinVersion: tls.VersionTLS12}
 	dialer := &net.Dialer{Timeout: dialTimeout}
+	outbound, err := deployment.Outbound(s.Store)
+	if err != nil {
+		return nil, err
+	}
 	// Only HTTPS uses the proxy: for plain HTTP, a proxy would look up the name itself.
-	config := httpproxy.Config{HTTPSProxy: settings.Egress.Proxy.HTTPSProxy, NoProxy: strings.Join(settings.Egress.Proxy.NoProxy, ",")}
+	config := httpproxy.Config{HTTPSProxy: outbound.SignedInProxy().HTTPSProxy, NoProxy: strings.Join(settings.Egress.Proxy.NoProxy, ",")}
 	proxy, err := config.ProxyFunc()(r.URL)
 	if err != nil {
 		return nil, fmt.Errorf("choose the proxy: %w", err)
@@ -142,7 +146,7 @@ func (s *Sender) route(r *http.Request) (*http.Transport, error) {
 	t.DialContext = dialer.DialContext
 	if proxy.Scheme == "https" { // the proxy's certificate has its own name
 		secure := &tls.Dialer{NetDialer: dialer, Config: &tls.Config{RootCAs: t.TLSClientConfig.RootCAs, MinVersion: tls.VersionTLS12}}
-		t.DialContext, proxy = secure.DialContext, &url.URL{Scheme: "http", Host: hostPort(proxy.Hostname(), proxy)}
+		t.DialContext, proxy = secure.DialContext, &url.URL{Scheme: "http", User: proxy.User, Host: hostPort(proxy.Hostname(), proxy)}
 	}
 	t.Proxy = http.ProxyURL(proxy)
 	t.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, _ *http.Request, answer *http.Response) error {

@@ -152,6 +152,9 @@ func TestSenderUsesTrustBundleAndProxy(t *testing.T) {
 			t.Errorf("the proxy got %s %s, want CONNECT %s", r.Method, r.Host, address)
 			return
 		}
+		if got, want := r.Header.Get("Proxy-Authorization"), "Basic "+(model.Account{User: "ci", Password: "p@ss"}).Encoded(); got != want {
+			t.Errorf("the proxy got the authorization %q, want %q", got, want)
+		}
 		tunnels.Add(1)
 		relay(t, w, address)
 	})
@@ -163,6 +166,7 @@ func TestSenderUsesTrustBundleAndProxy(t *testing.T) {
 	for _, proxy := range []*httptest.Server{httptest.NewServer(tunnel), httptest.NewTLSServer(tunnel)} {
 		t.Cleanup(proxy.Close)
 		tunnels.Store(0)
+		put(b, store.Secrets, &model.Secret{ID: "outbound-default", Values: map[string][]byte{"ci@" + model.HostOfURL(proxy.URL): []byte("p@ss")}})
 		egress.Proxy = model.Proxy{HTTPSProxy: proxy.URL}
 		b.allow(egress)
 		b.expect(url, "may not connect")

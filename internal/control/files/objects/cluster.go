@@ -93,6 +93,7 @@ func describeCluster(v View, cl *model.Cluster) *manifest.Cluster {
 	d.EtcdCluster = manifest.KeyAt(manifest.KindCluster, v.Path(manifest.KindCluster, cl.ProviderID)).Name
 	d.EndpointIP = cl.ExtendedProperties[admission.AddressProperty(kind.EndpointAddress)]
 	d.DiskFlavor, d.Access = cl.ControlPlane.DiskFlavor, manifest.AccessOf(cl.RoleBindings)
+	d.Passwords = describePasswords(d.Key(), cl.PasswordsFor)
 
 	k, _ := v.Describe(cl) // a cluster whose kind does not load can still move to another image
 	if k.Has(model.FeatureAddOns) {
@@ -147,7 +148,7 @@ func alignCluster(v View, cl *model.Cluster, want, have *manifest.Cluster) error
 	if want.BackupSchedule != nil && withDefaults(*want.BackupSchedule) == withDefaults(cl.BackupSchedule) {
 		have.BackupSchedule = want.BackupSchedule
 	}
-	return nil
+	return alignPasswords(v, EntityOf(manifest.KindCluster, cl.ID), want.Passwords, have.Passwords)
 }
 
 func withDefaults(s model.BackupSchedule) model.BackupSchedule {
@@ -189,6 +190,9 @@ func createCluster(v View, d *manifest.Cluster) (*Operation, error) {
 	}
 	if d.EtcdCluster != "" {
 		spec.EtcdClusterID = v.ID(manifest.KindCluster, d.Project+"/"+d.EtcdCluster)
+	}
+	for name, secret := range d.Passwords {
+		put(&spec.Passwords, name, secret.Value)
 	}
 	nodes := 0
 	for _, role := range k.Roles {

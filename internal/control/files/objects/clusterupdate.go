@@ -39,8 +39,8 @@ func (u clusterUpdate) nodes() int {
 
 func (u clusterUpdate) inPlace() *Operation {
 	spec, covered := manifest.CarryChanged[model.ClusterUpdateSpec](u.want, u.changed.Where(func(d model.Difference) bool { return d.Path[0] != "settings" }))
-	spec.Egress = egressUpdate(u.want.Egress)
-	return patch(spec).says("update the cluster").removing(covered, u.changed.In("egress"))
+	spec.Egress, spec.Passwords = egressUpdate(u.want.Egress), passwordChanges(u.want.Passwords, u.changed)
+	return patch(spec).says("update the cluster").removing(covered, u.changed.In("egress"), u.changed.In("passwords"))
 }
 
 // resume comes first for a cluster that has never worked, because that takes no other change.

@@ -22,6 +22,7 @@ func init() {
 		describe: func(_ View, dep *model.Deployment) *manifest.Installation {
 			d := manifest.Carry[manifest.Installation](dep)
 			d.CreatorOwns, d.SecurityGroups, d.Access = cmp.Or(dep.CreatorOwns, new(true)), dep.Auth.SecurityGroups, manifest.AccessOf(dep.RoleBindings)
+			d.Passwords = describePasswords(d.Key(), dep.PasswordsFor)
 			return d
 		},
 		align: alignInstallation,
@@ -30,15 +31,15 @@ func init() {
 		},
 		update: func(_ View, _ *model.Deployment, want *manifest.Installation, changed manifest.Differences) (*Operation, error) {
 			spec, covered := manifest.CarryChanged[model.DeploymentUpdateSpec](want, changed)
-			spec.Egress = egressUpdate(want.Egress)
-			return patch(spec).says("change the settings").removing(covered, changed.In("egress")), nil
+			spec.Egress, spec.Passwords = egressUpdate(want.Egress), passwordChanges(want.Passwords, changed)
+			return patch(spec).says("change the settings").removing(covered, changed.In("egress"), changed.In("passwords")), nil
 		},
 		remove: func(*model.Deployment, *manifest.Installation) *Operation { return nil },
 	}
 }
 
 // alignInstallation leaves invalid values for the operation to refuse.
-func alignInstallation(_ View, _ *model.Deployment, want, _ *manifest.Installation) error {
+func alignInstallation(v View, _ *model.Deployment, want, have *manifest.Installation) error {
 	if want.AddressLimit != nil {
 		want.AddressLimit = new(plainAddressLimit(*want.AddressLimit))
 	}
@@ -51,14 +52,7 @@ func alignInstallation(_ View, _ *model.Deployment, want, _ *manifest.Installati
 	if names, err := webhook.CheckProxyHosts(want.WebhookProxyHosts); err == nil && len(names) > 0 {
 		want.WebhookProxyHosts = names
 	}
-	return nil
-}
-
-func egressUpdate(e *model.Egress) model.EgressUpdate {
-	if e == nil {
-		return model.EgressUpdate{}
-	}
-	return model.EgressUpdate{TrustBundle: &e.TrustBundle, Proxy: &e.Proxy, RegistryMirrors: new(append([]model.RegistryMirror{}, e.RegistryMirrors...))}
+	return alignPasswords(v, EntityOf(manifest.KindInstallation, deployment.ID), want.Passwords, have.Passwords)
 }
 
 func init() {

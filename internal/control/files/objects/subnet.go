@@ -42,12 +42,12 @@ func createSubnet(v View, d *manifest.Subnet) (*Operation, error) {
 
 func updateSubnet(v View, n *model.Subnet, want *manifest.Subnet, changed manifest.Differences) (*Operation, error) {
 	spec, covered := manifest.CarryChanged[model.SubnetUpdateSpec](want, changed)
-	if spec.DNS == nil { // a new range replaces them
+	if spec.DNS == nil && n.CIDR == "" { // a new range replaces them
 		spec.DNS = n.DNS
 	}
 	return cmp.Or(
 		post("/set_portgroups", model.ResourceList[string]{Items: want.PortGroups}).says("set the port groups").removing(changed.In("portGroups")),
-		patch(spec).says("set the addresses").removing(covered),
+		patch(spec).says("change the settings").removing(covered),
 		patch(model.SubnetUpdateSpec{HostID: v.ID(manifest.KindHost, want.Host)}).says("move the gateway").removing(changed.In("host")),
 		post("/set_default", nil).says("make it the default").removing(changed.In("default")),
 	), nil

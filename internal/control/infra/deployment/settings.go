@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/passwordcheck"
 	"github.com/pleiad/pleiad/internal/quota"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/webhook"
@@ -20,10 +21,14 @@ import (
 // ID is the id of the one deployment.
 const ID = "default"
 
+var entity = model.Entity{ID: ID, Kind: "deployment"}
+
 // Service changes the settings of the deployment.
 type Service struct {
 	tasks.Base
 	tasks.Writer
+	// Dial reaches the registries and proxies whose passwords are set. Without it, none is checked.
+	Dial passwordcheck.Dial
 }
 
 // PauseSystem makes the API refuse changes, and stops what PauseBackgroundTasks stops. Tasks that
@@ -84,7 +89,13 @@ var linkPattern = regexp.MustCompile(`^https?://[\w.:\[\]-]+(/[\w.:~%-]+)*$`)
 // UpdateDeployment changes settings that apply to the nodes of all clusters. The clusters
 // apply them on their own; their conditions show the progress.
 func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpdateSpec) (*model.Task, error) {
-	return s.change(ctx, "UPDATE_DEPLOYMENT", func(d *model.Deployment) (err error) {
+	warnings, err := s.checkPasswords(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	task := s.CompletedTask("UPDATE_DEPLOYMENT", entity)
+	task.Steps[0].Warnings = warnings
+	return task, s.commit(ctx, task, func(tx *store.Tx, d *model.Deployment) (err error) {
 		if spec.PrometheusURL != nil {
 			d.PrometheusURL = strings.TrimRight(*spec.PrometheusURL, "/")
 			if d.PrometheusURL != "" && !linkPattern.MatchString(d.PrometheusURL) {
@@ -116,9 +127,25 @@ func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpd
 				return err
 			}
 		}
-		d.Egress, err = spec.Egress.Of(d.Egress)
-		return err
+		o, _, err := UpdatedOutbound(tx, ID, d.Egress, spec.Egress, spec.Passwords)
+		if err != nil {
+			return err
+		}
+		d.Egress, d.PasswordsFor = o.Egress, o.Accounts.Names()
+		return PutAccounts(tx, ID, o.Accounts)
 	})
+}
+
+func (s *Service) checkPasswords(ctx context.Context, spec model.DeploymentUpdateSpec) (warnings []model.Error, _ error) {
+	before, err := Outbound(s.Store)
+	if err != nil || s.Dial == nil {
+		return nil, err
+	}
+	after, set, err := UpdatedOutbound(s.Store, ID, before.Egress, spec.Egress, spec.Passwords)
+	if err != nil {
+		return nil, err
+	}
+	return passwordcheck.Try(ctx, s.Dial, after, set)
 }
 
 // checkAddressLimit returns the setting to store. An empty one means the default.
@@ -164,13 +191,17 @@ func (s *Service) SetImageDatastores(ctx context.Context, names []string) (*mode
 }
 
 func (s *Service) change(ctx context.Context, operation string, change func(*model.Deployment) error) (*model.Task, error) {
-	task := s.CompletedTask(operation, model.Entity{ID: ID, Kind: "deployment"})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
+	task := s.CompletedTask(operation, entity)
+	return task, s.commit(ctx, task, func(_ *store.Tx, d *model.Deployment) error { return change(d) })
+}
+
+func (s *Service) commit(ctx context.Context, task *model.Task, change func(*store.Tx, *model.Deployment) error) error {
+	return s.Update(ctx, func(tx *store.Tx) error {
 		d, err := store.Lookup(tx, store.Deployments, ID, model.CodeDeploymentNotFound)
 		if err != nil {
 			return err
 		}
-		if err := change(d); err != nil {
+		if err := change(tx, d); err != nil {
 			return err
 		}
 		return errors.Join(store.Deployments.Put(tx, d), store.Tasks.Put(tx, task))

@@ -40,6 +40,10 @@ func (s *Service) CreateSubnet(ctx context.Context, spec model.SubnetCreateSpec)
 		PortGroups: spec.PortGroups, CIDR: spec.CIDR, Gateway: spec.Gateway, DNS: spec.DNS,
 		RangeStart: spec.RangeStart, RangeEnd: spec.RangeEnd,
 		TenantID: spec.TenantID, ProjectID: spec.ProjectID, HostID: spec.HostID, Unfiltered: spec.Unfiltered,
+		MTU: spec.MTU, DockerCIDR: spec.DockerCIDR,
+	}
+	if err := checkOptions(n); err != nil {
+		return nil, err
 	}
 	task := s.CompletedTask(opCreate, model.Entity{ID: n.ID, Kind: "subnet"})
 	if n.HostID != "" {
@@ -137,11 +141,13 @@ func (s *Service) SetPortGroups(ctx context.Context, id string, portGroups []str
 	})
 }
 
-// UpdateSubnet changes the name or the gateway of a subnet, or gives it a range of addresses if it has none.
+// UpdateSubnet changes the name, the gateway, the MTU or the Docker range of a subnet, or
+// gives it a range of addresses if it has none.
 func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.SubnetUpdateSpec) (*model.Task, error) {
 	ranged := model.SubnetCreateSpec{CIDR: spec.CIDR, Gateway: spec.Gateway, DNS: spec.DNS, RangeStart: spec.RangeStart, RangeEnd: spec.RangeEnd}
 	addresses := spec.CIDR+spec.Gateway+spec.RangeStart+spec.RangeEnd != "" || len(spec.DNS) > 0
-	if spec.Name != "" || !addresses && spec.HostID == "" {
+	onlyName := !addresses && spec.HostID == "" && spec.MTU == nil && spec.DockerCIDR == nil
+	if spec.Name != "" || onlyName {
 		if err := model.ValidateName("name", spec.Name); err != nil {
 			return nil, err
 		}
@@ -153,8 +159,14 @@ func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.Subnet
 				return err
 			}
 		}
+		n.MTU, n.DockerCIDR = *cmp.Or(spec.MTU, &n.MTU), *cmp.Or(spec.DockerCIDR, &n.DockerCIDR)
+		if spec.DockerCIDR != nil {
+			if err := checkOverlays(s.Store, n); err != nil {
+				return err
+			}
+		}
 		if !addresses {
-			return nil
+			return checkOptions(n)
 		}
 		if n.CIDR != "" {
 			return model.Errorf(model.CodeInvalidNetworkConfig, "privateIpCidr of subnet %s is %s and cannot be changed", n.Name, n.CIDR).
@@ -165,7 +177,7 @@ func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.Subnet
 			return err
 		}
 		n.CIDR, n.Gateway, n.DNS, n.RangeStart, n.RangeEnd = ranged.CIDR, ranged.Gateway, ranged.DNS, ranged.RangeStart, ranged.RangeEnd
-		return s.checkNeighbors(tx, n)
+		return cmp.Or(checkOptions(n), s.checkNeighbors(tx, n))
 	})
 }
 

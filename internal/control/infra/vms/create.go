@@ -265,7 +265,7 @@ func (r *request) placed(p placement.Placement) *model.VM {
 	v.Networks = nil
 	for i, s := range r.subnets {
 		n := model.VMNetwork{SubnetID: s.ID, Network: ledger.SharedNetwork(r.node.Networks[i], host.Facts.Networks),
-			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered}
+			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered, MTU: s.MTU}
 		if prefix, err := netip.ParsePrefix(s.CIDR); err == nil {
 			n.Prefix = prefix.Bits()
 		}

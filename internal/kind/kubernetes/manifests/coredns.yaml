@@ -56,6 +56,18 @@ data:
             ttl 30
         }
         prometheus :9153
+        {{- with .Egress.DNSHosts}}
+        hosts {
+            {{- range $host, $addresses := .}}{{range $addresses}}
+            {{.}} {{$host}}
+            {{- end}}{{end}}
+            ttl 30
+            fallthrough
+        }
+        {{- end}}
+        {{- range .Zones}}
+        forward {{.}}{{range index $.Egress.DNSZones .}} {{.}}{{end}}
+        {{- end}}
         forward . {{.Upstream}} {
             max_concurrent 1000
         }

@@ -1,0 +1,87 @@
+package kvm
+
+import (
+	"encoding/binary"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// storageServers takes an address, and serves NFS and iSCSI there until the host ends.
+const storageServers = `mkdir -p /var/share /var/lib/nfs/ganesha /run/ganesha
+cat >/run/ganesha.conf <<END
+NFS_CORE_PARAM { Bind_addr = $1; Protocols = 4; Enable_RQUOTA = false; Enable_NLM = false; Enable_UDP = false; }
+NFSV4 { Graceless = true; Only_Numeric_Owners = true; }
+NFS_KRB5 { Active_krb5 = false; }
+EXPORT { Export_Id = 1; Path = /var/share; Pseudo = /share; Access_Type = RW; Squash = None; Protocols = 4; Filesystem_id = 1.1; FSAL { Name = VFS; } }
+END
+mount -t tmpfs share /var/share
+ganesha.nfsd -f /run/ganesha.conf -L /var/log/ganesha.log >/dev/null 2>&1
+truncate --size 8M /var/lun
+tgtd --iscsi portal=$1:3260 >/dev/null 2>&1
+timeout 60 sh -c 'until tgtadm --mode target --op new --tid 1 --targetname iqn.2027-01.test:lun; do sleep 0.2; done'
+tgtadm --mode logicalunit --op new --tid 1 --lun 1 --backing-store /var/lun
+tgtadm --mode target --op bind --tid 1 --initiator-address ALL`
+
+// TestCompanyServices tries the settings that have an effect only in a VM. It needs no control plane, so it
+// runs the programs that the kubelet would.
+func TestCompanyServices(t *testing.T) {
+	in := install(t, 226)
+	server := in.host.Address
+	in.register(t, "--address", in.host.Trust(t, in.shell(t, "pleiad host credentials ca")), "--fingerprint", in.host.Fingerprint)
+	in.host.Shell(t, storageServers, server)
+	serveTime(t, server)
+	in.shell(t, `pleiad subnet update nodes --mtu 1400
+		pleiad cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small --no-wait --dns-host files.corp.test=$1 --ntp-servers files.corp.test`, server)
+	node := func(t *testing.T, script string) string {
+		return in.shell(t, `pleiad node shell demo-master-0 -- sh -ec "$1"`, script)
+	}
+	await(t, "the node has a shell", func() bool { return in.shell(t, "pleiad node shell demo-master-0 -- echo up || true") == "up" })
+	node(t, "chmod a-x /usr/local/sbin/k8s-node-prep; systemctl stop kubelet") // leaves the CPUs to the test
+	await(t, "the clock is set", func() bool { return strings.Contains(node(t, "ls /run/systemd/timesync || true"), "synchronized") })
+
+	for _, c := range []struct{ name, onNode, onHost, want string }{
+		{name: "MTU", onNode: "cat /sys/class/net/e*/mtu", want: "1400"},
+		{name: "no port for NFS", onNode: "ss -Hlntu sport = :111"},
+		{name: "no shared iSCSI name", onNode: "cat /etc/iscsi/initiatorname.iscsi", want: "GenerateName=yes"},
+		{"NFS", "mount -t nfs files.corp.test:/share /mnt; echo monday >/mnt/file; umount /mnt", "cat /var/share/file", "monday"},
+		{"iSCSI", `iscsiadm --mode discovery --type sendtargets --portal files.corp.test --login >&2
+			timeout 120 sh -c 'until [ -e /dev/disk/by-path/*iscsi*lun-1 ]; do sleep 1; done'
+			echo tuesday | dd conv=fsync of=$(echo /dev/disk/by-path/*iscsi*lun-1)`, "head -c 7 /var/lun", "tuesday"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got := node(t, c.onNode)
+			if c.onHost != "" {
+				got = in.host.Shell(t, c.onHost)
+			}
+			if got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+	in.shell(t, "pleiad cluster delete demo")
+}
+
+// serveTime answers SNTP (RFC 4330). The package of a real server would replace this machine's time service.
+func serveTime(t *testing.T, address string) {
+	socket, err := net.ListenPacket("udp", address+":123")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var serving sync.WaitGroup
+	t.Cleanup(func() { _ = socket.Close(); serving.Wait() })
+	serving.Go(func() {
+		const version4Server, stratum, secondsBefore1970 = 0x24, 1, 2208988800
+		request := make([]byte, 48)
+		for _, from, err := socket.ReadFrom(request); err == nil; _, from, err = socket.ReadFrom(request) {
+			answer := [48]byte{version4Server, stratum}
+			copy(answer[24:], request[40:])
+			for _, offset := range []int{16, 32, 40} {
+				binary.BigEndian.PutUint32(answer[offset:], uint32(time.Now().Unix()+secondsBefore1970))
+			}
+			_, _ = socket.WriteTo(answer[:], from)
+		}
+	})
+}
