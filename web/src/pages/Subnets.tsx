@@ -101,6 +101,8 @@ function SubnetPage({ of: subnet }: { of: Subnet }) {
           [t.subnet.range, subnet.lowIpStatic && `${subnet.lowIpStatic} – ${subnet.highIpStatic}`],
           [t.subnet.gateway, subnet.gateway],
           [t.subnet.dns, subnet.dnsServerAddresses?.join(", ")],
+          [t.subnet.mtu, subnet.mtu],
+          [t.subnet.docker, subnet.dockerCidr],
           [t.host.networks, subnet.portGroups.names.join(", ")],
           ...commonFacts(subnet),
         ]}

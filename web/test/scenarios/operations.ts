@@ -132,6 +132,16 @@ export default [
         "https://a.example, https://b.example",
       );
 
+      await change(
+        "DNS and time",
+        { Zones: "Corp.Example 10.0.0.2\ncorp.example=10.0.0.3", NTP: "time.example" },
+        "corp.example 10.0.0.2 10.0.0.3",
+      );
+      await change("DNS and time", { Zones: "", NTP: "" }, "None");
+      const passwords = "Passwords of registries and proxies";
+      await change(passwords, { "User and host": "ci@127.0.0.1:1", Password: "hunter2" }, "ci@127.0.0.1:1");
+      await change(passwords, { "Remove ci": true }, "None");
+
       const { ca } = (await (await page.request.get("/v1/host-credentials")).json()) as { ca: string };
       const dialog = page.getByRole("dialog");
       await button(card(page, "Trusted CAs"), "Change").click();

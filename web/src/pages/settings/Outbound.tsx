@@ -5,33 +5,27 @@ import { certificatesOf, contentOf, withoutKey, words } from "../../input";
 import { t } from "../../text";
 import { Input, Textarea, type Values } from "../../ui/Form";
 import { toastError } from "../../ui/Toasts";
-import { changeSettings, Setting } from "./Setting";
+import { DNSAndTime } from "./DNSAndTime";
+import { Passwords } from "./Passwords";
+import { changeSettings, pairs, Setting } from "./Setting";
 
 const text = t.settings;
 
-export function Outbound({ egress }: { egress: Schema["Egress"] }) {
+export default function Outbound({
+  egress,
+  passwordsFor,
+}: {
+  egress: Schema["Egress"];
+  passwordsFor: string[];
+}) {
   return (
     <>
       <ProxySetting proxy={egress.proxy ?? {}} />
       <Mirrors mirrors={egress.registryMirrors ?? []} />
       <Authorities bundle={egress.trustBundle ?? ""} />
+      <Passwords accounts={passwordsFor} />
+      <DNSAndTime egress={egress} />
     </>
-  );
-}
-
-/** pairs lists the values that are set, and returns nothing if none is. */
-function pairs(all: [string, string | undefined][]) {
-  const set = all.filter(([, value]) => value);
-  if (set.length === 0) return undefined;
-  return (
-    <dl class="facts">
-      {set.map(([label, value]) => (
-        <div key={label}>
-          <dt>{label}</dt>
-          <dd>{value}</dd>
-        </div>
-      ))}
-    </dl>
   );
 }
 

@@ -35,3 +35,19 @@ export function Setting({ title, help, fields, send, children }: RenderableProps
     </Card>
   );
 }
+
+/** pairs lists the values that are set, and returns nothing if none is. */
+export function pairs(all: [string, string | undefined][]) {
+  const set = all.filter(([, value]) => value);
+  if (set.length === 0) return undefined;
+  return (
+    <dl class="facts">
+      {set.map(([label, value]) => (
+        <div key={label}>
+          <dt>{label}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}

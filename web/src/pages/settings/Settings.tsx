@@ -11,13 +11,14 @@ import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, type Values } from "../../ui/Form";
+import { lazy } from "../../ui/lazy";
 import { Loading, Page } from "../../ui/Page";
 import { ClusterTypes } from "./ClusterTypes";
-import { Outbound } from "./Outbound";
 import { SelfService } from "./SelfService";
 import { changeSettings, Setting } from "./Setting";
 
 const text = t.settings;
+const Outbound = lazy(() => import("./Outbound"));
 
 export const settingsPage: Destination = {
   ...text,
@@ -41,7 +42,7 @@ function Settings() {
         <ClusterTypes />
         <Overcommit deployment={deployment} />
         <SelfService deployment={deployment} />
-        <Outbound egress={deployment.egress ?? {}} />
+        <Outbound egress={deployment.egress ?? {}} passwordsFor={deployment.passwordsFor ?? []} />
         <Webhooks scope={{}} editable={canOnSystem("create")} />
         <WebhookNetworks
           networks={deployment.webhookNetworks?.join(", ")}

@@ -4,7 +4,7 @@ import { answer, api, on, type Schema } from "../../api/client";
 import { hosts, tenants, type Host, type Subnet } from "../../api/store";
 import { sentence } from "../../format";
 import { items, words } from "../../input";
-import { NameInput, optionsOf } from "../../parts/fields";
+import { NameInput, NumberInput, optionsOf } from "../../parts/fields";
 import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";
 import { final } from "../../ui/Final";
@@ -24,6 +24,7 @@ export function createSubnet(values: Values) {
     portGroups: values("network") ? { names: [values("network")] } : undefined,
     tenantId: values("tenant"),
     ...addressesFrom(values),
+    ...optionsFrom(values),
   };
   return api.POST("/v1/subnets", { body });
 }
@@ -101,6 +102,7 @@ function SpecFields({ spec, networks }: { spec: Spec; networks: string[] }) {
         />
       )}
       <AddressFields spec={spec} required={!spec.hostId} />
+      <OptionFields spec={spec} />
       {tenants.all.length > 0 && (
         <Select label={text.owner} name="tenant" options={[["", t.allTenants], ...optionsOf(tenants.all)]} />
       )}
@@ -142,6 +144,31 @@ function addressesFrom(values: Values) {
   };
 }
 
+function OptionFields({ spec }: { spec: Pick<Spec, "mtu" | "dockerCidr"> }) {
+  return (
+    <>
+      <NumberInput
+        label={text.mtu}
+        name="mtu"
+        min={1280}
+        max={9216}
+        initial={spec.mtu}
+        required={false}
+        hint={text.forNewVMs}
+      />
+      <Input
+        label={text.docker}
+        name="docker"
+        defaultValue={spec.dockerCidr}
+        placeholder="198.18.0.0/16"
+        hint={text.forNewVMs}
+      />
+    </>
+  );
+}
+
+const optionsFrom = (values: Values) => ({ mtu: Number(values("mtu")), dockerCidr: values("docker").trim() });
+
 export function ChangeSubnet({ subnet }: { subnet: Subnet }) {
   const networks = subnet.portGroups.names.join(", ");
   async function send(values: Values) {
@@ -150,7 +177,7 @@ export function ChangeSubnet({ subnet }: { subnet: Subnet }) {
       await api.POST("/v1/subnets/{id}/set_portgroups", { ...on(subnet), body: { items: names } });
     await api.PATCH("/v1/subnets/{id}", {
       ...on(subnet),
-      body: { name: values("name"), ...addressesFrom(values) },
+      body: { name: values("name"), ...addressesFrom(values), ...optionsFrom(values) },
     });
   }
   return (
@@ -170,11 +197,10 @@ export function ChangeSubnet({ subnet }: { subnet: Subnet }) {
           required
         />
       )}
-      {!subnet.privateIpCidr && (
-        <div class="columns">
-          <AddressFields spec={{}} />
-        </div>
-      )}
+      <div class="columns">
+        {!subnet.privateIpCidr && <AddressFields spec={{}} />}
+        <OptionFields spec={subnet} />
+      </div>
     </FormDialog>
   );
 }
