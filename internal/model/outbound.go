@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,14 +17,18 @@ const (
 	maxPassword = 8 << 10
 )
 
-// DockerHub is the name of Docker Hub in image names, and DockerHubAPI is the host that serves it.
+// Names of Docker Hub.
 const (
-	DockerHub    = "docker.io"
-	DockerHubAPI = "registry-1.docker.io"
+	DockerHub      = "docker.io"            // in image names
+	DockerHubAPI   = "registry-1.docker.io" // the host that serves it
+	DockerHubIndex = "index.docker.io"      // in the credentials of Docker's clients
 )
 
-// accountUser excludes the colon, which ends the user in HTTP's basic authentication.
-var accountUser = regexp.MustCompile(`^[^\s:\p{C}]{1,255}$`)
+// isAccountUser refuses the colon, which ends the user in HTTP's basic authentication.
+func isAccountUser(user string) bool {
+	refused := func(r rune) bool { return r == ':' || r == ' ' || !unicode.IsPrint(r) }
+	return user != "" && len(user) <= 255 && !strings.ContainsFunc(user, refused)
+}
 
 // Account is a user at a registry, a mirror or a proxy.
 type Account struct{ User, Host, Password string }
@@ -52,11 +55,11 @@ func ParseAccount(text string) (Account, error) {
 	at := strings.LastIndexByte(text, '@')
 	a := Account{User: text[:max(at, 0)], Host: strings.TrimSuffix(strings.ToLower(text[at+1:]), "/")}
 	a.Host = strings.TrimPrefix(strings.TrimPrefix(a.Host, "https://"), "http://")
-	if !accountUser.MatchString(a.User) || !hostPattern.MatchString(a.Host) || len(a.Host) > 255 {
+	if !isAccountUser(a.User) || !hostPattern.MatchString(a.Host) || len(a.Host) > 255 {
 		return Account{}, Errorf(CodeInvalidEntity, "passwords: each name must be USER@HOST, without a password or a path").
 			WithAction("write it like ci@registry.example:5000")
 	}
-	if a.Host == DockerHubAPI || a.Host == "index.docker.io" {
+	if a.Host == DockerHubAPI || a.Host == DockerHubIndex {
 		a.Host = DockerHub
 	}
 	return a, nil

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"net/netip"
 
-	"github.com/google/go-containerregistry/pkg/authn"
-
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -20,7 +18,7 @@ func authFiles(r *role, v *kind.View) []plan.File {
 	auths := map[string]map[string]string{}
 	for _, a := range v.Outbound().RegistryAccounts() {
 		if a.Host == model.DockerHub {
-			a.Host = authn.DefaultAuthKey // Docker's clients look for this name
+			a.Host = "https://" + model.DockerHubIndex + "/v1/" // Docker's clients look for this name
 		}
 		auths[a.Host] = map[string]string{"auth": a.Encoded()}
 	}
