@@ -166,10 +166,15 @@ type Part struct {
 	Size   int64
 }
 
+// UnknownSize is the size of a Part whose reader fails if it is incomplete.
+const UnknownSize = -1
+
 // VMSpec describes a VM to create.
 type VMSpec struct {
 	// ID is our ID, a UUID. Drivers derive the name on the host from it.
 	ID string
+	// GuestID replaces ID towards cloud-init, which would otherwise set up a copy again, with new SSH keys.
+	GuestID string
 	// Name is the host name in the VM. Hosts that support it also show it to the operator.
 	Name    string
 	ImageID string

@@ -36,6 +36,7 @@ func TestLXD(t *testing.T) {
 		t.Fatalf("got facts %+v, %v, want those of a host for virtual machines", facts, err)
 	}
 	t.Run("root disks grow and are exported", func(t *testing.T) { lxdTest{t, d, t.Context()}.rootDisks() })
+	t.Run("a copy has the root disk", func(t *testing.T) { lxdTest{t, d, t.Context()}.copied() })
 	t.Run("a node boots", func(t *testing.T) { lxdTest{t, d, t.Context()}.node(host, image) })
 }
 
@@ -80,6 +81,23 @@ func (t lxdTest) rootDisks() {
 		}
 		t.ok(t.d.DeleteVM(t.ctx, id))
 	}
+}
+
+func (t lxdTest) copied() {
+	before, after := filepath.Join(t.TempDir(), "before"), filepath.Join(t.TempDir(), "after")
+	disk, err := exec.CommandContext(t.ctx, "sh", "-ec", `qemu-img create -qf qcow2 "$0" 16M; qemu-io -c 'write -qP 7 1M 1M' "$0"; cat "$0"`, before).Output()
+	t.ok(err)
+	from := hypervisor.Instance{Host: t.d, Spec: hypervisor.VMSpec{Disks: []hypervisor.DiskAt{newLXDDisk()}}}
+	from.Spec.ID = t.create(disk, from.Spec)
+	to := hypervisor.Instance{Host: t.d, Spec: hypervisor.VMSpec{ID: uuid.NewString(), Name: "copy", Owner: "test", Disks: []hypervisor.DiskAt{newLXDDisk()}}}
+	t.ok(lxd.Connector{}.CopyVM(t.ctx, from, to))
+	t.ok(lxd.Connector{}.PurgeVM(t.ctx, from))
+	var exported bytes.Buffer
+	t.ok(t.d.ExportVM(t.ctx, to.Spec.ID, &exported))
+	t.ok(os.WriteFile(after, exported.Bytes(), 0o600))
+	t.ok(exec.CommandContext(t.ctx, "qemu-img", "compare", before, after).Run())
+	t.ok(t.d.StartVM(t.ctx, to.Spec.ID))
+	t.ok(lxd.Connector{}.PurgeVM(t.ctx, to))
 }
 
 func (t lxdTest) node(host lxdtest.Host, image string) {

@@ -3,6 +3,7 @@
 package cloudinit
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -16,7 +17,7 @@ type object = map[string]any
 // MetaData returns the VM's meta-data. It includes the network configuration, which is where
 // the VMware data source expects it.
 func MetaData(spec hypervisor.VMSpec) []byte {
-	doc := object{"instance-id": spec.ID, "local-hostname": spec.Name, "network": network(spec.Networks)}
+	doc := object{"instance-id": cmp.Or(spec.GuestID, spec.ID), "local-hostname": spec.Name, "network": network(spec.Networks)}
 	if len(spec.Environment) > 0 {
 		doc["environment"] = spec.Environment
 	}

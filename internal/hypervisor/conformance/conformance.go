@@ -29,6 +29,8 @@ type Fixture struct {
 	// Driver and Other are two sessions with the same host, like those of two
 	// installations or of two replicas.
 	Driver, Other hypervisor.Driver
+	// Copier is the connector of the sessions, if it can copy VMs.
+	Copier hypervisor.Copier
 	// Open opens an image that boots within a second. It must request its address by DHCP if
 	// the hypervisor reserves addresses, and print to the console its user data, GREETING
 	// from its environment, and "disk PATH seen N times before" for each disk.
@@ -102,6 +104,7 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"a VM has several network interfaces", severalNetworks},
 		{"large user data reaches the VM", largeUserData},
 		{"a VM can be exported as an image", imageOfVM},
+		{"a copy of a VM has its disks, and outlives it", vmCopied},
 		{"a resized VM keeps its disks", resize},
 		{"a running VM is measured", measured},
 		{"the console carries input and output", console},

@@ -2,7 +2,9 @@ package conformance
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -76,4 +78,49 @@ func disksCopied(s *suite) {
 	if s.Machines == nil && len(list) > 0 || s.Machines != nil && (len(list) != 2 || list[0].Serial == list[1].Serial) {
 		s.Errorf("got the disks with serial numbers %+v, want two different ones in a machine, and none in a container", list)
 	}
+}
+
+// vmCopied also copies the copy, whose disks a host may store in another way.
+func vmCopied(s *suite) {
+	if s.Copier == nil {
+		s.Skip("the driver cannot copy VMs")
+	}
+	instance := func(host hypervisor.Driver, network int) hypervisor.Instance {
+		spec := s.spec("traveller")
+		spec.Networks[0] = s.Network(network) // one host may refuse the same address twice
+		spec.Disks = []hypervisor.DiskAt{diskAt(s.disk("scratch")), diskAt(s.disk("more"))}
+		s.cleanUp(spec.ID)
+		return hypervisor.Instance{Host: host, Spec: spec}
+	}
+	boot := func(vm hypervisor.Instance, timesBefore int) {
+		s.ok(s.Driver.StartVM(s.ctx, vm.Spec.ID), "start")
+		seen := fmt.Sprintf("seen %d times before", timesBefore)
+		s.eventually("each disk is "+seen, func() bool {
+			console, err := s.Driver.ConsoleTail(s.ctx, vm.Spec.ID, 16<<10)
+			s.ok(err, "console")
+			return strings.Count(console, seen) >= len(vm.Spec.Disks)
+		})
+	}
+	from := instance(s.Driver, 0)
+	s.notFound(s.Copier.CopyVM(s.ctx, from, instance(s.Other, 1)), "copy a missing VM")
+	s.create(from.Spec)
+	boot(from, 0)
+	s.code(s.Copier.CopyVM(s.ctx, from, instance(s.Other, 1)), model.CodeHypervisorError, "copy a running VM")
+	for i, host := range []hypervisor.Driver{s.Other, s.Driver} {
+		to := instance(host, i+1)
+		to.Spec.ImageID = uuid.NewString()
+		s.ok(s.Driver.StopVM(s.ctx, from.Spec.ID, 0), "stop")
+		s.ok(s.Copier.CopyVM(s.ctx, from, to), "copy")
+		s.power(to.Spec.ID, hypervisor.Stopped)
+		s.ok(s.Copier.PurgeVM(s.ctx, from), "purge the original")
+		boot(to, i+1)
+		from = to
+	}
+	refused := instance(s.Other, 3)
+	refused.Spec.Networks[0].Network = "nowhere"
+	s.ok(s.Driver.StopVM(s.ctx, from.Spec.ID, 0), "stop")
+	if s.Copier.CopyVM(s.ctx, from, refused) == nil {
+		s.Error("got a copy on a missing network, want an error")
+	}
+	s.ok(s.Copier.PurgeVM(s.ctx, refused), "purge a failed copy")
 }

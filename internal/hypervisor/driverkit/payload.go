@@ -63,6 +63,10 @@ func (r *PartReader) Read(p []byte) (int, error) {
 		return 0, r.err
 	}
 	n, err := r.r.Read(p)
+	if r.left == hypervisor.UnknownSize {
+		r.err = err
+		return n, err
+	}
 	if r.left -= int64(n); r.left == 0 && err == nil {
 		_, err = r.r.Peek(1)
 	}

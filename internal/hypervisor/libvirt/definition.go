@@ -39,7 +39,7 @@ type record struct {
 
 // vmFiles has the paths of a VM's volumes.
 type vmFiles struct {
-	image, root, seed string
+	image, root, seed string   // a copy of a VM has no image
 	disks             []string // in the order of VMSpec.Disks
 }
 
@@ -88,8 +88,10 @@ func emulatedCPU() *libvirtxml.DomainCPU {
 // definition returns the domain of a VM.
 func definition(spec hypervisor.VMSpec, domainType string, files vmFiles, networks map[string]network) *libvirtxml.Domain {
 	root := virtioDisk(rootDevice, files.root, formatQCOW2)
-	root.BackingStore = &libvirtxml.DomainDiskBackingStore{
-		Format: &libvirtxml.DomainDiskFormat{Type: formatQCOW2}, Source: fileSource(files.image), BackingStore: root.BackingStore,
+	if files.image != "" {
+		root.BackingStore = &libvirtxml.DomainDiskBackingStore{
+			Format: &libvirtxml.DomainDiskFormat{Type: formatQCOW2}, Source: fileSource(files.image), BackingStore: root.BackingStore,
+		}
 	}
 	seed := virtioDisk(seedDevice, files.seed, formatRaw)
 	dom := machine(spec.ID, domainType, spec.Resources, root)

@@ -28,6 +28,7 @@ func TestConformance(t *testing.T) {
 		remote := l.target()
 		remote.Address, remote.Fingerprint = l.Trust(t, l.authority(t)), l.Fingerprint
 		return conformance.Fixture{
+			Copier: Connector{},
 			Echoes: true,
 			Driver: open(t, remote), Other: open(t, l.target()),
 			Open: payload(l.guest), Network: l.network, Datastore: "default", ExportFormat: formatQCOW2, Foreign: l.foreign,

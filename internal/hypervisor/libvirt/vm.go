@@ -25,6 +25,9 @@ const (
 	partExport = "export.qcow2"
 )
 
+// partDisk takes an index of VMSpec.Disks.
+func partDisk(i int) string { return fmt.Sprintf("disk%d.qcow2", i+1) }
+
 // changeVM is like change for a VM that must exist.
 func (d *Driver) changeVM(ctx context.Context, action, id string, timeout time.Duration, f func(*request, *domain) error) error {
 	return d.change(ctx, action, id, timeout, func(r *request) error {
@@ -41,7 +44,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (vm hyper
 	err = d.change(ctx, "create VM", spec.ID, changeTimeout, func(r *request) error {
 		dom, err := r.vm(spec.ID)
 		if errors.Is(err, hypervisor.ErrNotFound) {
-			dom, err = createVM(r, spec)
+			dom, err = createVM(r, spec, createFiles)
 		}
 		if err != nil {
 			return err
@@ -55,7 +58,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (vm hyper
 	return vm, err
 }
 
-func createVM(r *request, spec hypervisor.VMSpec) (*domain, error) {
+func createVM(r *request, spec hypervisor.VMSpec, makeFiles func(*request, hypervisor.VMSpec) (vmFiles, error)) (*domain, error) {
 	networks, err := r.networks()
 	if err != nil {
 		return nil, err
@@ -70,7 +73,7 @@ func createVM(r *request, spec hypervisor.VMSpec) (*domain, error) {
 		return nil, err
 	}
 	var ref rpc.Domain
-	files, err := createFiles(r, spec)
+	files, err := makeFiles(r, spec)
 	if err == nil {
 		ref, err = r.DomainDefineXML(toXML(definition(spec, accel.domainType, files, networks)))
 	}
@@ -93,23 +96,27 @@ func createFiles(r *request, spec hypervisor.VMSpec) (vmFiles, error) {
 	if err != nil {
 		return vmFiles{}, err
 	}
-	content, err := cloudinit.Seed(spec)
-	if err != nil {
-		return vmFiles{}, driverkit.Local(fmt.Errorf("create the seed of VM %s: %w", spec.ID, err))
-	}
-	seed, err := r.store(p, r.nameFor(ofVM, spec.ID, partSeed), bytes.NewReader(content))
+	seed, err := storeSeed(r, p, spec)
 	if err != nil {
 		return vmFiles{}, err
 	}
 	files := vmFiles{image: image.Key, root: root.Key, seed: seed.Key}
 	for i, disk := range spec.Disks {
-		v, err := r.createVolume(p, r.nameFor(ofVM, spec.ID, fmt.Sprintf("disk%d.qcow2", i+1)), formatQCOW2, disk.Size, "")
+		v, err := r.createVolume(p, r.nameFor(ofVM, spec.ID, partDisk(i)), formatQCOW2, disk.Size, "")
 		if err != nil {
 			return vmFiles{}, err
 		}
 		files.disks = append(files.disks, v.Key)
 	}
 	return files, nil
+}
+
+func storeSeed(r *request, p pool, spec hypervisor.VMSpec) (volume, error) {
+	content, err := cloudinit.Seed(spec)
+	if err != nil {
+		return volume{}, driverkit.Local(fmt.Errorf("create the seed of VM %s: %w", spec.ID, err))
+	}
+	return r.store(p, r.nameFor(ofVM, spec.ID, partSeed), bytes.NewReader(content))
 }
 
 // VM implements hypervisor.Driver. The addresses are the static ones, or else those that the

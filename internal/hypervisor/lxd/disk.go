@@ -265,7 +265,7 @@ const exportName = "pleiad-export"
 // ExportDisk implements hypervisor.Driver. LXD first writes a backup of the volume to a
 // file in its own directory.
 func (d *Driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
-	return d.call(ctx, "export disk "+id, moveTimeout, func(ctx context.Context) (err error) {
+	return d.call(ctx, "export disk "+id, moveTimeout, func(ctx context.Context) error {
 		pool, vol, err := findVolume(ctx, d.api, id)
 		if err != nil {
 			return err
@@ -273,18 +273,22 @@ func (d *Driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 		if vms := vmsOf(vol); len(vms) > 0 {
 			return errAttached(vms[0])
 		}
-		backup := volumePath(pool, vol.Name, "backups", exportName)
-		if err := deleteObject(ctx, d.api, backup); err != nil { // left by an interrupted call
-			return err
-		}
-		_, err = d.api.Do(ctx, http.MethodPost, volumePath(pool, vol.Name, "backups"), map[string]any{
-			"name": exportName, "expires_at": time.Now().Add(moveTimeout), "volume_only": true, "compression_algorithm": "none"})
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, deleteObject(ctx, d.api, backup)) }()
-		return copyFile(ctx, d.api, backup+"/export", w)
+		return exportVolume(ctx, d.api, pool, vol.Name, w)
 	})
+}
+
+func exportVolume(ctx context.Context, c *lxdapi.Client, pool, name string, w io.Writer) (err error) {
+	backup := volumePath(pool, name, "backups", exportName)
+	if err := deleteObject(ctx, c, backup); err != nil { // left by an interrupted call
+		return err
+	}
+	_, err = c.Do(ctx, http.MethodPost, volumePath(pool, name, "backups"), map[string]any{
+		"name": exportName, "expires_at": time.Now().Add(moveTimeout), "volume_only": true, "compression_algorithm": "none"})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, deleteObject(ctx, c, backup)) }()
+	return copyFile(ctx, c, backup+"/export", w)
 }
 
 // ImportDisk implements hypervisor.Driver. The imported volume has the configuration of the

@@ -69,10 +69,14 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 			}
 			unpack(ctx, d.api, imageType, image.ID, fingerprint)
 		}
-		alias := lxdapi.ImageAlias{Name: imageAlias(image.ID), Target: fingerprint, Type: imageType, Description: image.Name}
-		_, err = d.api.Do(ctx, http.MethodPost, lxdapi.Path("images", "aliases"), alias)
-		return err
+		return addAlias(ctx, d.api, imageType, image, fingerprint)
 	})
+}
+
+func addAlias(ctx context.Context, c *lxdapi.Client, imageType string, image hypervisor.Image, fingerprint string) error {
+	alias := lxdapi.ImageAlias{Name: imageAlias(image.ID), Target: fingerprint, Type: imageType, Description: image.Name}
+	_, err := c.Do(ctx, http.MethodPost, lxdapi.Path("images", "aliases"), alias)
+	return err
 }
 
 // findUpload finds content that was uploaded from the same file. It has no alias yet if its

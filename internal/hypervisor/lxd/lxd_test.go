@@ -65,6 +65,7 @@ func connect(t *testing.T, target hypervisor.Target) hypervisor.Driver {
 func fixture(t *testing.T, host lxdtest.Host, image lxdtest.Image, driver, other hypervisor.Driver) conformance.Fixture {
 	prefix := host.Config.Address.Masked().Addr().As4()
 	return conformance.Fixture{
+		Copier: lxd.Connector{},
 		Driver: driver, Other: other, Datastore: host.Pool,
 		Open: func() (hypervisor.Payload, error) { return payload(image), nil },
 		Network: func(i int) model.VMNetwork {

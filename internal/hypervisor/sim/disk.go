@@ -122,8 +122,9 @@ func (d *driver) DeleteDisk(ctx context.Context, id string) error {
 // mountDisks returns what a starting VM prints about its disks. It must be called with the lock held.
 func (h *Host) mountDisks(v *vm) (text string) {
 	for _, at := range v.spec.Disks {
-		text += fmt.Sprintf("sim: disk %s seen 0 times before\n", at.Path)
+		text += fmt.Sprintf("sim: disk %s seen %d times before\n", at.Path, v.boots)
 	}
+	v.boots++
 	for _, k := range h.visibleDisks() {
 		if path, attached := k.at[v.spec.ID]; attached {
 			text += fmt.Sprintf("sim: disk %s seen %d times before\n", path, k.seen)

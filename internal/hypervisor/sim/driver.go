@@ -176,28 +176,32 @@ func (d *driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 			view = v.view()
 			return nil
 		}
-		if err := checkSpec(d.host, spec); err != nil {
-			return err
-		}
-		if h.vms == nil {
-			h.vms = map[string]*vm{}
+		if !h.images[spec.ImageID] {
+			return h.errorf("image %s not found", spec.ImageID)
 		}
 		v := &vm{spec: spec, power: hypervisor.Stopped}
-		h.vms[spec.ID] = v
-		h.used = h.used.Add(sizeOf(spec))
 		view = v.view()
-		return nil
+		return addVM(h, v)
 	})
 	return view, err
+}
+
+// addVM must be called with the lock held.
+func addVM(h *Host, v *vm) error {
+	if err := checkSpec(h, v.spec); err != nil {
+		return err
+	}
+	if h.vms == nil {
+		h.vms = map[string]*vm{}
+	}
+	h.vms[v.spec.ID], h.used = v, h.used.Add(sizeOf(v.spec))
+	return nil
 }
 
 // checkSpec returns an error if the host cannot run the VM. It must be called with the lock held.
 func checkSpec(h *Host, spec hypervisor.VMSpec) error {
 	if !idPattern.MatchString(spec.ID) {
 		return h.errorf("invalid ID %q", spec.ID)
-	}
-	if !h.images[spec.ImageID] {
-		return h.errorf("image %s not found", spec.ImageID)
 	}
 	if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
 		return h.errorf("datastore %s not found", spec.Datastore)

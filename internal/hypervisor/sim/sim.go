@@ -178,6 +178,7 @@ type vm struct {
 	spec    hypervisor.VMSpec
 	power   hypervisor.PowerState
 	booted  time.Time
+	boots   int    // the only content of its own disks
 	stalled string // why the host has paused it
 	console string
 	disc    string             // the disc in its drive

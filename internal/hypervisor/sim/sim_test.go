@@ -35,6 +35,7 @@ func TestConformance(t *testing.T) {
 	host := fleet.AddHost("h", sim.DefaultFacts(8, 8<<30, 100<<30))
 	conformance.Run(t, func(t *testing.T) conformance.Fixture {
 		return conformance.Fixture{
+			Copier: fleet,
 			Echoes: true,
 			Driver: connect(t, fleet, "h"), Other: connect(t, fleet, "h"), Open: open, Datastore: "default",
 			Network: func(i int) model.VMNetwork {

@@ -94,8 +94,8 @@ func (c *creation) existing(ctx context.Context) (*instance, error) {
 	return v, nil
 }
 
-// prepare resolves the names in the spec, and changes nothing.
-func (c *creation) prepare(ctx context.Context) (err error) {
+// resolve resolves the names in the spec, and changes nothing.
+func (c *creation) resolve(ctx context.Context) (err error) {
 	if c.options, err = guestOptions(c.spec); err != nil {
 		return err
 	}
@@ -112,6 +112,14 @@ func (c *creation) prepare(ctx context.Context) (err error) {
 			return problem
 		}
 		c.networks = append(c.networks, network)
+	}
+	return nil
+}
+
+// prepare is like resolve, and also finds the image.
+func (c *creation) prepare(ctx context.Context) (err error) {
+	if err := c.resolve(ctx); err != nil {
+		return err
 	}
 	if c.image, _, err = (images{c.host}).lookUp(ctx, c.spec.ImageID); err == nil && c.image == nil {
 		return c.Errorf(model.CodeHypervisorError, "does not have image %s: its template was deleted, or is on a disconnected machine", c.spec.ImageID).
@@ -195,11 +203,7 @@ func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 			return nil, err
 		}
 	}
-	needs := []reference{c.datastore.Self}
-	for _, n := range c.networks {
-		needs = append(needs, n.ref)
-	}
-	machine, err := c.chooseMachine(c.resources, peers, needs...)
+	machine, err := c.chooseMachine(c.resources, peers, c.needs()...)
 	if err != nil {
 		return nil, err
 	}
@@ -209,6 +213,15 @@ func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 		}
 	}
 	return c.cloneTo(ctx, m, machine)
+}
+
+// needs returns what the VM's machine must have.
+func (c *creation) needs() []reference {
+	needs := []reference{c.datastore.Self}
+	for _, n := range c.networks {
+		needs = append(needs, n.ref)
+	}
+	return needs
 }
 
 func (c *creation) cloneTo(ctx context.Context, m mark, machine reference) (v *instance, err error) {
@@ -281,6 +294,11 @@ func (c *creation) configure(ctx context.Context, v *instance) error {
 			return err
 		}
 	}
+	return c.complete(ctx, v, hw)
+}
+
+// complete adds everything but disks to the changes in hw, and applies them.
+func (c *creation) complete(ctx context.Context, v *instance, hw *hardware) error {
 	for i, n := range c.networks {
 		switch backing, err := c.backingOf(ctx, n); {
 		case err != nil:

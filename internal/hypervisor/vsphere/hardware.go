@@ -153,17 +153,19 @@ func sized(c model.Capacity) types.VirtualMachineConfigSpec {
 	return types.VirtualMachineConfigSpec{NumCPUs: int32(divideUp(c.MilliCPU, 1000)), MemoryMB: 4 * divideUp(c.Memory, 4<<20)}
 }
 
-// emptyVM returns a VM with only a SCSI controller and, if diskSize is not 0, a new disk.
-func (h *host) emptyVM(m mark, ds mo.Datastore, diskSize int64) (types.VirtualMachineConfigSpec, error) {
+// emptyVM returns a VM with only a SCSI controller and a new disk for each size that is not 0.
+func (h *host) emptyVM(m mark, ds mo.Datastore, diskSizes ...int64) (types.VirtualMachineConfigSpec, error) {
 	controller := &types.ParaVirtualSCSIController{}
 	controller.SharedBus, controller.ScsiCtlrUnitNumber = types.VirtualSCSISharingNoSharing, scsiControllerUnit
 	hw := hardware{profile: h.profile()}
 	hw.add(controller)
 	var err error
-	if diskSize > 0 {
-		err = hw.addDisk(thinDisk(joinPath(ds, "")), diskSize)
-		controller.Device = nil // vSphere fills it in
+	for _, size := range diskSizes {
+		if size > 0 && err == nil {
+			err = hw.addDisk(thinDisk(joinPath(ds, "")), size)
+		}
 	}
+	controller.Device = nil // vSphere fills it in
 	return types.VirtualMachineConfigSpec{
 		Name: uniqueName(m.Name, m.ID), InstanceUuid: m.ID, ExtraConfig: m.options(),
 		// The vSphere CSI driver requires at least this version.

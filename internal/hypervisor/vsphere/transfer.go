@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -32,6 +31,8 @@ import (
 
 // leaseRenewal is well below the five minutes after which vSphere ends a silent lease.
 const leaseRenewal = 20 * time.Second
+
+const streamVMDK = "application/x-vnd.vmware-streamVmdk"
 
 // endpoint is a file or a disk that can be read or written over HTTPS.
 type endpoint struct {
@@ -92,6 +93,16 @@ func (e endpoint) do(ctx context.Context, method string, body io.Reader, size in
 	return res, nil
 }
 
+func (e endpoint) download(ctx context.Context, w io.Writer) error {
+	res, err := e.do(ctx, http.MethodGet, nil, 0)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	_, err = io.Copy(w, res.Body)
+	return err
+}
+
 // upload sends r. The pipe makes sure that nothing reads r after upload has returned.
 func (e endpoint) upload(ctx context.Context, method, contentType string, r io.Reader, size int64) error {
 	e.header.Set("Content-Type", contentType)
@@ -113,9 +124,9 @@ func (e endpoint) upload(ctx context.Context, method, contentType string, r io.R
 	return err
 }
 
-// transfer passes the first disk of a lease to f, and keeps the lease alive meanwhile. If f
+// transfer passes the disks of a lease to f, and keeps the lease alive meanwhile. If f
 // fails, it aborts the lease, which deletes a VM that was being imported.
-func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(vm reference, disk endpoint) error) (err error) {
+func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(vm reference, disks []endpoint) error) (err error) {
 	defer func() {
 		if err != nil {
 			cleanUp(ctx, func(ctx context.Context) error { return lease.Abort(ctx, nil) })
@@ -125,7 +136,7 @@ func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(vm refe
 	if err != nil {
 		return err
 	}
-	disk, err := s.firstDisk(info)
+	disks, err := leasedDisks(s, info)
 	if err != nil {
 		return err
 	}
@@ -136,7 +147,7 @@ func (s *session) transfer(ctx context.Context, lease *nfc.Lease, f func(vm refe
 			_ = lease.Progress(active, 50) // the transfer fails if the lease is lost
 		}
 	})
-	err = f(info.Entity, disk)
+	err = f(info.Entity, disks)
 	stop()
 	renewing.Wait()
 	if err != nil {
@@ -162,12 +173,25 @@ func (s *session) awaitLease(ctx context.Context, lease *nfc.Lease) (*types.Http
 	return state.Info, nil
 }
 
-func (s *session) firstDisk(info *types.HttpNfcLeaseInfo) (endpoint, error) {
-	i := slices.IndexFunc(info.DeviceUrl, func(d types.HttpNfcLeaseDeviceUrl) bool { return isTrue(d.Disk) })
-	if i < 0 {
-		return endpoint{}, errors.New("the VM has no disk")
+// leasedDisks returns at least one disk, in the order of the VM's devices.
+func leasedDisks(s *session, info *types.HttpNfcLeaseInfo) (disks []endpoint, err error) {
+	for _, device := range info.DeviceUrl {
+		if !isTrue(device.Disk) {
+			continue
+		}
+		disk, err := s.diskEndpoint(device)
+		if err != nil {
+			return nil, err
+		}
+		disks = append(disks, disk)
 	}
-	disk := info.DeviceUrl[i]
+	if len(disks) == 0 {
+		return nil, errors.New("the VM has no disk")
+	}
+	return disks, nil
+}
+
+func (s *session) diskEndpoint(disk types.HttpNfcLeaseDeviceUrl) (endpoint, error) {
 	u, err := s.vim.ParseURL(disk.Url)
 	if err != nil {
 		return endpoint{}, err
@@ -184,18 +208,10 @@ func (v *instance) export(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return v.host.transfer(ctx, lease, func(_ reference, disk endpoint) error {
-		res, err := disk.do(ctx, http.MethodGet, nil, 0)
-		if err != nil {
-			return err
-		}
-		defer res.Body.Close()
-		_, err = io.Copy(w, res.Body)
-		return err
-	})
+	return v.host.transfer(ctx, lease, func(_ reference, disks []endpoint) error { return disks[0].download(ctx, w) })
 }
 
-// site is where an image or a helper is created.
+// site is where an image, a helper or a copy is created.
 type site struct {
 	folder    *object.Folder
 	pool      *object.ResourcePool
@@ -231,14 +247,19 @@ func (h *host) importVM(ctx context.Context, at site, m mark, a appliance) (*ins
 		return nil, err
 	}
 	config.Firmware = a.firmware
+	return at.receive(ctx, h, m, config, func(disks []endpoint) error { return disks[0].upload(ctx, http.MethodPost, streamVMDK, a.disk, a.size) })
+}
+
+// receive creates a VM, and lets fill write its disks.
+func (at site) receive(ctx context.Context, h *host, m mark, config types.VirtualMachineConfigSpec, fill func([]endpoint) error) (*instance, error) {
 	lease, err := at.pool.ImportVApp(ctx, &types.VirtualMachineImportSpec{ConfigSpec: config}, at.folder, at.machine)
 	if err != nil {
 		return nil, err
 	}
 	var imported reference
-	err = h.transfer(ctx, lease, func(vm reference, disk endpoint) error {
+	err = h.transfer(ctx, lease, func(vm reference, disks []endpoint) error {
 		imported = vm
-		return disk.upload(ctx, http.MethodPost, "application/x-vnd.vmware-streamVmdk", a.disk, a.size)
+		return fill(disks)
 	})
 	if err != nil {
 		return nil, err

@@ -297,6 +297,7 @@ func TestConformance(t *testing.T) {
 		conformance.Run(l.TB.(*testing.T), func(t *testing.T) conformance.Fixture {
 			d := l.connect()
 			return conformance.Fixture{
+				Copier: &Connector{},
 				Driver: d, Other: newLab(t, l.Server).connect(), Open: tinyOVA, Network: network,
 				Datastore: vspheretest.Datastore, ExportFormat: partVMDK,
 				Machines: &conformance.Machines{ImageDisk: vspheretest.ImageDisk, Device: func(id string) string { return id }},

@@ -2,6 +2,7 @@ package vspheretest
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -20,12 +21,12 @@ import (
 // take long, and nothing boots from them. Uploads of unknown size are always kept.
 const largestKept = 16 << 20
 
-// lease is the transfer of a VM's first disk.
+// lease is the transfer of a VM's disks.
 type lease struct {
 	vm       reference
-	file     string
+	files    map[string]string // by the last element of the URL
 	imports  bool
-	complete atomic.Bool
+	received atomic.Int64
 }
 
 func (o *override) newLease(vm realVM, imports bool, failure types.BaseMethodFault) reference {
@@ -34,13 +35,17 @@ func (o *override) newLease(vm realVM, imports bool, failure types.BaseMethodFau
 		state.Error = localize(failure)
 		return state.Self
 	}
-	disk := types.HttpNfcLeaseDeviceUrl{Key: "disk-0", ImportKey: "/" + vm.Name + "/disk:0", Disk: new(true), Url: "https://*/nfc/" + state.Self.Value}
-	if !o.s.options.ESXi {
-		disk.Url, disk.SslThumbprint = strings.Replace(disk.Url, "*", o.s.machine.Listener.Addr().String(), 1), o.s.machine.thumbprint()
+	l := &lease{vm: vm.Self, files: map[string]string{}, imports: imports}
+	state.State, state.Info = types.HttpNfcLeaseStateReady, &types.HttpNfcLeaseInfo{Lease: state.Self, Entity: vm.Self}
+	for i, device := range vm.disks() {
+		key := fmt.Sprint("disk-", i)
+		disk := types.HttpNfcLeaseDeviceUrl{Key: key, ImportKey: fmt.Sprintf("/%s/disk:%d", vm.Name, i), Disk: new(true), Url: "https://*/nfc/" + state.Self.Value + "/" + key}
+		if !o.s.options.ESXi {
+			disk.Url, disk.SslThumbprint = strings.Replace(disk.Url, "*", o.s.machine.Listener.Addr().String(), 1), o.s.machine.thumbprint()
+		}
+		state.Info.DeviceUrl, l.files[key] = append(state.Info.DeviceUrl, disk), extent(o.s.local(backing(device).FileName))
 	}
-	state.State = types.HttpNfcLeaseStateReady
-	state.Info = &types.HttpNfcLeaseInfo{Lease: state.Self, Entity: vm.Self, DeviceUrl: []types.HttpNfcLeaseDeviceUrl{disk}}
-	o.s.leases[state.Self.Value] = &lease{vm: vm.Self, file: extent(o.s.local(backing(vm.disks()[0]).FileName)), imports: imports}
+	o.s.leases[state.Self.Value] = l
 	return state.Self
 }
 
@@ -67,7 +72,7 @@ func (*leaseMethods) HttpNfcLeaseProgress(*types.HttpNfcLeaseProgress) soap.HasF
 }
 
 func (m *leaseMethods) HttpNfcLeaseComplete(req *types.HttpNfcLeaseComplete) soap.HasFault {
-	if l := m.s.leases[req.This.Value]; l == nil || l.imports && !l.complete.Load() {
+	if l := m.s.leases[req.This.Value]; l == nil || l.imports && l.received.Load() < int64(len(l.files)) {
 		return &methods.HttpNfcLeaseCompleteBody{Fault_: simulator.Fault("", &types.InvalidState{})}
 	}
 	delete(m.s.leases, req.This.Value)
@@ -84,10 +89,10 @@ func (m *leaseMethods) HttpNfcLeaseAbort(ctx *simulator.Context, req *types.Http
 
 func (s frontend) serveDisk(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	l := s.leases[path.Base(r.URL.Path)]
+	l := s.leases[path.Base(path.Dir(r.URL.Path))]
 	var f *os.File
 	if l != nil {
-		f, _ = os.OpenFile(l.file, os.O_RDWR, 0)
+		f, _ = os.OpenFile(l.files[path.Base(r.URL.Path)], os.O_RDWR, 0)
 	}
 	s.mu.Unlock()
 	if f == nil {
@@ -109,5 +114,5 @@ func (s frontend) serveDisk(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the disk is damaged", http.StatusInternalServerError)
 		return
 	}
-	l.complete.Store(true)
+	l.received.Add(1)
 }
