@@ -16,7 +16,7 @@ type Orphan struct {
 	// milliseconds since the Unix epoch.
 	Since       int64 `json:"since"`
 	RemoveAfter int64 `json:"removeAfter"`
-	// It may have been created after the backup that was restored, so it is only deleted on request.
+	// It is only deleted on request: it may be newer than the backup that was restored, or is the other copy of a VM that does not start after a move.
 	Held bool `json:"held,omitempty"`
 	// Why the last attempt to delete it failed.
 	Error *Error `json:"error,omitempty"`

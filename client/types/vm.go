@@ -45,6 +45,8 @@ type VM struct {
 	Spare bool `json:"spare,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
+	// Id of the VM on its host, once it has moved.
+	InstanceID string `json:"instanceId,omitempty"`
 	// TaskID is the running task, if any.
 	TaskID       string        `json:"taskId,omitempty"`
 	Error        *Error        `json:"error,omitempty"`

@@ -52,6 +52,7 @@ var vms = &noun[model.VM]{
 		orEmpty(&v.AttachedDisks)
 		v.Warnings = append(v.Warnings, userdata.Warnings(v.UserData)...)
 		v.Environment, v.UserData = nil, "" // these often contain secrets
+		v.Relocation = model.Relocation{}
 	},
 }
 

@@ -99,7 +99,7 @@ func hostEvacuate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.prompt.confirm("evacuate host " + found.String() + " and delete the data that is stored only on its cluster nodes"); err != nil {
+		if err := s.prompt.confirm("evacuate host " + found.String() + ", restart its standalone VMs elsewhere, and delete the data that is stored only on its cluster nodes"); err != nil {
 			return err
 		}
 		task, err := api.Hosts.EnterMaintenance(ctx, found.ID)
@@ -109,8 +109,9 @@ func hostEvacuate(s *session) *cobra.Command {
 		return s.tasks.finish(ctx, task, found.Name)
 	})
 	c.Long = `Evacuate a host and wait until it is empty. Its cluster nodes are drained and replaced
-on other hosts, one by one. Other hosts take over its detached disks on shared datastores.
-VMs that belong to no cluster, and all other disks, stay until their owners delete them.`
+on other hosts, one by one. Each VM that belongs to no cluster is shut down, copied to another
+host with its disks, and started there. Other hosts take over its detached disks on shared
+datastores. Other detached disks stay until they are deleted, or attached to a VM.`
 	return c
 }
 

@@ -43,6 +43,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
+	"github.com/pleiad/pleiad/internal/control/infra/moves"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/orphans"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
@@ -220,8 +221,11 @@ func New(cfg Config) *Controller {
 	}
 	networks := &subnets.Networks{Base: base, Hosts: sessions, Owner: cfg.Identity.ID}
 	subnetService := &subnets.Service{Base: base, Writer: users}
+	mover := &moves.Reconciler{
+		Base: base, Ledger: ledger, Sessions: sessions, Connectors: cfg.Connectors, VMs: vmReconciler, Disks: diskReconciler, Upgraded: cfg.Store.Upgraded,
+	}
 	hostReconciler := &hosts.Reconciler{
-		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync,
+		Base: base, Sessions: sessions, Connectors: cfg.Connectors, Images: copies, Sweep: sweeper.Sweep, SyncNetworks: networks.Sync, MoveVMs: mover.Evacuate,
 	}
 	kinds := kind.Catalog{BuiltIn: cfg.Kinds, Library: cfg.Library}
 	storage := &buckets.Registry{
@@ -240,7 +244,7 @@ func New(cfg Config) *Controller {
 		monitoring.StoreAddOn:  monitor.StoreInput,
 	}
 
-	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, diskReconciler,
+	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, mover, diskReconciler,
 		observed.Track(&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity}))
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
 	runner.Register(upgrades.Checker{Core: core}, upgrades.Follower{Core: core}, upgrades.Roller{Core: core})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -124,6 +125,11 @@ var vmLifecycle = []operation{
 	}, []string{"DeleteDisk"}},
 }
 
+// moveLifecycle covers a running VM that leaves its host with a disk.
+var moveLifecycle = append(slices.Clone(vmLifecycle[:4]), operation{"evacuate", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
+	return s.Hosts.EnterMaintenance(context.Background(), w.Hosts[1])
+}, []string{"StopVM", "DetachDisk", "CopyVM", "ImportDisk", "AttachDisk", "StartVM", "DeleteVM", "DeleteDisk"}})
+
 func vmOp(name string, do func(*vms.Service, context.Context, string) (*model.Task, error), calls ...string) operation {
 	return operation{name, func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
 		return do(s.VMs, context.Background(), id)
@@ -139,7 +145,7 @@ func onlyDisk(w *controltest.World) string {
 	return disks[0].ID
 }
 
-var lifecycles = map[string][]operation{"cluster": clusterLifecycle, "cluster with etcd nodes": etcdLifecycle, "pool": poolLifecycle, "cluster upgrade": upgradeLifecycle, "VM": vmLifecycle}
+var lifecycles = map[string][]operation{"cluster": clusterLifecycle, "cluster with etcd nodes": etcdLifecycle, "pool": poolLifecycle, "cluster upgrade": upgradeLifecycle, "VM": vmLifecycle, "move": moveLifecycle}
 
 // setUpLifecycle starts a controller and creates the objects that the lifecycles need.
 func setUpLifecycle(w *controltest.World) *controltest.Server {
@@ -303,7 +309,7 @@ func matchOnce(op string, moment sim.Moment) (arm func(), matches func(sim.Call,
 func TestKilledInsideEachCall(t *testing.T) {
 	controltest.Slow(t)
 	t.Parallel()
-	for _, name := range []string{"cluster", "VM"} {
+	for _, name := range []string{"cluster", "VM", "move"} {
 		want := runWithoutFaults(t, lifecycles[name])
 		atEachCall(t, name, func(t *testing.T, f *fault) {
 			w := controltest.New(t, reportEachStep)

@@ -81,7 +81,7 @@ func (c *Controller) Status(ctx context.Context) (model.SystemStatus, error) {
 	if held > 0 {
 		s.Status = "PARTIAL_ERROR"
 		s.Components[0].Message = strings.TrimPrefix(s.Components[0].Message+"; ", "; ") +
-			fmt.Sprintf("%d VMs on hosts are missing from the restored store; review them with 'pleiad orphans list'", held)
+			fmt.Sprintf("%d VMs and disks on hosts are held after a restore or a failed move; review them with 'pleiad orphans list'", held)
 	}
 	if storage, err := c.Buckets.BackupStorage(ctx); err != nil {
 		return s, err

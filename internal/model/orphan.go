@@ -12,7 +12,7 @@ type Orphan struct {
 	// milliseconds since the Unix epoch.
 	Since       int64  `json:"since"`
 	RemoveAfter int64  `json:"removeAfter"`
-	Held        bool   `json:"held,omitempty" doc:"It may have been created after the backup that was restored, so it is only deleted on request."`
+	Held        bool   `json:"held,omitempty" doc:"It is only deleted on request: it may be newer than the backup that was restored, or is the other copy of a VM that does not start after a move."`
 	Error       *Error `json:"error,omitempty" doc:"Why the last attempt to delete it failed."`
 	// VM is the last known record. Its host capacity and addresses stay reserved while it
 	// may still exist.

@@ -61,6 +61,10 @@ type VM struct {
 	HostTask string `json:"hostTask,omitempty" client:"-"`
 	// RestartedTime is when the hypervisor last restarted the node while it was silent.
 	RestartedTime int64 `json:"restartedTime,omitempty" client:"-"`
+	// InstanceID is new for each copy, so that a late request for an earlier one cannot affect it.
+	InstanceID string `json:"instanceId,omitempty" doc:"Id of the VM on its host, once it has moved."`
+	// Relocation is not returned by the API.
+	Relocation Relocation `json:"relocation,omitzero" client:"-"`
 	// TaskID is the running task, if any.
 	TaskID       string        `json:"taskId,omitempty"`
 	Error        *Error        `json:"error,omitempty"`

@@ -181,3 +181,9 @@ func (g *releaseGuard) run() {
 		}
 	}
 }
+
+// Upgraded reports whether no server of an older release can use the store any more.
+func (s *Store) Upgraded(ctx context.Context) (bool, error) {
+	c, err := s.guard.count(ctx)
+	return c.marked == s.guard.release, err
+}

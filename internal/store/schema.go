@@ -138,6 +138,8 @@ var (
 			"image":     func(v *model.VM) []string { return []string{v.SourceImageID} },
 			"flavor":    func(v *model.VM) []string { return []string{v.Flavor} },
 			"disk":      dataDisks,
+			"instance":  movedInstances,
+			"otherHost": otherHost,
 			"diskFlavor": func(v *model.VM) (flavors []string) { // flavors of the ephemeral disks
 				for _, d := range v.AttachedDisks {
 					if d.Kind == model.FlavorEphemeralDisk {
@@ -357,6 +359,9 @@ func dataDisks(v *model.VM) (ids []string) {
 		if !d.BootDisk {
 			ids = append(ids, d.ID)
 		}
+	}
+	if m := v.Relocation.Move; m != nil {
+		ids = append(ids, m.Other.Disks...)
 	}
 	return ids
 }

@@ -176,7 +176,7 @@ func (b *box) instanceOf(t *testing.T, v model.VM) (host int, name string) {
 	t.Helper()
 	for i := range 2 {
 		for _, name := range strings.Fields(b.instances(t, i)) {
-			if strings.Contains(name, v.ID) {
+			if strings.Contains(name, v.Instance()) {
 				return i, name
 			}
 		}

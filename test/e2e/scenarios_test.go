@@ -51,6 +51,7 @@ func rounds(directory *idptest.LDAP) []round {
 			lab: []scenario{{"swarm", testSwarmBriefly}, {"company-network", testCompanyNetwork}},
 		},
 		{web: []scenario{{"company-services", testCompanyServices}}},
+		{web: []scenario{{"moves", testMoves}}},
 		{web: []scenario{{"settings", testSettings}}, lab: []scenario{{"own-network", testOwnNetwork}}},
 		// Any cluster would take its spare nodes.
 		{web: []scenario{{"spares", testSpares}}},

@@ -70,7 +70,7 @@ var rooms = [][]string{
 	{"internal/control/infra/deployment", "internal/control/infra/disks", "internal/control/infra/authority"},
 	{"internal/control/infra/images", "internal/control/infra/buckets"},
 	{"internal/control/infra/vms"},
-	{"internal/control/infra/orphans"},
+	{"internal/control/infra/orphans", "internal/control/infra/moves"},
 	{"internal/control/cluster/observer", "internal/control/cluster/steady"},
 	{"internal/control/cluster/webhooks", "internal/control/cluster/changelogs"},
 	{"internal/control/cluster/addons", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},

@@ -2,15 +2,12 @@
 package controltest
 
 import (
-	"bytes"
 	"context"
-	"crypto/cipher"
 	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -172,6 +169,11 @@ func (w *World) AuditWithin(ctx context.Context) error {
 
 		// Orphans keep their resources until they are removed.
 		holders, held := slices.Clone(vms), slices.Clone(disks)
+		for _, v := range vms {
+			if v.Relocation.Move != nil {
+				holders = append(holders, v.OtherCopy())
+			}
+		}
 		var floating []model.Lease
 		for _, o := range MustList(w, tx, store.Orphans) {
 			floating = append(floating, o.Leases...)
@@ -298,7 +300,7 @@ func (w *World) AuditHosts() {
 		w.T.Fatal(err)
 	}
 	for _, v := range vms {
-		want = append(want, v.Host+" "+v.ID)
+		want = append(want, v.Host+" "+v.Instance())
 	}
 	hosts, _, err := store.Hosts.List(w.Store, store.Query{})
 	if err != nil {
@@ -426,69 +428,4 @@ func (w *World) Unfinished() string {
 		}
 	}
 	return strings.Join(open, ", ")
-}
-
-// witness is a Sealer that lets a test observe every version of every object. A watch may merge
-// versions, but the store's cache decrypts each one, in revision order.
-type witness struct {
-	store.Sealer
-	OnValue atomic.Pointer[func(key string, plain []byte)]
-	gate    atomic.Pointer[gate]
-}
-
-func (s *witness) Opening(id store.KeyID) (cipher.AEAD, error) {
-	aead, err := s.Sealer.Opening(id)
-	return &witnessed{aead, s}, err
-}
-
-type witnessed struct {
-	cipher.AEAD
-	by *witness
-}
-
-// Open decrypts a value and passes it to the witness. The header ends with the value's key.
-func (a *witnessed) Open(dst, nonce, sealed, header []byte) ([]byte, error) {
-	plain, err := a.AEAD.Open(dst, nonce, sealed, header)
-	i := bytes.Index(header, []byte("o/"))
-	if i < 0 || err != nil {
-		return plain, err
-	}
-	if onValue := a.by.OnValue.Load(); onValue != nil {
-		(*onValue)(string(header[i:]), plain)
-	}
-	if g := a.by.gate.Load(); g != nil {
-		g.pass(string(header[i:]), plain)
-	}
-	return plain, nil
-}
-
-// gate keeps the next change to a task, VM, disk, cluster or plan out of the store's cache. The writer
-// waits to see its own write, so it is blocked until the gate opens.
-type gate struct{ Held, open chan struct{} }
-
-// Hold installs a gate. Its Held channel receives a value when it blocks a change.
-func (s *witness) Hold() *gate {
-	g := &gate{Held: make(chan struct{}, 1), open: make(chan struct{})}
-	s.gate.Store(g)
-	return g
-}
-
-// Release opens the gate, if there is one.
-func (s *witness) Release() {
-	if g := s.gate.Swap(nil); g != nil {
-		close(g.open)
-	}
-}
-
-func (g *gate) pass(key string, plain []byte) {
-	noun, _, _ := strings.Cut(strings.TrimPrefix(key, "o/"), "/")
-	if !slices.Contains([]string{"tasks", "vms", "disks", "clusters", "plans"}, noun) {
-		return
-	}
-	var disk model.Disk
-	if noun == "disks" && json.Unmarshal(plain, &disk) == nil && disk.Moving != nil && disk.Moving.Volume != "" {
-		return // every new controller restarts the copy, so the move would never finish
-	}
-	g.Held <- struct{}{} // never blocks: changes arrive one at a time
-	<-g.open
 }

@@ -51,8 +51,10 @@ export function vmState(vm: VM): string {
 export const drainOf = (host: Host) =>
   tasksOf(host.id).find((task) => task.operation === "ENTER_MAINTENANCE_MODE" && isOpen(task));
 
-/** canMove is false for the VMs that a drain cannot move: standalone ones, and nodes of failed clusters. */
-export const canMove = (vm: VM) => isNode(vm) && !hasFailed(clusters.get(vm.clusterId));
+/** whyItStays says what keeps a standalone VM on a host that is being drained. */
+export const whyItStays = (vm: VM) => vm.conditions?.find((c) => c.type === "Moved")?.message;
+
+export const canMove = (vm: VM) => (isNode(vm) ? !hasFailed(clusters.get(vm.clusterId)) : !whyItStays(vm));
 
 export const immovableOn = (host: Host) => vmsOn(host.id).filter((vm) => !vm.deleting && !canMove(vm));
 

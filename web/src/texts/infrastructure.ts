@@ -21,7 +21,8 @@ export const infrastructureTexts = {
     drainHelp: (nodes: number) =>
       `Pleiad stops placing VMs here, and moves ${count(nodes, "cluster node")} to other hosts. A database with one server, or a Spark master, is down while it moves.`,
     blocked: (n: number) => `${count(n, "VM")} cannot move`,
-    standalone: "Pleiad cannot migrate standalone VMs, so its owner must delete it",
+    standalone: (n: number) =>
+      `It also moves ${count(n, "standalone VM")}. Each is shut down while its disks are copied.`,
     failedNode: (cluster: string) => `Its cluster ${cluster} has failed, and must be resumed or deleted`,
     untilEmpty: "The drain ends only when the host is empty.",
     andMore: (n: number) => `and ${n} more`,

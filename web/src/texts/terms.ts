@@ -66,7 +66,7 @@ export const terms: Dictionary = {
   DELETE_NETWORK: "Delete subnet",
   DELETE_QUOTA: "Remove limits",
   ENTER_MAINTENANCE_MODE: "Drain host",
-  EVACUATE_HOST: "Move the nodes to other hosts",
+  EVACUATE_HOST: "Move the VMs to other hosts",
   EXIT_MAINTENANCE_MODE: "Return host to service",
   GET_MKS_TICKET: "Get console ticket",
   GET_NETWORKS: "Read VM addresses",

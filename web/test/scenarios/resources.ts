@@ -132,15 +132,24 @@ export default [
     },
   },
   {
-    name: "a drain that a standalone VM blocks warns, and links to the VM",
-    as: "operator",
+    name: "a drain says why a suspended VM stays, and moves it once it is resumed",
+    as: "administrator",
     async run(page) {
       await visit(page, "/vms", "warehouse");
+      const vm = `/v1${new URL(page.url()).pathname}`;
+      await page.request.post(`${vm}/suspend`);
+      await seeState(page, "Suspended");
       await card(page, "Details").locator("[href^='/hosts/']").click();
-      await act(page, "Drain");
+      await button(page, "Drain").click();
+      await see(page.getByRole("dialog"), "shut down while its disks are copied");
+      await button(page.getByRole("dialog"), "Drain").click();
       await seeState(page, "Drain blocked");
-      await link(page.locator(".notice[data-tone=warn]"), "warehouse").waitFor();
+      const notice = page.locator(".notice[data-tone=warn]");
+      await link(notice, "warehouse").waitFor();
+      await see(notice, "resume or stop it");
       await checkAccessibility(page);
+      await page.request.post(`${vm}/resume`);
+      await seeCount(link(page, "warehouse"), 0);
       await button(page, "Return to service").press("Enter");
       await seeState(page, "Ready");
     },

@@ -31,6 +31,23 @@ func ForgetOrphan(tx *store.Tx, id string) error {
 	return ReturnFloating(tx, o.VM.ClusterID, o.Leases)
 }
 
+// AbandonOtherCopy ends the move of a VM, if it has one. What may be on its second host becomes an orphan.
+// The caller stores the VM.
+func AbandonOtherCopy(tx *store.Tx, v *model.VM, now int64, held bool) error {
+	if v.Relocation.Move == nil {
+		return nil
+	}
+	other := v.OtherCopy()
+	v.Relocation.Move = nil
+	if other.InstanceID == "" {
+		return ReleaseVM(tx, other)
+	}
+	return store.Orphans.Put(tx, &model.Orphan{
+		Meta:   model.Meta{ID: other.InstanceID, Kind: "orphan", Name: v.Name, CreatedTime: now},
+		HostID: other.HostID, Host: other.Host, Cause: model.OrphanNotDeleted, Since: now, RemoveAfter: now, Held: held, VM: other,
+	})
+}
+
 // ReturnFloating releases the floating addresses of a deleted cluster. If a node that could hold them
 // was orphaned, it may still use the addresses, so it keeps them until it is removed.
 func ReturnFloating(tx *store.Tx, clusterID string, floating []model.Lease) error {

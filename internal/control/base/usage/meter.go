@@ -169,7 +169,7 @@ func (m *Meter) record(at time.Time, readings map[string]*reading, vms []*model.
 	}
 	for _, v := range vms {
 		s, r, used := keep(v.ID), cmp.Or(readings[v.HostID], &reading{}), gap
-		u, running := r.vms[v.ID]
+		u, running := r.vms[v.Instance()]
 		if running {
 			used = sample{u.MilliCPU, cmp.Or(u.Memory, unknown), cmp.Or(u.Disk, unknown)}
 		}

@@ -124,7 +124,7 @@ func (h inventory) compare(vm *model.VM, disks []*model.Disk) (found []model.Hos
 	add := func(property, recorded, actual string) {
 		found = append(found, model.HostDifference{VM: vm.Name, VMID: vm.ID, Host: vm.Host, Property: property, Recorded: recorded, Found: actual})
 	}
-	actual, exists := h.vms[vm.ID]
+	actual, exists := h.vms[vm.Instance()]
 	if !exists {
 		add("state", string(vm.State), "missing")
 		return found
@@ -142,7 +142,7 @@ func (h inventory) compare(vm *model.VM, disks []*model.Disk) (found []model.Hos
 		add("memory", amount(vm.Reserved.Memory, 1<<20, " MB"), amount(actual.Memory, 1<<20, " MB"))
 	}
 	for _, disk := range disks {
-		if !slices.Contains(h.disks[disk.Volume].VMs, vm.ID) {
+		if !slices.Contains(h.disks[disk.Volume].VMs, vm.Instance()) {
 			add("disk "+disk.Name, "attached", "detached")
 		}
 	}

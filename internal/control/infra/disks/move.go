@@ -75,7 +75,7 @@ func (r *Reconciler) Move(ctx context.Context, w *reconcile.Writer, to hyperviso
 		return err
 	}
 	if previous != "" {
-		if err := errors.Join(to.DetachDisk(ctx, v.ID, previous), to.DeleteDisk(ctx, previous)); err != nil {
+		if err := errors.Join(to.DetachDisk(ctx, v.Instance(), previous), to.DeleteDisk(ctx, previous)); err != nil {
 			return err
 		}
 	}
@@ -83,9 +83,7 @@ func (r *Reconciler) Move(ctx context.Context, w *reconcile.Writer, to hyperviso
 	if err != nil {
 		return err
 	}
-	spec := r.spec(d.Name, d.CapacityGB, copied)
-	err = hypervisor.Pipe(func(w io.Writer) error { return from.ExportDisk(ctx, d.Volume, w) },
-		func(r io.Reader) error { return to.ImportDisk(ctx, spec, r) })
+	err = r.Copy(ctx, from, to, d, copied)
 	if err == nil {
 		err = attach(copied.Volume)
 	}
@@ -93,7 +91,7 @@ func (r *Reconciler) Move(ctx context.Context, w *reconcile.Writer, to hyperviso
 		if ctx.Err() == nil { // otherwise the next attempt or a sweep removes the copy
 			undo, cancel := context.WithTimeout(ctx, undoTimeout)
 			defer cancel()
-			_ = errors.Join(to.DetachDisk(undo, v.ID, copied.Volume), to.DeleteDisk(undo, copied.Volume))
+			_ = errors.Join(to.DetachDisk(undo, v.Instance(), copied.Volume), to.DeleteDisk(undo, copied.Volume))
 		}
 		return err
 	}
@@ -110,6 +108,13 @@ func (r *Reconciler) Move(ctx context.Context, w *reconcile.Writer, to hyperviso
 		now.SetPlace(copied)
 		return store.Disks.Put(tx, now)
 	})
+}
+
+// Copy copies a detached disk to another host.
+func (r *Reconciler) Copy(ctx context.Context, from, to hypervisor.Driver, d *model.Disk, at model.DiskPlace) error {
+	spec := r.spec(d.Name, d.CapacityGB, at)
+	return hypervisor.Pipe(func(w io.Writer) error { return from.ExportDisk(ctx, d.Volume, w) },
+		func(r io.Reader) error { return to.ImportDisk(ctx, spec, r) })
 }
 
 // previousCopy returns the id of the copy that the previous attempt made, "" if there is none.

@@ -93,6 +93,8 @@ func checkSteady(d *model.Disk, operation string) error {
 		return StateError(d, operation, "it must be DETACHED or ATTACHED")
 	case d.State == model.DiskDetached && len(d.VMs) > 0:
 		return busy(d, "attached")
+	case d.Moving != nil:
+		return busy(d, "moved")
 	case d.GrowingFromGB > 0:
 		return busy(d, "enlarged")
 	}

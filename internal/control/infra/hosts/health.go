@@ -46,6 +46,9 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.VMs, func(e store.Event[model.VM]) {
 		if e.New == nil {
 			w.Wake(e.Old.HostID)
+		} else if e.Old != nil && e.Old.Relocation.Move != nil && e.New.Relocation.Move == nil {
+			w.Wake(e.Old.HostID)
+			w.Wake(e.Old.Relocation.Move.Other.HostID)
 		}
 	})
 	reconcile.Follow(w, store.Disks, func(e store.Event[model.Disk]) {

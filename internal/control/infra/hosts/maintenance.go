@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,8 +72,8 @@ func hostInState(tx *store.Tx, id, operation string, states ...model.HostState) 
 }
 
 // EnterMaintenance evacuates a host: no VM is placed on it any more, and its cluster nodes
-// are replaced by nodes on other hosts, one at a time in each cluster. The task ends when
-// the host is empty.
+// are replaced by nodes on other hosts, one at a time in each cluster. Its other VMs move.
+// The task ends when the host is empty.
 func (s *Service) EnterMaintenance(ctx context.Context, id string) (*model.Task, error) {
 	task := s.NewTask(opEnterMaintenance, model.Entity{ID: id, Kind: "host"}, stepEvacuate)
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
@@ -124,35 +125,39 @@ func setLeaving(ctx context.Context, r store.Reader, w tasks.Writer, hostID stri
 	})
 }
 
-// evacuate moves cluster nodes off a host that has an open maintenance task, and reports
+// evacuate moves the VMs off a host that has an open maintenance task, and reports
 // whether it has one. The task shows the progress and ends when the host is empty.
 func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (evacuating bool, err error) {
 	open, _, err := store.Tasks.List(r.Store, store.Query{Index: "open", Value: id})
 	if err != nil {
 		return false, err
 	}
-	evacuating = slices.ContainsFunc(open, func(t *model.Task) bool { return t.Operation == opEnterMaintenance })
-	if err := setLeaving(ctx, r.Store, w, id, evacuating); err != nil || !evacuating {
+	var evacuation string
+	if i := slices.IndexFunc(open, func(t *model.Task) bool { return t.Operation == opEnterMaintenance }); i >= 0 {
+		evacuating, evacuation = true, open[i].ID
+	}
+	standalone, err := r.MoveVMs(ctx, w, id, evacuation)
+	if err := errors.Join(err, setLeaving(ctx, r.Store, w, id, evacuating)); err != nil || !evacuating {
 		return evacuating, err
 	}
 	if err := handOverDisks(ctx, r.Store, w, id); err != nil {
 		return true, err
 	}
 	on := store.Query{Index: "hostId", Value: id}
-	vms, _, err1 := store.VMs.List(r.Store, on)
+	vms, err1 := Occupants(r.Store, id)
 	disks, _, err2 := store.Disks.List(r.Store, on)
 	left, _, err3 := store.Disks.List(r.Store, store.Query{Index: "left", Value: id})
 	orphans, err4 := store.Orphans.Count(r.Store, on)
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
 		return true, err
 	}
-	progress := r.remaining(vms, append(disks, left...), orphans)
+	progress := r.remaining(vms, append(disks, left...), orphans, standalone)
 	return true, w.Update(ctx, func(tx *store.Tx) error {
 		h, err := store.Hosts.Get(tx, id)
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
-		vms, err1 := store.VMs.Count(tx, on)
+		vms, err1 := countOccupants(tx, id)
 		orphans, err2 := store.Orphans.Count(tx, on)
 		disks, err3 := store.Disks.Count(tx, on)
 		left, err4 := store.Disks.Count(tx, store.Query{Index: "left", Value: id})
@@ -178,8 +183,21 @@ func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (e
 	})
 }
 
+// Occupants returns the VMs of a host, and those that are moving to or from it.
+func Occupants(r store.Reader, hostID string) ([]*model.VM, error) {
+	here, _, err1 := store.VMs.List(r, store.Query{Index: "hostId", Value: hostID})
+	moving, _, err2 := store.VMs.List(r, store.Query{Index: "otherHost", Value: hostID})
+	return slices.Concat(here, moving), errors.Join(err1, err2)
+}
+
+func countOccupants(r store.Reader, hostID string) (int, error) {
+	here, err1 := store.VMs.Count(r, store.Query{Index: "hostId", Value: hostID})
+	moving, err2 := store.VMs.Count(r, store.Query{Index: "otherHost", Value: hostID})
+	return here + moving, errors.Join(err1, err2)
+}
+
 // remaining describes what is left on a host, and what keeps the VMs there.
-func (r *Reconciler) remaining(vms []*model.VM, disks []*model.Disk, orphans int) string {
+func (r *Reconciler) remaining(vms []*model.VM, disks []*model.Disk, orphans int, standalone map[string]string) string {
 	progress := model.Count(len(vms)+orphans, "VM") + " left"
 	if len(disks) > 0 {
 		progress = fmt.Sprintf("%s and %s left", model.Count(len(vms)+orphans, "VM"), model.Count(len(disks), "persistent disk"))
@@ -190,7 +208,7 @@ func (r *Reconciler) remaining(vms []*model.VM, disks []*model.Disk, orphans int
 	const most = 10
 	var reasons []string
 	for _, v := range vms {
-		if why := r.whyItStays(v); why != "" && !slices.Contains(reasons, why) && len(reasons) < most {
+		if why := cmp.Or(standalone[v.ID], r.whyItStays(v)); why != "" && !slices.Contains(reasons, why) && len(reasons) < most {
 			reasons = append(reasons, why)
 			progress += "; " + why
 		}
@@ -201,11 +219,8 @@ func (r *Reconciler) remaining(vms []*model.VM, disks []*model.Disk, orphans int
 	return progress
 }
 
-// whyItStays says what keeps a VM on a host that is being evacuated, or returns "".
+// whyItStays says what keeps a node on a host that is being evacuated, or returns "".
 func (r *Reconciler) whyItStays(v *model.VM) string {
-	if !v.IsNode() && !v.Deleting {
-		return fmt.Sprintf("VM %s belongs to no cluster and must be deleted by its owner", v.Name)
-	}
 	cl, err := store.Clusters.Get(r.Store, v.ClusterID)
 	if err != nil {
 		return ""

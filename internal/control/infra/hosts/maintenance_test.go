@@ -63,7 +63,8 @@ func cancelEvacuation(t *testing.T, want model.HostState) {
 			t.Error(err)
 		}
 	}
-	if _, err := (&Reconciler{Base: base}).evacuate(ctx, lateWriter{st, cancel}, h.ID); err != nil {
+	noVMs := func(context.Context, tasks.Writer, string, string) (map[string]string, error) { return nil, nil }
+	if _, err := (&Reconciler{Base: base, MoveVMs: noVMs}).evacuate(ctx, lateWriter{st, cancel}, h.ID); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := store.Hosts.Get(st, h.ID); err != nil || got.State != want {

@@ -222,11 +222,11 @@ func checkEmpty(r store.Reader, id string) error {
 	if err != nil {
 		return err
 	}
-	if n, err := store.VMs.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
+	if n, err := countOccupants(r, id); err != nil {
 		return err
 	} else if n > 0 {
 		return model.Errorf(model.CodeHostHasVMs, "the host has %s", model.Count(n, "VM")).
-			With("id", id).With("vmCount", fmt.Sprint(n)).WithAction("delete its VMs and clusters first")
+			With("id", id).With("vmCount", fmt.Sprint(n)).WithAction("move them with 'pleiad host enter-maintenance HOST', or delete them")
 	}
 	if n, err := store.Subnets.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
 		return err

@@ -64,6 +64,9 @@ type Reconciler struct {
 	Sweep func(ctx context.Context, w *reconcile.Writer, hostID string) error
 	// SyncNetworks creates, updates and deletes the networks of subnets on a host.
 	SyncNetworks func(ctx context.Context, w *reconcile.Writer, hostID string) error
+	// MoveVMs moves the standalone VMs of a host for the task of an evacuation, which is "" if there is none.
+	// It returns, by id, what to tell the operator about them.
+	MoveVMs func(ctx context.Context, w tasks.Writer, hostID, evacuation string) (map[string]string, error)
 
 	reachability reachability
 }

@@ -1,6 +1,7 @@
 package orphans
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -120,7 +121,10 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 			continue
 		}
 		here[vm.ID] = true
-		v, err := store.VMs.Get(s.Store, vm.ID) // read again, so that a new VM is not mistaken for an orphan
+		v, err := store.VMWithInstance(s.Store, vm.ID) // read again, so that a new VM is not mistaken for an orphan
+		if err == nil && v.Relocation.Move != nil {
+			continue
+		}
 		if err == nil && v.HostID == s.host.ID {
 			errs = append(errs, s.noteStall(ctx, v, vm.Stalled))
 		}
@@ -134,7 +138,7 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		case shouldRun(v) && vm.Stalled != "":
 			// Only trying shows whether the cause is gone. A node's silence keeps counting, so that
 			// it is replaced if this does not help.
-			errs = append(errs, s.VMs.PowerOn(ctx, s.driver, v.ID))
+			errs = append(errs, s.VMs.PowerOn(ctx, s.driver, v))
 		case v.IsNode() && v.State == model.VMStarted && vm.Power == hypervisor.Running:
 			errs = append(errs, s.noteRestart(ctx, v, vm.Booted.UnixMilli()))
 		case shouldRun(v) && vm.Power == hypervisor.Stopped:
@@ -186,15 +190,20 @@ func (s *sweep) noteRestart(ctx context.Context, v *model.VM, booted int64) erro
 func (s *sweep) setPresent(ctx context.Context, known []*model.VM, here map[string]bool) error {
 	for _, v := range known {
 		present := model.Condition{Type: vms.ConditionPresent, Status: "True", Time: s.Now()}
-		if !here[v.ID] {
+		if !here[v.Instance()] {
 			present.Status, present.Reason, present.Message = "False", "NotOnHost", "the host has no such VM"
 		}
 		was := model.ConditionOf(v.Conditions, vms.ConditionPresent).Status
-		if v.State != model.VMStarted || v.Deleting || was == present.Status || (was == "" && here[v.ID]) {
+		unchanged := cmp.Or(was, "True") == present.Status
+		if v.State != model.VMStarted || v.Deleting || v.Relocation.Move != nil || unchanged {
 			continue
 		}
 		s.Log.Warn("a VM disappeared from its host, or is back", "vm", v.ID, "name", v.Name, "host", v.Host, "present", present.Status)
-		err := vms.Change(ctx, s.w, v.ID, func(v *model.VM) { v.Conditions = model.SetCondition(v.Conditions, present) })
+		err := vms.Change(ctx, s.w, v.ID, func(now *model.VM) {
+			if now.Instance() == v.Instance() {
+				now.Conditions = model.SetCondition(now.Conditions, present)
+			}
+		})
 		if err != nil {
 			return err
 		}
@@ -273,8 +282,8 @@ func (s *sweep) disk(ctx context.Context, found hypervisor.Disk) error {
 	// owner of the VM's host can tell, because other replicas may not have seen the request yet.
 	var errs []error
 	for _, vm := range found.VMs {
-		v, err := store.VMs.Get(s.Store, vm)
-		if err == nil && v.HostID == s.host.ID && v.TaskID == "" && v.Persistent(d.ID) == nil && !slices.Contains(d.VMs, vm) {
+		v, err := store.VMWithInstance(s.Store, vm)
+		if err == nil && v.HostID == s.host.ID && v.TaskID == "" && v.Persistent(d.ID) == nil && !slices.Contains(d.VMs, v.ID) {
 			s.Log.Warn("detaching a disk from a VM that should not have it", "vm", vm, "disk", d.ID, "host", s.host.Title())
 			errs = append(errs, s.driver.DetachDisk(ctx, vm, found.ID))
 		}
@@ -313,7 +322,7 @@ func (s *sweep) orphan(ctx context.Context, what string, vm hypervisor.VM, remov
 // record stores a new orphan. An orphan created between a backup and its restore may still be
 // in use, so it is held, along with its addresses, until an operator releases it.
 func (s *sweep) record(tx *store.Tx, what string, vm hypervisor.VM) error {
-	if _, err := store.VMs.Get(tx, vm.ID); !errors.Is(err, store.ErrNotFound) {
+	if _, err := store.VMWithInstance(tx, vm.ID); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
 	if known, err := store.Disks.Count(tx, store.Query{Index: "volume", Value: vm.ID}); known > 0 || err != nil {

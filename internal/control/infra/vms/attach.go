@@ -52,7 +52,7 @@ func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperat
 		return model.Errorf(model.CodeDiskNotFound, "the project has no disk %s", model.Clip(op.DiskID)).With("id", model.Clip(op.DiskID))
 	case d.State != model.DiskDetached || len(d.VMs) > 0 || d.Deleting:
 		return disks.StateError(d, opAttachDisk, "it must be "+string(model.DiskDetached))
-	case v.IsNode() && len(volumesOf(tx, v)) >= model.MaxNodeVolumes:
+	case v.IsNode() && len(VolumesOf(tx, v)) >= model.MaxNodeVolumes:
 		return model.Errorf(model.CodeInsufficientCapacity, "node %s already has the maximum of %d volumes", v.Name, model.MaxNodeVolumes).
 			WithAction("use another node")
 	}
@@ -147,7 +147,7 @@ func attachDisks(ctx context.Context, j *job) error {
 			return err
 		}
 		attach := func(volume string) error {
-			err := j.host.AttachDisk(ctx, j.vm.ID, hypervisor.DiskAt{DiskSpec: hypervisor.DiskSpec{ID: volume, Name: at.Name}, Path: at.Path})
+			err := j.host.AttachDisk(ctx, j.vm.Instance(), hypervisor.DiskAt{DiskSpec: hypervisor.DiskSpec{ID: volume, Name: at.Name}, Path: at.Path})
 			if err != nil || !j.vm.IsNode() {
 				return err
 			}
@@ -175,7 +175,7 @@ func detachDisks(ctx context.Context, j *job) error {
 		if err != nil {
 			return err
 		}
-		if err := j.host.DetachDisk(ctx, j.vm.ID, disk.Volume); err != nil {
+		if err := j.host.DetachDisk(ctx, j.vm.Instance(), disk.Volume); err != nil {
 			return err
 		}
 	}

@@ -24,7 +24,7 @@ type Consoles struct{ Sessions *hosts.Sessions }
 // interactive console, the terminal shows what the VM prints.
 func (c Consoles) Attach(ctx context.Context, v *model.VM, t hypervisor.Terminal) error {
 	return c.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error {
-		found, err := d.VM(ctx, v.ID)
+		found, err := d.VM(ctx, v.Instance())
 		if err != nil && !errors.Is(err, hypervisor.ErrNotFound) {
 			return err
 		}
@@ -32,9 +32,9 @@ func (c Consoles) Attach(ctx context.Context, v *model.VM, t hypervisor.Terminal
 			return model.Errorf(model.CodeInvalidVMState, "VM %s is not running", v.Name).WithAction("open the console when it has started")
 		}
 		if consoles, ok := d.(hypervisor.Consoles); ok {
-			return consoles.Console(ctx, v.ID, t)
+			return consoles.Console(ctx, v.Instance(), t)
 		}
-		return followLog(ctx, d, v.ID, t)
+		return followLog(ctx, d, v.Instance(), t)
 	})
 }
 

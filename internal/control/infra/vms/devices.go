@@ -29,6 +29,8 @@ func (s *Service) AttachISO(ctx context.Context, vmID, name string, body io.Read
 		return nil, err
 	case v.State != model.VMStarted && v.State != model.VMStopped:
 		return nil, stateError(v, operation, "it must be STARTED or STOPPED")
+	case v.Relocation.Move != nil:
+		return nil, errBusy(v)
 	case len(v.AttachedISOs) > 0:
 		return nil, model.Errorf(model.CodeISOAlreadyAttached, "disc %s is in the drive of VM %s", v.AttachedISOs[0].Name, v.Name).With("id", vmID).
 			WithAction("detach it first")
@@ -39,7 +41,7 @@ func (s *Service) AttachISO(ctx context.Context, vmID, name string, body io.Read
 	}
 	defer disc.Close()
 	iso := model.ISO{ID: tasks.NewID(), Kind: "iso", Name: name}
-	if err := drive.AttachISO(ctx, vmID, iso, disc); err != nil {
+	if err := drive.AttachISO(ctx, v.Instance(), iso, disc); err != nil {
 		return nil, cmp.Or(disc.Err(), err)
 	}
 	iso.Size = disc.Size()
@@ -62,7 +64,7 @@ func (s *Service) DetachISO(ctx context.Context, vmID string) (*model.Task, erro
 	if err != nil {
 		return nil, err
 	}
-	if err := drive.DetachISO(ctx, vmID); err != nil {
+	if err := drive.DetachISO(ctx, v.Instance()); err != nil {
 		return nil, err
 	}
 	return s.change(ctx, vmID, "DETACH_ISO", func(v *model.VM) error {
@@ -80,7 +82,7 @@ func (s *Service) ConsoleTicket(ctx context.Context, vmID string) (*model.Task, 
 	if v.State != model.VMStarted {
 		return nil, model.Errorf(model.CodeInvalidVMState, "VM %s is %s", v.Name, v.State).With("id", vmID).WithAction("start it first")
 	}
-	ticket, err := screen.ConsoleTicket(ctx, vmID)
+	ticket, err := screen.ConsoleTicket(ctx, v.Instance())
 	if err != nil {
 		return nil, err
 	}
@@ -141,6 +143,6 @@ func (s *Service) ImageOfVM(ctx context.Context, vmID string, spec model.ImageCr
 func createImage(ctx context.Context, j *job) error {
 	options := j.task.Steps[0].Options
 	return j.Images.Files.Create(ctx, j.w, j.task.Entity.ID, j.vm.ProjectID, options[optionName], options[optionReplication], func(save func(io.Reader) error) error {
-		return hypervisor.Pipe(func(w io.Writer) error { return j.host.ExportVM(ctx, j.vm.ID, w) }, save)
+		return hypervisor.Pipe(func(w io.Writer) error { return j.host.ExportVM(ctx, j.vm.Instance(), w) }, save)
 	})
 }

@@ -82,13 +82,17 @@ func idleVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 		return nil, err
 	}
 	if v.TaskID != "" {
-		return nil, model.Errorf(model.CodeConcurrentTask, "VM %s is busy with another task", v.Name).With("task", v.TaskID).
-			WithAction("wait with 'pleiad task monitor %s'", v.TaskID)
+		return nil, errBusy(v)
 	}
 	if from := operations[operation].from; !slices.Contains(from, v.State) {
 		return nil, stateError(v, operation, "it must be "+oneOf(from))
 	}
 	return v, nil
+}
+
+func errBusy(v *model.VM) error {
+	return model.Errorf(model.CodeConcurrentTask, "VM %s is busy with another task", v.Name).With("task", v.TaskID).
+		WithAction("wait with 'pleiad task monitor %s'", v.TaskID)
 }
 
 func oneOf(states []model.VMState) string {
@@ -155,6 +159,9 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 			if err := disks.SetAttached(tx, v.AttachedDisks[i].ID, ""); err != nil {
 				return err
 			}
+		}
+		if err := ledger.AbandonOtherCopy(tx, v, s.Now(), false); err != nil {
+			return err
 		}
 		v.Deleting, v.TaskID = true, task.ID
 		return errors.Join(store.VMs.Put(tx, v), store.Tasks.Put(tx, task))
@@ -293,7 +300,7 @@ func (s *Service) dhcpAddress(ctx context.Context, v *model.VM) string {
 	if err != nil {
 		return ""
 	}
-	seen, err := d.VM(ctx, v.ID)
+	seen, err := d.VM(ctx, v.Instance())
 	if err != nil || len(seen.Addresses) == 0 {
 		return ""
 	}

@@ -110,7 +110,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 			return 0, r.abandon(context.WithoutCancel(ctx), w, v.ID, cause)
 		}
 		err = errors.Join(err, r.setCondition(ctx, w, v.ID, hosts.ConditionDeleted, cause))
-	case v.State == model.VMCreating && awaitsRoom(r.Store, v):
+	case v.State == model.VMCreating && AwaitsRoom(r.Store, v):
 		return roomInterval, nil
 	case v.State == model.VMCreating:
 		err = r.create(ctx, w, v)
@@ -191,8 +191,8 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 		return err
 	}
 	watch.lap("Wait for the image on the host")
-	spec := r.spec(v)
-	if err := r.setGroups(&spec, v); err != nil {
+	spec, err := r.Describe(v)
+	if err != nil {
 		return err
 	}
 	spec.Task = v.HostTask
@@ -217,10 +217,17 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 	return d.StartVM(ctx, v.ID)
 }
 
-// spec describes a VM to its host. A node's user data is not part of it.
+// Describe describes a VM to its host. A node's user data is not part of it.
+func (r *Reconciler) Describe(v *model.VM) (hypervisor.VMSpec, error) {
+	spec := r.spec(v)
+	err := r.setGroups(&spec, v)
+	return spec, err
+}
+
+// spec is like Describe, without the groups.
 func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	spec := hypervisor.VMSpec{
-		ID: v.ID, Name: v.Name, ImageID: v.SourceImageID, Resources: v.Reserved, Datastore: v.Datastore,
+		ID: v.Instance(), GuestID: v.ID, Name: v.Name, ImageID: v.SourceImageID, Resources: v.Reserved, Datastore: v.Datastore,
 		Networks: v.Networks, UserData: []byte(v.UserData), Node: v.IsNode(), Owner: r.Owner,
 		Environment: v.Environment, Tags: map[string]string{"project": v.ProjectID},
 	}
@@ -230,10 +237,7 @@ func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	if v.ClusterID != "" {
 		spec.Tags["cluster"] = v.ClusterID
 	}
-	for _, disk := range v.AttachedDisks {
-		if disk.BootDisk || disk.Kind != model.FlavorEphemeralDisk {
-			continue
-		}
+	for _, disk := range v.OwnDisks() {
 		size := int64(disk.CapacityGB) << 30
 		spec.Resources.Disk -= size
 		spec.Disks = append(spec.Disks, hypervisor.DiskAt{Path: disk.Path, DiskSpec: hypervisor.DiskSpec{
@@ -284,7 +288,7 @@ func (r *Reconciler) IsStranded(v *model.VM) bool {
 
 // powerOff stops a VM that must not run any more.
 func (r *Reconciler) powerOff(ctx context.Context, w *reconcile.Writer, v *model.VM) error {
-	err := r.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error { return d.StopVM(ctx, v.ID, stopGrace) })
+	err := r.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error { return d.StopVM(ctx, v.Instance(), stopGrace) })
 	if errors.Is(err, store.ErrNotFound) {
 		return nil // the host was deleted
 	}
@@ -334,7 +338,7 @@ func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, v *model.V
 		if err := r.detachVolumes(ctx, d, v); err != nil {
 			return err
 		}
-		return Remove(ctx, d, v.ID)
+		return Remove(ctx, d, v.Instance())
 	})
 	if err != nil && !errors.Is(err, store.ErrNotFound) { // if the host was deleted, we cannot reach what was on it
 		return err
@@ -372,7 +376,7 @@ func (r *Reconciler) abandon(ctx context.Context, w *reconcile.Writer, id string
 		}
 		now := r.Now()
 		o := &model.Orphan{
-			Meta:   model.Meta{ID: id, Kind: "orphan", Name: v.Name, CreatedTime: v.CreatedTime},
+			Meta:   model.Meta{ID: v.Instance(), Kind: "orphan", Name: v.Name, CreatedTime: v.CreatedTime},
 			HostID: v.HostID, Host: v.Host, Cause: model.OrphanNotDeleted, Since: now, RemoveAfter: now, Error: cause, VM: v,
 		}
 		return errors.Join(store.Orphans.Put(tx, o), r.forget(tx, v))
@@ -386,17 +390,17 @@ func (r *Reconciler) Restart(ctx context.Context, w *reconcile.Writer, d hypervi
 		return r.beginStart(ctx, w, was)
 	}
 	r.Tracker.ResetSilence(was.ID, r.Now()) // measure its silence from now
-	return r.PowerOn(ctx, d, was.ID)
+	return r.PowerOn(ctx, d, was)
 }
 
 // PowerOn starts or resumes a VM that should run, without a task.
-func (r *Reconciler) PowerOn(ctx context.Context, d hypervisor.Driver, id string) error {
-	if err := d.StartVM(ctx, id); err != nil {
+func (r *Reconciler) PowerOn(ctx context.Context, d hypervisor.Driver, was *model.VM) error {
+	if err := d.StartVM(ctx, was.Instance()); err != nil {
 		return err
 	}
-	v, err := store.VMs.Get(r.Store, id)
+	v, err := store.VMs.Get(r.Store, was.ID)
 	if err != nil || !v.PowerOff && v.State != model.VMStopped {
 		return store.IgnoreNotFound(err)
 	}
-	return d.StopVM(ctx, v.ID, stopGrace) // a power-off was requested in the meantime
+	return d.StopVM(ctx, v.Instance(), stopGrace) // a power-off was requested in the meantime
 }

@@ -15,8 +15,8 @@ import (
 // roomInterval is how often a new VM looks whether the spares that have given way to it are gone.
 const roomInterval = 200 * time.Millisecond
 
-// awaitsRoom reports whether a VM's host still has a spare whose capacity has been given away.
-func awaitsRoom(r store.Reader, v *model.VM) bool {
+// AwaitsRoom reports whether a VM's host still has a spare whose capacity has been given away.
+func AwaitsRoom(r store.Reader, v *model.VM) bool {
 	here, _, _ := store.VMs.List(r, store.Query{Index: "hostId", Value: v.HostID}) // fails only for an unknown index
 	return !v.WasSpare && slices.ContainsFunc(here, func(o *model.VM) bool { return o.GaveWay })
 }

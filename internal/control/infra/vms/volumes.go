@@ -25,8 +25,8 @@ func recordSerial(ctx context.Context, j *job, diskID, volume string) error {
 	})
 }
 
-// volumesOf returns the persistent disks that are reserved for a VM.
-func volumesOf(r store.Reader, v *model.VM) (volumes []*model.Disk) {
+// VolumesOf returns the persistent disks that are reserved for a VM.
+func VolumesOf(r store.Reader, v *model.VM) (volumes []*model.Disk) {
 	for _, at := range v.AttachedDisks {
 		if at.Kind != model.FlavorPersistentDisk {
 			continue
@@ -40,7 +40,7 @@ func volumesOf(r store.Reader, v *model.VM) (volumes []*model.Disk) {
 
 // detachVolumes stops a node that is being deleted, and detaches the volumes that it still has.
 func (r *Reconciler) detachVolumes(ctx context.Context, host hypervisor.Driver, v *model.VM) error {
-	volumes := volumesOf(r.Store, v)
+	volumes := VolumesOf(r.Store, v)
 	if len(volumes) == 0 {
 		return nil
 	}
@@ -48,11 +48,11 @@ func (r *Reconciler) detachVolumes(ctx context.Context, host hypervisor.Driver, 
 	if v.Persistent(volumes[0].ID).Serial != "" { // the node's own kernel may have unwritten data
 		grace = shutdownGrace
 	}
-	if err := host.StopVM(ctx, v.ID, grace); err != nil && !errors.Is(err, hypervisor.ErrNotFound) {
+	if err := host.StopVM(ctx, v.Instance(), grace); err != nil && !errors.Is(err, hypervisor.ErrNotFound) {
 		return err
 	}
 	for _, d := range volumes {
-		if err := host.DetachDisk(ctx, v.ID, d.Volume); err != nil {
+		if err := host.DetachDisk(ctx, v.Instance(), d.Volume); err != nil {
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func (r *Reconciler) detachVolumes(ctx context.Context, host hypervisor.Driver, 
 
 // releaseVolumes frees the volumes of a deleted node for other nodes.
 func (r *Reconciler) releaseVolumes(tx *store.Tx, v *model.VM) error {
-	volumes := volumesOf(tx, v)
+	volumes := VolumesOf(tx, v)
 	if len(volumes) == 0 {
 		return nil
 	}

@@ -73,7 +73,7 @@ var operations = map[string]operation{
 					return err
 				}
 			}
-			return j.host.StartVM(ctx, j.vm.ID)
+			return j.host.StartVM(ctx, j.vm.Instance())
 		},
 		end: func(_ *store.Tx, v *model.VM, cause *model.Error) error {
 			if cause != nil && !hosts.Failed(cause) {
@@ -84,7 +84,7 @@ var operations = map[string]operation{
 	opResize: {from: []model.VMState{model.VMStopped}, do: resize, end: endResize},
 	opStop: {from: []model.VMState{model.VMStarted, model.VMSuspended}, to: model.VMStopped,
 		do: func(ctx context.Context, j *job) error {
-			err := j.host.StopVM(ctx, j.vm.ID, shutdownGrace)
+			err := j.host.StopVM(ctx, j.vm.Instance(), shutdownGrace)
 			if errors.Is(err, hypervisor.ErrNotFound) {
 				return nil // a VM that is missing from its host counts as stopped, so it can be deleted
 			}
@@ -92,22 +92,22 @@ var operations = map[string]operation{
 		}},
 	opRestart: {from: []model.VMState{model.VMStarted}, to: model.VMStarted,
 		do: func(ctx context.Context, j *job) error {
-			if err := j.host.StopVM(ctx, j.vm.ID, shutdownGrace); err != nil {
+			if err := j.host.StopVM(ctx, j.vm.Instance(), shutdownGrace); err != nil {
 				return err
 			}
-			return j.host.StartVM(ctx, j.vm.ID)
+			return j.host.StartVM(ctx, j.vm.Instance())
 		}},
 	opSuspend: {from: []model.VMState{model.VMStarted}, to: model.VMSuspended,
-		do: func(ctx context.Context, j *job) error { return j.host.SuspendVM(ctx, j.vm.ID) }},
+		do: func(ctx context.Context, j *job) error { return j.host.SuspendVM(ctx, j.vm.Instance()) }},
 	opResume: {from: []model.VMState{model.VMSuspended}, to: model.VMStarted,
-		do: func(ctx context.Context, j *job) error { return j.host.StartVM(ctx, j.vm.ID) }},
+		do: func(ctx context.Context, j *job) error { return j.host.StartVM(ctx, j.vm.Instance()) }},
 	opAttachDisk:  {from: []model.VMState{model.VMStarted, model.VMStopped, model.VMSuspended}, do: attachDisks, end: endAttach},
 	opDetachDisk:  {from: []model.VMState{model.VMStarted, model.VMStopped, model.VMSuspended, model.VMError}, do: detachDisks, end: endDetach},
 	opCreateImage: {from: []model.VMState{model.VMStopped}, do: createImage},
 }
 
 func resize(ctx context.Context, j *job) error {
-	return j.host.ResizeVM(ctx, j.vm.ID, j.spec(j.vm).Resources)
+	return j.host.ResizeVM(ctx, j.vm.Instance(), j.spec(j.vm).Resources)
 }
 
 // endResize records that the host has not applied the new flavor yet.

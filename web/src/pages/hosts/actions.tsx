@@ -4,7 +4,7 @@ import { can } from "../../api/collection";
 import { clusters, projectName, vms, vmsOn, type Host, type VM } from "../../api/store";
 import { shellWord } from "../../format";
 import { linkTo } from "../../parts/links";
-import { canMove, drainBlockers, drainOf, immovableOn } from "../../parts/states";
+import { canMove, drainBlockers, drainOf, immovableOn, whyItStays } from "../../parts/states";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { SameCommand } from "../../ui/Copy";
@@ -41,13 +41,15 @@ export function drainActions(host: Host): Action[] {
 
 function Drain({ host }: { host: Host }) {
   const moving = vmsOn(host.id).filter((vm) => !vm.deleting && canMove(vm));
+  const standalone = moving.filter((vm) => !vm.clusterId && !vm.spare).length;
   return (
     <FormDialog
       title={`${t.host.drain} ${host.name}`}
-      description={t.host.drainHelp(moving.length)}
+      description={t.host.drainHelp(moving.length - standalone)}
       verb={t.host.drain}
       send={() => api.POST("/v1/hosts/{id}/enter_maintenance", on(host))}
     >
+      {standalone > 0 && <p>{t.host.standalone(standalone)}</p>}
       <Immovable list={immovableOn(host)} />
       <SameCommand text={`pleiad host enter-maintenance ${shellWord(host.name)}`} />
     </FormDialog>
@@ -67,7 +69,7 @@ function Immovable({ list }: { list: VM[] }) {
         <p key={vm.id}>
           {linkTo(vms, vm.id)} · {projectName(vm.projectId)}
           <small>
-            {vm.clusterId ? t.host.failedNode(clusters.get(vm.clusterId)?.name ?? "") : t.host.standalone}
+            {vm.clusterId ? t.host.failedNode(clusters.get(vm.clusterId)?.name ?? "") : whyItStays(vm)}
           </small>
         </p>
       ))}
