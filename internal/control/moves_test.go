@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
@@ -204,6 +205,39 @@ func TestCanceledEvacuationInterruptsAMove(t *testing.T) {
 	controltest.Refused(t, err, model.CodeHostHasVMs)
 	w.Done(w.s.Hosts.ExitMaintenance(ctx, w.Hosts[0]))
 	w.runsOn("h1")
+	w.AuditHosts()
+}
+
+func TestMoveOutlastsAnOutageOfItsHost(t *testing.T) {
+	t.Parallel()
+	w := newTraveller(t, "h1", "h2")
+	var refusals atomic.Int32
+	arm, matches := matchOnce("ExportVM", sim.Before)
+	arm()
+	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
+		if matches(c, m) {
+			refusals.Store(7) // those of the export and of three more attempts
+		}
+		if c.Host == "h1" && c.ID == w.vm && refusals.Add(-1) >= 0 {
+			return model.Errorf(model.CodeHostUnreachable, "the daemon has crashed")
+		}
+		return nil
+	})
+	w.Done(w.drain(0), nil)
+	w.runsOn("h2")
+}
+
+func TestMoveGivesUpALostTarget(t *testing.T) {
+	t.Parallel()
+	w := newTraveller(t, "h1", "h2")
+	drain := w.pauseAt("ImportDisk")
+	w.Fleet.Host("h2").SetDown(true)
+	w.Done(w.s.Hosts.SyncHosts(t.Context()))
+	w.staysBecause(drain, "does not answer")
+	w.runsOn("h1")
+	w.Audit()
+	w.Fleet.Host("h2").SetDown(false)
+	w.Step().Check(w.Hosts[1])
 	w.AuditHosts()
 }
 

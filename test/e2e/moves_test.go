@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -23,9 +24,10 @@ func testMoves(t *testing.T, b *box) {
 	const files = "/root/note /mnt/scratch/note /mnt/luggage/note"
 	const identity = "cat /etc/machine-id /sys/class/net/eth0/address " + files + "; stat -c '%u %a' " + files + "; hostname; ip -4 route"
 	inside("rm -rf /var/lib/containerd /usr/bin/kube*; for f in " + files + "; do echo $f >$f; chown 1234 $f; done") // less to copy
+	t.Logf("MiB on the root disk: %s", strings.Fields(inside("du -smx /"))[0])
 	for range 2 {
 		want, from := inside("date >>/root/note; "+identity), show().Host
-		t.Log(b.run(t, 10*time.Minute, "host", "enter-maintenance", from))
+		b.run(t, 4*time.Minute, "host", "enter-maintenance", from)
 		if got := inside(identity); got != want || show().Host == from {
 			t.Errorf("got on host %s:\n%s\nwant on the other one:\n%s", show().Host, got, want)
 		}

@@ -57,7 +57,7 @@ func (Connector) PurgeVM(ctx context.Context, vm hypervisor.Instance) error {
 type copier struct{ source, target *Driver }
 
 func (c copier) copyRoot(ctx context.Context, vmID string, image hypervisor.Image) error {
-	export := func(w io.Writer) error { return c.source.ExportVM(ctx, vmID, w) }
+	export := func(w io.Writer) error { return exportVM(ctx, c.source, vmID, "none", w) } // gzip is slower than a LAN
 	return hypervisor.Pipe(export, func(r io.Reader) error {
 		return c.target.call(ctx, "store the root disk of VM "+vmID, moveTimeout, func(ctx context.Context) error {
 			imageType, part := c.target.settings.instanceType(), hypervisor.Part{Reader: r, Size: hypervisor.UnknownSize}

@@ -148,6 +148,11 @@ func deleteObject(ctx context.Context, c *lxdapi.Client, path string) error {
 // ExportVM implements hypervisor.Driver. LXD can only export images, so ExportVM creates
 // a temporary image of the instance.
 func (d *Driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
+	return exportVM(ctx, d, id, "gzip", w)
+}
+
+// exportVM takes the compression of a container's image.
+func exportVM(ctx context.Context, d *Driver, id, compression string, w io.Writer) error {
 	return d.call(ctx, "export VM "+id, moveTimeout, func(ctx context.Context) (err error) {
 		inst, err := ours(ctx, d.api, id)
 		if err != nil {
@@ -156,7 +161,7 @@ func (d *Driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
 		if err := deleteExports(ctx, d.api, id); err != nil { // left by an interrupted call
 			return err
 		}
-		compression, download := "gzip", copyFile
+		download := copyFile
 		if inst.Type == typeMachine {
 			compression, download = "none", copyDisk
 		}

@@ -67,17 +67,39 @@ func (m *move) lookUp(ctx context.Context, v *model.VM) error {
 
 // settle copies the VM, and records whether it switches to the copy or stays. An error asks for another attempt.
 func (m *move) settle(ctx context.Context) error {
-	err := m.copyAll(ctx)
+	err := m.lookUp(ctx, m.vm)
+	if hosts.Failed(err) { // giving up needs this host too
+		return err
+	}
+	if err == nil {
+		err = m.copyAll(ctx)
+	}
 	switch {
 	case err == nil:
 		return m.change(ctx, switchPlaces(nil))
-	case ctx.Err() != nil || errors.Is(err, errOver):
+	case errors.Is(err, errOver):
 		return err
-	case isRefusal(err) || m.vm.Relocation.Move.Failures+1 >= maxFailures:
+	case ctx.Err() != nil:
+		if err = m.outage(); err == nil {
+			return ctx.Err()
+		}
+		ctx = context.WithoutCancel(ctx) // it counts, because the copying may be what brings a host down
+	}
+	if isRefusal(err) || m.vm.Relocation.Move.Failures+1 >= maxFailures {
 		m.Log.Warn("a VM stays on its host", "vm", m.vm.ID, "host", m.vm.Host, "error", err)
 		return m.change(ctx, giveUp(m.explain(err)))
 	}
 	return errors.Join(err, m.change(ctx, countFailure))
+}
+
+// outage returns an error if one of the two hosts does not answer.
+func (m *move) outage() error {
+	for _, id := range hostsOf(m.vm) {
+		if h, err := store.Hosts.Get(m.Store, id); err == nil && h.Unreachable() != nil {
+			return h.Unreachable()
+		}
+	}
+	return nil
 }
 
 func (m *move) copyAll(ctx context.Context) error {
@@ -109,9 +131,6 @@ func (m *move) copyAll(ctx context.Context) error {
 
 // startOver removes the copies of the previous attempt, and records the ids of the next ones.
 func (m *move) startOver(ctx context.Context) error {
-	if err := m.lookUp(ctx, m.vm); err != nil {
-		return err
-	}
 	if err := m.purgeOther(ctx); err != nil {
 		return err
 	}
