@@ -90,11 +90,16 @@ func (t lxdTest) copied() {
 	from := hypervisor.Instance{Host: t.d, Spec: hypervisor.VMSpec{Disks: []hypervisor.DiskAt{newLXDDisk()}}}
 	from.Spec.ID = t.create(disk, from.Spec)
 	to := hypervisor.Instance{Host: t.d, Spec: hypervisor.VMSpec{ID: uuid.NewString(), Name: "copy", Owner: "test", Disks: []hypervisor.DiskAt{newLXDDisk()}}}
+	export := func(vm hypervisor.Instance, file string) {
+		var exported bytes.Buffer
+		t.ok(t.d.ExportVM(t.ctx, vm.Spec.ID, &exported))
+		t.ok(os.WriteFile(file, exported.Bytes(), 0o600))
+	}
+	export(from, before) // LXD has added a partition table
 	t.ok(lxd.Connector{}.CopyVM(t.ctx, from, to))
 	t.ok(lxd.Connector{}.PurgeVM(t.ctx, from))
-	var exported bytes.Buffer
-	t.ok(t.d.ExportVM(t.ctx, to.Spec.ID, &exported))
-	t.ok(os.WriteFile(after, exported.Bytes(), 0o600))
+	export(to, after)
+	t.ok(exec.CommandContext(t.ctx, "qemu-io", "-c", "read -P 7 1M 1M", after).Run())
 	t.ok(exec.CommandContext(t.ctx, "qemu-img", "compare", before, after).Run())
 	t.ok(t.d.StartVM(t.ctx, to.Spec.ID))
 	t.ok(lxd.Connector{}.PurgeVM(t.ctx, to))
