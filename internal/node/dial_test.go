@@ -33,7 +33,7 @@ func answerWithLoopback(socket net.PacketConn) {
 }
 
 func TestAgentOutlivesTheNodesDNS(t *testing.T) {
-	socket, err := net.ListenPacket("udp", "127.0.0.1:0")
+	socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

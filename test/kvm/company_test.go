@@ -34,15 +34,19 @@ func TestCompanyServices(t *testing.T) {
 	in.host.Shell(t, storageServers, server)
 	serveTime(t, server)
 	in.shell(t, `pleiad subnet update nodes --mtu 1400
-		pleiad cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small --no-wait --dns-host files.corp.test=$1 --ntp-servers files.corp.test`, server)
+		pleiad cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small --no-wait --dns-host files.corp.test=$1 --ntp-servers files.corp.test \
+			--set sysctls=vm.max_map_count=262145,net.netfilter.nf_conntrack_tcp_timeout_close_wait=77`, server)
 	node := func(t *testing.T, script string) string {
 		return in.shell(t, `pleiad node shell demo-master-0 -- sh -ec "$1"`, script)
 	}
 	await(t, "the node has a shell", func() bool { return in.shell(t, "pleiad node shell demo-master-0 -- echo up || true") == "up" })
+	await(t, "the sysctls are set", func() bool { return node(t, "sysctl -n vm.max_map_count") == "262145" })
+	node(t, "systemctl restart containerd")                                    // tunes the kernel again
 	node(t, "chmod a-x /usr/local/sbin/k8s-node-prep; systemctl stop kubelet") // leaves the CPUs to the test
 	await(t, "the clock is set", func() bool { return strings.Contains(node(t, "ls /run/systemd/timesync || true"), "synchronized") })
 
 	for _, c := range []struct{ name, onNode, onHost, want string }{
+		{name: "a sysctl beats the default", onNode: "sysctl -n net.netfilter.nf_conntrack_tcp_timeout_close_wait", want: "77"},
 		{name: "MTU", onNode: "cat /sys/class/net/e*/mtu", want: "1400"},
 		{name: "no port for NFS", onNode: "ss -Hlntu sport = :111"},
 		{name: "no shared iSCSI name", onNode: "cat /etc/iscsi/initiatorname.iscsi", want: "GenerateName=yes"},
@@ -66,7 +70,7 @@ func TestCompanyServices(t *testing.T) {
 
 // serveTime answers SNTP (RFC 4330). The package of a real server would replace this machine's time service.
 func serveTime(t *testing.T, address string) {
-	socket, err := net.ListenPacket("udp", address+":123")
+	socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", address+":123")
 	if err != nil {
 		t.Fatal(err)
 	}
