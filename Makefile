@@ -306,7 +306,7 @@ e2e-quick: images ## run the scenarios on real clusters, except the slow ones
 	$(E2E) -quick -skip-scenarios '$(SLOW_SCENARIOS)'
 
 # These do not fit the budget of e2e-quick. hack/check runs each when its code changes.
-SLOW_SCENARIOS := company-network company-services lifecycle moves nodes own-network settings shared-etcd spares vsphere
+SLOW_SCENARIOS := company-network company-services lifecycle moves nodes own-network pool-subnet settings shared-etcd spares vsphere
 
 .PHONY: slow-scenarios
 slow-scenarios: ## run the scenarios that e2e-quick leaves out

@@ -206,6 +206,17 @@ type HostFacts struct {
 	CreatesNetworks bool `json:"createsNetworks,omitempty"`
 	// Whether tunnels extend such networks between this host and others.
 	Tunnels bool `json:"tunnels,omitempty"`
+	// The only sizes that VMs can have, the smallest first.
+	Sizes []MachineSize `json:"sizes,omitempty"`
+	// Whether the capacity is what a provider allows, rather than hardware.
+	CapacityIsQuota bool `json:"capacityIsQuota,omitempty"`
+	// Number of VMs that such a quota allows, if it has a limit.
+	MaxVMs int `json:"maxVms,omitempty"`
+	// Whether the host chooses the addresses of VMs.
+	AssignsAddresses bool `json:"assignsAddresses,omitempty"`
+	// What the host cannot do.
+	// Values: consoles, disks, diskMoves, floatingAddresses, imagesOfVms, resize, severalNetworks, standaloneVms, suspend, vmMoves.
+	Unsupported []Capability `json:"unsupported,omitempty"`
 
 	others otherFields
 }

@@ -23,6 +23,8 @@ type Pool struct {
 	ZoneID string `json:"zoneId,omitempty"`
 	// Name of the availability zone.
 	Zone string `json:"zone,omitempty"`
+	// Subnet of the nodes. Default: the cluster's.
+	SubnetID string `json:"subnetId,omitempty"`
 	// Autoscaling is zero if the pool has a fixed size.
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 }
@@ -76,7 +78,9 @@ type PoolCreateSpec struct {
 	// Values that take the place of the cluster's on these nodes. Only owners can set them.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Availability zone of the nodes. Default: any.
-	ZoneID      string      `json:"zoneId,omitempty"`
+	ZoneID string `json:"zoneId,omitempty"`
+	// Subnet of the nodes, which must have routes to and from the cluster's. Default: the cluster's.
+	SubnetID    string      `json:"subnetId,omitempty"`
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 }
 

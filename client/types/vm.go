@@ -41,6 +41,8 @@ type VM struct {
 	Pool string `json:"pool,omitempty"`
 	// Data disk that a node needs. It is among attachedDisks once the node has it.
 	DataDisk NodeDataDisk `json:"dataDisk,omitzero"`
+	// Size of the machine, if the host has fixed sizes.
+	Size string `json:"size,omitempty"`
 	// Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it.
 	Spare bool `json:"spare,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
@@ -94,6 +96,10 @@ type VMNetwork struct {
 	MTU int `json:"mtu,omitempty"`
 	// Addresses of Docker's bridges in a node.
 	DockerCIDR string `json:"dockerCidr,omitempty"`
+	// Whether the host chooses the addresses. They are empty until it has.
+	HostAssigned bool `json:"hostAssigned,omitempty"`
+	// Whether a node cannot hold its cluster's floating addresses, because of its host or its subnet.
+	NoFloating bool `json:"noFloating,omitempty"`
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

@@ -131,7 +131,7 @@ func ServicesOf(c *control.Controller) Services {
 		Previews:        c.Clusters,
 		History:         c.History,
 		Usage:           c.Usage,
-		Consoles:        controlvms.Consoles{Sessions: c.Sessions},
+		Consoles:        controlvms.Consoles{Store: c.VMs.Store, Sessions: c.Sessions},
 		Watcher:         c.Changes,
 		Browsers:        accounts.Browsers{Auth: c.Accounts.Auth},
 		Accounts:        c.Accounts,

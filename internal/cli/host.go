@@ -74,9 +74,12 @@ var hosts = resource[types.Host, client.Hosts]{
 		{"Notes", func(h types.Host) string { return strings.Join(h.Facts.Notes, "\n") }},
 		{"Dedicated to", func(h types.Host) string { return h.TenantID }},
 	},
-	forPeople: []column[types.Host]{{"CPU overcommit", func(h types.Host) string {
+	forPeople: append([]column[types.Host]{{"CPU overcommit", func(h types.Host) string {
+		if len(h.Facts.Sizes) > 0 || h.Facts.CapacityIsQuota {
+			return ""
+		}
 		return overcommitText(h.CPUOvercommit, h.EffectiveCPUOvercommit, "the installation's setting")
-	}}},
+	}}}, hostLimitColumns...),
 	list:   all(client.Hosts.All),
 	get:    client.Hosts.Get,
 	remove: client.Hosts.Delete,

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -57,10 +58,24 @@ func clusterPool(s *session) *cobra.Command {
 		if slices.ContainsFunc(pools, func(p types.Pool) bool { return len(p.Settings) > 0 }) {
 			columns = append(columns, column[types.Pool]{"Settings", func(p types.Pool) string { return pairsText(p.Settings) }})
 		}
+		if slices.ContainsFunc(pools, func(p types.Pool) bool { return p.SubnetID != "" }) {
+			columns = append(columns, poolSubnetColumn(ctx, api, found))
+		}
 		return printList(s.out, columns, pools, nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster pool list demo"
 	return groupCommand("pool", "Manage the pools of workers in a cluster", list, poolCreate(s), poolUpdate(s), poolResize(s), poolDelete(s))
+}
+
+// poolSubnetColumn shows the id of a subnet whose name the user cannot read.
+func poolSubnetColumn(ctx context.Context, api *client.Client, cl *types.Cluster) column[types.Pool] {
+	return column[types.Pool]{"Subnet", func(p types.Pool) string {
+		id := cmp.Or(p.SubnetID, cl.SubnetID)
+		if subnet, err := api.Subnets.Get(ctx, id); err == nil {
+			return subnet.Name
+		}
+		return id
+	}}
 }
 
 // poolCommand completes a command whose arguments start with a cluster and a pool. start gets those
@@ -140,7 +155,7 @@ func poolCreate(s *session) *cobra.Command {
 	var spec types.PoolCreateSpec
 	var scaling rangeFlags
 	var count int
-	var zone string
+	var zone, subnet string
 	var taints, settings []string
 	c := &cobra.Command{
 		Use: "create CLUSTER POOL", Short: "Add a pool of workers", Args: args(2, 2), ValidArgsFunction: clusters.complete(s),
@@ -157,11 +172,13 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 		f.StringSliceVar(&taints, "taint", nil, "taint of the nodes as `KEY[=VALUE]:EFFECT`; may be repeated")
 		f.StringArrayVar(&settings, "set", nil, "setting of the nodes as `NAME=VALUE`, such as maxPods=200; may be repeated")
 		f.StringVar(&zone, "zone", "", "`ID|NAME` of the nodes' availability zone (default: any)")
+		f.StringVar(&subnet, "subnet", "", "`ID|NAME` of the nodes' subnet (default: the cluster's)")
 	})
 	scaling.add(c)
 	flavors.completeFlag(s, c, "flavor")
 	flavors.completeFlag(s, c, "disk-flavor")
 	zones.completeFlag(s, c, "zone")
+	subnets.completeFlag(s, c, "subnet")
 	must(c.RegisterFlagCompletionFunc("set", completeForCluster(s, poolSettingWords)))
 	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (_ *types.Task, err error) {
 		spec.Name = args[0]
@@ -178,6 +195,9 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 			return nil, err
 		}
 		if spec.ZoneID, err = zones.optionalID(ctx, s, zone); err != nil {
+			return nil, err
+		}
+		if spec.SubnetID, err = subnets.optionalID(ctx, s, subnet); err != nil {
 			return nil, err
 		}
 		return api.Create(ctx, cl.ID, spec)

@@ -54,11 +54,12 @@ var vms = resource[types.VM, client.VMs]{
 		{"Error", func(v types.VM) string { return errorText(v.Error) }},
 		{"Conditions", func(v types.VM) string { return conditionsText(v.Conditions) }},
 	},
-	state:  func(v types.VM) string { return string(v.State) },
-	list:   client.VMs.List,
-	get:    client.VMs.Get,
-	remove: client.VMs.Delete,
-	tasks:  client.VMs.Tasks,
+	forPeople: []column[types.VM]{{"Machine size", func(v types.VM) string { return v.Size }}},
+	state:     func(v types.VM) string { return string(v.State) },
+	list:      client.VMs.List,
+	get:       client.VMs.Get,
+	remove:    client.VMs.Delete,
+	tasks:     client.VMs.Tasks,
 }
 
 func init() { register(forTenants, vmCommand) }

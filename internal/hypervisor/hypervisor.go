@@ -8,6 +8,9 @@
 // Every call must return soon after its context ends. A driver also has its own deadline
 // for each request, so that a caller without a deadline notices a host that hangs.
 //
+// A host says in its facts what it cannot do, and Pleiad then refuses such requests before it calls
+// the driver. The smallest driver implements Core, and embeds Minimal.
+//
 // A Driver is safe for concurrent use. Every driver must pass the tests in
 // hypervisor/conformance.
 package hypervisor
@@ -31,7 +34,13 @@ var ErrNotFound = errors.New("not found on this host")
 // codes HostUnreachable, HostCertificate, HostUnauthorized, HostDriver,
 // HypervisorError, InsufficientCapacity or Unsupported.
 type Driver interface {
-	// Facts returns the host's capacity, networks, datastores and limits.
+	Core
+	Optional
+}
+
+// Core is what every host can do.
+type Core interface {
+	// Facts returns the host's capacity, networks, datastores and limits, and what it cannot do.
 	Facts(ctx context.Context) (model.HostFacts, error)
 
 	// EnsureImage makes the image available on the host. If the host does not have it,
@@ -49,47 +58,12 @@ type Driver interface {
 	VMs(ctx context.Context) ([]VM, error)
 	// StartVM starts a stopped VM or resumes a suspended one. It succeeds if the VM is running.
 	StartVM(ctx context.Context, id string) error
-	// ResizeVM changes the CPUs and the memory of a stopped VM, but not its disks. It returns
-	// ErrNotFound if the VM does not exist.
-	ResizeVM(ctx context.Context, id string, resources model.Capacity) error
-	// SuspendVM suspends a running VM and keeps its memory. It does nothing if the VM is
-	// suspended or stopped.
-	SuspendVM(ctx context.Context, id string) error
 	// StopVM shuts a VM down, and stops it by force after the grace period. It succeeds if
 	// the VM is stopped.
 	StopVM(ctx context.Context, id string, graceSeconds int) error
 	// DeleteVM deletes a VM, even a running one, with the disks that it was created with. It
 	// keeps disks that were attached later. It succeeds if the VM does not exist.
 	DeleteVM(ctx context.Context, id string) error
-	// ExportVM writes the root disk of a stopped VM as an image file, which EnsureImage
-	// accepts as the only part of a payload.
-	ExportVM(ctx context.Context, id string, w io.Writer) error
-	// ConsoleTail returns the end of the VM's console output, at most max bytes.
-	ConsoleTail(ctx context.Context, id string, max int) (string, error)
-
-	// CreateDisk creates a persistent disk. It succeeds if a disk with that ID exists.
-	CreateDisk(ctx context.Context, spec DiskSpec) error
-	// GrowDisk enlarges a disk to size bytes, even while it is attached. It succeeds if the disk
-	// has that size, and returns Unsupported if it is larger.
-	GrowDisk(ctx context.Context, id string, size int64) error
-	// Disks lists all persistent disks of Pleiad on this host, including those of other
-	// installations. It may omit those on datastores that Facts reports as unavailable.
-	Disks(ctx context.Context) ([]Disk, error)
-	// AttachDisk attaches a disk to a VM on the same host. A running VM sees it immediately.
-	// It succeeds if the disk is already attached to this VM, fails if it is attached to
-	// another one, and returns ErrNotFound if the VM or the disk does not exist.
-	AttachDisk(ctx context.Context, vmID string, at DiskAt) error
-	// DetachDisk detaches a disk from a VM. It succeeds if the disk is not attached, or if
-	// the VM does not exist.
-	DetachDisk(ctx context.Context, vmID, diskID string) error
-	// ExportDisk writes the content of a disk for ImportDisk on another host with the same
-	// driver. It fails if the disk is attached.
-	ExportDisk(ctx context.Context, id string, w io.Writer) error
-	// ImportDisk creates a disk with exported content. r must return an error if the content
-	// is incomplete, because the host may not notice it. ImportDisk then leaves no disk.
-	ImportDisk(ctx context.Context, spec DiskSpec, r io.Reader) error
-	// DeleteDisk deletes a disk that is not attached. It succeeds if the disk does not exist.
-	DeleteDisk(ctx context.Context, id string) error
 
 	// Close ends the session with the host.
 	Close() error
@@ -180,6 +154,8 @@ type VMSpec struct {
 	ImageID string
 	// Resources limits CPU and memory, and has the size of the root disk, 0 for the image's own.
 	Resources model.Capacity
+	// Size names one of the host's fixed sizes, if it has any. Resources then has its CPUs and its memory.
+	Size      string
 	Datastore string
 	Networks  []model.VMNetwork
 	// UserData is a cloud-config document.

@@ -124,6 +124,8 @@ type View struct {
 	Addresses map[string]netip.Addr
 	// Subnet is the subnet of the cluster's nodes, with its gateway, DNS servers and address range.
 	Subnet *model.Subnet
+	// PoolCIDRs are the ranges of the pools that are in other subnets.
+	PoolCIDRs []string
 	// Egress is the outbound access of the nodes, merged from the deployment and the cluster.
 	Egress model.Egress
 	// Accounts have the passwords of registries and proxies, merged in the same way.
@@ -167,7 +169,7 @@ type Node struct {
 	HostSpreads bool
 }
 
-// Address returns the node's first address, or the zero Addr if it has none.
+// Address returns the node's first address, or the zero Addr if its host has yet to assign one.
 func (n Node) Address() netip.Addr {
 	if n.VM == nil {
 		return netip.Addr{}

@@ -102,3 +102,8 @@ const ConditionFilterUpdated = "FilterUpdated"
 func (c *Cluster) RunsWorkloads(node *VM) bool {
 	return node.Pool != ServiceGroup && (node.Pool != "" || c.Converged)
 }
+
+// HoldsAddOnAddresses reports whether the addresses of add-ons can move to a node.
+func (c *Cluster) HoldsAddOnAddresses(node *VM) bool {
+	return c.RunsWorkloads(node) && !node.Networks[0].NoFloating
+}

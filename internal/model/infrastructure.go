@@ -206,6 +206,13 @@ type HostFacts struct {
 	MachineIDs      []string `json:"machineIds,omitempty" client:"-"`
 	CreatesNetworks bool     `json:"createsNetworks,omitempty" doc:"Whether Pleiad can create the network of a subnet on the host."`
 	Tunnels         bool     `json:"tunnels,omitempty" doc:"Whether tunnels extend such networks between this host and others."`
+
+	// Without these, a host makes VMs of any size on its own hardware, and has all capabilities.
+	Sizes            []MachineSize `json:"sizes,omitempty" doc:"The only sizes that VMs can have, the smallest first."`
+	CapacityIsQuota  bool          `json:"capacityIsQuota,omitempty" doc:"Whether the capacity is what a provider allows, rather than hardware."`
+	MaxVMs           int           `json:"maxVms,omitempty" doc:"Number of VMs that such a quota allows, if it has a limit."`
+	AssignsAddresses bool          `json:"assignsAddresses,omitempty" doc:"Whether the host chooses the addresses of VMs."`
+	Unsupported      []Capability  `json:"unsupported,omitempty" enum:"consoles,disks,diskMoves,floatingAddresses,imagesOfVms,resize,severalNetworks,standaloneVms,suspend,vmMoves" doc:"What the host cannot do."`
 }
 
 // Isolation is what separates a VM from its host.
@@ -304,6 +311,8 @@ type Lease struct {
 	OwnerID string `json:"ownerId"`
 	// TenantID is empty for held orphans, warm clusters and the leases of releases before v0.5.0.
 	TenantID string `json:"tenantId,omitempty"`
+	// HostAssigned is that of the VM's interface. Such a lease does not count against the tenant's limit.
+	HostAssigned bool `json:"hostAssigned,omitempty"`
 }
 
 // HostUsage is the ledger of a host: the capacity that its VMs have reserved. It is
@@ -316,6 +325,8 @@ type HostUsage struct {
 	Datastores map[string]int64 `json:"datastores,omitempty"`
 	// Nodes is the number of VMs that are cluster nodes.
 	Nodes int `json:"nodes"`
+	// Sizes are the numbers of VMs of each MachineSize, by name.
+	Sizes map[string]int `json:"sizes,omitempty"`
 	// Closed is set while no VMs may be placed on the host. The transaction that closes the
 	// host sets it.
 	Closed bool `json:"closed,omitempty"`

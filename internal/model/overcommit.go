@@ -22,6 +22,9 @@ func ValidateCPUOvercommit(factor float64) error {
 // of their own. d may be nil too.
 func OvercommitOf(d *Deployment, h *Host) float64 {
 	var own, common float64
+	if h != nil && !h.Facts.sharesCPUs() {
+		return 1
+	}
 	if h != nil {
 		own = h.CPUOvercommit
 	}
@@ -29,4 +32,16 @@ func OvercommitOf(d *Deployment, h *Host) float64 {
 		common = d.CPUOvercommit
 	}
 	return cmp.Or(own, common, DefaultCPUOvercommit)
+}
+
+// sharesCPUs reports whether VMs can reserve more CPUs than the host has.
+func (f HostFacts) sharesCPUs() bool { return len(f.Sizes) == 0 && !f.CapacityIsQuota }
+
+// CheckOvercommit returns an error if a host's own setting cannot have an effect.
+func (h *Host) CheckOvercommit() error {
+	if h.CPUOvercommit <= 1 || h.Facts.sharesCPUs() {
+		return nil
+	}
+	return Errorf(CodeUnsupported, "cpuOvercommit: host %s has fixed sizes or a quota, so its CPUs cannot be overcommitted", h.Title()).
+		WithAction("leave the setting out")
 }

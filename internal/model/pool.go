@@ -18,6 +18,7 @@ type Pool struct {
 	Settings map[string]string `json:"settings,omitempty" doc:"Values that take the place of the cluster's on these nodes."`
 	ZoneID   string            `json:"zoneId,omitempty" doc:"Availability zone of the nodes."`
 	Zone     string            `json:"zone,omitempty" doc:"Name of the availability zone."`
+	SubnetID string            `json:"subnetId,omitempty" doc:"Subnet of the nodes. Default: the cluster's."`
 	// Autoscaling is zero if the pool has a fixed size.
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 }
@@ -58,6 +59,16 @@ func (c *Cluster) Pool(name string) *Pool {
 	return nil
 }
 
+// PoolSubnetIDs returns the subnets of the cluster's pools, other than its own.
+func (c *Cluster) PoolSubnetIDs() (ids []string) {
+	for _, p := range c.Pools {
+		if p.SubnetID != "" && p.SubnetID != c.SubnetID && !slices.Contains(ids, p.SubnetID) {
+			ids = append(ids, p.SubnetID)
+		}
+	}
+	return ids
+}
+
 // Autoscales reports whether any pool of the cluster has a range.
 func (c *Cluster) Autoscales() bool { return slices.ContainsFunc(c.Pools, Pool.Autoscales) }
 
@@ -71,6 +82,7 @@ type PoolCreateSpec struct {
 	Taints      []Taint           `json:"taints,omitempty" maxItems:"50"`
 	Settings    map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Values that take the place of the cluster's on these nodes. Only owners can set them."`
 	ZoneID      string            `json:"zoneId,omitempty" maxLength:"64" doc:"Availability zone of the nodes. Default: any."`
+	SubnetID    string            `json:"subnetId,omitempty" maxLength:"64" doc:"Subnet of the nodes, which must have routes to and from the cluster's. Default: the cluster's."`
 	Autoscaling Autoscaling       `json:"autoscaling,omitzero"`
 }
 

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // VMState is the state of a VM.
 type VMState string
@@ -43,6 +46,9 @@ type VM struct {
 	Workload  Workload `json:"workload,omitempty" client:"-" enum:"programs,containers,pods" doc:"What a node runs. It determines the privileges of a system container."`
 	// DataDisk is zero unless the VM is a node whose role has one.
 	DataDisk NodeDataDisk `json:"dataDisk,omitzero" doc:"Data disk that a node needs. It is among attachedDisks once the node has it."`
+	// Size is set on a host with fixed sizes. Reserved is then the machine's, and Requested what the VM's flavors ask for.
+	Size      string   `json:"size,omitempty" doc:"Size of the machine, if the host has fixed sizes."`
+	Requested Capacity `json:"requested,omitzero" client:"-"`
 	// Spare is set while the VM is a spare node of the warm pool whose id is ProjectID.
 	Spare bool `json:"spare,omitempty" doc:"Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it."`
 	// WasSpare is set in a node that booted as a spare, with another name.
@@ -103,6 +109,19 @@ type VMNetwork struct {
 	// MTU and DockerCIDR are those that the subnet had when the VM was created.
 	MTU        int    `json:"mtu,omitempty"`
 	DockerCIDR string `json:"dockerCidr,omitempty" doc:"Addresses of Docker's bridges in a node."`
+
+	HostAssigned bool `json:"hostAssigned,omitempty" doc:"Whether the host chooses the addresses. They are empty until it has."`
+	NoFloating   bool `json:"noFloating,omitempty" doc:"Whether a node cannot hold its cluster's floating addresses, because of its host or its subnet."`
+}
+
+// Lease returns the lease of the interface's address, without a tenant.
+func (n VMNetwork) Lease(vmID string) Lease {
+	return Lease{SubnetID: n.SubnetID, Address: n.IPAddress, OwnerID: vmID, HostAssigned: n.HostAssigned}
+}
+
+// AwaitsAddresses reports whether the VM's host has yet to choose its addresses.
+func (v *VM) AwaitsAddresses() bool {
+	return slices.ContainsFunc(v.Networks, func(n VMNetwork) bool { return n.HostAssigned && n.MACAddress == "" })
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

@@ -35,6 +35,7 @@ type change struct {
 	used   model.Capacity
 	stores []int64 // by index in Host.Datastores
 	vms    int
+	sizes  map[string]int
 	images []string
 	// spares counts those that the attempt ignores, and spareStores their bytes, like stores.
 	spares      int
@@ -167,23 +168,31 @@ func (at *attempt) group(label string) *group {
 // place chooses a host for one node and records what the node uses.
 func (at *attempt) place(n *Node) (Placement, error) {
 	g := at.group(n.SpreadBy)
-	best, needed := at.best(n, g), n.Resources
+	best := at.best(n, g)
 	spare, onSpare := at.bestSpare(n, g, best)
 	if spare != nil {
-		best, needed = onSpare, needed.Sub(spare.Resources)
+		best = onSpare
 	}
 	if best.host == nil {
 		return Placement{}, at.refuse(n, at.fleet.all())
 	}
 	e := best.host
-	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, Resources: n.Resources, CopyImage: !at.hasImage(e, n.Image.ID)}
+	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, CopyImage: !at.hasImage(e, n.Image.ID)}
+	if best.size != nil {
+		p.Size = *best.size
+	}
+	p.Resources = n.reservedOn(p.Size)
+	needed := p.Resources
 	if spare != nil {
 		p.SpareID, at.taken[spare.ID] = spare.ID, true
+		needed = spare.remainder(n)
+		p.Resources = spare.Resources.Add(needed)
 	}
 	c := at.changeOf(e)
 	c.used = c.used.Add(needed)
 	if isVM(needed) {
 		c.vms++
+		c.sizes = CountSize(c.sizes, p.Size.Name, 1)
 	}
 	if best.store >= 0 {
 		p.Datastore = e.Datastores[best.store].Name
@@ -219,18 +228,27 @@ type candidate struct {
 	onHost    int
 	inZone    int
 	score     float64
+	// size is nil unless the host has fixed sizes. excess is what that machine has beyond the node's needs.
+	size       *model.MachineSize
+	excess     model.Capacity
+	mustSpread bool
 }
 
 func (c candidate) better(than candidate) bool {
+	bySize := c.excess.Compare(than.excess)
 	switch {
 	case than.host == nil:
 		return true
+	case bySize != 0 && !c.mustSpread:
+		return bySize < 0
 	case c.onMachine != than.onMachine:
 		return c.onMachine < than.onMachine
 	case c.inZone != than.inZone:
 		return c.inZone < than.inZone
 	case c.onHost != than.onHost:
 		return c.onHost < than.onHost
+	case bySize != 0:
+		return bySize < 0
 	}
 	return c.score > than.score
 }
@@ -290,7 +308,7 @@ func (at *attempt) allowedZones(n *Node) []*zone {
 }
 
 // sample examines random hosts of the zones with the fewest nodes of the group. good
-// reports whether no other host could be better for spreading. It is false for a fleet that
+// reports whether no other host could be better for spreading, or have a smaller machine. It is false for a fleet that
 // is not much larger than a sample.
 func (at *attempt) sample(n *Node, g *group, zones []*zone) (c candidate, good bool) {
 	total, least := 0, 0
@@ -319,7 +337,7 @@ func (at *attempt) sample(n *Node, g *group, zones []*zone) (c candidate, good b
 			i -= len(z.hosts)
 		}
 	}
-	return best, best.host != nil && best.onHost == 0
+	return best, best.host != nil && best.onHost == 0 && best.excess == model.Capacity{}
 }
 
 // all returns all hosts, ordered by zone.

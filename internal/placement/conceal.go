@@ -21,6 +21,10 @@ func Conceal(err error) error {
 		return err
 	}
 	node := e.Data["node"]
+	if c := model.Capability(e.Data["capability"]); c != "" {
+		return model.Errorf(e.Code, "%s needs %s, which no suitable host supports", node, c.Title()).
+			With("node", node).With("capability", string(c)).WithAction("%s", e.Action)
+	}
 	if e.Code == model.CodeUnfulfillableAffinities || e.Code == model.CodeNoSuchResource {
 		return model.Errorf(e.Code, "no host meets the requirements of %s", node).With("node", node).WithAction("%s", e.Action)
 	}

@@ -20,10 +20,14 @@ const (
 	noDatastore
 	noNetwork
 	otherImage
+	unsupported
+	noSize
+	lackMachine
 	lackMemory
 	lackCPU
 	lackStorage
 	lackLimit
+	lackQuota // stands for the last four in the refusal of a host with a quota
 	notApart
 	reasons // number of reasons
 )
@@ -50,8 +54,41 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 		return noNetwork, candidate{}
 	case !n.Image.RunsOn(e.Architecture, e.Formats):
 		return otherImage, candidate{}
+	case e.missingCapability(n) != "":
+		return unsupported, candidate{}
 	}
 
+	var why reason
+	var c candidate
+	if len(e.Sizes) > 0 && isVM(n.Resources) {
+		why, c = at.fitsSize(n, e)
+	} else {
+		why, c = at.hasRoom(n, e)
+	}
+	if why != fits {
+		return why, candidate{}
+	}
+	onHost := g.on(e)
+	onMachine := onHost / max(e.Machines, 1)
+	if n.Apart && onMachine > 0 {
+		return notApart, candidate{}
+	}
+	if at.tight {
+		c.score = -c.score
+		return fits, c
+	}
+	if !at.hasImage(e, n.Image.ID) {
+		c.score -= at.fleet.policy.ImagePrice
+	}
+	if e.reservedFor(at.tenant) {
+		c.score++
+	}
+	c.onMachine, c.onHost, c.inZone, c.mustSpread = onMachine, onHost, g.in(e.zone), n.MustSpread
+	return fits, c
+}
+
+// hasRoom applies the filters for capacity. If they pass, the candidate's score is the smallest free share.
+func (at *attempt) hasRoom(n *Node, e *entry) (reason, candidate) {
 	free := at.free(e)
 	largest := e.Cap(free)
 	if n.Resources.Memory > largest.Memory {
@@ -70,22 +107,6 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	c := candidate{host: e, store: store}
 	rest := free.Sub(n.Resources)
 	c.score = min(share(rest.Memory, e.Capacity.Memory), share(rest.MilliCPU, e.milliCPU), storeShare)
-	onHost := g.on(e)
-	onMachine := onHost / max(e.Machines, 1)
-	if n.Apart && onMachine > 0 {
-		return notApart, candidate{}
-	}
-	if at.tight {
-		c.score = -c.score
-		return fits, c
-	}
-	if !at.hasImage(e, n.Image.ID) {
-		c.score -= at.fleet.policy.ImagePrice
-	}
-	if e.reservedFor(at.tenant) {
-		c.score++
-	}
-	c.onMachine, c.onHost, c.inZone = onMachine, onHost, g.in(e.zone)
 	return fits, c
 }
 

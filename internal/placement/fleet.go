@@ -130,8 +130,9 @@ func (f *Fleet) Host(id string) (Host, bool) {
 // The error is a *model.Error that says how many hosts failed which filter. Its code is
 // NotEnoughCpuResource, NotEnoughMemoryResource, NotEnoughDatastoreCapacity or HostLimits,
 // or InsufficientCapacity if several of these apply; UnfullfillableAffinities if no host
-// matches the requested hosts, zones, tags and separation; or NoSuchResource if no host has
-// the network or can run the image, or there are no hosts.
+// matches the requested hosts, zones, tags and separation; Unsupported if no host has a
+// capability that a node needs; or NoSuchResource if no host has the network, can run the image or
+// has a size that is large enough, or there are no hosts.
 func (f *Fleet) Choose(r Request, source rand.Source) ([]Placement, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -192,6 +193,7 @@ func (f *Fleet) take(e *entry, p Placement, sign int64) {
 	if p.IsVM() {
 		e.Occupant = e.OccupantWith(p.TenantID)
 		e.VMs = max(0, e.VMs+int(sign))
+		e.SizesUsed = CountSize(e.SizesUsed, p.Size.Name, max(int(sign), -e.SizesUsed[p.Size.Name]))
 	}
 	for i := range e.Datastores {
 		if s := &e.Datastores[i]; s.Name == p.Datastore {

@@ -20,6 +20,21 @@ type tally struct {
 	memory, milliCPU, disk int64
 	// overbooked is set if a higher CPU overcommitment would help.
 	overbooked bool
+	// capabilities are the missing ones, and quotas what is exhausted, both without duplicates.
+	capabilities []model.Capability
+	quotas       []string
+	// largest is the largest machine among the hosts that have none that is large enough.
+	largest model.Capacity
+}
+
+// quotaNames names what is exhausted on a host with a quota.
+var quotaNames = map[reason]string{lackMemory: "memory", lackCPU: "CPUs", lackStorage: "storage", lackLimit: "VMs"}
+
+func appendNew[T comparable](list []T, item T) []T {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
 }
 
 // refuse explains why no host can take the node. It uses the filter that made the decision,
@@ -28,15 +43,22 @@ func (at *attempt) refuse(n *Node, hosts []*entry) *model.Error {
 	t := tally{states: map[string]int{}}
 	for _, e := range hosts {
 		why, _ := at.fits(n, e, at.groups[n.SpreadBy])
+		if name := quotaNames[why]; name != "" && e.Quota {
+			why, t.quotas = lackQuota, appendNew(t.quotas, name)
+		}
 		t.count[why]++
 		switch why {
+		case unsupported:
+			t.capabilities = appendNew(t.capabilities, e.missingCapability(n))
+		case noSize:
+			t.largest = slices.MaxFunc([]model.Capacity{t.largest, e.Sizes[len(e.Sizes)-1].Resources}, model.Capacity.Compare)
 		case notReady:
 			t.states[string(e.State)]++
 		case lackMemory:
 			t.memory = max(t.memory, e.Cap(at.free(e)).Memory)
 		case lackCPU:
 			t.milliCPU = max(t.milliCPU, e.Cap(at.free(e)).MilliCPU)
-			t.overbooked = t.overbooked || e.Cap(n.Resources).MilliCPU == n.Resources.MilliCPU
+			t.overbooked = t.overbooked || len(e.Sizes) == 0 && e.Cap(n.Resources).MilliCPU == n.Resources.MilliCPU
 		case lackStorage:
 			for i := range e.Datastores {
 				if n.allows(e.Datastores[i]) {
@@ -44,9 +66,7 @@ func (at *attempt) refuse(n *Node, hosts []*entry) *model.Error {
 				}
 			}
 		case lackLimit:
-			if !slices.Contains(t.limits, e.Limit) {
-				t.limits = append(t.limits, e.Limit)
-			}
+			t.limits = appendNew(t.limits, e.Limit)
 		}
 	}
 	return at.errorOf(n, &t, len(hosts))
@@ -79,6 +99,10 @@ func phrases(n *Node, t *tally) [reasons]phrase {
 		noDatastore: {has, "no datastore " + n.Datastore},
 		noNetwork:   {has, "no network " + networkText(n.Networks)},
 		otherImage:  {does, "not support the image (" + n.Image.String() + ")"},
+		unsupported: {does, "not support " + capabilityText(t.capabilities)},
+		noSize:      {has, "no size that is large enough (the largest has " + size(t.largest) + ")"},
+		lackMachine: {has, "no free machine that is large enough"},
+		lackQuota:   {has, "exhausted the provider's quota of " + strings.Join(t.quotas, " or ")},
 		lackMemory:  {does, "not have enough memory (at most " + down(t.memory) + " free)"},
 		lackCPU:     {does, "not have enough CPU (at most " + cpus(t.milliCPU) + " free for one VM)"},
 		lackStorage: {does, "not have enough storage (at most " + down(t.disk) + " free in one datastore)"},
@@ -92,6 +116,7 @@ var names = [reasons]string{
 	notReady: "notReady", silent: "silent", notAsked: "notAsked", otherZone: "otherZone", noTag: "noTag", noDatastore: "noDatastore",
 	noNetwork: "noNetwork", otherImage: "otherImage", lackMemory: "lackMemory", lackCPU: "lackCpu",
 	lackStorage: "lackStorage", lackLimit: "lackLimit", notApart: "notApart", unavailable: "unavailable",
+	unsupported: "unsupported", noSize: "noSize", lackMachine: "lackMachine", lackQuota: "lackQuota",
 }
 
 func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
@@ -101,6 +126,9 @@ func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	}
 	err := model.Errorf(code, "there is no host for node %s (%s)", n.Name, size(n.Resources)).WithAction("%s", action)
 	err.With("node", n.Name).With("hosts", strconv.Itoa(hosts))
+	if code == model.CodeUnsupported {
+		err.With("capability", string(t.capabilities[0]))
+	}
 	if hosts == 0 {
 		return err
 	}
@@ -144,6 +172,8 @@ func verdict(t *tally) (model.Code, string) {
 		{lackCPU, model.CodeNotEnoughCPU, "add hosts, free CPUs, or use a smaller flavor"},
 		{lackStorage, model.CodeNotEnoughDatastore, "add or free storage, or use a smaller disk"},
 		{lackLimit, model.CodeHostLimits, "raise the kernel limit on the hosts, or add hosts"},
+		{lackMachine, model.CodeInsufficientCapacity, "add machines, free some, or use a smaller flavor"},
+		{lackQuota, model.CodeInsufficientCapacity, "raise the quota at the provider, delete unused VMs, or use a smaller flavor"},
 	}
 	var found []int
 	for i, l := range shortages {
@@ -158,6 +188,10 @@ func verdict(t *tally) (model.Code, string) {
 		return shortages[found[0]].code, shortages[found[0]].action
 	case len(found) > 1:
 		return model.CodeInsufficientCapacity, "add hosts, free capacity, or use a smaller flavor"
+	case t.count[noSize] > 0:
+		return model.CodeNoSuchResource, "use a smaller flavor, or a smaller root disk"
+	case t.count[unsupported] > 0:
+		return model.CodeUnsupported, t.capabilities[0].Instead()
 	case t.count[noNetwork] > 0:
 		return model.CodeNoSuchResource, "choose a subnet whose port groups exist on the hosts"
 	case t.count[otherImage] > 0:
@@ -172,6 +206,14 @@ func verdict(t *tally) (model.Code, string) {
 		return model.CodeInsufficientCapacity, "ask an operator to add a host, or to run 'host check' on the existing ones"
 	}
 	return model.CodeNoSuchResource, "ask an operator to add a host with 'pleiad host create'"
+}
+
+func capabilityText(missing []model.Capability) string {
+	titles := make([]string, len(missing))
+	for i, c := range missing {
+		titles[i] = c.Title()
+	}
+	return strings.Join(titles, " or ")
 }
 
 func size(c model.Capacity) string {

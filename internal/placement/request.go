@@ -24,6 +24,10 @@ type Node struct {
 	// Name identifies the node in placements and messages.
 	Name      string
 	Resources model.Capacity
+	// OtherDisks is the part of a VM's Resources.Disk that is not its root disk.
+	OtherDisks int64
+	// Needs are the capabilities that the host must have, apart from those for the node's disks and networks.
+	Needs []model.Capability
 	// Networks has an entry for each interface: alternative networks, of which the host
 	// must have one.
 	Networks [][]string
@@ -43,7 +47,7 @@ type Node struct {
 	Apart bool
 	// Likeness selects the spares that can become this node. It is empty if none may.
 	Likeness string
-	// MustSpread makes spreading more important than a spare.
+	// MustSpread makes spreading more important than a spare or a smaller machine.
 	MustSpread bool
 }
 
@@ -87,7 +91,10 @@ type Placement struct {
 	TenantID string
 	// Datastore is empty only if the host has no datastore and the node needs no storage.
 	Datastore string
+	// Resources are what the host reserves. On a host with fixed sizes, they are the CPUs and the memory
+	// of the machine Size, and leave out a root disk that is part of that machine.
 	Resources model.Capacity
+	Size      model.MachineSize
 	// CopyImage reports whether the image must be copied to the host first.
 	CopyImage bool
 	// SpareID is the spare that becomes the node, if any. It already has most of Resources.
@@ -122,7 +129,15 @@ type Host struct {
 	Datastores     []Datastore
 	// CPUOvercommit replaces that of the policy, unless it is 0.
 	CPUOvercommit float64
-	// MaxVMs is the number of VMs that the host's kernel limits allow, or 0 if unlimited.
+	// Sizes are the only ones that VMs can have, the smallest first. Without any, all sizes are possible.
+	// SizesUsed has the number of VMs of each, by name.
+	Sizes     []model.MachineSize
+	SizesUsed map[string]int
+	// Quota is set if Capacity and MaxVMs are what a provider allows.
+	Quota bool
+	// Unsupported is what the host cannot do.
+	Unsupported []model.Capability
+	// MaxVMs is the number of VMs that the host's kernel limits or its quota allow, or 0 if unlimited.
 	// Limit names the kernel limit for messages, e.g. "fs.inotify.max_user_instances 128".
 	MaxVMs int
 	Limit  string

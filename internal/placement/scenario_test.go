@@ -22,11 +22,12 @@ var update = flag.Bool("update", false, "write the decisions to the scripts")
 //	policy cpu=1 image=0
 //	host NAME [zone=Z] [cpu=N] [memory=N] [used=CPU,MEMORY] [disk=STORE[@SHARED]:SIZE[:USED],…] [net=a,b]
 //	          [images=a,b] [formats=a,b] [arch=A] [tags=a,b] [state=S] [silent=yes] [vms=N/MAX/LIMIT]
-//	          [machines=N] [largest=CPU,MEMORY]
+//	          [machines=N] [largest=CPU,MEMORY] [sizes=NAME:CPU:MEMORY[:DISK[:COUNT[:USED]]],…] [quota=yes] [unsupported=a,b]
 //	peer LABEL HOST
 //	node NAME cpu=N memory=N [disk=N] [net=a,b;c] [image=I] [formats=a,b] [arch=A] [zones=a,b] [not-zones=a,b]
 //	          [hosts=a,b] [not-hosts=a,b] [tags=a,b] [store=S] [spread=LABEL] [apart=LABEL] [must-spread=LABEL] [like=L]
-//	spare NAME hosts=HOST cpu=N memory=N [disk=N] [store=S] [like=L]
+//	          [other-disks=N] [needs=a,b]
+//	spare NAME hosts=HOST cpu=N memory=N [disk=N] [store=S] [like=L] [size=NAME]
 //	yields
 //
 // Memory and disks are in GB.
@@ -85,8 +86,11 @@ func decide(t *testing.T, input string) string {
 		case "node":
 			request.Nodes = append(request.Nodes, parseNode(t, words[1], pairs(t, words[2:])))
 		case "spare":
-			n := parseNode(t, words[1], pairs(t, words[2:]))
-			request.Spares = append(request.Spares, Spare{ID: n.Name, HostID: n.Hosts[0], Datastore: n.Datastore, Resources: n.Resources, Likeness: n.Likeness})
+			options := pairs(t, words[2:])
+			size := options["size"]
+			delete(options, "size")
+			n := parseNode(t, words[1], options)
+			request.Spares = append(request.Spares, Spare{ID: n.Name, HostID: n.Hosts[0], Datastore: n.Datastore, Resources: n.Resources, Likeness: n.Likeness, Size: size})
 		case "yields":
 			request.Yields = true
 		default:
@@ -107,6 +111,9 @@ func decide(t *testing.T, input string) string {
 	var out strings.Builder
 	for _, p := range places {
 		fmt.Fprintf(&out, "%s on %s, datastore %q", p.Node, p.HostID, p.Datastore)
+		if p.Size.Name != "" {
+			fmt.Fprintf(&out, ", size %s, reserves %s", p.Size.Name, size(p.Resources))
+		}
 		if p.CopyImage {
 			out.WriteString(", copy the image")
 		}
@@ -153,6 +160,19 @@ func parseHost(t *testing.T, id string, options map[string]string) Host {
 			h.Machines = int(decimal(t, v))
 		case "largest":
 			h.LargestVM = model.Capacity{MilliCPU: int64(decimal(t, list[0]) * 1000), Memory: gigabytes(t, list[1])}
+		case "sizes":
+			h.SizesUsed = map[string]int{}
+			for _, s := range list {
+				part := strings.Split(s+":0:0:0", ":")
+				resources := model.Capacity{MilliCPU: int64(decimal(t, part[1]) * 1000), Memory: gigabytes(t, part[2]), Disk: gigabytes(t, part[3])}
+				h.Sizes = append(h.Sizes, model.MachineSize{Name: part[0], Resources: resources, Count: int(decimal(t, part[4]))})
+				h.SizesUsed[part[0]] = int(decimal(t, part[5]))
+			}
+			h.CPUOvercommit = 1
+		case "quota":
+			h.Quota, h.CPUOvercommit = true, 1
+		case "unsupported":
+			h.Unsupported = capabilities(list)
 		case "silent":
 			h.Silent = v == "yes"
 		case "vms":
@@ -200,6 +220,10 @@ func parseNode(t *testing.T, name string, options map[string]string) Node {
 			n.Datastore = v
 		case "spread", "apart", "must-spread":
 			n.SpreadBy, n.Apart, n.MustSpread = v, k == "apart", k == "must-spread"
+		case "other-disks":
+			n.OtherDisks = gigabytes(t, v)
+		case "needs":
+			n.Needs = capabilities(list)
 		case "like":
 			n.Likeness = v
 		default:
@@ -207,6 +231,13 @@ func parseNode(t *testing.T, name string, options map[string]string) Node {
 		}
 	}
 	return n
+}
+
+func capabilities(names []string) (all []model.Capability) {
+	for _, name := range names {
+		all = append(all, model.Capability(name))
+	}
+	return all
 }
 
 func pairs(t *testing.T, words []string) map[string]string {

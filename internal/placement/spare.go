@@ -13,8 +13,18 @@ type Spare struct {
 	HostID    string
 	Datastore string
 	Resources model.Capacity
+	// Size is the name of its machine's size, if the host has fixed sizes.
+	Size string
 	// Likeness is that of the nodes that the spare can become. It is empty until the spare is ready.
 	Likeness string
+}
+
+// remainder returns what a node still needs on the host of a spare that is like it.
+func (s *Spare) remainder(n *Node) model.Capacity {
+	if s.Size != "" {
+		return model.Capacity{Disk: n.OtherDisks}
+	}
+	return n.Resources.Sub(s.Resources)
 }
 
 // bestSpare returns the best spare for a node, and its host. A node that must be spread takes
@@ -43,7 +53,7 @@ func (at *attempt) fitsSpare(n *Node, g *group, s *Spare) candidate {
 	}
 	others, rest := e.Host, *n
 	others.VMs--
-	rest.Resources, rest.Datastore = n.Resources.Sub(s.Resources), s.Datastore
+	rest.Resources, rest.Datastore = s.remainder(n), s.Datastore
 	if why, c := at.fits(&rest, e, g); why == fits && others.Admits(at.tenant, true) {
 		return c
 	}
@@ -51,7 +61,7 @@ func (at *attempt) fitsSpare(n *Node, g *group, s *Spare) candidate {
 }
 
 func (c candidate) spreadsBetter(than candidate) bool {
-	c.score, than.score = 0, 0
+	c.score, than.score, c.excess = 0, 0, than.excess
 	return c.better(than)
 }
 
@@ -65,6 +75,7 @@ func (at *attempt) ignoreSpares(spares []Spare) {
 		c := at.changeOf(e)
 		c.used = c.used.Sub(s.Resources)
 		c.vms--
+		c.sizes = CountSize(c.sizes, s.Size, -1)
 		c.spares++
 		if i := slices.IndexFunc(e.Datastores, func(d Datastore) bool { return d.Name == s.Datastore }); i >= 0 {
 			c.spareStores[i] += s.Resources.Disk

@@ -2,6 +2,7 @@ package store
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -227,8 +228,10 @@ var (
 			"projectId": func(c *model.Cluster) []string { return []string{c.ProjectID} },
 			"image":     func(c *model.Cluster) []string { return []string{c.ImageID} },
 			"bound":     func(c *model.Cluster) []string { return bound(c.RoleBindings) },
-			"subnet":    func(c *model.Cluster) []string { return append([]string{c.SubnetID}, c.AdditionalSubnetIDs...) },
-			"etcd":      func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
+			"subnet": func(c *model.Cluster) []string {
+				return slices.Concat([]string{c.SubnetID}, c.AdditionalSubnetIDs, c.PoolSubnetIDs())
+			},
+			"etcd": func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
 			"restore": func(c *model.Cluster) []string {
 				if c.Restore == nil {
 					return nil

@@ -52,6 +52,7 @@ func rounds(directory *idptest.LDAP) []round {
 		},
 		{web: []scenario{{"company-services", testCompanyServices}}},
 		{web: []scenario{{"moves", testMoves}}},
+		{web: []scenario{{"pool-subnet", testPoolSubnet}}},
 		{web: []scenario{{"settings", testSettings}}, lab: []scenario{{"own-network", testOwnNetwork}}},
 		// Any cluster would take its spare nodes.
 		{web: []scenario{{"spares", testSpares}}},

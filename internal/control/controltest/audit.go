@@ -18,6 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -199,6 +200,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			for _, v := range holders {
 				if v.HostID == h.ID && !v.GaveWay {
 					sum.Used, sum.Nodes = sum.Used.Add(v.Reserved), sum.Nodes+1
+					sum.Sizes = placement.CountSize(sum.Sizes, v.Size, 1)
 					if p, err := store.Projects.Get(tx, v.ProjectID); err == nil && p.Occupant() != sum.Occupant {
 						sum.Occupant = ""
 					}

@@ -2,6 +2,8 @@
 // contract of package hypervisor, on a real host if possible. The tests of a driver pass a
 // Fixture to Run.
 //
+// The host's facts select the cases: what it declares is tested, and what it rules out must be refused.
+//
 // The cases run one after the other on the same host. Each uses its own IDs, so that the
 // last case can find what the others left behind.
 package conformance
@@ -51,6 +53,8 @@ type Fixture struct {
 	Memory int64
 	// Echoes is set if the VMs echo what is typed on their console.
 	Echoes bool
+	// Output returns what a VM has printed. Only a host without consoles needs it.
+	Output func(id string) string
 	// Machines is set if the VMs have their own kernel.
 	Machines *Machines
 }
@@ -68,12 +72,19 @@ type suite struct {
 	Fixture
 	ctx   context.Context
 	image hypervisor.Image
+	// declared says which cases apply, and how to ask for a VM.
+	declared model.HostFacts
 }
 
 // Run runs all cases on one host.
 func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 	f := newFixture(t)
 	image := hypervisor.Image{ID: uuid.NewString(), Name: "conformance", SHA256: strings.Repeat("ab", 32)}
+	declared, err := f.Driver.Facts(t.Context())
+	if err != nil {
+		t.Fatalf("facts: %v", err)
+	}
+	declared = declared.Completed()
 	unchanged := f.Foreign(t)
 	before := f.Images(t)
 	for _, c := range []struct {
@@ -81,6 +92,7 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		test func(*suite)
 	}{
 		{"facts are plausible", facts},
+		{"what the facts rule out is refused", undeclared},
 		{"a truncated image leaves nothing behind", imageTruncated},
 		{"an image with too many bytes leaves nothing behind", imageTooLong},
 		{"an error of the image's source is returned", imageSourceFails},
@@ -98,6 +110,8 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"deleting works in any state and repeatedly", deleteAny},
 		{"deleting a VM during its creation leaves no VM or a complete one", deleteWhileCreating},
 		{"a cluster node boots", node},
+		{"a VM has one of the fixed sizes", fixedSizes},
+		{"assigned addresses stay until the VM is deleted", assignedAddresses},
 		{"lists have the VMs of all installations and no others", lists},
 		{"a VM has its user data, address and console", inside},
 		{"the root disk has the requested size, or at least the image's", rootDiskGrows},
@@ -121,11 +135,11 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		t.Run(c.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), caseTimeout)
 			defer cancel()
-			c.test(&suite{T: t, Fixture: f, ctx: ctx, image: image})
+			c.test(&suite{T: t, Fixture: f, ctx: ctx, image: image, declared: declared})
 		})
 	}
 	t.Run("nothing is left behind, and foreign objects are unchanged", func(t *testing.T) {
-		s := &suite{T: t, Fixture: f, ctx: t.Context(), image: image}
+		s := &suite{T: t, Fixture: f, ctx: t.Context(), image: image, declared: declared}
 		s.ok(s.Driver.DeleteImage(s.ctx, image.ID), "delete the image")
 		s.ok(s.Driver.DeleteImage(s.ctx, image.ID), "delete the image again")
 		vms, err := s.Driver.VMs(s.ctx)
@@ -176,14 +190,19 @@ func (s *suite) ensureImage() {
 
 // spec returns a small VM with a new ID.
 func (s *suite) spec(name string) hypervisor.VMSpec {
-	return hypervisor.VMSpec{
-		ID: uuid.NewString(), Name: name, ImageID: s.image.ID, Owner: owner,
+	spec := hypervisor.VMSpec{
+		Node: !s.declared.Supports(model.CapabilityStandaloneVMs),
+		ID:   uuid.NewString(), Name: name, ImageID: s.image.ID, Owner: owner,
 		Resources: model.Capacity{MilliCPU: 500, Memory: cmp.Or(s.Memory, 64<<20), Disk: 256 << 20},
 		Datastore: s.Datastore,
 		Networks:  []model.VMNetwork{s.Network(0)},
 		UserData:  []byte("#cloud-config\n# of " + name + "\n"),
 		Tags:      map[string]string{"cluster": "demo", "role": "worker"},
 	}
+	if len(s.declared.Sizes) > 0 {
+		setSize(&spec, s.declared.Sizes[0])
+	}
+	return spec
 }
 
 // create creates a VM and deletes it at the end of the case.
@@ -191,6 +210,9 @@ func (s *suite) create(spec hypervisor.VMSpec) hypervisor.VM {
 	s.Helper()
 	s.ensureImage()
 	s.cleanUp(spec.ID)
+	networks, err := s.addressesOf(s.ctx, s.Driver, spec)
+	s.ok(err, "assign addresses to "+spec.Name)
+	copy(spec.Networks, networks) // so that the caller sees them
 	vm, err := s.Driver.CreateVM(s.ctx, spec)
 	s.ok(err, "create "+spec.Name)
 	return vm
@@ -253,11 +275,15 @@ func facts(s *suite) {
 	if f.Hypervisor == "" {
 		s.Error("got no name of the hypervisor")
 	}
-	if c := f.Capacity; c.MilliCPU < 100 || c.Memory < 64<<20 || c.Disk < 64<<20 {
+	if c := f.Capacity; c.MilliCPU < 100 || c.Memory < 64<<20 || c.Disk < 64<<20 && needsDatastore(f) {
 		s.Errorf("got implausible capacity %+v", c)
 	}
 	if !slices.Contains(f.Networks, s.Network(0).Network) {
 		s.Errorf("got networks %v, want %s among them", f.Networks, s.Network(0).Network)
+	}
+	checkDeclarations(s, f)
+	if !needsDatastore(f) {
+		return
 	}
 	i := slices.IndexFunc(f.Datastores, func(d model.HostDatastore) bool { return d.Name == s.Datastore })
 	if i < 0 {
@@ -278,15 +304,21 @@ func missing(s *suite) {
 	_, err := s.Driver.VM(s.ctx, id)
 	s.notFound(err, "look up")
 	s.notFound(s.Driver.StartVM(s.ctx, id), "start")
-	s.notFound(s.Driver.SuspendVM(s.ctx, id), "suspend")
-	s.notFound(s.Driver.ExportVM(s.ctx, id, io.Discard), "export")
 	s.notFound(s.Driver.StopVM(s.ctx, id, 0), "stop")
 	s.notFound(s.Driver.StopVM(s.ctx, id, 1), "stop with grace")
-	_, err = s.Driver.ConsoleTail(s.ctx, id, 100)
-	s.notFound(err, "console")
+	_, consoleErr := s.Driver.ConsoleTail(s.ctx, id, 100)
+	for c, err := range map[model.Capability]error{
+		model.CapabilitySuspend:     s.Driver.SuspendVM(s.ctx, id),
+		model.CapabilityImagesOfVMs: s.Driver.ExportVM(s.ctx, id, io.Discard),
+		model.CapabilityConsoles:    consoleErr,
+		model.CapabilityDisks:       s.Driver.AttachDisk(s.ctx, id, diskAt(s.disk("nowhere"))),
+	} {
+		if s.declared.Supports(c) {
+			s.notFound(err, string(c))
+		}
+	}
 	s.ok(s.Driver.DeleteVM(s.ctx, id), "delete")
 	s.ok(s.Driver.DeleteImage(s.ctx, id), "delete image")
-	s.notFound(s.Driver.AttachDisk(s.ctx, id, diskAt(s.disk("nowhere"))), "attach a missing disk")
 	s.ok(s.Driver.DetachDisk(s.ctx, id, id), "detach")
 	s.ok(s.Driver.DeleteDisk(s.ctx, id), "delete disk")
 }
@@ -302,7 +334,7 @@ func contexts(s *suite) {
 		"Facts":       func(ctx context.Context) error { _, err := s.Driver.Facts(ctx); return err },
 		"EnsureImage": func(ctx context.Context) error { return s.Driver.EnsureImage(ctx, unknown, s.Open) },
 		"DeleteImage": func(ctx context.Context) error { return s.Driver.DeleteImage(ctx, unknown.ID) },
-		"CreateVM":    func(ctx context.Context) error { _, err := s.Driver.CreateVM(ctx, spec); return err },
+		"CreateVM":    func(ctx context.Context) error { _, err := s.createOn(ctx, s.Driver, spec); return err },
 		"VM":          func(ctx context.Context) error { _, err := s.Driver.VM(ctx, spec.ID); return err },
 		"VMs":         func(ctx context.Context) error { _, err := s.Driver.VMs(ctx); return err },
 		"StartVM":     func(ctx context.Context) error { return s.Driver.StartVM(ctx, spec.ID) },
@@ -316,6 +348,9 @@ func contexts(s *suite) {
 		"DetachDisk":  func(ctx context.Context) error { return s.Driver.DetachDisk(ctx, spec.ID, spec.ID) },
 		"DeleteDisk":  func(ctx context.Context) error { return s.Driver.DeleteDisk(ctx, spec.ID) },
 	} {
+		if !s.declared.Supports(capabilityOf[name]) {
+			continue
+		}
 		start := time.Now()
 		if err := call(canceled); !errors.Is(err, context.Canceled) {
 			s.Errorf("%s with a canceled context: got error %v, want context.Canceled", name, err)
@@ -337,10 +372,10 @@ func contexts(s *suite) {
 	s.cleanUp(interrupted.ID)
 	short, cancelShort := context.WithTimeout(s.ctx, 15*time.Millisecond)
 	defer cancelShort()
-	if _, err := s.Driver.CreateVM(short, interrupted); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := s.createOn(short, s.Driver, interrupted); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		s.Errorf("interrupted create: got error %v, want context.DeadlineExceeded", err)
 	}
-	vm, err := s.Driver.CreateVM(s.ctx, interrupted)
+	vm, err := s.createOn(s.ctx, s.Driver, interrupted)
 	s.ok(err, "repeat create")
 	if vm.ID != interrupted.ID || vm.Power != hypervisor.Stopped {
 		s.Errorf("repeated create: got %+v, want the stopped VM", vm)

@@ -21,6 +21,7 @@ func (s *suite) grow(id string, size int64) {
 }
 
 func disksGrow(s *suite) {
+	s.needs(model.CapabilityDisks)
 	k := s.createDisk("grown")
 	s.notFound(s.Driver.GrowDisk(s.ctx, uuid.NewString(), k.Size), "grow a missing disk")
 	s.grow(k.ID, 2*k.Size)
@@ -37,6 +38,7 @@ func disksGrow(s *suite) {
 }
 
 func disksCopied(s *suite) {
+	s.needs(model.CapabilityDisks)
 	k := s.createDisk("original")
 	snapshot, clone := s.disk("snapshot"), s.disk("clone")
 	s.deleteLater(snapshot)
@@ -82,6 +84,7 @@ func disksCopied(s *suite) {
 
 // vmCopied also copies the copy, whose disks a host may store in another way.
 func vmCopied(s *suite) {
+	s.needs(model.CapabilityVMMoves)
 	if s.Copier == nil {
 		s.Skip("the driver cannot copy VMs")
 	}

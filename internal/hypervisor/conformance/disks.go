@@ -64,7 +64,7 @@ func (s *suite) attachedTo(id string, vms ...string) {
 func (s *suite) prints(id, text string) {
 	s.Helper()
 	s.eventually(text+" on the console", func() bool {
-		console, err := s.Driver.ConsoleTail(s.ctx, id, 16<<10)
+		console, err := s.output(id, 16<<10)
 		s.ok(err, "console")
 		return strings.Contains(console, text)
 	})
@@ -81,6 +81,7 @@ func (s *suite) sees(id string, disk hypervisor.DiskSpec, boots int) {
 }
 
 func suspend(s *suite) {
+	s.needs(model.CapabilitySuspend)
 	spec := s.spec("still")
 	s.create(spec)
 	s.ok(s.Driver.SuspendVM(s.ctx, spec.ID), "suspend a stopped VM")
@@ -101,6 +102,7 @@ func suspend(s *suite) {
 }
 
 func disksOutlive(s *suite) {
+	s.needs(model.CapabilityDisks)
 	k := s.createDisk("data")
 	first, second := s.spec("first"), s.spec("second")
 	second.Networks = []model.VMNetwork{s.Network(1)}
@@ -128,6 +130,7 @@ func disksOutlive(s *suite) {
 }
 
 func disksMove(s *suite) {
+	s.needs(model.CapabilityDiskMoves)
 	k := s.createDisk("moved")
 	spec := s.spec("mover")
 	s.create(spec)
@@ -170,6 +173,7 @@ func disksMove(s *suite) {
 }
 
 func disksWhileRunning(s *suite) {
+	s.needs(model.CapabilityDisks)
 	k := s.createDisk("hot")
 	spec := s.spec("runs")
 	s.create(spec)
@@ -187,6 +191,7 @@ func disksWhileRunning(s *suite) {
 }
 
 func disksOfVM(s *suite) {
+	s.needs(model.CapabilityDisks)
 	spec := s.spec("scratchy")
 	spec.Environment = map[string]string{"GREETING": "good morning"}
 	spec.Disks = []hypervisor.DiskAt{diskAt(s.disk("scratch")), diskAt(s.disk("more"))}
@@ -208,7 +213,8 @@ func disksOfVM(s *suite) {
 
 	refused := s.spec("refused")
 	refused.ImageID, refused.Disks = uuid.NewString(), []hypervisor.DiskAt{diskAt(s.disk("of-nothing"))}
-	_, err = s.Driver.CreateVM(s.ctx, refused)
+	s.cleanUp(refused.ID)
+	_, err = s.createOn(s.ctx, s.Driver, refused)
 	s.code(err, model.CodeHypervisorError, "create without an image")
 	if list, err = s.Driver.Disks(s.ctx); err != nil || len(list) != 1 {
 		s.Errorf("after a failed create: got disks %+v, %v, want one", list, err)
@@ -216,6 +222,7 @@ func disksOfVM(s *suite) {
 }
 
 func disksIdempotent(s *suite) {
+	s.needs(model.CapabilityDisks)
 	k := s.createDisk("twice")
 	s.ok(s.Other.CreateDisk(s.ctx, k), "create again")
 	s.attachedTo(k.ID)

@@ -126,13 +126,14 @@ func imageTwins(s *suite) {
 	s.create(spec)
 	spec = s.spec("of-the-twin")
 	spec.ImageID, spec.Networks = twin.ID, nil
-	if _, err := s.Driver.CreateVM(s.ctx, spec); err == nil {
-		s.cleanUp(spec.ID)
+	s.cleanUp(spec.ID)
+	if _, err := s.createOn(s.ctx, s.Driver, spec); err == nil {
 		s.Error("got no error when creating a VM from a deleted image")
 	}
 }
 
 func imageOfVM(s *suite) {
+	s.needs(model.CapabilityImagesOfVMs)
 	first := s.spec("original")
 	s.create(first)
 	before := s.Images(s.T)
@@ -158,7 +159,7 @@ func imageOfVM(s *suite) {
 	copied := s.spec("copied")
 	copied.ImageID = image.ID
 	s.cleanUp(copied.ID)
-	_, err := s.Driver.CreateVM(s.ctx, copied)
+	_, err := s.createOn(s.ctx, s.Driver, copied)
 	s.ok(err, "create from the image")
 	s.ok(s.Driver.StartVM(s.ctx, copied.ID), "start")
 	s.booted(copied)

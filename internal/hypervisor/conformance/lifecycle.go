@@ -16,7 +16,7 @@ func createTwice(s *suite) {
 	if first.ID != spec.ID || first.Name != spec.Name || first.Owner != owner || first.Power != hypervisor.Stopped {
 		s.Errorf("create: got %+v, want a stopped VM as specified", first)
 	}
-	second, err := s.Driver.CreateVM(s.ctx, spec)
+	second, err := s.createOn(s.ctx, s.Driver, spec)
 	s.ok(err, "create again")
 	if second.ID != first.ID || second.Power != hypervisor.Stopped {
 		s.Errorf("create again: got %+v, want the same stopped VM", second)
@@ -28,7 +28,7 @@ func createTwice(s *suite) {
 	}
 	// A running VM is returned as well, and keeps running.
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
-	third, err := s.Driver.CreateVM(s.ctx, spec)
+	third, err := s.createOn(s.ctx, s.Driver, spec)
 	s.ok(err, "create while it runs")
 	if third.Power != hypervisor.Running {
 		s.Errorf("create while it runs: got %+v, want the running VM", third)
@@ -39,7 +39,7 @@ func createConcurrent(s *suite) {
 	s.ensureImage()
 	spec := s.spec("at-once")
 	s.cleanUp(spec.ID)
-	for _, err := range parallel(3, func() error { _, err := s.Driver.CreateVM(s.ctx, spec); return err }) {
+	for _, err := range parallel(3, func() error { _, err := s.createOn(s.ctx, s.Driver, spec); return err }) {
 		s.ok(err, "create")
 	}
 	vms, err := s.Driver.VMs(s.ctx)
@@ -57,17 +57,19 @@ func createRefused(s *suite) {
 		"unknown network":   func(v *hypervisor.VMSpec) { v.Networks[0].Network = "nowhere" },
 	} {
 		spec := s.spec("refused")
-		change(&spec)
+		if change(&spec); spec.Datastore != s.Datastore && !needsDatastore(s.declared) {
+			continue
+		}
 		s.cleanUp(spec.ID)
-		_, err := s.Driver.CreateVM(s.ctx, spec)
+		_, err := s.createOn(s.ctx, s.Driver, spec)
 		s.code(err, model.CodeHypervisorError, name)
-		if s.listed(spec.ID) {
+		if s.listed(spec.ID) && !s.declared.AssignsAddresses { // the addresses stay until DeleteVM
 			s.Errorf("%s: the failed create left a VM behind", name)
 		}
 	}
 	spec := s.spec("bad-id")
 	spec.ID = "../../etc"
-	if _, err := s.Driver.CreateVM(s.ctx, spec); err == nil {
+	if _, err := s.createOn(s.ctx, s.Driver, spec); err == nil {
 		s.Error("got no error for an ID that is a path")
 	}
 }
@@ -77,7 +79,7 @@ func createDuplicate(s *suite) {
 	s.create(spec)
 	theirs := spec
 	theirs.Owner = another
-	_, err := s.Other.CreateVM(s.ctx, theirs)
+	_, err := s.createOn(s.ctx, s.Other, theirs)
 	s.code(err, model.CodeHypervisorError, "create with the ID of another installation's VM")
 	vm, err := s.Driver.VM(s.ctx, spec.ID)
 	s.ok(err, "look up")
@@ -145,13 +147,13 @@ func deleteWhileCreating(s *suite) {
 	spec := s.spec("race")
 	s.cleanUp(spec.ID)
 	created := make(chan error, 1)
-	go func() { _, err := s.Driver.CreateVM(s.ctx, spec); created <- err }()
+	go func() { _, err := s.createOn(s.ctx, s.Driver, spec); created <- err }()
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
 	if err := <-created; err != nil && s.ctx.Err() != nil {
 		s.Fatalf("create: %v", err)
 	}
 	// Whichever call ended last, a VM can be created, started and deleted again.
-	vm, err := s.Driver.CreateVM(s.ctx, spec)
+	vm, err := s.createOn(s.ctx, s.Driver, spec)
 	s.ok(err, "create")
 	if vm.Power != hypervisor.Stopped {
 		s.Errorf("got %+v, want a stopped VM", vm)
@@ -174,7 +176,7 @@ func node(s *suite) {
 func (s *suite) booted(spec hypervisor.VMSpec) {
 	s.Helper()
 	s.eventually("the VM's user data on its console", func() bool {
-		text, err := s.Driver.ConsoleTail(s.ctx, spec.ID, 4096)
+		text, err := s.output(spec.ID, 4096)
 		s.ok(err, "console")
 		return strings.Contains(text, "# of "+spec.Name)
 	})
@@ -184,7 +186,7 @@ func inside(s *suite) {
 	spec := s.spec("inside")
 	spec.Networks = []model.VMNetwork{s.Network(2)}
 	s.create(spec)
-	text, err := s.Driver.ConsoleTail(s.ctx, spec.ID, 4096)
+	text, err := s.output(spec.ID, 4096)
 	s.ok(err, "console of a VM that never ran")
 	if text != "" {
 		s.Errorf("got console output %q of a VM that never ran, want none", text)
@@ -196,6 +198,9 @@ func inside(s *suite) {
 		s.ok(err, "look up")
 		return slices.Equal(vm.Addresses, []string{spec.Networks[0].IPAddress})
 	})
+	if !s.declared.Supports(model.CapabilityConsoles) {
+		return
+	}
 	// The output can be read repeatedly, also after the VM has stopped.
 	s.booted(spec)
 	for _, size := range []int{0, 1, 10} {
@@ -218,11 +223,17 @@ func hasSize(s *suite, id string, want model.Capacity) {
 }
 
 func resize(s *suite) {
+	s.needs(model.CapabilityResize)
 	spec := s.spec("resized")
 	s.notFound(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize a missing VM")
-	k := s.createDisk("kept")
+	var kept []hypervisor.DiskSpec
+	if s.declared.Supports(model.CapabilityDisks) {
+		kept = append(kept, s.createDisk("kept"))
+	}
 	s.create(spec)
-	s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach a disk")
+	for _, k := range kept {
+		s.ok(s.Driver.AttachDisk(s.ctx, spec.ID, diskAt(k)), "attach a disk")
+	}
 	hasSize(s, spec.ID, spec.Resources)
 	more := model.Capacity{MilliCPU: 2 * spec.Resources.MilliCPU, Memory: 2 * spec.Resources.Memory}
 	for range 2 {
@@ -230,9 +241,11 @@ func resize(s *suite) {
 		hasSize(s, spec.ID, more)
 		s.power(spec.ID, hypervisor.Stopped)
 	}
-	s.attachedTo(k.ID, spec.ID)
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
-	s.sees(spec.ID, k, 0)
+	for _, k := range kept {
+		s.attachedTo(k.ID, spec.ID)
+		s.sees(spec.ID, k, 0)
+	}
 	s.ok(s.Driver.StopVM(s.ctx, spec.ID, 0), "stop")
 	s.ok(s.Driver.ResizeVM(s.ctx, spec.ID, spec.Resources), "resize back")
 }

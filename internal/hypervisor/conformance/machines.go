@@ -23,6 +23,9 @@ func rootDiskGrows(s *suite) {
 	if s.Machines == nil {
 		s.Skip("the VMs have no kernel of their own")
 	}
+	if s.spec("sized").Resources.Disk == 0 {
+		s.Skip("the root disk is part of the machine")
+	}
 	image := s.Machines.ImageDisk
 	// The large disk comes first, to show that growing it does not change the image.
 	for _, size := range []int64{image + 1<<30, image / 2} {
@@ -36,6 +39,7 @@ func rootDiskGrows(s *suite) {
 }
 
 func severalNetworks(s *suite) {
+	s.needs(model.CapabilitySeveralNetworks)
 	if s.Machines == nil {
 		s.Skip("the VMs have no kernel of their own")
 	}

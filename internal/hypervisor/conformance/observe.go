@@ -34,6 +34,7 @@ func measured(s *suite) {
 }
 
 func console(s *suite) {
+	s.needs(model.CapabilityConsoles)
 	if !s.Echoes {
 		s.Skip("the VMs do not echo input")
 	}

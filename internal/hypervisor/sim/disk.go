@@ -151,6 +151,9 @@ func (d *driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 type exported struct{ Seen int }
 
 func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.Reader) error {
+	if !d.host.facts.Supports(model.CapabilityDiskMoves) {
+		return model.CapabilityDiskMoves.Refusal("host " + d.host.Name)
+	}
 	var e exported
 	if err := json.NewDecoder(r).Decode(&e); err != nil {
 		return fmt.Errorf("read the exported disk: %w", err)

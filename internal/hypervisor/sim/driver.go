@@ -35,10 +35,13 @@ func (h *Host) callUnlocked(ctx context.Context, op, id string, effect func() er
 		return err
 	}
 	h.mu.Lock()
-	down := h.down
+	down, supported := h.down, h.facts.Supports(capabilityOf[op])
 	h.mu.Unlock()
 	if down {
 		return unreachable(h.Name)
+	}
+	if !supported {
+		return capabilityOf[op].Refusal("host " + h.Name)
 	}
 	if err := effect(); err != nil {
 		return err
@@ -211,6 +214,9 @@ func checkSpec(h *Host, spec hypervisor.VMSpec) error {
 			return h.errorf("network %s not found", n.Network)
 		}
 	}
+	if err := h.checkDeclared(spec); err != nil {
+		return err
+	}
 	after, limit := h.used.Add(sizeOf(spec)), h.facts.Capacity
 	if after.MilliCPU > limit.MilliCPU || after.Memory > limit.Memory || after.Disk > limit.Disk {
 		return model.Errorf(model.CodeInsufficientCapacity, "host %s is too small for VM %s: %+v needed, capacity is %+v", h.Name, spec.ID, after, limit)
@@ -231,6 +237,7 @@ func (d *driver) VMs(ctx context.Context) ([]hypervisor.VM, error) {
 		for _, v := range d.host.vms {
 			list = append(list, v.view())
 		}
+		list = append(list, d.host.unbuilt()...)
 		return nil
 	})
 	return list, err

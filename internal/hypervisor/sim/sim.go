@@ -6,7 +6,8 @@
 // fail, either before it has its effect or afterwards, as if the answer was lost. Started
 // VMs run the fleet's Agent, which takes the place of the program in the VM.
 //
-// A host rejects VMs beyond its capacity, which reveals a controller that overcommits it.
+// A host rejects VMs beyond its capacity, which reveals a controller that overcommits it. It also
+// refuses whatever its facts say that it cannot do.
 //
 // Hosts and VMs need a few hundred bytes each, so tests can use 10,000 of them. Everything
 // is safe for concurrent use, but Hook and Agent must be set before the fleet is used.
@@ -17,6 +18,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -90,7 +92,7 @@ func (f *Fleet) Close() {
 // AddHost adds a host with the address sim:NAME. It replaces a host with the same name. Hosts
 // see each other's persistent disks on datastores with the same SharedID.
 func (f *Fleet) AddHost(name string, facts model.HostFacts) *Host {
-	h := &Host{Name: name, fleet: f, facts: facts, mu: new(sync.Mutex), networks: map[string]hypervisor.NetworkSpec{}}
+	h := &Host{Name: name, fleet: f, facts: facts.Completed(), mu: new(sync.Mutex), networks: map[string]hypervisor.NetworkSpec{}}
 	if slices.ContainsFunc(facts.Datastores, func(d model.HostDatastore) bool { return d.SharedID != "" }) {
 		h.mu = &f.sharedMu
 	}
@@ -172,6 +174,9 @@ type Host struct {
 	vms       map[string]*vm
 	disks     map[string]*disk // on local datastores
 	foreign   []string
+
+	firstAddress map[string]netip.Addr        // by network
+	assigned     map[string]hypervisor.VMSpec // with the addresses that the host has chosen
 }
 
 type vm struct {
@@ -321,6 +326,7 @@ func (h *Host) WriteConsole(id, text string) {
 
 // remove must be called with the lock held.
 func (h *Host) remove(id string) {
+	delete(h.assigned, id)
 	v, ok := h.vms[id]
 	if !ok {
 		return

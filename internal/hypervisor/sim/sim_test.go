@@ -30,28 +30,30 @@ func open() (hypervisor.Payload, error) {
 	return hypervisor.Payload{Parts: map[string]hypervisor.Part{"sim": {Reader: strings.NewReader(content), Size: int64(len(content))}}}, nil
 }
 
+func fixtureOf(t *testing.T, fleet *sim.Fleet, host *sim.Host) conformance.Fixture {
+	return conformance.Fixture{
+		Copier: fleet,
+		Echoes: true,
+		Driver: connect(t, fleet, "h"), Other: connect(t, fleet, "h"), Open: open, Datastore: "default",
+		Network: func(i int) model.VMNetwork {
+			return model.VMNetwork{Network: "vmnet", MACAddress: fmt.Sprintf("02:00:00:00:00:%02x", i), IPAddress: fmt.Sprintf("192.0.2.%d", 10+i), Prefix: 24}
+		},
+		Foreign: func(*testing.T) func(*testing.T) {
+			host.AddForeign("somebody")
+			return func(t *testing.T) {
+				if got := host.Foreign(); !slices.Equal(got, []string{"somebody"}) {
+					t.Errorf("got foreign VMs %v, want only somebody", got)
+				}
+			}
+		},
+		Images: func(*testing.T) int { return len(host.Images()) },
+	}
+}
+
 func TestConformance(t *testing.T) {
 	fleet := sim.New()
 	host := fleet.AddHost("h", sim.DefaultFacts(8, 8<<30, 100<<30))
-	conformance.Run(t, func(t *testing.T) conformance.Fixture {
-		return conformance.Fixture{
-			Copier: fleet,
-			Echoes: true,
-			Driver: connect(t, fleet, "h"), Other: connect(t, fleet, "h"), Open: open, Datastore: "default",
-			Network: func(i int) model.VMNetwork {
-				return model.VMNetwork{Network: "vmnet", MACAddress: fmt.Sprintf("02:00:00:00:00:%02x", i), IPAddress: fmt.Sprintf("192.0.2.%d", 10+i), Prefix: 24}
-			},
-			Foreign: func(*testing.T) func(*testing.T) {
-				host.AddForeign("somebody")
-				return func(t *testing.T) {
-					if got := host.Foreign(); !slices.Equal(got, []string{"somebody"}) {
-						t.Errorf("got foreign VMs %v, want only somebody", got)
-					}
-				}
-			},
-			Images: func(*testing.T) int { return len(host.Images()) },
-		}
-	})
+	conformance.Run(t, func(t *testing.T) conformance.Fixture { return fixtureOf(t, fleet, host) })
 	if used := host.Used(); used != (model.Capacity{}) {
 		t.Errorf("got used capacity %+v, want none", used)
 	}

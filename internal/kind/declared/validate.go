@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
@@ -44,8 +45,20 @@ func (v validator) features() error {
 		return v.unsupported("podCidr")
 	case c.ProviderID != "", c.Service.Count > 0 && v.roleIn(model.GroupService) == nil:
 		return v.unsupported("etcd")
+	case len(c.PoolSubnetIDs()) > 0 && v.assumesOneSubnet():
+		return v.unsupported("a pool in another subnet")
 	}
 	return nil
+}
+
+// assumesOneSubnet reports whether the kind asks for the cluster's subnet, which it would take for that of all nodes.
+func (k *Kind) assumesOneSubnet() bool {
+	for _, text := range k.files {
+		if strings.Contains(text, ".Cluster.Subnet") || strings.Contains(text, variablePrefix+"SUBNET") {
+			return true
+		}
+	}
+	return false
 }
 
 func (v validator) counts() error {

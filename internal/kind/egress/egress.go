@@ -206,7 +206,7 @@ func proxyFiles(v kind.View, local []string) (unit, profile string) {
 	unit, profile = head+"[Service]\n", head
 	proxy := v.Egress.Proxy
 	direct := []string{"localhost", "127.0.0.0/8", "::1"}
-	for _, own := range []string{subnetOf(v), v.Cluster.PodCIDR, v.Cluster.ServiceCIDR} {
+	for _, own := range append([]string{subnetOf(v), v.Cluster.PodCIDR, v.Cluster.ServiceCIDR}, v.PoolCIDRs...) {
 		if own != "" {
 			direct = append(direct, own)
 		}

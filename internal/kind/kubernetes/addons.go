@@ -255,10 +255,19 @@ func (in installer) statusOf(r addon.Request, seen addon.Status) (s kind.AddOnSt
 	return s
 }
 
-// filterProblem describes the first node whose address filter may drop one of the addresses.
+// filterProblem says why packets to the addresses may be lost: no node can hold them, or a node's filter drops them.
 func (in installer) filterProblem(addresses []string) string {
+	if len(addresses) == 0 {
+		return ""
+	}
+	cl := in.view.Cluster
+	runs := func(n kind.Node) bool { return cl.RunsWorkloads(n.VM) }
+	holds := func(n kind.Node) bool { return cl.HoldsAddOnAddresses(n.VM) }
+	if slices.ContainsFunc(in.view.Nodes, runs) && !slices.ContainsFunc(in.view.Nodes, holds) {
+		return "no worker can hold its addresses; add one in the cluster's subnet, on a host that supports floating addresses"
+	}
 	for _, n := range in.view.Nodes {
-		if len(addresses) == 0 || n.VM.State != model.VMStarted || n.VM.Deleting || !in.view.Cluster.RunsWorkloads(n.VM) {
+		if n.VM.State != model.VMStarted || n.VM.Deleting || !holds(n) {
 			continue
 		}
 		if c := model.ConditionOf(n.VM.Conditions, model.ConditionFilterUpdated); c.Status == "False" {

@@ -38,7 +38,7 @@ func appendMarks(c *lifecycle.Cluster) {
 	var lines []byte
 	needed := leader.ToldTo(stepMarks)
 	for _, g := range markedGroups(c) {
-		registered, wanted := registeredMarks(g.flags), marksOf(*c.View.Cluster.Pool(g.pool))
+		registered, wanted := registeredMarks(g.flags), marksOf(*c.View.Cluster.Pool(g.pool), g.first)
 		lines, needed = fmt.Appendf(lines, "%s;%s;%s\n", strings.Join(g.nodes, " "), registered, wanted), needed || registered != wanted
 	}
 	if needed {
@@ -51,6 +51,7 @@ func appendMarks(c *lifecycle.Cluster) {
 type markedGroup struct {
 	pool, flags string
 	nodes       []string
+	first       *node
 }
 
 // markedGroups leaves out a worker while Kubernetes has no Node for it, so that the step runs again for the new one.
@@ -62,7 +63,7 @@ func markedGroups(c *lifecycle.Cluster) (groups []markedGroup) {
 		_, flags, _ := strings.Cut(string(n.ToldFile(stepKubeletFiles, kubeletFlags)), "--node-ip="+n.Address().String())
 		i := slices.IndexFunc(groups, func(g markedGroup) bool { return g.pool == n.Spec.Pool && g.flags == flags })
 		if i < 0 {
-			i, groups = len(groups), append(groups, markedGroup{pool: n.Spec.Pool, flags: flags})
+			i, groups = len(groups), append(groups, markedGroup{pool: n.Spec.Pool, flags: flags, first: n})
 		}
 		groups[i].nodes = append(groups[i].nodes, n.Spec.Name)
 	}
@@ -77,8 +78,8 @@ func registeredMarks(flags string) string {
 	return joinMarks(marks)
 }
 
-func marksOf(p model.Pool) string {
-	return joinMarks(slices.Concat(labelTexts(poolLabels(p)), taintTexts(p.Taints)))
+func marksOf(p model.Pool, n *node) string {
+	return joinMarks(slices.Concat(labelTexts(workerLabels(p, n)), taintTexts(p.Taints)))
 }
 
 // joinMarks returns "-" for none, because the script cannot tell an empty annotation from a missing one.

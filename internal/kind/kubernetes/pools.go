@@ -17,6 +17,8 @@ import (
 const (
 	poolLabel = "pleiad.local/pool"
 	zoneLabel = "topology.kubernetes.io/zone"
+	// unbalancedLabel keeps a load balancer's addresses off a node.
+	unbalancedLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 	observePods = "pods"
 )
@@ -37,6 +39,18 @@ func poolLabels(p model.Pool) map[string]string {
 	return labels
 }
 
+// workerLabels returns the labels of one of a pool's nodes.
+func workerLabels(p model.Pool, n *node) map[string]string {
+	labels := poolLabels(p)
+	if n.Node.VM.Networks[0].NoFloating {
+		labels[unbalancedLabel] = unbalancedReason
+	}
+	return labels
+}
+
+// unbalancedReason tells Pleiad's unbalancedLabel from one that a pool has.
+const unbalancedReason = "no-floating-address"
+
 // generalWorkers returns how many workers the cluster's own services can spread over. It leaves out
 // a node of each pool that may shrink, so that these services never keep an idle node.
 func generalWorkers(c *model.Cluster) (count int) {
@@ -55,7 +69,10 @@ func generalWorkers(c *model.Cluster) (count int) {
 // registrationFlags make a kubelet register with labels and taints, so that no pod reaches the node
 // before them. It leaves out the labels that the leader sets.
 func registrationFlags(labels map[string]string, taints []model.Taint) string {
-	pairs, texts := slices.DeleteFunc(labelTexts(labels), leadersLabel.MatchString), taintTexts(taints)
+	byLeader := func(pair string) bool {
+		return leadersLabel.MatchString(pair) && pair != unbalancedLabel+"="+unbalancedReason
+	}
+	pairs, texts := slices.DeleteFunc(labelTexts(labels), byLeader), taintTexts(taints)
 	flags := ""
 	if len(pairs) > 0 {
 		flags += " --node-labels=" + strings.Join(pairs, ",")

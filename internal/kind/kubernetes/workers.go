@@ -43,7 +43,7 @@ func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 			steps = append(steps, p.credentialsStep(n), linkCertificateStep())
 		}
 		pool := p.View.Cluster.Pool(n.Spec.Pool)
-		steps = append(steps, kubeletSteps(p.kubeletConfig, n, registrationFlags(poolLabels(*pool), pool.Taints))...)
+		steps = append(steps, kubeletSteps(p.kubeletConfig, n, registrationFlags(workerLabels(*pool, n), pool.Taints))...)
 		steps = append(steps, n.Once(p.joinedStep(n)))
 		steps = slices.Concat(steps, p.network.steps(n), confirm)
 	} else if p.Control.Nodes.Any(initializes) {

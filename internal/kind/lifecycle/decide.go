@@ -16,11 +16,11 @@ func MissingImage(v kind.View) *model.Error {
 	return model.Errorf(model.CodeImageNotFound, "image %s of cluster %s does not exist any more", v.Cluster.ImageID, v.Cluster.Name)
 }
 
-// Decide requests the missing secrets. Once they and the API's address exist, it calls setPlans. The
+// Decide requests the missing secrets. Once they and the addresses exist, it calls setPlans. The
 // decision has the plans that have changed, and the nodes to stop, delete and replace.
 func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) kind.Decision {
 	d := kind.Decision{Issue: c.View.Missing(secrets)}
-	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 {
+	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 && !c.awaitsAddresses() {
 		d.Forget = c.View.Outdated(secrets)
 		setPlans(&d)
 		recovery{c}.remember()
@@ -35,4 +35,13 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 		n.Tell(&d)
 	}
 	return d
+}
+
+// awaitsAddresses reports whether a host has yet to assign an address that the founding of the cluster
+// needs. A cluster that is up does not wait, because each later node joins by itself.
+func (c *Cluster) awaitsAddresses() bool {
+	return !c.Control.Up() && c.Wanted.Any(func(n *Node) bool {
+		founding := !c.EverUp || !isWorker(n)
+		return founding && n.Node != nil && n.Node.VM.AwaitsAddresses()
+	})
 }

@@ -2,7 +2,7 @@
 import type { ComponentProps } from "preact";
 import { useState } from "preact/hooks";
 import { can, type Live } from "../api/collection";
-import { flavors, images, projectName, projects, type Flavor } from "../api/store";
+import { flavors, images, projectName, projects, subnets, type Flavor } from "../api/store";
 import { numberOf } from "../input";
 import { sortBy } from "../lists";
 import { t } from "../text";
@@ -145,4 +145,12 @@ export function versionOptions(type: string): Option[] {
   return sortBy(usable, (image) => image.nodeImage?.version)
     .reverse()
     .map((image) => [image.id, `${image.nodeImage?.version} (${image.name})`]);
+}
+
+/** subnetsFor returns the subnets that a project can use. */
+export function subnetsFor(projectId: string) {
+  const tenant = projects.get(projectId)?.tenantId;
+  return subnets.all.filter(
+    (subnet) => (subnet.projectId ?? projectId) === projectId && (subnet.tenantId ?? tenant) === tenant,
+  );
 }

@@ -159,6 +159,7 @@ export const clusterTexts = {
     named: (name: string) => `Pool ${name}`,
     add: "Add pool",
     anyZone: "Any",
+    sameSubnet: "The cluster’s",
     autoscaling: "Autoscaling",
     autoscalingHint: "Add nodes when workloads cannot be scheduled, and remove idle ones",
     min: "Minimum",

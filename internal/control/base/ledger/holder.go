@@ -98,7 +98,9 @@ func TenantOfOwner(r store.Reader, id string) string {
 func TransferLeases(tx *store.Tx, l *Ledger, leases []model.Lease, h Holder) error {
 	counts := map[string]int{}
 	for _, lease := range leases {
-		counts[lease.SubnetID]++
+		if !lease.HostAssigned {
+			counts[lease.SubnetID]++
+		}
 	}
 	for id, count := range counts {
 		s, err := store.Lookup(tx, store.Subnets, id, model.CodeNetworkNotFound)

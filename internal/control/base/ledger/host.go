@@ -30,7 +30,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 			if p.Yields {
 				return errHostFull
 			}
-			if err := giveWay(tx, l.Store, u); err != nil {
+			if err := giveWay(tx, l.Store, u, scarceSize(h, u, p)); err != nil {
 				return err
 			}
 		}
@@ -50,12 +50,24 @@ func take(r store.Reader, l *Ledger, h placement.Host, u *model.HostUsage, tenan
 	if p.IsVM() {
 		after.Occupant = h.OccupantWith(p.TenantID)
 		after.Nodes++
+		after.Sizes = placement.CountSize(u.Sizes, p.Size.Name, 1)
 	}
-	if !h.Admits(tenant, p.IsVM()) || !l.fits(h, &after, p.Resources.MilliCPU > 0) || !fitsShared(r, h, &after, p.Datastore) {
+	if scarceSize(h, u, p) != "" || !h.Admits(tenant, p.IsVM()) || !l.fits(h, &after, p.Resources.MilliCPU > 0) || !fitsShared(r, h, &after, p.Datastore) {
 		return false
 	}
 	*u = after
 	return true
+}
+
+// scarceSize returns the name of a placement's size if the host has no free machine of it, or else "".
+func scarceSize(h placement.Host, u *model.HostUsage, p placement.Placement) string {
+	isFree := func(s model.MachineSize) bool {
+		return s.Name == p.Size.Name && (s.Count == 0 || u.Sizes[s.Name] < s.Count)
+	}
+	if !p.IsVM() || slices.ContainsFunc(h.Sizes, isFree) {
+		return ""
+	}
+	return p.Size.Name
 }
 
 // fitsShared reports whether a datastore has room for a host's ledger and for those of the other hosts that share it.
@@ -102,7 +114,7 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return full
 	}
 	for !l.fits(h, u, to.MilliCPU > v.Reserved.MilliCPU) {
-		if err := giveWay(tx, l.Store, u); errors.Is(err, errHostFull) {
+		if err := giveWay(tx, l.Store, u, ""); errors.Is(err, errHostFull) {
 			return full
 		} else if err != nil {
 			return err
@@ -168,6 +180,7 @@ func release(u *model.HostUsage, v *model.VM) {
 	if u.Nodes--; u.Nodes == 0 {
 		u.Occupant = ""
 	}
+	u.Sizes = placement.CountSize(u.Sizes, v.Size, -1)
 	subtract(u, v.Datastore, v.Reserved)
 }
 

@@ -16,7 +16,12 @@ var (
 	Leases = store.NewCollection("leases", store.Schema[model.Lease]{
 		ID: func(l *model.Lease) string { return l.Key() },
 		Index: map[string]func(*model.Lease) []string{
-			byTenant: func(l *model.Lease) []string { return []string{tenantIndex(l.SubnetID, l.TenantID)} },
+			byTenant: func(l *model.Lease) []string {
+				if l.HostAssigned {
+					return nil
+				}
+				return []string{tenantIndex(l.SubnetID, l.TenantID)}
+			},
 		},
 	})
 

@@ -27,7 +27,7 @@ func sparesFor(cache store.Reader, tenantID string) (all []placement.Spare, err 
 			if !canGiveWay(cache, v) {
 				continue
 			}
-			s := placement.Spare{ID: v.ID, HostID: v.HostID, Datastore: v.Datastore, Resources: v.Reserved}
+			s := placement.Spare{ID: v.ID, HostID: v.HostID, Datastore: v.Datastore, Resources: v.Reserved, Size: v.Size}
 			if v.IsReadySpare() && cmp.Or(pool.TenantID, tenantID) == tenantID {
 				s.Likeness = v.Likeness()
 			}
@@ -50,14 +50,15 @@ func IsFromBackup(r store.Reader, created int64) bool {
 }
 
 // giveWay deletes a spare on a host, and releases its capacity in the host's ledger u at once. New
-// VMs there wait until it is gone. It returns errHostFull if the host has no spare.
-func giveWay(tx *store.Tx, cache store.Reader, u *model.HostUsage) error {
+// VMs there wait until it is gone. It returns errHostFull if the host has no spare or, unless size is "",
+// none of that size.
+func giveWay(tx *store.Tx, cache store.Reader, u *model.HostUsage, size string) error {
 	here, _, err := store.VMs.List(cache, store.Query{Index: "hostId", Value: u.HostID})
 	if err != nil {
 		return err
 	}
 	for _, known := range slices.Backward(here) { // the newest is the least likely to be ready
-		if !canGiveWay(cache, known) {
+		if !canGiveWay(cache, known) || size != "" && known.Size != size {
 			continue
 		}
 		v, err := store.VMs.Get(tx, known.ID)
@@ -109,7 +110,7 @@ func takeSpare(tx *store.Tx, l *Ledger, v *model.VM, h Holder) error {
 	}
 	var leases []model.Lease
 	for _, n := range v.Networks {
-		leases = append(leases, model.Lease{SubnetID: n.SubnetID, Address: n.IPAddress, OwnerID: v.ID})
+		leases = append(leases, n.Lease(v.ID))
 	}
 	if err := TransferLeases(tx, l, leases, h); err != nil {
 		return err

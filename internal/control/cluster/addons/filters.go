@@ -83,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	var errs []error
 	for _, v := range nodes {
-		if v.State == model.VMStarted && !v.Deleting && cl.RunsWorkloads(v) {
+		if v.State == model.VMStarted && !v.Deleting && cl.HoldsAddOnAddresses(v) {
 			errs = append(errs, r.updateFilter(ctx, w, cl, v))
 		}
 	}

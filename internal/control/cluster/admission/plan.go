@@ -123,6 +123,9 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err := r.findAdditional(); err != nil {
 		return err
 	}
+	if err := choosePoolSubnets(r); err != nil { // a backup may have such pools
+		return err
+	}
 	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[AddressProperty(kind.EndpointAddress)])
 	return r.chooseEndpoint(endpoint, spec.EndpointInRange)
 }

@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
-	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
@@ -39,6 +37,7 @@ type Request struct {
 	image      *model.Image
 	subnet     *model.Subnet
 	additional []*model.Subnet   // of the nodes' further interfaces
+	ofPools    []*model.Subnet   // of the pools that are not in subnet
 	replacing  bool              // the node succeeds one that is about to be deleted
 	given      map[string]string // user-chosen addresses, by name
 	nodes      []kind.NodeSpec
@@ -141,33 +140,6 @@ func (s shortages) err() error {
 	return &out
 }
 
-// checkAddresses returns an error if a subnet has too few free addresses, or the tenant may not have them.
-func (r *Request) checkAddresses() error {
-	if !r.hasRange() {
-		return nil
-	}
-	needed := len(r.nodes)
-	for _, s := range r.additional {
-		if err := cmp.Or(r.Ledger.CheckAddresses(s, needed), r.Ledger.CheckLimit(r.Store, s, holderOf(r), needed)); err != nil {
-			return err
-		}
-	}
-	if r.cluster.State == model.ClusterCreating {
-		ofAddOns, _ := addons.Needs(r.image.Node, r.cluster)
-		needed += ofAddOns
-		for _, name := range r.kind.Addresses(r.cluster) {
-			if r.given[name] == "" {
-				needed++
-			}
-		}
-	}
-	return cmp.Or(r.Ledger.CheckAddresses(r.subnet, needed), r.Ledger.CheckLimit(r.Store, r.subnet, holderOf(r), needed+len(r.given)))
-}
-
-func holderOf(r *Request) ledger.Holder {
-	return ledger.Holder{TenantID: r.project.TenantID, Replacing: r.replacing}
-}
-
 // sumCosts computes what the nodes cost, and returns an error for each flavor that does not exist.
 func (r *Request) sumCosts() (errs shortages) {
 	r.flavors = map[string]*model.Flavor{}
@@ -221,17 +193,18 @@ func (r *Request) sumCosts() (errs shortages) {
 // placement returns the placement request for the nodes.
 func (r *Request) placement() placement.Request {
 	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers}
+	control := kind.Describe(r.kind).RoleIn(model.GroupControlPlane)
 	for i, n := range r.nodes {
 		node := placement.Node{
 			Name: n.Name, Resources: resourcesOf(r, i),
 			Image: placement.Image{ID: r.image.ID, Architecture: r.image.Node.Architecture, Formats: r.image.Formats},
 			Tags:  []string{model.UsageCloud},
 		}
-		if r.subnet != nil {
-			node.Networks = [][]string{r.subnet.PortGroups.Names}
-		}
-		for _, s := range r.additional {
+		for _, s := range subnetsOf(r, n) {
 			node.Networks = append(node.Networks, s.PortGroups.Names)
+		}
+		if control != nil && n.Role == control.Name && len(r.kind.Addresses(r.cluster)) > 0 {
+			node.Needs = []model.Capability{model.CapabilityFloatingAddresses}
 		}
 		if p := r.cluster.Pool(n.Pool); p != nil && p.ZoneID != "" {
 			node.Zones = []string{p.ZoneID}
@@ -240,8 +213,9 @@ func (r *Request) placement() placement.Request {
 			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity
 		}
 		if r.hasRange() && r.project.WarmFor == "" { // one pool does not fill itself from another
-			node.Likeness, node.MustSpread = likenessOf(r, i), n.Pool == "" || n.Pool == model.ServiceGroup
+			node.Likeness = likenessOf(r, i)
 		}
+		node.MustSpread = n.SpreadBy != "" && (n.Pool == "" || n.Pool == model.ServiceGroup)
 		r.Disks.Require(n, &node)
 		out.Nodes = append(out.Nodes, node)
 	}
@@ -305,71 +279,12 @@ func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...s
 	return store.Projects.Put(tx, p)
 }
 
-// leaseAddresses gives VMs their addresses, and the cluster the floating ones listed in names.
-func leaseAddresses(tx *store.Tx, r *Request, vms []*model.VM, names ...string) error {
-	cl, owners := r.cluster, make([]string, 0, len(vms)+1)
-	for _, v := range vms {
-		owners = append(owners, v.ID)
-	}
-	if err := r.leaseAdditional(tx, vms, owners); err != nil {
-		return err
-	}
-	var free []string // names of addresses that the user did not choose
-	for _, name := range names {
-		// Do not read the address from the cluster: it may be left over from an earlier attempt of
-		// this transaction, and another request may have taken it since.
-		given := r.given[name]
-		if given == "" {
-			free, owners = append(free, name), append(owners, cl.ID)
-		} else if err := r.Ledger.LeaseGiven(tx, r.subnet, holderOf(r), given, cl.ID); err != nil {
-			return err
-		}
-	}
-	addresses, err := r.Ledger.Lease(tx, r.subnet, holderOf(r), owners)
-	if err != nil {
-		return err
-	}
-	for i, name := range free {
-		cl.ExtendedProperties[AddressProperty(name)] = addresses[len(vms)+i].String()
-	}
-	for i, v := range vms {
-		v.Networks[0].IPAddress, v.Networks[0].MACAddress = addresses[i].String(), ledger.MAC(addresses[i])
-	}
-	return nil
-}
-
-// floating returns the addresses that move between the cluster's control plane nodes.
-func (r *Request) floating() (addresses []string) {
-	for _, name := range r.kind.Addresses(r.cluster) {
-		addresses = append(addresses, r.cluster.ExtendedProperties[AddressProperty(name)])
-	}
-	return addresses
-}
-
-// leaseAdditional gives the VMs, whose ids are in owners, their addresses in the additional subnets.
-func (r *Request) leaseAdditional(tx *store.Tx, created []*model.VM, owners []string) error {
-	for i, s := range r.additional {
-		if _, err := store.Lookup(tx, store.Subnets, s.ID, model.CodeNetworkNotFound); err != nil {
-			return err
-		}
-		addresses, err := r.Ledger.Lease(tx, s, holderOf(r), owners)
-		if err != nil {
-			return err
-		}
-		for j, a := range addresses {
-			n := &created[j].Networks[1+i]
-			n.IPAddress, n.MACAddress = a.String(), ledger.MAC(a)
-		}
-	}
-	return nil
-}
-
 // newVMs returns the VM records of the placed nodes, without addresses.
 func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 	described := kind.Describe(r.kind)
 	out := make([]*model.VM, len(r.nodes))
 	for i, n := range r.nodes {
-		p := places[i]
+		p, requested := places[i], resourcesOf(r, i)
 		host, err := store.Hosts.Get(r.Store, p.HostID)
 		if err != nil {
 			host = &model.Host{} // only its name and networks are used; the ledger decides
@@ -377,32 +292,20 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 		v := &model.VM{
 			Meta: r.NewMeta("vm", n.Name), State: model.VMCreating, Flavor: n.Flavor, Cost: r.costs[i].Lines(),
 			ProjectID: r.project.ID, SourceImageID: r.image.ID,
-			Host: host.Title(), HostID: p.HostID, Datastore: p.Datastore, Reserved: p.Resources,
+			Host:      host.Title(),
 			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload, Hardened: r.cluster.Hardened,
 			DataDisk: model.NodeDataDisk(n.DataDisk),
 			AttachedDisks: []model.AttachedDisk{{
 				ID: tasks.NewID(), Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: n.DiskFlavor,
-				State: model.DiskAttached, CapacityGB: int(p.Resources.Disk >> 30), BootDisk: true,
+				State: model.DiskAttached, CapacityGB: int(requested.Disk >> 30), BootDisk: true,
 			}},
 		}
 		v.Tags = []string{"cluster:" + r.cluster.ID, "cluster:" + r.cluster.ID + ":" + photonNodeType(described, n)}
-		v.Networks = networksOf(r, host.Facts.Networks)
+		v.Networks = networksOf(r, n, host.Facts)
+		p.Assign(v, requested)
 		out[i] = v
 	}
 	return out
-}
-
-// networksOf returns the interfaces of a node on a host with these networks, without addresses.
-func networksOf(r *Request, onHost []string) (all []model.VMNetwork) {
-	for _, s := range append([]*model.Subnet{r.subnet}, r.additional...) {
-		all = append(all, model.VMNetwork{
-			SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, onHost), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
-			Filtered: !s.Unfiltered, MTU: s.MTU,
-		})
-	}
-	all[0].Gateway, all[0].DNS = r.subnet.Gateway, r.subnet.DNS // the cluster's traffic uses the first interface
-	all[0].DockerCIDR = r.subnet.DockerCIDR
-	return all
 }
 
 // extend finds the nodes that an existing cluster is missing, and the existing nodes that
@@ -419,6 +322,9 @@ func (r *Request) extend(here map[string]*model.VM) (err error) {
 		return err
 	}
 	if err := r.findAdditional(); err != nil {
+		return err
+	}
+	if err := findPoolSubnets(r); err != nil {
 		return err
 	}
 	for _, n := range r.kind.Nodes(cl) {

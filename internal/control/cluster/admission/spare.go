@@ -98,7 +98,7 @@ func (o SpareOrder) reserve(tx *store.Tx, v *model.VM, places []placement.Placem
 	return store.VMs.Put(tx, v)
 }
 
-// checkExistence makes a transaction depend on the flavors, the image and the subnet of a request.
+// checkExistence makes a transaction depend on the flavors, the image and the subnets of a request.
 func checkExistence(tx *store.Tx, r *Request) error {
 	for _, f := range r.flavors {
 		if _, err := store.Lookup(tx, store.Flavors, f.ID, model.CodeFlavorNotFound); err != nil {
@@ -108,13 +108,17 @@ func checkExistence(tx *store.Tx, r *Request) error {
 	if _, err := deployment.NodeImage(tx, r.image.ID, r.cluster.Type); err != nil {
 		return err
 	}
-	_, err := store.Lookup(tx, store.Subnets, r.subnet.ID, model.CodeNetworkNotFound)
-	return err
+	for _, s := range allSubnets(r) {
+		if _, err := store.Lookup(tx, store.Subnets, s.ID, model.CodeNetworkNotFound); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // likenessOf returns the likeness that a requested node will have.
 func likenessOf(r *Request, i int) string {
-	v := model.VM{SourceImageID: r.image.ID, Workload: r.nodes[i].Workload, Reserved: resourcesOf(r, i), Networks: networksOf(r, nil)}
+	v := model.VM{SourceImageID: r.image.ID, Workload: r.nodes[i].Workload, Reserved: resourcesOf(r, i), Networks: networksOf(r, r.nodes[i], model.HostFacts{})}
 	return v.Likeness()
 }
 
@@ -131,7 +135,9 @@ func takeSpares(tx *store.Tx, r *Request, created []*model.VM, places []placemen
 			fresh = append(fresh, v)
 			continue
 		}
+		spare.Networks[0].NoFloating = v.Networks[0].NoFloating // it depends on the cluster's subnet
 		v.ID, v.Networks, v.Boot().ID, v.WasSpare = spare.ID, spare.Networks, spare.Boot().ID, true
+		v.Size, v.Requested = spare.Size, spare.Requested
 		if err := nodes.Rename(tx, v); err != nil {
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -90,6 +91,9 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 		return v, err
 	}
 	if v.Subnet, err = store.Subnets.Get(c.Store, cl.SubnetID); err != nil {
+		return v, err
+	}
+	if v.PoolCIDRs, err = subnets.CIDRs(c.Store, cl.PoolSubnetIDs()); err != nil {
 		return v, err
 	}
 	outbound, err := deployment.OutboundOf(c.Store, cl)

@@ -63,7 +63,9 @@ func unfitHosts(r store.Reader, d *model.Disk) (unfit []string, err error) {
 	}
 	all, _, err := store.Hosts.List(r, store.Query{})
 	for _, h := range all {
-		if h.Driver != from.Driver || h.Facts.Isolation != from.Facts.Isolation {
+		alike := h.Driver == from.Driver && h.Facts.Isolation == from.Facts.Isolation
+		movable := from.Facts.Supports(model.CapabilityDiskMoves) && h.Facts.Supports(model.CapabilityDiskMoves)
+		if !alike || !movable && !slices.Contains(ledger.HostsOf(r, d), h.ID) {
 			unfit = append(unfit, h.ID)
 		}
 	}
@@ -120,7 +122,8 @@ func (o *Order) room(n kind.NodeSpec) int64 {
 
 // Require adds the requirements of a node's disk to those of the node.
 func (o *Order) Require(n kind.NodeSpec, node *placement.Node) {
-	node.Resources.Disk += o.room(n)
+	node.OtherDisks = o.room(n)
+	node.Resources.Disk += node.OtherDisks
 	if heir := o.heirs[n.Name]; heir != nil {
 		node.Hosts, node.NotHosts = heir.near, heir.unfit
 	}
@@ -135,7 +138,7 @@ func (o *Order) Split(requested []kind.NodeSpec, places []placement.Placement) (
 		vms[i].Resources.Disk -= room.Disk
 		if o.isNew(n) {
 			disk := places[i]
-			disk.Resources, disk.SpareID = room, ""
+			disk.Resources, disk.Size, disk.SpareID = room, model.MachineSize{}, ""
 			disks = append(disks, disk)
 		}
 	}

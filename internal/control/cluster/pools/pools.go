@@ -36,7 +36,7 @@ func (s *Service) CreatePool(ctx context.Context, clusterID string, spec model.P
 	if err := s.checkNew(cl, k, spec.Name); err != nil {
 		return nil, err
 	}
-	p := model.Pool{Name: spec.Name, Labels: spec.Labels, Taints: spec.Taints, ZoneID: spec.ZoneID, Autoscaling: spec.Autoscaling}
+	p := model.Pool{Name: spec.Name, Labels: spec.Labels, Taints: spec.Taints, ZoneID: spec.ZoneID, SubnetID: spec.SubnetID, Autoscaling: spec.Autoscaling}
 	if p.Settings, err = admission.PoolSettings(k, nil, spec.Settings); err != nil {
 		return nil, err
 	}
@@ -53,6 +53,9 @@ func (s *Service) CreatePool(ctx context.Context, clusterID string, spec model.P
 			return nil, err
 		}
 		p.Zone = zone.Name
+	}
+	if err := s.Clusters.Planner().CheckPoolSubnet(cl, p.SubnetID); err != nil {
+		return nil, err
 	}
 	if spec.Count == nil && !p.Autoscales() {
 		spec.Count = new(1)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/passwordcheck"
 	"github.com/pleiad/pleiad/internal/store"
@@ -36,12 +37,12 @@ func (u Updater) checkPasswords(ctx context.Context, c *change) (warnings []mode
 		return nil, err
 	}
 	cl := c.after
-	subnet, err := store.Subnets.Get(u.Store, cl.SubnetID)
+	own, err := subnets.CIDRs(u.Store, append(cl.PoolSubnetIDs(), cl.SubnetID))
 	if err != nil {
 		return nil, err
 	}
 	merged := model.Outbound{Egress: cl.Egress, Accounts: c.accounts}.Over(shared)
-	merged.Proxy.NoProxy = append(slices.Clip(merged.Proxy.NoProxy), subnet.CIDR, cl.PodCIDR, cl.ServiceCIDR)
+	merged.Proxy.NoProxy = slices.Concat(merged.Proxy.NoProxy, own, []string{cl.PodCIDR, cl.ServiceCIDR})
 	dial := func(ctx context.Context, address string) (net.Conn, error) { return u.Dial(ctx, cl.ID, address) }
 	return passwordcheck.Try(ctx, dial, merged, c.newAccounts)
 }

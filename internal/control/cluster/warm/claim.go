@@ -150,7 +150,7 @@ func (s *Service) transferLeases(tx *store.Tx, cl *model.Cluster, nodes []*model
 	}
 	for _, v := range nodes {
 		for _, n := range v.Networks {
-			leases = append(leases, model.Lease{SubnetID: n.SubnetID, Address: n.IPAddress, OwnerID: v.ID})
+			leases = append(leases, n.Lease(v.ID))
 		}
 	}
 	return ledger.TransferLeases(tx, s.Ledger, leases, ledger.Holder{TenantID: tenantID})

@@ -104,7 +104,9 @@ func describeCluster(v View, cl *model.Cluster) *manifest.Cluster {
 	}
 	for _, g := range groupsIn(cl, k) {
 		if g.isPool() {
-			put(&d.Pools, g.Name, *manifest.Carry[manifest.Pool](g.Pool))
+			pool := manifest.Carry[manifest.Pool](g.Pool)
+			pool.Subnet = v.Path(manifest.KindSubnet, g.SubnetID)
+			put(&d.Pools, g.Name, *pool)
 		}
 		if g.Flavor != "" || g.role.DefaultCount > 0 {
 			g.set(d, g.describe())

@@ -138,6 +138,7 @@ func (u clusterUpdate) addPool() *Operation {
 	pool := u.want.Pools[name]
 	spec := manifest.Carry[model.PoolCreateSpec](pool)
 	spec.Name, spec.Flavor, spec.ZoneID = name, cmp.Or(pool.Flavor, u.want.Flavor), u.ID(manifest.KindZone, pool.Zone)
+	spec.SubnetID = u.ID(manifest.KindSubnet, pool.Subnet)
 	if pool.Autoscaling != nil {
 		spec.Autoscaling = *manifest.Carry[model.Autoscaling](pool.Autoscaling)
 	}

@@ -40,7 +40,7 @@ func (w *World) settleNode(tx *store.Tx, cl *model.Cluster, v *model.VM) error {
 		v.Deleting = true
 		return w.VMs.AssumeDone(tx, v)
 	}
-	if cost, err := quota.Parse("cost", v.Cost); err == nil && v.Flavor != group.Flavor {
+	if cost, err := quota.Parse("cost", v.Cost); err == nil && v.Flavor != group.Flavor && v.Size == "" {
 		size := quota.Capacity(cost)
 		size.Disk = v.Reserved.Disk
 		if w.Ledger.Resize(tx, v, size) == nil { // otherwise the successor goes to another host, which a plan does not follow

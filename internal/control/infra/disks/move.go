@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,9 @@ func PrepareMove(tx *store.Tx, d *model.Disk, v *model.VM, reserve func() (datas
 		return model.Errorf(model.CodeUnfulfillableDisks, "disk %s is on host %s (%s), and VM %s on host %s (%s)",
 			d.Name, from.Title(), from.Driver, v.Name, to.Title(), to.Driver).With("diskId", d.ID).
 			WithAction("attach it to a VM on a host with the same hypervisor")
+	}
+	if err := cmp.Or(from.Require(model.CapabilityDiskMoves), to.Require(model.CapabilityDiskMoves)); err != nil {
+		return err
 	}
 	datastore, err := reserve()
 	if err != nil {

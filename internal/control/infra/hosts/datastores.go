@@ -13,7 +13,7 @@ import (
 
 // setFacts records a host's facts and its datastores.
 func setFacts(base tasks.Base, tx *store.Tx, h *model.Host, facts model.HostFacts) error {
-	h.Facts, h.EsxVersion = facts, facts.Hypervisor
+	h.Facts, h.EsxVersion = facts.Completed(), facts.Hypervisor
 	sharedIDs := map[string]string{} // by name
 	for i, d := range facts.Datastores {
 		// Free space changes all the time. Rounded down to a gigabyte, it never promises too

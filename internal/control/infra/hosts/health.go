@@ -125,7 +125,7 @@ func (r *Reconciler) register(ctx context.Context, w *reconcile.Writer, h *model
 			return store.IgnoreNotFound(err)
 		}
 		h.Facts = facts
-		if err := cmp.Or(checkUnique(tx, h), checkIsolation(h), ledger.CheckServers(r.Store, h)); err != nil {
+		if err := cmp.Or(checkUnique(tx, h), checkIsolation(h), h.CheckOvercommit(), ledger.CheckServers(r.Store, h)); err != nil {
 			return r.refuse(tx, h, err)
 		}
 		h.State, h.Fingerprint = model.HostReady, fingerprint

@@ -22,6 +22,9 @@ func (s *Service) setOvercommit(ctx context.Context, task *model.Task, factor fl
 			return err
 		}
 		h.CPUOvercommit = factor
+		if err := h.CheckOvercommit(); err != nil {
+			return err
+		}
 		return errors.Join(store.Hosts.Put(tx, h), store.Tasks.Put(tx, task))
 	})
 }

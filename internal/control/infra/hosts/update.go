@@ -67,6 +67,9 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 		}
 		if spec.CPUOvercommit != nil {
 			h.CPUOvercommit = *spec.CPUOvercommit
+			if err := h.CheckOvercommit(); err != nil {
+				return err
+			}
 		}
 		h.Username, h.Fingerprint, h.PresentedFingerprint = after.Username, after.Fingerprint, ""
 		// Marking the host reachable wakes everything that waits for it.

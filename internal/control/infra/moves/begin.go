@@ -51,6 +51,9 @@ func (r *Reconciler) sourceOf(ctx context.Context, v *model.VM) (*model.Host, er
 	if err != nil {
 		return nil, err
 	}
+	if err := source.Require(model.CapabilityVMMoves); err != nil {
+		return nil, err
+	}
 	if _, err := r.copierOf(source); err != nil {
 		return nil, err
 	}

@@ -75,6 +75,7 @@ func targetsOf(r store.Reader, v *model.VM, source *model.Host) (map[cost][]stri
 // needsOf returns what a VM requires of any host. Affinities to a host, a datastore or a disk only chose its first one.
 func needsOf(r store.Reader, v *model.VM) (placement.Node, error) {
 	node := placement.Node{Name: v.Name, Resources: v.Reserved, Tags: []string{model.UsageCloud}, NotHosts: []string{v.HostID}}
+	node.Needs = []model.Capability{model.CapabilityStandaloneVMs, model.CapabilityVMMoves}
 	for _, n := range v.Networks {
 		subnet, err := store.Lookup(r, store.Subnets, n.SubnetID, model.CodeNetworkNotFound)
 		if err != nil {

@@ -31,6 +31,18 @@ func Lookup(r store.Reader, p *model.Project, id string) (*model.Subnet, error) 
 	return n, nil
 }
 
+// CIDRs returns the ranges of the subnets with these ids.
+func CIDRs(r store.Reader, ids []string) (cidrs []string, _ error) {
+	for _, id := range ids {
+		n, err := store.Lookup(r, store.Subnets, id, model.CodeNetworkNotFound)
+		if err != nil {
+			return nil, err
+		}
+		cidrs = append(cidrs, n.CIDR)
+	}
+	return cidrs, nil
+}
+
 // Default returns the default subnet of the closest owner that has subnets, so that a project with
 // its own never gets a shared one by accident.
 func Default(r store.Reader, p *model.Project) (*model.Subnet, error) {

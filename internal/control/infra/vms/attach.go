@@ -32,6 +32,9 @@ func (s *Service) Attach(ctx context.Context, clusterID, id string, op model.VMD
 		err = attach(nil)
 		return task, err
 	}
+	if err := checkHost(s.Store, v, opAttachDisk); err != nil {
+		return nil, err
+	}
 	p, err := store.Lookup(s.Store, store.Projects, v.ProjectID, model.CodeProjectNotFound)
 	if err != nil {
 		return nil, err

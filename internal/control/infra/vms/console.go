@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
 )
 
 const (
@@ -18,11 +19,17 @@ const (
 )
 
 // Consoles connects users to the consoles of VMs. Any replica can do that.
-type Consoles struct{ Sessions *hosts.Sessions }
+type Consoles struct {
+	Store    store.Reader
+	Sessions *hosts.Sessions
+}
 
 // Attach connects a terminal to a VM until the VM hangs up or ctx ends. If the host has no
 // interactive console, the terminal shows what the VM prints.
 func (c Consoles) Attach(ctx context.Context, v *model.VM, t hypervisor.Terminal) error {
+	if h, err := store.Hosts.Get(c.Store, v.HostID); err == nil && !h.Facts.Supports(model.CapabilityConsoles) {
+		return h.Require(model.CapabilityConsoles)
+	}
 	return c.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error {
 		found, err := d.VM(ctx, v.Instance())
 		if err != nil && !errors.Is(err, hypervisor.ErrNotFound) {

@@ -90,7 +90,10 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 	}
 	r.node = placement.Node{
 		Name: spec.Name, Resources: quota.Capacity(r.cost), Tags: []string{model.UsageCloud},
-		Image: placement.Image{ID: image.ID, Formats: image.Formats},
+		Image: placement.Image{ID: image.ID, Formats: image.Formats}, Needs: []model.Capability{model.CapabilityStandaloneVMs},
+	}
+	for _, disk := range r.vm.OwnDisks() {
+		r.node.OtherDisks += int64(disk.CapacityGB) << 30
 	}
 	if image.Node != nil {
 		r.node.Image.Architecture = image.Node.Architecture
@@ -262,11 +265,11 @@ func (r *request) placed(p placement.Placement) *model.VM {
 		host = &model.Host{} // only its name and networks are used; the ledger decides
 	}
 	v := *r.vm
-	v.Host, v.HostID, v.Datastore, v.Reserved = host.Title(), p.HostID, p.Datastore, p.Resources
-	v.Networks = nil
+	v.Host, v.Networks = host.Title(), nil
+	p.Assign(&v, r.node.Resources)
 	for i, s := range r.subnets {
 		n := model.VMNetwork{SubnetID: s.ID, Network: ledger.SharedNetwork(r.node.Networks[i], host.Facts.Networks),
-			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered, MTU: s.MTU}
+			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered, MTU: s.MTU, HostAssigned: host.Facts.AssignsAddresses}
 		if prefix, err := netip.ParsePrefix(s.CIDR); err == nil {
 			n.Prefix = prefix.Bits()
 		}
@@ -294,6 +297,9 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement) error {
 	}
 	v := r.placed(places[0])
 	for i, s := range r.subnets {
+		if v.Networks[i].HostAssigned {
+			continue
+		}
 		if s.CIDR == "" { // its DHCP server gives out addresses
 			v.Networks[i].MACAddress = ledger.RandomMAC()
 			continue

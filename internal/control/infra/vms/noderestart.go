@@ -11,7 +11,7 @@ import (
 // BeginNodeRestart stores the task that restarts the VM of a cluster's node. The node's silence counts
 // from now, so that it is not replaced while it boots.
 func BeginNodeRestart(b tasks.Base, tx *store.Tx, clusterID, id string) (taskID string, _ error) {
-	v, err := idleVM(tx, clusterID, id, opRestart)
+	v, err := idleVM(tx, b.Store, clusterID, id, opRestart)
 	if err != nil {
 		return "", err
 	}

@@ -58,7 +58,7 @@ func (s *Service) beginFor(ctx context.Context, clusterID, id, operation string,
 func (s *Service) beginTask(ctx context.Context, task *model.Task, clusterID, id string, prepare func(tx *store.Tx, v *model.VM) error) error {
 	operation := task.Operation
 	return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		v, err := idleVM(tx, clusterID, id, operation)
+		v, err := idleVM(tx, s.Store, clusterID, id, operation)
 		if err != nil {
 			return err
 		}
@@ -75,10 +75,13 @@ func (s *Service) beginTask(ctx context.Context, task *model.Task, clusterID, id
 	})
 }
 
-// idleVM is like ownedVM, for a VM that has no task and whose state allows an operation.
-func idleVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
+// idleVM is like ownedVM, for a VM that has no task and whose host and state allow an operation.
+func idleVM(tx *store.Tx, cache store.Reader, clusterID, id, operation string) (*model.VM, error) {
 	v, err := ownedVM(tx, clusterID, id, operation)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkHost(cache, v, operation); err != nil {
 		return nil, err
 	}
 	if v.TaskID != "" {
@@ -88,6 +91,16 @@ func idleVM(tx *store.Tx, clusterID, id, operation string) (*model.VM, error) {
 		return nil, stateError(v, operation, "it must be "+oneOf(from))
 	}
 	return v, nil
+}
+
+// checkHost refuses an operation that the VM's host cannot do. It reads the cache, so that a transaction
+// does not conflict with the host's health checks.
+func checkHost(cache store.Reader, v *model.VM, operation string) error {
+	h, err := store.Hosts.Get(cache, v.HostID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	return h.Require(operations[operation].needs)
 }
 
 func errBusy(v *model.VM) error {

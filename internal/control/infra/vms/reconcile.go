@@ -187,6 +187,10 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 	if err != nil {
 		return err
 	}
+	// The cluster waits for the addresses, so they come before the image.
+	if v, err = r.withAddresses(ctx, w, d, v); err != nil {
+		return err
+	}
 	if err := r.Images.Copy(ctx, w, v.SourceImageID, h); err != nil {
 		return err
 	}
@@ -227,7 +231,7 @@ func (r *Reconciler) Describe(v *model.VM) (hypervisor.VMSpec, error) {
 // spec is like Describe, without the groups.
 func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	spec := hypervisor.VMSpec{
-		ID: v.Instance(), GuestID: v.ID, Name: v.Name, ImageID: v.SourceImageID, Resources: v.Reserved, Datastore: v.Datastore,
+		ID: v.Instance(), GuestID: v.ID, Name: v.Name, ImageID: v.SourceImageID, Resources: v.Reserved, Size: v.Size, Datastore: v.Datastore,
 		Networks: v.Networks, UserData: []byte(v.UserData), Node: v.IsNode(), Owner: r.Owner,
 		Environment: v.Environment, Tags: map[string]string{"project": v.ProjectID},
 	}

@@ -61,6 +61,8 @@ type operation struct {
 	from []model.VMState
 	to   model.VMState
 	do   func(ctx context.Context, j *job) error
+	// needs is empty if every host can do it.
+	needs model.Capability
 	// end, if any, records more about the outcome. cause is nil after success.
 	end func(tx *store.Tx, v *model.VM, cause *model.Error) error
 }
@@ -81,7 +83,7 @@ var operations = map[string]operation{
 			}
 			return nil
 		}},
-	opResize: {from: []model.VMState{model.VMStopped}, do: resize, end: endResize},
+	opResize: {from: []model.VMState{model.VMStopped}, needs: model.CapabilityResize, do: resize, end: endResize},
 	opStop: {from: []model.VMState{model.VMStarted, model.VMSuspended}, to: model.VMStopped,
 		do: func(ctx context.Context, j *job) error {
 			err := j.host.StopVM(ctx, j.vm.Instance(), shutdownGrace)
@@ -97,13 +99,13 @@ var operations = map[string]operation{
 			}
 			return j.host.StartVM(ctx, j.vm.Instance())
 		}},
-	opSuspend: {from: []model.VMState{model.VMStarted}, to: model.VMSuspended,
+	opSuspend: {from: []model.VMState{model.VMStarted}, to: model.VMSuspended, needs: model.CapabilitySuspend,
 		do: func(ctx context.Context, j *job) error { return j.host.SuspendVM(ctx, j.vm.Instance()) }},
 	opResume: {from: []model.VMState{model.VMSuspended}, to: model.VMStarted,
 		do: func(ctx context.Context, j *job) error { return j.host.StartVM(ctx, j.vm.Instance()) }},
-	opAttachDisk:  {from: []model.VMState{model.VMStarted, model.VMStopped, model.VMSuspended}, do: attachDisks, end: endAttach},
+	opAttachDisk:  {from: []model.VMState{model.VMStarted, model.VMStopped, model.VMSuspended}, needs: model.CapabilityDisks, do: attachDisks, end: endAttach},
 	opDetachDisk:  {from: []model.VMState{model.VMStarted, model.VMStopped, model.VMSuspended, model.VMError}, do: detachDisks, end: endDetach},
-	opCreateImage: {from: []model.VMState{model.VMStopped}, do: createImage},
+	opCreateImage: {from: []model.VMState{model.VMStopped}, needs: model.CapabilityImagesOfVMs, do: createImage},
 }
 
 func resize(ctx context.Context, j *job) error {

@@ -3,9 +3,10 @@ import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { has, kindOf, roleIn } from "../../api/kinds";
-import { zones, type Cluster } from "../../api/store";
+import { subnets, zones, type Cluster } from "../../api/store";
 import { term } from "../../format";
-import { flavorOptions, NameInput, NumberInput, optionsOf } from "../../parts/fields";
+import { flavorOptions, NameInput, NumberInput, optionsOf, subnetsFor } from "../../parts/fields";
+import { linkTo } from "../../parts/links";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -63,6 +64,7 @@ function PoolCard({ group }: { group: PoolGroup }) {
         [t.pool.autoscaling, canAutoscale(cluster, pool) && (rangeOf(pool) ?? term("OFF"))],
         [t.field.flavor, pool.flavor],
         [t.field.zone, pool.zone],
+        [t.field.subnet, linkTo(subnets, pool.subnetId)],
         [t.pool.labels, labelsOf(pool)],
         [t.pool.taints, taintsOf(pool)],
         [t.settings.title, pairsText(pool.settings)],
@@ -126,6 +128,9 @@ function sizeFrom(values: Values, pool?: Pool) {
 
 function AddPool({ cluster }: { cluster: Cluster }) {
   const hasLabels = has("labels", kindOf(cluster));
+  const otherSubnets = subnetsFor(cluster.projectId).filter(
+    (subnet) => subnet.id !== cluster.subnetId && subnet.privateIpCidr && !subnet.hostId,
+  );
   const send = (values: Values) =>
     api.POST("/v1/clusters/{id}/pools", {
       ...on(cluster),
@@ -133,6 +138,7 @@ function AddPool({ cluster }: { cluster: Cluster }) {
         name: values("name"),
         flavor: values("flavor"),
         zoneId: values("zone"),
+        subnetId: values("subnet"),
         labels: labelsFrom(values),
         taints: taintsFrom(values),
         ...sizeFrom(values),
@@ -149,6 +155,14 @@ function AddPool({ cluster }: { cluster: Cluster }) {
           hint={final()}
           options={[["", t.pool.anyZone], ...optionsOf(zones.all)]}
         />
+        {otherSubnets.length > 0 && (
+          <Select
+            label={t.field.subnet}
+            name="subnet"
+            hint={final()}
+            options={[["", t.pool.sameSubnet], ...optionsOf(otherSubnets)]}
+          />
+        )}
         {hasLabels && <Input label={t.pool.labels} name="labels" hint={t.pool.labelsHint} />}
         {hasLabels && <Input label={t.pool.taints} name="taints" hint={t.pool.taintsHint} />}
       </div>

@@ -22,6 +22,7 @@ import { vmSection } from "../vms/VMs";
 import { drainActions, DrainBlockers, suspendAction } from "./actions";
 import { settingActions, upkeepActions } from "./changes";
 import { HostMap, HostMeters, zoneOf } from "./HostMap";
+import { limitFacts } from "./limits";
 
 const addHostAction = (): Action => ({
   label: t.host.add,
@@ -79,6 +80,7 @@ function HostPage({ of: host }: { of: Host }) {
             host.facts?.datastores?.map((store) => `${store.name} (${bytes(store.capacity)})`).join(", "),
           ],
           [t.host.networks, host.facts?.networks?.join(", ")],
+          ...limitFacts(host),
           [t.host.notes, host.facts?.notes?.map((note) => <p>{note}</p>)],
           ...commonFacts(host),
         ]}

@@ -146,6 +146,7 @@ function Summary({ vm }: { vm: VM }) {
             ...factsFrom(vmColumns, vm),
             [t.vm.power, vmState(vm) !== vm.state && term(vm.state)],
             [t.field.flavor, vm.flavor],
+            [t.field.size, vm.size],
             [t.field.image, linkTo(images, vm.sourceImageId)],
             [
               t.disk.title,

@@ -2,11 +2,11 @@
 import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
-import { flavors, images, projects, subnets, vms, type VM } from "../../api/store";
+import { flavors, images, vms, type VM } from "../../api/store";
 import { completed } from "../../api/tasks";
 import { inUnit } from "../../format";
 import { sortBy, sum } from "../../lists";
-import { flavorOptions, NameInput, NumberInput, optionsOf, projectOptions } from "../../parts/fields";
+import { flavorOptions, NameInput, NumberInput, optionsOf, projectOptions, subnetsFor } from "../../parts/fields";
 import { showCreated } from "../../parts/section";
 import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";
@@ -27,13 +27,6 @@ function sensibleFirst(kind: "vm" | "ephemeral-disk"): Option[] {
   const bySize = sortBy(flavorOptions(kind), ([name]) => memoryOf(name));
   return sortBy(bySize, ([name]) =>
     ["cluster-vm-disk", "cluster-other-vm", "cluster-master-vm"].indexOf(name),
-  );
-}
-
-function subnetsFor(projectId: string) {
-  const tenant = projects.get(projectId)?.tenantId;
-  return subnets.all.filter(
-    (subnet) => (subnet.projectId ?? projectId) === projectId && (subnet.tenantId ?? tenant) === tenant,
   );
 }
 

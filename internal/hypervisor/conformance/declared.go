@@ -1,0 +1,169 @@
+package conformance
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// capabilityOf has the capability that an optional method belongs to.
+var capabilityOf = map[string]model.Capability{
+	"ConsoleTail": model.CapabilityConsoles, "SuspendVM": model.CapabilitySuspend, "CreateDisk": model.CapabilityDisks,
+	"Disks": model.CapabilityDisks, "AttachDisk": model.CapabilityDisks, "DetachDisk": model.CapabilityDisks, "DeleteDisk": model.CapabilityDisks,
+}
+
+// needs skips the case on a host without a capability.
+func (s *suite) needs(c model.Capability) {
+	if !s.declared.Supports(c) {
+		s.Skipf("the host does not support %s", c.Title())
+	}
+}
+
+// output returns the end of what a VM has printed.
+func (s *suite) output(id string, limit int) (string, error) {
+	if s.declared.Supports(model.CapabilityConsoles) {
+		return s.Driver.ConsoleTail(s.ctx, id, limit)
+	}
+	return s.Output(id), nil
+}
+
+// addressesOf returns the interfaces of a VM, with the addresses that the host assigns if it does.
+func (s *suite) addressesOf(ctx context.Context, d hypervisor.Driver, spec hypervisor.VMSpec) ([]model.VMNetwork, error) {
+	addresser, ok := d.(hypervisor.Addresser)
+	if !ok || !s.declared.AssignsAddresses {
+		return spec.Networks, nil
+	}
+	spec.Networks = slices.Clone(spec.Networks)
+	for i := range spec.Networks {
+		spec.Networks[i].IPAddress, spec.Networks[i].MACAddress, spec.Networks[i].HostAssigned = "", "", true
+	}
+	return addresser.AssignAddresses(ctx, spec)
+}
+
+// createOn creates a VM as the controller does.
+func (s *suite) createOn(ctx context.Context, d hypervisor.Driver, spec hypervisor.VMSpec) (_ hypervisor.VM, err error) {
+	if spec.Networks, err = s.addressesOf(ctx, d, spec); err != nil {
+		return hypervisor.VM{}, err
+	}
+	return d.CreateVM(ctx, spec)
+}
+
+func setSize(spec *hypervisor.VMSpec, size model.MachineSize) {
+	spec.Size, spec.Resources.MilliCPU, spec.Resources.Memory = size.Name, size.Resources.MilliCPU, size.Resources.Memory
+	if size.Resources.Disk > 0 {
+		spec.Resources.Disk = 0
+	}
+}
+
+// needsDatastore reports whether a host stores anything outside its machines.
+func needsDatastore(f model.HostFacts) bool {
+	diskless := func(s model.MachineSize) bool { return s.Resources.Disk == 0 }
+	return f.Supports(model.CapabilityDisks) || len(f.Sizes) == 0 || slices.ContainsFunc(f.Sizes, diskless)
+}
+
+// checkDeclarations checks that the facts agree with each other, and with the driver's interfaces.
+func checkDeclarations(s *suite, f model.HostFacts) {
+	names := map[string]bool{"": true}
+	for _, size := range f.Sizes {
+		if names[size.Name] || size.Resources.MilliCPU <= 0 || size.Resources.Memory <= 0 || size.Count < 0 {
+			s.Errorf("got size %+v, want a unique name, CPUs and memory", size)
+		}
+		names[size.Name] = true
+	}
+	if _, ok := s.Driver.(hypervisor.Addresser); f.AssignsAddresses && !ok {
+		s.Error("the host assigns addresses, but its driver is no Addresser")
+	}
+	if f.MaxVMs != 0 && !f.CapacityIsQuota {
+		s.Errorf("got a limit of %d VMs without a quota, want none", f.MaxVMs)
+	}
+	for _, c := range f.Unsupported {
+		if c.Instead() == "" {
+			s.Errorf("got the unknown capability %q", c)
+		}
+	}
+}
+
+func undeclared(s *suite) {
+	id := s.spec("absent").ID
+	_, consoleErr := s.Driver.ConsoleTail(s.ctx, id, 100)
+	calls := map[model.Capability]func() []error{
+		model.CapabilityConsoles:    func() []error { return []error{consoleErr} },
+		model.CapabilityImagesOfVMs: func() []error { return []error{s.Driver.ExportVM(s.ctx, id, io.Discard)} },
+		model.CapabilityResize:      func() []error { return []error{s.Driver.ResizeVM(s.ctx, id, model.Capacity{})} },
+		model.CapabilitySuspend:     func() []error { return []error{s.Driver.SuspendVM(s.ctx, id)} },
+		model.CapabilityDisks: func() []error {
+			disk := s.disk("refused")
+			return []error{s.Driver.CreateDisk(s.ctx, disk), s.Driver.GrowDisk(s.ctx, id, disk.Size), s.Driver.AttachDisk(s.ctx, id, diskAt(disk))}
+		},
+		model.CapabilityDiskMoves: func() []error {
+			return []error{s.Driver.ExportDisk(s.ctx, id, io.Discard), s.Driver.ImportDisk(s.ctx, s.disk("refused"), strings.NewReader(""))}
+		},
+	}
+	for _, c := range s.declared.Unsupported {
+		if calls[c] == nil {
+			continue
+		}
+		for _, err := range calls[c]() {
+			s.code(err, model.CodeUnsupported, c.Title())
+		}
+	}
+}
+
+func fixedSizes(s *suite) {
+	sizes := s.declared.Sizes
+	if len(sizes) == 0 {
+		s.Skip("the host makes VMs of any size")
+	}
+	for _, size := range sizes[:min(2, len(sizes))] {
+		spec := s.spec("fixed")
+		setSize(&spec, size)
+		s.create(spec)
+		hasSize(s, spec.ID, spec.Resources)
+		s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
+	}
+	spec := s.spec("odd")
+	spec.Size = "nonexistent"
+	s.cleanUp(spec.ID)
+	_, err := s.createOn(s.ctx, s.Driver, spec)
+	s.code(err, model.CodeHypervisorError, "create with an unknown size")
+}
+
+func assignedAddresses(s *suite) {
+	if !s.declared.AssignsAddresses {
+		s.Skip("Pleiad chooses the addresses")
+	}
+	assign := func(d hypervisor.Driver, spec hypervisor.VMSpec) model.VMNetwork {
+		s.cleanUp(spec.ID)
+		networks, err := s.addressesOf(s.ctx, d, spec)
+		s.ok(err, "assign")
+		if len(networks) != 1 {
+			s.Fatalf("got interfaces %+v, want one", networks)
+		}
+		_, err = net.ParseMAC(networks[0].MACAddress)
+		s.ok(err, "the MAC address")
+		_, err = netip.ParseAddr(networks[0].IPAddress)
+		s.ok(err, "the IP address")
+		return networks[0]
+	}
+	a, b := s.spec("addressed"), s.spec("neighbor")
+	first, again, other := assign(s.Driver, a), assign(s.Other, a), assign(s.Driver, b)
+	if again.IPAddress != first.IPAddress || again.MACAddress != first.MACAddress {
+		s.Errorf("got %+v in another session, want %+v again", again, first)
+	}
+	if other.IPAddress == first.IPAddress || other.MACAddress == first.MACAddress {
+		s.Errorf("got %+v for two VMs, want different addresses", first)
+	}
+	if !s.listed(a.ID) {
+		s.Error("a VM that has only its addresses is not listed")
+	}
+	s.ok(s.Driver.DeleteVM(s.ctx, a.ID), "delete a VM that has only its addresses")
+	if s.listed(a.ID) {
+		s.Error("the deleted VM is still listed")
+	}
+}
