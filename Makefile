@@ -149,7 +149,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'artifacts-test&' e2e-quick:700 artifacts-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-terraform test-kind-image test-kvm fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-machines test-terraform test-kind-image test-kvm fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -441,6 +441,14 @@ test-template: image ## test a cluster from a Debian system with the node packag
 	@hack/install run lxd test
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
 	$(E2E) -run TestOwnTemplate
+
+.PHONY: test-machines
+test-machines: image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
+	@hack/install run lxd test release kvm
+	$(MAKE) --no-print-directory --old-file=build kind-images KINDS=kinds/postgresql
+	rm -rf bin/machines
+	DIST=bin/machines PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
+	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachines|TestOwnVM)'
 
 .PHONY: test-kind-image
 test-kind-image: ## build an image from a folder with a signed repository, and look into it

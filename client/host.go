@@ -67,6 +67,11 @@ func (h Hosts) SetZone(ctx context.Context, id string, op types.HostSetAvailabil
 	return h.c.create(ctx, at("hosts", id, "set_availability_zone"), op)
 }
 
+// Release lets all tenants use a machine on which one has been root.
+func (h Hosts) Release(ctx context.Context, id string) (*types.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "release"), nil)
+}
+
 // Provision refreshes the state of a host.
 func (h Hosts) Provision(ctx context.Context, id string) (*types.Task, error) {
 	return h.c.create(ctx, at("hosts", id, "provision"), nil)

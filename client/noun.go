@@ -21,6 +21,7 @@ type Client struct {
 	WarmPools       WarmPools
 	Hosts           Hosts
 	Datastores      Datastores
+	Machines        Machines
 	Orphans         Orphans
 	PortGroups      PortGroups
 	Subnets         Subnets
@@ -71,6 +72,7 @@ func (c *Client) newNouns() {
 	c.WarmPools = WarmPools{newObjects[types.WarmPool](at("warm-pools")), c}
 	c.Hosts = Hosts{newObjects[types.Host](at("hosts")), c}
 	c.Datastores = Datastores{reader[types.Datastore](at("datastores")), c}
+	c.Machines = Machines{reader[types.Machine](at("machines")), c}
 	c.Orphans = Orphans{reader[types.Orphan](at("orphans")), c}
 	c.PortGroups = PortGroups{reader[types.PortGroup](at("portgroups")), c}
 	c.Subnets = Subnets{reader[types.Subnet](at("subnets")), c}

@@ -67,6 +67,7 @@ const (
 	CodeDatastoreNotFound         Code = "DatastoreNotFound"
 	CodeTaskNotFound              Code = "TaskNotFound"
 	CodeHostNotFound              Code = "HostNotFound"
+	CodeMachineNotFound           Code = "MachineNotFound"
 	CodeOrphanNotFound            Code = "OrphanNotFound"
 	CodeDeploymentNotFound        Code = "DeploymentNotFound"
 	CodeImageNotFound             Code = "ImageNotFound"

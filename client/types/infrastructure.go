@@ -158,6 +158,10 @@ type Host struct {
 	Conditions []Condition `json:"conditions,omitempty"`
 	// Tenant that the host is dedicated to.
 	TenantID string `json:"tenantId,omitempty"`
+	// Labels by which pools select the host.
+	Labels map[string]string `json:"labels,omitempty"`
+	// Tenant that has been root on the host. No other gets it until an operator releases it.
+	UsedBy string `json:"usedBy,omitempty"`
 	// Virtual CPUs for each CPU, if the host has a setting of its own.
 	CPUOvercommit float64 `json:"cpuOvercommit,omitempty"`
 	// The host's setting, or else the deployment's, or else 4.
@@ -214,6 +218,8 @@ type HostFacts struct {
 	MaxVMs int `json:"maxVms,omitempty"`
 	// Whether the host chooses the addresses of VMs.
 	AssignsAddresses bool `json:"assignsAddresses,omitempty"`
+	// Whether the tenant of a node controls the whole host.
+	TenantIsRoot bool `json:"tenantIsRoot,omitempty"`
 	// What the host cannot do.
 	// Values: consoles, disks, diskMoves, floatingAddresses, imagesOfVms, resize, severalNetworks, standaloneVms, suspend, vmMoves.
 	Unsupported []Capability `json:"unsupported,omitempty"`

@@ -25,6 +25,8 @@ type Pool struct {
 	Zone string `json:"zone,omitempty"`
 	// Subnet of the nodes. Default: the cluster's.
 	SubnetID string `json:"subnetId,omitempty"`
+	// Labels that the hosts of the nodes must have.
+	HostLabels map[string]string `json:"hostLabels,omitempty"`
 	// Autoscaling is zero if the pool has a fixed size.
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 }
@@ -80,8 +82,10 @@ type PoolCreateSpec struct {
 	// Availability zone of the nodes. Default: any.
 	ZoneID string `json:"zoneId,omitempty"`
 	// Subnet of the nodes, which must have routes to and from the cluster's. Default: the cluster's.
-	SubnetID    string      `json:"subnetId,omitempty"`
-	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
+	SubnetID string `json:"subnetId,omitempty"`
+	// Labels that the hosts of the nodes must have.
+	HostLabels  map[string]string `json:"hostLabels,omitempty"`
+	Autoscaling Autoscaling       `json:"autoscaling,omitzero"`
 }
 
 // PoolUpdateSpec changes a pool. Omitted fields keep their values.

@@ -71,6 +71,8 @@ type HostCreateSpec struct {
 	TenantID string `json:"tenantId,omitempty"`
 	// Virtual CPUs for each CPU, 1 to 64. Default: the deployment's setting.
 	CPUOvercommit float64 `json:"cpuOvercommit,omitempty"`
+	// Labels by which pools select the host.
+	Labels map[string]string `json:"labels,omitempty"`
 }
 
 // HostUpdateSpec changes the credentials, the expected certificate and the settings of a host.
@@ -88,6 +90,8 @@ type HostUpdateSpec struct {
 	TenantID *string `json:"tenantId,omitempty"`
 	// Virtual CPUs for each CPU, 1 to 64. 0 returns to the deployment's setting. Unchanged if omitted.
 	CPUOvercommit *float64 `json:"cpuOvercommit,omitempty"`
+	// All labels of the host. Unchanged if omitted.
+	Labels map[string]string `json:"labels,omitzero"`
 }
 
 // SubnetCreateSpec creates a subnet.

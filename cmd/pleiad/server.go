@@ -14,10 +14,12 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/libvirt"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
+	"github.com/pleiad/pleiad/internal/hypervisor/machine"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/manual"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/version"
 	"github.com/pleiad/pleiad/kinds"
@@ -75,7 +77,9 @@ func runServer(cmd *cobra.Command, s *serverSettings) error {
 	o := s.Options
 	o.Page, o.Manual, o.Downloads = web.Files(), manual.New(web.Files()), s.downloadsDir()
 	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm())
-	o.Connectors = hypervisor.Connectors{"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}}
+	o.Connectors = hypervisor.Connectors{
+		"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}, model.MachineDriver: &machine.Connector{},
+	}
 	o.Version, o.Commit = version.Number, version.Commit()
 	o.Supervise = service{cmd.OutOrStdout(), o.Logger, hangups, s}.run
 	o.Ready = func(address, fingerprint string) {

@@ -25,6 +25,7 @@ var withoutTask = map[string]int{
 	"POST /v1/setup/check":                     http.StatusOK,
 	"POST /v1/files/plans":                     http.StatusOK,
 	"POST /v1/files/steps":                     http.StatusOK,
+	"POST /v1/join-tokens":                     http.StatusCreated,
 	"POST /v1/setup/links":                     http.StatusCreated,
 	"DELETE /v1/session":                       http.StatusNoContent,
 	"GET /v1/session/start":                    http.StatusSeeOther,

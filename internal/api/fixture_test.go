@@ -135,7 +135,7 @@ func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) 
 			ClusterActions: fakeOperations{c}, ClusterLogins: fakeOperations{c}, Upgrades: fakeUpgrades{c}, SBOMs: fakeUpgrades{c},
 			ClusterNodes: fakeInside{c}, NodeAccess: fakeInside{c}, Workloads: fakeInside{c}, Calls: fakeInside{c},
 			Volumes: fakeVolumes{}, AddOnTokens: fakeVolumes{}, ProviderChecks: fakeProviderChecks{},
-			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c},
+			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c}, Machines: fakeMachines{c},
 			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, Monitoring: fakeMonitoring{c}, AddOns: fakeClusters{c}, VMs: fakeVMs{c},
 			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c}, Authority: fakeAuthority{c},
 			ClusterTypes: fakeClusterTypes{}, SetupLinks: fakeSetup{c}, Prerequisites: fakeSetup{c}, Webhooks: fakeWebhooks{c},

@@ -68,17 +68,20 @@ func testObjects() []Override {
 	vmSource := memory[model.VM]{id: vms.id, items: []*model.VM{{Meta: model.Meta{ID: "vm"}, ProjectID: "project", ClusterID: "cluster", HostID: "host",
 		Environment: map[string]string{"PASSWORD": "hunter2"}, UserData: "password: hunter2"}}}
 	vmSource.indexed = map[string]func(*model.VM) string{"projectId": func(v *model.VM) string { return v.ProjectID }}
+	host := &model.Host{Meta: model.Meta{ID: "host"}, Facts: model.HostFacts{Networks: []string{"br0"}}, UsageTags: []string{model.UsageCloud}}
+	hostSource := memory[model.Host]{items: []*model.Host{host}, id: hosts.id}
+	hostSource.indexed = map[string]func(*model.Host) string{"identity": func(h *model.Host) string { return h.Facts.Identity }}
 	return []Override{
-		ReadFrom(flavorSource), ReadFrom(vmSource),
+		ReadFrom(flavorSource), ReadFrom(vmSource), ReadFrom(hostSource),
 		one(tenants, model.Tenant{}),
 		one(resourceTickets, model.ResourceTicket{TenantID: "tenant"}),
 		one(projects, model.Project{TenantID: "tenant"}),
 		one(images, model.Image{}),
 		one(zones, model.Zone{}),
 		one(warmPools, model.WarmPool{}),
-		one(hosts, model.Host{Facts: model.HostFacts{Networks: []string{"br0"}}, UsageTags: []string{model.UsageCloud}}),
 		one(datastores, model.Datastore{Meta: model.Meta{Tags: []string{"fast"}}}),
 		one(orphans, model.Orphan{HostID: "host", VM: &model.VM{UserData: "password: hunter2"}}),
+		one(machines, model.Machine{}),
 		one(replicas, model.Replica{State: model.ReplicaReady}),
 		one(subnets, model.Subnet{}),
 		one(deployments, model.Deployment{RoleBindings: []model.RoleBinding{policy.Bind("ada", model.RoleAuditor)}, ClusterConfigurations: []model.ClusterConfiguration{{}}}),

@@ -33,7 +33,7 @@ func TestPausedSystem(t *testing.T) {
 		f.refused(f.do(method, path, "bad", body), http.StatusUnauthorized, model.CodeInvalidAuthToken)
 		r := f.do(method, path, "admin", body)
 		allowed := method == http.MethodGet || strings.HasSuffix(path, "/resume_system") || strings.HasSuffix(path, "/pause_background_tasks") ||
-			withoutTask[row.pattern] != 0 && path != "/v1/files/steps" || issuesCredential(path) || strings.HasPrefix(path, "/v1/auth/") || strings.HasSuffix(path, "_rotation") || strings.HasSuffix(path, "/save") ||
+			withoutTask[row.pattern] != 0 && path != "/v1/files/steps" && path != "/v1/join-tokens" || issuesCredential(path) || strings.HasPrefix(path, "/v1/auth/") || strings.HasSuffix(path, "_rotation") || strings.HasSuffix(path, "/save") ||
 			method == http.MethodPatch && (strings.HasSuffix(path, "/iam") || path == "/v1/users/user")
 		if !allowed {
 			f.refused(r, http.StatusForbidden, model.CodeSystemPaused)

@@ -24,6 +24,7 @@ const (
 	anyone       = "anyone"
 	allUsers     = "all users"
 	nodesOnly    = "nodes"
+	machinesOnly = nodesOnly // no user gets in either
 	replicasOnly = "replicas"
 	addOnsOnly   = "add-ons"
 

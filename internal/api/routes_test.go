@@ -139,6 +139,8 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/warm-pools/{id}/resize":                  "ResizeWarmPool warm-pool 3",
 		"DELETE /v1/warm-pools/{id}":                       "DeleteWarmPool warm-pool",
 		"DELETE /v1/hosts/{id}":                            "DeleteHost host",
+		"DELETE /v1/machines/{id}":                         "DeleteMachine machine",
+		"POST /v1/hosts/{id}/release":                      "ReleaseHost host",
 		"DELETE /v1/orphans/{id}":                          "RemoveOrphan orphan",
 		"POST /v1/subnets":                                 "CreateSubnet a",
 		"DELETE /v1/subnets/{id}":                          "DeleteSubnet subnet",
@@ -180,7 +182,7 @@ func TestServiceCalls(t *testing.T) {
 	}
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
-		if method == http.MethodGet || strings.HasPrefix(path, "/node") || row.allowed == addOnsOnly || uploads(row.pattern) || row.allowed == anyone ||
+		if method == http.MethodGet || row.allowed == nodesOnly || row.allowed == addOnsOnly || uploads(row.pattern) || row.allowed == anyone ||
 			withoutTask[row.pattern] != 0 || issuesCredential(path) || strings.HasSuffix(path, "/tokens") || strings.Contains(path, "check") {
 			continue
 		}

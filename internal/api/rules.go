@@ -135,6 +135,16 @@ var rules = map[string]rule{
 	"POST /v1/hosts/{id}/check":                 need(policy.Change, hosts),
 	"DELETE /v1/hosts/{id}":                     need(policy.Delete, hosts),
 
+	"GET /v1/machines":            onSystem(policy.View),
+	"GET /v1/machines/{id}":       need(policy.View, machines),
+	"DELETE /v1/machines/{id}":    need(policy.Delete, machines),
+	"POST /v1/join-tokens":        onSystem(policy.Create),
+	"POST /v1/hosts/{id}/release": need(policy.Change, hosts),
+	// The handlers of these require a join token, or the key of a machine.
+	"POST /machine/v1/join":  {audience: public},
+	"POST /machine/v1/hello": {audience: public},
+	"GET /machine/v1/link":   {audience: public},
+
 	"GET /v1/datastores":      onSystem(policy.View),
 	"GET /v1/datastores/{id}": need(policy.View, datastores),
 

@@ -16,6 +16,7 @@ var nouns = []entry{
 	{zones, zoneRoutes},
 	{warmPools, warmPoolRoutes},
 	{hosts, hostRoutes},
+	{machines, machineRoutes},
 	{datastores, datastoreRoutes},
 	{orphans, orphanRoutes},
 	{portGroups, portGroupRoutes},
@@ -48,6 +49,7 @@ type Services struct {
 	Pools           Pools
 	WarmPools       WarmPools
 	Hosts           Hosts
+	Machines        Machines
 	Orphans         Orphans
 	Subnets         Subnets
 	Deployments     Deployments
@@ -106,6 +108,7 @@ func ServicesOf(c *control.Controller) Services {
 		Pools:           c.Pools,
 		WarmPools:       c.WarmPools,
 		Hosts:           c.Hosts,
+		Machines:        c.Machines,
 		Orphans:         c.Orphans,
 		Subnets:         c.Subnets,
 		Deployments:     c.Deployment,

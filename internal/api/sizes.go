@@ -62,7 +62,7 @@ var sizes = map[string]size{
 	"code": loginSize, "codeVerifier": loginSize, "deviceCode": loginSize, "refreshToken": loginSize,
 
 	"addOnValues": mapSize, "arguments": mapSize, "environment": mapSize, "extendedProperties": mapSize, "labels": mapSize,
-	"flavors": mapSize, "metadata": mapSize, "pools": mapSize, "quotaItems": mapSize, "roleCounts": mapSize, "roleFlavors": mapSize, "settings": mapSize, "values": mapSize,
+	"flavors": mapSize, "hostLabels": mapSize, "metadata": mapSize, "pools": mapSize, "quotaItems": mapSize, "roleCounts": mapSize, "roleFlavors": mapSize, "settings": mapSize, "values": mapSize,
 }
 
 // limitSizes adds the sizes to the schema of a body, so that the OpenAPI document states them and

@@ -79,7 +79,10 @@ var hosts = resource[types.Host, client.Hosts]{
 			return ""
 		}
 		return overcommitText(h.CPUOvercommit, h.EffectiveCPUOvercommit, "the installation's setting")
-	}}}, hostLimitColumns...),
+	}},
+		{"Labels", func(h types.Host) string { return pairsText(h.Labels) }},
+		{"Used by", func(h types.Host) string { return h.UsedBy }},
+	}, hostLimitColumns...),
 	list:   all(client.Hosts.All),
 	get:    client.Hosts.Get,
 	remove: client.Hosts.Delete,
@@ -89,7 +92,7 @@ var hosts = resource[types.Host, client.Hosts]{
 func init() { register(forOperators, hostCommand) }
 
 func hostCommand(s *session) *cobra.Command {
-	return hosts.command(s, hostCreate(s), hostCheck(s), hostCredentials(s), hostUpdate(s), hostZone(s), vmsOf(s, hosts, client.Hosts.VMs), hostEvacuate(s),
+	return hosts.command(s, hostCreate(s), hostCheck(s), hostCredentials(s), hostUpdate(s), hostZone(s), vmsOf(s, hosts, client.Hosts.VMs), hostEvacuate(s), hostRelease(s),
 		hosts.action(s, "exit-maintenance", "End the maintenance of a host", client.Hosts.ExitMaintenance),
 		hosts.action(s, "suspend", "Stop placing VMs on a host", client.Hosts.Suspend),
 		hosts.action(s, "resume", "Resume placing VMs on a host", client.Hosts.Resume),
@@ -142,6 +145,7 @@ func hostUpdate(s *session) *cobra.Command {
 	var passwordFile, tenant string
 	var metadata metadataFlag
 	var overcommit float64
+	var labels labelFlags
 	var c *cobra.Command
 	c = hosts.objectCommand(s, "update", "Change the credentials or settings of a host", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := hosts.find(ctx, s, args[0])
@@ -160,14 +164,18 @@ func hostUpdate(s *session) *cobra.Command {
 		if c.Flags().Changed(overcommitFlag) {
 			spec.CPUOvercommit = &overcommit
 		}
-		unchanged := spec.TenantID == nil && spec.CPUOvercommit == nil && spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
+		if spec.Labels, err = labels.apply(found.Labels, "host "+found.Title(), "pleiad host show HOST"); err != nil {
+			return err
+		}
+		samePlacement := spec.TenantID == nil && spec.CPUOvercommit == nil && spec.Labels == nil
+		unchanged := samePlacement && spec.Username == "" && spec.Fingerprint == "" && len(spec.Metadata) == 0
 		if passwordFile != "" || unchanged && s.prompt.interactive {
 			if spec.Password, err = s.prompt.readSecret(passwordFile, "password-file", hostSecretPrompt); err != nil {
 				return err
 			}
 		}
 		if unchanged && spec.Password == "" {
-			return usagef("nothing to change: use --password-file, --username, --fingerprint, --metadata, --cpu-overcommit or --tenant")
+			return usagef("nothing to change: use --password-file, --username, --fingerprint, --metadata, --label, --cpu-overcommit or --tenant")
 		}
 		task, err := api.Hosts.Update(ctx, found.ID, spec)
 		if err != nil {
@@ -185,6 +193,7 @@ they had the same old one.`
 	f.StringVar(&passwordFile, "password-file", "", "`FILE` with the password or trust token")
 	f.StringVar(&spec.Fingerprint, "fingerprint", "", "`SHA256` of the host's certificate")
 	f.StringVar(&tenant, "tenant", "", "`ID|NAME` of the tenant to dedicate the host to; an empty value releases it")
+	labels.add(f)
 	addOvercommitFlag(f, &overcommit, "the installation's setting")
 	metadata.add(f, "`KEY=VALUE` settings to change, comma separated; an empty value removes one")
 	must(c.RegisterFlagCompletionFunc("metadata", completeSettings(s)))

@@ -28,7 +28,7 @@ type hostFlags struct {
 	brief bool
 }
 
-const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM) or vsphere (default: as the address suggests, vsphere with a user name, or lxd)"
+const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM), vsphere or machine (default: as the address suggests, vsphere with a user name, or lxd)"
 
 // driversOf names the drivers for hypervisors that people know by other names.
 var driversOf = map[string]string{"kvm": "libvirt", "qemu": "libvirt", "incus": "lxd", "esxi": "vsphere", "vcenter": "vsphere", "vmware": "vsphere"}
@@ -38,6 +38,7 @@ var addressHints = map[string]string{
 	"lxd":     ", such as 10.0.0.11:8443",
 	"libvirt": ", such as qemu+ssh://pleiad@10.0.0.11/system",
 	"vsphere": " (vCenter or ESXi)",
+	"machine": ` (a name from "pleiad machine list")`,
 }
 
 const trustTokenHint = `Let the host listen with "lxc config set core.https_address :8443", or the same with incus.
@@ -134,7 +135,7 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 	if spec.Password != typed && h.passwordFile != "" {
 		return usagef("the address has a password; remove it, or omit --%spassword-file", h.prefix)
 	}
-	if spec.Password != "" {
+	if spec.Password != "" || spec.Driver == types.MachineDriver {
 		return nil
 	}
 	// Sockets need no password, and the transports that URIs name use our key.
@@ -218,7 +219,7 @@ func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) 
 
 // askForDriver takes a driver's number or name, or the name of its hypervisor.
 func askForDriver(p *prompter, drivers []string) (string, error) {
-	titles := map[string]string{"lxd": " (LXD or Incus)", "libvirt": " (KVM)", "vsphere": " (vCenter or ESXi)"}
+	titles := map[string]string{"lxd": " (LXD or Incus)", "libvirt": " (KVM)", "vsphere": " (vCenter or ESXi)", "machine": " (your own machine)"}
 	var offered []string
 	for _, driver := range drivers {
 		offered = append(offered, driver+titles[driver])
@@ -295,6 +296,7 @@ machine can see its value while the command runs.`,
 		}),
 	}
 	h.add(s, c)
+	addHostLabelFlag(c.Flags(), &h.spec.Labels)
 	addOvercommitFlag(c.Flags(), &h.spec.CPUOvercommit, "the installation's setting")
 	c.Flags().StringVar(&tenant, "tenant", "", "`ID|NAME` of the tenant to dedicate the host to")
 	c.Flags().StringVarP(&deployment, "deployment-id", "d", "", "`ID` of the deployment, of which there is only one")

@@ -61,6 +61,9 @@ func clusterPool(s *session) *cobra.Command {
 		if slices.ContainsFunc(pools, func(p types.Pool) bool { return p.SubnetID != "" }) {
 			columns = append(columns, poolSubnetColumn(ctx, api, found))
 		}
+		if slices.ContainsFunc(pools, func(p types.Pool) bool { return len(p.HostLabels) > 0 }) {
+			columns = append(columns, column[types.Pool]{"Host labels", func(p types.Pool) string { return pairsText(p.HostLabels) }})
+		}
 		return printList(s.out, columns, pools, nil)
 	})
 	list.Use, list.Example = "list CLUSTER", "  pleiad cluster pool list demo"
@@ -172,6 +175,7 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 		f.StringSliceVar(&taints, "taint", nil, "taint of the nodes as `KEY[=VALUE]:EFFECT`; may be repeated")
 		f.StringArrayVar(&settings, "set", nil, "setting of the nodes as `NAME=VALUE`, such as maxPods=200; may be repeated")
 		f.StringVar(&zone, "zone", "", "`ID|NAME` of the nodes' availability zone (default: any)")
+		f.StringToStringVar(&spec.HostLabels, "host-label", nil, "label that the nodes' hosts must have, as `KEY=VALUE`; may be repeated")
 		f.StringVar(&subnet, "subnet", "", "`ID|NAME` of the nodes' subnet (default: the cluster's)")
 	})
 	scaling.add(c)

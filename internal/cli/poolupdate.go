@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -15,10 +14,10 @@ import (
 
 // poolUpdateFlags are the flags of "cluster pool update".
 type poolUpdateFlags struct {
-	flavor                       string
-	labels                       map[string]string
-	taints, settings             []string
-	removedLabels, removedTaints []string
+	flavor           string
+	labels           labelFlags
+	taints, settings []string
+	removedTaints    []string
 }
 
 func poolUpdate(s *session) *cobra.Command {
@@ -34,8 +33,7 @@ replaces them. If a node does not come up, the pool returns to its previous valu
   pleiad cluster pool update demo workers --set maxPods=200 --set systemReserved=memory=1Gi`,
 	}
 	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
-		set.StringToStringVar(&f.labels, "label", nil, "label to add or change as `KEY=VALUE`; may be repeated")
-		set.StringSliceVar(&f.removedLabels, "remove-label", nil, "`KEY` of a label to remove; may be repeated")
+		f.labels.add(set)
 		set.StringSliceVar(&f.taints, "taint", nil, "taint to add or change as `KEY[=VALUE]:EFFECT`; may be repeated")
 		set.StringSliceVar(&f.removedTaints, "remove-taint", nil, "taint to remove as `KEY[:EFFECT]`; may be repeated")
 		set.StringArrayVar(&f.settings, "set", nil, "setting of the nodes as `NAME=VALUE`, or NAME= for the cluster's value; may be repeated")
@@ -67,7 +65,7 @@ replaces them. If a node does not come up, the pool returns to its previous valu
 
 func (f *poolUpdateFlags) specFor(p types.Pool) (spec types.ClusterUpdateSpec, err error) {
 	var change types.PoolUpdateSpec
-	if change.Labels, err = f.labelsOf(p); err != nil {
+	if change.Labels, err = f.labels.apply(p.Labels, "pool "+p.Name, "pleiad cluster pool list CLUSTER"); err != nil {
 		return spec, err
 	}
 	if change.Taints, err = f.taintsOf(p); err != nil {
@@ -85,25 +83,7 @@ func (f *poolUpdateFlags) specFor(p types.Pool) (spec types.ClusterUpdateSpec, e
 	return spec, nil
 }
 
-// labelsOf returns all labels of the pool after the change, or nil if no flag is about them.
-func (f *poolUpdateFlags) labelsOf(p types.Pool) (map[string]string, error) {
-	if len(f.labels)+len(f.removedLabels) == 0 {
-		return nil, nil
-	}
-	labels := map[string]string{}
-	maps.Copy(labels, p.Labels)
-	for _, text := range f.removedLabels {
-		key, _, _ := strings.Cut(text, "=")
-		if _, has := p.Labels[key]; !has {
-			return nil, usagef("pool %s has no label %q; \"pleiad cluster pool list CLUSTER\" shows its labels", p.Name, key)
-		}
-		delete(labels, key)
-	}
-	maps.Copy(labels, f.labels)
-	return labels, nil
-}
-
-// taintsOf is like labelsOf. A key and an effect identify a taint.
+// taintsOf returns all taints of the pool after the change, or nil if no flag is about them. A key and an effect identify a taint.
 func (f *poolUpdateFlags) taintsOf(p types.Pool) ([]types.Taint, error) {
 	added, err := parseTaints(f.taints)
 	if err != nil || len(added)+len(f.removedTaints) == 0 {

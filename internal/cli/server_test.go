@@ -187,6 +187,7 @@ func (s *testServer) config() api.Config {
 			SBOMs:           fakeUpgrades{},
 			Hosts:           &fakeHosts{ids: ids, requests: s.requests},
 			Orphans:         &fakeOrphans{},
+			Machines:        struct{ api.Machines }{}, // package server tests these commands
 			Subnets:         &fakeSubnets{ids: ids, requests: s.requests},
 			Deployments:     &fakeDeployments{ids: ids, deployments: s.deployments},
 			Clusters:        &fakeClusters{ids: ids, requests: s.requests, clusters: s.clusters, tasks: s.tasks, kinds: s.kinds},
@@ -238,6 +239,7 @@ func (s *testServer) sources() []api.Override {
 		api.ReadFrom(newMemSource(func(v *model.ClusterBackup) string { return v.ID })),
 		api.ReadFrom(newMemSource(func(v *model.WarmPool) string { return v.ID }, testWarmPool)),
 		api.ReadFrom(s.hosts),
+		api.ReadFrom(newMemSource(func(v *model.Machine) string { return v.ID })),
 		api.ReadFrom(newMemSource(func(v *model.Datastore) string { return v.ID })),
 		api.ReadFrom(newMemSource(func(v *model.Orphan) string { return v.ID }, model.Orphan{
 			Meta: meta(orphanID, "demo-worker-0"), HostID: hostID, Host: "100.64.7.12:8443", Cause: model.OrphanNotDeleted,

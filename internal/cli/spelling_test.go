@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/cli/serverlogin"
+	"github.com/pleiad/pleiad/internal/input"
 )
 
 func TestPairs(t *testing.T) {
@@ -30,7 +30,7 @@ func TestChoiceInAnotherCase(t *testing.T) {
 }
 
 func TestTargetFromTheAddressOfAPage(t *testing.T) {
-	if got, err := serverlogin.NormalizeTarget("https://a.example:9443/clusters?x=1#y"); got != "https://a.example:9443" {
+	if got, err := input.ServerURL("https://a.example:9443/clusters?x=1#y"); got != "https://a.example:9443" {
 		t.Errorf("got %q and %v, want the server's address", got, err)
 	}
 }

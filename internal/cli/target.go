@@ -14,6 +14,7 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/serverlogin"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
@@ -46,7 +47,7 @@ the CA is still the same.`,
 			targets := make([]string, len(args))
 			for i, text := range args {
 				var err error
-				if targets[i], err = serverlogin.NormalizeTarget(text); err != nil {
+				if targets[i], err = input.ServerURL(text); err != nil {
 					return usageError{Err: err}
 				}
 			}

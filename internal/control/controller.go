@@ -43,6 +43,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
+	"github.com/pleiad/pleiad/internal/control/infra/machines"
 	"github.com/pleiad/pleiad/internal/control/infra/moves"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/orphans"
@@ -129,6 +130,7 @@ type Controller struct {
 	Tenancy    *tenancy.Service
 	Subnets    *subnets.Service
 	Hosts      *hosts.Service
+	Machines   *machines.Service
 	Images     *images.Service
 	VMs        *vms.Service
 	Disks      *disks.Service
@@ -283,6 +285,7 @@ func New(cfg Config) *Controller {
 		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
 		Subnets:    subnetService,
 		Hosts:      hostService,
+		Machines:   &machines.Service{Base: base, Writer: users, Connectors: cfg.Connectors, Trust: cas.Trust, URLs: runner.URLs, Upgraded: cfg.Store.Upgraded},
 		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger, Types: core.Types()},
 		VMs:        vmService,
 		Disks:      diskService,

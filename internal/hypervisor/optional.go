@@ -3,6 +3,7 @@ package hypervisor
 import (
 	"context"
 	"io"
+	"net"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -53,6 +54,12 @@ type Addresser interface {
 	// that ID until DeleteVM. It precedes CreateVM, because the user data contains the addresses.
 	// From then on, VMs lists the ID, so that an interrupted creation leaves nothing unseen.
 	AssignAddresses(ctx context.Context, spec VMSpec) ([]model.VMNetwork, error)
+}
+
+// Answerer is implemented by a Connector whose hosts are machines that call Pleiad.
+type Answerer interface {
+	// Answer lets sessions use the connection of an authenticated machine, until it fails or ctx ends.
+	Answer(ctx context.Context, m *model.Machine, conn net.Conn) error
 }
 
 // Minimal implements Optional for a host that can do none of it. A driver embeds it, and overrides

@@ -65,6 +65,8 @@ type Pool struct {
 	DiskFlavor string `json:"diskFlavor,omitzero" ref:"Flavor ephemeral-disk" doc:"Flavor of the root disks. A change recreates the pool."`
 	Zone       string `json:"zone,omitzero" ref:"Zone" doc:"Availability zone. A change recreates the pool."`
 	Subnet     string `json:"subnet,omitzero" ref:"Subnet" doc:"Subnet of the nodes. Default: the cluster's. A change recreates the pool."`
+
+	HostLabels map[string]string `json:"hostLabels,omitzero" doc:"Labels that the hosts must have. A change recreates the pool."`
 }
 
 // Cluster describes a cluster of any type.

@@ -81,7 +81,7 @@ func (d *Flavor) validate() error { return d.Cost.check("cost") }
 // Host describes a hypervisor.
 type Host struct {
 	Named
-	Address       string            `json:"address" file:"required,fixed" doc:"Name or IP address with an optional port, unix:PATH, or a URI."`
+	Address       string            `json:"address" file:"required,fixed" doc:"Name or IP address with an optional port, unix:PATH, a URI, or the name of a machine that has joined."`
 	Driver        string            `json:"driver,omitzero" file:"fixed" doc:"Default: the driver that the address implies."`
 	Username      string            `json:"username,omitzero" doc:"User at the hypervisor."`
 	Password      Secret            `json:"password,omitzero" doc:"Password, or a trust token from the host."`
@@ -90,7 +90,8 @@ type Host struct {
 	Tenant        *string           `json:"tenant,omitzero" file:"clears" ref:"Tenant" doc:"Tenant that the host is dedicated to."`
 	UsageTags     []string          `json:"usageTags,omitzero" file:"fixed,unordered" enum:"CLOUD,MGMT,IMAGE" doc:"Default: CLOUD."`
 	CPUOvercommit *float64          `json:"cpuOvercommit,omitzero" file:"clears" doc:"Virtual CPUs for each CPU. Default: the installation's."`
-	Metadata      map[string]string `json:"metadata,omitzero" file:"partial,clears" input:"text" doc:"Settings of the driver, and labels."`
+	Metadata      map[string]string `json:"metadata,omitzero" file:"partial,clears" input:"text" doc:"Settings of the driver, and notes of your own."`
+	Labels        map[string]string `json:"labels,omitzero" file:"clears" doc:"Labels by which pools select the host."`
 }
 
 // Key implements Document.

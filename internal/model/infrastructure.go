@@ -157,6 +157,9 @@ type Host struct {
 	Conditions  []Condition `json:"conditions,omitempty"`
 	TenantID    string      `json:"tenantId,omitempty" doc:"Tenant that the host is dedicated to."`
 
+	Labels map[string]string `json:"labels,omitempty" doc:"Labels by which pools select the host."`
+	UsedBy string            `json:"usedBy,omitempty" doc:"Tenant that has been root on the host. No other gets it until an operator releases it."`
+
 	CPUOvercommit float64 `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU, if the host has a setting of its own."`
 	// EffectiveCPUOvercommit is set only in answers.
 	EffectiveCPUOvercommit float64 `json:"effectiveCpuOvercommit,omitempty" doc:"The host's setting, or else the deployment's, or else 4."`
@@ -212,6 +215,7 @@ type HostFacts struct {
 	CapacityIsQuota  bool          `json:"capacityIsQuota,omitempty" doc:"Whether the capacity is what a provider allows, rather than hardware."`
 	MaxVMs           int           `json:"maxVms,omitempty" doc:"Number of VMs that such a quota allows, if it has a limit."`
 	AssignsAddresses bool          `json:"assignsAddresses,omitempty" doc:"Whether the host chooses the addresses of VMs."`
+	TenantIsRoot     bool          `json:"tenantIsRoot,omitempty" doc:"Whether the tenant of a node controls the whole host."`
 	Unsupported      []Capability  `json:"unsupported,omitempty" enum:"consoles,disks,diskMoves,floatingAddresses,imagesOfVms,resize,severalNetworks,standaloneVms,suspend,vmMoves" doc:"What the host cannot do."`
 }
 

@@ -12,13 +12,14 @@ const ConditionAutoscaling = "Autoscaling"
 type Pool struct {
 	Name string `json:"name"`
 	NodeGroup
-	Role     string            `json:"role,omitempty" doc:"Role of the nodes, unless they are the type's workers."`
-	Labels   map[string]string `json:"labels,omitempty"`
-	Taints   []Taint           `json:"taints,omitempty"`
-	Settings map[string]string `json:"settings,omitempty" doc:"Values that take the place of the cluster's on these nodes."`
-	ZoneID   string            `json:"zoneId,omitempty" doc:"Availability zone of the nodes."`
-	Zone     string            `json:"zone,omitempty" doc:"Name of the availability zone."`
-	SubnetID string            `json:"subnetId,omitempty" doc:"Subnet of the nodes. Default: the cluster's."`
+	Role       string            `json:"role,omitempty" doc:"Role of the nodes, unless they are the type's workers."`
+	Labels     map[string]string `json:"labels,omitempty"`
+	Taints     []Taint           `json:"taints,omitempty"`
+	Settings   map[string]string `json:"settings,omitempty" doc:"Values that take the place of the cluster's on these nodes."`
+	ZoneID     string            `json:"zoneId,omitempty" doc:"Availability zone of the nodes."`
+	Zone       string            `json:"zone,omitempty" doc:"Name of the availability zone."`
+	SubnetID   string            `json:"subnetId,omitempty" doc:"Subnet of the nodes. Default: the cluster's."`
+	HostLabels map[string]string `json:"hostLabels,omitempty" doc:"Labels that the hosts of the nodes must have."`
 	// Autoscaling is zero if the pool has a fixed size.
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 }
@@ -83,6 +84,7 @@ type PoolCreateSpec struct {
 	Settings    map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Values that take the place of the cluster's on these nodes. Only owners can set them."`
 	ZoneID      string            `json:"zoneId,omitempty" maxLength:"64" doc:"Availability zone of the nodes. Default: any."`
 	SubnetID    string            `json:"subnetId,omitempty" maxLength:"64" doc:"Subnet of the nodes, which must have routes to and from the cluster's. Default: the cluster's."`
+	HostLabels  map[string]string `json:"hostLabels,omitempty" maxProperties:"50" doc:"Labels that the hosts of the nodes must have."`
 	Autoscaling Autoscaling       `json:"autoscaling,omitzero"`
 }
 

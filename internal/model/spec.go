@@ -61,6 +61,8 @@ type HostCreateSpec struct {
 	Fingerprint      string            `json:"fingerprint,omitempty" doc:"Expected SHA-256 of the host's certificate."`
 	TenantID         string            `json:"tenantId,omitempty" maxLength:"64" doc:"Dedicates the host to a tenant, whose new VMs then run only on its dedicated hosts."`
 	CPUOvercommit    float64           `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU, 1 to 64. Default: the deployment's setting."`
+
+	Labels map[string]string `json:"labels,omitempty" maxProperties:"50" doc:"Labels by which pools select the host."`
 }
 
 // HostUpdateSpec changes the credentials, the expected certificate and the settings of a host.
@@ -73,6 +75,8 @@ type HostUpdateSpec struct {
 	TenantID    *string           `json:"tenantId,omitempty" maxLength:"64" doc:"Tenant to dedicate the host to, or empty for none. Unchanged if omitted."`
 
 	CPUOvercommit *float64 `json:"cpuOvercommit,omitempty" doc:"Virtual CPUs for each CPU, 1 to 64. 0 returns to the deployment's setting. Unchanged if omitted."`
+
+	Labels map[string]string `json:"labels,omitzero" required:"false" maxProperties:"50" doc:"All labels of the host. Unchanged if omitted."`
 }
 
 // SubnetCreateSpec creates a subnet.

@@ -150,6 +150,10 @@ type Host struct {
 	// DedicatedTo is the only tenant that may use the host, if any. Occupant is the tenant of all
 	// its VMs, or empty if there may be several.
 	DedicatedTo, Occupant string
+	// TenantIsRoot is set if a node controls the whole host. UsedBy is then the only tenant that may
+	// use it, once there has been one.
+	TenantIsRoot bool
+	UsedBy       string
 	// SharedKernel is set if VMs are system containers, and RunsServer if one of our servers uses
 	// that kernel too.
 	SharedKernel, RunsServer bool

@@ -12,10 +12,10 @@ type Tenant struct {
 // Admits reports whether the host may take a VM of a tenant or, if vm is false, a disk.
 func (h *Host) Admits(t Tenant, vm bool) bool {
 	switch {
-	case h.DedicatedTo != "" && h.DedicatedTo != t.ID:
+	case h.DedicatedTo != "" && h.DedicatedTo != t.ID, h.UsedBy != "" && h.UsedBy != t.ID:
 		return false
-	case !vm:
-		return true
+	case !vm: // another tenant must never become root next to the disk
+		return !h.TenantIsRoot || h.UsedBy != "" || h.VMs > 0 && h.Occupant == t.ID
 	case h.RunsServer, t.Dedicated && h.DedicatedTo == "":
 		return false
 	}
@@ -24,7 +24,7 @@ func (h *Host) Admits(t Tenant, vm bool) bool {
 
 // reservedFor reports whether only this tenant can use the host. Such hosts are filled first.
 func (h *Host) reservedFor(t Tenant) bool {
-	return t.Dedicated && h.DedicatedTo == t.ID || t.Separate && h.SharedKernel && h.Occupant == t.ID
+	return h.UsedBy != "" || t.Dedicated && h.DedicatedTo == t.ID || t.Separate && h.SharedKernel && h.Occupant == t.ID
 }
 
 // OccupantWith returns the host's occupant after it has taken a VM of a tenant.

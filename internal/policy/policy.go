@@ -103,6 +103,7 @@ var rules = map[string]rule{
 	"datastore":       infrastructure,
 	"portgroup":       infrastructure,
 	"warm-pool":       infrastructure,
+	"machine":         infrastructure,
 	"orphan":          infrastructure,
 	"subnet":          {View: readers, Change: operator, Delete: operator},
 	"backup":          {View: readers, Use: owner, Delete: owner}, // it has all secrets of its cluster

@@ -85,6 +85,17 @@ var (
 		},
 	})
 
+	// Machines have unique names, keys and machine ids.
+	Machines = NewCollection("machines", Schema[model.Machine]{
+		ID:    func(m *model.Machine) string { return m.ID },
+		Names: NamesIgnoreCase,
+		Unique: map[string]func(*model.Machine) string{
+			"name":        func(m *model.Machine) string { return Key(m.Name) },
+			"fingerprint": func(m *model.Machine) string { return Key(m.Fingerprint) },
+			"machineId":   func(m *model.Machine) string { return Key(m.Inventory.MachineID) },
+		},
+	})
+
 	// Datastores have unique names on their host: Key(host id, name). Shared ones have a unique
 	// SharedID instead.
 	Datastores = NewCollection("datastores", Schema[model.Datastore]{

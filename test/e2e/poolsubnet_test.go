@@ -19,9 +19,11 @@ func routeSecondSubnet(t *testing.T, b *box) (gateway netip.Prefix) {
 	// Packets that are not tracked escape LXD's masquerading.
 	wiretest.Host.Shell(t, `ip address add "$2" dev "$1"
 nft add table ip "$1-routed"
-nft add chain ip "$1-routed" early '{ type filter hook prerouting priority raw; }'
-nft add rule ip "$1-routed" early ip saddr "$3" ip daddr "$4" notrack
-nft add rule ip "$1-routed" early ip saddr "$4" ip daddr "$3" notrack`, b.bridge, gateway.String(), gateway.Masked().String(), b.address.Masked().String())
+for hook in prerouting output; do
+  nft add chain ip "$1-routed" "early-$hook" "{ type filter hook $hook priority raw; }"
+  nft add rule ip "$1-routed" "early-$hook" ip saddr "$3" ip daddr "$4" notrack
+  nft add rule ip "$1-routed" "early-$hook" ip saddr "$4" ip daddr "$3" notrack
+done`, b.bridge, gateway.String(), gateway.Masked().String(), b.address.Masked().String())
 	t.Cleanup(func() {
 		wiretest.Host.Shell(t, `ip address del "$2" dev "$1"; nft delete table ip "$1-routed"`, b.bridge, gateway.String())
 	})

@@ -106,6 +106,12 @@ func TestRelease(t *testing.T) {
 		sum, _, _ := strings.Cut(run(t, "sha256sum", filepath.Join(dist, clientArchive)), " ")
 		expect(t, read(t, tree, "usr/share/pleiad/downloads/index.json"), `"version": "`+version.Number+`"`, `"sha256": "`+sum)
 	})
+	t.Run("machine", func(t *testing.T) {
+		deb, tree := filepath.Join(dist, strings.Replace(debName, "pleiad", "pleiad-machine", 1)), t.TempDir()
+		expect(t, run(t, "dpkg-deb", "--contents", deb), "/system/pleiad-machine.service$", "/system/pleiad-node.service$", "/THIRD-PARTY-LICENSES.txt$")
+		run(t, "dpkg-deb", "--raw-extract", deb, tree)
+		expect(t, run(t, tree+"/usr/bin/pleiad-machine", "--version"), regexp.QuoteMeta(version.Number))
+	})
 	t.Run("rpm", func(t *testing.T) {
 		found, err := filepath.Glob(filepath.Join(dist, "*.rpm"))
 		if len(found) != 1 {

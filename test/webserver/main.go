@@ -21,20 +21,23 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/machine"
 	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/manual"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server"
 )
 
 var (
-	listen   = flag.String("listen", "127.0.0.1:0", "`ADDRESS` to serve HTTPS on")
-	page     = flag.String("page", "web/dist", "`DIRECTORY` of the built page; it is read for each request")
-	demo     = flag.Bool("demo", false, "add some clusters, VMs, disks, an orphan and a day of usage")
-	empty    = flag.Bool("empty", false, "start a new installation, without users, hosts or images")
-	clusters = flag.Int("clusters", 0, "`NUMBER` of further clusters with ten nodes each, in acme/web")
-	step     = flag.Duration("step", 20*time.Millisecond, "`TIME` that a node takes for each step")
+	listen      = flag.String("listen", "127.0.0.1:0", "`ADDRESS` to serve HTTPS on")
+	page        = flag.String("page", "web/dist", "`DIRECTORY` of the built page; it is read for each request")
+	ownMachines = flag.Bool("machines", false, "let two simulated machines join")
+	demo        = flag.Bool("demo", false, "add some clusters, VMs, disks, an orphan and a day of usage")
+	empty       = flag.Bool("empty", false, "start a new installation, without users, hosts or images")
+	clusters    = flag.Int("clusters", 0, "`NUMBER` of further clusters with ten nodes each, in acme/web")
+	step        = flag.Duration("step", 20*time.Millisecond, "`TIME` that a node takes for each step")
 )
 
 func main() {
@@ -68,23 +71,27 @@ func run() error {
 	}
 	w := newWorld()
 	defer w.fleet.Close()
+	connectors := hypervisor.Connectors{"sim": connector{w.fleet}}
+	if *ownMachines {
+		connectors[model.MachineDriver] = &machine.Connector{}
+	}
 
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		return server.Run(ctx, server.Options{
 			DataDir: dir, Listen: *listen, Advertise: []string{"127.0.0.1"}, UnsafeNoFsync: true, DrainTimeout: time.Second,
-			Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: hypervisor.Connectors{"sim": connector{w.fleet}},
+			Kinds: kind.NewRegistry(kubernetes.Kind{}), Connectors: connectors,
 			IdentityProviders: providers, Page: os.DirFS(*page), Manual: manual.New(os.DirFS(*page)), Version: "dev",
 			Logger:  slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 			Started: func(c *control.Controller) { w.Controller, c.NodeAccess.Call = c, w.answer },
-			Ready:   func(address, _ string) { g.Go(func() error { return announce(ctx, w, dir, address) }) },
+			Ready:   func(address, _ string) { g.Go(func() error { return announce(ctx, g, w, dir, address) }) },
 		})
 	})
 	return g.Wait()
 }
 
 // announce fills the server, and then says how to use it.
-func announce(ctx context.Context, w *world, dir, address string) error {
+func announce(ctx context.Context, g *errgroup.Group, w *world, dir, address string) error {
 	token, err := os.ReadFile(filepath.Join(dir, "admin.token"))
 	if err != nil {
 		return err
@@ -105,6 +112,11 @@ func announce(ctx context.Context, w *world, dir, address string) error {
 			roles[u.name] = u.role
 		}
 		greeting["oidc"] = map[string]string{"provider": "sso", "username": "ada@example.com"}
+	}
+	if *ownMachines {
+		if err := runMachines(ctx, g, w, dir, "https://"+address); err != nil {
+			return err
+		}
 	}
 	w.filled.Store(true)
 	if err := offerSpares(w, dir, greeting); err != nil {

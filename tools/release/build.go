@@ -46,7 +46,7 @@ func (f file) mode() os.FileMode {
 const ownPlatform = runtime.GOOS + "/" + runtime.GOARCH
 
 func (r *release) build(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{r.compile, r.identify, r.compileForNodes, r.document, r.listDependencies, r.packClients, r.packServers, r.packProviders} {
+	for _, step := range []func(context.Context) error{r.compile, r.identify, r.compileForNodes, r.document, r.listDependencies, r.packClients, r.packServers, r.packMachines, r.packProviders} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (r *release) compileForNodes(ctx context.Context) error {
 		}
 		dir := filepath.Join(r.work, "node-"+arch) + string(filepath.Separator)
 		env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
-		args := []string{"build", "-trimpath", "-ldflags", "-s -w -X main.version=v" + r.version, "-o", dir}
+		args := []string{"build", "-trimpath", "-ldflags", "-s -w -X main.version=v" + r.version, "-o", dir, machinePackage}
 		if _, err := output(ctx, env, "go", append(args, nodePackages...)...); err != nil {
 			return err
 		}

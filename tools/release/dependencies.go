@@ -29,6 +29,9 @@ func (r *release) listDependencies(ctx context.Context) error {
 	var programs []string
 	for _, platform := range r.platforms {
 		programs = append(append(programs, r.programs[platform]), r.nodePrograms[platform]...)
+		if arch, isLinux := strings.CutPrefix(platform, "linux/"); isLinux {
+			programs = append(programs, r.machineProgram(arch))
+		}
 	}
 	components, licenses, err := goDependencies(ctx, ".", programs)
 	if err != nil {

@@ -132,20 +132,23 @@ func ownDirs(contents []file) []string {
 	return slices.Compact(dirs)
 }
 
+func (r *release) packageInfo(name, arch, description string) *nfpm.Info {
+	return &nfpm.Info{
+		Name: name, Version: r.version, Arch: arch, MTime: r.date, DisableGlobbing: true,
+		Section: "admin", Priority: "optional", License: "Apache-2.0",
+		Maintainer: "The Pleiad project", Homepage: "https://github.com/pleiad/pleiad", Description: description,
+	}
+}
+
 // serverPackage returns a .deb or an .rpm.
 func (r *release) serverPackage(format, arch string, contents []file) (name string, content []byte, err error) {
 	zsh := map[string]string{"deb": "vendor-completions", "rpm": "site-functions"}[format]
 	contents = append(contents, file{source: unitSource, name: unitName}, file{source: r.completion("zsh"), name: "share/zsh/" + zsh + "/_pleiad"})
 	license := map[string]string{"deb": packageDir + "copyright", "rpm": "LICENSE"}[format] // Debian has the text itself
 	contents = append(contents, file{source: license, name: docDir + "copyright"})
-	info := &nfpm.Info{
-		Name: "pleiad", Version: r.version, Arch: arch, MTime: r.date, DisableGlobbing: true,
-		Section: "admin", Priority: "optional", License: "Apache-2.0",
-		Maintainer: "The Pleiad project", Homepage: "https://github.com/pleiad/pleiad",
-		Description: "Self-service clusters on vSphere, KVM, LXD and Incus hosts\n" +
-			"Teams create clusters of Kubernetes, Swarm, Nomad, Mesos, PostgreSQL, Valkey,\nSpark, or a kind of their own, within quotas.\n" +
-			"This package contains the server with its web page, and the command line.",
-	}
+	info := r.packageInfo("pleiad", arch, "Self-service clusters on vSphere, KVM, LXD and Incus hosts\n"+
+		"Teams create clusters of Kubernetes, Swarm, Nomad, Mesos, PostgreSQL, Valkey,\nSpark, or a kind of their own, within quotas.\n"+
+		"This package contains the server with its web page, and the command line.")
 	info.Depends, info.Recommends = []string{"systemd"}, []string{"ca-certificates", "logrotate"}
 	if format == "deb" { // for "image build", which needs Debian
 		info.Recommends = append(info.Recommends, "mmdebstrap", "squashfs-tools")

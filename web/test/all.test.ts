@@ -1,4 +1,4 @@
-// The scenarios of a lane share one server and one browser, unless they need an empty installation.
+// The scenarios of a lane share one server and one browser, unless they need an installation of their own.
 // None depends on what another one changes.
 import { after, describe, it } from "node:test";
 import "./input";
@@ -11,6 +11,7 @@ import files from "./scenarios/files";
 import health from "./scenarios/health";
 import kinds from "./scenarios/kinds";
 import lists from "./scenarios/lists";
+import machines from "./scenarios/machines";
 import manual from "./scenarios/manual";
 import navigation from "./scenarios/navigation";
 import nodes from "./scenarios/nodes";
@@ -35,7 +36,16 @@ const lanes: Record<string, Scenario[]> = {
     health,
     files,
   ].flat(),
-  "clusters and other resources": [clusters, kinds, restore, resources, lists, explanations, manual].flat(),
+  "clusters and other resources": [
+    clusters,
+    kinds,
+    restore,
+    resources,
+    lists,
+    explanations,
+    manual,
+    machines,
+  ].flat(),
 };
 
 describe("web page", { concurrency: true }, () => {
@@ -50,8 +60,9 @@ function runLane(scenarios: Scenario[]) {
 
   for (const scenario of scenarios.filter(({ name }) => only.test(name))) {
     it(scenario.name, async () => {
-      if (!scenario.empty) return play(scenario, await (shared ??= startLab("-demo")));
-      const lab = await startLab("-empty");
+      const flags = scenario.empty ? ["-empty"] : scenario.flags;
+      if (!flags) return play(scenario, await (shared ??= startLab("-demo")));
+      const lab = await startLab(...flags);
       await play(scenario, lab).finally(lab.stop);
     });
   }

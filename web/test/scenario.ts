@@ -8,6 +8,8 @@ export interface Scenario {
   as?: Role;
   /** Whether it needs a new, empty installation of its own. */
   empty?: boolean;
+  /** The flags of test/webserver, if it needs another installation of its own. */
+  flags?: string[];
   run(page: Page, lab: Lab): Promise<void>;
 }
 

@@ -31,6 +31,7 @@ type operations struct {
 	api.Pools
 	api.WarmPools
 	api.Hosts
+	api.Machines
 	api.Orphans
 	api.Subnets
 	api.Deployments
@@ -99,7 +100,7 @@ func realServer(t *testing.T) (*client.Client, *operations, *store.Store, *httpt
 			Buckets:    struct{ api.Buckets }{},
 			Volumes:    struct{ api.Volumes }{}, Webhooks: struct{ api.Webhooks }{},
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
-			Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
+			Machines: ops, Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
 			Authority: struct{ api.Authority }{},
 		},
 		Store: st, Authenticator: anyToken{},

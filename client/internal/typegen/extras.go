@@ -9,7 +9,7 @@ var extras = []string{
 	"ConsoleMessage",
 
 	// Values of fields. One constant stands for its group.
-	"AddOnPending", "ClientDir", "FlavorVM", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
+	"AddOnPending", "ClientDir", "FlavorVM", "MachineDriver", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
 
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
 	"Cluster.AddOn", "Cluster.NodeDiskGB", "Cluster.Pool",

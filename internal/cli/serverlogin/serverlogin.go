@@ -5,10 +5,10 @@ package serverlogin
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/pki"
 )
 
@@ -32,7 +32,7 @@ func (l Login) Overridden(getenv func(string) string) (_ Login, err error) {
 	// This removes what $(cat FILE) leaves of a file from Windows.
 	variable := func(name string) string { return strings.TrimSpace(strings.TrimPrefix(getenv(name), "\ufeff")) }
 	if target := variable("PLEIAD_TARGET"); target != "" {
-		if target, err = NormalizeTarget(target); err != nil {
+		if target, err = input.ServerURL(target); err != nil {
 			return l, fmt.Errorf("PLEIAD_TARGET: %w", err)
 		}
 		if target != l.Target {
@@ -55,22 +55,4 @@ func (l Login) Options(userAgent string) client.Options {
 		Endpoints: append([]string{l.Target}, l.Others...), Token: l.Token, RefreshToken: l.RefreshToken,
 		CAFingerprint: l.Fingerprint, NextCAFingerprint: l.NextFingerprint, UserAgent: userAgent,
 	}
-}
-
-// NormalizeTarget returns a server's URL, also from the address of one of its pages. The default scheme is https.
-func NormalizeTarget(text string) (string, error) {
-	if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
-		text = "https://" + text
-	}
-	u, err := url.Parse(text)
-	if err != nil {
-		return "", err
-	}
-	if u.Scheme != "https" {
-		return "", fmt.Errorf("the target must be an https URL, so that tokens are encrypted (was %q)", text)
-	}
-	if u.Hostname() == "" || u.User != nil {
-		return "", fmt.Errorf("the target must have the form https://host:port (was %q)", u.Redacted())
-	}
-	return "https://" + u.Host, nil
 }

@@ -384,6 +384,9 @@ func contexts(s *suite) {
 }
 
 func lists(s *suite) {
+	if s.holdsOne() {
+		s.Skip("the host has room for one VM")
+	}
 	a, b := s.spec("of-a"), s.spec("of-b")
 	b.Owner, b.Networks = another, []model.VMNetwork{s.Network(1)}
 	s.create(a)

@@ -25,6 +25,9 @@ func (s *suite) needs(c model.Capability) {
 	}
 }
 
+// holdsOne reports whether the host is a single machine.
+func (s *suite) holdsOne() bool { return len(s.declared.Sizes) == 1 && s.declared.Sizes[0].Count == 1 }
+
 // output returns the end of what a VM has printed.
 func (s *suite) output(id string, limit int) (string, error) {
 	if s.declared.Supports(model.CapabilityConsoles) {
@@ -152,11 +155,14 @@ func assignedAddresses(s *suite) {
 		return networks[0]
 	}
 	a, b := s.spec("addressed"), s.spec("neighbor")
-	first, again, other := assign(s.Driver, a), assign(s.Other, a), assign(s.Driver, b)
+	first, again := assign(s.Driver, a), assign(s.Other, a)
 	if again.IPAddress != first.IPAddress || again.MACAddress != first.MACAddress {
 		s.Errorf("got %+v in another session, want %+v again", again, first)
 	}
-	if other.IPAddress == first.IPAddress || other.MACAddress == first.MACAddress {
+	if s.holdsOne() {
+		_, err := s.addressesOf(s.ctx, s.Driver, b)
+		s.code(err, model.CodeHypervisorError, "assign the only machine twice")
+	} else if other := assign(s.Driver, b); other.IPAddress == first.IPAddress || other.MACAddress == first.MACAddress {
 		s.Errorf("got %+v for two VMs, want different addresses", first)
 	}
 	if !s.listed(a.ID) {

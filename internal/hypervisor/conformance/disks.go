@@ -117,10 +117,12 @@ func disksOutlive(s *suite) {
 	s.attachedTo(k.ID)
 	s.create(second)
 	s.ok(s.Driver.AttachDisk(s.ctx, second.ID, diskAt(k)), "attach to another VM")
-	third := s.spec("third")
-	third.Networks = []model.VMNetwork{s.Network(3)}
-	s.create(third)
-	s.code(s.Driver.AttachDisk(s.ctx, third.ID, diskAt(k)), model.CodeHypervisorError, "attach a disk of another VM")
+	if !s.holdsOne() {
+		third := s.spec("third")
+		third.Networks = []model.VMNetwork{s.Network(3)}
+		s.create(third)
+		s.code(s.Driver.AttachDisk(s.ctx, third.ID, diskAt(k)), model.CodeHypervisorError, "attach a disk of another VM")
+	}
 	s.ok(s.Driver.StartVM(s.ctx, second.ID), "start the other VM")
 	s.sees(second.ID, k, 1)
 	s.ok(s.Driver.StopVM(s.ctx, second.ID, 0), "stop the other VM")
@@ -192,6 +194,7 @@ func disksWhileRunning(s *suite) {
 
 func disksOfVM(s *suite) {
 	s.needs(model.CapabilityDisks)
+	s.needs(model.CapabilityStandaloneVMs)
 	spec := s.spec("scratchy")
 	spec.Environment = map[string]string{"GREETING": "good morning"}
 	spec.Disks = []hypervisor.DiskAt{diskAt(s.disk("scratch")), diskAt(s.disk("more"))}

@@ -66,6 +66,7 @@ func createRefused(s *suite) {
 		if s.listed(spec.ID) && !s.declared.AssignsAddresses { // the addresses stay until DeleteVM
 			s.Errorf("%s: the failed create left a VM behind", name)
 		}
+		s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
 	}
 	spec := s.spec("bad-id")
 	spec.ID = "../../etc"

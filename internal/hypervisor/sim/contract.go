@@ -49,8 +49,16 @@ var capabilityOf = map[string]model.Capability{
 	"ExportDisk": model.CapabilityDiskMoves, "ImportDisk": model.CapabilityDiskMoves,
 }
 
+// provider is the part of a Host that keeps to what its facts declare. The host's lock guards it.
+type provider struct {
+	host         *Host
+	firstAddress map[string]netip.Addr        // by network
+	assigned     map[string]hypervisor.VMSpec // with the addresses that the host has chosen
+}
+
 // checkDeclared returns an error if a VM needs more than the facts offer. It must be called with the lock held.
-func (h *Host) checkDeclared(spec hypervisor.VMSpec) error {
+func (p *provider) checkDeclared(spec hypervisor.VMSpec) error {
+	h := p.host
 	for c, needed := range map[model.Capability]bool{
 		model.CapabilityDisks:             len(spec.Disks) > 0,
 		model.CapabilityStandaloneVMs:     !spec.Node,
@@ -65,13 +73,14 @@ func (h *Host) checkDeclared(spec hypervisor.VMSpec) error {
 		return model.Errorf(model.CodeInsufficientCapacity, "the quota of host %s allows only %d VMs", h.Name, h.facts.MaxVMs)
 	}
 	sameAddress := func(a, b model.VMNetwork) bool { return a.MACAddress == b.MACAddress }
-	if h.facts.AssignsAddresses && !slices.EqualFunc(spec.Networks, h.assigned[spec.ID].Networks, sameAddress) {
+	if h.facts.AssignsAddresses && !slices.EqualFunc(spec.Networks, p.assigned[spec.ID].Networks, sameAddress) {
 		return h.errorf("VM %s does not have the addresses that were assigned to it", spec.ID)
 	}
-	return h.checkSize(spec)
+	return p.checkSize(spec)
 }
 
-func (h *Host) checkSize(spec hypervisor.VMSpec) error {
+func (p *provider) checkSize(spec hypervisor.VMSpec) error {
+	h := p.host
 	if len(h.facts.Sizes) == 0 && spec.Size == "" {
 		return nil
 	}
@@ -95,52 +104,58 @@ func (h *Host) checkSize(spec hypervisor.VMSpec) error {
 }
 
 // AssignFrom sets the first address that a host with the fact AssignsAddresses uses in a network.
-func (h *Host) AssignFrom(network, first string) {
+func (p *provider) AssignFrom(network, first string) {
+	h := p.host
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.firstAddress == nil {
-		h.firstAddress = map[string]netip.Addr{}
+	if p.firstAddress == nil {
+		p.firstAddress = map[string]netip.Addr{}
 	}
-	h.firstAddress[network] = netip.MustParseAddr(first)
+	p.firstAddress[network] = netip.MustParseAddr(first)
 }
 
 // Assigned returns the number of VMs that hold addresses of the host, whether they were created or not.
-func (h *Host) Assigned() int {
+func (p *provider) Assigned() int {
+	h := p.host
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.assigned)
+	return len(p.assigned)
 }
+
+// addresser is the part of a session that assigns addresses.
+type addresser struct{ from *provider }
 
 var _ hypervisor.Addresser = (*driver)(nil)
 
 // AssignAddresses implements hypervisor.Addresser. It takes the lowest free addresses.
-func (d *driver) AssignAddresses(ctx context.Context, spec hypervisor.VMSpec) (networks []model.VMNetwork, err error) {
-	err = d.host.call(ctx, "AssignAddresses", spec.ID, func() error {
-		if _, ok := d.host.assigned[spec.ID]; !ok {
-			if err := d.host.assign(spec); err != nil {
+func (a addresser) AssignAddresses(ctx context.Context, spec hypervisor.VMSpec) (networks []model.VMNetwork, err error) {
+	err = a.from.host.call(ctx, "AssignAddresses", spec.ID, func() error {
+		if _, ok := a.from.assigned[spec.ID]; !ok {
+			if err := a.from.assign(spec); err != nil {
 				return err
 			}
 		}
-		networks = slices.Clone(d.host.assigned[spec.ID].Networks)
+		networks = slices.Clone(a.from.assigned[spec.ID].Networks)
 		return nil
 	})
 	return networks, err
 }
 
 // assign must be called with the lock held.
-func (h *Host) assign(spec hypervisor.VMSpec) error {
+func (p *provider) assign(spec hypervisor.VMSpec) error {
+	h := p.host
 	if !idPattern.MatchString(spec.ID) {
 		return h.errorf("invalid ID %q", spec.ID)
 	}
 	taken := map[string]bool{}
-	for _, other := range h.assigned {
+	for _, other := range p.assigned {
 		for _, n := range other.Networks {
 			taken[n.IPAddress] = true
 		}
 	}
 	networks := slices.Clone(spec.Networks)
 	for i := range networks {
-		a, ok := h.firstAddress[networks[i].Network]
+		a, ok := p.firstAddress[networks[i].Network]
 		if !ok {
 			return h.errorf("network %s not found", networks[i].Network)
 		}
@@ -151,16 +166,17 @@ func (h *Host) assign(spec hypervisor.VMSpec) error {
 		networks[i].IPAddress, networks[i].MACAddress = a.String(), fmt.Sprintf("0a:00:%02x:%02x:%02x:%02x", b[0], b[1], b[2], b[3])
 		taken[a.String()] = true
 	}
-	if h.assigned == nil {
-		h.assigned = map[string]hypervisor.VMSpec{}
+	if p.assigned == nil {
+		p.assigned = map[string]hypervisor.VMSpec{}
 	}
-	h.assigned[spec.ID] = hypervisor.VMSpec{ID: spec.ID, Name: spec.Name, Owner: spec.Owner, Networks: networks}
+	p.assigned[spec.ID] = hypervisor.VMSpec{ID: spec.ID, Name: spec.Name, Owner: spec.Owner, Networks: networks}
 	return nil
 }
 
 // unbuilt returns the VMs that have only their addresses. It must be called with the lock held.
-func (h *Host) unbuilt() (list []hypervisor.VM) {
-	for id, spec := range h.assigned {
+func (p *provider) unbuilt() (list []hypervisor.VM) {
+	h := p.host
+	for id, spec := range p.assigned {
 		if h.vms[id] == nil {
 			list = append(list, (&vm{spec: spec, power: hypervisor.Stopped}).view())
 		}
@@ -169,7 +185,8 @@ func (h *Host) unbuilt() (list []hypervisor.VM) {
 }
 
 // Output returns what a VM has printed, even on a host without consoles.
-func (h *Host) Output(id string) string {
+func (p *provider) Output(id string) string {
+	h := p.host
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if v := h.vms[id]; v != nil {

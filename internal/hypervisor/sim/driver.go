@@ -15,7 +15,10 @@ import (
 )
 
 // driver is a session with one host.
-type driver struct{ host *Host }
+type driver struct {
+	addresser
+	host *Host
+}
 
 var _ hypervisor.Driver = (*driver)(nil)
 

@@ -18,7 +18,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -93,6 +92,7 @@ func (f *Fleet) Close() {
 // see each other's persistent disks on datastores with the same SharedID.
 func (f *Fleet) AddHost(name string, facts model.HostFacts) *Host {
 	h := &Host{Name: name, fleet: f, facts: facts.Completed(), mu: new(sync.Mutex), networks: map[string]hypervisor.NetworkSpec{}}
+	h.provider.host = h
 	if slices.ContainsFunc(facts.Datastores, func(d model.HostDatastore) bool { return d.SharedID != "" }) {
 		h.mu = &f.sharedMu
 	}
@@ -126,7 +126,7 @@ func (f *Fleet) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Dr
 	if h == nil {
 		return nil, "", unreachable(name)
 	}
-	d := &driver{host: h}
+	d := &driver{host: h, addresser: addresser{&h.provider}}
 	err := d.host.call(ctx, "Connect", "", func() error {
 		if t.Fingerprint != "" && !strings.EqualFold(t.Fingerprint, Fingerprint(name)) {
 			return model.Errorf(model.CodeHostCertificate, "host %s presented an unexpected certificate", name)
@@ -175,8 +175,7 @@ type Host struct {
 	disks     map[string]*disk // on local datastores
 	foreign   []string
 
-	firstAddress map[string]netip.Addr        // by network
-	assigned     map[string]hypervisor.VMSpec // with the addresses that the host has chosen
+	provider
 }
 
 type vm struct {

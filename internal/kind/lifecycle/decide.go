@@ -20,7 +20,7 @@ func MissingImage(v kind.View) *model.Error {
 // decision has the plans that have changed, and the nodes to stop, delete and replace.
 func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) kind.Decision {
 	d := kind.Decision{Issue: c.View.Missing(secrets)}
-	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 && !c.awaitsAddresses() {
+	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 && !awaitsAddresses(c) {
 		d.Forget = c.View.Outdated(secrets)
 		setPlans(&d)
 		recovery{c}.remember()
@@ -39,7 +39,7 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 
 // awaitsAddresses reports whether a host has yet to assign an address that the founding of the cluster
 // needs. A cluster that is up does not wait, because each later node joins by itself.
-func (c *Cluster) awaitsAddresses() bool {
+func awaitsAddresses(c *Cluster) bool {
 	return !c.Control.Up() && c.Wanted.Any(func(n *Node) bool {
 		founding := !c.EverUp || !isWorker(n)
 		return founding && n.Node != nil && n.Node.VM.AwaitsAddresses()

@@ -39,6 +39,7 @@ export const disks = collect<Schema["Disk"]>("persistent-disk", "/disks");
 export const flavors = collect<Schema["Flavor"]>("flavor", "/flavors");
 export const hosts = collect<Schema["Host"]>("host", "/hosts", (host) => host.name ?? host.address);
 export const images = collect<Schema["Image"]>("image", "/images");
+export const machines = collect<Schema["Machine"]>("machine");
 export const orphans = collect<Schema["Orphan"]>("orphan", "/orphans");
 export const projects = collect<Schema["Project"]>("project", "/projects");
 export const replicas = collect<Schema["Replica"]>("replica", "/replicas");

@@ -167,6 +167,8 @@ export const clusterTexts = {
     range: (min: number, max: number) => `${min} to ${count(max, "node")}`,
     keptInRange: (range: string) => `Autoscaling keeps this pool at ${range}.`,
     changeRange: "Change the range",
+    hostLabels: "Only on hosts with",
+    hostLabelsHint: "For example: gpu=a100",
     labels: "Labels",
     labelsHint: "For example: tier=batch, disk=ssd",
     taints: "Taints",

@@ -35,6 +35,8 @@ export const infrastructureTexts = {
     credentialsHelp: "Pleiad tries them first, and stores only what works. Empty fields stay as they are.",
     newCertificate: "The host presents a new certificate",
     acceptCertificate: "Trust the new certificate",
+    changeLabels: "Change labels",
+    labelsHelp: "Pools select hosts by their labels. Nodes that are already here stay.",
     setZone: "Set zone",
     zoneHelp: "Pleiad spreads nodes across zones. You cannot change a host's zone later.",
     zoneHint: "An existing zone, or the name of a new one",

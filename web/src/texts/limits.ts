@@ -7,7 +7,8 @@ export const limitTexts = {
   size: (name: string, cpus: number, memory: string, machines?: number) =>
     `${name}: ${count(cpus, "CPU")}, ${memory}${machines ? ` (${count(machines, "machine")})` : ""}`,
   quota: "Quota",
-  quotaOf: (vms?: number) => `The provider allows this capacity${vms ? `, in at most ${count(vms, "VM")}` : ""}`,
+  quotaOf: (vms?: number) =>
+    `The provider allows this capacity${vms ? `, in at most ${count(vms, "VM")}` : ""}`,
   addresses: "Addresses",
   assigned: "Assigned by the host",
   unsupported: "Not supported",

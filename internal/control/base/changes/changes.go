@@ -123,7 +123,8 @@ func (w *watch) start() {
 	follow(w, store.Zones, "availability-zone")
 	follow(w, store.Subnets, "subnet")
 	follow(w, ledger.Leases, "lease", shownIn("subnet", func(l *model.Lease) string { return l.SubnetID }))
-	follow(w, store.Hosts, "host")
+	follow(w, store.Hosts, "host", approval)
+	follow(w, store.Machines, "machine")
 	follow(w, ledger.HostUsages, "host")
 	follow(w, store.Datastores, "datastore")
 	follow(w, store.Replicas, "replica")
@@ -164,6 +165,13 @@ func follow[T any](w *watch, c *store.Collection[T], kind string, effects ...eff
 // shownIn is the effect of an object that contributes to how another one is shown.
 func shownIn[T any](kind string, id func(*T) string) effect[T] {
 	return func(b *Batch, e store.Event[T]) { b.add(kind, id(cmp.Or(e.New, e.Old))) }
+}
+
+// approval is the effect of a host on the machine that it is.
+func approval(b *Batch, e store.Event[model.Host]) {
+	if h := cmp.Or(e.New, e.Old); h.Driver == model.MachineDriver && h.Facts.Identity != "" {
+		b.add("machine", h.Facts.Identity)
+	}
 }
 
 // roles is the effect of an object that has role bindings.

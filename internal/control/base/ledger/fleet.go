@@ -102,13 +102,14 @@ func (l *Ledger) readHost(id string) {
 		return // not registered yet
 	}
 	p := placement.Host{
-		ID: id, Zone: h.AvailabilityZone, Tags: h.UsageTags, State: h.State,
+		ID: id, Zone: h.AvailabilityZone, Tags: append(model.HostLabelTexts(h.Labels), h.UsageTags...), State: h.State,
 		Architecture: h.Facts.Architecture, Networks: h.Facts.Networks,
 		Capacity: h.Facts.Capacity, Used: u.Used, VMs: u.Nodes, CPUOvercommit: l.overcommit(id),
 		Silent: h.Unreachable() != nil, Formats: ImageFormats(l.drivers, h), Datastores: l.Datastores(h),
 		Machines: h.Facts.Machines, LargestVM: h.Facts.LargestVM, DedicatedTo: u.DedicatedTo, Occupant: u.Occupant,
 		SharedKernel: h.Facts.Isolation != model.IsolationVM, RunsServer: CheckServers(l.Store, h) != nil,
 		Sizes: h.Facts.Sizes, SizesUsed: u.Sizes, Quota: h.Facts.CapacityIsQuota, MaxVMs: h.Facts.MaxVMs, Unsupported: h.Facts.Unsupported,
+		TenantIsRoot: h.Facts.TenantIsRoot, UsedBy: h.UsedBy,
 	}
 	if limit, ok := h.Facts.Limits[InotifyLimit]; ok {
 		p.MaxVMs, p.Limit = max(1, int(limit/InotifyPerNode)), InotifyLimit
@@ -158,6 +159,8 @@ func Runs(drivers hypervisor.Connectors, h *model.Host, img *model.Image) bool {
 	needs := placement.Image{Formats: img.Formats}
 	if img.Node != nil {
 		needs.Architecture = img.Node.Architecture
+	} else if !h.Facts.Supports(model.CapabilityStandaloneVMs) {
+		return false
 	}
 	return needs.RunsOn(h.Facts.Architecture, ImageFormats(drivers, h))
 }

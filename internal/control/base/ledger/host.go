@@ -26,6 +26,9 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 		if err != nil {
 			return err
 		}
+		if h.UsedBy, err = usedBy(tx, h); err != nil {
+			return err
+		}
 		for !take(tx, l, h, u, tenant, p) {
 			if p.Yields {
 				return errHostFull
@@ -34,7 +37,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 				return err
 			}
 		}
-		if err := HostUsages.Put(tx, u); err != nil {
+		if err := cmp.Or(HostUsages.Put(tx, u), keepFor(tx, h, tenant.ID)); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,34 @@ func Dedicate(tx *store.Tx, h *model.Host, tenantID string) error {
 	return HostUsages.Put(tx, u)
 }
 
+// usedBy returns the tenant that has been root on a host. The fleet may be stale.
+func usedBy(r store.Reader, h placement.Host) (tenantID string, _ error) {
+	if !h.TenantIsRoot {
+		return "", nil
+	}
+	stored, err := store.Hosts.Get(r, h.ID)
+	if err != nil {
+		return "", err
+	}
+	return stored.UsedBy, nil
+}
+
+// keepFor records that a tenant becomes root on a host. The nodes of warm pools have no tenant yet.
+func keepFor(tx *store.Tx, h placement.Host, tenantID string) error {
+	if !h.TenantIsRoot {
+		return nil
+	}
+	if _, err := store.Tenants.Get(tx, tenantID); err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	stored, err := store.Hosts.Get(tx, h.ID)
+	if err != nil || stored.UsedBy == tenantID {
+		return err
+	}
+	stored.UsedBy = tenantID
+	return store.Hosts.Put(tx, stored)
+}
+
 // FindOccupant records it if all VMs on a host belong to one tenant. The ledger alone does not
 // know that after another tenant has left, or after an upgrade.
 func FindOccupant(ctx context.Context, cache store.Reader, w tasks.Writer, hostID string) error {
@@ -73,6 +101,10 @@ func CheckServers(r store.Reader, h *model.Host) error {
 	replicas, _, err := store.Replicas.List(r, store.Query{})
 	for _, replica := range replicas {
 		same := slices.ContainsFunc(replica.MachineIDs, func(id string) bool { return slices.Contains(h.Facts.MachineIDs, id) })
+		if same && replica.State == model.ReplicaReady && h.Facts.TenantIsRoot {
+			return model.Errorf(model.CodeHostCheckFailed, "server %s runs on machine %s, where a tenant would be root and could read its keys", replica.Name, h.Title()).
+				WithAction("use another machine")
+		}
 		if same && replica.State == model.ReplicaReady {
 			return model.Errorf(model.CodeHostCheckFailed, "server %s runs on the machine of host %s, where an escape from a container would expose its keys", replica.Name, h.Title()).
 				WithAction("move the server, register the host with --isolation vm, or start the server with --allow-local-containers")

@@ -15,7 +15,8 @@ var ErrNotAdmitted = errors.New("a host does not admit the tenant")
 func (l *Ledger) Transfer(tx *store.Tx, vms []*model.VM, tenantID string) error {
 	usages, err := l.transferred(tx, vms, tenantID)
 	for _, u := range usages {
-		err = errors.Join(err, HostUsages.Put(tx, &u))
+		h, _ := l.host(u.HostID)
+		err = errors.Join(err, HostUsages.Put(tx, &u), keepFor(tx, h, tenantID))
 	}
 	return err
 }
@@ -44,6 +45,9 @@ func (l *Ledger) transferred(r store.Reader, vms []*model.VM, tenantID string) (
 		h, known := l.host(id)
 		u := *stored
 		h.DedicatedTo, h.Occupant, h.VMs = u.DedicatedTo, u.Occupant, u.Nodes-count
+		if h.UsedBy, err = usedBy(r, h); err != nil {
+			return nil, err
+		}
 		if !known || !h.Admits(tenant, true) {
 			return nil, ErrNotAdmitted
 		}

@@ -32,7 +32,11 @@ func changeable(object any) []any {
 	case *model.Disk:
 		return []any{o.ID, o.CapacityGB, o.VMs, o.ClusterID, o.Protected}
 	case *model.Host:
-		return []any{o.ID, o.State, o.Username, o.Fingerprint, o.Metadata, o.AvailabilityZone, o.TenantID, o.CPUOvercommit}
+		values := []any{o.ID, o.State, o.Username, o.Fingerprint, o.Metadata, o.AvailabilityZone, o.TenantID, o.CPUOvercommit}
+		if len(o.Labels) > 0 {
+			values = append(values, o.Labels)
+		}
+		return values
 	case *model.Image:
 		return []any{o.ID, o.Name, o.RoleBindings}
 	case *model.Project:

@@ -206,8 +206,11 @@ func (r *Request) placement() placement.Request {
 		if control != nil && n.Role == control.Name && len(r.kind.Addresses(r.cluster)) > 0 {
 			node.Needs = []model.Capability{model.CapabilityFloatingAddresses}
 		}
-		if p := r.cluster.Pool(n.Pool); p != nil && p.ZoneID != "" {
-			node.Zones = []string{p.ZoneID}
+		if p := r.cluster.Pool(n.Pool); p != nil {
+			node.Tags = append(node.Tags, model.HostLabelTexts(p.HostLabels)...)
+			if p.ZoneID != "" {
+				node.Zones = []string{p.ZoneID}
+			}
 		}
 		if n.SpreadBy != "" {
 			node.SpreadBy, node.Apart = r.spreadLabel(n), r.cluster.AntiAffinity == model.StrictAntiAffinity

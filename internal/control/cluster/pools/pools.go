@@ -33,10 +33,10 @@ func (s *Service) CreatePool(ctx context.Context, clusterID string, spec model.P
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkNew(cl, k, spec.Name); err != nil {
+	if err := cmp.Or(s.checkNew(cl, k, spec.Name), model.ValidateHostLabels("hostLabels", spec.HostLabels)); err != nil {
 		return nil, err
 	}
-	p := model.Pool{Name: spec.Name, Labels: spec.Labels, Taints: spec.Taints, ZoneID: spec.ZoneID, SubnetID: spec.SubnetID, Autoscaling: spec.Autoscaling}
+	p := model.Pool{Name: spec.Name, Labels: spec.Labels, Taints: spec.Taints, ZoneID: spec.ZoneID, SubnetID: spec.SubnetID, HostLabels: spec.HostLabels, Autoscaling: spec.Autoscaling}
 	if p.Settings, err = admission.PoolSettings(k, nil, spec.Settings); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,8 @@ import (
 func (s *Service) CreateDisk(ctx context.Context, projectID string, spec model.DiskCreateSpec) (*model.Task, error) {
 	d := &model.Disk{Meta: s.NewMeta(Kind, spec.Name), ProjectID: projectID, Flavor: spec.Flavor, CapacityGB: spec.CapacityGB}
 	d.Tags = spec.Tags
-	return s.Create(ctx, d, placement.Node{}, spec.Affinities...)
+	// It is meant for a standalone VM, and could not move to one from a host of another hypervisor.
+	return s.Create(ctx, d, placement.Node{Needs: []model.Capability{model.CapabilityStandaloneVMs}}, spec.Affinities...)
 }
 
 // CopyDisk creates a clone or a snapshot of a disk. The copy belongs to no cluster.

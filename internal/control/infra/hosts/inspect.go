@@ -78,11 +78,22 @@ func (s *Service) examine(ctx context.Context, h model.Host, l login) (report, e
 // examineTenants says why a host is not available to some tenants, which a refusal does not.
 func (r *report) examineTenants(from store.Reader, h *model.Host) {
 	r.addError("isolation", model.SeverityError, ledger.CheckServers(from, h))
+	if h.UsedBy != "" {
+		r.add("tenants", model.SeverityOK, "", "tenant %s has been root on it, so it serves no other until 'pleiad host release %s'", tenantName(from, h.UsedBy), h.Title())
+	}
 	u, err := ledger.HostUsages.Get(from, h.ID)
 	if err == nil && h.Facts.Isolation == model.IsolationContainer && u.Nodes > 0 && u.Occupant == "" {
 		r.add("tenants", model.SeverityWarning, "to separate them, run 'pleiad deployment update --separate-tenants' and evacuate the host",
 			"containers of several tenants, or orphans, share the host's kernel")
 	}
+}
+
+// tenantName returns the id of a tenant that has been deleted.
+func tenantName(r store.Reader, id string) string {
+	if t, err := store.Tenants.Get(r, id); err == nil {
+		return t.Name
+	}
+	return id
 }
 
 func (s *Service) examineDatastores(r *report, h *model.Host) {

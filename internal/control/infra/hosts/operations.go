@@ -202,7 +202,7 @@ func (s *Service) DeleteHost(ctx context.Context, id string) (*model.Task, error
 				return err
 			}
 		}
-		return errors.Join(forget(tx, s.Images, id), store.Tasks.Put(tx, task))
+		return errors.Join(forgetMachine(tx, id), forget(tx, s.Images, id), store.Tasks.Put(tx, task))
 	})
 	if err != nil {
 		return task, err
@@ -214,6 +214,16 @@ func (s *Service) DeleteHost(ctx context.Context, id string) (*model.Task, error
 		}
 	}
 	return task, nil
+}
+
+// forgetMachine revokes the key of the machine that a host is, if it is one. Otherwise another
+// approval would hide that a tenant has been root there.
+func forgetMachine(tx *store.Tx, hostID string) error {
+	h, err := store.Hosts.Get(tx, hostID)
+	if err != nil || !h.Facts.TenantIsRoot {
+		return err
+	}
+	return store.IgnoreNotFound(store.Machines.Delete(tx, h.Facts.Identity))
 }
 
 // checkEmpty refuses a host that has VMs or persistent disks, or is the gateway of a subnet.
@@ -246,7 +256,7 @@ func checkEmpty(r store.Reader, id string) error {
 // dedicated connection to it. It returns nil if the host is unreachable or has VMs.
 func (s *Service) copiesOn(ctx context.Context, id string) ([]*model.Image, hypervisor.Driver) {
 	h, err := store.Hosts.Get(s.Store, id)
-	if err != nil || !h.Answers() {
+	if err != nil || !h.Answers() || h.Facts.TenantIsRoot { // a machine loses its connection with its host
 		return nil, nil
 	}
 	if n, err := store.VMs.Count(s.Store, store.Query{Index: "hostId", Value: id}); err != nil || n > 0 {

@@ -26,8 +26,11 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 			return nil, err
 		}
 	}
-	if onlyOvercommit(spec) {
-		return task, s.setOvercommit(ctx, task, *spec.CPUOvercommit)
+	if err := model.ValidateHostLabels("labels", spec.Labels); err != nil {
+		return nil, err
+	}
+	if onlyPlacement(spec) {
+		return task, s.updatePlacement(ctx, task, spec)
 	}
 	after := before
 	after.Username, after.Password = cmp.Or(spec.Username, before.Username), cmp.Or(spec.Password, before.Password)
@@ -65,11 +68,8 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 				return err
 			}
 		}
-		if spec.CPUOvercommit != nil {
-			h.CPUOvercommit = *spec.CPUOvercommit
-			if err := h.CheckOvercommit(); err != nil {
-				return err
-			}
+		if err := setPlacement(h, spec); err != nil {
+			return err
 		}
 		h.Username, h.Fingerprint, h.PresentedFingerprint = after.Username, after.Fingerprint, ""
 		// Marking the host reachable wakes everything that waits for it.

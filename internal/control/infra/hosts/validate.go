@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"maps"
@@ -23,7 +24,7 @@ func (s *Service) newHost(spec *model.HostCreateSpec) (*model.Host, error) {
 	if err := checkSpelling(driver.Settings, spec.Metadata); err != nil {
 		return nil, err
 	}
-	if err := model.ValidateCPUOvercommit(spec.CPUOvercommit); err != nil {
+	if err := cmp.Or(model.ValidateCPUOvercommit(spec.CPUOvercommit), model.ValidateHostLabels("labels", spec.Labels)); err != nil {
 		return nil, err
 	}
 	if spec.Name != "" {
@@ -40,7 +41,7 @@ func (s *Service) newHost(spec *model.HostCreateSpec) (*model.Host, error) {
 		Meta: s.NewMeta("host", spec.Name), Address: spec.Address, Driver: spec.Driver, Username: spec.Username,
 		AvailabilityZone: spec.AvailabilityZone, UsageTags: spec.UsageTags, Metadata: spec.Metadata, TenantID: spec.TenantID,
 		Fingerprint: NormalizeFingerprint(spec.Fingerprint), State: model.HostCreating, Scope: scopeOf(driver.Settings, spec.Metadata),
-		CPUOvercommit: spec.CPUOvercommit,
+		CPUOvercommit: spec.CPUOvercommit, Labels: spec.Labels,
 	}, nil
 }
 

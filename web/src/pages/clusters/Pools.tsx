@@ -65,6 +65,7 @@ function PoolCard({ group }: { group: PoolGroup }) {
         [t.field.flavor, pool.flavor],
         [t.field.zone, pool.zone],
         [t.field.subnet, linkTo(subnets, pool.subnetId)],
+        [t.pool.hostLabels, pairsText(pool.hostLabels)],
         [t.pool.labels, labelsOf(pool)],
         [t.pool.taints, taintsOf(pool)],
         [t.settings.title, pairsText(pool.settings)],
@@ -139,6 +140,7 @@ function AddPool({ cluster }: { cluster: Cluster }) {
         flavor: values("flavor"),
         zoneId: values("zone"),
         subnetId: values("subnet"),
+        hostLabels: labelsFrom(values, "hosts"),
         labels: labelsFrom(values),
         taints: taintsFrom(values),
         ...sizeFrom(values),
@@ -163,6 +165,7 @@ function AddPool({ cluster }: { cluster: Cluster }) {
             options={[["", t.pool.sameSubnet], ...optionsOf(otherSubnets)]}
           />
         )}
+        <Input label={t.pool.hostLabels} name="hosts" hint={final(t.pool.hostLabelsHint)} />
         {hasLabels && <Input label={t.pool.labels} name="labels" hint={t.pool.labelsHint} />}
         {hasLabels && <Input label={t.pool.taints} name="taints" hint={t.pool.taintsHint} />}
       </div>

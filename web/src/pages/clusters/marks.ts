@@ -15,9 +15,9 @@ export const labelsOf = (pool: Pool) => pairsText(pool.labels);
 export const taintsOf = ({ taints = [] }: Pool) =>
   taints.map(({ key, value, effect }) => `${key}${value ? `=${value}` : ""}:${effect}`).join(", ");
 
-export const labelsFrom = (values: Values) =>
+export const labelsFrom = (values: Values, field = "labels") =>
   Object.fromEntries(
-    words(values("labels"))
+    words(values(field))
       .map((word) => cut(word, "="))
       .map(([key, value = ""]) => [key, value]),
   );

@@ -1,8 +1,7 @@
 // The form that adds a host: describe it, confirm its identity, choose its settings, and register it.
 import { useRef, useState } from "preact/hooks";
-import { answer, api, on, problemOf, theDeployment, type Problem, type Schema } from "../../api/client";
+import { answer, api, problemOf, type Problem, type Schema } from "../../api/client";
 import { deployments } from "../../api/store";
-import { completed } from "../../api/tasks";
 import { term } from "../../format";
 import { sortBy } from "../../lists";
 import { OvercommitInput } from "../../parts/fields";
@@ -15,6 +14,8 @@ import { Loading } from "../../ui/Page";
 import { useAsync } from "../../ui/useAsync";
 import { Findings, hasErrors } from "./Findings";
 import { ChoiceField, CredentialFields, ZoneInput, zoneNamed } from "./hostFields";
+import Machines from "./Machines";
+import { register } from "./register";
 
 type Spec = Schema["HostCreateSpec"];
 type Choice = Schema["HostChoice"];
@@ -24,12 +25,12 @@ type Answers = Pick<Spec, "fingerprint" | "metadata">;
 
 const text = t.addHost;
 
-export function HostForm({ onAdded }: { onAdded?: (id: string) => void }) {
+export default function HostForm({ onAdded = () => {} }: { onAdded?: (id: string) => void }) {
   const { value: info, problem } = useAsync(() => answer(api.GET("/v1/info")), []);
   const [chosen, setChosen] = useState<string>();
   if (!info) return problem ? <ProblemNotice problem={problem} /> : <Loading />;
 
-  const drivers = sortBy(info.drivers ?? [], (name) => Number(name !== "lxd"));
+  const drivers = sortBy(info.drivers ?? [], (name) => Number(name !== "lxd") + Number(name === "machine"));
   const driver = chosen ?? drivers[0] ?? "";
   return (
     <>
@@ -41,12 +42,16 @@ export function HostForm({ onAdded }: { onAdded?: (id: string) => void }) {
           onValue={setChosen}
         />
       )}
-      <DriverForm
-        key={driver}
-        driver={driver}
-        settings={info.driverSettings?.[driver] ?? []}
-        onAdded={onAdded}
-      />
+      {driver === "machine" ? (
+        <Machines onAdded={onAdded} />
+      ) : (
+        <DriverForm
+          key={driver}
+          driver={driver}
+          settings={info.driverSettings?.[driver] ?? []}
+          onAdded={onAdded}
+        />
+      )}
     </>
   );
 }
@@ -103,19 +108,6 @@ function withChoice(metadata: Spec["metadata"], all: Choice[], choice: Choice, v
     ([key]) => key !== choice.key && !dependent.includes(key),
   );
   return Object.fromEntries(value ? [...kept, [choice.key, value]] : kept);
-}
-
-/** register removes a host whose registration fails, so that the user can correct the form and try again. */
-async function register(body: Spec): Promise<string> {
-  const task = await answer(api.POST("/v1/deployments/{id}/hosts", { ...theDeployment, body }));
-  try {
-    await completed(task);
-  } catch (error) {
-    const { state } = await answer(api.GET("/v1/hosts/{id}", on(task.entity)));
-    if (state === "ERROR") await api.DELETE("/v1/hosts/{id}", on(task.entity));
-    throw error;
-  }
-  return task.entity.id;
 }
 
 interface Props {

@@ -1,6 +1,6 @@
 import { Plus, Server } from "lucide-preact";
 import type { Schema } from "../../api/client";
-import { hosts, tenants, vmsOn, type Host } from "../../api/store";
+import { hosts, machines, tenants, vmsOn, type Host } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
 import { bytes } from "../../format";
 import { commonFacts, hostColumn } from "../../parts/columns";
@@ -18,10 +18,12 @@ import { Actions, type Action } from "../../ui/Actions";
 import { MeterLegend } from "../../ui/Meter";
 import { Card, Facts, Page, Split } from "../../ui/Page";
 import { Table } from "../../ui/Table";
+import { pairsText } from "../clusters/marks";
 import { vmSection } from "../vms/VMs";
 import { drainActions, DrainBlockers, suspendAction } from "./actions";
 import { settingActions, upkeepActions } from "./changes";
 import { HostMap, HostMeters, zoneOf } from "./HostMap";
+import { Machines } from "./later";
 import { limitFacts } from "./limits";
 
 const addHostAction = (): Action => ({
@@ -43,6 +45,7 @@ export const hostSection: Section<Schema["Host"]> = section({
       summary={t.host.summary}
       actions={[{ ...addHostAction(), variant: "primary" }]}
     >
+      {machines.all.some(({ state }) => state === "PENDING") && <Machines />}
       {hosts.all.length > 0 ? (
         <HostMap />
       ) : (
@@ -64,9 +67,11 @@ function HostPage({ of: host }: { of: Host }) {
         <HostMeters of={[host]} />
       </Card>
       <Conditions of={host} />
+      {host.facts?.tenantIsRoot && <Machines host={host} />}
       <Facts
         facts={[
           [t.field.zone, zoneOf(host)],
+          [t.pool.labels, pairsText(host.labels)],
           [t.field.address, host.address],
           [t.host.hypervisor, host.facts?.hypervisor ?? host.driver],
           [

@@ -10,11 +10,12 @@ import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
 import { FormDialog, InfoDialog, openDialog } from "../../ui/Dialog";
-import { Checkbox, type Values } from "../../ui/Form";
+import { Checkbox, Input, type Values } from "../../ui/Form";
 import { Notice, ProblemNotice } from "../../ui/Notice";
 import { Loading } from "../../ui/Page";
 import { toast } from "../../ui/Toasts";
 import { useAsync } from "../../ui/useAsync";
+import { labelsFrom, pairsText } from "../clusters/marks";
 import { Findings } from "./Findings";
 import { CredentialFields, ZoneInput, zoneNamed } from "./hostFields";
 
@@ -35,14 +36,19 @@ export function upkeepActions(host: Host): Action[] {
 
 export function settingActions(host: Host): Action[] {
   const when = can("change", host);
-  const hasCredentials = host.driver !== "libvirt" || Boolean(host.presentedFingerprint);
+  const hasCredentials = !["libvirt", "machine"].includes(host.driver) || Boolean(host.presentedFingerprint);
   return [
     {
       label: t.host.credentials,
       when: when && hasCredentials,
       run: () => openDialog(<Credentials host={host} />),
     },
-    { label: t.overcommit.change, when, run: () => openDialog(<Overcommit host={host} />) },
+    {
+      label: t.overcommit.change,
+      when: when && !host.facts?.sizes,
+      run: () => openDialog(<Overcommit host={host} />),
+    },
+    { label: t.host.changeLabels, when, run: () => openDialog(<Labels host={host} />) },
     {
       label: t.host.setZone,
       when: when && !host.availabilityZone,
@@ -97,6 +103,20 @@ function Overcommit({ host }: { host: Host }) {
         initial={host.cpuOvercommit}
         inherited={deployments.all[0]?.effectiveCpuOvercommit}
         hint={t.overcommit.hostHint}
+      />
+    </FormDialog>
+  );
+}
+
+function Labels({ host }: { host: Host }) {
+  const send = (values: Values) => update(host, { labels: labelsFrom(values) });
+  return (
+    <FormDialog title={t.host.changeLabels} description={t.host.labelsHelp} verb={t.save} send={send}>
+      <Input
+        label={t.pool.labels}
+        name="labels"
+        hint={t.pool.labelsHint}
+        defaultValue={pairsText(host.labels)}
       />
     </FormDialog>
   );

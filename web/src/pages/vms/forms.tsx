@@ -6,7 +6,14 @@ import { flavors, images, vms, type VM } from "../../api/store";
 import { completed } from "../../api/tasks";
 import { inUnit } from "../../format";
 import { sortBy, sum } from "../../lists";
-import { flavorOptions, NameInput, NumberInput, optionsOf, projectOptions, subnetsFor } from "../../parts/fields";
+import {
+  flavorOptions,
+  NameInput,
+  NumberInput,
+  optionsOf,
+  projectOptions,
+  subnetsFor,
+} from "../../parts/fields";
 import { showCreated } from "../../parts/section";
 import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";

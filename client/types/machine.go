@@ -1,0 +1,79 @@
+// Code generated from internal/model by `make docs`. DO NOT EDIT.
+
+package types
+
+// MachineDriver is the driver of the hosts that are approved machines. Their address is the machine's name.
+const MachineDriver = "machine"
+
+// MachineState is the state of a machine.
+type MachineState string
+
+// States of a machine.
+const (
+	MachinePending  MachineState = "PENDING"
+	MachineApproved MachineState = "APPROVED"
+)
+
+// Machine is an operator's own computer that has joined. Once it is approved, it is also a host, which runs one node.
+type Machine struct {
+	Meta
+	// State and HostID are set only in answers.
+	// Values: PENDING, APPROVED.
+	State  MachineState `json:"state,omitempty"`
+	HostID string       `json:"hostId,omitempty"`
+	// SHA-256 of the machine's key. The machine prints it when it joins.
+	Fingerprint string           `json:"fingerprint"`
+	Inventory   MachineInventory `json:"inventory"`
+}
+
+// MachineInventory is what a machine reports about itself.
+type MachineInventory struct {
+	// Hash of /etc/machine-id.
+	MachineID string `json:"machineId"`
+	// Release of the machine's package.
+	Version      string `json:"version"`
+	System       string `json:"system"`
+	Kernel       string `json:"kernel"`
+	Architecture string `json:"architecture"`
+	// CPUs, memory, and the size of the file system for the node and its disks.
+	Resources  Capacity           `json:"resources"`
+	Interfaces []MachineInterface `json:"interfaces"`
+	Disks      []MachineDevice    `json:"disks,omitempty"`
+	GPUs       []MachineDevice    `json:"gpus,omitempty"`
+	// Container runtimes that are installed, and would collide with a node's.
+	Runtimes []string `json:"runtimes,omitempty"`
+}
+
+// MachineInterface is a network interface with an IPv4 address.
+type MachineInterface struct {
+	Name    string `json:"name"`
+	MAC     string `json:"mac"`
+	Address string `json:"address"`
+	Gateway string `json:"gateway,omitempty"`
+}
+
+// MachineDevice is a disk or a GPU.
+type MachineDevice struct {
+	// Name of a disk, or PCI address of a GPU.
+	Name  string `json:"name"`
+	Model string `json:"model,omitempty"`
+	// Bytes of a disk.
+	Size int64 `json:"size,omitempty"`
+}
+
+// JoinTokenSpec asks for a token with which machines join.
+type JoinTokenSpec struct {
+	// Number of machines that can use the token. Default: 1.
+	Machines int `json:"machines,omitempty"`
+	// Default: 3600.
+	ValidSeconds int `json:"validSeconds,omitempty"`
+}
+
+// JoinToken lets machines join. The server shows it once.
+type JoinToken struct {
+	Token string `json:"token"`
+	// What to run on each machine. It contains the token.
+	Command     string `json:"command"`
+	Machines    int    `json:"machines"`
+	ExpiresTime int64  `json:"expiresTime"`
+}

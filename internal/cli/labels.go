@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"maps"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+func addHostLabelFlag(f *pflag.FlagSet, labels *map[string]string) {
+	f.StringToStringVar(labels, "label", nil, "label by which pools select the host, as `KEY=VALUE`; may be repeated")
+}
+
+// labelFlags change the labels of a pool or a host.
+type labelFlags struct {
+	set     map[string]string
+	removed []string
+}
+
+func (l *labelFlags) add(f *pflag.FlagSet) {
+	f.StringToStringVar(&l.set, "label", nil, "label to add or change as `KEY=VALUE`; may be repeated")
+	f.StringSliceVar(&l.removed, "remove-label", nil, "`KEY` of a label to remove; may be repeated")
+}
+
+// apply returns all labels after the change, or nil if no flag is about them. The command shownBy prints them.
+func (l *labelFlags) apply(before map[string]string, owner, shownBy string) (map[string]string, error) {
+	if len(l.set)+len(l.removed) == 0 {
+		return nil, nil
+	}
+	labels := map[string]string{}
+	maps.Copy(labels, before)
+	for _, text := range l.removed {
+		key, _, _ := strings.Cut(text, "=")
+		if _, has := before[key]; !has {
+			return nil, usagef("%s has no label %q; %q shows its labels", owner, key, shownBy)
+		}
+		delete(labels, key)
+	}
+	maps.Copy(labels, l.set)
+	return labels, nil
+}
