@@ -108,7 +108,7 @@ func TestClusterMixesHosts(t *testing.T) {
 	_, err := w.s.Pools.ResizePool(ctx, id, "metal", model.PoolResizeOperation{Count: new(4)})
 	checkRefusal(t, err, "no available host has enough capacity")
 	_, err = w.s.Subnets.DeleteSubnet(ctx, w.cloudSubnet)
-	controltest.Refused(t, err, model.CodeContainerNotEmpty)
+	_ = controltest.Refused(t, err, model.CodeContainerNotEmpty)
 
 	w.Done(w.s.Pools.ResizePool(ctx, id, "metal", model.PoolResizeOperation{Count: new(2)}))
 	w.Done(w.changeVersion(id, w.NewImage(w.s, "newer", controltest.NewerVersion)))
@@ -202,7 +202,7 @@ func TestQuotaOfHostIsNotOvercommitted(t *testing.T) {
 		}
 	}
 	_, err := w.cloudVM("one-more")
-	controltest.Refused(t, err, model.CodeInsufficientCapacity)
+	_ = controltest.Refused(t, err, model.CodeInsufficientCapacity)
 	w.AuditHosts()
 }
 

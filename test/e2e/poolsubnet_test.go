@@ -38,7 +38,7 @@ func testPoolSubnet(t *testing.T, b *box) {
 	b.run(t, 5*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--add-on", "load-balancer")
 	b.run(t, 5*time.Minute, "cluster", "pool", "create", "demo", "far", "--subnet", "annex")
 	far := b.node(t, "demo", "demo-far-0").Networks[0].IPAddress
-	if listed := b.run(t, time.Minute, "cluster", "pool", "list", "demo"); !gateway.Contains(netip.MustParseAddr(far)) || !strings.Contains(listed, "annex") {
+	if listed := b.run(t, time.Minute, "cluster", "pool", "list", "demo", "-o", "table"); !gateway.Contains(netip.MustParseAddr(far)) || !strings.Contains(listed, "annex") {
 		t.Fatalf("got the address %s and the pools\n%s\nwant the pool in the subnet annex", far, listed)
 	}
 

@@ -49,10 +49,10 @@ var record = &model.Machine{Meta: model.Meta{ID: "id", Name: "rack-1"}, Fingerpr
 
 // call connects a machine to a connector until ctx ends.
 func call(ctx context.Context, t *testing.T, c *machine.Connector, handlers link.Handlers) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := new(net.ListenConfig).Listen(context.WithoutCancel(ctx), "tcp", "127.0.0.1:0")
 	check(t, err)
 	defer listener.Close()
-	near, err := net.Dial("tcp", listener.Addr().String())
+	near, err := new(net.Dialer).DialContext(context.WithoutCancel(ctx), "tcp", listener.Addr().String())
 	check(t, err)
 	far, err := listener.Accept()
 	check(t, err)
