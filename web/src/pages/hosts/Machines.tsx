@@ -54,7 +54,7 @@ function Join() {
     setCommand((await answer(api.POST("/v1/join-tokens", { body }))).command);
   });
   return (
-    <form class="stack" onSubmit={onSubmit}>
+    <form class="stack" onSubmit={(event) => void onSubmit(event)}>
       <p>{text.howToJoin}</p>
       <NumberInput label={text.machines} name="machines" min={1} initial={1} />
       <ProblemNotice problem={problem} />
