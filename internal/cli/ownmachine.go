@@ -94,7 +94,7 @@ The command contains a secret token, which the server shows only once.`,
 func machineApprove(s *session) *cobra.Command {
 	h := hostFlags{spec: types.HostCreateSpec{Driver: types.MachineDriver, UsageTags: []string{types.UsageCloud}}}
 	var tenant string
-	c := machines.objectCommand(s, "approve", "Make a machine a host", func(ctx context.Context, api *client.Client, args []string) error {
+	c := machines.objectCommand(s, "approve", "Register a machine that has joined as a host", func(ctx context.Context, api *client.Client, args []string) error {
 		m, err := machines.find(ctx, s, args[0])
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func machineDelete(s *session) *cobra.Command {
 }
 
 func hostRelease(s *session) *cobra.Command {
-	c := hosts.objectCommand(s, "release", "Let all tenants use a machine again", func(ctx context.Context, api *client.Client, args []string) error {
+	c := hosts.objectCommand(s, "release", "Enable a used machine for all tenants", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := hosts.resolve(ctx, s, args[0])
 		if err != nil {
 			return err

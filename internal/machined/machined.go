@@ -116,7 +116,7 @@ func (m *Machine) CheckUnused() error {
 		contents = "the node " + node + " and " + contents
 	}
 	return model.Errorf(model.CodeStateError, "this machine has %s", contents).
-		WithAction("let an operator move them with 'pleiad host enter-maintenance', or destroy them with --force")
+		WithAction("let an operator move them with 'pleiad host enter-maintenance HOST', or destroy them with --force")
 }
 
 // Leave stops the service, and deletes the key, the node and all disks. It reports whether the machine needs a reboot.

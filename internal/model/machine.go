@@ -5,7 +5,10 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 )
 
 // MachineDriver is the driver of the hosts that are approved machines. Their address is the machine's name.
@@ -84,7 +87,7 @@ func (m MachineInventory) Validate() error {
 	switch {
 	case len(m.Interfaces) == 0:
 		return Errorf(CodeInvalidEntity, "the machine has no network interface with an IPv4 address").WithAction("give it a fixed one")
-	case longest > MaxMachineItems || slices.ContainsFunc(texts, func(text string) bool { return !inventoryText.MatchString(text) }):
+	case longest > MaxMachineItems || slices.ContainsFunc(texts, unfitForInventory):
 		return Errorf(CodeInvalidEntity, "inventory: a list can have %d items, and a text 128 printable characters", MaxMachineItems)
 	case m.MachineID == "" || min(r.MilliCPU, r.Memory, r.Disk) <= 0 || max(r.MilliCPU, r.Memory, r.Disk) > 1<<52:
 		return Errorf(CodeInvalidEntity, "inventory: the machine id, the CPUs, the memory or the storage is missing or implausible")
@@ -92,7 +95,9 @@ func (m MachineInventory) Validate() error {
 	return nil
 }
 
-var inventoryText = regexp.MustCompile(`^[\pL\pN\pP\pS ]{0,128}$`)
+func unfitForInventory(text string) bool {
+	return utf8.RuneCountInString(text) > 128 || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
+}
 
 // SharesCard reports whether two inventories have a network card in common. A copy of a machine does not.
 func (m MachineInventory) SharesCard(other MachineInventory) bool {
@@ -127,7 +132,7 @@ type JoinToken struct {
 	ExpiresTime int64  `json:"expiresTime"`
 }
 
-var hostLabel = regexp.MustCompile(`^[A-Za-z0-9][\w./-]{0,62}=[\w.-]{0,63}$`)
+var hostLabel = regexp.MustCompile(`^[A-Za-z0-9][\w./-]*=[\w.-]*$`)
 
 // HostLabelTexts returns labels as KEY=VALUE, sorted by key.
 func HostLabelTexts(labels map[string]string) (texts []string) {
@@ -140,7 +145,7 @@ func HostLabelTexts(labels map[string]string) (texts []string) {
 // ValidateHostLabels checks the labels of a host, or those that a pool selects.
 func ValidateHostLabels(field string, labels map[string]string) error {
 	for _, text := range HostLabelTexts(labels) {
-		if !hostLabel.MatchString(text) {
+		if key, value, _ := strings.Cut(text, "="); max(len(key), len(value)) > 63 || !hostLabel.MatchString(text) {
 			return Errorf(CodeInvalidEntity, "%s: a key and a value can have up to 63 letters, digits, hyphens, dots and underscores (was %q)", field, Clip(text)).
 				WithAction("use a label such as gpu=a100")
 		}

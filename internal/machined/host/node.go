@@ -106,7 +106,7 @@ func (h *Host) takeFree(spec hypervisor.VMSpec) (*node, error) {
 	all, network := s.Inventory.Interfaces, spec.Networks[0].Network
 	at := slices.IndexFunc(all, func(i model.MachineInterface) bool { return i.Network() == network })
 	if at < 0 {
-		return nil, refuse("it has no address in the network %s", network).WithAction("check the machine's network, and run 'pleiad host provision' for it")
+		return nil, refuse("it has no address in the network %s", network).WithAction("check the machine's network, and run 'pleiad host provision HOST'")
 	}
 	n := &node{ID: spec.ID, Name: spec.Name, Owner: spec.Owner, Interface: all[at], Resources: s.Inventory.Resources, Disks: map[string]string{}}
 	for _, i := range all {
