@@ -112,7 +112,8 @@ func TestCallWithTerminal(t *testing.T) {
 	// A test in the background ignores SIGINT, and its programs would inherit that without a handler.
 	_, stop := signal.NotifyContext(t.Context(), os.Interrupt)
 	defer stop()
-	r := script("stty size; read line; stty size; sleep 1000")
+	// It waits without starting a program, which would miss a Ctrl-C that arrives during its start.
+	r := script("stty size; read line; size=$(stty size); echo $size; read line")
 	r.Terminal = &model.ConsoleSize{Cols: 100, Rows: 30}
 	conn, _ := calling(t)
 	input, screen := queued(), ""
