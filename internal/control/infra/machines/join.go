@@ -152,7 +152,7 @@ func (s *Service) checkArchitecture(architecture string) error {
 
 func errCopy(original *model.Machine) error {
 	return model.Errorf(model.CodeInvalidRegistered, "this machine is a copy of machine %s: it has the same identity, but other network cards", original.Name).
-		WithAction("on the copy, run 'pleiad-machine leave --force; rm /etc/machine-id; systemd-machine-id-setup', and join again")
+		WithAction("on the copy, run 'pleiad-machine leave --force; rm -f /etc/machine-id /var/lib/dbus/machine-id; systemd-machine-id-setup', and join again")
 }
 
 func errTaken(m *model.Machine, format string) error {
