@@ -141,6 +141,11 @@ func TestMachinesJoin(t *testing.T) {
 	r.admin.does("-n machine delete first", "")
 	r.admin.does("machine list", "Total: 0")
 	r.join(r.machine(11), token, "first")
+
+	file := saveFile(t, "host.yaml", []byte("kind: Host\nname: first\ndriver: machine\naddress: first\nlabels: {gpu: a100}\n"))
+	r.admin.does("-n apply -f "+file, "")
+	r.admin.does("machine show first", "APPROVED")
+	r.admin.does("host show first", "Labels: +gpu.a100")
 }
 
 func TestClustersOnMachines(t *testing.T) {
