@@ -41,7 +41,7 @@ func (h *Host) nodeFile() string { return filepath.Join(h.Dir, "node", "node.jso
 // node returns nil if the machine is free.
 func (h *Host) node() (*node, error) { return load[node](h.nodeFile()) }
 
-// installed returns the node with that id, unless it lacks its root file system or is being deleted.
+// installed returns the node with that id, or ErrNotFound if it is not unpacked yet or is being deleted.
 func (h *Host) installed(id string) (*node, error) {
 	n, err := h.node()
 	if err != nil {

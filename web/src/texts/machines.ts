@@ -25,7 +25,7 @@ export const machineTexts = {
   refuse: "Refuse",
   refuseHelp: "The machine's key stops working. Nothing on the machine changes.",
   machine: "Machine",
-  usedBy: "Reserved for",
+  usedBy: "Used by",
   release: "Release",
   releaseHelp:
     "Its last tenant was root on it, and may have changed it. Other tenants will run their nodes on it as it is.",

@@ -167,7 +167,7 @@ func shownIn[T any](kind string, id func(*T) string) effect[T] {
 	return func(b *Batch, e store.Event[T]) { b.add(kind, id(cmp.Or(e.New, e.Old))) }
 }
 
-// approval is the effect of a host on the machine that it is.
+// approval announces a machine when its host changes, because its state depends on that host.
 func approval(b *Batch, e store.Event[model.Host]) {
 	if h := cmp.Or(e.New, e.Old); h.Driver == model.MachineDriver && h.Facts.Identity != "" {
 		b.add("machine", h.Facts.Identity)

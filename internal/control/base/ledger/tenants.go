@@ -37,7 +37,7 @@ func Dedicate(tx *store.Tx, h *model.Host, tenantID string) error {
 	return HostUsages.Put(tx, u)
 }
 
-// usedBy returns the tenant that has been root on a host. The fleet may be stale.
+// usedBy returns the tenant that has been root on a host. It reads the store, because the fleet may be stale.
 func usedBy(r store.Reader, h placement.Host) (tenantID string, _ error) {
 	if !h.TenantIsRoot {
 		return "", nil

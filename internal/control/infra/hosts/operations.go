@@ -216,7 +216,7 @@ func (s *Service) DeleteHost(ctx context.Context, id string) (*model.Task, error
 	return task, nil
 }
 
-// forgetMachine revokes the key of the machine that a host is, if it is one. Otherwise another
+// forgetMachine deletes a host's machine, which revokes its key. If the machine stayed, a second
 // approval would hide that a tenant has been root there.
 func forgetMachine(tx *store.Tx, hostID string) error {
 	h, err := store.Hosts.Get(tx, hostID)
