@@ -324,13 +324,18 @@ e2e: images ## test real clusters in long and repeated cases
 	@hack/install run lxd test
 	$(E2E)
 
-kvm-short test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
+kvm-short test-devices test-kvm: export PLEIAD = $(CURDIR)/bin/pleiad
 kvm-short test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
 .PHONY: kvm-short
 kvm-short: machine-image ## boot the node image on libvirt until its agent registers
 	@hack/install run lxd test kvm
 	$(TEST) -count=1 -timeout 20m -v -run TestNodeRegisters ./test/kvm
+
+.PHONY: test-devices
+test-devices: build ## pass emulated PCI devices through libvirt, on a host that is an emulated VM
+	@hack/install run test kvm
+	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
 
 .PHONY: test-kvm
 test-kvm: machine-image ## test real VMs, and a cluster on libvirt

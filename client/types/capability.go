@@ -26,4 +26,6 @@ type MachineSize struct {
 	Resources Capacity `json:"resources"`
 	// Number of such machines, in use or free. Without it, only the host's capacity is a limit.
 	Count int `json:"count,omitempty"`
+	// PCI devices that such a machine has, by their PCI ID.
+	Devices Devices `json:"devices,omitempty"`
 }

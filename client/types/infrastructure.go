@@ -41,6 +41,8 @@ type Flavor struct {
 	CreatedTime int64           `json:"createdTime,omitempty"`
 	State       State           `json:"state"`
 	Cost        []QuotaLineItem `json:"cost"`
+	// PCI devices that each VM gets, by their PCI ID.
+	Devices Devices `json:"devices,omitempty"`
 	// Whether Pleiad created the flavor by itself. While nothing uses it, a new flavor with its name replaces it.
 	Automatic bool `json:"automatic,omitempty"`
 	// What is wrong with the object, and what to do about it.
@@ -210,6 +212,8 @@ type HostFacts struct {
 	CreatesNetworks bool `json:"createsNetworks,omitempty"`
 	// Whether tunnels extend such networks between this host and others.
 	Tunnels bool `json:"tunnels,omitempty"`
+	// PCI devices that the host passes through to VMs. Fixed sizes list their own.
+	Devices []HostDevice `json:"devices,omitempty"`
 	// The only sizes that VMs can have, the smallest first.
 	Sizes []MachineSize `json:"sizes,omitempty"`
 	// Whether the capacity is what a provider allows, rather than hardware.

@@ -40,6 +40,8 @@ type MachineInventory struct {
 	Interfaces []MachineInterface `json:"interfaces"`
 	Disks      []MachineDevice    `json:"disks,omitempty"`
 	GPUs       []MachineDevice    `json:"gpus,omitempty"`
+	// GPUs, network cards and other PCI devices that flavors can ask for, by their PCI ID.
+	Devices Devices `json:"devices,omitempty"`
 	// Container runtimes that are installed, and would collide with a node's.
 	Runtimes []string `json:"runtimes,omitempty"`
 }

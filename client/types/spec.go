@@ -43,6 +43,8 @@ type FlavorCreateSpec struct {
 	// Values: vm, ephemeral-disk, persistent-disk.
 	Kind string          `json:"kind"`
 	Cost []QuotaLineItem `json:"cost"`
+	// Numbers of PCI devices that each VM gets, by a PCI ID such as 10de:20b5.
+	Devices Devices `json:"devices,omitempty"`
 }
 
 // ZoneCreateSpec creates an availability zone.

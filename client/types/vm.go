@@ -43,6 +43,8 @@ type VM struct {
 	DataDisk NodeDataDisk `json:"dataDisk,omitzero"`
 	// Size of the machine, if the host has fixed sizes.
 	Size string `json:"size,omitempty"`
+	// PCI devices of the VM's flavor, by their PCI ID.
+	Devices Devices `json:"devices,omitempty"`
 	// Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it.
 	Spare bool `json:"spare,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.

@@ -2,11 +2,14 @@ package cli
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 var flavors = resource[types.Flavor, client.Flavors]{
@@ -17,7 +20,12 @@ var flavors = resource[types.Flavor, client.Flavors]{
 		{"ID", func(f types.Flavor) string { return f.ID }},
 		{"Name", func(f types.Flavor) string { return f.Name }},
 		{"Kind", func(f types.Flavor) string { return f.Kind }},
-		{"Cost", func(f types.Flavor) string { return quotaText(f.Cost) }},
+		{"Cost", func(f types.Flavor) string {
+			if len(f.Devices) > 0 {
+				return quotaText(f.Cost) + ", " + devicesText(f.Devices)
+			}
+			return quotaText(f.Cost)
+		}},
 	},
 	scripted: map[string]func(types.Flavor) string{
 		"Cost": func(v types.Flavor) string { return scriptedQuota(v.Cost) },
@@ -67,9 +75,11 @@ var (
 
 func flavorCreate(s *session) *cobra.Command {
 	var name, kind, cost string
+	var devices []string
 	c := &cobra.Command{
 		Use: "create", Short: "Create a flavor", Args: args(0, 0),
-		Example: "  pleiad flavor create --name small --kind vm --cost 'vm.cpu 1 COUNT, vm.memory 2 GB'",
+		Example: "  pleiad flavor create --name small --kind vm --cost 'vm.cpu 1 COUNT, vm.memory 2 GB'\n" +
+			"  pleiad flavor create --name gpu --kind vm --cost 'vm.cpu 8 COUNT, vm.memory 64 GB' --device 10de:20b5=2",
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
 			err := s.prompt.ask(
 				question{flag: "name", prompt: "Flavor name", value: &name},
@@ -82,7 +92,11 @@ func flavorCreate(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			task, err := api.Flavors.Create(ctx, types.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines})
+			counts, err := parseDevices(devices)
+			if err != nil {
+				return err
+			}
+			task, err := api.Flavors.Create(ctx, types.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines, Devices: counts})
 			if err != nil {
 				return err
 			}
@@ -92,6 +106,29 @@ func flavorCreate(s *session) *cobra.Command {
 	c.Flags().StringVarP(&name, "name", "n", "", "`NAME` of the flavor")
 	c.Flags().StringVarP(&kind, "kind", "k", "", "`KIND` of the flavor: vm, ephemeral-disk or persistent-disk")
 	c.Flags().StringVarP(&cost, "cost", "c", "", "`COST` as KEY VALUE UNIT, comma separated")
+	c.Flags().StringSliceVar(&devices, "device", nil, "PCI device for each VM, as `ID[=COUNT]`; may be repeated")
 	must(c.RegisterFlagCompletionFunc("kind", flavorKinds))
 	return c
 }
+
+// parseDevices reads items such as 10de:20b5=2. An ID without a number counts once.
+func parseDevices(items []string) (types.Devices, error) {
+	var all model.Devices
+	for _, item := range items {
+		text, number, counted := strings.Cut(item, "=")
+		id, err := input.PCIID(text)
+		if err != nil {
+			return nil, usagef("--device: %v; 'pleiad host show HOST' lists the IDs", err)
+		}
+		count := int64(1)
+		if counted {
+			if count, err = input.Count(number); err != nil || count < 1 || count > model.MaxDevices {
+				return nil, usagef("--device: the number of %s must be 1 to %d (was %q)", id, model.MaxDevices, model.Clip(number))
+			}
+		}
+		all = all.Add(model.Devices{id: int(count)})
+	}
+	return types.Devices(all), nil
+}
+
+func devicesText(d types.Devices) string { return model.Devices(d).String() }

@@ -37,6 +37,7 @@ var machines = resource[types.Machine, client.Machines]{
 	details: slices.Concat(machineColumns, []column[types.Machine]{
 		{"Disks", func(m types.Machine) string { return joined(m.Inventory.Disks, "\n", deviceText) }},
 		{"GPUs", func(m types.Machine) string { return joined(m.Inventory.GPUs, "\n", deviceText) }},
+		{"PCI devices", func(m types.Machine) string { return devicesText(m.Inventory.Devices) }},
 		{"System", func(m types.Machine) string { return m.Inventory.System }},
 		{"Kernel", func(m types.Machine) string { return m.Inventory.Kernel }},
 		{"Architecture", func(m types.Machine) string { return m.Inventory.Architecture }},

@@ -54,12 +54,15 @@ var vms = resource[types.VM, client.VMs]{
 		{"Error", func(v types.VM) string { return errorText(v.Error) }},
 		{"Conditions", func(v types.VM) string { return conditionsText(v.Conditions) }},
 	},
-	forPeople: []column[types.VM]{{"Machine size", func(v types.VM) string { return v.Size }}},
-	state:     func(v types.VM) string { return string(v.State) },
-	list:      client.VMs.List,
-	get:       client.VMs.Get,
-	remove:    client.VMs.Delete,
-	tasks:     client.VMs.Tasks,
+	forPeople: []column[types.VM]{
+		{"Machine size", func(v types.VM) string { return v.Size }},
+		{"PCI devices", func(v types.VM) string { return devicesText(v.Devices) }},
+	},
+	state:  func(v types.VM) string { return string(v.State) },
+	list:   client.VMs.List,
+	get:    client.VMs.Get,
+	remove: client.VMs.Delete,
+	tasks:  client.VMs.Tasks,
 }
 
 func init() { register(forTenants, vmCommand) }

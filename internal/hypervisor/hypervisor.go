@@ -155,7 +155,10 @@ type VMSpec struct {
 	// Resources limits CPU and memory, and has the size of the root disk, 0 for the image's own.
 	Resources model.Capacity
 	// Size names one of the host's fixed sizes, if it has any. Resources then has its CPUs and its memory.
-	Size      string
+	Size string
+	// Devices are among those of the host or of the size. The driver chooses the cards. If too few are
+	// free, CreateVM or StartVM returns InsufficientCapacity.
+	Devices   model.Devices
 	Datastore string
 	Networks  []model.VMNetwork
 	// UserData is a cloud-config document.

@@ -69,6 +69,8 @@ type Flavor struct {
 	Named
 	Type string  `json:"type,omitzero" file:"identifies" enum:"vm,ephemeral-disk,persistent-disk" doc:"What the flavor is for. Default: vm."`
 	Cost Amounts `json:"cost" file:"required,fixed" doc:"Quota that it takes by key, such as vm.cpu: 2."`
+
+	Devices model.Devices `json:"devices,omitzero" file:"fixed,clears" input:"count 1..16" doc:"Numbers of PCI devices that each VM gets, by a PCI ID such as 10de:20b5."`
 }
 
 // Key implements Document.
@@ -76,7 +78,10 @@ func (d *Flavor) Key() Key {
 	return Key{Kind: KindFlavor, In: cmp.Or(d.Type, model.FlavorVM), Name: d.Name}
 }
 
-func (d *Flavor) validate() error { return d.Cost.check("cost") }
+func (d *Flavor) validate() error {
+	_, err := d.Devices.Accepted()
+	return cmp.Or(d.Cost.check("cost"), err)
+}
 
 // Host describes a hypervisor.
 type Host struct {

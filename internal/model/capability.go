@@ -52,6 +52,7 @@ type MachineSize struct {
 	Name      string   `json:"name" example:"m5.large"`
 	Resources Capacity `json:"resources" doc:"CPUs, memory and root disk. Without a disk, the root disk is on a datastore."`
 	Count     int      `json:"count,omitempty" doc:"Number of such machines, in use or free. Without it, only the host's capacity is a limit."`
+	Devices   Devices  `json:"devices,omitempty" doc:"PCI devices that such a machine has, by their PCI ID."`
 }
 
 // Compare orders capacities by their CPUs, then by their memory, and then by their storage.

@@ -39,6 +39,7 @@ type Flavor struct {
 	CreatedTime int64           `json:"createdTime,omitempty"`
 	State       State           `json:"state"`
 	Cost        []QuotaLineItem `json:"cost"`
+	Devices     Devices         `json:"devices,omitempty" doc:"PCI devices that each VM gets, by their PCI ID."`
 	Automatic   bool            `json:"automatic,omitempty" doc:"Whether Pleiad created the flavor by itself. While nothing uses it, a new flavor with its name replaces it."`
 	Warnings    []string        `json:"warnings,omitempty" doc:"What is wrong with the object, and what to do about it."`
 }
@@ -210,6 +211,8 @@ type HostFacts struct {
 	CreatesNetworks bool     `json:"createsNetworks,omitempty" doc:"Whether Pleiad can create the network of a subnet on the host."`
 	Tunnels         bool     `json:"tunnels,omitempty" doc:"Whether tunnels extend such networks between this host and others."`
 
+	Devices []HostDevice `json:"devices,omitempty" doc:"PCI devices that the host passes through to VMs. Fixed sizes list their own."`
+
 	// Without these, a host makes VMs of any size on its own hardware, and has all capabilities.
 	Sizes            []MachineSize `json:"sizes,omitempty" doc:"The only sizes that VMs can have, the smallest first."`
 	CapacityIsQuota  bool          `json:"capacityIsQuota,omitempty" doc:"Whether the capacity is what a provider allows, rather than hardware."`
@@ -331,6 +334,8 @@ type HostUsage struct {
 	Nodes int `json:"nodes"`
 	// Sizes are the numbers of VMs of each MachineSize, by name.
 	Sizes map[string]int `json:"sizes,omitempty"`
+	// Devices are those of all VMs, running or not.
+	Devices Devices `json:"devices,omitempty"`
 	// Closed is set while no VMs may be placed on the host. The transaction that closes the
 	// host sets it.
 	Closed bool `json:"closed,omitempty"`

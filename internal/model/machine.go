@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/pleiad/pleiad/internal/input"
 )
 
 // MachineDriver is the driver of the hosts that are approved machines. Their address is the machine's name.
@@ -44,6 +46,7 @@ type MachineInventory struct {
 	Interfaces   []MachineInterface `json:"interfaces"`
 	Disks        []MachineDevice    `json:"disks,omitempty"`
 	GPUs         []MachineDevice    `json:"gpus,omitempty"`
+	Devices      Devices            `json:"devices,omitempty" doc:"GPUs, network cards and other PCI devices that flavors can ask for, by their PCI ID."`
 	Runtimes     []string           `json:"runtimes,omitempty" doc:"Container runtimes that are installed, and would collide with a node's."`
 }
 
@@ -83,7 +86,12 @@ func (m MachineInventory) Validate() error {
 		}
 		texts = append(texts, n.Name, n.MAC, n.Gateway)
 	}
-	r, longest := m.Resources, max(len(m.Interfaces), len(m.Disks), len(m.GPUs), len(m.Runtimes))
+	for id, count := range m.Devices {
+		if spelled, err := input.PCIID(id); err != nil || spelled != id || count < 1 || count > 1<<16 {
+			return Errorf(CodeInvalidEntity, "inventory: the PCI ID %q or its number is implausible", Clip(id))
+		}
+	}
+	r, longest := m.Resources, max(len(m.Interfaces), len(m.Disks), len(m.GPUs), len(m.Devices), len(m.Runtimes))
 	switch {
 	case len(m.Interfaces) == 0:
 		return Errorf(CodeInvalidEntity, "the machine has no network interface with an IPv4 address").WithAction("give it a fixed one")

@@ -19,7 +19,7 @@ func (v *VM) IsReadySpare() bool {
 // Likeness describes all that cannot change once a node has booted, except its host and addresses.
 // A spare can become a node with the same likeness.
 func (v *VM) Likeness() string {
-	text := fmt.Sprint(v.SourceImageID, " ", v.Workload, " ", cmp.Or(v.Requested, v.Reserved))
+	text := fmt.Sprint(v.SourceImageID, " ", v.Workload, " ", cmp.Or(v.Requested, v.Reserved), v.Devices)
 	for _, n := range v.Networks {
 		text += fmt.Sprint(" ", n.SubnetID, " ", n.Prefix, " ", n.Gateway, n.DNS, n.Filtered, n.MTU, n.DockerCIDR)
 	}

@@ -41,6 +41,8 @@ type FlavorCreateSpec struct {
 	Name string          `json:"name"`
 	Kind string          `json:"kind" enum:"vm,ephemeral-disk,persistent-disk"`
 	Cost []QuotaLineItem `json:"cost" minItems:"1" maxItems:"100"`
+
+	Devices Devices `json:"devices,omitempty" maxProperties:"16" doc:"Numbers of PCI devices that each VM gets, by a PCI ID such as 10de:20b5."`
 }
 
 // ZoneCreateSpec creates an availability zone.

@@ -49,6 +49,8 @@ type VM struct {
 	// Size is set on a host with fixed sizes. Reserved is then the machine's, and Requested what the VM's flavors ask for.
 	Size      string   `json:"size,omitempty" doc:"Size of the machine, if the host has fixed sizes."`
 	Requested Capacity `json:"requested,omitzero" client:"-"`
+	// Devices stay reserved while the VM is stopped.
+	Devices Devices `json:"devices,omitempty" doc:"PCI devices of the VM's flavor, by their PCI ID."`
 	// Spare is set while the VM is a spare node of the warm pool whose id is ProjectID.
 	Spare bool `json:"spare,omitempty" doc:"Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it."`
 	// WasSpare is set in a node that booted as a spare, with another name.

@@ -19,6 +19,7 @@ const sampleSize = 32
 type attempt struct {
 	fleet  *Fleet
 	tenant Tenant
+	scarce []string
 	random *rand.Rand // nil examines all hosts in order
 	// tight packs the nodes: it prefers the fullest host that fits, and ignores spreading.
 	tight   bool
@@ -32,14 +33,16 @@ type attempt struct {
 
 // change is what the nodes of an attempt use on a host.
 type change struct {
-	used   model.Capacity
-	stores []int64 // by index in Host.Datastores
-	vms    int
-	sizes  map[string]int
-	images []string
+	used    model.Capacity
+	stores  []int64 // by index in Host.Datastores
+	vms     int
+	sizes   map[string]int
+	devices model.Devices
+	images  []string
 	// spares counts those that the attempt ignores, and spareStores their bytes, like stores.
-	spares      int
-	spareStores []int64
+	spares       int
+	spareStores  []int64
+	spareDevices model.Devices
 }
 
 // group counts the nodes with the same spread label.
@@ -103,7 +106,7 @@ func alike(nodes []Node) bool {
 }
 
 func (f *Fleet) attempt(r Request, source rand.Source, tight, overSpares bool) ([]Placement, error) {
-	at := attempt{fleet: f, tenant: r.Tenant, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}, shared: map[string]int64{}}
+	at := attempt{fleet: f, tenant: r.Tenant, scarce: r.Scarce, tight: tight, changes: map[*entry]*change{}, groups: map[string]*group{}, shared: map[string]int64{}}
 	if source != nil {
 		at.random = rand.New(source)
 	}
@@ -130,7 +133,7 @@ func (f *Fleet) attempt(r Request, source rand.Source, tight, overSpares bool) (
 }
 
 // hardestFirst returns the indices of the nodes in the order to place them: first those
-// that require certain hosts, then the largest.
+// that require certain hosts or devices, then the largest.
 func hardestFirst(nodes []Node) []int {
 	order := make([]int, len(nodes))
 	for i := range order {
@@ -146,6 +149,7 @@ func hardestFirst(nodes []Node) []int {
 		a, b := &nodes[i], &nodes[j]
 		return cmp.Or(
 			cmp.Compare(free(a), free(b)),
+			-cmp.Compare(a.Devices.Total(), b.Devices.Total()),
 			-cmp.Compare(a.Resources.Memory, b.Resources.Memory),
 			-cmp.Compare(a.Resources.MilliCPU, b.Resources.MilliCPU),
 			-cmp.Compare(a.Resources.Disk, b.Resources.Disk))
@@ -177,7 +181,7 @@ func (at *attempt) place(n *Node) (Placement, error) {
 		return Placement{}, at.refuse(n, at.fleet.all())
 	}
 	e := best.host
-	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, CopyImage: !at.hasImage(e, n.Image.ID)}
+	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, Devices: n.Devices, CopyImage: !at.hasImage(e, n.Image.ID)}
 	if best.size != nil {
 		p.Size = *best.size
 	}
@@ -192,7 +196,7 @@ func (at *attempt) place(n *Node) (Placement, error) {
 	c.used = c.used.Add(needed)
 	if isVM(needed) {
 		c.vms++
-		c.sizes = CountSize(c.sizes, p.Size.Name, 1)
+		c.sizes, c.devices = CountSize(c.sizes, p.Size.Name, 1), c.devices.Add(n.Devices)
 	}
 	if best.store >= 0 {
 		p.Datastore = e.Datastores[best.store].Name
@@ -230,12 +234,12 @@ type candidate struct {
 	score     float64
 	// size is nil unless the host has fixed sizes. excess is what that machine has beyond the node's needs.
 	size       *model.MachineSize
-	excess     model.Capacity
+	excess     waste
 	mustSpread bool
 }
 
 func (c candidate) better(than candidate) bool {
-	bySize := c.excess.Compare(than.excess)
+	bySize := c.excess.compare(than.excess)
 	switch {
 	case than.host == nil:
 		return true
@@ -337,7 +341,7 @@ func (at *attempt) sample(n *Node, g *group, zones []*zone) (c candidate, good b
 			i -= len(z.hosts)
 		}
 	}
-	return best, best.host != nil && best.onHost == 0 && best.excess == model.Capacity{}
+	return best, best.host != nil && best.onHost == 0 && best.excess == waste{}
 }
 
 // all returns all hosts, ordered by zone.

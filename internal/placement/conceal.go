@@ -25,6 +25,10 @@ func Conceal(err error) error {
 		return model.Errorf(e.Code, "%s needs %s, which no suitable host supports", node, c.Title()).
 			With("node", node).With("capability", string(c)).WithAction("%s", e.Action)
 	}
+	if devices := e.Data["devices"]; devices != "" {
+		return model.Errorf(e.Code, "no available host has the PCI devices for %s (%s)", node, devices).
+			With("node", node).With("devices", devices).WithAction("%s", e.Action)
+	}
 	if e.Code == model.CodeUnfulfillableAffinities || e.Code == model.CodeNoSuchResource {
 		return model.Errorf(e.Code, "no host meets the requirements of %s", node).With("node", node).WithAction("%s", e.Action)
 	}

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -24,7 +25,8 @@ func (n *Node) needs(c model.Capability) bool {
 // suits reports whether a machine is large enough for a node.
 func suits(size model.MachineSize, n *Node) bool {
 	has, wanted := size.Resources, n.Resources
-	return has.MilliCPU >= wanted.MilliCPU && has.Memory >= wanted.Memory && (has.Disk == 0 || has.Disk >= wanted.Disk-n.OtherDisks)
+	hasDisk := has.Disk == 0 || has.Disk >= wanted.Disk-n.OtherDisks
+	return has.MilliCPU >= wanted.MilliCPU && has.Memory >= wanted.Memory && hasDisk && size.Devices.Covers(n.Devices)
 }
 
 // reservedOn returns what a host reserves for a node on a machine of a size.
@@ -39,10 +41,10 @@ func (n *Node) reservedOn(size model.MachineSize) model.Capacity {
 	return reserved
 }
 
-// fitsSize is like hasRoom for the smallest machine that suits the node, is free, and fits into the
+// fitsSize is like hasRoom for the least wasteful machine that suits the node, is free, and fits into the
 // host's capacity. If there is none, the reason is that of the smallest one that is free.
 func (at *attempt) fitsSize(n *Node, e *entry) (reason, candidate) {
-	why := noSize
+	why, best := noSize, candidate{}
 	for i, size := range e.Sizes {
 		if !suits(size, n) {
 			continue
@@ -55,15 +57,32 @@ func (at *attempt) fitsSize(n *Node, e *entry) (reason, candidate) {
 		sized.Resources = n.reservedOn(size)
 		shortage, c := at.hasRoom(&sized, e)
 		if shortage == fits {
-			c.size, c.excess = &e.Sizes[i], sized.Resources.Sub(n.Resources)
-			c.excess.Disk = 0
-			return fits, c
-		}
-		if why <= lackMachine {
+			c.size, c.excess = &e.Sizes[i], waste{at.unasked(n, size.Devices), sized.Resources.Sub(n.Resources)}
+			c.excess.resources.Disk = 0
+			if best.host == nil || c.excess.compare(best.excess) < 0 {
+				best = c
+			}
+			if c.excess.devices == 0 { // the other sizes are larger
+				break
+			}
+		} else if why <= lackMachine {
 			why = shortage
 		}
 	}
-	return why, candidate{}
+	if best.host != nil {
+		return fits, best
+	}
+	return why, best
+}
+
+// waste is what a machine has beyond the needs of a node.
+type waste struct {
+	devices   int // scarce ones only
+	resources model.Capacity
+}
+
+func (w waste) compare(o waste) int {
+	return cmp.Or(cmp.Compare(w.devices, o.devices), w.resources.Compare(o.resources))
 }
 
 func (at *attempt) sizeUsed(e *entry, name string) int {
@@ -91,7 +110,7 @@ func CountSize(counts map[string]int, name string, more int) map[string]int {
 
 // Assign records in a new VM where it runs, and what it reserves there. requested is the node's Resources.
 func (p Placement) Assign(v *model.VM, requested model.Capacity) {
-	v.HostID, v.Datastore, v.Reserved = p.HostID, p.Datastore, p.Resources
+	v.HostID, v.Datastore, v.Reserved, v.Devices = p.HostID, p.Datastore, p.Resources, p.Devices
 	if p.Size.Name != "" {
 		v.Size, v.Requested = p.Size.Name, requested
 	}

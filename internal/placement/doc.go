@@ -1,14 +1,15 @@
 // Package placement chooses a host and a datastore for each VM.
 //
 // Filters exclude hosts by state, requested hosts, zones and tags, datastore, network, image,
-// capabilities, capacity and kernel limits. Of the remaining hosts, the package prefers those with the fewest
+// capabilities, devices, capacity and kernel limits. Of the remaining hosts, the package prefers those with the fewest
 // nodes of the same spread label on one machine, then in the zone, then on the host. Among those it
 // takes the host with the highest score: the smallest free share of memory, CPU and storage after
 // placing the VM, minus a penalty if the image must be copied first.
 //
 // On a host with fixed sizes, a VM takes the smallest free machine that is large enough. Between
 // hosts, the smaller machine comes before all other preferences, except for nodes that must be spread.
-// A host without fixed sizes always has the exact size.
+// A host without fixed sizes always has the exact size. Devices that other requests may need count
+// more than size, and lower the score of a host without fixed sizes.
 //
 // Memory and storage are never overcommitted. CPU is overcommitted by Policy.CPUOvercommit,
 // but no VM gets more CPUs than its host has.

@@ -21,7 +21,9 @@ const (
 	noNetwork
 	otherImage
 	unsupported
+	noDevice
 	noSize
+	lackDevice
 	lackMachine
 	lackMemory
 	lackCPU
@@ -56,6 +58,10 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 		return otherImage, candidate{}
 	case e.missingCapability(n) != "":
 		return unsupported, candidate{}
+	case !e.offers(n):
+		return noDevice, candidate{}
+	case len(n.Devices) > 0 && len(e.Sizes) == 0 && !at.freeDevices(e).Covers(n.Devices):
+		return lackDevice, candidate{}
 	}
 
 	var why reason
@@ -82,6 +88,9 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	}
 	if e.reservedFor(at.tenant) {
 		c.score++
+	}
+	if len(e.Devices) > 0 && len(n.Devices) == 0 && at.unasked(n, at.freeDevices(e)) > 0 {
+		c.score-- // a free device is useless on a host without memory
 	}
 	c.onMachine, c.onHost, c.inZone, c.mustSpread = onMachine, onHost, g.in(e.zone), n.MustSpread
 	return fits, c

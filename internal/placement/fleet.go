@@ -132,7 +132,7 @@ func (f *Fleet) Host(id string) (Host, bool) {
 // or InsufficientCapacity if several of these apply; UnfullfillableAffinities if no host
 // matches the requested hosts, zones, tags and separation; Unsupported if no host has a
 // capability that a node needs; or NoSuchResource if no host has the network, can run the image or
-// has a size that is large enough, or there are no hosts.
+// has the devices or a size that is large enough, or there are no hosts.
 func (f *Fleet) Choose(r Request, source rand.Source) ([]Placement, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -164,7 +164,7 @@ func (f *Fleet) Reserve(p Placement) error {
 	if e == nil {
 		return model.Errorf(model.CodeHostNotFound, "host %s is not in the fleet", p.HostID).With("id", p.HostID)
 	}
-	n := Node{Name: p.Node, Resources: p.Resources, Datastore: p.Datastore}
+	n := Node{Name: p.Node, Resources: p.Resources, Devices: p.Devices, Datastore: p.Datastore}
 	at := attempt{fleet: f, tenant: Tenant{ID: p.TenantID}}
 	if why, _ := at.fits(&n, e, nil); why != fits {
 		return at.refuse(&n, []*entry{e})
@@ -194,6 +194,11 @@ func (f *Fleet) take(e *entry, p Placement, sign int64) {
 		e.Occupant = e.OccupantWith(p.TenantID)
 		e.VMs = max(0, e.VMs+int(sign))
 		e.SizesUsed = CountSize(e.SizesUsed, p.Size.Name, max(int(sign), -e.SizesUsed[p.Size.Name]))
+		if sign > 0 {
+			e.DevicesUsed = e.DevicesUsed.Add(p.Devices)
+		} else {
+			e.DevicesUsed = e.DevicesUsed.Sub(p.Devices)
+		}
 	}
 	for i := range e.Datastores {
 		if s := &e.Datastores[i]; s.Name == p.Datastore {

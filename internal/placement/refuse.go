@@ -100,6 +100,8 @@ func phrases(n *Node, t *tally) [reasons]phrase {
 		noNetwork:   {has, "no network " + networkText(n.Networks)},
 		otherImage:  {does, "not support the image (" + n.Image.String() + ")"},
 		unsupported: {does, "not support " + capabilityText(t.capabilities)},
+		noDevice:    {does, "not offer the PCI devices"},
+		lackDevice:  {has, "too few free PCI devices"},
 		noSize:      {has, "no size that is large enough (the largest has " + size(t.largest) + ")"},
 		lackMachine: {has, "no free machine that is large enough"},
 		lackQuota:   {has, "exhausted the provider's quota of " + strings.Join(t.quotas, " or ")},
@@ -117,6 +119,7 @@ var names = [reasons]string{
 	noNetwork: "noNetwork", otherImage: "otherImage", lackMemory: "lackMemory", lackCPU: "lackCpu",
 	lackStorage: "lackStorage", lackLimit: "lackLimit", notApart: "notApart", unavailable: "unavailable",
 	unsupported: "unsupported", noSize: "noSize", lackMachine: "lackMachine", lackQuota: "lackQuota",
+	noDevice: "noDevice", lackDevice: "lackDevice",
 }
 
 func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
@@ -124,10 +127,13 @@ func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	if t.overbooked {
 		action += "; or raise the CPU overcommitment with 'pleiad deployment update --cpu-overcommit N', or with 'pleiad host update HOST' for one host"
 	}
-	err := model.Errorf(code, "there is no host for node %s (%s)", n.Name, size(n.Resources)).WithAction("%s", action)
+	err := model.Errorf(code, "there is no host for node %s (%s)", n.Name, n.summary()).WithAction("%s", action)
 	err.With("node", n.Name).With("hosts", strconv.Itoa(hosts))
 	if code == model.CodeUnsupported {
 		err.With("capability", string(t.capabilities[0]))
+	}
+	if action == freeDevices || action == offerDevices {
+		err.With("devices", n.Devices.String())
 	}
 	if hosts == 0 {
 		return err
@@ -156,9 +162,15 @@ func (at *attempt) errorOf(n *Node, t *tally, hosts int) *model.Error {
 	if hosts > 1 {
 		who = fmt.Sprintf("none of %d hosts can", hosts)
 	}
-	err.Message = fmt.Sprintf("%s take node %s (%s)%s: %s", who, n.Name, size(n.Resources), others, strings.Join(parts, ", "))
+	err.Message = fmt.Sprintf("%s take node %s (%s)%s: %s", who, n.Name, n.summary(), others, strings.Join(parts, ", "))
 	return err
 }
+
+// The next actions if devices are the cause.
+const (
+	freeDevices  = "delete VMs or nodes that have such devices, even stopped ones, or add a host with them"
+	offerDevices = "use another flavor, or ask an operator to offer the devices on a host; see /manual/hosts/devices on the server"
+)
 
 // verdict returns the code and the next action. They refer to the hosts that passed the
 // most filters, because these are the closest to taking the node.
@@ -188,8 +200,12 @@ func verdict(t *tally) (model.Code, string) {
 		return shortages[found[0]].code, shortages[found[0]].action
 	case len(found) > 1:
 		return model.CodeInsufficientCapacity, "add hosts, free capacity, or use a smaller flavor"
+	case t.count[lackDevice] > 0:
+		return model.CodeInsufficientCapacity, freeDevices
 	case t.count[noSize] > 0:
 		return model.CodeNoSuchResource, "use a smaller flavor, or a smaller root disk"
+	case t.count[noDevice] > 0:
+		return model.CodeNoSuchResource, offerDevices
 	case t.count[unsupported] > 0:
 		return model.CodeUnsupported, t.capabilities[0].Instead()
 	case t.count[noNetwork] > 0:
@@ -214,6 +230,14 @@ func capabilityText(missing []model.Capability) string {
 		titles[i] = c.Title()
 	}
 	return strings.Join(titles, " or ")
+}
+
+// summary describes what a node asks for.
+func (n *Node) summary() string {
+	if len(n.Devices) > 0 {
+		return size(n.Resources) + ", " + n.Devices.String()
+	}
+	return size(n.Resources)
 }
 
 func size(c model.Capacity) string {

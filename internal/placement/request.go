@@ -15,6 +15,8 @@ type Request struct {
 	Peers []Peer
 	// Spares are all spare VMs on the hosts.
 	Spares []Spare
+	// Scarce has the IDs of the devices that other requests may ask for.
+	Scarce []string
 	// Yields is set if the nodes are spares themselves, to which no other spare gives way.
 	Yields bool
 }
@@ -26,6 +28,7 @@ type Node struct {
 	Resources model.Capacity
 	// OtherDisks is the part of a VM's Resources.Disk that is not its root disk.
 	OtherDisks int64
+	Devices    model.Devices
 	// Needs are the capabilities that the host must have, apart from those for the node's disks and networks.
 	Needs []model.Capability
 	// Networks has an entry for each interface: alternative networks, of which the host
@@ -95,6 +98,7 @@ type Placement struct {
 	// of the machine Size, and leave out a root disk that is part of that machine.
 	Resources model.Capacity
 	Size      model.MachineSize
+	Devices   model.Devices
 	// CopyImage reports whether the image must be copied to the host first.
 	CopyImage bool
 	// SpareID is the spare that becomes the node, if any. It already has most of Resources.
@@ -133,6 +137,9 @@ type Host struct {
 	// SizesUsed has the number of VMs of each, by name.
 	Sizes     []model.MachineSize
 	SizesUsed map[string]int
+	// Devices are those that the host passes through, and DevicesUsed those that VMs have.
+	Devices     []model.HostDevice
+	DevicesUsed model.Devices
 	// Quota is set if Capacity and MaxVMs are what a provider allows.
 	Quota bool
 	// Unsupported is what the host cannot do.

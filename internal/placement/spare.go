@@ -14,7 +14,8 @@ type Spare struct {
 	Datastore string
 	Resources model.Capacity
 	// Size is the name of its machine's size, if the host has fixed sizes.
-	Size string
+	Size    string
+	Devices model.Devices
 	// Likeness is that of the nodes that the spare can become. It is empty until the spare is ready.
 	Likeness string
 }
@@ -53,7 +54,7 @@ func (at *attempt) fitsSpare(n *Node, g *group, s *Spare) candidate {
 	}
 	others, rest := e.Host, *n
 	others.VMs--
-	rest.Resources, rest.Datastore = s.remainder(n), s.Datastore
+	rest.Resources, rest.Datastore, rest.Devices = s.remainder(n), s.Datastore, nil
 	if why, c := at.fits(&rest, e, g); why == fits && others.Admits(at.tenant, true) {
 		return c
 	}
@@ -75,7 +76,7 @@ func (at *attempt) ignoreSpares(spares []Spare) {
 		c := at.changeOf(e)
 		c.used = c.used.Sub(s.Resources)
 		c.vms--
-		c.sizes = CountSize(c.sizes, s.Size, -1)
+		c.sizes, c.spareDevices = CountSize(c.sizes, s.Size, -1), c.spareDevices.Add(s.Devices)
 		c.spares++
 		if i := slices.IndexFunc(e.Datastores, func(d Datastore) bool { return d.Name == s.Datastore }); i >= 0 {
 			c.spareStores[i] += s.Resources.Disk

@@ -25,6 +25,7 @@ func (c Charges) Accept(field string, lines, stored, ticket []model.QuotaLineIte
 	accepted := slices.Clone(lines)
 	for i, l := range lines {
 		l = inStoredUnit(l)
+		l.Key = withDeviceKey(l.Key)
 		required := func(t model.QuotaLineItem) bool { return t.Key == l.Key && isBytes(t.Unit) == isBytes(l.Unit) }
 		if accepted[i] = l; slices.Contains(stored, l) || slices.ContainsFunc(ticket, required) {
 			continue

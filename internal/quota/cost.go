@@ -1,6 +1,8 @@
 package quota
 
 import (
+	"maps"
+
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -45,10 +47,25 @@ func ValidateFlavor(kind string, cost []model.QuotaLineItem) error {
 }
 
 // VMCost returns the cost of a VM: the flavor's cost plus 1 COUNT for each of "vm",
-// "vm.count" and "vm.flavor.NAME". Many of Photon's flavors already include these keys;
-// then the flavor's value counts.
-func VMCost(flavorName string, cost []model.QuotaLineItem) (Set, error) {
-	return costOf(model.FlavorVM, flavorName, cost)
+// "vm.count" and "vm.flavor.NAME", and its devices. Many of Photon's flavors already include
+// these keys; then the flavor's value counts.
+func VMCost(f *model.Flavor) (Set, error) {
+	own, err := costOf(model.FlavorVM, f.Name, f.Cost)
+	if err != nil {
+		return nil, err
+	}
+	s := deviceCost(f.Devices)
+	maps.Copy(s, own)
+	return s, nil
+}
+
+// deviceCost counts each device twice: as KeyDevices, and under a key for its model.
+func deviceCost(devices model.Devices) Set {
+	s := Set{}
+	for id, count := range devices {
+		s[KeyDevices], s[deviceKey(id)] = Count(int64(devices.Total())), Count(int64(count))
+	}
+	return s
 }
 
 // DiskCost returns the cost of a disk: the flavor's cost, 1 COUNT for each of KIND,

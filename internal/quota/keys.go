@@ -12,6 +12,22 @@ import (
 // KeyFloatingIP counts the floating addresses of add-ons.
 const KeyFloatingIP = "floating-ip"
 
+// KeyDevices counts PCI devices of all models.
+const KeyDevices = "vm.device"
+
+// deviceKey returns the key for one model, such as vm.device.10de-20b5. Keys have no colons.
+func deviceKey(pciID string) string { return KeyDevices + "." + strings.ReplaceAll(pciID, ":", "-") }
+
+// withDeviceKey corrects the spelling of a PCI ID in a key, and leaves other keys alone.
+func withDeviceKey(key string) string {
+	if text, found := strings.CutPrefix(key, KeyDevices+"."); found && strings.Contains(text, ":") {
+		if id, err := input.PCIID(text); err == nil {
+			return deviceKey(id)
+		}
+	}
+	return key
+}
+
 var flavorKinds = []string{model.FlavorVM, model.FlavorEphemeralDisk, model.FlavorPersistentDisk}
 
 // builtIn has a typical unit for each key that has a meaning without any flavor.
@@ -82,6 +98,9 @@ func ChargesOf(flavors []*model.Flavor) Charges {
 	c := Charges{}
 	for _, f := range flavors {
 		c[f.Kind+flavorInfix+f.Name] = model.UnitCount
+		for key := range deviceCost(f.Devices) {
+			c[key] = model.UnitCount
+		}
 		for _, l := range f.Cost {
 			if unit, seen := c[l.Key]; !seen {
 				c[l.Key] = l.Unit

@@ -369,12 +369,12 @@ func TestValidateFlavor(t *testing.T) {
 }
 
 func TestCosts(t *testing.T) {
-	vm, err := VMCost("small", lines(t, "vm.cpu 0.5 COUNT, vm.memory 2.5 GB"))
+	vm, err := VMCost(&model.Flavor{Name: "small", Cost: lines(t, "vm.cpu 0.5 COUNT, vm.memory 2.5 GB")})
 	if err != nil || vm.String() != "vm 1 COUNT, vm.count 1 COUNT, vm.cpu 0.5 COUNT, vm.flavor.small 1 COUNT, vm.memory 2.5 GB" {
 		t.Errorf("%v, %v", vm, err)
 	}
 	// Photon's flavors include these keys. They must not be charged twice.
-	own, err := VMCost("small", lines(t, "vm 2 COUNT, vm.flavor.small 1 COUNT, vm.cpu 1 COUNT, vm.memory 1 GB"))
+	own, err := VMCost(&model.Flavor{Name: "small", Cost: lines(t, "vm 2 COUNT, vm.flavor.small 1 COUNT, vm.cpu 1 COUNT, vm.memory 1 GB")})
 	if err != nil || own.String() != "vm 2 COUNT, vm.count 1 COUNT, vm.cpu 1 COUNT, vm.flavor.small 1 COUNT, vm.memory 1 GB" {
 		t.Errorf("%v, %v", own, err)
 	}

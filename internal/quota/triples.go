@@ -11,7 +11,7 @@ import (
 var (
 	// A key starts with a letter, so a comma between digits does not separate two lines.
 	commaInNumber = regexp.MustCompile(`\d+(,\d+)+`)
-	triplePattern = regexp.MustCompile(`^([^\s\pZ=:]+)[\s\pZ=:]+([-+]?[\d.]+(?:[eE][-+]?\d+)?)[\s\pZ]*(\pL*)$`)
+	triplePattern = regexp.MustCompile(`^(vm\.device\.[[:xdigit:]]{4}:[[:xdigit:]]{4}|[^\s\pZ=:]+)[\s\pZ=:]+([-+]?[\d.]+(?:[eE][-+]?\d+)?)[\s\pZ]*(\pL*)$`)
 )
 
 // ParseTriples parses Photon's notation of the CLI: "vm.memory 4 GB, vm.cpu 2 COUNT". It reads sizes
@@ -33,13 +33,16 @@ func ParseTriples(field, text string) ([]model.QuotaLineItem, error) {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s[%d] must be a key, a value and a unit (was %q)", field, i, model.Clip(item)).
 				WithAction(`write it like "vm.memory 4 GB, vm.cpu 2 COUNT"`)
 		}
-		key, unit := words[1], model.Unit(words[3])
+		key, unit := withDeviceKey(words[1]), model.Unit(words[3])
 		value, err := input.Number(words[2])
 		if err != nil {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s: %v", lineName(field, i, key), err)
 		}
 		if unit == "" {
-			if _, unit, _ = builtInKey(key); unit != model.UnitCount {
+			if _, unit, _ = builtInKey(key); key == KeyDevices || strings.HasPrefix(key, KeyDevices+".") {
+				unit = model.UnitCount
+			}
+			if unit != model.UnitCount {
 				return nil, model.Errorf(model.CodeInvalidEntity, "%s has no unit; add GB or MB for a size, or COUNT", lineName(field, i, key))
 			}
 		}

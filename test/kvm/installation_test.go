@@ -36,8 +36,13 @@ func env(t *testing.T, name string) string {
 // install starts a server and a host, which the caller must register.
 func install(t *testing.T, number int) *installation {
 	t.Helper()
-	in := &installation{dir: t.TempDir(), host: libvirttest.StartHost(t, number)}
-	listen := in.host.Address + ":16543"
+	host := libvirttest.StartHost(t, number)
+	return installFor(t, host, host.Address+":16543")
+}
+
+func installFor(t *testing.T, host *libvirttest.Host, listen string) *installation {
+	t.Helper()
+	in := &installation{dir: t.TempDir(), host: host}
 	server, err := process.Start(filepath.Join(in.dir, "server.log"), []string{"PLEIAD_SERVER_CONFIG=" + os.DevNull}, env(t, "PLEIAD"), "server",
 		"--data-dir", filepath.Join(in.dir, "server"), "--listen", listen, "--advertise", in.host.Address,
 		"--ready-file", filepath.Join(in.dir, "ready"))

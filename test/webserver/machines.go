@@ -23,6 +23,7 @@ func runMachines(ctx context.Context, g *errgroup.Group, w *world, dir, url stri
 		name, system := fmt.Sprint("gpu-", i+1), machinetest.New(11+i)
 		system.Change(func(m *model.MachineInventory) {
 			m.GPUs = []model.MachineDevice{{Name: "0000:3b:00.0", Model: "NVIDIA 10de:20b5"}}
+			m.Devices = model.Devices{"10de:20b5": 1}
 		})
 		m := machined.New(filepath.Join(dir, name), system)
 		if _, err := m.Join(ctx, url, token.Token, name); err != nil {

@@ -210,6 +210,7 @@ export const t = {
       "vm.cpu": "CPUs",
       "vm.memory": "Memory",
       vm: "VMs",
+      "vm.device": "PCI devices",
       "ephemeral-disk.capacity": "Boot disks",
       "persistent-disk.capacity": "Persistent disks",
       "floating-ip": "Floating addresses",

@@ -200,7 +200,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			for _, v := range holders {
 				if v.HostID == h.ID && !v.GaveWay {
 					sum.Used, sum.Nodes = sum.Used.Add(v.Reserved), sum.Nodes+1
-					sum.Sizes = placement.CountSize(sum.Sizes, v.Size, 1)
+					sum.Sizes, sum.Devices = placement.CountSize(sum.Sizes, v.Size, 1), sum.Devices.Add(v.Devices)
 					if p, err := store.Projects.Get(tx, v.ProjectID); err == nil && p.Occupant() != sum.Occupant {
 						sum.Occupant = ""
 					}

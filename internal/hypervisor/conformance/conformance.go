@@ -111,6 +111,7 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"deleting a VM during its creation leaves no VM or a complete one", deleteWhileCreating},
 		{"a cluster node boots", node},
 		{"a VM has one of the fixed sizes", fixedSizes},
+		{"a PCI device serves one VM at a time", devices},
 		{"assigned addresses stay until the VM is deleted", assignedAddresses},
 		{"lists have the VMs of all installations and no others", lists},
 		{"a VM has its user data, address and console", inside},

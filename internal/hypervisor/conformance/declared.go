@@ -173,3 +173,38 @@ func assignedAddresses(s *suite) {
 		s.Error("the deleted VM is still listed")
 	}
 }
+
+func devices(s *suite) {
+	if len(s.declared.Devices) == 0 {
+		s.Skip("the host passes no devices through")
+	}
+	offered := s.declared.Devices[0]
+	start := func() (string, error) {
+		spec := s.spec("device")
+		spec.Devices = model.Devices{offered.ID: 1}
+		s.cleanUp(spec.ID)
+		if _, err := s.createOn(s.ctx, s.Driver, spec); err != nil {
+			return "", err
+		}
+		return spec.ID, s.Driver.StartVM(s.ctx, spec.ID)
+	}
+	s.ensureImage()
+	var last string
+	for range offered.Count {
+		var err error
+		last, err = start()
+		s.ok(err, "start a VM with a device")
+	}
+	now, err := s.Other.Facts(s.ctx)
+	if s.ok(err, "facts"); !slices.Equal(now.Devices, s.declared.Devices) {
+		s.Errorf("got the devices %v while VMs have them, want %v as before", now.Devices, s.declared.Devices)
+	}
+	refused, err := start()
+	s.code(err, model.CodeInsufficientCapacity, "start a VM when all devices are in use")
+	if refused != "" {
+		s.ok(s.Driver.DeleteVM(s.ctx, refused), "delete the VM that could not start")
+	}
+	s.ok(s.Driver.DeleteVM(s.ctx, last), "delete")
+	_, err = start()
+	s.ok(err, "start a VM with the device of a deleted one")
+}

@@ -35,6 +35,15 @@ type record struct {
 	Name      string   `xml:"name"`
 	Owner     string   `xml:"owner"`
 	Addresses []string `xml:"address"`
+	// Devices has a PCI ID for each device that the VM gets when it starts.
+	Devices []string `xml:"device"`
+}
+
+func (r record) devices() (counts model.Devices) {
+	for _, id := range r.Devices {
+		counts = counts.Add(model.Devices{id: 1})
+	}
+	return counts
 }
 
 // vmFiles has the paths of a VM's volumes.
@@ -110,6 +119,9 @@ func definition(spec hypervisor.VMSpec, domainType string, files vmFiles, networ
 	devices.Videos = []libvirtxml.DomainVideo{{Model: libvirtxml.DomainVideoModel{Type: "vga"}}}
 
 	ours := record{ID: spec.ID, Name: spec.Name, Owner: spec.Owner}
+	for _, id := range spec.Devices.IDs() {
+		ours.Devices = append(ours.Devices, slices.Repeat([]string{id}, spec.Devices[id])...)
+	}
 	for _, n := range spec.Networks {
 		devices.Interfaces = append(devices.Interfaces, nic(n, networks[n.Network]))
 		if n.IPAddress != "" {

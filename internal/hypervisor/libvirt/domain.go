@@ -26,6 +26,8 @@ type domain struct {
 	disks map[rpc.DomainDeviceModifyFlags][]libvirtxml.DomainDisk
 	// firstNIC has the first interface in the same two definitions.
 	firstNIC map[rpc.DomainDeviceModifyFlags]libvirtxml.DomainInterface
+	// functions are the host's PCI devices in either definition.
+	functions []pciAddress
 }
 
 const (
@@ -64,8 +66,9 @@ func (d *domain) view() hypervisor.VM {
 	return vm
 }
 
-// add takes the record, the size and the disks from a definition.
+// add takes the record, the size, the disks and the PCI devices from a definition.
 func (d *domain) add(scope rpc.DomainDeviceModifyFlags, doc libvirtxml.Domain) {
+	d.functions = append(d.functions, passedThrough(doc)...)
 	if doc.Devices != nil {
 		d.disks[scope] = doc.Devices.Disks
 	}

@@ -54,6 +54,9 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 			return err
 		}
 		facts.Networks = usable(networks)
+		if facts.Devices, err = offeredDevices(r); err != nil {
+			return err
+		}
 		// A host that cannot run the probe, such as a full one, must stay manageable.
 		if accel, err := r.acceleration(patience); err != nil {
 			facts.Notes = append(facts.Notes, "it is not known yet whether KVM works: "+err.Error())

@@ -31,7 +31,7 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 			in.fail("settings", "use its settings", err)
 		}
 		// The pools come last, so that the host's time is recent.
-		return cmp.Or(in.checkHypervisor(), in.checkNetworks(), in.checkStart(), in.checkPools())
+		return cmp.Or(in.checkHypervisor(), in.checkNetworks(), in.checkStart(), in.checkDevices(), in.checkPools())
 	})
 	return in.report, err
 }

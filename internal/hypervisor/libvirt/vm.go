@@ -173,7 +173,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 			err = r.DomainResume(dom.ref)
 		default:
 			if err = createConsole(r, id); err == nil {
-				err = r.DomainCreate(dom.ref)
+				err = powerOn(r, dom)
 			}
 		}
 		if hasCode(err, rpc.ErrOperationInvalid) { // an interrupted request may have started it

@@ -111,7 +111,7 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	f := model.HostFacts{
 		Hypervisor: strings.TrimSpace("pleiad-machine " + m.Version), Architecture: m.Architecture, Kernel: m.Kernel, Capacity: m.Resources,
 		Identity: d.identity, MachineIDs: s.MachineIDs, AssignsAddresses: true, TenantIsRoot: true,
-		Sizes:      []model.MachineSize{{Name: link.SizeName, Resources: m.Resources, Count: 1}},
+		Sizes:      []model.MachineSize{{Name: link.SizeName, Resources: m.Resources, Devices: m.Devices, Count: 1}},
 		Datastores: []model.HostDatastore{{Name: link.Datastore, Type: "directory", Capacity: m.Resources.Disk, Free: min(max(s.FreeDisk, 0), m.Resources.Disk)}},
 		Unsupported: []model.Capability{
 			model.CapabilityConsoles, model.CapabilityImagesOfVMs, model.CapabilityStandaloneVMs, model.CapabilitySuspend,

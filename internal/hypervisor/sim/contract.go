@@ -82,7 +82,7 @@ func (p *provider) checkDeclared(spec hypervisor.VMSpec) error {
 func (p *provider) checkSize(spec hypervisor.VMSpec) error {
 	h := p.host
 	if len(h.facts.Sizes) == 0 && spec.Size == "" {
-		return nil
+		return p.checkDevices(spec)
 	}
 	i := slices.IndexFunc(h.facts.Sizes, func(s model.MachineSize) bool { return s.Name == spec.Size })
 	if i < 0 {
@@ -92,6 +92,9 @@ func (p *provider) checkSize(spec hypervisor.VMSpec) error {
 	if spec.Resources.MilliCPU != size.Resources.MilliCPU || spec.Resources.Memory != size.Resources.Memory {
 		return h.errorf("size %s does not have the resources %+v", size.Name, spec.Resources)
 	}
+	if !size.Devices.Covers(spec.Devices) {
+		return h.errorf("size %s does not have the devices %s", size.Name, spec.Devices)
+	}
 	for _, v := range h.vms {
 		if v.spec.Size == size.Name {
 			inUse++
@@ -99,6 +102,21 @@ func (p *provider) checkSize(spec hypervisor.VMSpec) error {
 	}
 	if size.Count > 0 && inUse >= size.Count {
 		return model.Errorf(model.CodeInsufficientCapacity, "host %s has no free machine of size %s", h.Name, size.Name)
+	}
+	return nil
+}
+
+func (p *provider) checkDevices(spec hypervisor.VMSpec) error {
+	h := p.host
+	if len(spec.Devices) == 0 {
+		return nil
+	}
+	free := model.CountDevices(h.facts.Devices)
+	for _, v := range h.vms {
+		free = free.Sub(v.spec.Devices)
+	}
+	if !free.Covers(spec.Devices) {
+		return model.Errorf(model.CodeInsufficientCapacity, "host %s does not have %s free", h.Name, spec.Devices)
 	}
 	return nil
 }

@@ -52,7 +52,9 @@ func fixtureOf(t *testing.T, fleet *sim.Fleet, host *sim.Host) conformance.Fixtu
 
 func TestConformance(t *testing.T) {
 	fleet := sim.New()
-	host := fleet.AddHost("h", sim.DefaultFacts(8, 8<<30, 100<<30))
+	facts := sim.DefaultFacts(8, 8<<30, 100<<30)
+	facts.Devices = []model.HostDevice{{ID: "10de:20b5", Count: 2}}
+	host := fleet.AddHost("h", facts)
 	conformance.Run(t, func(t *testing.T) conformance.Fixture { return fixtureOf(t, fleet, host) })
 	if used := host.Used(); used != (model.Capacity{}) {
 		t.Errorf("got used capacity %+v, want none", used)

@@ -17,6 +17,13 @@ import (
 // CreateVM implements hypervisor.Driver.
 func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (vm hypervisor.VM, err error) {
 	err = d.change(ctx, "create VM", spec.ID, copyTimeout, func(ctx context.Context) error {
+		if len(spec.Devices) > 0 { // each VM must see which devices the previous one has taken
+			unlock, err := d.locks.Lock(ctx, "devices")
+			if err != nil {
+				return err
+			}
+			defer unlock()
+		}
 		c := &creation{host: d.host, spec: spec}
 		v, err := c.ensure(ctx)
 		for retries := 2; retries > 0 && is[*types.ConcurrentAccess](err); retries-- {
@@ -41,10 +48,12 @@ type creation struct {
 	spec hypervisor.VMSpec
 
 	resources *resources
-	image     *instance
-	datastore mo.Datastore
-	networks  entities
-	options   []types.BaseOptionValue
+	// candidates has only the machines with the VM's devices.
+	candidates *resources
+	image      *instance
+	datastore  mo.Datastore
+	networks   entities
+	options    []types.BaseOptionValue
 }
 
 // ensure continues where an earlier attempt stopped.
@@ -163,6 +172,10 @@ func (c *creation) create(ctx context.Context) (*instance, error) {
 	if c.canLink() {
 		m.LinkedTo = c.spec.ImageID
 	}
+	var err error
+	if c.candidates, err = c.equipped(ctx); err != nil {
+		return nil, err
+	}
 	create := c.createEmpty
 	if c.vim.IsVC() {
 		create, m.Apart, m.Folders, m.Shape = c.clone, c.spec.Apart, folderNames(c.spec), c.shape()
@@ -203,7 +216,7 @@ func (c *creation) clone(ctx context.Context, m mark) (v *instance, err error) {
 			return nil, err
 		}
 	}
-	machine, err := c.chooseMachine(c.resources, peers, c.needs()...)
+	machine, err := c.chooseMachine(c.candidates, peers, c.needs()...)
 	if err != nil {
 		return nil, err
 	}
@@ -281,6 +294,9 @@ func (c *creation) createEmpty(ctx context.Context, m mark) (*instance, error) {
 
 // configure gives a new VM its size, devices and user data, all in one change.
 func (c *creation) configure(ctx context.Context, v *instance) error {
+	if err := c.allowDevices(ctx, v); err != nil {
+		return err
+	}
 	hw := &hardware{devices: v.devices(), profile: c.profile()}
 	if disks := disksOf(hw.devices); len(disks) == 0 {
 		if err := c.addRootDisk(ctx, v, hw); err != nil {
@@ -315,7 +331,9 @@ func (c *creation) complete(ctx context.Context, v *instance, hw *hardware) erro
 	}
 	v.mark.Ready = true
 	config := sized(c.spec.Resources)
-	config.Annotation, config.DeviceChange, config.ExtraConfig = annotation(c.spec), hw.changes, append(v.mark.options(), c.options...)
+	config.Annotation, config.ExtraConfig = annotation(c.spec), append(v.mark.options(), c.options...)
+	c.passThrough(v, hw, &config)
+	config.DeviceChange = hw.changes
 	// An earlier attempt may still be adding the same devices.
 	config.ChangeVersion = v.state.Config.ChangeVersion
 	return v.reconfigure(ctx, config)

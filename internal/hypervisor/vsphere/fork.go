@@ -32,7 +32,8 @@ func (f forks) wanted() bool { return f.settings[settingClone.Key] == "instant" 
 
 // shape names all that a VM would inherit from a parent. It is empty if the VM cannot be forked.
 func (c *creation) shape() string {
-	if !(forks{c.host}).wanted() || !c.spec.Node || !c.image.mark.Forks || !c.canLink() || len(c.spec.Disks) > 0 {
+	plain := len(c.spec.Disks) == 0 && len(c.spec.Devices) == 0
+	if !(forks{c.host}).wanted() || !c.spec.Node || !c.image.mark.Forks || !c.canLink() || !plain {
 		return ""
 	}
 	size := sized(c.spec.Resources)

@@ -73,7 +73,14 @@ func (h *host) inspect(ctx context.Context, report *model.HostReport) error {
 	}
 	report.Choices = slices.Concat(s.choices, r.selection.choices)
 	addFindings(report, "settings", "VMs run in "+h.pool.path, settingFindings(&r.selection)...)
-	missing, err := h.checkPrivileges(ctx, r)
+	devices, err := takeStock(ctx, h, r)
+	if err != nil {
+		return err
+	}
+	report.Findings = append(report.Findings, devices.findings()...)
+	stocked := *r
+	stocked.hasDevices = len(devices.facts()) > 0
+	missing, err := h.checkPrivileges(ctx, &stocked)
 	if err != nil {
 		return err
 	}

@@ -71,7 +71,7 @@ var (
 	basic      = []string{"name", "resourcePool", "summary.config.instanceUuid", "runtime.connectionState", "runtime.powerState", "runtime.host", markProperty}
 	withGuest  = slices.Concat(basic, []string{"runtime.bootTime", "guest.net", "summary.config.numCpu", "summary.config.memorySizeMB"})
 	withFiles  = slices.Concat(basic, []string{"config.files.vmPathName"})
-	withConfig = slices.Concat(withFiles, []string{"config.hardware.device", "config.changeVersion", "config.firmware", "config.template", "snapshot"})
+	withConfig = slices.Concat(withFiles, []string{"config.hardware.device", "config.changeVersion", "config.firmware", "config.version", "config.template", "snapshot"})
 )
 
 // recognize returns nil for a VM that is not ours.

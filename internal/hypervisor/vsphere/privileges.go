@@ -65,6 +65,7 @@ var grants = []struct {
 	{on: onDatacenter, vCenter: true, onlyFor: "consoles and discs", privileges: []string{"Datastore.Browse", "Datastore.FileManagement"}},
 	{on: onCompute, onlyFor: "consoles and discs", privileges: []string{"Host.Config.SystemManagement"}},
 	{on: onFolderWithForks, vCenter: true, onlyFor: "instant clones", privileges: []string{"VirtualMachine.Provisioning.Clone"}},
+	{on: onFolderWithDevices, onlyFor: "PCI devices", privileges: []string{"VirtualMachine.Config.UpgradeVirtualHardware"}},
 	{on: onRoot, vCenter: true, onlyFor: "storage policies", privileges: []string{"StorageProfile.View"}},
 	{on: onRootWithPolicy, vCenter: true, since: 8, onlyFor: "storage policies", privileges: []string{"StorageProfile.Apply"}},
 	{on: onFolder, vCenter: true, onlyFor: "tags", privileges: []string{"InventoryService.Tagging.ObjectAttachable"}},
@@ -93,6 +94,13 @@ func onRootWithPolicy(h *host, r *resources) entities {
 
 func onFolderWithForks(h *host, r *resources) entities {
 	if !(forks{h}).wanted() {
+		return nil
+	}
+	return onFolder(h, r)
+}
+
+func onFolderWithDevices(h *host, r *resources) entities {
+	if !r.hasDevices {
 		return nil
 	}
 	return onFolder(h, r)

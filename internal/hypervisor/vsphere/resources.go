@@ -27,6 +27,8 @@ type resources struct {
 	networks   entities
 	cluster    types.ClusterConfigInfoEx
 	selection  selection
+	// hasDevices is set only for the check of privileges.
+	hasDevices bool
 }
 
 // recent returns resources that may be a few seconds old.
@@ -210,7 +212,12 @@ func (d *Driver) Facts(ctx context.Context) (facts model.HostFacts, err error) {
 		if err := d.get(ctx, d.pool.ref, &pool, "runtime"); err != nil {
 			return err
 		}
+		devices, err := takeStock(ctx, d.host, r)
+		if err != nil {
+			return err
+		}
 		facts = r.facts(pool.Runtime)
+		facts.Devices = devices.facts()
 		about := d.vim.ServiceContent.About
 		facts.Hypervisor, facts.Identity = about.Name+" "+about.Version, d.identity
 		if d.firstIdentity != d.identity {

@@ -294,6 +294,7 @@ func (l *lab) createForeign(d *Driver, folder reference, name string, options ..
 
 func TestConformance(t *testing.T) {
 	onBoth(t, vspheretest.Options{Machines: 2, Guests: guests{}}, func(l *lab, _ bool) {
+		vspheretest.AddDevices(l.Server, 2)
 		conformance.Run(l.TB.(*testing.T), func(t *testing.T) conformance.Fixture {
 			d := l.connect()
 			return conformance.Fixture{

@@ -72,7 +72,7 @@ func Take(root, dataDir string) (link.Status, error) {
 			Version:   version.Number, System: printable(cmp.Or(f.values("etc/os-release", "PRETTY_NAME=")...)),
 			Kernel: unix.ByteSliceToString(name.Release[:]), Architecture: unix.ByteSliceToString(name.Machine[:]),
 			Resources:  model.Capacity{MilliCPU: 1000 * int64(runtime.NumCPU()), Memory: f.memory(), Disk: int64(space.Blocks) * space.Frsize},
-			Interfaces: interfaces, Disks: f.disks(), GPUs: f.gpus(), Runtimes: f.runtimes(),
+			Interfaces: interfaces, Disks: f.disks(), GPUs: f.gpus(), Devices: f.devices(), Runtimes: f.runtimes(),
 		},
 		FreeDisk: int64(space.Bavail) * space.Frsize, DNS: f.nameServers(), MachineIDs: driverkit.MachineIDs(),
 		OwnKernel: !f.has("run/systemd/container"), StubResolver: f.has("run/systemd/resolve/stub-resolv.conf"), Time: time.Now().UnixMilli(),
@@ -103,20 +103,6 @@ func (f files) disks() (all []model.MachineDevice) {
 		size := number(f.read(dir, name, "size")) * sector
 		if size > 0 && f.has(dir, name, "device") && f.read(dir, name, "removable") != "1" {
 			all = append(all, model.MachineDevice{Name: name, Model: printable(f.read(dir, name, "device/model")), Size: size})
-		}
-	}
-	return limited(all)
-}
-
-// gpuVendors leaves out the makers of the display chips in management controllers.
-var gpuVendors = map[int64]string{0x10de: "NVIDIA", 0x1002: "AMD", 0x8086: "Intel"}
-
-func (f files) gpus() (all []model.MachineDevice) {
-	const dir, display, accelerator = "sys/bus/pci/devices", 0x03, 0x12
-	for _, address := range f.list(dir) {
-		class, vendor := number(f.read(dir, address, "class"))>>16, number(f.read(dir, address, "vendor"))
-		if (class == display || class == accelerator) && gpuVendors[vendor] != "" {
-			all = append(all, model.MachineDevice{Name: address, Model: fmt.Sprintf("%s %04x:%04x", gpuVendors[vendor], vendor, number(f.read(dir, address, "device")))})
 		}
 	}
 	return limited(all)

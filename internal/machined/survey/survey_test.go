@@ -20,7 +20,8 @@ func TestTake(t *testing.T) {
 		"sys/block/sr0/size": "4", "sys/block/sr0/device/model": "DVD", "sys/block/sr0/removable": "1",
 		"sys/bus/pci/devices/0000:3b:00.0/class": "0x030200", "sys/bus/pci/devices/0000:3b:00.0/vendor": "0x10de", "sys/bus/pci/devices/0000:3b:00.0/device": "0x20b5",
 		"sys/bus/pci/devices/0000:03:00.0/class": "0x030000", "sys/bus/pci/devices/0000:03:00.0/vendor": "0x1a03",
-		"sys/bus/pci/devices/0000:01:00.0/class": "0x020000", "sys/bus/pci/devices/0000:01:00.0/vendor": "0x8086",
+		"sys/bus/pci/devices/0000:01:00.0/class": "0x020000", "sys/bus/pci/devices/0000:01:00.0/vendor": "0x8086", "sys/bus/pci/devices/0000:01:00.0/device": "0x1572",
+		"sys/bus/pci/devices/0000:00:00.0/class": "0x060000", "sys/bus/pci/devices/0000:00:00.0/vendor": "0x8086",
 		"snap/bin/docker.compose": "", "usr/bin/docker": "", "usr/local/bin/k3s": "",
 	} {
 		tree[name] = &fstest.MapFile{Data: []byte(content)}
@@ -34,8 +35,8 @@ func TestTake(t *testing.T) {
 	}
 	s, err := Take(root, root)
 	m := s.Inventory
-	got := fmt.Sprintln(m.System, m.Resources.Memory, m.Disks, m.GPUs, m.Runtimes, s.DNS, files(root).gateways(), s.OwnKernel, err)
-	const want = "Ubuntu 24.04.1 LTS 2097152 [{sda Fast SSD 2048}] [{0000:3b:00.0 NVIDIA 10de:20b5 0}] [docker k3s] [192.0.2.53] map[bond0:192.0.2.1] true <nil>\n"
+	got := fmt.Sprintln(m.System, m.Resources.Memory, m.Disks, m.GPUs, m.Devices, m.Runtimes, s.DNS, files(root).gateways(), s.OwnKernel, err)
+	const want = "Ubuntu 24.04.1 LTS 2097152 [{sda Fast SSD 2048}] [{0000:3b:00.0 NVIDIA 10de:20b5 0}] 1 x 10de:20b5, 1 x 8086:1572 [docker k3s] [192.0.2.53] map[bond0:192.0.2.1] true <nil>\n"
 	if got != want {
 		t.Errorf("got  %swant %s", got, want)
 	}

@@ -1,29 +1,20 @@
 import { Cpu, Plus } from "lucide-preact";
-import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../api/client";
 import { flavors, vms, type Flavor } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { amount, resourceName, sentence, term } from "../format";
 import { commonFacts, factsFrom, nameColumn, optional, stateColumn } from "../parts/columns";
-import { flavorOptions, NameInput, NumberInput, sizeOf } from "../parts/fields";
-import { inUsualOrder, type QuotaLine } from "../parts/Quota";
-import {
-  deleteAction,
-  detail,
-  ListPage,
-  section,
-  showCreated,
-  stillHas,
-  type Section,
-} from "../parts/section";
+import { flavorOptions, sizeOf } from "../parts/fields";
+import { fullCost, inUsualOrder } from "../parts/Quota";
+import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../parts/section";
 import { VMTable } from "../parts/tables";
 import { t } from "../text";
 import { Actions } from "../ui/Actions";
-import { FormDialog, openDialog } from "../ui/Dialog";
-import { Select, type Values } from "../ui/Form";
+import { openDialog } from "../ui/Dialog";
 import { Notice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
+import { FlavorForm } from "./later";
 
 export const flavorSection: Section<Schema["Flavor"]> = section({
   ...t.flavor,
@@ -33,13 +24,11 @@ export const flavorSection: Section<Schema["Flavor"]> = section({
     label: t.flavor.add,
     icon: Plus,
     when: canOnSystem("create"),
-    run: () => openDialog(<CreateFlavor initialKind="vm" />),
+    run: () => openDialog(<FlavorForm initialKind="vm" />),
   }),
   List: () => <ListPage of={flavorSection} columns={columns} actionsOf={flavorActions} />,
   Detail: detail(flavors, FlavorPage),
 });
-
-const kinds: Flavor["kind"][] = ["vm", "ephemeral-disk", "persistent-disk"];
 
 const columns: Column<Flavor>[] = [
   nameColumn(flavors),
@@ -64,7 +53,7 @@ function FlavorPage({ of: flavor }: { of: Flavor }) {
         <Facts facts={[...factsFrom(columns, flavor), ...commonFacts(flavor)]} />
         <Facts
           title={t.flavor.cost}
-          facts={inUsualOrder(flavor.cost).map(({ key, value, unit }) => [
+          facts={inUsualOrder(fullCost(flavor)).map(({ key, value, unit }) => [
             resourceName(key),
             amount(value, unit),
           ])}
@@ -79,7 +68,7 @@ function FlavorPage({ of: flavor }: { of: Flavor }) {
 /** MissingFlavor explains an empty list of flavors in a form. */
 export function MissingFlavor({ kind }: { kind: Flavor["kind"] }) {
   if (flavorOptions(kind).length > 0) return null;
-  const run = () => openDialog(<CreateFlavor initialKind={kind} />);
+  const run = () => openDialog(<FlavorForm initialKind={kind} />);
   return (
     <Notice tone="warn" title={t.flavor.missing(term(kind))}>
       {canOnSystem("create") ? (
@@ -88,40 +77,5 @@ export function MissingFlavor({ kind }: { kind: Flavor["kind"] }) {
         <p>{t.flavor.askOperator}</p>
       )}
     </Notice>
-  );
-}
-
-function CreateFlavor({ initialKind }: { initialKind: Flavor["kind"] }) {
-  const [kind, setKind] = useState(initialKind);
-  function send(values: Values) {
-    const cost: QuotaLine[] = [{ key: kind, value: 1, unit: "COUNT" }];
-    if (kind === "vm") {
-      cost.push({ key: "vm.cpu", value: Number(values("cpu")), unit: "COUNT" });
-      cost.push({ key: "vm.memory", value: Number(values("memory")), unit: "GB" });
-    }
-    return showCreated(flavors, api.POST("/v1/flavors", { body: { name: values("name"), kind, cost } }));
-  }
-  return (
-    <FormDialog title={t.flavor.add} verb={t.create} send={send}>
-      <div class="columns">
-        <NameInput />
-        <Select
-          label={t.field.type}
-          options={kinds.map((k) => [k, term(k)])}
-          value={kind}
-          onValue={(k) => setKind(k as Flavor["kind"])}
-        />
-        {kind === "vm" && <NumberInput label={t.field.cpu} name="cpu" min={1} initial={2} />}
-        {kind === "vm" && (
-          <NumberInput
-            label={t.field.memory + t.quota.units.GB}
-            name="memory"
-            unit="GB"
-            step="any"
-            initial={4}
-          />
-        )}
-      </div>
-    </FormDialog>
   );
 }

@@ -1,6 +1,6 @@
 import type { Schema } from "../api/client";
 import { amount, resourceName } from "../format";
-import { sortBy } from "../lists";
+import { sortBy, sum } from "../lists";
 import { t } from "../text";
 import { Meter } from "../ui/Meter";
 
@@ -9,6 +9,15 @@ export type QuotaLine = Schema["QuotaLineItem"];
 export function costOf(cost: QuotaLine[], key: string) {
   const line = cost.find((line) => line.key === key);
   return line && amount(line.value, line.unit);
+}
+
+/** fullCost adds a flavor's devices to its cost, unless that has their keys. */
+export function fullCost({ cost, devices = {} }: Pick<Schema["Flavor"], "cost" | "devices">): QuotaLine[] {
+  const counts = Object.entries(devices).map(([id, n]) => [`vm.device.${id.replace(":", "-")}`, n] as const);
+  return [...counts, ["vm.device", sum(counts, ([, n]) => n)] as const]
+    .filter(([key, value]) => value && !costOf(cost, key))
+    .map(([key, value]): QuotaLine => ({ key, value, unit: "COUNT" }))
+    .concat(cost);
 }
 
 /** inUsualOrder puts the well-known resources first. */

@@ -132,9 +132,13 @@ export function flavorOptions(kind: Flavor["kind"]): Option[] {
     ]);
 }
 
-export function sizeOf({ cost }: Pick<Flavor, "cost">): string {
+/** devicesOf returns a text such as "2 × 10de:20b5" for each model. */
+export const devicesOf = ({ devices = {} }: Pick<Flavor, "devices">) =>
+  Object.entries(devices).map(([id, count]) => `${count} × ${id}`);
+
+export function sizeOf({ cost, devices }: Pick<Flavor, "cost" | "devices">): string {
   const [cpus, memory] = [costOf(cost, "vm.cpu"), costOf(cost, "vm.memory")];
-  return cpus && memory ? t.flavor.size(cpus, memory) : "";
+  return cpus && memory ? [t.flavor.size(cpus, memory), ...devicesOf({ devices })].join(", ") : "";
 }
 
 /** versionOptions lists the node images of a cluster type, the newest version first. */

@@ -4,8 +4,9 @@ import { count } from "./words";
 
 export const limitTexts = {
   sizes: "Sizes",
-  size: (name: string, cpus: number, memory: string, machines?: number) =>
-    `${name}: ${count(cpus, "CPU")}, ${memory}${machines ? ` (${count(machines, "machine")})` : ""}`,
+  size: (name: string, cpus: number, parts: string, machines?: number) =>
+    `${name}: ${count(cpus, "CPU")}, ${parts}${machines ? ` (${count(machines, "machine")})` : ""}`,
+  devices: "PCI devices",
   quota: "Quota",
   quotaOf: (vms?: number) =>
     `The provider allows this capacity${vms ? `, in at most ${count(vms, "VM")}` : ""}`,

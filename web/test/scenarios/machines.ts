@@ -3,7 +3,7 @@ import { act, button, card, checkEveryLook, link, menu, see, seeGone, title } fr
 
 export default [
   {
-    name: "an operator approves one machine, and refuses another",
+    name: "an operator approves one machine, creates a flavor for its GPU, and refuses another",
     as: "operator",
     flags: ["-machines"],
     async run(page) {
@@ -21,6 +21,11 @@ export default [
       await act(page, "Change labels", { Labels: "" });
       await seeGone(page.getByText("gpu=a100"));
       await checkEveryLook(page, "Machine");
+
+      await link(menu(page), "Flavors").click();
+      await act(page, "Create flavor", { Name: "training", "PCI device": "10de:20b5" });
+      await see(card(page, "Details"), "2 CPUs, 4 GiB, 1 × 10de:20b5");
+      await see(card(page, "Cost"), "PCI devices");
 
       await link(menu(page), "Hosts").click();
       await act(card(page, "gpu-2"), "Refuse");

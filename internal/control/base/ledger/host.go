@@ -33,7 +33,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 			if p.Yields {
 				return errHostFull
 			}
-			if err := giveWay(tx, l.Store, u, scarceSize(h, u, p)); err != nil {
+			if err := giveWay(tx, l.Store, u, makesRoom(h, u, p)); err != nil {
 				return err
 			}
 		}
@@ -53,9 +53,10 @@ func take(r store.Reader, l *Ledger, h placement.Host, u *model.HostUsage, tenan
 	if p.IsVM() {
 		after.Occupant = h.OccupantWith(p.TenantID)
 		after.Nodes++
-		after.Sizes = placement.CountSize(u.Sizes, p.Size.Name, 1)
+		after.Sizes, after.Devices = placement.CountSize(u.Sizes, p.Size.Name, 1), u.Devices.Add(p.Devices)
 	}
-	if scarceSize(h, u, p) != "" || !h.Admits(tenant, p.IsVM()) || !l.fits(h, &after, p.Resources.MilliCPU > 0) || !fitsShared(r, h, &after, p.Datastore) {
+	hasHardware := scarceSize(h, u, p) == "" && len(scarceDevices(h, u, p)) == 0
+	if !hasHardware || !h.Admits(tenant, p.IsVM()) || !l.fits(h, &after, p.Resources.MilliCPU > 0) || !fitsShared(r, h, &after, p.Datastore) {
 		return false
 	}
 	*u = after
@@ -71,6 +72,24 @@ func scarceSize(h placement.Host, u *model.HostUsage, p placement.Placement) str
 		return ""
 	}
 	return p.Size.Name
+}
+
+// scarceDevices returns the IDs of a placement's devices of which the host has too few free.
+func scarceDevices(h placement.Host, u *model.HostUsage, p placement.Placement) []string {
+	return slices.DeleteFunc(p.Devices.IDs(), func(id string) bool {
+		return !p.IsVM() || h.HasDevices(model.Devices{id: u.Devices[id] + p.Devices[id]})
+	})
+}
+
+// makesRoom returns a test for the spares whose deletion would help a placement that does not fit.
+func makesRoom(h placement.Host, u *model.HostUsage, p placement.Placement) func(*model.VM) bool {
+	size, devices := scarceSize(h, u, p), scarceDevices(h, u, p)
+	return func(spare *model.VM) bool {
+		if len(devices) > 0 {
+			return slices.ContainsFunc(devices, func(id string) bool { return spare.Devices[id] > 0 })
+		}
+		return size == "" || spare.Size == size
+	}
 }
 
 // fitsShared reports whether a datastore has room for a host's ledger and for those of the other hosts that share it.
@@ -117,7 +136,7 @@ func (l *Ledger) Resize(tx *store.Tx, v *model.VM, to model.Capacity) error {
 		return full
 	}
 	for !l.fits(h, u, to.MilliCPU > v.Reserved.MilliCPU) {
-		if err := giveWay(tx, l.Store, u, ""); errors.Is(err, errHostFull) {
+		if err := giveWay(tx, l.Store, u, func(*model.VM) bool { return true }); errors.Is(err, errHostFull) {
 			return full
 		} else if err != nil {
 			return err
@@ -183,7 +202,7 @@ func release(u *model.HostUsage, v *model.VM) {
 	if u.Nodes--; u.Nodes == 0 {
 		u.Occupant = ""
 	}
-	u.Sizes = placement.CountSize(u.Sizes, v.Size, -1)
+	u.Sizes, u.Devices = placement.CountSize(u.Sizes, v.Size, -1), u.Devices.Sub(v.Devices)
 	subtract(u, v.Datastore, v.Reserved)
 }
 

@@ -125,11 +125,21 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 	}
 }
 
-// complete adds the rules for the request's tenant, and the spare nodes if it asks for nodes.
+// complete adds the rules for the request's tenant. If it asks for nodes, complete also adds the
+// spare nodes, and the devices that any flavor has.
 func complete(cache store.Reader, r *placement.Request) (err error) {
 	if r.Tenant, err = tenantOf(cache, r.Tenant.ID); err != nil || len(r.Nodes) == 0 {
 		return err
 	}
+	flavors, _, err := store.Flavors.List(cache, store.Query{})
+	if err != nil {
+		return err
+	}
+	var wanted model.Devices
+	for _, f := range flavors {
+		wanted = wanted.Add(f.Devices)
+	}
+	r.Scarce = wanted.IDs()
 	r.Spares, err = sparesFor(cache, r.Tenant.ID)
 	return err
 }

@@ -27,7 +27,7 @@ func sparesFor(cache store.Reader, tenantID string) (all []placement.Spare, err 
 			if !canGiveWay(cache, v) {
 				continue
 			}
-			s := placement.Spare{ID: v.ID, HostID: v.HostID, Datastore: v.Datastore, Resources: v.Reserved, Size: v.Size}
+			s := placement.Spare{ID: v.ID, HostID: v.HostID, Datastore: v.Datastore, Resources: v.Reserved, Size: v.Size, Devices: v.Devices}
 			if v.IsReadySpare() && cmp.Or(pool.TenantID, tenantID) == tenantID {
 				s.Likeness = v.Likeness()
 			}
@@ -50,15 +50,14 @@ func IsFromBackup(r store.Reader, created int64) bool {
 }
 
 // giveWay deletes a spare on a host, and releases its capacity in the host's ledger u at once. New
-// VMs there wait until it is gone. It returns errHostFull if the host has no spare or, unless size is "",
-// none of that size.
-func giveWay(tx *store.Tx, cache store.Reader, u *model.HostUsage, size string) error {
+// VMs there wait until it is gone. It returns errHostFull if the host has no spare that helps.
+func giveWay(tx *store.Tx, cache store.Reader, u *model.HostUsage, helps func(*model.VM) bool) error {
 	here, _, err := store.VMs.List(cache, store.Query{Index: "hostId", Value: u.HostID})
 	if err != nil {
 		return err
 	}
 	for _, known := range slices.Backward(here) { // the newest is the least likely to be ready
-		if !canGiveWay(cache, known) || size != "" && known.Size != size {
+		if !canGiveWay(cache, known) || !helps(known) {
 			continue
 		}
 		v, err := store.VMs.Get(tx, known.ID)

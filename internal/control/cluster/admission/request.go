@@ -169,9 +169,7 @@ func (r *Request) sumCosts() (errs shortages) {
 	}
 	for _, n := range r.nodes {
 		cost := quota.Set{}
-		add(&cost, model.FlavorVM, n.Flavor, "flavor of role "+n.Role, func(f *model.Flavor) (quota.Set, error) {
-			return quota.VMCost(f.Name, f.Cost)
-		})
+		add(&cost, model.FlavorVM, n.Flavor, "flavor of role "+n.Role, quota.VMCost)
 		if n.DiskFlavor != "" {
 			add(&cost, model.FlavorEphemeralDisk, n.DiskFlavor, "diskFlavor of role "+n.Role, func(f *model.Flavor) (quota.Set, error) {
 				return quota.DiskCost(f.Kind, f.Name, f.Cost, r.cluster.NodeDiskGB())
@@ -196,7 +194,7 @@ func (r *Request) placement() placement.Request {
 	control := kind.Describe(r.kind).RoleIn(model.GroupControlPlane)
 	for i, n := range r.nodes {
 		node := placement.Node{
-			Name: n.Name, Resources: resourcesOf(r, i),
+			Name: n.Name, Resources: resourcesOf(r, i), Devices: devicesOf(r, i),
 			Image: placement.Image{ID: r.image.ID, Architecture: r.image.Node.Architecture, Formats: r.image.Formats},
 			Tags:  []string{model.UsageCloud},
 		}
@@ -232,6 +230,14 @@ func resourcesOf(r *Request, i int) model.Capacity {
 		resources.Disk = int64(r.cluster.NodeDiskGB()) << 30
 	}
 	return resources
+}
+
+// devicesOf returns the devices of a requested node's flavor.
+func devicesOf(r *Request, i int) model.Devices {
+	if f := r.flavors[store.Key(model.FlavorVM, r.nodes[i].Flavor)]; f != nil {
+		return f.Devices
+	}
+	return nil
 }
 
 // spreadLabel returns the label by which placement spreads nodes like n over hosts.

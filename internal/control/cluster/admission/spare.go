@@ -119,6 +119,7 @@ func checkExistence(tx *store.Tx, r *Request) error {
 // likenessOf returns the likeness that a requested node will have.
 func likenessOf(r *Request, i int) string {
 	v := model.VM{SourceImageID: r.image.ID, Workload: r.nodes[i].Workload, Reserved: resourcesOf(r, i), Networks: networksOf(r, r.nodes[i], model.HostFacts{})}
+	v.Devices = devicesOf(r, i)
 	return v.Likeness()
 }
 

@@ -146,7 +146,7 @@ func (a *Autoscaler) flavorsOf(cl *model.Cluster) (map[string]model.Capacity, er
 		} else if err != nil {
 			return nil, err
 		}
-		cost, err := quota.VMCost(f.Name, f.Cost)
+		cost, err := quota.VMCost(f)
 		if err != nil {
 			return nil, err
 		}

@@ -176,9 +176,12 @@ func init() {
 			d.Type, d.Cost = f.Kind, manifest.AmountsOf(f.Cost)
 			return d
 		},
-		align: func(_ View, f *model.Flavor, want, _ *manifest.Flavor) error {
+		align: func(_ View, f *model.Flavor, want, _ *manifest.Flavor) (err error) {
 			want.Cost = spelledLike(want.Cost.Lines(), f.Cost)
-			return nil
+			if len(want.Devices) > 0 {
+				want.Devices, err = want.Devices.Accepted()
+			}
+			return err
 		},
 		create: func(_ View, d *manifest.Flavor) (*Operation, error) {
 			spec := manifest.Carry[model.FlavorCreateSpec](d)

@@ -71,6 +71,7 @@ func (s *Service) examine(ctx context.Context, h model.Host, l login) (report, e
 	r.examineTenants(s.Store, &h)
 	r.addError("registration", model.SeverityWarning, checkUnique(s.Store, &h))
 	s.examineDatastores(&r, &h)
+	r.examineDevices(s.Store, &h)
 	err = errors.Join(s.examineSubnets(&r, &h), s.examineImages(&r, &h), s.offer(&r, &h))
 	return r, err
 }
@@ -103,6 +104,21 @@ func (s *Service) examineDatastores(r *report, h *model.Host) {
 		} else {
 			r.add("space", model.SeverityOK, "", "datastore %s has %d GB available", d.Name, room>>30)
 		}
+	}
+}
+
+// examineDevices compares the devices that a host passes through with those that its VMs have.
+func (r *report) examineDevices(from store.Reader, h *model.Host) {
+	var used model.Devices
+	if u, err := ledger.HostUsages.Get(from, h.ID); err == nil && len(h.Facts.Sizes) == 0 {
+		used = u.Devices
+	}
+	for _, d := range h.Facts.Devices {
+		r.add("devices", model.SeverityOK, "", "%d x %s, %d in use", d.Count, strings.TrimSpace(d.ID+" "+d.Name), used[d.ID])
+	}
+	if missing := used.Sub(model.CountDevices(h.Facts.Devices)); len(missing) > 0 {
+		r.add("devices", model.SeverityWarning, "offer the devices again, or delete the VMs; see /manual/hosts/devices on the server",
+			"the host is missing %s for its VMs, so not all of them can start", missing)
 	}
 }
 

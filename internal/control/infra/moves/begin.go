@@ -74,6 +74,8 @@ func checkMovable(v *model.VM) error {
 		return stays("it is suspended, and would lose its memory").WithAction("resume or stop it")
 	case v.State == model.VMError:
 		return stays("its creation has failed").WithAction("delete it")
+	case len(v.Devices) > 0:
+		return stays("it has PCI devices of its host").WithAction("%s", model.CapabilityVMMoves.Instead())
 	case len(v.AttachedISOs) > 0:
 		return stays("it has a disc in its drive").WithAction("eject it with 'pleiad vm detach-iso VM'")
 	}

@@ -89,7 +89,7 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 		return err
 	}
 	r.node = placement.Node{
-		Name: spec.Name, Resources: quota.Capacity(r.cost), Tags: []string{model.UsageCloud},
+		Name: spec.Name, Resources: quota.Capacity(r.cost), Devices: r.vm.Devices, Tags: []string{model.UsageCloud},
 		Image: placement.Image{ID: image.ID, Formats: image.Formats}, Needs: []model.Capability{model.CapabilityStandaloneVMs},
 	}
 	for _, disk := range r.vm.OwnDisks() {
@@ -183,9 +183,10 @@ func (r *request) addDisks(spec model.VMCreateSpec) error {
 	if err != nil {
 		return err
 	}
-	if r.cost, err = quota.VMCost(f.Name, f.Cost); err != nil {
+	if r.cost, err = quota.VMCost(f); err != nil {
 		return err
 	}
+	r.vm.Devices = f.Devices
 	for i, s := range spec.AttachedDisks {
 		f, err := r.flavor(model.FlavorEphemeralDisk, s.Flavor, fmt.Sprintf("attachedDisks[%d].flavor", i))
 		if err != nil {

@@ -3,6 +3,7 @@ package vms
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -35,7 +36,12 @@ func (s *Service) RestartVM(ctx context.Context, id string) (*model.Task, error)
 
 // SuspendVM suspends a VM. Its memory is kept.
 func (s *Service) SuspendVM(ctx context.Context, id string) (*model.Task, error) {
-	return s.begin(ctx, id, opSuspend, nil)
+	return s.begin(ctx, id, opSuspend, func(_ *store.Tx, v *model.VM) error {
+		if len(v.Devices) > 0 {
+			return model.Errorf(model.CodeUnsupported, "VM %s has PCI devices, which cannot be suspended", v.Name).WithAction("stop the VM")
+		}
+		return nil
+	})
 }
 
 // ResumeVM resumes a suspended VM.
@@ -185,11 +191,11 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 // room. It takes the new resources and returns the old ones at once.
 func (s *Service) ResizeVM(ctx context.Context, id string, op model.VMResizeOperation) (*model.Task, error) {
 	return s.begin(ctx, id, opResize, func(tx *store.Tx, v *model.VM) error {
-		before, err := flavorCost(tx, v.Flavor)
+		before, err := flavorCost(tx, v, v.Flavor)
 		if err != nil {
 			return err
 		}
-		after, err := flavorCost(tx, op.Flavor)
+		after, err := flavorCost(tx, v, op.Flavor)
 		if err != nil {
 			return err
 		}
@@ -219,13 +225,17 @@ func (s *Service) ResizeVM(ctx context.Context, id string, op model.VMResizeOper
 	})
 }
 
-// flavorCost returns what a VM of a flavor costs without its disks.
-func flavorCost(tx *store.Tx, name string) (quota.Set, error) {
+// flavorCost returns what a VM costs with a flavor, without its disks.
+func flavorCost(tx *store.Tx, v *model.VM, name string) (quota.Set, error) {
 	f, err := tenancy.FlavorNamed(tx, model.FlavorVM, name, "flavor")
 	if err != nil {
 		return nil, err
 	}
-	return quota.VMCost(f.Name, f.Cost)
+	if !maps.Equal(f.Devices, v.Devices) {
+		return nil, model.Errorf(model.CodeUnsupported, "flavor %s has other PCI devices than VM %s, and a resize cannot change them", f.Name, v.Name).
+			WithAction("create a VM with that flavor, and attach the persistent disks to it")
+	}
+	return quota.VMCost(f)
 }
 
 // SetMetadata replaces a VM's metadata.

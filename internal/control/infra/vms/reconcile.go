@@ -233,7 +233,7 @@ func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	spec := hypervisor.VMSpec{
 		ID: v.Instance(), GuestID: v.ID, Name: v.Name, ImageID: v.SourceImageID, Resources: v.Reserved, Size: v.Size, Datastore: v.Datastore,
 		Networks: v.Networks, UserData: []byte(v.UserData), Node: v.IsNode(), Owner: r.Owner,
-		Environment: v.Environment, Tags: map[string]string{"project": v.ProjectID},
+		Devices: v.Devices, Environment: v.Environment, Tags: map[string]string{"project": v.ProjectID},
 	}
 	if v.IsNode() {
 		spec.Tags["role"], spec.Workload = v.Role, v.Workload

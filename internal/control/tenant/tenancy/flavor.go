@@ -3,6 +3,7 @@ package tenancy
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
@@ -15,11 +16,17 @@ func (s *Service) CreateFlavor(ctx context.Context, spec model.FlavorCreateSpec)
 		return nil, err
 	}
 	var err error
+	if spec.Devices, err = acceptDevices(spec); err != nil {
+		return nil, err
+	}
 	if spec.Cost, err = s.acceptCost(spec); err != nil {
 		return nil, err
 	}
 	f := NewFlavor(spec, s.Now())
 	task := s.CompletedTask("CREATE_FLAVOR", model.Entity{ID: f.ID, Kind: "flavor"})
+	if task.Steps[0].Warnings, err = deviceWarnings(s.Store, f.Devices); err != nil {
+		return nil, err
+	}
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		// An operator's flavor takes the place of one that nobody asked for.
 		if old, err := store.Flavors.Find(tx, "name", store.Key(f.Kind, f.Name)); err == nil && old.Automatic && checkUnused(tx, old) == nil {
@@ -34,10 +41,30 @@ func (s *Service) CreateFlavor(ctx context.Context, spec model.FlavorCreateSpec)
 	})
 }
 
+func acceptDevices(spec model.FlavorCreateSpec) (model.Devices, error) {
+	if len(spec.Devices) > 0 && spec.Kind != model.FlavorVM {
+		return nil, model.Errorf(model.CodeInvalidFlavorSpec, "a flavor of kind %s cannot have devices", spec.Kind).WithAction("omit them, or use the kind vm")
+	}
+	return spec.Devices.Accepted()
+}
+
+// deviceWarnings catches a mistyped ID. It is no error, because the host may come later.
+func deviceWarnings(r store.Reader, devices model.Devices) ([]model.Error, error) {
+	if len(devices) == 0 {
+		return nil, nil
+	}
+	hosts, _, err := store.Hosts.List(r, store.Query{})
+	if err != nil || slices.ContainsFunc(hosts, func(h *model.Host) bool { return h.Facts.Offers(devices) }) {
+		return nil, err
+	}
+	return []model.Error{*model.Errorf(model.CodeNoSuchResource, "no host offers %s for one VM yet", devices).
+		WithAction("compare that with 'pleiad host show HOST'; see /manual/hosts/devices on the server")}, nil
+}
+
 // NewFlavor returns the flavor that a valid spec describes.
 func NewFlavor(spec model.FlavorCreateSpec, now int64) *model.Flavor {
 	return &model.Flavor{
-		ID: tasks.NewID(), Name: spec.Name, Kind: spec.Kind, Cost: spec.Cost,
+		ID: tasks.NewID(), Name: spec.Name, Kind: spec.Kind, Cost: spec.Cost, Devices: spec.Devices,
 		State: model.StateReady, CreatedTime: now,
 	}
 }

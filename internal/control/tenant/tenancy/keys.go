@@ -39,7 +39,7 @@ func (s *Service) acceptCost(spec model.FlavorCreateSpec) ([]model.QuotaLineItem
 	}
 	// A flavor with a mistake must not make that mistake a known key for the next one.
 	flavors = slices.DeleteFunc(slices.Clone(flavors), func(f *model.Flavor) bool { return len(quota.CostWarnings(f.Cost)) > 0 })
-	flavors = append(flavors, &model.Flavor{Kind: spec.Kind, Name: spec.Name})
+	flavors = append(flavors, &model.Flavor{Kind: spec.Kind, Name: spec.Name, Devices: spec.Devices})
 	cost, err := quota.ChargesOf(flavors).Accept("cost", spec.Cost, nil, nil)
 	if err != nil {
 		return nil, err

@@ -34,7 +34,9 @@ type Host struct {
 	// Fingerprint is that of the daemon's certificate.
 	Fingerprint string
 
-	pid string // of the first process
+	pid   string // of the first process, unless the host is emulated
+	port  string // for TLS
+	shell func(t testing.TB, script string, args []string) string
 }
 
 // StartHost starts a host with a bridge at 100.64.NUMBER.1/24, and removes both when the test
@@ -44,7 +46,8 @@ func StartHost(t testing.TB, number int) *Host {
 	if testing.Short() {
 		t.Skip("needs libvirt")
 	}
-	h := &Host{Address: fmt.Sprintf("100.64.%d.1", number), Bridge: fmt.Sprintf("plkvm%d", number)}
+	h := &Host{Address: fmt.Sprintf("100.64.%d.1", number), Bridge: fmt.Sprintf("plkvm%d", number), port: tlsPort}
+	h.shell = h.enter
 	_ = exec.Command("ip", "link", "delete", h.Bridge).Run() // exists only if a test was killed
 	// Without a fixed MAC address, the bridge would change it whenever a VM starts.
 	run(t, exec.Command("ip", "link", "add", h.Bridge, "address", fmt.Sprintf("02:6b:76:6d:00:%02x", number), "up", "type", "bridge"))
@@ -69,10 +72,15 @@ func StartHost(t testing.TB, number int) *Host {
 		}
 	})
 	h.awaitPort(t, tlsPort)
+	h.addDefaults(t, h.Bridge)
+	return h
+}
+
+func (h *Host) addDefaults(t testing.TB, bridge string) {
+	t.Helper()
 	h.Shell(t, `echo "<network><name>default</name><forward mode='bridge'/><bridge name='$1'/></network>" >/run/network.xml
 		virsh 'net-define /run/network.xml; net-autostart default; net-start default'
-		virsh 'pool-define-as default dir --target /var/lib/libvirt/images; pool-autostart default; pool-start default'`, h.Bridge)
-	return h
+		virsh 'pool-define-as default dir --target /var/lib/libvirt/images; pool-autostart default; pool-start default'`, bridge)
 }
 
 const tlsPort, sshPort = "16514", "16522"
@@ -107,6 +115,11 @@ func (h *Host) Socket() string { return "unix:/proc/" + h.pid + "/root/run/libvi
 // Shell runs a script as the host's operator, and returns its output without surrounding space.
 func (h *Host) Shell(t testing.TB, script string, args ...string) string {
 	t.Helper()
+	return h.shell(t, script, args)
+}
+
+func (h *Host) enter(t testing.TB, script string, args []string) string {
+	t.Helper()
 	cmd := exec.Command("nsenter", append([]string{"-t", h.pid, "--mount", "--pid", "timeout", "180", "sh", "-ec", script, "sh"}, args...)...)
 	cmd.Env = environment
 	return run(t, cmd)
@@ -116,8 +129,8 @@ func (h *Host) Shell(t testing.TB, script string, args ...string) string {
 func (h *Host) Restart(t testing.TB) {
 	t.Helper()
 	h.Shell(t, `pid=$(cat /run/libvirtd.pid); kill -9 $pid; tail --pid $pid -s 0.05 -f /dev/null`)
-	h.awaitPort(t, tlsPort)
-	h.Shell(t, "virsh version") // waits until the daemon has loaded its state
+	h.awaitPort(t, h.port)
+	h.Shell(t, "until virsh version; do sleep 0.1; done") // waits until the daemon has loaded its state
 }
 
 // Trust makes the daemon accept clients of a certificate authority, and returns the driver's address.
@@ -125,6 +138,9 @@ func (h *Host) Trust(t testing.TB, authority string) string {
 	t.Helper()
 	h.Shell(t, `echo "$1" >>/etc/pki/CA/cacert.pem`, authority)
 	h.Restart(t)
+	if h.port != tlsPort {
+		return "qemu+tls://" + net.JoinHostPort(h.Address, h.port)
+	}
 	return "qemu+tls://" + h.Address
 }
 

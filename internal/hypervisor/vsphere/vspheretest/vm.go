@@ -83,6 +83,9 @@ func (vm realVM) boot() types.BaseMethodFault {
 			}
 		}
 	}
+	if failure := vm.checkDevices(); failure != nil {
+		return failure
+	}
 	for _, disk := range vm.disks() {
 		for b := backing(disk); b != nil; b = b.Parent {
 			if _, err := os.Stat(vm.s.local(b.FileName)); err != nil {

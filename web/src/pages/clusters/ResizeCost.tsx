@@ -1,7 +1,7 @@
 import { flavors, projects } from "../../api/store";
 import { inUnit } from "../../format";
 import { sum } from "../../lists";
-import { QuotaMeters, type QuotaLine } from "../../parts/Quota";
+import { fullCost, QuotaMeters, type QuotaLine } from "../../parts/Quota";
 import { t } from "../../text";
 import { Notice } from "../../ui/Notice";
 import type { Group } from "./groups";
@@ -10,7 +10,7 @@ const defaultDiskGb = 8;
 
 function costOfNode({ cluster, role, nodes }: Group): QuotaLine[] {
   const costOf = (kind: string, name?: string) =>
-    flavors.all.find((flavor) => flavor.kind === kind && flavor.name === name)?.cost ?? [];
+    flavors.all.filter((flavor) => flavor.kind === kind && flavor.name === name).flatMap(fullCost);
   const dataDiskGb = role.dataDiskGb ? (cluster.dataDiskGb ?? role.dataDiskGb) : 0;
   return [
     ...costOf("vm", nodes.flavor),

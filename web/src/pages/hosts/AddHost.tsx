@@ -2,7 +2,7 @@ import { hosts } from "../../api/store";
 import { showObject } from "../../parts/section";
 import { t } from "../../text";
 import { Page } from "../../ui/Page";
-import { HostForm } from "./later";
+import { HostForm } from "../later";
 
 export function AddHost() {
   return (

@@ -23,7 +23,7 @@ import { vmSection } from "../vms/VMs";
 import { drainActions, DrainBlockers, suspendAction } from "./actions";
 import { settingActions, upkeepActions } from "./changes";
 import { HostMap, HostMeters, zoneOf } from "./HostMap";
-import { Machines } from "./later";
+import { Machines } from "../later";
 import { limitFacts } from "./limits";
 
 const addHostAction = (): Action => ({

@@ -11,15 +11,13 @@ import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, type Values } from "../../ui/Form";
-import { lazy } from "../../ui/lazy";
 import { Loading, Page } from "../../ui/Page";
+import { Outbound } from "../later";
 import { ClusterTypes } from "./ClusterTypes";
 import { SelfService } from "./SelfService";
 import { changeSettings, Setting } from "./Setting";
 
 const text = t.settings;
-const Outbound = lazy(() => import("./Outbound"));
-
 export const settingsPage: Destination = {
   ...text,
   path: "/settings",

@@ -23,7 +23,7 @@ import { keepFocus } from "../../ui/focus";
 import { Item } from "../../ui/Item";
 import { ProblemNotice } from "../../ui/Notice";
 import { Card, Loading, Page, Split } from "../../ui/Page";
-import { HostForm } from "../hosts/later";
+import { HostForm } from "../later";
 import { UploadForm } from "../images/Upload";
 import { FirstCluster } from "./FirstCluster";
 import { ClusterTypeForm, ProjectForm, SubnetForm, TenantForm } from "./forms";

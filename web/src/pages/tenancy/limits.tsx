@@ -2,6 +2,7 @@
 import { Gauge } from "lucide-preact";
 import { api, on } from "../../api/client";
 import { can, type Live } from "../../api/collection";
+import { flavors } from "../../api/store";
 import { resourceName } from "../../format";
 import { NumberInput } from "../../parts/fields";
 import { inUsualOrder, type QuotaLine } from "../../parts/Quota";
@@ -24,6 +25,7 @@ const usual: Limit[] = [
 /** withUsual adds the required and the usual keys that have no limit yet. */
 function withUsual(limits: Limit[], required: Limit[]): Limit[] {
   const all = [...limits, ...required.map(({ key, unit }) => ({ key, unit })), ...usual];
+  if (flavors.all.some((flavor) => flavor.devices)) all.push({ key: "vm.device", unit: "COUNT" });
   return inUsualOrder(all.filter(({ key }, i) => all.findIndex((limit) => limit.key === key) === i));
 }
 

@@ -128,6 +128,20 @@ static void print_nic(struct device *d) {
   }
 }
 
+// visit_cards lets each of QEMU's educational devices on a bus compute a factorial, and names its other cards.
+static void visit_cards(u32 bus) {
+  enum { EDUCATIONAL = 0x11e81234, TEST_DEVICE = 0x00051b36, FACTORIAL = 8, STATUS = 0x20 };
+  for (u32 pci = bus; pci < bus + (1 << 20); pci += 1 << 15) {
+    if (AT(u32, pci) == TEST_DEVICE) print("second function\n");
+    if (AT(u32, pci) != EDUCATIONAL) continue;
+    u32 registers = AT(u32, pci + 0x10) & ~15;
+    AT(u16, pci + 4) = 2; // enable its memory
+    AT(u32, registers + FACTORIAL) = 7;
+    while (AT(u32, registers + STATUS) & 1) {}
+    print("device computed "), print_number(AT(u32, registers + FACTORIAL)), put('\n');
+  }
+}
+
 enum { NET = 0x10411af4, BLOCK = 0x10421af4, SCSI = 0x10481af4 };
 enum { PM_STATUS = 0x600, PM_ENABLE = 0x602, PM_CONTROL = 0x604, POWER_BUTTON = 0x100, POWER_OFF = 0x2000 };
 
@@ -138,6 +152,7 @@ void run(void) {
     u32 pci = 0xb0000000 + (bus << 20), id = AT(u32, pci);
     struct device d = {AT(u32, pci + 0x20) & ~15, QUEUES + 0x1000 * bus, 0};
     AT(u16, pci + 4) = 6; // enable its memory and DMA
+    visit_cards(pci);
     if (id == NET) print_nic(&d);
     else if (id == SCSI) visit_disks(&d);
     else if (id == BLOCK && blocks++) read_seed(&d);

@@ -1,1 +1,0 @@
-import{b as a}from"./chunk-PFGEEALW.js";import"./chunk-C73XOYBI.js";import"./chunk-S43GIZ5N.js";import"./chunk-VE4X7BHW.js";import"./chunk-FSDAFLYW.js";import"./chunk-ASBKV5HL.js";import"./chunk-5UYVNR2K.js";import"./chunk-XIIMDBF6.js";import"./chunk-KSGT3ZVY.js";export{a as default};

@@ -1,1 +1,0 @@
-import{wa as t,xa as i}from"./chunk-XIIMDBF6.js";import{F as o,I as e}from"./chunk-KSGT3ZVY.js";function d({state:n,title:p,text:r,aside:l,children:m}){return e("li",{children:[e("span",{role:"img","aria-label":o(n),title:o(n),children:e(i,{tone:t(n)})}),e("div",{class:"item-text",children:[e("strong",{children:p}),r&&e("span",{class:"muted",children:r}),m]}),l]})}export{d as a};
