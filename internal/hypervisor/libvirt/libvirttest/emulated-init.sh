@@ -22,4 +22,5 @@ mount -t devpts -o ptmxmode=666 pts dev/pts
 ln -s /proc/self/fd/0 dev/stdin
 mount -t tmpfs tmp tmp
 cp /*.pem /*.sh tmp
-exec switch_root /system /bin/sh /tmp/emulated-serve.sh
+# A shell reaps the QEMU processes that end only while it waits.
+exec switch_root /system /bin/sh -c 'sh /tmp/emulated-serve.sh & wait'

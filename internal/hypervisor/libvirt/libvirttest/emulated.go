@@ -38,7 +38,7 @@ func StartEmulatedHost(t testing.TB, devices ...string) *Host {
 	build.Dir = dir
 	run(t, build)
 
-	qemu := exec.CommandContext(t.Context(), "qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot",
+	qemu := exec.Command("qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot",
 		"-machine", "q35", "-cpu", "max", "-smp", "2", "-m", "4G", "-device", "intel-iommu,intremap=on,caching-mode=on",
 		"-kernel", "vmlinuz", "-initrd", "initrd", "-append", "intel_iommu=on console=ttyS0 mitigations=off norandmaps quiet panic=-1", "-serial", "file:console",
 		"-virtfs", "local,path=/,mount_tag=system,security_model=none,readonly=on,multidevs=remap",
@@ -54,7 +54,7 @@ func StartEmulatedHost(t testing.TB, devices ...string) *Host {
 	must(t, err)
 	must(t, qemu.Start())
 	t.Cleanup(func() {
-		_ = qemu.Wait() // the end of the test has killed it
+		_, _ = qemu.Process.Kill(), qemu.Wait() // it may have ended already
 		if console, _ := os.ReadFile(filepath.Join(dir, "console")); t.Failed() {
 			t.Logf("end of the host's console:\n%s", console[max(0, len(console)-4000):])
 		}
