@@ -222,6 +222,10 @@ type HostFacts struct {
 	MaxVMs int `json:"maxVms,omitempty"`
 	// Whether the host chooses the addresses of VMs.
 	AssignsAddresses bool `json:"assignsAddresses,omitempty"`
+	// Whether the host chooses only the MAC addresses of VMs.
+	AssignsMACs bool `json:"assignsMacs,omitempty"`
+	// Whether a VM can take many minutes to boot, as a physical server does.
+	BootsSlowly bool `json:"bootsSlowly,omitempty"`
 	// Whether the tenant of a node controls the whole host.
 	TenantIsRoot bool `json:"tenantIsRoot,omitempty"`
 	// What the host cannot do.

@@ -100,6 +100,8 @@ type VMNetwork struct {
 	DockerCIDR string `json:"dockerCidr,omitempty"`
 	// Whether the host chooses the addresses. They are empty until it has.
 	HostAssigned bool `json:"hostAssigned,omitempty"`
+	// Whether the host chooses only the MAC address. It is empty until it has.
+	HostMAC bool `json:"hostMac,omitempty"`
 	// Whether a node cannot hold its cluster's floating addresses, because of its host or its subnet.
 	NoFloating bool `json:"noFloating,omitempty"`
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
@@ -253,4 +254,29 @@ func TestUnfitPoolSubnetsAreRefused(t *testing.T) {
 		_, err := w.addPool(id, model.PoolCreateSpec{Name: "far", SubnetID: subnet}, 0)
 		checkRefusal(t, err, want)
 	}
+}
+
+func TestHostAssignsOnlyMACs(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	facts := sim.RackFacts(4, 0)
+	facts.AssignsAddresses, facts.AssignsMACs = false, true
+	rack := w.Fleet.AddHost("rack", facts)
+	s := w.Start()
+	w.SetUp(s, controltest.Memory(100), "rack")
+	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, controltest.ClusterSpec("demo", 2)))
+	subnet := fetch(w, store.Subnets, w.Subnet)
+	for _, spec := range rack.Specs() {
+		n := spec.Networks[0]
+		told, err := bootstrap.ParseUserData(spec.UserData)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasPrefix(n.MACAddress, "0e:") || !ledger.InRange(subnet, n.IPAddress) || told.Network[0].MACAddress != n.MACAddress {
+			t.Errorf("got %+v, want the host's MAC address, also in the user data, and an IP address of the subnet's range", n)
+		}
+	}
+	w.AuditHosts()
+	w.Done(s.Clusters.DeleteCluster(t.Context(), id))
+	w.AuditHosts()
 }

@@ -149,3 +149,32 @@ func TestRestartedNodeIsNotReplaced(t *testing.T) {
 	host.Remove(worker.ID)
 	expect("deleted", time.Minute, 1)
 }
+
+func TestSlowMachineHasTimeToBoot(t *testing.T) {
+	t.Parallel()
+	w := controltest.New(t, nil)
+	facts := sim.DefaultFacts(64, 64*controltest.GiB, 1<<40)
+	facts.BootsSlowly = true
+	w.Fleet.AddHost("h1", facts)
+	first := w.Start()
+	w.SetUp(first, controltest.Memory(100), "h1")
+	id := w.Done(first.Clusters.CreateCluster(t.Context(), w.Project, controltest.ClusterSpec("demo", 1)))
+	w.Stop()
+	master, worker, s := listNodes(w, id)[0], listNodes(w, id)[1], w.Step()
+	s.Nodes.Tracker.Heard(worker.ID, w.Clock.Now().UnixMilli())
+	unready := worker.Name + " " + w.Clock.Now().Format(time.RFC3339)
+	for replaced, after := range []time.Duration{19 * time.Minute, 2 * time.Minute} {
+		w.Clock.Advance(after)
+		s.Nodes.Tracker.Heard(master.ID, w.Clock.Now().UnixMilli())
+		view, err := s.Clusters.View(getCluster(w, id))
+		if err != nil {
+			t.Fatal(err)
+		}
+		leader := view.NodeNamed(master.Name)
+		leader.Report = new(*leader.Report)
+		leader.Report.Observed = []plan.Observed{{ID: "not-ready", Output: unready}}
+		if got := s.Clusters.Kinds.BuiltIn[model.Kubernetes].Decide(view).Replace; len(got) != replaced {
+			t.Errorf("after %s more: got replacements %v, want %d", after, got, replaced)
+		}
+	}
+}

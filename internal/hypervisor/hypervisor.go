@@ -49,8 +49,8 @@ type Core interface {
 	// DeleteImage deletes an image. It succeeds if the image does not exist.
 	DeleteImage(ctx context.Context, imageID string) error
 
-	// CreateVM creates a stopped VM, or a running one if it forks a node. If a VM with that ID exists,
-	// CreateVM returns it.
+	// CreateVM creates a stopped VM. A node may be running instead, as a fork or a cloud's server is.
+	// If a VM with that ID exists, CreateVM returns it.
 	CreateVM(ctx context.Context, spec VMSpec) (VM, error)
 	// VM returns the VM with our ID, or ErrNotFound.
 	VM(ctx context.Context, id string) (VM, error)
@@ -180,6 +180,8 @@ type VMSpec struct {
 	Tenant, Project, Cluster string
 	// Apart names a group of VMs that should run on different machines, if the host has several.
 	Apart string
+	// StrictlyApart asks a host that chooses machines itself to fail rather than to use one twice.
+	StrictlyApart bool
 	// Task is the reference that an earlier attempt passed to RecordTask. The driver waits for
 	// that task instead of starting another.
 	Task string

@@ -48,7 +48,7 @@ type Optional interface {
 	DeleteDisk(ctx context.Context, id string) error
 }
 
-// Addresser is implemented by Drivers whose facts say that they assign addresses.
+// Addresser is implemented by Drivers whose facts say that they assign addresses, or MAC addresses.
 type Addresser interface {
 	// AssignAddresses returns spec.Networks with their MAC and IP addresses, which stay the same for
 	// that ID until DeleteVM. It precedes CreateVM, because the user data contains the addresses.

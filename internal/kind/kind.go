@@ -165,6 +165,8 @@ type Node struct {
 	HostSilent bool
 	// HostRestarts is true if the hypervisor restarts the VM after its machine has failed.
 	HostRestarts bool
+	// BootsSlowly is true if the VM can take many minutes to boot.
+	BootsSlowly bool
 	// HostSpreads is true if the host has several machines, over which the hypervisor spreads VMs.
 	HostSpreads bool
 }

@@ -70,7 +70,7 @@ func (f HostFacts) Completed() HostFacts {
 	if len(f.Sizes) > 0 {
 		missing = append(missing, CapabilityResize, CapabilityVMMoves)
 	}
-	if f.AssignsAddresses {
+	if f.AssignsAddresses || f.AssignsMACs {
 		missing = append(missing, CapabilityVMMoves) // a VM that moves keeps its addresses
 	}
 	if !f.Supports(CapabilityDisks) {

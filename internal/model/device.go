@@ -89,6 +89,25 @@ func (d Devices) Accepted() (Devices, error) {
 	return accepted, nil
 }
 
+// ParseDevices reads items such as 10de:20b5=2. An ID without a number counts once.
+func ParseDevices(items []string) (all Devices, _ error) {
+	for _, item := range items {
+		text, number, counted := strings.Cut(item, "=")
+		id, err := input.PCIID(text)
+		if err != nil {
+			return nil, err
+		}
+		count := int64(1)
+		if counted {
+			if count, err = input.Count(number); err != nil || count < 1 || count > MaxDevices {
+				return nil, fmt.Errorf("the number of %s must be 1 to %d (was %q)", id, MaxDevices, Clip(number))
+			}
+		}
+		all = all.Add(Devices{id: int(count)})
+	}
+	return all, nil
+}
+
 // HostDevice is a model of PCI device that a host can pass through to VMs.
 type HostDevice struct {
 	ID    string `json:"id" example:"10de:20b5" doc:"PCI ID: the vendor and the model."`

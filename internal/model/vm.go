@@ -113,6 +113,7 @@ type VMNetwork struct {
 	DockerCIDR string `json:"dockerCidr,omitempty" doc:"Addresses of Docker's bridges in a node."`
 
 	HostAssigned bool `json:"hostAssigned,omitempty" doc:"Whether the host chooses the addresses. They are empty until it has."`
+	HostMAC      bool `json:"hostMac,omitempty" doc:"Whether the host chooses only the MAC address. It is empty until it has."`
 	NoFloating   bool `json:"noFloating,omitempty" doc:"Whether a node cannot hold its cluster's floating addresses, because of its host or its subnet."`
 }
 
@@ -121,9 +122,16 @@ func (n VMNetwork) Lease(vmID string) Lease {
 	return Lease{SubnetID: n.SubnetID, Address: n.IPAddress, OwnerID: vmID, HostAssigned: n.HostAssigned}
 }
 
+// ProposeMAC sets the MAC address, unless the host chooses it.
+func (n *VMNetwork) ProposeMAC(address string) {
+	if !n.HostMAC {
+		n.MACAddress = address
+	}
+}
+
 // AwaitsAddresses reports whether the VM's host has yet to choose its addresses.
 func (v *VM) AwaitsAddresses() bool {
-	return slices.ContainsFunc(v.Networks, func(n VMNetwork) bool { return n.HostAssigned && n.MACAddress == "" })
+	return slices.ContainsFunc(v.Networks, func(n VMNetwork) bool { return (n.HostAssigned || n.HostMAC) && n.MACAddress == "" })
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

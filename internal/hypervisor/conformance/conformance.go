@@ -57,6 +57,12 @@ type Fixture struct {
 	Output func(id string) string
 	// Machines is set if the VMs have their own kernel.
 	Machines *Machines
+	// StartsNodes is set if CreateVM returns running nodes.
+	StartsNodes bool
+	// NoGuests is set if the host only pretends to run VMs, so that nothing can be seen from inside them.
+	NoGuests bool
+	// DiskUnit is what the host rounds the sizes of disks up to, if that is more than 1 MiB.
+	DiskUnit int64
 }
 
 const (
@@ -100,7 +106,7 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"parallel requests upload an image once", imageConcurrent},
 		{"an existing image is not opened", imageExists},
 		{"two images with the same content are independent", imageTwins},
-		{"creating a VM twice returns the same stopped VM", createTwice},
+		{"creating a VM twice returns the same VM", createTwice},
 		{"parallel requests create one VM", createConcurrent},
 		{"a failed creation leaves nothing behind", createRefused},
 		{"the ID of another installation's VM is rejected", createDuplicate},
@@ -217,6 +223,14 @@ func (s *suite) create(spec hypervisor.VMSpec) hypervisor.VM {
 	vm, err := s.Driver.CreateVM(s.ctx, spec)
 	s.ok(err, "create "+spec.Name)
 	return vm
+}
+
+// created returns the state of a new VM.
+func (f Fixture) created() hypervisor.PowerState {
+	if f.StartsNodes {
+		return hypervisor.Running
+	}
+	return hypervisor.Stopped
 }
 
 func (s *suite) cleanUp(id string) {
@@ -378,8 +392,8 @@ func contexts(s *suite) {
 	}
 	vm, err := s.createOn(s.ctx, s.Driver, interrupted)
 	s.ok(err, "repeat create")
-	if vm.ID != interrupted.ID || vm.Power != hypervisor.Stopped {
-		s.Errorf("repeated create: got %+v, want the stopped VM", vm)
+	if vm.ID != interrupted.ID || vm.Power != s.created() {
+		s.Errorf("repeated create: got %+v, want the %s VM", vm, s.created())
 	}
 	s.ok(s.Driver.StartVM(s.ctx, interrupted.ID), "start after the repeated create")
 }
@@ -400,7 +414,7 @@ func lists(s *suite) {
 		for _, v := range vms {
 			got[v.ID] = v.Owner + " " + v.Name + " " + fmt.Sprint(v.Power)
 		}
-		want := map[string]string{a.ID: owner + " of-a stopped", b.ID: another + " of-b stopped"}
+		want := map[string]string{a.ID: owner + " of-a " + string(s.created()), b.ID: another + " of-b " + string(s.created())}
 		if fmt.Sprint(got) != fmt.Sprint(want) {
 			s.Errorf("%s: got VMs %v, want %v", name, got, want)
 		}

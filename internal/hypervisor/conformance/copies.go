@@ -16,7 +16,7 @@ import (
 func (s *suite) grow(id string, size int64) {
 	s.Helper()
 	s.ok(s.Driver.GrowDisk(s.ctx, id, size), "grow")
-	s.code(s.Other.GrowDisk(s.ctx, id, size-16<<20), model.CodeUnsupported, "shrink")
+	s.code(s.Other.GrowDisk(s.ctx, id, size-max(16<<20, s.DiskUnit)), model.CodeUnsupported, "shrink")
 	s.ok(s.Other.GrowDisk(s.ctx, id, size), "grow again")
 }
 

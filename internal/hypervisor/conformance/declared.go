@@ -39,15 +39,21 @@ func (s *suite) output(id string, limit int) (string, error) {
 // addressesOf returns the interfaces of a VM, with the addresses that the host assigns if it does.
 func (s *suite) addressesOf(ctx context.Context, d hypervisor.Driver, spec hypervisor.VMSpec) ([]model.VMNetwork, error) {
 	addresser, ok := d.(hypervisor.Addresser)
-	if !ok || !s.declared.AssignsAddresses {
+	if !ok || !s.assigns() {
 		return spec.Networks, nil
 	}
 	spec.Networks = slices.Clone(spec.Networks)
 	for i := range spec.Networks {
-		spec.Networks[i].IPAddress, spec.Networks[i].MACAddress, spec.Networks[i].HostAssigned = "", "", true
+		n := &spec.Networks[i]
+		if n.MACAddress, n.HostMAC, n.HostAssigned = "", s.declared.AssignsMACs, s.declared.AssignsAddresses; n.HostAssigned {
+			n.IPAddress = ""
+		}
 	}
 	return addresser.AssignAddresses(ctx, spec)
 }
+
+// assigns reports whether the host chooses any addresses.
+func (s *suite) assigns() bool { return s.declared.AssignsAddresses || s.declared.AssignsMACs }
 
 // createOn creates a VM as the controller does.
 func (s *suite) createOn(ctx context.Context, d hypervisor.Driver, spec hypervisor.VMSpec) (_ hypervisor.VM, err error) {
@@ -79,8 +85,11 @@ func checkDeclarations(s *suite, f model.HostFacts) {
 		}
 		names[size.Name] = true
 	}
-	if _, ok := s.Driver.(hypervisor.Addresser); f.AssignsAddresses && !ok {
+	if _, ok := s.Driver.(hypervisor.Addresser); s.assigns() && !ok {
 		s.Error("the host assigns addresses, but its driver is no Addresser")
+	}
+	if f.AssignsAddresses && f.AssignsMACs {
+		s.Error("the host claims to assign all addresses, and also only MAC addresses")
 	}
 	if f.MaxVMs != 0 && !f.CapacityIsQuota {
 		s.Errorf("got a limit of %d VMs without a quota, want none", f.MaxVMs)
@@ -138,7 +147,7 @@ func fixedSizes(s *suite) {
 }
 
 func assignedAddresses(s *suite) {
-	if !s.declared.AssignsAddresses {
+	if !s.assigns() {
 		s.Skip("Pleiad chooses the addresses")
 	}
 	assign := func(d hypervisor.Driver, spec hypervisor.VMSpec) model.VMNetwork {
@@ -155,6 +164,7 @@ func assignedAddresses(s *suite) {
 		return networks[0]
 	}
 	a, b := s.spec("addressed"), s.spec("neighbor")
+	b.Networks[0] = s.Network(1)
 	first, again := assign(s.Driver, a), assign(s.Other, a)
 	if again.IPAddress != first.IPAddress || again.MACAddress != first.MACAddress {
 		s.Errorf("got %+v in another session, want %+v again", again, first)

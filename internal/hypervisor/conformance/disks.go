@@ -18,7 +18,7 @@ import (
 
 // disk returns a small disk with a new ID.
 func (s *suite) disk(name string) hypervisor.DiskSpec {
-	return hypervisor.DiskSpec{ID: uuid.NewString(), Name: name, Size: 64 << 20, Datastore: s.Datastore, Owner: owner}
+	return hypervisor.DiskSpec{ID: uuid.NewString(), Name: name, Size: max(64<<20, s.DiskUnit), Datastore: s.Datastore, Owner: owner}
 }
 
 // diskAt returns the disk with a path in the VM.
@@ -63,6 +63,9 @@ func (s *suite) attachedTo(id string, vms ...string) {
 // prints waits for a text on a VM's console.
 func (s *suite) prints(id, text string) {
 	s.Helper()
+	if s.NoGuests {
+		return
+	}
 	s.eventually(text+" on the console", func() bool {
 		console, err := s.output(id, 16<<10)
 		s.ok(err, "console")
@@ -74,7 +77,7 @@ func (s *suite) prints(id, text string) {
 func (s *suite) sees(id string, disk hypervisor.DiskSpec, boots int) {
 	s.Helper()
 	name := diskAt(disk).Path
-	if s.Machines != nil {
+	if s.Machines != nil && !s.NoGuests {
 		name = s.Machines.Device(disk.ID)
 	}
 	s.prints(id, fmt.Sprintf("disk %s seen %d times before", name, boots))

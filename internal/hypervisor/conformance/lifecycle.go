@@ -13,18 +13,18 @@ import (
 func createTwice(s *suite) {
 	spec := s.spec("twice")
 	first := s.create(spec)
-	if first.ID != spec.ID || first.Name != spec.Name || first.Owner != owner || first.Power != hypervisor.Stopped {
-		s.Errorf("create: got %+v, want a stopped VM as specified", first)
+	if first.ID != spec.ID || first.Name != spec.Name || first.Owner != owner || first.Power != s.created() {
+		s.Errorf("create: got %+v, want a %s VM as specified", first, s.created())
 	}
 	second, err := s.createOn(s.ctx, s.Driver, spec)
 	s.ok(err, "create again")
-	if second.ID != first.ID || second.Power != hypervisor.Stopped {
-		s.Errorf("create again: got %+v, want the same stopped VM", second)
+	if second.ID != first.ID || second.Power != s.created() {
+		s.Errorf("create again: got %+v, want the same %s VM", second, s.created())
 	}
 	looked, err := s.Other.VM(s.ctx, spec.ID)
 	s.ok(err, "look up in another session")
-	if looked.ID != spec.ID || looked.Name != spec.Name || looked.Owner != owner || looked.Power != hypervisor.Stopped {
-		s.Errorf("look up: got %+v, want the same stopped VM", looked)
+	if looked.ID != spec.ID || looked.Name != spec.Name || looked.Owner != owner || looked.Power != s.created() {
+		s.Errorf("look up: got %+v, want the same %s VM", looked, s.created())
 	}
 	// A running VM is returned as well, and keeps running.
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
@@ -63,7 +63,7 @@ func createRefused(s *suite) {
 		s.cleanUp(spec.ID)
 		_, err := s.createOn(s.ctx, s.Driver, spec)
 		s.code(err, model.CodeHypervisorError, name)
-		if s.listed(spec.ID) && !s.declared.AssignsAddresses { // the addresses stay until DeleteVM
+		if s.listed(spec.ID) && !s.assigns() { // the addresses stay until DeleteVM
 			s.Errorf("%s: the failed create left a VM behind", name)
 		}
 		s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
@@ -156,8 +156,8 @@ func deleteWhileCreating(s *suite) {
 	// Whichever call ended last, a VM can be created, started and deleted again.
 	vm, err := s.createOn(s.ctx, s.Driver, spec)
 	s.ok(err, "create")
-	if vm.Power != hypervisor.Stopped {
-		s.Errorf("got %+v, want a stopped VM", vm)
+	if vm.Power != s.created() {
+		s.Errorf("got %+v, want a %s VM", vm, s.created())
 	}
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")
 	s.ok(s.Driver.DeleteVM(s.ctx, spec.ID), "delete")
@@ -176,6 +176,9 @@ func node(s *suite) {
 // booted waits until the console shows the VM's user data.
 func (s *suite) booted(spec hypervisor.VMSpec) {
 	s.Helper()
+	if s.NoGuests {
+		return
+	}
 	s.eventually("the VM's user data on its console", func() bool {
 		text, err := s.output(spec.ID, 4096)
 		s.ok(err, "console")
@@ -189,7 +192,7 @@ func inside(s *suite) {
 	s.create(spec)
 	text, err := s.output(spec.ID, 4096)
 	s.ok(err, "console of a VM that never ran")
-	if text != "" {
+	if text != "" && !s.StartsNodes {
 		s.Errorf("got console output %q of a VM that never ran, want none", text)
 	}
 	s.ok(s.Driver.StartVM(s.ctx, spec.ID), "start")

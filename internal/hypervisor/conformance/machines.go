@@ -23,6 +23,9 @@ func rootDiskGrows(s *suite) {
 	if s.Machines == nil {
 		s.Skip("the VMs have no kernel of their own")
 	}
+	if s.NoGuests {
+		s.Skip("only a guest could tell")
+	}
 	if s.spec("sized").Resources.Disk == 0 {
 		s.Skip("the root disk is part of the machine")
 	}
@@ -61,6 +64,9 @@ func severalNetworks(s *suite) {
 func largeUserData(s *suite) {
 	if s.Machines == nil {
 		s.Skip("the VMs have no kernel of their own")
+	}
+	if s.NoGuests {
+		s.Skip("only a guest could tell")
 	}
 	spec := s.spec("verbose")
 	spec.UserData = []byte("#cloud-config\n")

@@ -1,14 +1,21 @@
 package driverkit
 
 import (
+	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
 )
+
+// DialTimeout is how long a host has to accept a connection.
+const DialTimeout = 10 * time.Second
 
 // Pin makes sure that all connections of a session see the same certificate or SSH key.
 type Pin struct {
@@ -105,4 +112,22 @@ func (e *pinError) explain(h Host) error {
 	return h.Errorf(model.CodeHostCertificate, "presented an unexpected %s: its SHA-256 is %s, want %s", e.noun, e.got, e.want).
 		With("fingerprint", e.got).With("expected", e.want).
 		WithAction("if the host's %s was renewed, accept it with 'pleiad host update ID --fingerprint %s'; if not, somebody may be intercepting the connection", e.noun, e.got)
+}
+
+// Confirm pins the fingerprint or, if there is none, a certificate that one of the roots has issued for
+// the address. Nil means the system's roots.
+func Confirm(ctx context.Context, address, fingerprint string, roots *x509.CertPool) (*Pin, error) {
+	if fingerprint != "" {
+		return NewPin(fingerprint)
+	}
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: DialTimeout}, Config: &tls.Config{RootCAs: roots}}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return nil, Unconfirmed("certificate", untrusted.UnverifiedCertificates[0].Raw)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return NewPin(pki.Fingerprint(conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw))
 }

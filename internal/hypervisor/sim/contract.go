@@ -54,6 +54,7 @@ type provider struct {
 	host         *Host
 	firstAddress map[string]netip.Addr        // by network
 	assigned     map[string]hypervisor.VMSpec // with the addresses that the host has chosen
+	cards        int                          // the number of MAC addresses that it has chosen on their own
 }
 
 // checkDeclared returns an error if a VM needs more than the facts offer. It must be called with the lock held.
@@ -73,7 +74,7 @@ func (p *provider) checkDeclared(spec hypervisor.VMSpec) error {
 		return model.Errorf(model.CodeInsufficientCapacity, "the quota of host %s allows only %d VMs", h.Name, h.facts.MaxVMs)
 	}
 	sameAddress := func(a, b model.VMNetwork) bool { return a.MACAddress == b.MACAddress }
-	if h.facts.AssignsAddresses && !slices.EqualFunc(spec.Networks, p.assigned[spec.ID].Networks, sameAddress) {
+	if (h.facts.AssignsAddresses || h.facts.AssignsMACs) && !slices.EqualFunc(spec.Networks, p.assigned[spec.ID].Networks, sameAddress) {
 		return h.errorf("VM %s does not have the addresses that were assigned to it", spec.ID)
 	}
 	return p.checkSize(spec)
@@ -173,6 +174,11 @@ func (p *provider) assign(spec hypervisor.VMSpec) error {
 	}
 	networks := slices.Clone(spec.Networks)
 	for i := range networks {
+		if h.facts.AssignsMACs {
+			p.cards++
+			networks[i].MACAddress = fmt.Sprintf("0e:00:00:00:%02x:%02x", p.cards>>8, p.cards&0xff)
+			continue
+		}
 		a, ok := p.firstAddress[networks[i].Network]
 		if !ok {
 			return h.errorf("network %s not found", networks[i].Network)

@@ -21,12 +21,15 @@ func TestConformanceOfLimitedHosts(t *testing.T) {
 	bare.Unsupported = []model.Capability{
 		model.CapabilityConsoles, model.CapabilityDisks, model.CapabilityImagesOfVMs, model.CapabilityResize, model.CapabilitySuspend,
 	}
+	cards := sim.RackFacts(4, 1)
+	cards.AssignsAddresses, cards.AssignsMACs = false, true
 	for name, c := range map[string]struct {
 		facts model.HostFacts
 		wrap  func(hypervisor.Driver) hypervisor.Driver
 	}{
 		"cloud":    {sim.CloudFacts(32, 64<<30, 1<<40), whole},
 		"machines": {sim.RackFacts(4, 1), whole},
+		"cards":    {cards, whole},
 		"smallest": {bare, func(d hypervisor.Driver) hypervisor.Driver { return smallest{Core: d} }},
 	} {
 		t.Run(name, func(t *testing.T) {

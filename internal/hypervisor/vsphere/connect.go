@@ -3,10 +3,7 @@ package vsphere
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
-	"errors"
-	"net"
 	"strings"
 	"sync"
 	"time"
@@ -14,7 +11,6 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // loginPause is how long a rejected password is not sent again. By default, vCenter locks an
@@ -71,7 +67,7 @@ func (c *Connector) open(ctx context.Context, t hypervisor.Target, retry bool) (
 	h := &host{Host: driverkit.HostOf(t), settings: t.Metadata, firstIdentity: t.Identity}
 	return h, h.call(ctx, "open a session", loginTimeout, func(ctx context.Context) error {
 		key := credential{address: driverkit.WithPort(strings.ToLower(t.Address), "443"), username: t.Username, password: t.Password}
-		pin, err := c.confirm(ctx, key.address, t.Fingerprint)
+		pin, err := driverkit.Confirm(ctx, key.address, t.Fingerprint, c.roots)
 		if err != nil {
 			return err
 		}
@@ -86,23 +82,6 @@ func (c *Connector) open(ctx context.Context, t hypervisor.Target, retry bool) (
 		h.release = sync.OnceValue(func() error { return c.release(h.session) })
 		return err
 	})
-}
-
-// confirm pins the fingerprint or, if there is none, a certificate that a trusted CA issued.
-func (c *Connector) confirm(ctx context.Context, address, fingerprint string) (*driverkit.Pin, error) {
-	if fingerprint != "" {
-		return driverkit.NewPin(fingerprint)
-	}
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: &tls.Config{RootCAs: c.roots}}
-	conn, err := dialer.DialContext(ctx, "tcp", address)
-	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return nil, driverkit.Unconfirmed("certificate", untrusted.UnverifiedCertificates[0].Raw)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return driverkit.NewPin(pki.Fingerprint(conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw))
 }
 
 func (c *Connector) acquire(ctx context.Context, key credential, pin *driverkit.Pin) (*session, error) {

@@ -19,7 +19,7 @@ import (
 
 // Deadlines of calls. The caller's deadline applies if it is earlier.
 const (
-	dialTimeout   = 10 * time.Second
+	dialTimeout   = driverkit.DialTimeout
 	loginTimeout  = 30 * time.Second
 	queryTimeout  = time.Minute // also limits each request of a longer call
 	changeTimeout = 10 * time.Minute

@@ -24,6 +24,8 @@ const (
 	// restartGrace replaces lostAfter if the hypervisor restarts the VMs of a failed machine. It
 	// has to detect the failure first, and restarts the VMs a few at a time.
 	restartGrace = 15 * time.Minute
+	// slowBoot replaces maxSilence and lostAfter for a server whose firmware first tests its hardware.
+	slowBoot = 20 * time.Minute
 	// brokenAfter is how long to wait before replacing a node that could not be created. It limits
 	// the rate of attempts that keep failing.
 	brokenAfter = time.Minute
@@ -101,9 +103,17 @@ func (h Health) LostReason(problem string) string {
 // grace returns how long a node whose VM still exists may be silent before it is replaced.
 func (h Health) grace() time.Duration {
 	if h.node.HostRestarts {
-		return restartGrace
+		return max(restartGrace, h.bootTime())
 	}
-	return lostAfter
+	return max(lostAfter, h.bootTime())
+}
+
+// bootTime returns how long a node that has been started may be silent.
+func (h Health) bootTime() time.Duration {
+	if h.node.BootsSlowly {
+		return slowBoot
+	}
+	return maxSilence
 }
 
 // Unexcused returns the part of a node's ongoing outage that a restart by the hypervisor does not
@@ -129,7 +139,7 @@ func (h Health) BrokenReason() string {
 	case h.view.Cluster.TaskID != "":
 	case h.node.VM.State == model.VMError && h.age() >= brokenAfter:
 		return "it could not be created"
-	case h.node.VM.State == model.VMStarted && silence >= maxSilence:
+	case h.node.VM.State == model.VMStarted && silence >= h.bootTime():
 		return "it has not reported for " + FormatMinutes(silence)
 	}
 	return ""

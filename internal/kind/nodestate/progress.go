@@ -85,7 +85,7 @@ func (s *State) Failure(replaceable bool, next string) *model.Error {
 		err.Message = fmt.Sprintf("node %s: %s", name, cause.Message)
 		return &err
 	}
-	if silence := s.Health.Silence(); vm.State == model.VMStarted && silence >= maxSilence && !replaceable {
+	if silence := s.Health.Silence(); vm.State == model.VMStarted && silence >= s.Health.bootTime() && !replaceable {
 		what := "has not reported for"
 		if s.Node.Report == nil {
 			what = "has started, but has not reported for"

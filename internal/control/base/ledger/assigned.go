@@ -16,11 +16,14 @@ func RecordAssigned(tx *store.Tx, v *model.VM, assigned []model.VMNetwork) error
 	}
 	for i := range v.Networks {
 		n := &v.Networks[i]
+		if n.MACAddress = assigned[i].MACAddress; n.HostMAC {
+			continue
+		}
 		s, err := store.Lookup(tx, store.Subnets, n.SubnetID, model.CodeNetworkNotFound)
 		if err != nil {
 			return err
 		}
-		if n.MACAddress = assigned[i].MACAddress; s.CIDR == "" { // the VM learns its address by DHCP
+		if s.CIDR == "" { // the VM learns its address by DHCP
 			continue
 		}
 		n.IPAddress, n.Prefix = assigned[i].IPAddress, netip.MustParsePrefix(s.CIDR).Bits()

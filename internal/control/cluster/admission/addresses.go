@@ -38,7 +38,7 @@ func networksOf(r *Request, n kind.NodeSpec, host model.HostFacts) []model.VMNet
 	for i, s := range subnets {
 		all[i] = model.VMNetwork{
 			SubnetID: s.ID, Network: ledger.SharedNetwork(s.PortGroups.Names, host.Networks), Prefix: netip.MustParsePrefix(s.CIDR).Bits(),
-			Filtered: !s.Unfiltered, MTU: s.MTU, HostAssigned: host.AssignsAddresses,
+			Filtered: !s.Unfiltered, MTU: s.MTU, HostAssigned: host.AssignsAddresses, HostMAC: host.AssignsMACs,
 		}
 	}
 	first := subnets[0] // the cluster's traffic uses the first interface
@@ -133,7 +133,8 @@ func leaseIn(tx *store.Tx, r *Request, s *model.Subnet, vms []*model.VM, floatin
 		return err
 	}
 	for i, n := range interfaces {
-		n.IPAddress, n.MACAddress = addresses[i].String(), ledger.MAC(addresses[i])
+		n.IPAddress = addresses[i].String()
+		n.ProposeMAC(ledger.MAC(addresses[i]))
 	}
 	for i, name := range floating {
 		r.cluster.ExtendedProperties[AddressProperty(name)] = addresses[len(interfaces)+i].String()

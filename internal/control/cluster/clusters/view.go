@@ -154,6 +154,7 @@ func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, er
 	off := model.ConditionOf(vm.Conditions, vms.ConditionPoweredOff)
 	h, err := store.Hosts.Get(c.Store, vm.HostID)
 	n.HostRestarts = err == nil && h.Facts.RestartsVMs
+	n.BootsSlowly = err == nil && h.Facts.BootsSlowly
 	n.HostSpreads = err == nil && h.Facts.Machines > 1
 	n.HostSilent = err != nil || !h.Answers() || (off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds())
 	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil && len(p.Steps) > 0 { // a former spare starts without steps

@@ -270,7 +270,7 @@ func (r *request) placed(p placement.Placement) *model.VM {
 	p.Assign(&v, r.node.Resources)
 	for i, s := range r.subnets {
 		n := model.VMNetwork{SubnetID: s.ID, Network: ledger.SharedNetwork(r.node.Networks[i], host.Facts.Networks),
-			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered, MTU: s.MTU, HostAssigned: host.Facts.AssignsAddresses}
+			Gateway: s.Gateway, DNS: s.DNS, Filtered: !s.Unfiltered, MTU: s.MTU, HostAssigned: host.Facts.AssignsAddresses, HostMAC: host.Facts.AssignsMACs}
 		if prefix, err := netip.ParsePrefix(s.CIDR); err == nil {
 			n.Prefix = prefix.Bits()
 		}
@@ -302,14 +302,15 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement) error {
 			continue
 		}
 		if s.CIDR == "" { // its DHCP server gives out addresses
-			v.Networks[i].MACAddress = ledger.RandomMAC()
+			v.Networks[i].ProposeMAC(ledger.RandomMAC())
 			continue
 		}
 		addresses, err := r.Ledger.Lease(tx, s, ledger.Holder{TenantID: p.TenantID}, []string{v.ID})
 		if err != nil {
 			return err
 		}
-		v.Networks[i].IPAddress, v.Networks[i].MACAddress = addresses[0].String(), ledger.MAC(addresses[0])
+		v.Networks[i].IPAddress = addresses[0].String()
+		v.Networks[i].ProposeMAC(ledger.MAC(addresses[0]))
 	}
 	return errors.Join(store.VMs.Put(tx, v), store.Projects.Put(tx, p))
 }

@@ -272,7 +272,8 @@ func (r *Reconciler) setGroups(spec *hypervisor.VMSpec, v *model.VM) error {
 		return err
 	}
 	spec.Cluster = cl.Name
-	if v.Pool == "" || v.Pool == model.ServiceGroup || cl.AntiAffinity == model.StrictAntiAffinity {
+	spec.StrictlyApart = cl.AntiAffinity == model.StrictAntiAffinity
+	if v.Pool == "" || v.Pool == model.ServiceGroup || spec.StrictlyApart {
 		spec.Apart = cl.ID + "-" + v.Role
 	}
 	return nil

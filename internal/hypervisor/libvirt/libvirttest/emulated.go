@@ -2,7 +2,7 @@ package libvirttest
 
 import (
 	"bufio"
-	"embed"
+	_ "embed"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -16,11 +16,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/testutil/borrowed"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
-//go:embed init.sh emulated-*.sh
-var scripts embed.FS
+//go:embed emulated.sh
+var emulatedScript []byte
 
 // Device is the PCI ID of QEMU's educational device, which the guest of BuildGuest can talk to.
 const Device = "1234:11e8"
@@ -29,19 +30,17 @@ const Device = "1234:11e8"
 // machine. devices are the arguments of QEMU's -device. The host is slow, and its guests reach no network.
 func StartEmulatedHost(t testing.TB, devices ...string) *Host {
 	t.Helper()
-	dir := t.TempDir()
-	files := filepath.Join(dir, "files")
-	must(t, os.CopyFS(files, scripts))
+	dir, files := t.TempDir(), t.TempDir()
+	must(t, os.WriteFile(filepath.Join(files, "main.sh"), emulatedScript, 0o600))
+	must(t, os.WriteFile(filepath.Join(files, "init.sh"), []byte(initScript), 0o600))
 	h := &Host{Address: "127.0.0.1", Fingerprint: writeCertificates(t, files)}
 	_, h.port, _ = net.SplitHostPort(porttest.Loopback(t))
-	build := exec.Command("sh", "-ec", "install files/emulated-init.sh files/init; sh files/emulated-boot.sh")
-	build.Dir = dir
-	run(t, build)
+	borrowed.Build(t, dir, files)
 
 	qemu := exec.Command("qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot",
 		"-machine", "q35", "-cpu", "max", "-smp", "2", "-m", "4G", "-device", "intel-iommu,intremap=on,caching-mode=on",
-		"-kernel", "vmlinuz", "-initrd", "initrd", "-append", "intel_iommu=on console=ttyS0 mitigations=off norandmaps quiet panic=-1", "-serial", "file:console",
-		"-virtfs", "local,path=/,mount_tag=system,security_model=none,readonly=on,multidevs=remap",
+		"-kernel", "vmlinuz", "-initrd", "initrd", "-append", "intel_iommu=on "+borrowed.Parameters, "-serial", "file:console",
+		"-virtfs", borrowed.Share,
 		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+h.Address+":"+h.port+"-:"+tlsPort,
 		"-chardev", "stdio,id=shell", "-device", "virtio-serial", "-device", "virtserialport,chardev=shell")
 	for _, device := range devices {
@@ -66,7 +65,7 @@ func StartEmulatedHost(t testing.TB, devices ...string) *Host {
 	return h
 }
 
-// serialShell talks to emulated-serve.sh.
+// serialShell talks to emulated.sh.
 type serialShell struct {
 	mu      sync.Mutex
 	in      io.Writer
