@@ -16,7 +16,7 @@ var clientPackages = []string{
 	"cmd/pleiad", "internal/addon", "internal/store/backup/backupfile", "client", "client/types", "internal/health", "internal/imagefile",
 	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
 	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
-	"internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",
+	"internal/input/cloudsfile", "internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",
 	"internal/manifest", "internal/manifest/local", "internal/mask",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",

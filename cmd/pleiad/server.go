@@ -12,9 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/ironic"
 	"github.com/pleiad/pleiad/internal/hypervisor/libvirt"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/machine"
+	"github.com/pleiad/pleiad/internal/hypervisor/openstack"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
@@ -78,7 +80,8 @@ func runServer(cmd *cobra.Command, s *serverSettings) error {
 	o.Page, o.Manual, o.Downloads = web.Files(), manual.New(web.Files()), s.downloadsDir()
 	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm())
 	o.Connectors = hypervisor.Connectors{
-		"libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{}, model.MachineDriver: &machine.Connector{},
+		"ironic": ironic.Connector{}, "libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{},
+		"openstack": openstack.Connector{}, model.MachineDriver: &machine.Connector{},
 	}
 	o.Version, o.Commit = version.Number, version.Commit()
 	o.Supervise = service{cmd.OutOrStdout(), o.Logger, hangups, s}.run

@@ -2,13 +2,11 @@ package cli
 
 import (
 	"context"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -92,11 +90,11 @@ func flavorCreate(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			counts, err := parseDevices(devices)
+			counts, err := model.ParseDevices(devices)
 			if err != nil {
-				return err
+				return usagef("--device: %v; 'pleiad host show HOST' lists the devices", err)
 			}
-			task, err := api.Flavors.Create(ctx, types.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines, Devices: counts})
+			task, err := api.Flavors.Create(ctx, types.FlavorCreateSpec{Name: name, Kind: kind, Cost: lines, Devices: types.Devices(counts)})
 			if err != nil {
 				return err
 			}
@@ -109,26 +107,6 @@ func flavorCreate(s *session) *cobra.Command {
 	c.Flags().StringSliceVar(&devices, "device", nil, "PCI device for each VM, as `ID[=COUNT]`; may be repeated")
 	must(c.RegisterFlagCompletionFunc("kind", flavorKinds))
 	return c
-}
-
-// parseDevices reads items such as 10de:20b5=2. An ID without a number counts once.
-func parseDevices(items []string) (types.Devices, error) {
-	var all model.Devices
-	for _, item := range items {
-		text, number, counted := strings.Cut(item, "=")
-		id, err := input.PCIID(text)
-		if err != nil {
-			return nil, usagef("--device: %v; 'pleiad host show HOST' lists the IDs", err)
-		}
-		count := int64(1)
-		if counted {
-			if count, err = input.Count(number); err != nil || count < 1 || count > model.MaxDevices {
-				return nil, usagef("--device: the number of %s must be 1 to %d (was %q)", id, model.MaxDevices, model.Clip(number))
-			}
-		}
-		all = all.Add(model.Devices{id: int(count)})
-	}
-	return types.Devices(all), nil
 }
 
 func devicesText(d types.Devices) string { return model.Devices(d).String() }

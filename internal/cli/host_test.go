@@ -2,6 +2,7 @@ package cli
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,6 +40,29 @@ func TestHostMetadataFlags(t *testing.T) {
 	want = map[string]string{"a": "", "b": "3"}
 	if got := lastRequest[model.HostUpdateSpec](t, server.requests).Metadata; !maps.Equal(got, want) {
 		t.Errorf("update: got %v, want %v", got, want)
+	}
+}
+
+func TestHostFromCloudsFile(t *testing.T) {
+	server := newTestServer(t)
+	c := loggedIn(t, server)
+	path := writeFile(t, filepath.Join(c.home, "clouds.yaml"), `clouds:
+  east: {region_name: one, interface: internal, auth: {auth_url: "https://h1:5000/v3", application_credential_id: id, application_credential_secret: hush}}
+  west: {}`)
+	c.mustRun("", "-n", "host", "create", "--driver", "mainframe", "--clouds-file", path, "--cloud", "east", "-m", "region=two")
+	want := model.HostCreateSpec{
+		Driver: "mainframe", Address: "h1:5000", Username: "id", Password: "hush",
+		UsageTags: []string{model.UsageCloud}, Metadata: map[string]string{"region": "two", "interface": "internal"},
+	}
+	if diff := cmp.Diff(want, lastRequest[model.HostCreateSpec](t, server.requests)); diff != "" {
+		t.Errorf("request (-want +got): %s", diff)
+	}
+	for want, flags := range map[string][]string{
+		"east or west": {"--clouds-file", path}, "needs --clouds-file": {"--cloud", "east"}, "omit --address": {"--clouds-file", path, "-i", "h2"},
+	} {
+		if _, stderr, code := c.run("", append([]string{"host", "check"}, flags...)...); code != ExitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("%q: got exit code %d and %q, want %q", flags, code, stderr, want)
+		}
 	}
 }
 

@@ -29,6 +29,9 @@ server from then on.`,
 	check := func(ctx context.Context, api *client.Client, args []string) (none types.HostReport, err error) {
 		described := false
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) { described = described || f.Changed && f.Annotations[headingAnnotation] != nil })
+		if err := h.clouds.apply(&h); err != nil {
+			return none, err
+		}
 		switch {
 		case len(args) == 1 && !described:
 			found, err := hosts.resolve(ctx, s, args[0])

@@ -22,24 +22,30 @@ type hostFlags struct {
 	spec                          types.HostCreateSpec
 	metadata                      metadataFlag
 	tags, isolation, passwordFile string
+	clouds                        cloudsFlags
 	// prefix starts the names of the flags.
 	prefix string
 	// brief limits the questions to required settings.
 	brief bool
 }
 
-const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM), vsphere or machine (default: as the address suggests, vsphere with a user name, or lxd)"
+const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM), vsphere, openstack, ironic or machine (default: as the address suggests, vsphere with a user name, or lxd)"
 
 // driversOf names the drivers for hypervisors that people know by other names.
 var driversOf = map[string]string{"kvm": "libvirt", "qemu": "libvirt", "incus": "lxd", "esxi": "vsphere", "vcenter": "vsphere", "vmware": "vsphere"}
 
 // addressHints say what the address of a host looks like, by driver.
 var addressHints = map[string]string{
-	"lxd":     ", such as 10.0.0.11:8443",
-	"libvirt": ", such as qemu+ssh://pleiad@10.0.0.11/system",
-	"vsphere": " (vCenter or ESXi)",
-	"machine": ` (a name from "pleiad machine list")`,
+	"lxd":       ", such as 10.0.0.11:8443",
+	"libvirt":   ", such as qemu+ssh://pleiad@10.0.0.11/system",
+	"vsphere":   " (vCenter or ESXi)",
+	"ironic":    " (the web server in front of Ironic)",
+	"openstack": " (Keystone, such as cloud.example:5000)",
+	"machine":   ` (a name from "pleiad machine list")`,
 }
+
+// userPrompts name what a driver takes in place of a user name.
+var userPrompts = map[string]string{"openstack": "ID of the application credential"}
 
 const trustTokenHint = `Let the host listen with "lxc config set core.https_address :8443", or the same with incus.
 Create a trust token on the host with "lxc config trust add --name pleiad" or "incus config trust add pleiad".`
@@ -93,6 +99,7 @@ func (h *hostFlags) add(s *session, c *cobra.Command) {
 		f.StringVar(&h.isolation, "isolation", "", "`TYPE` of the host's VMs, if it offers both: container or vm")
 		f.StringVarP(&h.tags, "tag", "t", "", "usage `TAGS`, comma separated: CLOUD, MGMT or IMAGE (default CLOUD)")
 		f.StringVarP(&spec.Password, "password", "p", "", "`PASSWORD` or trust token; --password-file is safer")
+		h.clouds.add(f)
 	})
 	zones.completeFlag(s, c, "availability-zone")
 	must(c.RegisterFlagCompletionFunc("driver", completeSupported(s, func(i *types.Info) []string { return i.Drivers })))
@@ -125,6 +132,7 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 	if spec.Metadata, err = h.metadata.parse(); err != nil {
 		return err
 	}
+	h.clouds.addSettings(spec.Metadata)
 	if h.isolation != "" {
 		spec.Metadata["isolation"] = h.isolation
 	}
@@ -143,8 +151,8 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 	switch asking := needed && h.passwordFile == "" && p.attended(); {
 	case asking && spec.Driver == "lxd":
 		fmt.Fprintln(p.out, trustTokenHint)
-	case asking && spec.Driver != "":
-		if err := p.ask(question{prompt: "User name", value: &spec.Username, optional: true}); err != nil {
+	case asking && spec.Driver != "" && h.clouds.file == "":
+		if err := p.ask(question{prompt: cmp.Or(userPrompts[spec.Driver], "User name"), value: &spec.Username, optional: true}); err != nil {
 			return err
 		}
 	}
@@ -219,7 +227,7 @@ func (h *hostFlags) guide(ctx context.Context, p *prompter, api *client.Client) 
 
 // askForDriver takes a driver's number or name, or the name of its hypervisor.
 func askForDriver(p *prompter, drivers []string) (string, error) {
-	titles := map[string]string{"lxd": " (LXD or Incus)", "libvirt": " (KVM)", "vsphere": " (vCenter or ESXi)", "machine": " (your own machine)"}
+	titles := map[string]string{"lxd": " (LXD or Incus)", "libvirt": " (KVM)", "vsphere": " (vCenter or ESXi)", "ironic": " (physical machines)", "machine": " (your own machine)"}
 	var offered []string
 	for _, driver := range drivers {
 		offered = append(offered, driver+titles[driver])
@@ -283,6 +291,9 @@ machine can see its value while the command runs.`,
   pleiad host create --driver libvirt --address qemu+ssh://pleiad@kvm1.example/system`,
 		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) (err error) {
 			if h.spec.TenantID, err = tenants.optionalID(ctx, s, tenant); err != nil {
+				return err
+			}
+			if err := h.clouds.apply(&h); err != nil {
 				return err
 			}
 			if err := h.ask(ctx, s.prompt, api); err != nil {

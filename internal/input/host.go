@@ -48,7 +48,9 @@ var (
 )
 
 // pathDrivers has the first segments of the paths of APIs and web clients. LXD has /ui, too.
-var pathDrivers = map[string]string{"": "", "ui": "", "sdk": "vsphere", "vsphere-client": "vsphere", "1.0": "lxd"}
+var pathDrivers = map[string]string{
+	"": "", "ui": "", "sdk": "vsphere", "vsphere-client": "vsphere", "1.0": "lxd", "v1": "ironic", "v3": "openstack", "identity": "openstack",
+}
 
 // HostAddress reads the address of a hypervisor as a browser, govc, lxc or virsh shows it. Its errors
 // continue a sentence that starts with "address". They never repeat the text, which may have a password.
@@ -103,7 +105,7 @@ func webAddress(text string) (h Host, err error) {
 	segment, _, _ := strings.Cut(strings.TrimLeft(path, "/"), "/")
 	driver, known := pathDrivers[strings.ToLower(segment)]
 	if !known {
-		return Host{}, errors.New("has a path that Pleiad cannot connect to; give only the host and the port, or the path /sdk, /ui or /1.0")
+		return Host{}, errors.New("has a path that Pleiad cannot connect to; give only the host and the port, or the path /sdk, /ui, /1.0 or /v3")
 	}
 	h.Driver = driver
 	return h, nil

@@ -19,15 +19,28 @@ import (
 )
 
 const (
-	// seedDir is where the agent mounts a NoCloud seed while it reads it.
+	// seedDir is where the agent mounts a seed while it reads it.
 	seedDir = "/run/pleiad-seed/mount"
 	// guestTimeout limits each program that reads from the hypervisor. It allows for an
 	// emulated machine that is still booting.
 	guestTimeout = time.Minute
 )
 
-// seedDevices are the names that udev gives to the block device with a NoCloud seed.
-var seedDevices = []string{"/dev/disk/by-label/cidata", "/dev/disk/by-label/CIDATA"}
+// seed is a block device with documents for cloud-init.
+type seed struct {
+	device string // as udev names it
+	files  map[string]string
+}
+
+var (
+	noCloudFiles     = map[string]string{userDataFile: userDataFile, metaDataFile: metaDataFile, networkConfigFile: networkConfigFile}
+	configDriveFiles = map[string]string{userDataFile: "openstack/latest/user_data"}
+
+	seeds = []seed{
+		{"/dev/disk/by-label/cidata", noCloudFiles}, {"/dev/disk/by-label/CIDATA", noCloudFiles},
+		{"/dev/disk/by-label/config-2", configDriveFiles}, {"/dev/disk/by-label/CONFIG-2", configDriveFiles},
+	}
+)
 
 // guest reads what a hypervisor provides to a VM with its own kernel.
 type guest struct {
@@ -95,9 +108,9 @@ func decodeGuestinfo(value, encoding string) (_ []byte, err error) {
 	return io.ReadAll(io.LimitReader(r, bootstrap.MaxSize+1))
 }
 
-// readSeed reads the document from the NoCloud seed on a block device.
-func (g guest) readSeed(ctx context.Context, device string) (bootstrap.Bootstrap, error) {
-	device, dir := filepath.Join(g.root, device), filepath.Join(g.root, seedDir)
+// readSeed reads the document from a NoCloud seed or from OpenStack's config drive.
+func (g guest) readSeed(ctx context.Context, s seed) (bootstrap.Bootstrap, error) {
+	device, dir := filepath.Join(g.root, s.device), filepath.Join(g.root, seedDir)
 	if _, err := os.Stat(device); err != nil {
 		return bootstrap.Bootstrap{}, errAbsent
 	}
@@ -111,7 +124,11 @@ func (g guest) readSeed(ctx context.Context, device string) (bootstrap.Bootstrap
 		return bootstrap.Bootstrap{}, err
 	}
 	return readInstance(func(file string) ([]byte, error) {
-		data, err := readLimited(filepath.Join(dir, file))
+		path, ok := s.files[file]
+		if !ok {
+			return nil, nil
+		}
+		data, err := readLimited(filepath.Join(dir, path))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, nil
 		}

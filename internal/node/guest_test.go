@@ -79,7 +79,7 @@ func TestGuestinfo(t *testing.T) {
 // insertSeed returns a root directory with a seed that has one file.
 func insertSeed(t *testing.T, file string, content []byte) string {
 	root := t.TempDir()
-	must(writeFile(filepath.Join(root, seedDevices[1]), nil, 0o600))(t)
+	must(writeFile(filepath.Join(root, seeds[1].device), nil, 0o600))(t)
 	must(writeFile(filepath.Join(root, seedDir, file), content, 0o600))(t)
 	return root
 }
@@ -87,11 +87,23 @@ func insertSeed(t *testing.T, file string, content []byte) string {
 func TestSeed(t *testing.T) {
 	p := &programs{}
 	b, from, err := ask(t.Context(), sources(insertSeed(t, userDataFile, largeUserData(t)), p))
-	if err != nil || b.NodeID != "n1" || from != seedDevices[1] {
+	if err != nil || b.NodeID != "n1" || from != seeds[1].device {
 		t.Errorf("got node %q from %s, error %v; want n1 from the seed", b.NodeID, from, err)
 	}
 	if p.count("mount ") != 1 || p.count("umount ") != 1 {
 		t.Errorf("got commands %q, want one mount and one umount", p.all())
+	}
+}
+
+func TestConfigDrive(t *testing.T) {
+	root := t.TempDir()
+	must(writeFile(filepath.Join(root, "/dev/disk/by-label/config-2"), nil, 0o600))(t)
+	if _, _, err := ask(t.Context(), sources(root, &programs{})); !errors.Is(err, errAbsent) {
+		t.Errorf("got error %v for a drive without user data, want %v", err, errAbsent)
+	}
+	must(writeFile(filepath.Join(root, seedDir, "openstack/latest/user_data"), largeUserData(t), 0o600))(t)
+	if b, _, err := ask(t.Context(), sources(root, &programs{})); err != nil || b.NodeID != "n1" {
+		t.Errorf("got node %q, error %v; want n1", b.NodeID, err)
 	}
 }
 

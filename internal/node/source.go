@@ -42,9 +42,9 @@ func sources(root string, runner Runner) []source {
 	}
 	g := guest{root: root, runner: runner}
 	out = append(out, source{"guestinfo", g.readGuestinfo})
-	for _, device := range seedDevices {
-		out = append(out, source{device, func(ctx context.Context) (bootstrap.Bootstrap, error) {
-			return g.readSeed(ctx, device)
+	for _, s := range seeds {
+		out = append(out, source{s.device, func(ctx context.Context) (bootstrap.Bootstrap, error) {
+			return g.readSeed(ctx, s)
 		}})
 	}
 	return out

@@ -32,7 +32,7 @@ var rooms = [][]string{
 	{"internal/input/userfile", "internal/input/window"},
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
 	{"internal/model", "internal/mask", "internal/version", "internal/server/settings"},
-	{"internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
+	{"internal/input/cloudsfile", "internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
 	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline", "internal/logtext"},
 	{"internal/webhook", "internal/manifest"},
 	{"internal/plan"},
@@ -47,7 +47,7 @@ var rooms = [][]string{
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki", "internal/retry"},
 	{"internal/idp", "internal/kubeconfig", "internal/passwordcheck", "web"},
-	{"internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/tofutest", "internal/atomicfile"},
+	{"internal/testutil/borrowed", "internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/tofutest", "internal/atomicfile"},
 	{"internal/server/localserver"},
 	{"nodeimage/archive"},
 	{"internal/store"},
@@ -56,7 +56,7 @@ var rooms = [][]string{
 	{"internal/hypervisor"},
 	{"internal/devbox/process"},
 	{"internal/devbox/lxdhost"}, // the LXD driver's tests run a real daemon
-	{"internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
+	{"internal/hypervisor/ironic", "internal/hypervisor/openstack", "internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
 	{"internal/node/bootstrap", "internal/node/call"},
 	{"internal/node/csi", "internal/node", "internal/machined"},

@@ -62,8 +62,18 @@ export const infrastructureTexts = {
         example: "qemu+ssh://pleiad@kvm1.example",
         address: "A URI that starts with qemu+ssh:// or qemu+tls://",
       },
+      ironic: { example: "ironic.example:6443", address: "The address of the web server in front of Ironic" },
+      openstack: {
+        example: "https://cloud.example:5000/v3",
+        address: "The auth_url of clouds.yaml",
+        user: "Application credential ID",
+        secret: "Secret",
+      },
       vsphere: { example: "vcenter.example", address: "The address of vCenter or of an ESXi machine" },
-    } as Record<string, Partial<Record<"example" | "address" | "secret" | "prepare" | "command", string>>>,
+    } as Record<
+      string,
+      Partial<Record<"example" | "address" | "user" | "secret" | "prepare" | "command", string>>
+    >,
     sshKey: "Add this key to the account's authorized_keys on the host:",
     clientCA: "Add this CA to those that libvirt trusts on the host:",
     unverified: "Pleiad cannot verify this host's identity",

@@ -6,6 +6,7 @@ export const terms: Dictionary = {
   lxd: "LXD or Incus",
   libvirt: "KVM",
   vsphere: "vSphere",
+  openstack: "OpenStack",
   machine: "Own machine",
   sim: "Simulator",
   "ephemeral-disk": "Boot disk",

@@ -21,7 +21,7 @@ export function CredentialFields({
   username?: string;
 }) {
   if (driver === "libvirt") return <PublicCredential tls={address.includes("+tls:")} />;
-  const { secret, prepare, command } = text.drivers[driver] ?? {};
+  const { user, secret, prepare, command } = text.drivers[driver] ?? {};
   const password = (
     <Input label={secret ?? text.password} name="password" type="password" autocomplete="new-password" />
   );
@@ -35,7 +35,7 @@ export function CredentialFields({
     );
   return (
     <div class="columns">
-      <Input label={text.username} name="username" defaultValue={username} />
+      <Input label={user ?? text.username} name="username" defaultValue={username} />
       {password}
     </div>
   );

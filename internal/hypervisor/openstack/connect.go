@@ -1,0 +1,123 @@
+package openstack
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/gophercloud/gophercloud/v2"
+	stack "github.com/gophercloud/gophercloud/v2/openstack"
+	"github.com/gophercloud/gophercloud/v2/openstack/identity/v3/tokens"
+
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// The versions of Stein. They choose the type of a root volume, and enlarge an attached volume.
+const computeVersion, volumeVersion = "2.67", "3.42"
+
+// Connector connects to OpenStack with an application credential: its ID is the user name, and its secret the password.
+type Connector struct{}
+
+var _ hypervisor.Inspector = Connector{}
+
+// Describe implements hypervisor.Connector.
+func (Connector) Describe() hypervisor.Description {
+	return hypervisor.Description{ImageFormats: []string{imageFormat}, Settings: allSettings, NetworksSetting: networksSetting.Key}
+}
+
+// Connect implements hypervisor.Connector. The fingerprint is empty if a trusted CA has issued the
+// certificates, because a cloud renews those without notice.
+func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
+	c, err := signIn(ctx, t)
+	if err != nil {
+		return nil, "", err
+	}
+	if err := c.findServices(ctx); err != nil {
+		c.transport.CloseIdleConnections()
+		return nil, "", err
+	}
+	return &Driver{cloud: c}, c.fingerprint, nil
+}
+
+type service struct {
+	*session
+	client *gophercloud.ServiceClient
+}
+
+// Each service has the requests that need no other.
+type (
+	nova    service
+	neutron service
+	glance  service
+	cinder  service // its client is nil if the cloud does not have it
+)
+
+// cloud is a session, and the services of one region.
+type cloud struct {
+	*session
+	nova    nova
+	neutron neutron
+	glance  glance
+	cinder  cinder
+}
+
+func newCloud(s *session) *cloud {
+	return &cloud{s, nova{session: s}, neutron{session: s}, glance{session: s}, cinder{session: s}}
+}
+
+// region returns the region that the settings select.
+func (c *session) region() (string, error) {
+	switch wanted := c.settings.region; {
+	case wanted == "" && len(c.regions) == 1:
+		return c.regions[0], nil
+	case slices.Contains(c.regions, wanted):
+		return wanted, nil
+	}
+	return "", c.host.Errorf(model.CodeHostDriver, "has Nova in the regions %q, and the setting %s names none of them", c.regions, regionSetting.Key).
+		WithAction("set it to one of them")
+}
+
+func (c *cloud) findServices(ctx context.Context) error {
+	if wanted := c.settings.project; wanted != "" && wanted != c.project.ID && wanted != c.project.Name {
+		return c.host.Errorf(model.CodeHostDriver, "has the setting %s=%s, but the credential is for project %s", projectSetting.Key, model.Clip(wanted), c.project.Name).
+			WithAction("correct the setting, or use a credential of that project")
+	}
+	region, err := c.region()
+	if err != nil {
+		return err
+	}
+	return c.call(ctx, "describe its services", queryTimeout, func(ctx context.Context) error {
+		token, _ := c.provider.GetAuthResult().(tokens.CreateResult)
+		catalog, err := token.ExtractServiceCatalog()
+		if err != nil {
+			return err
+		}
+		c.provider.EndpointLocator = func(o gophercloud.EndpointOpts) (string, error) { return stack.V3Endpoint(ctx, c.provider, catalog, o) }
+		return c.openServices(gophercloud.EndpointOpts{Region: region, Availability: gophercloud.Availability(c.settings.endpoints)})
+	})
+}
+
+func (c *cloud) openServices(where gophercloud.EndpointOpts) error {
+	for _, s := range []struct {
+		name, version string
+		client        **gophercloud.ServiceClient
+		open          func(*gophercloud.ProviderClient, gophercloud.EndpointOpts) (*gophercloud.ServiceClient, error)
+	}{
+		{"Nova", computeVersion, &c.nova.client, stack.NewComputeV2}, {"Neutron", "", &c.neutron.client, stack.NewNetworkV2},
+		{"Glance", "", &c.glance.client, stack.NewImageV2}, {"Cinder", volumeVersion, &c.cinder.client, stack.NewBlockStorageV3},
+	} {
+		client, err := s.open(c.provider, where)
+		switch _, missing := errors.AsType[*gophercloud.ErrEndpointNotFound](err); {
+		case missing && s.client == &c.cinder.client:
+		case missing:
+			return c.host.Errorf(model.CodeHostDriver, "has no %s endpoint of %s in region %s", where.Availability, s.name, where.Region).
+				WithAction("compare the settings %s and %s with 'openstack catalog list'", regionSetting.Key, interfaceSetting.Key)
+		case err != nil:
+			return err
+		default:
+			client.Microversion, *s.client = s.version, client
+		}
+	}
+	return nil
+}
