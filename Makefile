@@ -342,9 +342,12 @@ test-ironic: machine-image ## test the driver against a real Ironic, and deploy 
 	@hack/install run test kvm ironic
 	$(TEST) -count=1 -timeout 2h -v ./test/ironic
 
+# The test takes files from these packages. Installing them would set up the system's own services.
 .PHONY: test-openstack
+test-openstack: export PLEIAD_OPENSTACK_PACKAGES = $(CURDIR)/dist/openstack
 test-openstack: machine-image ## test the driver against real services of OpenStack, and boot a node from its config drive
 	@hack/install run test kvm openstack
+	rm -rf dist/openstack && mkdir dist/openstack && cd dist/openstack && apt-get -qq download cinder-common glance-common neutron-common nova-common
 	$(TEST) -count=1 -timeout 1h -v ./test/openstack
 
 .PHONY: test-kvm

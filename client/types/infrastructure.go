@@ -200,7 +200,7 @@ type HostFacts struct {
 	Isolation Isolation `json:"isolation,omitempty"`
 	// ImageFormats narrows the payload formats of the host's driver, if it is set.
 	ImageFormats []string `json:"imageFormats,omitempty"`
-	// Number of physical machines over which the hypervisor spreads VMs, if it has several.
+	// Number of physical machines over which the hypervisor spreads VMs, if it has several. With capacityIsQuota, it is an assumption.
 	Machines int `json:"machines,omitempty"`
 	// CPUs and memory of the largest VM that the host can run. Zero means no limit but its capacity.
 	LargestVM Capacity `json:"largestVm,omitzero"`

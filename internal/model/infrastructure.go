@@ -202,7 +202,7 @@ type HostFacts struct {
 	Isolation     Isolation `json:"isolation,omitempty" enum:"container,vm" doc:"Whether VMs share the host's kernel or have their own."`
 	// ImageFormats narrows the payload formats of the host's driver, if it is set.
 	ImageFormats []string `json:"imageFormats,omitempty"`
-	Machines     int      `json:"machines,omitempty" doc:"Number of physical machines over which the hypervisor spreads VMs, if it has several."`
+	Machines     int      `json:"machines,omitempty" doc:"Number of physical machines over which the hypervisor spreads VMs, if it has several. With capacityIsQuota, it is an assumption."`
 	LargestVM    Capacity `json:"largestVm,omitzero" doc:"CPUs and memory of the largest VM that the host can run. Zero means no limit but its capacity."`
 	RestartsVMs  bool     `json:"restartsVms,omitempty" doc:"Whether the hypervisor restarts the VMs of a failed machine on another one."`
 	Notes        []string `json:"notes,omitempty" doc:"Limitations that the operator should know about."`

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -53,6 +54,7 @@ func startCloud(t *testing.T) *cloud {
 	t.Helper()
 	c := &cloud{Lab: lab.New(t, testdata, "127.0.0.1", "KEYSTONE", "PLACEMENT", "GLANCE", "NEUTRON", "NOVA", "CINDER"), fronts: map[string]*httptest.Server{}}
 	c.Values["DATABASE"], c.Values["SOCKET"], c.Values["TAP"] = "mysql+pymysql://root@localhost/", "?unix_socket="+c.Dir+"/mariadb.sock", tap
+	c.Values["PACKAGES"] = os.Getenv("PLEIAD_OPENSTACK_PACKAGES")
 	c.Values["LOGIN"] = strings.Join([]string{
 		"auth_type = password", "auth_url = " + c.internal("keystone"), "username = admin", "password = " + c.Values["PASSWORD"],
 		"project_name = admin", "user_domain_id = default", "project_domain_id = default", "interface = internal",

@@ -12,8 +12,7 @@ manage() {
 	/usr/bin/python3 -c "import sys; from $module import main; sys.exit(main())" --config-file services.conf --config-file "$service.conf" "$@"
 }
 
-apt-get -qq download glance-common neutron-common nova-common cinder-common
-for package in *.deb; do dpkg-deb --extract "$package" .; done
+for package in "$PACKAGES"/*.deb; do dpkg-deb --extract "$package" .; done
 
 (
 	manage neutron neutron.db.migration.cli upgrade heads
