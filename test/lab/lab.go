@@ -127,7 +127,11 @@ func (l *Lab) AwaitAgent(t *testing.T, node, address string) {
 // CreateBridge creates a bridge with a tap device for one emulated machine, whose packets stay on it.
 func CreateBridge(t *testing.T, bridge, tap, prefix string) {
 	t.Helper()
-	ip := func(args string) error { return exec.Command("ip", strings.Fields(args)...).Run() }
+	ip := func(args string) error {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		return exec.CommandContext(ctx, "ip", strings.Fields(args)...).Run()
+	}
 	remove := func() { _, _ = ip("link delete "+tap), ip("link delete "+bridge) } // they exist only after a run
 	remove()
 	t.Cleanup(remove)

@@ -110,7 +110,9 @@ func (c *cloud) run(t *testing.T, names ...string) {
 	}
 	for _, name := range names {
 		lab.Await(t, name+" to answer", 5*time.Minute, func() bool {
-			answer, err := (&http.Client{Timeout: time.Minute}).Get(c.internal(name))
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.internal(name), nil)
+			lab.Check(t, err)
+			answer, err := (&http.Client{Timeout: time.Minute}).Do(request)
 			return err == nil && answer.Body.Close() == nil
 		})
 	}

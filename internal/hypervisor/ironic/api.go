@@ -66,6 +66,7 @@ func (a *api) close() { a.transport.CloseIdleConnections() }
 
 // signIn makes a request that needs the password, and notes the version.
 func (a *api) signIn(ctx context.Context) error {
+	//nolint:bodyclose // the library closes it
 	answer, err := a.client.Get(ctx, a.client.ServiceURL("nodes")+"?limit=1", nil, &gophercloud.RequestOpts{OkCodes: []int{http.StatusOK}})
 	if cloudkit.Status(err) == http.StatusNotFound {
 		return errNotIronic

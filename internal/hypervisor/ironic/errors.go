@@ -17,9 +17,6 @@ import (
 
 const seeGuide = "see /manual/hosts/ironic on the server"
 
-// isConflict reports whether a machine was locked, or has just been taken.
-func isConflict(err error) bool { return cloudkit.Status(err) == http.StatusConflict }
-
 // faultOf returns Ironic's message in an answer, which is JSON within JSON.
 func faultOf(answer gophercloud.ErrUnexpectedResponseCode) string {
 	var outer struct {

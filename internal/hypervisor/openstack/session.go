@@ -113,7 +113,7 @@ func (c *session) authenticate(ctx context.Context, t hypervisor.Target) error {
 func (c *session) findKeystone(ctx context.Context, base string) error {
 	for _, path := range c.settings.paths {
 		var doc struct{ Version struct{ ID string } }
-		_, err := c.provider.Request(ctx, http.MethodGet, base+path, &gophercloud.RequestOpts{JSONResponse: &doc})
+		_, err := c.provider.Request(ctx, http.MethodGet, base+path, &gophercloud.RequestOpts{JSONResponse: &doc}) //nolint:bodyclose // the library closes it
 		if strings.HasPrefix(doc.Version.ID, "v3") {
 			c.provider.IdentityBase, c.provider.IdentityEndpoint = strings.TrimSuffix(base+path, "v3/"), base+path
 			return nil

@@ -2,6 +2,7 @@ package libvirttest
 
 import (
 	"bufio"
+	"context"
 	_ "embed"
 	"encoding/base64"
 	"fmt"
@@ -37,7 +38,7 @@ func StartEmulatedHost(t testing.TB, devices ...string) *Host {
 	_, h.port, _ = net.SplitHostPort(porttest.Loopback(t))
 	borrowed.Build(t, dir, files)
 
-	qemu := exec.Command("qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot",
+	qemu := exec.CommandContext(context.WithoutCancel(t.Context()), "qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot",
 		"-machine", "q35", "-cpu", "max", "-smp", "2", "-m", "4G", "-device", "intel-iommu,intremap=on,caching-mode=on",
 		"-kernel", "vmlinuz", "-initrd", "initrd", "-append", "intel_iommu=on "+borrowed.Parameters, "-serial", "file:console",
 		"-virtfs", borrowed.Share,
