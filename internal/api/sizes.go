@@ -61,7 +61,7 @@ var sizes = map[string]size{
 
 	"code": loginSize, "codeVerifier": loginSize, "deviceCode": loginSize, "refreshToken": loginSize,
 
-	"addOnValues": mapSize, "arguments": mapSize, "environment": mapSize, "extendedProperties": mapSize, "labels": mapSize,
+	"addOnValues": mapSize, "arguments": mapSize, "devices": mapSize, "environment": mapSize, "extendedProperties": mapSize, "labels": mapSize,
 	"flavors": mapSize, "hostLabels": mapSize, "metadata": mapSize, "pools": mapSize, "quotaItems": mapSize, "roleCounts": mapSize, "roleFlavors": mapSize, "settings": mapSize, "values": mapSize,
 }
 
