@@ -17,6 +17,16 @@ type keyedLock struct {
 	users int
 }
 
+// Do calls f while it holds the lock of a key.
+func (m *Locks) Do(ctx context.Context, key string, f func() error) error {
+	unlock, err := m.Lock(ctx, key)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return f()
+}
+
 // Lock locks a key and returns the function that unlocks it.
 func (m *Locks) Lock(ctx context.Context, key string) (func(), error) {
 	m.mu.Lock()

@@ -115,11 +115,6 @@ func (d *Driver) call(ctx context.Context, action string, timeout time.Duration,
 // change is like call, and holds the lock of the object with that ID.
 func (d *Driver) change(ctx context.Context, action, id string, timeout time.Duration, f func(context.Context) error) error {
 	return d.call(ctx, action+" "+id, timeout, func(ctx context.Context) error {
-		unlock, err := d.locks.Lock(ctx, id)
-		if err != nil {
-			return err
-		}
-		defer unlock()
-		return f(ctx)
+		return d.locks.Do(ctx, id, func() error { return f(ctx) })
 	})
 }

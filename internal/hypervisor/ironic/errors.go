@@ -30,11 +30,11 @@ func faultOf(answer gophercloud.ErrUnexpectedResponseCode) string {
 
 // explain turns an error of the library into one that a user can act on.
 func explain(h driverkit.Host, action string, err error) error {
-	answer, answered := errors.AsType[gophercloud.ErrUnexpectedResponseCode](err)
+	answer := cloudkit.Answer(err)
 	switch {
 	case errors.Is(err, errNotIronic), errors.Is(err, http.ErrSchemeMismatch), errors.As(err, new(tls.RecordHeaderError)):
 		return h.Errorf(model.CodeHostDriver, "does not answer like Ironic over HTTPS").WithAction("check the address and the port; " + seeGuide)
-	case !answered:
+	case answer.Actual == 0:
 		return h.Unreachable(action, err)
 	}
 	switch answer.Actual {

@@ -70,12 +70,7 @@ func (d *Driver) change(ctx context.Context, action, id string, timeout time.Dur
 }
 
 func (r *request) locked(key string, f func() error) error {
-	unlock, err := r.driver.locks.Lock(r.ctx, key)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return f()
+	return r.driver.locks.Do(r.ctx, key, f)
 }
 
 // poll calls f until it reports that it is done, and returns its last error.

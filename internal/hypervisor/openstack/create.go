@@ -24,7 +24,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 			return d.ensureServer(ctx, spec)
 		}
 		// Nova keeps a server apart only from those that have their hypervisor already.
-		return d.locked(ctx, prefix+spec.Apart, func() error { return d.ensureServer(ctx, spec) })
+		return d.locks.Do(ctx, prefix+spec.Apart, func() error { return d.ensureServer(ctx, spec) })
 	})
 	if err != nil {
 		return hypervisor.VM{}, err

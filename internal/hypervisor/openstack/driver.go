@@ -61,17 +61,8 @@ func (c *session) call(ctx context.Context, action string, timeout time.Duration
 // change is like call, and holds the lock of the object with that ID.
 func (c *session) change(ctx context.Context, action, id string, timeout time.Duration, f func(context.Context) error) error {
 	return c.call(ctx, action+" "+id, timeout, func(ctx context.Context) error {
-		return c.locked(ctx, id, func() error { return f(ctx) })
+		return c.locks.Do(ctx, id, func() error { return f(ctx) })
 	})
-}
-
-func (c *session) locked(ctx context.Context, key string, f func() error) error {
-	unlock, err := c.locks.Lock(ctx, key)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return f()
 }
 
 // all reads every page of a list.

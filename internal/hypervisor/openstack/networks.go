@@ -59,7 +59,7 @@ func (api neutron) findGroup(ctx context.Context, name string) (*groups.SecGroup
 
 // securityGroup returns the ID of the group for filtered ports.
 func (api neutron) securityGroup(ctx context.Context) (id string, _ error) {
-	err := api.locked(ctx, "security group", func() error {
+	err := api.locks.Do(ctx, "security group", func() error {
 		g, err := api.findGroup(ctx, cmp.Or(api.settings.group, defaultGroup))
 		switch {
 		case err != nil:

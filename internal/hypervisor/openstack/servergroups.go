@@ -55,7 +55,7 @@ func (api nova) pruneServerGroups(ctx context.Context) error {
 		if len(g.Members) > 0 {
 			continue
 		}
-		err := api.locked(ctx, strings.TrimSuffix(g.Name, groupSuffix), func() error {
+		err := api.locks.Do(ctx, strings.TrimSuffix(g.Name, groupSuffix), func() error {
 			now, err := servergroups.Get(ctx, api.client, g.ID).Extract()
 			if err != nil || len(now.Members) > 0 {
 				return err

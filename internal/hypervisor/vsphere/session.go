@@ -241,10 +241,5 @@ func (s *session) close() error {
 }
 
 func (s *session) locked(ctx context.Context, key string, f func() error) error {
-	unlock, err := s.locks.Lock(ctx, key)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return f()
+	return s.locks.Do(ctx, key, f)
 }
