@@ -39,6 +39,9 @@ func TestHostWithSeveralMachines(t *testing.T) {
 	got := map[string]int{}
 	for _, v := range w.Fleet.Host("h1").Specs() {
 		got[v.Tenant+"/"+v.Project+"/"+v.Cluster+" "+v.Apart]++
+		if want := v.Cluster == "strict"; v.StrictlyApart != want {
+			t.Errorf("%s: got StrictlyApart %v, want %v", v.Name, v.StrictlyApart, want)
+		}
 	}
 	want := map[string]int{
 		"acme/web/strict " + a + "-master": 3, "acme/web/strict " + a + "-worker": 1,
