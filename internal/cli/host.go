@@ -64,7 +64,7 @@ var hosts = resource[types.Host, client.Hosts]{
 		{"Isolation", func(h types.Host) string { return string(h.Facts.Isolation) }},
 		{"Machines", func(h types.Host) string {
 			switch {
-			case h.Facts.Machines == 0, h.Facts.CapacityIsQuota: // a provider does not tell
+			case h.Facts.Machines == 0, h.Facts.CapacityIsQuota: // a cloud does not report the number
 				return ""
 			case h.Facts.RestartsVMs:
 				return fmt.Sprintf("%d, with automatic restart of VMs", h.Facts.Machines)

@@ -70,7 +70,7 @@ func (l *site) target(class string) hypervisor.Target {
 	}
 }
 
-// fakeMachine describes a machine whose power and deployment Ironic only pretends.
+// fakeMachine describes a machine for which Ironic fakes power and deployment.
 func fakeMachine(name, class string, cpus int) nodes.CreateOpts {
 	return nodes.CreateOpts{
 		Name: name, Driver: "fake-hardware", ResourceClass: class, DeployInterface: "fake",

@@ -59,7 +59,7 @@ func RetryOverloaded(ctx context.Context, _, _ string, options *gophercloud.Requ
 	return nil
 }
 
-// Persist calls step until it is done or fails. It goes on after conflicts for a few minutes, because that
+// Persist calls step until it is done or fails. It retries conflicts for a few minutes, because that
 // is how a service refuses an object that is busy.
 func Persist(ctx context.Context, step func() (done bool, err error)) error {
 	const maxConflicts = 60

@@ -24,7 +24,7 @@ func rootDiskGrows(s *suite) {
 		s.Skip("the VMs have no kernel of their own")
 	}
 	if s.NoGuests {
-		s.Skip("only a guest could tell")
+		s.Skip("the host runs no guests")
 	}
 	if s.spec("sized").Resources.Disk == 0 {
 		s.Skip("the root disk is part of the machine")
@@ -66,7 +66,7 @@ func largeUserData(s *suite) {
 		s.Skip("the VMs have no kernel of their own")
 	}
 	if s.NoGuests {
-		s.Skip("only a guest could tell")
+		s.Skip("the host runs no guests")
 	}
 	spec := s.spec("verbose")
 	spec.UserData = []byte("#cloud-config\n")
