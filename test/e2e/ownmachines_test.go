@@ -160,6 +160,7 @@ func (y yard) kubernetes(t *testing.T, names []string) {
 	t.Log("a machine reboots, and its package is upgraded")
 	worker := y.node(t, "demo", "demo-worker-0")
 	y.lxc(t, 0, "restart", worker.Host)
+	y.shell(t, worker.Host, "timeout 100 sh -c 'until [ -s /run/pleiad-machine/node.pid ]; do sleep 0.2; done'") // the pod may be on the other node
 	resolves()
 	y.lxc(t, 0, "file", "push", os.Getenv("PLEIAD_MACHINE_PACKAGE"), worker.Host+"/root/package.deb")
 	y.shell(t, worker.Host, `before=$(cat /run/pleiad-machine/node.pid) && dpkg --install /root/package.deb && [ "$before" = "$(cat /run/pleiad-machine/node.pid)" ]`)
