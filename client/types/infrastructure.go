@@ -224,6 +224,8 @@ type HostFacts struct {
 	AssignsAddresses bool `json:"assignsAddresses,omitempty"`
 	// Whether the host chooses only the MAC addresses of VMs.
 	AssignsMACs bool `json:"assignsMacs,omitempty"`
+	// Whether Pleiad must tell the host which VM has a floating address, because its networks carry no VRRP.
+	RoutesFloating bool `json:"routesFloating,omitempty"`
 	// Whether a VM can take many minutes to boot, as a physical server does.
 	BootsSlowly bool `json:"bootsSlowly,omitempty"`
 	// Whether the tenant of a node controls the whole host.

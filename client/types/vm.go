@@ -102,8 +102,10 @@ type VMNetwork struct {
 	HostAssigned bool `json:"hostAssigned,omitempty"`
 	// Whether the host chooses only the MAC address. It is empty until it has.
 	HostMAC bool `json:"hostMac,omitempty"`
-	// Whether a node cannot hold its cluster's floating addresses, because of its host or its subnet.
+	// Whether a node cannot hold the addresses of its cluster's load balancers, because of its host or its subnet.
 	NoFloating bool `json:"noFloating,omitempty"`
+	// Whether the VM receives packets for floating addresses only after Pleiad has told its host so.
+	Routed bool `json:"routed,omitempty"`
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.

@@ -21,6 +21,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/endpoints"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
 	"github.com/pleiad/pleiad/internal/control/cluster/nodeaccess"
@@ -211,7 +212,7 @@ func New(cfg Config) *Controller {
 	}
 	switchboard := calls.New(calls.Config{Base: base, Replica: cfg.Replica, URLs: cfg.NodeEndpoints, Shared: runner.Shared, Wake: nodes.Tracker.Notify})
 
-	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Files: files}
+	imageReconciler := &images.Reconciler{Base: base, Sessions: sessions, Connectors: cfg.Connectors, Files: files, Owner: cfg.Identity.ID}
 	diskReconciler := &disks.Reconciler{Base: base, Sessions: sessions, Ledger: ledger, Owner: cfg.Identity.ID}
 	vmReconciler := &vms.Reconciler{
 		Base: base, Ledger: ledger, Sessions: sessions, Images: imageReconciler, Disks: diskReconciler,
@@ -248,7 +249,7 @@ func New(cfg Config) *Controller {
 
 	runner.Register(hostReconciler, imageReconciler, vmReconciler, vms.Work{Reconciler: vmReconciler}, mover, diskReconciler,
 		observed.Track(&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity}))
-	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions})
+	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions}, &endpoints.Router{Base: base, Sessions: sessions, Tracker: nodes.Tracker})
 	runner.Register(upgrades.Checker{Core: core}, upgrades.Follower{Core: core}, upgrades.Roller{Core: core})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))

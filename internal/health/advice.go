@@ -31,6 +31,7 @@ const (
 var adviceByType = map[string]advice{
 	"ControlPlaneReady":          {Problem, actionNodes},
 	conditionNodesReady:          {Problem, actionNodes},
+	"AddressRouted":              {Problem, "ask an operator to run 'pleiad host check HOST'"},
 	"EtcdReady":                  {Problem, actionNodes},
 	"ConfigurationSound":         {Problem, "undo the change that the message names"},
 	"EtcdSpace":                  {Problem, "delete objects that the cluster no longer needs"},

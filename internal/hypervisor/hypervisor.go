@@ -124,6 +124,9 @@ type Image struct {
 	SHA256 string
 	// Node marks a node image, which must contain the agent.
 	Node bool
+	// Owner is the ID of our installation. A host that charges for the remains of an interrupted
+	// upload lists them as its disks, so that they become orphans.
+	Owner string
 }
 
 // Payload has the parts of an image, such as the metadata tarball and the squashfs for LXD.

@@ -4,9 +4,13 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
+
+// BlankSize is how much of a disk a node reads to make sure that it may format it.
+const BlankSize = 160 << 20
 
 // Optional has the methods that belong to a capability. On a host without it, they behave like
 // those of Minimal.
@@ -23,7 +27,8 @@ type Optional interface {
 	// ConsoleTail returns the end of the VM's console output, at most max bytes.
 	ConsoleTail(ctx context.Context, id string, max int) (string, error)
 
-	// CreateDisk creates a persistent disk. It succeeds if a disk with that ID exists.
+	// CreateDisk creates a persistent disk. It succeeds if a disk with that ID exists. The first
+	// BlankSize bytes of a new disk must read as zeros.
 	CreateDisk(ctx context.Context, spec DiskSpec) error
 	// GrowDisk enlarges a disk to size bytes, even while it is attached. It succeeds if the disk
 	// has that size, and returns Unsupported if it is larger.
@@ -54,6 +59,15 @@ type Addresser interface {
 	// that ID until DeleteVM. It precedes CreateVM, because the user data contains the addresses.
 	// From then on, VMs lists the ID, so that an interrupted creation leaves nothing unseen.
 	AssignAddresses(ctx context.Context, spec VMSpec) ([]model.VMNetwork, error)
+}
+
+// Router is implemented by Drivers whose facts say that they route floating addresses. If such a driver
+// is an Addresser, it may also assign the Prefix and the Gateway of the first interface.
+type Router interface {
+	// RouteFloating makes the network deliver the packets for an address to a VM, and no longer to another
+	// one, even if that is on another host. It refuses an address that is in use outside the VM's installation.
+	// DeleteVM ends the delivery.
+	RouteFloating(ctx context.Context, vmID string, address netip.Addr) error
 }
 
 // Answerer is implemented by a Connector whose hosts are machines that call Pleiad.

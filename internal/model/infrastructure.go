@@ -219,6 +219,7 @@ type HostFacts struct {
 	MaxVMs           int           `json:"maxVms,omitempty" doc:"Number of VMs that such a quota allows, if it has a limit."`
 	AssignsAddresses bool          `json:"assignsAddresses,omitempty" doc:"Whether the host chooses the addresses of VMs."`
 	AssignsMACs      bool          `json:"assignsMacs,omitempty" doc:"Whether the host chooses only the MAC addresses of VMs."`
+	RoutesFloating   bool          `json:"routesFloating,omitempty" doc:"Whether Pleiad must tell the host which VM has a floating address, because its networks carry no VRRP."`
 	BootsSlowly      bool          `json:"bootsSlowly,omitempty" doc:"Whether a VM can take many minutes to boot, as a physical server does."`
 	TenantIsRoot     bool          `json:"tenantIsRoot,omitempty" doc:"Whether the tenant of a node controls the whole host."`
 	Unsupported      []Capability  `json:"unsupported,omitempty" enum:"consoles,disks,diskMoves,floatingAddresses,imagesOfVms,resize,severalNetworks,standaloneVms,suspend,vmMoves" doc:"What the host cannot do."`

@@ -114,7 +114,8 @@ type VMNetwork struct {
 
 	HostAssigned bool `json:"hostAssigned,omitempty" doc:"Whether the host chooses the addresses. They are empty until it has."`
 	HostMAC      bool `json:"hostMac,omitempty" doc:"Whether the host chooses only the MAC address. It is empty until it has."`
-	NoFloating   bool `json:"noFloating,omitempty" doc:"Whether a node cannot hold its cluster's floating addresses, because of its host or its subnet."`
+	NoFloating   bool `json:"noFloating,omitempty" doc:"Whether a node cannot hold the addresses of its cluster's load balancers, because of its host or its subnet."`
+	Routed       bool `json:"routed,omitempty" doc:"Whether the VM receives packets for floating addresses only after Pleiad has told its host so."`
 }
 
 // Lease returns the lease of the interface's address, without a tenant.

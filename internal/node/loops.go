@@ -6,9 +6,11 @@ import (
 	"errors"
 	"log/slog"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/retry"
@@ -23,6 +25,8 @@ const (
 	heartbeatDefault = 10 * time.Second
 	heartbeatMin     = time.Second
 	heartbeatMax     = 10 * time.Minute
+
+	addressInterval = 500 * time.Millisecond
 )
 
 // poll requests plans until ctx ends. It passes each new plan to the engine, and its
@@ -146,7 +150,7 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 		r.mu.Unlock()
 		// Shorten the interval by up to a tenth, so that nodes started together do not stay
 		// in step.
-		if !retry.Pause(ctx, every-retry.Jitter(every/10)) {
+		if !r.pause(ctx, s, every-retry.Jitter(every/10)) {
 			return
 		}
 		r.setFacts(s.facts())
@@ -163,6 +167,19 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 		out.over()
 		r.apply(answer)
 	}
+}
+
+// pause waits for the next heartbeat. Meanwhile, a node to which the controller routes floating addresses
+// keeps reporting whether it has them.
+func (r *reporter) pause(ctx context.Context, s *surveyor, d time.Duration) bool {
+	routed := slices.ContainsFunc(s.network, func(n model.VMNetwork) bool { return n.Routed && len(n.Floating) > 0 })
+	for ; routed && d > addressInterval; d -= addressInterval {
+		if !retry.Pause(ctx, addressInterval) {
+			return false
+		}
+		r.setFacts(s.facts())
+	}
+	return retry.Pause(ctx, d)
 }
 
 // apply applies the settings in a controller's answer.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"sync"
 )
@@ -56,7 +57,8 @@ func Run(ctx context.Context, o Options) (err error) {
 
 func run(ctx context.Context, o Options, st *state) error {
 	net := &network{root: o.Root, runner: o.Runner, links: o.links, log: o.Log}
-	boot, err := findBootstrap(ctx, st, sources(o.Root, o.Runner), net, o.Log)
+	from := append(sources(o.Root, o.Runner), source{"EC2", ec2Instance{net, os.Getenv(metadataVariable)}.read})
+	boot, err := findBootstrap(ctx, st, from, net, o.Log)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ type source struct {
 	read func(ctx context.Context) (bootstrap.Bootstrap, error)
 }
 
-// sources returns all sources in the order in which they are read.
+// sources returns the sources that need no network, in the order in which they are read.
 func sources(root string, runner Runner) []source {
 	out := []source{{bootstrap.Path, func(context.Context) (bootstrap.Bootstrap, error) {
 		return readDocument(filepath.Join(root, bootstrap.Path))

@@ -56,7 +56,7 @@ var rooms = [][]string{
 	{"internal/hypervisor"},
 	{"internal/devbox/process"},
 	{"internal/devbox/lxdhost"}, // the LXD driver's tests run a real daemon
-	{"internal/hypervisor/ironic", "internal/hypervisor/openstack", "internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
+	{"internal/hypervisor/ec2", "internal/hypervisor/ironic", "internal/hypervisor/openstack", "internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
 	{"internal/node/bootstrap", "internal/node/call"},
 	{"internal/node/csi", "internal/node", "internal/machined"},
@@ -73,7 +73,7 @@ var rooms = [][]string{
 	{"internal/control/infra/orphans", "internal/control/infra/moves"},
 	{"internal/control/cluster/observer", "internal/control/cluster/steady"},
 	{"internal/control/cluster/webhooks", "internal/control/cluster/changelogs"},
-	{"internal/control/cluster/addons", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},
+	{"internal/control/cluster/addons", "internal/control/cluster/endpoints", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},
 	{"internal/control/cluster/admission"},
 	{"internal/control/cluster/updates", "internal/control/cluster/actions"},
 	{"internal/control/cluster/clusters"},

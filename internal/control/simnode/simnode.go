@@ -57,6 +57,8 @@ type Nodes struct {
 	Output func(node bootstrap.Bootstrap, step plan.Step) string
 	// Observe, if set, returns the observations to include in each report.
 	Observe func() []plan.Observed
+	// Addresses, if set, returns the addresses that a node reports.
+	Addresses func(node bootstrap.Bootstrap) []string
 
 	mu    sync.Mutex
 	disks map[string]*disk
@@ -198,6 +200,9 @@ func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, h
 	d.reports++
 	r := plan.Report{NodeID: boot.NodeID, Agent: strconv.Itoa(d.boots), Serial: d.reports, PlanHash: hash, Results: slices.Clone(d.results),
 		Facts: plan.Facts{AgentVersion: "sim", Revision: model.NodeRevision, Hostname: boot.Hostname}}
+	if n.Addresses != nil {
+		r.Facts.Addresses = n.Addresses(boot)
+	}
 	if n.Observe != nil {
 		r.Observed = n.Observe()
 	}

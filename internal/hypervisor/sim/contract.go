@@ -54,6 +54,7 @@ type provider struct {
 	host         *Host
 	firstAddress map[string]netip.Addr        // by network
 	assigned     map[string]hypervisor.VMSpec // with the addresses that the host has chosen
+	routes       map[netip.Addr]string        // the VM that receives a floating address
 	cards        int                          // the number of MAC addresses that it has chosen on their own
 }
 
@@ -141,7 +142,7 @@ func (p *provider) Assigned() int {
 	return len(p.assigned)
 }
 
-// addresser is the part of a session that assigns addresses.
+// addresser is the part of a session that assigns and routes addresses.
 type addresser struct{ from *provider }
 
 var _ hypervisor.Addresser = (*driver)(nil)
@@ -158,6 +159,26 @@ func (a addresser) AssignAddresses(ctx context.Context, spec hypervisor.VMSpec) 
 		return nil
 	})
 	return networks, err
+}
+
+var _ hypervisor.Router = (*driver)(nil)
+
+// RouteFloating implements hypervisor.Router.
+func (a addresser) RouteFloating(ctx context.Context, vmID string, address netip.Addr) error {
+	return a.from.host.onVM(ctx, "RouteFloating", vmID, func(*vm) {
+		if a.from.routes == nil {
+			a.from.routes = map[netip.Addr]string{}
+		}
+		a.from.routes[address] = vmID
+	})
+}
+
+// Receiver returns the ID of the VM that a floating address was last routed to.
+func (p *provider) Receiver(address string) string {
+	h := p.host
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return p.routes[netip.MustParseAddr(address)]
 }
 
 // assign must be called with the lock held.

@@ -159,7 +159,11 @@ func (p *planner) addressSteps(n *node, r *role, in scope) []plan.Step {
 	if own := r.kind.spec.Endpoint.Check; own != nil {
 		check = own.code(in)
 	}
-	if quorum := r.kind.spec.Endpoint.Quorum; quorum != nil {
+	switch quorum := r.kind.spec.Endpoint.Quorum; {
+	case quorum == nil:
+	case floating.IsRouted(*n.Node):
+		check = floating.RequireQuorum(check, quorum.code(in))
+	default:
 		check = floating.YieldToQuorum(check, quorum.code(in), in.Node.Address, p.endpoint.String())
 	}
 	return p.Holders().Hold(&n.State, p.endpoint, p.View.Subnet, "#!/bin/sh\n"+check+"\n")

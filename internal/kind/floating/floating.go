@@ -13,6 +13,9 @@
 //   - Adverts are sent every half second. Another node takes over within two seconds after
 //     a node fails, or after its check fails.
 //
+// On a host that routes floating addresses, no adverts leave a node. Each node has the address
+// while its check passes, and the controller routes the address to one of them.
+//
 // The package is pure: it creates steps of plans. It is safe for concurrent use.
 package floating
 
@@ -79,6 +82,9 @@ vrrp_instance api {
 %s}
 `
 
+// tracking makes keepalived give up the address while the check fails.
+const tracking = "  track_script {\n    api\n  }\n"
+
 // holdScript activates the configuration. The name of the interface that has the node's
 // address depends on the hypervisor. "systemctl enable" would also update the package's SysV
 // script, which takes several reloads of systemd.
@@ -94,7 +100,12 @@ systemctl reload-or-restart keepalived.service`
 func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []netip.Addr, check string) []plan.Step {
 	names, track := []string{endpoint.String()}, ""
 	if len(peers) > 0 {
-		names, track = nil, "  track_script {\n    api\n  }\n"
+		track = tracking
+	}
+	if IsRouted(node) {
+		subnet = nil // most of it is behind the node's gateway
+	} else if len(peers) > 0 {
+		names = nil
 		for _, p := range peers {
 			names = append(names, p.String())
 		}
@@ -116,6 +127,11 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 			},
 			LogUnits: []string{"keepalived.service"}},
 	}
+}
+
+// IsRouted reports whether the controller, rather than VRRP, decides if a node receives the API's address.
+func IsRouted(node kind.Node) bool {
+	return len(node.VM.Networks) > 0 && node.VM.Networks[0].Routed
 }
 
 // prefixOf returns the prefix length of the subnet.

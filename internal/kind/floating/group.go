@@ -1,6 +1,7 @@
 package floating
 
 import (
+	"bytes"
 	"net/netip"
 	"slices"
 	"strings"
@@ -40,16 +41,20 @@ func (g Group) Peers(n *nodestate.State) []netip.Addr {
 func (g Group) Hold(n *nodestate.State, endpoint netip.Addr, subnet *model.Subnet, check string) []plan.Step {
 	peers := g.Peers(n)
 	listed := slices.DeleteFunc(activePeers(n), func(a netip.Addr) bool { return a == endpoint || a.IsLoopback() })
-	if n.Did(StepHold) && slices.Equal(listed, peers) {
+	unchanged := slices.Equal(listed, peers)
+	if IsRouted(*n.Node) { // the peers only decide whether the node runs its check
+		unchanged = bytes.Contains(n.ToldFile(stepConfigure, ConfigFile), []byte(tracking)) == (len(peers) > 0)
+	}
+	if n.Did(StepHold) && unchanged {
 		return []plan.Step{*n.Told(stepConfigure), *n.Told(StepHold)}
 	}
 	return Hold(*n.Node, endpoint, subnet, peers, check)
 }
 
-// Admits reports whether n may run keepalived: it already does, or each working node that runs it
-// has n as a peer.
+// Admits reports whether n may run keepalived: it already does, it exchanges no adverts, or each
+// working node that runs it has n as a peer.
 func (g Group) Admits(n *nodestate.State) bool {
-	return n.ToldTo(StepHold) || !slices.ContainsFunc(g, func(m Member) bool {
+	return n.ToldTo(StepHold) || IsRouted(*n.Node) || !slices.ContainsFunc(g, func(m Member) bool {
 		return m.ToldTo(StepHold) && m.works() && !slices.Contains(activePeers(m.State), n.Address())
 	})
 }

@@ -26,4 +26,12 @@ func TestYieldToQuorum(t *testing.T) {
 	expect("in the minority", "exec true", "exec false", "yields")
 	other.Shell(t, "ip address delete 10.0.0.9/24 dev eth0")
 	expect("the majority is gone", "exec true", "exec false", "keeps")
+
+	for code, want := range map[string]string{
+		RequireQuorum("exec true", "exec true"): "keeps", RequireQuorum("exec true", "exec false"): "yields", RequireQuorum("exec false", "exec true"): "yields",
+	} {
+		if got := own.Shell(t, `sh -c "$1" && printf keeps || printf yields`, code); got != want {
+			t.Errorf("%s: got %q, want %q", code, got, want)
+		}
+	}
 }

@@ -264,7 +264,7 @@ func (in installer) filterProblem(addresses []string) string {
 	runs := func(n kind.Node) bool { return cl.RunsWorkloads(n.VM) }
 	holds := func(n kind.Node) bool { return cl.HoldsAddOnAddresses(n.VM) }
 	if slices.ContainsFunc(in.view.Nodes, runs) && !slices.ContainsFunc(in.view.Nodes, holds) {
-		return "no worker can hold its addresses; add one in the cluster's subnet, on a host that supports floating addresses"
+		return "no worker can hold its addresses; add one in the cluster's subnet, on a host that supports load balancers, or remove the add-on"
 	}
 	for _, n := range in.view.Nodes {
 		if n.VM.State != model.VMStarted || n.VM.Deleting || !holds(n) {

@@ -16,7 +16,7 @@ import (
 // A guest notices a new disk shortly after the host has attached it.
 const deviceTimeout, deviceInterval = 30 * time.Second, 100 * time.Millisecond
 
-// devices finds SCSI disks in a directory like /sys/block. The links in /dev/disk are no help,
+// devices finds SCSI and NVMe disks in a directory like /sys/block. The links in /dev/disk are no help,
 // because nodes do not let udev examine their disks at boot.
 type devices string
 
@@ -25,6 +25,9 @@ func (d devices) find(match func(device, serial string) bool) string {
 	entries, _ := os.ReadDir(string(d)) // a container may not be allowed to
 	for _, e := range entries {
 		page, err := os.ReadFile(filepath.Join(string(d), e.Name(), "device", "vpd_pg80"))
+		if err != nil {
+			page, err = os.ReadFile(filepath.Join(string(d), e.Name(), "device", "serial"))
+		}
 		if device := "/dev/" + e.Name(); err == nil && match(device, strings.TrimRight(string(page), "\x00 \n")) {
 			return device
 		}
@@ -58,7 +61,11 @@ func (d devices) numbered(number uint64) string {
 
 // rescan makes the kernel read the size of a disk again.
 func (d devices) rescan(device string) error {
-	return os.WriteFile(filepath.Join(string(d), filepath.Base(device), "device", "rescan"), []byte("1"), 0o200)
+	name, trigger := filepath.Base(device), "rescan"
+	if strings.HasPrefix(name, "nvme") {
+		trigger = "rescan_controller"
+	}
+	return os.WriteFile(filepath.Join(string(d), name, "device", trigger), []byte("1"), 0o200)
 }
 
 func deviceSize(path string) (int64, error) {

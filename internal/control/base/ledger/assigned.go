@@ -27,6 +27,9 @@ func RecordAssigned(tx *store.Tx, v *model.VM, assigned []model.VMNetwork) error
 			continue
 		}
 		n.IPAddress, n.Prefix = assigned[i].IPAddress, netip.MustParsePrefix(s.CIDR).Bits()
+		if own := assigned[i]; n.Routed && own.Gateway != "" { // the host's network is a part of the subnet
+			n.Prefix, n.Gateway = own.Prefix, own.Gateway
+		}
 		if err := leaseAssigned(tx, s, v, n.Lease(v.ID)); err != nil {
 			return err
 		}

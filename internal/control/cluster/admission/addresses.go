@@ -43,7 +43,9 @@ func networksOf(r *Request, n kind.NodeSpec, host model.HostFacts) []model.VMNet
 	}
 	first := subnets[0] // the cluster's traffic uses the first interface
 	all[0].Gateway, all[0].DNS, all[0].DockerCIDR = first.Gateway, first.DNS, first.DockerCIDR
-	all[0].NoFloating = first != r.subnet || !host.Supports(model.CapabilityFloatingAddresses)
+	// Load balancers announce their addresses with ARP, which a host that routes them ignores.
+	all[0].NoFloating = first != r.subnet || !host.Supports(model.CapabilityFloatingAddresses) || host.RoutesFloating
+	all[0].Routed = host.RoutesFloating
 	return all
 }
 

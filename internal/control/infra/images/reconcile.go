@@ -223,7 +223,7 @@ func (r *Reconciler) Ensure(ctx context.Context, w *reconcile.Writer, imageID st
 	if err != nil {
 		return err
 	}
-	image := hypervisor.Image{ID: img.ID, Name: img.Name, SHA256: img.SHA256, Node: img.Node != nil}
+	image := hypervisor.Image{ID: img.ID, Name: img.Name, SHA256: img.SHA256, Node: img.Node != nil, Owner: r.Owner}
 	err = d.EnsureImage(ctx, image, func() (hypervisor.Payload, error) {
 		if err := r.Files.Await(ctx, img.ID); err != nil {
 			return hypervisor.Payload{}, err

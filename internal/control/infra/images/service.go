@@ -50,6 +50,7 @@ type Reconciler struct {
 	Connectors hypervisor.Connectors
 	Files      *Files
 	Types      ClusterTypes
+	Owner      string // id of this installation
 }
 
 // Copies reads and updates the records of which hosts have which images.
